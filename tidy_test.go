@@ -26,80 +26,80 @@ import (
 
 const module = "github.com/holdfast-db/holdfast"
 
-// allowedImports lists, for each package, the packages of this module that it may import, directly or indirectly. A package
-// that is not listed may import every package.
+// allowedImports lists, for each package, the packages of this module that it may import. It may also import what those
+// may import. A package that is not listed may import every package.
 var allowedImports = map[string][]string{
-	"":                    nil,
+	"":                    {},
 	"fsm/command":         {""},
-	"fsm/faultinject":     nil,
+	"fsm/faultinject":     {},
 	"fsm/draw":            {""},
-	"timezone":            {"", "fsm/command"},
+	"timezone":            {"fsm/command"},
 	"fsm/invariant":       {},
 	"fsm/frame":           {"", "fsm/invariant"},
-	"fsm/container":       {"", "fsm/frame", "fsm/invariant"},
-	"fsm/audit":           {"", "fsm/frame", "fsm/invariant"},
-	"fsm/pictures":        {"", "fsm/command", "fsm/frame", "fsm/invariant"},
-	"fsm/dedup":           {"", "fsm/container", "fsm/frame", "fsm/invariant"},
-	"fsm/accesscode":      {"", "fsm/command", "fsm/container", "fsm/frame", "fsm/invariant"},
-	"fsm/seating":         {"", "fsm/command", "fsm/container", "fsm/frame", "fsm/invariant"},
-	"fsm":                 {"", "fsm/command", "fsm/draw", "fsm/invariant", "fsm/frame", "fsm/container", "fsm/dedup", "fsm/audit", "fsm/pictures", "fsm/accesscode", "fsm/seating"},
-	"fsm/directory":       {"", "fsm/audit", "fsm/command", "fsm/frame", "fsm/invariant"},
-	"node":                {"", "fsm", "fsm/invariant", "fsm/frame", "fsm/container", "fsm/dedup", "fsm/audit", "fsm/pictures", "fsm/accesscode", "fsm/seating", "fsm/command", "fsm/draw", "fsm/directory", "node/outbox", "payment", "node/admission", "node/archive", "node/disk", "node/holdclock", "node/personkeys", "node/raftlog", "node/storage", "node/transport"},
+	"fsm/container":       {"fsm/frame"},
+	"fsm/audit":           {"fsm/frame"},
+	"fsm/pictures":        {"fsm/command", "fsm/frame"},
+	"fsm/dedup":           {"fsm/container"},
+	"fsm/accesscode":      {"fsm/command", "fsm/container"},
+	"fsm/seating":         {"fsm/command", "fsm/container"},
+	"fsm":                 {"fsm/draw", "fsm/dedup", "fsm/audit", "fsm/pictures", "fsm/accesscode", "fsm/seating"},
+	"fsm/directory":       {"fsm/audit", "fsm/command"},
+	"node":                {"node/outbox", "node/admission", "node/holdclock", "node/personkeys", "node/raftlog", "node/storage", "node/transport"},
 	"identity":            {""},
-	"admin":               {"", "identity"},
-	"identity/authority":  {"", "identity"},
-	"access":              {"", "fsm/command", "identity"},
-	"rpc/api":             nil,
-	"rpc/convert":         {"", "access", "identity", "fsm", "fsm/invariant", "fsm/frame", "fsm/container", "fsm/dedup", "fsm/audit", "fsm/pictures", "fsm/accesscode", "fsm/seating", "fsm/command", "fsm/draw", "fsm/directory", "rpc/api", "node/outbox", "payment"},
-	"rpc":                 {"", "timezone", "access", "identity", "fsm", "fsm/invariant", "fsm/frame", "fsm/container", "fsm/dedup", "fsm/audit", "fsm/pictures", "fsm/accesscode", "fsm/seating", "fsm/command", "fsm/draw", "fsm/directory", "node", "rpc/api", "rpc/convert", "node/outbox", "payment", "node/admission", "node/archive", "node/disk", "node/holdclock", "node/personkeys", "node/raftlog", "node/storage", "node/transport"},
-	"client":              {"", "client/retry", "fsm/command", "fsm/draw", "rpc/api"},
+	"admin":               {"identity"},
+	"identity/authority":  {"identity"},
+	"access":              {"fsm/command", "identity"},
+	"rpc/api":             {},
+	"rpc/convert":         {"access", "fsm/directory", "rpc/api", "node/outbox"},
+	"rpc":                 {"timezone", "node", "rpc/convert"},
+	"client":              {"client/retry", "fsm/command", "fsm/draw", "rpc/api"},
 	"payment":             {""},
-	"frontend":            {"", "timezone", "fsm/command", "fsm/draw", "client", "client/retry", "rpc/api", "frontend/apierror", "frontend/mac", "payment", "frontend/checkout", "frontend/eventcache", "frontend/overload", "frontend/page", "frontend/show", "frontend/person", "frontend/secretfile", "frontend/reload", "frontend/queue", "frontend/settle", "frontend/staff", "identity", "frontend/statement", "frontend/ticket", "frontend/yamlfile", "frontend/locale"}, // neither node nor fsm: a frontend is stateless
-	"frontend/checkout":   {"", "timezone", "fsm/command", "fsm/draw", "client", "client/retry", "rpc/api", "frontend/apierror", "frontend/mac", "payment", "frontend/eventcache", "frontend/overload", "frontend/person", "frontend/secretfile", "frontend/reload", "frontend/queue", "frontend/settle", "frontend/statement", "frontend/locale"},
-	"frontend/eventcache": {"", "timezone", "fsm/command", "fsm/draw", "client", "client/retry", "rpc/api", "frontend/apierror", "frontend/mac", "frontend/queue", "frontend/locale"},
-	"frontend/queue":      {"", "fsm/command", "fsm/draw", "client", "client/retry", "rpc/api", "frontend/apierror", "frontend/mac", "frontend/locale"},
-	"frontend/show":       {"", "timezone", "fsm/command", "frontend/locale"},
+	"frontend":            {"frontend/checkout", "frontend/page", "frontend/show", "frontend/staff", "frontend/ticket", "frontend/yamlfile"}, // neither node nor fsm: a frontend is stateless
+	"frontend/checkout":   {"frontend/eventcache", "frontend/overload", "frontend/person", "frontend/settle", "frontend/statement"},
+	"frontend/eventcache": {"timezone", "frontend/queue"},
+	"frontend/queue":      {"client", "frontend/apierror", "frontend/mac", "frontend/locale"},
+	"frontend/show":       {"timezone", "frontend/locale"},
 	"frontend/overload":   {""},
 	"frontend/apierror":   {""},
 	"frontend/locale":     {""},
 	"frontend/mac":        {},
 	"frontend/visitor":    {},
 	"jepsen/history":      {""},
-	"jepsen/check":        {"", "jepsen/history", "jepsen/model"},
+	"jepsen/check":        {"jepsen/model"},
 	"jepsen/crashfs":      {}, // a general-purpose file system for tests; needs nothing of holdfast
-	"jepsen/model":        {"", "jepsen/history"},
-	"jepsen/workload":     {"", "client", "client/retry", "fsm/command", "fsm/draw", "rpc/api", "frontend/visitor", "jepsen/history"},
-	"payment/stripe":      {"", "payment"},
-	"payment/sandbox":     {"", "payment"},
-	"payment/paymenttest": {"", "payment"},
-	"frontend/page":       {"", "frontend/locale"},
-	"node/outbox":         {"", "fsm", "fsm/invariant", "fsm/frame", "fsm/container", "fsm/dedup", "fsm/audit", "fsm/pictures", "fsm/accesscode", "fsm/seating", "fsm/command", "fsm/draw", "payment", "fsm/pictures"}, // payment: computes a provider's rate budget
-	"frontend/settle":     {"", "timezone", "fsm/command", "fsm/draw", "client", "client/retry", "rpc/api", "payment"},
-	"frontend/person":     {"", "fsm/command", "fsm/draw", "client", "client/retry", "rpc/api", "frontend/secretfile", "frontend/reload"},
+	"jepsen/model":        {"jepsen/history"},
+	"jepsen/workload":     {"client", "frontend/visitor", "jepsen/history"},
+	"payment/stripe":      {"payment"},
+	"payment/sandbox":     {"payment"},
+	"payment/paymenttest": {"payment"},
+	"frontend/page":       {"frontend/locale"},
+	"node/outbox":         {"fsm", "payment"}, // payment: computes a provider's rate budget
+	"frontend/settle":     {"timezone", "client", "payment"},
+	"frontend/person":     {"client", "frontend/secretfile"},
 	"frontend/secretfile": {"", "frontend/reload"},
 	"frontend/reload":     {},
-	"frontend/staff":      {"", "fsm/command", "fsm/draw", "client", "client/retry", "rpc/api", "frontend/apierror", "identity"},
-	"frontend/statement":  {"", "timezone", "fsm/command", "fsm/draw", "client", "client/retry", "rpc/api", "frontend/locale"},
-	"frontend/ticket":     {"", "timezone", "fsm/command", "fsm/draw", "client", "client/retry", "rpc/api", "frontend/statement", "frontend/locale"},
-	"frontend/mail":       {"", "timezone", "fsm/command", "fsm/draw", "client", "client/retry", "rpc/api", "payment", "frontend/person", "frontend/secretfile", "frontend/show", "frontend/reload", "frontend/statement", "frontend/yamlfile", "frontend/locale"},
-	"frontend/notify":     {"", "timezone", "fsm/command", "fsm/draw", "client", "client/retry", "rpc/api", "payment", "frontend/person", "frontend/secretfile", "frontend/reload", "frontend/statement", "frontend/yamlfile", "frontend/locale"},
+	"frontend/staff":      {"client", "frontend/apierror", "identity"},
+	"frontend/statement":  {"timezone", "client", "frontend/locale"},
+	"frontend/ticket":     {"frontend/statement"},
+	"frontend/mail":       {"payment", "frontend/person", "frontend/show", "frontend/statement", "frontend/yamlfile"},
+	"frontend/notify":     {"payment", "frontend/person", "frontend/statement", "frontend/yamlfile"},
 	"frontend/yamlfile":   {},
 	"client/retry":        {""},
-	"client/login":        {"", "client", "client/retry", "fsm/command", "fsm/draw", "rpc/api"},
+	"client/login":        {"client"},
 	"node/holdclock":      {""},
 	"node/disk":           {""},
-	"node/archive":        {"", "fsm", "fsm/invariant", "fsm/frame", "fsm/container", "fsm/dedup", "fsm/audit", "fsm/pictures", "fsm/accesscode", "fsm/seating", "fsm/command", "fsm/draw", "fsm/directory", "node/disk"},
-	"node/storage":        {"", "fsm", "fsm/invariant", "fsm/frame", "fsm/container", "fsm/dedup", "fsm/audit", "fsm/pictures", "fsm/accesscode", "fsm/seating", "fsm/command", "fsm/draw", "fsm/directory", "node/archive", "node/disk"},
+	"node/archive":        {"fsm", "fsm/directory", "node/disk"},
+	"node/storage":        {"node/archive"},
 	"node/transport":      {""},
 	"node/raftlog":        {},
-	"node/personkeys":     {"", "node/disk"},
+	"node/personkeys":     {"node/disk"},
 	"node/admission":      {""}, // not node: simulations import this package to run the admission controller alone
 
 	"cmd/holdfast/internal/suggest":       {},
 	"cmd/holdfast/internal/timing":        {},
-	"cmd/holdfast/internal/eventfile":     {"", "timezone", "fsm/command", "cmd/holdfast/internal/suggest"},
-	"cmd/holdfast/internal/console":       {"", "client", "client/retry", "fsm/command", "fsm/draw", "rpc/api"},
-	"cmd/holdfast/internal/clusterstatus": {"", "client", "client/retry", "fsm/command", "fsm/draw", "rpc/api", "cmd/holdfast/internal/console"},
+	"cmd/holdfast/internal/eventfile":     {"timezone", "cmd/holdfast/internal/suggest"},
+	"cmd/holdfast/internal/console":       {"client"},
+	"cmd/holdfast/internal/clusterstatus": {"cmd/holdfast/internal/console"},
 }
 
 // importableByAll may be imported by every package: it imports nothing, and is one constant in a production build.
@@ -134,13 +134,17 @@ type goListPackage struct {
 	Standard   bool
 }
 
+func mayImport(pkg, dep string) bool {
+	return slices.ContainsFunc(allowedImports[pkg], func(next string) bool { return next == dep || mayImport(next, dep) })
+}
+
 func checkImports(pkg string, deps []string) (violations []string) {
-	allowed, restricted := allowedImports[pkg]
+	_, restricted := allowedImports[pkg]
 	for _, dep := range deps {
 		internal, isInternal := strings.CutPrefix(dep, module)
 		internal = strings.TrimPrefix(internal, "/")
 		switch {
-		case isInternal && restricted && internal != importableByAll && !slices.Contains(allowed, internal):
+		case isInternal && restricted && internal != importableByAll && !mayImport(pkg, internal):
 			violations = append(violations, fmt.Sprintf("%q must not import %q, not even indirectly: see docs/architecture.md and allowedImports", pkg, internal))
 		case !isInternal && strings.Contains(strings.Split(dep, "/")[0], ".") && allowedModules[pkg] != nil && !allowedModules[pkg].MatchString(dep):
 			violations = append(violations, fmt.Sprintf("%q must not import %s, not even indirectly: see allowedModules", pkg, dep))
