@@ -27,6 +27,8 @@ const (
 	CommandReused Outcome = 4
 	// DedupTableFull: the shard cannot remember more outcomes for now, so it did not execute the command.
 	DedupTableFull Outcome = 5
+	// UpgradePending: the command, or one of its fields, is newer than the cluster version. It was not executed.
+	UpgradePending Outcome = 170
 
 	// EventUnknown: the event does not exist on this shard.
 	EventUnknown Outcome = 10
@@ -197,7 +199,7 @@ const (
 // Outcomes returns every outcome once, in order of precedence.
 func Outcomes() []Outcome {
 	return []Outcome{OK,
-		CommandExpired, CommandIDInFuture, CommandReused, DedupTableFull,
+		CommandExpired, CommandIDInFuture, CommandReused, DedupTableFull, UpgradePending,
 		EventUnknown, EventNotOpen, EventPaused, EventClosed, EventChanged, EventConflict, EventsFull, KeysFull, UsersFull, PicturesFull, CodesFull,
 		QueueNotOpen, QueueEnded, QueueConflict, QueueNotDrawn, QueueFull, BeaconPending, BeaconInvalid,
 		QueueProofInvalid, QueueEntryUsed, TurnPending, TurnMissed, QueuePaused, SessionsFull, SessionRequired,
@@ -220,6 +222,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 	CommandIDInFuture:      {"command_id_in_future", "the command's validity reaches too far into the future; it was not executed: create a new id with the clock in this answer"},
 	CommandReused:          {"command_reused", "the command id was used before with other contents; this command was not executed: create a new id"},
 	DedupTableFull:         {"dedup_table_full", "the shard cannot remember more outcomes now; nothing was changed: try again in a moment"},
+	UpgradePending:         {"upgrade_pending", "this needs a newer cluster version; nothing was changed: an operator must run holdfast cluster upgrade finalize"},
 	EventUnknown:           {"event_unknown", "the event does not exist on this shard"},
 	EventNotOpen:           {"event_not_open", "the event is not on sale yet; no seats were taken"},
 	EventPaused:            {"event_paused", "the sale is paused; no seats were taken: try again when it continues"},

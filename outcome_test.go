@@ -20,6 +20,7 @@ const pinnedOutcomes = `
 3 command_id_in_future
 4 command_reused
 5 dedup_table_full
+170 upgrade_pending
 10 event_unknown
 11 event_not_open
 12 event_paused

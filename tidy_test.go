@@ -44,7 +44,7 @@ var allowedImports = map[string][]string{
 	"fsm/seating":         {"fsm/command", "fsm/container"},
 	"fsm":                 {"fsm/draw", "fsm/dedup", "fsm/audit", "fsm/pictures", "fsm/accesscode", "fsm/seating"},
 	"fsm/directory":       {"fsm/audit", "fsm/command"},
-	"node":                {"node/outbox", "node/admission", "node/holdclock", "node/personkeys", "node/raftlog", "node/storage", "node/transport"},
+	"node":                {"node/outbox", "node/admission", "node/holdclock", "node/personkeys", "node/raftlog", "node/storage", "node/transport", "node/upgrade"},
 	"identity":            {""},
 	"admin":               {"identity"},
 	"identity/authority":  {"identity"},
@@ -91,6 +91,7 @@ var allowedImports = map[string][]string{
 	"node/archive":        {"fsm", "fsm/directory", "node/disk"},
 	"node/storage":        {"node/archive"},
 	"node/transport":      {""},
+	"node/upgrade":        {"fsm/command"},
 	"node/raftlog":        {},
 	"node/personkeys":     {"node/disk"},
 	"node/admission":      {""}, // not node: simulations import this package to run the admission controller alone

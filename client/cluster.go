@@ -152,6 +152,34 @@ func (c *Client) Drain(ctx context.Context, address string, end bool) error {
 	})
 }
 
+// FinalizeUpgrade raises the cluster version to the newest that the members know. Until then, newer commands get
+// holdfast.UpgradePending; afterwards, the members cannot go back to their earlier build. The error is holdfast.Invalid
+// if a member does not answer or runs an earlier build. It is safe to repeat the call.
+func (c *Client) FinalizeUpgrade(ctx context.Context) error {
+	const op = "finalize upgrade"
+	routes, err := c.Routes(ctx)
+	if err != nil {
+		return withOp(op, err)
+	}
+	members := slices.DeleteFunc(routes.GetMembers(), func(m *api.Member) bool { return !m.GetReachable() })
+	for _, m := range members {
+		if status, err := c.Status(ctx, m.GetClientAddress()); err != nil {
+			return err
+		} else if status.GetClusterVersionMax() < command.RulesVersion {
+			return withOp(op, invalid("members", "%s runs the earlier build %s; nothing was changed: upgrade it", m.GetName(), status.GetVersion()))
+		}
+	}
+	for _, m := range members { // one would be enough, but the others would follow only after a second
+		if err := c.tellMember(ctx, op, m.GetClientAddress(), func(ctx context.Context, member api.ClusterClient) error {
+			_, err := member.FinalizeUpgrade(ctx, &api.FinalizeUpgradeRequest{})
+			return err
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // Leave marks the member at this client address as removed, so that the others do not add it again.
 func (c *Client) Leave(ctx context.Context, address string) error {
 	return c.tellMember(ctx, "leave", address, func(ctx context.Context, member api.ClusterClient) error {

@@ -102,7 +102,7 @@ func New(cfg Config) *Machine {
 
 // rebuildIndexes computes all fields that a snapshot does not store, after a restore.
 func (m *Machine) rebuildIndexes(seed uint64) {
-	m.seed = seed
+	m.seed, m.rules = seed, m.state.rules
 	m.eventIndex = make(map[holdfast.EventID]uint16, len(m.state.events))
 	for place, e := range m.state.events {
 		e.index, e.holds, e.orders = uint16(place), 0, 0
@@ -171,7 +171,10 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 	}
 	m.output = applyOutput{changes: m.output.changes[:0], wantResults: out.Answer, result: m.output.result}
 	out.Reset()
-	m.state.index, m.rules = index, e.Rules
+	m.state.index, m.rules = index, max(e.Rules, m.state.rules) // a new leader may not know of an upgrade yet
+	if m.rules >= firstStoredRules {
+		m.state.rules = m.rules
+	}
 	m.state.clock += holdfast.Clock(min(e.ClockDeltaMicros, command.ClockDeltaMax))
 	m.state.wallMs = max(m.state.wallMs, e.WallMs)
 	m.expireHolds()
@@ -220,6 +223,9 @@ func (m *Machine) applyCommands(e command.Entry, out *command.Output) {
 	}
 	invariant.Require(len(rest) == 0, "an entry has more commands than its header says")
 }
+
+// Rules returns the version of the rules that decided the last entry. After a restore it is 0 for versions below 3.
+func (m *Machine) Rules() uint8 { return m.rules }
 
 // fromMs converts milliseconds to the unit of the hold clock.
 func fromMs(ms uint32) holdfast.Clock { return holdfast.Clock(ms) * 1000 }

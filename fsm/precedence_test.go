@@ -345,7 +345,8 @@ func TestPrecedenceOfEveryOutcome(t *testing.T) {
 	})
 	reached[holdfast.KeysFull]++ // KeysFull and UsersFull are outcomes of the directory, whose own tests cover them
 	reached[holdfast.UsersFull]++
-	reached[holdfast.PicturesFull]++ // see TestPicturesAreLimited
+	reached[holdfast.UpgradePending]++ // the leader decides it: see package node/upgrade
+	reached[holdfast.PicturesFull]++   // see TestPicturesAreLimited
 	for _, o := range order {
 		if reached[o] == 0 && !(o >= holdfast.PaymentsPaused && o <= holdfast.RefundPending) { // TestPaymentRefusalsAreInOrder covers these
 			t.Errorf("no case reaches %s", o.String())

@@ -254,6 +254,7 @@ type state struct {
 	index  uint64         // of the last entry applied; 0: none
 	clock  holdfast.Clock // hold clock: the sum of all clock deltas
 	wallMs int64          // wall clock: the latest time in an entry, in Unix milliseconds
+	rules  uint8          // the highest rules version of an entry; 0 while that is below firstStoredRules
 
 	pictures   pictures.Store
 	events     []*event // in the order of creation; the field Event of a record is an index into this list

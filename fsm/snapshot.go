@@ -29,6 +29,8 @@ const (
 
 	// formatWithoutQueues has no queues and no payments.
 	formatWithoutQueues = 1
+	// firstStoredRules is the first version of the rules that snapshots contain.
+	firstStoredRules = 3
 )
 
 // The parts of a snapshot. The numbers are stored: never change them, only add new ones.
@@ -140,6 +142,9 @@ func (s *state) write(f *frame.Writer, shard holdfast.ShardID) {
 	f.U32(s.sweepBuyer)
 	f.U32(uint32(s.outcomes.Max))
 	f.U32(uint32(len(s.events)))
+	if s.rules != 0 {
+		f.U8(s.rules)
+	}
 	for _, e := range s.events {
 		f.Begin(partEvent)
 		e.write(f)
@@ -293,7 +298,13 @@ func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 	s.wallMs = int64(f.U64())
 	s.sweepBuyer = f.U32()
 	s.outcomes.Max = f.Count("entries of the deduplication table", math.MaxInt32)
-	for range f.Count("events", holdfast.EventsPerShardMax) {
+	events := f.Count("events", holdfast.EventsPerShardMax)
+	if len(f.Payload()) > 0 {
+		if s.rules = f.U8(); s.rules < firstStoredRules || s.rules > command.RulesVersion {
+			f.Fail("rules version %d, this version knows %d: upgrade this node", s.rules, command.RulesVersion)
+		}
+	}
+	for range events {
 		f.Begin(partEvent)
 		if e := readEvent(f); !f.Failed() {
 			s.events = append(s.events, e)

@@ -186,6 +186,7 @@ func (r *applier) applyToMachine(l *raft.Log) (at holdfast.LogPosition, halt *ha
 		panic(fmt.Sprintf("%d results for %d commands", got, want))
 	}
 	r.term = l.Term
+	r.proposer.version.Raise(command.RulesOf(l.Data))
 	r.feed.add(r.machine.changes())
 	if r.machine.HashRequested() {
 		r.stateHashes.compute(l.Index, r.machine.stateView())

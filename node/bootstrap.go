@@ -34,6 +34,7 @@ import (
 type decision struct {
 	Cluster      string                // if not empty: the cluster of the node, to be saved
 	RestoreEpoch holdfast.RestoreEpoch // of that cluster
+	Version      uint8                 // of that cluster; of a new one, the newest that all founders know
 	Founders     []storage.Member      // if not empty: the first configuration, to be saved and written into every group
 	Waiting      string                // otherwise: what the node waits for
 }
@@ -64,7 +65,9 @@ func decide(all []transport.Peer, timing Timing) decision {
 	}
 	var members []storage.Member
 	var ids []string
+	version := self.ClusterVersionMax
 	for _, peer := range all {
+		version = min(version, peer.ClusterVersionMax)
 		members, ids = append(members, storage.Member{ID: peer.ID, Address: peer.Address}), append(ids, peer.ID)
 	}
 	slices.SortFunc(members, func(a, b storage.Member) int { return strings.Compare(a.ID, b.ID) })
@@ -73,7 +76,7 @@ func decide(all []transport.Peer, timing Timing) decision {
 		return decision{Waiting: "for the peers to be different nodes: two addresses lead to the same one"}
 	}
 	sum := sha256.Sum256([]byte(strings.Join(ids, "\n")))
-	return decision{Cluster: "hf-" + hex.EncodeToString(sum[:8]), Founders: members} // unique, because the ids contain random parts
+	return decision{Cluster: "hf-" + hex.EncodeToString(sum[:8]), Founders: members, Version: version} // unique, because the ids contain random parts
 }
 
 // findCluster returns the cluster of the peers, if they have one.
@@ -86,6 +89,12 @@ func findCluster(self transport.PeerInfo, others []transport.Peer) (d decision, 
 			return decision{Waiting: fmt.Sprintf("to be started with %d shards, as %s", peer.Shards, peer.Address)}, true
 		case d.Cluster != "" && d.Cluster != peer.Cluster:
 			return decision{Waiting: fmt.Sprintf("for the peers to be of one cluster: they name %s and %s", d.Cluster, peer.Cluster)}, true
+		}
+		if peer.RestoreEpoch > d.RestoreEpoch {
+			d.Version = 0 // a restore can go back to an earlier version
+		}
+		if peer.RestoreEpoch >= d.RestoreEpoch {
+			d.Version = max(d.Version, peer.ClusterVersion)
 		}
 		d.Cluster, d.RestoreEpoch = peer.Cluster, max(d.RestoreEpoch, peer.RestoreEpoch)
 	}

@@ -22,6 +22,7 @@ type Config struct {
 	Dir           string   // folder for all data; ignored if Disk is set
 	RaftAddress   string   // where the node listens for other members, and the address that they use
 	ClientAddress string   // where clients reach the node; members pass it on to clients
+	AdminAddress  string   // of the port for monitoring; only shown to operators
 	Peers         []string // Raft addresses of all members; may contain RaftAddress
 
 	// BootstrapExpect is the number of members that create a new cluster. They create it when all of them have answered

@@ -75,3 +75,6 @@ func (n *Node) Restored(shard holdfast.ShardID, index uint64) {
 func (n *Node) FallBack(shard holdfast.ShardID, snapshot io.Reader) error {
 	return n.shards()[shard].currentGroup().applier.Restore(io.NopCloser(snapshot))
 }
+
+// SetVersionMax makes the node act as a build that knows no newer cluster version. It must be called before Open.
+func (n *Node) SetVersionMax(v uint8) { n.versionMax = v }

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/node/personkeys"
 	"github.com/holdfast-db/holdfast/node/storage"
 	"github.com/holdfast-db/holdfast/node/transport"
+	"github.com/holdfast-db/holdfast/node/upgrade"
 )
 
 // Node is one member of a cluster, with a replica of each shard. Its methods are safe for concurrent use between Open
@@ -36,7 +37,9 @@ type Node struct {
 	snapshotSlot     chan struct{}            // capacity 1: full while a shard takes a snapshot, so that only one does at a time
 	openedAt         time.Duration            // Clock.Monotonic when Open was called
 
-	draining atomic.Bool // see Drain
+	draining   atomic.Bool // see Drain
+	version    upgrade.Version
+	versionMax uint8 // upgrade.Latest, except in tests
 
 	failed    chan error      // capacity 1
 	ctx       context.Context // ends when Close begins to stop the node
@@ -56,7 +59,7 @@ func New(cfg Config) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{
-		cfg: cfg, log: cfg.Logger.With("node", cfg.Name), limits: defaultLimits,
+		cfg: cfg, log: cfg.Logger.With("node", cfg.Name), limits: defaultLimits, versionMax: upgrade.Latest,
 		snapshotSlot: make(chan struct{}, 1), failed: make(chan error, 1), directoryChanged: make(chan struct{}, 1),
 	}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
@@ -109,6 +112,7 @@ func (n *Node) Open(ctx context.Context) (err error) {
 		n.running.Go(func() { s.supervise(n.ctx) })
 	}
 	n.running.Go(func() { n.runBootstrap(n.ctx) })
+	n.running.Go(func() { n.followVersion(n.ctx) })
 	n.running.Go(func() { n.openAddedShards(n.ctx) })
 	n.running.Go(func() { n.personKeys.Run(n.ctx) })
 	n.running.Go(func() { n.personKeys.RunSync(n.ctx, keySyncRounds*n.cfg.Timing.PeerPoll, n.keySyncMembers) })
@@ -129,6 +133,9 @@ func (n *Node) openStorageAndTransport() (err error) {
 	})
 	if err != nil {
 		return errors.Join(err, store.Close())
+	}
+	if err := n.loadVersion(); err != nil {
+		return err
 	}
 	id := n.storage.Identity().ID
 	n.log = n.log.With("id", id)
@@ -173,7 +180,7 @@ func (n *Node) peerInfo() transport.PeerInfo {
 		Version: n.cfg.Version, Shards: n.cfg.Shards, Expect: n.cfg.BootstrapExpect, Peers: n.cfg.Peers,
 		WallMicros: n.cfg.Clock.Now().UnixMicro(), DiskLow: n.storage.Low(),
 		Draining: n.draining.Load(), Left: id.Left, RestoreEpoch: id.RestoreEpoch,
-		KeysMissing: !n.personKeys.Synced(), Zone: n.cfg.Zone,
+		KeysMissing: !n.personKeys.Synced(), Zone: n.cfg.Zone, ClusterVersion: n.version.Get(), ClusterVersionMax: n.versionMax,
 	}
 }
 
@@ -240,7 +247,9 @@ func (n *Node) runBootstrap(ctx context.Context) {
 		n.waitingFor = d.Waiting
 		n.mu.Unlock()
 		if d.Cluster != "" {
+			n.version.Raise(min(d.Version, n.versionMax))
 			if err := n.storage.Save(func(id *storage.Identity) {
+				id.Version = n.version.Get()
 				id.Cluster, id.RestoreEpoch, id.Founders = d.Cluster, d.RestoreEpoch, d.Founders
 			}); err != nil {
 				n.diskFailed(err)

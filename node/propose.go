@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
 	"github.com/holdfast-db/holdfast/node/holdclock"
+	"github.com/holdfast-db/holdfast/node/upgrade"
 )
 
 // entryLimits limit the size of an entry and the number of entries in flight.
@@ -55,12 +56,13 @@ const _ = uint(messageBytesMax - maxAppendEntries*packedBytesMax) // does not co
 //
 // A batch is either in the queue or in an entry in flight. mu guards both, and the code that removes it must answer it.
 type proposer struct {
-	shard  holdfast.ShardID
-	limits entryLimits
-	tick   time.Duration
-	clock  Clock
-	leader func() string // returns the leader's client address, for callers at the wrong node
-	raft   *raft.Raft    // set before run
+	shard   holdfast.ShardID
+	limits  entryLimits
+	tick    time.Duration
+	clock   Clock
+	leader  func() string // returns the leader's client address, for callers at the wrong node
+	raft    *raft.Raft    // set before run
+	version *upgrade.Version
 
 	mu              sync.Mutex
 	queue           batchQueue
@@ -116,7 +118,7 @@ func newProposer(shard holdfast.ShardID, limits entryLimits, tick time.Duration,
 		clock = wallClock{clock}
 	}
 	return &proposer{
-		shard: shard, limits: limits, tick: tick, clock: clock, leader: leader,
+		shard: shard, limits: limits, tick: tick, clock: clock, leader: leader, version: new(upgrade.Version),
 		wake: make(chan struct{}, 1), proposed: make(chan *entry, limits.depth), stop: make(chan struct{}), commitsDone: make(chan struct{}),
 	}
 }
@@ -349,7 +351,7 @@ func (p *proposer) propose(e *entry) {
 	for i := range e.batches {
 		size += len(e.batches[i].Commands)
 	}
-	data := command.BeginEntry(make([]byte, 0, size))
+	data := command.BeginEntryWithRules(make([]byte, 0, size), p.version.Get())
 	var authors []command.Authored
 	slot, author := uint32(0), ""
 	for i := range e.batches {

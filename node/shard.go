@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/node/raftlog"
 	"github.com/holdfast-db/holdfast/node/storage"
 	"github.com/holdfast-db/holdfast/node/transport"
+	"github.com/holdfast-db/holdfast/node/upgrade"
 )
 
 // shard holds the running Raft group of a shard, and restarts it when the Raft library is stuck.
@@ -82,6 +83,7 @@ type group struct {
 	shard           holdfast.ShardID
 	id              string // of this node in the Raft configuration
 	version         string
+	clusterVersion  *upgrade.Version
 	log             *slog.Logger
 	clock           Clock
 	timing          Timing
@@ -129,6 +131,7 @@ func (n *Node) newGroup(s *shard) *group {
 	return &group{
 		shard: s.id, id: n.storage.Identity().ID, version: n.cfg.Version, log: n.log, clock: n.cfg.Clock, timing: n.cfg.Timing,
 		storage: n.storage, peers: n.peers, snapshotSlot: n.snapshotSlot, ordersPerSecond: n.cfg.OrdersPerSecond, autoReplace: n.cfg.AutoReplace,
+		clusterVersion: &n.version,
 		directoryGroup: func() *group { return n.shards()[holdfast.Directory].currentGroup() },
 		restart: func(reason string) {
 			select {
@@ -171,6 +174,7 @@ func (n *Node) openGroup(s *shard) (*group, error) {
 func (g *group) build(limits entryLimits, kind machineKind, snapshotOffset, snapshotEntries int) {
 	g.feed = newChangeFeed()
 	g.proposer = newProposer(g.shard, limits, g.timing.Tick, g.clock, g.leaderAddress)
+	g.proposer.version = g.clusterVersion
 	g.applier = &applier{
 		shard: g.shard, kind: kind, log: g.log, proposer: g.proposer, archive: g.stores.Archive, snapshots: g.stores.Snapshots,
 		feed: g.feed, onApplied: g.onApplied, throttled: g.throttled, onHalt: g.halt, onRestore: g.snapshotInstalled, machine: kind.newMachine(),
@@ -257,6 +261,11 @@ func (g *group) submit(b Batch) error {
 	}
 	if err := g.applier.halted.Load(); err != nil {
 		return err
+	}
+	if g.clusterVersion.Get() < upgrade.Latest {
+		if err := g.withholdNewCommands(&b); err != nil {
+			return err
+		}
 	}
 	return g.proposer.submit(b)
 }

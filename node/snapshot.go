@@ -196,6 +196,9 @@ func (r *applier) Restore(from io.ReadCloser) error {
 			return err
 		}
 	}
+	if sales, ok := m.(salesMachine); ok {
+		r.proposer.version.Raise(sales.Rules())
+	}
 	newest := r.newestSnapshot()
 	r.mu.Lock()
 	r.machine, r.term = m, newest.Term

@@ -22,6 +22,10 @@ type Status struct {
 	Shards   []ShardStatus // the directory is the first
 	Members  []MemberStatus
 
+	ClusterVersion    uint8  // see package upgrade
+	ClusterVersionMax uint8  // the newest that this build knows
+	AdminAddress      string // see Config.AdminAddress
+
 	DiskFreeBytes uint64
 	DiskLow       bool
 	LastAppend    time.Duration // duration of the last append to a log, or of the running one if it is longer
@@ -51,6 +55,10 @@ type ShardStatus struct {
 	Syncs            uint64 // of the log, since the node was started
 	Entries          uint64 // applied since the node was started
 	Commands         uint64 // applied since the node was started
+
+	// Totals of the commands that this node has answered as the leader.
+	Answered, Refused uint64
+	CommitTime        time.Duration // from the queue to the answer
 }
 
 // MemberStatus is what a node knows about a member, itself included.
@@ -114,6 +122,7 @@ func (n *Node) Status() Status {
 		Cluster: id.Cluster, ID: id.ID, Name: n.cfg.Name, Version: n.cfg.Version, Ready: n.Ready(),
 		Uptime: n.cfg.Clock.Monotonic() - n.openedAt, Wall: n.cfg.Clock.Now(), Members: n.members(),
 		DiskFreeBytes: n.storage.Free(), DiskLow: n.storage.Low(), LastAppend: n.lastAppend(),
+		ClusterVersion: n.version.Get(), ClusterVersionMax: n.versionMax, AdminAddress: n.cfg.AdminAddress,
 	}
 	n.mu.Lock()
 	s.Waiting = n.waitingFor

@@ -42,13 +42,15 @@ func (s *members) Status(context.Context, *api.StatusRequest) (*api.StatusRespon
 func statusMessage(n node.Status) *api.StatusResponse {
 	answer := &api.StatusResponse{Cluster: n.Cluster, Waiting: n.Waiting, Id: n.ID, Name: n.Name, Version: n.Version,
 		UptimeMs: n.Uptime.Milliseconds(), Ready: n.Ready, WallMs: n.Wall.UnixMilli(), Members: memberList(n.Members),
-		DiskFreeBytes: n.DiskFreeBytes, DiskLow: n.DiskLow, LastAppendUs: n.LastAppend.Microseconds(), ZoneData: timezone.Release()}
+		DiskFreeBytes: n.DiskFreeBytes, DiskLow: n.DiskLow, LastAppendUs: n.LastAppend.Microseconds(), ZoneData: timezone.Release(),
+		ClusterVersion: uint32(n.ClusterVersion), ClusterVersionMax: uint32(n.ClusterVersionMax), AdminAddress: n.AdminAddress}
 	for _, g := range n.Shards {
 		answer.Shards = append(answer.Shards, &api.ShardStatus{Shard: uint32(g.Shard), Role: g.Role, Leader: g.Leader, Term: g.Term,
 			LastIndex: g.LastIndex, CommitIndex: g.CommitIndex, AppliedIndex: g.AppliedIndex, SnapshotIndex: g.SnapshotIndex, Snapshotting: g.Snapshotting, HealthyVoters: g.HealthyVoters,
 			LastContactMs: contactMs(g.LastContact), ClockUs: uint64(g.Clock), Voters: g.Voters, Learners: g.Learners,
 			Holds: uint64(g.Holds), Remembered: uint64(g.Remembered), Halted: g.Halted, QueuedCommands: uint64(g.QueuedCommands),
-			Syncs: g.Syncs, Entries: g.Entries, Commands: g.Commands})
+			Syncs: g.Syncs, Entries: g.Entries, Commands: g.Commands,
+			Answered: g.Answered, Refused: g.Refused, CommitTimeUs: g.CommitTime.Microseconds()})
 	}
 	return answer
 }
@@ -83,6 +85,10 @@ func (s *members) ChangeMember(ctx context.Context, q *api.ChangeMemberRequest) 
 func (s *members) Drain(_ context.Context, q *api.DrainRequest) (*api.DrainResponse, error) {
 	s.node.Drain(!q.GetEnd())
 	return &api.DrainResponse{}, nil
+}
+
+func (s *members) FinalizeUpgrade(context.Context, *api.FinalizeUpgradeRequest) (*api.FinalizeUpgradeResponse, error) {
+	return &api.FinalizeUpgradeResponse{}, s.node.FinalizeUpgrade()
 }
 
 func (s *members) Leave(ctx context.Context, _ *api.LeaveRequest) (*api.LeaveResponse, error) {

@@ -371,6 +371,7 @@ func (p *shop) members() {
 	ctx, c := p.Context(), p.c
 	p.must(c.Transfer(ctx, p.event.Shard, "n1"))
 	p.must(c.ChangeMember(ctx, client.Promote, p.s.nodes[0].Status().ID))
+	p.must(c.FinalizeUpgrade(ctx))
 	p.must(c.Drain(ctx, "n1", true))
 	p.must(c.Leave(ctx, "n1"))
 	at, err := c.HashState(ctx, p.event.Shard)

@@ -28,7 +28,10 @@ const EntryFormat = 1
 //	1  BeginPayment never shortens a hold; totals below the provider's minimum are refused for every event; a refund
 //	   does not wait for an earlier one that the bank keeps pending
 //	2  free seats have no fee, also if other seats of the order have a price
-const RulesVersion = 2
+//	3  a shard stores the version, and never goes back to an earlier one
+//
+// It is also the newest cluster version that this build knows: see package node/upgrade.
+const RulesVersion = 3
 
 const (
 	entryHeaderBytes = 1 + 3 + 4 + 8 + 4
@@ -158,6 +161,9 @@ func OpenEntry(b []byte) (Entry, error) {
 	}
 	return e, nil
 }
+
+// RulesOf returns the version of the rules of a valid entry.
+func RulesOf(entry []byte) uint8 { return entry[2] }
 
 // CountOf returns the number of commands in a valid entry.
 func CountOf(entry []byte) int { return int(binary.LittleEndian.Uint32(entry[16:])) }

@@ -94,7 +94,7 @@ func TestEntriesOfTheFutureAreRefused(t *testing.T) {
 
 func TestTheEntryIsPinned(t *testing.T) {
 	b := command.FinishEntry(command.BeginEntry(nil), 0x01020304, 5, 6)
-	if got := hex.EncodeToString(b[:len(b)-4]); got != "01000200"+"04030201"+"0500000000000000"+"06000000" {
+	if got := hex.EncodeToString(b[:len(b)-4]); got != "01000300"+"04030201"+"0500000000000000"+"06000000" {
 		t.Errorf("the header changed: %s", got)
 	}
 	if got := hex.EncodeToString(b[len(b)-4:]); got != hex.EncodeToString(seal(b[:len(b)-4])[len(b)-4:]) {

@@ -115,11 +115,14 @@ func checked[C any, P interface {
 }
 
 // Decode decodes a command of any kind, as Split returned it.
-func Decode(cmd []byte) (Command, error) {
+func Decode(cmd []byte) (Command, error) { return new(Decoder).Decode(cmd) }
+
+// Decode decodes a command of any kind. The result is valid until the decoder's next call.
+func (d *Decoder) Decode(cmd []byte) (Command, error) {
 	if len(cmd) < headerBytes || kinds[KindOf(cmd)].check == nil {
 		return nil, malformed("kind", "unknown to this version")
 	}
-	return kinds[KindOf(cmd)].check(&Decoder{}, cmd)
+	return kinds[KindOf(cmd)].check(d, cmd)
 }
 
 func (k Kind) String() string {

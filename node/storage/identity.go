@@ -27,6 +27,8 @@ type Identity struct {
 	// RestoreEpoch is when the cluster was last restored or recovered, in Unix seconds; 0: never. A member with an
 	// earlier epoch has data from before that restore.
 	RestoreEpoch holdfast.RestoreEpoch `json:"restore_epoch,omitempty"`
+	// Version is the cluster version: see package upgrade. 0: upgrade.Unrecorded.
+	Version uint8 `json:"version,omitempty"`
 	// Left: an operator has removed the node from the cluster.
 	Left bool `json:"left,omitempty"`
 	// Stores lists the shards with a store on this node. If one of them is missing later, that is an error.

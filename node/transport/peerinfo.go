@@ -29,6 +29,9 @@ type PeerInfo struct {
 	Left          bool                  `json:"left,omitempty"`     // an operator has removed it from the cluster
 	RestoreEpoch  holdfast.RestoreEpoch `json:"restore_epoch,omitempty"`
 	KeysMissing   bool                  `json:"keys_missing,omitempty"` // it has not copied all keys to personal data since it was started
+
+	ClusterVersion    uint8 `json:"cluster_version,omitempty"`     // see package upgrade
+	ClusterVersionMax uint8 `json:"cluster_version_max,omitempty"` // the newest that its build knows
 }
 
 // peerInfoBytesMax limits the answer. 64 addresses with long names take about half of it.

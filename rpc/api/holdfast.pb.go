@@ -3863,23 +3863,26 @@ func (*StatusRequest) Descriptor() ([]byte, []int) {
 }
 
 type StatusResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
-	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
-	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
-	Version       string                 `protobuf:"bytes,4,opt,name=version,proto3" json:"version,omitempty"`
-	UptimeMs      int64                  `protobuf:"varint,5,opt,name=uptime_ms,json=uptimeMs,proto3" json:"uptime_ms,omitempty"`
-	Ready         bool                   `protobuf:"varint,6,opt,name=ready,proto3" json:"ready,omitempty"`
-	WallMs        int64                  `protobuf:"varint,7,opt,name=wall_ms,json=wallMs,proto3" json:"wall_ms,omitempty"`
-	Shards        []*ShardStatus         `protobuf:"bytes,8,rep,name=shards,proto3" json:"shards,omitempty"`
-	Members       []*Member              `protobuf:"bytes,9,rep,name=members,proto3" json:"members,omitempty"`
-	DiskFreeBytes uint64                 `protobuf:"varint,10,opt,name=disk_free_bytes,json=diskFreeBytes,proto3" json:"disk_free_bytes,omitempty"`
-	DiskLow       bool                   `protobuf:"varint,11,opt,name=disk_low,json=diskLow,proto3" json:"disk_low,omitempty"`
-	Waiting       string                 `protobuf:"bytes,12,opt,name=waiting,proto3" json:"waiting,omitempty"`                                  // what the member waits for, while it has no cluster
-	LastAppendUs  int64                  `protobuf:"varint,13,opt,name=last_append_us,json=lastAppendUs,proto3" json:"last_append_us,omitempty"` // duration of the last write to a log, or of the current one so far
-	ZoneData      string                 `protobuf:"bytes,14,opt,name=zone_data,json=zoneData,proto3" json:"zone_data,omitempty"`                // release of the time zone data, such as 2026f
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Cluster           string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Id                string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	Name              string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	Version           string                 `protobuf:"bytes,4,opt,name=version,proto3" json:"version,omitempty"`
+	UptimeMs          int64                  `protobuf:"varint,5,opt,name=uptime_ms,json=uptimeMs,proto3" json:"uptime_ms,omitempty"`
+	Ready             bool                   `protobuf:"varint,6,opt,name=ready,proto3" json:"ready,omitempty"`
+	WallMs            int64                  `protobuf:"varint,7,opt,name=wall_ms,json=wallMs,proto3" json:"wall_ms,omitempty"`
+	Shards            []*ShardStatus         `protobuf:"bytes,8,rep,name=shards,proto3" json:"shards,omitempty"`
+	Members           []*Member              `protobuf:"bytes,9,rep,name=members,proto3" json:"members,omitempty"`
+	DiskFreeBytes     uint64                 `protobuf:"varint,10,opt,name=disk_free_bytes,json=diskFreeBytes,proto3" json:"disk_free_bytes,omitempty"`
+	DiskLow           bool                   `protobuf:"varint,11,opt,name=disk_low,json=diskLow,proto3" json:"disk_low,omitempty"`
+	Waiting           string                 `protobuf:"bytes,12,opt,name=waiting,proto3" json:"waiting,omitempty"`                                                 // what the member waits for, while it has no cluster
+	LastAppendUs      int64                  `protobuf:"varint,13,opt,name=last_append_us,json=lastAppendUs,proto3" json:"last_append_us,omitempty"`                // duration of the last write to a log, or of the current one so far
+	ZoneData          string                 `protobuf:"bytes,14,opt,name=zone_data,json=zoneData,proto3" json:"zone_data,omitempty"`                               // release of the time zone data, such as 2026f
+	ClusterVersion    uint32                 `protobuf:"varint,70,opt,name=cluster_version,json=clusterVersion,proto3" json:"cluster_version,omitempty"`            // see docs/upgrades.md; 0 means 2
+	ClusterVersionMax uint32                 `protobuf:"varint,71,opt,name=cluster_version_max,json=clusterVersionMax,proto3" json:"cluster_version_max,omitempty"` // the newest that this member knows; 0 means 2
+	AdminAddress      string                 `protobuf:"bytes,72,opt,name=admin_address,json=adminAddress,proto3" json:"admin_address,omitempty"`                   // of the port for monitoring; empty: none
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *StatusResponse) Reset() {
@@ -4010,6 +4013,27 @@ func (x *StatusResponse) GetZoneData() string {
 	return ""
 }
 
+func (x *StatusResponse) GetClusterVersion() uint32 {
+	if x != nil {
+		return x.ClusterVersion
+	}
+	return 0
+}
+
+func (x *StatusResponse) GetClusterVersionMax() uint32 {
+	if x != nil {
+		return x.ClusterVersionMax
+	}
+	return 0
+}
+
+func (x *StatusResponse) GetAdminAddress() string {
+	if x != nil {
+		return x.AdminAddress
+	}
+	return ""
+}
+
 type ShardStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Shard uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
@@ -4035,6 +4059,9 @@ type ShardStatus struct {
 	Snapshotting   bool     `protobuf:"varint,20,opt,name=snapshotting,proto3" json:"snapshotting,omitempty"` // a snapshot is being written, or the log shortened behind it
 	// Only from the leader: the voters, itself included, that receive its log and have caught up.
 	HealthyVoters []string `protobuf:"bytes,21,rep,name=healthy_voters,json=healthyVoters,proto3" json:"healthy_voters,omitempty"`
+	Answered      uint64   `protobuf:"varint,70,opt,name=answered,proto3" json:"answered,omitempty"`                               // commands that this member has answered as the leader since start
+	Refused       uint64   `protobuf:"varint,71,opt,name=refused,proto3" json:"refused,omitempty"`                                 // those of them with another outcome than ok
+	CommitTimeUs  int64    `protobuf:"varint,72,opt,name=commit_time_us,json=commitTimeUs,proto3" json:"commit_time_us,omitempty"` // the sum of their times from the queue to the answer
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4214,6 +4241,27 @@ func (x *ShardStatus) GetHealthyVoters() []string {
 		return x.HealthyVoters
 	}
 	return nil
+}
+
+func (x *ShardStatus) GetAnswered() uint64 {
+	if x != nil {
+		return x.Answered
+	}
+	return 0
+}
+
+func (x *ShardStatus) GetRefused() uint64 {
+	if x != nil {
+		return x.Refused
+	}
+	return 0
+}
+
+func (x *ShardStatus) GetCommitTimeUs() int64 {
+	if x != nil {
+		return x.CommitTimeUs
+	}
+	return 0
 }
 
 type UsersRequest struct {
@@ -4756,6 +4804,78 @@ func (*DrainResponse) Descriptor() ([]byte, []int) {
 	return file_holdfast_proto_rawDescGZIP(), []int{60}
 }
 
+type FinalizeUpgradeRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FinalizeUpgradeRequest) Reset() {
+	*x = FinalizeUpgradeRequest{}
+	mi := &file_holdfast_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FinalizeUpgradeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FinalizeUpgradeRequest) ProtoMessage() {}
+
+func (x *FinalizeUpgradeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FinalizeUpgradeRequest.ProtoReflect.Descriptor instead.
+func (*FinalizeUpgradeRequest) Descriptor() ([]byte, []int) {
+	return file_holdfast_proto_rawDescGZIP(), []int{61}
+}
+
+type FinalizeUpgradeResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FinalizeUpgradeResponse) Reset() {
+	*x = FinalizeUpgradeResponse{}
+	mi := &file_holdfast_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FinalizeUpgradeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FinalizeUpgradeResponse) ProtoMessage() {}
+
+func (x *FinalizeUpgradeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FinalizeUpgradeResponse.ProtoReflect.Descriptor instead.
+func (*FinalizeUpgradeResponse) Descriptor() ([]byte, []int) {
+	return file_holdfast_proto_rawDescGZIP(), []int{62}
+}
+
 type LeaveRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -4764,7 +4884,7 @@ type LeaveRequest struct {
 
 func (x *LeaveRequest) Reset() {
 	*x = LeaveRequest{}
-	mi := &file_holdfast_proto_msgTypes[61]
+	mi := &file_holdfast_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4776,7 +4896,7 @@ func (x *LeaveRequest) String() string {
 func (*LeaveRequest) ProtoMessage() {}
 
 func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[61]
+	mi := &file_holdfast_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4789,7 +4909,7 @@ func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveRequest.ProtoReflect.Descriptor instead.
 func (*LeaveRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{61}
+	return file_holdfast_proto_rawDescGZIP(), []int{63}
 }
 
 type LeaveResponse struct {
@@ -4800,7 +4920,7 @@ type LeaveResponse struct {
 
 func (x *LeaveResponse) Reset() {
 	*x = LeaveResponse{}
-	mi := &file_holdfast_proto_msgTypes[62]
+	mi := &file_holdfast_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4812,7 +4932,7 @@ func (x *LeaveResponse) String() string {
 func (*LeaveResponse) ProtoMessage() {}
 
 func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[62]
+	mi := &file_holdfast_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4825,7 +4945,7 @@ func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveResponse.ProtoReflect.Descriptor instead.
 func (*LeaveResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{62}
+	return file_holdfast_proto_rawDescGZIP(), []int{64}
 }
 
 type TransferRequest struct {
@@ -4838,7 +4958,7 @@ type TransferRequest struct {
 
 func (x *TransferRequest) Reset() {
 	*x = TransferRequest{}
-	mi := &file_holdfast_proto_msgTypes[63]
+	mi := &file_holdfast_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4850,7 +4970,7 @@ func (x *TransferRequest) String() string {
 func (*TransferRequest) ProtoMessage() {}
 
 func (x *TransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[63]
+	mi := &file_holdfast_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4863,7 +4983,7 @@ func (x *TransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferRequest.ProtoReflect.Descriptor instead.
 func (*TransferRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{63}
+	return file_holdfast_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *TransferRequest) GetShard() uint32 {
@@ -4888,7 +5008,7 @@ type TransferResponse struct {
 
 func (x *TransferResponse) Reset() {
 	*x = TransferResponse{}
-	mi := &file_holdfast_proto_msgTypes[64]
+	mi := &file_holdfast_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4900,7 +5020,7 @@ func (x *TransferResponse) String() string {
 func (*TransferResponse) ProtoMessage() {}
 
 func (x *TransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[64]
+	mi := &file_holdfast_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4913,7 +5033,7 @@ func (x *TransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferResponse.ProtoReflect.Descriptor instead.
 func (*TransferResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{64}
+	return file_holdfast_proto_rawDescGZIP(), []int{66}
 }
 
 type LeaseRequest struct {
@@ -4933,7 +5053,7 @@ type LeaseRequest struct {
 
 func (x *LeaseRequest) Reset() {
 	*x = LeaseRequest{}
-	mi := &file_holdfast_proto_msgTypes[65]
+	mi := &file_holdfast_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4945,7 +5065,7 @@ func (x *LeaseRequest) String() string {
 func (*LeaseRequest) ProtoMessage() {}
 
 func (x *LeaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[65]
+	mi := &file_holdfast_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4958,7 +5078,7 @@ func (x *LeaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRequest.ProtoReflect.Descriptor instead.
 func (*LeaseRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{65}
+	return file_holdfast_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *LeaseRequest) GetShard() uint32 {
@@ -5037,7 +5157,7 @@ type LeaseResponse struct {
 
 func (x *LeaseResponse) Reset() {
 	*x = LeaseResponse{}
-	mi := &file_holdfast_proto_msgTypes[66]
+	mi := &file_holdfast_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5049,7 +5169,7 @@ func (x *LeaseResponse) String() string {
 func (*LeaseResponse) ProtoMessage() {}
 
 func (x *LeaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[66]
+	mi := &file_holdfast_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5062,7 +5182,7 @@ func (x *LeaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseResponse.ProtoReflect.Descriptor instead.
 func (*LeaseResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{66}
+	return file_holdfast_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *LeaseResponse) GetLogPosition() *LogPosition {
@@ -5128,7 +5248,7 @@ type Effect struct {
 
 func (x *Effect) Reset() {
 	*x = Effect{}
-	mi := &file_holdfast_proto_msgTypes[67]
+	mi := &file_holdfast_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5140,7 +5260,7 @@ func (x *Effect) String() string {
 func (*Effect) ProtoMessage() {}
 
 func (x *Effect) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[67]
+	mi := &file_holdfast_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5153,7 +5273,7 @@ func (x *Effect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Effect.ProtoReflect.Descriptor instead.
 func (*Effect) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{67}
+	return file_holdfast_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Effect) GetId() uint64 {
@@ -5311,7 +5431,7 @@ type GrantRequest struct {
 
 func (x *GrantRequest) Reset() {
 	*x = GrantRequest{}
-	mi := &file_holdfast_proto_msgTypes[68]
+	mi := &file_holdfast_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5323,7 +5443,7 @@ func (x *GrantRequest) String() string {
 func (*GrantRequest) ProtoMessage() {}
 
 func (x *GrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[68]
+	mi := &file_holdfast_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5336,7 +5456,7 @@ func (x *GrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantRequest.ProtoReflect.Descriptor instead.
 func (*GrantRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{68}
+	return file_holdfast_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *GrantRequest) GetAccount() string {
@@ -5399,7 +5519,7 @@ type GrantResponse struct {
 
 func (x *GrantResponse) Reset() {
 	*x = GrantResponse{}
-	mi := &file_holdfast_proto_msgTypes[69]
+	mi := &file_holdfast_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5411,7 +5531,7 @@ func (x *GrantResponse) String() string {
 func (*GrantResponse) ProtoMessage() {}
 
 func (x *GrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[69]
+	mi := &file_holdfast_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5424,7 +5544,7 @@ func (x *GrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantResponse.ProtoReflect.Descriptor instead.
 func (*GrantResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{69}
+	return file_holdfast_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *GrantResponse) GetGranted() []uint32 {
@@ -5460,7 +5580,7 @@ type EffectsRequest struct {
 
 func (x *EffectsRequest) Reset() {
 	*x = EffectsRequest{}
-	mi := &file_holdfast_proto_msgTypes[70]
+	mi := &file_holdfast_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5472,7 +5592,7 @@ func (x *EffectsRequest) String() string {
 func (*EffectsRequest) ProtoMessage() {}
 
 func (x *EffectsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[70]
+	mi := &file_holdfast_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5485,7 +5605,7 @@ func (x *EffectsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EffectsRequest.ProtoReflect.Descriptor instead.
 func (*EffectsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{70}
+	return file_holdfast_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *EffectsRequest) GetShard() uint32 {
@@ -5527,7 +5647,7 @@ type EffectsResponse struct {
 
 func (x *EffectsResponse) Reset() {
 	*x = EffectsResponse{}
-	mi := &file_holdfast_proto_msgTypes[71]
+	mi := &file_holdfast_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5539,7 +5659,7 @@ func (x *EffectsResponse) String() string {
 func (*EffectsResponse) ProtoMessage() {}
 
 func (x *EffectsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[71]
+	mi := &file_holdfast_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5552,7 +5672,7 @@ func (x *EffectsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EffectsResponse.ProtoReflect.Descriptor instead.
 func (*EffectsResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{71}
+	return file_holdfast_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *EffectsResponse) GetLogPosition() *LogPosition {
@@ -5587,7 +5707,7 @@ type PaymentsRequest struct {
 
 func (x *PaymentsRequest) Reset() {
 	*x = PaymentsRequest{}
-	mi := &file_holdfast_proto_msgTypes[72]
+	mi := &file_holdfast_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5599,7 +5719,7 @@ func (x *PaymentsRequest) String() string {
 func (*PaymentsRequest) ProtoMessage() {}
 
 func (x *PaymentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[72]
+	mi := &file_holdfast_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5612,7 +5732,7 @@ func (x *PaymentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentsRequest.ProtoReflect.Descriptor instead.
 func (*PaymentsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{72}
+	return file_holdfast_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *PaymentsRequest) GetShard() uint32 {
@@ -5651,7 +5771,7 @@ type PaymentPage struct {
 
 func (x *PaymentPage) Reset() {
 	*x = PaymentPage{}
-	mi := &file_holdfast_proto_msgTypes[73]
+	mi := &file_holdfast_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5663,7 +5783,7 @@ func (x *PaymentPage) String() string {
 func (*PaymentPage) ProtoMessage() {}
 
 func (x *PaymentPage) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[73]
+	mi := &file_holdfast_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5676,7 +5796,7 @@ func (x *PaymentPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentPage.ProtoReflect.Descriptor instead.
 func (*PaymentPage) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{73}
+	return file_holdfast_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *PaymentPage) GetLogPosition() *LogPosition {
@@ -5757,7 +5877,7 @@ type Payment struct {
 
 func (x *Payment) Reset() {
 	*x = Payment{}
-	mi := &file_holdfast_proto_msgTypes[74]
+	mi := &file_holdfast_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5769,7 +5889,7 @@ func (x *Payment) String() string {
 func (*Payment) ProtoMessage() {}
 
 func (x *Payment) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[74]
+	mi := &file_holdfast_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5782,7 +5902,7 @@ func (x *Payment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Payment.ProtoReflect.Descriptor instead.
 func (*Payment) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{74}
+	return file_holdfast_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Payment) GetHold() []byte {
@@ -5946,7 +6066,7 @@ type Ledger struct {
 
 func (x *Ledger) Reset() {
 	*x = Ledger{}
-	mi := &file_holdfast_proto_msgTypes[75]
+	mi := &file_holdfast_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5958,7 +6078,7 @@ func (x *Ledger) String() string {
 func (*Ledger) ProtoMessage() {}
 
 func (x *Ledger) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[75]
+	mi := &file_holdfast_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5971,7 +6091,7 @@ func (x *Ledger) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ledger.ProtoReflect.Descriptor instead.
 func (*Ledger) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{75}
+	return file_holdfast_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Ledger) GetCurrency() string {
@@ -6064,7 +6184,7 @@ type QuoteRequest struct {
 
 func (x *QuoteRequest) Reset() {
 	*x = QuoteRequest{}
-	mi := &file_holdfast_proto_msgTypes[76]
+	mi := &file_holdfast_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6076,7 +6196,7 @@ func (x *QuoteRequest) String() string {
 func (*QuoteRequest) ProtoMessage() {}
 
 func (x *QuoteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[76]
+	mi := &file_holdfast_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6089,7 +6209,7 @@ func (x *QuoteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteRequest.ProtoReflect.Descriptor instead.
 func (*QuoteRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{76}
+	return file_holdfast_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *QuoteRequest) GetShard() uint32 {
@@ -6146,7 +6266,7 @@ type QuoteResponse struct {
 
 func (x *QuoteResponse) Reset() {
 	*x = QuoteResponse{}
-	mi := &file_holdfast_proto_msgTypes[77]
+	mi := &file_holdfast_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6158,7 +6278,7 @@ func (x *QuoteResponse) String() string {
 func (*QuoteResponse) ProtoMessage() {}
 
 func (x *QuoteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[77]
+	mi := &file_holdfast_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6171,7 +6291,7 @@ func (x *QuoteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteResponse.ProtoReflect.Descriptor instead.
 func (*QuoteResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{77}
+	return file_holdfast_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *QuoteResponse) GetLogPosition() *LogPosition {
@@ -6261,7 +6381,7 @@ type LineItem struct {
 
 func (x *LineItem) Reset() {
 	*x = LineItem{}
-	mi := &file_holdfast_proto_msgTypes[78]
+	mi := &file_holdfast_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6273,7 +6393,7 @@ func (x *LineItem) String() string {
 func (*LineItem) ProtoMessage() {}
 
 func (x *LineItem) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[78]
+	mi := &file_holdfast_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6286,7 +6406,7 @@ func (x *LineItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LineItem.ProtoReflect.Descriptor instead.
 func (*LineItem) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{78}
+	return file_holdfast_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *LineItem) GetKind() uint32 {
@@ -6636,7 +6756,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x0eleader_address\x18\x03 \x01(\tR\rleaderAddress\x12\x12\n" +
 	"\x04term\x18\x04 \x01(\x04R\x04term\x12\x19\n" +
 	"\bclock_us\x18\x05 \x01(\x04R\aclockUs\"\x0f\n" +
-	"\rStatusRequest\"\xb5\x03\n" +
+	"\rStatusRequest\"\xb3\x04\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
@@ -6652,7 +6772,10 @@ const file_holdfast_proto_rawDesc = "" +
 	"\bdisk_low\x18\v \x01(\bR\adiskLow\x12\x18\n" +
 	"\awaiting\x18\f \x01(\tR\awaiting\x12$\n" +
 	"\x0elast_append_us\x18\r \x01(\x03R\flastAppendUs\x12\x1b\n" +
-	"\tzone_data\x18\x0e \x01(\tR\bzoneData\"\xf6\x04\n" +
+	"\tzone_data\x18\x0e \x01(\tR\bzoneData\x12'\n" +
+	"\x0fcluster_version\x18F \x01(\rR\x0eclusterVersion\x12.\n" +
+	"\x13cluster_version_max\x18G \x01(\rR\x11clusterVersionMax\x12#\n" +
+	"\radmin_address\x18H \x01(\tR\fadminAddress\"\xd2\x05\n" +
 	"\vShardStatus\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x16\n" +
@@ -6678,7 +6801,10 @@ const file_holdfast_proto_rawDesc = "" +
 	"\aentries\x18\x12 \x01(\x04R\aentries\x12\x1a\n" +
 	"\bcommands\x18\x13 \x01(\x04R\bcommands\x12\"\n" +
 	"\fsnapshotting\x18\x14 \x01(\bR\fsnapshotting\x12%\n" +
-	"\x0ehealthy_voters\x18\x15 \x03(\tR\rhealthyVoters\"F\n" +
+	"\x0ehealthy_voters\x18\x15 \x03(\tR\rhealthyVoters\x12\x1a\n" +
+	"\banswered\x18F \x01(\x04R\banswered\x12\x18\n" +
+	"\arefused\x18G \x01(\x04R\arefused\x12$\n" +
+	"\x0ecommit_time_us\x18H \x01(\x03R\fcommitTimeUs\"F\n" +
 	"\fUsersRequest\x12\"\n" +
 	"\forganization\x18\x01 \x01(\tR\forganization\x12\x12\n" +
 	"\x04mail\x18\x02 \x01(\tR\x04mail\"8\n" +
@@ -6708,7 +6834,9 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x14ChangeMemberResponse\" \n" +
 	"\fDrainRequest\x12\x10\n" +
 	"\x03end\x18\x01 \x01(\bR\x03end\"\x0f\n" +
-	"\rDrainResponse\"\x0e\n" +
+	"\rDrainResponse\"\x18\n" +
+	"\x16FinalizeUpgradeRequest\"\x19\n" +
+	"\x17FinalizeUpgradeResponse\"\x0e\n" +
 	"\fLeaveRequest\"\x0f\n" +
 	"\rLeaveResponse\"7\n" +
 	"\x0fTransferRequest\x12\x14\n" +
@@ -6873,14 +7001,15 @@ const file_holdfast_proto_rawDesc = "" +
 	"\aVisitor\x12\x1b.holdfast.v1.VisitorRequest\x1a\x19.holdfast.v1.QueueVisitor\x12K\n" +
 	"\n" +
 	"DrawRecord\x12\x1e.holdfast.v1.DrawRecordRequest\x1a\x1b.holdfast.v1.DrawRecordPart0\x01\x12;\n" +
-	"\x04Keys\x12\x18.holdfast.v1.KeysRequest\x1a\x19.holdfast.v1.KeysResponse2\xf1\x04\n" +
+	"\x04Keys\x12\x18.holdfast.v1.KeysRequest\x1a\x19.holdfast.v1.KeysResponse2\xcf\x05\n" +
 	"\aCluster\x12A\n" +
 	"\x06Routes\x12\x1a.holdfast.v1.RoutesRequest\x1a\x1b.holdfast.v1.RoutesResponse\x12A\n" +
 	"\x06Status\x12\x1a.holdfast.v1.StatusRequest\x1a\x1b.holdfast.v1.StatusResponse\x12A\n" +
 	"\x06Digest\x12\x1a.holdfast.v1.DigestRequest\x1a\x1b.holdfast.v1.DigestResponse\x12>\n" +
 	"\x05Users\x12\x19.holdfast.v1.UsersRequest\x1a\x1a.holdfast.v1.UsersResponse\x12S\n" +
 	"\fChangeMember\x12 .holdfast.v1.ChangeMemberRequest\x1a!.holdfast.v1.ChangeMemberResponse\x12>\n" +
-	"\x05Drain\x12\x19.holdfast.v1.DrainRequest\x1a\x1a.holdfast.v1.DrainResponse\x12>\n" +
+	"\x05Drain\x12\x19.holdfast.v1.DrainRequest\x1a\x1a.holdfast.v1.DrainResponse\x12\\\n" +
+	"\x0fFinalizeUpgrade\x12#.holdfast.v1.FinalizeUpgradeRequest\x1a$.holdfast.v1.FinalizeUpgradeResponse\x12>\n" +
 	"\x05Leave\x12\x19.holdfast.v1.LeaveRequest\x1a\x1a.holdfast.v1.LeaveResponse\x12?\n" +
 	"\x06Backup\x12\x1a.holdfast.v1.BackupRequest\x1a\x17.holdfast.v1.BackupPart0\x01\x12G\n" +
 	"\bTransfer\x12\x1c.holdfast.v1.TransferRequest\x1a\x1d.holdfast.v1.TransferResponse2\xd8\x02\n" +
@@ -6905,88 +7034,90 @@ func file_holdfast_proto_rawDescGZIP() []byte {
 }
 
 var file_holdfast_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_holdfast_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
+var file_holdfast_proto_msgTypes = make([]protoimpl.MessageInfo, 81)
 var file_holdfast_proto_goTypes = []any{
-	(Consistency)(0),             // 0: holdfast.v1.Consistency
-	(*Batch)(nil),                // 1: holdfast.v1.Batch
-	(*BatchResult)(nil),          // 2: holdfast.v1.BatchResult
-	(*Failure)(nil),              // 3: holdfast.v1.Failure
-	(*LogPosition)(nil),          // 4: holdfast.v1.LogPosition
-	(*ListEventsRequest)(nil),    // 5: holdfast.v1.ListEventsRequest
-	(*ListEventsResponse)(nil),   // 6: holdfast.v1.ListEventsResponse
-	(*EventSummary)(nil),         // 7: holdfast.v1.EventSummary
-	(*GetEventRequest)(nil),      // 8: holdfast.v1.GetEventRequest
-	(*Event)(nil),                // 9: holdfast.v1.Event
-	(*PictureContent)(nil),       // 10: holdfast.v1.PictureContent
-	(*PaymentAccount)(nil),       // 11: holdfast.v1.PaymentAccount
-	(*Counts)(nil),               // 12: holdfast.v1.Counts
-	(*SeatsRequest)(nil),         // 13: holdfast.v1.SeatsRequest
-	(*SeatMap)(nil),              // 14: holdfast.v1.SeatMap
-	(*GetHoldRequest)(nil),       // 15: holdfast.v1.GetHoldRequest
-	(*Hold)(nil),                 // 16: holdfast.v1.Hold
-	(*SeatPrice)(nil),            // 17: holdfast.v1.SeatPrice
-	(*GetOrderRequest)(nil),      // 18: holdfast.v1.GetOrderRequest
-	(*Order)(nil),                // 19: holdfast.v1.Order
-	(*FailedRefund)(nil),         // 20: holdfast.v1.FailedRefund
-	(*ManualRefund)(nil),         // 21: holdfast.v1.ManualRefund
-	(*OrdersRequest)(nil),        // 22: holdfast.v1.OrdersRequest
-	(*OrderPage)(nil),            // 23: holdfast.v1.OrderPage
-	(*CodesRequest)(nil),         // 24: holdfast.v1.CodesRequest
-	(*CodePage)(nil),             // 25: holdfast.v1.CodePage
-	(*Code)(nil),                 // 26: holdfast.v1.Code
-	(*AuditRequest)(nil),         // 27: holdfast.v1.AuditRequest
-	(*AuditPage)(nil),            // 28: holdfast.v1.AuditPage
-	(*AuditRecord)(nil),          // 29: holdfast.v1.AuditRecord
-	(*WatchRequest)(nil),         // 30: holdfast.v1.WatchRequest
-	(*Changes)(nil),              // 31: holdfast.v1.Changes
-	(*QueueSummary)(nil),         // 32: holdfast.v1.QueueSummary
-	(*GetQueueRequest)(nil),      // 33: holdfast.v1.GetQueueRequest
-	(*QueueState)(nil),           // 34: holdfast.v1.QueueState
-	(*QueueEntryRequest)(nil),    // 35: holdfast.v1.QueueEntryRequest
-	(*QueueEntry)(nil),           // 36: holdfast.v1.QueueEntry
-	(*VisitorRequest)(nil),       // 37: holdfast.v1.VisitorRequest
-	(*QueueVisitor)(nil),         // 38: holdfast.v1.QueueVisitor
-	(*DrawRecordRequest)(nil),    // 39: holdfast.v1.DrawRecordRequest
-	(*DrawRecordPart)(nil),       // 40: holdfast.v1.DrawRecordPart
-	(*KeysRequest)(nil),          // 41: holdfast.v1.KeysRequest
-	(*KeysResponse)(nil),         // 42: holdfast.v1.KeysResponse
-	(*Key)(nil),                  // 43: holdfast.v1.Key
-	(*RoutesRequest)(nil),        // 44: holdfast.v1.RoutesRequest
-	(*RoutesResponse)(nil),       // 45: holdfast.v1.RoutesResponse
-	(*Member)(nil),               // 46: holdfast.v1.Member
-	(*Route)(nil),                // 47: holdfast.v1.Route
-	(*StatusRequest)(nil),        // 48: holdfast.v1.StatusRequest
-	(*StatusResponse)(nil),       // 49: holdfast.v1.StatusResponse
-	(*ShardStatus)(nil),          // 50: holdfast.v1.ShardStatus
-	(*UsersRequest)(nil),         // 51: holdfast.v1.UsersRequest
-	(*UsersResponse)(nil),        // 52: holdfast.v1.UsersResponse
-	(*User)(nil),                 // 53: holdfast.v1.User
-	(*DigestRequest)(nil),        // 54: holdfast.v1.DigestRequest
-	(*DigestResponse)(nil),       // 55: holdfast.v1.DigestResponse
-	(*BackupRequest)(nil),        // 56: holdfast.v1.BackupRequest
-	(*BackupPart)(nil),           // 57: holdfast.v1.BackupPart
-	(*ChangeMemberRequest)(nil),  // 58: holdfast.v1.ChangeMemberRequest
-	(*ChangeMemberResponse)(nil), // 59: holdfast.v1.ChangeMemberResponse
-	(*DrainRequest)(nil),         // 60: holdfast.v1.DrainRequest
-	(*DrainResponse)(nil),        // 61: holdfast.v1.DrainResponse
-	(*LeaveRequest)(nil),         // 62: holdfast.v1.LeaveRequest
-	(*LeaveResponse)(nil),        // 63: holdfast.v1.LeaveResponse
-	(*TransferRequest)(nil),      // 64: holdfast.v1.TransferRequest
-	(*TransferResponse)(nil),     // 65: holdfast.v1.TransferResponse
-	(*LeaseRequest)(nil),         // 66: holdfast.v1.LeaseRequest
-	(*LeaseResponse)(nil),        // 67: holdfast.v1.LeaseResponse
-	(*Effect)(nil),               // 68: holdfast.v1.Effect
-	(*GrantRequest)(nil),         // 69: holdfast.v1.GrantRequest
-	(*GrantResponse)(nil),        // 70: holdfast.v1.GrantResponse
-	(*EffectsRequest)(nil),       // 71: holdfast.v1.EffectsRequest
-	(*EffectsResponse)(nil),      // 72: holdfast.v1.EffectsResponse
-	(*PaymentsRequest)(nil),      // 73: holdfast.v1.PaymentsRequest
-	(*PaymentPage)(nil),          // 74: holdfast.v1.PaymentPage
-	(*Payment)(nil),              // 75: holdfast.v1.Payment
-	(*Ledger)(nil),               // 76: holdfast.v1.Ledger
-	(*QuoteRequest)(nil),         // 77: holdfast.v1.QuoteRequest
-	(*QuoteResponse)(nil),        // 78: holdfast.v1.QuoteResponse
-	(*LineItem)(nil),             // 79: holdfast.v1.LineItem
+	(Consistency)(0),                // 0: holdfast.v1.Consistency
+	(*Batch)(nil),                   // 1: holdfast.v1.Batch
+	(*BatchResult)(nil),             // 2: holdfast.v1.BatchResult
+	(*Failure)(nil),                 // 3: holdfast.v1.Failure
+	(*LogPosition)(nil),             // 4: holdfast.v1.LogPosition
+	(*ListEventsRequest)(nil),       // 5: holdfast.v1.ListEventsRequest
+	(*ListEventsResponse)(nil),      // 6: holdfast.v1.ListEventsResponse
+	(*EventSummary)(nil),            // 7: holdfast.v1.EventSummary
+	(*GetEventRequest)(nil),         // 8: holdfast.v1.GetEventRequest
+	(*Event)(nil),                   // 9: holdfast.v1.Event
+	(*PictureContent)(nil),          // 10: holdfast.v1.PictureContent
+	(*PaymentAccount)(nil),          // 11: holdfast.v1.PaymentAccount
+	(*Counts)(nil),                  // 12: holdfast.v1.Counts
+	(*SeatsRequest)(nil),            // 13: holdfast.v1.SeatsRequest
+	(*SeatMap)(nil),                 // 14: holdfast.v1.SeatMap
+	(*GetHoldRequest)(nil),          // 15: holdfast.v1.GetHoldRequest
+	(*Hold)(nil),                    // 16: holdfast.v1.Hold
+	(*SeatPrice)(nil),               // 17: holdfast.v1.SeatPrice
+	(*GetOrderRequest)(nil),         // 18: holdfast.v1.GetOrderRequest
+	(*Order)(nil),                   // 19: holdfast.v1.Order
+	(*FailedRefund)(nil),            // 20: holdfast.v1.FailedRefund
+	(*ManualRefund)(nil),            // 21: holdfast.v1.ManualRefund
+	(*OrdersRequest)(nil),           // 22: holdfast.v1.OrdersRequest
+	(*OrderPage)(nil),               // 23: holdfast.v1.OrderPage
+	(*CodesRequest)(nil),            // 24: holdfast.v1.CodesRequest
+	(*CodePage)(nil),                // 25: holdfast.v1.CodePage
+	(*Code)(nil),                    // 26: holdfast.v1.Code
+	(*AuditRequest)(nil),            // 27: holdfast.v1.AuditRequest
+	(*AuditPage)(nil),               // 28: holdfast.v1.AuditPage
+	(*AuditRecord)(nil),             // 29: holdfast.v1.AuditRecord
+	(*WatchRequest)(nil),            // 30: holdfast.v1.WatchRequest
+	(*Changes)(nil),                 // 31: holdfast.v1.Changes
+	(*QueueSummary)(nil),            // 32: holdfast.v1.QueueSummary
+	(*GetQueueRequest)(nil),         // 33: holdfast.v1.GetQueueRequest
+	(*QueueState)(nil),              // 34: holdfast.v1.QueueState
+	(*QueueEntryRequest)(nil),       // 35: holdfast.v1.QueueEntryRequest
+	(*QueueEntry)(nil),              // 36: holdfast.v1.QueueEntry
+	(*VisitorRequest)(nil),          // 37: holdfast.v1.VisitorRequest
+	(*QueueVisitor)(nil),            // 38: holdfast.v1.QueueVisitor
+	(*DrawRecordRequest)(nil),       // 39: holdfast.v1.DrawRecordRequest
+	(*DrawRecordPart)(nil),          // 40: holdfast.v1.DrawRecordPart
+	(*KeysRequest)(nil),             // 41: holdfast.v1.KeysRequest
+	(*KeysResponse)(nil),            // 42: holdfast.v1.KeysResponse
+	(*Key)(nil),                     // 43: holdfast.v1.Key
+	(*RoutesRequest)(nil),           // 44: holdfast.v1.RoutesRequest
+	(*RoutesResponse)(nil),          // 45: holdfast.v1.RoutesResponse
+	(*Member)(nil),                  // 46: holdfast.v1.Member
+	(*Route)(nil),                   // 47: holdfast.v1.Route
+	(*StatusRequest)(nil),           // 48: holdfast.v1.StatusRequest
+	(*StatusResponse)(nil),          // 49: holdfast.v1.StatusResponse
+	(*ShardStatus)(nil),             // 50: holdfast.v1.ShardStatus
+	(*UsersRequest)(nil),            // 51: holdfast.v1.UsersRequest
+	(*UsersResponse)(nil),           // 52: holdfast.v1.UsersResponse
+	(*User)(nil),                    // 53: holdfast.v1.User
+	(*DigestRequest)(nil),           // 54: holdfast.v1.DigestRequest
+	(*DigestResponse)(nil),          // 55: holdfast.v1.DigestResponse
+	(*BackupRequest)(nil),           // 56: holdfast.v1.BackupRequest
+	(*BackupPart)(nil),              // 57: holdfast.v1.BackupPart
+	(*ChangeMemberRequest)(nil),     // 58: holdfast.v1.ChangeMemberRequest
+	(*ChangeMemberResponse)(nil),    // 59: holdfast.v1.ChangeMemberResponse
+	(*DrainRequest)(nil),            // 60: holdfast.v1.DrainRequest
+	(*DrainResponse)(nil),           // 61: holdfast.v1.DrainResponse
+	(*FinalizeUpgradeRequest)(nil),  // 62: holdfast.v1.FinalizeUpgradeRequest
+	(*FinalizeUpgradeResponse)(nil), // 63: holdfast.v1.FinalizeUpgradeResponse
+	(*LeaveRequest)(nil),            // 64: holdfast.v1.LeaveRequest
+	(*LeaveResponse)(nil),           // 65: holdfast.v1.LeaveResponse
+	(*TransferRequest)(nil),         // 66: holdfast.v1.TransferRequest
+	(*TransferResponse)(nil),        // 67: holdfast.v1.TransferResponse
+	(*LeaseRequest)(nil),            // 68: holdfast.v1.LeaseRequest
+	(*LeaseResponse)(nil),           // 69: holdfast.v1.LeaseResponse
+	(*Effect)(nil),                  // 70: holdfast.v1.Effect
+	(*GrantRequest)(nil),            // 71: holdfast.v1.GrantRequest
+	(*GrantResponse)(nil),           // 72: holdfast.v1.GrantResponse
+	(*EffectsRequest)(nil),          // 73: holdfast.v1.EffectsRequest
+	(*EffectsResponse)(nil),         // 74: holdfast.v1.EffectsResponse
+	(*PaymentsRequest)(nil),         // 75: holdfast.v1.PaymentsRequest
+	(*PaymentPage)(nil),             // 76: holdfast.v1.PaymentPage
+	(*Payment)(nil),                 // 77: holdfast.v1.Payment
+	(*Ledger)(nil),                  // 78: holdfast.v1.Ledger
+	(*QuoteRequest)(nil),            // 79: holdfast.v1.QuoteRequest
+	(*QuoteResponse)(nil),           // 80: holdfast.v1.QuoteResponse
+	(*LineItem)(nil),                // 81: holdfast.v1.LineItem
 }
 var file_holdfast_proto_depIdxs = []int32{
 	3,  // 0: holdfast.v1.BatchResult.failure:type_name -> holdfast.v1.Failure
@@ -7007,7 +7138,7 @@ var file_holdfast_proto_depIdxs = []int32{
 	17, // 15: holdfast.v1.Hold.prices:type_name -> holdfast.v1.SeatPrice
 	0,  // 16: holdfast.v1.GetOrderRequest.consistency:type_name -> holdfast.v1.Consistency
 	4,  // 17: holdfast.v1.Order.log_position:type_name -> holdfast.v1.LogPosition
-	79, // 18: holdfast.v1.Order.line_items:type_name -> holdfast.v1.LineItem
+	81, // 18: holdfast.v1.Order.line_items:type_name -> holdfast.v1.LineItem
 	20, // 19: holdfast.v1.Order.failed_refunds:type_name -> holdfast.v1.FailedRefund
 	21, // 20: holdfast.v1.Order.manual_refunds:type_name -> holdfast.v1.ManualRefund
 	17, // 21: holdfast.v1.Order.prices:type_name -> holdfast.v1.SeatPrice
@@ -7038,17 +7169,17 @@ var file_holdfast_proto_depIdxs = []int32{
 	46, // 46: holdfast.v1.StatusResponse.members:type_name -> holdfast.v1.Member
 	53, // 47: holdfast.v1.UsersResponse.users:type_name -> holdfast.v1.User
 	4,  // 48: holdfast.v1.LeaseResponse.log_position:type_name -> holdfast.v1.LogPosition
-	68, // 49: holdfast.v1.LeaseResponse.effects:type_name -> holdfast.v1.Effect
+	70, // 49: holdfast.v1.LeaseResponse.effects:type_name -> holdfast.v1.Effect
 	0,  // 50: holdfast.v1.EffectsRequest.consistency:type_name -> holdfast.v1.Consistency
 	4,  // 51: holdfast.v1.EffectsResponse.log_position:type_name -> holdfast.v1.LogPosition
-	68, // 52: holdfast.v1.EffectsResponse.effects:type_name -> holdfast.v1.Effect
+	70, // 52: holdfast.v1.EffectsResponse.effects:type_name -> holdfast.v1.Effect
 	0,  // 53: holdfast.v1.PaymentsRequest.consistency:type_name -> holdfast.v1.Consistency
 	4,  // 54: holdfast.v1.PaymentPage.log_position:type_name -> holdfast.v1.LogPosition
-	76, // 55: holdfast.v1.PaymentPage.ledger:type_name -> holdfast.v1.Ledger
-	75, // 56: holdfast.v1.PaymentPage.payments:type_name -> holdfast.v1.Payment
+	78, // 55: holdfast.v1.PaymentPage.ledger:type_name -> holdfast.v1.Ledger
+	77, // 56: holdfast.v1.PaymentPage.payments:type_name -> holdfast.v1.Payment
 	0,  // 57: holdfast.v1.QuoteRequest.consistency:type_name -> holdfast.v1.Consistency
 	4,  // 58: holdfast.v1.QuoteResponse.log_position:type_name -> holdfast.v1.LogPosition
-	79, // 59: holdfast.v1.QuoteResponse.line_items:type_name -> holdfast.v1.LineItem
+	81, // 59: holdfast.v1.QuoteResponse.line_items:type_name -> holdfast.v1.LineItem
 	1,  // 60: holdfast.v1.Claims.Submit:input_type -> holdfast.v1.Batch
 	1,  // 61: holdfast.v1.Claims.Stream:input_type -> holdfast.v1.Batch
 	5,  // 62: holdfast.v1.Events.List:input_type -> holdfast.v1.ListEventsRequest
@@ -7072,47 +7203,49 @@ var file_holdfast_proto_depIdxs = []int32{
 	51, // 80: holdfast.v1.Cluster.Users:input_type -> holdfast.v1.UsersRequest
 	58, // 81: holdfast.v1.Cluster.ChangeMember:input_type -> holdfast.v1.ChangeMemberRequest
 	60, // 82: holdfast.v1.Cluster.Drain:input_type -> holdfast.v1.DrainRequest
-	62, // 83: holdfast.v1.Cluster.Leave:input_type -> holdfast.v1.LeaveRequest
-	56, // 84: holdfast.v1.Cluster.Backup:input_type -> holdfast.v1.BackupRequest
-	64, // 85: holdfast.v1.Cluster.Transfer:input_type -> holdfast.v1.TransferRequest
-	66, // 86: holdfast.v1.Settlement.Lease:input_type -> holdfast.v1.LeaseRequest
-	69, // 87: holdfast.v1.Settlement.Grant:input_type -> holdfast.v1.GrantRequest
-	71, // 88: holdfast.v1.Settlement.Effects:input_type -> holdfast.v1.EffectsRequest
-	73, // 89: holdfast.v1.Settlement.Payments:input_type -> holdfast.v1.PaymentsRequest
-	77, // 90: holdfast.v1.Settlement.Quote:input_type -> holdfast.v1.QuoteRequest
-	2,  // 91: holdfast.v1.Claims.Submit:output_type -> holdfast.v1.BatchResult
-	2,  // 92: holdfast.v1.Claims.Stream:output_type -> holdfast.v1.BatchResult
-	6,  // 93: holdfast.v1.Events.List:output_type -> holdfast.v1.ListEventsResponse
-	9,  // 94: holdfast.v1.Events.Get:output_type -> holdfast.v1.Event
-	10, // 95: holdfast.v1.Events.Picture:output_type -> holdfast.v1.PictureContent
-	14, // 96: holdfast.v1.Events.Seats:output_type -> holdfast.v1.SeatMap
-	16, // 97: holdfast.v1.Events.GetHold:output_type -> holdfast.v1.Hold
-	19, // 98: holdfast.v1.Events.GetOrder:output_type -> holdfast.v1.Order
-	23, // 99: holdfast.v1.Events.Orders:output_type -> holdfast.v1.OrderPage
-	25, // 100: holdfast.v1.Events.Codes:output_type -> holdfast.v1.CodePage
-	28, // 101: holdfast.v1.Events.Audit:output_type -> holdfast.v1.AuditPage
-	31, // 102: holdfast.v1.Events.Watch:output_type -> holdfast.v1.Changes
-	34, // 103: holdfast.v1.Queue.Get:output_type -> holdfast.v1.QueueState
-	36, // 104: holdfast.v1.Queue.Entry:output_type -> holdfast.v1.QueueEntry
-	38, // 105: holdfast.v1.Queue.Visitor:output_type -> holdfast.v1.QueueVisitor
-	40, // 106: holdfast.v1.Queue.DrawRecord:output_type -> holdfast.v1.DrawRecordPart
-	42, // 107: holdfast.v1.Queue.Keys:output_type -> holdfast.v1.KeysResponse
-	45, // 108: holdfast.v1.Cluster.Routes:output_type -> holdfast.v1.RoutesResponse
-	49, // 109: holdfast.v1.Cluster.Status:output_type -> holdfast.v1.StatusResponse
-	55, // 110: holdfast.v1.Cluster.Digest:output_type -> holdfast.v1.DigestResponse
-	52, // 111: holdfast.v1.Cluster.Users:output_type -> holdfast.v1.UsersResponse
-	59, // 112: holdfast.v1.Cluster.ChangeMember:output_type -> holdfast.v1.ChangeMemberResponse
-	61, // 113: holdfast.v1.Cluster.Drain:output_type -> holdfast.v1.DrainResponse
-	63, // 114: holdfast.v1.Cluster.Leave:output_type -> holdfast.v1.LeaveResponse
-	57, // 115: holdfast.v1.Cluster.Backup:output_type -> holdfast.v1.BackupPart
-	65, // 116: holdfast.v1.Cluster.Transfer:output_type -> holdfast.v1.TransferResponse
-	67, // 117: holdfast.v1.Settlement.Lease:output_type -> holdfast.v1.LeaseResponse
-	70, // 118: holdfast.v1.Settlement.Grant:output_type -> holdfast.v1.GrantResponse
-	72, // 119: holdfast.v1.Settlement.Effects:output_type -> holdfast.v1.EffectsResponse
-	74, // 120: holdfast.v1.Settlement.Payments:output_type -> holdfast.v1.PaymentPage
-	78, // 121: holdfast.v1.Settlement.Quote:output_type -> holdfast.v1.QuoteResponse
-	91, // [91:122] is the sub-list for method output_type
-	60, // [60:91] is the sub-list for method input_type
+	62, // 83: holdfast.v1.Cluster.FinalizeUpgrade:input_type -> holdfast.v1.FinalizeUpgradeRequest
+	64, // 84: holdfast.v1.Cluster.Leave:input_type -> holdfast.v1.LeaveRequest
+	56, // 85: holdfast.v1.Cluster.Backup:input_type -> holdfast.v1.BackupRequest
+	66, // 86: holdfast.v1.Cluster.Transfer:input_type -> holdfast.v1.TransferRequest
+	68, // 87: holdfast.v1.Settlement.Lease:input_type -> holdfast.v1.LeaseRequest
+	71, // 88: holdfast.v1.Settlement.Grant:input_type -> holdfast.v1.GrantRequest
+	73, // 89: holdfast.v1.Settlement.Effects:input_type -> holdfast.v1.EffectsRequest
+	75, // 90: holdfast.v1.Settlement.Payments:input_type -> holdfast.v1.PaymentsRequest
+	79, // 91: holdfast.v1.Settlement.Quote:input_type -> holdfast.v1.QuoteRequest
+	2,  // 92: holdfast.v1.Claims.Submit:output_type -> holdfast.v1.BatchResult
+	2,  // 93: holdfast.v1.Claims.Stream:output_type -> holdfast.v1.BatchResult
+	6,  // 94: holdfast.v1.Events.List:output_type -> holdfast.v1.ListEventsResponse
+	9,  // 95: holdfast.v1.Events.Get:output_type -> holdfast.v1.Event
+	10, // 96: holdfast.v1.Events.Picture:output_type -> holdfast.v1.PictureContent
+	14, // 97: holdfast.v1.Events.Seats:output_type -> holdfast.v1.SeatMap
+	16, // 98: holdfast.v1.Events.GetHold:output_type -> holdfast.v1.Hold
+	19, // 99: holdfast.v1.Events.GetOrder:output_type -> holdfast.v1.Order
+	23, // 100: holdfast.v1.Events.Orders:output_type -> holdfast.v1.OrderPage
+	25, // 101: holdfast.v1.Events.Codes:output_type -> holdfast.v1.CodePage
+	28, // 102: holdfast.v1.Events.Audit:output_type -> holdfast.v1.AuditPage
+	31, // 103: holdfast.v1.Events.Watch:output_type -> holdfast.v1.Changes
+	34, // 104: holdfast.v1.Queue.Get:output_type -> holdfast.v1.QueueState
+	36, // 105: holdfast.v1.Queue.Entry:output_type -> holdfast.v1.QueueEntry
+	38, // 106: holdfast.v1.Queue.Visitor:output_type -> holdfast.v1.QueueVisitor
+	40, // 107: holdfast.v1.Queue.DrawRecord:output_type -> holdfast.v1.DrawRecordPart
+	42, // 108: holdfast.v1.Queue.Keys:output_type -> holdfast.v1.KeysResponse
+	45, // 109: holdfast.v1.Cluster.Routes:output_type -> holdfast.v1.RoutesResponse
+	49, // 110: holdfast.v1.Cluster.Status:output_type -> holdfast.v1.StatusResponse
+	55, // 111: holdfast.v1.Cluster.Digest:output_type -> holdfast.v1.DigestResponse
+	52, // 112: holdfast.v1.Cluster.Users:output_type -> holdfast.v1.UsersResponse
+	59, // 113: holdfast.v1.Cluster.ChangeMember:output_type -> holdfast.v1.ChangeMemberResponse
+	61, // 114: holdfast.v1.Cluster.Drain:output_type -> holdfast.v1.DrainResponse
+	63, // 115: holdfast.v1.Cluster.FinalizeUpgrade:output_type -> holdfast.v1.FinalizeUpgradeResponse
+	65, // 116: holdfast.v1.Cluster.Leave:output_type -> holdfast.v1.LeaveResponse
+	57, // 117: holdfast.v1.Cluster.Backup:output_type -> holdfast.v1.BackupPart
+	67, // 118: holdfast.v1.Cluster.Transfer:output_type -> holdfast.v1.TransferResponse
+	69, // 119: holdfast.v1.Settlement.Lease:output_type -> holdfast.v1.LeaseResponse
+	72, // 120: holdfast.v1.Settlement.Grant:output_type -> holdfast.v1.GrantResponse
+	74, // 121: holdfast.v1.Settlement.Effects:output_type -> holdfast.v1.EffectsResponse
+	76, // 122: holdfast.v1.Settlement.Payments:output_type -> holdfast.v1.PaymentPage
+	80, // 123: holdfast.v1.Settlement.Quote:output_type -> holdfast.v1.QuoteResponse
+	92, // [92:124] is the sub-list for method output_type
+	60, // [60:92] is the sub-list for method input_type
 	60, // [60:60] is the sub-list for extension type_name
 	60, // [60:60] is the sub-list for extension extendee
 	0,  // [0:60] is the sub-list for field type_name
@@ -7129,7 +7262,7 @@ func file_holdfast_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_proto_rawDesc), len(file_holdfast_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   79,
+			NumMessages:   81,
 			NumExtensions: 0,
 			NumServices:   5,
 		},

@@ -919,15 +919,16 @@ var Queue_ServiceDesc = grpc.ServiceDesc{
 }
 
 const (
-	Cluster_Routes_FullMethodName       = "/holdfast.v1.Cluster/Routes"
-	Cluster_Status_FullMethodName       = "/holdfast.v1.Cluster/Status"
-	Cluster_Digest_FullMethodName       = "/holdfast.v1.Cluster/Digest"
-	Cluster_Users_FullMethodName        = "/holdfast.v1.Cluster/Users"
-	Cluster_ChangeMember_FullMethodName = "/holdfast.v1.Cluster/ChangeMember"
-	Cluster_Drain_FullMethodName        = "/holdfast.v1.Cluster/Drain"
-	Cluster_Leave_FullMethodName        = "/holdfast.v1.Cluster/Leave"
-	Cluster_Backup_FullMethodName       = "/holdfast.v1.Cluster/Backup"
-	Cluster_Transfer_FullMethodName     = "/holdfast.v1.Cluster/Transfer"
+	Cluster_Routes_FullMethodName          = "/holdfast.v1.Cluster/Routes"
+	Cluster_Status_FullMethodName          = "/holdfast.v1.Cluster/Status"
+	Cluster_Digest_FullMethodName          = "/holdfast.v1.Cluster/Digest"
+	Cluster_Users_FullMethodName           = "/holdfast.v1.Cluster/Users"
+	Cluster_ChangeMember_FullMethodName    = "/holdfast.v1.Cluster/ChangeMember"
+	Cluster_Drain_FullMethodName           = "/holdfast.v1.Cluster/Drain"
+	Cluster_FinalizeUpgrade_FullMethodName = "/holdfast.v1.Cluster/FinalizeUpgrade"
+	Cluster_Leave_FullMethodName           = "/holdfast.v1.Cluster/Leave"
+	Cluster_Backup_FullMethodName          = "/holdfast.v1.Cluster/Backup"
+	Cluster_Transfer_FullMethodName        = "/holdfast.v1.Cluster/Transfer"
 )
 
 // ClusterClient is the client API for Cluster service.
@@ -948,6 +949,8 @@ type ClusterClient interface {
 	ChangeMember(ctx context.Context, in *ChangeMemberRequest, opts ...grpc.CallOption) (*ChangeMemberResponse, error)
 	// Drain makes this member transfer its leadership away, and keeps it away.
 	Drain(ctx context.Context, in *DrainRequest, opts ...grpc.CallOption) (*DrainResponse, error)
+	// FinalizeUpgrade raises the cluster version to the newest that this member knows, if all members know it.
+	FinalizeUpgrade(ctx context.Context, in *FinalizeUpgradeRequest, opts ...grpc.CallOption) (*FinalizeUpgradeResponse, error)
 	// Leave makes this member stay out of the cluster after its removal.
 	Leave(ctx context.Context, in *LeaveRequest, opts ...grpc.CallOption) (*LeaveResponse, error)
 	// Backup returns this member's archive of a shard as a tar file, once the member has applied the entry at index.
@@ -1024,6 +1027,16 @@ func (c *clusterClient) Drain(ctx context.Context, in *DrainRequest, opts ...grp
 	return out, nil
 }
 
+func (c *clusterClient) FinalizeUpgrade(ctx context.Context, in *FinalizeUpgradeRequest, opts ...grpc.CallOption) (*FinalizeUpgradeResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(FinalizeUpgradeResponse)
+	err := c.cc.Invoke(ctx, Cluster_FinalizeUpgrade_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *clusterClient) Leave(ctx context.Context, in *LeaveRequest, opts ...grpc.CallOption) (*LeaveResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(LeaveResponse)
@@ -1081,6 +1094,8 @@ type ClusterServer interface {
 	ChangeMember(context.Context, *ChangeMemberRequest) (*ChangeMemberResponse, error)
 	// Drain makes this member transfer its leadership away, and keeps it away.
 	Drain(context.Context, *DrainRequest) (*DrainResponse, error)
+	// FinalizeUpgrade raises the cluster version to the newest that this member knows, if all members know it.
+	FinalizeUpgrade(context.Context, *FinalizeUpgradeRequest) (*FinalizeUpgradeResponse, error)
 	// Leave makes this member stay out of the cluster after its removal.
 	Leave(context.Context, *LeaveRequest) (*LeaveResponse, error)
 	// Backup returns this member's archive of a shard as a tar file, once the member has applied the entry at index.
@@ -1114,6 +1129,9 @@ func (UnimplementedClusterServer) ChangeMember(context.Context, *ChangeMemberReq
 }
 func (UnimplementedClusterServer) Drain(context.Context, *DrainRequest) (*DrainResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Drain not implemented")
+}
+func (UnimplementedClusterServer) FinalizeUpgrade(context.Context, *FinalizeUpgradeRequest) (*FinalizeUpgradeResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method FinalizeUpgrade not implemented")
 }
 func (UnimplementedClusterServer) Leave(context.Context, *LeaveRequest) (*LeaveResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Leave not implemented")
@@ -1253,6 +1271,24 @@ func _Cluster_Drain_Handler(srv interface{}, ctx context.Context, dec func(inter
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Cluster_FinalizeUpgrade_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(FinalizeUpgradeRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ClusterServer).FinalizeUpgrade(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Cluster_FinalizeUpgrade_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ClusterServer).FinalizeUpgrade(ctx, req.(*FinalizeUpgradeRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Cluster_Leave_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(LeaveRequest)
 	if err := dec(in); err != nil {
@@ -1330,6 +1366,10 @@ var Cluster_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Drain",
 			Handler:    _Cluster_Drain_Handler,
+		},
+		{
+			MethodName: "FinalizeUpgrade",
+			Handler:    _Cluster_FinalizeUpgrade_Handler,
 		},
 		{
 			MethodName: "Leave",

@@ -1,0 +1,100 @@
+package upgrade
+
+import (
+	_ "embed"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+)
+
+// previousText has one line for each type that commands of version Previous use: its name, and then the fields of a
+// struct or the values of an enumeration. Everything else is new, so a new command or field needs no marker.
+//
+//go:embed previous.txt
+var previousText string
+
+var previous = parseSchema(previousText)
+
+// schema says which commands a version knows. It uses reflection, but only while an upgrade is not finalized.
+type schema struct {
+	members map[string][]string // by the name of the type
+	checks  sync.Map            // reflect.Type to check
+}
+
+// check reports whether a version knows a value. nil: it knows all values of the type.
+type check func(reflect.Value) bool
+
+func parseSchema(text string) *schema {
+	s := &schema{members: map[string][]string{}}
+	for line := range strings.Lines(text) {
+		if words := strings.Fields(line); len(words) > 0 {
+			s.members[words[0]] = words[1:]
+		}
+	}
+	return s
+}
+
+// knows reports whether all enumerations in a command, its kind included, have known values, and all unknown fields are
+// empty.
+func (s *schema) knows(cmd any) bool {
+	v := reflect.ValueOf(cmd)
+	c, ok := s.checks.Load(v.Type())
+	if !ok {
+		c, _ = s.checks.LoadOrStore(v.Type(), s.compile(v.Type()))
+	}
+	return c.(check) == nil || c.(check)(v)
+}
+
+func (s *schema) compile(t reflect.Type) check {
+	switch t.Kind() {
+	case reflect.Struct:
+		return s.compileStruct(t)
+	case reflect.Pointer:
+		if elem := s.compile(t.Elem()); elem != nil {
+			return func(v reflect.Value) bool { return v.IsNil() || elem(v.Elem()) }
+		}
+	case reflect.Slice, reflect.Array:
+		if elem := s.compile(t.Elem()); elem != nil {
+			return func(v reflect.Value) bool {
+				for i := range v.Len() {
+					if !elem(v.Index(i)) {
+						return false
+					}
+				}
+				return true
+			}
+		}
+	case reflect.Uint8:
+		if values, ok := s.members[t.String()]; ok {
+			var known [256]bool
+			for i := range known {
+				known[i] = i == 0 || slices.Contains(values, strconv.Itoa(i))
+			}
+			return func(v reflect.Value) bool { return known[v.Uint()] }
+		}
+	}
+	return nil
+}
+
+func (s *schema) compileStruct(t reflect.Type) check {
+	fields := make([]check, t.NumField())
+	for i := range fields {
+		fields[i] = isEmpty
+		if f := t.Field(i); slices.Contains(s.members[t.String()], f.Name) {
+			fields[i] = s.compile(f.Type)
+		}
+	}
+	return func(v reflect.Value) bool {
+		for i, known := range fields {
+			if known != nil && !known(v.Field(i)) {
+				return false
+			}
+		}
+		return true
+	}
+}
+
+// isEmpty also accepts slices without elements, because decoders reuse them.
+func isEmpty(v reflect.Value) bool { return v.IsZero() || v.Kind() == reflect.Slice && v.Len() == 0 }

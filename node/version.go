@@ -1,0 +1,103 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/node/storage"
+	"github.com/holdfast-db/holdfast/node/upgrade"
+)
+
+// The cluster version: see package upgrade. A member learns it from its data folder, its peers and the log.
+
+// loadVersion reads the cluster version of the data folder, and refuses a folder that this build cannot use.
+func (n *Node) loadVersion() error {
+	id := n.storage.Identity()
+	v := cmp.Or(id.Version, upgrade.Unrecorded)
+	if id.Cluster != "" && (v < upgrade.Previous || v > n.versionMax) {
+		return fmt.Errorf("the data folder has cluster version %d, but this build knows only %d to %d; nothing was changed: "+
+			"see docs/upgrades.md", v, upgrade.Previous, n.versionMax)
+	}
+	n.version.Raise(v)
+	return nil
+}
+
+// followVersion is the goroutine that adopts a higher cluster version of a peer, and saves the version.
+func (n *Node) followVersion(ctx context.Context) {
+	for sleep(ctx, n.cfg.Timing.PeerPoll, nil) == nil {
+		own := n.storage.Identity()
+		for _, peer := range n.peers.All() {
+			if peer.Cluster == own.Cluster && peer.RestoreEpoch == own.RestoreEpoch && peer.ClusterVersion <= n.versionMax {
+				n.version.Raise(peer.ClusterVersion)
+			}
+		}
+		if err := n.saveVersion(n.version.Get()); err != nil {
+			n.diskFailed(err)
+			return
+		}
+	}
+}
+
+func (n *Node) saveVersion(v uint8) error {
+	if v <= cmp.Or(n.storage.Identity().Version, upgrade.Unrecorded) {
+		return nil
+	}
+	if err := n.storage.Save(func(id *storage.Identity) { id.Version = max(id.Version, v) }); err != nil {
+		return err
+	}
+	n.version.Raise(v)
+	n.log.Info("the cluster version was raised: earlier builds cannot use this data any more", "version", v)
+	return nil
+}
+
+// FinalizeUpgrade raises the cluster version to the newest that this build knows; the other members follow within a
+// second. It cannot be undone. It fails with holdfast.Invalid unless every voter and learner of every shard answers and
+// knows that version. Repeating it is no error.
+func (n *Node) FinalizeUpgrade() error {
+	if n.version.Get() == n.versionMax {
+		return nil
+	}
+	if !n.Ready() { // its lists of members may be outdated
+		return &holdfast.Error{Kind: holdfast.Unavailable, Message: "a shard has no leader; nothing was changed"}
+	}
+	for _, s := range n.shards() {
+		g, err := n.group(s.id)
+		if err != nil {
+			return err
+		}
+		for _, server := range g.servers() {
+			peer, _ := n.peers.ByID(server.ID)
+			if !peer.Reachable(n.cfg.Timing.PeerPoll) {
+				return invalid("members", "%s does not answer; nothing was changed: start it or remove it", server.ID)
+			}
+			if peer.ClusterVersionMax < n.versionMax {
+				return invalid("members", "%s does not know cluster version %d; nothing was changed: upgrade it", server.ID, n.versionMax)
+			}
+		}
+	}
+	return n.saveVersion(n.versionMax)
+}
+
+// withholdNewCommands keeps the commands that are newer than the cluster version out of the log. Their outcome is
+// holdfast.UpgradePending.
+func (g *group) withholdNewCommands(b *Batch) error {
+	allowed, withheld, err := upgrade.Withhold(b.Commands)
+	if len(withheld) == 0 {
+		return err
+	}
+	done := b.Done
+	b.Commands, b.Done = allowed, func(r Reply) {
+		if r.Err == nil {
+			var err error
+			// This leader may have learned of the upgrade late. Then an earlier leader may have executed the commands.
+			if r.Results, err = upgrade.Refuse(r.Results, withheld); err != nil || g.clusterVersion.Get() == upgrade.Latest {
+				r = Reply{Err: &holdfast.Error{Kind: holdfast.Unknown, Shard: g.shard, Err: err,
+					Message: "the cluster version changed during the request; repeat the request with the same ids"}}
+			}
+		}
+		done(r)
+	}
+	return nil
+}
