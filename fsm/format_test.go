@@ -109,3 +109,15 @@ func aCrowdMuddle(t testing.TB, seed uint64, entries int) *shard {
 	}
 	return s
 }
+
+// A leader that has not heard of an upgrade yet writes the earlier version. Replicas must ignore that, also after a restore.
+func TestRulesNeverGoBack(t *testing.T) {
+	m := New(Config{Shard: newShard(t).m.shard})
+	for i, step := range []struct{ entry, want uint8 }{{2, 2}, {3, 3}, {2, 3}} {
+		m.Apply(uint64(i+1), command.FinishEntry(command.BeginEntryWithRules(nil, step.entry), 0, 0, 0), &command.Output{})
+		if m.Rules() != step.want {
+			t.Errorf("entry %d was decided by rules %d, want %d", i+1, m.Rules(), step.want)
+		}
+		m = restored(t, snapshot(t, m))
+	}
+}

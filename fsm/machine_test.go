@@ -78,6 +78,7 @@ func (s *shard) entry(stepMs uint32, cmds ...command.Command) []command.Result {
 	s.out.Answer = true
 	s.packed = command.FinishEntry(b, stepMs*1000, int64(s.index)*1000, len(cmds))
 	if s.oldRules {
+		s.m.state.rules = 0 // as if the entries that created the event were old too
 		body := s.packed[:len(s.packed)-command.ChecksumBytes]
 		body[2] = 0
 		s.packed = binary.LittleEndian.AppendUint32(body, crc32.Checksum(body, crc32.MakeTable(crc32.Castagnoli)))
