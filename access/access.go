@@ -116,6 +116,9 @@ var methods = map[string]roles{
 	"/holdfast.v1.Persons/Holds":           settlements,
 	"/holdfast.v1.Persons/Find":            settlements,
 	"/holdfast.v1.Persons/Summary":         settlements,
+	"/holdfast.v1.Reports/Sales":           settlements | users&^checkIn,
+	"/holdfast.v1.Reports/Orders":          settlements | users&^checkIn, // personal data only as for Persons/Find
+	"/holdfast.v1.Reports/Keys":            settlements,
 	"/holdfast.v1.Settlement/Lease":        settlements,
 	"/holdfast.v1.Settlement/Grant":        settlements,
 	"/holdfast.v1.Settlement/Effects":      settlements,

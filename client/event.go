@@ -222,6 +222,10 @@ func (c *Client) event(ctx context.Context, event EventRef, opts []ReadOption) (
 	if err != nil {
 		return Event{}, withOp(op, err)
 	}
+	return eventOf(op, event, e)
+}
+
+func eventOf(op string, event EventRef, e *api.Event) (Event, error) {
 	spec, err := command.DecodeSpec(e.GetSpec())
 	if err != nil {
 		return Event{}, &holdfast.Error{Kind: holdfast.Internal, Op: op, Message: "the event's description cannot be decoded", Err: err}

@@ -31,6 +31,7 @@ type Order struct {
 	Refunded                                                  []holdfast.SeatIndex // the refunded part of Seats
 	Prices                                                    []command.SeatPrice  // of Seats, without fees and tax
 	CapturedMinor, OwedMinor, RefundedMinor, ChargedBackMinor int64
+	RemainingMinor                                            int64          // of Amount, after refunds and chargebacks
 	Disputed                                                  bool           // the buyer's bank disputes the payment, and the tickets are suspended
 	Deadline                                                  holdfast.Clock // for OrderUnpaid: until when the buyer can pay again
 	Promo                                                     holdfast.PromoCode
@@ -117,7 +118,8 @@ func orderOf(event EventRef, o *api.Order, logPosition holdfast.LogPosition) Ord
 		SaleKind: command.SaleKind(o.GetSaleKind()), Payment: o.GetPayment(), Attempt: holdfast.Attempt(o.GetAttempt()),
 		SoldAt: time.UnixMilli(o.GetSoldAtMs()), State: holdfast.OrderState(o.GetState()), Refunded: seatsOf(o.GetRefunded()), Prices: pricesOf(o.GetPrices()),
 		CapturedMinor: o.GetCapturedMinor(), OwedMinor: o.GetOwedMinor(), RefundedMinor: o.GetRefundedMinor(), ChargedBackMinor: o.GetChargedBackMinor(),
-		Disputed: o.GetDisputed(), Deadline: holdfast.Clock(o.GetDeadlineUs()), LogPosition: logPosition}
+		RemainingMinor: o.GetRemainingMinor(),
+		Disputed:       o.GetDisputed(), Deadline: holdfast.Clock(o.GetDeadlineUs()), LogPosition: logPosition}
 	if len(order.Prices) < len(order.Seats) { // a server of an earlier version
 		order.Prices = make([]command.SeatPrice, len(order.Seats))
 	}

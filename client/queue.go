@@ -235,12 +235,16 @@ func (c *Client) Queue(ctx context.Context, event EventRef, opts ...ReadOption) 
 	if err != nil {
 		return Queue{}, err
 	}
+	return queueOf(event, l), nil
+}
+
+func queueOf(event EventRef, l *api.QueueState) Queue {
 	queue := Queue{Event: event, QueueSummary: *summaryOf(l.GetSummary()), JoinBatches: l.GetJoinBatches(), OpenedMs: l.GetOpenedMs(), FallbackAtMs: l.GetFallbackAtMs(),
 		Fallback: l.GetFallback(), Rate: l.GetRate(), Target: l.GetTarget(), Busy: float64(l.GetBusyPermille()) / 1000,
 		ProviderPerMinute: l.GetProviderPerMinute(), ShowUp: float64(l.GetShowPermille()) / 1000, UnitsPerHold: float64(l.GetUnitsPerHoldMilli()) / 1000,
 		Pays: float64(l.GetPayPermille()) / 1000, SessionMean: millis(uint64(l.GetSessionMeanMs())), LogPosition: logPositionOf(l.GetLogPosition())}
 	copy(queue.Counts[:], l.GetCounts())
-	return queue, nil
+	return queue
 }
 
 // QueueEntry reads the state of a queue entry. If the proof in q is wrong the error is holdfast.NotFound.

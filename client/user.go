@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"slices"
 
 	"google.golang.org/grpc"
 
@@ -39,4 +40,14 @@ func (c *Client) users(ctx context.Context, q *api.UsersRequest) ([]holdfast.Use
 		users = append(users, holdfast.User{Organization: u.GetOrganization(), Mail: u.GetMail(), Role: holdfast.UserRole(u.GetRole())})
 	}
 	return users, nil
+}
+
+// As returns a new client of the same cluster that acts for a user: members check its calls against the token, and the
+// audit log names the user. c must have a certificate, and no token of its own. The caller closes the new client.
+func (c *Client) As(token string) (*Client, error) {
+	c.routes.mu.Lock()
+	members := slices.Clone(c.routes.members)
+	c.routes.mu.Unlock()
+	return New(members, WithTimeout(c.timeout), func(user *Client) { user.dial = slices.Clone(c.dial) },
+		WithUserToken(func(context.Context) (string, error) { return token, nil }))
 }

@@ -125,6 +125,9 @@ var accessTable = map[string]access{
 	"POST /holdfast.v1.Events/":         everybody(refused(404)),
 	"POST /holdfast.v1.Queue/":          everybody(refused(404)),
 	"POST /holdfast.v1.Cluster/":        everybody(refused(404)),
+	"POST /holdfast.v1.Reports/":        everybody(refused(404)),
+	"GET /dashboard/":                   everybody(refused(401)), // package dashboard tests its routes with each role
+	"POST /dashboard/":                  everybody(refused(405)),
 	"POST /holdfast.v1.Settlement/":     everybody(refused(404)),
 
 	"GET /{$}":       everybody(public(200)),

@@ -3,21 +3,25 @@ package frontend
 import (
 	"context"
 	"net/http"
+	"strings"
+	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
+	"github.com/holdfast-db/holdfast/frontend/apierror"
+	"github.com/holdfast-db/holdfast/frontend/dashboard"
 	"github.com/holdfast-db/holdfast/frontend/staff"
 	"github.com/holdfast-db/holdfast/identity"
 )
 
 // newStaff returns the service that signs in people who work for organizations; nil: they cannot sign in here.
 func (s *Server) newStaff() *staff.Service {
-	if s.cfg.Identity == nil || s.cfg.Identity.Name().Role != identity.Settlement || s.cfg.OIDC == nil && s.cfg.Mail == nil {
+	if s.cfg.Identity != nil && s.cfg.Identity.Name().Role != identity.Settlement {
 		return nil
 	}
 	cfg := staff.Config{Client: s.cfg.Client, Identity: s.cfg.Identity, Now: s.now,
-		Seal: func(purpose string, body []byte) []byte { return s.cookieKeys().Append(body, []byte(purpose), body) },
+		Seal: s.cfg.Secret.seal,
 		Open: func(purpose string, sealed []byte) ([]byte, bool) { return s.cookieKeys().Cut(sealed, purpose) },
 	}
 	if s.cfg.OIDC != nil {
@@ -74,3 +78,38 @@ func (s *Server) forwardToCluster(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 	}
 }
+
+func (s *Secrets) seal(purpose string, body []byte) []byte {
+	return s.keys(forCookies, 0).Append(body, []byte(purpose), body)
+}
+
+// DashboardLink returns an address that signs a user in to the dashboard of the frontend at site, until life is over.
+func (s *Secrets) DashboardLink(site, mail string, life time.Duration) string {
+	signer := staff.Service{Config: staff.Config{Seal: s.seal, Now: time.Now}}
+	return strings.TrimSuffix(site, "/") + dashboard.Path + "/signin/" + signer.Link(mail, life)
+}
+
+// newDashboard returns the organizers' pages; nil on an edge frontend.
+func (s *Server) newDashboard() *dashboard.Dashboard {
+	if s.staff == nil {
+		return nil
+	}
+	return dashboard.New(dashboard.Config{Client: s.cfg.Client, Staff: s.staff, Persons: s.cfg.Persons, Log: s.log,
+		PublicURL: s.cfg.PublicURL, Secure: s.cfg.secure(), LimitMails: s.limitMails, Draining: s.draining.Load,
+		Idle: func(r *http.Request) func() { return s.gate.Suspend(s.address(r)) },
+		Explain: func(err error) *apierror.Error {
+			status, body := httpError(err, 0)
+			return &apierror.Error{Status: status, Code: body.Code, Message: body.Message, Field: body.Field}
+		}})
+}
+
+func (s *Server) serveDashboard(w http.ResponseWriter, r *http.Request) {
+	if s.dashboard == nil {
+		s.fail(w, r, apierror.NotFound("page on an edge frontend: the dashboard is on the settlement frontends"))
+		return
+	}
+	s.dashboard.ServeHTTP(w, r)
+}
+
+// isStaffSignIn reports whether a sign-in at the provider that returns to this address is for the dashboard.
+func (s *Server) isStaffSignIn(to string) bool { return s.dashboard != nil && to == dashboard.Path+"/" }

@@ -23,6 +23,9 @@ type route struct {
 // routes lists everything that is served. openapi.yaml describes the part below /api, and a test compares the two.
 func (s *Server) routes() []route {
 	return slices.Concat(s.apiRoutes(), s.pageRoutes(), s.clusterRoutes(), []route{
+		// Organizers must be able to pause a sale under load, so they are refused as late as buyers.
+		{"GET /dashboard/", overload.Buyer, s.serveDashboard},
+		{"POST /dashboard/", overload.Buyer, s.serveDashboard},
 		{"POST /webhooks/stripe", overload.Internal, s.webhook},
 		{"POST " + checkout.SettlementPath + "{action}", overload.Internal, s.settle},
 		{"GET /livez", overload.Internal, s.livez},
@@ -70,7 +73,7 @@ const clusterPath = "/holdfast.v1."
 
 // clusterRoutes forward the gRPC calls of staff who have signed in.
 func (s *Server) clusterRoutes() (routes []route) {
-	for _, service := range []string{"Claims", "Events", "Queue", "Cluster", "Settlement"} {
+	for _, service := range []string{"Claims", "Events", "Queue", "Cluster", "Settlement", "Reports"} {
 		routes = append(routes, route{"POST " + clusterPath + service + "/", overload.Internal, s.forwardToCluster})
 	}
 	return routes

@@ -35,6 +35,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/frontend/checkout"
+	"github.com/holdfast-db/holdfast/frontend/dashboard"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/frontend/mac"
 	"github.com/holdfast-db/holdfast/frontend/overload"
@@ -62,6 +63,8 @@ type Server struct {
 	staff   *staff.Service // nil: people who work for organizations cannot sign in here
 	finder  orderFinder
 	mails   chan email
+
+	dashboard *dashboard.Dashboard // nil as staff
 
 	http         *http.Server
 	listener     *overload.Listener
@@ -126,6 +129,7 @@ func New(cfg Config) (*Server, error) {
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.signIn, s.finder = signIn{s: s, asking: make(chan struct{}, 1)}, orderFinder{s: s, requests: make(chan findRequest, findQueueMax)}
 	s.staff = s.newStaff()
+	s.dashboard = s.newDashboard()
 	s.events = eventcache.New(s.ctx, &s.wg, eventcache.Config{Client: cfg.Client, Now: s.now, LeaderTimeout: cfg.LeaderTimeout, EventsMax: cfg.eventsMax, Prepare: s.prepareEvent})
 	s.beacons = queue.Beacons{Relays: cfg.DrandRelays, Fetch: cfg.FetchRound, Client: cfg.Client, Events: s.events.List, Log: s.log, Interval: cfg.beaconInterval}
 	s.limit()

@@ -134,7 +134,11 @@ func (i *signIn) begin(w http.ResponseWriter, r *http.Request) {
 	body := strings.Join([]string{state, nonce, verifier, fmt.Sprint(i.s.now().Add(signInLife).Unix()), to}, "\n")
 	cookie := b64.EncodeToString(i.s.cookieKeys().Append([]byte(body), []byte("sign in"), []byte(body)))
 	i.s.setCookie(w, cookieSignIn, cookie, signInLife)
-	http.Redirect(w, r, p.oauth.AuthCodeURL(state, oidc.Nonce(nonce), oauth2.S256ChallengeOption(verifier)), http.StatusSeeOther)
+	oauth := p.oauth
+	if i.s.isStaffSignIn(to) {
+		oauth.Scopes = []string{oidc.ScopeOpenID, "email"}
+	}
+	http.Redirect(w, r, oauth.AuthCodeURL(state, oidc.Nonce(nonce), oauth2.S256ChallengeOption(verifier)), http.StatusSeeOther)
 }
 
 // callback handles the provider's answer.
@@ -150,6 +154,10 @@ func (i *signIn) callback(w http.ResponseWriter, r *http.Request) {
 	}
 	if err != nil {
 		i.s.fail(w, r, err)
+		return
+	}
+	if i.s.isStaffSignIn(to) {
+		i.s.dashboard.SignIn(w, r, address)
 		return
 	}
 	if address != "" {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/sales"
 )
 
 // Reads about money: quotes, payments, effects, and the ledger of an event.
@@ -295,4 +296,77 @@ func (s *state) amountOf(h *holdRecord, payment uint32) int64 {
 		return s.payments.At(payment).Quote.TotalMinor
 	}
 	return h.Amount
+}
+
+// Sales adds up the holds, orders and payments of an event that exists. dayOf names the day of a wall clock time.
+func (c *StateView) Sales(id holdfast.EventID, layout *command.Layout, dayOf func(ms int64) string) *sales.Tally {
+	s := &c.state
+	e := s.events[slices.IndexFunc(s.events, func(e *event) bool { return e.id == id })]
+	t := sales.NewTally(e.spec, layout, e.units.AppendStates(nil), s.wallMs)
+	t.DropOuts, t.QueueHistory = e.activity.DropOuts, e.activity.Samples()
+	for _, h := range s.holds.All() {
+		if h.Event == e.index && h.State != holdfast.HoldSold {
+			t.AddHold(e.unitsOf(h, nil), e.seatPrices(h))
+			if h.Attempt > 0 {
+				t.HoldsPaying++
+			}
+		}
+	}
+	for o := range c.Orders(id) {
+		t.AddOrder(&sales.Order{State: o.State, SoldAtMs: o.SoldAtMs, Seats: o.Seats, Prices: o.Prices,
+			Refunded: o.Refunded, LineItems: o.LineItems, RemainingMinor: o.Remaining}, dayOf(o.SoldAtMs))
+	}
+	l := s.eventLedger(id)
+	t.Balance = sales.Balance{KeptMinor: l.Kept, PendingMinor: l.Owed, ByHandMinor: l.ManuallyRefunded,
+		OutsideMinor: l.Outside, CapturingMinor: l.Capturing, OverdrawnMinor: l.Overdrawn,
+		ProviderMinor: l.Captured - (l.Refunded - l.ManuallyRefunded) - l.ChargedBack}
+	s.countProblems(e, &t.Problems)
+	return t
+}
+
+func (s *state) countProblems(e *event, n *sales.Problems) {
+	const recentMs, slowMs, triesStuck = 30 * 60_000, 2 * 60_000, 4
+	for _, p := range s.payments.All() {
+		switch age := s.wallMs - p.BegunMs; {
+		case p.Event != e.index:
+		case p.Dispute == holdfast.DisputeOpened:
+			n.Disputes++
+		case age > recentMs:
+		case p.Order != 0:
+			n.RecentPaid++
+		case !p.isOpen() || age > slowMs:
+			n.RecentUnpaid++
+		}
+	}
+	for _, x := range s.effects.All() {
+		atBank := x.Kind == holdfast.EffectRefund && x.LatestMs != 0 // its tries are polls
+		switch stuck := x.State == holdfast.EffectDeadLettered || x.Tries >= triesStuck && !atBank; {
+		case x.Event != e.index || !stuck:
+		case x.Kind == holdfast.EffectRefund:
+			n.StuckRefunds++
+		case x.Kind == holdfast.EffectReceipt:
+			n.StuckMails++
+		case x.Kind == holdfast.EffectNotify:
+			n.StuckWebhooks++
+		default:
+			n.StuckPayments++
+		}
+	}
+}
+
+// Persons returns a function that finds the encrypted personal data of a hold or order, or nil. A view has no indexes,
+// so Persons builds one.
+func (c *StateView) Persons() func(holdfast.HoldID) []byte {
+	slots := make(map[holdfast.HoldID]uint32, c.state.persons.Len())
+	for slot, p := range c.state.persons.All() {
+		slots[p.Hold] = slot
+	}
+	return func(hold holdfast.HoldID) []byte {
+		slot, found := slots[hold]
+		if !found {
+			return nil
+		}
+		p := c.state.persons.At(slot)
+		return c.state.readChunks(p.First, int(p.Bytes), nil)
+	}
 }

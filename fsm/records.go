@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 	"github.com/holdfast-db/holdfast/fsm/pictures"
+	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/seating"
 )
 
@@ -408,6 +409,8 @@ type event struct {
 	currentPrices uint16
 
 	units seating.Inventory // states, owners and counters of all units
+
+	activity sales.Activity // for the dashboard; recorded from rules 3 on
 
 	holds, orders uint32 // current numbers; computed
 }

@@ -79,6 +79,7 @@ type OrderView struct {
 	Deadline      holdfast.Clock // of an unpaid order: end of the time to pay again
 	Disputed      bool           // the ticket is suspended because of an open or lost dispute
 	Ledger        Ledger         // of the order's payment; zero if there is none
+	Remaining     int64          // the part of Amount that is neither refunded nor charged back
 	FailedRefunds []FailedRefundView
 	ManualRefunds []ManualRefundView
 }
@@ -182,7 +183,7 @@ func (s *state) order(slot uint32) OrderView {
 	v := OrderView{
 		ID: h.ID.Order(), Event: e.id, Buyer: s.buyers.At(h.Buyer).ID, Seats: e.unitsOf(h, nil), Prices: e.seatPrices(h),
 		Amount: e.money(b.Quote.TotalMinor), SaleKind: o.Kind, Payment: string(o.ref()), Attempt: h.Attempt, SoldAtMs: o.SoldAtMs,
-		State: o.State, LineItems: b.Quote.LineItems(), Promo: b.Promo, Contact: b.Contact, Deadline: h.Deadline,
+		State: o.State, LineItems: b.Quote.LineItems(), Promo: b.Promo, Contact: b.Contact, Deadline: h.Deadline, Remaining: b.Remaining,
 	}
 	for place, unit := range v.Seats {
 		if b.RefundedUnits>>place&1 != 0 {

@@ -41,10 +41,17 @@ func (n *Node) ReadDirectory(ctx context.Context, stale bool, read func(*directo
 
 // StateView returns a view of the state of a shard at one index. The caller must release it.
 func (n *Node) StateView(ctx context.Context, shard holdfast.ShardID, stale bool) (*fsm.StateView, holdfast.LogPosition, error) {
+	return n.ReadWithView(ctx, shard, stale, func(*fsm.Machine) {})
+}
+
+// ReadWithView is Read and StateView at the same index.
+func (n *Node) ReadWithView(ctx context.Context, shard holdfast.ShardID, stale bool,
+	read func(*fsm.Machine)) (*fsm.StateView, holdfast.LogPosition, error) {
 	var c *fsm.StateView
 	at, err := n.read(ctx, shard, stale, (*applier).viewExclusive, func(m machine) bool {
 		seats, ok := m.(salesMachine)
 		if ok {
+			read(seats.Machine)
 			c = seats.StateView()
 		}
 		return ok

@@ -73,6 +73,7 @@ func New(cfg Config) (*Server, error) {
 	api.RegisterClusterServer(s.grpc, &members{Server: s})
 	api.RegisterPersonsServer(s.grpc, &persons{Server: s})
 	api.RegisterSettlementServer(s.grpc, &settlement{Server: s})
+	api.RegisterReportsServer(s.grpc, &reports{Server: s})
 	healthpb.RegisterHealthServer(s.grpc, &health{Server: s})
 	return s, nil
 }

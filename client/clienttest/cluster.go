@@ -113,6 +113,7 @@ func New(tb testing.TB, cfg Config) *Cluster {
 		api.RegisterQueueServer(m.server, &queueService{member: m})
 		api.RegisterClusterServer(m.server, m)
 		api.RegisterPersonsServer(m.server, m.persons)
+		api.RegisterReportsServer(m.server, &reports{member: m})
 		api.RegisterSettlementServer(m.server, m)
 		c.members = append(c.members, m)
 		go func() { _ = m.server.Serve(listener) }()

@@ -158,13 +158,19 @@ func (m *member) List(_ context.Context, q *api.ListEventsRequest) (*api.ListEve
 
 func (m *member) Get(_ context.Context, q *api.GetEventRequest) (*api.Event, error) {
 	return read(m, q.GetShard(), q.GetConsistency(), func(machine *fsm.Machine, logPosition *api.LogPosition) (*api.Event, error) {
-		e, err := convert.FindEvent(machine, holdfast.EventID(q.GetEvent()))
+		e, err := m.event(machine, q)
 		if err != nil {
 			return nil, err
 		}
-		e.PaymentAccounts = m.cluster.shards[q.GetShard()-1].leases.Accounts(time.Since(m.cluster.began))
 		return convert.Event(e, logPosition), nil
 	})
+}
+
+// event reads an event. The cluster's lock is held.
+func (m *member) event(machine *fsm.Machine, q *api.GetEventRequest) (convert.EventView, error) {
+	e, err := convert.FindEvent(machine, holdfast.EventID(q.GetEvent()))
+	e.PaymentAccounts = m.cluster.shards[q.GetShard()-1].leases.Accounts(time.Since(m.cluster.began))
+	return e, err
 }
 
 func (m *member) Picture(_ context.Context, q *api.GetEventRequest) (*api.PictureContent, error) {

@@ -59,24 +59,46 @@ func (s Site) call(ctx context.Context, path string, in, out any) error {
 		return err
 	}
 	q.Header.Set("Content-Type", "application/json")
+	answer, err := s.do("sign in", q)
+	if err != nil {
+		return err
+	}
+	defer answer.Close()
+	if err := json.NewDecoder(io.LimitReader(answer, 1<<20)).Decode(out); err != nil {
+		return &holdfast.Error{Kind: holdfast.Unavailable, Op: "sign in", Message: "the site's answer broke off", Err: err}
+	}
+	return nil
+}
+
+// do sends a request and returns the body of a successful answer.
+func (s Site) do(op string, q *http.Request) (io.ReadCloser, error) {
 	h := http.Client{Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: s.TLS, DisableKeepAlives: true}}
 	r, err := h.Do(q)
 	if err != nil {
-		return &holdfast.Error{Kind: holdfast.Unavailable, Op: "sign in", Message: "the site does not answer", Err: err}
+		return nil, &holdfast.Error{Kind: holdfast.Unavailable, Op: op, Message: "the site does not answer", Err: err}
+	}
+	if r.StatusCode == http.StatusOK {
+		return r.Body, nil
 	}
 	defer r.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(r.Body, 1<<20))
+	var refusal struct{ Error *Error }
+	if json.NewDecoder(io.LimitReader(r.Body, 1<<20)).Decode(&refusal) != nil || refusal.Error == nil {
+		return nil, fmt.Errorf("%s: %s answers %s", op, s.URL, r.Status)
+	}
+	return nil, refusal.Error
+}
+
+// Report downloads a report of the event with this name. file is like tickets.csv or orders.xlsx. The site adds the
+// buyers' names, which only frontends can decrypt. A refusal is an *Error. The caller closes the result; reading it
+// fails if the report is incomplete.
+func (s Site) Report(ctx context.Context, session Session, event, file string) (io.ReadCloser, error) {
+	path := "/dashboard/events/" + url.PathEscape(event) + "/reports/" + url.PathEscape(file)
+	q, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(s.URL, "/")+path, nil)
 	if err != nil {
-		return &holdfast.Error{Kind: holdfast.Unavailable, Op: "sign in", Message: "the site's answer broke off", Err: err}
+		return nil, err
 	}
-	if r.StatusCode != http.StatusOK {
-		var refusal struct{ Error *Error }
-		if json.Unmarshal(text, &refusal) != nil || refusal.Error == nil {
-			return fmt.Errorf("sign in: %s answers %s", s.URL, r.Status)
-		}
-		return refusal.Error
-	}
-	return json.Unmarshal(text, out)
+	q.Header.Set("Authorization", "Bearer "+session.Session)
+	return s.do("report", q)
 }
 
 // Device is a sign-in at the site's sign-in provider. The person opens DirectURL, or enters Code at URL.

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -401,5 +400,3 @@ func fetchLayout(ctx context.Context, c *client.Client, event client.EventRef) *
 	}
 	return e.Layout
 }
-
-var errNoSuchUnit = errors.New("there is no such seat")

@@ -3,14 +3,12 @@ package main
 import (
 	"context"
 	"io"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
-	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
 func (a *app) eventBlock(verb, short string, change func(*client.Client, context.Context, client.EventRef, ...holdfast.SeatIndex) error) *cobra.Command {
@@ -59,37 +57,8 @@ func (o blockOutput) Table(w io.Writer) {
 
 // parseSeats finds seats by SECTION/ROW/SEAT, and all seats of a row by SECTION/ROW.
 func parseSeats(cmd *cobra.Command, e *client.Event, texts []string) (seats []holdfast.SeatIndex, err error) {
-	for _, text := range texts {
-		if strings.Count(text, "/") == 1 {
-			if row := rowSeats(e, text); len(row) > 0 {
-				seats = append(seats, row...)
-				continue
-			}
-		}
-		seat, err := parseSeat(e, text)
-		if err != nil {
-			return nil, console.Usage(cmd, "seat %v", err)
-		}
-		seats = append(seats, seat)
+	if seats, err = e.Layout.FindSeats(texts...); err != nil {
+		return nil, console.Usage(cmd, "seat %v", err)
 	}
 	return seats, nil
-}
-
-// rowSeats returns the seats of the row SECTION/ROW; nil if there is no such row.
-func rowSeats(e *client.Event, name string) (seats []holdfast.SeatIndex) {
-	section, label, _ := strings.Cut(name, "/")
-	for s := range e.Spec.Sections {
-		for r := range e.Spec.Sections[s].Rows {
-			row := &e.Spec.Sections[s].Rows[r]
-			if e.Spec.Sections[s].Name != section || row.Label != label {
-				continue
-			}
-			for at := range uint32(row.Seats) {
-				if seat, ok := e.Layout.Unit(command.SeatLocation{Section: holdfast.SectionIndex(s), Row: r, Seat: at}); ok {
-					seats = append(seats, seat)
-				}
-			}
-		}
-	}
-	return seats
 }

@@ -3,9 +3,7 @@ package main
 import (
 	"crypto/rand"
 	"crypto/sha256"
-	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -89,7 +87,7 @@ func (f *selectionFlags) selections(cmd *cobra.Command, e *client.Event) (wants 
 	if len(f.seats) > 0 {
 		want := command.SeatSelection{Kind: command.SelectSeats}
 		for _, text := range f.seats {
-			seat, err := parseSeat(e, text)
+			seat, err := e.Layout.FindSeat(text)
 			if err != nil {
 				return nil, 0, console.Usage(cmd, "--seat: %v", err)
 			}
@@ -127,31 +125,6 @@ func findName(cmd *cobra.Command, noun, name string, n int, at func(int) string)
 		}
 	}
 	return 0, console.Usage(cmd, "the event has no %s %q%s", noun, name, suggest.DidYouMean(name, names))
-}
-
-// parseSeat finds a seat by SECTION/ROW/SEAT.
-func parseSeat(e *client.Event, text string) (holdfast.SeatIndex, error) {
-	section, rest, ok1 := strings.Cut(text, "/")
-	label, number, ok2 := strings.Cut(rest, "/")
-	if !ok1 || !ok2 {
-		return 0, fmt.Errorf("%q is not a seat like 101/A/12", text)
-	}
-	for s := range e.Spec.Sections {
-		sec := &e.Spec.Sections[s]
-		if sec.Name != section {
-			continue
-		}
-		for r := range sec.Rows {
-			at, ok := sec.Rows[r].FindSeat(number)
-			if !ok || sec.Rows[r].Label != label {
-				continue
-			}
-			if seat, ok := e.Layout.Unit(command.SeatLocation{Section: holdfast.SectionIndex(s), Row: r, Seat: at}); ok {
-				return seat, nil
-			}
-		}
-	}
-	return 0, fmt.Errorf("%q: %w", text, errNoSuchUnit)
 }
 
 // commandFlag adds --command-id, which repeats a command whose outcome is unknown.
@@ -270,7 +243,7 @@ the hold change.`,
 			}
 			q := client.PriceTypesRequest{CommandID: commandID, Event: e.EventRef, Buyer: parseBuyer(buyer), Hold: hold}
 			for _, text := range seats {
-				seat, err := parseSeat(&e, text)
+				seat, err := e.Layout.FindSeat(text)
 				if err != nil {
 					return console.Usage(cmd, "--seat: %v", err)
 				}

@@ -422,7 +422,7 @@ func (a *app) refund(cmd *cobra.Command, event string, q client.RefundRequest, s
 	}
 	a.layout, q.Event = e.Layout, e.EventRef
 	for _, text := range seats {
-		seat, err := parseSeat(&e, text)
+		seat, err := e.Layout.FindSeat(text)
 		if err != nil {
 			return console.Usage(cmd, "--seat: %v", err)
 		}

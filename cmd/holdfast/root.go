@@ -93,7 +93,7 @@ Exit codes:         holdfast help exit-codes`,
 	})
 	root.AddCommand(
 		demo.Command(a.Console),
-		a.eventCommand(), a.codeCommand(), venue.Command(a.Console), a.queueCommand(), a.holdCommand(), a.orderCommand(), a.paymentsCommand(), a.personCommand(),
+		a.eventCommand(), a.codeCommand(), venue.Command(a.Console), a.queueCommand(), a.holdCommand(), a.orderCommand(), a.reportCommand(), a.paymentsCommand(), a.personCommand(),
 		a.nodeCommand(), a.frontendCommand(), a.clusterCommand(), a.backupCommand(), a.archiveCommand(), a.auditCommand(), a.userCommand(), a.loginCommand(), a.logoutCommand(), a.caCommand(),
 		bench.Command(a.Console), a.versionCommand(), exitCodesTopic(),
 	)

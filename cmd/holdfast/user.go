@@ -18,11 +18,12 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/login"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
+	"github.com/holdfast-db/holdfast/frontend"
 )
 
 func (a *app) userCommand() *cobra.Command {
 	c := &cobra.Command{Use: "user", Short: "Manage the people who work for an organization"}
-	c.AddCommand(a.userSet(), a.userRemove(), a.userList())
+	c.AddCommand(a.userSet(), a.userRemove(), a.userList(), a.userLink())
 	return c
 }
 
@@ -75,6 +76,38 @@ func (a *app) userRemove() *cobra.Command {
 		},
 	}
 }
+
+func (a *app) userLink() *cobra.Command {
+	var secretFile string
+	var life time.Duration
+	c := &cobra.Command{
+		Use:   "link URL MAIL",
+		Short: "Print a link that signs a user in to the dashboard",
+		Long: `Print a link that signs a user in to the dashboard of the frontend at URL. Use it on a site that has neither a mail
+server nor a sign-in provider. Until it expires, the link is as good as a password. The user needs a role: see user set.`,
+		Example: "  holdfast user link https://tickets.example.org anna@example.org --secret-file /etc/holdfast/secret",
+		Args:    cobra.ExactArgs(2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if life <= 0 || life > 24*time.Hour {
+				return console.Usage(cmd, "--valid must be above 0 and at most 24h")
+			}
+			secrets, err := frontend.ReadSecrets(secretFile, nil)
+			if err != nil {
+				return err
+			}
+			return a.Print(linkOutput{secrets.DashboardLink(args[0], args[1], life)})
+		},
+	}
+	c.Flags().StringVar(&secretFile, "secret-file", "", "the frontends' secret file; without it from "+frontend.SecretEnv)
+	c.Flags().DurationVar(&life, "valid", 15*time.Minute, "how long the link can be used")
+	return c
+}
+
+type linkOutput struct {
+	URL string `json:"url"`
+}
+
+func (o linkOutput) Table(w io.Writer) { console.Row(w, o.URL) }
 
 func (a *app) putUser(cmd *cobra.Command, u holdfast.User) error {
 	u.Mail = strings.ToLower(u.Mail)
@@ -249,25 +282,32 @@ func (a *app) logoutCommand() *cobra.Command {
 // sessionOptions returns how to connect through the frontend where the user has signed in. Without a session, endpoints
 // is nil.
 func (a *app) sessionOptions() (endpoints []string, options []client.Option, err error) {
-	if a.direct {
-		return nil, nil, nil
+	s, err := a.session()
+	if s == nil {
+		return nil, nil, err
 	}
+	return login.Site{URL: s.Site}.Options(s.Session, s.Organization)
+}
+
+// session returns the session of "holdfast login"; nil if there is none, or the flags name nodes or a certificate.
+func (a *app) session() (*savedSession, error) {
 	path, err := sessionFile()
-	if err != nil {
-		return nil, nil, nil // without a home folder there is no session
+	if a.direct || err != nil { // without a home folder there is no session
+		return nil, nil
 	}
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil, nil
+		return nil, nil
 	} else if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	var s savedSession
 	if err := json.Unmarshal(text, &s); err != nil {
-		return nil, nil, fmt.Errorf("%s is damaged; delete it with: holdfast logout", path)
+		return nil, fmt.Errorf("%s is damaged; delete it with: holdfast logout", path)
 	}
 	if time.Now().UnixMilli() >= s.ExpiresMs {
-		return nil, nil, &holdfast.Error{Kind: holdfast.Denied, Op: "login", Message: fmt.Sprintf("your session has expired; sign in again with: holdfast login %s", s.Site)}
+		return nil, &holdfast.Error{Kind: holdfast.Denied, Op: "login",
+			Message: "your session has expired; sign in again with: holdfast login " + s.Site}
 	}
-	return login.Site{URL: s.Site}.Options(s.Session, s.Organization)
+	return &s, nil
 }

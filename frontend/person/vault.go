@@ -76,17 +76,56 @@ func (v *Vault) Encrypt(ctx context.Context, event holdfast.EventID, hold holdfa
 
 // Decrypt decrypts a person. The error wraps holdfast.ErrErased if the personal data was erased.
 func (v *Vault) Decrypt(ctx context.Context, event holdfast.EventID, hold holdfast.HoldID, blob []byte) (Person, error) {
-	broken := func(message string) (Person, error) {
-		return Person{}, &holdfast.Error{Kind: holdfast.Internal, Op: "open person", Message: hold.String() + ": " + message}
-	}
-	if len(blob) < blobHeadBytes+tagBytes || blob[0] != blobVersion {
-		return broken("the data is not an encrypted person")
-	}
-	salt := [holdfast.PersonSaltBytes]byte(blob[1:])
-	stored, err := v.keys.PersonKey(ctx, hold, salt)
+	wanted, err := keyOf(hold, blob)
 	if err != nil {
 		return Person{}, err
 	}
+	stored, err := v.keys.PersonKey(ctx, hold, wanted.Salt)
+	if err != nil {
+		return Person{}, err
+	}
+	return v.open(event, stored, blob)
+}
+
+// DecryptPage returns the buyer of each order, with one request for all keys. A buyer is zero if there is none, or if
+// the key is gone: erased, or lost with a restore.
+func (v *Vault) DecryptPage(ctx context.Context, c *client.Client, page client.OrderPage) ([]Person, error) {
+	var keys []holdfast.PersonKey
+	var orders []int // of keys
+	for i, blob := range page.Persons {
+		if len(blob) == 0 {
+			continue
+		}
+		key, err := keyOf(page.Orders[i].ID.Hold(), blob)
+		if err != nil {
+			return nil, err
+		}
+		keys, orders = append(keys, key), append(orders, i)
+	}
+	persons, err := make([]Person, len(page.Orders)), c.FillPersonKeys(ctx, keys)
+	for k, i := range orders {
+		if err == nil && keys[k].Event != 0 {
+			persons[i], err = v.open(page.Orders[i].Event.ID, keys[k], page.Persons[i])
+		}
+	}
+	return persons, err
+}
+
+// keyOf returns the hold and the salt that identify the key of a ciphertext.
+func keyOf(hold holdfast.HoldID, blob []byte) (holdfast.PersonKey, error) {
+	if len(blob) < blobHeadBytes+tagBytes || blob[0] != blobVersion {
+		return holdfast.PersonKey{}, unreadable(hold, "the data is not an encrypted person")
+	}
+	return holdfast.PersonKey{Hold: hold, Salt: [holdfast.PersonSaltBytes]byte(blob[1:])}, nil
+}
+
+func unreadable(hold holdfast.HoldID, message string) error {
+	return &holdfast.Error{Kind: holdfast.Internal, Op: "open person", Message: hold.String() + ": " + message}
+}
+
+// open decrypts a ciphertext that keyOf has accepted.
+func (v *Vault) open(event holdfast.EventID, stored holdfast.PersonKey, blob []byte) (Person, error) {
+	broken := func(message string) (Person, error) { return Person{}, unreadable(stored.Hold, message) }
 	if stored.Event != event {
 		return broken("the data key belongs to another event")
 	}

@@ -115,5 +115,5 @@ func (s *Service) FinishDevice(ctx context.Context, q *DeviceRequest) (Session, 
 	if err := id.Claims(&claims); err != nil || claims.Mail == "" || !claims.Verified {
 		return Session{}, errUnproved
 	}
-	return s.session(ctx, claims.Mail)
+	return s.NewSession(ctx, claims.Mail)
 }

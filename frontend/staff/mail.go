@@ -3,9 +3,6 @@ package staff
 import (
 	"context"
 	"crypto/rand"
-	"crypto/sha256"
-	"crypto/subtle"
-	"encoding/hex"
 	"fmt"
 	"net/http"
 	"strings"
@@ -42,7 +39,7 @@ func (s *Service) BeginMail(ctx context.Context, q *MailRequest) (MailResponse, 
 			return MailResponse{}, &apierror.Error{Status: http.StatusServiceUnavailable, Code: "mail_unavailable", Message: "the mail could not be sent; try again", Field: "mail"}
 		}
 	}
-	return MailResponse{Ticket: s.seal(forCodes, codeLife, sealed{Mail: mail, Code: hashCode(code)})}, nil
+	return MailResponse{Ticket: s.seal(purposeOf(code), codeLife, sealed{Mail: mail})}, nil
 }
 
 // CodeRequest proves an address with a mailed code.
@@ -55,15 +52,14 @@ var errCode = apierror.New(http.StatusForbidden, "code_wrong", "this code is wro
 
 // FinishMail returns the session of the person who has the code.
 func (s *Service) FinishMail(ctx context.Context, q *CodeRequest) (Session, error) {
-	t, ok := s.open(forCodes, q.Ticket)
-	if !ok || subtle.ConstantTimeCompare([]byte(t.Code), []byte(hashCode(q.Code))) != 1 {
+	t, ok := s.open(purposeOf(q.Code), q.Ticket)
+	if !ok {
 		return Session{}, errCode
 	}
-	return s.session(ctx, t.Mail)
+	return s.NewSession(ctx, t.Mail)
 }
 
-// hashCode hashes a code, so that its ticket does not reveal it.
-func hashCode(code string) string {
-	sum := sha256.Sum256([]byte(strings.ToUpper(strings.ReplaceAll(strings.TrimSpace(code), "-", ""))))
-	return hex.EncodeToString(sum[:])
+// purposeOf makes the code part of its ticket's MAC. With a plain hash in the ticket, codes could be tried offline.
+func purposeOf(code string) string {
+	return forCodes + " " + strings.ToUpper(strings.ReplaceAll(strings.TrimSpace(code), "-", ""))
 }

@@ -24,10 +24,10 @@ import (
 	"github.com/holdfast-db/holdfast/identity"
 )
 
-// Config configures a Service. Provider and Mail may be nil, but not both.
+// Config configures a Service. Provider and Mail may be nil.
 type Config struct {
 	Client   *client.Client
-	Identity *identity.Identity // of this frontend, which must be a settlement frontend
+	Identity *identity.Identity // of this frontend, which must be a settlement frontend; nil: no certificates
 	// Seal adds a message authentication code for a purpose to a text. Open checks and removes it, at any frontend.
 	Seal func(purpose string, body []byte) []byte
 	Open func(purpose string, sealed []byte) (body []byte, ok bool)
@@ -57,6 +57,7 @@ const (
 const (
 	forSessions = "staff session"
 	forCodes    = "staff code"
+	forLinks    = "staff link"
 	forDevices  = "staff device"
 )
 
@@ -70,9 +71,9 @@ func New(c Config) *Service {
 var errNotConfigured = apierror.New(http.StatusNotFound, "login_unavailable",
 	"sign-in is not configured on this frontend: use a settlement frontend with --identity, and configure a sign-in provider or a mail server")
 
-// Available returns an error if this frontend cannot sign in people. s may be nil.
+// Available returns an error if this frontend cannot give out user tokens. s may be nil.
 func (s *Service) Available() error {
-	if s == nil {
+	if s == nil || s.Identity == nil {
 		return errNotConfigured
 	}
 	return nil
@@ -82,7 +83,6 @@ func (s *Service) Available() error {
 type sealed struct {
 	Until int64  `json:"until"` // Unix seconds
 	Mail  string `json:"mail,omitempty"`
-	Code  string `json:"code,omitempty"` // hash of a mailed code
 	// Device is the provider's response at the start of a device flow.
 	Device json.RawMessage `json:"device,omitempty"`
 }
@@ -115,14 +115,14 @@ type Session struct {
 
 var errNoRole = apierror.New(http.StatusForbidden, "no_role", "this address works for no organization here; ask an owner to add it")
 
-// session returns a session for a person whose mail address is verified.
-func (s *Service) session(ctx context.Context, mail string) (Session, error) {
+// NewSession returns a session for a person whose mail address is verified.
+func (s *Service) NewSession(ctx context.Context, mail string) (Session, error) {
 	mail = strings.ToLower(mail)
 	roles, err := s.Client.UsersByMail(ctx, mail)
 	if err != nil {
 		return Session{}, err
 	}
-	if len(roles) == 0 {
+	if len(roles) == 0 || mail == "" { // an empty address matches all users
 		return Session{}, errNoRole
 	}
 	return Session{Session: s.seal(forSessions, sessionLife, sealed{Mail: mail}), ExpiresMs: s.Now().Add(sessionLife).UnixMilli(), Mail: mail, Roles: roles}, nil
@@ -142,13 +142,34 @@ type TokenResponse struct {
 
 var errSession = apierror.New(http.StatusUnauthorized, "session_expired", "you are not signed in any more: sign in again")
 
+// Roles returns the roles that the person of a session has now, one for each organization.
+func (s *Service) Roles(ctx context.Context, session string) ([]holdfast.User, error) {
+	t, ok := s.open(forSessions, session)
+	if !ok {
+		return nil, errSession
+	}
+	return s.Client.UsersByMail(ctx, t.Mail)
+}
+
+// Link returns a text that proves a mail address to FinishLink for some time. It needs only Seal and Now.
+func (s *Service) Link(mail string, life time.Duration) string {
+	return s.seal(forLinks, life, sealed{Mail: mail})
+}
+
+var errLink = apierror.New(http.StatusForbidden, "sign_in_failed", "this link is wrong or too old; ask for a new one")
+
+// FinishLink returns the session of the person who has a text of Link.
+func (s *Service) FinishLink(ctx context.Context, link string) (Session, error) {
+	t, ok := s.open(forLinks, link)
+	if !ok {
+		return Session{}, errLink
+	}
+	return s.NewSession(ctx, t.Mail)
+}
+
 // Token exchanges a session for a user token, with the role that the person has now.
 func (s *Service) Token(ctx context.Context, q *TokenRequest) (TokenResponse, error) {
-	t, ok := s.open(forSessions, q.Session)
-	if !ok {
-		return TokenResponse{}, errSession
-	}
-	roles, err := s.Client.UsersByMail(ctx, t.Mail)
+	roles, err := s.Roles(ctx, q.Session)
 	if err != nil {
 		return TokenResponse{}, err
 	}

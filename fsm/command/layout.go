@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/holdfast-db/holdfast"
 )
@@ -145,4 +146,43 @@ func (l *Layout) Label(unit holdfast.SeatIndex) string {
 	}
 	row := &sec.Rows[p.Row]
 	return fmt.Sprintf("%s, row %s, seat %s", sec.Name, row.Label, row.SeatLabel(p.Seat))
+}
+
+// FindSeat returns the seat with a name of the form SECTION/ROW/SEAT.
+func (l *Layout) FindSeat(name string) (holdfast.SeatIndex, error) {
+	if strings.Count(name, "/") < 2 {
+		return 0, fmt.Errorf("%q is not a seat like 101/A/12", name)
+	}
+	seats, err := l.FindSeats(name)
+	if err != nil {
+		return 0, err
+	}
+	return seats[0], nil
+}
+
+// FindSeats returns the seats with names of the form SECTION/ROW/SEAT. SECTION/ROW stands for all seats of the row.
+func (l *Layout) FindSeats(names ...string) (seats []holdfast.SeatIndex, err error) {
+	for _, name := range names {
+		parts, before := strings.SplitN(name, "/", 3), len(seats)
+		if len(parts) == 1 {
+			return nil, fmt.Errorf("%q is not a seat like 101/A/12", name)
+		}
+		for _, r := range l.runs {
+			switch sec := &l.spec.Sections[r.section]; {
+			case sec.General() || sec.Name != parts[0] || sec.Rows[r.row].Label != parts[1]:
+			case len(parts) == 2:
+				for at := range holdfast.SeatIndex(r.count) {
+					seats = append(seats, r.first+at)
+				}
+			default:
+				if at, ok := sec.Rows[r.row].FindSeat(parts[2]); ok {
+					seats = append(seats, r.first+holdfast.SeatIndex(at))
+				}
+			}
+		}
+		if len(seats) == before {
+			return nil, fmt.Errorf("%q: there is no such seat", name)
+		}
+	}
+	return seats, nil
 }

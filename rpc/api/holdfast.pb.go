@@ -1442,7 +1442,8 @@ type Order struct {
 	Promo            []byte                 `protobuf:"bytes,22,opt,name=promo,proto3" json:"promo,omitempty"`                              // holdfast.PromoCode; empty: none
 	FailedRefunds    []*FailedRefund        `protobuf:"bytes,23,rep,name=failed_refunds,json=failedRefunds,proto3" json:"failed_refunds,omitempty"`
 	ManualRefunds    []*ManualRefund        `protobuf:"bytes,24,rep,name=manual_refunds,json=manualRefunds,proto3" json:"manual_refunds,omitempty"`
-	Prices           []*SeatPrice           `protobuf:"bytes,25,rep,name=prices,proto3" json:"prices,omitempty"` // of the seats, in their order
+	RemainingMinor   int64                  `protobuf:"varint,60,opt,name=remaining_minor,json=remainingMinor,proto3" json:"remaining_minor,omitempty"` // the part of amount_minor that is neither refunded nor charged back
+	Prices           []*SeatPrice           `protobuf:"bytes,25,rep,name=prices,proto3" json:"prices,omitempty"`                                        // of the seats, in their order
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1643,6 +1644,13 @@ func (x *Order) GetManualRefunds() []*ManualRefund {
 		return x.ManualRefunds
 	}
 	return nil
+}
+
+func (x *Order) GetRemainingMinor() int64 {
+	if x != nil {
+		return x.RemainingMinor
+	}
+	return 0
 }
 
 func (x *Order) GetPrices() []*SeatPrice {
@@ -6534,7 +6542,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x0fGetOrderRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05order\x18\x02 \x01(\fR\x05order\x12:\n" +
-	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\"\xe8\x06\n" +
+	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\"\x91\a\n" +
 	"\x05Order\x12;\n" +
 	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\fR\x02id\x12\x14\n" +
@@ -6564,7 +6572,8 @@ const file_holdfast_proto_rawDesc = "" +
 	"deadlineUs\x12\x14\n" +
 	"\x05promo\x18\x16 \x01(\fR\x05promo\x12@\n" +
 	"\x0efailed_refunds\x18\x17 \x03(\v2\x19.holdfast.v1.FailedRefundR\rfailedRefunds\x12@\n" +
-	"\x0emanual_refunds\x18\x18 \x03(\v2\x19.holdfast.v1.ManualRefundR\rmanualRefunds\x12.\n" +
+	"\x0emanual_refunds\x18\x18 \x03(\v2\x19.holdfast.v1.ManualRefundR\rmanualRefunds\x12'\n" +
+	"\x0fremaining_minor\x18< \x01(\x03R\x0eremainingMinor\x12.\n" +
 	"\x06prices\x18\x19 \x03(\v2\x16.holdfast.v1.SeatPriceR\x06prices\"]\n" +
 	"\fFailedRefund\x12\x16\n" +
 	"\x06effect\x18\x01 \x01(\x04R\x06effect\x12!\n" +

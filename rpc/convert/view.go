@@ -82,7 +82,7 @@ func Order(o fsm.OrderView) *api.Order {
 		AmountMinor: o.Amount.AmountMinor, Currency: string(o.Amount.Currency), SaleKind: uint32(o.SaleKind), Payment: o.Payment,
 		Attempt: uint32(o.Attempt), SoldAtMs: o.SoldAtMs, State: uint32(o.State), LineItems: lineItems(o.LineItems), Refunded: Seats(o.Refunded),
 		Disputed: o.Disputed, CapturedMinor: o.Ledger.Captured, OwedMinor: o.Ledger.Owed, RefundedMinor: o.Ledger.Refunded,
-		ChargedBackMinor: o.Ledger.ChargedBack, DeadlineUs: uint64(o.Deadline)}
+		ChargedBackMinor: o.Ledger.ChargedBack, DeadlineUs: uint64(o.Deadline), RemainingMinor: o.Remaining}
 	for _, r := range o.FailedRefunds {
 		m.FailedRefunds = append(m.FailedRefunds, &api.FailedRefund{Effect: uint64(r.Effect), AmountMinor: r.AmountMinor, Code: r.Code})
 	}

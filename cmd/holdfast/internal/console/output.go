@@ -38,13 +38,21 @@ const (
 // YamlOK annotates the commands that can print YAML.
 const YamlOK = "holdfast/yaml"
 
+// SheetOK annotates the commands that can print CSV and XLSX.
+const SheetOK = "holdfast/sheet"
+
 func (c *Console) CheckFormat(cmd *cobra.Command) error {
 	switch {
 	case c.Format == FormatTable, c.Format == FormatJSON, c.Format == FormatYAML && cmd.Annotations[YamlOK] != "":
 		return nil
+	case (c.Format == "csv" || c.Format == "xlsx") && cmd.Annotations[SheetOK] != "":
+		return nil
 	}
 	given := c.Format
 	c.Format = FormatTable
+	if cmd.Annotations[SheetOK] != "" {
+		return Usage(cmd, "--output is table, csv, xlsx or json, not %q", given)
+	}
 	return Usage(cmd, "--output is table or json, not %q", given)
 }
 

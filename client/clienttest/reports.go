@@ -1,0 +1,43 @@
+package clienttest
+
+import (
+	"context"
+
+	"google.golang.org/grpc"
+
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/rpc/api"
+	"github.com/holdfast-db/holdfast/rpc/convert"
+)
+
+// reports is the Reports service of one member.
+type reports struct {
+	api.UnimplementedReportsServer
+	member *member
+}
+
+func (r *reports) Sales(_ context.Context, q *api.GetEventRequest) (*api.SalesFigures, error) {
+	figures := func(m *fsm.Machine, at *api.LogPosition) (*api.SalesFigures, error) {
+		e, err := r.member.event(m, q)
+		if err != nil {
+			return nil, err
+		}
+		view := m.StateView()
+		defer view.Release()
+		return convert.Sales(e, view, at)
+	}
+	return read(r.member, q.GetShard(), q.GetConsistency(), figures)
+}
+
+func (r *reports) Orders(q *api.ReportOrdersRequest, stream grpc.ServerStreamingServer[api.ReportPage]) error {
+	t, err := r.member.view(q.GetShard(), q.GetConsistency())
+	if err != nil {
+		return err
+	}
+	defer t.cut.Release()
+	return convert.Status(convert.ReportPages(stream.Context(), t.cut, q, t.logPosition, stream.Send))
+}
+
+func (r *reports) Keys(ctx context.Context, q *api.PersonKeysRequest) (*api.PersonKeysResponse, error) {
+	return convert.PersonKeys(ctx, r.member.persons, q)
+}

@@ -1,0 +1,119 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"iter"
+
+	"google.golang.org/grpc"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/rpc/api"
+)
+
+// Sales is everything that a dashboard shows. All of it is true at Event.Revision and Event.LogPosition.
+type Sales struct {
+	sales.Figures
+	Event Event
+	Queue *Queue       // nil: the event has no queue
+	Seats []sales.Heat // indexed by holdfast.SeatIndex
+}
+
+// Sales reads the figures of an event's sale. The member adds up all orders for each call, beside the claims, so
+// callers that repeat it should pause for a multiple of its duration. An unknown event is holdfast.NotFound.
+func (c *Client) Sales(ctx context.Context, event EventRef, opts ...ReadOption) (s Sales, err error) {
+	const op = "get sales"
+	if event, err = c.resolve(ctx, event); err != nil {
+		return s, withOp(op, err)
+	}
+	r := c.reading(ctx, event.Shard, opts)
+	r.timeout = TimeoutDefault
+	m, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.SalesFigures, error) {
+		q := &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency()}
+		return api.NewReportsClient(conn).Sales(ctx, q)
+	})
+	if err != nil {
+		return s, withOp(op, err)
+	}
+	if err := json.Unmarshal(m.GetFigures(), &s.Figures); err != nil {
+		return s, &holdfast.Error{Kind: holdfast.Internal, Op: op, Message: "the figures cannot be decoded", Err: err}
+	}
+	if m.GetQueue() != nil {
+		s.Queue = new(queueOf(event, m.GetQueue()))
+	}
+	s.Seats = m.GetSeats()
+	s.Event, err = eventOf(op, event, m.GetEvent())
+	return s, err
+}
+
+// OrderPage has up to 1,000 orders.
+type OrderPage struct {
+	Orders  []Order
+	Persons [][]byte // if asked for, the encrypted personal data of each order; empty: there is none
+}
+
+// OrderPages is Orders for reports: the caller has 20 minutes to read all pages. Only settlement frontends and
+// operators may ask for persons; package frontend/report decrypts them.
+func (c *Client) OrderPages(ctx context.Context, event EventRef, persons bool, opts ...ReadOption) iter.Seq2[OrderPage, error] {
+	return func(yield func(OrderPage, error) bool) {
+		if err := c.orderPages(ctx, event, persons, opts, yield); err != nil && !errors.Is(err, io.EOF) {
+			yield(OrderPage{}, withOp("list orders", err))
+		}
+	}
+}
+
+func (c *Client) orderPages(ctx context.Context, event EventRef, persons bool, opts []ReadOption,
+	yield func(OrderPage, error) bool) (err error) {
+	if event, err = c.resolve(ctx, event); err != nil {
+		return err
+	}
+	r := c.reading(ctx, event.Shard, opts)
+	open := func(ctx context.Context, conn *grpc.ClientConn) (grpc.ServerStreamingClient[api.ReportPage], error) {
+		return api.NewReportsClient(conn).Orders(ctx, &api.ReportOrdersRequest{Shard: uint32(event.Shard),
+			Event: uint32(event.ID), Consistency: r.consistency(), Persons: persons})
+	}
+	pages, m, err := openAnyPages(ctx, r, open)
+	defer pages.close()
+	for ; err == nil && m != nil; m, err = pages.next() {
+		page := OrderPage{Orders: make([]Order, len(m.GetPage().GetOrders())), Persons: m.GetPersons()}
+		for i, o := range m.GetPage().GetOrders() {
+			page.Orders[i] = orderOf(event, o, logPositionOf(m.GetPage().GetLogPosition()))
+		}
+		if !yield(page, nil) {
+			break
+		}
+	}
+	return err
+}
+
+// FillPersonKeys is PersonKey for up to 1,000 keys that have Hold and Salt. It sets their other fields. Those of erased
+// and unknown keys stay zero.
+func (c *Client) FillPersonKeys(ctx context.Context, keys []holdfast.PersonKey) error {
+	q := &api.PersonKeysRequest{}
+	for _, k := range keys {
+		q.Keys = append(q.Keys, &api.GetPersonKeyRequest{Hold: k.Hold[:], Salt: k.Salt[:]})
+	}
+	members, err := askMajority(ctx, c, func(ctx context.Context, conn *grpc.ClientConn) ([]*api.PersonKeyResponse, error) {
+		m, err := api.NewReportsClient(conn).Keys(ctx, q)
+		if err == nil && len(m.GetKeys()) != len(q.Keys) {
+			err = &holdfast.Error{Kind: holdfast.Internal, Message: "a member returned the wrong number of keys"}
+		}
+		return m.GetKeys(), err
+	})
+	if err != nil {
+		return withOp("get person keys", err)
+	}
+	answers := make([]*api.PersonKeyResponse, len(members))
+	for i := range keys {
+		for m := range members {
+			answers[m] = members[m][i]
+		}
+		found, _ := mergeKeyAnswers(answers) // nil if it was erased
+		keys[i].Event = holdfast.EventID(found.GetEvent())
+		copy(keys[i].Wrapped[:], found.GetWrapped())
+	}
+	return nil
+}

@@ -1,0 +1,119 @@
+// Package dashboard serves the pages of organizers: the live figures of a sale, its controls, orders and reports.
+//
+// People sign in through package staff. Each request reads the person's current role, and routes says which roles may
+// use it. Commands go to the cluster with the person's token, so members check them again and the audit log names the
+// person. Pages are rendered here and work without scripts; one small script replaces the parts that change.
+package dashboard
+
+import (
+	"html/template"
+	"log/slog"
+	"net/http"
+	"slices"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/frontend/apierror"
+	"github.com/holdfast-db/holdfast/frontend/person"
+	"github.com/holdfast-db/holdfast/frontend/staff"
+)
+
+// Path is the beginning of all addresses of the dashboard.
+const Path = "/dashboard"
+
+// Config connects a Dashboard with its frontend. Only Persons and PublicURL may be zero.
+type Config struct {
+	Client    *client.Client // the frontend's own: for names, and for figures that several people share
+	Staff     *staff.Service
+	Persons   *person.Vault
+	PublicURL string
+	Secure    bool // browsers reach the site by TLS
+	Log       *slog.Logger
+
+	Explain    func(error) *apierror.Error              // returns the status and the text of an error
+	LimitMails func(r *http.Request, mail string) error // refuses too many sign-in codes
+	Idle       func(*http.Request) (resume func())      // stops counting a long request as load
+	Draining   func() bool                              // the frontend is stopping
+}
+
+// Dashboard handles all requests below Path. It is safe for concurrent use, and has no goroutines of its own.
+type Dashboard struct {
+	Config
+	mux     *http.ServeMux
+	pages   map[string]*template.Template
+	reports slots
+}
+
+// roles are the users who may use a route; nil: it needs no sign-in.
+type roles []holdfast.UserRole
+
+func (r roles) and(more ...holdfast.UserRole) roles { return slices.Concat(r, more) }
+
+var (
+	owners        = roles{holdfast.RoleOwner}
+	sellers       = owners.and(holdfast.RoleBoxOffice)
+	helpers       = sellers.and(holdfast.RoleSupport)
+	orderReaders  = helpers.and(holdfast.RoleAuditor) // they see names and addresses
+	guestReaders  = orderReaders.and(holdfast.RoleCheckIn)
+	figureReaders = orderReaders.and(holdfast.RoleViewer)
+	allStaff      = figureReaders.and(holdfast.RoleCheckIn)
+)
+
+// route is a pattern of http.ServeMux below Path. If a handler returns an error, it has written nothing.
+type route struct {
+	pattern string
+	roles   roles
+	handler func(*request) error
+}
+
+func (d *Dashboard) routes() []route {
+	return []route{
+		{"GET /static/{file}", nil, d.static},
+		{"POST /signin", nil, d.mailCode},
+		{"POST /signin/code", nil, d.checkCode},
+		{"GET /signin/{link}", nil, d.checkLink},
+		{"POST /signout", allStaff, d.signOut},
+		{"GET /{$}", allStaff, d.eventsPage},
+
+		{"GET /events/{event}/reports", allStaff, d.reportsPage},
+		{"GET /events/{event}/reports/{file}", allStaff, d.download}, // see reportReaders
+		{"GET /events/{event}/guests", guestReaders, d.guestsPage},
+	}
+}
+
+// tab is a link in the navigation of an event.
+type tab struct {
+	Text, Path string // Path follows the event's address
+	roles      roles
+}
+
+var tabs = []tab{
+	{"Reports", "/reports", allStaff},
+}
+
+// New returns a dashboard.
+func New(c Config) *Dashboard {
+	d := &Dashboard{Config: c, mux: http.NewServeMux(), pages: parsePages(), reports: make(slots, reportsMax)}
+	for _, r := range d.routes() {
+		d.mux.Handle(r.pattern, d.handler(r))
+	}
+	return d
+}
+
+func (d *Dashboard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	http.StripPrefix(Path, d.mux).ServeHTTP(w, r)
+}
+
+// slots limits how many long requests of a kind run at a time.
+type slots chan struct{}
+
+// take returns the function that frees the slot.
+func (s slots) take(what string) (free func(), err error) {
+	select {
+	case s <- struct{}{}:
+		return func() { <-s }, nil
+	default:
+		return nil, apierror.New(http.StatusServiceUnavailable, "overloaded",
+			"this frontend is busy with other "+what+"; try again in a minute")
+	}
+}

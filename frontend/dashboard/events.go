@@ -1,0 +1,57 @@
+package dashboard
+
+import (
+	"errors"
+	"slices"
+	"strconv"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+)
+
+const eventsPerPage = 50
+
+// eventsPage lists the events of the person's organizations, the newest first.
+func (d *Dashboard) eventsPage(q *request) error {
+	all, err := d.eventsOf(q)
+	if err != nil {
+		return err
+	}
+	before, _ := strconv.Atoi(q.FormValue("before")) // 0: the first page
+	var page struct {
+		Events []*request // as if each of them were opened
+		Before int        // of the next page; 0: there is none
+	}
+	slices.SortFunc(all, func(a, b client.EventSummary) int { return int(b.ID) - int(a.ID) })
+	for _, listed := range slices.Compact(all) {
+		if before > 0 && int(listed.ID) >= before {
+			continue
+		}
+		if len(page.Events) == eventsPerPage {
+			page.Before = int(listed.ID) + 1
+			break
+		}
+		e, err := d.Client.Event(q.Context(), listed.EventRef, client.AllowStale())
+		if err != nil && !errors.Is(err, holdfast.NotFound) {
+			return err
+		}
+		if user, ok := q.userFor(&e); ok {
+			page.Events = append(page.Events, &request{User: user, Event: &e})
+		}
+	}
+	return q.render("events", page)
+}
+
+// eventsOf returns the events that members list for each of the person's roles: all, without certificates.
+func (d *Dashboard) eventsOf(q *request) (all []client.EventSummary, err error) {
+	for _, user := range q.users {
+		if err := d.as(user, func(c *client.Client) error {
+			listed, err := c.Events(q.Context())
+			all = append(all, listed...)
+			return err
+		}); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}

@@ -1,0 +1,80 @@
+package dashboard
+
+import (
+	"bytes"
+	"embed"
+	"encoding/json"
+	"html/template"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/frontend/locale"
+	"github.com/holdfast-db/holdfast/frontend/show"
+)
+
+//go:embed templates static
+var files embed.FS
+
+var functions = template.FuncMap{
+	"capital": capital,
+	"count":   count,
+	"money":   locale.English.Money,
+	"minor": func(e *client.Event, minor int64) string {
+		return locale.English.Money(holdfast.Money{AmountMinor: minor, Currency: e.Spec.Currency})
+	},
+	"title": func(e *client.Event) string { return show.Title(&e.Spec) },
+	"when":  func(e *client.Event) string { return show.When(&e.Spec, locale.English) },
+}
+
+func count(n int) string { return locale.English.Count(int64(n)) }
+
+func capital(text string) string {
+	first, size := utf8.DecodeRuneInString(text)
+	if size == 0 {
+		return ""
+	}
+	return string(unicode.ToUpper(first)) + text[size:]
+}
+
+// parsePages returns each file of the folder templates inside frame.html, by its name without the extension.
+var parsePages = sync.OnceValue(func() map[string]*template.Template {
+	pages := map[string]*template.Template{}
+	entries, _ := files.ReadDir("templates") // embedded
+	for _, file := range entries {
+		page, err := template.New("frame.html").Funcs(functions).ParseFS(files, "templates/frame.html", "templates/"+file.Name())
+		pages[strings.TrimSuffix(file.Name(), ".html")] = template.Must(page, err)
+	}
+	return pages
+})
+
+// render sends a page. Its template finds data in .Data.
+func (q *request) render(page string, data any) error {
+	return q.renderStatus(http.StatusOK, page, data)
+}
+
+func (q *request) renderStatus(status int, page string, data any) error {
+	if body, ok := q.d.open(cookieNotice, q.cookie(cookieNotice)); ok && json.Unmarshal(body, &q.Notice) == nil {
+		q.setCookie(cookieNotice, "", -time.Second)
+	}
+	q.Data = data
+	var html bytes.Buffer
+	if err := q.d.pages[page].Execute(&html, q); err != nil {
+		return err
+	}
+	q.w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	q.w.WriteHeader(status)
+	_, _ = html.WriteTo(q.w) // fails only if the browser has gone
+	return nil
+}
+
+func (d *Dashboard) static(q *request) error {
+	q.w.Header().Set("Cache-Control", "max-age=300")
+	http.ServeFileFS(q.w, q.Request, files, "static/"+q.PathValue("file"))
+	return nil
+}

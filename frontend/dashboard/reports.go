@@ -1,0 +1,116 @@
+package dashboard
+
+import (
+	"mime"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/frontend/apierror"
+	"github.com/holdfast-db/holdfast/frontend/locale"
+	"github.com/holdfast-db/holdfast/frontend/report"
+	"github.com/holdfast-db/holdfast/frontend/sheet"
+	"github.com/holdfast-db/holdfast/timezone"
+)
+
+const (
+	reportsMax    = 4                // at a time on one frontend
+	reportTimeMax = 30 * time.Minute // for making and sending one
+)
+
+var reportReaders = map[string]roles{
+	"sales": figureReaders, "tickets": orderReaders, "orders": orderReaders, "guests": guestReaders,
+}
+
+func (d *Dashboard) reportsPage(q *request) error {
+	var page struct {
+		Kinds       []report.Kind
+		Sales       *client.Sales
+		Adjustments []report.Adjustment
+	}
+	page.Kinds = slices.DeleteFunc(slices.Clone(report.Kinds), func(k report.Kind) bool { return !q.is(reportReaders[k.Name]) })
+	if q.is(figureReaders) {
+		s, err := q.Client.Sales(q.Context(), q.Event.EventRef)
+		if err != nil {
+			return err
+		}
+		page.Sales, page.Adjustments = &s, report.Adjustments(s.Balance)
+	}
+	return q.render("reports", page)
+}
+
+// withReport calls use with a report. It reads with the frontend's own client, because members give personal data to no
+// user.
+func (d *Dashboard) withReport(q *request, kind string, use func(sheet.Table) error) error {
+	if !q.is(reportReaders[kind]) {
+		return errRole
+	}
+	free, err := d.reports.take("reports")
+	if err != nil {
+		return err
+	}
+	defer free()
+	_ = http.NewResponseController(q.w).SetWriteDeadline(time.Now().Add(reportTimeMax))
+	table, err := report.Open(q.Context(), d.Client, d.Persons, q.Event, kind)
+	if err != nil {
+		return err
+	}
+	return use(table)
+}
+
+func (d *Dashboard) download(q *request) error {
+	kind, format, _ := strings.Cut(q.PathValue("file"), ".")
+	if reportReaders[kind] == nil || sheet.ContentTypes[format] == "" {
+		return apierror.NotFound("report")
+	}
+	file := attachment{w: q.w, name: q.Event.Name + "-" + kind + "." + format, contentType: sheet.ContentTypes[format]}
+	err := d.withReport(q, kind, func(t sheet.Table) error { return sheet.Write(&file, format, t) })
+	switch {
+	case err == nil:
+		file.begin() // JSON without rows has no bytes
+	case file.begun:
+		d.Log.Warn("a report broke off", "event", q.Event.ID, "report", kind, "err", err)
+		panic(http.ErrAbortHandler) // otherwise the browser would take the file for complete
+	}
+	return err
+}
+
+// attachment sets the headers of a download only with its first bytes, so that an early error can still be a page.
+type attachment struct {
+	w                 http.ResponseWriter
+	name, contentType string
+	begun             bool
+}
+
+func (a *attachment) begin() {
+	if !a.begun {
+		a.begun = true
+		a.w.Header().Set("Content-Type", a.contentType)
+		a.w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": a.name}))
+	}
+}
+
+func (a *attachment) Write(b []byte) (int, error) {
+	a.begin()
+	return a.w.Write(b)
+}
+
+// guestsPage is the guest list for printing.
+func (d *Dashboard) guestsPage(q *request) error {
+	return d.withReport(q, "guests", func(t sheet.Table) error {
+		page := struct {
+			At      string
+			Rows    [][]any
+			Tickets int
+		}{At: locale.English.Time(timezone.In(d.Staff.Now().UnixMilli(), q.Event.Spec.TimeZone.Name))}
+		for row, err := range t.Rows {
+			if err != nil {
+				return err
+			}
+			page.Rows, page.Tickets = append(page.Rows, row), page.Tickets+row[1].(int)
+		}
+		return q.render("guests", page)
+	})
+}

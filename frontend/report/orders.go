@@ -1,0 +1,243 @@
+// Package report makes the lists and figures that organizers read: tickets, orders, guests and sales. The dashboard and
+// the command line both use it. Each report shows one consistent state of the event. Times are in the venue's zone.
+package report
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"slices"
+	"strings"
+
+	"golang.org/x/text/collate"
+	"golang.org/x/text/language"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/frontend/person"
+	"github.com/holdfast-db/holdfast/frontend/sheet"
+	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/timezone"
+)
+
+// Order is an order with its buyer.
+type Order struct {
+	client.Order
+	Person person.Person // zero: not asked for, never given, or erased
+}
+
+// Orders returns all orders of an event in the order of sale. With a vault they have their buyers; then c must be that
+// of a settlement frontend or an operator. An error ends the sequence; the orders before it are then incomplete.
+func Orders(ctx context.Context, c *client.Client, vault *person.Vault, event client.EventRef) iter.Seq2[Order, error] {
+	return func(yield func(Order, error) bool) {
+		for page, err := range c.OrderPages(ctx, event, vault != nil) {
+			persons := make([]person.Person, len(page.Orders))
+			if err == nil && vault != nil {
+				persons, err = vault.DecryptPage(ctx, c, page)
+			}
+			if err != nil {
+				yield(Order{}, err)
+				return
+			}
+			for i := range page.Orders {
+				if !yield(Order{page.Orders[i], persons[i]}, nil) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func (o *Order) figures() *sales.Order {
+	return &sales.Order{State: o.State, Seats: o.Seats, Prices: o.Prices, Refunded: o.Refunded, LineItems: o.LineItems,
+		RemainingMinor: o.RemainingMinor}
+}
+
+// ticketState is "valid" if the ticket of a seat gives admission, and otherwise the reason why it does not.
+func (o *Order) ticketState(seat holdfast.SeatIndex) string {
+	switch {
+	case slices.Contains(o.Refunded, seat):
+		return "refunded"
+	case o.Disputed:
+		return "disputed"
+	case o.State == holdfast.OrderPaid:
+		return "valid"
+	}
+	return o.State.String()
+}
+
+var (
+	buyerColumns  = []string{"order", "sold_at", "name", "mail"}
+	amountColumns = []string{"phase", "sold_by", "payment", "currency", "price", "discount", "fees", "tax",
+		"tax_included", "total", "revenue"}
+
+	soldBy = map[command.SaleKind]string{
+		command.SoldByPayment: "payment", command.SoldFree: "free", command.SoldByInvoice: "invoice"}
+)
+
+// row returns the cells of buyerColumns, then middle, then those of amountColumns.
+func (o *Order) row(e *client.Event, a sales.Amounts, middle ...any) []any {
+	ms, phase := o.SoldAt.UnixMilli(), ""
+	if len(e.Spec.Phases) > 0 {
+		phase = e.Spec.Phases[sales.PhaseOf(&e.Spec, ms)].Name
+	}
+	row := append(make([]any, 0, 32), o.ID.String(), timezone.In(ms, e.Spec.TimeZone.Name), o.Person.Name, o.Person.Mail)
+	row = append(append(row, middle...), phase, soldBy[o.SaleKind], o.Payment, string(e.Spec.Currency))
+	return appendMoney(row, e, a.Price, a.Discount, a.Fees, a.Tax, a.TaxIncluded, a.Total, a.Revenue)
+}
+
+func appendMoney(row []any, e *client.Event, amounts ...int64) []any {
+	for _, minor := range amounts {
+		row = append(row, holdfast.Money{AmountMinor: minor, Currency: e.Spec.Currency})
+	}
+	return row
+}
+
+var errGrown = &holdfast.Error{Kind: holdfast.Unavailable, Op: "report",
+	Message: "seats were added to the event while the report began: try again"}
+
+// rowsOf returns the rows of each order.
+func rowsOf(e *client.Event, orders iter.Seq2[Order, error], rows func(*Order) [][]any) iter.Seq2[[]any, error] {
+	units := e.Spec.Units()
+	return func(yield func([]any, error) bool) {
+		for o, err := range orders {
+			if len(o.Seats) > 0 && int(slices.Max(o.Seats)) >= units {
+				err = errGrown
+			}
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			for _, row := range rows(&o) {
+				if !yield(row, nil) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// TicketTable has one row for each seat of the orders. docs/organizer.md explains the columns.
+func TicketTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
+	own := []string{"state", "section", "row", "seat", "tier", "price_type"}
+	rows := rowsOf(e, orders, func(o *Order) (rows [][]any) {
+		for i, amounts := range o.figures().Split(nil) {
+			unit := o.Seats[i]
+			at, _ := e.Layout.SeatLocation(unit)
+			section, row, seat := &e.Spec.Sections[at.Section], "", ""
+			if !section.General() {
+				row, seat = section.Rows[at.Row].Label, section.Rows[at.Row].SeatLabel(at.Seat)
+			}
+			rows = append(rows, o.row(e, amounts, o.ticketState(unit), section.Name, row, seat,
+				e.Spec.Tiers[e.Layout.Tier(unit)].Name, e.Layout.PriceType(o.Prices[i].Type)))
+		}
+		return rows
+	})
+	return sheet.Table{Name: "Tickets", Columns: slices.Concat(buyerColumns, own, amountColumns), Rows: rows}
+}
+
+// OrderTable has one row for each order. docs/organizer.md explains the columns.
+func OrderTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
+	columns := slices.Concat(buyerColumns, []string{"state", "tickets", "seats", "tiers"}, amountColumns,
+		[]string{"captured", "refunded", "refunded_by_hand", "refund_pending", "refund_failed", "charged_back"})
+	return sheet.Table{Name: "Orders", Columns: columns, Rows: rowsOf(e, orders, func(o *Order) [][]any {
+		var tiers []string
+		seats := o.keptSeats()
+		for _, seat := range seats {
+			if tier := e.Spec.Tiers[e.Layout.Tier(seat)].Name; !slices.Contains(tiers, tier) {
+				tiers = append(tiers, tier)
+			}
+		}
+		var byHand, failed int64
+		for _, r := range o.ManualRefunds {
+			byHand += r.AmountMinor
+		}
+		for _, r := range o.FailedRefunds {
+			failed += r.AmountMinor
+		}
+		state := o.State.String()
+		if o.Disputed {
+			state = "disputed"
+		}
+		row := o.row(e, o.figures().Amounts(), state, len(seats), seatNames(e, seats), strings.Join(tiers, "; "))
+		return [][]any{appendMoney(row, e, o.CapturedMinor, o.RefundedMinor-byHand, byHand, o.OwedMinor-failed, failed,
+			o.ChargedBackMinor)}
+	})}
+}
+
+// keptSeats returns the seats that are not refunded.
+func (o *Order) keptSeats() []holdfast.SeatIndex {
+	refunded := func(s holdfast.SeatIndex) bool { return slices.Contains(o.Refunded, s) }
+	return slices.DeleteFunc(slices.Clone(o.Seats), refunded)
+}
+
+// seatNames names each row only once: "Stalls, row C, seat 11, 12; Floor".
+func seatNames(e *client.Event, seats []holdfast.SeatIndex) string {
+	var names []string
+	var last command.SeatLocation
+	for i, seat := range seats {
+		at, _ := e.Layout.SeatLocation(seat)
+		if section := &e.Spec.Sections[at.Section]; i == 0 || at.Section != last.Section || at.Row != last.Row {
+			names = append(names, e.Layout.Label(seat))
+		} else if !section.General() {
+			names[len(names)-1] += ", " + section.Rows[at.Row].SeatLabel(at.Seat)
+		}
+		last = at
+	}
+	return strings.Join(names, "; ")
+}
+
+// guestsMax limits a guest list, because it is sorted in memory.
+const guestsMax = 100_000
+
+var errGuests = &holdfast.Error{Kind: holdfast.Invalid, Op: "report",
+	Message: "a guest list has at most 100,000 orders: use the report of tickets"}
+
+// GuestTable is the list for the entrance: the orders with valid tickets, sorted by name, without addresses and
+// amounts. Orders without a name come last, except that those by invoice are listed under their reference.
+func GuestTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
+	unsorted := rowsOf(e, orders, func(o *Order) [][]any {
+		seats, name := o.keptSeats(), o.Person.Name
+		if len(seats) == 0 || o.ticketState(seats[0]) != "valid" {
+			return nil
+		}
+		if o.SaleKind == command.SoldByInvoice {
+			name = cmp.Or(name, o.Payment)
+		}
+		return [][]any{{name, len(seats), seatNames(e, seats), o.ID.String()}}
+	})
+	sorted := func(yield func([]any, error) bool) {
+		var rows [][]any
+		for row, err := range unsorted {
+			if len(rows) == guestsMax {
+				err = errGuests
+			}
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			rows = append(rows, row)
+		}
+		alphabet := collate.New(language.Und)
+		slices.SortStableFunc(rows, func(a, b []any) int {
+			x, y := a[0].(string), b[0].(string)
+			if x == "" || y == "" {
+				return len(y) - len(x)
+			}
+			return alphabet.CompareString(x, y)
+		})
+		listed(rows)(yield)
+	}
+	return sheet.Table{Name: "Guests", Columns: []string{"name", "tickets", "seats", "order"}, Rows: sorted}
+}
+
+func listed(rows [][]any) iter.Seq2[[]any, error] {
+	return func(yield func([]any, error) bool) {
+		for _, row := range rows {
+			if !yield(row, nil) {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,151 @@
+// Package sheet writes tables as CSV, XLSX and JSON lines. It reads one row at a time, so a table can have millions.
+// Text stays text: no spreadsheet takes a seat for a number, or a buyer's name for a formula.
+package sheet
+
+import (
+	"bufio"
+	"encoding/csv"
+	"encoding/json"
+	"fmt"
+	"io"
+	"iter"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+)
+
+// The formats.
+const (
+	CSV  = "csv"  // RFC 4180 in UTF-8 with a byte order mark, for spreadsheets
+	XLSX = "xlsx" // needs a writable temporary folder
+	JSON = "json" // one object a line, for programs: the names of amounts end in _minor, and texts are unchanged
+)
+
+// ContentTypes has the media type of each format.
+var ContentTypes = map[string]string{
+	CSV:  "text/csv; charset=utf-8",
+	XLSX: "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
+	JSON: "application/jsonl",
+}
+
+// Table is a list of rows that is read once.
+type Table struct {
+	Name    string   // of the worksheet; at most 28 characters
+	Columns []string // in snake_case
+	// Rows have one cell for each column: a string, int, holdfast.Money, time.Time in the zone to show, or nil.
+	Rows iter.Seq2[[]any, error]
+}
+
+// Write writes a table. After an error of the rows or of w, the output is incomplete. An unknown format is
+// holdfast.Invalid.
+func Write(w io.Writer, format string, t Table) error {
+	write := map[string]func(io.Writer, Table) error{CSV: writeCSV, XLSX: writeXLSX, JSON: writeJSON}[format]
+	if write == nil {
+		return &holdfast.Error{Kind: holdfast.Invalid, Field: "format", Message: "use csv, xlsx or json"}
+	}
+	buffered := bufio.NewWriterSize(w, 64<<10)
+	if err := write(buffered, t); err != nil {
+		return err
+	}
+	return buffered.Flush()
+}
+
+// Text returns a cell as plain text.
+func Text(cell any) string {
+	switch v := cell.(type) {
+	case nil:
+		return ""
+	case holdfast.Money:
+		return v.Decimal()
+	case time.Time:
+		return v.Format(time.DateTime)
+	}
+	return fmt.Sprint(cell)
+}
+
+func writeCSV(w io.Writer, t Table) error {
+	if _, err := io.WriteString(w, "\ufeff"); err != nil { // without it Excel misreads umlauts
+		return err
+	}
+	out := csv.NewWriter(w)
+	out.UseCRLF = true
+	if err := out.Write(t.Columns); err != nil {
+		return err
+	}
+	record := make([]string, len(t.Columns))
+	for row, err := range t.Rows {
+		if err != nil {
+			return err
+		}
+		for i, cell := range row {
+			if text, ok := cell.(string); ok {
+				record[i] = keepText(text)
+			} else {
+				record[i] = Text(cell)
+			}
+		}
+		if err := out.Write(record); err != nil {
+			return err
+		}
+	}
+	out.Flush()
+	return out.Error()
+}
+
+// converted matches the texts that spreadsheets read as a number, date, time or truth value. None contains a quote.
+var converted = regexp.MustCompile(`(?i)^(true|false|[ (.$€£]*\d[-+\d .,:/%e)]*( [ap]|[ap]m)?|` +
+	`\d+[-. /]*` + month + `[-\d. /]*|` + month + `[-. /]*\d+)$`)
+
+const month = `(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]{0,6}`
+
+// keepText protects a text in CSV, which has no types. Quotes alone do not stop a spreadsheet from converting it.
+func keepText(text string) string {
+	const digitsShown = 11 // longer numbers are shown with an exponent
+	switch trimmed := strings.TrimLeft(text, " "); {
+	case trimmed == "":
+	case strings.ContainsAny(trimmed[:1], "=+-@\t\r\n"): // see OWASP, "CSV Injection"
+		return "'" + text
+	case text[0] != '0' && len(text) <= digitsShown && strings.Trim(text, "0123456789") == "": // looks the same
+	case !strings.ContainsAny(text, "_@") && converted.MatchString(text): // ids and addresses skip the slow match
+		return `="` + text + `"`
+	}
+	return text
+}
+
+func writeJSON(w io.Writer, t Table) error {
+	keys := make([][]byte, len(t.Columns)) // without the closing quote
+	for i, name := range t.Columns {
+		quoted, _ := json.Marshal(name) // cannot fail for a string
+		keys[i] = quoted[:len(quoted)-1]
+	}
+	var line []byte
+	for row, err := range t.Rows {
+		if err != nil {
+			return err
+		}
+		line = append(line[:0], '{')
+		for i, cell := range row {
+			if cell == nil {
+				continue
+			}
+			if len(line) > 1 {
+				line = append(line, ',')
+			}
+			line = append(line, keys[i]...)
+			if money, ok := cell.(holdfast.Money); ok {
+				line, cell = append(line, "_minor"...), money.AmountMinor
+			}
+			value, err := json.Marshal(cell)
+			if err != nil {
+				return err
+			}
+			line = append(append(line, `":`...), value...)
+		}
+		if _, err := w.Write(append(line, "}\n"...)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,171 @@
+package sheet
+
+import (
+	"archive/zip"
+	"bufio"
+	"encoding/gob"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/xuri/excelize/v2"
+
+	"github.com/holdfast-db/holdfast"
+)
+
+// A worksheet states its size and the widths of its columns before the first row, and some readers read no further
+// than that size. So the rows go to a temporary file first.
+
+// rowsPerSheet is Excel's limit without the heading. Further rows continue on another worksheet. Tests lower it.
+var rowsPerSheet = excelize.TotalRows - 1
+
+// value is a cell in the temporary file.
+type value struct {
+	Text   string
+	Number float64
+	Format string // Excel's number format; empty: an empty cell
+}
+
+const textFormat = "@"
+
+func valueOf(cell any) value {
+	switch v := cell.(type) {
+	case int:
+		return value{Number: float64(v), Format: "0"}
+	case holdfast.Money:
+		decimals := holdfast.CurrencyDecimals(v.Currency)
+		format := strings.TrimSuffix("#,##0."+strings.Repeat("0", decimals), ".")
+		return value{Number: float64(v.AmountMinor) / math.Pow10(decimals), Format: format}
+	case time.Time:
+		const unixEpochDay = 25569 // spreadsheets count days from 1899-12-30, and know no zones
+		_, offset := v.Zone()
+		return value{Number: unixEpochDay + float64(v.Unix()+int64(offset))/86400, Format: "yyyy-mm-dd hh:mm:ss"}
+	case string:
+		if v != "" {
+			return value{Text: v, Format: textFormat}
+		}
+	}
+	return value{}
+}
+
+// workbook is an XLSX file that is being written.
+type workbook struct {
+	file    *excelize.File
+	columns []string
+	widths  []int          // in characters
+	styles  map[string]int // by number format
+}
+
+func writeXLSX(w io.Writer, t Table) (err error) {
+	// Without a temporary folder excelize reports no error, and keeps all rows in memory.
+	spool, err := os.CreateTemp("", "holdfast-sheet-")
+	if err != nil {
+		return &holdfast.Error{Kind: holdfast.Invalid, Field: "format", Err: err,
+			Message: "xlsx needs a writable temporary folder: set TMPDIR to one, or use csv or json"}
+	}
+	if os.Remove(spool.Name()) != nil { // at once where possible, so that a crash leaves nothing behind
+		defer os.Remove(spool.Name())
+	}
+	b := workbook{file: excelize.NewFile(), columns: t.Columns, styles: map[string]int{}}
+	defer func() { err = errors.Join(err, b.file.Close(), spool.Close()) }()
+	count, err := b.measure(t, spool)
+	if err != nil {
+		return err
+	}
+	if err := b.file.SetSheetName(b.file.GetSheetName(0), t.Name); err != nil {
+		return err
+	}
+	rows := gob.NewDecoder(io.NewSectionReader(spool, 0, math.MaxInt64))
+	for n, name := 1, t.Name; n == 1 || count > 0; n, name = n+1, fmt.Sprint(t.Name, " ", n+1) {
+		if err := b.addSheet(name, rows, min(count, rowsPerSheet)); err != nil {
+			return err
+		}
+		count -= rowsPerSheet
+	}
+	// By itself excelize would collect the whole archive in memory.
+	b.file.SetZipWriter(func(io.Writer) excelize.ZipWriter { return zip.NewWriter(w) })
+	return b.file.Write(io.Discard)
+}
+
+// measure copies the rows to spool. It counts them, and finds the widths and styles that they need.
+func (b *workbook) measure(t Table, spool io.Writer) (count int, err error) {
+	buffered := bufio.NewWriterSize(spool, 64<<10)
+	out, values := gob.NewEncoder(buffered), make([]value, len(t.Columns))
+	b.widths = make([]int, len(t.Columns))
+	for row, err := range t.Rows {
+		if err != nil {
+			return 0, err
+		}
+		for i, cell := range row {
+			v := valueOf(cell)
+			if format := v.Format; format != "" && b.styles[format] == 0 {
+				if b.styles[format], err = b.file.NewStyle(&excelize.Style{CustomNumFmt: new(format)}); err != nil {
+					return 0, err
+				}
+			}
+			digits := int(math.Log10(math.Abs(v.Number) + 1))
+			values[i], b.widths[i] = v, max(b.widths[i], utf8.RuneCountInString(v.Text), len(v.Format)+digits)
+		}
+		if err := out.Encode(values); err != nil {
+			return 0, err
+		}
+		count++
+	}
+	return count, buffered.Flush()
+}
+
+// addSheet adds a worksheet with the next count rows.
+func (b *workbook) addSheet(name string, rows *gob.Decoder, count int) error {
+	out, err := b.beginSheet(name, count)
+	if err != nil {
+		return err
+	}
+	values, cells := make([]value, len(b.columns)), make([]any, len(b.columns))
+	for n := range count {
+		clear(values) // gob leaves out fields that are zero
+		if err := rows.Decode(&values); err != nil {
+			return err
+		}
+		for i, v := range values {
+			switch v.Format {
+			case "":
+				cells[i] = nil
+			case textFormat:
+				cells[i] = excelize.Cell{StyleID: b.styles[v.Format], Value: v.Text}
+			default:
+				cells[i] = excelize.Cell{StyleID: b.styles[v.Format], Value: v.Number}
+			}
+		}
+		if err := out.SetRow(fmt.Sprint("A", n+2), cells); err != nil {
+			return err
+		}
+	}
+	return out.Flush()
+}
+
+// beginSheet writes the size and the heading of a worksheet.
+func (b *workbook) beginSheet(name string, count int) (*excelize.StreamWriter, error) {
+	const widthMax = 48
+	_, sheetErr := b.file.NewSheet(name)
+	last, sizeErr := excelize.CoordinatesToCellName(len(b.columns), count+1)
+	bold, styleErr := b.file.NewStyle(&excelize.Style{Font: &excelize.Font{Bold: true}})
+	if err := errors.Join(sheetErr, sizeErr, styleErr, b.file.SetSheetDimension(name, "A1:"+last)); err != nil {
+		return nil, err
+	}
+	out, err := b.file.NewStreamWriter(name)
+	if err != nil {
+		return nil, err
+	}
+	err = out.SetPanes(&excelize.Panes{Freeze: true, YSplit: 1, TopLeftCell: "A2", ActivePane: "bottomLeft"})
+	var heading []any
+	for i, column := range b.columns {
+		heading = append(heading, excelize.Cell{StyleID: bold, Value: column})
+		err = errors.Join(err, out.SetColWidth(i+1, i+1, float64(min(max(b.widths[i], len(column))+2, widthMax))))
+	}
+	return out, errors.Join(err, out.SetRow("A1", heading))
+}

@@ -1,0 +1,116 @@
+package sales
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/frame"
+)
+
+// Activity is the part of an event's history that cannot be computed from its orders. No decision of the state machine
+// depends on it. A copy does not change with the original.
+type Activity struct {
+	DropOuts DropOuts
+
+	earlier []Sample // oldest first; replaced at each change, never modified
+	latest  Sample   // zero: none
+}
+
+// DropOuts counts the holds that ended without an order.
+type DropOuts struct {
+	Released  uint64 `json:"released"`  // by the buyer, before a payment
+	Expired   uint64 `json:"expired"`   // before a payment
+	Cancelled uint64 `json:"cancelled"` // released after a payment had begun
+	NotPaid   uint64 `json:"not_paid"`  // expired after a payment had begun
+}
+
+// Add counts one hold.
+func (d *DropOuts) Add(expired, paymentBegun bool) {
+	switch {
+	case expired && paymentBegun:
+		d.NotPaid++
+	case paymentBegun:
+		d.Cancelled++
+	case expired:
+		d.Expired++
+	default:
+		d.Released++
+	}
+}
+
+// Sample is the state of a queue at one time. The numbers count from the opening of the queue.
+type Sample struct {
+	AtMs     int64  `json:"at_ms"`    // wall clock
+	Tail     uint32 `json:"tail"`     // positions given out
+	Called   uint32 `json:"called"`   // positions called
+	Admitted uint32 `json:"admitted"` // sessions started
+}
+
+// Waiting returns the length of the queue.
+func (s Sample) Waiting() int { return int(s.Tail - min(s.Called, s.Tail)) }
+
+// There is one sample for each of the latest samplesRecent seconds with a change. Older ones are thinned out evenly.
+const (
+	samplesMax    = 192
+	samplesRecent = 64
+)
+
+// Record adds the current state of the queue. It allocates at most once a second.
+func (a *Activity) Record(s Sample) {
+	switch {
+	case s.Tail < a.latest.Tail: // the queue of another phase
+		a.earlier = nil
+	case a.latest != Sample{} && s.AtMs/1000 != a.latest.AtMs/1000:
+		all := a.Samples()
+		if len(all) == samplesMax {
+			gap := func(i int) int64 { return all[i+1].AtMs - all[i-1].AtMs }
+			densest := 1
+			for i := 2; i < samplesMax-samplesRecent; i++ {
+				if gap(i) < gap(densest) {
+					densest = i
+				}
+			}
+			all = slices.Delete(all, densest, densest+1)
+		}
+		a.earlier = all
+	}
+	a.latest = s
+}
+
+// Samples returns the history of the latest queue, oldest first.
+func (a *Activity) Samples() []Sample {
+	if a.latest == (Sample{}) {
+		return nil
+	}
+	return slices.Concat(a.earlier, []Sample{a.latest})
+}
+
+// IsZero reports whether nothing is recorded.
+func (a *Activity) IsZero() bool { return a.DropOuts == DropOuts{} && a.latest == Sample{} }
+
+// Write writes the activity to a snapshot.
+func (a *Activity) Write(f *frame.Writer) {
+	f.Record()
+	d, samples := a.DropOuts, a.Samples()
+	for _, n := range []uint64{d.Released, d.Expired, d.Cancelled, d.NotPaid} {
+		f.U64(n)
+	}
+	f.U32(uint32(len(samples)))
+	for _, s := range samples {
+		f.Record()
+		f.U64(uint64(s.AtMs))
+		f.U32(s.Tail)
+		f.U32(s.Called)
+		f.U32(s.Admitted)
+	}
+}
+
+// Read reads what Write wrote.
+func (a *Activity) Read(f *frame.Reader) {
+	a.DropOuts = DropOuts{Released: f.U64(), Expired: f.U64(), Cancelled: f.U64(), NotPaid: f.U64()}
+	for i := range f.Count("samples of the queue", samplesMax) {
+		if i > 0 {
+			a.earlier = append(a.earlier, a.latest)
+		}
+		a.latest = Sample{AtMs: int64(f.U64()), Tail: f.U32(), Called: f.U32(), Admitted: f.U32()}
+	}
+}

@@ -1,0 +1,209 @@
+package sales
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/command"
+)
+
+// Figures describe the sale of an event at one revision. They contain no personal data.
+type Figures struct {
+	AtMs int64 `json:"at_ms"` // the shard's wall clock
+
+	// Each list that is not empty adds up to Total. Days have no held seats.
+	Total      Group   `json:"total"`
+	Tiers      []Group `json:"tiers"`
+	PriceTypes []Group `json:"price_types,omitempty"`
+	Phases     []Group `json:"phases,omitempty"`
+	Days       []Group `json:"days,omitempty"` // with a sale, in the venue's zone; named like 2027-03-12
+
+	Timeline       Series `json:"timeline"` // from the first order to the last
+	LastHour       Series `json:"last_hour"`
+	SoldLastMinute int    `json:"sold_last_minute"`
+
+	Balance      Balance  `json:"balance"`
+	Problems     Problems `json:"problems"`
+	DropOuts     DropOuts `json:"drop_outs"`
+	HoldsPaying  int      `json:"holds_paying"` // current holds for which a payment has begun
+	QueueHistory []Sample `json:"queue_history,omitempty"`
+}
+
+// Group has the sums of some seats.
+type Group struct {
+	Name         string `json:"name,omitempty"`
+	Sold         int    `json:"sold"`
+	Refunded     int    `json:"refunded"` // part of Sold: refunded, and not put back on sale
+	Held         int    `json:"held"`     // also in payment
+	RevenueMinor int64  `json:"revenue_minor"`
+	FeesMinor    int64  `json:"fees_minor"` // part of the revenue
+	TaxMinor     int64  `json:"tax_minor"`  // part of the revenue, whether it was added or included
+}
+
+func (g *Group) add(other Group) {
+	g.Sold += other.Sold
+	g.Refunded += other.Refunded
+	g.Held += other.Held
+	g.RevenueMinor += other.RevenueMinor
+	g.FeesMinor += other.FeesMinor
+	g.TaxMinor += other.TaxMinor
+}
+
+// Balance leads from the revenue to the money at the payment provider, before the provider's own fees:
+//
+//	revenue + Kept + Pending + ByHand − Outside − Capturing − Overdrawn = Provider
+type Balance struct {
+	KeptMinor      int64 `json:"kept_minor"`      // fees that refunds did not include
+	PendingMinor   int64 `json:"pending_minor"`   // refunds that are not completed
+	ByHandMinor    int64 `json:"by_hand_minor"`   // refunds that the organizer made by other means
+	OutsideMinor   int64 `json:"outside_minor"`   // sold by invoice, or without payment rules
+	CapturingMinor int64 `json:"capturing_minor"` // sold, and not captured yet
+	OverdrawnMinor int64 `json:"overdrawn_minor"` // chargebacks of money that was already refunded
+	ProviderMinor  int64 `json:"provider_minor"`  // captures less the provider's refunds and chargebacks
+}
+
+// Problems counts what may need the organizer. Work is stuck if it is dead-lettered or has failed several times.
+type Problems struct {
+	RecentPaid    int `json:"recent_paid"`   // payments begun in the last 30 minutes that bought an order
+	RecentUnpaid  int `json:"recent_unpaid"` // those that ended without one, or are open after two minutes
+	StuckPayments int `json:"stuck_payments"`
+	StuckRefunds  int `json:"stuck_refunds"`
+	StuckMails    int `json:"stuck_mails"`
+	StuckWebhooks int `json:"stuck_webhooks"`
+	UnpaidOrders  int `json:"unpaid_orders"`
+	Disputes      int `json:"disputes"` // open ones
+}
+
+// Series is the number of seats sold in consecutive intervals.
+type Series struct {
+	FromMs int64 `json:"from_ms"`
+	StepMs int64 `json:"step_ms"`
+	Sold   []int `json:"sold,omitempty"`
+}
+
+const (
+	minuteMs     = 60_000
+	intervalsMax = 72
+)
+
+// widen has the factors from one step to the next: 1, 5, 15, 30 s; 1, 5, 15, 30 min; 1, 3 h. All others double.
+var widen = map[int64]int{1000: 5, 5000: 3, minuteMs: 5, 5 * minuteMs: 3, 60 * minuteMs: 3}
+
+// add counts seats at a time, and merges intervals if there would be too many.
+func (s *Series) add(ms int64, seats int) {
+	if s.StepMs == 0 {
+		s.FromMs, s.StepMs = ms/1000*1000, 1000
+	}
+	for (ms-s.FromMs)/s.StepMs >= intervalsMax {
+		factor := max(widen[s.StepMs], 2)
+		merged := make([]int, (len(s.Sold)+factor-1)/factor)
+		for i, n := range s.Sold {
+			merged[i/factor] += n
+		}
+		s.Sold, s.StepMs = merged, s.StepMs*int64(factor)
+	}
+	at := int(max(ms-s.FromMs, 0) / s.StepMs)
+	for len(s.Sold) <= at {
+		s.Sold = append(s.Sold, 0)
+	}
+	s.Sold[at] += seats
+}
+
+// Heat is a unit's holdfast.SeatState or, if it is sold, FirstSold plus the fifth of the sold units in which it went.
+type Heat = byte
+
+// FirstSold is the Heat of the units that sold first. Heats is the number of values.
+const (
+	FirstSold Heat = holdfast.SeatStates
+	Heats          = FirstSold + 5
+)
+
+// PhaseOf returns the phase to which a sale at this time counts: the last one that had opened, or else the first.
+func PhaseOf(spec *command.EventSpec, ms int64) (phase int) {
+	for i := range spec.Phases {
+		if spec.Phases[i].Opens.UnixMs <= ms {
+			phase = i
+		}
+	}
+	return phase
+}
+
+// Tally adds up the holds and orders of an event. It is not safe for concurrent use.
+type Tally struct {
+	Figures
+	Seats []Heat // by unit
+
+	spec    *command.EventSpec
+	layout  *command.Layout
+	sold    int // units in all orders
+	tickets []Amounts
+}
+
+// NewTally begins a tally at a time of the wall clock. states has the state of each unit, and becomes Seats.
+func NewTally(spec *command.EventSpec, layout *command.Layout, states []byte, nowMs int64) *Tally {
+	t := &Tally{spec: spec, layout: layout, Seats: states}
+	t.AtMs, t.LastHour = nowMs, Series{FromMs: (nowMs/minuteMs - 59) * minuteMs, StepMs: minuteMs, Sold: make([]int, 60)}
+	for _, state := range states {
+		if holdfast.SeatState(state) == holdfast.Sold {
+			t.sold++
+		}
+	}
+	for _, tier := range spec.Tiers {
+		t.Tiers = append(t.Tiers, Group{Name: tier.Name})
+	}
+	for _, kind := range spec.Prices.Types {
+		t.PriceTypes = append(t.PriceTypes, Group{Name: kind.Name})
+	}
+	for _, phase := range spec.Phases {
+		t.Phases = append(t.Phases, Group{Name: phase.Name})
+	}
+	return t
+}
+
+// AddHold counts the seats of a hold that is not sold.
+func (t *Tally) AddHold(seats []holdfast.SeatIndex, prices []command.SeatPrice) {
+	for i, seat := range seats {
+		t.addSeat(seat, prices[i].Type, t.AtMs, Group{Held: 1})
+	}
+}
+
+// AddOrder counts an order of a day. Orders must come in the order of sale.
+func (t *Tally) AddOrder(o *Order, day string) {
+	if len(t.Days) == 0 || t.Days[len(t.Days)-1].Name != day {
+		t.Days = append(t.Days, Group{Name: day})
+	}
+	t.tickets = o.Split(t.tickets)
+	for i, a := range t.tickets {
+		g := Group{Sold: 1, RevenueMinor: a.Revenue}
+		if a.Revenue > 0 {
+			g.FeesMinor, g.TaxMinor = share(a.Fees, a.Revenue, a.Total), share(a.Tax+a.TaxIncluded, a.Revenue, a.Total)
+		}
+		if slices.Contains(o.Refunded, o.Seats[i]) {
+			g.Refunded = 1
+		}
+		t.Seats[o.Seats[i]] = FirstSold + Heat(t.Total.Sold*int(Heats-FirstSold)/max(t.sold, t.Total.Sold+1))
+		t.addSeat(o.Seats[i], o.Prices[i].Type, o.SoldAtMs, g)
+		t.Days[len(t.Days)-1].add(g)
+	}
+	t.Timeline.add(o.SoldAtMs, len(o.Seats))
+	if o.SoldAtMs >= t.LastHour.FromMs {
+		t.LastHour.add(o.SoldAtMs, len(o.Seats))
+	}
+	if o.SoldAtMs > t.AtMs-minuteMs {
+		t.SoldLastMinute += len(o.Seats)
+	}
+	if o.State == holdfast.OrderUnpaid {
+		t.Problems.UnpaidOrders++
+	}
+}
+
+func (t *Tally) addSeat(seat holdfast.SeatIndex, kind holdfast.PriceTypeIndex, ms int64, g Group) {
+	t.Total.add(g)
+	t.Tiers[t.layout.Tier(seat)].add(g)
+	if len(t.PriceTypes) > 0 {
+		t.PriceTypes[kind].add(g)
+	}
+	if len(t.Phases) > 0 {
+		t.Phases[PhaseOf(t.spec, ms)].add(g)
+	}
+}

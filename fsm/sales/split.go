@@ -1,0 +1,105 @@
+// Package sales computes the figures of a sale for dashboards and reports. It is pure, like the state machine.
+//
+// Split divides an order's amounts among its tickets. A Tally adds orders up to Figures. Activity is the only stored
+// part: it records what leaves no order behind, such as abandoned holds. All amounts are in minor units.
+package sales
+
+import (
+	"math/bits"
+	"slices"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/command"
+)
+
+// Order is what the figures need of an order.
+type Order struct {
+	State          holdfast.OrderState
+	SoldAtMs       int64
+	Seats          []holdfast.SeatIndex
+	Prices         []command.SeatPrice  // of Seats
+	Refunded       []holdfast.SeatIndex // part of Seats
+	LineItems      []command.LineItem
+	RemainingMinor int64 // the part of the total that is neither refunded nor charged back
+}
+
+// Amounts are those of an order or a ticket. All but Revenue are as of the sale:
+// Price + Discount + Fees + Tax = Total.
+type Amounts struct {
+	Price       int64
+	Discount    int64 // negative
+	Fees        int64
+	Tax         int64 // added to price and fees
+	TaxIncluded int64 // part of price and fees
+	Total       int64
+	Revenue     int64 // what is left of Total after refunds and chargebacks; 0 while the order is unpaid
+}
+
+// Amounts returns the amounts of the whole order.
+func (o *Order) Amounts() (a Amounts) {
+	for _, item := range o.LineItems {
+		switch item.Kind {
+		case holdfast.LineItemDiscount:
+			a.Discount += item.AmountMinor
+		case holdfast.LineItemFee:
+			a.Fees += item.AmountMinor
+		case holdfast.LineItemTax:
+			a.Tax += item.AmountMinor
+		case holdfast.LineItemTaxIncluded:
+			a.TaxIncluded += item.AmountMinor
+		default:
+			a.Price += item.AmountMinor
+		}
+	}
+	a.Total = a.Price + a.Discount + a.Fees + a.Tax
+	if o.State != holdfast.OrderUnpaid {
+		a.Revenue = o.RemainingMinor
+	}
+	return a
+}
+
+// Split returns the amounts of each seat, in the memory of buffer. Like refunds, it divides in proportion to the
+// prices. The revenues add up to the order's. So do the other amounts, unless seats were put back on sale: these are no
+// longer part of the order.
+func (o *Order) Split(buffer []Amounts) []Amounts {
+	order, tickets := o.Amounts(), buffer[:0]
+	var prices, done int64
+	for _, p := range o.Prices {
+		prices += p.AmountMinor
+	}
+	prices = max(prices, order.Price)
+	for _, p := range o.Prices {
+		part := func(amount int64) int64 {
+			return share(amount, done+p.AmountMinor, prices) - share(amount, done, prices)
+		}
+		t := Amounts{Price: part(order.Price), Discount: -part(-order.Discount), Fees: part(order.Fees),
+			Tax: part(order.Tax), TaxIncluded: part(order.TaxIncluded)}
+		t.Total = t.Price + t.Discount + t.Fees + t.Tax
+		tickets, done = append(tickets, t), done+p.AmountMinor
+	}
+
+	valid := func(i int) bool { return !slices.Contains(o.Refunded, o.Seats[i]) }
+	var weight int64
+	for i, t := range tickets {
+		if valid(i) {
+			weight += max(t.Total, 0)
+		}
+	}
+	for i := range tickets {
+		if t := &tickets[i]; valid(i) {
+			t.Revenue = share(order.Revenue, max(t.Total, 0), weight)
+			order.Revenue, weight = order.Revenue-t.Revenue, weight-max(t.Total, 0)
+		}
+	}
+	return tickets
+}
+
+// share returns amount × part / whole, rounded half up, and at most amount. No argument is negative.
+func share(amount, part, whole int64) int64 {
+	if part >= whole {
+		return amount
+	}
+	high, low := bits.Mul64(uint64(amount), uint64(part))
+	quotient, rest := bits.Div64(high, low, uint64(whole))
+	return int64(quotient + 2*rest/uint64(whole))
+}

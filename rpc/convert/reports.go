@@ -1,0 +1,72 @@
+package convert
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/rpc/api"
+	"github.com/holdfast-db/holdfast/timezone"
+)
+
+// Sales computes the figures of an event. e and view must be of the same log index.
+func Sales(e EventView, view *fsm.StateView, at *api.LogPosition) (*api.SalesFigures, error) {
+	layout, err := command.NewLayout(e.Spec, e.Grown)
+	if err != nil {
+		return nil, err
+	}
+	minute, day := int64(-1), ""
+	tally := view.Sales(e.ID, layout, func(ms int64) string {
+		if ms/60_000 != minute {
+			minute, day = ms/60_000, timezone.In(ms, e.Spec.TimeZone.Name).Format(time.DateOnly)
+		}
+		return day
+	})
+	answer := &api.SalesFigures{Event: Event(e, at), Seats: tally.Seats}
+	if e.Queue != nil {
+		answer.Queue = Queue(e.Queue)
+		answer.Queue.LogPosition = at
+	}
+	answer.Figures, err = json.Marshal(tally.Figures)
+	return answer, err
+}
+
+// ReportPages sends the orders of an event, with their personal data if q asks for it, until ctx ends.
+func ReportPages(ctx context.Context, view *fsm.StateView, q *api.ReportOrdersRequest, at *api.LogPosition,
+	send func(*api.ReportPage) error) error {
+	var personOf func(holdfast.HoldID) []byte
+	if q.GetPersons() {
+		personOf = view.Persons()
+	}
+	return Orders(view, holdfast.EventID(q.GetEvent()), nil, at, func(orders *api.OrderPage) error {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		page := &api.ReportPage{Page: orders}
+		if personOf != nil {
+			for _, o := range orders.GetOrders() {
+				page.Persons = append(page.Persons, personOf(holdfast.HoldID(o.GetId())))
+			}
+		}
+		return send(page)
+	})
+}
+
+// PersonKeys reads several keys from the store of one member.
+func PersonKeys(ctx context.Context, store api.PersonsServer, q *api.PersonKeysRequest) (*api.PersonKeysResponse, error) {
+	if len(q.GetKeys()) > ordersPerPage {
+		return nil, &holdfast.Error{Kind: holdfast.Invalid, Field: "keys", Message: "at most 1,000 keys at once"}
+	}
+	answer := &api.PersonKeysResponse{}
+	for _, wanted := range q.GetKeys() {
+		key, err := store.Get(ctx, wanted)
+		if err != nil {
+			return nil, err
+		}
+		answer.Keys = append(answer.Keys, key)
+	}
+	return answer, nil
+}

@@ -1,0 +1,61 @@
+package rpc
+
+import (
+	"context"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/access"
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/rpc/api"
+	"github.com/holdfast-db/holdfast/rpc/convert"
+)
+
+// reports implements the Reports service.
+type reports struct {
+	api.UnimplementedReportsServer
+	*Server
+}
+
+// reportMax is how long a report may keep its view. Its reader decrypts names and writes to a download.
+const reportMax = 20 * time.Minute
+
+func (s *reports) Sales(ctx context.Context, q *api.GetEventRequest) (*api.SalesFigures, error) {
+	var e convert.EventView
+	var missing error
+	shard := holdfast.ShardID(q.GetShard())
+	view, at, err := s.node.ReadWithView(ctx, shard, stale(q.GetConsistency()), func(m *fsm.Machine) {
+		e, missing = convert.FindEvent(m, holdfast.EventID(q.GetEvent()))
+	})
+	if err != nil {
+		return nil, err
+	}
+	defer view.Release()
+	if missing != nil {
+		return nil, missing
+	}
+	e.PaymentAccounts = s.node.PaymentAccounts(shard)
+	return convert.Sales(e, view, convert.LogPosition(at))
+}
+
+func (s *reports) Orders(q *api.ReportOrdersRequest, stream grpc.ServerStreamingServer[api.ReportPage]) error {
+	if caller, ok := callerOf(stream.Context()); ok && q.GetPersons() {
+		if err := access.Method(caller, api.Persons_Find_FullMethodName); err != nil {
+			return err
+		}
+	}
+	ctx, cancel := context.WithTimeout(stream.Context(), reportMax)
+	defer cancel()
+	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
+	if err != nil {
+		return err
+	}
+	defer view.Release()
+	return convert.ReportPages(ctx, view, q, convert.LogPosition(at), stream.Send)
+}
+
+func (s *reports) Keys(ctx context.Context, q *api.PersonKeysRequest) (*api.PersonKeysResponse, error) {
+	return convert.PersonKeys(ctx, &persons{Server: s.Server}, q)
+}
