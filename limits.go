@@ -57,7 +57,7 @@ const (
 	PaymentRefBytesMax = 64
 
 	// PersonBytesMax is the maximum size of the encrypted personal data of a hold or an order.
-	PersonBytesMax = 1 << 10
+	PersonBytesMax = 16 << 10
 
 	// AttemptsMax is the maximum number of payment attempts for one hold. Each may leave an authorisation to cancel.
 	AttemptsMax = 16

@@ -143,6 +143,8 @@ const (
 
 	// PriceTypeLimit: the order would have more tickets of a price type than the event allows.
 	PriceTypeLimit Outcome = 47
+	// ExtraUnavailable: not enough of an extra, such as parking, is left.
+	ExtraUnavailable Outcome = 140
 
 	// AttemptStale: the payment attempt is not the hold's current one, or none was started.
 	AttemptStale Outcome = 50
@@ -206,7 +208,7 @@ func Outcomes() []Outcome {
 		CodeRequired, CodeInvalid, CodeUsedUp,
 		SelectionInvalid, HoldTooLarge, HoldUnknown, HoldExpired, HoldReleased, HoldNotYours, HoldInPayment, HoldAlreadySold, HoldNotExtendable,
 		BuyerHasHold, BuyerCoolingDown, BuyerOverLimit, WaitlistNotNeeded, WaitlistFull,
-		SeatRestricted, SeatSold, SeatInPayment, SeatHeld, NotEnough, SoldOut, SeatOrphaned, PriceTypeLimit,
+		SeatRestricted, SeatSold, SeatInPayment, SeatHeld, NotEnough, SoldOut, SeatOrphaned, ExtraUnavailable, PriceTypeLimit,
 		AttemptStale, AmountMismatch, PaymentReused, PaymentRequired,
 		PaymentsPaused, AttemptOver, AttemptsExhausted, AmountTooSmall, PromoUnknown, PromoUsedUp, PaymentAccountMismatch, PaymentUnknown,
 		PaymentInUse, InvoiceRefused, OrderUnknown, OrderNotPaid, OrderDisputed, SeatNotInOrder, EffectUnknown, RestoreEpochStale, OrderWithoutMail, RefundPending,
@@ -253,6 +255,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 	NotEnough:              {"not_enough", "no matching seats are free now, but some may become free; no seats were taken"},
 	SoldOut:                {"sold_out", "no matching seats are left; no seats were taken"},
 	SeatOrphaned:           {"seat_orphaned", "the choice would leave a single seat between taken ones; no seats were taken: take the alternative or choose other seats"},
+	ExtraUnavailable:       {"extra_unavailable", "not enough of this extra is left; nothing was changed: choose fewer, or continue without it"},
 	PriceTypeLimit:         {"price_type_limit", "more tickets at this price than an order may have; the prices of your seats stay as they were"},
 	AttemptStale:           {"attempt_stale", "this payment attempt is not the current one; it bought nothing"},
 	AmountMismatch:         {"amount_mismatch", "amount or currency differ from the hold's total; nothing was sold"},

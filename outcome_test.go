@@ -70,6 +70,7 @@ const pinnedOutcomes = `
 44 not_enough
 45 sold_out
 46 seat_orphaned
+140 extra_unavailable
 47 price_type_limit
 50 attempt_stale
 51 amount_mismatch

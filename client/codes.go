@@ -84,7 +84,8 @@ func (c *Client) codes(ctx context.Context, event EventRef, code []byte, opts []
 
 func codeOf(m *api.Code) Code {
 	c := Code{Uses: m.GetUses(), Outcome: holdfast.Outcome(m.GetOutcome()), CodeTerms: command.CodeTerms{UsesMax: m.GetUsesMax(), Phase: uint8(m.GetPhase()),
-		Allocation: holdfast.AllocationIndex(m.GetAllocation()), Revoked: m.GetRevoked()}}
+		Allocation: holdfast.AllocationIndex(m.GetAllocation()), PriceType: holdfast.PriceTypeIndex(m.GetPriceType()),
+		Revoked: m.GetRevoked()}}
 	copy(c.Code[:], m.GetCode())
 	if len(m.GetSeats()) > 0 {
 		c.Seats = seatsOf(m.GetSeats())

@@ -38,7 +38,7 @@ type Event struct {
 	Revision holdfast.Revision
 	Spec     command.EventSpec
 	Layout   *command.Layout // converts between SeatIndex and the names of sections, rows and seats
-	Total    Counts
+	Total    Counts          // of tickets: without extras, which are only in Sections and Tiers
 	// In the order of the description. Allocations[0] is the public allocation.
 	Sections, Tiers, Allocations []Counts
 	Prices                       []int64 // for new holds: see command.EventSpec.PriceList
@@ -80,9 +80,10 @@ func (e *Event) SeatPrices(h *Hold) []command.SeatPrice {
 }
 
 // FullPrice returns what an order of one ticket costs: its price with all fees and tax. Every price that visitors see
-// before the checkout is a full price, because several countries require it.
+// before the checkout is a full price, because several countries require it. For an extra it is what one more
+// adds to an order.
 func (e *Event) FullPrice(tier holdfast.TierIndex, kind holdfast.PriceTypeIndex) holdfast.Money {
-	return holdfast.Money{AmountMinor: e.Spec.Checkout.Quote(e.Price(tier, kind), 1, nil).TotalMinor, Currency: e.Spec.Currency}
+	return holdfast.Money{AmountMinor: e.Spec.FullPrice(tier, e.Price(tier, kind)), Currency: e.Spec.Currency}
 }
 
 // Counts is the number of units in each state. The sum is the capacity.
@@ -94,6 +95,20 @@ type SeatMap struct {
 	Revision    holdfast.Revision
 	States      []holdfast.SeatState // indexed by holdfast.SeatIndex
 	LogPosition holdfast.LogPosition
+}
+
+// SelectExtra returns the selection with which Hold or Swap sets how many of an extra, such as parking, a hold has. The
+// error is holdfast.Invalid if the event has no such extra, or if an order may not have so many.
+func (e *Event) SelectExtra(name string, count int) (command.SeatSelection, error) {
+	for _, section := range e.Spec.Extras() {
+		if t := e.Spec.Tiers[e.Spec.Sections[section].Tier]; t.Name == name {
+			if count < 0 || count > int(t.PerOrderMax) {
+				return command.SeatSelection{}, invalid("extras", "%d of %q, 0 to %d", count, name, t.PerOrderMax)
+			}
+			return command.SeatSelection{Kind: command.SelectExtra, Section: section, Count: uint8(count)}, nil
+		}
+	}
+	return command.SeatSelection{}, invalid("extras", "the event has no extra %q", name)
 }
 
 // eventCache maps names and numbers to complete references. It is copied on write.
@@ -251,6 +266,7 @@ func eventOf(op string, event EventRef, e *api.Event) (Event, error) {
 		Spec: spec, Total: countsOf(e.GetTotal()), Sections: countsOfAll(e.GetSections()), Tiers: countsOfAll(e.GetTiers()),
 		Allocations: countsOfAll(e.GetAllocations()), Prices: prices, Holds: int(e.GetHolds()), Orders: int(e.GetOrders()), Queue: summaryOf(e.GetQueue()), LogPosition: logPositionOf(e.GetLogPosition())}
 	found.uncountRemoved()
+	found.uncountExtras()
 	return found, nil
 }
 
@@ -261,9 +277,22 @@ func (e *Event) uncountRemoved() {
 		if !sec.General() && sec.Rows[r.Row].Tier != holdfast.AnyTier {
 			tier = sec.Rows[r.Row].Tier
 		}
-		for _, n := range []*Counts{&e.Total, &e.Sections[r.Section], &e.Tiers[tier], &e.Allocations[holdfast.Public]} {
+		counts := []*Counts{&e.Total, &e.Sections[r.Section], &e.Tiers[tier]}
+		if !e.Spec.IsExtra(r.Section) {
+			counts = append(counts, &e.Allocations[holdfast.Public])
+		}
+		for _, n := range counts {
 			n.Blocked = max(n.Blocked-int(r.Units), 0)
 		}
+	}
+}
+
+// uncountExtras makes Total count tickets only.
+func (e *Event) uncountExtras() {
+	for _, section := range e.Spec.Extras() {
+		t, n := e.Total, e.Sections[section]
+		e.Total = Counts{Free: t.Free - n.Free, Held: t.Held - n.Held, Paying: t.Paying - n.Paying, Sold: t.Sold - n.Sold,
+			Blocked: t.Blocked - n.Blocked}
 	}
 }
 

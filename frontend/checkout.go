@@ -21,6 +21,8 @@ type checkoutRequest struct {
 	Name   string `json:"name"`
 	Method string `json:"method"` // "card" or empty; there is no other method yet
 	Promo  string `json:"promo"`
+	// Answers to the event's questions: see checkout.AnswerKey.
+	Answers map[string]string `json:"answers,omitempty"`
 }
 
 // checkoutResponse is a payment that has begun, or the order if nothing is to be paid.
@@ -63,7 +65,7 @@ func (in *checkoutRequest) buyer(l *locale.Locale) (checkout.Buyer, error) {
 	case len(in.Promo) > 64:
 		return checkout.Buyer{}, apierror.Invalid("promo", "%s", locale.Message("a code of at most 64 bytes"))
 	}
-	return checkout.Buyer{Mail: address, Name: in.Name, Promo: in.Promo, Language: l.Tag}, nil
+	return checkout.Buyer{Mail: address, Name: in.Name, Promo: in.Promo, Language: l.Tag, Answers: in.Answers}, nil
 }
 
 // mailAddressMax is the longest mail address, in bytes.

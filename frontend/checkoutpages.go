@@ -2,13 +2,17 @@ package frontend
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
+	"slices"
+	"strconv"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/checkout"
 	"github.com/holdfast-db/holdfast/frontend/page"
+	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
 // The checkout pages. With JavaScript, the page begins the payment through the API. Without JavaScript, checkoutForm
@@ -101,7 +105,8 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h client.Hold) {
 	}
 	v.Event, v.Hold, v.Total, v.LineItems = p.head(), *p.hold(h), quote.Total, p.lineItems(quote.LineItems)
 	if v.State == page.CheckoutDetails {
-		v.Hold.Seats = p.choices(v.Hold.Seats)
+		v.Extras, v.Questions = p.extras(h.Seats), p.questions(&v, h.Seats)
+		v.Hold.Seats = p.choices(slices.DeleteFunc(v.Hold.Seats, func(s page.Seat) bool { return s.Extra }))
 	}
 	if v.State != page.CheckoutDetails && quote.Total != h.Amount { // the attempt began with a promotion code
 		v.Total, v.LineItems = h.Amount, p.lineItems(checkout.FixedQuote(h).LineItems)
@@ -135,7 +140,12 @@ func (s *Server) checkoutForm(w http.ResponseWriter, r *http.Request) {
 	}
 	in := checkoutRequest{Mail: r.PostFormValue("mail"), Name: r.PostFormValue("name"), Promo: r.PostFormValue("promo")}
 	v := page.CheckoutView{State: page.CheckoutDetails, Mail: in.Mail, Name: in.Name, Promo: in.Promo}
+	in.Answers = p.answers(h.Seats)
 	h, changed, err := p.changePriceTypes(h)
+	if extras := p.changedExtras(h.Seats); err == nil && len(extras) > 0 {
+		h, err = p.setExtras(h, extras)
+		changed = true
+	}
 	if err != nil {
 		p.frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: errorText(p.locale, err)}
 	}
@@ -159,6 +169,94 @@ func (s *Server) checkoutForm(w http.ResponseWriter, r *http.Request) {
 	default:
 		p.redirect("/checkout")
 	}
+}
+
+// extras returns the extras that are on offer, and how many of each are among the units of a hold.
+func (p *pageRequest) extras(units []holdfast.SeatIndex) (all []page.Extra) {
+	e := p.view.Event
+	for _, section := range e.Spec.Extras() {
+		tier := e.Spec.Sections[section].Tier
+		x := page.Extra{Field: fmt.Sprint("extra-", section), Name: e.Spec.Tiers[tier].Name, Price: e.FullPrice(tier, 0)}
+		for _, unit := range units {
+			if e.Layout.Tier(unit) == tier {
+				x.Count++
+			}
+		}
+		n := p.view.Tiers[tier]
+		x.Max = max(x.Count, min(int(e.Spec.Tiers[tier].PerOrderMax), x.Count+n.Free))
+		if n.Blocked < total(n) { // else it was removed
+			all = append(all, x)
+		}
+	}
+	return all
+}
+
+// changedExtras returns the numbers of extras in a submitted checkout form that differ from those of the hold.
+func (p *pageRequest) changedExtras(units []holdfast.SeatIndex) map[string]int {
+	changed := map[string]int{}
+	for _, x := range p.extras(units) {
+		if count, err := strconv.Atoi(p.r.PostFormValue(x.Field)); err == nil && count != x.Count {
+			changed[x.Name] = count
+		}
+	}
+	return changed
+}
+
+// setExtras changes the extras of a hold. After an error it returns the hold as it was.
+func (p *pageRequest) setExtras(h client.Hold, extras map[string]int) (client.Hold, error) {
+	_, err := p.s.claim(p.r.Context(), &buyer{event: p.event, id: h.Buyer}, h.ID, &createHoldRequest{Extras: extras})
+	if err != nil {
+		return h, err
+	}
+	next, err := p.s.cfg.Client.GetHold(p.r.Context(), p.event.Ref, h.ID)
+	if err != nil {
+		return h, err
+	}
+	return next, nil
+}
+
+// answers reads the answers of a submitted checkout form.
+func (p *pageRequest) answers(units []holdfast.SeatIndex) map[string]string {
+	values := map[string]string{}
+	for q, seat := range checkout.Questions(p.view.Event, units) {
+		key := checkout.AnswerKey(q.Name, seat)
+		values[key] = p.r.PostFormValue(checkout.AnswerField + key)
+	}
+	return values
+}
+
+// questions returns the fields for the event's questions, with what the buyer has entered so far.
+func (p *pageRequest) questions(v *page.CheckoutView, units []holdfast.SeatIndex) (groups []page.QuestionGroup) {
+	for q, seat := range checkout.Questions(p.view.Event, units) {
+		if len(groups) == 0 || groups[len(groups)-1].Seat.Index != seat {
+			group := page.QuestionGroup{Seat: page.Seat{Index: seat}}
+			if at := slices.Index(units, seat); at >= 0 {
+				group.Seat, group.Ticket = v.Hold.Seats[at], len(groups)+1
+			}
+			groups = append(groups, group)
+		}
+		field, group := checkout.AnswerField+checkout.AnswerKey(q.Name, seat), &groups[len(groups)-1]
+		group.Questions = append(group.Questions, page.Question{Field: field, Label: q.Label, URL: q.URL, Choices: q.Choices,
+			Consent: q.Kind == command.AskConsent, Required: q.Required, Value: p.r.PostFormValue(field), Error: v.Errors[field]})
+	}
+	return groups
+}
+
+// ticketAnswers returns the texts and choices that the buyer gave, by seat. If they cannot be read, there are none, so
+// that the tickets can still be shown.
+func (p *pageRequest) ticketAnswers(order *client.Order) map[holdfast.SeatIndex][]page.Question {
+	questions, bySeat := p.view.Event.Spec.Questions, map[holdfast.SeatIndex][]page.Question{}
+	if len(questions) == 0 || p.s.cfg.Persons == nil {
+		return nil
+	}
+	buyer, _, _ := p.s.cfg.Persons.Lookup(p.r.Context(), p.s.cfg.Client, p.event.Ref, order.ID.Hold())
+	for _, a := range buyer.Answers.List(order.Seats) {
+		at := slices.IndexFunc(questions, func(q command.Question) bool { return q.Name == a.Question })
+		if at >= 0 && questions[at].Kind != command.AskConsent {
+			bySeat[a.Seat] = append(bySeat[a.Seat], page.Question{Label: questions[at].Label, Value: a.Value})
+		}
+	}
+	return bySeat
 }
 
 func (s *Server) beginFormPayment(p *pageRequest, h client.Hold, in *checkoutRequest) (checkout.Payment, error) {

@@ -46,8 +46,20 @@ type eventResponse struct {
 	Sections         []eventcache.Section `json:"sections"`
 	Allocations      []string             `json:"allocations,omitempty"`
 	Phases           []phaseResponse      `json:"phases,omitempty"`
+	Questions        []questionResponse   `json:"questions,omitempty"`
 	Queue            *queueResponse       `json:"queue,omitempty"`
 	ServerTimeMs     int64                `json:"server_time_ms"`
+}
+
+// questionResponse is a question that buyers answer at the checkout.
+type questionResponse struct {
+	Name      string   `json:"name"`
+	Label     string   `json:"label"`
+	Type      string   `json:"type"`
+	PerTicket bool     `json:"per_ticket"`
+	Required  bool     `json:"required"`
+	Choices   []string `json:"choices,omitempty"`
+	URL       string   `json:"url,omitempty"`
 }
 
 // detailsResponse says what the event is, when and where. The times have the offset of the venue's time zone.
@@ -136,6 +148,9 @@ func newEventResponse(v *eventcache.View, now time.Time) eventResponse {
 	}
 	for _, a := range spec.Allocations {
 		out.Allocations = append(out.Allocations, a.Name)
+	}
+	for _, q := range spec.Questions {
+		out.Questions = append(out.Questions, questionResponse{q.Name, q.Label, q.Kind.String(), q.PerTicket, q.Required, q.Choices, q.URL})
 	}
 	out.Phases = newPhaseResponses(spec, now)
 	if spec.Queue.Enabled {

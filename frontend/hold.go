@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -20,11 +21,12 @@ import (
 )
 
 // createHoldRequest asks for seats by one or more of Best, Seats and General. Either all of these seats are held, or
-// none.
+// none. Extras has numbers of extras by name; a change of a hold may have only these.
 type createHoldRequest struct {
 	Best       *bestRequest         `json:"best"`
 	Seats      []holdfast.SeatIndex `json:"seats"`
 	General    *generalRequest      `json:"general"`
+	Extras     map[string]int       `json:"extras,omitempty"`
 	Accessible bool                 `json:"accessible"` // the buyers need wheelchair spaces; Best then has one, and seats beside it
 	Code       string               `json:"code"`       // access code
 
@@ -65,6 +67,7 @@ type seatResponse struct {
 	Number     string             `json:"number,omitempty"`
 	Tier       string             `json:"tier"`
 	PriceType  string             `json:"price_type,omitempty"`
+	Extra      bool               `json:"extra,omitempty"`
 	PriceMinor int64              `json:"price_minor"` // the full price: see client.Event.FullPrice
 }
 
@@ -131,6 +134,16 @@ func (s *Server) claim(ctx context.Context, b *buyer, hold holdfast.HoldID, in *
 	if err != nil {
 		return client.Hold{}, err
 	}
+	for _, name := range slices.Sorted(maps.Keys(in.Extras)) { // sorted, so that a repeated request is the same command
+		extra, err := b.event.Description().SelectExtra(name, in.Extras[name])
+		if err != nil {
+			return client.Hold{}, err
+		}
+		selections = append(selections, extra)
+	}
+	if len(selections) == 0 || hold.IsZero() && len(selections) == len(in.Extras) {
+		return client.Hold{}, apierror.Invalid("seats", "give seats, or a count of best seats, or a count in a section")
+	}
 	allocation, err := in.allocation(b.event)
 	if err != nil {
 		return client.Hold{}, err
@@ -177,9 +190,6 @@ func (in *createHoldRequest) selections() (list []command.SeatSelection, err err
 			return nil, apierror.Invalid("general.section", "there is no section %d", g.Section)
 		}
 		list = append(list, command.SeatSelection{Kind: command.SelectGeneral, Count: uint8(g.Count), Section: holdfast.SectionIndex(g.Section)})
-	}
-	if len(list) == 0 {
-		return nil, apierror.Invalid("seats", "give seats, or a count of best seats, or a count in a section")
 	}
 	return list, nil
 }
@@ -237,7 +247,7 @@ func seatResponses(v *eventcache.View, seats []holdfast.SeatIndex, prices []comm
 
 func describeSeat(v *eventcache.View, seat holdfast.SeatIndex, price command.SeatPrice) seatResponse {
 	out := seatResponse{Index: seat, Label: v.Event.Layout.Label(seat), PriceType: v.Event.Layout.PriceType(price.Type),
-		PriceMinor: v.Event.Spec.Checkout.Quote(price.AmountMinor, 1, nil).TotalMinor}
+		PriceMinor: v.Event.Spec.FullPrice(v.Event.Layout.Tier(seat), price.AmountMinor)}
 	location, ok := v.Event.Layout.SeatLocation(seat)
 	_, tier, known := v.Geometry.Zone(seat)
 	if !ok || !known {
@@ -245,6 +255,9 @@ func describeSeat(v *eventcache.View, seat holdfast.SeatIndex, price command.Sea
 	}
 	sec := &v.Event.Spec.Sections[location.Section]
 	out.Section, out.Tier = sec.Name, v.Event.Spec.Tiers[tier].Name
+	if out.Extra = v.Event.Spec.Tiers[tier].Extra; out.Extra {
+		out.PriceType = ""
+	}
 	if !sec.General() {
 		row := &sec.Rows[location.Row]
 		out.Row, out.Number = row.Label, row.SeatLabel(location.Seat)
@@ -396,8 +409,8 @@ func (p *pageRequest) changePriceTypes(h client.Hold) (_ client.Hold, changed bo
 // choices returns the price types from which the buyer can choose for each seat; nil if the event has none.
 func (p *pageRequest) choices(seats []page.Seat) []page.Seat {
 	for i := range seats {
-		if len(p.view.Event.Spec.Prices.Types) > 1 {
-			seats[i].Choices = p.priceTypes(p.view.Event.Layout.Tier(seats[i].Index))
+		if types := p.priceTypes(p.view.Event.Layout.Tier(seats[i].Index), seats); len(types) > 1 {
+			seats[i].Choices = types
 		}
 	}
 	return seats

@@ -228,7 +228,7 @@ func (s *Server) claimSeats(r *http.Request, b *buyer, hold holdfast.HoldID, in 
 	perHold := int(b.event.Spec().Rules.WithDefaults().SeatsPerHold)
 	// The shard refuses requests for more than perHold seats.
 	id, from, seats, now := b.event.Ref.ID, s.address(r), min(in.seats(), perHold), s.now()
-	limited, taken := !b.event.Spec().Queue.Enabled, 0
+	limited, taken := !b.event.Spec().Queue.Enabled && (in.Best != nil || in.General != nil || len(in.Seats) > 0), 0
 	if limited {
 		var ok bool
 		free := b.event.Summary(now).Stock.Free / s.cfg.Limits.Frontends

@@ -387,6 +387,8 @@ components:
         name: {type: string}
         price_minor: {type: integer, description: "the full price: what an order of one ticket costs, with all fees and tax"}
         free: {type: integer, description: about how many seats are free}
+        extra: {type: boolean, description: "no seats but an extra, such as parking: ask for it by name in extras; the same goes for its section"}
+        per_order: {type: integer, description: how many of the extra an order may have}
         price_types:
           type: array
           description: "the full price of each price type, the default first; without price types there is none"
@@ -477,6 +479,7 @@ components:
         sections: {type: array, items: {$ref: "#/components/schemas/Section"}}
         allocations: {type: array, items: {type: string}}
         phases: {type: array, items: {$ref: "#/components/schemas/Phase"}}
+        questions: {type: array, items: {$ref: "#/components/schemas/Question"}}
         queue: {$ref: "#/components/schemas/Queue"}
         server_time_ms: {type: integer}
     Details:
@@ -494,6 +497,19 @@ components:
         starts_at: {type: string, format: date-time}
         ends_at: {type: string, format: date-time}
         performers: {type: array, items: {type: string}}
+    Question:
+      type: object
+      description: asked at the checkout
+      additionalProperties: false
+      required: [name, label, type, per_ticket, required]
+      properties:
+        name: {type: string}
+        label: {type: string}
+        type: {enum: [text, choice, consent]}
+        per_ticket: {type: boolean}
+        required: {type: boolean}
+        choices: {type: array, items: {type: string}}
+        url: {type: string, description: "a page with more, such as the terms"}
     Phase:
       type: object
       description: a part of the sale; they open and close by themselves
@@ -635,6 +651,7 @@ components:
           required: [section, count]
           properties: {section: {type: integer}, count: {type: integer}}
         code: {type: string, description: "access code: some phases of a sale need one, and it can unlock seats"}
+        extras: {type: object, additionalProperties: {type: integer}, description: "how many of each extra, by name. A change keeps the extras that it does not name, and the seats if it names only extras"}
         accessible: {type: boolean, description: "the buyers need wheelchair spaces: best then takes one, and seats beside it for companions"}
     Seat:
       type: object
@@ -647,6 +664,7 @@ components:
         row: {type: string}
         number: {type: string}
         tier: {type: string}
+        extra: {type: boolean, description: "an extra, such as parking, and no ticket"}
         price_type: {type: string, description: "such as child, if the event has price types"}
         price_minor: {type: integer, description: "what an order of this ticket alone costs, with all fees and tax"}
     Hold:
@@ -668,7 +686,12 @@ components:
       type: object
       additionalProperties: false
       required: [mail, name]
-      properties: {mail: {type: string}, name: {type: string}, method: {enum: [card]}, promo: {type: string}}
+      properties:
+        mail: {type: string}
+        name: {type: string}
+        method: {enum: [card]}
+        promo: {type: string}
+        answers: {type: object, additionalProperties: {type: string}, description: "by the name of the question, for a ticket with the index of its seat: guest.17. A consent is yes"}
     Checkout:
       type: object
       additionalProperties: false

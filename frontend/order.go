@@ -226,7 +226,7 @@ func (s *Server) ticketsOf(v *eventcache.View, o client.Order) ([]ticketResponse
 			t.Reason = locale.Message("refunded")
 		}
 		if t.Valid = t.Reason == ""; t.Valid {
-			t.Code = s.tickets.Code(ticket.Ticket{Event: v.Event.ID, Order: o.ID, Seat: seat})
+			t.Code = s.tickets.Code(ticket.Ticket{Event: v.Event.ID, Extra: t.Seat.Extra, Order: o.ID, Seat: seat})
 			var svg strings.Builder
 			if err := ticket.WriteSVG(&svg, t.Code, "Ticket for "+t.Seat.Label); err != nil {
 				return nil, err

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -232,6 +233,7 @@ func (p *pageRequest) head() page.EventHead { return p.headOf(&p.view.Event.Spec
 
 func (p *pageRequest) headOf(spec *command.EventSpec) page.EventHead {
 	head := page.EventHead{Name: spec.Name, Title: show.Title(spec), When: show.When(spec, p.locale), Doors: show.Clock(spec.Details.Doors, spec), Where: show.Where(spec), Zone: timezone.In(0, spec.TimeZone.Name).Location()}
+	head.Performers, head.ContactName, head.ContactMail = spec.Details.Performers, spec.Details.Contact.Name, spec.Details.Contact.Mail
 	if picture := spec.Details.Picture; picture.Width > 0 {
 		head.Picture = &page.Picture{URL: picturePath(spec), Width: int(picture.Width), Height: int(picture.Height)}
 	}
@@ -240,7 +242,7 @@ func (p *pageRequest) headOf(spec *command.EventSpec) page.EventHead {
 
 func saleOf(v *eventcache.View, now time.Time) page.Sale {
 	sale := page.Sale{State: v.Sale, Leaderless: v.Leaderless, OpensMs: v.Event.Spec.Queue.SaleMs, Free: v.Stock.Free, Held: v.Stock.Held, Paying: v.Stock.Paying,
-		Total: v.Event.Spec.Units()}
+		Total: total(v.Event.Total)}
 	if sale.OpensMs > 0 && v.Sale == holdfast.SaleDraft {
 		sale.OpensInMs = max(0, sale.OpensMs-now.UnixMilli())
 	}
@@ -263,22 +265,26 @@ func (p *pageRequest) tiers() []page.Tier {
 	for i, t := range spec.Tiers {
 		n := p.view.Tiers[i]
 		tiers[i] = page.Tier{Index: holdfast.TierIndex(i), Name: t.Name, Price: p.view.Event.FullPrice(holdfast.TierIndex(i), 0), Free: n.Free, Total: total(n), Zone: zone,
-			Others: p.priceTypes(holdfast.TierIndex(i))[1:]}
+			Others: p.priceTypes(holdfast.TierIndex(i), nil)[1:]}
 		if step := p.view.Event.PriceStep(holdfast.TierIndex(i)); step != nil {
 			tiers[i].Step, tiers[i].StepUntilMs = step.Name, step.Until.UnixMs
 		}
 	}
-	return tiers
+	return slices.DeleteFunc(tiers, func(t page.Tier) bool { return spec.Tiers[t.Index].Extra })
 }
 
 // priceTypes returns the full price of each price type in a tier. Without price types there is one price without a name.
-func (p *pageRequest) priceTypes(tier holdfast.TierIndex) []page.PriceType {
+// Types that need an access code are left out, unless one of the held seats has them.
+func (p *pageRequest) priceTypes(tier holdfast.TierIndex, held []page.Seat) []page.PriceType {
 	types := make([]page.PriceType, p.view.Event.Spec.PriceTypes())
 	for i := range types {
 		kind := holdfast.PriceTypeIndex(i)
 		types[i] = page.PriceType{Index: kind, Name: p.view.Event.Layout.PriceType(kind), Price: p.view.Event.FullPrice(tier, kind)}
 	}
-	return types
+	return slices.DeleteFunc(types, func(t page.PriceType) bool {
+		has := func(s page.Seat) bool { return s.PriceType == t.Name }
+		return t.Index > 0 && p.view.Event.Spec.Prices.Types[t.Index].NeedsCode && !slices.ContainsFunc(held, has)
+	})
 }
 
 func (p *pageRequest) sections() []page.Section {
@@ -304,7 +310,7 @@ func (p *pageRequest) sections() []page.Section {
 		sections[i] = page.Section{Index: holdfast.SectionIndex(i), Name: sec.Name, General: sec.General(), From: p.money(low), To: p.money(high), Tier: sec.Tier,
 			Free: n.Free, Total: total(n), Outline: drawn(p.view.Geometry.Outlines[i])}
 	}
-	return sections
+	return slices.DeleteFunc(sections, func(s page.Section) bool { return spec.IsExtra(s.Index) })
 }
 
 // drawn converts positions in the drawing of the hall.
@@ -327,7 +333,8 @@ func (p *pageRequest) seats(indexes []holdfast.SeatIndex, prices []command.SeatP
 	seats := make([]page.Seat, len(indexes))
 	for i, index := range indexes {
 		seat := describeSeat(&p.view, index, prices[i])
-		seats[i] = page.Seat{Index: index, Section: seat.Section, Row: seat.Row, Number: seat.Number, Tier: seat.Tier, PriceType: seat.PriceType, Price: p.money(prices[i].AmountMinor)}
+		seats[i] = page.Seat{Index: index, Section: seat.Section, Row: seat.Row, Number: seat.Number, Tier: seat.Tier,
+			Extra: seat.Extra, PriceType: seat.PriceType, Price: p.money(prices[i].AmountMinor)}
 	}
 	return seats
 }

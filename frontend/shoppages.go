@@ -58,8 +58,8 @@ func (p *pageRequest) shows() ([]page.ListedShow, error) {
 		listed := page.ListedShow{EventHead: p.headOf(&dates[0].Event.Spec)}
 		for _, v := range dates {
 			date := page.ListedEvent{EventHead: p.headOf(&v.Event.Spec), Sale: saleOf(v, p.s.now())}
-			for i := range v.Event.Spec.Tiers {
-				if price := v.Event.FullPrice(holdfast.TierIndex(i), 0); i == 0 || price.AmountMinor < date.From.AmountMinor {
+			for i, tier := range v.Event.Spec.Tiers {
+				if price := v.Event.FullPrice(holdfast.TierIndex(i), 0); i == 0 || !tier.Extra && price.AmountMinor < date.From.AmountMinor {
 					date.From = price
 				}
 			}
@@ -107,7 +107,7 @@ func (s *Server) eventPage(w http.ResponseWriter, r *http.Request) {
 	} else if v.HasQueue {
 		v.Join = p.join()
 	}
-	v.Phases, v.NeedsCode = p.phases(), p.needsCode()
+	v.Phases, v.NeedsCode, v.Extras = p.phases(), p.needsCode(), p.extras(nil)
 	if h, ok := p.openHold(r.Context()); ok {
 		v.Hold = p.hold(h)
 	}
@@ -182,6 +182,7 @@ func (s *Server) seatsPage(w http.ResponseWriter, r *http.Request) {
 	spec := &p.view.Event.Spec
 	v := page.SeatsView{Frame: p.frame, Event: p.head(), Sale: p.sale(), Tiers: p.tiers(), Sections: p.sections(), Shapes: p.shapes(), Revision: p.view.Revision,
 		PerHold: p.seatsPerHold(), RemainingLimit: -1, AcceptsCode: len(spec.Allocations) > min(int(spec.Accessible.Allocation), 1), Accessible: spec.Accessible.Allocation != holdfast.Public, Request: seatRequest(r)}
+	v.AcceptsCode = v.AcceptsCode || slices.ContainsFunc(spec.Prices.Types, func(t command.PriceType) bool { return t.NeedsCode })
 	if spec.Queue.Enabled {
 		v.ReadOnly = true
 		if q, ok := p.currentEntry(); ok {
@@ -329,9 +330,9 @@ func (s *Server) orderPage(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	seats := p.seats(order.Seats, order.Prices)
+	seats, answers := p.seats(order.Seats, order.Prices), p.ticketAnswers(&order)
 	for i, t := range tickets {
-		ticket := page.Ticket{Seat: seats[i], Code: t.Code, QR: []byte(t.QR)}
+		ticket := page.Ticket{Seat: seats[i], Code: t.Code, QR: []byte(t.QR), Answers: answers[t.Seat.Index]}
 		if !t.Valid {
 			ticket.InvalidReason = capitalize(p.locale.Text(t.Reason))
 		}

@@ -196,14 +196,18 @@ func (t *recount) add(v *seating.Inventory, unit holdfast.SeatIndex, s holdfast.
 	t.total[s]++
 	t.sections[v.Section(unit)][s]++
 	t.tiers[v.Tier(unit)][s]++
-	t.allocations[v.Allocation(unit)][s]++
+	if !v.IsExtra(unit) {
+		t.allocations[v.Allocation(unit)][s]++
+	}
 }
 
 // checkBuyers recounts the units of each buyer and follows the list of holds.
 func (c *checker) checkBuyers() {
 	units, live, orders := map[uint32]uint32{}, map[uint32]int{}, map[uint32]uint32{} // by the buyer's slot
 	for _, h := range c.state.holds.All() {
-		units[h.Buyer] += uint32(h.Count)
+		if int(h.Event) < len(c.state.events) {
+			units[h.Buyer] += c.state.events[h.Event].tickets(h)
+		}
 		if h.State != holdfast.HoldSold {
 			live[h.Buyer]++
 		} else {

@@ -38,13 +38,13 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 			return o
 		}
 	}
-	if !e.validSelections(c.Allocation, c.Selections) {
+	if !e.validSelections(c.Allocation, c.Selections) || seating.SelectedTickets(c.Selections) == 0 {
 		return holdfast.SelectionInvalid
 	}
 	if faultinject.Active(faultinject.PartialHold) {
 		c.Selections = freeOnly(e, c.Selections)
 	}
-	count := unitCount(c.Selections)
+	count := seating.SelectedTickets(c.Selections)
 	if count > uint32(e.rules.SeatsPerHold) {
 		return holdfast.HoldTooLarge
 	}
@@ -59,6 +59,7 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 		return o
 	}
 
+	m.applyCodePrice(e, code, 0)
 	prices := m.pricesNow(e)
 	amount := e.price(prices, m.picker.Units)
 	deadline := m.state.clock + fromMs(e.rules.HoldTTLMs)
@@ -112,7 +113,7 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	if !e.validSelections(c.Allocation, c.Selections) {
 		return holdfast.SelectionInvalid
 	}
-	count := unitCount(c.Selections)
+	count := seating.SelectedTickets(c.Selections)
 	if count > uint32(e.rules.SeatsPerHold) {
 		return holdfast.HoldTooLarge
 	}
@@ -124,7 +125,7 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	if o := m.checkChange(h, c.Buyer); o != holdfast.OK {
 		return o
 	}
-	if e.remainingLimit(m.state.buyers.At(h.Buyer).Units-uint32(h.Count)) < count {
+	if e.remainingLimit(m.state.buyers.At(h.Buyer).Units-e.tickets(h)) < count {
 		return holdfast.BuyerOverLimit
 	}
 	if code == 0 {
@@ -139,9 +140,9 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	}
 
 	m.passPriceTypes(e)
+	m.applyCodePrice(e, code, m.codeOf(slot))
 	amount := e.price(h.Prices, m.picker.Units)
-	more := count - uint32(h.Count) // may wrap below zero; the addition to Units wraps back
-	buyer := h.Buyer
+	more := e.units.Tickets(m.picker.Units) - e.tickets(h) // may wrap below zero; the addition to Units wraps back
 
 	for _, unit := range m.ownUnits {
 		if !slices.Contains(m.picker.Units, unit) {
@@ -150,8 +151,8 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	}
 	m.assignUnits(e, slot, m.picker.Units)
 	changed := m.state.holds.Edit(slot)
-	changed.Amount, changed.Count = amount, uint8(count)
-	m.state.buyers.Edit(buyer).Units += more
+	changed.Amount = amount
+	m.state.buyers.Edit(changed.Buyer).Units += more
 	if code != m.codeOf(slot) {
 		m.useCode(code, slot)
 	}
@@ -266,7 +267,12 @@ func (e *event) validSelections(allocation holdfast.AllocationIndex, selections 
 				return false
 			}
 		case command.SelectGeneral:
-			if int(w.Section) >= len(e.spec.Sections) || !e.spec.Sections[w.Section].General() {
+			if int(w.Section) >= len(e.spec.Sections) || !e.spec.Sections[w.Section].General() || e.spec.IsExtra(w.Section) {
+				return false
+			}
+		case command.SelectExtra:
+			if !e.spec.IsExtra(w.Section) || seating.SelectsExtra(selections[:i], w.Section) ||
+				w.Count > e.spec.Tiers[e.spec.Sections[w.Section].Tier].PerOrderMax {
 				return false
 			}
 		}
@@ -279,13 +285,8 @@ func isNamed(selections []command.SeatSelection, unit holdfast.SeatIndex) bool {
 	return slices.ContainsFunc(selections, func(w command.SeatSelection) bool { return slices.Contains(w.Seats, unit) })
 }
 
-// unitCount returns the number of units in all selections.
-func unitCount(selections []command.SeatSelection) (count uint32) {
-	for i := range selections {
-		count += uint32(selections[i].Count)
-	}
-	return count
-}
+// tickets returns the number of the hold's units that are no extras. Limits count these.
+func (e *event) tickets(h *holdRecord) uint32 { return e.units.TicketsFrom(h.First, h.Count) }
 
 // fillSeats adds the unavailable seats and alternatives to the result.
 func (m *Machine) fillSeats(e *event, a *seating.Request, o holdfast.Outcome) {
@@ -325,14 +326,14 @@ func (e *event) price(prices uint16, units []holdfast.SeatIndex) (amount int64) 
 	return amount
 }
 
-// paidUnits returns the number of the hold's units that have a price, for the fees.
+// paidUnits returns the number of the hold's tickets that have a price, for the fees.
 func (e *event) paidUnits(h *holdRecord, rules uint8) (count int) {
 	if rules < 2 {
 		return int(h.Count)
 	}
 	unit := h.First
 	for range h.Count {
-		if e.unitPrice(h.Prices, unit) > 0 {
+		if e.unitPrice(h.Prices, unit) > 0 && !e.units.IsExtra(unit) {
 			count++
 		}
 		unit = e.units.Next(unit)
@@ -397,11 +398,14 @@ func (m *Machine) setPriceTypes(c *command.SetPriceTypes) holdfast.Outcome {
 		return o
 	}
 	for _, s := range c.Seats {
-		if e.units.Owner(s.Seat) != slot {
+		if e.units.Owner(s.Seat) != slot || e.units.IsExtra(s.Seat) {
 			return holdfast.SeatRestricted
 		}
 	}
-	if !e.withinTypeLimits(h, c.Seats) {
+	locked := func(s command.SeatPriceType) bool {
+		return e.needsCode(s.Type) && s.Type != m.codePrice(m.codeOf(slot))
+	}
+	if !e.withinTypeLimits(h, c.Seats) || slices.ContainsFunc(c.Seats, locked) {
 		return holdfast.PriceTypeLimit
 	}
 
@@ -441,7 +445,7 @@ func (m *Machine) passPriceTypes(e *event) {
 	}
 	next := 0
 	for _, unit := range m.picker.Units {
-		if slices.Contains(m.ownUnits, unit) {
+		if slices.Contains(m.ownUnits, unit) || e.units.IsExtra(unit) {
 			continue
 		}
 		for next < len(m.ownUnits) && slices.Contains(m.picker.Units, m.ownUnits[next]) {

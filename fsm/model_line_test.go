@@ -495,7 +495,7 @@ func (m *model) sessionHolds(h *modelHold) {
 		return
 	}
 	l.totals.Held++
-	l.totals.Units += uint64(len(h.units))
+	l.totals.Units += uint64(len(h.event.tickets(h.units)))
 }
 
 func (m *model) bought(h *modelHold) {
@@ -506,7 +506,7 @@ func (m *model) bought(h *modelHold) {
 	v := e.line.visitors[h.buyer]
 	e.line.totals.Sold++
 	follow(&e.line.pays, 1, 1)
-	follow(&e.line.units, int64(len(h.units)), 1)
+	follow(&e.line.units, int64(len(e.tickets(h.units))), 1)
 	if v.state == holdfast.EntryAdmitted {
 		m.closeSession(e, v)
 	}

@@ -122,6 +122,9 @@ func (m *model) sellAllocations(e *modelEvent) {
 	e.soldFrom = m.soldFrom(e)
 	for u := range e.units {
 		e.units[u].allocation = e.soldFrom[e.units[u].described]
+		if e.extra(holdfast.SeatIndex(u)) {
+			e.units[u].allocation = noAllocation
+		}
 	}
 }
 
@@ -170,7 +173,7 @@ func (m *model) putCodes(e *modelEvent, c *command.PutCodes) holdfast.Outcome {
 			return holdfast.CodeInvalid
 		}
 	}
-	if int(c.Phase) > len(e.spec.Phases) || int(c.Allocation) > len(e.spec.Allocations) {
+	if int(c.Phase) > len(e.spec.Phases) || int(c.Allocation) > len(e.spec.Allocations) || int(c.PriceType) >= e.kinds() {
 		return holdfast.SelectionInvalid
 	}
 	for _, u := range c.Seats {
@@ -335,6 +338,8 @@ func (s *story) putCodes(h command.Header, args []string) *command.PutCodes {
 			c.UsesMax = uint32(number(s.t, value))
 		case "phase":
 			c.Phase = uint8(1 + slices.IndexFunc(spec.Phases, func(p command.Phase) bool { return p.Name == value }))
+		case "type":
+			c.PriceType = s.priceType(h.Event, value)
 		case "allocation":
 			c.Allocation = holdfast.AllocationIndex(1 + slices.IndexFunc(spec.Allocations, func(a command.Allocation) bool { return a.Name == value }))
 		case "seats":

@@ -148,7 +148,7 @@ func (e *modelEvent) counts(of func(u holdfast.SeatIndex) bool) (counts seating.
 
 // has reports whether everything that the selections name exists, and no seat is named twice.
 func (e *modelEvent) has(allocation holdfast.AllocationIndex, wants []command.SeatSelection) bool {
-	named := map[holdfast.SeatIndex]bool{}
+	named, extras := map[holdfast.SeatIndex]bool{}, map[holdfast.SectionIndex]bool{}
 	for _, w := range wants {
 		known := int(w.Section) < len(e.spec.Sections)
 		switch w.Kind {
@@ -164,9 +164,14 @@ func (e *modelEvent) has(allocation holdfast.AllocationIndex, wants []command.Se
 				return false
 			}
 		case command.SelectGeneral:
-			if !known || e.spec.Sections[w.Section].Capacity == 0 {
+			if !known || e.spec.Sections[w.Section].Capacity == 0 || e.spec.IsExtra(w.Section) {
 				return false
 			}
+		case command.SelectExtra:
+			if !e.spec.IsExtra(w.Section) || extras[w.Section] || w.Count > e.spec.Tiers[e.spec.Sections[w.Section].Tier].PerOrderMax {
+				return false
+			}
+			extras[w.Section] = true
 		}
 	}
 	return int(allocation) <= len(e.spec.Allocations)

@@ -85,8 +85,11 @@ func (m *model) setPriceTypes(e *modelEvent, c *command.SetPriceTypes) holdfast.
 		}
 		counts[kind]++
 	}
-	if len(wanted) > len(h.units) {
+	if len(wanted) > len(h.units) || slices.ContainsFunc(c.Seats, func(s command.SeatPriceType) bool { return e.extra(s.Seat) }) {
 		return holdfast.SeatRestricted
+	}
+	if slices.ContainsFunc(c.Seats, func(s command.SeatPriceType) bool { return h.locked(s.Type) }) {
+		return holdfast.PriceTypeLimit
 	}
 	for k := 1; k < e.kinds(); k++ {
 		if most := int(e.spec.Prices.Types[k].PerOrderMax); most > 0 && counts[k] > most {

@@ -214,7 +214,7 @@ func (m *model) hold(e *modelEvent, c *command.Hold) holdfast.Outcome {
 		return o
 	}
 	switch live := m.liveHolds(e, c.Buyer); {
-	case !e.has(c.Allocation, c.Selections):
+	case !e.has(c.Allocation, c.Selections) || count == 0:
 		return holdfast.SelectionInvalid
 	case count > int(rules.SeatsPerHold):
 		return holdfast.HoldTooLarge
@@ -225,11 +225,13 @@ func (m *model) hold(e *modelEvent, c *command.Hold) holdfast.Outcome {
 	case rules.SeatsPerBuyer > 0 && m.unitsOf(e, c.Buyer)+count > int(rules.SeatsPerBuyer):
 		return holdfast.BuyerOverLimit
 	}
-	pick := e.pickWith(c.Code, e.ask(e.unlocked(c.Allocation, c.Code), c.Selections, nil))
+	pick := e.pickAll(c.Code, e.ask(e.unlocked(c.Allocation, c.Code), c.Selections, nil))
 	if pick.outcome != holdfast.OK {
 		return pick.outcome
 	}
-	m.makeHold(e, holdfast.HoldID(c.ID), c.Buyer, pick.units, m.clock.Add(ms(rules.HoldTTLMs))).code = e.counted(c.Code)
+	h := m.makeHold(e, holdfast.HoldID(c.ID), c.Buyer, pick.units, m.clock.Add(ms(rules.HoldTTLMs)))
+	h.code = e.counted(c.Code)
+	h.giveCodePrice(modelHold{})
 	return holdfast.OK
 }
 
@@ -237,7 +239,7 @@ func (m *model) makeHold(e *modelEvent, id holdfast.HoldID, buyer holdfast.Buyer
 	m.made++
 	h := &modelHold{
 		id: id, event: e, buyer: buyer, state: holdfast.HoldOpen, units: units, made: m.made,
-		deadline: deadline, prices: m.pricesNow(e),
+		deadline: deadline, prices: m.pricesNow(e), kinds: map[holdfast.SeatIndex]holdfast.PriceTypeIndex{},
 	}
 	m.sessionHolds(h)
 	m.holds[h.id] = h
@@ -266,11 +268,11 @@ func (m *model) swap(e *modelEvent, c *command.Swap) holdfast.Outcome {
 	if o != holdfast.OK {
 		return o
 	}
-	if rules.SeatsPerBuyer > 0 && m.unitsOf(e, c.Buyer)-len(h.units)+count > int(rules.SeatsPerBuyer) {
+	if rules.SeatsPerBuyer > 0 && count > 0 && m.unitsOf(e, c.Buyer)-len(e.tickets(h.units))+count > int(rules.SeatsPerBuyer) {
 		return holdfast.BuyerOverLimit
 	}
 	code := cmp.Or(e.counted(c.Code), h.code)
-	pick := e.pickWith(code, e.ask(e.unlocked(c.Allocation, code), c.Selections, h.units))
+	pick := e.pickAll(code, e.ask(e.unlocked(c.Allocation, code), c.Selections, h.units))
 	if pick.outcome != holdfast.OK {
 		return pick.outcome
 	}
@@ -279,7 +281,9 @@ func (m *model) swap(e *modelEvent, c *command.Swap) holdfast.Outcome {
 			e.put([]holdfast.SeatIndex{u}, nil, holdfast.Free)
 		}
 	}
-	h.kinds, h.units, h.code = h.swapKinds(pick.units), pick.units, code
+	before := *h
+	h.kinds, h.units, h.code = h.swapKinds(e.tickets(pick.units)), pick.units, code
+	h.giveCodePrice(before)
 	e.put(h.units, h, holdfast.Held)
 	return holdfast.OK
 }
@@ -516,7 +520,7 @@ func (m *model) liveHolds(e *modelEvent, buyer holdfast.BuyerID) (live []*modelH
 func (m *model) unitsOf(e *modelEvent, buyer holdfast.BuyerID) (n int) {
 	for _, h := range m.holds {
 		if h.event == e && h.buyer == buyer {
-			n += len(h.units)
+			n += len(e.tickets(h.units))
 		}
 	}
 	return n
@@ -543,7 +547,9 @@ func (h *modelHold) amount() holdfast.Money {
 
 func countOf(wants []command.SeatSelection) (n int) {
 	for _, w := range wants {
-		n += max(int(w.Count), len(w.Seats))
+		if w.Kind != command.SelectExtra {
+			n += max(int(w.Count), len(w.Seats))
+		}
 	}
 	return n
 }
@@ -623,7 +629,7 @@ func (m *model) tellWants(e *modelEvent, buyer holdfast.BuyerID, ask modelAsk, r
 	switch r.Outcome {
 	case holdfast.SeatRestricted, holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld:
 		r.Unavailable = e.refused(ask)
-		if len(r.Unavailable) > 0 {
+		if len(r.Unavailable) > 0 && !e.extra(r.Unavailable[0]) {
 			r.Alternatives = e.near(ask, r.Unavailable[0])
 		}
 	case holdfast.SeatOrphaned:

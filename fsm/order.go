@@ -79,7 +79,7 @@ func (m *Machine) releaseOrderUnits(slot uint32, selected func(place int) bool) 
 		e.units.Link(stay)
 		changed.First = stay[0]
 	}
-	m.state.buyers.Edit(h.Buyer).Units -= uint32(len(gone))
+	m.state.buyers.Edit(h.Buyer).Units -= e.units.Tickets(gone)
 }
 
 // refund records that the buyer gets back the money for some seats, and puts the seats back on sale if the command says

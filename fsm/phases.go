@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 
@@ -94,7 +95,7 @@ func (m *Machine) putCodes(c *command.PutCodes) holdfast.Outcome {
 		return holdfast.CodeInvalid
 	case c.Revoked:
 		return holdfast.OK
-	case int(c.Phase) > len(e.spec.Phases) || int(c.Allocation) > len(e.spec.Allocations),
+	case int(c.Phase) > len(e.spec.Phases) || int(c.Allocation) > len(e.spec.Allocations) || int(c.PriceType) >= e.priceTypes,
 		slices.ContainsFunc(c.Seats, func(u holdfast.SeatIndex) bool { return int(u) >= e.units.Len() }):
 		return holdfast.SelectionInvalid
 	case !m.state.codes.Put(e.index, c.CodeTerms, c.Codes):
@@ -160,18 +161,21 @@ func compareCodes(a, b holdfast.AccessCode) int { return slices.Compare(a[:], b[
 // selectCodeSeats restricts a request to the seats of a code, if it has some. Named seats must be among them; a number of
 // seats gets the first free ones. It returns false if that is not possible.
 func (m *Machine) selectCodeSeats(e *event, code uint32, r *seating.Request) bool {
-	if code == 0 || len(m.state.codes.At(code).Seats) == 0 {
+	if code == 0 || len(m.state.codes.At(code).Seats) == 0 || seating.SelectedTickets(r.Selections) == 0 {
 		return true
 	}
 	all, count := m.state.codes.At(code).Seats, 0
 	var seats []holdfast.SeatIndex
+	var extras []command.SeatSelection
 	for i := range r.Selections {
-		w := &r.Selections[i]
-		if w.Kind != command.SelectSeats {
+		switch w := &r.Selections[i]; w.Kind {
+		case command.SelectSeats:
+			seats = append(seats, w.Seats...)
+		case command.SelectExtra:
+			extras = append(extras, *w)
+		default:
 			count += int(w.Count)
-			continue
 		}
-		seats = append(seats, w.Seats...)
 	}
 	for _, u := range seats {
 		if !slices.Contains(all, u) {
@@ -183,8 +187,45 @@ func (m *Machine) selectCodeSeats(e *event, code uint32, r *seating.Request) boo
 			seats, count = append(seats, u), count-1
 		}
 	}
-	r.Selections = []command.SeatSelection{{Kind: command.SelectSeats, Count: uint8(len(seats)), Seats: seats}}
+	r.Selections = append(extras, command.SeatSelection{Kind: command.SelectSeats, Count: uint8(len(seats)), Seats: seats})
 	return count == 0
+}
+
+// needsCode reports whether a price type is only for holders of an access code.
+func (e *event) needsCode(t holdfast.PriceTypeIndex) bool {
+	return t != 0 && e.spec.Prices.Types[t].NeedsCode
+}
+
+// codePrice returns the price type of the code in a slot; 0 if it has none, or if the slot is 0.
+func (m *Machine) codePrice(code uint32) holdfast.PriceTypeIndex {
+	if code == 0 {
+		return 0
+	}
+	return m.state.codes.At(code).PriceType
+}
+
+// applyCodePrice gives the price type of a hold's code to the picked seats that have the default type, as many as an
+// order may have. before is the code that the hold used so far. If that is the same, only new seats change. Otherwise
+// seats lose the type that it had unlocked.
+func (m *Machine) applyCodePrice(e *event, code, before uint32) {
+	if code == 0 || e.priceTypes == 1 {
+		return
+	}
+	kind := m.codePrice(code)
+	left := cmp.Or(int(e.spec.Prices.Types[kind].PerOrderMax), holdfast.UnitsPerHoldMax)
+	for _, unit := range m.picker.Units {
+		if has := e.units.PriceType(unit); has == kind {
+			left--
+		} else if code != before && e.needsCode(has) {
+			e.units.SetPriceType(unit, 0)
+		}
+	}
+	for _, unit := range m.picker.Units {
+		if left > 0 && e.units.PriceType(unit) == 0 && !e.units.IsExtra(unit) && (code != before || e.units.Owner(unit) == 0) {
+			e.units.SetPriceType(unit, kind)
+			left--
+		}
+	}
 }
 
 // codeOf returns the slot of the code that a hold uses; 0 if there is none.

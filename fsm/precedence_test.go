@@ -275,6 +275,12 @@ var ladders = map[string][]rung{
 		{holdfast.QueueNotOpen, "leave-waitlist ann", lined},
 		{holdfast.OK, "leave-waitlist ann", "open-queue s"},
 	},
+	"extras": {
+		{holdfast.SelectionInvalid, "hold ann C2 and extra 3 parking", house + "no-orphans\n  extra parking 800 1 2\nopen"},
+		{holdfast.SeatOrphaned, "hold ann C2 and extra 2 parking", ""},
+		{holdfast.ExtraUnavailable, "hold ann C1 and extra 2 parking", ""},
+		{holdfast.OK, "hold ann C1 and extra 1 parking", ""},
+	},
 	"price types": {
 		{holdfast.EventUnknown, "evt_2 types ann nothing A9=child", ""},
 		{holdfast.SelectionInvalid, "types ann nothing A9=child", "put 0\n  types adult child=1\n  tier std 1000 500\n  section stalls std\n  row A 8\nopen\npair = hold ann A1 A2"},

@@ -76,3 +76,34 @@ func TestLatePaymentsKeepThePriceTypes(t *testing.T) {
 	equal(t, "there is an order", ok, true)
 	equalAll(t, "prices", order.Prices, command.SeatPrice{AmountMinor: 5000}, command.SeatPrice{Type: 1, AmountMinor: 2000})
 }
+
+// TestMoneyOfExtras: an extra has no fee per seat, a late payment gets another one of its kind, and a refund returns it.
+func TestMoneyOfExtras(t *testing.T) {
+	var parking command.SeatSelection
+	s := newCheckout(t, func(spec *command.EventSpec) {
+		spec.Checkout = command.Checkout{Mode: holdfast.ModeTest, Account: "acct", FeePerUnitMinor: 100, AtOnceMs: 1000, KeepFees: true}
+		spec.AddExtra("parking", 800, 2, 1)
+		parking = command.SeatSelection{Kind: command.SelectExtra, Section: spec.Extras()[0], Count: 1}
+	})
+	withParking := func(seat holdfast.SeatIndex) []command.SeatSelection {
+		return []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{seat}}, parking}
+	}
+	h := s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(1), Selections: withParking(0)})
+	h.Amount = eur(5000 + 800 + 100)
+	pay := begin(h, 1)
+	pay.Capture = holdfast.CaptureAtOnce
+	s.must(holdfast.OK, pay)
+	s.wait(400_000)
+	p, _ := s.m.Attempt(h.Hold, 1)
+	s.must(holdfast.OK, &command.AckEffect{Effect: p.Effect, Result: holdfast.EffectDone, Amount: eur(0)})
+	other := s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(2), Selections: withParking(1)})
+	s.must(holdfast.OK, &command.ReportUnmatchedPayment{Hold: h.Hold, Attempt: 1, Amount: h.Amount, Captured: true, Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_1"})
+	order, _ := s.m.Order(h.Hold.Order())
+	equalAll(t, "units", order.Seats, 0, other.Seats[1]+1)
+
+	s.must(holdfast.ExtraUnavailable, &command.Hold{Buyer: buyerNo(3), Selections: withParking(2)})
+	s.must(holdfast.OK, &command.Refund{Order: order.ID, Reason: holdfast.RefundBuyer, Seats: order.Seats[1:], ReturnSeats: true})
+	order, _ = s.m.Order(order.ID)
+	equal(t, "refund", order.Ledger.Owed, 800)
+	s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(3), Selections: withParking(2)})
+}

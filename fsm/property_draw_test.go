@@ -60,6 +60,9 @@ func drawSpec(t *rapid.T) command.EventSpec {
 	}
 	s.Prices.Steps = drawSteps(t, &s)
 	drawPhases(t, &s)
+	for i := range one(t, "extras", 0, 0, 1, 2) {
+		s.AddExtra(fmt.Sprint("extra ", i), drawPrice(t), between[uint32](t, "stock", 1, 4), one[uint8](t, "per order", 2, 3))
+	}
 	return s
 }
 
@@ -129,6 +132,9 @@ func (d *driver) putCodes(t *rapid.T, h command.Header, e *modelEvent) *command.
 	if often(t, "for an allocation", 1, 3) {
 		c.Allocation = holdfast.AllocationIndex(uniform(2+len(e.spec.Allocations)).Draw(t, "allocation"))
 	}
+	if often(t, "for a price type", 1, 2) {
+		c.PriceType = holdfast.PriceTypeIndex(between(t, "type", 0, e.kinds()))
+	}
 	if often(t, "for seats", 1, 4) {
 		c.Seats = rapid.SliceOfNDistinct(d.unit(e), 1, 4, rapid.ID).Draw(t, "seats")
 	}
@@ -139,6 +145,7 @@ func addPriceType(t *rapid.T, s *command.EventSpec) {
 	p := command.PriceType{Name: fmt.Sprint(len(s.Prices.Types))}
 	if len(s.Prices.Types) > 0 {
 		p.PerOrderMax = one[uint8](t, "per order", 0, 1, 2)
+		p.NeedsCode = often(t, "needs a code", 1, 3)
 		for range s.Tiers {
 			p.TierMinor = append(p.TierMinor, drawPrice(t))
 		}
@@ -537,7 +544,11 @@ func (d *driver) unit(e *modelEvent) *rapid.Generator[holdfast.SeatIndex] {
 
 func (d *driver) wants(t *rapid.T, e *modelEvent) (wants []command.SeatSelection) {
 	for n := one(t, "wants", 1, 1, 1, 1, 2, 3); len(wants) < n; {
-		switch word(t, "want", "row row seats best best general") {
+		switch word(t, "want", "row row seats best best general extra extra") {
+		case "extra":
+			if extras := e.spec.Extras(); len(extras) > 0 {
+				wants = append(wants, command.SeatSelection{Kind: command.SelectExtra, Section: one(t, "extra", extras...), Count: between[uint8](t, "count", 0, 3)})
+			}
 		case "row": // adjacent seats
 			first := d.unit(e).Draw(t, "first")
 			w := command.SeatSelection{Kind: command.SelectSeats}

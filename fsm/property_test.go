@@ -433,7 +433,7 @@ func (d *driver) viewOf(e *modelEvent) fsm.EventView {
 		v.Tiers = append(v.Tiers, e.counts(func(u holdfast.SeatIndex) bool { return int(e.units[u].tier) == i }))
 	}
 	for i := range 1 + len(e.spec.Allocations) {
-		v.Allocations = append(v.Allocations, e.counts(func(u holdfast.SeatIndex) bool { return int(e.units[u].described) == i }))
+		v.Allocations = append(v.Allocations, e.counts(func(u holdfast.SeatIndex) bool { return int(e.units[u].described) == i && !e.extra(u) }))
 	}
 	for _, h := range d.model.holds {
 		switch {

@@ -68,8 +68,8 @@ func (m *Machine) endHold(slot uint32, how holdfast.Outcome) {
 		m.state.codes.Return(h.ID)
 	}
 	m.unlinkHold(slot)
+	m.state.buyers.Edit(h.Buyer).Units -= m.state.events[h.Event].tickets(&h)
 	m.moveUnits(m.state.events[h.Event], slot, from, holdfast.Free)
-	m.state.buyers.Edit(h.Buyer).Units -= uint32(h.Count)
 	m.byHold.Remove(container.HashID(m.seed, h.ID), slot)
 	m.deleteUnneededPerson(h.ID)
 	m.state.holds.Remove(slot)
@@ -94,7 +94,8 @@ func (m *Machine) assignUnits(e *event, slot uint32, units []holdfast.SeatIndex)
 		}
 	}
 	e.units.Link(units)
-	m.state.holds.Edit(slot).First = units[0]
+	h := m.state.holds.Edit(slot)
+	h.First, h.Count = units[0], uint8(len(units))
 }
 
 // moveUnits changes the state of all units of a hold.

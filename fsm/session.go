@@ -264,7 +264,7 @@ func (m *Machine) finishQueueEntry(h *holdRecord) {
 	e := m.state.events[h.Event]
 	e.queue.history.totals.Sold++
 	e.queue.history.payRate.add(1, 1)
-	e.queue.history.unitsPerOrder.add(uint32(h.Count), 1)
+	e.queue.history.unitsPerOrder.add(e.tickets(h), 1)
 	if state, _ := m.queueStateOf(h.Buyer); state == holdfast.EntryAdmitted {
 		m.closeSession(e, h.Buyer)
 	}

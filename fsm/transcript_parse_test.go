@@ -180,6 +180,8 @@ func (s *story) wants(event holdfast.EventID, words []string) (allocation holdfa
 				}
 			}
 			wants = append(wants, w)
+		case "extra":
+			wants = append(wants, command.SeatSelection{Kind: command.SelectExtra, Count: uint8(number(s.t, words[1])), Section: section(words[2])})
 		case "general":
 			wants = append(wants, command.SeatSelection{Kind: command.SelectGeneral, Count: uint8(number(s.t, words[1])), Section: section(words[2])})
 		default:
@@ -251,6 +253,10 @@ func (s *story) spec(lines []string) command.EventSpec {
 				}
 				spec.Prices.Types = append(spec.Prices.Types, t)
 			}
+		case "needs-code": // the last price type
+			spec.Prices.Types[len(spec.Prices.Types)-1].NeedsCode = true
+		case "extra": // name, price, stock, limit per order
+			spec.AddExtra(args[0], int64(number(s.t, args[1])), uint32(number(s.t, args[2])), uint8(number(s.t, args[3])))
 		case "step":
 			step := command.PriceStep{Name: "early", Tier: s.tier(&spec, args[0])}
 			for _, arg := range args[1:] {

@@ -4,6 +4,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/seating"
+	"slices"
 )
 
 // reportUnmatchedPayment handles money at the provider that has no order. The payment's reference identifies it, so
@@ -102,22 +103,26 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 		return false
 	}
 	seats, types := m.state.attemptSeats(&p)
-	selections := [1]command.SeatSelection{{Kind: command.SelectSeats, Count: p.SeatCount, Seats: seats}}
-	allocation := e.units.Allocation(seats[0])
-	buyer := m.findBuyer(e, p.Buyer)
-	if o := m.checkBuyer(e, buyer, uint32(p.SeatCount)); o != holdfast.OK && o != holdfast.BuyerCoolingDown {
+	if slices.ContainsFunc(types, e.needsCode) { // the use of the code ended with the hold
 		return false
 	}
-	if buyer != 0 && uint32(p.SeatCount) > e.remainingLimit(m.state.buyers.At(buyer).Units) {
+	selections, tickets := e.units.Reselect(seats), e.units.Tickets(seats)
+	allocation := e.units.Allocation(seats[0])
+	buyer := m.findBuyer(e, p.Buyer)
+	if o := m.checkBuyer(e, buyer, tickets); o != holdfast.OK && o != holdfast.BuyerCoolingDown {
+		return false
+	}
+	if buyer != 0 && tickets > e.remainingLimit(m.state.buyers.At(buyer).Units) {
 		return false
 	}
 	if promo := e.checkout.Promo(p.Promo); p.Promo != (holdfast.PromoCode{}) && (promo == nil || !m.canUsePromo(e, promo, false)) {
 		return false
 	}
-	if m.picker.Pick(&e.units, &seating.Request{Allocation: allocation, Selections: selections[:], NoOrphans: e.rules.NoOrphans}) != holdfast.OK {
+	if m.picker.Pick(&e.units, &seating.Request{Allocation: allocation, Selections: selections, NoOrphans: e.rules.NoOrphans}) != holdfast.OK {
 		return false
 	}
 
+	copy(seats, m.picker.Units) // extras may be other units of the same kind
 	for i, unit := range seats {
 		e.units.SetPriceType(unit, types[i])
 	}
@@ -129,7 +134,7 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 		Attempt: p.Attempt, Count: p.SeatCount, State: holdfast.HoldOpen,
 	})
 	m.assignUnits(e, slot, seats)
-	m.state.buyers.Edit(buyer).Units += uint32(p.SeatCount)
+	m.state.buyers.Edit(buyer).Units += tickets
 	m.addPromoUse(payment)
 	order := m.makeOrder(e, slot, orderRecord{Kind: command.SoldByPayment}, totalsOfPayment(&p), string(p.ref()))
 	m.state.payments.Edit(payment).Order = order

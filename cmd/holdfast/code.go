@@ -35,15 +35,16 @@ created, and the lists show its hash.`,
 
 // codeFlags are the terms of new codes.
 type codeFlags struct {
-	uses              uint32
-	phase, allocation string
-	seats             []string
+	uses                         uint32
+	phase, allocation, priceType string
+	seats                        []string
 }
 
 func (f *codeFlags) add(c *cobra.Command) {
 	c.Flags().Uint32Var(&f.uses, "uses", 1, "orders for which each code is good; 0: any number")
 	c.Flags().StringVar(&f.phase, "phase", "", "the codes are valid only in this phase of the sale")
 	c.Flags().StringVar(&f.allocation, "allocation", "", "the codes unlock the seats of this allocation")
+	c.Flags().StringVar(&f.priceType, "price-type", "", "the codes unlock this price type and give it to the seats")
 	c.Flags().StringArrayVar(&f.seats, "seat", nil, "the codes are good for this seat only, as SECTION/ROW/NUMBER; can be repeated")
 }
 
@@ -62,6 +63,13 @@ func (f *codeFlags) terms(cmd *cobra.Command, e *client.Event) (t command.CodeTe
 			return t, err
 		}
 		t.Allocation = holdfast.AllocationIndex(i + 1)
+	}
+	if types := e.Spec.Prices.Types; f.priceType != "" {
+		i, err := findName(cmd, "price type", f.priceType, len(types), func(i int) string { return types[i].Name })
+		if err != nil {
+			return t, err
+		}
+		t.PriceType = holdfast.PriceTypeIndex(i)
 	}
 	t.Seats, err = parseSeats(cmd, e, f.seats)
 	return t, err
@@ -278,6 +286,7 @@ type codeOutput struct {
 	UsesMax    uint32 `json:"uses_max"` // 0: no limit
 	Phase      string `json:"phase,omitempty"`
 	Allocation string `json:"allocation,omitempty"`
+	PriceType  string `json:"price_type,omitempty"`
 	Seats      string `json:"seats,omitempty"`
 }
 
@@ -294,6 +303,9 @@ func describeCode(e *client.Event, code client.Code) codeOutput {
 	}
 	if i := int(code.Allocation); i > 0 && i <= len(e.Spec.Allocations) {
 		o.Allocation = e.Spec.Allocations[i-1].Name
+	}
+	if code.PriceType != 0 {
+		o.PriceType = e.Layout.PriceType(code.PriceType)
 	}
 	var seats []string
 	for _, s := range code.Seats {
@@ -328,6 +340,7 @@ func (a *app) eachCode(ctx context.Context, event string, f func(codeOutput) err
 type codeGroup struct {
 	Phase      string `json:"phase,omitempty"`
 	Allocation string `json:"allocation,omitempty"`
+	PriceType  string `json:"price_type,omitempty"`
 	UsesMax    uint32 `json:"uses_max"`
 	Codes      int    `json:"codes"`
 	Revoked    int    `json:"revoked"`
@@ -340,13 +353,13 @@ type codeListOutput struct {
 }
 
 func (o codeListOutput) Table(w io.Writer) {
-	console.Row(w, "PHASE", "ALLOCATION", "USES EACH", "CODES", "REVOKED", "USED", "USES")
+	console.Row(w, "PHASE", "ALLOCATION", "PRICE TYPE", "USES EACH", "CODES", "REVOKED", "USED", "USES")
 	for _, g := range o.Items {
 		limit := any(g.UsesMax)
 		if g.UsesMax == 0 {
 			limit = "any"
 		}
-		console.Row(w, g.Phase, g.Allocation, limit, g.Codes, g.Revoked, g.Used, g.Uses)
+		console.Row(w, g.Phase, g.Allocation, g.PriceType, limit, g.Codes, g.Revoked, g.Used, g.Uses)
 	}
 }
 
@@ -360,10 +373,10 @@ func (a *app) codeList() *cobra.Command {
 			out := codeListOutput{Items: []codeGroup{}}
 			err := a.eachCode(cmd.Context(), args[0], func(o codeOutput) error {
 				i := slices.IndexFunc(out.Items, func(g codeGroup) bool {
-					return g.Phase == o.Phase && g.Allocation == o.Allocation && g.UsesMax == o.UsesMax
+					return g.Phase == o.Phase && g.Allocation == o.Allocation && g.PriceType == o.PriceType && g.UsesMax == o.UsesMax
 				})
 				if i < 0 {
-					i, out.Items = len(out.Items), append(out.Items, codeGroup{Phase: o.Phase, Allocation: o.Allocation, UsesMax: o.UsesMax})
+					i, out.Items = len(out.Items), append(out.Items, codeGroup{Phase: o.Phase, Allocation: o.Allocation, PriceType: o.PriceType, UsesMax: o.UsesMax})
 				}
 				g := &out.Items[i]
 				g.Codes++
@@ -405,9 +418,9 @@ codes in the file that --codes names, for example the one from "code create --fi
 				}
 			}
 			w := csv.NewWriter(a.Out)
-			_ = w.Write([]string{"id", "code", "state", "uses", "uses_max", "phase", "allocation", "seats"}) // errors stay until Flush
+			_ = w.Write([]string{"id", "code", "state", "uses", "uses_max", "phase", "allocation", "seats", "price_type"}) // errors stay until Flush
 			err := a.eachCode(cmd.Context(), args[0], func(o codeOutput) error {
-				return w.Write([]string{o.ID, known[o.ID], o.State, fmt.Sprint(o.Uses), fmt.Sprint(o.UsesMax), o.Phase, o.Allocation, o.Seats})
+				return w.Write([]string{o.ID, known[o.ID], o.State, fmt.Sprint(o.Uses), fmt.Sprint(o.UsesMax), o.Phase, o.Allocation, o.Seats, o.PriceType})
 			})
 			if err != nil {
 				return err

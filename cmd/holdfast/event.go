@@ -154,6 +154,7 @@ type eventOutput struct {
 	Sections    []sectionCounts    `json:"sections"`
 	Tiers       []tierCounts       `json:"tiers"`
 	Allocations []allocationCounts `json:"allocations"`
+	Extras      []tierCounts       `json:"extras,omitempty"`
 	Phases      []phaseOutput      `json:"phases"`
 }
 
@@ -191,11 +192,17 @@ func newEventOutput(e client.Event) eventOutput {
 		Revision: e.Revision, Index: e.LogPosition.Index, Currency: e.Spec.Currency, Holds: e.Holds, Orders: e.Orders, Total: console.CountsOf(e.Total)}
 	for i, n := range e.Sections {
 		sec := &e.Spec.Sections[i]
+		if e.Spec.Tiers[sec.Tier].Extra {
+			continue
+		}
 		o.Sections = append(o.Sections, sectionCounts{Name: sec.Name, Tier: e.Spec.Tiers[sec.Tier].Name, General: sec.General(), Counts: console.CountsOf(n)})
 	}
 	for i, n := range e.Tiers {
-		t := e.Spec.Tiers[i]
-		o.Tiers = append(o.Tiers, tierCounts{Name: t.Name, Price: holdfast.Money{AmountMinor: e.Price(holdfast.TierIndex(i), 0), Currency: e.Spec.Currency}, Counts: console.CountsOf(n)})
+		t, list := e.Spec.Tiers[i], &o.Tiers
+		if t.Extra {
+			list = &o.Extras
+		}
+		*list = append(*list, tierCounts{Name: t.Name, Price: holdfast.Money{AmountMinor: e.Price(holdfast.TierIndex(i), 0), Currency: e.Spec.Currency}, Counts: console.CountsOf(n)})
 	}
 	for i, n := range e.Allocations {
 		name := "public"
@@ -227,6 +234,12 @@ func (o eventOutput) Table(w io.Writer) {
 		line(t.Name, console.Money(t.Price), t.Counts)
 	}
 	line("all", "", o.Total)
+	if len(o.Extras) > 0 {
+		head("EXTRA", "PRICE")
+	}
+	for _, t := range o.Extras {
+		line(t.Name, console.Money(t.Price), t.Counts)
+	}
 	head("ALLOCATION", "")
 	for _, p := range o.Allocations {
 		line(p.Name, "", p.Counts)

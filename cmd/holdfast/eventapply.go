@@ -106,7 +106,7 @@ type plannedEvent struct {
 }
 
 func newPlannedEvent(p *client.Plan) (plannedEvent, error) {
-	out := plannedEvent{Name: p.Next.Name, Action: "none", Changes: []eventfile.Difference{}, Capacity: capacity(&p.Next)}
+	out := plannedEvent{Name: p.Next.Name, Action: "none", Changes: []eventfile.Difference{}, Capacity: p.Next.Capacity()}
 	if p.IsNew() {
 		out.Action = "create"
 		return out, nil
@@ -125,12 +125,6 @@ func newPlannedEvent(p *client.Plan) (plannedEvent, error) {
 	changes, err := eventfile.Diff(&p.Current.Spec, &p.Next)
 	out.Changes = append(out.Changes, changes...)
 	return out, err
-}
-
-// capacity returns the number of units that were not removed.
-func capacity(s *command.EventSpec) int {
-	visible := s.WithoutRemoved()
-	return visible.Units()
 }
 
 func (o planOutput) Table(w io.Writer) {
@@ -228,7 +222,7 @@ func (a *app) applyFile(ctx context.Context, f eventfile.File) (appliedEvent, er
 	if err != nil {
 		fmt.Fprintf(a.Err, "! %s: %v\n", f.Spec.Name, err)
 	}
-	return appliedEvent{Event: applied.ID.String(), Name: f.Spec.Name, Shard: applied.Shard, Version: applied.Version, Capacity: f.Spec.Units()}, nil
+	return appliedEvent{Event: applied.ID.String(), Name: f.Spec.Name, Shard: applied.Shard, Version: applied.Version, Capacity: f.Spec.Capacity()}, nil
 }
 
 // storePicture stores the picture of an event's file, unless the cluster has it.

@@ -4,6 +4,8 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"io"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -46,6 +48,7 @@ type selectionFlags struct {
 	tier       string
 	apart      bool
 	allocation string
+	extras     map[string]int
 }
 
 func (f *selectionFlags) add(c *cobra.Command) {
@@ -56,6 +59,7 @@ func (f *selectionFlags) add(c *cobra.Command) {
 	c.Flags().Uint8Var(&f.general, "general", 0, "hold this many general-admission tickets; needs --section")
 	c.Flags().StringVar(&f.section, "section", "", "with --best, --wheelchair and --general: only in this section")
 	c.Flags().StringVar(&f.tier, "tier", "", "with --best and --wheelchair: only in this price tier")
+	c.Flags().StringToIntVar(&f.extras, "extra", nil, "also hold an extra, as NAME=COUNT; can be repeated")
 	c.Flags().StringVar(&f.allocation, "allocation", "", "take the seats from this allocation instead of the public ones")
 }
 
@@ -112,6 +116,13 @@ func (f *selectionFlags) selections(cmd *cobra.Command, e *client.Event) (wants 
 	}
 	if len(wants) == 0 {
 		return nil, 0, console.Usage(cmd, "no seats selected: give --seat, --best, --wheelchair or --general")
+	}
+	for _, name := range slices.Sorted(maps.Keys(f.extras)) {
+		extra, err := e.SelectExtra(name, f.extras[name])
+		if err != nil {
+			return nil, 0, err
+		}
+		wants = append(wants, extra)
 	}
 	return wants, allocation, nil
 }

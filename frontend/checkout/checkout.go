@@ -23,7 +23,10 @@ type Service struct {
 }
 
 // Buyer is what a buyer enters at the checkout.
-type Buyer struct{ Mail, Name, Promo, Language string }
+type Buyer struct {
+	Mail, Name, Promo, Language string
+	Answers                     map[string]string // by AnswerKey
+}
 
 // Payment is a payment that has begun, or an order for which nothing is left to pay.
 type Payment struct {
@@ -133,7 +136,7 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 		p.Hold = h
 	}
 	if h.State == holdfast.HoldOpen { // during a payment, the buyer's name and mail address cannot be changed
-		if err := s.storePerson(ctx, event.Ref, id, details); err != nil {
+		if err := s.storePerson(ctx, event.Description(), &h, details); err != nil {
 			return p, err
 		}
 	}

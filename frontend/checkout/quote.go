@@ -73,8 +73,8 @@ func Total(event *client.Event, h *client.Hold) holdfast.Money {
 	if h.State != holdfast.HoldOpen {
 		return total
 	}
-	for _, p := range event.SeatPrices(h) {
-		if p.AmountMinor > 0 {
+	for i, p := range event.SeatPrices(h) {
+		if p.AmountMinor > 0 && !event.Layout.IsExtra(h.Seats[i]) {
 			paid++
 		}
 	}
@@ -111,11 +111,18 @@ func (s *Service) Contact(event holdfast.EventID, address string) holdfast.Conta
 // storePerson stores the buyer's name and mail address with the hold, encrypted with a new key. Without a vault it stores
 // nothing, and the order can be found only by its link. If the same details are already stored, for example because a
 // request was repeated, it does nothing: the number of keys of a hold is limited.
-func (s *Service) storePerson(ctx context.Context, event client.EventRef, hold holdfast.HoldID, details Buyer) error {
-	if s.Persons == nil {
+func (s *Service) storePerson(ctx context.Context, e *client.Event, h *client.Hold, details Buyer) error {
+	answers, err := CheckAnswers(e, h.Seats, details.Answers)
+	switch {
+	case err != nil:
+		return err
+	case s.Persons == nil && answers != (person.Answers{}):
+		return ErrUnavailable // an order must not lose a consent
+	case s.Persons == nil:
 		return nil
 	}
-	p, err := person.Clean(person.Person{Name: details.Name, Mail: details.Mail, Language: details.Language})
+	event, hold := e.EventRef, h.ID
+	p, err := person.Clean(person.Person{Name: details.Name, Mail: details.Mail, Language: details.Language, Answers: answers})
 	if err != nil {
 		return err
 	}

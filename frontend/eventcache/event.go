@@ -280,7 +280,7 @@ func (e *Event) waitReason(c client.Changes) queue.WaitReason {
 		return queue.WaitNoLeader
 	case c.Queue.Paused || c.Sale == holdfast.SalePaused:
 		return queue.WaitPaused
-	case e.states != nil && stockOf(e.sections).Free == 0:
+	case e.states != nil && e.tickets(e.tiers).Free == 0:
 		return queue.WaitForFreeSeats
 	}
 	return queue.WaitNormal
@@ -337,7 +337,7 @@ func addTo(n *client.Counts, state holdfast.SeatState, by int) {
 
 // released reports whether everybody may have the accessible seats, because all others are sold. e.mu is held.
 func (e *Event) released() bool {
-	return stockOf(e.sections).SoldOut() && e.description.Load().Spec.Accessible.Release != command.ReleaseNever
+	return e.tickets(e.tiers).SoldOut() && e.description.Load().Spec.Accessible.Release != command.ReleaseNever
 }
 
 // withReleased adds the counts of accessible seats, which count as blocked until then.

@@ -49,8 +49,10 @@ type Shape struct {
 type Tier struct {
 	Index      int    `json:"index"`
 	Name       string `json:"name"`
-	PriceMinor int64  `json:"price_minor"`    // the full price: see client.Event.FullPrice
-	Free       *int   `json:"free,omitempty"` // not in the seat map, which does not change during the sale
+	PriceMinor int64  `json:"price_minor"`         // the full price: see client.Event.FullPrice
+	Free       *int   `json:"free,omitempty"`      // not in the seat map, which does not change during the sale
+	Extra      bool   `json:"extra,omitempty"`     // the tier of an extra, such as parking
+	PerOrder   uint8  `json:"per_order,omitempty"` // limit of an extra
 	// PriceTypes are the full prices of all price types, if the event has any.
 	PriceTypes []PriceType `json:"price_types,omitempty"`
 }
@@ -65,7 +67,11 @@ type PriceType struct {
 func Tiers(event *client.Event) (tiers []Tier) {
 	for i, t := range event.Spec.Tiers {
 		tier := Tier{Index: i, Name: t.Name, PriceMinor: event.FullPrice(holdfast.TierIndex(i), 0).AmountMinor}
+		tier.Extra, tier.PerOrder = t.Extra, t.PerOrderMax
 		for k, kind := range event.Spec.Prices.Types {
+			if t.Extra || kind.NeedsCode {
+				continue
+			}
 			tier.PriceTypes = append(tier.PriceTypes, PriceType{Name: kind.Name, PriceMinor: event.FullPrice(holdfast.TierIndex(i), holdfast.PriceTypeIndex(k)).AmountMinor})
 		}
 		tiers = append(tiers, tier)
@@ -229,7 +235,10 @@ func (g *Geometry) setRestricted(event client.Event, ms int64) {
 		g.restricted = make([]bool, len(g.section))
 	}
 	if restricted(0) {
-		g.restricted = slices.Repeat([]bool{true}, len(g.section))
+		g.restricted = make([]bool, len(g.tier))
+		for unit, tier := range g.tier {
+			g.restricted[unit] = !event.Spec.Tiers[tier].Extra
+		}
 	}
 	for i, a := range event.Spec.Allocations {
 		accessible := i+1 == int(event.Spec.Accessible.Allocation)

@@ -56,11 +56,11 @@ func (e *Event) viewSummary(now time.Time) View {
 	v := View{Event: &d.Event, Geometry: d.geometry, Sale: e.sale, Revision: e.revision, Queue: e.Queue(), SeatsKnown: e.states != nil, Leaderless: e.leaderless(now),
 		Tiers: slices.Clone(e.tiers)}
 	if v.SeatsKnown {
-		if v.Stock = stockOf(e.sections); e.released() {
-			v.Stock = stockOf(withReleased(v.Tiers, e.accessibleByTier))
+		if v.Stock = e.tickets(e.tiers); e.released() {
+			v.Stock = e.tickets(withReleased(v.Tiers, e.accessibleByTier))
 		}
 	} else {
-		v.Sale, v.Stock = d.Sale, stockOf(d.Allocations[:1]) // the first allocation is the public one
+		v.Sale, v.Stock = d.Sale, Stock{}.with(d.Allocations[holdfast.Public])
 		copy(v.Tiers, d.Tiers)
 	}
 	if len(d.Spec.Phases) > 0 && d.phase == len(d.Spec.Phases) && v.Sale == holdfast.SaleDraft {
@@ -69,14 +69,18 @@ func (e *Event) viewSummary(now time.Time) View {
 	return v
 }
 
-func stockOf(counts []client.Counts) (s Stock) {
-	for _, n := range counts {
-		s.Free += n.Free
-		s.Held += n.Held
-		s.Paying += n.Paying
-		s.Sold += n.Sold
+// tickets adds up counts by tier, without extras. e.mu is held.
+func (e *Event) tickets(byTier []client.Counts) (s Stock) {
+	for i, tier := range e.Spec().Tiers {
+		if !tier.Extra {
+			s = s.with(byTier[i])
+		}
 	}
 	return s
+}
+
+func (s Stock) with(n client.Counts) Stock {
+	return Stock{s.Free + n.Free, s.Held + n.Held, s.Paying + n.Paying, s.Sold + n.Sold}
 }
 
 // Sold reports whether a seat is sold.

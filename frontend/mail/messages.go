@@ -5,6 +5,7 @@ import (
 	"embed"
 	html "html/template"
 	"net/url"
+	"strings"
 	text "text/template"
 
 	"github.com/holdfast-db/holdfast"
@@ -55,6 +56,8 @@ type messageView struct {
 	When       string // may be empty, like Doors and Where
 	Doors      string
 	Where      string
+	Performers string
+	Contact    string // the organizer's name and mail address
 	Order      string
 	Seats      []string
 	LineItems  []lineItemView
@@ -113,6 +116,8 @@ func (t templates) compose(s statement.Statement, reason holdfast.NotificationRe
 		v.Refunded = tr.Money(s.Refunded)
 	}
 	v.When, v.Doors, v.Where = show.When(s.Spec, tr), show.Clock(s.Spec.Details.Doors, s.Spec), show.Where(s.Spec)
+	d := &s.Spec.Details
+	v.Performers, v.Contact = strings.Join(d.Performers, ", "), strings.Trim(d.Contact.Name+", "+d.Contact.Mail, ", ")
 	if l, err = t.write(v); err != nil {
 		return l, true, err
 	}

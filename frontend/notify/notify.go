@@ -126,7 +126,7 @@ func (w *Webhooks) Send(ctx context.Context, o statement.Notification) error {
 			return err
 		}
 		if found {
-			p.Data.Buyer = &buyerOut{Mail: buyer.Mail, Name: buyer.Name}
+			p.Data.Buyer = newBuyerOut(buyer, s.Seats)
 		}
 	}
 	body, err := json.Marshal(p)

@@ -1,6 +1,8 @@
 package notify
 
 import (
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/frontend/person"
 	"github.com/holdfast-db/holdfast/frontend/statement"
 )
 
@@ -57,8 +59,27 @@ type seatOut struct {
 }
 
 type buyerOut struct {
-	Mail string `json:"mail"`
-	Name string `json:"name,omitempty"`
+	Mail    string      `json:"mail"`
+	Name    string      `json:"name,omitempty"`
+	Answers []answerOut `json:"answers,omitempty"`
+}
+
+type answerOut struct {
+	Question string `json:"question"`
+	Seat     string `json:"seat,omitempty"` // its label; empty: the answer is for the whole order
+	Value    string `json:"value"`
+}
+
+func newBuyerOut(buyer person.Person, seats []statement.Seat) *buyerOut {
+	out, labels := &buyerOut{Mail: buyer.Mail, Name: buyer.Name}, map[holdfast.SeatIndex]string{}
+	var units []holdfast.SeatIndex
+	for _, s := range seats {
+		units, labels[s.Unit] = append(units, s.Unit), s.Label
+	}
+	for _, a := range buyer.Answers.List(units) {
+		out.Answers = append(out.Answers, answerOut{a.Question, labels[a.Seat], a.Value})
+	}
+	return out
 }
 
 func newPayload(o statement.Notification, s statement.Statement) payload {

@@ -63,6 +63,10 @@ type EventHead struct {
 	When, Doors, Where string
 	Picture            *Picture       // may be nil
 	Zone               *time.Location // of the venue; nil: UTC
+
+	// For tickets; all may be empty.
+	Performers               []string
+	ContactName, ContactMail string
 }
 
 // Picture is a picture of the organizer. The browser reserves its place before it has loaded it.
@@ -117,6 +121,7 @@ type Seat struct {
 	Index                holdfast.SeatIndex
 	Section, Row, Number string
 	Tier                 string
+	Extra                bool           // no seat but an extra, whose name is Section
 	PriceType            string         // empty: the event has no price types
 	Price                holdfast.Money // without fees and tax
 	// Choices are the price types that the buyer can choose, for the checkout; empty: none.
@@ -140,4 +145,26 @@ type LineItem struct {
 	Amount holdfast.Money
 	// Note is an additional remark, such as "included in the total" for a tax.
 	Note string
+}
+
+// Extra is something without a seat that buyers can add to their tickets.
+type Extra struct {
+	Field, Name string
+	Price       holdfast.Money // the full price of one
+	Count, Max  int            // how many the hold has, and may have
+}
+
+// QuestionGroup has the organizer's questions for one ticket, or for the whole order.
+type QuestionGroup struct {
+	Ticket    int // from 1; 0: the whole order
+	Seat      Seat
+	Questions []Question
+}
+
+// Question is a field of the checkout: a box to tick if Consent, a list if there are Choices, and otherwise a text.
+type Question struct {
+	Field, Label, URL string
+	Choices           []string
+	Consent, Required bool
+	Value, Error      string
 }

@@ -64,7 +64,8 @@ type ListedEvent struct {
 // EventView is an event's page: /e/EVENT.
 type EventView struct {
 	Frame
-	Event EventHead
+	Extras []Extra
+	Event  EventHead
 	// About is the organizer's text. Ends is a time of day. All of these may be empty.
 	About       template.HTML
 	Ends        string
@@ -285,6 +286,8 @@ type CheckoutView struct {
 	Hold      Hold
 	LineItems []LineItem
 	Total     holdfast.Money
+	Extras    []Extra
+	Questions []QuestionGroup
 	// Mail, Name and Promo are the buyer's input. Errors maps field names to messages.
 	Mail, Name, Promo string
 	PromoOK           bool // the promo code is valid and included in LineItems
@@ -355,7 +358,8 @@ type OrderView struct {
 // Ticket is one seat of an order.
 type Ticket struct {
 	Seat
-	Code string // the text of the QR code
+	Answers []Question // with Label and Value
+	Code    string     // the text of the QR code
 	// QR is an SVG document. The page shows it in an img element, in which scripts do not run.
 	QR []byte
 	// InvalidReason says why the ticket is not valid; empty: it is valid.

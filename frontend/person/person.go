@@ -28,6 +28,7 @@ type Person struct {
 	Name string // may be empty
 	// Language is the tag of the language in which the person ordered, such as de; may be empty.
 	Language string
+	Answers  Answers
 }
 
 // hidden is printed instead of personal data.
@@ -60,10 +61,15 @@ func Clean(p Person) (Person, error) {
 		return Person{}, refuse("mail", "not an email address, or longer than %d bytes", mailBytesMax)
 	case len(p.Language) > tagBytesMax || !printable(p.Language):
 		return Person{}, refuse("language", "not the tag of a language")
-	case len(p.Name) > nameBytesMax || !printable(strings.NewReplacer("\u200c", "", "\u200d", "").Replace(p.Name)): // joiners are part of names
+	case !plausibleName(p.Name):
 		return Person{}, refuse("name", "longer than %d bytes, or has characters that cannot be printed", nameBytesMax)
 	}
 	return p, nil
+}
+
+// plausibleName accepts one printable line. Joiners are part of names.
+func plausibleName(s string) bool {
+	return len(s) <= nameBytesMax && printable(strings.NewReplacer("\u200c", "", "\u200d", "").Replace(s))
 }
 
 // plainSpace replaces no-break and other wide or narrow spaces, which come with copied text.
@@ -108,9 +114,9 @@ func refuse(field, format string, args ...any) error {
 	return &holdfast.Error{Kind: holdfast.Invalid, Op: "person", Field: field, Message: fmt.Sprintf(format, args...)}
 }
 
-// The plaintext: version uint8, then mail, name and language, each after its length as uint16, then zeros up to a
-// multiple of padBytes. The padding hides the length of the address. Programs before the language was added can read
-// persons without one only.
+// The plaintext: version uint8, then mail, name, language and answers, each after its length as uint16, then zeros
+// up to a multiple of padBytes. The padding hides the length of the address. Earlier programs can read only
+// persons without the fields that they do not know.
 const (
 	plainVersion = 1
 	padBytes     = 128
@@ -118,7 +124,7 @@ const (
 
 func (p Person) pack() []byte {
 	b := []byte{plainVersion}
-	for _, text := range []string{p.Mail, p.Name, p.Language} {
+	for _, text := range []string{p.Mail, p.Name, p.Language, p.Answers.packed} {
 		b = append(binary.LittleEndian.AppendUint16(b, uint16(len(text))), text...)
 	}
 	return append(b, make([]byte, (padBytes-len(b)%padBytes)%padBytes)...)
@@ -130,9 +136,9 @@ func unpack(b []byte) (p Person, err error) {
 		return Person{}, broken
 	}
 	b = b[1:]
-	for _, text := range []*string{&p.Mail, &p.Name, &p.Language} {
-		if text == &p.Language && len(b) < 2 {
-			break // stored by a program that knew no language
+	for _, text := range []*string{&p.Mail, &p.Name, &p.Language, &p.Answers.packed} {
+		if (text == &p.Language || text == &p.Answers.packed) && len(b) < 2 {
+			break // stored by a program that knew no language or no answers
 		}
 		if len(b) < 2 {
 			return Person{}, broken

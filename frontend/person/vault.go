@@ -43,7 +43,7 @@ const (
 // These lines compile only if the largest person fits PersonBytesMax, and an encrypted data key fits
 // PersonWrappedBytes.
 const (
-	_ = uint(holdfast.PersonBytesMax - (blobHeadBytes + (1+4+mailBytesMax+nameBytesMax+padBytes-1)/padBytes*padBytes + tagBytes))
+	_ = uint(holdfast.PersonBytesMax - (blobHeadBytes + (1+8+mailBytesMax+nameBytesMax+tagBytesMax+answersBytesMax+padBytes-1)/padBytes*padBytes + tagBytes))
 	_ = uint(holdfast.PersonWrappedBytes - (4 + nonceBytes + dataKeyBytes + tagBytes))
 )
 
@@ -67,7 +67,7 @@ func (v *Vault) Encrypt(ctx context.Context, event holdfast.EventID, hold holdfa
 	if err != nil {
 		return nil, err
 	}
-	blob = append(append(make([]byte, 0, holdfast.PersonBytesMax), blobVersion), stored.Salt[:]...)
+	blob = append([]byte{blobVersion}, stored.Salt[:]...)
 	blob = append(blob, make([]byte, nonceBytes)...)
 	nonce := blob[len(blob)-nonceBytes:]
 	rand.Read(nonce)

@@ -42,6 +42,7 @@ type Seat struct {
 	Unit  holdfast.SeatIndex
 	Label string // such as "Stalls, row C, seat 12", with the price type in parentheses if the event has any
 	Live  bool   // not refunded
+	Extra bool   // an extra, such as parking, and no ticket
 }
 
 // LineItem is one line item of an order.
@@ -143,10 +144,10 @@ func New(o client.Order, spec command.EventSpec, layout *command.Layout) Stateme
 	}
 	for i, unit := range o.Seats {
 		label := layout.Label(unit)
-		if i < len(o.Prices) && layout.PriceType(o.Prices[i].Type) != "" {
+		if i < len(o.Prices) && !layout.IsExtra(unit) && layout.PriceType(o.Prices[i].Type) != "" {
 			label += " (" + layout.PriceType(o.Prices[i].Type) + ")"
 		}
-		s.Seats = append(s.Seats, Seat{Unit: unit, Label: label, Live: !slices.Contains(o.Refunded, unit)})
+		s.Seats = append(s.Seats, Seat{Unit: unit, Extra: layout.IsExtra(unit), Label: label, Live: !slices.Contains(o.Refunded, unit)})
 	}
 	for _, line := range o.LineItems {
 		s.LineItems = append(s.LineItems, LineItem{Kind: line.Kind, Amount: money(line.AmountMinor)})

@@ -40,6 +40,8 @@ func TicketItems(spec *command.EventSpec, layout *command.Layout, seats []holdfa
 // ticketText names tickets by what distinguishes them from the others of the event.
 func ticketText(spec *command.EventSpec, tier holdfast.TierIndex, kind string) string {
 	switch {
+	case spec.Tiers[tier].Extra:
+		return spec.Tiers[tier].Name
 	case len(spec.Tiers) == 1 && kind == "":
 		return LineItemTexts[holdfast.LineItemSeats]
 	case len(spec.Tiers) == 1:

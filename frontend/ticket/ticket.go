@@ -27,6 +27,7 @@ type Ticket struct {
 	Order  holdfast.OrderID
 	Seat   holdfast.SeatIndex
 	Serial uint16 // from 0
+	Extra  bool   // a voucher for an extra, such as parking: see ErrVoucher
 }
 
 // A code is the prefix, followed by a body and an Ed25519 signature of domain and body in base32:
@@ -39,6 +40,8 @@ const (
 	prefix  = "HFT"
 	version = 1
 	domain  = "holdfast ticket v1\x00" // Do not change this text: all tickets would become invalid.
+
+	versionVoucher = 2 // the same format; scanners that do not know vouchers refuse it
 
 	keyIDBytes = 4
 	bodyBytes  = 1 + keyIDBytes + 4 + 16 + 4 + 2
@@ -79,6 +82,9 @@ func (s *Signer) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte("(ticket si
 // Code returns the code of a ticket. The same ticket always has the same code.
 func (s *Signer) Code(t Ticket) string {
 	b := append(make([]byte, 0, codeBytes), version)
+	if t.Extra {
+		b[0] = versionVoucher
+	}
 	b = append(b, s.id[:]...)
 	b = binary.LittleEndian.AppendUint32(b, uint32(t.Event))
 	b = append(b, t.Order[:]...)
@@ -106,7 +112,7 @@ func (s *Signer) Codes(o statement.Statement) ([]SeatCode, error) {
 	var all []SeatCode
 	for _, seat := range o.Seats {
 		if seat.Live {
-			t := Ticket{Event: o.Event, Order: o.Order, Seat: seat.Unit}
+			t := Ticket{Event: o.Event, Extra: seat.Extra, Order: o.Order, Seat: seat.Unit}
 			all = append(all, SeatCode{Ticket: t, Label: seat.Label, Code: s.Code(t)})
 		}
 	}
@@ -138,6 +144,8 @@ var (
 	ErrNoTicket   = errors.New("this is not a ticket")
 	ErrUnknownKey = errors.New("the ticket is from another shop, or was signed with a newer key than this scanner has")
 	ErrForged     = errors.New("the ticket is forged")
+	// ErrVoucher comes with the content of the code, so that the car park can accept what the door refuses.
+	ErrVoucher = errors.New("this is a voucher for an extra, and no ticket")
 )
 
 // Verify returns the content of a code with a valid signature. It cannot know whether the order is still paid.
@@ -147,7 +155,7 @@ func (d *Verifier) Verify(code string) (Ticket, error) {
 		return Ticket{}, ErrNoTicket
 	}
 	b, err := encoding.DecodeString(rest)
-	if err != nil || len(b) != codeBytes || b[0] != version || encoding.EncodeToString(b) != rest { // each ticket has exactly one code
+	if err != nil || len(b) != codeBytes || b[0] != version && b[0] != versionVoucher || encoding.EncodeToString(b) != rest { // each ticket has exactly one code
 		return Ticket{}, ErrNoTicket
 	}
 	key, ok := d.keys[[keyIDBytes]byte(b[1:])]
@@ -159,6 +167,9 @@ func (d *Verifier) Verify(code string) (Ticket, error) {
 		return Ticket{}, ErrForged
 	}
 	at := 1 + keyIDBytes
-	return Ticket{Event: holdfast.EventID(binary.LittleEndian.Uint32(body[at:])), Order: holdfast.OrderID(body[at+4:]),
-		Seat: holdfast.SeatIndex(binary.LittleEndian.Uint32(body[at+20:])), Serial: binary.LittleEndian.Uint16(body[at+24:])}, nil
+	if b[0] == versionVoucher {
+		err = ErrVoucher
+	}
+	return Ticket{Extra: err != nil, Event: holdfast.EventID(binary.LittleEndian.Uint32(body[at:])), Order: holdfast.OrderID(body[at+4:]),
+		Seat: holdfast.SeatIndex(binary.LittleEndian.Uint32(body[at+20:])), Serial: binary.LittleEndian.Uint16(body[at+24:])}, err
 }

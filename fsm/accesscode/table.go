@@ -100,7 +100,8 @@ func (t *Table) Put(event uint16, terms command.CodeTerms, codes []holdfast.Acce
 	same := false // as the terms of the last command
 	if n := len(t.terms); n > 0 {
 		last := &t.terms[n-1]
-		same = last.UsesMax == terms.UsesMax && last.Phase == terms.Phase && last.Allocation == terms.Allocation && slices.Equal(last.Seats, terms.Seats)
+		same = last.UsesMax == terms.UsesMax && last.Phase == terms.Phase && last.Allocation == terms.Allocation &&
+			last.PriceType == terms.PriceType && slices.Equal(last.Seats, terms.Seats)
 	}
 	if t.Len(event)+added > holdfast.CodesPerEventMax || !same && len(t.terms) == termsMax {
 		return false
@@ -207,7 +208,8 @@ func (t *Table) Write(f *frame.Writer) {
 		f.U32(terms.UsesMax)
 		f.U8(terms.Phase)
 		f.U8(uint8(terms.Allocation))
-		f.U32(uint32(len(terms.Seats)))
+		f.U16(uint16(len(terms.Seats)))
+		f.U16(uint16(terms.PriceType)) // earlier versions wrote the number of seats with 32 bits
 		for _, u := range terms.Seats {
 			f.U32(uint32(u))
 		}
@@ -228,7 +230,13 @@ func (t *Table) Write(f *frame.Writer) {
 func (t *Table) Read(f *frame.Reader) {
 	for range f.Count("terms of codes", termsMax) {
 		terms := command.CodeTerms{UsesMax: f.U32(), Phase: f.U8(), Allocation: holdfast.AllocationIndex(f.U8())}
-		for range f.Count("seats of a code", holdfast.UnitsPerHoldMax) {
+		seats, priceType := f.U16(), f.U16()
+		if seats > holdfast.UnitsPerHoldMax || priceType >= command.PriceTypesMax {
+			f.Fail("a code has %d seats and price type %d", seats, priceType)
+			return
+		}
+		terms.PriceType = holdfast.PriceTypeIndex(priceType)
+		for range seats {
 			terms.Seats = append(terms.Seats, holdfast.SeatIndex(f.U32()))
 		}
 		if f.Failed() {

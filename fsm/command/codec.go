@@ -205,7 +205,7 @@ func appendWants(b []byte, wants []SeatSelection) []byte {
 		case SelectBest, SelectWheelchair:
 			b = binary.LittleEndian.AppendUint16(b, uint16(w.Section))
 			b = append(b, byte(w.Tier), w.Count, boolByte(w.Adjacent))
-		case SelectGeneral:
+		case SelectGeneral, SelectExtra:
 			b = binary.LittleEndian.AppendUint16(b, uint16(w.Section))
 			b = append(b, w.Count)
 		}
@@ -564,12 +564,12 @@ func (r *reader) wants(wants []SeatSelection, seats []holdfast.SeatIndex) ([]Sea
 			w.Seats = seats[from:len(seats):len(seats)]
 		case SelectBest, SelectWheelchair:
 			w.Section, w.Tier, w.Count, w.Adjacent = holdfast.SectionIndex(r.u16()), holdfast.TierIndex(r.u8()), r.u8(), r.bool()
-		case SelectGeneral:
+		case SelectGeneral, SelectExtra:
 			w.Section, w.Count = holdfast.SectionIndex(r.u16()), r.u8()
 		default:
 			r.fail("wants", "selection kind %d", w.Kind)
 		}
-		if w.Count == 0 {
+		if w.Count == 0 && w.Kind != SelectExtra {
 			r.fail("wants", "a selection of no units")
 		}
 		if units += int(w.Count); units > holdfast.UnitsPerHoldMax {

@@ -25,6 +25,8 @@ type CodeTerms struct {
 	Phase uint8
 	// Allocation is the allocation whose units the code unlocks; Public: none, the code buys what the phase offers.
 	Allocation holdfast.AllocationIndex
+	// PriceType is the price type that the code unlocks and gives to the seats of its hold; 0: none.
+	PriceType holdfast.PriceTypeIndex
 	// Seats are the only units that the code can buy; none: any.
 	Seats   []holdfast.SeatIndex // at most UnitsPerHoldMax
 	Revoked bool
@@ -34,7 +36,7 @@ type CodeTerms struct {
 const CodesPerCommandMax = 1000
 
 // Compile-time check: the largest PutCodes is short enough.
-const _ = uint(holdfast.CommandBytesMax - 2 - headerBytes - 10 - 4*holdfast.UnitsPerHoldMax - CodesPerCommandMax*len(holdfast.AccessCode{}))
+const _ = uint(holdfast.CommandBytesMax - 2 - headerBytes - 11 - 4*holdfast.UnitsPerHoldMax - CodesPerCommandMax*len(holdfast.AccessCode{}))
 
 // AccessCodeOf returns the hash of an access code. Case, spaces and dashes do not matter. The hash keeps codes out of
 // the log, snapshots and backups. Never change this computation: it would invalidate all codes.
@@ -66,6 +68,9 @@ func (c *PutCodes) Append(b []byte) []byte {
 	for i := range c.Codes {
 		b = append(b, c.Codes[i][:]...)
 	}
+	if c.PriceType != 0 { // optional: earlier versions did not write it
+		b = append(b, byte(c.PriceType))
+	}
 	return end(b, at)
 }
 
@@ -92,7 +97,12 @@ func (d *Decoder) PutCodes(cmd []byte) (*PutCodes, error) {
 			r.fail("codes", "a code has only zeros")
 		}
 	}
-	if r.err == nil && c.Revoked && (c.UsesMax != 0 || c.Phase != 0 || c.Allocation != 0 || seats > 0) {
+	if c.PriceType = 0; r.err == nil && len(r.b) > 0 {
+		if c.PriceType = holdfast.PriceTypeIndex(r.u8()); c.PriceType == 0 {
+			r.fail("body", "the price type is 0")
+		}
+	}
+	if r.err == nil && c.Revoked && (c.PriceType != 0 || c.UsesMax != 0 || c.Phase != 0 || c.Allocation != 0 || seats > 0) {
 		r.fail("revoked", "a revocation has no other terms")
 	}
 	return c, r.done()

@@ -52,13 +52,15 @@ const (
 	// SelectWheelchair takes one wheelchair space and Count-1 companion seats beside it. The command must name the
 	// allocation of the accessible seats.
 	SelectWheelchair SelectionKind = 4
+	// SelectExtra sets how many units of an extra the hold has; Count may be 0. A Hold needs seats as well.
+	SelectExtra SelectionKind = 5
 )
 
 // SeatSelection is one part of what a Hold or Swap command asks for.
 type SeatSelection struct {
 	Kind     SelectionKind
 	Seats    []holdfast.SeatIndex  // SelectSeats: 1 to UnitsPerHoldMax
-	Section  holdfast.SectionIndex // SelectBest, SelectWheelchair: AnySection for all sections; SelectGeneral: the section
+	Section  holdfast.SectionIndex // SelectBest, SelectWheelchair: AnySection for all sections; SelectGeneral, SelectExtra: the section
 	Tier     holdfast.TierIndex    // SelectBest, SelectWheelchair: AnyTier for all tiers
 	Count    uint8                 // all but SelectSeats: 1 to UnitsPerHoldMax
 	Adjacent bool                  // SelectBest: only adjacent seats in one row
@@ -77,7 +79,7 @@ type Hold struct {
 }
 
 // Swap replaces the units of a hold by the selected ones, or changes nothing. The deadline stays. The selection may
-// include units of the hold.
+// include units of the hold. Extras that no selection names stay. If all selections are extras, the seats stay.
 type Swap struct {
 	Header
 	Buyer      holdfast.BuyerID

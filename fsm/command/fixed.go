@@ -21,7 +21,7 @@ func (s *EventSpec) FixedField(next *EventSpec) (field, reason string) {
 		return "sections", fmt.Sprintf("%q is missing", s.Sections[len(next.Sections)].Name)
 	}
 	for i := range s.Tiers {
-		if next.Tiers[i].Name != s.Tiers[i].Name {
+		if next.Tiers[i].Name != s.Tiers[i].Name || next.Tiers[i].Extra != s.Tiers[i].Extra {
 			return fmt.Sprintf("tiers[%d].name", i), fmt.Sprintf("%q must keep its place and its name", s.Tiers[i].Name)
 		}
 	}

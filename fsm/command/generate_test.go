@@ -298,6 +298,7 @@ func spec(t *rapid.T) command.EventSpec {
 	s.Checkout = checkout(t)
 	s.Details = details(t)
 	s.Prices = prices(t, len(s.Tiers))
+	extras(t, &s)
 	if holdfast.CurrencyDecimals(s.Currency) == 3 && s.Checkout.Enabled() {
 		chargeable(&s)
 	}
@@ -305,6 +306,25 @@ func spec(t *rapid.T) command.EventSpec {
 	removed(t, &s)
 	s.Stage = command.Stage(rapid.Uint8Max(3).Draw(t, "stage"))
 	return s
+}
+
+// extras adds an extra and questions, and makes price types need a code.
+func extras(t *rapid.T, s *command.EventSpec) {
+	if rapid.Bool().Draw(t, "extra") {
+		s.AddExtra("parking in the yard behind the house", 800, rapid.Uint32Range(1, 99).Draw(t, "stock"), rapid.Uint8Range(1, 63).Draw(t, "per order"))
+	}
+	for i := 1; i < len(s.Prices.Types); i++ {
+		s.Prices.Types[i].NeedsCode = rapid.Bool().Draw(t, "needs code")
+	}
+	for _, name := range rapid.SliceOfNDistinct(rapid.StringMatching(`[a-z]{1,9}`), 0, 3, rapid.ID).Draw(t, "questions") {
+		q := command.Question{Name: name, Label: name + "?", Kind: command.QuestionKind(rapid.Uint8Max(2).Draw(t, "kind")),
+			PerTicket: rapid.Bool().Draw(t, "per ticket"), Required: rapid.Bool().Draw(t, "required"),
+			URL: rapid.StringMatching(`(https://[a-z]{1,9})?`).Draw(t, "url")}
+		if q.Kind == command.AskChoice {
+			q.Choices = []string{name, "Other"}
+		}
+		s.Questions = append(s.Questions, q)
+	}
 }
 
 // removed marks some units as removed.

@@ -55,6 +55,7 @@ func putCodes(t *rapid.T) *command.PutCodes {
 	c.Codes[1][15] |= 1
 	if c.Revoked = rapid.Bool().Draw(t, "revoked"); !c.Revoked {
 		c.UsesMax, c.Phase, c.Allocation, c.Seats = rapid.Uint32().Draw(t, "uses"), rapid.Uint8().Draw(t, "phase"), allocation(t), slices.Concat(seats(t, 0, 64)) // nil if there are none
+		c.PriceType = holdfast.PriceTypeIndex(rapid.Uint8Max(3).Draw(t, "price type"))
 	}
 	return c
 }

@@ -22,6 +22,7 @@ type PriceType struct {
 	Name        string
 	PerOrderMax uint8   // how many tickets of this type an order may have; 0: no limit. The default has none.
 	TierMinor   []int64 // its price in each tier; nil for the default
+	NeedsCode   bool    // only for holds whose access code has this type: see CodeTerms.PriceType
 }
 
 // PriceStep is a price that ends at a time or when a number of seats is taken, whichever comes first.
@@ -105,8 +106,8 @@ func (s *EventSpec) validatePrices() error {
 			return err
 		}
 		switch {
-		case i == 0 && (t.PerOrderMax != 0 || t.TierMinor != nil):
-			return invalid(field, "%q is the default, so it has the prices of the tiers and no limit", t.Name)
+		case i == 0 && (t.PerOrderMax != 0 || t.NeedsCode || t.TierMinor != nil):
+			return invalid(field, "%q is the default, so it has the prices of the tiers, no limit and no code", t.Name)
 		case t.PerOrderMax > holdfast.UnitsPerHoldMax:
 			return invalid(field+".per_order", "%d, at most %d", t.PerOrderMax, holdfast.UnitsPerHoldMax)
 		case i > 0 && len(t.TierMinor) != len(s.Tiers):
@@ -135,6 +136,9 @@ func (s *EventSpec) validatePrices() error {
 	})
 }
 
+// needsCodeBit stores PriceType.NeedsCode in the byte of PerOrderMax.
+const needsCodeBit = 0x80
+
 // appendPrices appends the block, if there are price types or steps.
 func (s *EventSpec) appendPrices(b []byte) []byte {
 	p := &s.Prices
@@ -150,7 +154,7 @@ func (s *EventSpec) appendPrices(b []byte) []byte {
 	}
 	b = append(b, byte(len(p.Types)))
 	for _, t := range p.Types {
-		b = append(appendString(b, t.Name), t.PerOrderMax)
+		b = append(appendString(b, t.Name), t.PerOrderMax|boolByte(t.NeedsCode)*needsCodeBit)
 		amounts(t.TierMinor)
 	}
 	b = append(b, byte(len(p.Steps)))
@@ -173,6 +177,7 @@ func (r *reader) prices(tiers int) (p Prices) {
 	}
 	for i := range r.count("price_types", int(r.u8()), PriceTypesMax) {
 		t := PriceType{Name: r.text("price_type", holdfast.NameBytesMax), PerOrderMax: r.u8()}
+		t.NeedsCode, t.PerOrderMax = t.PerOrderMax&needsCodeBit != 0, t.PerOrderMax&^needsCodeBit
 		if i > 0 {
 			t.TierMinor = amounts(tiers)
 		}

@@ -15,16 +15,18 @@ import (
 // Blocks are in the order of their tags. Empty blocks are omitted, so descriptions from versions without blocks keep
 // their encoding.
 const (
-	tagQueue    uint8 = 1
-	tagCheckout uint8 = 2
-	tagOwner    uint8 = 3
-	tagDetails  uint8 = 4
-	tagTimeZone uint8 = 5
-	tagPrices   uint8 = 9
-	tagStage    uint8 = 12
-	tagWide     uint8 = 128
-	tagPlan     uint8 = 128
-	tagRemoved  uint8 = 129
+	tagQueue     uint8 = 1
+	tagCheckout  uint8 = 2
+	tagOwner     uint8 = 3
+	tagDetails   uint8 = 4
+	tagTimeZone  uint8 = 5
+	tagPrices    uint8 = 9
+	tagExtras    uint8 = 10
+	tagQuestions uint8 = 11
+	tagStage     uint8 = 12
+	tagWide      uint8 = 128
+	tagPlan      uint8 = 128
+	tagRemoved   uint8 = 129
 )
 
 // QueueRules are the rules of an event's waiting room. The zero value means that there is none, and Hold requires no
@@ -214,7 +216,8 @@ func (s *EventSpec) appendBlocks(b []byte) []byte {
 		b = appendString(b, s.Organization)
 	}
 	b = s.appendPhases(s.TimeZone.appendBlock(s.Details.appendBlock(b)))
-	return s.appendRemoved(s.appendPlan(s.Stage.appendBlock(s.appendPrices(b))))
+	b = s.appendQuestions(s.appendExtras(s.appendPrices(b)))
+	return s.appendRemoved(s.appendPlan(s.Stage.appendBlock(b)))
 }
 
 // blocksBytes returns the length of what appendBlocks appends.
@@ -226,7 +229,7 @@ func (s *EventSpec) blocksBytes() (n int) {
 		n += 3 + 1 + len(s.Organization)
 	}
 	return n + s.Checkout.blockBytes() + len(s.Details.appendBlock(nil)) + s.TimeZone.blockBytes() + len(s.appendPhases(nil)) + len(s.appendPrices(nil)) +
-		s.Stage.blockBytes() + len(s.appendPlan(nil)) + len(s.appendRemoved(nil))
+		s.Stage.blockBytes() + len(s.appendPlan(nil)) + len(s.appendRemoved(nil)) + len(s.appendQuestions(s.appendExtras(nil)))
 }
 
 func (l *QueueRules) append(b []byte) []byte {
@@ -282,6 +285,10 @@ func (r *reader) blocks(s *EventSpec) {
 			body.allocationTerms(s.Allocations)
 		case tagPrices:
 			s.Prices = body.prices(len(s.Tiers))
+		case tagExtras:
+			body.extras(s.Tiers)
+		case tagQuestions:
+			s.Questions = body.questions()
 		case tagRemoved:
 			s.Removed = body.removed()
 		case tagStage:

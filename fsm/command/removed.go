@@ -58,11 +58,12 @@ func (r *reader) removed() (all []Removal) {
 }
 
 // KeepingUnits returns the description s for an event that has the description old. Sections and rows that s lacks, and
-// places by which a section is smaller, are marked as removed. Sections and rows get their old places.
+// places by which a section is smaller, are marked as removed. Tiers, sections and rows get their old places.
 func (s EventSpec) KeepingUnits(old *EventSpec) EventSpec {
 	if field, _ := old.FixedField(&s); field == "" && len(old.Removed) == 0 {
 		return s
 	}
+	s.keepTiers(old)
 	out := s
 	out.Sections, out.Removed = nil, nil
 	sections, rows := make([]holdfast.SectionIndex, len(s.Sections)), make([][]uint16, len(s.Sections)) // new places
@@ -106,6 +107,49 @@ func (s EventSpec) KeepingUnits(old *EventSpec) EventSpec {
 		return sp, true
 	})
 	return out
+}
+
+// keepTiers gives the tiers their old places, and restores those of extras that s lacks. If s lacks another tier, it
+// does nothing: FixedField refuses that. It copies what it changes, because s shares its slices with the caller.
+func (s *EventSpec) keepTiers(old *EventSpec) {
+	find := func(tiers []Tier, name string) int {
+		return slices.IndexFunc(tiers, func(t Tier) bool { return t.Name == name })
+	}
+	if slices.ContainsFunc(old.Tiers, func(t Tier) bool { return !t.Extra && find(s.Tiers, t.Name) < 0 }) {
+		return
+	}
+	tiers, place := slices.Clone(old.Tiers), map[holdfast.TierIndex]holdfast.TierIndex{holdfast.AnyTier: holdfast.AnyTier}
+	for i, t := range s.Tiers {
+		at := find(tiers, t.Name)
+		if at < 0 {
+			at, tiers = len(tiers), append(tiers, t)
+		}
+		tiers[at], place[holdfast.TierIndex(i)] = t, holdfast.TierIndex(at)
+	}
+	s.Tiers = tiers
+	s.Sections = edited(s.Sections, func(sec *Section) {
+		sec.Tier, sec.Rows = place[sec.Tier], edited(sec.Rows, func(row *Row) {
+			row.Tier, row.Runs = place[row.Tier], edited(row.Runs, func(run *SeatRun) { run.Tier = place[run.Tier] })
+		})
+	})
+	s.Prices.Steps = edited(s.Prices.Steps, func(step *PriceStep) { step.Tier = place[step.Tier] })
+	s.Prices.Types = edited(s.Prices.Types, func(t *PriceType) {
+		if before := t.TierMinor; before != nil {
+			t.TierMinor = make([]int64, len(tiers))
+			for i, minor := range before {
+				t.TierMinor[place[holdfast.TierIndex(i)]] = minor
+			}
+		}
+	})
+}
+
+// edited returns a copy of list in which edit has changed each element.
+func edited[T any](list []T, edit func(*T)) []T {
+	list = slices.Clone(list)
+	for i := range list {
+		edit(&list[i])
+	}
+	return list
 }
 
 // removeRows marks rows of a section as removed.

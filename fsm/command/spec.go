@@ -27,6 +27,7 @@ type EventSpec struct {
 	Phases      []Phase    // parts of the sale, in order; none: one sale for everyone
 	Checkout    Checkout   // how the event takes money; zero: not through the shard
 	Prices      Prices     // price types and steps; zero: one price for each tier
+	Questions   []Question // asked at the checkout
 	// Accessible and Shapes belong to the seating plan: see plan.go.
 	Accessible Accessible
 	Shapes     []Shape
@@ -67,6 +68,9 @@ const TimeMsMax = 86_400_000
 type Tier struct {
 	Name       string
 	PriceMinor int64
+	// Extra marks the tier of an extra, and PerOrderMax is how many of it an order may have: see EventSpec.AddExtra.
+	Extra       bool
+	PerOrderMax uint8
 }
 
 // Section is a part of the venue: rows of numbered seats, or general admission.
@@ -204,7 +208,7 @@ func (s *EventSpec) Validate() error {
 	if err := cmp.Or(s.validatePrices(), s.Queue.validate(), s.validatePhases(), s.Checkout.validate(), s.validateTimes(), s.validateRemoved(), s.Details.validate()); err != nil {
 		return err
 	}
-	if err := s.validateStep(); err != nil {
+	if err := cmp.Or(s.validateExtras(), s.validateQuestions(), s.validateStep()); err != nil {
 		return err
 	}
 	if n := s.packedBytes(); n > holdfast.SpecBytesMax {

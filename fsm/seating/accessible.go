@@ -18,7 +18,7 @@ func (v *Inventory) released(c *zone) bool {
 	house, part, others := true, true, false // sold out; and whether the part has other seats at all
 	for i := range v.geometry.zones {
 		z := &v.geometry.zones[i]
-		if z.allocation == c.allocation {
+		if z.allocation == c.allocation || z.allocation == Extras {
 			continue
 		}
 		sold := v.zoneCounts[i][holdfast.Sold] == z.units

@@ -27,6 +27,7 @@ type geometry struct {
 	tiers          int
 	generalSection []bool // by section: general admission
 	allocations    int    // number of allocations, including Public
+	hasExtras      bool
 	accessible     command.Accessible
 	afterAisle     unitSet // seats with an aisle between them and the seat before
 	wheelchairs    unitSet // wheelchair spaces
@@ -159,6 +160,14 @@ func buildGeometry(spec *command.EventSpec, grown []command.Growth, soldAs []hol
 		for u, described := range allocation {
 			allocation[u] = soldAs[described]
 			g.allocations = max(g.allocations, 1+int(soldAs[described]))
+		}
+	}
+	for _, section := range spec.Extras() {
+		g.hasExtras = true
+		for _, r := range bySection[section] {
+			for i := range uint32(g.rows[r].count) {
+				allocation[g.rows[r].first+i] = Extras
+			}
 		}
 	}
 	g.splitRows(spec, allocation)

@@ -266,7 +266,9 @@ func (v *Inventory) Taken(t holdfast.TierIndex) (count uint32) {
 func (v *Inventory) ByAllocation() []Counts {
 	sums := make([]Counts, v.geometry.allocations)
 	for c := range v.zoneCounts {
-		sums[v.geometry.zones[c].allocation].add(&v.zoneCounts[c])
+		if a := v.geometry.zones[c].allocation; a != Extras {
+			sums[a].add(&v.zoneCounts[c])
+		}
 	}
 	return sums
 }
@@ -279,7 +281,9 @@ func (v *Inventory) ByDescribedAllocation() []Counts {
 	}
 	sums := make([]Counts, len(v.geometry.soldAs))
 	for u, allocation := range v.geometry.described {
-		sums[allocation][v.State(holdfast.SeatIndex(u))]++
+		if !v.IsExtra(holdfast.SeatIndex(u)) {
+			sums[allocation][v.State(holdfast.SeatIndex(u))]++
+		}
 	}
 	return sums
 }

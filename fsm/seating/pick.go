@@ -55,12 +55,15 @@ func (c *Picker) Pick(v *Inventory, a *Request) holdfast.Outcome {
 	o := c.pickNamed(v, a)
 	orphans := o == holdfast.OK && a.NoOrphans && c.breaksOrphanRule(v, a)
 	for i := range a.Selections {
-		if w := &a.Selections[i]; o == holdfast.OK && w.Kind != command.SelectSeats {
+		if w := &a.Selections[i]; o == holdfast.OK && w.Kind != command.SelectSeats && w.Kind != command.SelectExtra {
 			o = c.pickAny(v, a, w)
 		}
 	}
 	if o == holdfast.OK && orphans {
 		o = holdfast.SeatOrphaned
+	}
+	if o == holdfast.OK && v.geometry.hasExtras {
+		o = c.pickExtras(v, a)
 	}
 	v.resyncFreeBits(c.Units)
 	v.resyncFreeBits(a.Own)
@@ -352,7 +355,7 @@ func (c *Picker) sortNamed(a *Request) {
 // nearest row with the same section and tier. For general admission any free places of the section are suggested.
 func (c *Picker) suggestNear(v *Inventory, a *Request, u holdfast.SeatIndex) {
 	g, count := v.geometry, uint32(len(c.sortedNamed))
-	if count > holdfast.UnitsPerHoldMax {
+	if count > holdfast.UnitsPerHoldMax || v.IsExtra(u) {
 		return
 	}
 	r := g.rowOf(u)

@@ -2041,6 +2041,7 @@ type Code struct {
 	Seats         []uint32               `protobuf:"varint,6,rep,packed,name=seats,proto3" json:"seats,omitempty"`
 	Revoked       bool                   `protobuf:"varint,7,opt,name=revoked,proto3" json:"revoked,omitempty"`
 	Outcome       uint32                 `protobuf:"varint,8,opt,name=outcome,proto3" json:"outcome,omitempty"` // holdfast.Outcome of using it now: ok, code_invalid or code_used_up
+	PriceType     uint32                 `protobuf:"varint,40,opt,name=price_type,json=priceType,proto3" json:"price_type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2127,6 +2128,13 @@ func (x *Code) GetRevoked() bool {
 func (x *Code) GetOutcome() uint32 {
 	if x != nil {
 		return x.Outcome
+	}
+	return 0
+}
+
+func (x *Code) GetPriceType() uint32 {
+	if x != nil {
+		return x.PriceType
 	}
 	return 0
 }
@@ -6599,7 +6607,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x04code\x18\x04 \x01(\fR\x04code\"p\n" +
 	"\bCodePage\x12;\n" +
 	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12'\n" +
-	"\x05codes\x18\x02 \x03(\v2\x11.holdfast.v1.CodeR\x05codes\"\xc9\x01\n" +
+	"\x05codes\x18\x02 \x03(\v2\x11.holdfast.v1.CodeR\x05codes\"\xe8\x01\n" +
 	"\x04Code\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\fR\x04code\x12\x19\n" +
 	"\buses_max\x18\x02 \x01(\rR\ausesMax\x12\x12\n" +
@@ -6610,7 +6618,9 @@ const file_holdfast_proto_rawDesc = "" +
 	"allocation\x12\x14\n" +
 	"\x05seats\x18\x06 \x03(\rR\x05seats\x12\x18\n" +
 	"\arevoked\x18\a \x01(\bR\arevoked\x12\x18\n" +
-	"\aoutcome\x18\b \x01(\rR\aoutcome\":\n" +
+	"\aoutcome\x18\b \x01(\rR\aoutcome\x12\x1d\n" +
+	"\n" +
+	"price_type\x18( \x01(\rR\tpriceType\":\n" +
 	"\fAuditRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05event\x18\x02 \x01(\rR\x05event\"|\n" +

@@ -40,7 +40,8 @@ func FindCode(m *fsm.Machine, q *api.CodesRequest) (*api.CodePage, error) {
 
 // Code converts an access code.
 func Code(v fsm.CodeView) *api.Code {
-	c := &api.Code{Code: v.Hash[:], UsesMax: v.UsesMax, Uses: v.Uses, Phase: uint32(v.Phase), Allocation: uint32(v.Allocation), Revoked: v.Revoked, Outcome: uint32(v.Outcome)}
+	c := &api.Code{Code: v.Hash[:], UsesMax: v.UsesMax, Uses: v.Uses, Phase: uint32(v.Phase), Allocation: uint32(v.Allocation),
+		PriceType: uint32(v.PriceType), Revoked: v.Revoked, Outcome: uint32(v.Outcome)}
 	for _, s := range v.Seats {
 		c.Seats = append(c.Seats, uint32(s))
 	}

@@ -52,6 +52,14 @@ func buying() []State {
 			v.LineItems = append([]page.LineItem{{Text: "Stalls, Adult", Count: 1, Amount: euros(8900)}, {Text: "Stalls, Child", Count: 1, Amount: euros(4500)}}, v.LineItems[1:]...)
 			v.Total = euros(13_800)
 		}),
+		checkout("questions", func(v *page.CheckoutView) {
+			v.Extras = []page.Extra{{Field: "extra-7", Name: "Parking", Price: euros(800), Max: 2}, {Name: "Programme"}}
+			v.Questions = []page.QuestionGroup{
+				{Ticket: 1, Seat: h.Seats[0], Questions: []page.Question{
+					{Field: "answers.guest.1", Label: "Name of the guest", Required: true, Error: "Please answer this question."},
+					{Field: "answers.meal.1", Label: "Meal", Choices: []string{"Fish", "Vegetarian"}, Value: "Fish"}}},
+				{Questions: []page.Question{{Field: "answers.terms", Label: "I accept the terms", Consent: true, Required: true}}}}
+		}),
 		checkout("wrong", func(v *page.CheckoutView) {
 			v.Mail, v.Promo = "nobody", "SPRNG"
 			v.Errors = map[string]string{"mail": "Please enter a valid email address.", "name": "Please enter your name.", "promo": "This promo code is not valid."}

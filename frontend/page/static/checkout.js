@@ -31,7 +31,8 @@ function setBusy(is) {
 async function start() {
   if (started) return started;
   const f = form.elements;
-  const r = await api('POST', `${hold}/checkout`, { mail: f.mail.value, name: f.name.value, promo: f.promo.value }, idempotencyKey ||= newKey());
+  const answers = Object.fromEntries([...new FormData(form)].filter(([name]) => name.startsWith('answers.')).map(([name, value]) => [name.slice(8), value]));
+  const r = await api('POST', `${hold}/checkout`, { mail: f.mail.value, name: f.name.value, promo: f.promo.value, answers }, idempotencyKey ||= newKey());
   if (!r.ok) {
     if (r.status) idempotencyKey = null; // the server has decided: the next press of Pay is a new request
     const field = f[r.body.error?.field];
@@ -41,6 +42,7 @@ async function start() {
     return null;
   }
   for (const name of ['mail', 'name', 'promo']) f[name].readOnly = true;
+  for (const field of $$('[name^="answers."]')) field.inert = true;
   return started = r.body;
 }
 
@@ -94,11 +96,11 @@ form?.addEventListener('submit', async e => {
   pay(b.client_secret, form.elements.method?.value);
 });
 
-// A changed price type shows the new total at once.
+// A changed price type or extra shows the new total at once.
 const update = $('#update-prices');
 if (update) {
   update.hidden = true;
-  for (const select of $$('select[name^=type-]')) select.addEventListener('change', () => form.requestSubmit(update));
+  for (const select of $$('select[name^=type-], select[name^=extra-]')) select.addEventListener('change', () => form.requestSubmit(update));
 }
 
 async function pay(secret, method) {

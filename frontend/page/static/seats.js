@@ -17,6 +17,8 @@ function locate(u) {
   }
 }
 
+const isExtra = u => map.tiers[locate(u).tier].extra;
+
 function name(u) {
   const { s, row, number } = locate(u);
   return s.general ? s.name : t('{section}, row {row}, seat {seat}', { section: s.name, row: row.label, seat: number });
@@ -173,7 +175,7 @@ function updateCounts() {
       for (const row of s.rows) for (let n = 0; n < row.seats; n++) {
         const accessible = row.wheelchairs && isAccessible(row.first + n) ? 1 : 0, state = states[row.first + n];
         free[i][accessible] += state === FREE;
-        left += !accessible && state < SOLD;
+        left += !accessible && !map.tiers[s.tier].extra && state < SOLD;
       }
     });
     free.forEach(([all, accessible], i) => {
@@ -232,13 +234,13 @@ function followStream() {
 function setHold(h) {
   const before = mine, units = (h?.seats || []).map(s => s.index ?? s);
   hold = h?.id || '';
-  mine = new Set(units);
+  mine = new Set(units.filter(u => !isExtra(u)));
   for (const u of before) if (!mine.has(u)) states[u] = FREE;
   for (const u of units) states[u] = HELD;
   for (const u of new Set([...before, ...units])) redraw(u);
   $('#held').hidden = !hold;
   if (!hold) return;
-  $('#held-units').replaceChildren(el('ul', { class: 'units' }, ...units.map(u => el('li', {}, el('span', {}, `${name(u)} `, el('small', {}, map.tiers[locate(u).tier].name))))));
+  $('#held-units').replaceChildren(el('ul', { class: 'units' }, ...units.map(u => el('li', {}, el('span', {}, `${name(u)} `, el('small', {}, isExtra(u) ? '' : map.tiers[locate(u).tier].name))))));
   $('#held-total').textContent = money(h.amount.amount_minor, root.dataset);
   countDown($('#held .countdown'), h.remaining_ms);
 }
@@ -264,6 +266,7 @@ async function reserve(wanted, changed) {
   const release = !wanted.length, id = newKey(), path = hold ? `/api/v1/holds/${hold}` : `${base}/holds`;
   const method = release ? 'DELETE' : hold ? 'PATCH' : 'POST', body = release ? undefined : { seats: wanted };
   if (body && ($('#best-accessible')?.checked || [...mine].some(isAccessible))) body.accessible = true;
+  if (body && $('#best-code')?.value) body.code = $('#best-code').value;
   let r = await api(method, path, body, id);
   if (!r.status || r.body.error?.code === 'outcome_unknown') {
     await pause(800);

@@ -25,6 +25,8 @@ type eventFile struct {
 	Accessible   *accessibleFile  `yaml:"accessible,omitempty"`
 	Allocations  []allocationFile `yaml:"allocations,omitempty"`
 	Phases       []phaseFile      `yaml:"phases,omitempty"`
+	Extras       []extraFile      `yaml:"extras,omitempty"`
+	Questions    []questionFile   `yaml:"questions,omitempty"`
 	Checkout     *checkoutFile    `yaml:"checkout,omitempty"`
 }
 
@@ -65,6 +67,8 @@ func (f *reader) readEvent(in *eventFile) {
 	f.readAccessible(in.Accessible)
 	f.readQueue(in.Queue)
 	f.readPhases(in.Phases)
+	f.readExtras(in.Extras)
+	f.readQuestions(in.Questions)
 	f.readCheckout(in.Checkout)
 }
 
@@ -73,10 +77,12 @@ func formatEvent(all *command.EventSpec) *eventFile {
 	s := &visible
 	out := &eventFile{Name: s.Name, Title: s.Title, Organization: s.Organization, Details: formatDetails(s), Currency: string(s.Currency), Rules: formatRules(s.Rules),
 		Queue: formatQueue(&s.Queue, &s.TimeZone), Sections: formatSections(s), Allocations: formatAllocations(s), Phases: formatPhases(s), Checkout: formatCheckout(s),
-		PriceTypes: formatPriceTypes(s)}
+		PriceTypes: formatPriceTypes(s), Extras: formatExtras(s), Questions: formatQuestions(s)}
 	out.Shapes, out.Accessible = formatShapes(s.Shapes), formatAccessible(s.Accessible)
 	for i := range s.Tiers {
-		out.Tiers = append(out.Tiers, formatTier(s, i))
+		if !s.Tiers[i].Extra {
+			out.Tiers = append(out.Tiers, formatTier(s, i))
+		}
 	}
 	return out
 }

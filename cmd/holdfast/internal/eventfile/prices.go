@@ -12,8 +12,9 @@ import (
 // Price types, such as adult and child, and price steps, such as an early bird price.
 
 type priceTypeFile struct {
-	Name     string `yaml:"name"`
-	PerOrder uint8  `yaml:"per_order,omitempty"`
+	Name      string `yaml:"name"`
+	PerOrder  uint8  `yaml:"per_order,omitempty"`
+	NeedsCode bool   `yaml:"needs_code,omitempty"`
 }
 
 type priceStepFile struct {
@@ -28,7 +29,7 @@ type priceStepFile struct {
 func (f *reader) readPrices(types []priceTypeFile, tiers []tierFile) {
 	p := &f.spec.Prices
 	for i, t := range types {
-		p.Types = append(p.Types, command.PriceType{Name: t.Name, PerOrderMax: t.PerOrder})
+		p.Types = append(p.Types, command.PriceType{Name: t.Name, PerOrderMax: t.PerOrder, NeedsCode: t.NeedsCode})
 		f.places[fmt.Sprintf("price_types[%d]", i)] = fmt.Sprintf("price_types[%d]", i)
 	}
 	for i, t := range tiers {
@@ -67,7 +68,7 @@ func (f *reader) typePrices(normal int64, byName map[string]string, field string
 
 func formatPriceTypes(s *command.EventSpec) (types []priceTypeFile) {
 	for _, t := range s.Prices.Types {
-		types = append(types, priceTypeFile{Name: t.Name, PerOrder: t.PerOrderMax})
+		types = append(types, priceTypeFile{Name: t.Name, PerOrder: t.PerOrderMax, NeedsCode: t.NeedsCode})
 	}
 	return types
 }

@@ -166,6 +166,9 @@ func (f *reader) labels(text, field string) []string {
 func formatSections(s *command.EventSpec) (out []sectionFile) {
 	for i := range s.Sections {
 		sec := &s.Sections[i]
+		if s.Tiers[sec.Tier].Extra {
+			continue
+		}
 		out = append(out, sectionFile{Name: sec.Name, Tier: s.Tiers[sec.Tier].Name, Rows: formatRows(s, sec), Capacity: sec.Capacity})
 	}
 	return out

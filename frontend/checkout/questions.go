@@ -1,0 +1,89 @@
+package checkout
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/frontend/apierror"
+	"github.com/holdfast-db/holdfast/frontend/locale"
+	"github.com/holdfast-db/holdfast/frontend/person"
+	"github.com/holdfast-db/holdfast/fsm/command"
+)
+
+// The organizer's questions. The frontend checks the answers, because the shard cannot read them.
+
+// AnswerField is followed by an AnswerKey in the names of form fields, and in the fields of errors.
+const AnswerField = "answers."
+
+// AnswerKey names an answer in requests: "terms" for the order, "guest.17" for the ticket of seat 17.
+func AnswerKey(question string, seat holdfast.SeatIndex) string {
+	if seat == person.WholeOrder {
+		return question
+	}
+	return fmt.Sprintf("%s.%d", question, seat)
+}
+
+// Questions returns the questions for an order of these units, each with its seat: ticket by ticket, then those for
+// person.WholeOrder.
+func Questions(event *client.Event, units []holdfast.SeatIndex) iter.Seq2[command.Question, holdfast.SeatIndex] {
+	return func(yield func(command.Question, holdfast.SeatIndex) bool) {
+		for _, seat := range append(event.Layout.Tickets(units), person.WholeOrder) {
+			for _, q := range event.Spec.Questions {
+				if q.PerTicket == (seat != person.WholeOrder) && !yield(q, seat) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// CheckAnswers checks the values, by AnswerKey, that a buyer of these units gave. The error is holdfast.Invalid. It names
+// the field, and does not contain the value.
+func CheckAnswers(event *client.Event, units []holdfast.SeatIndex, values map[string]string) (person.Answers, error) {
+	var list []person.Answer
+	known := 0
+	for q, seat := range Questions(event, units) {
+		value, given := values[AnswerKey(q.Name, seat)]
+		if given {
+			known++
+		}
+		value, problem := checkAnswer(&q, value)
+		if problem != "" {
+			return person.Answers{}, apierror.Invalid(AnswerField+AnswerKey(q.Name, seat), "%s", problem)
+		}
+		if value != "" {
+			list = append(list, person.Answer{Question: q.Name, Seat: seat, Value: value})
+		}
+	}
+	if known < len(values) {
+		return person.Answers{}, apierror.Invalid("answers", "%s",
+			locale.Message("an answer belongs to no question or ticket of this order; reload the page"))
+	}
+	answers, ok := person.NewAnswers(list)
+	if !ok {
+		return answers, apierror.Invalid("answers", "%s", locale.Message("the answers together are too long"))
+	}
+	return answers, nil
+}
+
+func checkAnswer(q *command.Question, value string) (clean, problem string) {
+	ok := true
+	if q.Kind == command.AskText {
+		value, ok = person.CleanAnswer(value)
+	}
+	switch {
+	case !ok:
+		problem = locale.Message("this answer is too long, or has characters that cannot be printed")
+	case value == "" && !q.Required:
+	case q.Kind == command.AskConsent && value != person.Yes:
+		problem = locale.Message("please tick this box to continue")
+	case value == "":
+		problem = locale.Message("please answer this question")
+	case q.Kind == command.AskChoice && !slices.Contains(q.Choices, value):
+		problem = locale.Message("please choose one of the answers")
+	}
+	return value, problem
+}

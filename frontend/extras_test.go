@@ -1,0 +1,123 @@
+package frontend
+
+import (
+	"errors"
+	"maps"
+	"net/url"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/frontend/person"
+	"github.com/holdfast-db/holdfast/frontend/ticket"
+	"github.com/holdfast-db/holdfast/fsm/command"
+)
+
+// dinnerSpec has two seats for 20.00 and a fee of 1.00 each, three parking spaces for 8.00, and three questions.
+func dinnerSpec() command.EventSpec {
+	spec := familySpec()
+	spec.Sections[0].Rows[0].Seats, spec.Rules.SeatsPerHold, spec.Checkout.Account = 2, 2, pricedSpec().Checkout.Account
+	spec.AddExtra("Parking", 800, 3, 2)
+	spec.Questions = []command.Question{{Name: "guest", Label: "Guest", PerTicket: true, Required: true},
+		{Name: "meal", Label: "Meal", Kind: command.AskChoice, PerTicket: true, Choices: []string{"Fish", "Greens"}},
+		{Name: "terms", Label: "I accept the terms", Kind: command.AskConsent, Required: true}}
+	return spec
+}
+
+func wantTexts(t *testing.T, a answer, texts ...string) {
+	t.Helper()
+	for _, text := range texts {
+		if !strings.Contains(string(a.body), text) {
+			t.Errorf("the answer lacks %q:\n%s", text, a.body)
+		}
+	}
+}
+
+func TestExtrasAndQuestionsFromHoldToTicket(t *testing.T) {
+	g := newTestCluster(t, dinnerSpec())
+	money, b := newBank(g), newBrowser(t)
+	s := g.serve(func(c *Config) {
+		c.Payments, c.Persons = money.settlement(), person.NewVault(person.RandomMasterKeys(), g.cluster.Client())
+	})
+	const holds = "/api/v1/events/family/holds"
+	seats := []holdfast.SeatIndex{0, 1}
+	for _, extras := range []map[string]int{{"Parking": 3}, {"Parking": -1}, {"Floor": 1}} {
+		wantTexts(t, b.api(s, "POST", holds, createHoldRequest{Seats: seats, Extras: extras}).want(400), `"extras"`)
+	}
+	h := b.api(s, "POST", holds, createHoldRequest{Seats: seats, Extras: map[string]int{"Parking": 2}}).want(201).hold()
+	path := "/api/v1/holds/" + h.ID
+	h = b.api(s, "PATCH", path, createHoldRequest{Extras: map[string]int{"Parking": 1}}).want(200).hold()
+	if h.Amount.AmountMinor != 5000 || len(h.Seats) != 3 || !h.Seats[2].Extra || h.Seats[2].PriceMinor != 800 {
+		t.Fatalf("two seats with parking: %+v", h)
+	}
+
+	in := checkoutRequest{Mail: "ada@example.org", Name: "Ada",
+		Answers: map[string]string{"guest.0": "Ada Vogel", "guest.1": "Ben <Vogel>", "meal.1": "Fish", "terms": "yes"}}
+	for _, c := range [][3]string{{"guest.1", " ", "answers.guest.1"}, {"guest.1", "a\nb", "answers.guest.1"},
+		{"meal.0", "Beef", "answers.meal.0"}, {"terms", "no", "answers.terms"}, {"guest.2", "The car", "answers"}} {
+		wrong := in
+		wrong.Answers = maps.Clone(in.Answers)
+		wrong.Answers[c[0]] = c[1]
+		wantTexts(t, b.api(s, "POST", path+"/checkout", wrong).want(400), `"`+c[2]+`"`)
+	}
+	var begun checkoutResponse
+	b.api(s, "POST", path+"/checkout", in).want(200).into(&begun)
+	if begun.Attempt != 1 || begun.Quote.Total != h.Amount {
+		t.Errorf("after the refusals: %+v", begun)
+	}
+	money.pay(begun.ClientSecret, "pm_card_visa")
+	var paid paymentStatusResponse
+	b.api(s, "POST", path+"/confirm", nil).want(200).into(&paid)
+	wantTexts(t, b.do("GET", s.base+"/o/"+paid.Order, nil), "Ada Vogel", "Ben &lt;Vogel&gt;", "Fish", "Voucher, no admission")
+
+	var got ticketsResponse
+	until(t, "the tickets are valid", func() bool {
+		b.api(s, "GET", "/api/v1/orders/"+paid.Order+"/tickets", nil).want(200).into(&got)
+		return got.Tickets[0].Valid
+	})
+	door, _ := ticket.NewVerifier(s.tickets.Public())
+	for i, want := range []error{nil, nil, ticket.ErrVoucher} {
+		if _, err := door.Verify(got.Tickets[i].Code); !errors.Is(err, want) {
+			t.Errorf("code %d at the door: %v, want %v", i, err, want)
+		}
+	}
+	until(t, "the event is sold out although parking is left", func() bool {
+		var e eventResponse
+		b.api(s, "GET", "/api/v1/events/family", nil).want(200).into(&e)
+		return e.Free == 0 && e.Sold == 2 && e.Total == 2 && *e.Tiers[1].Free == 2 && len(e.Questions) == 3
+	})
+}
+
+func TestExtrasAndQuestionsWithoutScripts(t *testing.T) {
+	g := newTestCluster(t, dinnerSpec())
+	s, b := g.serve(), newBrowser(t)
+	wantTexts(t, b.do("GET", s.base+"/", nil), "from <strong>€21.00")
+	b.form(s, "/e/family/seats", "/e/family/hold", url.Values{"count": {"1"}}).want(303)
+	newBrowser(t).api(s, "POST", "/api/v1/events/family/holds",
+		createHoldRequest{Best: &bestRequest{Count: 1}, Extras: map[string]int{"Parking": 2}}).want(201)
+	const at = "/e/family/checkout"
+	form := url.Values{"action": {"pay"}, "mail": {"ada@example.org"}, "name": {"Ada"}, "answers.guest.0": {"Ben"}, "extra-1": {"2"}}
+	wantTexts(t, b.form(s, at, at, form), "Not enough of this extra is left", `value="Ben"`)
+	form.Set("extra-1", "1")
+	wantTexts(t, b.form(s, at, at, form), "Parking × 1", "€29.00") // the buyer sees the new total before paying
+	wantTexts(t, b.form(s, at, at, form), "Please tick this box", `value="Ben"`)
+}
+
+func TestPriceTypeThatNeedsACode(t *testing.T) {
+	spec := familySpec()
+	spec.Prices.Types[1].NeedsCode = true
+	g := newTestCluster(t, spec)
+	err := g.cluster.Client().PutCodes(t.Context(), g.event, command.CodeTerms{PriceType: 1}, command.AccessCodeOf("SCHOOL"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, b := g.serve(), newBrowser(t)
+	b.form(s, "/e/family/seats", "/e/family/hold", url.Values{"count": {"3"}}).want(303)
+	for _, path := range []string{"/e/family", "/e/family/checkout", "/api/v1/events/family"} {
+		if strings.Contains(string(b.do("GET", s.base+path, nil).want(200).body), "Child") {
+			t.Errorf("%s offers the price without a code", path)
+		}
+	}
+	b.form(s, "/e/family/seats", "/e/family/hold", url.Values{"count": {"3"}, "code": {"school"}}).want(303)
+	wantTexts(t, b.do("GET", s.base+"/e/family/checkout", nil), "Child × 2", "Adult × 1", "€47.00")
+}

@@ -1,0 +1,221 @@
+package command
+
+import (
+	"cmp"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-db/holdfast"
+)
+
+// What an order has besides tickets: extras, and answers to the organizer's questions.
+//
+// An extra, such as parking or a programme, is a general-admission section with a tier of its own that has Tier.Extra.
+// Its units are held, paid and refunded like seats, but they are no tickets: they belong to no allocation, count
+// against no limit of seats, have no fee per seat, and only SelectExtra takes them.
+
+// AddExtra appends the tier and the section of an extra. priceMinor is without fees and tax. stock is the number for
+// all orders together, perOrderMax that for one order. Call it after the other tiers and the price types are complete.
+func (s *EventSpec) AddExtra(name string, priceMinor int64, stock uint32, perOrderMax uint8) {
+	s.Sections = append(s.Sections, Section{Name: name, Tier: holdfast.TierIndex(len(s.Tiers)), Capacity: stock})
+	s.Tiers = append(s.Tiers, Tier{Name: name, PriceMinor: priceMinor, Extra: true, PerOrderMax: perOrderMax})
+	for i := 1; i < len(s.Prices.Types); i++ {
+		s.Prices.Types[i].TierMinor = append(s.Prices.Types[i].TierMinor, priceMinor)
+	}
+}
+
+// IsExtra reports whether a section exists and is an extra.
+func (s *EventSpec) IsExtra(section holdfast.SectionIndex) bool {
+	return int(section) < len(s.Sections) && s.Tiers[s.Sections[section].Tier].Extra
+}
+
+// Extras returns the sections that are extras.
+func (s *EventSpec) Extras() (sections []holdfast.SectionIndex) {
+	for i := range holdfast.SectionIndex(len(s.Sections)) {
+		if s.IsExtra(i) {
+			sections = append(sections, i)
+		}
+	}
+	return sections
+}
+
+// Capacity returns the number of tickets: all units except extras and those that were removed.
+func (s *EventSpec) Capacity() int {
+	visible := s.WithoutRemoved()
+	n := visible.Units()
+	for _, i := range visible.Extras() {
+		n -= int(visible.Sections[i].Capacity)
+	}
+	return n
+}
+
+// FullPrice adds fees and tax to a price in a tier, in minor units: all for a ticket, the percentages for an extra.
+func (s *EventSpec) FullPrice(tier holdfast.TierIndex, priceMinor int64) int64 {
+	c := s.Checkout
+	if s.Tiers[tier].Extra {
+		c.FeePerUnitMinor, c.FeePerOrderMinor = 0, 0
+	}
+	return c.Quote(priceMinor, 1, nil).TotalMinor
+}
+
+// IsExtra reports whether a unit exists and is an extra.
+func (l *Layout) IsExtra(unit holdfast.SeatIndex) bool {
+	at, ok := l.SeatLocation(unit)
+	return ok && l.spec.IsExtra(at.Section)
+}
+
+// Tickets returns the units that are no extras, in a new slice.
+func (l *Layout) Tickets(units []holdfast.SeatIndex) []holdfast.SeatIndex {
+	return slices.DeleteFunc(slices.Clone(units), l.IsExtra)
+}
+
+// validateExtras needs valid sections and allocations.
+func (s *EventSpec) validateExtras() error {
+	for i, t := range s.Tiers {
+		if t.Extra != (t.PerOrderMax > 0) || t.PerOrderMax >= holdfast.UnitsPerHoldMax {
+			return invalid(fmt.Sprintf("tiers[%d].per_order", i), "%d: an extra needs 1 to %d, other tiers have none",
+				t.PerOrderMax, holdfast.UnitsPerHoldMax-1)
+		}
+	}
+	extra := func(t holdfast.TierIndex) bool { return t != holdfast.AnyTier && s.Tiers[t].Extra }
+	for i := range s.Sections {
+		sec := &s.Sections[i]
+		wrong := extra(sec.Tier) && (!sec.General() || sec.Name != s.Tiers[sec.Tier].Name)
+		for _, row := range sec.Rows {
+			wrong = wrong || extra(row.Tier) || slices.ContainsFunc(row.Runs, func(r SeatRun) bool { return extra(r.Tier) })
+		}
+		if wrong {
+			return invalid(fmt.Sprintf("sections[%d].tier", i), "section %q has the tier of an extra", sec.Name)
+		}
+	}
+	for i, a := range s.Allocations {
+		if slices.ContainsFunc(a.Spans, func(sp Span) bool { return s.IsExtra(sp.Section) }) {
+			return invalid(fmt.Sprintf("allocations[%d]", i), "extras cannot be in an allocation")
+		}
+	}
+	return nil
+}
+
+// appendExtras appends the block with the PerOrderMax of each tier, if there are extras.
+func (s *EventSpec) appendExtras(b []byte) []byte {
+	if !slices.ContainsFunc(s.Tiers, func(t Tier) bool { return t.Extra }) {
+		return b
+	}
+	b = binary.LittleEndian.AppendUint16(append(b, tagExtras), uint16(len(s.Tiers)))
+	for _, t := range s.Tiers {
+		b = append(b, t.PerOrderMax)
+	}
+	return b
+}
+
+func (r *reader) extras(tiers []Tier) {
+	for i := range tiers {
+		tiers[i].PerOrderMax = r.u8()
+		tiers[i].Extra = tiers[i].PerOrderMax > 0
+	}
+	if !slices.ContainsFunc(tiers, func(t Tier) bool { return t.Extra }) {
+		r.fail("extras", "the block is empty")
+	}
+}
+
+// Question is a field that buyers fill in at the checkout. Answers are personal data: frontends check and encrypt them,
+// and the shard cannot read them.
+type Question struct {
+	Name      string // identifies the answers in the API and in reports: lower-case letters, digits and dashes
+	Label     string // what buyers read
+	Kind      QuestionKind
+	PerTicket bool     // asked for each ticket; otherwise once for the order
+	Required  bool     // the order needs an answer; a consent must be given
+	Choices   []string // of AskChoice
+	URL       string   // of a page with more, such as the terms; optional
+}
+
+// QuestionKind says what an answer is.
+type QuestionKind uint8
+
+// The kinds of questions.
+const (
+	AskText    QuestionKind = 0 // one line, such as a name
+	AskChoice  QuestionKind = 1 // one of Question.Choices
+	AskConsent QuestionKind = 2 // a box to tick
+)
+
+// String returns the kind's name in event files and in the HTTP API.
+func (k QuestionKind) String() string {
+	return map[QuestionKind]string{AskText: "text", AskChoice: "choice", AskConsent: "consent"}[k]
+}
+
+// Limits of questions.
+const (
+	QuestionsMax     = 16
+	ChoicesMax       = 32
+	questionBytesMax = 255 // of a label or URL
+)
+
+// Compile-time check: the largest block fits into the field for its length.
+const _ = uint(1<<16 - 1 - QuestionsMax*(6+2*questionBytesMax+(1+ChoicesMax)*(1+holdfast.NameBytesMax)))
+
+func (s *EventSpec) validateQuestions() error {
+	if len(s.Questions) > QuestionsMax {
+		return invalid("questions", "%d, at most %d", len(s.Questions), QuestionsMax)
+	}
+	names := map[string]bool{}
+	for i, q := range s.Questions {
+		field := fmt.Sprintf("questions[%d]", i)
+		if err := cmp.Or(validName(field+".name", q.Name, true), validUnique(field+".name", q.Name, names)); err != nil {
+			return err
+		}
+		switch {
+		case q.Label == "" || len(q.Label) > questionBytesMax || !printable(q.Label):
+			return invalid(field+".label", "one line of 1 to %d bytes", questionBytesMax)
+		case q.Kind > AskConsent:
+			return invalid(field+".type", "kind %d", q.Kind)
+		case (q.Kind == AskChoice) != (len(q.Choices) > 0) || len(q.Choices) > ChoicesMax:
+			return invalid(field+".choices", "the type choice needs 1 to %d choices, other types have none", ChoicesMax)
+		case q.URL != "" && (!strings.HasPrefix(q.URL, "https://") || len(q.URL) > questionBytesMax || !printable(q.URL)):
+			return invalid(field+".url", "an address that begins with https://, of at most %d bytes", questionBytesMax)
+		}
+		choices := map[string]bool{}
+		for _, c := range q.Choices {
+			if err := validUnique(field+".choices", c, choices); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (s *EventSpec) appendQuestions(b []byte) []byte {
+	if len(s.Questions) == 0 {
+		return b
+	}
+	b = append(b, tagQuestions, 0, 0)
+	at := len(b)
+	b = append(b, byte(len(s.Questions)))
+	for _, q := range s.Questions {
+		b = appendString(appendString(appendString(b, q.Name), q.Label), q.URL)
+		b = append(b, byte(q.Kind), boolByte(q.PerTicket), boolByte(q.Required), byte(len(q.Choices)))
+		for _, c := range q.Choices {
+			b = appendString(b, c)
+		}
+	}
+	binary.LittleEndian.PutUint16(b[at-2:], uint16(len(b)-at))
+	return b
+}
+
+func (r *reader) questions() (all []Question) {
+	for range r.count("questions", int(r.u8()), QuestionsMax) {
+		q := Question{Name: r.text("question", holdfast.NameBytesMax), Label: r.text("label", questionBytesMax),
+			URL: r.text("url", questionBytesMax), Kind: QuestionKind(r.u8()), PerTicket: r.bool(), Required: r.bool()}
+		for range r.count("choices", int(r.u8()), ChoicesMax) {
+			q.Choices = append(q.Choices, r.text("choice", holdfast.NameBytesMax))
+		}
+		all = append(all, q)
+	}
+	if len(all) == 0 {
+		r.fail("questions", "the block is empty")
+	}
+	return all
+}

@@ -1,0 +1,80 @@
+package fsm_test
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/command"
+)
+
+// Extras, and price types of access codes, in the model.
+
+// noAllocation is the allocation of extras.
+const noAllocation holdfast.AllocationIndex = 200
+
+func (e *modelEvent) extra(u holdfast.SeatIndex) bool { return e.spec.Tiers[e.units[u].tier].Extra }
+
+func (e *modelEvent) tickets(units []holdfast.SeatIndex) []holdfast.SeatIndex {
+	return slices.DeleteFunc(slices.Clone(units), e.extra)
+}
+
+// pickAll picks the seats of a request, or keeps those of the hold, and then the extras.
+func (e *modelEvent) pickAll(code holdfast.AccessCode, a modelAsk) modelPick {
+	var extras, seats []command.SeatSelection
+	changed := map[int]bool{}
+	for _, w := range a.wants {
+		if w.Kind == command.SelectExtra {
+			extras, changed[int(w.Section)] = append(extras, w), true
+		} else {
+			seats = append(seats, w)
+		}
+	}
+	got := modelPick{holdfast.OK, e.tickets(a.own)}
+	if a.wants = seats; len(seats) > 0 {
+		if got = e.pickWith(code, a); got.outcome != holdfast.OK {
+			return got
+		}
+	}
+	for _, u := range a.own {
+		if e.extra(u) && !changed[e.units[u].section] {
+			got.units = append(got.units, u)
+		}
+	}
+	for _, w := range extras {
+		for u := range holdfast.SeatIndex(len(e.units)) {
+			if w.Count > 0 && e.units[u].section == int(w.Section) && e.freeFor(a, nil)(u) {
+				got.units, w.Count = append(got.units, u), w.Count-1
+			}
+		}
+		if w.Count > 0 {
+			return modelPick{outcome: holdfast.ExtraUnavailable}
+		}
+	}
+	return got
+}
+
+// locked reports whether a price type needs another code than the hold has.
+func (h *modelHold) locked(kind holdfast.PriceTypeIndex) bool {
+	return kind != 0 && h.event.spec.Prices.Types[kind].NeedsCode && h.event.codes[h.code].PriceType != kind
+}
+
+// giveCodePrice gives the price type of the hold's code to its seats, except to those that it had with the same code.
+func (h *modelHold) giveCodePrice(before modelHold) {
+	e, kind, count := h.event, h.event.codes[h.code].PriceType, uint8(0)
+	for _, u := range h.units {
+		if h.code != before.code && h.locked(h.kinds[u]) {
+			h.kinds[u] = 0
+		}
+		if h.kinds[u] == kind {
+			count++
+		}
+	}
+	for _, u := range e.tickets(h.units) {
+		if kind == 0 || h.kinds[u] != 0 || h.code == before.code && slices.Contains(before.units, u) {
+			continue
+		}
+		if most := e.spec.Prices.Types[kind].PerOrderMax; most == 0 || count < most {
+			h.kinds[u], count = kind, count+1
+		}
+	}
+}

@@ -1,0 +1,91 @@
+package seating
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/command"
+)
+
+// Extras is the allocation of extras, such as parking. No request can name it, and the counts by allocation leave it
+// out. So a search for seats never finds an extra, and an event with programmes left can be sold out.
+const Extras holdfast.AllocationIndex = 0xFF
+
+// IsExtra reports whether a unit is an extra and no ticket.
+func (v *Inventory) IsExtra(u holdfast.SeatIndex) bool {
+	return v.geometry.hasExtras && v.geometry.allocation(u) == Extras
+}
+
+// Tickets returns how many of the units are no extras.
+func (v *Inventory) Tickets(units []holdfast.SeatIndex) (count uint32) {
+	for _, u := range units {
+		if !v.IsExtra(u) {
+			count++
+		}
+	}
+	return count
+}
+
+// TicketsFrom is Tickets for the count linked units of a hold, which begin with first.
+func (v *Inventory) TicketsFrom(first holdfast.SeatIndex, count uint8) uint32 {
+	tickets := uint32(count)
+	for u := first; v.geometry.hasExtras && count > 0 && int(u) < v.Len(); u, count = v.Next(u), count-1 {
+		if v.IsExtra(u) {
+			tickets--
+		}
+	}
+	return tickets
+}
+
+// SelectedTickets returns the number of units in all selections, without extras.
+func SelectedTickets(selections []command.SeatSelection) (count uint32) {
+	for i := range selections {
+		if selections[i].Kind != command.SelectExtra {
+			count += uint32(selections[i].Count)
+		}
+	}
+	return count
+}
+
+// SelectsExtra reports whether a selection sets the number of an extra.
+func SelectsExtra(selections []command.SeatSelection, extra holdfast.SectionIndex) bool {
+	return slices.ContainsFunc(selections, func(w command.SeatSelection) bool {
+		return w.Kind == command.SelectExtra && w.Section == extra
+	})
+}
+
+// Reselect returns the selections for the same seats as units, and as many of each extra.
+func (v *Inventory) Reselect(units []holdfast.SeatIndex) []command.SeatSelection {
+	all := []command.SeatSelection{{Kind: command.SelectSeats}}
+	for _, u := range units {
+		if v.IsExtra(u) {
+			all = append(all, command.SeatSelection{Kind: command.SelectExtra, Section: v.Section(u), Count: 1})
+		} else {
+			all[0].Seats, all[0].Count = append(all[0].Seats, u), all[0].Count+1
+		}
+	}
+	return all
+}
+
+// pickExtras adds the hold's own units that the request does not replace, and then the selected extras. So the seats of
+// a hold come before its extras.
+func (c *Picker) pickExtras(v *Inventory, a *Request) holdfast.Outcome {
+	keepSeats := len(c.Units) == 0
+	for _, u := range a.Own {
+		if extra := v.IsExtra(u); !extra && keepSeats || extra && !SelectsExtra(a.Selections, v.Section(u)) {
+			c.Units = append(c.Units, u)
+		}
+	}
+	for i := range a.Selections {
+		if w := &a.Selections[i]; w.Kind == command.SelectExtra {
+			want := len(c.Units) + int(w.Count)
+			if c.Units = v.pickGeneral(c.Units, Extras, w.Section, uint32(w.Count)); len(c.Units) < want {
+				return holdfast.ExtraUnavailable
+			}
+		}
+	}
+	if len(c.Units) > holdfast.UnitsPerHoldMax {
+		return holdfast.HoldTooLarge
+	}
+	return holdfast.OK
+}
