@@ -68,3 +68,6 @@ const (
 
 // Compile-time check: the largest Block command fits CommandBytesMax.
 const _ = uint(CommandBytesMax - (UnitsPerBlockMax*4 + 64))
+
+// TracesPerBatchMax limits the traces that one batch continues. Further ones lack the leader's spans.
+const TracesPerBatchMax = 64

@@ -45,18 +45,18 @@ var allowedImports = map[string][]string{
 	"fsm/seating":         {"fsm/command", "fsm/container"},
 	"fsm":                 {"fsm/sales", "fsm/draw", "fsm/dedup", "fsm/audit", "fsm/pictures", "fsm/accesscode", "fsm/seating"},
 	"fsm/directory":       {"fsm/audit", "fsm/command"},
-	"node":                {"node/outbox", "node/admission", "node/holdclock", "node/personkeys", "node/raftlog", "node/storage", "node/transport", "node/upgrade"},
+	"node":                {"node/outbox", "node/admission", "node/holdclock", "node/personkeys", "node/raftlog", "node/storage", "node/transport", "node/upgrade", "node/tally"},
 	"identity":            {""},
 	"admin":               {"identity"},
 	"identity/authority":  {"identity"},
 	"access":              {"fsm/command", "identity"},
 	"rpc/api":             {},
 	"rpc/convert":         {"timezone", "access", "fsm/directory", "rpc/api", "node/outbox"},
-	"rpc":                 {"timezone", "node", "rpc/convert"},
-	"client":              {"client/retry", "fsm/sales", "fsm/draw", "rpc/api"},
-	"payment":             {""},
-	"frontend":            {"frontend/checkout", "frontend/page", "frontend/dashboard", "frontend/ticket", "frontend/yamlfile"}, // neither node nor fsm: a frontend is stateless
-	"frontend/checkout":   {"frontend/eventcache", "frontend/overload", "frontend/person", "frontend/settle", "frontend/statement"},
+	"rpc":                 {"timezone", "node", "rpc/convert", "tracing"},
+	"client":              {"client/retry", "fsm/sales", "fsm/draw", "rpc/api", "fsm/command"},
+	"payment":             {"", "internal/filemode"},
+	"frontend":            {"frontend/checkout", "frontend/page", "frontend/dashboard", "frontend/ticket", "frontend/yamlfile", "frontend/show", "frontend/staff"}, // neither node nor fsm: a frontend is stateless
+	"frontend/checkout":   {"frontend/eventcache", "frontend/overload", "frontend/person", "frontend/settle", "frontend/statement", "tracing"},
 	"frontend/eventcache": {"timezone", "frontend/queue"},
 	"frontend/queue":      {"client", "frontend/apierror", "frontend/mac", "frontend/locale"},
 	"frontend/show":       {"timezone", "frontend/locale"},
@@ -77,7 +77,7 @@ var allowedImports = map[string][]string{
 	"node/outbox":         {"fsm", "payment"}, // payment: computes a provider's rate budget
 	"frontend/settle":     {"timezone", "client", "payment"},
 	"frontend/person":     {"client", "frontend/secretfile"},
-	"frontend/secretfile": {"", "frontend/reload"},
+	"frontend/secretfile": {"", "frontend/reload", "internal/filemode"},
 	"frontend/reload":     {},
 	"frontend/sheet":      {""},
 	"frontend/report":     {"frontend/person", "frontend/sheet", "frontend/show"},
@@ -96,6 +96,10 @@ var allowedImports = map[string][]string{
 	"node/storage":        {"node/archive"},
 	"node/transport":      {""},
 	"node/upgrade":        {"fsm/command"},
+	"node/tally":          {"fsm/command"},
+	"node/metrics":        {"node"},
+	"tracing":             {"fsm/command"},
+	"internal/filemode":   {},
 	"node/raftlog":        {},
 	"node/personkeys":     {"node/disk"},
 	"node/admission":      {""}, // not node: simulations import this package to run the admission controller alone
@@ -104,7 +108,7 @@ var allowedImports = map[string][]string{
 	"cmd/holdfast/internal/timing":        {},
 	"cmd/holdfast/internal/eventfile":     {"timezone", "cmd/holdfast/internal/suggest"},
 	"cmd/holdfast/internal/console":       {"client"},
-	"cmd/holdfast/internal/clusterstatus": {"cmd/holdfast/internal/console"},
+	"cmd/holdfast/internal/clusterstatus": {"node/upgrade", "cmd/holdfast/internal/console"},
 }
 
 // importableByAll may be imported by every package: it imports nothing, and is one constant in a production build.

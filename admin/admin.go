@@ -2,10 +2,12 @@
 //
 //	/livez          the process runs
 //	/readyz         it can serve clients; otherwise 503 and the reason
+//	/startedz       it has finished starting; this does not depend on a leader
 //	/metrics        for Prometheus
 //	/debug/pprof/   profiles of the running process
+//	/debug/log      the latest lines of the log
 //
-// With TLS, metrics and profiles need the certificate of an operator; /livez and /readyz need none.
+// With TLS, /debug needs the certificate of an operator, and /metrics that of an operator or a monitor.
 package admin
 
 import (
@@ -32,6 +34,8 @@ type Config struct {
 	Identity *identity.Identity // nil: no TLS
 	Metrics  *prometheus.Registry
 	Ready    func() error // returns why the process cannot serve clients. If Ready itself is nil, /readyz always answers ok
+	Started  func() error // the same for /startedz
+	Recent   *RecentLog   // nil: no /debug/log
 	Log      *slog.Logger
 }
 
@@ -88,11 +92,12 @@ func (s *Server) Close() error {
 func handler(cfg Config) http.Handler {
 	mux := http.NewServeMux()
 	free := make(chan struct{}, connsMax)
-	// operators serves a page to operators only. TLS has already refused certificates of other roles, so having one is
-	// enough. Without TLS the port is on loopback.
+	// operators serves a page to operators only, and /metrics also to monitors. TLS has already refused certificates of
+	// other roles. Without TLS the port is on loopback.
 	operators := func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if cfg.Identity != nil && len(r.TLS.PeerCertificates) == 0 {
+			if cfg.Identity != nil && (len(r.TLS.PeerCertificates) == 0 ||
+				r.Pattern != "GET /metrics" && !identity.IsOperator(r.TLS.PeerCertificates[0])) {
 				http.Error(w, "this needs the certificate of an operator", http.StatusForbidden)
 				return
 			}
@@ -105,16 +110,20 @@ func handler(cfg Config) http.Handler {
 			}
 		})
 	}
-	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
-	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
-		if cfg.Ready != nil {
-			if err := cfg.Ready(); err != nil {
-				http.Error(w, err.Error(), http.StatusServiceUnavailable)
-				return
+	for path, check := range map[string]func() error{"/livez": nil, "/readyz": cfg.Ready, "/startedz": cfg.Started} {
+		mux.HandleFunc("GET "+path, func(w http.ResponseWriter, _ *http.Request) {
+			if check != nil {
+				if err := check(); err != nil {
+					http.Error(w, err.Error(), http.StatusServiceUnavailable)
+					return
+				}
 			}
-		}
-		fmt.Fprintln(w, "ok")
-	})
+			fmt.Fprintln(w, "ok")
+		})
+	}
+	if cfg.Recent != nil {
+		mux.Handle("GET /debug/log", operators(cfg.Recent))
+	}
 	mux.Handle("GET /metrics", operators(promhttp.HandlerFor(cfg.Metrics, promhttp.HandlerOpts{})))
 	mux.Handle("GET /debug/pprof/", operators(http.HandlerFunc(pprof.Index)))
 	mux.Handle("GET /debug/pprof/cmdline", operators(http.HandlerFunc(pprof.Cmdline)))

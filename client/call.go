@@ -118,6 +118,7 @@ type call struct {
 	count    int
 	priority bool
 	deadline time.Time
+	trace    string // W3C traceparent; empty: not traced
 
 	state atomic.Uint32
 	done  chan struct{} // capacity 1: receives one token when the attempt has ended
@@ -202,7 +203,7 @@ var batches = sync.Pool{New: func() any { return new(batch) }}
 
 func (b *batch) release() {
 	if b.holders.Add(-1) == 0 {
-		b.msg.Commands = nil
+		b.msg.Commands, b.msg.Traces = nil, nil
 		b.buf, b.count = b.buf[:0], 0
 		clear(b.calls)
 		b.calls = b.calls[:0]
@@ -286,6 +287,20 @@ func (c *Client) wait(ctx context.Context, d time.Duration) bool {
 // success the returned call has the results. If the queue or a batch still refers to the call, callWithRetries returns
 // nil instead, and the sender or receiver frees the call later.
 func (l *shardConn) callWithRetries(ctx context.Context, k *call) (*call, error) {
+	var end func([]byte, error)
+	if l.c.tracer != nil {
+		k.trace, end = l.c.tracer.Commands(ctx, k.packed)
+	}
+	k, err := l.attemptUntilFinal(ctx, k)
+	if end != nil && err != nil {
+		end(nil, err)
+	} else if end != nil {
+		end(k.results, nil)
+	}
+	return k, err
+}
+
+func (l *shardConn) attemptUntilFinal(ctx context.Context, k *call) (*call, error) {
 	deadline := k.deadline
 	timeLeft := func() time.Duration { return time.Until(deadline) }
 	attempts := retry.Call{Shard: l.shard, ID: k.id}

@@ -23,6 +23,7 @@ type Client struct {
 	timeout time.Duration
 	dial    []grpc.DialOption
 	log     *slog.Logger
+	tracer  Tracer // nil: none
 
 	ctx    context.Context // cancelled by Close
 	cancel context.CancelFunc
@@ -74,6 +75,22 @@ func (t userToken) GetRequestMetadata(ctx context.Context, _ ...string) (map[str
 }
 
 func (userToken) RequireTransportSecurity() bool { return true }
+
+// Tracer records calls in the trace of their context. Package tracing implements it with OpenTelemetry; the interface
+// keeps that library out of programs that do not use it.
+type Tracer interface {
+	// Commands is called before packed commands are sent. It returns the W3C traceparent for the leader, and a function
+	// that gets the packed results or the error. For a call that is not traced, end is nil.
+	Commands(ctx context.Context, packed []byte) (parent string, end func(results []byte, err error))
+	// Invoke is the grpc.UnaryClientInterceptor of all other calls, except streams.
+	Invoke(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker,
+		opts ...grpc.CallOption) error
+}
+
+// WithTracer continues the trace of each call's context, up to the commit on the shard's leader.
+func WithTracer(t Tracer) Option {
+	return func(c *Client) { c.tracer, c.dial = t, append(c.dial, grpc.WithChainUnaryInterceptor(t.Invoke)) }
+}
 
 // WithDialOptions adds gRPC options, such as a dialer. They override the client's own.
 func WithDialOptions(opts ...grpc.DialOption) Option {

@@ -153,6 +153,9 @@ func (l *shardConn) nextBatch(stream *leaderStream) *batch {
 		b.buf = append(b.buf, next.packed...)
 		b.calls = append(b.calls, next)
 		b.count += next.count
+		if next.trace != "" && len(b.msg.Traces) < holdfast.TracesPerBatchMax {
+			b.msg.Traces = append(b.msg.Traces, next.trace)
+		}
 		if next.deadline.After(deadline) {
 			deadline = next.deadline
 		}

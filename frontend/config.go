@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/person"
 	"github.com/holdfast-db/holdfast/frontend/queue"
 	"github.com/holdfast-db/holdfast/identity"
+	"github.com/holdfast-db/holdfast/tracing"
 )
 
 // Config configures a frontend. All fields that are not marked as required may be left zero.
@@ -58,6 +59,7 @@ type Config struct {
 	Locale *locale.Locale
 	Limits Limits
 	Logger *slog.Logger
+	Tracer *tracing.Tracer // nil: no traces
 
 	// LeaderTimeout: if no member has heard from an event's leader for this long, visitors are told that the sale is
 	// interrupted. 0 means 1.2 s. Members report every half second.

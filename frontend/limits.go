@@ -68,7 +68,7 @@ func (l Limits) withDefaults() Limits {
 			*v = d
 		}
 	}
-	whole(&l.ConnsMax, 20_000)
+	whole(&l.ConnsMax, ConnsMaxDefault)
 	whole(&l.InFlightMax, 2048)
 	whole(&l.StreamsMax, 4096)
 	whole(&l.JoinsPerSecond, 20_000)
@@ -85,6 +85,9 @@ func (l Limits) withDefaults() Limits {
 	}
 	return l
 }
+
+// ConnsMaxDefault is the default of Limits.ConnsMax.
+const ConnsMaxDefault = 20_000
 
 // outsideServices limit how many requests wait for each external service. The limits are far below InFlightMax, so that a
 // slow service does not block other requests.

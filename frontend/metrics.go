@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"strconv"
@@ -18,6 +19,7 @@ type metrics struct {
 	requests *prometheus.CounterVec
 	seconds  *prometheus.HistogramVec
 	refusals *prometheus.CounterVec
+	holds    prometheus.Histogram
 }
 
 // Metrics returns this frontend's numbers for Prometheus.
@@ -29,6 +31,9 @@ func newMetrics(s *Server) *metrics {
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "holdfast_frontend_request_seconds", Help: "Duration of requests by route.",
 			Buckets: []float64{0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10}}, []string{"route"}),
 		refusals: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "holdfast_frontend_refusals_total", Help: "Refusals and failures by code."}, []string{"code"})}
+	m.holds = prometheus.NewHistogram(prometheus.HistogramOpts{Name: "holdfast_frontend_hold_seconds", Buckets: prometheus.DefBuckets,
+		Help: "Histogram: how long buyers wait for the answer to a request for seats, by page or API."})
+	m.registry.MustRegister(m.holds)
 	gauge := func(name, help string, f func() float64) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "holdfast_frontend_" + name, Help: help}, f)
 	}
@@ -92,12 +97,21 @@ func (w *statusWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 // measured counts a handler's responses and their duration.
 func (s *Server) measured(route string, next http.HandlerFunc) http.HandlerFunc {
 	seconds := s.metrics.seconds.WithLabelValues(route)
+	isHold := route == "POST /api/v1/events/{event}/holds" || route == "POST /e/{event}/hold"
 	ok := s.metrics.requests.WithLabelValues(route, "200")
 	return func(w http.ResponseWriter, r *http.Request) {
 		began := time.Now()
 		sw := &statusWriter{ResponseWriter: w}
+		r, endSpan := s.cfg.Tracer.Request(r, route)
 		next(sw, r)
-		seconds.Observe(time.Since(began).Seconds())
+		if endSpan != nil {
+			endSpan(cmp.Or(sw.status, http.StatusOK))
+		}
+		took := time.Since(began).Seconds()
+		seconds.Observe(took)
+		if isHold {
+			s.metrics.holds.Observe(took)
+		}
 		if sw.status == 0 || sw.status == http.StatusOK {
 			ok.Inc()
 			return

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 	"github.com/holdfast-db/holdfast/frontend/checkout"
 	"github.com/holdfast-db/holdfast/frontend/locale"
+	"github.com/holdfast-db/holdfast/tracing"
 )
 
 // kindStatus maps kinds of errors to HTTP status codes.
@@ -158,7 +159,8 @@ func (s *Server) failEvent(w http.ResponseWriter, r *http.Request, err error, ev
 		if status == http.StatusInternalServerError {
 			level = slog.LevelError
 		}
-		s.log.Log(r.Context(), level, "a request failed", "method", r.Method, "route", r.Pattern, "err", err)
+		s.log.Log(r.Context(), level, "a request failed", "method", r.Method, "route", r.Pattern, "err", err,
+			"event", event.String(), "hold", loggedHold(r), "trace_id", tracing.ID(r.Context()))
 	}
 	s.metrics.refusals.WithLabelValues(body.Code).Inc()
 	retryAfter(w.Header(), body.RetryAfterMs)
@@ -168,6 +170,15 @@ func (s *Server) failEvent(w http.ResponseWriter, r *http.Request, err error, ev
 	}
 	body.Message = s.locale(r).Text(body.Message)
 	s.json(w, status, errorResponse{body})
+}
+
+// loggedHold returns the id of the hold in a request's path; empty if there is no valid one.
+func loggedHold(r *http.Request) string {
+	id, _, _ := strings.Cut(r.PathValue("hold"), ".")
+	if _, err := holdfast.ParseHoldID(id); err != nil {
+		return ""
+	}
+	return id
 }
 
 // json answers with a document. Caches may not keep it unless the handler set Cache-Control.

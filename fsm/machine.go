@@ -47,6 +47,8 @@ type Machine struct {
 	delayedEffects container.Wheel             // slots of the effects that are due later
 	deadLettered   int                         // number of dead-lettered effects
 
+	expiredHolds uint64 // see ExpiredHolds
+
 	seed uint64 // of the hashes: see container.SeedFrom
 
 	rules uint8 // of the current entry: see command.RulesVersion
@@ -226,6 +228,9 @@ func (m *Machine) applyCommands(e command.Entry, out *command.Output) {
 
 // Rules returns the version of the rules that decided the last entry. After a restore it is 0 for versions below 3.
 func (m *Machine) Rules() uint8 { return m.rules }
+
+// ExpiredHolds returns how many holds have expired since the machine was created or restored. Replicas can differ in it.
+func (m *Machine) ExpiredHolds() uint64 { return m.expiredHolds }
 
 // fromMs converts milliseconds to the unit of the hold clock.
 func fromMs(ms uint32) holdfast.Clock { return holdfast.Clock(ms) * 1000 }

@@ -244,6 +244,7 @@ func (m *Machine) endGrace(slot uint32) {
 func (m *Machine) expireHold(slot uint32) {
 	h := *m.state.holds.At(slot)
 	m.endHold(slot, holdfast.HoldExpired)
+	m.expiredHolds++
 	if h.Deadline == 0 || h.Deadline > m.state.clock { // the provider's answer ended the hold, not the deadline
 		h.Deadline = m.state.clock
 	}

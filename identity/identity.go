@@ -154,7 +154,7 @@ func (i *Identity) config(c *conn, roles []Role) *tls.Config {
 }
 
 // AdminConfig returns the TLS configuration of a port for monitoring. Clients need no certificate, but if they have one it
-// must be an operator's.
+// must be an operator's or a monitor's.
 func (i *Identity) AdminConfig() *tls.Config {
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
@@ -166,12 +166,18 @@ func (i *Identity) AdminConfig() *tls.Config {
 				return nil
 			}
 			name, err := i.current.Load().verify(state.PeerCertificates, time.Now())
-			if err == nil && name.Role != Operator {
+			if err == nil && name.Role != Operator && name.Role != Monitor {
 				err = fmt.Errorf("%s is no operator", name)
 			}
 			return err
 		},
 	}
+}
+
+// IsOperator reports whether a verified certificate is an operator's.
+func IsOperator(cert *x509.Certificate) bool {
+	name, err := nameOf(cert)
+	return err == nil && name.Role == Operator
 }
 
 func (i *Identity) certificate() *tls.Certificate {

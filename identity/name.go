@@ -18,9 +18,13 @@ const (
 	Edge       Role = "edge"       // a frontend for buyers, without the payment provider's secret key
 	Settlement Role = "settlement" // a frontend that moves money and sends mail
 	Operator   Role = "operator"   // the command line and automation
+	Monitor    Role = "monitor"    // Prometheus: reads metrics, and cannot connect to the cluster
 )
 
-// Roles lists all roles.
+// ServerName is a host name in all certificates of package authority, so that one job of Prometheus can verify them.
+const ServerName = "holdfast"
+
+// Roles lists the roles that can connect to a member.
 func Roles() []Role { return []Role{Member, Edge, Settlement, Operator} }
 
 // Name is the name of a program in its certificate.
@@ -40,8 +44,8 @@ func NewName(cluster string, role Role, instance string) (Name, error) {
 	if _, err := spiffeid.TrustDomainFromString(cluster); err != nil || strings.Contains(cluster, "/") {
 		return Name{}, fmt.Errorf("%q is not a cluster name: use a-z, 0-9, - . and _, for example tickets.example.org", cluster)
 	}
-	if !slices.Contains(Roles(), role) {
-		return Name{}, fmt.Errorf("%q is not a role: use member, edge, settlement or operator", role)
+	if !slices.Contains(Roles(), role) && role != Monitor {
+		return Name{}, fmt.Errorf("%q is not a role: use member, edge, settlement, operator or monitor", role)
 	}
 	if err := spiffeid.ValidatePathSegment(instance); err != nil {
 		return Name{}, fmt.Errorf("%q cannot name an instance: use letters, digits, - . and _", instance)

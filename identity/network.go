@@ -8,9 +8,15 @@ import (
 
 // Network is the network between members: TCP with TLS, on which each side must be a member. It implements
 // transport.Network.
-type Network struct{ Identity *Identity }
+type Network struct {
+	Identity *Identity
+	Bind     string // IP address to listen on; empty: the host of the member's address
+}
 
 func (n Network) Listen(address string) (net.Listener, error) {
+	if _, port, err := net.SplitHostPort(address); err == nil && n.Bind != "" {
+		address = net.JoinHostPort(n.Bind, port)
+	}
 	l, err := net.Listen("tcp", address)
 	if err != nil {
 		return nil, err
@@ -27,12 +33,21 @@ func (n Network) Dial(address string, timeout time.Duration) (net.Conn, error) {
 
 // DialMember connects to a member and verifies it.
 func (i *Identity) DialMember(ctx context.Context, address string) (net.Conn, error) {
+	return i.dial(ctx, address, Member)
+}
+
+// DialAdmin connects to the port for monitoring of a node or a frontend, and verifies it. The connection uses HTTP/2.
+func (i *Identity) DialAdmin(ctx context.Context, address string) (net.Conn, error) {
+	return i.dial(ctx, address, Member, Edge, Settlement)
+}
+
+func (i *Identity) dial(ctx context.Context, address string, roles ...Role) (net.Conn, error) {
 	var d net.Dialer
 	raw, err := d.DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
-	conn := i.client(raw, []Role{Member})
+	conn := i.client(raw, roles)
 	if err := conn.HandshakeContext(ctx); err != nil {
 		conn.Close()
 		return nil, &net.OpError{Op: "tls", Net: "tcp", Addr: raw.RemoteAddr(), Err: err}

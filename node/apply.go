@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/directory"
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
 	"github.com/holdfast-db/holdfast/node/archive"
+	"github.com/holdfast-db/holdfast/node/tally"
 )
 
 // machine is the interface of the state machines of shards and of the directory.
@@ -96,6 +98,7 @@ type applier struct {
 	kind        machineKind
 	log         *slog.Logger
 	proposer    *proposer
+	tally       *tally.Shard
 	archive     *archive.Archive
 	snapshots   raft.SnapshotStore
 	feed        *changeFeed
@@ -150,6 +153,10 @@ func (r *applier) apply(l *raft.Log) {
 	e := r.proposer.takeInFlight(l.Data)
 	// Results are only needed on the node whose callers wait for them.
 	r.output.Answer = e != nil && e.commands > 0
+	var queuedAt time.Duration
+	if e != nil {
+		queuedAt, e.committedAt = e.queuedAt, r.proposer.clock.Monotonic()
+	}
 	at, halt := r.applyToMachine(l)
 	if halt != nil {
 		if e != nil {
@@ -164,6 +171,10 @@ func (r *applier) apply(l *raft.Log) {
 	r.schedule.count(command.CountOf(l.Data), len(l.Data))
 	if e != nil {
 		r.proposer.answerEntry(e, at, &r.output)
+	}
+	if r.output.Answer {
+		r.tally.Answered(l.Data, &r.output, r.proposer.clock.Monotonic()-queuedAt)
+		tally.Log(r.log, at, l.Data, &r.output)
 	}
 }
 

@@ -28,6 +28,8 @@ type Reply struct {
 	LogPosition holdfast.LogPosition
 	// Results are encoded, one for each command, in order. The receiver owns them.
 	Results []byte
+	// Replicate is how long the entry took until a majority had it on disk, and Apply how long from then to this reply.
+	Replicate, Apply time.Duration
 	// Err is nil or a *holdfast.Error. With an error there are no results. Kind Unknown means that the commands may
 	// have been executed, or may still be; every other kind means that they were not executed.
 	Err error

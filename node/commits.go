@@ -76,7 +76,7 @@ func (p *proposer) answerEntry(e *entry, at holdfast.LogPosition, out *command.O
 		at.Slot = uint32(slot)
 		slot += b.Count
 		to := out.Ends[slot-1]
-		b.Done(Reply{LogPosition: at, Results: results[from:to:to]})
+		b.Done(Reply{LogPosition: at, Results: results[from:to:to], Replicate: e.committedAt - e.packedAt, Apply: now - e.committedAt})
 		from = to
 	}
 	for _, c := range e.readers {
@@ -281,7 +281,7 @@ type commitLoad struct {
 // entryPacked estimates when the commands of an entry were queued: the average command has waited half as long as the
 // oldest.
 func (l *commitLoad) entryPacked(now time.Duration, e *entry) {
-	e.queuedAt = now
+	e.queuedAt, e.packedAt = now, now
 	if e.commands > 0 {
 		e.queuedAt -= max(now-l.queuedSince, 0) / 2
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -38,6 +39,7 @@ type Node struct {
 	openedAt         time.Duration            // Clock.Monotonic when Open was called
 
 	draining   atomic.Bool // see Drain
+	started    atomic.Bool // see Started
 	version    upgrade.Version
 	versionMax uint8 // upgrade.Latest, except in tests
 
@@ -283,6 +285,9 @@ func (n *Node) Submit(b Batch) {
 	g, err := n.group(b.Shard)
 	if err == nil {
 		err = g.submit(b)
+		if e, ok := errors.AsType[*holdfast.Error](err); ok {
+			g.tally.Rejected(e.Kind, b.Count)
+		}
 	}
 	if err != nil {
 		go b.Done(Reply{Err: err})
@@ -309,7 +314,11 @@ func (n *Node) entriesApplied(id holdfast.ShardID) {
 // diskFailed stops all shards at the first write error, because it is unknown which data is on disk. It does not wait
 // for them. The process should end: see Failed.
 func (n *Node) diskFailed(err error) {
-	n.log.Error("THE NODE STOPS: its disk reported an error, so its data cannot be trusted", "error", err)
+	why := "its disk reported an error, so its data cannot be trusted"
+	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {
+		why = "it may open no more files; its data is intact: raise the limit of open files, and start it again"
+	}
+	n.log.Error("THE NODE STOPS: "+why, "error", err)
 	select {
 	case n.failed <- err:
 	default:
@@ -317,7 +326,7 @@ func (n *Node) diskFailed(err error) {
 	}
 	for _, s := range n.shards() {
 		if g := s.currentGroup(); g != nil {
-			g.proposer.refuseAll(&holdfast.Error{Kind: holdfast.Unavailable, Shard: s.id, Message: "the node's disk failed; nothing was attempted", Err: err})
+			g.proposer.refuseAll(&holdfast.Error{Kind: holdfast.Unavailable, Shard: s.id, Message: "the node cannot write its data; nothing was attempted", Err: err})
 			go g.stop(g.timing.Lease)
 		}
 	}

@@ -108,6 +108,8 @@ type entry struct {
 	barrier     bool
 	answered    bool          // its batches and readers are already answered
 	queuedAt    time.Duration // on Clock.Monotonic: average time at which its commands were queued
+	packedAt    time.Duration // on Clock.Monotonic
+	committedAt time.Duration // on Clock.Monotonic
 	clockDelta  uint32
 	wallMs      int64
 	future      raft.ApplyFuture

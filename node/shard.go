@@ -15,14 +15,16 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/node/raftlog"
 	"github.com/holdfast-db/holdfast/node/storage"
+	"github.com/holdfast-db/holdfast/node/tally"
 	"github.com/holdfast-db/holdfast/node/transport"
 	"github.com/holdfast-db/holdfast/node/upgrade"
 )
 
 // shard holds the running Raft group of a shard, and restarts it when the Raft library is stuck.
 type shard struct {
-	id   holdfast.ShardID
-	node *Node
+	id    holdfast.ShardID
+	node  *Node
+	tally tally.Shard
 
 	mu    sync.RWMutex // guards group
 	group *group       // nil during a restart
@@ -83,6 +85,7 @@ type group struct {
 	shard           holdfast.ShardID
 	id              string // of this node in the Raft configuration
 	version         string
+	tally           *tally.Shard
 	clusterVersion  *upgrade.Version
 	log             *slog.Logger
 	clock           Clock
@@ -131,7 +134,7 @@ func (n *Node) newGroup(s *shard) *group {
 	return &group{
 		shard: s.id, id: n.storage.Identity().ID, version: n.cfg.Version, log: n.log, clock: n.cfg.Clock, timing: n.cfg.Timing,
 		storage: n.storage, peers: n.peers, snapshotSlot: n.snapshotSlot, ordersPerSecond: n.cfg.OrdersPerSecond, autoReplace: n.cfg.AutoReplace,
-		clusterVersion: &n.version,
+		clusterVersion: &n.version, tally: &s.tally,
 		directoryGroup: func() *group { return n.shards()[holdfast.Directory].currentGroup() },
 		restart: func(reason string) {
 			select {
@@ -177,7 +180,8 @@ func (g *group) build(limits entryLimits, kind machineKind, snapshotOffset, snap
 	g.proposer.version = g.clusterVersion
 	g.applier = &applier{
 		shard: g.shard, kind: kind, log: g.log, proposer: g.proposer, archive: g.stores.Archive, snapshots: g.stores.Snapshots,
-		feed: g.feed, onApplied: g.onApplied, throttled: g.throttled, onHalt: g.halt, onRestore: g.snapshotInstalled, machine: kind.newMachine(),
+		tally: g.tally,
+		feed:  g.feed, onApplied: g.onApplied, throttled: g.throttled, onHalt: g.halt, onRestore: g.snapshotInstalled, machine: kind.newMachine(),
 		schedule: snapshotSchedule{due: make(chan struct{}, 1), offset: snapshotOffset, entriesMax: uint64(snapshotEntries)}, stateHashes: stateHashes{busy: &g.cleanup},
 	}
 }
@@ -238,6 +242,9 @@ func (g *group) watchLeadership(ctx context.Context) {
 		select {
 		case leading := <-g.leadership:
 			g.proposer.setLeading(leading)
+			if leading {
+				g.tally.Elected()
+			}
 			g.notifyLeaderTasks()
 		case <-ctx.Done():
 			return

@@ -60,6 +60,7 @@ func (g *group) diskStalled(stalled bool) {
 // appendDone is called after each append. After a slow one it wakes the leader tasks: they transfer leadership, or
 // resume it if this leader had stepped down.
 func (g *group) appendDone(took time.Duration) {
+	g.tally.Synced(took)
 	if took >= g.slowAppend() {
 		g.notifyLeaderTasks()
 	}

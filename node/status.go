@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/node/tally"
 )
 
 // Status is what a node knows about itself and the cluster. It needs neither a leader nor an answer of another node.
@@ -108,6 +109,32 @@ func (n *Node) Ready() bool {
 	}
 	return true
 }
+
+// leaderlessStart is how long a node waits for a leader after its start, before Started reports true without one.
+const leaderlessStart = 15 * time.Second
+
+// Started reports whether the node has caught up once since its start, in every shard that has a leader. A rolling
+// restart may then stop the next member. Unlike Ready, it stays true when a leader is lost.
+func (n *Node) Started() bool {
+	if n.started.Load() {
+		return true
+	}
+	status := n.Status()
+	for _, s := range status.Shards {
+		if s.Leader == "" && status.Uptime < leaderlessStart ||
+			s.Leader != "" && (s.CommitIndex == 0 || s.AppliedIndex+caughtUpEntries < s.LastIndex) {
+			return false
+		}
+	}
+	n.started.Store(true)
+	return true
+}
+
+// ClockSkew returns how far this node's wall clock is ahead of the members' median; 0 if fewer than three answer.
+func (n *Node) ClockSkew() time.Duration { return n.peers.Skew() }
+
+// Tally returns the counts of a shard that Status lists.
+func (n *Node) Tally(shard holdfast.ShardID) *tally.Shard { return &n.shards()[shard].tally }
 
 // Leads reports whether this node leads a shard and serves it.
 func (n *Node) Leads(shard holdfast.ShardID) bool {
@@ -211,6 +238,9 @@ func (g *group) status() ShardStatus {
 	}
 	s.QueuedCommands, s.Snapshotting = g.proposer.queued(), g.snapshotting.Load()
 	g.applier.schedule.report(&s)
+	counts := g.tally.Counts()
+	s.Answered, s.Refused = counts.CommitMicros.Count, counts.Refused
+	s.CommitTime = time.Duration(counts.CommitMicros.Sum) * time.Microsecond
 	return s
 }
 

@@ -72,3 +72,20 @@ func TestNewClusterHasTheLatestVersion(t *testing.T) {
 		}
 	})
 }
+
+func TestStartedWaitsForCatchingUpButNotForALeader(t *testing.T) {
+	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
+		c.await("a member has started", c.nodes[0].Started)
+		c.kill(1)
+		c.kill(2)
+		c.await("the leader is lost", func() bool { return !c.nodes[0].Ready() })
+		if !c.nodes[0].Started() {
+			t.Error("not started without a leader")
+		}
+		c.kill(0)
+		if c.open(0); c.nodes[0].Started() {
+			t.Error("started before it could catch up")
+		}
+		c.await("a single member has started", c.nodes[0].Started)
+	})
+}

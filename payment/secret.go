@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"os"
 	"strings"
+
+	"github.com/holdfast-db/holdfast/internal/filemode"
 )
 
 // Secret is a text that must not appear in logs or output. Formatting, logging and encoding print ***. Reveal returns
@@ -67,7 +69,7 @@ func ReadSecrets(file, variable string) ([]Secret, error) {
 		if info.Mode().IsRegular() && info.Size() > secretBytesMax {
 			return fail(fmt.Sprintf("%s is larger than %d bytes: check the path", file, secretBytesMax), nil)
 		}
-		if info.Mode().IsRegular() && info.Mode().Perm()&0o077 != 0 {
+		if filemode.Exposed(info) {
 			return fail(fmt.Sprintf("other users can read %s (mode %04o): run chmod 600 on it", file, info.Mode().Perm()), nil)
 		}
 		raw, err := os.ReadFile(file)

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc/api"
 	"github.com/holdfast-db/holdfast/rpc/convert"
+	"github.com/holdfast-db/holdfast/tracing"
 )
 
 // claims implements the Claims service: it passes commands to the node's shards.
@@ -63,6 +64,13 @@ func (c *claims) submitToNode(ctx context.Context, d *command.Decoder, b *api.Ba
 	wait := timeoutDefault
 	if ms := b.GetTimeoutMs(); ms > 0 {
 		wait = min(time.Duration(ms)*time.Millisecond, callMax)
+	}
+	if c.tracer != nil && len(b.GetTraces()) > 0 {
+		answer, received := done, time.Now()
+		done = func(r node.Reply) {
+			c.tracer.Committed(b.GetTraces(), tracing.Commit{Received: received, Replicate: r.Replicate, Apply: r.Apply, At: r.LogPosition, Err: r.Err})
+			answer(r)
+		}
 	}
 	c.node.Submit(node.Batch{Shard: holdfast.ShardID(b.GetShard()), Commands: b.GetCommands(), Count: opened.Count, Priority: opened.Priority, Author: author,
 		Deadline: time.Now().Add(wait), Done: done})

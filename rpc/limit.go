@@ -18,8 +18,8 @@ import (
 // Limits of the server, with what happens when they are reached. gRPC's defaults are too high: unlimited streams,
 // messages of 2 GiB, and two minutes for a handshake.
 const (
-	connsMax         = 1024                           // connections; more are closed at once
-	connsPerPeer     = connsMax / 4                   // from one address, so that no program takes all
+	ConnsMaxDefault  = 1024                           // connections; more are closed at once
+	connsPeerShare   = 4                              // one address may have 1/4 of them, so that no program takes all
 	streamsMax       = 256                            // calls on one connection; more wait in the client
 	receiveBytesMax  = holdfast.BatchBytesMax + 1<<10 // a larger message fails the call
 	sendBytesMax     = 16 << 20                       // the largest answers: an event list, and a seat map of 2 MiB
@@ -61,6 +61,7 @@ func limits() []grpc.ServerOption {
 func (s *Server) unary(ctx context.Context, q any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (answer any, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callMax)
 	defer cancel()
+	defer s.count(info.FullMethod, &err)
 	defer s.recoverPanic(info.FullMethod, &err)
 	if ctx, err = s.authorize(ctx, info.FullMethod); err == nil {
 		err = s.checkEvent(ctx, q)
@@ -79,6 +80,7 @@ func (s *Server) unary(ctx context.Context, q any, info *grpc.UnaryServerInfo, h
 
 // stream wraps every streaming call as unary does, without the time limit.
 func (s *Server) stream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handle grpc.StreamHandler) (err error) {
+	defer s.count(info.FullMethod, &err)
 	defer s.recoverPanic(info.FullMethod, &err)
 	ctx, err := s.authorize(stream.Context(), info.FullMethod)
 	if err != nil {

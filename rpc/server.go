@@ -1,20 +1,25 @@
 package rpc
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
 	"net"
+	"strings"
 	"sync"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/grpc"
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
+	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/identity"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc/api"
+	"github.com/holdfast-db/holdfast/tracing"
 )
 
 // Config configures a Server.
@@ -23,7 +28,9 @@ type Config struct {
 	Listener net.Listener // required; Close closes it
 	// Identity encrypts connections and authenticates clients. It is required unless the listener is on loopback.
 	Identity *identity.Identity
-	Logger   *slog.Logger // nil: no logging
+	Logger   *slog.Logger    // nil: no logging
+	Tracer   *tracing.Tracer // nil: no traces
+	ConnsMax int             // connections of clients; 0: ConnsMaxDefault
 }
 
 // Server serves one node to clients.
@@ -33,6 +40,8 @@ type Server struct {
 	listener net.Listener
 	log      *slog.Logger
 	grpc     *grpc.Server
+	tracer   *tracing.Tracer // nil: none
+	calls    *prometheus.CounterVec
 
 	closing context.Context // cancelled when Close starts
 	cancel  context.CancelFunc
@@ -57,7 +66,10 @@ func New(cfg Config) (*Server, error) {
 		return nil, refuse("listener", tcp.String()+" is reachable from other machines: "+
 			"give the node certificates, or listen on a loopback address such as 127.0.0.1")
 	}
-	s := &Server{node: cfg.Node, identity: cfg.Identity, log: cfg.Logger, listener: limitConns(cfg.Listener, connsMax, connsPerPeer)}
+	conns := cmp.Or(cfg.ConnsMax, ConnsMaxDefault)
+	s := &Server{node: cfg.Node, identity: cfg.Identity, log: cfg.Logger, listener: limitConns(cfg.Listener, conns, conns/connsPeerShare),
+		tracer: cfg.Tracer, calls: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "holdfast_rpc_calls_total",
+			Help: "gRPC calls that have ended. A stream counts once."}, []string{"method", "code"})}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}
@@ -65,6 +77,9 @@ func New(cfg Config) (*Server, error) {
 	options := append(limits(), grpc.ChainUnaryInterceptor(s.unary), grpc.ChainStreamInterceptor(s.stream))
 	if cfg.Identity != nil {
 		options = append(options, grpc.Creds(cfg.Identity.ServerCredentials()))
+	}
+	if cfg.Tracer != nil {
+		options = append(options, grpc.ChainUnaryInterceptor(cfg.Tracer.Serve))
 	}
 	s.grpc = grpc.NewServer(options...)
 	api.RegisterClaimsServer(s.grpc, &claims{Server: s})
@@ -76,6 +91,13 @@ func New(cfg Config) (*Server, error) {
 	api.RegisterReportsServer(s.grpc, &reports{Server: s})
 	healthpb.RegisterHealthServer(s.grpc, &health{Server: s})
 	return s, nil
+}
+
+// Metrics returns the server's numbers for Prometheus.
+func (s *Server) Metrics() prometheus.Collector { return s.calls }
+
+func (s *Server) count(method string, err *error) {
+	s.calls.WithLabelValues(strings.TrimPrefix(method, "/holdfast.v1."), status.Code(*err).String()).Inc()
 }
 
 // Serve accepts clients until Close, and then returns nil.

@@ -77,6 +77,7 @@ func (a *app) caIssue(dir *string) *cobra.Command {
   edge        a frontend for buyers, which delegates payments
   settlement  a frontend with the payment provider's secret key
   operator    the command line and automation: may do everything
+  monitor     Prometheus: may only read metrics
 
 Running programs read their folder again when it changes: to renew a certificate, issue it again and replace the files.`,
 		Example: "  holdfast ca issue member n1\n  holdfast ca issue operator anna --days 7",

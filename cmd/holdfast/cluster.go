@@ -16,6 +16,7 @@ import (
 func (a *app) clusterCommand() *cobra.Command {
 	c := &cobra.Command{Use: "cluster", Short: "Show the state of a cluster, change its members, move leadership, add shards"}
 	c.AddCommand(a.clusterStatus(), a.clusterHealth(), a.clusterVerify(), a.clusterTransfer(), a.clusterMembers(), a.clusterShards())
+	c.AddCommand(a.clusterTop(), a.clusterUpgrade())
 	return c
 }
 

@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"net/netip"
 	"net/url"
@@ -15,7 +14,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-db/holdfast/admin"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/resources"
 	"github.com/holdfast-db/holdfast/frontend"
 	"github.com/holdfast-db/holdfast/frontend/reload"
 )
@@ -33,7 +34,6 @@ type frontendFlags struct {
 
 	endpoints      []string // of the cluster
 	listen         string
-	listenAdmin    string
 	secretFile     string
 	masterFile     string
 	trustedProxies []string
@@ -46,8 +46,7 @@ type frontendFlags struct {
 	notifyConfig   string
 	settings       string
 	drain          time.Duration
-	logFormat      string
-	logLevel       slog.Level
+	monitoring     monitoring
 }
 
 // paymentsNone is the --payments value of a frontend that sells only free events.
@@ -69,11 +68,11 @@ The file of --settings configures sign-in, shops, captcha, codes, limits and the
       --payments-webhook-file whsec --publishable-key pk_test_1 --endpoints 127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			log, err := newLogger(cmd, a.Err, f.logFormat, f.logLevel)
-			if err != nil {
+			if err := f.monitoring.open(cmd, a.Err, "frontend", f.Name); err != nil {
 				return err
 			}
-			f.Logger = log
+			defer f.monitoring.close()
+			f.Logger, f.Tracer, a.tracer = f.monitoring.log, f.monitoring.tracer, f.monitoring.tracer
 			return a.runFrontend(cmd, &f)
 		},
 	}
@@ -81,7 +80,6 @@ The file of --settings configures sign-in, shops, captcha, codes, limits and the
 	flags := c.Flags()
 	flags.StringVar(&f.Name, "name", host, "name of the frontend, unique in the cluster")
 	flags.StringVar(&f.listen, "listen", "127.0.0.1:8080", "address to listen on; without --tls-cert use loopback or a proxy that encrypts")
-	flags.StringVar(&f.listenAdmin, "listen-admin", "", listenAdminUsage)
 	flags.StringVar(&f.PublicURL, "public-url", "", "URL by which browsers reach the site, such as https://tickets.example.org")
 	flags.StringVar(&f.secretFile, "secret-file", "", "file with the secrets that all frontends share, one a line, the newest last; without it they come from "+frontend.SecretEnv)
 	flags.StringVar(&f.masterFile, "master-keys-file", "", "file with the keys that encrypt names and addresses; default: the secrets of --secret-file")
@@ -99,13 +97,18 @@ The file of --settings configures sign-in, shops, captcha, codes, limits and the
 	flags.StringVar(&f.notifyConfig, "notify-config", "", "file with the organizers' webhooks that are notified of orders")
 	flags.StringVar(&f.settings, "settings", "", "file with sign-in, shops, captcha, codes, limits and theme")
 	flags.DurationVar(&f.drain, "drain", 20*time.Second, "how long requests in progress may take when the frontend stops")
-	flags.StringVar(&f.logFormat, "log-format", "text", "log format on stderr: text or json")
-	flags.TextVar(&f.logLevel, "log-level", slog.LevelInfo, "log level: debug, info, warn or error")
+	f.monitoring.addFlags(c)
+	flags.Float64Var(&f.monitoring.traceRatio, "trace-ratio", 0.01, "share of requests that are traced, with --otlp-endpoint")
 	return c
 }
 
 func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 	if err := f.readFiles(cmd); err != nil {
+		return err
+	}
+	// The reserve is for the connections to the cluster, the payment provider and the mail server.
+	need := resources.Need{Files: 768, MemoryBytes: 128 << 20, Conns: f.Limits.ConnsMax, ConnsDefault: frontend.ConnsMaxDefault, ConnBytes: 32 << 10}
+	if f.Limits.ConnsMax, err = f.monitoring.limits.Fit(need, f.Logger); err != nil {
 		return err
 	}
 	c, err := a.connect()
@@ -132,11 +135,9 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 	if err := s.Open(cmd.Context()); err != nil {
 		return err
 	}
-	closeAdmin, err := serveAdmin(f.listenAdmin, f.Identity, s.Metrics(), s.Ready, f.Logger)
-	if err != nil {
+	if err := f.monitoring.serve(admin.Config{Identity: f.Identity, Metrics: s.Metrics(), Ready: s.Ready}); err != nil {
 		return err
 	}
-	defer closeAdmin()
 	select {
 	case err := <-s.Failed():
 		return err

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -16,8 +18,10 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/admin"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/resources"
 	"github.com/holdfast-db/holdfast/identity"
 	"github.com/holdfast-db/holdfast/node"
+	"github.com/holdfast-db/holdfast/node/metrics"
 	"github.com/holdfast-db/holdfast/rpc"
 )
 
@@ -34,9 +38,8 @@ const ordersPerSecondDefault = 25
 type nodeFlags struct {
 	node.Config
 	listenClient string
-	listenAdmin  string
-	logFormat    string
-	logLevel     slog.Level
+	bind         string
+	monitoring   monitoring
 }
 
 func (a *app) nodeRun() *cobra.Command {
@@ -53,16 +56,16 @@ Without --identity all addresses must be on loopback, because nothing is encrypt
       --peers 127.0.0.1:7301,127.0.0.1:7302,127.0.0.1:7303 --bootstrap-expect 3`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			log, err := newLogger(cmd, a.Err, f.logFormat, f.logLevel)
+			if err := f.monitoring.open(cmd, a.Err, "node", f.Name); err != nil {
+				return err
+			}
+			defer f.monitoring.close()
+			f.Logger, f.Version = f.monitoring.log, buildVersion()
+			own, err := a.openIdentity(f.Logger)
 			if err != nil {
 				return err
 			}
-			f.Logger, f.Version = log, buildVersion()
-			own, err := a.openIdentity(log)
-			if err != nil {
-				return err
-			}
-			return runNode(cmd.Context(), f, own)
+			return runNode(cmd.Context(), &f, own)
 		},
 	}
 	host, _ := os.Hostname() // without a host name --name is required
@@ -70,7 +73,7 @@ Without --identity all addresses must be on loopback, because nothing is encrypt
 	c.Flags().StringVar(&f.Dir, "data-dir", "", "data folder")
 	c.Flags().StringVar(&f.RaftAddress, "listen-raft", "127.0.0.1:7300", "address for other nodes, as they reach it")
 	c.Flags().StringVar(&f.listenClient, "listen-client", endpointDefault, "address for clients")
-	c.Flags().StringVar(&f.listenAdmin, "listen-admin", "", listenAdminUsage)
+	c.Flags().StringVar(&f.bind, "bind", "", "IP address to listen on, such as 0.0.0.0 in a container; the hosts of --listen-raft and --listen-client are then only announced")
 	c.Flags().StringSliceVar(&f.Peers, "peers", nil, "Raft addresses of all nodes")
 	c.Flags().IntVar(&f.BootstrapExpect, "bootstrap-expect", 0, "number of nodes that form a new cluster; 0: join an existing one")
 	c.Flags().StringVar(&f.Zone, "zone", "", "what fails together with this node, such as a data centre; leaders are spread over zones")
@@ -79,8 +82,7 @@ Without --identity all addresses must be on loopback, because nothing is encrypt
 	c.Flags().Float64Var(&f.OrdersPerSecond, "orders-per-second", ordersPerSecondDefault, "how many orders per second the payment provider can process; the queue admits buyers at this rate; 0: no limit")
 	c.Flags().IntVar(&f.SnapshotEntries, "snapshot-entries", 0, "")
 	_ = c.Flags().MarkHidden("snapshot-entries") // only for benchmarks
-	c.Flags().StringVar(&f.logFormat, "log-format", "text", "log format on stderr: text or json")
-	c.Flags().TextVar(&f.logLevel, "log-level", slog.LevelInfo, "log level: debug, info, warn or error")
+	f.monitoring.addFlags(c)
 	return c
 }
 
@@ -188,25 +190,82 @@ func newLogger(cmd *cobra.Command, w io.Writer, format string, level slog.Level)
 	return nil, console.Usage(cmd, "--log-format is text or json, not %q", format)
 }
 
-// runNode runs a node until ctx ends. It stops the server before the node, so that no request meets a closed node.
-func runNode(ctx context.Context, f nodeFlags, own *identity.Identity) (err error) {
+// listenForClients opens the port for clients, and sets the network and the addresses that the node announces.
+func (f *nodeFlags) listenForClients(own *identity.Identity) (net.Listener, error) {
+	refuse := func(field, message string) (net.Listener, error) {
+		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "start", Field: field, Message: message}
+	}
+	if f.bind != "" && (own == nil || net.ParseIP(f.bind) == nil) {
+		return refuse("bind", "it takes an IP address such as 0.0.0.0, and needs --identity")
+	}
 	if own != nil {
 		if name := own.Name(); name.Role != identity.Member || name.Instance != f.Name {
-			return &holdfast.Error{Kind: holdfast.Invalid, Op: "start", Field: "identity",
-				Message: fmt.Sprintf("the certificate is for %s, but this is the member %s", name, f.Name)}
+			return refuse("identity", fmt.Sprintf("the certificate is for %s, but this is the member %s", name, f.Name))
 		}
-		f.Network = identity.Network{Identity: own}
+		f.Network = identity.Network{Identity: own, Bind: f.bind}
 	}
-	listener, err := net.Listen("tcp", f.listenClient)
+	host, port, err := net.SplitHostPort(f.listenClient)
+	if err != nil || host == "" || net.ParseIP(host).IsUnspecified() {
+		return refuse("listen-client", f.listenClient+" cannot be dialled by clients: give the address by which they reach this node")
+	}
+	listener, err := net.Listen("tcp", net.JoinHostPort(cmp.Or(f.bind, host), port))
 	if err != nil {
-		return fmt.Errorf("cannot listen for clients: %w", err)
+		return nil, fmt.Errorf("cannot listen for clients: %w", err)
+	}
+	f.ClientAddress, f.AdminAddress = listener.Addr().String(), f.monitoring.listenAdmin
+	if f.bind != "" {
+		f.ClientAddress = f.listenClient
+	}
+	if at, port, err := net.SplitHostPort(f.AdminAddress); err == nil && (at == "" || net.ParseIP(at).IsUnspecified()) {
+		f.AdminAddress = net.JoinHostPort(host, port)
+	}
+	return listener, nil
+}
+
+// need returns what the node uses besides the state of its events: see docs/deployment.md. Each shard has files, a cache
+// of its log and a queue of commands, and connections to each peer in both directions.
+func (f *nodeFlags) need() resources.Need {
+	shards := min(max(f.Shards, 1), holdfast.ShardsMax) + 1
+	return resources.Need{Files: 128 + shards*(64+10*len(f.Peers)), MemoryBytes: int64(64+32*shards) << 20,
+		ConnsDefault: rpc.ConnsMaxDefault, ConnBytes: 256 << 10}
+}
+
+// openMonitored opens a node with its port for monitoring. The port is first, so that /livez answers during a long start.
+func (f *nodeFlags) openMonitored(ctx context.Context, n *node.Node, server *rpc.Server, own *identity.Identity) error {
+	var opened atomic.Bool
+	probe := func(passes func() bool, otherwise string) func() error {
+		return func() error {
+			if !opened.Load() || !passes() {
+				return errors.New(otherwise)
+			}
+			return nil
+		}
+	}
+	registry := prometheus.NewRegistry()
+	if err := f.monitoring.serve(admin.Config{Identity: own, Metrics: registry,
+		Ready:   probe(n.Ready, "the node is starting, or a shard has no leader"),
+		Started: probe(n.Started, "the node is starting or catching up")}); err != nil {
+		return err
+	}
+	if err := n.Open(ctx); err != nil {
+		return err
+	}
+	registry.MustRegister(metrics.Collector{Node: n}, server.Metrics())
+	opened.Store(true)
+	return nil
+}
+
+// runNode runs a node until ctx ends. It stops the server before the node, so that no request meets a closed node.
+func runNode(ctx context.Context, f *nodeFlags, own *identity.Identity) (err error) {
+	conns, err := f.monitoring.limits.Fit(f.need(), f.Logger)
+	if err != nil {
+		return err
+	}
+	listener, err := f.listenForClients(own)
+	if err != nil {
+		return err
 	}
 	defer func() { err = errors.Join(err, ignoreClosed(listener.Close())) }()
-	if tcp, ok := listener.Addr().(*net.TCPAddr); ok && tcp.IP.IsUnspecified() {
-		return &holdfast.Error{Kind: holdfast.Invalid, Op: "start", Field: "listen-client",
-			Message: f.listenClient + " cannot be dialled by clients: give the address by which they reach this node"}
-	}
-	f.ClientAddress = listener.Addr().String()
 	if err := installTestHooks(&f.Config); err != nil {
 		return err
 	}
@@ -215,21 +274,11 @@ func runNode(ctx context.Context, f nodeFlags, own *identity.Identity) (err erro
 		return err
 	}
 	defer func() { err = errors.Join(err, n.Close()) }()
-	server, err := rpc.New(rpc.Config{Node: n, Listener: listener, Identity: own, Logger: f.Logger})
+	server, err := rpc.New(rpc.Config{Node: n, Listener: listener, Identity: own, Logger: f.Logger, Tracer: f.monitoring.tracer, ConnsMax: conns})
 	if err != nil {
 		return err
 	}
-	closeAdmin, err := serveAdmin(f.listenAdmin, own, prometheus.NewRegistry(), func() error {
-		if !n.Ready() {
-			return errors.New("the node is starting, or a shard has no leader")
-		}
-		return nil
-	}, f.Logger)
-	if err != nil {
-		return err
-	}
-	defer closeAdmin()
-	if err := n.Open(ctx); err != nil {
+	if err := f.openMonitored(ctx, n, server, own); err != nil {
 		return err
 	}
 	served := make(chan error, 1) // receives the error with which the server ended
@@ -237,6 +286,7 @@ func runNode(ctx context.Context, f nodeFlags, own *identity.Identity) (err erro
 	select {
 	case <-ctx.Done():
 		f.Logger.Info("stopping")
+		n.Drain(true) // while the server still runs, so that it tells clients the new leaders
 		return errors.Join(server.Close(), <-served)
 	case err := <-n.Failed():
 		// After a disk error the node's state cannot be trusted: end the process and check the disk at the next start.
@@ -251,22 +301,4 @@ func ignoreClosed(err error) error {
 		return nil
 	}
 	return err
-}
-
-const listenAdminUsage = "address for monitoring: metrics, profiles, /livez and /readyz; beyond loopback it needs --identity"
-
-// serveAdmin serves the port for monitoring, if there is one.
-func serveAdmin(address string, own *identity.Identity, metrics *prometheus.Registry, ready func() error, log *slog.Logger) (closeServer func(), err error) {
-	if address == "" {
-		return func() {}, nil
-	}
-	if own != nil {
-		metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "holdfast_certificate_expires_seconds", Help: "When the certificate of --identity expires, in Unix time."},
-			func() float64 { return float64(own.NotAfter().Unix()) }))
-	}
-	s, err := admin.Serve(admin.Config{Address: address, Identity: own, Metrics: metrics, Ready: ready, Log: log})
-	if err != nil {
-		return nil, err
-	}
-	return func() { s.Close() }, nil
 }

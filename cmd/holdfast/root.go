@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/venue"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/identity"
+	"github.com/holdfast-db/holdfast/tracing"
 )
 
 // app is what all commands share: the output, and the client of the cluster that the flags name.
@@ -31,6 +32,7 @@ type app struct {
 	identityDir string             // empty: no certificates
 	identity    *identity.Identity // opened by openIdentity
 	client      *client.Client     // created by connect
+	tracer      *tracing.Tracer    // of a frontend; nil: none
 
 	layout *command.Layout // of the event that the command is about, when known; errors name seats by it
 }
@@ -95,7 +97,7 @@ Exit codes:         holdfast help exit-codes`,
 		demo.Command(a.Console),
 		a.eventCommand(), a.codeCommand(), venue.Command(a.Console), a.queueCommand(), a.holdCommand(), a.orderCommand(), a.reportCommand(), a.paymentsCommand(), a.personCommand(),
 		a.nodeCommand(), a.frontendCommand(), a.clusterCommand(), a.backupCommand(), a.archiveCommand(), a.auditCommand(), a.userCommand(), a.loginCommand(), a.logoutCommand(), a.caCommand(),
-		bench.Command(a.Console), a.versionCommand(), exitCodesTopic(),
+		bench.Command(a.Console), a.debugCommand(), a.versionCommand(), exitCodesTopic(),
 	)
 	for _, c := range root.Commands() {
 		strictUsage(c)
@@ -166,6 +168,9 @@ func (a *app) connect() (*client.Client, error) {
 		if endpoints = a.endpoints; own != nil {
 			options = append(options, client.WithCredentials(own.ClientCredentials()))
 		}
+	}
+	if a.tracer != nil {
+		options = append(options, client.WithTracer(a.tracer))
 	}
 	a.client, err = client.New(endpoints, append(options, client.WithTimeout(a.timeout))...)
 	return a.client, err

@@ -9,5 +9,5 @@ import (
 // hasTestHooks reports whether this build has the fault harness's hooks.
 const hasTestHooks = false
 
-// installTestHooks does nothing in a production build.
-func installTestHooks(*node.Config) error { return nil }
+// installTestHooks does nothing in a production build. Tests of this package replace it.
+var installTestHooks = func(*node.Config) error { return nil }

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"cmp"
+	"fmt"
 	"io"
 	"runtime"
 	"runtime/debug"
@@ -10,22 +12,35 @@ import (
 
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
+	"github.com/holdfast-db/holdfast/node/upgrade"
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
 // version is set by release builds: -ldflags "-X main.version=v1.2.3".
 var version string
 
+// nextRelease is the release that this source leads to.
+const nextRelease = "v0.1.0"
+
 // buildVersion returns the linked version, or what the Go tool has recorded about the build.
 func buildVersion() string {
-	if version != "" {
-		return version
+	recorded := ""
+	if info, ok := debug.ReadBuildInfo(); ok {
+		recorded = info.Main.Version
 	}
-	info, ok := debug.ReadBuildInfo()
-	if !ok || info.Main.Version == "" {
-		return "unknown"
+	return cmp.Or(version, versionOf(recorded))
+}
+
+// versionOf names a build by the version of its module. "go run", and builds outside a git checkout, record none. Before
+// the first tag, the Go tool records v0.0.0 with the time and the hash of the commit.
+func versionOf(module string) string {
+	if commit, ok := strings.CutPrefix(module, "v0.0.0-"); ok {
+		return nextRelease + "-dev." + commit
 	}
-	return info.Main.Version
+	if !strings.HasPrefix(module, "v") {
+		return nextRelease + "-dev"
+	}
+	return module
 }
 
 func (a *app) versionCommand() *cobra.Command {
@@ -35,7 +50,8 @@ func (a *app) versionCommand() *cobra.Command {
 		Example: `  holdfast version -o json`,
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			return a.Print(versionOutput{Version: buildVersion(), Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH, ZoneData: timezone.Release(), TestTags: testTags()})
+			return a.Print(versionOutput{Version: buildVersion(), Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH, ZoneData: timezone.Release(), TestTags: testTags(),
+				ClusterVersions: [2]int{upgrade.Previous, upgrade.Latest}})
 		},
 	}
 }
@@ -45,12 +61,15 @@ type versionOutput struct {
 	Go       string `json:"go"`
 	Platform string `json:"platform"`
 	ZoneData string `json:"zone_data"` // release of the time zone data in use: the binary's or the system's
+	// ClusterVersions are the oldest and the newest cluster version with which this build works.
+	ClusterVersions [2]int `json:"cluster_versions"`
 	// TestTags are build tags that only tests use: they allow moving the clock or activating planted bugs.
 	TestTags []string `json:"test_tags,omitempty"`
 }
 
 func (o versionOutput) Table(w io.Writer) {
-	console.Row(w, "holdfast", o.Version, o.Go, o.Platform, "zone data "+o.ZoneData)
+	console.Row(w, "holdfast", o.Version, o.Go, o.Platform, "zone data "+o.ZoneData,
+		fmt.Sprintf("cluster versions %d to %d", o.ClusterVersions[0], o.ClusterVersions[1]))
 	if len(o.TestTags) > 0 {
 		console.Row(w, "not for production", "built with the tags", strings.Join(o.TestTags, ","))
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 	"github.com/holdfast-db/holdfast/frontend/mac"
+	"github.com/holdfast-db/holdfast/tracing"
 )
 
 // SettlementClient sends payment requests to settlement frontends. Requests are signed with a key that is derived from
@@ -151,6 +152,9 @@ func (c *SettlementClient) callOne(ctx context.Context, to string, body []byte, 
 	at := strconv.FormatInt(c.Now().Unix(), 10)
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set(signatureHeader, at+"."+base64.RawURLEncoding.EncodeToString(c.keys().Append(nil, signedParts(req.URL.Path, at, body)...)))
+	if parent := tracing.Parent(ctx); parent != "" {
+		req.Header.Set("Traceparent", parent)
+	}
 	res, err := c.http.Do(req)
 	if err != nil {
 		return false, err

@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/frontend/reload"
+	"github.com/holdfast-db/holdfast/internal/filemode"
 )
 
 // SecretBytes is the size of a secret.
@@ -137,7 +138,7 @@ func read(path string) (*Set, error) {
 	if err != nil {
 		return nil, err
 	}
-	if info.Mode().IsRegular() && info.Mode().Perm()&0o077 != 0 {
+	if filemode.Exposed(info) {
 		return nil, fmt.Errorf("other users can read it (mode %04o); run: chmod 600 FILE", info.Mode().Perm())
 	}
 	if info.Size() > fileBytesMax {

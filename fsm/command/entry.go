@@ -165,6 +165,9 @@ func OpenEntry(b []byte) (Entry, error) {
 // RulesOf returns the version of the rules of a valid entry.
 func RulesOf(entry []byte) uint8 { return entry[2] }
 
+// CommandsOf returns a valid entry from its first command on. Other bytes follow the last command.
+func CommandsOf(entry []byte) []byte { return entry[entryHeaderBytes:] }
+
 // CountOf returns the number of commands in a valid entry.
 func CountOf(entry []byte) int { return int(binary.LittleEndian.Uint32(entry[16:])) }
 

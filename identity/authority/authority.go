@@ -204,7 +204,7 @@ func (a *Authority) Issue(role identity.Role, instance, dir string, validFor tim
 		SerialNumber: serialNumber(),
 		Subject:      pkix.Name{CommonName: instance},
 		URIs:         []*url.URL{id},
-		DNSNames:     []string{instance}, // for programs that check host names, such as Prometheus
+		DNSNames:     []string{instance, identity.ServerName}, // for programs that check host names, such as Prometheus
 		NotBefore:    time.Now().Add(-backdate),
 		NotAfter:     end,
 		KeyUsage:     x509.KeyUsageDigitalSignature,

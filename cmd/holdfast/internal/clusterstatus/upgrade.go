@@ -1,0 +1,61 @@
+package clusterstatus
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
+	"github.com/holdfast-db/holdfast/node/upgrade"
+)
+
+// Upgrade says how far an upgrade is.
+type Upgrade struct {
+	ClusterVersion uint32          `json:"cluster_version"`
+	Members        []memberUpgrade `json:"members"`
+	Next           string          `json:"next"` // what the operator can do now
+}
+
+type memberUpgrade struct {
+	Name  string `json:"name"`
+	Build string `json:"build"`
+	Knows uint32 `json:"cluster_version_max"` // 0: it does not answer
+}
+
+// NewUpgrade evaluates the versions of the members.
+func NewUpgrade(members []memberStatus) (u Upgrade) {
+	var oldest, newest memberUpgrade
+	for i, m := range members {
+		one := memberUpgrade{Name: cmp.Or(m.name, m.address), Build: m.Status.GetVersion()}
+		if m.Status != nil {
+			one.Knows = cmp.Or(m.Status.GetClusterVersionMax(), upgrade.Unrecorded)
+			u.ClusterVersion = max(u.ClusterVersion, m.Status.GetClusterVersion(), upgrade.Unrecorded)
+		}
+		if i == 0 || one.Knows < oldest.Knows {
+			oldest = one
+		}
+		if one.Knows > newest.Knows {
+			newest = one
+		}
+		u.Members = append(u.Members, one)
+	}
+	switch {
+	case oldest.Knows == 0:
+		u.Next = oldest.Name + " does not answer: start it or remove it"
+	case oldest.Knows < newest.Knows:
+		u.Next = "upgrade " + oldest.Name + ", or roll the others back"
+	case u.ClusterVersion < newest.Knows:
+		u.Next = "upgrade the frontends and run holdfast cluster upgrade finalize, or roll back"
+	default:
+		u.Next = "no upgrade is in progress"
+	}
+	return u
+}
+
+func (u Upgrade) Table(w io.Writer) {
+	console.Row(w, "MEMBER", "BUILD", "KNOWS UP TO")
+	for _, m := range u.Members {
+		console.Row(w, m.Name, cmp.Or(m.Build, "does not answer"), m.Knows)
+	}
+	fmt.Fprintf(w, "\nCluster version %d: %s.\n", u.ClusterVersion, u.Next)
+}

@@ -1,0 +1,5 @@
+//go:build !unix
+
+package resources
+
+func filesMax() int { return 0 }

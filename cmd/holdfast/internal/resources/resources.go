@@ -1,0 +1,77 @@
+// Package resources compares what a process is configured to use with what the operating system allows it.
+package resources
+
+import (
+	"cmp"
+	"fmt"
+	"log/slog"
+	"math"
+	"os"
+	"runtime/debug"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
+
+	"github.com/holdfast-db/holdfast"
+)
+
+// Limits are the limits of a process; 0: not known.
+type Limits struct {
+	Files       int
+	MemoryBytes int64 // of its control group, or of the machine
+}
+
+// Read returns the limits of this process.
+func Read() Limits {
+	memory, _ := memlimit.FromSystem()
+	if group, err := memlimit.FromCgroup(); err == nil && group > 0 && group < memory {
+		memory = group
+	}
+	return Limits{Files: filesMax(), MemoryBytes: int64(memory)}
+}
+
+// LimitHeap makes the garbage collector keep this process within nine tenths of its memory, unless GOMEMLIMIT is set.
+func (l Limits) LimitHeap(log *slog.Logger) {
+	switch set := debug.SetMemoryLimit(-1); {
+	case l.MemoryBytes == 0:
+	case os.Getenv("GOMEMLIMIT") == "":
+		debug.SetMemoryLimit(l.MemoryBytes / 10 * 9)
+	case set > l.MemoryBytes && set != math.MaxInt64:
+		log.Warn("GOMEMLIMIT is above the memory of this process, so it has no effect", "memory_bytes", l.MemoryBytes)
+	}
+}
+
+// Need is what a process uses at most.
+type Need struct {
+	Files        int   // besides the connections of clients
+	MemoryBytes  int64 // besides the connections of clients
+	Conns        int   // as the operator has configured them; 0: ConnsDefault, or as many as fit
+	ConnsDefault int
+	ConnBytes    int64 // memory of one connection
+}
+
+// connsMin is the smallest number of connections with which a process is useful.
+const connsMin = 64
+
+// Fit returns how many connections the process can accept, so that clients cannot take the files and the memory that it
+// needs itself. It lowers the default with a warning. The error is holdfast.Invalid if a configured number, or 64
+// connections, do not fit.
+func (l Limits) Fit(n Need, log *slog.Logger) (conns int, err error) {
+	want := cmp.Or(n.Conns, n.ConnsDefault)
+	conns, field, advice := want, "", ""
+	if fit := l.Files - n.Files; l.Files > 0 && fit < conns {
+		conns, field = fit, "open files"
+		advice = fmt.Sprintf("%d connections need %d open files, but the limit is %d: raise it (ulimit -n, LimitNOFILE)", want, n.Files+want, l.Files)
+	}
+	if fit := (l.MemoryBytes - n.MemoryBytes) / n.ConnBytes; l.MemoryBytes > 0 && fit < int64(conns) {
+		conns, field = int(fit), "memory"
+		advice = fmt.Sprintf("this configuration with %d connections needs %d MiB, but the limit is %d MiB: raise it",
+			want, (n.MemoryBytes+int64(want)*n.ConnBytes)>>20, l.MemoryBytes>>20)
+	}
+	if conns < cmp.Or(n.Conns, connsMin) {
+		return 0, &holdfast.Error{Kind: holdfast.Invalid, Op: "start", Field: field, Message: advice}
+	}
+	if conns < want {
+		log.Warn("fewer connections than usual are accepted: "+advice, "connections", conns)
+	}
+	return conns, nil
+}

@@ -1,0 +1,31 @@
+package resources
+
+import (
+	"fmt"
+	"log/slog"
+	"strings"
+	"testing"
+)
+
+func TestFit(t *testing.T) {
+	for _, c := range []struct {
+		limits           Limits
+		configured, want int
+		says             string
+	}{
+		{Limits{}, 0, 1000, ""},
+		{Limits{1100, 1100 << 20}, 0, 1000, ""},
+		{Limits{Files: 600}, 0, 500, "need 1100 open files"},
+		{Limits{Files: 600}, 501, 0, "need 601 open files"},
+		{Limits{Files: 150}, 0, 0, "the limit is 150"},
+		{Limits{600, 300 << 20}, 0, 200, "needs 1100 MiB"},
+		{Limits{MemoryBytes: 50 << 20}, 0, 0, "the limit is 50 MiB"},
+	} {
+		var said strings.Builder
+		need := Need{Files: 100, MemoryBytes: 100 << 20, Conns: c.configured, ConnsDefault: 1000, ConnBytes: 1 << 20}
+		got, err := c.limits.Fit(need, slog.New(slog.NewTextHandler(&said, nil)))
+		if fmt.Fprint(&said, err); got != c.want || (err != nil) != (got == 0) || !strings.Contains(said.String(), c.says) {
+			t.Errorf("%+v: %d, %s", c, got, &said)
+		}
+	}
+}

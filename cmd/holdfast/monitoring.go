@@ -1,0 +1,119 @@
+package main
+
+import (
+	"context"
+	"io"
+	"log/slog"
+	"math"
+	"net/url"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/spf13/cobra"
+	"go.opentelemetry.io/otel"
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp"
+	"go.opentelemetry.io/otel/sdk/resource"
+	sdktrace "go.opentelemetry.io/otel/sdk/trace"
+
+	"github.com/holdfast-db/holdfast/admin"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/resources"
+	"github.com/holdfast-db/holdfast/identity"
+	"github.com/holdfast-db/holdfast/tracing"
+)
+
+// monitoring is what nodes and frontends share: the log, traces, limits, and the port for monitoring.
+type monitoring struct {
+	listenAdmin  string
+	logFormat    string
+	logLevel     slog.Level
+	otlpEndpoint string
+	traceRatio   float64
+
+	// Set by open.
+	role     string // node or frontend
+	log      *slog.Logger
+	recent   *admin.RecentLog
+	limits   resources.Limits
+	tracer   *tracing.Tracer // nil: no traces
+	provider *sdktrace.TracerProvider
+
+	server *admin.Server // set by serve
+}
+
+func (m *monitoring) addFlags(c *cobra.Command) {
+	flags := c.Flags()
+	flags.StringVar(&m.listenAdmin, "listen-admin", "", "address for monitoring: metrics, profiles and probes; beyond loopback it needs --identity")
+	flags.StringVar(&m.logFormat, "log-format", "text", "log format on stderr: text or json")
+	flags.TextVar(&m.logLevel, "log-level", slog.LevelInfo, "log level: debug, info, warn or error")
+	flags.StringVar(&m.otlpEndpoint, "otlp-endpoint", "", "OpenTelemetry collector that receives traces over HTTP, such as http://127.0.0.1:4318")
+}
+
+// open creates the log and the tracer. If it succeeds, close must be called.
+func (m *monitoring) open(cmd *cobra.Command, stderr io.Writer, role, name string) (err error) {
+	m.role, m.recent, m.limits = role, &admin.RecentLog{}, resources.Read()
+	if m.log, err = newLogger(cmd, io.MultiWriter(m.recent, stderr), m.logFormat, m.logLevel); err != nil {
+		return err
+	}
+	m.limits.LimitHeap(m.log)
+	if !(m.traceRatio >= 0 && m.traceRatio <= 1) {
+		return console.Usage(cmd, "--trace-ratio is between 0 and 1, not %v", m.traceRatio)
+	}
+	if m.otlpEndpoint == "" {
+		return nil
+	}
+	u, err := url.Parse(m.otlpEndpoint)
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil {
+		return console.Usage(cmd, "--otlp-endpoint is a URL like http://127.0.0.1:4318; passwords go into OTEL_EXPORTER_OTLP_HEADERS")
+	}
+	exporter, err := otlptracehttp.New(cmd.Context(), otlptracehttp.WithEndpointURL(u.JoinPath("v1/traces").String()))
+	if err != nil {
+		return err
+	}
+	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) { m.log.Warn("spans were dropped", "error", err) }))
+	m.provider = sdktrace.NewTracerProvider(sdktrace.WithBatcher(exporter), sdktrace.WithResource(resource.NewSchemaless(
+		attribute.String("service.name", "holdfast-"+role), attribute.String("service.instance.id", name),
+		attribute.String("service.version", buildVersion()))))
+	m.tracer = tracing.New(m.provider, m.traceRatio)
+	return nil
+}
+
+// register adds the metrics that every process has.
+func (m *monitoring) register(to *prometheus.Registry, own *identity.Identity) {
+	gauge := func(name, help string, labels prometheus.Labels, value func() float64) {
+		to.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "holdfast_" + name, Help: help, ConstLabels: labels}, value))
+	}
+	gauge("build_info", "Always 1.", prometheus.Labels{"version": buildVersion(), "role": m.role}, func() float64 { return 1 })
+	gauge("memory_limit_bytes", "Memory of the control group or the machine at the start; 0: not known.", nil,
+		func() float64 { return float64(m.limits.MemoryBytes) })
+	gauge("certificate_expires_seconds", "When the certificate of --identity expires, in Unix time; +Inf without one.", nil, func() float64 {
+		if own == nil {
+			return math.Inf(1)
+		}
+		return float64(own.NotAfter().Unix())
+	})
+}
+
+// serve serves the port for monitoring, if there is one.
+func (m *monitoring) serve(cfg admin.Config) (err error) {
+	if m.listenAdmin == "" {
+		return nil
+	}
+	m.register(cfg.Metrics, cfg.Identity)
+	cfg.Address, cfg.Log, cfg.Recent = m.listenAdmin, m.log, m.recent
+	m.server, err = admin.Serve(cfg)
+	return err
+}
+
+// close closes the port and sends the remaining spans.
+func (m *monitoring) close() {
+	if m.server != nil {
+		m.server.Close()
+	}
+	if m.provider != nil {
+		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+		defer cancel()
+		_ = m.provider.Shutdown(ctx) // a collector that is down must not delay a restart
+	}
+}

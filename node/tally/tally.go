@@ -1,0 +1,146 @@
+// Package tally counts what a replica of a shard does. It takes a lock once for each log entry and then uses plain
+// additions, because a claim has no time for an atomic operation or a lookup by labels. Package node/metrics exports
+// the counts.
+package tally
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"math/bits"
+	"sync"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/command"
+)
+
+// Histogram counts values by powers of two.
+type Histogram struct {
+	Buckets    [65]uint64 // Buckets[i] counts the values above 2^(i-1) and up to 2^i
+	Count, Sum uint64
+}
+
+func (h *Histogram) add(value int64, times int) {
+	v := uint64(max(value, 1))
+	h.Buckets[bits.Len64(v-1)] += uint64(times)
+	h.Count += uint64(times)
+	h.Sum += v * uint64(times)
+}
+
+// Counts are the totals of one replica since the node was started.
+type Counts struct {
+	CommitMicros Histogram                // for each command that this node answered: from the queue to the answer
+	BatchSize    Histogram                // commands of each entry that this node answered
+	SyncMicros   Histogram                // for each append to the log
+	Refused      uint64                   // commands with another outcome than OK
+	Leaderships  uint64                   // times that this node became the leader
+	Rejected     map[holdfast.Kind]uint64 // commands that were not queued, by the kind of error
+}
+
+// Shard has the counts of one replica. The zero value is ready. It is safe for concurrent use.
+type Shard struct {
+	mu       sync.Mutex
+	counts   Counts
+	outcomes [256]*[256]uint64 // by kind of command and outcome
+}
+
+// outcomeAt is the position of the outcome in a packed result.
+const outcomeAt = 2
+
+// Answered counts the commands of a valid entry with their results.
+func (s *Shard) Answered(entry []byte, out *command.Output, took time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.counts.CommitMicros.add(took.Microseconds(), len(out.Ends))
+	s.counts.BatchSize.add(int64(len(out.Ends)), 1)
+	rest, result := command.CommandsOf(entry), uint32(0)
+	for _, end := range out.Ends {
+		var cmd []byte
+		cmd, rest, _ = command.Split(rest)
+		kind, outcome := command.KindOf(cmd), holdfast.Outcome(out.Results[result+outcomeAt])
+		if s.outcomes[kind] == nil {
+			s.outcomes[kind] = new([256]uint64)
+		}
+		s.outcomes[kind][outcome]++
+		if result = end; outcome != holdfast.OK {
+			s.counts.Refused++
+		}
+	}
+}
+
+// Log writes one line at the level debug for each command of a valid entry.
+func Log(log *slog.Logger, at holdfast.LogPosition, entry []byte, out *command.Output) {
+	if !log.Enabled(context.Background(), slog.LevelDebug) {
+		return
+	}
+	rest, result := command.CommandsOf(entry), uint32(0)
+	for _, end := range out.Ends {
+		var cmd []byte
+		cmd, rest, _ = command.Split(rest)
+		args := []any{"shard", uint32(at.Shard), "index", at.Index, "event", command.EventOf(cmd).String(),
+			"kind", command.KindOf(cmd).String(), "outcome", holdfast.Outcome(out.Results[result+outcomeAt]).String()}
+		if hold := command.HoldOf(cmd); !hold.IsZero() {
+			args = append(args, "hold", hold.String())
+		}
+		log.Debug("decided a command", args...)
+		result = end
+	}
+}
+
+// Synced counts an append to the log.
+func (s *Shard) Synced(took time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.counts.SyncMicros.add(took.Microseconds(), 1)
+}
+
+// Elected counts that this node became the leader.
+func (s *Shard) Elected() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.counts.Leaderships++
+}
+
+// Rejected counts commands that were not queued.
+func (s *Shard) Rejected(kind holdfast.Kind, commands int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.counts.Rejected == nil {
+		s.counts.Rejected = map[holdfast.Kind]uint64{}
+	}
+	s.counts.Rejected[kind] += uint64(commands)
+}
+
+// Counts returns a copy of the totals.
+func (s *Shard) Counts() Counts {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	c := s.counts
+	c.Rejected = maps.Clone(c.Rejected)
+	return c
+}
+
+// Outcome is how often the commands of a kind had an outcome.
+type Outcome struct {
+	Kind    command.Kind
+	Outcome holdfast.Outcome
+	Count   uint64
+}
+
+// Outcomes returns the combinations that have occurred.
+func (s *Shard) Outcomes() (all []Outcome) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for kind, row := range s.outcomes {
+		if row == nil {
+			continue
+		}
+		for outcome, n := range row {
+			if n > 0 {
+				all = append(all, Outcome{command.Kind(kind), holdfast.Outcome(outcome), n})
+			}
+		}
+	}
+	return all
+}

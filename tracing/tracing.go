@@ -1,0 +1,177 @@
+// Package tracing records OpenTelemetry spans from a browser's request through frontend and client to the commit on the
+// shard's leader.
+//
+// The frontend decides which requests are traced. Client and leader continue sampled traces and start none, so that
+// other requests cost nothing. Spans have routes, ids and outcomes, but no URLs, addresses or texts of errors.
+package tracing
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"net/http"
+	"time"
+
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/codes"
+	"go.opentelemetry.io/otel/propagation"
+	"go.opentelemetry.io/otel/trace"
+	"golang.org/x/time/rate"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/command"
+)
+
+// header is the name of the W3C trace context in HTTP and gRPC.
+const header = "traceparent"
+
+// requestedPerSecond limits the traces that callers on the internet can ask for.
+const requestedPerSecond = 20
+
+// Tracer records spans. It implements client.Tracer, and is safe for concurrent use.
+type Tracer struct {
+	spans     trace.Tracer
+	ratio     float64
+	requested *rate.Limiter
+}
+
+// New returns a tracer. ratio, from 0 to 1, is the share of HTTP requests that Request traces; a client does not use it.
+func New(provider trace.TracerProvider, ratio float64) *Tracer {
+	return &Tracer{provider.Tracer("github.com/holdfast-db/holdfast"), ratio, rate.NewLimiter(requestedPerSecond, requestedPerSecond)}
+}
+
+func sampled(ctx context.Context) bool { return trace.SpanContextFromContext(ctx).IsSampled() }
+
+// Parent returns the header traceparent for a call that belongs to the trace of ctx; empty if ctx has none.
+func Parent(ctx context.Context) string {
+	if !sampled(ctx) {
+		return ""
+	}
+	carrier := propagation.MapCarrier{}
+	propagation.TraceContext{}.Inject(ctx, carrier)
+	return carrier[header]
+}
+
+// ID returns the id of the trace of ctx, for logs; empty if ctx has none.
+func ID(ctx context.Context) string {
+	if !sampled(ctx) {
+		return ""
+	}
+	return trace.SpanContextFromContext(ctx).TraceID().String()
+}
+
+func withParent(ctx context.Context, parent string) context.Context {
+	if parent == "" {
+		return ctx
+	}
+	return propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{header: parent})
+}
+
+// Request starts the span of an HTTP request if it is chosen at random, or if its header traceparent is sampled.
+// Otherwise, and on a nil Tracer, end is nil.
+func (t *Tracer) Request(r *http.Request, route string) (_ *http.Request, end func(status int)) {
+	if t == nil {
+		return r, nil
+	}
+	ctx := withParent(r.Context(), r.Header.Get("Traceparent"))
+	if rand.Float64() >= t.ratio && !(sampled(ctx) && t.requested.Allow()) {
+		return r, nil
+	}
+	if !sampled(ctx) {
+		ctx = r.Context() // the caller does not record its span
+	}
+	ctx, span := t.spans.Start(ctx, route, trace.WithSpanKind(trace.SpanKindServer))
+	return r.WithContext(ctx), func(status int) {
+		span.SetAttributes(attribute.Int("http.response.status_code", status))
+		if status >= http.StatusInternalServerError {
+			span.SetStatus(codes.Error, "")
+		}
+		span.End()
+	}
+}
+
+// Commands implements client.Tracer. The span describes the first of the commands.
+func (t *Tracer) Commands(ctx context.Context, packed []byte) (parent string, end func(results []byte, err error)) {
+	if !sampled(ctx) {
+		return "", nil
+	}
+	cmd, _, err := command.Split(packed)
+	if err != nil {
+		return "", nil
+	}
+	ctx, span := t.spans.Start(ctx, "client "+command.KindOf(cmd).String(), trace.WithSpanKind(trace.SpanKindClient),
+		trace.WithAttributes(attribute.Stringer("holdfast.event", command.EventOf(cmd))))
+	if hold := command.HoldOf(cmd); !hold.IsZero() {
+		span.SetAttributes(attribute.Stringer("holdfast.hold", hold))
+	}
+	return Parent(ctx), func(results []byte, err error) {
+		var r command.Result
+		if _, failed := command.DecodeResult(results, &r); failed == nil {
+			span.SetAttributes(attribute.Stringer("holdfast.outcome", r.Outcome))
+		}
+		finish(span, err)
+	}
+}
+
+// Invoke implements client.Tracer: it is the gRPC interceptor of reads.
+func (t *Tracer) Invoke(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn,
+	invoke grpc.UnaryInvoker, opts ...grpc.CallOption) (err error) {
+	if sampled(ctx) {
+		var span trace.Span
+		ctx, span = t.spans.Start(ctx, method[1:], trace.WithSpanKind(trace.SpanKindClient))
+		defer func() { finish(span, err) }()
+		ctx = metadata.AppendToOutgoingContext(ctx, header, Parent(ctx))
+	}
+	return invoke(ctx, method, request, reply, conn, opts...)
+}
+
+// Serve is the gRPC interceptor of a node's unary calls.
+func (t *Tracer) Serve(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (_ any, err error) {
+	if parents := metadata.ValueFromIncomingContext(ctx, header); len(parents) > 0 {
+		var span trace.Span
+		ctx, span = t.spans.Start(withParent(ctx, parents[0]), info.FullMethod[1:], trace.WithSpanKind(trace.SpanKindServer))
+		defer func() { finish(span, err) }()
+	}
+	return handle(ctx, request)
+}
+
+// Commit is what a leader did with a batch that it has answered just now.
+type Commit struct {
+	Received         time.Time
+	Replicate, Apply time.Duration // see node.Reply
+	At               holdfast.LogPosition
+	Err              error
+}
+
+// Committed records a commit in the trace of each parent, because a batch has the commands of many requests.
+func (t *Tracer) Committed(parents []string, c Commit) {
+	now := time.Now()
+	steps := []time.Time{c.Received, now.Add(-c.Apply - c.Replicate), now.Add(-c.Apply), now}
+	for _, parent := range parents[:min(len(parents), holdfast.TracesPerBatchMax)] {
+		ctx := withParent(context.Background(), parent)
+		if !sampled(ctx) {
+			continue
+		}
+		ctx, span := t.spans.Start(ctx, "leader commit", trace.WithSpanKind(trace.SpanKindServer), trace.WithTimestamp(c.Received))
+		if c.Err == nil {
+			span.SetAttributes(attribute.Int("holdfast.shard", int(c.At.Shard)), attribute.Int64("holdfast.index", int64(c.At.Index)))
+			for i, name := range []string{"queue", "replicate", "apply"} {
+				_, step := t.spans.Start(ctx, name, trace.WithTimestamp(steps[i]))
+				step.End(trace.WithTimestamp(steps[i+1]))
+			}
+		}
+		finish(span, c.Err)
+	}
+}
+
+// finish ends a span. It records only the kind of an error, because the text can quote a buyer's input.
+func finish(span trace.Span, err error) {
+	if e, ok := errors.AsType[*holdfast.Error](err); ok {
+		span.SetStatus(codes.Error, e.Kind.String())
+	} else if err != nil {
+		span.SetStatus(codes.Error, "")
+	}
+	span.End()
+}
