@@ -189,10 +189,14 @@ const (
 	// RestoreEpochStale: the shard has a later restore epoch than the command.
 	RestoreEpochStale Outcome = 105
 
-	// OrderWithoutMail: the order has no mail address, or its event sends no mail.
+	// OrderWithoutMail: the order has no mail address.
 	OrderWithoutMail Outcome = 106
 	// RefundPending: the refund has not failed; workers still try it, or the bank has not answered.
 	RefundPending Outcome = 107
+	// ReturnNotAllowed: buyers cannot return their tickets: the event was not postponed, or the time for it is over.
+	ReturnNotAllowed Outcome = 150
+	// MoveMixesPrices: after the move, tickets of one tier and price type would have different prices within the order.
+	MoveMixesPrices Outcome = 151
 
 	// SeatTaken: a seat to block or unblock is held, in payment or sold. The answer contains the seat.
 	SeatTaken Outcome = 60
@@ -212,6 +216,7 @@ func Outcomes() []Outcome {
 		AttemptStale, AmountMismatch, PaymentReused, PaymentRequired,
 		PaymentsPaused, AttemptOver, AttemptsExhausted, AmountTooSmall, PromoUnknown, PromoUsedUp, PaymentAccountMismatch, PaymentUnknown,
 		PaymentInUse, InvoiceRefused, OrderUnknown, OrderNotPaid, OrderDisputed, SeatNotInOrder, EffectUnknown, RestoreEpochStale, OrderWithoutMail, RefundPending,
+		ReturnNotAllowed, MoveMixesPrices,
 		SeatTaken,
 	}
 }
@@ -293,10 +298,12 @@ var outcomeTexts = map[Outcome]outcomeText{
 	OrderUnknown:           {"order_unknown", "the order does not exist"},
 	OrderNotPaid:           {"order_not_paid", "the order has no captured payment to refund; nothing was refunded"},
 	OrderDisputed:          {"order_disputed", "the buyer's bank disputes the payment; nothing is refunded until the dispute ends"},
-	SeatNotInOrder:         {"seat_not_in_order", "a seat does not belong to the order, or was refunded before; nothing was refunded"},
+	SeatNotInOrder:         {"seat_not_in_order", "a seat does not belong to the order, or was refunded before; nothing was changed"},
 	EffectUnknown:          {"effect_unknown", "the effect does not exist: it was completed, or replaced by another"},
 	RestoreEpochStale:      {"restore_epoch_stale", "the shard has a later restore epoch; nothing was changed"},
-	OrderWithoutMail:       {"order_without_mail", "the order has no mail address, or its event has no checkout rules; nothing was sent: give an address"},
+	OrderWithoutMail:       {"order_without_mail", "the order has no mail address; nothing was sent: give an address"},
+	ReturnNotAllowed:       {"return_not_allowed", "these tickets cannot be returned here; they stay valid: ask the organizer"},
+	MoveMixesPrices:        {"move_mixes_prices", "the tickets cannot keep their prices in these tiers; nothing was moved: choose seats of the same tiers"},
 	RefundPending:          {"refund_pending", "the refund has not failed; nothing was changed: wait for its result, so that the buyer does not get the money twice"},
 	SeatTaken:              {"seat_taken", "a seat is held, in payment or sold; nothing was changed"},
 }

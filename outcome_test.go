@@ -94,6 +94,8 @@ const pinnedOutcomes = `
 105 restore_epoch_stale
 106 order_without_mail
 107 refund_pending
+150 return_not_allowed
+151 move_mixes_prices
 60 seat_taken
 `
 

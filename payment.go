@@ -217,13 +217,48 @@ const (
 	NotificationUnpaid    NotificationReason = 3 // the capture failed; the buyer has to pay again
 	NotificationCancelled NotificationReason = 4 // never paid; the seats were released
 	NotificationDisputed  NotificationReason = 5 // the buyer's bank disputes the payment; the ticket is suspended
+
+	NotificationMoved          NotificationReason = 6 // the order has other seats
+	NotificationEventCancelled NotificationReason = 7 // the event does not take place; the order is being refunded
+	NotificationPostponed      NotificationReason = 8 // the event has a new date
+	NotificationOffered        NotificationReason = 9 // seats are held for a buyer of the waitlist; there is no order yet
 )
 
-var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancelled", "disputed"}
+var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancelled", "disputed",
+	"moved", "event_cancelled", "postponed", "offered"}
 
 func (t NotificationReason) String() string {
 	return name(notificationReasonNames, "notification_reason_", uint8(t))
 }
+
+// Progress says how far the refunds and mails of an event are, for example after its cancellation.
+type Progress struct {
+	// Orders: all orders of the event.
+	Orders int64 `json:"orders"`
+	// Waiting: orders that the cancellation or postponement has not reached yet.
+	Waiting int64 `json:"waiting"`
+	// Refunded: orders whose payment was returned.
+	Refunded int64 `json:"refunded"`
+	// RefundsPending: orders with a refund that is still to be sent to the provider.
+	RefundsPending int64 `json:"refunds_pending"`
+	// RefundsAtBank: orders with a refund that the provider has accepted and the bank has not completed.
+	RefundsAtBank int64 `json:"refunds_at_bank"`
+	// RefundsFailed: orders with a refund that needs the organizer.
+	RefundsFailed int64 `json:"refunds_failed"`
+	// Disputed: orders with a refund that waits for the end of a dispute.
+	Disputed int64 `json:"disputed"`
+	// Outside: orders that were not paid through the provider; the organizer returns their money.
+	Outside int64 `json:"outside"`
+	// MailsPending: mails that are still to be sent.
+	MailsPending int64 `json:"mails_pending"`
+	// MailsFailed: mails that the mail server has refused.
+	MailsFailed int64 `json:"mails_failed"`
+	// RefundedMinor: completed refunds, in minor units of the event's currency.
+	RefundedMinor int64 `json:"refunded_minor"`
+}
+
+// Done reports whether holdfast has no more work. What is left waits for banks or for the organizer.
+func (p Progress) Done() bool { return p.Waiting+p.RefundsPending+p.MailsPending == 0 }
 
 // name returns names[n], or prefix and n for a number that a newer version added.
 func name(names []string, prefix string, n uint8) string {

@@ -1,8 +1,10 @@
 package holdfast
 
 import (
+	"encoding/binary"
 	"encoding/hex"
 	"strconv"
+	"time"
 )
 
 // Types of the waiting room's queue. docs/draw.md explains how its order is drawn.
@@ -181,3 +183,21 @@ const (
 	_ = uint32(JoinBatchesMax * JoinBatchEntriesMax)
 	_ = uint(JoinBatchEntriesMax - 1<<PathMax)
 )
+
+// NewOfferID returns the id that the hold of a waitlist entry will have when seats are offered. The id exists before
+// the hold, because the buyer's address is encrypted for it. random must be unique within a second.
+func NewOfferID(now time.Time, random [6]byte) (id HoldID) {
+	copy(id[:], mailedOfferPrefix[:])
+	binary.BigEndian.PutUint32(id[6:], uint32(now.Unix()))
+	copy(id[10:], random[:])
+	return id
+}
+
+// mailedOfferPrefix is an expiry time that no command id can have, so the ids never collide with those of other holds.
+var mailedOfferPrefix = [6]byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFE}
+
+// IsMailedOffer reports whether NewOfferID made the id.
+func (id HoldID) IsMailedOffer() bool { return [6]byte(id[:]) == mailedOfferPrefix }
+
+// Waitlisted returns when NewOfferID made the id.
+func (id HoldID) Waitlisted() time.Time { return time.Unix(int64(binary.BigEndian.Uint32(id[6:])), 0) }

@@ -123,6 +123,7 @@ var methods = map[string]roles{
 	"/holdfast.v1.Settlement/Grant":        settlements,
 	"/holdfast.v1.Settlement/Effects":      settlements,
 	"/holdfast.v1.Settlement/Payments":     settlements | owner | support | auditor,
+	"/holdfast.v1.Settlement/Progress":     settlements | users&^checkIn,
 	"/holdfast.v1.Settlement/Quote":        frontends | boxOffice | owner,
 	"/grpc.health.v1.Health/Check":         member | frontends,
 	"/grpc.health.v1.Health/List":          member | frontends,
@@ -148,7 +149,10 @@ var commands = [256]roles{
 	command.KindPutKey:                 frontends,
 	command.KindPutUser:                operator | owner,
 	command.KindPutPerson:              frontends,
-	command.KindMailOrder:              frontends,
+	command.KindMailOrder:              frontends | owner | boxOffice | support,
+	command.KindMoveOrder:              operator | owner | boxOffice | support,
+	command.KindReturnOrder:            frontends,
+	command.KindClaimOffer:             frontends,
 	command.KindAttachPayment:          settlements,
 	command.KindFailPayment:            settlements,
 	command.KindAckEffect:              settlements,
@@ -277,7 +281,7 @@ func AllCodes(caller Caller) error {
 // ByBuyer reports whether a command is one that frontends send for buyers. For all other commands the log records the
 // author.
 func ByBuyer(cmd []byte) bool {
-	return commands[command.KindOf(cmd)]&edge != 0 && command.SaleKindOf(cmd) != command.SoldByInvoice
+	return commands[command.KindOf(cmd)]&edge != 0 && !command.Audited(cmd)
 }
 
 // LocalAuthor is the author that the audit log names in clusters without certificates, which run on one machine.

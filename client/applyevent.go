@@ -48,6 +48,9 @@ func (c *Client) PlanEvent(ctx context.Context, spec command.EventSpec) (Plan, e
 		return Plan{}, err
 	}
 	p := Plan{Current: current, Next: current.successor(spec)}
+	if err := p.Next.Validate(); err != nil {
+		return Plan{}, err
+	}
 	refusal := &Refusal{Op: "plan event", Outcome: holdfast.EventConflict, Version: current.Version}
 	if err := c.explainConflict(ctx, refusal, &current, &p.Next, false); err != nil {
 		return Plan{}, err
@@ -172,6 +175,57 @@ func (c *Client) PublishEvent(ctx context.Context, event EventRef) error {
 	return err
 }
 
+// CancelEvent cancels a published event for good. Its sale closes and all holds end at once. The shard then refunds every
+// order with its fees and mails its buyer, whether or not this client still runs: see Progress. It is safe to repeat.
+func (c *Client) CancelEvent(ctx context.Context, event EventRef) error {
+	const op = "cancel event"
+	current, err := c.Event(ctx, event)
+	if err != nil {
+		return withOp(op, err)
+	}
+	if current.Spec.Stage == command.StageDraft {
+		return withOp(op, invalid("event", "it is a draft that buyers have not seen: delete it instead"))
+	}
+	next := current.Spec
+	next.Stage = command.StageCancelled
+	_, err = c.correctEvent(ctx, op, &current, next)
+	return err
+}
+
+// NewDate is when a postponed event takes place. Package timezone makes the times.
+type NewDate struct {
+	Doors, Starts, Ends command.LocalTime // Starts is required
+	// RefundUntil is how long buyers can return their orders themselves; zero: only the organizer refunds.
+	RefundUntil command.LocalTime
+}
+
+// PostponeEvent gives an event a new date. Tickets stay valid, and the shard mails every buyer: see Progress. A
+// repetition with the same times changes nothing and sends no mail.
+func (c *Client) PostponeEvent(ctx context.Context, event EventRef, to NewDate) error {
+	const op = "postpone event"
+	current, err := c.Event(ctx, event)
+	if err != nil {
+		return withOp(op, err)
+	}
+	next := current.Spec
+	d := &next.Details
+	if to.Starts.UnixMs != d.Starts.UnixMs {
+		next.Postponed.FromMs = d.Starts.UnixMs
+	}
+	switch {
+	case next.Stage == command.StageCancelled:
+		return withOp(op, invalid("event", "it is cancelled"))
+	case !to.Starts.IsSet() || next.Postponed.FromMs == 0:
+		return withOp(op, invalid("starts", "the event needs a date, and the new date must be another one"))
+	}
+	d.Doors, d.Starts, d.Ends, next.Postponed.RefundUntilMs = to.Doors, to.Starts, to.Ends, to.RefundUntil.UnixMs
+	if err := next.Validate(); err != nil {
+		return withOp(op, err)
+	}
+	_, err = c.correctEvent(ctx, op, &current, next)
+	return err
+}
+
 // DeleteEvent deletes a draft that was never opened, with everything that belongs to it. Its name becomes available.
 // Other events cannot be deleted, because buyers may have seen them: close their sale instead. If the answer was lost,
 // repeat the call; it then returns holdfast.NotFound if the event is gone.
@@ -201,7 +255,7 @@ func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
 
 // successor returns the description that the event gets when spec is applied.
 func (e *Event) successor(spec command.EventSpec) command.EventSpec {
-	spec.Stage = e.Spec.Stage
+	spec.Stage, spec.Postponed = e.Spec.Stage, e.Spec.Postponed
 	if !e.isUntouched() {
 		spec = spec.KeepingUnits(&e.Spec)
 	}
@@ -223,6 +277,9 @@ func (e *Event) isUntouched() bool {
 // none. refused says that the shard has refused the description: it also knows of earlier payments.
 func (e *Event) conflict(next *command.EventSpec, refused bool) (field, reason string) {
 	before := &e.Spec
+	if before.Stage == command.StageCancelled && next.Stage != before.Stage {
+		return "stage", "the event is cancelled"
+	}
 	if e.isUntouched() && next.Name == before.Name {
 		return "", ""
 	}

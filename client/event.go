@@ -43,6 +43,7 @@ type Event struct {
 	Sections, Tiers, Allocations []Counts
 	Prices                       []int64 // for new holds: see command.EventSpec.PriceList
 	Holds, Orders                int
+	Waitlisted                   int           // entries on the waitlist
 	Queue                        *QueueSummary // nil: the event has no queue
 	LogPosition                  holdfast.LogPosition
 	// PaymentAccounts are the provider accounts for which settlement workers are running. A stale read may not have
@@ -264,7 +265,8 @@ func eventOf(op string, event EventRef, e *api.Event) (Event, error) {
 	}
 	found := Event{PaymentAccounts: accounts, EventRef: event, Layout: layout, Sale: holdfast.SaleState(e.GetSale()), Version: e.GetVersion(), Revision: holdfast.Revision(e.GetRevision()),
 		Spec: spec, Total: countsOf(e.GetTotal()), Sections: countsOfAll(e.GetSections()), Tiers: countsOfAll(e.GetTiers()),
-		Allocations: countsOfAll(e.GetAllocations()), Prices: prices, Holds: int(e.GetHolds()), Orders: int(e.GetOrders()), Queue: summaryOf(e.GetQueue()), LogPosition: logPositionOf(e.GetLogPosition())}
+		Allocations: countsOfAll(e.GetAllocations()), Prices: prices, Holds: int(e.GetHolds()), Orders: int(e.GetOrders()), Waitlisted: int(e.GetWaitlist()),
+		Queue: summaryOf(e.GetQueue()), LogPosition: logPositionOf(e.GetLogPosition())}
 	found.uncountRemoved()
 	found.uncountExtras()
 	return found, nil

@@ -38,6 +38,7 @@ type Order struct {
 	Contact                                                   holdfast.ContactID
 	FailedRefunds                                             []FailedRefund // parts of OwedMinor
 	ManualRefunds                                             []ManualRefund // parts of RefundedMinor, oldest first
+	EventVersion                                              uint32         // of the event's description
 	LogPosition                                               holdfast.LogPosition
 }
 
@@ -113,7 +114,7 @@ func (c *Client) orders(ctx context.Context, event EventRef, contact []byte, opt
 }
 
 func orderOf(event EventRef, o *api.Order, logPosition holdfast.LogPosition) Order {
-	order := Order{Event: event, Buyer: buyerOf(o.GetBuyer()), Seats: seatsOf(o.GetSeats()),
+	order := Order{Event: event, EventVersion: o.GetEventVersion(), Buyer: buyerOf(o.GetBuyer()), Seats: seatsOf(o.GetSeats()),
 		Amount:   holdfast.Money{AmountMinor: o.GetAmountMinor(), Currency: holdfast.Currency(o.GetCurrency())},
 		SaleKind: command.SaleKind(o.GetSaleKind()), Payment: o.GetPayment(), Attempt: holdfast.Attempt(o.GetAttempt()),
 		SoldAt: time.UnixMilli(o.GetSoldAtMs()), State: holdfast.OrderState(o.GetState()), Refunded: seatsOf(o.GetRefunded()), Prices: pricesOf(o.GetPrices()),

@@ -122,6 +122,9 @@ type RefundRequest struct {
 	Seats       []holdfast.SeatIndex // empty: all that are not refunded yet
 	ReturnSeats bool                 // put the seats back on sale
 	Reason      holdfast.RefundReason
+	// ByHand is the reference of a transfer or cash payment that has returned the money, so that the provider is not
+	// asked. At most command.ReferenceBytesMax bytes. It is stored in the log and must not name the buyer.
+	ByHand string
 }
 
 // Refunded is the result of Refund.
@@ -133,11 +136,40 @@ type Refunded struct {
 
 // Refund records a refund. A settlement worker then sends it to the payment provider.
 func (c *Client) Refund(ctx context.Context, q RefundRequest) (Refunded, error) {
-	a, err := c.submit(ctx, "refund", q.Event, &command.Refund{Header: command.Header{ID: q.CommandID}, Order: q.Order, Reason: q.Reason, ReturnSeats: q.ReturnSeats, Seats: q.Seats})
+	a, err := c.submit(ctx, "refund", q.Event, &command.Refund{Header: command.Header{ID: q.CommandID}, Order: q.Order, Reason: q.Reason, ReturnSeats: q.ReturnSeats, Seats: q.Seats,
+		ByHand: q.ByHand})
 	if err != nil {
 		return Refunded{}, err
 	}
 	return Refunded{State: a.OrderState, Effect: a.Effect, LogPosition: a.logPosition}, nil
+}
+
+// MoveRequest asks for other seats for tickets of an order.
+type MoveRequest struct {
+	CommandID holdfast.CommandID // as in HoldRequest
+	Event     EventRef
+	Order     holdfast.OrderID
+	From, To  []holdfast.SeatIndex // the ticket of From[i] gets To[i]
+	Block     bool                 // take the old seats off sale
+}
+
+// MoveOrder moves all of the tickets or none, and mails the buyer. Tickets keep their prices, also in another tier. If
+// a new seat is not free, the refusal is holdfast.SeatTaken and names it.
+func (c *Client) MoveOrder(ctx context.Context, q MoveRequest) error {
+	const op = "move order"
+	if len(q.From) == 0 || len(q.From) != len(q.To) || len(q.From) > holdfast.UnitsPerHoldMax {
+		return withOp(op, invalid("seats", "%d old and %d new seats; give one new seat for each old one", len(q.From), len(q.To)))
+	}
+	_, err := c.submit(ctx, op, q.Event,
+		&command.MoveOrder{Header: command.Header{ID: q.CommandID}, Order: q.Order, From: q.From, To: q.To, Block: q.Block})
+	return err
+}
+
+// ReturnOrder refunds an order of a postponed event at the buyer's request, with its fees, and puts its seats back on
+// sale. Without an offer of refunds (NewDate.RefundUntil) it is refused with holdfast.ReturnNotAllowed.
+func (c *Client) ReturnOrder(ctx context.Context, event EventRef, id holdfast.OrderID) error {
+	_, err := c.submit(ctx, "return order", event, &command.ReturnOrder{Order: id})
+	return err
 }
 
 // DisputeRequest reports the state of a chargeback.

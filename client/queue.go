@@ -47,6 +47,13 @@ type JoinWaitlistRequest struct {
 	Count   int
 	Section holdfast.SectionIndex // holdfast.AnySection: any
 	Tier    holdfast.TierIndex    // holdfast.AnyTier: any
+
+	// WithoutEntry is for buyers who have no queue entry: Key identifies the buyer, and Offer is required.
+	WithoutEntry bool
+	// If Offer is set, the offer is mailed. It comes from holdfast.NewOfferID and becomes the id of the hold. Person is
+	// the buyer's address, encrypted for that hold as for PutPerson.
+	Offer  holdfast.HoldID
+	Person []byte
 }
 
 // BuyerRef identifies a buyer of an event.
@@ -152,6 +159,7 @@ type Visitor struct {
 	Holds                             []holdfast.HoldID // not yet sold, newest first
 	Units                             int               // number of units held, in payment and sold
 	Waitlisted                        bool
+	WaitlistRank                      uint32 // entries before it on the waitlist
 	LogPosition                       holdfast.LogPosition
 }
 
@@ -215,8 +223,16 @@ func (c *Client) JoinWaitlist(ctx context.Context, q JoinWaitlistRequest) (Entry
 	if q.Count < 1 || q.Count > holdfast.UnitsPerHoldMax {
 		return EntryStatus{}, withOp(op, invalid("count", "%d units; a request has 1 to %d", q.Count, holdfast.UnitsPerHoldMax))
 	}
-	a, err := c.submit(ctx, op, q.Event, &command.JoinWaitlist{Header: header(q.CommandID, q.IdempotencyKey, command.KindJoinWaitlist, q.Key.Buyer(), holdfast.HoldID{}), Proof: q.proof(), Section: q.Section, Tier: q.Tier, Count: uint8(q.Count)})
+	a, err := c.submit(ctx, op, q.Event, &command.JoinWaitlist{Header: header(q.CommandID, q.IdempotencyKey, command.KindJoinWaitlist, q.Key.Buyer(), holdfast.HoldID{}), Proof: q.proof(), Section: q.Section, Tier: q.Tier, Count: uint8(q.Count),
+		WithoutEntry: q.WithoutEntry, Offer: q.Offer, Person: q.Person})
 	return entryStatusOf(&a.Result, a.logPosition), err
+}
+
+// ClaimOffer makes buyer the owner of a mailed offer, within that buyer's limits. The caller checks that the buyer has
+// the mail's link. After the first attempt to pay, it is refused with holdfast.HoldInPayment.
+func (c *Client) ClaimOffer(ctx context.Context, event EventRef, offer holdfast.HoldID, buyer holdfast.BuyerID) error {
+	_, err := c.submit(ctx, "claim offer", event, &command.ClaimOffer{Hold: offer, Buyer: buyer})
+	return err
 }
 
 // LeaveWaitlist removes a buyer from the waitlist.
@@ -275,7 +291,7 @@ func (c *Client) Visitor(ctx context.Context, event EventRef, buyer holdfast.Buy
 	visitor := Visitor{Event: event, Buyer: buyer, Number: holdfast.QueueNumber(v.GetNumber()), State: holdfast.QueueEntryState(v.GetState()),
 		Position: holdfast.QueuePosition(v.GetPosition()), Session: holdfast.Clock(v.GetSessionUs()), Latest: holdfast.Clock(v.GetLatestUs()),
 		SessionRemaining: millis(v.GetSessionMs()), LatestRemaining: millis(v.GetLatestMs()), Units: int(v.GetUnits()), Waitlisted: v.GetWaitlist(),
-		LogPosition: logPositionOf(v.GetLogPosition())}
+		WaitlistRank: v.GetWaitlistRank(), LogPosition: logPositionOf(v.GetLogPosition())}
 	for _, id := range v.GetHolds() {
 		visitor.Holds = append(visitor.Holds, holdOf(id))
 	}

@@ -351,3 +351,24 @@ func (c *Client) Shards(ctx context.Context) ([]holdfast.ShardID, error) {
 		}
 	}
 }
+
+// Progress counts the refunds and mails that are left for an event, from one consistent state.
+func (c *Client) Progress(ctx context.Context, event EventRef, opts ...ReadOption) (holdfast.Progress, error) {
+	const op = "get progress"
+	event, err := c.resolve(ctx, event)
+	if err != nil {
+		return holdfast.Progress{}, withOp(op, err)
+	}
+	r := c.reading(ctx, event.Shard, opts)
+	p, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.EventProgress, error) {
+		q := &api.PaymentsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency()}
+		return api.NewSettlementClient(conn).Progress(ctx, q)
+	})
+	if err != nil {
+		return holdfast.Progress{}, withOp(op, err)
+	}
+	return holdfast.Progress{Orders: p.GetOrders(), Waiting: p.GetWaiting(), Refunded: p.GetRefunded(),
+		RefundsPending: p.GetRefundsPending(), RefundsAtBank: p.GetRefundsAtBank(), RefundsFailed: p.GetRefundsFailed(),
+		Disputed: p.GetDisputed(), Outside: p.GetOutside(), MailsPending: p.GetMailsPending(),
+		MailsFailed: p.GetMailsFailed(), RefundedMinor: p.GetRefundedMinor()}, nil
+}

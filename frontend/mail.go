@@ -123,11 +123,7 @@ func (s *Server) mailsOrders(event *eventcache.Event) bool {
 // mailOrderForm sends an order's tickets by mail again, to another address if one is given, since the buyer may have
 // mistyped the first one.
 func (s *Server) mailOrderForm(w http.ResponseWriter, r *http.Request) {
-	event, order, err := s.orderRequest(r)
-	if err == nil {
-		v := s.visitor(r)
-		err = s.checkCSRF(&v, r.PostFormValue("csrf"))
-	}
+	event, order, err := s.orderForm(r)
 	if err == nil && !s.mailsOrders(event) {
 		err = apierror.NotFound("mail: this shop sends none for the event")
 	}

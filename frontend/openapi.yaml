@@ -613,7 +613,11 @@ components:
       type: object
       additionalProperties: false
       required: [count]
-      properties: {count: {type: integer}, tier: {type: integer}, section: {type: integer}}
+      properties:
+        count: {type: integer}
+        tier: {type: integer}
+        section: {type: integer, description: required for general admission}
+        mail: {type: string, description: the offer is mailed to this address; required without a queue token}
     WaitlistEntry:
       type: object
       additionalProperties: false

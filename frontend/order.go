@@ -14,7 +14,10 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/frontend/locale"
 	"github.com/holdfast-db/holdfast/frontend/mac"
+	"github.com/holdfast-db/holdfast/frontend/show"
+	"github.com/holdfast-db/holdfast/frontend/statement"
 	"github.com/holdfast-db/holdfast/frontend/ticket"
+	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
 // orderResponse is an order as its buyer sees it.
@@ -220,6 +223,8 @@ func (s *Server) ticketsOf(v *eventcache.View, o client.Order) ([]ticketResponse
 	for i, seat := range o.Seats {
 		t := ticketResponse{Seat: describeSeat(v, seat, o.Prices[i]), Reason: invalidReasons[o.State]}
 		switch {
+		case v.Event.Spec.Stage == command.StageCancelled:
+			t.Reason = locale.Message("cancelled")
 		case o.Disputed:
 			t.Reason = locale.Message("the payment is disputed")
 		case t.Reason == "" && slices.Contains(o.Refunded, seat):
@@ -236,4 +241,38 @@ func (s *Server) ticketsOf(v *eventcache.View, o client.Order) ([]ticketResponse
 		tickets = append(tickets, t)
 	}
 	return tickets, nil
+}
+
+// orderForm is orderRequest for a form of the order's page.
+func (s *Server) orderForm(r *http.Request) (*eventcache.Event, client.Order, error) {
+	event, order, err := s.orderRequest(r)
+	if err == nil {
+		v := s.visitor(r)
+		err = s.checkCSRF(&v, r.PostFormValue("csrf"))
+	}
+	return event, order, err
+}
+
+// returnOffer returns the form action and the deadline with which the buyer can return an order of a postponed event.
+// Both are empty if the buyer cannot.
+func (p *pageRequest) returnOffer(o client.Order) (action, until string) {
+	spec := &p.view.Event.Spec
+	s := statement.New(o, *spec, p.view.Event.Layout)
+	if !s.TicketsValid() || s.Outside || p.s.now().UnixMilli() >= spec.Postponed.RefundUntilMs {
+		return "", ""
+	}
+	action = "/o/" + orderName(o.Event.ID, o.ID) + "/return?t=" + p.s.linkToken(p.r, o.Event.ID, o.ID)
+	return action, show.Date(spec.Postponed.RefundUntilMs, spec, p.locale)
+}
+
+func (s *Server) returnOrderForm(w http.ResponseWriter, r *http.Request) {
+	event, order, err := s.orderForm(r)
+	if err != nil {
+		s.fail(w, r, err)
+		return
+	}
+	if err := s.cfg.Client.ReturnOrder(r.Context(), event.Ref, order.ID); err != nil {
+		s.setErrorNotice(w, r, err, event.Ref.ID)
+	}
+	http.Redirect(w, r, orderPath(event.Ref.ID, order.ID, s.linkToken(r, event.Ref.ID, order.ID)), http.StatusSeeOther)
 }

@@ -234,6 +234,7 @@ func (p *pageRequest) head() page.EventHead { return p.headOf(&p.view.Event.Spec
 func (p *pageRequest) headOf(spec *command.EventSpec) page.EventHead {
 	head := page.EventHead{Name: spec.Name, Title: show.Title(spec), When: show.When(spec, p.locale), Doors: show.Clock(spec.Details.Doors, spec), Where: show.Where(spec), Zone: timezone.In(0, spec.TimeZone.Name).Location()}
 	head.Performers, head.ContactName, head.ContactMail = spec.Details.Performers, spec.Details.Contact.Name, spec.Details.Contact.Mail
+	head.Cancelled, head.PostponedFrom = spec.Stage == command.StageCancelled, show.Date(spec.Postponed.FromMs, spec, p.locale)
 	if picture := spec.Details.Picture; picture.Width > 0 {
 		head.Picture = &page.Picture{URL: picturePath(spec), Width: int(picture.Width), Height: int(picture.Height)}
 	}
@@ -242,7 +243,7 @@ func (p *pageRequest) headOf(spec *command.EventSpec) page.EventHead {
 
 func saleOf(v *eventcache.View, now time.Time) page.Sale {
 	sale := page.Sale{State: v.Sale, Leaderless: v.Leaderless, OpensMs: v.Event.Spec.Queue.SaleMs, Free: v.Stock.Free, Held: v.Stock.Held, Paying: v.Stock.Paying,
-		Total: total(v.Event.Total)}
+		Total: total(v.Event.Total), Cancelled: v.Event.Spec.Stage == command.StageCancelled}
 	if sale.OpensMs > 0 && v.Sale == holdfast.SaleDraft {
 		sale.OpensInMs = max(0, sale.OpensMs-now.UnixMilli())
 	}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 	"github.com/holdfast-db/holdfast/frontend/locale"
 	"github.com/holdfast-db/holdfast/frontend/page"
@@ -327,58 +326,4 @@ func (s *Server) drawPage(w http.ResponseWriter, r *http.Request) {
 		v.Own = &page.OwnEntry{Number: uint32(q.token.Number), Key: hex.EncodeToString(q.token.Key[:]), Path: hexHashes(q.token.Proof)}
 	}
 	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Draw(w, v) })
-}
-
-func (s *Server) waitlistPage(w http.ResponseWriter, r *http.Request) {
-	p, ok := s.beginEventPage(w, r)
-	if !ok {
-		return
-	}
-	v := page.WaitlistView{Frame: p.frame, Event: p.head(), Sale: p.sale(), Tiers: p.tiers(), Sections: p.sections(), PerHold: p.seatsPerHold(),
-		Request: page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection}}
-	if p.view.Queue != nil {
-		v.Length = int(p.view.Queue.Waitlisted)
-	}
-	if q, ok := p.currentEntry(); ok {
-		v.Joinable = true
-		entry, err := s.cfg.Client.QueueEntry(r.Context(), q.ref(), client.AllowStale())
-		if err == nil && q.token.State == queue.TokenWaitlisted && !entry.Waitlisted {
-			entry, err = s.cfg.Client.QueueEntry(r.Context(), q.ref()) // that member may be behind
-		}
-		if err == nil {
-			v.Joined, v.Ahead, v.AheadKnown = entry.Waitlisted, int(entry.WaitlistRank), entry.Waitlisted
-			if entry.State == holdfast.EntryOffered {
-				if h, ok := p.openHold(r.Context()); ok {
-					v.Offer = p.hold(h)
-				}
-			}
-		}
-	}
-	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Waitlist(w, v) })
-}
-
-func (s *Server) waitlistForm(w http.ResponseWriter, r *http.Request) {
-	p, ok := s.beginEventForm(w, r)
-	if !ok {
-		return
-	}
-	q, ok := p.currentEntry()
-	if !ok {
-		p.redirectError(errTokenMissing, "/queue")
-		return
-	}
-	var err error
-	if r.PostFormValue("action") == "leave" {
-		err = s.leaveList(r.Context(), &q)
-	} else {
-		best := bestForm(r)
-		if _, err = s.addToWaitlist(r.Context(), &q, joinWaitlistRequest{Count: best.Count, Tier: best.Tier, Section: best.Section}); err == nil {
-			s.issueToken(w, r, &q)
-		}
-	}
-	if err != nil {
-		p.redirectError(err, "/waitlist")
-		return
-	}
-	p.redirect("/waitlist")
 }

@@ -80,6 +80,7 @@ type Server struct {
 	joinsPerAddress *overload.NetworkBuckets
 	wrongCodes      *overload.NetworkBuckets // access and promotion codes
 	delayedJoins    *overload.NetworkBuckets
+	waitlistJoins   *overload.NetworkBuckets
 	unusedLinks     *overload.NetworkBuckets // mailed sign-in links
 	streamsOf       overload.Usage
 	holds           *overload.Holds
@@ -150,6 +151,7 @@ func (s *Server) limit() {
 	s.joinsPerAddress = networks(l.AddressJoinsPerMinute/60, int(l.AddressJoinsPerMinute))
 	s.wrongCodes = networks(wrongCodesPerHour/3600.0, wrongCodesPerHour)
 	s.delayedJoins = networks(delayedJoinsPerMinute/60.0, delayedJoinsPerMinute)
+	s.waitlistJoins = networks(waitlistJoinsPerMinute/60.0, waitlistJoinsPerMinute)
 	s.unusedLinks = networks(unusedLinksPerHour/3600.0, unusedLinksPerHour)
 	s.holds = overload.NewHolds(l.AddressFailedPaymentsPerHour/3600/share, max(int(l.AddressFailedPaymentsPerHour/share), 1))
 	s.perBuyer = overload.NewBuckets[holdfast.BuyerID](l.SessionPerSecond, l.SessionBurst)

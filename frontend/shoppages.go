@@ -322,6 +322,7 @@ func (s *Server) orderPage(w http.ResponseWriter, r *http.Request) {
 	if h, err := s.checkout.UnpaidHold(r.Context(), event, order); err == nil {
 		v.PayAgain, v.PayAgainRemainingMs = &page.Link{Text: p.locale.Text("Pay again"), URL: payAgainPath(event.Ref.ID, order.ID, s.linkToken(r, event.Ref.ID, order.ID))}, h.Remaining.Milliseconds()
 	}
+	v.Return, v.ReturnUntil = p.returnOffer(order)
 	if s.mailsOrders(event) {
 		v.MailAgain = mailOrderPath(event.Ref.ID, order.ID, s.linkToken(r, event.Ref.ID, order.ID))
 	}

@@ -2,9 +2,17 @@ package frontend
 
 import (
 	"context"
+	"crypto/rand"
+	"errors"
+	"io"
 	"net/http"
+	"net/url"
 
+	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/frontend/apierror"
+	"github.com/holdfast-db/holdfast/frontend/page"
+	"github.com/holdfast-db/holdfast/frontend/person"
 	"github.com/holdfast-db/holdfast/frontend/queue"
 )
 
@@ -13,6 +21,8 @@ type joinWaitlistRequest struct {
 	Count   int  `json:"count"`
 	Tier    *int `json:"tier"`
 	Section *int `json:"section"`
+	// Mail gets the offer. It is required for visitors without a queue entry.
+	Mail string `json:"mail"`
 }
 
 type waitlistResponse struct {
@@ -21,47 +31,102 @@ type waitlistResponse struct {
 	Token  string `json:"token,omitempty"` // a new queue token; polls with it report an offer
 }
 
-func (s *Server) joinWaitlist(w http.ResponseWriter, r *http.Request) {
+// waitlistJoinsPerMinute bounds the mail addresses that one network address puts on waitlists.
+const waitlistJoinsPerMinute = 10
+
+// waitlistVisitor identifies the sender of an API request: by a queue token if there is one, otherwise like a buyer.
+// In the second case the entry has only a key, and no text.
+func (s *Server) waitlistVisitor(r *http.Request) (queueEntry, error) {
 	q, err := s.queueEntry(r)
+	if errors.Is(err, errTokenMissing) && q.text == "" {
+		q.token.Key, err = s.queueKey(&q.visitor, q.event)
+	}
+	return q, err
+}
+
+func (s *Server) joinWaitlist(w http.ResponseWriter, r *http.Request) {
+	q, err := s.waitlistVisitor(r)
+	var in joinWaitlistRequest
+	if err == nil {
+		err = readJSON(r, &in)
+	}
 	if err != nil {
 		s.fail(w, r, err)
 		return
 	}
-	var in joinWaitlistRequest
-	if err := readJSON(r, &in); err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	out, err := s.addToWaitlist(r.Context(), &q, in)
+	out, err := s.addToWaitlist(w, r, &q, in)
 	if err != nil {
 		s.failEvent(w, r, err, q.event.Ref.ID)
 		return
 	}
-	out.Token = s.issueToken(w, r, &q)
 	s.json(w, http.StatusOK, out)
 }
 
-func (s *Server) addToWaitlist(ctx context.Context, q *queueEntry, in joinWaitlistRequest) (waitlistResponse, error) {
-	if err := s.verifyToken(ctx, q); err != nil {
-		return waitlistResponse{}, err
+func (s *Server) addToWaitlist(w http.ResponseWriter, r *http.Request, q *queueEntry, in joinWaitlistRequest) (out waitlistResponse, err error) {
+	ctx, queued := r.Context(), q.text != ""
+	if queued {
+		if err := s.verifyToken(ctx, q); err != nil {
+			return out, err
+		}
 	}
 	best := bestRequest{Count: in.Count, Tier: in.Tier, Section: in.Section}
 	want, err := best.selection()
 	if err != nil {
-		return waitlistResponse{}, err
+		return out, err
 	}
-	if _, err := s.cfg.Client.JoinWaitlist(ctx, client.JoinWaitlistRequest{QueueEntryRef: q.ref(), Count: int(want.Count), Tier: want.Tier, Section: want.Section}); err != nil {
-		return waitlistResponse{}, err
+	join := client.JoinWaitlistRequest{QueueEntryRef: q.ref(), WithoutEntry: !queued, Count: int(want.Count), Tier: want.Tier, Section: want.Section}
+	if !queued || in.Mail != "" {
+		if err := s.addAddress(r, &join, in.Mail); err != nil {
+			return out, err
+		}
 	}
-	if q.token.State != queue.TokenAdmitted { // polls of admitted visitors ask the shard anyway
-		q.token.State = queue.TokenWaitlisted
+	_, err = s.cfg.Client.JoinWaitlist(ctx, join)
+	if queued && errors.Is(err, holdfast.UpgradePending) { // the offer then appears only in the waiting room
+		join.Offer, join.Person = holdfast.HoldID{}, nil
+		_, err = s.cfg.Client.JoinWaitlist(ctx, join)
 	}
-	entry, err := s.cfg.Client.QueueEntry(ctx, q.ref())
-	return waitlistResponse{Joined: entry.Waitlisted, Rank: entry.WaitlistRank}, err
+	if err != nil {
+		return out, err
+	}
+	if queued {
+		if q.token.State != queue.TokenAdmitted { // polls of admitted visitors ask the shard anyway
+			q.token.State = queue.TokenWaitlisted
+		}
+		out.Token = s.issueToken(w, r, q)
+	}
+	v, err := s.cfg.Client.Visitor(ctx, q.event.Ref, q.token.Key.Buyer())
+	if errors.Is(err, holdfast.NotFound) { // a repeated request, after the entry has ended
+		err = nil
+	}
+	out.Joined, out.Rank = v.Waitlisted, v.WaitlistRank
+	return out, err
+}
+
+// addAddress encrypts the address that gets the offer.
+func (s *Server) addAddress(r *http.Request, join *client.JoinWaitlistRequest, address string) error {
+	if s.cfg.Persons == nil {
+		return errTokenMissing
+	}
+	to, err := person.Clean(person.Person{Mail: address, Language: s.locale(r).Tag})
+	if err != nil {
+		return err
+	}
+	wait, ok := s.waitlistJoins.Take(s.address(r))
+	if ok {
+		wait, ok = s.perMail.Take(s.cfg.Secret.contactHash(to.Mail))
+	}
+	if !ok {
+		return s.limited(wait, "too many requests to join the waitlist; nothing was changed: try again in a minute")
+	}
+	var random [6]byte
+	_, _ = rand.Read(random[:]) // crypto/rand does not fail
+	join.Offer = holdfast.NewOfferID(s.now(), random)
+	join.Person, err = s.cfg.Persons.Encrypt(r.Context(), join.Event.ID, join.Offer, to)
+	return err
 }
 
 func (s *Server) leaveWaitlist(w http.ResponseWriter, r *http.Request) {
-	q, err := s.queueEntry(r)
+	q, err := s.waitlistVisitor(r)
 	if err == nil {
 		err = s.leaveList(r.Context(), &q)
 	}
@@ -72,10 +137,123 @@ func (s *Server) leaveWaitlist(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// leaveList takes the entry off the waitlist.
+// leaveList takes the visitor off the waitlist.
 func (s *Server) leaveList(ctx context.Context, q *queueEntry) error {
-	if err := s.verifyToken(ctx, q); err != nil {
-		return err
+	if q.text != "" {
+		if err := s.verifyToken(ctx, q); err != nil {
+			return err
+		}
 	}
-	return s.cfg.Client.LeaveWaitlist(ctx, client.BuyerRef{IdempotencyKey: q.idempotencyKey, Event: q.event.Ref, Buyer: q.token.Key.Buyer()})
+	err := s.cfg.Client.LeaveWaitlist(ctx, client.BuyerRef{IdempotencyKey: q.idempotencyKey, Event: q.event.Ref, Buyer: q.token.Key.Buyer()})
+	if errors.Is(err, holdfast.QueueNotOpen) { // the event has no queue, and its waitlist is empty
+		return nil
+	}
+	return err
+}
+
+// waitlistVisitor is Server.waitlistVisitor for pages.
+func (p *pageRequest) waitlistVisitor() (queueEntry, error) {
+	if q, ok := p.currentEntry(); ok {
+		return q, nil
+	}
+	key, err := p.s.queueKey(&p.visitor, p.event)
+	return queueEntry{event: p.event, visitor: p.visitor, token: queue.Token{Key: key}}, err
+}
+
+func (s *Server) waitlistPage(w http.ResponseWriter, r *http.Request) {
+	p, ok := s.beginEventPage(w, r)
+	if !ok {
+		return
+	}
+	v := page.WaitlistView{Frame: p.frame, Event: p.head(), Sale: p.sale(), Tiers: p.tiers(), Sections: p.sections(), PerHold: p.seatsPerHold(),
+		Request: seatRequest(r), NeedsMail: s.cfg.Persons != nil}
+	if p.view.Queue != nil {
+		v.Length = int(p.view.Queue.Waitlisted)
+	}
+	q, err := p.waitlistVisitor()
+	v.Joinable = v.Sale.State != holdfast.SaleClosed && (v.NeedsMail || q.text != "")
+	if err == nil && !p.isNew {
+		if known, err := s.cfg.Client.Visitor(r.Context(), p.event.Ref, q.token.Key.Buyer()); err == nil {
+			v.Joined, v.Ahead, v.AheadKnown = known.Waitlisted, int(known.WaitlistRank), known.Waitlisted
+			if len(known.Holds) > 0 && (known.State == holdfast.EntryOffered || known.Holds[0].IsMailedOffer()) {
+				if h, ok := p.openHold(r.Context()); ok {
+					v.Offer = p.hold(h)
+				}
+			}
+		}
+	}
+	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Waitlist(w, v) })
+}
+
+func (s *Server) waitlistForm(w http.ResponseWriter, r *http.Request) {
+	p, ok := s.beginEventForm(w, r)
+	if !ok {
+		return
+	}
+	q, err := p.waitlistVisitor()
+	if err != nil {
+		p.redirectError(err, "/queue") // that page has the ways to sign in
+		return
+	}
+	if r.PostFormValue("action") == "leave" {
+		err = s.leaveList(r.Context(), &q)
+	} else {
+		best := bestForm(r)
+		if general := p.holdFormRequest().General; general != nil {
+			best.Section = &general.Section
+		}
+		_, err = s.addToWaitlist(w, r, &q, joinWaitlistRequest{Count: best.Count, Tier: best.Tier, Section: best.Section, Mail: r.PostFormValue("mail")})
+	}
+	switch {
+	case errors.Is(err, holdfast.SessionRequired):
+		p.redirectError(errTokenMissing, "/queue")
+	case err != nil:
+		p.redirectError(err, "/waitlist")
+	default:
+		p.redirect("/waitlist")
+	}
+}
+
+// OfferPath returns the path in the mail about an offer. Everyone who has it can buy the offered seats. event needs its
+// name and its id.
+func (s *Secrets) OfferPath(event client.EventRef, offer holdfast.HoldID) string {
+	token := s.keys(forTickets, event.ID).Append(offer[:], []byte("offer link"), offer[:])
+	return "/e/" + url.PathEscape(event.Name) + "/offer?t=" + b64.EncodeToString(token)
+}
+
+// offerPage only asks for a click, because programs that check mails open their links.
+func (s *Server) offerPage(w http.ResponseWriter, r *http.Request) {
+	p, ok := s.beginEventPage(w, r)
+	if !ok {
+		return
+	}
+	v := page.ConfirmView{Frame: p.frame, Title: p.locale.Text("Tickets are available for you"), Message: p.head().Title,
+		Button: p.locale.Text("Show my offer"), Action: r.URL.EscapedPath(), Fields: []page.Field{{Name: "t", Value: r.FormValue("t")}}}
+	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Confirm(w, v) })
+}
+
+// offerForm gives the offer to this browser's buyer. The link does not sign anyone in: its sender would otherwise see
+// the order that the receiver has paid for.
+func (s *Server) offerForm(w http.ResponseWriter, r *http.Request) {
+	p, ok := s.beginEventForm(w, r)
+	if !ok {
+		return
+	}
+	raw, err := b64.DecodeString(r.PostFormValue("t"))
+	id, valid := s.cfg.Secret.keys(forTickets, p.event.Ref.ID).Cut(raw, "offer link")
+	if err != nil || !valid || len(id) != len(holdfast.HoldID{}) {
+		s.fail(w, r, apierror.NotFound("offer"))
+		return
+	}
+	b, err := s.identify(r, &p.visitor, p.event)
+	if err != nil {
+		p.redirectError(err, "/queue")
+		return
+	}
+	if err := s.cfg.Client.ClaimOffer(r.Context(), p.event.Ref, holdfast.HoldID(id), b.id); err != nil {
+		p.redirectError(err, "/waitlist")
+		return
+	}
+	s.setCookie(w, cookieHold, holdName(p.event.Ref.ID, holdfast.HoldID(id)), visitorLife)
+	p.redirect("/waitlist")
 }

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"math"
+	"slices"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
@@ -160,7 +161,8 @@ func (m *Machine) sweepBuyers(commands int) {
 		if !buyers.Has(slot) {
 			continue
 		}
-		if b := buyers.At(slot); b.Units == 0 && b.NewestHold == 0 && b.CoolDownUntil <= m.state.clock && m.orderCounts.get(slot) == 0 && m.purgeQueueEntry(b) {
+		if b := buyers.At(slot); b.Units == 0 && b.NewestHold == 0 && b.Waitlist == 0 &&
+			b.CoolDownUntil <= m.state.clock && m.orderCounts.get(slot) == 0 && m.purgeQueueEntry(b) {
 			m.byBuyer.Remove(m.hashBuyer(b.Event, b.ID), slot)
 			buyers.Remove(slot)
 		}
@@ -191,10 +193,14 @@ func (m *Machine) putPerson(c *command.PutPerson) holdfast.Outcome {
 		return o
 	}
 
-	m.deletePerson(c.Hold)
-	slot := m.state.persons.Add(personRecord{Hold: c.Hold, First: m.state.putChunks(c.Blob), Bytes: uint16(len(c.Blob))})
-	m.byPerson.Add(container.HashID(m.seed, c.Hold), slot)
+	m.setPerson(c.Hold, c.Blob)
 	return holdfast.OK
+}
+
+func (m *Machine) setPerson(hold holdfast.HoldID, blob []byte) {
+	m.deletePerson(hold)
+	slot := m.state.persons.Add(personRecord{Hold: hold, First: m.state.putChunks(blob), Bytes: uint16(len(blob))})
+	m.byPerson.Add(container.HashID(m.seed, hold), slot)
 }
 
 // erasePerson deletes personal data. Missing data is no error.
@@ -204,6 +210,11 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 		return holdfast.EventUnknown
 	}
 	slot, _ := m.findEventHold(e, c.Hold)
+	if c.Hold.IsMailedOffer() { // without its address, an entry would keep seats from the next buyer
+		if i := slices.IndexFunc(e.waitlist, func(r uint32) bool { return m.state.waitlist.At(r).Offer == c.Hold }); i >= 0 {
+			m.leaveWaitlistSlot(e, m.state.waitlist.At(e.waitlist[i]).Buyer)
+		}
+	}
 	late := m.findLateCapture(c.Hold)
 	if slot != 0 || late != 0 && m.state.payments.At(late).Event == e.index {
 		m.deletePerson(c.Hold)
@@ -249,4 +260,144 @@ func (m *Machine) Person(hold holdfast.HoldID) ([]byte, bool) {
 	}
 	p := m.state.persons.At(slot)
 	return m.state.readChunks(p.First, int(p.Bytes), nil), true
+}
+
+// Service for a buyer with an order: mails, and other seats.
+
+// notify enqueues a receipt if the order has an address, and a notification for the organizer if the Checkout rules ask
+// for it.
+func (m *Machine) notify(order uint32, topic holdfast.NotificationReason) {
+	o := m.state.orders.At(order)
+	e := m.state.events[m.state.holds.At(o.Hold).Event]
+	x := effectRecord{Order: order, Event: e.index, Reason: topic, State: holdfast.EffectPending}
+	if m.hasAddress(e, o) {
+		x.Kind = holdfast.EffectReceipt
+		m.addEffect(x)
+	}
+	if e.checkout.Enabled() && e.checkout.Notify {
+		x.Kind = holdfast.EffectNotify
+		m.addEffect(x)
+	}
+}
+
+// hasAddress reports whether an order's buyer can get mails. Sales without Checkout rules store no contact id.
+func (m *Machine) hasAddress(e *event, o *orderRecord) bool {
+	if e.checkout.Enabled() {
+		return m.state.totalsOf(o).Contact != holdfast.ContactID{}
+	}
+	return m.rules >= 3 && m.findPerson(m.state.holds.At(o.Hold).ID) != 0
+}
+
+// mailOrder sends the buyer a message about the order as it is now.
+func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
+	e, slot, found := m.findOrder(c.Event, c.Order)
+	if found != holdfast.OK {
+		return found
+	}
+	order := m.state.holds.At(slot).Order
+	o := m.state.orders.At(order)
+	if !m.hasAddress(e, o) && (!e.checkout.Enabled() || c.Contact == holdfast.ContactID{}) {
+		return holdfast.OrderWithoutMail
+	}
+
+	if c.Contact != (holdfast.ContactID{}) {
+		m.editTotals(order).Contact = c.Contact
+	}
+	reason := mailReasons[o.State]
+	switch {
+	case e.spec.Stage == command.StageCancelled:
+		reason = holdfast.NotificationEventCancelled
+	case o.Payment != 0 && m.state.payments.At(o.Payment).Dispute == holdfast.DisputeOpened:
+		reason = holdfast.NotificationDisputed
+	}
+	m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Order: order, Event: e.index, Reason: reason, State: holdfast.EffectPending})
+	return holdfast.OK
+}
+
+// mailReasons has the message for each state of an order.
+var mailReasons = map[holdfast.OrderState]holdfast.NotificationReason{
+	holdfast.OrderCapturing: holdfast.NotificationPaid, holdfast.OrderPaid: holdfast.NotificationPaid, holdfast.OrderUnpaid: holdfast.NotificationUnpaid,
+	holdfast.OrderRefunded: holdfast.NotificationRefunded, holdfast.OrderCancelled: holdfast.NotificationCancelled,
+}
+
+// moveOrder gives tickets of an order other seats, of any allocation. No money moves.
+func (m *Machine) moveOrder(c *command.MoveOrder) holdfast.Outcome {
+	e, slot, found := m.findOrder(c.Event, c.Order)
+	switch {
+	case e == nil:
+		return found
+	case e.spec.Stage == command.StageCancelled:
+		return holdfast.EventClosed
+	case !e.validSeats(c.From) || !e.validSeats(c.To):
+		return holdfast.SelectionInvalid
+	case found != holdfast.OK:
+		return found
+	}
+	h := *m.state.holds.At(slot)
+	if _, ok := m.selectRefundUnits(e, &h, m.state.orders.At(h.Order), &command.Refund{Seats: c.From}); !ok {
+		return holdfast.SeatNotInOrder
+	}
+	units, paid := e.unitsOf(&h, nil), e.seatPrices(&h)
+	for place, unit := range units {
+		if i := slices.Index(c.From, unit); i >= 0 {
+			units[place] = c.To[i]
+		}
+	}
+	lists, prices, ok := e.listWithPrices(h.Prices, units, paid)
+	if !ok {
+		return holdfast.MoveMixesPrices
+	}
+	if len(e.takenTargets(c)) > 0 {
+		return holdfast.SeatTaken
+	}
+
+	for _, unit := range c.From {
+		m.moveUnit(e, unit, holdfast.Sold, holdfast.Free, slot)
+		if c.Block && !slices.Contains(c.To, unit) {
+			m.moveUnit(e, unit, holdfast.Free, holdfast.Blocked, 0)
+		}
+	}
+	m.assignUnits(e, slot, units)
+	for _, unit := range c.To {
+		e.units.SetPriceType(unit, paid[slices.Index(units, unit)].Type)
+		m.moveUnit(e, unit, holdfast.Held, holdfast.Sold, slot)
+	}
+	e.prices, m.state.holds.Edit(slot).Prices = lists, prices
+	m.notify(h.Order, holdfast.NotificationMoved)
+	return holdfast.OK
+}
+
+func (m *Machine) fillMoveResult(c *command.MoveOrder, o holdfast.Outcome) {
+	if r := &m.output.result; o == holdfast.SeatTaken {
+		r.Unavailable = append(r.Unavailable, m.event(c.Event).takenTargets(c)...)
+	}
+}
+
+func (e *event) validSeats(seats []holdfast.SeatIndex) bool {
+	return e.validSelections(holdfast.Public, []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}}) &&
+		!slices.ContainsFunc(seats, e.units.IsExtra)
+}
+
+// takenTargets returns the new seats of a move that are neither free nor become free by it.
+func (e *event) takenTargets(c *command.MoveOrder) []holdfast.SeatIndex {
+	return slices.DeleteFunc(slices.Clone(c.To), func(unit holdfast.SeatIndex) bool {
+		return e.units.State(unit) == holdfast.Free || slices.Contains(c.From, unit)
+	})
+}
+
+// listWithPrices finds or adds a price list in which the units cost what was paid, so that refunds and reports stay
+// right after a move to another tier. Half of the lists are left for changes of the event's prices.
+func (e *event) listWithPrices(old uint16, units []holdfast.SeatIndex, paid []command.SeatPrice) ([][]int64, uint16, bool) {
+	list := slices.Clone(e.prices[old])
+	price := func(i int) *int64 { return &list[int(e.units.Tier(units[i]))*e.priceTypes+int(paid[i].Type)] }
+	for i := range units {
+		*price(i) = paid[i].AmountMinor
+	}
+	for i := range units {
+		if *price(i) != paid[i].AmountMinor {
+			return nil, 0, false
+		}
+	}
+	lists, at, _ := addPriceList(e.prices, list)
+	return lists, at, len(lists) <= max(len(e.prices), priceListsMax/2)
 }

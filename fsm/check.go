@@ -314,6 +314,8 @@ func (c *checker) checkQueues() {
 	waiting := 0
 	for i, e := range c.state.events {
 		c.require(e.needsSession == e.queueSpec.Enabled && e.phase == e.spec.PhaseAt(c.state.wallMs), RuleEvent, "%s requires a session: %t", e.id, e.needsSession)
+		c.checkWaitlist(e)
+		waiting += len(e.waitlist)
 		if e.queue == nil {
 			continue
 		}
@@ -330,9 +332,7 @@ func (c *checker) checkQueues() {
 			sum += n
 		}
 		c.require(sum == l.joined, RuleQueue, "%s has %d entries, but the counts by state add up to %d", e.id, l.joined, sum)
-		c.require(!l.changed && !l.offersDue, RuleQueue, "%s has an unpublished change", e.id)
-		c.checkWaitlist(e)
-		waiting += len(l.waitlist)
+		c.require(!l.changed && !e.offersDue, RuleQueue, "%s has an unpublished change", e.id)
 	}
 	c.require(waiting == c.state.waitlist.Len(), RuleWaitlist, "%d waitlist entries, but %d in the lists", c.state.waitlist.Len(), waiting)
 	looking := uint32(0)
@@ -352,9 +352,10 @@ type queueRecount struct {
 // checkQueueEntry checks the queue entry of one buyer.
 func (c *checker) checkQueueEntry(slot uint32, b *buyerRecord, t *queueRecount) {
 	e := c.state.events[b.Event]
+	c.require(b.Waitlist == 0 || c.state.waitlist.Has(b.Waitlist) && c.state.waitlist.At(b.Waitlist).Buyer == slot, RuleWaitlist, "%s has the invalid waitlist entry %d", b.ID, b.Waitlist)
 	state, ok := b.queueState()
 	if !ok {
-		c.require(b.Waitlist == 0 && b.SessionEnds == 0 && b.IdleEnds == 0, RuleQueue, "%s has no queue entry, but a session or waitlist entry", b.ID)
+		c.require(b.SessionEnds == 0 && b.IdleEnds == 0, RuleQueue, "%s has no queue entry, but a session", b.ID)
 		return
 	}
 	if e.queue == nil || state >= holdfast.EntryPurged {
@@ -373,7 +374,6 @@ func (c *checker) checkQueueEntry(slot uint32, b *buyerRecord, t *queueRecount) 
 	c.require(c.idleSessions.Has(slot) == looks && (!looks || c.idleSessions.Deadline(slot) <= b.sessionDeadline()), RuleSession, "the session of %s, %s, ends at %d, but the wheel has another time or none", b.ID, state, b.sessionDeadline())
 	c.require(state == holdfast.EntryAdmitted || b.SessionEnds == 0 && b.IdleEnds == 0, RuleSession, "%s is %s, but has a session", b.ID, state)
 	c.require(state != holdfast.EntryOffered || b.NewestHold != 0, RuleQueue, "%s has an offer without a hold", b.ID)
-	c.require(b.Waitlist == 0 || c.state.waitlist.Has(b.Waitlist) && c.state.waitlist.At(b.Waitlist).Buyer == slot, RuleWaitlist, "%s has the invalid waitlist entry %d", b.ID, b.Waitlist)
 }
 
 // checkDraw recomputes the draw of a queue and compares the results.
@@ -416,5 +416,5 @@ func (c *checker) checkWaitlist(e *event) {
 		}
 	}
 	slices.SortFunc(want, c.compareWaitlist)
-	c.require(slices.Equal(want, e.queue.waitlist), RuleWaitlist, "%s: the waitlist is %v, the records say %v", e.id, e.queue.waitlist, want)
+	c.require(slices.Equal(want, e.waitlist), RuleWaitlist, "%s: the waitlist is %v, the records say %v", e.id, e.waitlist, want)
 }

@@ -192,11 +192,15 @@ func (c *checker) checkPromos() {
 			p.Code, p.Uses, uses[promoRecord{Code: p.Code, Event: p.Event}])
 	}
 	c.require(len(uses) == c.state.promos.Len() && c.byPromo.Len() == c.state.promos.Len(), RulePromo, "%d codes are in use, but %d have a record", len(uses), c.state.promos.Len())
-	chunks := 0
+	chunks, waiting := 0, map[holdfast.HoldID]bool{}
+	for _, r := range c.state.waitlist.All() {
+		waiting[r.Offer] = true
+	}
 	for slot, p := range c.state.persons.All() {
 		found := c.findPerson(p.Hold)
 		c.require(found == slot, RuleIndex, "the personal data of %s is in slot %d, but the index says %d", p.Hold, slot, found)
-		c.require(c.findHold(p.Hold) != 0 || c.findLateCapture(p.Hold) != 0, RulePerson, "there is personal data of %s, which has ended for good", p.Hold)
+		c.require(c.findHold(p.Hold) != 0 || c.findLateCapture(p.Hold) != 0 || waiting[p.Hold],
+			RulePerson, "there is personal data of %s, which has ended for good", p.Hold)
 		chunks += chunksFor(int(p.Bytes))
 	}
 	for _, p := range c.state.payments.All() {

@@ -35,6 +35,7 @@ var commands = [256]handler{
 	command.KindLeaveQueue:    handle((*command.Decoder).LeaveQueue, (*Machine).leaveQueue, (*Machine).fillLeaveQueueResult),
 	command.KindJoinWaitlist:  handle((*command.Decoder).JoinWaitlist, (*Machine).joinWaitlist, (*Machine).fillJoinWaitlistResult),
 	command.KindLeaveWaitlist: handle((*command.Decoder).LeaveWaitlist, (*Machine).leaveWaitlist, nil),
+	command.KindClaimOffer:    handle((*command.Decoder).ClaimOffer, (*Machine).claimOffer, nil),
 
 	command.KindAttachPayment:          withHold(handle((*command.Decoder).AttachPayment, (*Machine).attachPayment, nil)),
 	command.KindFailPayment:            withHold(handle((*command.Decoder).FailPayment, (*Machine).failPayment, nil)),
@@ -49,6 +50,8 @@ var commands = [256]handler{
 	command.KindPutPerson:              handle((*command.Decoder).PutPerson, (*Machine).putPerson, nil),
 	command.KindErasePerson:            handle((*command.Decoder).ErasePerson, (*Machine).erasePerson, nil),
 	command.KindMailOrder:              handle((*command.Decoder).MailOrder, (*Machine).mailOrder, nil),
+	command.KindMoveOrder:              handle((*command.Decoder).MoveOrder, (*Machine).moveOrder, (*Machine).fillMoveResult),
+	command.KindReturnOrder:            handle((*command.Decoder).ReturnOrder, (*Machine).returnOrder, nil),
 
 	command.KindHashState: func(m *Machine, _ []byte, _ holdfast.Outcome) holdfast.Outcome {
 		m.output.hashRequested = true

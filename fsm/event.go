@@ -44,7 +44,7 @@ func (e *event) view() EventView {
 	return EventView{
 		ID: e.id, Sale: e.sale, Version: e.version, Revision: e.revision, Spec: e.spec, Grown: e.units.Grown(),
 		Total: e.units.Total(), Sections: e.units.BySection(), Tiers: e.units.ByTier(), Allocations: e.units.ByDescribedAllocation(),
-		Holds: int(e.holds), Orders: int(e.orders),
+		Holds: int(e.holds), Orders: int(e.orders), Waitlist: len(e.waitlist),
 	}
 }
 
@@ -85,6 +85,7 @@ func (m *Machine) createEvent(id holdfast.EventID, expect uint32, spec *command.
 
 	m.state.events = append(m.state.events, e)
 	m.eventIndex[id] = e.index
+	m.announce(e, &command.EventSpec{})
 	m.publishEventChange(e)
 	m.applySchedule(e)
 	m.planWake()
@@ -134,7 +135,8 @@ func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 // isUntouched reports whether nothing depends on the units of a draft. Only a deletion may lose which seats are blocked.
 func isUntouched(e *event, next *command.EventSpec) bool {
 	blocked := e.units.Total()[holdfast.Blocked]
-	return e.sale == holdfast.SaleDraft && e.queue == nil && e.holds == 0 && e.orders == 0 && (blocked == 0 || next.Stage == command.StageDeleted)
+	return e.sale == holdfast.SaleDraft && e.queue == nil && len(e.waitlist) == 0 &&
+		e.holds == 0 && e.orders == 0 && (blocked == 0 || next.Stage == command.StageDeleted)
 }
 
 // hasPayments reports whether there is or was a payment for the event, or one has begun.
@@ -172,14 +174,14 @@ func (m *Machine) keepsUnits(e *event, spec *command.EventSpec) bool {
 func (m *Machine) setSpec(e *event, spec *command.EventSpec, gap holdfast.Revision) holdfast.Outcome {
 	prices, current, ok := addPriceList(extendPriceLists(e, spec), spec.NormalPrices())
 	block, free, removable := e.units.PlanRemoval(e.spec, spec.Removed)
-	if !ok || !removable {
+	if !ok || !removable || e.spec.Stage == command.StageCancelled && spec.Stage != command.StageCancelled {
 		return holdfast.EventConflict
 	}
 
 	e.version++
-	old := e.spec.Details.Picture.Hash
+	old := e.spec
 	e.spec = spec
-	m.removeUnusedPicture(old)
+	m.removeUnusedPicture(old.Details.Picture.Hash)
 	e.setRules()
 	e.prices, e.currentPrices = prices, current
 	e.units.SetSpec(spec, spec.AllocationsAt(m.state.wallMs))
@@ -189,6 +191,7 @@ func (m *Machine) setSpec(e *event, spec *command.EventSpec, gap holdfast.Revisi
 	for _, unit := range free {
 		m.moveUnit(e, unit, holdfast.Blocked, holdfast.Free, 0)
 	}
+	m.announce(e, old)
 	e.revision += gap
 	m.markOffersDue(e)
 	m.publishEventChange(e)
@@ -275,6 +278,9 @@ func (m *Machine) setSaleState(e *event, to holdfast.SaleState) {
 		e.publish()
 	}
 	e.sale = to
+	if to == holdfast.SaleClosed {
+		m.dropWaitlistEntries(e, true) // deletes their addresses
+	}
 	if e.queue != nil && to == holdfast.SaleClosed {
 		e.queue.closedMs = m.state.wallMs
 	}

@@ -46,6 +46,7 @@ type Machine struct {
 	dueEffects     container.PriorityQueue     // slots of the effects that are due, the most urgent first
 	delayedEffects container.Wheel             // slots of the effects that are due later
 	deadLettered   int                         // number of dead-lettered effects
+	announcing     bool                        // an event may have a running announcement
 
 	expiredHolds uint64 // see ExpiredHolds
 
@@ -108,6 +109,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	m.eventIndex = make(map[holdfast.EventID]uint16, len(m.state.events))
 	for place, e := range m.state.events {
 		e.index, e.holds, e.orders = uint16(place), 0, 0
+		e.dueEffects, m.announcing = 0, m.announcing || e.announcement.running()
 		e.phase = e.spec.PhaseAt(m.state.wallMs)
 		e.setRules()
 		if soldAs := e.spec.AllocationsAt(m.state.wallMs); soldAs != nil {
@@ -188,6 +190,7 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 	m.state.requests.Expire(m.state.clock)
 
 	m.applyCommands(e, out)
+	m.continueAnnouncements()
 	m.sweepBuyers(e.Count)
 	m.publishQueueChanges()
 	m.sweepPayments(e.Count)

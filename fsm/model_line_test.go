@@ -763,7 +763,7 @@ func (m *model) offerWaitlist() {
 			v.waits, e.line.touched = nil, true
 			e.line.offers++
 			hold := holdfast.HoldID{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF}
-			binary.BigEndian.PutUint64(hold[8:], e.line.offers)
+			binary.BigEndian.PutUint64(hold[8:], uint64(e.phase)<<40|e.line.offers)
 			binary.BigEndian.PutUint32(hold[6:], uint32(e.id))
 			m.makeHold(e, hold, buyer, pick.units, m.clock.Add(ms(e.queueRules().OfferMs))).offer = true
 			if v.state != holdfast.EntryAdmitted {

@@ -6,10 +6,20 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/frame"
 )
 
 // What happens to an order after the sale: failed captures, refunds, and the return of seats.
+
+// findOrder finds the order that a command names. slot is that of its hold.
+func (m *Machine) findOrder(id holdfast.EventID, order holdfast.OrderID) (e *event, slot uint32, o holdfast.Outcome) {
+	if e = m.event(id); e == nil {
+		return nil, 0, holdfast.EventUnknown
+	}
+	if slot, _ = m.findEventHold(e, order.Hold()); slot == 0 || m.state.holds.At(slot).State != holdfast.HoldSold {
+		return e, 0, holdfast.OrderUnknown
+	}
+	return e, slot, holdfast.OK
+}
 
 // markUnpaid handles the final failure of a capture: the ticket is suspended, and the order may be paid again until a
 // deadline. Pending refunds are dropped, since nothing was captured.
@@ -85,17 +95,14 @@ func (m *Machine) releaseOrderUnits(slot uint32, selected func(place int) bool) 
 // refund records that the buyer gets back the money for some seats, and puts the seats back on sale if the command says
 // so. They are on sale at once, before the bank has transferred the money.
 func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
-	e := m.event(c.Event)
-	if e == nil {
-		return holdfast.EventUnknown
-	}
-	slot := m.findHold(c.Order.Hold())
-	if slot == 0 || m.state.holds.At(slot).Event != e.index || m.state.holds.At(slot).State != holdfast.HoldSold {
-		return holdfast.OrderUnknown
+	e, slot, found := m.findOrder(c.Event, c.Order)
+	if found != holdfast.OK {
+		return found
 	}
 	h := m.state.holds.At(slot)
 	o := m.state.orders.At(h.Order)
-	if o.State == holdfast.OrderCancelled {
+	if o.State == holdfast.OrderCancelled ||
+		c.ByHand != "" && (o.State == holdfast.OrderCapturing || o.State == holdfast.OrderUnpaid) {
 		return holdfast.OrderNotPaid
 	}
 	if o.Payment != 0 && m.state.payments.At(o.Payment).Dispute == holdfast.DisputeOpened {
@@ -106,7 +113,9 @@ func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
 		return holdfast.SeatNotInOrder
 	}
 
-	m.refundUnits(e, slot, chosen, c.Reason)
+	if owed := m.refundUnits(e, slot, chosen, c.Reason); c.ByHand != "" {
+		m.refundByHand(h.Order, owed, c.ByHand)
+	}
 	if c.ReturnSeats {
 		m.releaseOrderUnits(slot, func(place int) bool { return chosen>>place&1 != 0 })
 	}
@@ -152,7 +161,8 @@ func (m *Machine) selectRefundUnits(e *event, h *holdRecord, o *orderRecord, c *
 // refundUnits subtracts the chosen units' share from the order's remaining value. The shares are proportional to the
 // prices and rounded half up one after the other, so that the last unit gets the exact rest. In some currencies card
 // networks accept only multiples of several minor units (not 11.837 kwd, for example), and shares are rounded to these.
-func (m *Machine) refundUnits(e *event, slot uint32, chosen uint64, reason holdfast.RefundReason) {
+// It returns the amount that the buyer gets back.
+func (m *Machine) refundUnits(e *event, slot uint32, chosen uint64, reason holdfast.RefundReason) int64 {
 	h := m.state.holds.At(slot)
 	totals := m.editTotals(h.Order)
 	o := m.state.orders.At(h.Order)
@@ -188,6 +198,7 @@ func (m *Machine) refundUnits(e *event, slot uint32, chosen uint64, reason holdf
 		p := m.state.payments.Edit(o.Payment)
 		p.Owed, p.Kept = p.Owed+owed, p.Kept+kept
 	}
+	return owed
 }
 
 // roundedShare is proportionalShare rounded to a multiple of step, if amount is one.
@@ -351,86 +362,33 @@ func (m *Machine) markRefunded(c *command.MarkRefunded) holdfast.Outcome {
 		return holdfast.RefundPending
 	}
 
-	m.state.manualRefunds = append(m.state.manualRefunds,
-		manualRefund{Payment: x.Payment, AtMs: m.state.wallMs, AmountMinor: x.Amount, Author: m.author, Reference: strings.Clone(c.Reference)})
-	m.state.payments.Edit(x.Payment).ManuallyRefunded += x.Amount
+	m.addManualRefund(x.Payment, x.Amount, c.Reference)
 	m.completeEffect(slot)
 	return holdfast.OK
 }
 
+func (m *Machine) addManualRefund(payment uint32, amount int64, reference string) {
+	m.state.manualRefunds = append(m.state.manualRefunds, manualRefund{Payment: payment, AtMs: m.state.wallMs,
+		AmountMinor: amount, Author: m.author, Reference: strings.Clone(reference)})
+	m.state.payments.Edit(payment).ManuallyRefunded += amount
+}
+
+// refundByHand completes a new refund without the provider. For an order without a payment, only the audit log has the
+// reference.
+func (m *Machine) refundByHand(order uint32, amount int64, reference string) {
+	if amount == 0 {
+		return
+	}
+	if payment := m.state.orders.At(order).Payment; payment != 0 {
+		m.addManualRefund(payment, amount, reference)
+		p := m.state.payments.Edit(payment)
+		p.Owed, p.Refunded = p.Owed-amount, p.Refunded+amount
+	}
+	m.notify(order, holdfast.NotificationRefunded)
+}
+
 func (m *Machine) fillMarkRefundedResult(c *command.MarkRefunded, _ holdfast.Outcome) {
 	m.output.result.Effect = c.Effect
-}
-
-// FailedRefundView is a dead-lettered refund of an order.
-type FailedRefundView struct {
-	Effect      holdfast.EffectID
-	AmountMinor int64
-	Code        string // error code of the last try
-}
-
-// failedRefundsOf returns the failed refunds of a payment. While a dispute is open there are none: refunds wait.
-func (s *state) failedRefundsOf(payment uint32) (views []FailedRefundView) {
-	p := s.payments.At(payment)
-	left := p.FailedRefunds
-	if left == 0 || p.Dispute == holdfast.DisputeOpened {
-		return nil
-	}
-	add := func(x *effectRecord) {
-		if x.Payment == payment && x.Kind == holdfast.EffectRefund && x.State == holdfast.EffectDeadLettered {
-			views, left = append(views, FailedRefundView{Effect: x.ID, AmountMinor: x.Amount, Code: string(x.lastCode())}), left-x.Amount
-		}
-	}
-	if p.Effect != 0 {
-		add(s.effects.At(p.Effect))
-	}
-	for slot, x := range s.effects.All() { // only if an earlier refund failed, too
-		if left == 0 {
-			break
-		}
-		if slot != p.Effect {
-			add(x)
-		}
-	}
-	return views
-}
-
-// ManualRefundView is money of an order that the organizer returned by other means.
-type ManualRefundView struct {
-	AtMs        int64 // wall clock
-	AmountMinor int64
-	Author      string // who recorded it; empty in a cluster without certificates
-	Reference   string
-}
-
-// manualRefundsOf returns the manual refunds of a payment, oldest first.
-func (s *state) manualRefundsOf(payment uint32) (views []ManualRefundView) {
-	if s.payments.At(payment).ManuallyRefunded == 0 {
-		return nil
-	}
-	for _, r := range s.manualRefunds {
-		if r.Payment == payment {
-			views = append(views, ManualRefundView{AtMs: r.AtMs, AmountMinor: r.AmountMinor, Author: r.Author, Reference: r.Reference})
-		}
-	}
-	return views
-}
-
-func (r *manualRefund) write(f *frame.Writer) {
-	f.Record()
-	f.U32(r.Payment)
-	f.U64(uint64(r.AtMs))
-	f.U64(uint64(r.AmountMinor))
-	f.U8(uint8(len(r.Author)))
-	f.U8(uint8(len(r.Reference)))
-	f.Long([]byte(r.Author))
-	f.Long([]byte(r.Reference))
-}
-
-func (r *manualRefund) read(f *frame.Reader) {
-	r.Payment, r.AtMs, r.AmountMinor = f.U32(), int64(f.U64()), int64(f.U64())
-	author, reference := int(f.U8()), int(f.U8())
-	r.Author, r.Reference = string(f.Long(author)), string(f.Long(reference))
 }
 
 // The amounts of an order are in its orderTotals. Most orders need no such record: see defaultTotals. Whether a record

@@ -35,6 +35,8 @@ type effectRecord struct {
 	CodeBytes uint8
 	_         [3]uint8
 	Code      [codeBytesMax]byte // error code of the last try
+
+	Offer holdfast.HoldID // for NotificationOffered, which has neither a payment nor an order
 }
 
 const (
@@ -141,6 +143,7 @@ func (m *Machine) scheduleEffect(slot uint32) {
 		m.delayedEffects.Add(slot, x.NotBefore)
 	default:
 		m.dueEffects.Add(slot, effectPriority(x))
+		m.state.events[x.Event].dueEffects++
 	}
 }
 
@@ -156,6 +159,7 @@ func (m *Machine) unscheduleEffect(slot uint32) {
 		m.delayedEffects.Remove(slot)
 	default:
 		m.dueEffects.Remove(slot, effectPriority(x))
+		m.state.events[x.Event].dueEffects--
 	}
 }
 
@@ -168,6 +172,7 @@ func (m *Machine) activateDelayedEffects() {
 	for _, slot := range m.activated {
 		m.delayedEffects.Remove(slot)
 		m.dueEffects.Add(slot, effectPriority(m.state.effects.At(slot)))
+		m.state.events[m.state.effects.At(slot).Event].dueEffects++
 	}
 }
 
@@ -275,58 +280,6 @@ func (m *Machine) sweepEffects(commands int) {
 			}
 		}
 	}
-}
-
-// notify enqueues a receipt if the order has a contact address, and a notification for the organizer if the Checkout
-// rules ask for it.
-func (m *Machine) notify(order uint32, topic holdfast.NotificationReason) {
-	o := m.state.orders.At(order)
-	e := m.state.events[m.state.holds.At(o.Hold).Event]
-	if !e.spec.Checkout.Enabled() {
-		return
-	}
-	x := effectRecord{Order: order, Event: e.index, Reason: topic, State: holdfast.EffectPending}
-	if m.state.totalsOf(o).Contact != (holdfast.ContactID{}) {
-		x.Kind = holdfast.EffectReceipt
-		m.addEffect(x)
-	}
-	if e.spec.Checkout.Notify {
-		x.Kind = holdfast.EffectNotify
-		m.addEffect(x)
-	}
-}
-
-// mailOrder sends the buyer a message about the order as it is now.
-func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
-	e := m.event(c.Event)
-	if e == nil {
-		return holdfast.EventUnknown
-	}
-	slot := m.findHold(c.Order.Hold())
-	if slot == 0 || m.state.holds.At(slot).Event != e.index || m.state.holds.At(slot).State != holdfast.HoldSold {
-		return holdfast.OrderUnknown
-	}
-	order := m.state.holds.At(slot).Order
-	o := m.state.orders.At(order)
-	if !e.spec.Checkout.Enabled() || c.Contact == (holdfast.ContactID{}) && m.state.totalsOf(o).Contact == (holdfast.ContactID{}) {
-		return holdfast.OrderWithoutMail
-	}
-
-	if c.Contact != (holdfast.ContactID{}) {
-		m.editTotals(order).Contact = c.Contact
-	}
-	reason := mailReasons[o.State]
-	if o.Payment != 0 && m.state.payments.At(o.Payment).Dispute == holdfast.DisputeOpened {
-		reason = holdfast.NotificationDisputed
-	}
-	m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Order: order, Event: e.index, Reason: reason, State: holdfast.EffectPending})
-	return holdfast.OK
-}
-
-// mailReasons has the message for each state of an order.
-var mailReasons = map[holdfast.OrderState]holdfast.NotificationReason{
-	holdfast.OrderCapturing: holdfast.NotificationPaid, holdfast.OrderPaid: holdfast.NotificationPaid, holdfast.OrderUnpaid: holdfast.NotificationUnpaid,
-	holdfast.OrderRefunded: holdfast.NotificationRefunded, holdfast.OrderCancelled: holdfast.NotificationCancelled,
 }
 
 // ackEffect records a worker's result of an effect. A repeated result finds no effect and is refused.

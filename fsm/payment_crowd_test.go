@@ -174,7 +174,7 @@ func nobodyIsPassedOver(s *shard) {
 	if e.sale != holdfast.SaleOpen || s.m.state.suspended {
 		return
 	}
-	for _, slot := range e.queue.waitlist {
+	for _, slot := range e.waitlist {
 		r := s.m.state.waitlist.At(slot)
 		b := s.m.state.buyers.At(r.Buyer)
 		if b.NewestHold != 0 && !e.rules.ManyOpenHolds || uint32(r.Count) > e.remainingLimit(b.Units) {

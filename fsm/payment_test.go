@@ -64,6 +64,10 @@ func (s *shard) order(seat holdfast.SeatIndex, ref string) command.Result {
 	return s.must(holdfast.OK, paidBy(r, 1, ref))
 }
 
+func IsPaymentRefusal(o holdfast.Outcome) bool {
+	return o >= holdfast.PaymentsPaused && o <= holdfast.RefundPending || o == holdfast.ReturnNotAllowed || o == holdfast.MoveMixesPrices
+}
+
 type refusal struct {
 	want holdfast.Outcome
 	c    command.Command
@@ -190,6 +194,15 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 	ladder("put person", s, refusal{holdfast.EventUnknown, &command.PutPerson{Header: elsewhere, Blob: []byte{1}}},
 		refusal{holdfast.HoldUnknown, &command.PutPerson{Hold: holdfast.HoldID{9}, Blob: []byte{1}}}, refusal{holdfast.OK, &command.PutPerson{Hold: b.Hold, Blob: []byte{1}}},
 		refusal{holdfast.OK, &command.ErasePerson{Hold: b.Hold}}, refusal{holdfast.EventUnknown, &command.ErasePerson{Header: elsewhere, Hold: b.Hold}})
+	moving := newCheckout(t)
+	two := moving.paidOrder("pi_m", 0, 10)
+	moving.hold(2, 1)
+	ladder("move order", moving, refusal{holdfast.SelectionInvalid, moveSeat(holdfast.OrderID{1}, 5, 999)},
+		refusal{holdfast.OrderUnknown, moveSeat(holdfast.OrderID{1}, 5, 1)}, refusal{holdfast.SeatNotInOrder, moveSeat(two, 5, 1)},
+		refusal{holdfast.MoveMixesPrices, moveSeat(two, 10, 1)}, refusal{holdfast.SeatTaken, moveSeat(two, 0, 1)},
+		refusal{holdfast.OK, moveSeat(two, 0, 2)})
+	ladder("return order", moving, refusal{holdfast.EventUnknown, &command.ReturnOrder{Header: elsewhere}},
+		refusal{holdfast.OrderUnknown, &command.ReturnOrder{}}, refusal{holdfast.ReturnNotAllowed, &command.ReturnOrder{Order: two}})
 	ladder("mail order", s, refusal{holdfast.EventUnknown, &command.MailOrder{Header: elsewhere, Order: b.Hold.Order()}}, refusal{holdfast.OrderUnknown, &command.MailOrder{Order: holdfast.OrderID{9}}},
 		refusal{holdfast.OrderWithoutMail, &command.MailOrder{Order: b.Hold.Order()}})
 	ladder("incarnation", s, refusal{holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 5}}, refusal{holdfast.RestoreEpochStale, &command.SetRestoreEpoch{RestoreEpoch: 4}},
@@ -197,7 +210,7 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 	ladder("begin payment after a restore", s, refusal{holdfast.AmountMismatch, pay(c, 1, 1, 0)}, refusal{holdfast.PaymentsPaused, pay(c, 1, 3000, 2)})
 
 	for _, o := range holdfast.Outcomes() {
-		if o >= holdfast.PaymentsPaused && o <= holdfast.RefundPending && !reached[o] {
+		if IsPaymentRefusal(o) && !reached[o] {
 			t.Errorf("no case reaches %s", o.String())
 		}
 	}

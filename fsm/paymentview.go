@@ -219,7 +219,7 @@ func (s *state) effect(slot uint32) EffectView {
 	e := s.events[x.Event]
 	v := EffectView{ID: x.ID, Event: e.id, Kind: x.Kind, State: x.State, Reason: x.Reason, Amount: e.money(x.Amount), NotBefore: x.NotBefore,
 		LatestMs: x.LatestMs, Tries: int(x.Tries), Urgent: x.Urgent, Code: string(x.lastCode()), Mode: e.checkout.Mode, Account: e.checkout.Account}
-	if x.Order != 0 {
+	if v.Hold = x.Offer; x.Order != 0 {
 		o := s.orders.At(x.Order)
 		v.Hold = s.holds.At(o.Hold).ID
 		v.Order, v.Contact = v.Hold.Order(), s.totalsOf(o).Contact
@@ -339,7 +339,7 @@ func (s *state) countProblems(e *event, n *sales.Problems) {
 		}
 	}
 	for _, x := range s.effects.All() {
-		atBank := x.Kind == holdfast.EffectRefund && x.LatestMs != 0 // its tries are polls
+		atBank := x.isAtBank() // its tries are polls
 		switch stuck := x.State == holdfast.EffectDeadLettered || x.Tries >= triesStuck && !atBank; {
 		case x.Event != e.index || !stuck:
 		case x.Kind == holdfast.EffectRefund:
@@ -370,3 +370,105 @@ func (c *StateView) Persons() func(holdfast.HoldID) []byte {
 		return c.state.readChunks(p.First, int(p.Bytes), nil)
 	}
 }
+
+// FailedRefundView is a dead-lettered refund of an order.
+type FailedRefundView struct {
+	Effect      holdfast.EffectID
+	AmountMinor int64
+	Code        string // error code of the last try
+}
+
+// failedRefundsOf returns the failed refunds of a payment. While a dispute is open there are none: refunds wait.
+func (s *state) failedRefundsOf(payment uint32) (views []FailedRefundView) {
+	p := s.payments.At(payment)
+	left := p.FailedRefunds
+	if left == 0 || p.Dispute == holdfast.DisputeOpened {
+		return nil
+	}
+	add := func(x *effectRecord) {
+		if x.Payment == payment && x.Kind == holdfast.EffectRefund && x.State == holdfast.EffectDeadLettered {
+			views, left = append(views, FailedRefundView{Effect: x.ID, AmountMinor: x.Amount, Code: string(x.lastCode())}), left-x.Amount
+		}
+	}
+	if p.Effect != 0 {
+		add(s.effects.At(p.Effect))
+	}
+	for slot, x := range s.effects.All() { // only if an earlier refund failed, too
+		if left == 0 {
+			break
+		}
+		if slot != p.Effect {
+			add(x)
+		}
+	}
+	return views
+}
+
+// ManualRefundView is money of an order that the organizer returned by other means.
+type ManualRefundView struct {
+	AtMs        int64 // wall clock
+	AmountMinor int64
+	Author      string // who recorded it; empty in a cluster without certificates
+	Reference   string
+}
+
+// manualRefundsOf returns the manual refunds of a payment, oldest first.
+func (s *state) manualRefundsOf(payment uint32) (views []ManualRefundView) {
+	if s.payments.At(payment).ManuallyRefunded == 0 {
+		return nil
+	}
+	for _, r := range s.manualRefunds {
+		if r.Payment == payment {
+			views = append(views, ManualRefundView{AtMs: r.AtMs, AmountMinor: r.AmountMinor, Author: r.Author, Reference: r.Reference})
+		}
+	}
+	return views
+}
+
+// Progress counts the work that is left for an event's orders. It visits all orders and effects of the shard.
+func (c *StateView) Progress(id holdfast.EventID) (p holdfast.Progress) {
+	s := &c.state
+	for slot, o := range s.orders.All() {
+		e := s.events[s.holds.At(o.Hold).Event]
+		if e.id != id {
+			continue
+		}
+		p.Orders++
+		if slot >= e.announcement.next && slot < e.announcement.end {
+			p.Waiting++
+		}
+		if o.Payment == 0 {
+			if o.Kind == command.SoldByInvoice || o.Kind == command.SoldByPayment && !e.checkout.Enabled() {
+				p.Outside++
+			}
+			continue
+		}
+		payment := s.payments.At(o.Payment)
+		p.RefundedMinor += payment.Refunded
+		switch {
+		case payment.Owed > 0 && payment.Dispute == holdfast.DisputeOpened:
+			p.Disputed++
+		case payment.FailedRefunds > 0:
+			p.RefundsFailed++
+		case payment.Owed > 0 && payment.Effect != 0 && s.effects.At(payment.Effect).isAtBank():
+			p.RefundsAtBank++
+		case payment.Owed > 0:
+			p.RefundsPending++
+		case o.State == holdfast.OrderRefunded:
+			p.Refunded++
+		}
+	}
+	for _, x := range s.effects.All() {
+		switch {
+		case s.events[x.Event].id != id || x.Kind != holdfast.EffectReceipt:
+		case x.State == holdfast.EffectDeadLettered:
+			p.MailsFailed++
+		default:
+			p.MailsPending++
+		}
+	}
+	return p
+}
+
+// isAtBank reports whether the provider has accepted a refund that the bank has not completed.
+func (x *effectRecord) isAtBank() bool { return x.Kind == holdfast.EffectRefund && x.LatestMs != 0 }

@@ -63,23 +63,132 @@ func (e *event) saleRefusal() holdfast.Outcome {
 }
 
 // endPhaseQueue deletes the queue of a phase that has ended, with its entries, sessions and waitlist, so that the next
-// phase can have another one. Holds stay until their deadline.
+// phase can have another one. Holds stay until their deadline, and waitlist entries with an address keep their rank.
 func (m *Machine) endPhaseQueue(e *event) {
+	m.dropWaitlistEntries(e, false)
+	for i, slot := range e.waitlist { // positions mean nothing in the next queue
+		r := m.state.waitlist.Edit(slot)
+		r.Position, r.Arrival = 0, uint32(i)
+	}
 	for slot, b := range m.state.buyers.All() {
 		if b.Event != e.index || b.EntryState == notInQueue {
 			continue
 		}
-		if b.Waitlist != 0 {
-			m.state.waitlist.Remove(b.Waitlist)
-		}
 		if m.idleSessions.Has(slot) {
 			m.idleSessions.Remove(slot)
 		}
-		*m.state.buyers.Edit(slot) = buyerRecord{ID: b.ID, Event: b.Event, CoolDownUntil: b.CoolDownUntil, Units: b.Units, NewestHold: b.NewestHold}
+		*m.state.buyers.Edit(slot) = buyerRecord{ID: b.ID, Event: b.Event, CoolDownUntil: b.CoolDownUntil, Units: b.Units, NewestHold: b.NewestHold,
+			Waitlist: b.Waitlist}
 	}
-	other := func(x *event) bool { return x == e }
-	m.changedQueues, m.offersDue = slices.DeleteFunc(m.changedQueues, other), slices.DeleteFunc(m.offersDue, other)
+	m.changedQueues = slices.DeleteFunc(m.changedQueues, func(x *event) bool { return x == e })
 	e.queue = nil
+}
+
+// An event is cancelled or postponed by a change of its description. The shard then goes through the orders by itself, a
+// few in each log entry, so the work survives every process that started or watches it: see decision 43.
+
+// announcement has the slots of the orders that still have to learn of a cancellation or postponement.
+type announcement struct{ next, end uint32 }
+
+func (a announcement) running() bool { return a.next < a.end }
+
+const (
+	announceOrdersMax = 256    // orders that one log entry changes
+	announceVisitsMax = 16_384 // orders that it reads, including those of other events
+	// announceBacklogMax pauses an announcement while the event has this many due effects. The refunds and mails of the
+	// shard's other events then wait for seconds, not hours.
+	announceBacklogMax = 1024
+)
+
+// announce acts on a new description that cancels or postpones the event.
+func (m *Machine) announce(e *event, old *command.EventSpec) {
+	switch {
+	case old.Stage == command.StageCancelled:
+		return
+	case e.spec.Stage == command.StageCancelled:
+		m.setSaleState(e, holdfast.SaleClosed)
+		for unit := range holdfast.SeatIndex(e.units.Len()) {
+			if s := e.units.State(unit); s == holdfast.Held || s == holdfast.Paying {
+				m.endHold(e.units.Owner(unit), holdfast.HoldReleased) // money that still arrives is refunded
+			}
+		}
+	case e.spec.Postponed == old.Postponed:
+		return
+	}
+	e.announcement = announcement{}
+	if e.hasNews() && e.orders > 0 {
+		e.announcement, m.announcing = announcement{1, uint32(m.state.orders.Slots()) + 1}, true
+	}
+}
+
+// hasNews reports whether the event was cancelled or postponed. Only then does a snapshot have its announcement.
+func (e *event) hasNews() bool {
+	return e.spec.Stage == command.StageCancelled || e.spec.Postponed.FromMs != 0
+}
+
+// canAnnounce reports whether the next log entry would continue the event's announcement. An event without Checkout
+// rules may have no worker, so it does not wait for one.
+func (e *event) canAnnounce() bool {
+	return e.announcement.running() && (e.dueEffects < announceBacklogMax || !e.checkout.Enabled())
+}
+
+// continueAnnouncements informs, and for cancelled events refunds, the next orders.
+func (m *Machine) continueAnnouncements() {
+	if !m.announcing {
+		return
+	}
+	m.announcing = false
+	orders, visits := 0, 0
+	for _, e := range m.state.events {
+		for a := &e.announcement; e.canAnnounce() && orders < announceOrdersMax && visits < announceVisitsMax; a.next++ {
+			if visits++; m.state.orders.Has(a.next) && m.announceTo(e, a.next) {
+				orders++
+			}
+		}
+		m.announcing = m.announcing || e.announcement.running()
+	}
+}
+
+// announceTo handles one order. It returns false if the order has no tickets for the event.
+func (m *Machine) announceTo(e *event, order uint32) bool {
+	o := *m.state.orders.At(order)
+	h := m.state.holds.At(o.Hold)
+	switch {
+	case h.Event != e.index || m.unrefundedUnits(&o) == 0:
+		return false
+	case e.spec.Stage != command.StageCancelled:
+		m.notify(order, holdfast.NotificationPostponed)
+		return true
+	}
+	// The refund of a disputed payment is recorded too. It waits for the bank's decision, and a chargeback replaces it.
+	all, _ := m.selectRefundUnits(e, h, &o, &command.Refund{})
+	m.refundUnits(e, o.Hold, all, holdfast.RefundOrganizer)
+	m.updateRefundedOrder(o.Hold)
+	m.notify(order, holdfast.NotificationEventCancelled)
+	return true
+}
+
+// returnOrder refunds an order whose buyer cannot come on the new date. Money that the provider does not have, such as
+// that of an invoice, is left to the organizer.
+func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
+	e, slot, found := m.findOrder(c.Event, c.Order)
+	if found != holdfast.OK {
+		return found
+	}
+	o := m.state.orders.At(m.state.holds.At(slot).Order)
+	switch {
+	case m.unrefundedUnits(o) == 0:
+		return holdfast.OK
+	case m.state.wallMs >= e.spec.Postponed.RefundUntilMs, o.Payment == 0 && m.state.totalsOf(o).Remaining > 0:
+		return holdfast.ReturnNotAllowed
+	}
+	refund := command.Refund{Header: c.Header, Order: c.Order, Reason: holdfast.RefundOrganizer, ReturnSeats: true}
+	for place, unit := range e.unitsOf(m.state.holds.At(slot), nil) {
+		if m.state.totalsOf(o).RefundedUnits>>place&1 == 0 { // the organizer keeps the others off sale
+			refund.Seats = append(refund.Seats, unit)
+		}
+	}
+	return m.refund(&refund)
 }
 
 // Access codes: see package accesscode. The Hold command that names a code counts its use. When the hold ends, the code can

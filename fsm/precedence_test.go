@@ -354,7 +354,7 @@ func TestPrecedenceOfEveryOutcome(t *testing.T) {
 	reached[holdfast.UpgradePending]++ // the leader decides it: see package node/upgrade
 	reached[holdfast.PicturesFull]++   // see TestPicturesAreLimited
 	for _, o := range order {
-		if reached[o] == 0 && !(o >= holdfast.PaymentsPaused && o <= holdfast.RefundPending) { // TestPaymentRefusalsAreInOrder covers these
+		if reached[o] == 0 && !fsm.IsPaymentRefusal(o) { // TestPaymentRefusalsAreInOrder covers these
 			t.Errorf("no case reaches %s", o.String())
 		}
 	}

@@ -413,13 +413,16 @@ func (d *driver) checkNumbers(t *rapid.T, e *modelEvent, view fsm.EventView) {
 
 func orderOf(h *modelHold) fsm.OrderView {
 	return fsm.OrderView{ID: h.id.Order(), Event: h.event.id, Buyer: h.buyer, Seats: h.units, Prices: h.seatPrices(), Amount: h.amount(),
-		SaleKind: h.sale.SaleKind, Payment: h.sale.Payment, Attempt: h.attempt, SoldAtMs: h.atMs,
+		SaleKind: h.sale.SaleKind, Payment: h.sale.Payment, Attempt: h.attempt, SoldAtMs: h.atMs, EventVersion: h.event.version, Remaining: h.amount().AmountMinor,
 		State: holdfast.OrderPaid, LineItems: []command.LineItem{{Kind: holdfast.LineItemSeats, AmountMinor: h.amount().AmountMinor}}}
 }
 
 func (d *driver) viewOf(e *modelEvent) fsm.EventView {
 	v := fsm.EventView{ID: e.id, Sale: e.sale, Version: e.version, Revision: e.revision, Spec: &e.spec,
 		Total: e.counts(func(holdfast.SeatIndex) bool { return true })}
+	if e.line != nil {
+		v.Waitlist = len(e.line.waiting())
+	}
 	prices := d.model.pricesNow(e)
 	for i := range e.spec.Tiers {
 		for k := range e.kinds() {

@@ -53,10 +53,8 @@ type queueRecord struct {
 	// Computed from the records.
 	counts       [holdfast.QueueEntryStates]uint32 // entries with a record, by state
 	idleSessions uint32                            // number of sessions without a hold
-	waitlist     []uint32                          // slots in state.waitlist, in order
 
-	changed   bool // to be published at the end of the log entry
-	offersDue bool // units are free and the waitlist is not empty
+	changed bool // to be published at the end of the log entry
 }
 
 // queueRules returns the event's queue rules with defaults.
@@ -69,7 +67,6 @@ func (l *queueRecord) freeze(lease *container.Lease) *queueRecord {
 	}
 	c := *l
 	c.headers = l.headers.Freeze(lease)
-	c.waitlist = nil
 	return &c
 }
 

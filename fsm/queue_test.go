@@ -49,9 +49,12 @@ func TestCheckFindsEveryInjectedQueueFault(t *testing.T) {
 		"a session with a hold has an idle timer": {RuleSession, func(m *Machine, l *queueRecord, slots []uint32) { m.idleSessions.Add(slots[1], m.Clock()+1) }},
 		"a waiting visitor has a session":         {RuleSession, func(m *Machine, l *queueRecord, slots []uint32) { m.state.buyers.Edit(slots[2]).SessionEnds = 1 }},
 		"the waitlist is in the wrong order": {RuleWaitlist, func(m *Machine, l *queueRecord, slots []uint32) {
-			l.waitlist[0], l.waitlist[1] = l.waitlist[1], l.waitlist[0]
+			list := m.event(theEvent).waitlist
+			list[0], list[1] = list[1], list[0]
 		}},
-		"a visitor is missing from the waitlist": {RuleWaitlist, func(m *Machine, l *queueRecord, slots []uint32) { l.waitlist = l.waitlist[:1] }},
+		"a visitor is missing from the waitlist": {RuleWaitlist, func(m *Machine, l *queueRecord, slots []uint32) {
+			m.event(theEvent).waitlist = m.event(theEvent).waitlist[:1]
+		}},
 		"two visitors share a waitlist record": {RuleWaitlist, func(m *Machine, l *queueRecord, slots []uint32) {
 			m.state.buyers.Edit(slots[0]).Waitlist = m.state.buyers.At(slots[2]).Waitlist
 		}},

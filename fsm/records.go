@@ -15,7 +15,7 @@ import (
 )
 
 // The table of holds and orders. A hold is in the index by id. Until it is sold it is also in the timing wheel of
-// deadlines and in its buyer's list. Only addHold and unlinkHold change this list.
+// deadlines and in its buyer's list. Only linkHold and unlinkHold change this list.
 
 // findHold returns the slot of a hold or order; 0 if there is none.
 func (m *Machine) findHold(id holdfast.HoldID) uint32 {
@@ -24,20 +24,25 @@ func (m *Machine) findHold(id holdfast.HoldID) uint32 {
 
 // addHold adds a new hold without units.
 func (m *Machine) addHold(h holdRecord) uint32 {
-	buyer := m.state.buyers.Edit(h.Buyer)
-	h.Older = buyer.NewestHold
 	slot := m.state.holds.Add(h)
-	if h.Older != 0 {
+	m.byHold.Add(container.HashID(m.seed, h.ID), slot)
+	m.linkHold(slot)
+	return slot
+}
+
+// linkHold adds a hold to the deadlines and to its buyer's list.
+func (m *Machine) linkHold(slot uint32) {
+	h := m.state.holds.Edit(slot)
+	buyer := m.state.buyers.Edit(h.Buyer)
+	if h.Older = buyer.NewestHold; h.Older != 0 {
 		m.state.holds.Edit(h.Older).Newer = slot
 	}
 	buyer.NewestHold = slot
 	if buyer.EntryState != notInQueue {
-		m.stopIdleTimer(&h)
+		m.stopIdleTimer(h)
 	}
-	m.byHold.Add(container.HashID(m.seed, h.ID), slot)
 	m.deadlines.Add(slot, h.Deadline)
 	m.state.events[h.Event].holds++
-	return slot
 }
 
 // unlinkHold removes a hold from the deadlines and from its buyer's list, because it ends or is sold.
@@ -276,7 +281,7 @@ type state struct {
 	promos       container.Slab[promoRecord] // promotion codes in use
 	codes        accesscode.Table
 	persons      container.Slab[personRecord]
-	// manualRefunds has the refunds by other means, oldest first. Each needs a failed refund, so there are few.
+	// manualRefunds has the refunds by other means, oldest first. Staff enter each of them, so there are few.
 	manualRefunds []manualRefund
 	chunks        container.Slab[chunkRecord] // data of variable length, such as personal data
 	lastEffectID  holdfast.EffectID
@@ -415,6 +420,11 @@ type event struct {
 	activity sales.Activity // for the dashboard; recorded from rules 3 on
 
 	holds, orders uint32 // current numbers; computed
+	dueEffects    int    // computed
+
+	announcement announcement
+	waitlist     []uint32 // slots in state.waitlist, in order; computed. A view may use only its length.
+	offersDue    bool     // units are free and the waitlist is not empty
 }
 
 // priceListsMax limits the price lists of an event; a further price change is an EventConflict. Lists are never

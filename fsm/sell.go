@@ -240,5 +240,6 @@ func (m *Machine) addOrder(e *event, o orderRecord) uint32 {
 	if m.state.buyers.At(buyer).EntryState != notInQueue {
 		m.finishQueueEntry(m.state.holds.At(o.Hold))
 	}
+	m.leaveWaitlistSlot(e, buyer)
 	return slot
 }

@@ -268,7 +268,6 @@ func (m *Machine) finishQueueEntry(h *holdRecord) {
 	if state, _ := m.queueStateOf(h.Buyer); state == holdfast.EntryAdmitted {
 		m.closeSession(e, h.Buyer)
 	}
-	m.leaveWaitlistSlot(e, h.Buyer)
 	m.setQueueState(e, h.Buyer, holdfast.EntryFinished)
 }
 
@@ -397,4 +396,31 @@ func (m *Machine) hasTurns(e *event) bool {
 	}
 	latest := e.queue.history.calls[len(e.queue.history.calls)-1]
 	return latest.calledAt+fromMs(e.queueRules().CallMs) > m.state.clock
+}
+
+// Visitor returns the state of a buyer who has a queue entry with a record, who uses the waitlist, or who has
+// holds in an event without a queue.
+func (m *Machine) Visitor(id holdfast.EventID, buyer holdfast.BuyerID) (VisitorView, bool) {
+	e := m.event(id)
+	if e == nil {
+		return VisitorView{}, false
+	}
+	slot := m.findBuyer(e, buyer)
+	state, queued := m.queueStateOf(slot)
+	if slot == 0 || !queued && e.queue != nil && !m.usesWaitlist(m.state.buyers.At(slot)) {
+		return VisitorView{}, false
+	}
+	b := m.state.buyers.At(slot)
+	v := VisitorView{Buyer: buyer, Number: b.Number, Position: b.Position, Units: b.Units, Waitlist: b.Waitlist != 0,
+		Rank: e.waitlistRank(m, b.Waitlist)}
+	if queued {
+		var until holdfast.Clock
+		if v.State, until = m.effectiveState(e, b, state); v.State == holdfast.EntryAdmitted {
+			v.Session, v.Latest = until, b.SessionEnds
+		}
+	}
+	for hold := b.NewestHold; hold != 0; hold = m.state.holds.At(hold).Older {
+		v.Holds = append(v.Holds, m.state.holds.At(hold).ID)
+	}
+	return v, true
 }

@@ -194,6 +194,11 @@ func (e *event) write(f *frame.Writer) {
 		}
 	}
 	e.units.Write(f)
+	if e.hasNews() {
+		f.Record()
+		f.U32(e.announcement.next)
+		f.U32(e.announcement.end)
+	}
 }
 
 func writeSlab[T any](f *frame.Writer, part uint8, s *container.Slab[T], write func(*T, *frame.Writer)) {
@@ -365,6 +370,9 @@ func readEvent(f *frame.Reader) *event {
 		f.Fail("event %d is %s with price list %d of %d", e.id, e.sale, e.currentPrices, len(e.prices))
 	}
 	e.units.Read(f, &spec)
+	if e.hasNews() {
+		e.announcement = announcement{f.U32(), f.U32()}
+	}
 	return e
 }
 

@@ -141,6 +141,9 @@ func (x *effectRecord) write(f *frame.Writer) {
 	f.Bool(x.Urgent)
 	f.U8(x.CodeBytes)
 	f.Bytes(x.lastCode())
+	if x.Reason == holdfast.NotificationOffered {
+		f.Bytes(x.Offer[:])
+	}
 }
 
 func (x *effectRecord) read(f *frame.Reader) {
@@ -152,6 +155,9 @@ func (x *effectRecord) read(f *frame.Reader) {
 		x.CodeBytes = 0
 	}
 	readRaw(f, x.Code[:x.CodeBytes])
+	if x.Reason == holdfast.NotificationOffered {
+		x.Offer = f.ID()
+	}
 }
 
 func (p *promoRecord) write(f *frame.Writer) {
@@ -263,7 +269,7 @@ func (s *state) validatePayments() error {
 	}
 	for slot, x := range s.effects.All() {
 		if int(x.Event) >= len(s.events) || x.Payment != 0 && !s.payments.Has(x.Payment) || x.Order != 0 && !s.orders.Has(x.Order) ||
-			x.Payment == 0 && x.Order == 0 || x.State < holdfast.EffectPending || x.State > holdfast.EffectDeadLettered ||
+			x.Payment == 0 && x.Order == 0 && x.Offer.IsZero() || x.State < holdfast.EffectPending || x.State > holdfast.EffectDeadLettered ||
 			x.Kind < holdfast.EffectSyncPayment || x.Kind > holdfast.EffectNotify || (x.Kind <= holdfast.EffectRefund) != (x.Payment != 0) || x.NotBefore > math.MaxUint64/2 {
 			return fmt.Errorf("invalid effect in slot %d: %+v", slot, *x)
 		}
@@ -317,4 +323,21 @@ func (s *state) haveUnits(p *paymentRecord) bool {
 		}
 	}
 	return true
+}
+
+func (r *manualRefund) write(f *frame.Writer) {
+	f.Record()
+	f.U32(r.Payment)
+	f.U64(uint64(r.AtMs))
+	f.U64(uint64(r.AmountMinor))
+	f.U8(uint8(len(r.Author)))
+	f.U8(uint8(len(r.Reference)))
+	f.Long([]byte(r.Author))
+	f.Long([]byte(r.Reference))
+}
+
+func (r *manualRefund) read(f *frame.Reader) {
+	r.Payment, r.AtMs, r.AmountMinor = f.U32(), int64(f.U64()), int64(f.U64())
+	author, reference := int(f.U8()), int(f.U8())
+	r.Author, r.Reference = string(f.Long(author)), string(f.Long(reference))
 }

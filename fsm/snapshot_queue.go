@@ -35,8 +35,8 @@ func (m *Machine) purgeQueueEntry(b *buyerRecord) bool {
 func (m *Machine) rebuildQueueIndexes() {
 	m.idleSessions = container.NewWheel(m.state.clock)
 	for _, e := range m.state.events {
-		if e.queue != nil {
-			e.queue.counts, e.queue.idleSessions, e.queue.waitlist = [holdfast.QueueEntryStates]uint32{}, 0, nil
+		if e.waitlist = nil; e.queue != nil {
+			e.queue.counts, e.queue.idleSessions = [holdfast.QueueEntryStates]uint32{}, 0
 		}
 	}
 	for slot, b := range m.state.buyers.All() {
@@ -51,13 +51,11 @@ func (m *Machine) rebuildQueueIndexes() {
 		}
 	}
 	for slot, r := range m.state.waitlist.All() {
-		l := m.state.events[r.Event].queue
-		l.waitlist = append(l.waitlist, slot)
+		e := m.state.events[r.Event]
+		e.waitlist = append(e.waitlist, slot)
 	}
 	for _, e := range m.state.events {
-		if e.queue != nil {
-			slices.SortFunc(e.queue.waitlist, m.compareWaitlist)
-		}
+		slices.SortFunc(e.waitlist, m.compareWaitlist)
 	}
 	m.planWake()
 }
@@ -138,8 +136,16 @@ func (r *waitlistEntry) write(f *frame.Writer) {
 	f.U16(r.Event)
 	f.U16(uint16(r.Section))
 	f.U8(uint8(r.Tier))
-	f.U8(r.Count)
+	if r.Offer.IsZero() {
+		f.U8(r.Count)
+		return
+	}
+	f.U8(r.Count | offerFollows)
+	f.Bytes(r.Offer[:])
 }
+
+// offerFollows is a bit in the stored count of a waitlist entry.
+const offerFollows = 0x80
 
 // readQueues reads what writeQueues wrote.
 func (s *state) readQueues(f *frame.Reader) {
@@ -158,6 +164,14 @@ func (s *state) readQueues(f *frame.Reader) {
 		s.events[place].queue = l
 	}
 	s.waitlist.Read(f, (*waitlistEntry).read)
+	if f.Failed() {
+		return
+	}
+	for slot, r := range s.waitlist.All() {
+		if s.buyers.Has(r.Buyer) && s.buyers.At(r.Buyer).EntryState == notInQueue { // stored without this field
+			s.buyers.Edit(r.Buyer).Waitlist = slot
+		}
+	}
 }
 
 func (l *queueRecord) read(f *frame.Reader, event holdfast.EventID) {
@@ -240,7 +254,11 @@ func (r *waitlistEntry) read(f *frame.Reader) {
 	r.Event = f.U16()
 	r.Section = holdfast.SectionIndex(f.U16())
 	r.Tier = holdfast.TierIndex(f.U8())
-	r.Count = f.U8()
+	if r.Count = f.U8(); r.Count&offerFollows != 0 {
+		if r.Count, r.Offer = r.Count&^offerFollows, f.ID(); !r.Offer.IsMailedOffer() {
+			f.Fail("%s is not the id of an offer", r.Offer)
+		}
+	}
 }
 
 // validateQueues checks the references between records, as validate does.
@@ -249,8 +267,8 @@ func (s *state) validateQueues() error {
 		state, ok := b.queueState()
 		l := s.events[b.Event].queue
 		switch {
-		case !ok && b.Waitlist == 0:
-		case l == nil || !ok || state >= holdfast.EntryPurged || uint32(b.Number) >= l.joined:
+		case !ok:
+		case l == nil || state >= holdfast.EntryPurged || uint32(b.Number) >= l.joined:
 			return fmt.Errorf("the buyer in slot %d has the invalid queue entry %d in state %d of event %d", slot, b.Number, b.EntryState, b.Event)
 		case state == holdfast.EntryAdmitted && b.NewestHold == 0 && b.sessionDeadline() <= s.clock:
 			return fmt.Errorf("the session of the buyer in slot %d has expired", slot)
@@ -259,7 +277,8 @@ func (s *state) validateQueues() error {
 		}
 	}
 	for slot, r := range s.waitlist.All() {
-		if int(r.Event) >= len(s.events) || s.events[r.Event].queue == nil || !s.buyers.Has(r.Buyer) || s.buyers.At(r.Buyer).Waitlist != slot ||
+		if int(r.Event) >= len(s.events) || s.events[r.Event].queue == nil && r.Offer.IsZero() ||
+			!s.buyers.Has(r.Buyer) || s.buyers.At(r.Buyer).Waitlist != slot ||
 			s.buyers.At(r.Buyer).Event != r.Event || r.Count == 0 {
 			return fmt.Errorf("invalid waitlist entry in slot %d: %+v", slot, *r)
 		}

@@ -42,6 +42,7 @@ type EventView struct {
 	Prices      []int64          // for new holds, as in command.EventSpec.PriceList
 	Holds       int              // holds that are not sold
 	Orders      int
+	Waitlist    int // number of entries
 }
 
 // HoldView is the current state of a hold or order.
@@ -82,6 +83,7 @@ type OrderView struct {
 	Remaining     int64          // the part of Amount that is neither refunded nor charged back
 	FailedRefunds []FailedRefundView
 	ManualRefunds []ManualRefundView
+	EventVersion  uint32 // of the event's description
 }
 
 // Valid reports whether the order's tickets give admission.
@@ -115,7 +117,7 @@ func (m *Machine) HashRequested() bool { return m.output.hashRequested }
 // Otherwise the clock may stand still, also while a sale is open.
 func (m *Machine) HasTimers() bool {
 	return m.deadlines.Len() > 0 || m.idleSessions.Len() > 0 || m.delayedEffects.Len() > 0 || m.state.outcomes.Len() > 0 ||
-		m.coolDownsUntil > m.state.clock || slices.ContainsFunc(m.state.events, func(e *event) bool { return m.hasTurns(e) })
+		m.coolDownsUntil > m.state.clock || slices.ContainsFunc(m.state.events, func(e *event) bool { return m.hasTurns(e) || e.canAnnounce() })
 }
 
 // Stats returns the numbers of the machine's records.
@@ -184,6 +186,7 @@ func (s *state) order(slot uint32) OrderView {
 		ID: h.ID.Order(), Event: e.id, Buyer: s.buyers.At(h.Buyer).ID, Seats: e.unitsOf(h, nil), Prices: e.seatPrices(h),
 		Amount: e.money(b.Quote.TotalMinor), SaleKind: o.Kind, Payment: string(o.ref()), Attempt: h.Attempt, SoldAtMs: o.SoldAtMs,
 		State: o.State, LineItems: b.Quote.LineItems(), Promo: b.Promo, Contact: b.Contact, Deadline: h.Deadline, Remaining: b.Remaining,
+		EventVersion: e.version,
 	}
 	for place, unit := range v.Seats {
 		if b.RefundedUnits>>place&1 != 0 {
@@ -352,6 +355,7 @@ type VisitorView struct {
 	Holds    []holdfast.HoldID // holds that are not sold, the newest first
 	Units    uint32            // held, in payment and sold
 	Waitlist bool
+	Rank     uint32 // entries before it on the waitlist
 }
 
 // Queue returns an event's queue. Its state is QueueClosed until it opens. ok is false if the event has no queue.
@@ -382,7 +386,7 @@ func (e *event) queueView(clock holdfast.Clock) QueueView {
 	v.Sessions, v.Browsing, v.Called = l.counts[holdfast.EntryAdmitted], l.idleSessions, l.expectedArrivals(clock, rules.CallMs)
 	v.Counts = l.countEntries(v.Called)
 	v.Ceiling, v.Rate = l.activeLimits(&rules)
-	v.Waitlist = uint32(len(l.waitlist))
+	v.Waitlist = uint32(len(e.waitlist))
 	p := &l.history
 	v.Totals, v.CalledRecently = p.totals, l.recentlyCalled(clock, rules.CallMs)
 	v.Target, v.BusyPermille, v.ProviderPerMinute = p.target, p.busyPermille, p.providerPerMinute
@@ -424,38 +428,13 @@ func (m *Machine) QueueEntry(id holdfast.EventID, number holdfast.QueueNumber, k
 		v.Number, v.Position, v.MissedTurns = b.Number, b.Position, b.MissedTurns
 		v.State, v.Until = m.effectiveState(e, b, state)
 		v.Waitlist = b.Waitlist != 0
-		v.Rank = l.waitlistRank(m, b.Waitlist)
+		v.Rank = e.waitlistRank(m, b.Waitlist)
 	} else if v.Drawn {
 		v.Position = l.drawnPosition(number, key)
 		v.State, v.Until = l.turnState(v.Position, m.state.clock, e.queueRules().CallMs)
 	}
 	if v.Drawn && v.Position > v.CalledUpTo {
 		v.Ahead = uint32(v.Position - v.CalledUpTo)
-	}
-	return v, true
-}
-
-// Visitor returns the state of a buyer who has a queue entry with a record, or holds in an event without a queue.
-func (m *Machine) Visitor(id holdfast.EventID, buyer holdfast.BuyerID) (VisitorView, bool) {
-	e := m.event(id)
-	if e == nil {
-		return VisitorView{}, false
-	}
-	slot := m.findBuyer(e, buyer)
-	state, queued := m.queueStateOf(slot)
-	if slot == 0 || !queued && e.queue != nil {
-		return VisitorView{}, false
-	}
-	b := m.state.buyers.At(slot)
-	v := VisitorView{Buyer: buyer, Number: b.Number, Position: b.Position, Units: b.Units, Waitlist: b.Waitlist != 0}
-	if queued {
-		var until holdfast.Clock
-		if v.State, until = m.effectiveState(e, b, state); v.State == holdfast.EntryAdmitted {
-			v.Session, v.Latest = until, b.SessionEnds
-		}
-	}
-	for hold := b.NewestHold; hold != 0; hold = m.state.holds.At(hold).Older {
-		v.Holds = append(v.Holds, m.state.holds.At(hold).ID)
 	}
 	return v, true
 }

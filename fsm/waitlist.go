@@ -13,7 +13,7 @@ import (
 // Returned units go to the waitlist before anyone else can take them: within the same log entry they are held for the
 // first entry that they match. Such an offer is a normal hold with its own deadline; if it expires or is released, the
 // next entry gets the units. The waitlist is ordered by queue position, so speed gives no advantage. It can be joined
-// only while no matching units are free.
+// only while no matching units are free. Buyers without a queue entry join at its end, and get their offer by mail.
 
 // waitlistEntry is one entry of an event's waitlist.
 type waitlistEntry struct {
@@ -25,6 +25,7 @@ type waitlistEntry struct {
 	Tier     holdfast.TierIndex
 	Count    uint8
 	_        [2]uint8
+	Offer    holdfast.HoldID // id of the future hold, under which the address is stored; zero: no mail
 }
 
 // selection returns the units that the entry waits for: adjacent seats, or places of a general-admission section.
@@ -37,15 +38,12 @@ func (r *waitlistEntry) selection(e *event) command.SeatSelection {
 
 // joinWaitlist adds or changes an entry of the waitlist.
 func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
+	if !c.Offer.IsZero() && (m.findPerson(c.Offer) != 0 || m.findHold(c.Offer) != 0 || m.findAttempt(c.Offer, 1) != 0) {
+		return holdfast.CommandReused
+	}
 	e := m.event(c.Event)
-	if e != nil && e.sale != holdfast.SaleOpen {
-		return e.saleRefusal()
-	}
-	if o := queueRefusal(e); o != holdfast.OK {
+	if o := e.waitlistRefusal(c); o != holdfast.OK {
 		return o
-	}
-	if !e.validProof(&c.Proof) {
-		return holdfast.QueueProofInvalid
 	}
 	slot := m.findBuyer(e, c.Key.Buyer())
 	if state, known := m.queueStateOf(slot); known && isFinal(state) {
@@ -54,7 +52,7 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	if e.audience != command.ForEveryone { // an offer needs no code, so it could reach other buyers
 		return holdfast.CodeRequired
 	}
-	entry := waitlistEntry{Event: e.index, Section: c.Section, Tier: c.Tier, Count: c.Count}
+	entry := waitlistEntry{Event: e.index, Section: c.Section, Tier: c.Tier, Count: c.Count, Offer: c.Offer}
 	selections := []command.SeatSelection{entry.selection(e)}
 	if !e.validSelections(holdfast.Public, selections) {
 		return holdfast.SelectionInvalid
@@ -73,23 +71,76 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 		return holdfast.BuyerOverLimit
 	case m.picker.Pick(&e.units, &seating.Request{Selections: selections, NoOrphans: e.rules.NoOrphans}) == holdfast.OK:
 		return holdfast.WaitlistNotNeeded
-	case b.Waitlist == 0 && len(e.queue.waitlist) == holdfast.WaitlistMax:
+	case b.Waitlist == 0 && len(e.waitlist) == holdfast.WaitlistMax:
 		return holdfast.WaitlistFull
 	}
 
-	slot = m.ensureQueueEntry(e, &c.Proof)
-	if b.Waitlist != 0 {
-		r := m.state.waitlist.Edit(b.Waitlist)
-		r.Section, r.Tier, r.Count = c.Section, c.Tier, c.Count
+	switch {
+	case !c.WithoutEntry:
+		slot = m.ensureQueueEntry(e, &c.Proof)
+	case slot == 0:
+		slot = m.addBuyer(e, c.Key.Buyer())
+	}
+	entry.Buyer = slot
+	m.putWaitlistEntry(e, entry)
+	if !c.Offer.IsZero() {
+		m.setPerson(c.Offer, c.Person)
+	}
+	return holdfast.OK
+}
+
+// waitlistRefusal decides whether the sale and the queue allow joining. e may be nil. While visitors wait in a queue
+// for seats that are not sold, a buyer needs a queue entry too: the waitlist is no way around the queue's challenge.
+func (e *event) waitlistRefusal(c *command.JoinWaitlist) holdfast.Outcome {
+	switch {
+	case e != nil && e.sale != holdfast.SaleOpen:
+		return e.saleRefusal()
+	case e != nil && c.WithoutEntry && !e.needsSession:
 		return holdfast.OK
 	}
-	entry.Buyer, entry.Position, entry.Arrival = slot, m.state.buyers.At(slot).Position, e.queue.waitlistArrivals
-	e.queue.waitlistArrivals++
-	at := m.state.waitlist.Add(entry)
-	m.state.buyers.Edit(slot).Waitlist = at
-	e.queue.insertWaitlistEntry(m, at)
-	m.markQueueChanged(e)
+	if o := queueRefusal(e); o != holdfast.OK {
+		return o
+	}
+	units := e.units.ByAllocation()[holdfast.Public]
+	unsold := units[holdfast.Free] + units[holdfast.Held] + units[holdfast.Paying]
+	switch {
+	case !c.WithoutEntry && !e.validProof(&c.Proof):
+		return holdfast.QueueProofInvalid
+	case c.WithoutEntry && unsold > 0 && e.queue.state != holdfast.QueueOver && e.queue.calledUpTo < e.queue.tail:
+		return holdfast.SessionRequired
+	}
 	return holdfast.OK
+}
+
+// putWaitlistEntry adds an entry, or changes the one of its buyer, which keeps its rank.
+func (m *Machine) putWaitlistEntry(e *event, entry waitlistEntry) {
+	b := m.state.buyers.At(entry.Buyer)
+	if len(e.waitlist) > 0 {
+		entry.Arrival = m.state.waitlist.At(e.waitlist[len(e.waitlist)-1]).Arrival + 1
+	}
+	switch {
+	case b.Waitlist != 0:
+		r := m.state.waitlist.Edit(b.Waitlist)
+		r.Section, r.Tier, r.Count = entry.Section, entry.Tier, entry.Count
+		if !entry.Offer.IsZero() {
+			m.deletePerson(r.Offer)
+			r.Offer = entry.Offer
+		}
+		return
+	case e.queue != nil:
+		if e.queue.waitlistArrivals == 0 {
+			e.queue.waitlistArrivals = entry.Arrival // behind the entries from before this queue
+		}
+		entry.Position, entry.Arrival = b.Position, e.queue.waitlistArrivals
+		if b.EntryState == notInQueue {
+			entry.Position = e.queue.tail
+		}
+		e.queue.waitlistArrivals++
+	}
+	at := m.state.waitlist.Add(entry)
+	m.state.buyers.Edit(entry.Buyer).Waitlist = at
+	e.insertWaitlistEntry(m, at)
+	m.markQueueChanged(e)
 }
 
 func (m *Machine) fillJoinWaitlistResult(c *command.JoinWaitlist, o holdfast.Outcome) {
@@ -97,7 +148,7 @@ func (m *Machine) fillJoinWaitlistResult(c *command.JoinWaitlist, o holdfast.Out
 	case holdfast.EventUnknown, holdfast.QueueNotOpen, holdfast.QueueProofInvalid:
 		return
 	}
-	if e := m.event(c.Event); e.validProof(&c.Proof) {
+	if e := m.event(c.Event); e != nil && e.validProof(&c.Proof) {
 		m.fillBuyer(e, c.Key.Buyer(), o)
 		m.fillQueueEntry(e, &c.Proof)
 	}
@@ -109,7 +160,7 @@ func (m *Machine) leaveWaitlist(c *command.LeaveWaitlist) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
-	case e.queue == nil:
+	case e.queue == nil && len(e.waitlist) == 0:
 		return holdfast.QueueNotOpen
 	}
 
@@ -125,16 +176,44 @@ func (m *Machine) leaveWaitlistSlot(e *event, buyer uint32) {
 	if slot == 0 {
 		return
 	}
-	at, _ := e.queue.findWaitlistEntry(m, slot)
-	e.queue.waitlist = slices.Delete(e.queue.waitlist, at, at+1)
-	m.state.buyers.Edit(buyer).Waitlist = 0
-	m.state.waitlist.Remove(slot)
+	at, _ := e.findWaitlistEntry(m, slot)
+	e.waitlist = slices.Delete(e.waitlist, at, at+1)
+	m.deleteWaitlistRecord(buyer)
 	m.markQueueChanged(e)
 }
 
+// dropWaitlistEntries removes the entries with an address, or those without one.
+func (m *Machine) dropWaitlistEntries(e *event, mailed bool) {
+	var buyers []uint32
+	e.waitlist = slices.DeleteFunc(e.waitlist, func(slot uint32) bool {
+		r := m.state.waitlist.At(slot)
+		if r.Offer.IsZero() == mailed {
+			return false
+		}
+		buyers = append(buyers, r.Buyer)
+		return true
+	})
+	slices.Sort(buyers) // the order of free slots is part of the state, and old logs freed them in this order
+	for _, buyer := range buyers {
+		m.deleteWaitlistRecord(buyer)
+	}
+}
+
+func (m *Machine) deleteWaitlistRecord(buyer uint32) {
+	b := m.state.buyers.Edit(buyer)
+	m.deleteUnneededPerson(m.state.waitlist.At(b.Waitlist).Offer)
+	m.state.waitlist.Remove(b.Waitlist)
+	b.Waitlist = 0
+}
+
+// usesWaitlist reports whether a buyer is on the waitlist or has a mailed offer.
+func (m *Machine) usesWaitlist(b *buyerRecord) bool {
+	return b.Waitlist != 0 || b.NewestHold != 0 && m.state.holds.At(b.NewestHold).ID.IsMailedOffer()
+}
+
 // findWaitlistEntry returns the index of an entry in the waitlist.
-func (l *queueRecord) findWaitlistEntry(m *Machine, slot uint32) (int, bool) {
-	return slices.BinarySearchFunc(l.waitlist, slot, m.compareWaitlist)
+func (e *event) findWaitlistEntry(m *Machine, slot uint32) (int, bool) {
+	return slices.BinarySearchFunc(e.waitlist, slot, m.compareWaitlist)
 }
 
 // compareWaitlist orders the entries of one event.
@@ -144,33 +223,33 @@ func (m *Machine) compareWaitlist(x, y uint32) int {
 }
 
 // insertWaitlistEntry inserts an entry in order.
-func (l *queueRecord) insertWaitlistEntry(m *Machine, slot uint32) {
-	at, _ := l.findWaitlistEntry(m, slot)
-	l.waitlist = slices.Insert(l.waitlist, at, slot)
+func (e *event) insertWaitlistEntry(m *Machine, slot uint32) {
+	at, _ := e.findWaitlistEntry(m, slot)
+	e.waitlist = slices.Insert(e.waitlist, at, slot)
 }
 
 // waitlistRank returns the number of entries before this one; 0 for slot 0.
-func (l *queueRecord) waitlistRank(m *Machine, slot uint32) uint32 {
+func (e *event) waitlistRank(m *Machine, slot uint32) uint32 {
 	if slot == 0 {
 		return 0
 	}
-	at, _ := l.findWaitlistEntry(m, slot)
+	at, _ := e.findWaitlistEntry(m, slot)
 	return uint32(at)
 }
 
 // markOffersDue marks an event for new offers, because units may be free.
 func (m *Machine) markOffersDue(e *event) {
-	if e.queue == nil || len(e.queue.waitlist) == 0 || e.queue.offersDue {
+	if len(e.waitlist) == 0 || e.offersDue {
 		return
 	}
-	e.queue.offersDue = true
+	e.offersDue = true
 	m.offersDue = append(m.offersDue, e)
 }
 
 // offerWaitlist offers the free units of all marked events.
 func (m *Machine) offerWaitlist() {
 	for _, e := range m.offersDue {
-		e.queue.offersDue = false
+		e.offersDue = false
 		m.offerUnits(e)
 	}
 	m.offersDue = m.offersDue[:0]
@@ -195,8 +274,8 @@ func (m *Machine) offerUnits(e *event) {
 		return
 	}
 	m.unmet = m.unmet[:0]
-	for i := 0; i < len(e.queue.waitlist) && len(m.unmet) < unmetSelectionsMax && e.units.ByAllocation()[holdfast.Public][holdfast.Free] > 0; {
-		slot := e.queue.waitlist[i]
+	for i := 0; i < len(e.waitlist) && len(m.unmet) < unmetSelectionsMax && e.units.ByAllocation()[holdfast.Public][holdfast.Free] > 0; {
+		slot := e.waitlist[i]
 		r := *m.state.waitlist.At(slot)
 		b := m.state.buyers.At(r.Buyer)
 		skip := slices.ContainsFunc(m.unmet, func(t unmetSelection) bool {
@@ -211,25 +290,92 @@ func (m *Machine) offerUnits(e *event) {
 			i++
 			continue
 		}
+		m.makeOffer(e, r.Buyer, r.Offer)
 		m.leaveWaitlistSlot(e, r.Buyer)
-		m.makeOffer(e, r.Buyer)
 	}
 }
 
-// makeOffer holds the picked units for a buyer.
-func (m *Machine) makeOffer(e *event, buyer uint32) {
+// makeOffer holds the picked units for a buyer. id is zero unless the offer is mailed.
+func (m *Machine) makeOffer(e *event, buyer uint32, id holdfast.HoldID) {
 	count, prices := uint32(len(m.picker.Units)), m.pricesNow(e)
-	e.queue.offers++
+	lastsMs := e.queueRules().OfferMs
+	if id.IsZero() {
+		id = m.nextOfferID(e)
+	} else {
+		lastsMs = e.mailedOfferMs(m.state.wallMs)
+		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationOffered, Offer: id, Event: e.index,
+			Urgent: true, State: holdfast.EffectPending})
+	}
 	slot := m.addHold(holdRecord{
-		ID: offerID(e.id, e.queue.offers), Deadline: m.state.clock + fromMs(e.queueRules().OfferMs), Amount: e.price(prices, m.picker.Units),
+		ID: id, Deadline: m.state.clock + fromMs(lastsMs), Amount: e.price(prices, m.picker.Units),
 		Buyer: buyer, Event: e.index, Prices: prices, Count: uint8(count), State: holdfast.HoldOpen,
 	})
 	m.assignUnits(e, slot, m.picker.Units)
 	m.state.buyers.Edit(buyer).Units += count
-	if state, _ := m.queueStateOf(buyer); state != holdfast.EntryAdmitted {
+	if state, queued := m.queueStateOf(buyer); queued && state != holdfast.EntryAdmitted {
 		m.setQueueState(e, buyer, holdfast.EntryOffered)
 	}
 	m.markQueueChanged(e)
+}
+
+// mailedOfferMs returns how long a mailed offer lasts. Shortly before the show it is half of the time that is left, so
+// that the next buyer gets a chance too.
+func (e *event) mailedOfferMs(wallMs int64) uint32 {
+	ms := int64(cmp.Or(e.spec.WaitlistOfferMs, command.WaitlistOfferMsDefault))
+	if starts := e.spec.Details.Starts; starts.IsSet() {
+		ms = min(ms, max((starts.UnixMs-wallMs)/2, command.OfferMsDefault))
+	}
+	return uint32(ms)
+}
+
+// claimOffer makes another buyer the owner of a mailed offer, within that buyer's limits. After the first attempt to
+// pay the owner is fixed, so that the link cannot take away what another person has paid for.
+func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
+	e := m.event(c.Event)
+	if e == nil {
+		return holdfast.EventUnknown
+	}
+	slot, o := m.findEventHold(e, c.Hold)
+	if o != holdfast.OK {
+		return o
+	}
+	h, buyer := *m.state.holds.At(slot), m.findBuyer(e, c.Buyer)
+	switch {
+	case !h.ID.IsMailedOffer():
+		return holdfast.HoldNotYours
+	case h.State == holdfast.HoldSold:
+		return holdfast.HoldAlreadySold
+	case h.Buyer == buyer:
+		return holdfast.OK
+	case h.Attempt != 0:
+		return holdfast.HoldInPayment
+	}
+	count := e.tickets(&h)
+	if o := m.checkBuyer(e, buyer, count); o != holdfast.OK {
+		return o
+	}
+
+	if buyer == 0 {
+		buyer = m.addBuyer(e, c.Buyer)
+	}
+	m.unlinkHold(slot)
+	m.state.buyers.Edit(h.Buyer).Units -= count
+	if m.state.buyers.At(h.Buyer).EntryState != notInQueue {
+		m.updateEntryAfterHold(&h, holdfast.HoldReleased)
+	}
+	m.state.holds.Edit(slot).Buyer = buyer
+	m.state.buyers.Edit(buyer).Units += count
+	m.linkHold(slot)
+	return holdfast.OK
+}
+
+// nextOfferID returns the id of an offer that is not mailed. The queue of each phase counts its offers from 1.
+func (m *Machine) nextOfferID(e *event) holdfast.HoldID {
+	e.queue.offers++
+	if m.rules < 3 {
+		return offerID(e.id, e.queue.offers)
+	}
+	return offerID(e.id, uint64(e.phase)<<40|e.queue.offers)
 }
 
 // offerID returns the id of an offer's hold. It begins with an expiry time that no command id can have, so the two
@@ -242,6 +388,6 @@ func offerID(event holdfast.EventID, number uint64) (id holdfast.HoldID) {
 }
 
 // isOffer reports whether a hold is an offer.
-func isOffer(id holdfast.HoldID) bool { return [6]byte(id[:6]) == offerPrefix }
+func isOffer(id holdfast.HoldID) bool { return [6]byte(id[:6]) == offerPrefix || id.IsMailedOffer() }
 
 var offerPrefix = [6]byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF}

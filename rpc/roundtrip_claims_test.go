@@ -124,7 +124,7 @@ func testPayments(t *testing.T, w *wire) {
 	}
 	claims(t, w, (*client.Client).Refund, func(q client.RefundRequest) command.Command {
 		return &command.Refund{Header: head(q.CommandID, q.Event), Order: q.Order, Reason: q.Reason,
-			ReturnSeats: q.ReturnSeats, Seats: q.Seats}
+			ReturnSeats: q.ReturnSeats, Seats: q.Seats, ByHand: q.ByHand}
 	}, func(_ client.RefundRequest, d decided) client.Refunded {
 		return client.Refunded{State: d.Result.OrderState, Effect: d.Result.Effect, LogPosition: d.LogPosition}
 	})
@@ -133,6 +133,9 @@ func testPayments(t *testing.T, w *wire) {
 	}, nothing)
 	claims(t, w, plain((*client.Client).ReportRefunds), func(q client.RefundReport) command.Command {
 		return &command.ReportRefunds{Header: head(q.CommandID, q.Event), Payment: q.Payment, Refunded: q.Refunded, RecordedMinor: q.RecordedMinor, Code: q.Code}
+	}, nothing)
+	claims(t, w, plain((*client.Client).MoveOrder), func(q client.MoveRequest) command.Command {
+		return &command.MoveOrder{Header: head(q.CommandID, q.Event), Order: q.Order, From: q.From, To: q.To, Block: q.Block}
 	}, nothing)
 	type manual struct {
 		Event     client.EventRef
@@ -262,12 +265,15 @@ func testLines(t *testing.T, w *wire) {
 		return &command.SetQueue{Header: head(holdfast.CommandID{}, q.Event), Change: q.Change, Value: q.Value}
 	}, nothing)
 	count := func(q client.JoinWaitlistRequest) int { return 1 + q.Count%holdfast.UnitsPerHoldMax }
+	offer := func(q client.JoinWaitlistRequest) holdfast.HoldID {
+		return holdfast.NewOfferID(time.Unix(1, 0), [6]byte(q.Offer[:]))
+	}
 	claims(t, w, func(c *client.Client, ctx context.Context, q client.JoinWaitlistRequest) (client.EntryStatus, error) {
-		q.Count = count(q)
+		q.Count, q.Offer = count(q), offer(q)
 		return c.JoinWaitlist(ctx, q)
 	}, func(q client.JoinWaitlistRequest) command.Command {
 		return &command.JoinWaitlist{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindJoinWaitlist, q.Key.Buyer(), holdfast.HoldID{}), Proof: proof(q.QueueEntryRef), Section: q.Section,
-			Tier: q.Tier, Count: uint8(count(q))}
+			Tier: q.Tier, Count: uint8(count(q)), WithoutEntry: q.WithoutEntry, Offer: offer(q), Person: q.Person}
 	}, func(_ client.JoinWaitlistRequest, d decided) client.EntryStatus { return entryStatusOf(d) })
 	claims(t, w, plain((*client.Client).LeaveWaitlist), func(q client.BuyerRef) command.Command {
 		return &command.LeaveWaitlist{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindLeaveWaitlist, q.Buyer, holdfast.HoldID{}), Buyer: q.Buyer}

@@ -47,7 +47,7 @@ func allCountsOf(all []seating.Counts) (counts []client.Counts) {
 
 func eventOf(shard holdfast.ShardID, e convert.EventView, at holdfast.LogPosition) client.Event {
 	layout, _ := command.NewLayout(e.Spec, e.Grown)
-	return client.Event{EventRef: client.EventRef{Name: e.Spec.Name, ID: e.ID, Shard: shard}, Sale: e.Sale,
+	return client.Event{EventRef: client.EventRef{Name: e.Spec.Name, ID: e.ID, Shard: shard}, Sale: e.Sale, Waitlisted: e.Waitlist,
 		Version: e.Version, Revision: e.Revision, Spec: *e.Spec, Layout: layout, Total: countsOf(e.Total),
 		Sections: allCountsOf(e.Sections), Tiers: allCountsOf(e.Tiers), Allocations: allCountsOf(e.Allocations), Prices: e.Prices,
 		Holds: e.Holds, Orders: e.Orders, Queue: summaryOf(e.Queue), PaymentAccounts: e.PaymentAccounts, LogPosition: logPositionOf(at)}
@@ -86,7 +86,7 @@ func placeOf(event client.EventRef, p fsm.QueueEntryView, at holdfast.LogPositio
 func visitorOf(event client.EventRef, v fsm.VisitorView, at holdfast.LogPosition) client.Visitor {
 	return client.Visitor{Event: event, Buyer: v.Buyer, Number: v.Number, State: v.State, Position: v.Position,
 		Session: v.Session, Latest: v.Latest, SessionRemaining: until(at, v.Session),
-		LatestRemaining: until(at, v.Latest), Holds: v.Holds, Units: int(v.Units), Waitlisted: v.Waitlist,
+		LatestRemaining: until(at, v.Latest), Holds: v.Holds, Units: int(v.Units), Waitlisted: v.Waitlist, WaitlistRank: v.Rank,
 		LogPosition: logPositionOf(at)}
 }
 
@@ -105,7 +105,7 @@ func orderOf(event client.EventRef, o fsm.OrderView, at holdfast.LogPosition) cl
 	for _, r := range o.ManualRefunds {
 		manual = append(manual, client.ManualRefund{At: wallOf(r.AtMs), AmountMinor: r.AmountMinor, Author: r.Author, Reference: r.Reference})
 	}
-	return client.Order{ID: o.ID, Event: event, FailedRefunds: failed, ManualRefunds: manual, Buyer: o.Buyer, Seats: o.Seats, Prices: o.Prices, Amount: o.Amount, SaleKind: o.SaleKind,
+	return client.Order{ID: o.ID, EventVersion: o.EventVersion, Event: event, FailedRefunds: failed, ManualRefunds: manual, Buyer: o.Buyer, Seats: o.Seats, Prices: o.Prices, Amount: o.Amount, SaleKind: o.SaleKind,
 		Payment: o.Payment, Attempt: o.Attempt, SoldAt: time.UnixMilli(o.SoldAtMs), State: o.State, LineItems: o.LineItems,
 		Refunded: o.Refunded, CapturedMinor: o.Ledger.Captured, OwedMinor: o.Ledger.Owed,
 		RefundedMinor: o.Ledger.Refunded, ChargedBackMinor: o.Ledger.ChargedBack, Disputed: o.Disputed,
@@ -354,6 +354,15 @@ func testQueueReads(t *testing.T, w *wire) {
 
 // testPaymentReads covers the reads of payments and quotes.
 func testPaymentReads(t *testing.T, w *wire) {
+	type progress struct {
+		Event    client.EventRef
+		Progress holdfast.Progress
+	}
+	reads(t, w, func(f progress) []proto.Message { return single(convert.Progress(f.Progress)) },
+		func(ctx context.Context, c *client.Client, f progress) (holdfast.Progress, error) {
+			return c.Progress(ctx, f.Event)
+		},
+		func(f progress) holdfast.Progress { return f.Progress })
 	type book struct {
 		Event    client.EventRef
 		Page     *api.PaymentPage // with invented values; testNode checks the real ones

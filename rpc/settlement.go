@@ -90,3 +90,12 @@ func (s *settlement) Quote(ctx context.Context, q *api.QuoteRequest) (*api.Quote
 	answer.LogPosition, answer.Cluster = at, s.node.Cluster()
 	return answer, nil
 }
+
+func (s *settlement) Progress(ctx context.Context, q *api.PaymentsRequest) (*api.EventProgress, error) {
+	view, _, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
+	if err != nil {
+		return nil, err
+	}
+	defer view.Release()
+	return convert.FindProgress(view, holdfast.EventID(q.GetEvent()))
+}

@@ -90,3 +90,13 @@ func (m *member) Quote(_ context.Context, q *api.QuoteRequest) (*api.QuoteRespon
 		return answer, err
 	})
 }
+
+func (m *member) Progress(_ context.Context, q *api.PaymentsRequest) (*api.EventProgress, error) {
+	t, err := m.view(q.GetShard(), q.GetConsistency())
+	if err != nil {
+		return nil, err
+	}
+	defer t.cut.Release()
+	p, err := convert.FindProgress(t.cut, holdfast.EventID(q.GetEvent()))
+	return p, convert.Status(err)
+}

@@ -183,7 +183,8 @@ func describeChange(c command.Command) (map[string]any, error) {
 	case *command.Block:
 		return map[string]any{"seats": c.Seats, "blocked": !c.Unblock}, nil
 	case *command.Refund:
-		return map[string]any{"order": c.Order.String(), "reason": c.Reason.String(), "seats": c.Seats, "return_seats": c.ReturnSeats}, nil
+		return map[string]any{"order": c.Order.String(), "reason": c.Reason.String(), "seats": c.Seats, "return_seats": c.ReturnSeats,
+			"by_hand": c.ByHand}, nil
 	case *command.Sell:
 		return map[string]any{"order": c.Hold.Order().String(), "amount": console.Money(c.Amount), "reference": c.Payment}, nil
 	case *command.PutUser:
@@ -194,6 +195,8 @@ func describeChange(c command.Command) (map[string]any, error) {
 		return map[string]any{"effect": c.Effect.String()}, nil
 	case *command.MarkRefunded:
 		return map[string]any{"effect": c.Effect.String(), "reference": c.Reference}, nil
+	case *command.MoveOrder:
+		return map[string]any{"order": c.Order.String(), "from": c.From, "to": c.To, "block": c.Block}, nil
 	case *command.MailOrder:
 		return map[string]any{"order": c.Order.String()}, nil
 	case *command.SetRestoreEpoch:

@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/secretfile"
 	"github.com/holdfast-db/holdfast/frontend/settle"
 	"github.com/holdfast-db/holdfast/frontend/statement"
+	"github.com/holdfast-db/holdfast/payment"
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
@@ -41,7 +42,10 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 		return nil, err
 	}
 	if f.provider.payments == paymentsNone {
-		return func() {}, nil
+		if f.Mail == nil {
+			return func() {}, nil
+		}
+		return f.startWorker(cmd, c, nil, outbox)
 	}
 	if err := f.provider.parseMethods(cmd); err != nil {
 		return nil, err
@@ -58,6 +62,11 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 			return nil, console.Usage(cmd, "--publishable-key: %v", err)
 		}
 	}
+	return f.startWorker(cmd, c, p, outbox)
+}
+
+// startWorker starts the background work. If p is nil, that is the mail of events without payments.
+func (f *frontendFlags) startWorker(cmd *cobra.Command, c *client.Client, p payment.Provider, outbox mail.Sender) (stop func(), err error) {
 	handlers, closeHandlers, err := f.effectHandlers(c, outbox)
 	if err != nil {
 		return nil, err
@@ -67,7 +76,6 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 		closeHandlers()
 		return nil, err
 	}
-	f.Payments = checkout.NewSettlement(c, p, worker, f.public())
 	ctx, cancel := context.WithCancel(context.WithoutCancel(cmd.Context()))
 	var running sync.WaitGroup
 	running.Go(func() {
@@ -77,8 +85,11 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 	})
 	sweeper := person.Sweeper{Client: c, Logger: f.Logger}
 	running.Go(func() { sweeper.Run(ctx) })
-	watcher := eventcheck.Watcher{Client: c, Endpoints: f.endpoints, Sender: outbox, Logger: f.Logger}
-	running.Go(func() { watcher.Run(ctx) })
+	if p != nil {
+		f.Payments = checkout.NewSettlement(c, p, worker, f.public())
+		watcher := eventcheck.Watcher{Client: c, Endpoints: f.endpoints, Sender: outbox, Logger: f.Logger}
+		running.Go(func() { watcher.Run(ctx) })
+	}
 	return func() { cancel(); running.Wait(); worker.Close(); closeHandlers() }, nil
 }
 
@@ -127,7 +138,10 @@ func (f *frontendFlags) openMailOutbox(cmd *cobra.Command) (mail.Sender, error) 
 // webhook they mark the work as done, so that it does not stay pending forever.
 func (f *frontendFlags) effectHandlers(c *client.Client, outbox mail.Sender) (_ map[holdfast.EffectKind]settle.EffectHandler, closeAll func(), err error) {
 	book := statement.NewOrderReader(c)
-	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: book, PersonalData: c, Vault: f.Persons, Sender: outbox, Locale: f.Locale, Logger: f.Logger, OrderLink: f.orderLink(c)})
+	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: book, PersonalData: c, Vault: f.Persons, Sender: outbox, Locale: f.Locale, Logger: f.Logger, OrderLink: f.orderLink(c),
+		OfferLink: func(event client.EventRef, offer holdfast.HoldID) string {
+			return f.PublicURL + f.Secret.OfferPath(event, offer)
+		}})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -163,7 +177,7 @@ func (f *frontendFlags) orderLink(c *client.Client) func(event string, order hol
 	return func(event string, order holdfast.OrderID) string {
 		ctx, cancel := context.WithTimeout(context.Background(), client.TimeoutDefault)
 		defer cancel()
-		e, err := c.Event(ctx, client.Named(event), client.AllowStale())
+		e, err := c.Locate(ctx, client.Named(event))
 		if err != nil {
 			return f.PublicURL + "/find"
 		}

@@ -72,7 +72,8 @@ var staffOutcomes = []holdfast.Outcome{holdfast.OK, holdfast.CommandExpired, hol
 	holdfast.UpgradePending,
 	holdfast.EventConflict, holdfast.EventsFull, holdfast.PicturesFull, holdfast.UsersFull, holdfast.KeysFull, holdfast.CodesFull, holdfast.AmountMismatch, holdfast.PaymentReused, holdfast.QueueConflict,
 	holdfast.BeaconPending, holdfast.BeaconInvalid, holdfast.PaymentAccountMismatch, holdfast.PaymentUnknown, holdfast.PaymentInUse, holdfast.InvoiceRefused,
-	holdfast.RefundPending, holdfast.OrderNotPaid, holdfast.OrderDisputed, holdfast.SeatNotInOrder, holdfast.EffectUnknown, holdfast.RestoreEpochStale, holdfast.SeatTaken}
+	holdfast.RefundPending, holdfast.OrderNotPaid, holdfast.OrderDisputed, holdfast.SeatNotInOrder, holdfast.EffectUnknown, holdfast.RestoreEpochStale, holdfast.SeatTaken,
+	holdfast.MoveMixesPrices}
 
 // goMessages finds the texts in calls of Text, Message and Plural, and the messages of errors.
 func goMessages(t *testing.T, file string, add func(text, plural string)) {

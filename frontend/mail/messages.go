@@ -85,15 +85,22 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 		paragraphs: []string{locale.Message("We did not receive your payment, so we have cancelled your order. You were not charged.")}},
 	holdfast.NotificationDisputed: {subject: locale.Message("Your tickets for {title} are on hold"), linkText: locale.Message("View my order"),
 		paragraphs: []string{locale.Message("Your bank has told us that the payment is disputed. Your tickets are not valid until this is resolved. If you did not dispute the payment, please contact your bank.")}},
+	holdfast.NotificationMoved: {subject: locale.Message("Your new seats for {title}"), linkText: locale.Message("View my tickets"),
+		paragraphs: []string{locale.Message("We have changed your seats. Please use your new tickets: those for the old seats are no longer valid.")}},
+	holdfast.NotificationEventCancelled: {subject: locale.Message("{title} is cancelled"), linkText: locale.Message("View my order"),
+		paragraphs: []string{locale.Message("We are sorry: the event does not take place. Your tickets are no longer valid.")}},
+	holdfast.NotificationPostponed: {subject: locale.Message("New date for {title}"), linkText: locale.Message("View my tickets"),
+		paragraphs: []string{locale.Message("The event has a new date. Your tickets stay valid.")}},
+	holdfast.NotificationOffered: {subject: locale.Message("Tickets for {title} are available for you"), linkText: locale.Message("Buy these seats")},
 }
 
 // compose writes the message about an order. ok is false if there is no message for the reason.
-func (t templates) compose(s statement.Statement, reason holdfast.NotificationReason, name, link string) (l Message, ok bool, err error) {
+func (t templates) compose(s *subject, reason holdfast.NotificationReason, name string) (l Message, ok bool, err error) {
 	texts, ok := messageTexts[reason]
 	if !ok {
 		return Message{}, false, nil
 	}
-	tr := t.locale
+	tr, link := t.locale, s.link
 	v := messageView{Locale: tr, Greeting: tr.Text("Hello,"), Title: s.Title, Order: s.Order.String(), Total: tr.Money(s.Total), Link: link, LinkText: tr.Text(texts.linkText),
 		Footnote: tr.Text("You receive this email because tickets were ordered with this address. Anyone with the link above can use the tickets, so please do not share it.")}
 	if name != "" {
@@ -102,6 +109,7 @@ func (t templates) compose(s statement.Statement, reason holdfast.NotificationRe
 	for _, paragraph := range texts.paragraphs {
 		v.Paragraphs = append(v.Paragraphs, tr.Text(paragraph))
 	}
+	v.addDetails(s, reason)
 	for _, seat := range s.Seats {
 		label := seat.Label
 		if !seat.Live && reason == holdfast.NotificationRefunded {
@@ -121,13 +129,39 @@ func (t templates) compose(s statement.Statement, reason holdfast.NotificationRe
 	if l, err = t.write(v); err != nil {
 		return l, true, err
 	}
-	if site, err := url.Parse(link); err == nil && reason == holdfast.NotificationPaid {
+	if site, err := url.Parse(link); err == nil && (reason == holdfast.NotificationPaid || reason == holdfast.NotificationPostponed) {
 		// The link to the order gives access to the tickets, so it is not in the entry, which people share.
 		site.Path, site.RawQuery = "/e/"+s.EventName, ""
 		l.Calendar = show.Calendar(s.Spec, site.String(), s.Version, s.SoldAt)
 	}
 	l.Subject = oneLine(tr.Text(texts.subject, "title", s.Title))
 	return l, true, nil
+}
+
+// addDetails adds the sentences that depend on more than the reason.
+func (v *messageView) addDetails(s *subject, reason holdfast.NotificationReason) {
+	tr := v.Locale
+	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }
+	date := func(ms int64) string { return show.Date(ms, s.Spec, tr) }
+	switch reason {
+	case holdfast.NotificationOffered:
+		add(tr.Text("Tickets were returned. We keep them for you until {time}.", "time", date(s.offerEnds.UnixMilli())))
+		v.Order, v.Footnote = "", tr.Text("You receive this email because this address was on the waitlist. If you do not buy, we delete it.")
+	case holdfast.NotificationPostponed:
+		p := s.Spec.Postponed
+		add(tr.Text("It takes place on {new} instead of {old}.", "new", show.When(s.Spec, tr), "old", date(p.FromMs)))
+		if p.RefundUntilMs > 0 && !s.Outside {
+			add(tr.Text("If you cannot come, you can return your tickets for a full refund until {time}.", "time", date(p.RefundUntilMs)))
+		} else {
+			add(tr.Text("If you cannot come, please contact the organizer."))
+		}
+	case holdfast.NotificationEventCancelled:
+		if s.Outside {
+			add(tr.Text("The organizer returns what you have paid."))
+		} else if s.Owed.AmountMinor+s.Refunded.AmountMinor > 0 {
+			add(tr.Text("We refund your tickets, including fees, in the way you paid. You do not need to do anything."))
+		}
+	}
 }
 
 func (t templates) write(v messageView) (l Message, err error) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"time"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
@@ -13,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/statement"
 )
 
-// ReceiptsConfig configures Receipts. All fields but Logger are required.
+// ReceiptsConfig configures Receipts. All fields but OfferLink, Locale and Logger are required.
 type ReceiptsConfig struct {
 	Orders       *statement.OrderReader
 	PersonalData person.Ciphertexts
@@ -21,6 +22,8 @@ type ReceiptsConfig struct {
 	Sender       Sender
 	// OrderLink returns the link to an order. The link gives access to the tickets.
 	OrderLink func(event string, order holdfast.OrderID) string
+	// OfferLink returns the link with which a buyer takes an offer of the waitlist; nil: offers are not mailed.
+	OfferLink func(event client.EventRef, offer holdfast.HoldID) string
 	Locale    *locale.Locale // language of buyers who chose none; nil: English
 	Logger    *slog.Logger   // nil: no logs
 }
@@ -53,8 +56,8 @@ func (r *Receipts) Handle(ctx context.Context, e client.Effect) error {
 
 // Send informs the buyer of an order. It does nothing if the buyer gave no address or their personal data was erased.
 func (r *Receipts) Send(ctx context.Context, o statement.Notification) error {
-	s, err := r.cfg.Orders.Statement(ctx, o.Event, o.Order)
-	if err != nil {
+	s, err := r.subject(ctx, o)
+	if err != nil || s == nil {
 		return err
 	}
 	to, found, err := r.cfg.Vault.Lookup(ctx, r.cfg.PersonalData, o.Event, o.Order.Hold())
@@ -68,7 +71,7 @@ func (r *Receipts) Send(ctx context.Context, o statement.Notification) error {
 	case err != nil:
 		return err
 	}
-	l, ok, err := r.templates[cmp.Or(locale.Find(to.Language), r.cfg.Locale, locale.English)].compose(s, o.Reason, to.Name, r.cfg.OrderLink(s.EventName, o.Order))
+	l, ok, err := r.templates[cmp.Or(locale.Find(to.Language), r.cfg.Locale, locale.English)].compose(s, o.Reason, to.Name)
 	if err != nil || !ok {
 		return err
 	}
@@ -78,6 +81,30 @@ func (r *Receipts) Send(ctx context.Context, o statement.Notification) error {
 	}
 	r.cfg.Logger.Debug("receipt sent", "order", o.Order.String(), "topic", o.Reason.String(), "message", l.ID)
 	return nil
+}
+
+// subject is what a message is about.
+type subject struct {
+	statement.Statement
+	link      string
+	offerEnds time.Time
+}
+
+// subject reads the order or offer. It returns nil if the message is out of date.
+func (r *Receipts) subject(ctx context.Context, o statement.Notification) (*subject, error) {
+	if o.Reason == holdfast.NotificationOffered {
+		s, ends, err := r.cfg.Orders.Offer(ctx, o.Event, o.Order.Hold())
+		if ends.IsZero() || r.cfg.OfferLink == nil {
+			return nil, err
+		}
+		o.Event.Name = s.EventName
+		return &subject{s, r.cfg.OfferLink(o.Event, o.Order.Hold()), ends}, nil
+	}
+	s, err := r.cfg.Orders.Statement(ctx, o.Event, o.Order)
+	if err != nil || s.EventCancelled() && o.Reason != holdfast.NotificationEventCancelled && o.Reason != holdfast.NotificationRefunded {
+		return nil, err
+	}
+	return &subject{Statement: s, link: r.cfg.OrderLink(s.EventName, o.Order)}, nil
 }
 
 // messageID is equal for all repetitions of a receipt, also after an upgrade.

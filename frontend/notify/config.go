@@ -58,7 +58,8 @@ type endpoint struct {
 	secrets [][]byte
 }
 
-var topics = []holdfast.NotificationReason{holdfast.NotificationPaid, holdfast.NotificationRefunded, holdfast.NotificationUnpaid, holdfast.NotificationCancelled, holdfast.NotificationDisputed}
+var topics = []holdfast.NotificationReason{holdfast.NotificationPaid, holdfast.NotificationRefunded, holdfast.NotificationUnpaid, holdfast.NotificationCancelled, holdfast.NotificationDisputed,
+	holdfast.NotificationMoved, holdfast.NotificationEventCancelled, holdfast.NotificationPostponed}
 
 // open checks a configuration and reads its secrets.
 func (c Config) open() (all []endpoint, err error) {

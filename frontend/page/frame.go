@@ -63,6 +63,8 @@ type EventHead struct {
 	When, Doors, Where string
 	Picture            *Picture       // may be nil
 	Zone               *time.Location // of the venue; nil: UTC
+	Cancelled          bool
+	PostponedFrom      string // the previous start, like When; empty: the event was not postponed
 
 	// For tickets; all may be empty.
 	Performers               []string
@@ -78,6 +80,8 @@ type Picture struct {
 // Sale is the state of an event's sale when the page was rendered.
 type Sale struct {
 	State holdfast.SaleState
+	// Cancelled: the sale is closed because the event does not take place.
+	Cancelled bool
 	// OpensInMs is the time until the sale opens; 0: it is open, or no time is set.
 	OpensInMs int64
 	OpensMs   int64 // the same as Unix time in milliseconds; 0: no time is set

@@ -348,7 +348,9 @@ type OrderView struct {
 	FailedRefund holdfast.Money
 	Mail         string // masked, such as a…@example.org; may be empty
 	MailAgain    string // form action that sends the tickets again, also to another address; empty: none
-	Tickets      []Ticket
+	// Return is the form action that returns the tickets of a postponed event, until ReturnUntil; empty: none.
+	Return, ReturnUntil string
+	Tickets             []Ticket
 	// PayAgain is the form action that starts a new payment, for OrderUnpaid, available for PayAgainRemainingMs.
 	PayAgain            *Link
 	PayAgainRemainingMs int64

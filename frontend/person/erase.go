@@ -70,6 +70,11 @@ func AbandonedHolds(ctx context.Context, c *client.Client, event client.EventRef
 		if sold[hold] {
 			continue
 		}
+		if waits, err := onWaitlist(ctx, c, event, hold); err != nil {
+			return nil, err
+		} else if waits {
+			continue
+		}
 		if max--; max < 0 {
 			break
 		}
@@ -85,6 +90,16 @@ func AbandonedHolds(ctx context.Context, c *client.Client, event client.EventRef
 		}
 	}
 	return withoutPayments(ctx, c, event, abandoned)
+}
+
+// onWaitlist reports whether a key belongs to an entry of the waitlist or to its offer. A key is stored before its
+// entry, so a new one counts too.
+func onWaitlist(ctx context.Context, c *client.Client, event client.EventRef, hold holdfast.HoldID) (bool, error) {
+	if !hold.IsMailedOffer() {
+		return false, nil
+	}
+	blob, err := c.Person(ctx, event, hold)
+	return len(blob) > 0 || time.Since(hold.Waitlisted()) < sweepEvery, err
 }
 
 // withoutPayments removes holds with a payment that may still lead to an order.

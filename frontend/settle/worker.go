@@ -17,7 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Config configures a Worker. Client, Provider and Name are required.
+// Config configures a Worker. Client and Name are required. Without a Provider, the worker only runs its Handlers, for
+// events that take no payments.
 type Config struct {
 	Client   *client.Client
 	Provider payment.Provider
@@ -89,7 +90,7 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 	switch {
 	case cfg.Client == nil:
 		return nil, refuse("client", "the client is missing")
-	case cfg.Provider == nil:
+	case cfg.Provider == nil && len(cfg.Handlers) == 0:
 		return nil, refuse("provider", "the payment provider is missing")
 	case cfg.Name == "":
 		return nil, refuse("name", "the worker's name is missing")
@@ -100,7 +101,7 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 	if cfg.Step == nil {
 		cfg.Step = func(ctx context.Context, _ string) error { return ctx.Err() }
 	}
-	w := &Worker{cfg: cfg, log: cfg.Logger, mode: cfg.Provider.Mode(), accountLock: make(chan struct{}, 1),
+	w := &Worker{cfg: cfg, log: cfg.Logger, accountLock: make(chan struct{}, 1),
 		name: cfg.Name[:min(len(cfg.Name), nameBytesMax)] + "/" + rand.Text()}
 	if w.log == nil {
 		w.log = slog.New(slog.DiscardHandler)
@@ -109,6 +110,11 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 	w.limiter = newRateLimiter(cfg.Client, w.knownAccount, cfg.Limits)
 	w.executor = &Executor{Cluster: cfg.Client, Provider: cfg.Provider, Handlers: cfg.Handlers, Call: w.call, Command: w.command, Account: w.providerAccount,
 		Identity: w.identity, Now: time.Now, Stats: &w.stats, Log: w.log}
+	if cfg.Provider == nil {
+		w.services, w.cfg.ReconcileEvery = w.services[1:], -1
+		return w, nil
+	}
+	w.mode = cfg.Provider.Mode()
 	first, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	switch _, err := w.providerAccount(first); {
@@ -160,7 +166,7 @@ func (w *Worker) providerAccount(ctx context.Context) (string, error) {
 
 // awaitAccount repeats providerAccount until it succeeds.
 func (w *Worker) awaitAccount(ctx context.Context) {
-	for ctx.Err() == nil {
+	for ctx.Err() == nil && w.cfg.Provider != nil {
 		_, err := w.providerAccount(ctx)
 		if err == nil {
 			return
@@ -300,6 +306,9 @@ func (w *Worker) handleShard(ctx context.Context, shard holdfast.ShardID, s serv
 			continue
 		}
 		lease, err := w.lease(ctx, shard, s, h, free)
+		if w.cfg.Provider == nil && errors.Is(err, holdfast.Denied) {
+			return // an edge frontend leaves mails to settlement frontends
+		}
 		if err != nil {
 			if ctx.Err() == nil {
 				w.stats.LeaseFailures.Add(1)

@@ -51,6 +51,9 @@ func Calendar(spec *command.EventSpec, address string, version uint32, changed t
 	line("SEQUENCE", strconv.FormatUint(uint64(version), 10))
 	line("DTSTART", at(d.Starts.UnixMs))
 	line("DTEND", at(ends))
+	if spec.Stage == command.StageCancelled {
+		line("STATUS", "CANCELLED")
+	}
 	text("SUMMARY", Title(spec))
 	text("LOCATION", Where(spec))
 	if d.Doors.IsSet() {

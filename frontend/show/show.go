@@ -85,3 +85,11 @@ func Group[E any](events []E, specOf func(E) *command.EventSpec) (shows [][]E) {
 	}
 	return shows
 }
+
+// Date writes an instant like When, as the clocks of the venue show it. It is empty for 0.
+func Date(unixMs int64, spec *command.EventSpec, l *locale.Locale) string {
+	if unixMs == 0 {
+		return ""
+	}
+	return l.Date(timezone.In(unixMs, spec.TimeZone.Name))
+}

@@ -32,6 +32,12 @@ func Structured(spec *command.EventSpec, url, picture string, offers []Offer) ma
 			event[name] = Wall(at, spec.TimeZone.Name).Format(time.RFC3339)
 		}
 	}
+	if spec.Stage == command.StageCancelled {
+		event["eventStatus"] = "https://schema.org/EventCancelled"
+	} else if from := (command.LocalTime{UnixMs: spec.Postponed.FromMs}); from.IsSet() {
+		event["eventStatus"] = "https://schema.org/EventRescheduled"
+		event["previousStartDate"] = Wall(from, spec.TimeZone.Name).Format(time.RFC3339)
+	}
 	if picture != "" {
 		event["image"] = []string{picture}
 	}

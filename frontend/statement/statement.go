@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -28,6 +29,7 @@ type Statement struct {
 	Order     holdfast.OrderID
 	State     holdfast.OrderState
 	Disputed  bool
+	Outside   bool // it costs money that the payment provider did not collect, for example by invoice
 	SoldAt    time.Time
 	Seats     []Seat
 	LineItems []LineItem
@@ -59,7 +61,14 @@ var LineItemTexts = map[holdfast.LineItemKind]string{
 
 // TicketsValid reports whether the order's tickets are valid: it is paid and the payment is not disputed. Free and
 // invoiced orders count as paid. The ticket of a refunded seat is never valid.
-func (s Statement) TicketsValid() bool { return s.State == holdfast.OrderPaid && !s.Disputed }
+func (s Statement) TicketsValid() bool {
+	return s.State == holdfast.OrderPaid && !s.Disputed && !s.EventCancelled()
+}
+
+// EventCancelled reports whether the event does not take place. The order may still wait for its refund.
+func (s Statement) EventCancelled() bool {
+	return s.Spec != nil && s.Spec.Stage == command.StageCancelled
+}
 
 // OrderReader reads orders. It caches the events' seat names, so that reading an order is one small request. It is safe
 // for concurrent use.
@@ -94,8 +103,8 @@ func (b *OrderReader) Statement(ctx context.Context, ref client.EventRef, id hol
 		return Statement{}, err
 	}
 	event, err := b.event(ctx, ref, false)
-	if err == nil && slices.ContainsFunc(order.Seats, func(s holdfast.SeatIndex) bool { _, ok := event.Layout.SeatLocation(s); return !ok }) {
-		event, err = b.event(ctx, ref, true) // seats were added to the event after it was cached
+	if err == nil && event.Version < order.EventVersion {
+		event, err = b.event(ctx, ref, true) // it may have more seats, or another date
 	}
 	if err != nil {
 		return Statement{}, err
@@ -103,6 +112,28 @@ func (b *OrderReader) Statement(ctx context.Context, ref client.EventRef, id hol
 	s := New(order, event.Spec, event.Layout)
 	s.Version = event.Version
 	return s, nil
+}
+
+// Offer describes an offer of the waitlist like an order, and returns when it ends. That time is zero if the offer has
+// ended or its buyer has begun to pay.
+func (b *OrderReader) Offer(ctx context.Context, ref client.EventRef, id holdfast.HoldID) (s Statement, ends time.Time, err error) {
+	hold, err := b.client.GetHold(ctx, ref, id)
+	if errors.Is(err, holdfast.NotFound) || errors.Is(err, holdfast.HoldExpired) || errors.Is(err, holdfast.HoldReleased) {
+		return s, ends, nil
+	}
+	if err != nil || hold.State != holdfast.HoldOpen {
+		return s, ends, err
+	}
+	quote, err := b.client.Quote(ctx, ref, id, holdfast.PromoCode{})
+	if err != nil || quote.Refused > holdfast.OK && quote.Refused != holdfast.AmountTooSmall {
+		return s, ends, err
+	}
+	event, err := b.event(ctx, ref, true)
+	if err != nil {
+		return s, ends, err
+	}
+	order := client.Order{ID: id.Order(), Event: ref, Seats: hold.Seats, Prices: hold.Prices, Amount: quote.Total, LineItems: quote.LineItems}
+	return New(order, event.Spec, event.Layout), b.now().Add(hold.Remaining), nil
 }
 
 func (b *OrderReader) event(ctx context.Context, ref client.EventRef, anew bool) (client.Event, error) {
@@ -139,6 +170,7 @@ func New(o client.Order, spec command.EventSpec, layout *command.Layout) Stateme
 	}
 	s := Statement{Event: o.Event.ID, EventName: spec.Name, Title: spec.Title, Spec: &spec, Order: o.ID, State: o.State, Disputed: o.Disputed, SoldAt: o.SoldAt,
 		Total: o.Amount, Captured: money(o.CapturedMinor), Owed: money(o.OwedMinor), Refunded: money(o.RefundedMinor), Index: o.LogPosition.Index}
+	s.Outside = o.Amount.AmountMinor > 0 && (o.SaleKind == command.SoldByInvoice || !spec.Checkout.Enabled())
 	if s.Title == "" {
 		s.Title = spec.Name
 	}

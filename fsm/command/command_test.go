@@ -26,7 +26,8 @@ func kinds() []command.Kind {
 		command.KindAssignEvent, command.KindPutKey, command.KindPutUser, command.KindAddShard,
 		command.KindAttachPayment, command.KindFailPayment, command.KindAckEffect, command.KindRefund, command.KindReportUnmatchedPayment,
 		command.KindDispute, command.KindRetryEffect, command.KindSetRestoreEpoch, command.KindPutPerson, command.KindErasePerson, command.KindMailOrder, command.KindCancelPayment,
-		command.KindReportRefunds, command.KindMarkRefunded, command.KindPutCodes, command.KindSetPriceTypes}
+		command.KindReportRefunds, command.KindMarkRefunded, command.KindPutCodes, command.KindSetPriceTypes,
+		command.KindMoveOrder, command.KindReturnOrder, command.KindClaimOffer}
 }
 
 // pinnedKinds lists all kinds of commands: the number, the name, and the results of Long, Priority and Keyed. The
@@ -73,6 +74,9 @@ const pinnedKinds = `
 83 mark_refunded
 90 put_codes
 96 set_price_types keyed
+110 move_order
+111 return_order priority
+112 claim_offer
 `
 
 func TestKindsKeepTheirNumbersAndNames(t *testing.T) {
@@ -195,6 +199,11 @@ func TestThePackedFormIsPinned(t *testing.T) {
 		{"correct event", &command.CorrectEvent{Header: h, Expect: 3, Spec: spec}, "ffff" + "76000000" + "13" + head + "03000000" + packedSpec},
 		{"mail order", &command.MailOrder{Header: h, Order: [16]byte{1}, Contact: [16]byte{2}},
 			"3500" + "50" + head + "01" + strings.Repeat("00", 15) + "02" + strings.Repeat("00", 15)},
+		{"move order", &command.MoveOrder{Header: h, Order: [16]byte{1}, From: []holdfast.SeatIndex{2}, To: []holdfast.SeatIndex{3}, Block: true},
+			"3000" + "6e" + head + "01" + strings.Repeat("00", 15) + "01" + "0102000000" + "0103000000"},
+		{"return order", &command.ReturnOrder{Header: h, Order: [16]byte{1}}, "2500" + "6f" + head + "01" + strings.Repeat("00", 15)},
+		{"claim offer", &command.ClaimOffer{Header: h, Hold: [16]byte{1}, Buyer: [16]byte{2}},
+			"3500" + "70" + head + "01" + strings.Repeat("00", 15) + "02" + strings.Repeat("00", 15)},
 		{"report refunds", &command.ReportRefunds{Header: h, Payment: "pi", Refunded: eur, RecordedMinor: 3, Code: "x"},
 			"2d00" + "52" + head + "0201000000000000" + "657572" + "0300000000000000" + "02" + "7069" + "01" + "78"},
 		{"mark refunded", &command.MarkRefunded{Header: h, Effect: 3, Reference: "r"}, "1f00" + "53" + head + "0300000000000000" + "01" + "72"},
@@ -230,6 +239,12 @@ func decode(d *command.Decoder, cmd []byte) (command.Command, error) {
 		return d.CorrectEvent(cmd)
 	case command.KindMailOrder:
 		return d.MailOrder(cmd)
+	case command.KindMoveOrder:
+		return d.MoveOrder(cmd)
+	case command.KindReturnOrder:
+		return d.ReturnOrder(cmd)
+	case command.KindClaimOffer:
+		return d.ClaimOffer(cmd)
 	case command.KindAssignEvent:
 		return d.AssignEvent(cmd)
 	case command.KindPutKey:

@@ -175,7 +175,7 @@ func anyPaymentCommand(t *rapid.T, kind command.Kind) command.Command {
 			Amount: money(t), Payment: maybeRef.Draw(t, "payment"), Code: rapid.StringMatching(`[a-z_]{0,32}`).Draw(t, "code")}
 	case command.KindRefund:
 		c := &command.Refund{Header: h, Order: id16(t, "order"), Reason: holdfast.RefundReason(rapid.Uint8Range(1, 2).Draw(t, "reason")),
-			ReturnSeats: rapid.Bool().Draw(t, "return")}
+			ReturnSeats: rapid.Bool().Draw(t, "return"), ByHand: rapid.SampledFrom([]string{"", "cash 7"}).Draw(t, "by hand")}
 		if rapid.Bool().Draw(t, "some") {
 			c.Seats = seats(t, 1, command.ResultSeatsMax)
 		}
@@ -187,6 +187,13 @@ func anyPaymentCommand(t *rapid.T, kind command.Kind) command.Command {
 			Mode: mode(t), Account: rapid.StringMatching(`[a-z]{0,8}`).Draw(t, "account"), Payment: ref.Draw(t, "payment")}
 	case command.KindDispute:
 		return &command.Dispute{Header: h, State: holdfast.DisputeState(rapid.Uint8Range(1, 3).Draw(t, "state")), Amount: money(t), Payment: ref.Draw(t, "payment")}
+	case command.KindMoveOrder:
+		from := seats(t, 1, holdfast.UnitsPerHoldMax)
+		return &command.MoveOrder{Header: h, Order: id16(t, "order"), From: from, To: seats(t, len(from), len(from)), Block: rapid.Bool().Draw(t, "block")}
+	case command.KindReturnOrder:
+		return &command.ReturnOrder{Header: h, Order: id16(t, "order")}
+	case command.KindClaimOffer:
+		return &command.ClaimOffer{Header: h, Hold: id16(t, "hold"), Buyer: id16(t, "buyer")}
 	case command.KindMailOrder:
 		return &command.MailOrder{Header: h, Order: holdfast.OrderID(id16(t, "order")), Contact: id16(t, "contact")}
 	case command.KindRetryEffect:
@@ -304,7 +311,11 @@ func spec(t *rapid.T) command.EventSpec {
 	}
 	localTimes(t, &s)
 	removed(t, &s)
-	s.Stage = command.Stage(rapid.Uint8Max(3).Draw(t, "stage"))
+	s.Stage = command.Stage(rapid.Uint8Max(4).Draw(t, "stage"))
+	s.WaitlistOfferMs = rapid.Uint32Max(command.TimeMsMax).Draw(t, "offer")
+	if from := rapid.Int64Range(0, command.InstantMsMax).Draw(t, "postponed"); from != 0 && from != s.Details.Starts.UnixMs {
+		s.Postponed = command.Postponement{FromMs: from, RefundUntilMs: rapid.Int64Range(0, command.InstantMsMax).Draw(t, "refunds")}
+	}
 	return s
 }
 

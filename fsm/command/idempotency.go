@@ -35,5 +35,10 @@ func KeyOf(cmd []byte) holdfast.IdempotencyKey { return holdfast.IdempotencyKey(
 // FingerprintWithoutID is like Fingerprint, but without the command's id and event, because each repetition of a
 // request has a new id.
 func FingerprintWithoutID(cmd []byte) uint32 {
+	if KindOf(cmd) == KindJoinWaitlist { // each repetition also encrypts the address anew
+		if c, err := new(Decoder).JoinWaitlist(cmd); err == nil && c.Person != nil {
+			cmd = cmd[:len(cmd)-len(c.Offer)-2-len(c.Person)]
+		}
+	}
 	return crc32.Update(crc32.Checksum(cmd[:1], castagnoli), castagnoli, cmd[headerBytes:])
 }

@@ -49,6 +49,9 @@ type Refund struct {
 	Reason      holdfast.RefundReason
 	ReturnSeats bool                 // put the seats back on sale now, without waiting for the bank
 	Seats       []holdfast.SeatIndex // empty: all that are not refunded
+	// ByHand is the reference of a transfer or cash payment that has returned the money, at most ReferenceBytesMax.
+	// Empty: the payment provider returns it.
+	ByHand string
 }
 
 // ReportUnmatchedPayment reports money at the provider that has no order, from an ended attempt or from none. An
@@ -131,6 +134,20 @@ type MailOrder struct {
 	Contact holdfast.ContactID
 }
 
+// MoveOrder exchanges seats of an order for free ones, all or none. Each ticket keeps its price and its price type.
+type MoveOrder struct {
+	Header
+	Order    holdfast.OrderID
+	From, To []holdfast.SeatIndex // the ticket of From[i] gets To[i]
+	Block    bool                 // take the old seats off sale
+}
+
+// ReturnOrder refunds an order of a postponed event, with its fees, at the buyer's request: see Postponement.
+type ReturnOrder struct {
+	Header
+	Order holdfast.OrderID
+}
+
 // Append appends the packed command to b.
 func (c *AttachPayment) Append(b []byte) []byte {
 	c.Kind = KindAttachPayment
@@ -170,6 +187,9 @@ func (c *Refund) Append(b []byte) []byte {
 	b = append(b, c.Order[:]...)
 	b = append(b, byte(c.Reason), boolByte(c.ReturnSeats))
 	b = appendSeats(b, c.Seats)
+	if c.ByHand != "" {
+		b = appendString(b, c.ByHand)
+	}
 	return end(b, at)
 }
 
@@ -260,6 +280,21 @@ func (c *MailOrder) Append(b []byte) []byte {
 	return end(b, at)
 }
 
+// Append appends the packed command to b.
+func (c *MoveOrder) Append(b []byte) []byte {
+	c.Kind = KindMoveOrder
+	b, at := begin(b, c.Header)
+	b = append(append(b, c.Order[:]...), boolByte(c.Block))
+	return end(appendSeats(appendSeats(b, c.From), c.To), at)
+}
+
+// Append appends the packed command to b.
+func (c *ReturnOrder) Append(b []byte) []byte {
+	c.Kind = KindReturnOrder
+	b, at := begin(b, c.Header)
+	return end(append(b, c.Order[:]...), at)
+}
+
 // paymentDecoder is the part of Decoder for these commands.
 type paymentDecoder struct {
 	attachPayment          AttachPayment
@@ -272,6 +307,8 @@ type paymentDecoder struct {
 	reportRefunds          ReportRefunds
 	markRefunded           MarkRefunded
 	mailOrder              MailOrder
+	moveOrder              MoveOrder
+	returnOrder            ReturnOrder
 	setRestoreEpoch        SetRestoreEpoch
 	putPerson              PutPerson
 	erasePerson            ErasePerson
@@ -315,6 +352,11 @@ func (d *Decoder) Refund(cmd []byte) (*Refund, error) {
 	d.refundSeats = r.seatList(d.refundSeats[:0])
 	if c.Seats = nil; len(d.refundSeats) > 0 {
 		c.Seats = d.refundSeats
+	}
+	if c.ByHand = ""; r.err == nil && len(r.b) > 0 {
+		if c.ByHand = r.view("reference", ReferenceBytesMax); r.err == nil && c.ByHand == "" {
+			r.fail("body", "the reference is empty")
+		}
 	}
 	if r.err == nil && (c.Reason < holdfast.RefundBuyer || c.Reason > holdfast.RefundOrganizer) {
 		r.fail("reason", "reason %d", c.Reason)
@@ -399,13 +441,7 @@ func (d *Decoder) SetRestoreEpoch(cmd []byte) (*SetRestoreEpoch, error) {
 func (d *Decoder) PutPerson(cmd []byte) (*PutPerson, error) {
 	r, c := open(cmd, KindPutPerson), &d.putPerson
 	c.Header, c.Hold = r.header(), r.id16()
-	n := int(r.u16())
-	if r.err == nil && (n == 0 || n > holdfast.PersonBytesMax || n > len(r.b)) {
-		r.fail("blob", "%d bytes, 1 to %d", n, holdfast.PersonBytesMax)
-	}
-	if r.err == nil {
-		c.Blob, r.b = r.b[:n:n], r.b[n:]
-	}
+	c.Blob = r.person()
 	return c, r.done()
 }
 
@@ -420,6 +456,24 @@ func (d *Decoder) ErasePerson(cmd []byte) (*ErasePerson, error) {
 func (d *Decoder) MailOrder(cmd []byte) (*MailOrder, error) {
 	r, c := open(cmd, KindMailOrder), &d.mailOrder
 	c.Header, c.Order, c.Contact = r.header(), r.id16(), r.id16()
+	return c, r.done()
+}
+
+// MoveOrder decodes a MoveOrder.
+func (d *Decoder) MoveOrder(cmd []byte) (*MoveOrder, error) {
+	r, c := open(cmd, KindMoveOrder), &d.moveOrder
+	c.Header, c.Order, c.Block = r.header(), r.id16(), r.bool()
+	c.From, c.To = r.seatList(c.From[:0]), r.seatList(c.To[:0])
+	if r.err == nil && (len(c.From) == 0 || len(c.From) != len(c.To)) {
+		r.fail("seats", "%d old and %d new seats; give one new seat for each old one", len(c.From), len(c.To))
+	}
+	return c, r.done()
+}
+
+// ReturnOrder decodes a ReturnOrder.
+func (d *Decoder) ReturnOrder(cmd []byte) (*ReturnOrder, error) {
+	r, c := open(cmd, KindReturnOrder), &d.returnOrder
+	c.Header, c.Order = r.header(), r.id16()
 	return c, r.done()
 }
 

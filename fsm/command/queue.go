@@ -91,6 +91,20 @@ type JoinWaitlist struct {
 	Section holdfast.SectionIndex // AnySection: any
 	Tier    holdfast.TierIndex    // AnyTier: any
 	Count   uint8                 // 1 to UnitsPerHoldMax
+
+	// WithoutEntry is for buyers who have no queue entry. Only the Key of the Proof is used, and Offer is required.
+	WithoutEntry bool
+	// If Offer is set, the offer is mailed. It comes from holdfast.NewOfferID, and Person is the address, encrypted for it.
+	Offer  holdfast.HoldID
+	Person []byte
+}
+
+// ClaimOffer gives a mailed offer of the waitlist to the buyer who has opened the mail's link. On another device the
+// same person is another buyer. The deadline stays.
+type ClaimOffer struct {
+	Header
+	Hold  holdfast.HoldID
+	Buyer holdfast.BuyerID
 }
 
 // LeaveWaitlist removes a buyer from the waitlist.
@@ -170,7 +184,19 @@ func (c *JoinWaitlist) Append(b []byte) []byte {
 	b = appendProof(b, &c.Proof)
 	b = binary.LittleEndian.AppendUint16(b, uint16(c.Section))
 	b = append(b, byte(c.Tier), c.Count)
+	if c.WithoutEntry || !c.Offer.IsZero() {
+		b = append(b, boolByte(c.WithoutEntry))
+		b = binary.LittleEndian.AppendUint16(append(b, c.Offer[:]...), uint16(len(c.Person)))
+		b = append(b, c.Person...)
+	}
 	return end(b, at)
+}
+
+// Append appends the packed command to b.
+func (c *ClaimOffer) Append(b []byte) []byte {
+	c.Kind = KindClaimOffer
+	b, at := begin(b, c.Header)
+	return end(append(append(b, c.Hold[:]...), c.Buyer[:]...), at)
 }
 
 // Append appends the packed command to b.
@@ -202,6 +228,7 @@ type queueCommands struct {
 	leave         LeaveQueue
 	joinWaitlist  JoinWaitlist
 	leaveWaitlist LeaveWaitlist
+	claimOffer    ClaimOffer
 }
 
 // OpenQueue decodes an OpenQueue.
@@ -294,7 +321,32 @@ func (d *Decoder) JoinWaitlist(cmd []byte) (*JoinWaitlist, error) {
 	if r.err == nil && (c.Count == 0 || c.Count > holdfast.UnitsPerHoldMax) {
 		r.fail("count", "%d units, 1 to %d", c.Count, holdfast.UnitsPerHoldMax)
 	}
+	c.WithoutEntry, c.Offer, c.Person = false, holdfast.HoldID{}, nil
+	if r.err == nil && len(r.b) > 0 {
+		if c.WithoutEntry, c.Offer, c.Person = r.bool(), r.id16(), r.person(); r.err == nil && !c.Offer.IsMailedOffer() {
+			r.fail("offer", "%s is not the id of an offer", c.Offer)
+		}
+	}
 	return c, r.done()
+}
+
+// ClaimOffer decodes a ClaimOffer.
+func (d *Decoder) ClaimOffer(cmd []byte) (*ClaimOffer, error) {
+	r, c := open(cmd, KindClaimOffer), &d.line.claimOffer
+	c.Header, c.Hold, c.Buyer = r.header(), r.id16(), r.id16()
+	return c, r.done()
+}
+
+// person reads encrypted personal data. The result shares the memory of the command.
+func (r *reader) person() (blob []byte) {
+	n := int(r.u16())
+	if r.err == nil && (n == 0 || n > holdfast.PersonBytesMax || n > len(r.b)) {
+		r.fail("blob", "%d bytes, 1 to %d", n, holdfast.PersonBytesMax)
+	}
+	if r.err == nil {
+		blob, r.b = r.b[:n:n], r.b[n:]
+	}
+	return blob
 }
 
 // LeaveWaitlist decodes a LeaveWaitlist.

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
@@ -100,8 +101,13 @@ func queueCommand(t *rapid.T, kind command.Kind) command.Command {
 	case command.KindLeaveQueue:
 		return &command.LeaveQueue{Header: header(t, kind), Proof: proof(t)}
 	case command.KindJoinWaitlist:
-		return &command.JoinWaitlist{Header: header(t, kind), Proof: proof(t), Section: holdfast.SectionIndex(rapid.Uint16().Draw(t, "section")),
+		c := &command.JoinWaitlist{Header: header(t, kind), Proof: proof(t), Section: holdfast.SectionIndex(rapid.Uint16().Draw(t, "section")),
 			Tier: holdfast.TierIndex(rapid.Uint8().Draw(t, "tier")), Count: rapid.Uint8Range(1, holdfast.UnitsPerHoldMax).Draw(t, "count")}
+		if rapid.Bool().Draw(t, "mailed") {
+			c.WithoutEntry, c.Offer = rapid.Bool().Draw(t, "without entry"), holdfast.NewOfferID(time.Unix(7, 0), [6]byte{1})
+			c.Person = rapid.SliceOfN(rapid.Byte(), 1, 200).Draw(t, "person")
+		}
+		return c
 	case command.KindLeaveWaitlist:
 		return &command.LeaveWaitlist{Header: header(t, kind), Buyer: id16(t, "buyer")}
 	}

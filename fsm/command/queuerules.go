@@ -217,7 +217,7 @@ func (s *EventSpec) appendBlocks(b []byte) []byte {
 	}
 	b = s.appendPhases(s.TimeZone.appendBlock(s.Details.appendBlock(b)))
 	b = s.appendQuestions(s.appendExtras(s.appendPrices(b)))
-	return s.appendRemoved(s.appendPlan(s.Stage.appendBlock(b)))
+	return s.appendRemoved(s.appendPlan(s.appendAfterSale(s.Stage.appendBlock(b))))
 }
 
 // blocksBytes returns the length of what appendBlocks appends.
@@ -229,7 +229,8 @@ func (s *EventSpec) blocksBytes() (n int) {
 		n += 3 + 1 + len(s.Organization)
 	}
 	return n + s.Checkout.blockBytes() + len(s.Details.appendBlock(nil)) + s.TimeZone.blockBytes() + len(s.appendPhases(nil)) + len(s.appendPrices(nil)) +
-		s.Stage.blockBytes() + len(s.appendPlan(nil)) + len(s.appendRemoved(nil)) + len(s.appendQuestions(s.appendExtras(nil)))
+		s.Stage.blockBytes() + len(s.appendPlan(nil)) + len(s.appendRemoved(nil)) + len(s.appendQuestions(s.appendExtras(nil))) +
+		len(s.appendAfterSale(nil))
 }
 
 func (l *QueueRules) append(b []byte) []byte {
@@ -289,6 +290,8 @@ func (r *reader) blocks(s *EventSpec) {
 			body.extras(s.Tiers)
 		case tagQuestions:
 			s.Questions = body.questions()
+		case tagWaitlist, tagPostponed:
+			body.afterSale(tag, s)
 		case tagRemoved:
 			s.Removed = body.removed()
 		case tagStage:

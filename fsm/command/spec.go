@@ -37,6 +37,9 @@ type EventSpec struct {
 	Details      Details  // what buyers read about the show
 	Stage        Stage
 	Removed      []Removal // in the order of sections and rows
+	// WaitlistOfferMs is how long a mailed offer of the waitlist lasts; 0: WaitlistOfferMsDefault.
+	WaitlistOfferMs uint32
+	Postponed       Postponement
 }
 
 // Rules are the options of an event. If a field with a default is 0, the default applies.
@@ -142,7 +145,7 @@ func (s *EventSpec) Units() int {
 // Published reports whether visitors may see the event: see Stage.
 func (s *EventSpec) Published(sale holdfast.SaleState, queue holdfast.QueueState) bool {
 	if s.Stage != StageUnset {
-		return s.Stage == StagePublished
+		return s.Stage == StagePublished || s.Stage == StageCancelled
 	}
 	return sale != holdfast.SaleDraft || queue != holdfast.QueueClosed || len(s.Phases) > 0 || s.Queue.OpensMs != 0 || s.Queue.DrawMs != 0 || s.Queue.SaleMs != 0
 }
@@ -202,7 +205,7 @@ func (s *EventSpec) Validate() error {
 	if err := s.validateSections(); err != nil {
 		return err
 	}
-	if err := cmp.Or(s.validateAllocations(), s.validatePlan()); err != nil {
+	if err := cmp.Or(s.validateAllocations(), s.validatePlan(), s.validateAfterSale()); err != nil {
 		return err
 	}
 	if err := cmp.Or(s.validatePrices(), s.Queue.validate(), s.validatePhases(), s.Checkout.validate(), s.validateTimes(), s.validateRemoved(), s.Details.validate()); err != nil {

@@ -35,6 +35,8 @@ func TestDescriptionsSurviveTheRoundTrip(t *testing.T) {
 		for _, drop := range []func(){
 			func() { shorter.Removed = nil },
 			func() { shorter = withoutPlan(t, packed) },
+			func() { shorter.Postponed = command.Postponement{} },
+			func() { shorter.WaitlistOfferMs = 0 },
 			func() { shorter.Stage = 0 },
 			func() { shorter.Prices = command.Prices{} },
 			func() { shorter.Allocations = withoutTerms(shorter.Allocations) },

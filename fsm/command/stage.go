@@ -16,9 +16,11 @@ const (
 	StagePublished Stage = 2
 	// StageDeleted: the event was a draft. Only its number remains, because numbers are never used again.
 	StageDeleted Stage = 3
+	// StageCancelled: the event does not take place. Its sale is closed, and the shard refunds all orders. It is final.
+	StageCancelled Stage = 4
 )
 
-var stageNames = [...]string{"unset", "draft", "published", "deleted"}
+var stageNames = [...]string{"unset", "draft", "published", "deleted", "cancelled"}
 
 func (s Stage) String() string { return stageNames[s] }
 
@@ -41,8 +43,61 @@ func (s Stage) blockBytes() int { return len(s.appendBlock(nil)) }
 
 func (r *reader) stage() Stage {
 	s := Stage(r.u8())
-	if r.err == nil && (s == StageUnset || s > StageDeleted) {
+	if r.err == nil && (s == StageUnset || s > StageCancelled) {
 		r.fail("stage", "unknown stage %d", s)
 	}
 	return s
+}
+
+// Tags of blocks: see queuerules.go.
+const (
+	tagWaitlist  uint8 = 20
+	tagPostponed uint8 = 21
+)
+
+// Postponement says that an event has a new date. When a description changes it, the shard informs all buyers. Times
+// are Unix milliseconds.
+type Postponement struct {
+	FromMs        int64 // the previous start; 0: the event was not postponed
+	RefundUntilMs int64 // until then buyers can return their orders with ReturnOrder; 0: they cannot
+}
+
+// WaitlistOfferMsDefault is how long returned seats are held for a buyer who learns of them by mail.
+const WaitlistOfferMsDefault = 2 * 3_600_000
+
+func (s *EventSpec) validateAfterSale() error {
+	switch p := s.Postponed; {
+	case s.WaitlistOfferMs > TimeMsMax:
+		return invalid("waitlist.offer", "%d ms, at most a day", s.WaitlistOfferMs)
+	case p == Postponement{}:
+	case p.FromMs <= 0 || p.RefundUntilMs < 0 || max(p.FromMs, p.RefundUntilMs) > InstantMsMax:
+		return invalid("postponed", "%d and %d are not instants in Unix milliseconds", p.FromMs, p.RefundUntilMs)
+	case p.FromMs == s.Details.Starts.UnixMs:
+		return invalid("starts", "the event was postponed from this date: write the new date into the event's file")
+	}
+	return nil
+}
+
+// appendAfterSale appends the blocks of the waitlist and the postponement, if they are not empty.
+func (s *EventSpec) appendAfterSale(b []byte) []byte {
+	if s.WaitlistOfferMs != 0 {
+		b = binary.LittleEndian.AppendUint32(append(b, tagWaitlist, 4, 0), s.WaitlistOfferMs)
+	}
+	if s.Postponed != (Postponement{}) {
+		b = binary.LittleEndian.AppendUint64(append(b, tagPostponed, 16, 0), uint64(s.Postponed.FromMs))
+		b = binary.LittleEndian.AppendUint64(b, uint64(s.Postponed.RefundUntilMs))
+	}
+	return b
+}
+
+func (r *reader) afterSale(tag uint8, s *EventSpec) {
+	if tag == tagWaitlist {
+		if s.WaitlistOfferMs = r.u32(); r.err == nil && s.WaitlistOfferMs == 0 {
+			r.fail("waitlist", "the block is empty")
+		}
+		return
+	}
+	if s.Postponed = (Postponement{int64(r.u64()), int64(r.u64())}); r.err == nil && s.Postponed.FromMs == 0 {
+		r.fail("postponed", "the previous start is missing")
+	}
 }

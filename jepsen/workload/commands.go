@@ -51,6 +51,9 @@ var SentBy = map[command.Kind]string{
 	command.KindAddShard:        "", // the workloads use one shard
 	command.KindPutCodes:        "", // the events of the workloads have no codes and no picture; the tests of fsm and node send these
 	command.KindPutPicture:      "",
+	command.KindMoveOrder:       "", // the checkers expect that holds keep their buyers and orders their seats; fsm tests these
+	command.KindReturnOrder:     "",
+	command.KindClaimOffer:      "",
 }
 
 // SentByRun stands for commands that the harness itself sends.

@@ -154,7 +154,8 @@ func (l *Leases) Due(m *fsm.Machine, now time.Duration, q Query) (given []fsm.Ef
 		return nil
 	}
 	m.DueEffects(searchMax, func(e fsm.EffectView) bool {
-		if q.Kinds&(1<<e.Kind) != 0 && e.Account == q.Account && e.Mode == q.Mode && l.Take(now, e.ID, q.Worker) {
+		mine := e.Account == q.Account && e.Mode == q.Mode || e.Mode == 0 // mails of events without payments
+		if q.Kinds&(1<<e.Kind) != 0 && mine && l.Take(now, e.ID, q.Worker) {
 			given = append(given, e)
 		}
 		return len(given) < room

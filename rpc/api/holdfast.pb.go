@@ -663,6 +663,7 @@ type Event struct {
 	// Accounts for which settlement workers have lately asked this member for work. Only the shard's leader knows them.
 	PaymentAccounts []*PaymentAccount `protobuf:"bytes,15,rep,name=payment_accounts,json=paymentAccounts,proto3" json:"payment_accounts,omitempty"`
 	Prices          []int64           `protobuf:"varint,24,rep,packed,name=prices,proto3" json:"prices,omitempty"` // for new holds, see command.EventSpec.PriceList
+	Waitlist        uint32            `protobuf:"varint,50,opt,name=waitlist,proto3" json:"waitlist,omitempty"`    // number of entries
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -807,6 +808,13 @@ func (x *Event) GetPrices() []int64 {
 		return x.Prices
 	}
 	return nil
+}
+
+func (x *Event) GetWaitlist() uint32 {
+	if x != nil {
+		return x.Waitlist
+	}
+	return 0
 }
 
 type PictureContent struct {
@@ -1453,6 +1461,7 @@ type Order struct {
 	ManualRefunds    []*ManualRefund        `protobuf:"bytes,24,rep,name=manual_refunds,json=manualRefunds,proto3" json:"manual_refunds,omitempty"`
 	RemainingMinor   int64                  `protobuf:"varint,60,opt,name=remaining_minor,json=remainingMinor,proto3" json:"remaining_minor,omitempty"` // the part of amount_minor that is neither refunded nor charged back
 	Prices           []*SeatPrice           `protobuf:"bytes,25,rep,name=prices,proto3" json:"prices,omitempty"`                                        // of the seats, in their order
+	EventVersion     uint32                 `protobuf:"varint,50,opt,name=event_version,json=eventVersion,proto3" json:"event_version,omitempty"`       // of the event's description
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1667,6 +1676,13 @@ func (x *Order) GetPrices() []*SeatPrice {
 		return x.Prices
 	}
 	return nil
+}
+
+func (x *Order) GetEventVersion() uint32 {
+	if x != nil {
+		return x.EventVersion
+	}
+	return 0
 }
 
 // FailedRefund is a refund that is not tried again until a person deals with it. It is part of owed_minor.
@@ -3200,6 +3216,7 @@ type QueueVisitor struct {
 	Holds         [][]byte               `protobuf:"bytes,9,rep,name=holds,proto3" json:"holds,omitempty"`   // not yet sold, newest first
 	Units         uint32                 `protobuf:"varint,10,opt,name=units,proto3" json:"units,omitempty"` // number of units held, in payment and sold
 	Waitlist      bool                   `protobuf:"varint,11,opt,name=waitlist,proto3" json:"waitlist,omitempty"`
+	WaitlistRank  uint32                 `protobuf:"varint,50,opt,name=waitlist_rank,json=waitlistRank,proto3" json:"waitlist_rank,omitempty"` // entries before it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3309,6 +3326,13 @@ func (x *QueueVisitor) GetWaitlist() bool {
 		return x.Waitlist
 	}
 	return false
+}
+
+func (x *QueueVisitor) GetWaitlistRank() uint32 {
+	if x != nil {
+		return x.WaitlistRank
+	}
+	return 0
 }
 
 type DrawRecordRequest struct {
@@ -5721,6 +5745,131 @@ func (x *EffectsResponse) GetNext() uint64 {
 	return 0
 }
 
+// The fields are those of holdfast.Progress.
+type EventProgress struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Orders         int64                  `protobuf:"varint,1,opt,name=orders,proto3" json:"orders,omitempty"`
+	Waiting        int64                  `protobuf:"varint,2,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	Refunded       int64                  `protobuf:"varint,3,opt,name=refunded,proto3" json:"refunded,omitempty"`
+	RefundsPending int64                  `protobuf:"varint,4,opt,name=refunds_pending,json=refundsPending,proto3" json:"refunds_pending,omitempty"`
+	RefundsAtBank  int64                  `protobuf:"varint,5,opt,name=refunds_at_bank,json=refundsAtBank,proto3" json:"refunds_at_bank,omitempty"`
+	RefundsFailed  int64                  `protobuf:"varint,6,opt,name=refunds_failed,json=refundsFailed,proto3" json:"refunds_failed,omitempty"`
+	Disputed       int64                  `protobuf:"varint,7,opt,name=disputed,proto3" json:"disputed,omitempty"`
+	Outside        int64                  `protobuf:"varint,8,opt,name=outside,proto3" json:"outside,omitempty"`
+	MailsPending   int64                  `protobuf:"varint,9,opt,name=mails_pending,json=mailsPending,proto3" json:"mails_pending,omitempty"`
+	MailsFailed    int64                  `protobuf:"varint,10,opt,name=mails_failed,json=mailsFailed,proto3" json:"mails_failed,omitempty"`
+	RefundedMinor  int64                  `protobuf:"varint,11,opt,name=refunded_minor,json=refundedMinor,proto3" json:"refunded_minor,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *EventProgress) Reset() {
+	*x = EventProgress{}
+	mi := &file_holdfast_proto_msgTypes[74]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EventProgress) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EventProgress) ProtoMessage() {}
+
+func (x *EventProgress) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_proto_msgTypes[74]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EventProgress.ProtoReflect.Descriptor instead.
+func (*EventProgress) Descriptor() ([]byte, []int) {
+	return file_holdfast_proto_rawDescGZIP(), []int{74}
+}
+
+func (x *EventProgress) GetOrders() int64 {
+	if x != nil {
+		return x.Orders
+	}
+	return 0
+}
+
+func (x *EventProgress) GetWaiting() int64 {
+	if x != nil {
+		return x.Waiting
+	}
+	return 0
+}
+
+func (x *EventProgress) GetRefunded() int64 {
+	if x != nil {
+		return x.Refunded
+	}
+	return 0
+}
+
+func (x *EventProgress) GetRefundsPending() int64 {
+	if x != nil {
+		return x.RefundsPending
+	}
+	return 0
+}
+
+func (x *EventProgress) GetRefundsAtBank() int64 {
+	if x != nil {
+		return x.RefundsAtBank
+	}
+	return 0
+}
+
+func (x *EventProgress) GetRefundsFailed() int64 {
+	if x != nil {
+		return x.RefundsFailed
+	}
+	return 0
+}
+
+func (x *EventProgress) GetDisputed() int64 {
+	if x != nil {
+		return x.Disputed
+	}
+	return 0
+}
+
+func (x *EventProgress) GetOutside() int64 {
+	if x != nil {
+		return x.Outside
+	}
+	return 0
+}
+
+func (x *EventProgress) GetMailsPending() int64 {
+	if x != nil {
+		return x.MailsPending
+	}
+	return 0
+}
+
+func (x *EventProgress) GetMailsFailed() int64 {
+	if x != nil {
+		return x.MailsFailed
+	}
+	return 0
+}
+
+func (x *EventProgress) GetRefundedMinor() int64 {
+	if x != nil {
+		return x.RefundedMinor
+	}
+	return 0
+}
+
 type PaymentsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
@@ -5732,7 +5881,7 @@ type PaymentsRequest struct {
 
 func (x *PaymentsRequest) Reset() {
 	*x = PaymentsRequest{}
-	mi := &file_holdfast_proto_msgTypes[74]
+	mi := &file_holdfast_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5744,7 +5893,7 @@ func (x *PaymentsRequest) String() string {
 func (*PaymentsRequest) ProtoMessage() {}
 
 func (x *PaymentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[74]
+	mi := &file_holdfast_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5757,7 +5906,7 @@ func (x *PaymentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentsRequest.ProtoReflect.Descriptor instead.
 func (*PaymentsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{74}
+	return file_holdfast_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *PaymentsRequest) GetShard() uint32 {
@@ -5796,7 +5945,7 @@ type PaymentPage struct {
 
 func (x *PaymentPage) Reset() {
 	*x = PaymentPage{}
-	mi := &file_holdfast_proto_msgTypes[75]
+	mi := &file_holdfast_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5808,7 +5957,7 @@ func (x *PaymentPage) String() string {
 func (*PaymentPage) ProtoMessage() {}
 
 func (x *PaymentPage) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[75]
+	mi := &file_holdfast_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5821,7 +5970,7 @@ func (x *PaymentPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentPage.ProtoReflect.Descriptor instead.
 func (*PaymentPage) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{75}
+	return file_holdfast_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *PaymentPage) GetLogPosition() *LogPosition {
@@ -5902,7 +6051,7 @@ type Payment struct {
 
 func (x *Payment) Reset() {
 	*x = Payment{}
-	mi := &file_holdfast_proto_msgTypes[76]
+	mi := &file_holdfast_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5914,7 +6063,7 @@ func (x *Payment) String() string {
 func (*Payment) ProtoMessage() {}
 
 func (x *Payment) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[76]
+	mi := &file_holdfast_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5927,7 +6076,7 @@ func (x *Payment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Payment.ProtoReflect.Descriptor instead.
 func (*Payment) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{76}
+	return file_holdfast_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Payment) GetHold() []byte {
@@ -6091,7 +6240,7 @@ type Ledger struct {
 
 func (x *Ledger) Reset() {
 	*x = Ledger{}
-	mi := &file_holdfast_proto_msgTypes[77]
+	mi := &file_holdfast_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6103,7 +6252,7 @@ func (x *Ledger) String() string {
 func (*Ledger) ProtoMessage() {}
 
 func (x *Ledger) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[77]
+	mi := &file_holdfast_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6116,7 +6265,7 @@ func (x *Ledger) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ledger.ProtoReflect.Descriptor instead.
 func (*Ledger) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{77}
+	return file_holdfast_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Ledger) GetCurrency() string {
@@ -6209,7 +6358,7 @@ type QuoteRequest struct {
 
 func (x *QuoteRequest) Reset() {
 	*x = QuoteRequest{}
-	mi := &file_holdfast_proto_msgTypes[78]
+	mi := &file_holdfast_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6221,7 +6370,7 @@ func (x *QuoteRequest) String() string {
 func (*QuoteRequest) ProtoMessage() {}
 
 func (x *QuoteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[78]
+	mi := &file_holdfast_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6234,7 +6383,7 @@ func (x *QuoteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteRequest.ProtoReflect.Descriptor instead.
 func (*QuoteRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{78}
+	return file_holdfast_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *QuoteRequest) GetShard() uint32 {
@@ -6291,7 +6440,7 @@ type QuoteResponse struct {
 
 func (x *QuoteResponse) Reset() {
 	*x = QuoteResponse{}
-	mi := &file_holdfast_proto_msgTypes[79]
+	mi := &file_holdfast_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6303,7 +6452,7 @@ func (x *QuoteResponse) String() string {
 func (*QuoteResponse) ProtoMessage() {}
 
 func (x *QuoteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[79]
+	mi := &file_holdfast_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6316,7 +6465,7 @@ func (x *QuoteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteResponse.ProtoReflect.Descriptor instead.
 func (*QuoteResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{79}
+	return file_holdfast_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *QuoteResponse) GetLogPosition() *LogPosition {
@@ -6406,7 +6555,7 @@ type LineItem struct {
 
 func (x *LineItem) Reset() {
 	*x = LineItem{}
-	mi := &file_holdfast_proto_msgTypes[80]
+	mi := &file_holdfast_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6418,7 +6567,7 @@ func (x *LineItem) String() string {
 func (*LineItem) ProtoMessage() {}
 
 func (x *LineItem) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[80]
+	mi := &file_holdfast_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6431,7 +6580,7 @@ func (x *LineItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LineItem.ProtoReflect.Descriptor instead.
 func (*LineItem) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{80}
+	return file_holdfast_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *LineItem) GetKind() uint32 {
@@ -6495,7 +6644,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x0fGetEventRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05event\x18\x02 \x01(\rR\x05event\x12:\n" +
-	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\"\xc5\x04\n" +
+	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\"\xe1\x04\n" +
 	"\x05Event\x12;\n" +
 	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\rR\x02id\x12\x12\n" +
@@ -6513,7 +6662,8 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x05grown\x18\r \x03(\rR\x05grown\x12/\n" +
 	"\x05queue\x18\x0e \x01(\v2\x19.holdfast.v1.QueueSummaryR\x05queue\x12F\n" +
 	"\x10payment_accounts\x18\x0f \x03(\v2\x1b.holdfast.v1.PaymentAccountR\x0fpaymentAccounts\x12\x16\n" +
-	"\x06prices\x18\x18 \x03(\x03R\x06prices\"$\n" +
+	"\x06prices\x18\x18 \x03(\x03R\x06prices\x12\x1a\n" +
+	"\bwaitlist\x182 \x01(\rR\bwaitlist\"$\n" +
 	"\x0ePictureContent\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\"8\n" +
 	"\x0ePaymentAccount\x12\x12\n" +
@@ -6560,7 +6710,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x0fGetOrderRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05order\x18\x02 \x01(\fR\x05order\x12:\n" +
-	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\"\x91\a\n" +
+	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\"\xb6\a\n" +
 	"\x05Order\x12;\n" +
 	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\fR\x02id\x12\x14\n" +
@@ -6592,7 +6742,8 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x0efailed_refunds\x18\x17 \x03(\v2\x19.holdfast.v1.FailedRefundR\rfailedRefunds\x12@\n" +
 	"\x0emanual_refunds\x18\x18 \x03(\v2\x19.holdfast.v1.ManualRefundR\rmanualRefunds\x12'\n" +
 	"\x0fremaining_minor\x18< \x01(\x03R\x0eremainingMinor\x12.\n" +
-	"\x06prices\x18\x19 \x03(\v2\x16.holdfast.v1.SeatPriceR\x06prices\"]\n" +
+	"\x06prices\x18\x19 \x03(\v2\x16.holdfast.v1.SeatPriceR\x06prices\x12#\n" +
+	"\revent_version\x182 \x01(\rR\feventVersion\"]\n" +
 	"\fFailedRefund\x12\x16\n" +
 	"\x06effect\x18\x01 \x01(\x04R\x06effect\x12!\n" +
 	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\x12\x12\n" +
@@ -6732,7 +6883,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05event\x18\x02 \x01(\rR\x05event\x12:\n" +
 	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\x12\x14\n" +
-	"\x05buyer\x18\x04 \x01(\fR\x05buyer\"\xd5\x02\n" +
+	"\x05buyer\x18\x04 \x01(\fR\x05buyer\"\xfa\x02\n" +
 	"\fQueueVisitor\x12;\n" +
 	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\rR\x06number\x12\x14\n" +
@@ -6747,7 +6898,8 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x05holds\x18\t \x03(\fR\x05holds\x12\x14\n" +
 	"\x05units\x18\n" +
 	" \x01(\rR\x05units\x12\x1a\n" +
-	"\bwaitlist\x18\v \x01(\bR\bwaitlist\"{\n" +
+	"\bwaitlist\x18\v \x01(\bR\bwaitlist\x12#\n" +
+	"\rwaitlist_rank\x182 \x01(\rR\fwaitlistRank\"{\n" +
 	"\x11DrawRecordRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05event\x18\x02 \x01(\rR\x05event\x12:\n" +
@@ -6931,7 +7083,20 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x0fEffectsResponse\x12;\n" +
 	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12-\n" +
 	"\aeffects\x18\x02 \x03(\v2\x13.holdfast.v1.EffectR\aeffects\x12\x12\n" +
-	"\x04next\x18\x03 \x01(\x04R\x04next\"y\n" +
+	"\x04next\x18\x03 \x01(\x04R\x04next\"\xfa\x02\n" +
+	"\rEventProgress\x12\x16\n" +
+	"\x06orders\x18\x01 \x01(\x03R\x06orders\x12\x18\n" +
+	"\awaiting\x18\x02 \x01(\x03R\awaiting\x12\x1a\n" +
+	"\brefunded\x18\x03 \x01(\x03R\brefunded\x12'\n" +
+	"\x0frefunds_pending\x18\x04 \x01(\x03R\x0erefundsPending\x12&\n" +
+	"\x0frefunds_at_bank\x18\x05 \x01(\x03R\rrefundsAtBank\x12%\n" +
+	"\x0erefunds_failed\x18\x06 \x01(\x03R\rrefundsFailed\x12\x1a\n" +
+	"\bdisputed\x18\a \x01(\x03R\bdisputed\x12\x18\n" +
+	"\aoutside\x18\b \x01(\x03R\aoutside\x12#\n" +
+	"\rmails_pending\x18\t \x01(\x03R\fmailsPending\x12!\n" +
+	"\fmails_failed\x18\n" +
+	" \x01(\x03R\vmailsFailed\x12%\n" +
+	"\x0erefunded_minor\x18\v \x01(\x03R\rrefundedMinor\"y\n" +
 	"\x0fPaymentsRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05event\x18\x02 \x01(\rR\x05event\x12:\n" +
@@ -7041,13 +7206,14 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x0fFinalizeUpgrade\x12#.holdfast.v1.FinalizeUpgradeRequest\x1a$.holdfast.v1.FinalizeUpgradeResponse\x12>\n" +
 	"\x05Leave\x12\x19.holdfast.v1.LeaveRequest\x1a\x1a.holdfast.v1.LeaveResponse\x12?\n" +
 	"\x06Backup\x12\x1a.holdfast.v1.BackupRequest\x1a\x17.holdfast.v1.BackupPart0\x01\x12G\n" +
-	"\bTransfer\x12\x1c.holdfast.v1.TransferRequest\x1a\x1d.holdfast.v1.TransferResponse2\xd8\x02\n" +
+	"\bTransfer\x12\x1c.holdfast.v1.TransferRequest\x1a\x1d.holdfast.v1.TransferResponse2\x9e\x03\n" +
 	"\n" +
 	"Settlement\x12>\n" +
 	"\x05Lease\x12\x19.holdfast.v1.LeaseRequest\x1a\x1a.holdfast.v1.LeaseResponse\x12>\n" +
 	"\x05Grant\x12\x19.holdfast.v1.GrantRequest\x1a\x1a.holdfast.v1.GrantResponse\x12D\n" +
 	"\aEffects\x12\x1b.holdfast.v1.EffectsRequest\x1a\x1c.holdfast.v1.EffectsResponse\x12D\n" +
-	"\bPayments\x12\x1c.holdfast.v1.PaymentsRequest\x1a\x18.holdfast.v1.PaymentPage0\x01\x12>\n" +
+	"\bPayments\x12\x1c.holdfast.v1.PaymentsRequest\x1a\x18.holdfast.v1.PaymentPage0\x01\x12D\n" +
+	"\bProgress\x12\x1c.holdfast.v1.PaymentsRequest\x1a\x1a.holdfast.v1.EventProgress\x12>\n" +
 	"\x05Quote\x12\x19.holdfast.v1.QuoteRequest\x1a\x1a.holdfast.v1.QuoteResponseB)Z'github.com/holdfast-db/holdfast/rpc/apib\x06proto3"
 
 var (
@@ -7063,7 +7229,7 @@ func file_holdfast_proto_rawDescGZIP() []byte {
 }
 
 var file_holdfast_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_holdfast_proto_msgTypes = make([]protoimpl.MessageInfo, 81)
+var file_holdfast_proto_msgTypes = make([]protoimpl.MessageInfo, 82)
 var file_holdfast_proto_goTypes = []any{
 	(Consistency)(0),                // 0: holdfast.v1.Consistency
 	(*Batch)(nil),                   // 1: holdfast.v1.Batch
@@ -7140,13 +7306,14 @@ var file_holdfast_proto_goTypes = []any{
 	(*GrantResponse)(nil),           // 72: holdfast.v1.GrantResponse
 	(*EffectsRequest)(nil),          // 73: holdfast.v1.EffectsRequest
 	(*EffectsResponse)(nil),         // 74: holdfast.v1.EffectsResponse
-	(*PaymentsRequest)(nil),         // 75: holdfast.v1.PaymentsRequest
-	(*PaymentPage)(nil),             // 76: holdfast.v1.PaymentPage
-	(*Payment)(nil),                 // 77: holdfast.v1.Payment
-	(*Ledger)(nil),                  // 78: holdfast.v1.Ledger
-	(*QuoteRequest)(nil),            // 79: holdfast.v1.QuoteRequest
-	(*QuoteResponse)(nil),           // 80: holdfast.v1.QuoteResponse
-	(*LineItem)(nil),                // 81: holdfast.v1.LineItem
+	(*EventProgress)(nil),           // 75: holdfast.v1.EventProgress
+	(*PaymentsRequest)(nil),         // 76: holdfast.v1.PaymentsRequest
+	(*PaymentPage)(nil),             // 77: holdfast.v1.PaymentPage
+	(*Payment)(nil),                 // 78: holdfast.v1.Payment
+	(*Ledger)(nil),                  // 79: holdfast.v1.Ledger
+	(*QuoteRequest)(nil),            // 80: holdfast.v1.QuoteRequest
+	(*QuoteResponse)(nil),           // 81: holdfast.v1.QuoteResponse
+	(*LineItem)(nil),                // 82: holdfast.v1.LineItem
 }
 var file_holdfast_proto_depIdxs = []int32{
 	3,  // 0: holdfast.v1.BatchResult.failure:type_name -> holdfast.v1.Failure
@@ -7167,7 +7334,7 @@ var file_holdfast_proto_depIdxs = []int32{
 	17, // 15: holdfast.v1.Hold.prices:type_name -> holdfast.v1.SeatPrice
 	0,  // 16: holdfast.v1.GetOrderRequest.consistency:type_name -> holdfast.v1.Consistency
 	4,  // 17: holdfast.v1.Order.log_position:type_name -> holdfast.v1.LogPosition
-	81, // 18: holdfast.v1.Order.line_items:type_name -> holdfast.v1.LineItem
+	82, // 18: holdfast.v1.Order.line_items:type_name -> holdfast.v1.LineItem
 	20, // 19: holdfast.v1.Order.failed_refunds:type_name -> holdfast.v1.FailedRefund
 	21, // 20: holdfast.v1.Order.manual_refunds:type_name -> holdfast.v1.ManualRefund
 	17, // 21: holdfast.v1.Order.prices:type_name -> holdfast.v1.SeatPrice
@@ -7204,11 +7371,11 @@ var file_holdfast_proto_depIdxs = []int32{
 	70, // 52: holdfast.v1.EffectsResponse.effects:type_name -> holdfast.v1.Effect
 	0,  // 53: holdfast.v1.PaymentsRequest.consistency:type_name -> holdfast.v1.Consistency
 	4,  // 54: holdfast.v1.PaymentPage.log_position:type_name -> holdfast.v1.LogPosition
-	78, // 55: holdfast.v1.PaymentPage.ledger:type_name -> holdfast.v1.Ledger
-	77, // 56: holdfast.v1.PaymentPage.payments:type_name -> holdfast.v1.Payment
+	79, // 55: holdfast.v1.PaymentPage.ledger:type_name -> holdfast.v1.Ledger
+	78, // 56: holdfast.v1.PaymentPage.payments:type_name -> holdfast.v1.Payment
 	0,  // 57: holdfast.v1.QuoteRequest.consistency:type_name -> holdfast.v1.Consistency
 	4,  // 58: holdfast.v1.QuoteResponse.log_position:type_name -> holdfast.v1.LogPosition
-	81, // 59: holdfast.v1.QuoteResponse.line_items:type_name -> holdfast.v1.LineItem
+	82, // 59: holdfast.v1.QuoteResponse.line_items:type_name -> holdfast.v1.LineItem
 	1,  // 60: holdfast.v1.Claims.Submit:input_type -> holdfast.v1.Batch
 	1,  // 61: holdfast.v1.Claims.Stream:input_type -> holdfast.v1.Batch
 	5,  // 62: holdfast.v1.Events.List:input_type -> holdfast.v1.ListEventsRequest
@@ -7239,42 +7406,44 @@ var file_holdfast_proto_depIdxs = []int32{
 	68, // 87: holdfast.v1.Settlement.Lease:input_type -> holdfast.v1.LeaseRequest
 	71, // 88: holdfast.v1.Settlement.Grant:input_type -> holdfast.v1.GrantRequest
 	73, // 89: holdfast.v1.Settlement.Effects:input_type -> holdfast.v1.EffectsRequest
-	75, // 90: holdfast.v1.Settlement.Payments:input_type -> holdfast.v1.PaymentsRequest
-	79, // 91: holdfast.v1.Settlement.Quote:input_type -> holdfast.v1.QuoteRequest
-	2,  // 92: holdfast.v1.Claims.Submit:output_type -> holdfast.v1.BatchResult
-	2,  // 93: holdfast.v1.Claims.Stream:output_type -> holdfast.v1.BatchResult
-	6,  // 94: holdfast.v1.Events.List:output_type -> holdfast.v1.ListEventsResponse
-	9,  // 95: holdfast.v1.Events.Get:output_type -> holdfast.v1.Event
-	10, // 96: holdfast.v1.Events.Picture:output_type -> holdfast.v1.PictureContent
-	14, // 97: holdfast.v1.Events.Seats:output_type -> holdfast.v1.SeatMap
-	16, // 98: holdfast.v1.Events.GetHold:output_type -> holdfast.v1.Hold
-	19, // 99: holdfast.v1.Events.GetOrder:output_type -> holdfast.v1.Order
-	23, // 100: holdfast.v1.Events.Orders:output_type -> holdfast.v1.OrderPage
-	25, // 101: holdfast.v1.Events.Codes:output_type -> holdfast.v1.CodePage
-	28, // 102: holdfast.v1.Events.Audit:output_type -> holdfast.v1.AuditPage
-	31, // 103: holdfast.v1.Events.Watch:output_type -> holdfast.v1.Changes
-	34, // 104: holdfast.v1.Queue.Get:output_type -> holdfast.v1.QueueState
-	36, // 105: holdfast.v1.Queue.Entry:output_type -> holdfast.v1.QueueEntry
-	38, // 106: holdfast.v1.Queue.Visitor:output_type -> holdfast.v1.QueueVisitor
-	40, // 107: holdfast.v1.Queue.DrawRecord:output_type -> holdfast.v1.DrawRecordPart
-	42, // 108: holdfast.v1.Queue.Keys:output_type -> holdfast.v1.KeysResponse
-	45, // 109: holdfast.v1.Cluster.Routes:output_type -> holdfast.v1.RoutesResponse
-	49, // 110: holdfast.v1.Cluster.Status:output_type -> holdfast.v1.StatusResponse
-	55, // 111: holdfast.v1.Cluster.Digest:output_type -> holdfast.v1.DigestResponse
-	52, // 112: holdfast.v1.Cluster.Users:output_type -> holdfast.v1.UsersResponse
-	59, // 113: holdfast.v1.Cluster.ChangeMember:output_type -> holdfast.v1.ChangeMemberResponse
-	61, // 114: holdfast.v1.Cluster.Drain:output_type -> holdfast.v1.DrainResponse
-	63, // 115: holdfast.v1.Cluster.FinalizeUpgrade:output_type -> holdfast.v1.FinalizeUpgradeResponse
-	65, // 116: holdfast.v1.Cluster.Leave:output_type -> holdfast.v1.LeaveResponse
-	57, // 117: holdfast.v1.Cluster.Backup:output_type -> holdfast.v1.BackupPart
-	67, // 118: holdfast.v1.Cluster.Transfer:output_type -> holdfast.v1.TransferResponse
-	69, // 119: holdfast.v1.Settlement.Lease:output_type -> holdfast.v1.LeaseResponse
-	72, // 120: holdfast.v1.Settlement.Grant:output_type -> holdfast.v1.GrantResponse
-	74, // 121: holdfast.v1.Settlement.Effects:output_type -> holdfast.v1.EffectsResponse
-	76, // 122: holdfast.v1.Settlement.Payments:output_type -> holdfast.v1.PaymentPage
-	80, // 123: holdfast.v1.Settlement.Quote:output_type -> holdfast.v1.QuoteResponse
-	92, // [92:124] is the sub-list for method output_type
-	60, // [60:92] is the sub-list for method input_type
+	76, // 90: holdfast.v1.Settlement.Payments:input_type -> holdfast.v1.PaymentsRequest
+	76, // 91: holdfast.v1.Settlement.Progress:input_type -> holdfast.v1.PaymentsRequest
+	80, // 92: holdfast.v1.Settlement.Quote:input_type -> holdfast.v1.QuoteRequest
+	2,  // 93: holdfast.v1.Claims.Submit:output_type -> holdfast.v1.BatchResult
+	2,  // 94: holdfast.v1.Claims.Stream:output_type -> holdfast.v1.BatchResult
+	6,  // 95: holdfast.v1.Events.List:output_type -> holdfast.v1.ListEventsResponse
+	9,  // 96: holdfast.v1.Events.Get:output_type -> holdfast.v1.Event
+	10, // 97: holdfast.v1.Events.Picture:output_type -> holdfast.v1.PictureContent
+	14, // 98: holdfast.v1.Events.Seats:output_type -> holdfast.v1.SeatMap
+	16, // 99: holdfast.v1.Events.GetHold:output_type -> holdfast.v1.Hold
+	19, // 100: holdfast.v1.Events.GetOrder:output_type -> holdfast.v1.Order
+	23, // 101: holdfast.v1.Events.Orders:output_type -> holdfast.v1.OrderPage
+	25, // 102: holdfast.v1.Events.Codes:output_type -> holdfast.v1.CodePage
+	28, // 103: holdfast.v1.Events.Audit:output_type -> holdfast.v1.AuditPage
+	31, // 104: holdfast.v1.Events.Watch:output_type -> holdfast.v1.Changes
+	34, // 105: holdfast.v1.Queue.Get:output_type -> holdfast.v1.QueueState
+	36, // 106: holdfast.v1.Queue.Entry:output_type -> holdfast.v1.QueueEntry
+	38, // 107: holdfast.v1.Queue.Visitor:output_type -> holdfast.v1.QueueVisitor
+	40, // 108: holdfast.v1.Queue.DrawRecord:output_type -> holdfast.v1.DrawRecordPart
+	42, // 109: holdfast.v1.Queue.Keys:output_type -> holdfast.v1.KeysResponse
+	45, // 110: holdfast.v1.Cluster.Routes:output_type -> holdfast.v1.RoutesResponse
+	49, // 111: holdfast.v1.Cluster.Status:output_type -> holdfast.v1.StatusResponse
+	55, // 112: holdfast.v1.Cluster.Digest:output_type -> holdfast.v1.DigestResponse
+	52, // 113: holdfast.v1.Cluster.Users:output_type -> holdfast.v1.UsersResponse
+	59, // 114: holdfast.v1.Cluster.ChangeMember:output_type -> holdfast.v1.ChangeMemberResponse
+	61, // 115: holdfast.v1.Cluster.Drain:output_type -> holdfast.v1.DrainResponse
+	63, // 116: holdfast.v1.Cluster.FinalizeUpgrade:output_type -> holdfast.v1.FinalizeUpgradeResponse
+	65, // 117: holdfast.v1.Cluster.Leave:output_type -> holdfast.v1.LeaveResponse
+	57, // 118: holdfast.v1.Cluster.Backup:output_type -> holdfast.v1.BackupPart
+	67, // 119: holdfast.v1.Cluster.Transfer:output_type -> holdfast.v1.TransferResponse
+	69, // 120: holdfast.v1.Settlement.Lease:output_type -> holdfast.v1.LeaseResponse
+	72, // 121: holdfast.v1.Settlement.Grant:output_type -> holdfast.v1.GrantResponse
+	74, // 122: holdfast.v1.Settlement.Effects:output_type -> holdfast.v1.EffectsResponse
+	77, // 123: holdfast.v1.Settlement.Payments:output_type -> holdfast.v1.PaymentPage
+	75, // 124: holdfast.v1.Settlement.Progress:output_type -> holdfast.v1.EventProgress
+	81, // 125: holdfast.v1.Settlement.Quote:output_type -> holdfast.v1.QuoteResponse
+	93, // [93:126] is the sub-list for method output_type
+	60, // [60:93] is the sub-list for method input_type
 	60, // [60:60] is the sub-list for extension type_name
 	60, // [60:60] is the sub-list for extension extendee
 	0,  // [0:60] is the sub-list for field type_name
@@ -7291,7 +7460,7 @@ func file_holdfast_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_proto_rawDesc), len(file_holdfast_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   81,
+			NumMessages:   82,
 			NumExtensions: 0,
 			NumServices:   5,
 		},

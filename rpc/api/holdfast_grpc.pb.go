@@ -1395,6 +1395,7 @@ const (
 	Settlement_Grant_FullMethodName    = "/holdfast.v1.Settlement/Grant"
 	Settlement_Effects_FullMethodName  = "/holdfast.v1.Settlement/Effects"
 	Settlement_Payments_FullMethodName = "/holdfast.v1.Settlement/Payments"
+	Settlement_Progress_FullMethodName = "/holdfast.v1.Settlement/Progress"
 	Settlement_Quote_FullMethodName    = "/holdfast.v1.Settlement/Quote"
 )
 
@@ -1415,6 +1416,8 @@ type SettlementClient interface {
 	Effects(ctx context.Context, in *EffectsRequest, opts ...grpc.CallOption) (*EffectsResponse, error)
 	// Payments returns all payments of an event, from one consistent state.
 	Payments(ctx context.Context, in *PaymentsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[PaymentPage], error)
+	// Progress counts the refunds and mails that are left for an event.
+	Progress(ctx context.Context, in *PaymentsRequest, opts ...grpc.CallOption) (*EventProgress, error)
 	// Quote returns the price of a hold with its line items.
 	Quote(ctx context.Context, in *QuoteRequest, opts ...grpc.CallOption) (*QuoteResponse, error)
 }
@@ -1476,6 +1479,16 @@ func (c *settlementClient) Payments(ctx context.Context, in *PaymentsRequest, op
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Settlement_PaymentsClient = grpc.ServerStreamingClient[PaymentPage]
 
+func (c *settlementClient) Progress(ctx context.Context, in *PaymentsRequest, opts ...grpc.CallOption) (*EventProgress, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(EventProgress)
+	err := c.cc.Invoke(ctx, Settlement_Progress_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *settlementClient) Quote(ctx context.Context, in *QuoteRequest, opts ...grpc.CallOption) (*QuoteResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(QuoteResponse)
@@ -1503,6 +1516,8 @@ type SettlementServer interface {
 	Effects(context.Context, *EffectsRequest) (*EffectsResponse, error)
 	// Payments returns all payments of an event, from one consistent state.
 	Payments(*PaymentsRequest, grpc.ServerStreamingServer[PaymentPage]) error
+	// Progress counts the refunds and mails that are left for an event.
+	Progress(context.Context, *PaymentsRequest) (*EventProgress, error)
 	// Quote returns the price of a hold with its line items.
 	Quote(context.Context, *QuoteRequest) (*QuoteResponse, error)
 	mustEmbedUnimplementedSettlementServer()
@@ -1526,6 +1541,9 @@ func (UnimplementedSettlementServer) Effects(context.Context, *EffectsRequest) (
 }
 func (UnimplementedSettlementServer) Payments(*PaymentsRequest, grpc.ServerStreamingServer[PaymentPage]) error {
 	return status.Error(codes.Unimplemented, "method Payments not implemented")
+}
+func (UnimplementedSettlementServer) Progress(context.Context, *PaymentsRequest) (*EventProgress, error) {
+	return nil, status.Error(codes.Unimplemented, "method Progress not implemented")
 }
 func (UnimplementedSettlementServer) Quote(context.Context, *QuoteRequest) (*QuoteResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Quote not implemented")
@@ -1616,6 +1634,24 @@ func _Settlement_Payments_Handler(srv interface{}, stream grpc.ServerStream) err
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Settlement_PaymentsServer = grpc.ServerStreamingServer[PaymentPage]
 
+func _Settlement_Progress_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(PaymentsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SettlementServer).Progress(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Settlement_Progress_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SettlementServer).Progress(ctx, req.(*PaymentsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Settlement_Quote_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(QuoteRequest)
 	if err := dec(in); err != nil {
@@ -1652,6 +1688,10 @@ var Settlement_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Effects",
 			Handler:    _Settlement_Effects_Handler,
+		},
+		{
+			MethodName: "Progress",
+			Handler:    _Settlement_Progress_Handler,
 		},
 		{
 			MethodName: "Quote",

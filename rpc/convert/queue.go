@@ -105,7 +105,7 @@ func FindVisitor(m *fsm.Machine, q *api.VisitorRequest) (*api.QueueVisitor, erro
 func Visitor(v fsm.VisitorView, now holdfast.Clock) *api.QueueVisitor {
 	a := &api.QueueVisitor{Number: uint32(v.Number), State: uint32(v.State), Position: uint32(v.Position), SessionUs: uint64(v.Session),
 		SessionMs: remaining(now, v.Session), LatestUs: uint64(v.Latest), LatestMs: remaining(now, v.Latest),
-		Units: v.Units, Waitlist: v.Waitlist}
+		Units: v.Units, Waitlist: v.Waitlist, WaitlistRank: v.Rank}
 	for _, id := range v.Holds {
 		a.Holds = append(a.Holds, id[:])
 	}

@@ -168,3 +168,19 @@ func GrantQuery(q *api.GrantRequest) (outbox.PermitRequest, error) {
 func GrantAnswer(g outbox.Granted) *api.GrantResponse {
 	return &api.GrantResponse{Granted: g.Permits[:], ValidMs: millis(g.For), AgainMs: millis(g.RetryAfter)}
 }
+
+// FindProgress counts the refunds and mails that are left for an event.
+func FindProgress(view *fsm.StateView, id holdfast.EventID) (*api.EventProgress, error) {
+	if _, ok := view.Currency(id); !ok {
+		return nil, notFound("event", id)
+	}
+	return Progress(view.Progress(id)), nil
+}
+
+// Progress converts the counts.
+func Progress(p holdfast.Progress) *api.EventProgress {
+	return &api.EventProgress{Orders: p.Orders, Waiting: p.Waiting, Refunded: p.Refunded,
+		RefundsPending: p.RefundsPending, RefundsAtBank: p.RefundsAtBank, RefundsFailed: p.RefundsFailed,
+		Disputed: p.Disputed, Outside: p.Outside, MailsPending: p.MailsPending,
+		MailsFailed: p.MailsFailed, RefundedMinor: p.RefundedMinor}
+}

@@ -43,7 +43,7 @@ func Event(e EventView, logPosition *api.LogPosition) *api.Event {
 	}
 	return &api.Event{LogPosition: logPosition, PaymentAccounts: accounts, Grown: grown, Id: uint32(e.ID), Sale: uint32(e.Sale), Version: e.Version, Revision: uint64(e.Revision), Spec: e.Spec.Append(nil),
 		Total: counts(e.Total), Sections: countsAll(e.Sections), Tiers: countsAll(e.Tiers), Allocations: countsAll(e.Allocations),
-		Holds: uint32(e.Holds), Orders: uint32(e.Orders), Queue: QueueSummary(e.Queue), Prices: e.Prices}
+		Holds: uint32(e.Holds), Orders: uint32(e.Orders), Waitlist: uint32(e.Waitlist), Queue: QueueSummary(e.Queue), Prices: e.Prices}
 }
 
 // FindHold reads and converts a hold. Of a hold that was released or has expired it returns only this outcome. The
@@ -78,7 +78,8 @@ func FindOrder(m *fsm.Machine, id holdfast.OrderID) (*api.Order, error) {
 
 // Order converts an order, without the log position.
 func Order(o fsm.OrderView) *api.Order {
-	m := &api.Order{Id: o.ID[:], Event: uint32(o.Event), Buyer: o.Buyer[:], Seats: Seats(o.Seats), Prices: seatPrices(o.Prices),
+	m := &api.Order{EventVersion: o.EventVersion,
+		Id: o.ID[:], Event: uint32(o.Event), Buyer: o.Buyer[:], Seats: Seats(o.Seats), Prices: seatPrices(o.Prices),
 		AmountMinor: o.Amount.AmountMinor, Currency: string(o.Amount.Currency), SaleKind: uint32(o.SaleKind), Payment: o.Payment,
 		Attempt: uint32(o.Attempt), SoldAtMs: o.SoldAtMs, State: uint32(o.State), LineItems: lineItems(o.LineItems), Refunded: Seats(o.Refunded),
 		Disputed: o.Disputed, CapturedMinor: o.Ledger.Captured, OwedMinor: o.Ledger.Owed, RefundedMinor: o.Ledger.Refunded,

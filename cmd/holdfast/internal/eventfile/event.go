@@ -18,6 +18,7 @@ type eventFile struct {
 	Currency     string           `yaml:"currency"`
 	Rules        rulesFile        `yaml:"rules,omitempty"`
 	Queue        *queueFile       `yaml:"queue,omitempty"`
+	Waitlist     waitlistFile     `yaml:"waitlist,omitempty"`
 	PriceTypes   []priceTypeFile  `yaml:"price_types,omitempty"`
 	Tiers        []tierFile       `yaml:"tiers"`
 	Sections     []sectionFile    `yaml:"sections"`
@@ -66,6 +67,7 @@ func (f *reader) readEvent(in *eventFile) {
 	f.readAllocations(in.Allocations)
 	f.readAccessible(in.Accessible)
 	f.readQueue(in.Queue)
+	s.WaitlistOfferMs = uint32(in.Waitlist.Offer)
 	f.readPhases(in.Phases)
 	f.readExtras(in.Extras)
 	f.readQuestions(in.Questions)
@@ -79,6 +81,7 @@ func formatEvent(all *command.EventSpec) *eventFile {
 		Queue: formatQueue(&s.Queue, &s.TimeZone), Sections: formatSections(s), Allocations: formatAllocations(s), Phases: formatPhases(s), Checkout: formatCheckout(s),
 		PriceTypes: formatPriceTypes(s), Extras: formatExtras(s), Questions: formatQuestions(s)}
 	out.Shapes, out.Accessible = formatShapes(s.Shapes), formatAccessible(s.Accessible)
+	out.Waitlist.Offer = duration(s.WaitlistOfferMs)
 	for i := range s.Tiers {
 		if !s.Tiers[i].Extra {
 			out.Tiers = append(out.Tiers, formatTier(s, i))

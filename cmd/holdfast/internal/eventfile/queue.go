@@ -26,6 +26,10 @@ type queueFile struct {
 	Beacon    *beaconFile `yaml:"beacon,omitempty"`
 }
 
+type waitlistFile struct {
+	Offer duration `yaml:"offer,omitempty"`
+}
+
 type beaconFile struct {
 	Network  string   `yaml:"network"`
 	Fallback duration `yaml:"fallback,omitempty"`

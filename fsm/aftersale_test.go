@@ -1,0 +1,266 @@
+package fsm
+
+import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/command"
+)
+
+// Moves, refunds by hand, cancelled and postponed events, and the waitlist by mail.
+
+// capturingOrder sells seats to a buyer with an address.
+func (s *shard) capturingOrder(ref string, seats ...holdfast.SeatIndex) holdfast.OrderID {
+	r := s.hold(1, seats...)
+	quote, _ := s.m.Quote(theEvent, r.Hold, holdfast.PromoCode{})
+	r.Amount = quote.Total
+	pay := begin(r, 1)
+	pay.Contact = holdfast.ContactID{1}
+	s.must(holdfast.OK, pay)
+	return s.must(holdfast.OK, paidBy(r, 1, ref)).Hold.Order()
+}
+
+func (s *shard) paidOrder(ref string, seats ...holdfast.SeatIndex) holdfast.OrderID {
+	order := s.capturingOrder(ref, seats...)
+	s.finishEffects()
+	return order
+}
+
+// finishEffects completes all due effects. It returns the refunds by payment, and the mails by reason.
+func (s *shard) finishEffects() (refunds map[string]int64, mails map[holdfast.NotificationReason]int) {
+	refunds, mails = map[string]int64{}, map[holdfast.NotificationReason]int{}
+	for {
+		var acks []command.Command
+		s.m.DueEffects(1000, func(x EffectView) bool {
+			acks = append(acks, &command.AckEffect{Effect: x.ID, Result: holdfast.EffectDone, Amount: x.Amount, Payment: x.Payment})
+			switch x.Kind {
+			case holdfast.EffectVoid:
+				acks[len(acks)-1].(*command.AckEffect).Amount = eur(0)
+			case holdfast.EffectRefund:
+				refunds[x.Payment] += x.Amount.AmountMinor
+			case holdfast.EffectReceipt:
+				mails[x.Reason]++
+			}
+			return true
+		})
+		if len(acks) == 0 {
+			return refunds, mails
+		}
+		for _, r := range s.entry(0, acks...) {
+			equal(s, "acknowledgement", r.Outcome, holdfast.OK)
+		}
+	}
+}
+
+func (s *shard) respecify(want holdfast.Outcome, change func(*command.EventSpec)) {
+	s.Helper()
+	e := s.m.event(theEvent)
+	spec := *e.spec
+	change(&spec)
+	s.must(want, &command.CorrectEvent{Expect: e.version, Spec: spec})
+}
+
+func cancelSpec(spec *command.EventSpec) { spec.Stage = command.StageCancelled }
+
+func (s *shard) progress() holdfast.Progress {
+	view := s.m.StateView()
+	defer view.Release()
+	return view.Progress(theEvent)
+}
+
+// compareWithRestored applies each further entry also to a machine that was restored just before it.
+func (s *shard) compareWithRestored() {
+	last := snapshot(s, s.m)
+	s.applied = func() {
+		other := restored(s, last)
+		other.Apply(s.index, s.packed, &command.Output{})
+		if last = snapshot(s, s.m); !bytes.Equal(last, snapshot(s, other)) {
+			s.Fatalf("a restored machine decides entry %d differently", s.index)
+		}
+	}
+}
+
+func moveSeat(order holdfast.OrderID, from, to holdfast.SeatIndex) *command.MoveOrder {
+	return &command.MoveOrder{Order: order, From: []holdfast.SeatIndex{from}, To: []holdfast.SeatIndex{to}}
+}
+
+func TestMovedTicketsKeepTheirPrices(t *testing.T) {
+	s := newCheckout(t)
+	s.compareWithRestored()
+	order := s.paidOrder("pi_1", 10, 11)
+	s.must(holdfast.OK, &command.MoveOrder{Order: order, From: []holdfast.SeatIndex{10, 11}, To: []holdfast.SeatIndex{11, 0}, Block: true})
+	o, _ := s.m.Order(order)
+	equalAll(t, "seats", o.Seats, 11, 0)
+	equal(t, "old seat", s.m.event(theEvent).units.State(10), holdfast.Blocked)
+	equal(t, "price of gold for others", s.hold(2, 1).Amount, eur(5000))
+	s.must(holdfast.OK, &command.Refund{Order: order, Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{0}})
+	refunds, mails := s.finishEffects()
+	equal(t, "refund of a silver ticket on a gold seat", refunds["pi_1"], 3000)
+	equal(t, "mails", mails[holdfast.NotificationMoved], 1)
+	s.must(holdfast.SeatNotInOrder, moveSeat(order, 0, 2))
+}
+
+func TestRefundByHandDoesNotReachTheProvider(t *testing.T) {
+	s := newCheckout(t)
+	s.compareWithRestored()
+	order := s.capturingOrder("pi_1", 0, 10)
+	cash := func() command.Command {
+		return &command.Refund{Order: order, Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{0}, ReturnSeats: true, ByHand: "till 2"}
+	}
+	s.must(holdfast.OrderNotPaid, cash())
+	s.finishEffects()
+	s.must(holdfast.OK, cash())
+	s.must(holdfast.OK, &command.Refund{Order: order, Reason: holdfast.RefundBuyer})
+	refunds, _ := s.finishEffects()
+	equal(t, "refunded by the provider", refunds["pi_1"], 3000)
+	equal(t, "ledger", s.m.Ledger(theEvent), Ledger{Captured: 8000, Refunded: 8000, ManuallyRefunded: 5000})
+}
+
+func TestCancellationRefundsOrdersInEveryState(t *testing.T) {
+	s := newCheckout(t)
+	s.compareWithRestored()
+	s.paidOrder("paid", 0)
+	s.must(holdfast.OK, &command.Refund{Order: s.paidOrder("half", 1, 10), Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{1}})
+	s.must(holdfast.OK, &command.Refund{Order: s.paidOrder("refunded", 2), Reason: holdfast.RefundBuyer})
+	s.paidOrder("won", 3)
+	s.paidOrder("lost", 4)
+	dispute := func(ref string, state holdfast.DisputeState) {
+		s.must(holdfast.OK, &command.Dispute{Payment: ref, State: state, Amount: eur(5000)})
+	}
+	dispute("won", holdfast.DisputeOpened)
+	dispute("lost", holdfast.DisputeOpened)
+	s.must(holdfast.OK, &command.FailPayment{Hold: s.capturingOrder("unpaid", 5).Hold(), Attempt: 1})
+	s.capturingOrder("capturing", 6)
+	paying := s.hold(1, 7)
+	s.must(holdfast.OK, begin(paying, 1))
+
+	s.respecify(holdfast.OK, cancelSpec)
+	s.must(holdfast.HoldReleased, paidBy(paying, 1, "late"))
+	s.must(holdfast.OK, &command.ReportUnmatchedPayment{Hold: paying.Hold, Attempt: 1, Amount: eur(5000), Captured: true,
+		Mode: holdfast.ModeTest, Account: "acct", Payment: "late"})
+	s.must(holdfast.EventClosed, wantSeats(2, 8))
+	s.respecify(holdfast.EventConflict, func(spec *command.EventSpec) { spec.Stage = command.StagePublished })
+	equal(t, "disputed", s.progress().Disputed, 2)
+	dispute("won", holdfast.DisputeWon)
+	dispute("lost", holdfast.DisputeLost)
+	refunds, mails := s.finishEffects()
+	equal(t, "refunds", fmt.Sprint(refunds), "map[capturing:5000 half:3000 late:5000 paid:5000 won:5000]")
+	equal(t, "mails", mails[holdfast.NotificationEventCancelled], 6)
+	equal(t, "progress", s.progress(), holdfast.Progress{Orders: 7, Refunded: 6, RefundedMinor: 28000})
+}
+
+func TestCancellationWaitsForTheWorkers(t *testing.T) {
+	const orders = announceBacklogMax + 100
+	s := newCheckout(t, func(spec *command.EventSpec) { spec.Sections[2].Capacity = orders })
+	var cmds []command.Command
+	for range orders {
+		id := s.newID(30_000)
+		cmds = append(cmds, &command.Hold{Header: command.Header{ID: id}, Buyer: buyerNo(1),
+			Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 2, Count: 1}}},
+			&command.Sell{Hold: holdfast.HoldID(id), SaleKind: command.SoldFree, Amount: eur(0), Contact: holdfast.ContactID{1}})
+	}
+	s.entry(0, cmds...)
+	s.finishEffects()
+	s.compareWithRestored()
+	s.respecify(holdfast.OK, cancelSpec)
+	equal(t, "after one entry", s.progress().Waiting, orders-announceOrdersMax)
+	s.wait(3000)
+	equal(t, "without workers", s.progress().Waiting, 100)
+	_, mails := s.finishEffects()
+	equal(t, "mails", mails[holdfast.NotificationEventCancelled], orders)
+	equal(t, "done", s.progress().Done(), true)
+}
+
+func TestPostponementInformsAndLetsBuyersReturn(t *testing.T) {
+	s := newCheckout(t)
+	s.compareWithRestored()
+	early, late := s.paidOrder("early", 0), s.paidOrder("late", 1)
+	s.respecify(holdfast.OK, func(spec *command.EventSpec) {
+		spec.Postponed = command.Postponement{FromMs: 1, RefundUntilMs: s.m.WallMs() + 10_000}
+	})
+	s.respecify(holdfast.OK, func(spec *command.EventSpec) { spec.Title = "No reason for a mail" })
+	s.must(holdfast.OK, &command.ReturnOrder{Order: early})
+	s.must(holdfast.OK, &command.ReturnOrder{Order: early})
+	s.hold(2, 0)
+	s.wait(5000) // the wall clock advances a second with each entry
+	s.must(holdfast.ReturnNotAllowed, &command.ReturnOrder{Order: late})
+	refunds, mails := s.finishEffects()
+	equal(t, "refunds", fmt.Sprint(refunds), "map[early:5000]")
+	equal(t, "mails", mails[holdfast.NotificationPostponed], 2)
+}
+
+func (s *shard) joinByMail(buyer, count byte) *command.JoinWaitlist {
+	s.ids++
+	return &command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{0: buyer, 15: buyer}}, WithoutEntry: true, Count: count,
+		Section: holdfast.AnySection, Tier: holdfast.AnyTier, Offer: holdfast.NewOfferID(time.Unix(int64(s.ids), 0), [6]byte{}), Person: []byte{buyer}}
+}
+
+func twoSeatHall(spec *command.EventSpec) {
+	spec.Sections = []command.Section{{Name: "box", Rows: []command.Row{{Label: "A", First: 1, Seats: 2, Tier: holdfast.AnyTier}}}}
+	spec.Allocations, spec.WaitlistOfferMs = nil, 2000
+}
+
+func TestWaitlistWithoutAQueue(t *testing.T) {
+	s := newCheckout(t, twoSeatHall)
+	s.compareWithRestored()
+	s.must(holdfast.WaitlistNotNeeded, s.joinByMail(2, 2))
+	order := s.paidOrder("pi_1", 0, 1)
+	first, second, third := s.joinByMail(4, 2), s.joinByMail(3, 2), s.joinByMail(2, 2)
+	first.IdempotencyKey = holdfast.IdempotencyKey{1}
+	s.entry(0, first, second, third)
+	again := s.joinByMail(4, 2)
+	again.IdempotencyKey = first.IdempotencyKey
+	equal(t, "repeated", s.must(holdfast.OK, again).Repeated, true)
+	visitor, _ := s.m.Visitor(theEvent, buyerNo(2))
+	equal(t, "rank", visitor.Rank, 2)
+
+	s.must(holdfast.OK, &command.Refund{Order: order, Reason: holdfast.RefundBuyer, ReturnSeats: true})
+	s.must(holdfast.SeatHeld, wantSeats(9, 0))
+	s.wait(2000)
+	s.must(holdfast.HoldExpired, &command.ClaimOffer{Hold: first.Offer, Buyer: buyerNo(1)})
+	s.must(holdfast.OK, &command.ClaimOffer{Hold: second.Offer, Buyer: buyerNo(1)})
+	s.must(holdfast.OK, &command.BeginPayment{Hold: second.Offer, Buyer: buyerNo(1), Attempt: 1, Amount: eur(10_000)})
+	s.must(holdfast.HoldInPayment, &command.ClaimOffer{Hold: second.Offer, Buyer: buyerNo(3)})
+	_, mails := s.finishEffects()
+	equal(t, "mailed offers", mails[holdfast.NotificationOffered], 2)
+	equal(t, "addresses", s.m.state.persons.Len(), 2)
+	s.must(holdfast.OK, &command.SetSale{State: holdfast.SaleClosed})
+	equal(t, "addresses after the sale", s.m.state.persons.Len(), 1)
+}
+
+// Whatever happened before, a cancelled event keeps no money, no hold and no address of the waitlist.
+func TestRandomSaleEndsInCancellation(t *testing.T) {
+	for seed := range uint64(10) {
+		r, s := rand.New(rand.NewPCG(seed, 1)), newCheckout(t, twoSeatHall)
+		s.compareWithRestored()
+		holds := []holdfast.HoldID{{1}}
+		for step := range 150 {
+			buyer, seat := byte(1+r.IntN(4)), holdfast.SeatIndex(r.IntN(2))
+			id := holds[r.IntN(len(holds))]
+			if slot := s.m.event(theEvent).units.Owner(seat); slot != 0 && r.IntN(4) > 0 {
+				id = s.m.state.holds.At(slot).ID
+			}
+			h, _ := s.m.Hold(id)
+			amount, join := eur(h.Amount.AmountMinor), s.joinByMail(buyer, byte(1+r.IntN(2)))
+			all := []command.Command{join, wantSeats(buyer, seat), moveSeat(id.Order(), seat, 1-seat),
+				&command.LeaveWaitlist{Buyer: buyerNo(buyer)}, &command.ClaimOffer{Hold: id, Buyer: buyerNo(buyer)},
+				&command.Release{Hold: id, Buyer: h.Buyer}, &command.ErasePerson{Hold: id},
+				&command.BeginPayment{Hold: id, Buyer: h.Buyer, Attempt: 1, Amount: amount},
+				paidBy(command.Result{Hold: id, Amount: amount}, 1, fmt.Sprint("pi_", step)),
+				&command.Refund{Order: id.Order(), Reason: holdfast.RefundBuyer, ReturnSeats: true}}
+			c := all[r.IntN(len(all))]
+			if s.entry(100, c); c == command.Command(join) {
+				holds = append(holds, join.Offer)
+			}
+		}
+		s.respecify(holdfast.OK, cancelSpec)
+		s.finishEffects()
+		l := s.m.Ledger(theEvent)
+		equal(t, "ledger", l, Ledger{Captured: l.Captured, Refunded: l.Captured})
+		equal(t, "holds and waitlist", s.m.liveHolds()+s.m.state.waitlist.Len(), 0)
+	}
+}
