@@ -106,6 +106,15 @@ func (e *Error) Is(target error) bool {
 	return ok && k == e.Kind
 }
 
+// MovedError is the answer to a request for an event that has moved or is moving. ask is the shard to ask next.
+func MovedError(event EventID, ask ShardID) *Error {
+	return &Error{Kind: Unavailable, Field: "shard", Shard: ask, Message: event.String() +
+		" is moving to another shard; nothing was changed. If this lasts, repeat the command holdfast event move"}
+}
+
+// Moved reports whether e is a MovedError.
+func (e *Error) Moved() bool { return e.Kind == Unavailable && e.Field == "shard" }
+
 // KindOf returns the kind of the outermost Error in err's chain: 0 for nil, Internal when the chain has no Error.
 func KindOf(err error) Kind {
 	if err == nil {

@@ -99,6 +99,16 @@ func (id CommandID) ValidUntil() Clock {
 	return Clock(ms * 1000)
 }
 
+// ForShard returns the id with the shard's number in place of the first random byte. Commands for an event that has
+// moved between shards need such an id.
+func (id CommandID) ForShard(shard ShardID) CommandID {
+	id[6] = byte(shard)
+	return id
+}
+
+// Shard returns the number that ForShard has set.
+func (id CommandID) Shard() ShardID { return ShardID(id[6]) }
+
 func (id CommandID) String() string { return "cmd_" + hex.EncodeToString(id[:]) }
 
 // IdempotencyKey identifies a buyer's request within an event. Repeats of the request have the same key, even if their

@@ -44,6 +44,10 @@ const (
 	EventConflict Outcome = 15
 	// EventsFull: the shard or the directory has reached its maximum number of events.
 	EventsFull Outcome = 16
+	// EventMoved: the event has moved to the shard in the answer. If that is the same shard, the move is in progress.
+	EventMoved Outcome = 180
+	// EventNotMovable: the sale is open, refunds are outstanding, or the event has more than 250,000 holds and orders.
+	EventNotMovable Outcome = 181
 	// KeysFull: the cluster has the maximum number of unexpired frontend keys.
 	KeysFull Outcome = 130
 	// UsersFull: the cluster has the maximum number of users.
@@ -207,6 +211,7 @@ func Outcomes() []Outcome {
 	return []Outcome{OK,
 		CommandExpired, CommandIDInFuture, CommandReused, DedupTableFull, UpgradePending,
 		EventUnknown, EventNotOpen, EventPaused, EventClosed, EventChanged, EventConflict, EventsFull, KeysFull, UsersFull, PicturesFull, CodesFull,
+		EventMoved, EventNotMovable,
 		QueueNotOpen, QueueEnded, QueueConflict, QueueNotDrawn, QueueFull, BeaconPending, BeaconInvalid,
 		QueueProofInvalid, QueueEntryUsed, TurnPending, TurnMissed, QueuePaused, SessionsFull, SessionRequired,
 		CodeRequired, CodeInvalid, CodeUsedUp,
@@ -237,6 +242,8 @@ var outcomeTexts = map[Outcome]outcomeText{
 	EventChanged:           {"event_changed", "the event was changed in the meantime; nothing was changed: read it again and repeat your change"},
 	EventConflict:          {"event_conflict", "the new description changes something that seats or payments depend on; nothing was changed"},
 	EventsFull:             {"events_full", "the maximum number of events is reached; nothing was changed"},
+	EventMoved:             {"event_moved", "the event has moved to another shard, or is moving; nothing was changed: send a new command to the shard in this answer"},
+	EventNotMovable:        {"event_not_movable", "the sale is open, refunds are outstanding, or the event has more than 250,000 orders; nothing was changed: pause the sale, and see holdfast payments status"},
 	PicturesFull:           {"pictures_full", "the shard stores the maximum number of different pictures; the event has none now: use the picture of another event"},
 	UsersFull:              {"users_full", "the maximum number of users is reached; nothing was changed: remove users who have left"},
 	CodesFull:              {"codes_full", "the event has the maximum number of access codes; nothing was changed"},

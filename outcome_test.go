@@ -32,6 +32,8 @@ const pinnedOutcomes = `
 131 users_full
 133 pictures_full
 132 codes_full
+180 event_moved
+181 event_not_movable
 70 queue_not_open
 71 queue_ended
 72 queue_conflict

@@ -109,6 +109,7 @@ var methods = map[string]roles{
 	"/holdfast.v1.Cluster/Drain":           operator,
 	"/holdfast.v1.Cluster/Leave":           operator,
 	"/holdfast.v1.Cluster/Transfer":        operator,
+	"/holdfast.v1.Moves/Get":               operator,
 	"/holdfast.v1.Persons/Put":             frontends,
 	"/holdfast.v1.Persons/Get":             settlements,
 	"/holdfast.v1.Persons/Erase":           settlements,
@@ -174,6 +175,8 @@ var commands = [256]roles{
 	command.KindMarkRefunded:           operator | owner | support,
 	command.KindSetRestoreEpoch:        operator,
 	command.KindAddShard:               operator,
+	command.KindMoveEvent:              operator,
+	command.KindReassignEvent:          operator,
 	command.KindHashState:              operator,
 	command.KindAdvanceQueue:           leader,
 }

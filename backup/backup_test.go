@@ -247,6 +247,54 @@ func TestAddedShardIsRestored(t *testing.T) {
 	}
 }
 
+// A restore finds a moved event on its new shard, where it can move again. It refuses the moment just before the move,
+// at which the directory has the new shard already.
+func TestMovedEventIsRestored(t *testing.T) {
+	must := func(_ any, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	dir, key, ctx, event := t.TempDir(), newKey(t), t.Context(), client.Named("hall")
+	to, err := backup.Open(filepath.Join(dir, "backups"))
+	must(nil, err)
+	s := start(t, nodeConfig(t, filepath.Join(dir, "old")))
+	must(s.ApplyEvent(ctx, hall))
+	must(nil, s.OpenSale(ctx, event))
+	s.sell(t, 1, 3)
+	must(s.AddShard(ctx))
+	must(nil, s.PauseSale(ctx, event))
+	before := time.Now()
+	time.Sleep(5 * time.Millisecond)
+	must(s.MoveEvent(ctx, event, 2))
+	quick := time.Since(before) < 2*time.Second
+	must(nil, s.OpenSale(ctx, event))
+	s.sell(t, 2, 7)
+	m, err := backup.Create(ctx, s.Client, to, backup.Options{Recipient: key.Recipient()})
+	must(nil, err)
+	s.stop()
+	must(backup.Verify(ctx, to, m, key))
+
+	err = backup.Restore(ctx, to, m, before, key, nil, nodeConfig(t, filepath.Join(dir, "early")))
+	if quick && !errors.Is(err, holdfast.Invalid) {
+		t.Errorf("restore to the moment of the move: %v", err)
+	}
+	cfg := nodeConfig(t, filepath.Join(dir, "new"))
+	must(nil, backup.Restore(ctx, to, m, time.Time{}, key, nil, cfg))
+	s = start(t, cfg)
+	defer s.stop()
+	books, err := s.Payments(ctx, event)
+	must(nil, err)
+	must(nil, s.SetRestoreEpoch(ctx, 2, books.RestoreEpoch, true))
+	must(nil, s.PauseSale(ctx, event))
+	must(s.AddShard(ctx))
+	must(s.MoveEvent(ctx, event, 3))
+	if got := s.sold(t); !slices.Equal(got, []holdfast.SeatIndex{3, 7}) {
+		t.Errorf("sold: %v", got)
+	}
+}
+
 // openHall creates the event on the second shard and opens its sale.
 func (s server) openHall(t testing.TB) {
 	t.Helper()

@@ -64,18 +64,9 @@ func Create(ctx context.Context, c *client.Client, to Location, o Options) (m Ma
 	if err := UpdateErased(ctx, c, to); err != nil {
 		return m, err
 	}
-	// Copy the event directory last, so that its copy has every event that the copies of the other shards have.
-	shards := slices.SortedFunc(slices.Values(routes.GetShards()), func(a, b *api.Route) int {
-		return cmp.Or(cmp.Compare(min(b.GetShard(), 1), min(a.GetShard(), 1)), cmp.Compare(a.GetShard(), b.GetShard()))
-	})
-	for _, shard := range shards {
-		f, err := copyShard(ctx, c, to, m.Name, shard, since[holdfast.ShardID(shard.GetShard())], routes.GetMembers(), o.Recipient)
-		if err != nil {
-			return m, err
-		}
-		m.Files = append(m.Files, f)
+	if m.Files, err = copyShards(ctx, c, to, m.Name, routes, since, o.Recipient); err != nil {
+		return m, err
 	}
-	slices.SortFunc(m.Files, func(a, b File) int { return cmp.Compare(a.Shard, b.Shard) })
 	if o.Personal != nil {
 		if err := copyKeys(ctx, c, to, m.Name, o.Personal); err != nil {
 			return m, err
@@ -89,6 +80,33 @@ func Create(ctx context.Context, c *client.Client, to Location, o Options) (m Ma
 		return m, unavailable(err)
 	}
 	return m, deleteOld(ctx, to, now, o)
+}
+
+// copyShards stores the archives of all shards. since has the indexes at which the previous backup ends.
+func copyShards(ctx context.Context, c *client.Client, to Location, name string, routes *api.RoutesResponse,
+	since map[holdfast.ShardID]uint64, r age.Recipient) (files []File, err error) {
+	before, err := moveProgress(ctx, c, len(routes.GetShards()))
+	if err != nil {
+		return nil, err
+	}
+	// Copy the event directory last, so that its copy has every event that the copies of the other shards have.
+	shards := slices.SortedFunc(slices.Values(routes.GetShards()), func(a, b *api.Route) int {
+		return cmp.Or(cmp.Compare(min(b.GetShard(), 1), min(a.GetShard(), 1)), cmp.Compare(a.GetShard(), b.GetShard()))
+	})
+	for _, shard := range shards {
+		f, err := copyShard(ctx, c, to, name, shard, since[holdfast.ShardID(shard.GetShard())], routes.GetMembers(), r)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, f)
+	}
+	slices.SortFunc(files, func(a, b File) int { return cmp.Compare(a.Shard, b.Shard) })
+	after, err := moveProgress(ctx, c, len(shards))
+	if err == nil && after != before {
+		err = &holdfast.Error{Kind: holdfast.Unavailable, Op: "backup",
+			Message: "an event moved to another shard while the shards were copied; no backup was made: try again"}
+	}
+	return files, err
 }
 
 // copyShard stores the archive of a shard. It asks followers first, because the leader has more to do.

@@ -81,6 +81,9 @@ func Restore(ctx context.Context, from Location, m Manifest, at time.Time, key, 
 			return err
 		}
 	}
+	if err := checkMoves(out.Shards); err != nil {
+		return err
+	}
 	return node.Restore(ctx, cfg, out)
 }
 

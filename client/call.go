@@ -41,6 +41,18 @@ func (c *Client) Do(ctx context.Context, event EventRef, cmds []command.Command,
 	if err != nil {
 		return nil, withOp(op, err)
 	}
+	head := cmds[0].Head()
+	for move := (moveFollower{ownID: head.ID != holdfast.CommandID{}}); ; head.ID = (holdfast.CommandID{}) {
+		if results, err = c.doAtShard(ctx, op, event, cmds, results); err != nil {
+			return nil, err
+		}
+		if again, err := move.follow(ctx, c, op, &event, &results[0].Result, nil); !again {
+			return results, err
+		}
+	}
+}
+
+func (c *Client) doAtShard(ctx context.Context, op string, event EventRef, cmds []command.Command, results []Result) ([]Result, error) {
 	l, err := c.shardConn(event.Shard)
 	if err != nil {
 		return nil, withOp(op, err)
@@ -76,7 +88,7 @@ func (l *shardConn) executeAll(ctx context.Context, k *call, event holdfast.Even
 	for _, cmd := range cmds {
 		head := cmd.Head()
 		if head.Event = event; generateIDs {
-			head.ID = newID(until)
+			head.ID = newID(until).ForShard(l.shard)
 		}
 	}
 	if err := k.pack(cmds...); err != nil {

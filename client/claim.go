@@ -206,9 +206,9 @@ func (c *Client) GetHold(ctx context.Context, event EventRef, id holdfast.HoldID
 	if err != nil {
 		return Hold{}, withOp(op, err)
 	}
-	r := c.reading(ctx, event.Shard, opts)
+	r := c.readingEvent(ctx, &event, opts)
 	h, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.Hold, error) {
-		return api.NewEventsClient(conn).GetHold(ctx, &api.GetHoldRequest{Shard: uint32(event.Shard), Hold: id[:], Consistency: r.consistency()})
+		return api.NewEventsClient(conn).GetHold(ctx, &api.GetHoldRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: id[:], Consistency: r.consistency()})
 	})
 	if err != nil {
 		return Hold{}, withOp(op, err)
@@ -274,8 +274,14 @@ func (c *Client) submit(ctx context.Context, op string, event EventRef, cmd comm
 	if err != nil {
 		return answer{}, withOp(op, err)
 	}
-	cmd.Head().Event = event.ID
-	return c.submitToShard(ctx, op, event, cmd)
+	head := cmd.Head()
+	head.Event = event.ID
+	for move := (moveFollower{ownID: head.ID != holdfast.CommandID{}}); ; head.ID = (holdfast.CommandID{}) {
+		a, err := c.submitToShard(ctx, op, event, cmd)
+		if again, err := move.follow(ctx, c, op, &event, &a.Result, err); !again {
+			return a, err
+		}
+	}
 }
 
 // submitToShard sends one command to event.Shard. A command without an id gets a new one. If the shard refuses that id
@@ -316,7 +322,7 @@ func (l *shardConn) execute(ctx context.Context, k *call, cmd command.Command, g
 		if err != nil {
 			return k, err
 		}
-		cmd.Head().ID = newID(until)
+		cmd.Head().ID = newID(until).ForShard(l.shard)
 	}
 	if err := k.pack(cmd); err != nil {
 		return k, err

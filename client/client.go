@@ -35,6 +35,7 @@ type Client struct {
 	// shardConns and events are copied on write under mu, and read without it.
 	shardConns atomic.Pointer[map[holdfast.ShardID]*shardConn]
 	events     atomic.Pointer[eventCache]
+	moved      atomic.Pointer[map[holdfast.EventID]holdfast.ShardID] // see recordMove
 
 	mu     sync.Mutex
 	conns  map[string]*grpc.ClientConn // by address; stays open until Close
@@ -144,6 +145,7 @@ func New(endpoints []string, opts ...Option) (*Client, error) {
 	c.calls.New = func() any { return newCall() }
 	c.shardConns.Store(&map[holdfast.ShardID]*shardConn{})
 	c.events.Store(&eventCache{})
+	c.moved.Store(&map[holdfast.EventID]holdfast.ShardID{})
 	return c, nil
 }
 

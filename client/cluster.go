@@ -139,8 +139,7 @@ func (c *Client) AddShard(ctx context.Context) (holdfast.ShardID, error) {
 	if _, err := c.submitToShard(ctx, op, EventRef{}, add); err != nil {
 		return 0, err
 	}
-	_, err = c.HashState(ctx, add.Shard)
-	return add.Shard, err
+	return add.Shard, c.copyRestoreEpoch(ctx, add.Shard)
 }
 
 // Drain makes the member at this client address lead no shard, so that it can be stopped without a pause. If end is

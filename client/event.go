@@ -128,6 +128,14 @@ func (n *eventCache) find(e EventRef) (EventRef, bool) {
 
 // resolve fills in an event's number and shard, from the cache or from the directory's leader.
 func (c *Client) resolve(ctx context.Context, e EventRef) (EventRef, error) {
+	e, err := c.lookUp(ctx, e)
+	if shard, moved := (*c.moved.Load())[e.ID]; moved {
+		e.Shard = shard
+	}
+	return e, err
+}
+
+func (c *Client) lookUp(ctx context.Context, e EventRef) (EventRef, error) {
 	if e.ID != 0 && e.Shard != holdfast.Directory {
 		return e, nil
 	}
@@ -231,7 +239,7 @@ func (c *Client) event(ctx context.Context, event EventRef, opts []ReadOption) (
 	if err != nil {
 		return Event{}, withOp(op, err)
 	}
-	r := c.reading(ctx, event.Shard, opts)
+	r := c.readingEvent(ctx, &event, opts)
 	e, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.Event, error) {
 		return api.NewEventsClient(conn).Get(ctx, &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency()})
 	})
@@ -317,7 +325,7 @@ func (c *Client) Seats(ctx context.Context, event EventRef, opts ...ReadOption) 
 	if err != nil {
 		return SeatMap{}, withOp(op, err)
 	}
-	r := c.reading(ctx, event.Shard, opts)
+	r := c.readingEvent(ctx, &event, opts)
 	m, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.SeatMap, error) {
 		return api.NewEventsClient(conn).Seats(ctx, &api.SeatsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency()})
 	})
@@ -334,7 +342,7 @@ func (c *Client) Picture(ctx context.Context, event EventRef, opts ...ReadOption
 	if err != nil {
 		return nil, withOp(op, err)
 	}
-	r := c.reading(ctx, event.Shard, opts)
+	r := c.readingEvent(ctx, &event, opts)
 	p, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.PictureContent, error) {
 		return api.NewEventsClient(conn).Picture(ctx, &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency()})
 	})

@@ -64,9 +64,9 @@ func (c *Client) GetOrder(ctx context.Context, event EventRef, id holdfast.Order
 	if err != nil {
 		return Order{}, withOp(op, err)
 	}
-	r := c.reading(ctx, event.Shard, opts)
+	r := c.readingEvent(ctx, &event, opts)
 	o, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.Order, error) {
-		return api.NewEventsClient(conn).GetOrder(ctx, &api.GetOrderRequest{Shard: uint32(event.Shard), Order: id[:], Consistency: r.consistency()})
+		return api.NewEventsClient(conn).GetOrder(ctx, &api.GetOrderRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Order: id[:], Consistency: r.consistency()})
 	})
 	if err != nil {
 		return Order{}, withOp(op, err)
@@ -93,9 +93,9 @@ func (c *Client) orders(ctx context.Context, event EventRef, contact []byte, opt
 			yield(Order{}, withOp(op, err))
 			return
 		}
-		r := c.reading(ctx, event.Shard, opts)
-		request := &api.OrdersRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency(), Contact: contact}
+		r := c.readingEvent(ctx, &event, opts)
 		pages, page, err := openAnyPages(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (grpc.ServerStreamingClient[api.OrderPage], error) {
+			request := &api.OrdersRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency(), Contact: contact}
 			return api.NewEventsClient(conn).Orders(ctx, request)
 		})
 		defer pages.close()

@@ -77,9 +77,9 @@ func (c *Client) Person(ctx context.Context, event EventRef, hold holdfast.HoldI
 	if err != nil {
 		return nil, withOp(op, err)
 	}
-	r := c.reading(ctx, event.Shard, nil)
+	r := c.readingEvent(ctx, &event, nil)
 	found, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.FoundPerson, error) {
-		return api.NewPersonsClient(conn).Find(ctx, &api.FindPersonRequest{Shard: uint32(event.Shard), Hold: hold[:], Consistency: r.consistency()})
+		return api.NewPersonsClient(conn).Find(ctx, &api.FindPersonRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: hold[:], Consistency: r.consistency()})
 	})
 	if err != nil {
 		return nil, withOp(op, err)

@@ -335,7 +335,7 @@ func readQueue[T any](ctx context.Context, c *Client, op string, event EventRef,
 	ask func(context.Context, api.QueueClient, api.Consistency, EventRef) (T, error)) (answer T, resolved EventRef, err error) {
 	event, err = c.resolve(ctx, event)
 	if err == nil {
-		r := c.reading(ctx, event.Shard, opts)
+		r := c.readingEvent(ctx, &event, opts)
 		answer, err = read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (T, error) {
 			return ask(ctx, api.NewQueueClient(conn), r.consistency(), event)
 		})

@@ -36,6 +36,7 @@ const (
 type reading struct {
 	c        *Client
 	shard    holdfast.ShardID
+	event    *EventRef // its Shard follows a move; nil: the read is not about an event
 	stale    bool
 	deadline time.Time
 	timeout  time.Duration // for the answer of one member
@@ -52,6 +53,13 @@ func (c *Client) reading(ctx context.Context, shard holdfast.ShardID, opts []Rea
 	if r.stale {
 		r.timeout = staleReadTimeout
 	}
+	return r
+}
+
+// readingEvent begins a read of an event. If the event has moved, the read changes event.Shard between two attempts.
+func (c *Client) readingEvent(ctx context.Context, event *EventRef, opts []ReadOption) *reading {
+	r := c.reading(ctx, event.Shard, opts)
+	r.event = event
 	return r
 }
 
@@ -110,6 +118,10 @@ func (r *reading) lookUpLeader(ctx context.Context, cancel context.CancelFunc, a
 func (r *reading) awaitRetry(ctx context.Context, err error) error {
 	if final(err) {
 		return err
+	}
+	if e := toError(err); e.Moved() && r.event != nil {
+		r.c.recordMove(r.event.ID, e.Shard)
+		r.shard, r.event.Shard = e.Shard, e.Shard
 	}
 	if leader := toError(err).Leader; leader != "" {
 		r.c.routes.hint(r.shard, leader)

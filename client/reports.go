@@ -29,7 +29,7 @@ func (c *Client) Sales(ctx context.Context, event EventRef, opts ...ReadOption) 
 	if event, err = c.resolve(ctx, event); err != nil {
 		return s, withOp(op, err)
 	}
-	r := c.reading(ctx, event.Shard, opts)
+	r := c.readingEvent(ctx, &event, opts)
 	r.timeout = TimeoutDefault
 	m, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.SalesFigures, error) {
 		q := &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency()}
@@ -70,7 +70,7 @@ func (c *Client) orderPages(ctx context.Context, event EventRef, persons bool, o
 	if event, err = c.resolve(ctx, event); err != nil {
 		return err
 	}
-	r := c.reading(ctx, event.Shard, opts)
+	r := c.readingEvent(ctx, &event, opts)
 	open := func(ctx context.Context, conn *grpc.ClientConn) (grpc.ServerStreamingClient[api.ReportPage], error) {
 		return api.NewReportsClient(conn).Orders(ctx, &api.ReportOrdersRequest{Shard: uint32(event.Shard),
 			Event: uint32(event.ID), Consistency: r.consistency(), Persons: persons})

@@ -239,7 +239,7 @@ func (c *Client) Payments(ctx context.Context, event EventRef, opts ...ReadOptio
 	if err != nil {
 		return EventPayments{}, withOp(op, err)
 	}
-	r := c.reading(ctx, event.Shard, opts)
+	r := c.readingEvent(ctx, &event, opts)
 	for {
 		all, err := r.readPayments(ctx, event)
 		if err == nil {
@@ -315,7 +315,7 @@ func (c *Client) Quote(ctx context.Context, event EventRef, hold holdfast.HoldID
 	if err != nil {
 		return Quote{}, withOp(op, err)
 	}
-	r := c.reading(ctx, event.Shard, opts)
+	r := c.readingEvent(ctx, &event, opts)
 	q, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.QuoteResponse, error) {
 		return api.NewSettlementClient(conn).Quote(ctx, &api.QuoteRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: hold[:], Promo: promo[:],
 			Consistency: r.consistency()})

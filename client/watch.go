@@ -46,8 +46,8 @@ func (c *Client) Watch(ctx context.Context, event EventRef, from holdfast.Revisi
 			yield(Changes{}, withOp(op, err))
 			return
 		}
-		w := &watching{event: event, next: from, yield: yield}
-		w.reading = reading{c: c, shard: event.Shard, stale: true, deadline: time.Now().Add(math.MaxInt64)}
+		w := &watching{next: from, yield: yield}
+		w.reading = reading{c: c, event: &event, shard: event.Shard, stale: true, deadline: time.Now().Add(math.MaxInt64)}
 		for {
 			done, err := w.follow(ctx)
 			if done {
@@ -73,7 +73,6 @@ func (c *Client) Watch(ctx context.Context, event EventRef, from holdfast.Revisi
 // watching is the state of one watch across members.
 type watching struct {
 	reading
-	event EventRef
 	next  holdfast.Revision // the next revision to deliver; 0: the full state
 	yield func(Changes, error) bool
 }

@@ -23,6 +23,7 @@ var commands = [256]handler{
 	command.KindCorrectEvent: withEvent(handle((*command.Decoder).CorrectEvent, (*Machine).correctEvent, nil)),
 	command.KindSetSale:      withEvent(handle((*command.Decoder).SetSale, (*Machine).setSale, nil)),
 	command.KindPutPicture:   handle((*command.Decoder).PutPicture, (*Machine).putPicture, nil),
+	command.KindMoveEvent:    handle((*command.Decoder).MoveEvent, (*Machine).moveEvent, nil),
 	command.KindBlock:        handle((*command.Decoder).Block, (*Machine).block, (*Machine).fillBlockResult),
 	command.KindPutCodes:     handle((*command.Decoder).PutCodes, (*Machine).putCodes, nil),
 

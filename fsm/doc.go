@@ -72,7 +72,7 @@
 // An event with Checkout rules has a record with a ledger for each payment attempt. Work at the payment provider (sync,
 // capture, void, refund), receipts and notifications are effects in the outbox. An effect is stored by the same entry
 // as its cause; workers execute it and report the result by a command. See docs/payments.md, then payment.go,
-// attempt.go, sell.go, outbox.go, order.go and unmatched.go in this order.
+// attempt.go, sell.go, outbox.go and order.go in this order.
 //
 // # State and indexes
 //

@@ -103,7 +103,7 @@ func New(cfg Config) *Machine {
 	}
 }
 
-// rebuildIndexes computes all fields that a snapshot does not store, after a restore.
+// rebuildIndexes computes all fields that a snapshot does not store, after a restore or the move of an event.
 func (m *Machine) rebuildIndexes(seed uint64) {
 	m.seed, m.rules = seed, m.state.rules
 	m.eventIndex = make(map[holdfast.EventID]uint16, len(m.state.events))
@@ -243,7 +243,7 @@ func (m *Machine) applyCommand(cmd []byte) {
 	r := &m.output.result
 	r.Reset()
 	keyed := command.HasKey(cmd)
-	if keyed && m.answerRepeatedRequest(cmd) {
+	if keyed && m.answerRepeatedRequest(cmd) || len(m.state.moves) > 0 && m.refuseMoved(cmd) {
 		return
 	}
 

@@ -23,6 +23,8 @@ type shard struct {
 	packed   []byte // the last entry
 	oldRules bool   // entries have rules version 0, as in old logs
 	applied  func() // called after each entry; may be nil
+
+	idsNameShard bool // as events need that have moved
 }
 
 const theEvent = holdfast.EventID(7)
@@ -114,6 +116,9 @@ func (s *shard) newID(validMs uint64) holdfast.CommandID {
 	s.ids++
 	var random [10]byte
 	binary.BigEndian.PutUint64(random[2:], s.ids)
+	if s.idsNameShard {
+		random[0] = byte(s.m.shard)
+	}
 	return holdfast.NewCommandID(s.m.Clock()+holdfast.Clock(validMs)*1000, random)
 }
 

@@ -353,6 +353,8 @@ func TestPrecedenceOfEveryOutcome(t *testing.T) {
 	reached[holdfast.UsersFull]++
 	reached[holdfast.UpgradePending]++ // the leader decides it: see package node/upgrade
 	reached[holdfast.PicturesFull]++   // see TestPicturesAreLimited
+	reached[holdfast.EventMoved]++     // see TestNoCommandIsExecutedTwiceAcrossMoves
+	reached[holdfast.EventNotMovable]++
 	for _, o := range order {
 		if reached[o] == 0 && !fsm.IsPaymentRefusal(o) { // TestPaymentRefusalsAreInOrder covers these
 			t.Errorf("no case reaches %s", o.String())

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/dedup"
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
 	"github.com/holdfast-db/holdfast/fsm/invariant"
+	"github.com/holdfast-db/holdfast/fsm/moves"
 	"github.com/holdfast-db/holdfast/fsm/pictures"
 	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/seating"
@@ -265,7 +266,8 @@ type state struct {
 	rules  uint8          // the highest rules version of an entry; 0 while that is below firstStoredRules
 
 	pictures   pictures.Store
-	events     []*event // in the order of creation; the field Event of a record is an index into this list
+	moves      moves.Table // events that have moved to or from this shard
+	events     []*event    // in the order of creation; the field Event of a record is an index into this list
 	holds      container.Slab[holdRecord]
 	orders     container.Slab[orderRecord]
 	totals     container.Slab[orderTotals] // of orders whose totals differ from the default: see totalsOf

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/container"
 	"github.com/holdfast-db/holdfast/fsm/frame"
 	"github.com/holdfast-db/holdfast/fsm/invariant"
+	"github.com/holdfast-db/holdfast/fsm/moves"
 )
 
 // A snapshot contains the machine's state, and the state hash is the SHA-256 of a snapshot. Machines that applied the
@@ -48,6 +49,7 @@ const (
 	partQueue    uint8 = 16 // one for each event with a queue
 	partWaitlist uint8 = 17
 	partCodes    uint8 = 18 // only if there have been access codes
+	partMoves    uint8 = 61 // only if an event has moved
 
 	partOutbox   uint8 = 32
 	partPayments uint8 = 33
@@ -87,6 +89,8 @@ func partName(part uint8) string {
 		return "returns"
 	case partCodes:
 		return "codes"
+	case partMoves:
+		return "moves"
 	case partOutbox:
 		return "outbox"
 	case partPayments:
@@ -160,6 +164,10 @@ func (s *state) write(f *frame.Writer, shard holdfast.ShardID) {
 	}
 	writeSlab(f, partOrders, &s.orders, s.writeOrder)
 	writeSlab(f, partBuyers, &s.buyers, (*buyerRecord).write)
+	if len(s.moves) > 0 {
+		f.Begin(partMoves)
+		s.moves.Write(f)
+	}
 	f.Begin(partOutcomes)
 	s.outcomes.Write(f)
 	if s.requests.Len() > 0 {
@@ -326,7 +334,10 @@ func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 	}
 	s.orders.Read(f, s.readOrder)
 	readSlab(f, partBuyers, &s.buyers, (*buyerRecord).read)
-	f.Begin(partOutcomes)
+	if f.BeginEither(partMoves, partOutcomes) == partMoves {
+		s.moves = moves.Read(f)
+		f.Begin(partOutcomes)
+	}
 	s.outcomes.Read(f, s.clock)
 	if f.BeginEither(partRequests, partEnded) == partRequests {
 		s.requests.Read(f)

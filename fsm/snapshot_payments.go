@@ -227,7 +227,11 @@ func (s *state) readOrder(o *orderRecord, f *frame.Reader) {
 // rebuildPaymentIndexes computes what a snapshot does not store about payments.
 func (m *Machine) rebuildPaymentIndexes() {
 	m.byRef, m.byAttempt = container.Index{}, container.NewIndex(m.state.payments.Len(), nil)
-	for slot := range m.state.payments.All() {
+	for slot, p := range m.state.payments.All() {
+		if p.EarlierRefunds|p.FailedRefunds|p.ManuallyRefunded != 0 { // after a move; they are counted again below
+			p = m.state.payments.Edit(slot)
+			p.EarlierRefunds, p.FailedRefunds, p.ManuallyRefunded = 0, 0, 0
+		}
 		m.indexPayment(slot)
 	}
 	m.byEffect, m.dueEffects, m.delayedEffects, m.deadLettered = container.NewIndex(m.state.effects.Len(), nil), container.PriorityQueue{}, container.NewWheel(m.state.clock), 0

@@ -104,12 +104,13 @@ func (g *group) createAssignedEvents(ctx context.Context) {
 	}
 	for ; g.tasks.assignmentsDone < len(assigned); g.tasks.assignmentsDone++ {
 		a := assigned[g.tasks.assignmentsDone]
-		if a.Shard != g.shard || a.Spec.Stage == command.StageDeleted {
+		if a.Shard != g.shard || a.Moves > 0 || a.Spec.Stage == command.StageDeleted {
 			continue
 		}
 		found, clock := false, holdfast.Clock(0)
 		if _, err := g.applier.view(func(m machine) {
 			_, found = m.(salesMachine).Event(a.Event)
+			found = found || movedError(m, a.Event) != nil
 			clock = m.Clock()
 		}); err != nil {
 			return
@@ -126,7 +127,7 @@ func (g *group) createAssignedEvents(ctx context.Context) {
 
 func (g *group) createEvent(ctx context.Context, a directory.Assignment, clock holdfast.Clock) error {
 	c := command.PutEvent{Spec: *a.Spec}
-	c.ID, c.Event = newCommandID(clock), a.Event
+	c.ID, c.Event = newCommandID(clock).ForShard(g.shard), a.Event
 	reply := make(chan Reply, 1)
 	err := g.submit(Batch{Shard: g.shard, Commands: c.Append(nil), Count: 1, Done: func(r Reply) { reply <- r }})
 	if err != nil {

@@ -25,6 +25,8 @@ import (
 // Node is one member of a cluster, with a replica of each shard. Its methods are safe for concurrent use between Open
 // and Close.
 type Node struct {
+	restoreEpoch holdfast.RestoreEpoch // that Recover and Restore give to all shards
+
 	cfg    Config
 	log    *slog.Logger
 	limits entryLimits

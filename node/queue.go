@@ -76,7 +76,7 @@ func (g *group) manageQueues(now time.Duration) {
 	count := 0
 	for i := range queued {
 		if c := g.nextQueueCommand(&queued[i], elapsed, busy, selling); c != nil {
-			c.Head().ID, c.Head().Event = newCommandID(clock), queued[i].ID
+			c.Head().ID, c.Head().Event = newCommandID(clock).ForShard(g.shard), queued[i].ID
 			packed, count = c.Append(packed), count+1
 		}
 		if count == holdfast.BatchCommandsMax {

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -73,16 +74,38 @@ func (n *Node) read(ctx context.Context, shard holdfast.ShardID, stale bool,
 		}
 	}
 	ok := false
-	at, err := view(g.applier, func(m machine) { ok = visit(m) })
+	event, _ := ctx.Value(eventKey{}).(holdfast.EventID)
+	var moved error
+	at, err := view(g.applier, func(m machine) {
+		if moved = movedError(m, event); moved == nil {
+			ok = visit(m)
+		}
+	})
 	switch {
-	case err != nil:
-		return holdfast.LogPosition{}, err
+	case err != nil || moved != nil:
+		return holdfast.LogPosition{}, cmp.Or(err, moved)
 	case !ok:
 		return holdfast.LogPosition{}, &holdfast.Error{Kind: holdfast.NotFound, Op: "read", Shard: shard, Message: "the directory has no events"}
 	case !stale:
 		return at, nil
 	}
 	return g.withAge(at), nil
+}
+
+// ForEvent returns a context for reads of one event. They fail with a holdfast.MovedError if it has left the shard.
+func ForEvent(ctx context.Context, event holdfast.EventID) context.Context {
+	return context.WithValue(ctx, eventKey{}, event)
+}
+
+type eventKey struct{}
+
+func movedError(m machine, event holdfast.EventID) error {
+	if sales, ok := m.(salesMachine); ok {
+		if to, moved := sales.MovedTo(event); moved {
+			return holdfast.MovedError(event, to)
+		}
+	}
+	return nil
 }
 
 // readBarrier waits until the state machine includes everything that was acknowledged before the call.

@@ -54,7 +54,7 @@ func Recover(ctx context.Context, cfg Config, acceptLoss bool) (shards []Recover
 	if !acceptLoss {
 		return shards, nil
 	}
-	return shards, n.storage.Save(func(id *storage.Identity) { id.RestoreEpoch, id.Founders = n.newRestoreEpoch(), nil })
+	return shards, n.storage.Save(func(id *storage.Identity) { id.RestoreEpoch, id.Founders = n.restoreEpoch, nil })
 }
 
 // Restored is the content of a backup.
@@ -97,7 +97,7 @@ func Restore(ctx context.Context, cfg Config, from Restored) (err error) {
 			return fmt.Errorf("shard %d: %w", s.id, err)
 		}
 	}
-	return n.storage.Save(func(id *storage.Identity) { id.Cluster, id.RestoreEpoch = from.Cluster, n.newRestoreEpoch() })
+	return n.storage.Save(func(id *storage.Identity) { id.Cluster, id.RestoreEpoch = from.Cluster, n.restoreEpoch })
 }
 
 // openAlone opens storage and transport, and fails if another member of the cluster answers. If cluster is empty, the
@@ -107,6 +107,8 @@ func openAlone(ctx context.Context, cfg Config, cluster string) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
+	// The epoch is the time in seconds, so that two restores of the same backup have different epochs.
+	n.restoreEpoch = holdfast.RestoreEpoch(min(n.cfg.Clock.Now().Unix(), math.MaxUint32))
 	if err = n.openStorageAndTransport(); err == nil {
 		err = sleep(ctx, 3*n.cfg.Timing.PeerPoll, nil)
 	}
@@ -122,11 +124,6 @@ func openAlone(ctx context.Context, cfg Config, cluster string) (*Node, error) {
 		}
 	}
 	return n, nil
-}
-
-// newRestoreEpoch returns the current time in seconds, so that two restores of the same backup have different epochs.
-func (n *Node) newRestoreEpoch() holdfast.RestoreEpoch {
-	return holdfast.RestoreEpoch(min(n.cfg.Clock.Now().Unix(), math.MaxUint32))
 }
 
 func (n *Node) onlyMember() raft.Configuration {
@@ -222,7 +219,7 @@ func (n *Node) appendRestoreEpoch(shard holdfast.ShardID, stores *storage.Shard,
 	if err != nil || len(snapshots) == 0 {
 		return errors.Join(err, errors.New("the snapshot cannot be read"))
 	}
-	c := command.SetRestoreEpoch{RestoreEpoch: n.newRestoreEpoch()}
+	c := command.SetRestoreEpoch{RestoreEpoch: n.restoreEpoch}
 	c.ID = newCommandID(clock)
 	entry := command.AppendAuthors(c.Append(command.BeginEntryWithRules(nil, n.version.Get())), []command.Authored{{Author: "restore"}})
 	return stores.Log.StoreLog(&raft.Log{

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -202,6 +203,9 @@ func (w *watcher) start(ctx context.Context, from holdfast.Revision) error {
 
 // awaitReplica waits for a replica that is behind the watcher, and returns an error after watchTimeout.
 func (w *watcher) awaitReplica(ctx context.Context, deadline time.Time, found bool) error {
+	if err := w.movedError(); err != nil {
+		return err
+	}
 	switch late := time.Now().After(deadline); {
 	case late && found:
 		return &holdfast.Error{Kind: holdfast.Unavailable, Op: "watch", Shard: w.group.shard, RetryAfter: retryAfterElection,
@@ -214,6 +218,11 @@ func (w *watcher) awaitReplica(ctx context.Context, deadline time.Time, found bo
 		return err
 	}
 	return sleep(ctx, watchInterval, changed)
+}
+
+func (w *watcher) movedError() (moved error) {
+	_, err := w.group.applier.view(func(m machine) { moved = movedError(m, w.event) })
+	return cmp.Or(err, moved)
 }
 
 func (w *watcher) unknownEventError() error {
@@ -247,7 +256,7 @@ func (w *watcher) sendFullState(ctx context.Context) error {
 			w.revision = revision
 			return w.send(Changes{Position: w.group.withAge(at), Revision: revision, Full: true, States: states, Sale: w.sale, Queue: queue})
 		case w.revision == 0:
-			return w.unknownEventError()
+			return cmp.Or(w.movedError(), w.unknownEventError())
 		}
 		if err := w.awaitReplica(ctx, deadline, found); err != nil {
 			return err

@@ -85,5 +85,8 @@ func (s *checkedStream) RecvMsg(m any) error {
 	if err := s.ServerStream.RecvMsg(m); err != nil {
 		return err
 	}
+	if ctx := forEventOf(s.ctx, m); ctx != s.ctx { // streams of batches have no event, and read s.ctx in two goroutines
+		s.ctx = ctx
+	}
 	return s.server.checkEvent(s.ctx, m)
 }

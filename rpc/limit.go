@@ -67,7 +67,7 @@ func (s *Server) unary(ctx context.Context, q any, info *grpc.UnaryServerInfo, h
 		err = s.checkEvent(ctx, q)
 	}
 	if err == nil {
-		answer, err = handle(ctx, q)
+		answer, err = handle(forEventOf(ctx, q), q)
 	}
 	if err == nil {
 		err = s.checkEvent(ctx, answer)

@@ -30,6 +30,7 @@ func testRefusals(t *testing.T, w *wire) {
 		in := filled[refused](f)
 		r, q := &in.Decided.Result, in.Q
 		r.Outcome, in.Decided.LogPosition.Shard, in.Decided.LogPosition.Stale = outcome, q.Event.Shard, 0
+		r.Shard = q.Event.Shard // after EventMoved the client asks this shard
 		w.decide(t, in.Decided, &command.Hold{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindHold, q.Buyer, holdfast.HoldID{}), Buyer: q.Buyer, Allocation: q.Allocation,
 			Selections: q.Selections, Code: q.Code})
 		_, err := w.client.Hold(t.Context(), q)

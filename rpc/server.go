@@ -86,6 +86,7 @@ func New(cfg Config) (*Server, error) {
 	api.RegisterEventsServer(s.grpc, &events{Server: s})
 	api.RegisterQueueServer(s.grpc, &queues{Server: s})
 	api.RegisterClusterServer(s.grpc, &members{Server: s})
+	api.RegisterMovesServer(s.grpc, &moves{Server: s})
 	api.RegisterPersonsServer(s.grpc, &persons{Server: s})
 	api.RegisterSettlementServer(s.grpc, &settlement{Server: s})
 	api.RegisterReportsServer(s.grpc, &reports{Server: s})

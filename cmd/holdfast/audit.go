@@ -189,6 +189,8 @@ func describeChange(c command.Command) (map[string]any, error) {
 		return map[string]any{"order": c.Hold.Order().String(), "amount": console.Money(c.Amount), "reference": c.Payment}, nil
 	case *command.PutUser:
 		return map[string]any{"organization": c.User.Organization, "mail": c.User.Mail, "role": c.User.Role.String()}, nil
+	case *command.MoveEvent:
+		return map[string]any{"shard": c.To}, nil
 	case *command.AddShard:
 		return map[string]any{"shard": c.Shard}, nil
 	case *command.RetryEffect:

@@ -20,7 +20,7 @@ import (
 
 func (a *app) eventCommand() *cobra.Command {
 	c := &cobra.Command{Use: "event", Short: "Create, open and watch events"}
-	c.AddCommand(a.eventPlan(), a.eventApply(), a.eventCheck(), a.eventPublish(), a.eventDelete(), a.eventExample(), a.eventSchema(), a.eventList(), a.eventShow(), a.eventWatch(),
+	c.AddCommand(a.eventPlan(), a.eventApply(), a.eventCheck(), a.eventPublish(), a.eventDelete(), a.eventMove(), a.eventExample(), a.eventSchema(), a.eventList(), a.eventShow(), a.eventWatch(),
 		a.eventBlock("block", "Take free seats off sale: all of them or none", (*client.Client).Block),
 		a.eventBlock("unblock", "Put blocked seats back on sale", (*client.Client).Unblock),
 		a.eventSale("open", "Open the sale of an event, or continue a paused sale", (*client.Client).OpenSale),

@@ -35,8 +35,9 @@ type Event struct {
 	tiers    []client.Counts
 	// Accessible seats that are not sold. In the counts above they are blocked.
 	accessibleBySection, accessibleByTier []client.Counts
-	clock                                 holdfast.Clock // the shard's hold clock in its last message
-	clockAt                               time.Time      // when that message came
+	clock                                 holdfast.Clock   // the shard's hold clock in its last message
+	clockShard                            holdfast.ShardID // the shard that sent it
+	clockAt                               time.Time        // when that message came
 	recent                                recentChanges
 	changed                               chan struct{} // closed at the next change
 	document                              seatsDocument
@@ -203,7 +204,8 @@ func (e *Event) refresh(ctx context.Context, c *client.Client, now func() time.T
 func (e *Event) describe(event client.Event, now time.Time) {
 	before := e.description.Load()
 	due := !before.until.IsZero() && !now.Before(before.until)
-	if event.LogPosition.Index < before.LogPosition.Index || event.Version == before.Version && slices.Equal(event.Prices, before.Prices) && !due {
+	behind := event.LogPosition.Shard == before.LogPosition.Shard && event.LogPosition.Index < before.LogPosition.Index
+	if behind || event.Version == before.Version && slices.Equal(event.Prices, before.Prices) && !due {
 		return // from a member that is behind, or the same
 	}
 	d := newDescription(event, now)
@@ -228,8 +230,8 @@ func (e *Event) apply(c client.Changes, now time.Time) {
 	if at := now.Add(-c.LogPosition.Stale).UnixNano(); c.LogPosition.Stale >= 0 && at > e.leaderAt.Load() {
 		e.leaderAt.Store(at)
 	}
-	if c.LogPosition.Clock > e.clock {
-		e.clock, e.clockAt = c.LogPosition.Clock, now
+	if c.LogPosition.Clock > e.clock || c.LogPosition.Shard != e.clockShard {
+		e.clock, e.clockShard, e.clockAt = c.LogPosition.Clock, c.LogPosition.Shard, now
 	}
 	changed := e.applyQueue(c, now) || c.Sale != e.sale
 	e.sale = c.Sale

@@ -69,7 +69,7 @@ var errorPackages = []string{"..", "../queue", "../checkout", "../eventcache"}
 
 // staffOutcomes are refusals that only staff and programs get. Everybody else reads a general text.
 var staffOutcomes = []holdfast.Outcome{holdfast.OK, holdfast.CommandExpired, holdfast.CommandIDInFuture, holdfast.CommandReused, holdfast.EventChanged,
-	holdfast.UpgradePending,
+	holdfast.UpgradePending, holdfast.EventMoved, holdfast.EventNotMovable,
 	holdfast.EventConflict, holdfast.EventsFull, holdfast.PicturesFull, holdfast.UsersFull, holdfast.KeysFull, holdfast.CodesFull, holdfast.AmountMismatch, holdfast.PaymentReused, holdfast.QueueConflict,
 	holdfast.BeaconPending, holdfast.BeaconInvalid, holdfast.PaymentAccountMismatch, holdfast.PaymentUnknown, holdfast.PaymentInUse, holdfast.InvoiceRefused,
 	holdfast.RefundPending, holdfast.OrderNotPaid, holdfast.OrderDisputed, holdfast.SeatNotInOrder, holdfast.EffectUnknown, holdfast.RestoreEpochStale, holdfast.SeatTaken,

@@ -196,6 +196,30 @@ func (t *Table) Freeze(l *container.Lease) Table {
 	return Table{codes: t.codes.Freeze(l), uses: t.uses.Freeze(l), terms: t.terms[:len(t.terms):len(t.terms)]}
 }
 
+// CopyEvents adds codes of another table with their uses. events has the new index for the old index of each event to
+// copy. Rebuild must follow.
+func (t *Table) CopyEvents(from *Table, events map[uint16]uint16) {
+	terms := map[uint32]uint32{} // new index by old index
+	slots := t.codes.CopyFrom(&from.codes, func(r *record) (copied bool) {
+		if r.Event, copied = events[r.Event]; !copied {
+			return false
+		}
+		if _, known := terms[r.Terms]; !known {
+			terms[r.Terms] = uint32(len(t.terms))
+			t.terms = append(t.terms, from.terms[r.Terms])
+		}
+		r.Terms = terms[r.Terms]
+		return true
+	})
+	t.uses.CopyFrom(&from.uses, func(u *use) bool {
+		u.Code = slots[u.Code]
+		return u.Code != 0
+	})
+}
+
+// HasRoomFor reports whether all codes of another table can be added.
+func (t *Table) HasRoomFor(other *Table) bool { return len(t.terms)+len(other.terms) <= termsMax }
+
 // IsEmpty reports whether there has never been a code.
 func (t *Table) IsEmpty() bool { return t.codes.Slots() == 0 }
 

@@ -20,10 +20,10 @@ import (
 
 func kinds() []command.Kind {
 	return []command.Kind{command.KindHold, command.KindSwap, command.KindExtend, command.KindRelease, command.KindBeginPayment, command.KindSell,
-		command.KindPutEvent, command.KindCorrectEvent, command.KindSetSale, command.KindBlock, command.KindPutPicture, command.KindHashState,
+		command.KindPutEvent, command.KindCorrectEvent, command.KindSetSale, command.KindBlock, command.KindPutPicture, command.KindMoveEvent, command.KindHashState,
 		command.KindOpenQueue, command.KindJoinBatch, command.KindDraw, command.KindStartSession, command.KindAdvanceQueue, command.KindSetQueue,
 		command.KindLeaveQueue, command.KindJoinWaitlist, command.KindLeaveWaitlist,
-		command.KindAssignEvent, command.KindPutKey, command.KindPutUser, command.KindAddShard,
+		command.KindAssignEvent, command.KindPutKey, command.KindPutUser, command.KindAddShard, command.KindReassignEvent,
 		command.KindAttachPayment, command.KindFailPayment, command.KindAckEffect, command.KindRefund, command.KindReportUnmatchedPayment,
 		command.KindDispute, command.KindRetryEffect, command.KindSetRestoreEpoch, command.KindPutPerson, command.KindErasePerson, command.KindMailOrder, command.KindCancelPayment,
 		command.KindReportRefunds, command.KindMarkRefunded, command.KindPutCodes, command.KindSetPriceTypes,
@@ -44,6 +44,7 @@ const pinnedKinds = `
 17 set_sale
 18 block
 24 put_picture long
+25 move_event long
 32 hash_state
 40 open_queue
 41 join_batch
@@ -58,6 +59,7 @@ const pinnedKinds = `
 65 put_key
 66 put_user
 67 add_shard
+68 reassign_event
 70 attach_payment priority
 71 fail_payment priority
 72 ack_effect priority
@@ -173,6 +175,9 @@ func TestThePackedFormIsPinned(t *testing.T) {
 		{"put key", &command.PutKey{Header: h, Key: holdfast.FrontendKey{Frontend: "f", Public: [32]byte{31: 7}, NotBeforeMs: 1, NotAfterMs: 2}},
 			"4700" + "41" + head + strings.Repeat("00", 31) + "07" + "0100000000000000" + "0200000000000000" + "0166"},
 		{"put user", &command.PutUser{Header: h, User: holdfast.User{Organization: "o", Mail: "a@b", Role: holdfast.RoleViewer}}, "1c00" + "42" + head + "016f" + "03614062" + "04"},
+		{"move event", &command.MoveEvent{Header: h, Step: command.MoveReceive, Number: 1, To: 3, Offset: 4, Data: []byte{5}},
+			"ffff21000000" + "19" + head + "02" + "0100" + "03000000" + "04000000" + "05"},
+		{"reassign event", &command.ReassignEvent{Header: h, Number: 1, To: 3}, "1b00" + "44" + head + "0100" + "03000000"},
 		{"add shard", &command.AddShard{Header: h, Shard: 2, Members: []command.ShardMember{{ID: "n1-a", Address: "n1:7"}}},
 			"2100" + "43" + head + "02" + "01" + "046e312d61" + "046e313a37"},
 		{"set sale", &command.SetSale{Header: h, State: holdfast.SalePaused}, "1600" + "11" + head + "02"},
@@ -251,6 +256,10 @@ func decode(d *command.Decoder, cmd []byte) (command.Command, error) {
 		return d.PutKey(cmd)
 	case command.KindPutUser:
 		return d.PutUser(cmd)
+	case command.KindMoveEvent:
+		return d.MoveEvent(cmd)
+	case command.KindReassignEvent:
+		return d.ReassignEvent(cmd)
 	case command.KindAddShard:
 		return d.AddShard(cmd)
 	case command.KindSetSale:

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Commands of the directory: keys of frontends, users of organizations, and shards.
+// Commands of the directory: keys of frontends, users of organizations, shards, and moves of events between them.
 
 // PutKey publishes a frontend's public key, or changes the validity of a published one; a validity in the past revokes
 // it. Publishing the same key again changes nothing.
@@ -181,4 +181,93 @@ func (r *reader) shardMembers() (members []ShardMember) {
 		members = append(members, m)
 	}
 	return members
+}
+
+// MoveEvent is one step of the move of an event to another shard. ReassignEvent follows the last step.
+type MoveEvent struct {
+	Header
+	Step   MoveStep
+	Number uint16           // the event's first move has number 1
+	To     holdfast.ShardID // the target
+	Offset uint32           // for MoveReceive: position of Data in the exported event
+	Data   []byte           // for MoveReceive: 1 to MovePartBytesMax bytes
+}
+
+// MoveStep is a step of a move. The numbers are stored in logs.
+type MoveStep uint8
+
+// The steps, in their order.
+const (
+	MoveExport  MoveStep = 1 // the source removes the event and keeps it as bytes
+	MoveReceive MoveStep = 2 // the target stores a part of these bytes
+	MoveImport  MoveStep = 3 // the target adds the event
+	MoveFinish  MoveStep = 4 // the source deletes the bytes, and sends clients to the target
+)
+
+// MovePartBytesMax limits the Data of a MoveEvent.
+const MovePartBytesMax = 256 << 10
+
+// Append appends the packed command to b.
+func (c *MoveEvent) Append(b []byte) []byte {
+	c.Kind = KindMoveEvent
+	b, at := begin(b, c.Header)
+	b = binary.LittleEndian.AppendUint32(appendMove(append(b, byte(c.Step)), c.Number, c.To), c.Offset)
+	return end(append(b, c.Data...), at)
+}
+
+// MoveEvent decodes a MoveEvent. Its Data shares the memory of cmd.
+func (d *Decoder) MoveEvent(cmd []byte) (*MoveEvent, error) {
+	r := open(cmd, KindMoveEvent)
+	c := &MoveEvent{Header: r.header(), Step: MoveStep(r.u8())}
+	c.Number, c.To = r.move()
+	c.Offset = r.u32()
+	switch {
+	case r.err != nil:
+	case c.Step < MoveExport || c.Step > MoveFinish:
+		r.fail("step", "unknown step %d", c.Step)
+	case c.Step != MoveReceive:
+	case len(r.b) == 0 || len(r.b) > MovePartBytesMax:
+		r.fail("data", "%d bytes, 1 to %d", len(r.b), MovePartBytesMax)
+	default:
+		c.Data, r.b = r.b, nil
+	}
+	return c, r.done()
+}
+
+// ReassignEvent tells the directory that an event has moved. It changes nothing if the directory knows this move or a
+// later one.
+type ReassignEvent struct {
+	Header
+	Number uint16 // as in MoveEvent
+	To     holdfast.ShardID
+}
+
+// Append appends the packed command to b.
+func (c *ReassignEvent) Append(b []byte) []byte {
+	c.Kind = KindReassignEvent
+	b, at := begin(b, c.Header)
+	return end(appendMove(b, c.Number, c.To), at)
+}
+
+// ReassignEvent decodes a ReassignEvent.
+func (d *Decoder) ReassignEvent(cmd []byte) (*ReassignEvent, error) {
+	r := open(cmd, KindReassignEvent)
+	c := &ReassignEvent{Header: r.header()}
+	c.Number, c.To = r.move()
+	return c, r.done()
+}
+
+func appendMove(b []byte, number uint16, to holdfast.ShardID) []byte {
+	return binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint16(b, number), uint32(to))
+}
+
+func (r *reader) move() (number uint16, to holdfast.ShardID) {
+	switch number, to = r.u16(), holdfast.ShardID(r.u32()); {
+	case r.err != nil:
+	case number == 0:
+		r.fail("number", "moves are numbered from 1")
+	case to < 1 || to > holdfast.ShardsMax:
+		r.fail("to", "shard %d is not between 1 and %d", to, holdfast.ShardsMax)
+	}
+	return number, to
 }

@@ -116,6 +116,15 @@ func anyCommand(t *rapid.T) command.Command {
 	case command.KindPutUser:
 		return &command.PutUser{Header: header(t, kind), User: holdfast.User{Organization: rapid.StringMatching(`[a-z0-9-]{1,64}`).Draw(t, "organization"),
 			Mail: rapid.StringMatching(`[a-z0-9.]{1,64}@[a-z0-9.]{1,180}`).Draw(t, "mail"), Role: holdfast.UserRole(rapid.Uint8Max(6).Draw(t, "role"))}}
+	case command.KindMoveEvent:
+		c := &command.MoveEvent{Header: header(t, kind), Step: command.MoveStep(rapid.Uint8Range(1, 4).Draw(t, "step")), To: 3,
+			Number: rapid.Uint16Min(1).Draw(t, "number"), Offset: rapid.Uint32().Draw(t, "offset")}
+		if c.Step == command.MoveReceive {
+			c.Data = rapid.SliceOfN(rapid.Byte(), 1, 300).Draw(t, "data")
+		}
+		return c
+	case command.KindReassignEvent:
+		return &command.ReassignEvent{Header: header(t, kind), Number: rapid.Uint16Min(1).Draw(t, "number"), To: 3}
 	case command.KindAddShard:
 		c := &command.AddShard{Header: header(t, kind), Shard: holdfast.ShardID(rapid.Uint8Range(2, holdfast.ShardsMax).Draw(t, "shard"))}
 		for range rapid.IntRange(1, holdfast.MembersMax).Draw(t, "members") {

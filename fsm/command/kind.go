@@ -22,6 +22,7 @@ const (
 	KindBlock                  Kind = 18
 	KindCorrectEvent           Kind = 19
 	KindPutPicture             Kind = 24
+	KindMoveEvent              Kind = 25
 	KindHashState              Kind = 32
 	KindOpenQueue              Kind = 40
 	KindJoinBatch              Kind = 41
@@ -36,6 +37,7 @@ const (
 	KindPutKey                 Kind = 65
 	KindPutUser                Kind = 66
 	KindAddShard               Kind = 67
+	KindReassignEvent          Kind = 68
 	KindAttachPayment          Kind = 70
 	KindFailPayment            Kind = 71
 	KindAckEffect              Kind = 72
@@ -80,6 +82,7 @@ var kinds = [256]struct {
 	KindSetSale:                {name: "set_sale", check: checked((*Decoder).SetSale), audited: true},
 	KindBlock:                  {name: "block", check: checked((*Decoder).Block), audited: true},
 	KindPutPicture:             {name: "put_picture", check: checked((*Decoder).PutPicture), long: true},
+	KindMoveEvent:              {name: "move_event", check: checked((*Decoder).MoveEvent), long: true},
 	KindHashState:              {name: "hash_state", check: checked((*Decoder).HashState)},
 	KindOpenQueue:              {name: "open_queue", check: checked((*Decoder).OpenQueue), audited: true},
 	KindJoinBatch:              {name: "join_batch", check: checked((*Decoder).JoinBatch)},
@@ -94,6 +97,7 @@ var kinds = [256]struct {
 	KindPutKey:                 {name: "put_key", check: checked((*Decoder).PutKey), directory: true},
 	KindPutUser:                {name: "put_user", check: checked((*Decoder).PutUser), directory: true, audited: true},
 	KindAddShard:               {name: "add_shard", check: checked((*Decoder).AddShard), directory: true, audited: true},
+	KindReassignEvent:          {name: "reassign_event", check: checked((*Decoder).ReassignEvent), directory: true},
 	KindAttachPayment:          {name: "attach_payment", check: checked((*Decoder).AttachPayment), priority: true},
 	KindFailPayment:            {name: "fail_payment", check: checked((*Decoder).FailPayment), priority: true},
 	KindAckEffect:              {name: "ack_effect", check: checked((*Decoder).AckEffect), priority: true},
@@ -147,7 +151,8 @@ func (k Kind) Long() bool { return kinds[k].long }
 // Audited reports whether the audit log has a command. These are the commands with which organizers and operators change
 // something.
 func Audited(cmd []byte) bool {
-	return kinds[KindOf(cmd)].audited || KindOf(cmd) == KindSell && SaleKindOf(cmd) == SoldByInvoice
+	return kinds[KindOf(cmd)].audited || KindOf(cmd) == KindSell && SaleKindOf(cmd) == SoldByInvoice ||
+		KindOf(cmd) == KindMoveEvent && MoveStep(cmd[bodyAt(cmd)]) == MoveImport
 }
 
 // Priority reports whether commands of this kind free seats or complete a payment. A part of every command queue is

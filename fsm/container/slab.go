@@ -83,6 +83,30 @@ func (s *Slab[T]) All() iter.Seq2[uint32, *T] {
 	}
 }
 
+// CopyFrom adds records of another slab, in the order of their slots. keep gets a copy of each record, may change it,
+// and says whether to add it. The result has the new slot for each old one; 0 if the record was not added.
+func (s *Slab[T]) CopyFrom(from *Slab[T], keep func(*T) bool) (slots []uint32) {
+	slots = make([]uint32, from.Slots()+1)
+	var record T
+	for slot, old := range from.All() {
+		if record = *old; keep(&record) {
+			slots[slot] = s.Add(record)
+		}
+	}
+	return slots
+}
+
+// EditEach yields the records in the given slots for reading and writing. It skips slot 0.
+func (s *Slab[T]) EditEach(slots []uint32) iter.Seq[*T] {
+	return func(yield func(*T) bool) {
+		for _, slot := range slots {
+			if slot != 0 && !yield(s.Edit(slot)) {
+				return
+			}
+		}
+	}
+}
+
 // Freeze returns a view of the slab: see Array.Freeze.
 func (s *Slab[T]) Freeze(l *Lease) Slab[T] {
 	return Slab[T]{records: s.records.Freeze(l), next: s.next.Freeze(l), free: s.free, inUse: s.inUse}

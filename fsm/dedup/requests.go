@@ -95,7 +95,7 @@ func (q *Requests) Add(r Request, clock holdfast.Clock) {
 	if q.Full(r.Key.Buyer()) || r.Outcome != holdfast.OK && q.FullForRefusals() {
 		invariant.Fail("a request cannot be remembered, because the table is full")
 	}
-	r.seconds, r.newer = uint32((clock+999_999)/1_000_000), 0
+	r.seconds, r.newer = wholeSeconds(clock), 0
 	q.link(r)
 }
 
@@ -114,6 +114,24 @@ func (q *Requests) link(r Request) {
 		q.refused++
 	}
 }
+
+// CopyEvents adds the requests of some events from another table. The clocks are the current hold clocks of the two
+// tables. If they differ, or if this table has requests, the added ones count as new: their time starts again.
+func (q *Requests) CopyEvents(from *Requests, events map[holdfast.EventID]bool, fromClock, clock holdfast.Clock) {
+	asNew := fromClock != clock || q.Len() > 0
+	for slot := from.oldest; slot != 0; slot = from.records.At(slot).newer {
+		r := *from.records.At(slot)
+		if asNew {
+			r.seconds = wholeSeconds(clock)
+		}
+		if r.newer = 0; events[r.Event] && q.find(r.Key, r.Event) == 0 {
+			q.link(r)
+		}
+	}
+}
+
+// wholeSeconds rounds a time up to seconds.
+func wholeSeconds(clock holdfast.Clock) uint32 { return uint32((clock + 999_999) / 1_000_000) }
 
 // Expire forgets the requests whose time is over.
 func (q *Requests) Expire(clock holdfast.Clock) {

@@ -3,7 +3,7 @@
 //
 // Rules:
 //
-//   - A name gets a number and a shard once. Numbers count from 1 without gaps.
+//   - A name gets a number and a shard once. Numbers count from 1 without gaps. ReassignEvent changes the shard.
 //   - A new event goes to the shard with the fewest events; of several, to the one with the lowest number.
 //   - The same name and description again get the same result, whatever the command's id. So the directory needs no
 //     deduplication table, and nothing in it depends on the clock.

@@ -22,11 +22,12 @@ type Config struct {
 	Shards int // with which the cluster was created, without the directory; at least 1
 }
 
-// Assignment says which shard owns an event. It changes only when the event is deleted.
+// Assignment says which shard owns an event. It changes only when the event is moved or deleted.
 type Assignment struct {
 	Event holdfast.EventID
 	Shard holdfast.ShardID
 	Spec  *command.EventSpec // the first description; read only
+	Moves uint16             // how often the event has moved to another shard
 }
 
 // Machine is the directory's state.
@@ -112,6 +113,10 @@ func (m *Machine) execute(cmd []byte) command.Result {
 		c, err := m.decoder.AddShard(cmd)
 		invariant.Require(err == nil, "%v", err)
 		return m.addShard(c)
+	case command.KindReassignEvent:
+		c, err := m.decoder.ReassignEvent(cmd)
+		invariant.Require(err == nil, "%v", err)
+		return command.Result{Outcome: m.reassign(c)}
 	case command.KindHashState:
 		_, err := m.decoder.HashState(cmd)
 		invariant.Require(err == nil, "%v", err)
@@ -158,6 +163,24 @@ func (m *Machine) freeName(deleted *command.EventSpec) command.Result {
 	m.assigned[a.Event-1] = a
 	delete(m.byName, deleted.Name)
 	return command.Result{Outcome: holdfast.OK, Event: a.Event, Shard: a.Shard}
+}
+
+// reassign records the shard to which an event has moved.
+func (m *Machine) reassign(c *command.ReassignEvent) holdfast.Outcome {
+	a, ok := m.ByID(c.Event)
+	switch {
+	case !ok:
+		return holdfast.EventUnknown
+	case int(c.To) > m.shards:
+		return holdfast.EventConflict
+	case c.Number > a.Moves:
+		m.events[a.Shard-1]--
+		m.events[c.To-1]++
+		a.Shard, a.Moves = c.To, c.Number
+		m.assigned = slices.Clone(m.assigned) // views share the old one
+		m.assigned[a.Event-1] = a
+	}
+	return holdfast.OK
 }
 
 // emptiest returns the shard with the fewest events; of several, the one with the lowest number.

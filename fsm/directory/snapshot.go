@@ -18,7 +18,7 @@ import (
 // A snapshot is, in little-endian,
 //
 //	"HFDR" | format uint32 | shards uint32 | index uint64 | clock µs uint64 | wall ms int64 | count uint32
-//	count × (shard uint32 | bytes uint32 | packed description)
+//	count × (shard uint16 | moves uint16 | bytes uint32 | packed description)
 //	keys uint32 | keys × (bytes uint32 | packed key)
 //	users uint32 | users × (bytes uint16 | packed user)
 //	records uint32 | records × (audit record, see appendAudit)
@@ -93,7 +93,7 @@ func (c *StateView) WriteTo(w io.Writer) (int64, error) {
 		return err
 	}
 	for _, a := range c.assigned {
-		b = binary.LittleEndian.AppendUint32(b, uint32(a.Shard))
+		b = binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint16(b, uint16(a.Shard)), a.Moves)
 		at := len(b)
 		b = append(b, 0, 0, 0, 0)
 		b = a.Spec.Append(b)
@@ -184,7 +184,7 @@ func (m *Machine) restoreOne(in *checked) error {
 	if err != nil {
 		return err
 	}
-	shard, size := binary.LittleEndian.Uint32(b), binary.LittleEndian.Uint32(b[4:])
+	shard, moves, size := binary.LittleEndian.Uint16(b), binary.LittleEndian.Uint16(b[2:]), binary.LittleEndian.Uint32(b[4:])
 	if shard < 1 || int(shard) > m.shards || size > holdfast.SpecBytesMax {
 		return damaged("shard %d, %d bytes", shard, size)
 	}
@@ -198,7 +198,7 @@ func (m *Machine) restoreOne(in *checked) error {
 	if _, twice := m.byName[spec.Name]; twice && spec.Stage != command.StageDeleted {
 		return damaged("%q stands twice", spec.Name)
 	}
-	m.add(Assignment{Event: holdfast.EventID(len(m.assigned) + 1), Shard: holdfast.ShardID(shard), Spec: &spec}, int(size))
+	m.add(Assignment{Event: holdfast.EventID(len(m.assigned) + 1), Shard: holdfast.ShardID(shard), Spec: &spec, Moves: moves}, int(size))
 	return nil
 }
 

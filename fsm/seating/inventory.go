@@ -129,6 +129,15 @@ func (v *Inventory) Owner(u holdfast.SeatIndex) uint32 {
 	return v.units.At(uint32(u)).packed >> stateBits
 }
 
+// RenumberOwners replaces the owner of each unit. slots has the new slot for each old one.
+func (v *Inventory) RenumberOwners(slots []uint32) {
+	for u := range holdfast.SeatIndex(v.Len()) {
+		if owner := v.Owner(u); slots[owner] != owner {
+			v.units.Edit(uint32(u)).packed = pack(v.State(u), slots[owner])
+		}
+	}
+}
+
 // AppendStates appends the state of every unit, one byte each.
 func (v *Inventory) AppendStates(b []byte) []byte {
 	for u := range v.Len() {

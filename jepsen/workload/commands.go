@@ -49,6 +49,8 @@ var SentBy = map[command.Kind]string{
 	command.KindReportRefunds:   "", // the simulated bank returns no refunds; frontend/settle tests them
 	command.KindMarkRefunded:    "",
 	command.KindAddShard:        "", // the workloads use one shard
+	command.KindMoveEvent:       "", // the same
+	command.KindReassignEvent:   "", // the same
 	command.KindPutCodes:        "", // the events of the workloads have no codes and no picture; the tests of fsm and node send these
 	command.KindPutPicture:      "",
 	command.KindMoveOrder:       "", // the checkers expect that holds keep their buyers and orders their seats; fsm tests these

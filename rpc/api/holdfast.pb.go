@@ -1115,6 +1115,7 @@ type GetHoldRequest struct {
 	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
 	Hold          []byte                 `protobuf:"bytes,2,opt,name=hold,proto3" json:"hold,omitempty"`
 	Consistency   Consistency            `protobuf:"varint,3,opt,name=consistency,proto3,enum=holdfast.v1.Consistency" json:"consistency,omitempty"`
+	Event         uint32                 `protobuf:"varint,4,opt,name=event,proto3" json:"event,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1168,6 +1169,13 @@ func (x *GetHoldRequest) GetConsistency() Consistency {
 		return x.Consistency
 	}
 	return Consistency_LINEARIZABLE
+}
+
+func (x *GetHoldRequest) GetEvent() uint32 {
+	if x != nil {
+		return x.Event
+	}
+	return 0
 }
 
 type Hold struct {
@@ -1378,6 +1386,7 @@ type GetOrderRequest struct {
 	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
 	Order         []byte                 `protobuf:"bytes,2,opt,name=order,proto3" json:"order,omitempty"`
 	Consistency   Consistency            `protobuf:"varint,3,opt,name=consistency,proto3,enum=holdfast.v1.Consistency" json:"consistency,omitempty"`
+	Event         uint32                 `protobuf:"varint,4,opt,name=event,proto3" json:"event,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1431,6 +1440,13 @@ func (x *GetOrderRequest) GetConsistency() Consistency {
 		return x.Consistency
 	}
 	return Consistency_LINEARIZABLE
+}
+
+func (x *GetOrderRequest) GetEvent() uint32 {
+	if x != nil {
+		return x.Event
+	}
+	return 0
 }
 
 type Order struct {
@@ -6682,11 +6698,12 @@ const file_holdfast_proto_rawDesc = "" +
 	"\aSeatMap\x12;\n" +
 	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x16\n" +
-	"\x06states\x18\x03 \x01(\fR\x06states\"v\n" +
+	"\x06states\x18\x03 \x01(\fR\x06states\"\x8c\x01\n" +
 	"\x0eGetHoldRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x12\n" +
 	"\x04hold\x18\x02 \x01(\fR\x04hold\x12:\n" +
-	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\"\xa8\x03\n" +
+	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\x12\x14\n" +
+	"\x05event\x18\x04 \x01(\rR\x05event\"\xa8\x03\n" +
 	"\x04Hold\x12;\n" +
 	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\fR\x02id\x12\x14\n" +
@@ -6706,11 +6723,12 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x06prices\x18\x18 \x03(\v2\x16.holdfast.v1.SeatPriceR\x06prices\"B\n" +
 	"\tSeatPrice\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\rR\x04type\x12!\n" +
-	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\"y\n" +
+	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\"\x8f\x01\n" +
 	"\x0fGetOrderRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05order\x18\x02 \x01(\fR\x05order\x12:\n" +
-	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\"\xb6\a\n" +
+	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\x12\x14\n" +
+	"\x05event\x18\x04 \x01(\rR\x05event\"\xb6\a\n" +
 	"\x05Order\x12;\n" +
 	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\fR\x02id\x12\x14\n" +

@@ -289,6 +289,7 @@ type FindPersonRequest struct {
 	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
 	Hold          []byte                 `protobuf:"bytes,2,opt,name=hold,proto3" json:"hold,omitempty"`
 	Consistency   Consistency            `protobuf:"varint,3,opt,name=consistency,proto3,enum=holdfast.v1.Consistency" json:"consistency,omitempty"`
+	Event         uint32                 `protobuf:"varint,4,opt,name=event,proto3" json:"event,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -342,6 +343,13 @@ func (x *FindPersonRequest) GetConsistency() Consistency {
 		return x.Consistency
 	}
 	return Consistency_LINEARIZABLE
+}
+
+func (x *FindPersonRequest) GetEvent() uint32 {
+	if x != nil {
+		return x.Event
+	}
+	return 0
 }
 
 type FoundPerson struct {
@@ -711,11 +719,12 @@ const file_persons_proto_rawDesc = "" +
 	"\x05event\x18\x03 \x01(\rR\x05event\"+\n" +
 	"\x13ErasePersonsRequest\x12\x14\n" +
 	"\x05holds\x18\x01 \x03(\fR\x05holds\"\x16\n" +
-	"\x14ErasePersonsResponse\"y\n" +
+	"\x14ErasePersonsResponse\"\x8f\x01\n" +
 	"\x11FindPersonRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x12\n" +
 	"\x04hold\x18\x02 \x01(\fR\x04hold\x12:\n" +
-	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\"^\n" +
+	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\x12\x14\n" +
+	"\x05event\x18\x04 \x01(\rR\x05event\"^\n" +
 	"\vFoundPerson\x12;\n" +
 	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x12\n" +
 	"\x04blob\x18\x02 \x01(\fR\x04blob\">\n" +

@@ -1,0 +1,69 @@
+package backup
+
+import (
+	"bytes"
+	"context"
+	"slices"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/directory"
+	"github.com/holdfast-db/holdfast/node/archive"
+)
+
+// The shards of a backup are of slightly different moments. An event that moves in between could be on two of them, or
+// on none. Create and Restore refuse such a state.
+
+// moveProgress returns a number that changes when an event moves. shards includes the directory.
+func moveProgress(ctx context.Context, c *client.Client, shards int) (sum uint64, err error) {
+	for shard := 1; shard < shards && shards > 2; shard++ {
+		n, err := c.MoveProgress(ctx, holdfast.ShardID(shard))
+		if err != nil {
+			return 0, err
+		}
+		sum += n
+	}
+	return sum, nil
+}
+
+// checkMoves returns an error if the states disagree about the shard of an event. They are ordered by shard.
+func checkMoves(states []archive.State) error {
+	dir, err := directory.Restore(directory.Config{Shards: states[0].Shards}, bytes.NewReader(states[0].Snapshot))
+	if err != nil {
+		return err
+	}
+	shards := make([]*fsm.Machine, holdfast.ShardsMax+1)
+	for i := range shards {
+		cfg := fsm.Config{Shard: holdfast.ShardID(i)}
+		if i == 0 || i >= len(states) || states[i].Snapshot == nil {
+			shards[i] = fsm.New(cfg)
+		} else if shards[i], err = fsm.Restore(cfg, bytes.NewReader(states[i].Snapshot)); err != nil {
+			return err
+		}
+	}
+	for _, a := range dir.Assignments() {
+		if !isInOnePlace(a, shards) {
+			return invalid("at", "%s moved to another shard at about that time; nothing was restored: "+
+				"choose a moment a few seconds earlier or later", a.Spec.Name)
+		}
+	}
+	return nil
+}
+
+// isInOnePlace follows an event from the directory's shard to the one that has it or its exported data.
+func isInOnePlace(a directory.Assignment, shards []*fsm.Machine) bool {
+	for at, number := a.Shard, a.Moves; ; {
+		move := shards[at].Moves().Of(a.Event)
+		to, moved := shards[at].MovedTo(a.Event)
+		switch {
+		case move.Number < number:
+			return false // the event has not arrived
+		case !moved:
+			return !slices.ContainsFunc(shards, func(m *fsm.Machine) bool { return m.Moves().Of(a.Event).Number > move.Number })
+		case to == at:
+			return move.To != at // the source can send the data again
+		}
+		at, number = to, move.Number
+	}
+}

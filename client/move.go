@@ -1,0 +1,176 @@
+package client
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client/retry"
+	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/rpc/api"
+)
+
+// MoveEvent moves an event to another shard, with its holds, orders, payments, queue and access codes, and returns its
+// new reference. The sale must not be open: see holdfast.EventNotMovable. Calls of all clients for this event wait
+// during the move, and then go to the new shard. Old references stay valid.
+//
+// If MoveEvent fails half-way, no data is lost, but the event is unavailable until MoveEvent is called again. Any
+// client can do that, also at the same time as another one.
+func (c *Client) MoveEvent(ctx context.Context, event EventRef, to holdfast.ShardID) (EventRef, error) {
+	event, err := c.resolve(ctx, event)
+	for done := false; err == nil && !done; {
+		done, err = c.continueMove(ctx, &event, to)
+	}
+	if _, refused := err.(*Refusal); err != nil && !refused {
+		err = withOp(opMove, err)
+	}
+	return event, err
+}
+
+const opMove = "move event"
+
+// continueMove completes the event's unfinished move, or else begins the move to the wanted shard.
+func (c *Client) continueMove(ctx context.Context, event *EventRef, to holdfast.ShardID) (done bool, err error) {
+	all, err := c.list(ctx, nil)
+	if err != nil {
+		return false, err
+	}
+	i := slices.IndexFunc(all, func(e EventSummary) bool { return e.ID == event.ID })
+	if i < 0 {
+		return false, &holdfast.Error{Kind: holdfast.NotFound, Field: "event", Message: event.ID.String() + " does not exist"}
+	}
+	*event = all[i].EventRef
+	source, err := c.readMove(ctx, event.Shard, event.ID, 0)
+	switch {
+	case err != nil:
+		return false, err
+	case source.GetNumber() != 0 && holdfast.ShardID(source.GetTo()) != event.Shard:
+		return false, c.completeMove(ctx, *event, source)
+	case event.Shard == to:
+		c.recordMove(event.ID, to)
+		return true, nil
+	}
+	if err := c.checkMoveTarget(ctx, source, to); err != nil {
+		return false, err
+	}
+	export := &command.MoveEvent{Step: command.MoveExport, Number: uint16(source.GetNumber() + 1), To: to}
+	export.Event = event.ID
+	_, err = c.submitToShard(ctx, opMove, *event, export)
+	return false, err
+}
+
+func (c *Client) checkMoveTarget(ctx context.Context, source *api.MoveState, to holdfast.ShardID) error {
+	routes, err := c.Routes(ctx)
+	if err != nil {
+		return err
+	}
+	if shards := len(routes.GetShards()) - 1; to == holdfast.Directory || int(to) > shards {
+		return invalid("shard", "the cluster has the shards 1 to %d; nothing was changed", shards)
+	}
+	switch target, err := c.readMove(ctx, to, 0, 0); {
+	case err != nil:
+		return err
+	case target.GetFull():
+		return invalid("shard", "shard %s has the maximum number of events or pictures; nothing was changed", to)
+	case target.GetRestoreEpoch() != source.GetRestoreEpoch():
+		return invalid("shard", "shard %s has another restore epoch, so it would not accept the event's payments; "+
+			"nothing was changed: add a shard and move the event there", to)
+	}
+	return nil
+}
+
+// completeMove executes the steps after the export. move is the state of the source.
+func (c *Client) completeMove(ctx context.Context, source EventRef, move *api.MoveState) (err error) {
+	head, number, to := command.Header{Event: source.ID}, uint16(move.GetNumber()), holdfast.ShardID(move.GetTo())
+	send := func(shard holdfast.ShardID, step command.MoveEvent) error {
+		step.Header, step.Number, step.To = head, number, to
+		_, err := c.submitToShard(ctx, opMove, EventRef{Shard: shard}, &step)
+		return err
+	}
+	for offset := uint32(0); len(move.GetData()) > 0 && uint16(move.GetNumber()) == number; {
+		if err := send(to, command.MoveEvent{Step: command.MoveReceive, Offset: offset, Data: move.GetData()}); err != nil {
+			return err
+		}
+		offset += uint32(len(move.GetData()))
+		if move, err = c.readMove(ctx, source.Shard, source.ID, offset); err != nil {
+			return err
+		}
+	}
+	if err := send(to, command.MoveEvent{Step: command.MoveImport}); err != nil {
+		return err
+	}
+	if err := send(source.Shard, command.MoveEvent{Step: command.MoveFinish}); err != nil {
+		return err
+	}
+	_, err = c.submitToShard(ctx, opMove, EventRef{}, &command.ReassignEvent{Header: head, Number: number, To: to})
+	return err
+}
+
+func (c *Client) readMove(ctx context.Context, shard holdfast.ShardID, event holdfast.EventID, offset uint32) (*api.MoveState, error) {
+	q := &api.MoveRequest{Shard: uint32(shard), MovedEvent: uint32(event), Offset: offset}
+	return read(ctx, c.reading(ctx, shard, nil), func(ctx context.Context, conn *grpc.ClientConn) (*api.MoveState, error) {
+		return api.NewMovesClient(conn).Get(ctx, q)
+	})
+}
+
+// MoveProgress returns a number that grows whenever the shard exports or imports an event, or finishes a move. Copies
+// of several shards fit together if their numbers did not change while they were made.
+func (c *Client) MoveProgress(ctx context.Context, shard holdfast.ShardID) (uint64, error) {
+	state, err := c.readMove(ctx, shard, 0, 0)
+	if err != nil {
+		return 0, withOp("read moves", err)
+	}
+	return state.GetProgress(), nil
+}
+
+// recordMove notes the shard of an event. It takes precedence over the shard in the references of callers.
+func (c *Client) recordMove(event holdfast.EventID, to holdfast.ShardID) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	moved := maps.Clone(*c.moved.Load())
+	moved[event] = to
+	c.moved.Store(&moved)
+}
+
+// moveFollower sends the commands of one call after an event that has moved.
+type moveFollower struct {
+	ownID    bool // the caller has set the command's id, so the client must not replace it
+	backoff  retry.Backoff
+	deadline time.Time
+}
+
+// follow gets the result and the error of an attempt. If the command should be sent again with a new id, follow sets
+// the event's shard and waits a little. Otherwise it returns the final error.
+func (f *moveFollower) follow(ctx context.Context, c *Client, op string, event *EventRef, r *command.Result, err error) (again bool, _ error) {
+	if r.Outcome != holdfast.EventMoved {
+		return false, err
+	}
+	c.recordMove(event.ID, r.Shard)
+	if f.ownID {
+		return false, err
+	}
+	if event.Shard = r.Shard; f.deadline.IsZero() {
+		f.deadline = c.deadline(ctx)
+	}
+	if err := c.awaitRetry(ctx, &f.backoff, f.deadline, holdfast.MovedError(event.ID, r.Shard)); err != nil {
+		return false, withOp(op, err)
+	}
+	return true, nil
+}
+
+// copyRestoreEpoch gives a new shard the restore epoch of the cluster, so that events can move to it.
+func (c *Client) copyRestoreEpoch(ctx context.Context, to holdfast.ShardID) error {
+	first, err := c.readMove(ctx, 1, 0, 0)
+	if err != nil {
+		return withOp("add shard", err)
+	}
+	epoch := holdfast.RestoreEpoch(first.GetRestoreEpoch())
+	if err := c.SetRestoreEpoch(ctx, to, epoch, false); err != nil {
+		return err
+	}
+	return c.SetRestoreEpoch(ctx, to, epoch, true)
+}

@@ -1,0 +1,370 @@
+package fsm
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/container"
+	"github.com/holdfast-db/holdfast/fsm/dedup"
+	"github.com/holdfast-db/holdfast/fsm/invariant"
+	"github.com/holdfast-db/holdfast/fsm/moves"
+	"github.com/holdfast-db/holdfast/fsm/pictures"
+)
+
+// Moving an event to another shard: see command.MoveEvent for the steps. The source gives the event up before the
+// target gets it, so two shards never sell the same seats. The exported event is a snapshot of a shard that has only
+// this event.
+
+// moveRecordsMax limits the holds and orders of an event that moves, because both shards wait while they are copied.
+const moveRecordsMax = 250_000
+
+// moveEvent executes one step of a move. A step that was executed before changes nothing.
+func (m *Machine) moveEvent(c *command.MoveEvent) holdfast.Outcome {
+	e, last := m.event(c.Event), m.state.moves.Of(c.Event)
+	same := c.Number == last.Number && c.To == last.To
+	atTarget := c.Step == command.MoveReceive || c.Step == command.MoveImport
+	switch {
+	case c.Number < last.Number, same && (c.Step == command.MoveExport || e != nil):
+		return holdfast.OK
+	case atTarget != (c.To == m.shard), atTarget && e != nil:
+		return holdfast.EventConflict
+	case c.Step == command.MoveExport && c.Number == last.Number+1:
+		return m.exportEvent(e, moves.Move{Event: c.Event, Number: c.Number, To: c.To})
+	case c.Step == command.MoveReceive && same:
+		return m.receivePart(last, c)
+	case c.Step == command.MoveReceive && c.Number > last.Number && len(m.state.moves) < moves.Max:
+		return m.receivePart(moves.Move{Event: c.Event, Number: c.Number, To: c.To}, c)
+	case c.Step == command.MoveImport && same:
+		return m.importEvent(last)
+	case c.Step == command.MoveFinish && same:
+		last.Data = nil
+		m.state.moves = m.state.moves.With(last)
+		return holdfast.OK
+	}
+	return holdfast.EventChanged
+}
+
+// exportEvent removes an event with all its records from the shard, and stores them as the data of the move.
+func (m *Machine) exportEvent(e *event, move moves.Move) holdfast.Outcome {
+	switch {
+	case e == nil:
+		return holdfast.EventUnknown
+	case e.sale == holdfast.SaleOpen, e.holds+e.orders > moveRecordsMax, m.hasRefundEffects(e):
+		return holdfast.EventNotMovable
+	case m.state.suspended:
+		return holdfast.PaymentsPaused
+	}
+
+	m.publishQueueChanges()
+	e.revision++ // the gap makes watchers read the event again, so they learn that it has moved
+	m.publishEventChange(e)
+
+	old, others := m.state, slices.DeleteFunc(slices.Clone(m.state.events), func(x *event) bool { return x == e })
+	exported := old.withoutEvents()
+	exported.outcomes, exported.endedHolds = dedup.NewTable(1), dedup.NewEndedHolds()
+	m.state = old.withoutEvents()
+	for _, r := range old.audit.Records() {
+		if command.EventOf(r.Command) == e.id {
+			exported.audit.Add(r)
+		} else {
+			m.state.audit.Add(r)
+		}
+	}
+	exported.takeEvents(&old, e)
+	var data bytes.Buffer
+	_, err := (&StateView{shard: move.To, state: exported, lease: &container.Lease{}}).WriteTo(&data)
+	invariant.Require(err == nil, "an event cannot be exported: %v", err)
+	move.Data = data.Bytes()
+
+	m.state.requests.SetSeed(m.seed)
+	m.state.codes.SetSeed(m.seed)
+	m.state.takeEvents(&old, others...)
+	m.state.moves = old.moves.With(move)
+	m.rebuildIndexes(m.seed)
+	return holdfast.OK
+}
+
+// hasRefundEffects reports whether refunds of the event are outstanding. They cannot move: the effect's id is part of
+// the provider's idempotency key, and the target may use this id already.
+func (m *Machine) hasRefundEffects(e *event) bool {
+	for _, x := range m.state.effects.All() {
+		if x.Event == e.index && x.Kind == holdfast.EffectRefund {
+			return true
+		}
+	}
+	return false
+}
+
+// receivePart stores a part of an exported event.
+func (m *Machine) receivePart(move moves.Move, c *command.MoveEvent) holdfast.Outcome {
+	switch at := int(c.Offset); {
+	case at > len(move.Data), at+len(c.Data) > moves.DataBytesMax:
+		return holdfast.EventChanged
+	case bytes.HasPrefix(move.Data[at:], c.Data):
+		return holdfast.OK
+	case at < len(move.Data): // left from before a restore
+		move.Data = slices.Clip(move.Data[:at])
+	}
+	move.Data = append(move.Data, c.Data...)
+	m.state.moves = m.state.moves.With(move)
+	return holdfast.OK
+}
+
+// importEvent checks the received event and adds it to the shard.
+func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
+	from, err := Restore(Config{Shard: m.shard}, bytes.NewReader(move.Data))
+	switch {
+	case err != nil, len(from.state.events) != 1, from.event(move.Event) == nil, len(from.Check()) > 0, m.sharesIDs(from):
+		return holdfast.EventConflict
+	case m.state.requests.Len()+from.state.requests.Len() > m.state.requests.Max,
+		!m.state.codes.HasRoomFor(&from.state.codes), !m.HasRoom():
+		return holdfast.EventsFull
+	}
+
+	m.state.lastEffectID = max(m.state.lastEffectID, from.state.lastEffectID)
+	for slot, x := range from.state.effects.All() {
+		if from.state.restoreEpoch != m.state.restoreEpoch { // the cluster was restored during the move
+			from.deadLetter(slot)
+		}
+		if m.findEffect(x.ID) != 0 {
+			m.state.lastEffectID++
+			from.state.effects.Edit(slot).ID = m.state.lastEffectID
+		}
+	}
+	// The event must not go back to an earlier phase, nor miss a change that was scheduled for the time of the move.
+	m.state.wallMs = max(m.state.wallMs, from.state.wallMs)
+	from.state.wallMs = m.state.wallMs
+	for _, machine := range []*Machine{from, m} {
+		machine.applyDueSchedules()
+		machine.offerWaitlist()
+		machine.publishQueueChanges()
+	}
+
+	e := from.event(move.Event)
+	m.state.takeEvents(&from.state, e)
+	for _, r := range from.state.audit.Records() {
+		m.state.audit.Add(r)
+	}
+	move.Data = nil
+	m.state.moves = m.state.moves.With(move)
+	m.rebuildIndexes(m.seed)
+	m.publishEventChange(e)
+	return holdfast.OK
+}
+
+// sharesIDs reports whether two machines have a hold with the same id, or a payment with the same reference.
+func (m *Machine) sharesIDs(other *Machine) bool {
+	for _, h := range other.state.holds.All() {
+		if m.findHold(h.ID) != 0 {
+			return true
+		}
+	}
+	for _, p := range other.state.payments.All() {
+		if m.findPaymentByRef(p.ref()) != 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// HasRoom reports whether the shard can import an event with a picture.
+func (m *Machine) HasRoom() bool {
+	return len(m.state.events) < holdfast.EventsPerShardMax && m.state.pictures.Len() < pictures.Max
+}
+
+// Moves returns the latest move of each event that has moved to or from this shard.
+func (m *Machine) Moves() moves.Table { return m.state.moves }
+
+// MovedTo returns the shard to ask for an event that has moved. While the event is on its way, that is this shard:
+// the caller asks again later. moved is false if the shard has the event, or has never had it.
+func (m *Machine) MovedTo(id holdfast.EventID) (shard holdfast.ShardID, moved bool) {
+	switch move := m.state.moves.Of(id); {
+	case move.Number == 0 || m.event(id) != nil:
+		return 0, false
+	case len(move.Data) > 0:
+		return m.shard, true
+	default:
+		return move.To, true
+	}
+}
+
+// refuseMoved refuses a command for an event that has moved, if that is necessary. The deduplication table does not
+// move with an event. So no shard may execute a command that another shard may have executed.
+func (m *Machine) refuseMoved(cmd []byte) (refused bool) {
+	event, id, fingerprint := command.EventOf(cmd), command.IDOf(cmd), command.Fingerprint(cmd)
+	if m.state.moves.Of(event).Number == 0 || command.KindOf(cmd) == command.KindMoveEvent {
+		return false
+	}
+	r := &m.output.result
+	to, moved := m.MovedTo(event)
+	before, found, _ := m.state.outcomes.Find(id, fingerprint)
+	switch {
+	case !moved && id.Shard() == m.shard && before != holdfast.EventMoved:
+		return false
+	case id.Shard() != m.shard, id.ValidUntil() < m.state.clock, found && before != holdfast.EventMoved:
+		r.Outcome = holdfast.CommandExpired // it may have been executed before the move
+	case id.ValidUntil() > m.state.clock.Add(holdfast.ValidityMax):
+		r.Outcome = holdfast.CommandIDInFuture
+	case !found && m.state.outcomes.Full():
+		r.Outcome = holdfast.DedupTableFull
+	default:
+		if r.Outcome, r.Shard = holdfast.EventMoved, to; !moved { // it is back since the first attempt
+			r.Shard = m.shard
+		}
+		if !found {
+			m.state.outcomes.Add(id, fingerprint, r.Outcome)
+		}
+	}
+	return true
+}
+
+// withoutEvents returns the fields of the state that belong to no event.
+func (s *state) withoutEvents() state {
+	return state{
+		index: s.index, clock: s.clock, wallMs: s.wallMs, restoreEpoch: s.restoreEpoch, lastEffectID: s.lastEffectID,
+		rules: s.rules, outcomes: s.outcomes, endedHolds: s.endedHolds, requests: dedup.NewRequests(),
+	}
+}
+
+// eventCopy copies the records of events from one state to another.
+type eventCopy struct {
+	from, to *state
+	events   map[uint16]uint16 // new index by old index
+	// New slots by old slots; 0: the record is not copied.
+	holds, orders, buyers, waitlist, payments, effects []uint32
+}
+
+// takeEvents adds events of another state, with all their records. The events are modified, so the other state must
+// not use them afterwards. Machine.rebuildIndexes must follow.
+func (s *state) takeEvents(from *state, events ...*event) {
+	c := eventCopy{from: from, to: s, events: map[uint16]uint16{}}
+	ids := map[holdfast.EventID]bool{}
+	for _, e := range events {
+		c.events[e.index], ids[e.id] = uint16(len(s.events)), true
+		s.events = append(s.events, e)
+	}
+	c.copyRecords()
+	c.linkHolds()
+	c.linkPayments()
+	c.copyPersons()
+	for _, e := range events {
+		e.units.RenumberOwners(c.holds)
+		c.convertQueueTimes(e.queue)
+		if a := &e.announcement; a.running() {
+			a.next, a.end = c.firstOrderFrom(a.next), c.firstOrderFrom(a.end)
+		}
+		if picture := from.pictures.Get(e.spec.Details.Picture.Hash); picture != nil {
+			s.pictures.Put(picture)
+		}
+	}
+	s.codes.CopyEvents(&from.codes, c.events)
+	s.requests.CopyEvents(&from.requests, ids, from.clock, s.clock)
+}
+
+// copyRecords gives the records new slots. Their references still have the old slots.
+func (c *eventCopy) copyRecords() {
+	from, to := c.from, c.to
+	renumber := func(event *uint16) (copied bool) {
+		*event, copied = c.events[*event]
+		return copied
+	}
+	c.holds = to.holds.CopyFrom(&from.holds, func(h *holdRecord) bool { return renumber(&h.Event) })
+	c.orders = to.orders.CopyFrom(&from.orders, func(o *orderRecord) bool { return c.holds[o.Hold] != 0 })
+	c.buyers = to.buyers.CopyFrom(&from.buyers, func(b *buyerRecord) bool { return renumber(&b.Event) })
+	c.waitlist = to.waitlist.CopyFrom(&from.waitlist, func(w *waitlistEntry) bool {
+		w.Buyer = c.buyers[w.Buyer]
+		return renumber(&w.Event)
+	})
+	c.payments = to.payments.CopyFrom(&from.payments, func(p *paymentRecord) bool { return renumber(&p.Event) })
+	c.effects = to.effects.CopyFrom(&from.effects, func(x *effectRecord) bool {
+		x.Payment, x.Order, x.NotBefore = c.payments[x.Payment], c.orders[x.Order], c.time(x.NotBefore)
+		return renumber(&x.Event)
+	})
+	to.promos.CopyFrom(&from.promos, func(p *promoRecord) bool { return renumber(&p.Event) })
+}
+
+func (c *eventCopy) linkHolds() {
+	for h := range c.to.holds.EditEach(c.holds) {
+		h.Buyer, h.Order, h.Newer, h.Older = c.buyers[h.Buyer], c.orders[h.Order], c.holds[h.Newer], c.holds[h.Older]
+		h.Deadline = c.time(h.Deadline)
+	}
+	for o := range c.to.orders.EditEach(c.orders) {
+		o.Hold, o.Payment = c.holds[o.Hold], c.payments[o.Payment]
+		if o.Totals != 0 {
+			o.Totals = c.to.totals.Add(*c.from.totals.At(o.Totals))
+		}
+	}
+	for b := range c.to.buyers.EditEach(c.buyers) {
+		b.NewestHold, b.Waitlist = c.holds[b.NewestHold], c.waitlist[b.Waitlist]
+		b.CoolDownUntil, b.SessionEnds, b.IdleEnds = c.time(b.CoolDownUntil), c.time(b.SessionEnds), c.time(b.IdleEnds)
+	}
+}
+
+// firstOrderFrom returns the new slot of the first copied order at or after an old slot, or the end of the table.
+func (c *eventCopy) firstOrderFrom(old uint32) uint32 {
+	for _, slot := range c.orders[min(int(old), len(c.orders)):] {
+		if slot != 0 {
+			return slot
+		}
+	}
+	return uint32(c.to.orders.Slots()) + 1
+}
+
+func (c *eventCopy) linkPayments() {
+	for p := range c.to.payments.EditEach(c.payments) {
+		p.Order, p.Effect = c.orders[p.Order], c.effects[p.Effect]
+		if p.Seats != 0 {
+			p.Seats = c.to.putChunks(c.from.readChunks(p.Seats, 4*int(p.SeatCount), nil))
+		}
+	}
+	for _, r := range c.from.manualRefunds {
+		if r.Payment = c.payments[r.Payment]; r.Payment != 0 {
+			c.to.manualRefunds = append(c.to.manualRefunds, r)
+		}
+	}
+}
+
+// copyPersons copies the personal data of the holds, of ended holds that still have a payment, and of the waitlist.
+func (c *eventCopy) copyPersons() {
+	if c.from.persons.Len() == 0 {
+		return
+	}
+	copied := map[holdfast.HoldID]bool{}
+	for h := range c.to.holds.EditEach(c.holds) {
+		copied[h.ID] = true
+	}
+	for p := range c.to.payments.EditEach(c.payments) {
+		copied[p.Hold] = copied[p.Hold] || !p.Unmatched
+	}
+	for w := range c.to.waitlist.EditEach(c.waitlist) {
+		copied[w.Offer] = true
+	}
+	c.to.persons.CopyFrom(&c.from.persons, func(p *personRecord) bool {
+		if copied[p.Hold] {
+			p.First = c.to.putChunks(c.from.readChunks(p.First, int(p.Bytes), nil))
+		}
+		return copied[p.Hold]
+	})
+}
+
+func (c *eventCopy) convertQueueTimes(q *queueRecord) {
+	if q == nil {
+		return
+	}
+	q.stoppedAt, q.history.rateCreditAt = c.time(q.stoppedAt), c.time(q.history.rateCreditAt)
+	q.history.calls = slices.Clone(q.history.calls)
+	for i := range q.history.calls {
+		q.history.calls[i].calledAt = c.time(q.history.calls[i].calledAt)
+	}
+}
+
+// time converts a time from one hold clock to the other, so that a move takes no time from a buyer. 0 means none. Times
+// before the start of the new clock become its first microsecond.
+func (c *eventCopy) time(t holdfast.Clock) holdfast.Clock {
+	if t == 0 {
+		return 0
+	}
+	return max(t+c.to.clock, c.from.clock+1) - c.from.clock
+}

@@ -1,0 +1,186 @@
+package fsm
+
+import (
+	"bytes"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/command"
+)
+
+const neighbour = theEvent + 1
+
+// shardWithNeighbour returns a shard with another event, whose records use the first slots of each table.
+func shardWithNeighbour(t testing.TB, id holdfast.ShardID) *shard {
+	s := &shard{TB: t, m: New(Config{Shard: id}), ids: uint64(id) << 24, idsNameShard: true}
+	s.entry(400)
+	s.addNeighbour()
+	return s
+}
+
+func (s *shard) addNeighbour() {
+	must := func(c command.Command) command.Result {
+		c.Head().Event = neighbour
+		return s.must(holdfast.OK, c)
+	}
+	spec := hall()
+	spec.Checkout = command.Checkout{Mode: holdfast.ModeTest, Account: "acct"}
+	must(&command.PutEvent{Spec: spec})
+	must(&command.SetSale{State: holdfast.SaleOpen})
+	must(&command.PutCodes{Codes: []holdfast.AccessCode{{1}}})
+	for seat := range holdfast.SeatIndex(3) {
+		r := must(wantSeats(1, seat))
+		must(&command.PutPerson{Hold: r.Hold, Blob: []byte("a neighbour")})
+		must(begin(r, 1))
+		must(paidBy(r, 1, fmt.Sprint("pi_neighbour_", s.ids)))
+	}
+}
+
+// move executes all steps of a move, each of them twice, and restores both shards from snapshots in between.
+func move(from, to *shard) holdfast.Outcome {
+	number := from.m.Moves().Of(theEvent).Number + 1
+	step := func(s *shard, c command.MoveEvent) {
+		c.Number, c.To = number, to.m.shard
+		again, twin := c, s.restoredCopy()
+		s.must(holdfast.OK, &c)
+		twin.Apply(s.index, s.packed, &command.Output{})
+		if !bytes.Equal(snapshot(s, s.m), snapshot(s, twin)) {
+			s.Fatalf("step %d has another result on a restored replica", c.Step)
+		}
+		s.must(holdfast.OK, &again)
+	}
+	if o := from.entry(0, &command.MoveEvent{Step: command.MoveExport, Number: number, To: to.m.shard})[0].Outcome; o != holdfast.OK {
+		return o
+	}
+	step(from, command.MoveEvent{Step: command.MoveExport})
+	offset := 0
+	for part := range slices.Chunk(from.m.Moves().Of(theEvent).Data, 4000) {
+		step(to, command.MoveEvent{Step: command.MoveReceive, Offset: uint32(offset), Data: part})
+		offset += len(part)
+	}
+	step(to, command.MoveEvent{Step: command.MoveImport})
+	step(from, command.MoveEvent{Step: command.MoveFinish})
+	return holdfast.OK
+}
+
+func (s *shard) restoredCopy() *Machine {
+	m, err := Restore(Config{Shard: s.m.shard}, bytes.NewReader(snapshot(s, s.m)))
+	if err != nil {
+		s.Fatal(err)
+	}
+	return m
+}
+
+// factsOf prints what readers see of an event, with remaining times instead of deadlines.
+func factsOf(m *Machine, event holdfast.EventID) string {
+	view, e := m.StateView(), m.event(event)
+	defer view.Release()
+	left := func(t *holdfast.Clock) { *t = max(*t, m.Clock()) - m.Clock() }
+	var lines []string
+	add := func(facts ...any) { lines = append(lines, fmt.Sprintf("%+v", facts)) }
+	states, _, _ := view.Seats(event)
+	add(states, m.Ledger(event), slices.Collect(view.Codes(event)))
+	for _, h := range m.state.holds.All() {
+		if v, _ := m.Hold(h.ID); h.Event == e.index {
+			person, _ := m.Person(h.ID)
+			visitor, _ := m.Visitor(event, v.Buyer)
+			left(&v.Deadline)
+			add(v, person, visitor.Holds, visitor.Position, visitor.Units, visitor.Waitlist)
+		}
+	}
+	for o := range view.Orders(event) {
+		left(&o.Deadline)
+		add(len(lines), o)
+	}
+	for p := range view.Payments(event) {
+		p.Effect = min(p.Effect, 1) // the id may change
+		add(p)
+	}
+	if q, ok := m.Queue(event); ok {
+		add(q.Issued, q.CalledUpTo, q.Sessions, q.Waitlist, q.Seed)
+	}
+	slices.Sort(lines)
+	return strings.Join(lines, "\n")
+}
+
+// A random sale with queue, waitlist and payments moves between two shards with different clocks.
+func TestMovesChangeNothingThatReadersSee(t *testing.T) {
+	moved := 0
+	for seed := range uint64(24) {
+		from, r := newCrowdMuddle(t, seed)
+		from.idsNameShard = true
+		from.addNeighbour()
+		from.must(holdfast.OK, &command.PutCodes{Codes: []holdfast.AccessCode{{2}, {3}}})
+		to := shardWithNeighbour(t, 4)
+		for i := range 200 {
+			cmds := []command.Command{r.command(from), r.command(from), r.command(from)}
+			cmds = slices.DeleteFunc(cmds, func(c command.Command) bool { _, is := c.(*command.SetRestoreEpoch); return is })
+			r.after(from, cmds, from.entry(uint32(r.IntN(2)*500), cmds...))
+			if i%20 != 19 {
+				continue
+			}
+			from.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
+			want := []string{factsOf(from.m, theEvent), factsOf(from.m, neighbour), factsOf(to.m, neighbour)}
+			if move(from, to) == holdfast.OK {
+				equalAll(t, "facts", []string{factsOf(to.m, theEvent), factsOf(from.m, neighbour), factsOf(to.m, neighbour)}, want...)
+				equal(t, "orders at the source", from.m.Stats().Orders, 3)
+				from, to = to, from
+				moved++
+			}
+			from.must(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
+		}
+	}
+	if moved < 30 {
+		t.Errorf("only %d moves", moved)
+	}
+}
+
+func TestNoCommandIsExecutedTwiceAcrossMoves(t *testing.T) {
+	from, to := shardWithNeighbour(t, 3), shardWithNeighbour(t, 4)
+	from.sale()
+	keyed := func() *command.Hold {
+		c := wantSeats(1, 0)
+		c.IdempotencyKey = holdfast.IdempotencyKey{1}
+		return c
+	}
+	hold, block := from.must(holdfast.OK, keyed()), &command.Block{Seats: []holdfast.SeatIndex{5}}
+	from.must(holdfast.OK, block)
+	equal(t, "move of an open sale", move(from, to), holdfast.EventNotMovable)
+	from.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
+	equal(t, "move", move(from, to), holdfast.OK)
+
+	from.must(holdfast.CommandExpired, block)
+	to.must(holdfast.CommandExpired, block)
+	equal(t, "hold of the repeated request", to.must(holdfast.OK, keyed()).Hold, hold.Hold)
+	late := &command.PutEvent{Spec: hall()}
+	equal(t, "shard to ask", from.must(holdfast.EventMoved, late).Shard, 4)
+
+	equal(t, "move back", move(to, from), holdfast.OK)
+	from.must(holdfast.EventMoved, late)
+	from.must(holdfast.OK, &command.MoveEvent{Step: command.MoveExport, Number: 1, To: 4}) // delayed
+	equalAll(t, "seats", from.states(0, 5), holdfast.Held, holdfast.Blocked)
+}
+
+func TestMoveRefusesDamagedData(t *testing.T) {
+	s := newShard(t)
+	s.must(holdfast.EventChanged, &command.MoveEvent{Step: command.MoveReceive, Number: 1, To: 3, Offset: 1, Data: []byte("x")})
+	s.must(holdfast.OK, &command.MoveEvent{Step: command.MoveReceive, Number: 1, To: 3, Data: []byte("no snapshot")})
+	s.must(holdfast.EventConflict, &command.MoveEvent{Step: command.MoveImport, Number: 1, To: 3})
+}
+
+// A move drops the fields of the state that it does not know, for all events of the shard.
+func TestMoveKnowsEveryFieldOfTheState(t *testing.T) {
+	known := strings.Fields(`
+		index clock wallMs restoreEpoch suspended lastEffectID outcomes endedHolds moves sweepBuyer sweepPayment sweepEffect
+		pictures events holds orders totals buyers waitlist payments effects promos codes persons manualRefunds chunks
+		requests audit rules`)
+	for field := range reflect.TypeFor[state]().Fields() {
+		if !slices.Contains(known, field.Name) {
+			t.Errorf("state.%s is new: copy it in takeEvents or withoutEvents, then list it here", field.Name)
+		}
+	}
+}

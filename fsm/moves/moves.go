@@ -1,0 +1,91 @@
+// Package moves records which events have moved to or from a shard, and stores their data while they move. See
+// docs/decisions/0056-moving-events.md.
+package moves
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/frame"
+)
+
+// Limits of a table.
+const (
+	Max          = holdfast.ShardsMax * holdfast.EventsPerShardMax // one move for each event of a cluster
+	DataBytesMax = math.MaxInt32
+)
+
+// Move is the latest move of an event in which a shard took part.
+type Move struct {
+	Event  holdfast.EventID
+	Number uint16           // the event's first move has number 1
+	To     holdfast.ShardID // the target
+	// Data is the exported event. The source has it until the move is finished. The target has the parts that it has
+	// received, until it imports them. Read only.
+	Data []byte
+}
+
+// Table has moves ordered by event. It is never modified, so views can share it.
+type Table []Move
+
+func (t Table) search(event holdfast.EventID) (int, bool) {
+	return slices.BinarySearchFunc(t, event, func(m Move, id holdfast.EventID) int { return cmp.Compare(m.Event, id) })
+}
+
+// Of returns the move of an event. Its Number is 0 if there is none.
+func (t Table) Of(event holdfast.EventID) Move {
+	if i, found := t.search(event); found {
+		return t[i]
+	}
+	return Move{Event: event}
+}
+
+// With returns a table in which m is the move of its event.
+func (t Table) With(m Move) Table {
+	i, found := t.search(m.Event)
+	if found {
+		return slices.Concat(t[:i], Table{m}, t[i+1:])
+	}
+	return slices.Concat(t[:i], Table{m}, t[i:])
+}
+
+// Progress returns a number that grows when a move begins, and when its data is imported or deleted.
+func (t Table) Progress() (n uint64) {
+	for _, m := range t {
+		if n += 2 * uint64(m.Number); len(m.Data) == 0 {
+			n++
+		}
+	}
+	return n
+}
+
+// Write writes the table to a snapshot.
+func (t Table) Write(f *frame.Writer) {
+	f.U32(uint32(len(t)))
+	for _, m := range t {
+		f.Record()
+		f.U32(uint32(m.Event))
+		f.U16(m.Number)
+		f.U32(uint32(m.To))
+		f.U32(uint32(len(m.Data)))
+		f.Long(m.Data)
+	}
+}
+
+// Read reads what Write wrote.
+func Read(f *frame.Reader) (t Table) {
+	for range f.Count("moves", Max) {
+		m := Move{Event: holdfast.EventID(f.U32()), Number: f.U16(), To: holdfast.ShardID(f.U32())}
+		m.Data = f.Long(f.Count("bytes of an exported event", DataBytesMax))
+		if m.Number == 0 || len(t) > 0 && t[len(t)-1].Event >= m.Event {
+			f.Fail("move %d of %s is invalid or out of order", m.Number, m.Event)
+		}
+		if f.Failed() {
+			return nil
+		}
+		t = append(t, m)
+	}
+	return t
+}

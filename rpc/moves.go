@@ -1,0 +1,36 @@
+package rpc
+
+import (
+	"context"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/node"
+	"github.com/holdfast-db/holdfast/rpc/api"
+)
+
+// moves implements the Moves service.
+type moves struct {
+	api.UnimplementedMovesServer
+	*Server
+}
+
+func (s *moves) Get(ctx context.Context, q *api.MoveRequest) (state *api.MoveState, err error) {
+	_, err = s.node.Read(ctx, holdfast.ShardID(q.GetShard()), false, func(m *fsm.Machine) {
+		move := m.Moves().Of(holdfast.EventID(q.GetMovedEvent()))
+		rest := move.Data[min(int(q.GetOffset()), len(move.Data)):]
+		epoch, _ := m.RestoreEpoch()
+		state = &api.MoveState{Number: uint32(move.Number), To: uint32(move.To), Full: !m.HasRoom(),
+			Data: rest[:min(len(rest), command.MovePartBytesMax)], RestoreEpoch: uint32(epoch), Progress: m.Moves().Progress()}
+	})
+	return state, err
+}
+
+// forEventOf makes reads fail if the event of a request has moved to another shard.
+func forEventOf(ctx context.Context, request any) context.Context {
+	if about, ok := request.(interface{ GetEvent() uint32 }); ok {
+		return node.ForEvent(ctx, holdfast.EventID(about.GetEvent()))
+	}
+	return ctx
+}

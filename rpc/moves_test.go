@@ -1,0 +1,91 @@
+package rpc_test
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/command"
+)
+
+// A move is interrupted, the source's leader dies, and two operators repeat the move at once. Clients with the old
+// reference wait, and then reach the new shard.
+func TestClientsFollowAnInterruptedMove(t *testing.T) {
+	inCluster(t, 3, 2, func(t *testing.T, s *served) {
+		must := func(err error) {
+			t.Helper()
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		c, ctx := s.client(), t.Context()
+		defer c.Close()
+		event := s.concert(c)
+		hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: [16]byte{1}, Selections: wantSeats(1)})
+		must(err)
+		for shard, want := range map[holdfast.ShardID]error{2: holdfast.EventNotMovable, 3: holdfast.Invalid} {
+			if _, err := c.MoveEvent(ctx, event, shard); !errors.Is(err, want) {
+				t.Errorf("move of an open sale to shard %s: %v", shard, err)
+			}
+		}
+		must(c.PauseSale(ctx, event))
+
+		var running sync.WaitGroup
+		start := func(name string, call func(context.Context, *client.Client) error) {
+			running.Go(func() {
+				ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
+				defer cancel()
+				own, _ := client.New([]string{"n1", "n2", "n3"}, client.WithDialOptions(s.dialer()))
+				defer own.Close()
+				if err := call(ctx, own); err != nil {
+					t.Errorf("%s: %v", name, err)
+				}
+			})
+		}
+		start("watch", func(ctx context.Context, c *client.Client) error {
+			for changes, err := range c.Watch(ctx, event, 0) {
+				if err != nil || changes.LogPosition.Shard == 2 && changes.Sale == holdfast.SaleOpen {
+					return err
+				}
+			}
+			return errors.New("it ended")
+		})
+		time.Sleep(time.Second)
+		_, err = c.Do(ctx, event, []command.Command{&command.MoveEvent{Step: command.MoveExport, Number: 1, To: 2}}, nil)
+		must(err)
+		s.stop(s.leader(1))
+
+		start("read", func(ctx context.Context, c *client.Client) error {
+			_, err := c.GetHold(ctx, event, hold.ID)
+			return err
+		})
+		start("command", func(ctx context.Context, c *client.Client) error { return c.OpenSale(ctx, event) })
+		start("list", func(ctx context.Context, c *client.Client) error {
+			for _, err := range c.Orders(ctx, event) {
+				return err
+			}
+			return nil
+		})
+		start("batch", func(ctx context.Context, c *client.Client) error {
+			_, err := c.Do(ctx, event, []command.Command{&command.Block{Seats: []holdfast.SeatIndex{5}}}, nil)
+			return err
+		})
+		time.Sleep(3 * time.Second)
+		for range 2 {
+			start("move", func(ctx context.Context, c *client.Client) error { _, err := c.MoveEvent(ctx, event, 2); return err })
+		}
+		running.Wait()
+
+		e, err := c.Event(ctx, event)
+		if err != nil || e.Shard != 2 || e.Total.Held != 1 || e.Total.Blocked != 1 {
+			t.Errorf("on shard %s with %+v: %v", e.Shard, e.Total, err)
+		}
+		if all, err := c.Events(ctx); err != nil || all[0].Shard != 2 {
+			t.Errorf("the directory has %+v: %v", all, err)
+		}
+	})
+}
