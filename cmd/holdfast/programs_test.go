@@ -70,29 +70,24 @@ func TestBenchSnapshots(t *testing.T) {
 	}
 }
 
-// TestBenchQueue runs a small benchmark with real processes. The cost of a waiting visitor does not depend on the
-// machine.
-func TestBenchQueue(t *testing.T) {
+// TestBenchMinute runs a small benchmark with real processes, and checks what does not depend on the machine.
+func TestBenchMinute(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts processes, and takes some seconds")
 	}
 	var out, errs bytes.Buffer
-	code := run(t.Context(), []string{"bench", "queue", "--waiters", "2000", "--duration", "500ms", "--connections", "8", "-o", "json"}, &out, &errs)
-	var got bench.QueueReport
+	code := run(t.Context(), strings.Fields("bench minute --buyers 2000 --seats 100 --duration 2s --no-kill -o json"), &out, &errs)
+	var got demo.MinuteReport
 	if err := json.Unmarshal(out.Bytes(), &got); err != nil || code != exitOK {
 		t.Fatalf("exit code %d, %v\n%s%s", code, err, out.String(), errs.String())
 	}
-	if got.Polls == 0 || got.JoinsPerS == 0 || got.Errors != 0 || got.Blocks == 0 || got.Blocks > 200 || got.LogBytes == 0 {
+	for _, name := range strings.Fields(`buyers answered dropped sold capacity double_sells payment_differences hold_p50_ms hold_p99_ms
+		write_gap_ms product_cpu_ms_per_buyer product_cpu_ms_per_order generator_cpu_share bytes_per_waiting_visitor`) {
+		if !strings.Contains(out.String(), `"`+name+`":`) {
+			t.Errorf("the document lacks %s", name)
+		}
+	}
+	if got.Answered != 2000 || got.Sold != 100 || got.CDNRequests == 0 || got.CommandsPerOrder["sell"] < 1 {
 		t.Errorf("%s", out.String())
-	}
-	// A join batch is one command. Commands and join batches are counted at different nodes, so the numbers can differ
-	// by one.
-	if commands := got.Commands * float64(got.Waiters) / 1000; commands < float64(got.Blocks)-1 {
-		t.Errorf("%v commands made %d join batches", commands, got.Blocks)
-	}
-	// A join batch adds 36 permanent bytes to the state, and a remembered outcome that is deleted later. A visitor adds
-	// nothing.
-	if got.BytesPerWaiter > 0.1 || got.BytesPerBlock < 36 || got.BytesPerBlock > 200 {
-		t.Errorf("a waiting visitor costs %v bytes, a join batch %v", got.BytesPerWaiter, got.BytesPerBlock)
 	}
 }

@@ -47,7 +47,7 @@ func (v *Visitor) QueueEntry(ctx context.Context) (QueueEntry, error) {
 }
 
 func (v *Visitor) storeToken(p *QueueEntry) {
-	if p.Token != "" {
+	if p.Token != "" && !v.cfg.Browser {
 		v.token = p.Token
 	}
 }

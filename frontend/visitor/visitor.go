@@ -17,6 +17,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -28,22 +29,28 @@ type Config struct {
 	HTTP      *http.Client // may be shared by many visitors; nil: http.DefaultClient
 	// Address is sent as X-Forwarded-For, as if a proxy were in front of the frontends; empty: no header.
 	Address string
+	// Browser identifies the visitor by cookies, which pages need, instead of the header Authorization.
+	Browser bool
 	// OnRetry is called with the error of each attempt that is repeated; may be nil.
 	OnRetry func(error)
 }
 
 // Visitor is one buyer. It is not safe for concurrent use.
 type Visitor struct {
-	cfg    Config
-	at     int // index of the frontend in use
-	secret string
-	token  string
+	cfg     Config
+	at      int // index of the frontend in use
+	secret  string
+	token   string
+	cookies []string // name=value
 }
 
 // New returns a visitor with a random secret.
 func New(cfg Config) *Visitor {
 	if cfg.HTTP == nil {
 		cfg.HTTP = http.DefaultClient
+	}
+	if cfg.Browser {
+		return &Visitor{cfg: cfg} // a frontend chooses the secret
 	}
 	var secret [32]byte
 	rand.Read(secret[:])
@@ -124,15 +131,11 @@ func (v *Visitor) attempt(ctx context.Context, method, path, key string, body []
 	if key != "" {
 		req.Header.Set("Idempotency-Key", key)
 	}
-	// The token proves the queue entry, and the secret says who buys.
-	if !strings.HasPrefix(path, v.event("/queue")) && !strings.HasPrefix(path, v.event("/waitlist")) {
-		req.Header.Set("Authorization", "Visitor "+v.secret)
-	} else if v.token != "" {
-		req.Header.Set("Authorization", "Queue "+v.token)
+	resource, isResource := out.(*Resource)
+	if isResource {
+		req.Header.Set("Accept-Encoding", "gzip")
 	}
-	if v.cfg.Address != "" {
-		req.Header.Set("X-Forwarded-For", v.cfg.Address)
-	}
+	v.identify(req)
 	res, err := v.cfg.HTTP.Do(req)
 	if err != nil {
 		return err
@@ -142,8 +145,15 @@ func (v *Visitor) attempt(ctx context.Context, method, path, key string, body []
 	if err != nil {
 		return err
 	}
+	if v.cfg.Browser {
+		v.keepCookies(res)
+	}
 	if res.StatusCode >= http.StatusMultipleChoices {
-		return parseAPIError(res.StatusCode, text)
+		return parseAPIError(res, text)
+	}
+	if isResource {
+		*resource = Resource{Body: text, SharedFor: sharedFor(res.Header)}
+		return nil
 	}
 	if out == nil || len(text) == 0 {
 		return nil
@@ -151,7 +161,24 @@ func (v *Visitor) attempt(ctx context.Context, method, path, key string, body []
 	return json.Unmarshal(text, out)
 }
 
-func parseAPIError(status int, text []byte) error {
+// identify adds the headers that say who the visitor is.
+func (v *Visitor) identify(req *http.Request) {
+	// The token proves the queue entry, and the secret says who buys.
+	switch path := req.URL.EscapedPath(); {
+	case len(v.cookies) > 0:
+		req.Header.Set("Cookie", strings.Join(v.cookies, "; "))
+	case v.cfg.Browser:
+	case !strings.Contains(path, v.event("/queue")) && !strings.Contains(path, v.event("/waitlist")):
+		req.Header.Set("Authorization", "Visitor "+v.secret)
+	case v.token != "":
+		req.Header.Set("Authorization", "Queue "+v.token)
+	}
+	if v.cfg.Address != "" {
+		req.Header.Set("X-Forwarded-For", v.cfg.Address)
+	}
+}
+
+func parseAPIError(res *http.Response, text []byte) error {
 	var told struct {
 		Error struct {
 			Code         string   `json:"code"`
@@ -163,9 +190,12 @@ func parseAPIError(status int, text []byte) error {
 			Near         []uint32 `json:"alternatives"`
 		} `json:"error"`
 	}
-	p := &APIError{Status: status}
+	p := &APIError{Status: res.StatusCode}
 	if err := json.Unmarshal(text, &told); err != nil {
 		p.Message = "the response is not JSON"
+		if seconds, err := strconv.Atoi(res.Header.Get("Retry-After")); err == nil { // a page
+			p.Code, p.RetryAfter = "overloaded", time.Duration(seconds)*time.Second
+		}
 		return p
 	}
 	e := &told.Error

@@ -5,22 +5,6 @@ import (
 	"time"
 )
 
-func TestWhatABlockAndAVisitorCostIsToldApart(t *testing.T) {
-	cost := func(blocks, places uint64) clusterCost {
-		return clusterCost{state: int64(1000 + 50*blocks + 3*places), log: int64(70 * blocks), commands: blocks, blocks: blocks, places: places}
-	}
-	var out QueueReport
-	out.setJoinFigures(loadResult{took: make([]time.Duration, 4000), lasted: 2 * time.Second}, 500*time.Millisecond, cost(1, 1), cost(101, 101), cost(109, 4101))
-	if out.BytesPerWaiter != 3 || out.BytesPerBlock != 50 || out.Commands != 2 || out.LogBytes != 140 || out.JoinsPerS != 2000 || out.JoinsPerSCore != 8000 || out.Blocks != 8 {
-		t.Errorf("%+v", out)
-	}
-	var unknown QueueReport
-	unknown.setPollFigures(loadResult{took: []time.Duration{time.Millisecond}, lasted: time.Second}, 0)
-	if unknown.PollsPerS != 1 || unknown.PollsPerSCore != 0 {
-		t.Errorf("%+v", unknown)
-	}
-}
-
 // A hold counts as "during a snapshot" even if only a part of it was during the snapshot.
 func TestAHoldBelongsToTheSnapshotThatItMet(t *testing.T) {
 	at := func(ms int) time.Time { return time.UnixMilli(int64(ms)) }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/demo"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/clusterstatus"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
@@ -28,7 +29,7 @@ import (
 
 func Command(out *console.Console) *cobra.Command {
 	c := &cobra.Command{Use: "bench", Short: "Measure the performance of this machine"}
-	c.AddCommand(claimsCommand(out), snapshotsCommand(out), queueCommand(out), ceilingMemberCommand())
+	c.AddCommand(claimsCommand(out), snapshotsCommand(out), demo.MinuteCommand(out), ceilingMemberCommand())
 	return c
 }
 

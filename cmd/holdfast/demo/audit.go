@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/crowd"
 	"github.com/holdfast-db/holdfast/frontend/settle"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
@@ -22,7 +23,7 @@ type evidence struct {
 	seats          []holdfast.SeatState
 	orders         []client.Order
 	blocked        int // seats that the demo took off sale
-	confirmed      []confirmedSale
+	confirmed      []crowd.Sale
 	unconfirmed    map[holdfast.HoldID]bool
 	brokenPromises []string
 
@@ -36,26 +37,28 @@ type evidence struct {
 }
 
 // collectEvidence reads the cluster and the provider after the sale.
-func collectEvidence(ctx context.Context, c *client.Client, w *crowd, blocked int) (evidence, error) {
-	e := evidence{blocked: blocked, confirmed: w.confirmed, unconfirmed: w.unconfirmed, brokenPromises: w.brokenPromises, queueNumbers: len(w.queueNumbers), duplicateNumbers: w.duplicateNumbers, lostEntries: w.outcomes[entryLost]}
-	err := e.read(ctx, c, w.event.EventRef)
+func (d *demonstration) collectEvidence(ctx context.Context, told *crowd.Record) (evidence, error) {
+	c := d.client
+	e := evidence{blocked: d.blocked, confirmed: told.Confirmed, unconfirmed: told.Unconfirmed, brokenPromises: told.BrokenPromises,
+		queueNumbers: told.QueueNumbers, duplicateNumbers: told.DuplicateNumbers, lostEntries: told.EntriesLost()}
+	err := e.read(ctx, c, d.event.EventRef)
 	if err != nil {
 		return e, err
 	}
-	if e.queue, err = c.Queue(ctx, w.event.EventRef); err != nil {
+	if e.queue, err = c.Queue(ctx, d.event.EventRef); err != nil {
 		return e, err
 	}
-	record, err := c.DrawRecord(ctx, w.event.EventRef)
+	record, err := c.DrawRecord(ctx, d.event.EventRef)
 	if err != nil {
 		return e, err
 	}
 	e.drawError = draw.Verify(record)
-	book, err := c.Payments(ctx, w.event.EventRef)
+	book, err := c.Payments(ctx, d.event.EventRef)
 	if err != nil {
 		return e, err
 	}
 	e.payments = book.Payments
-	e.reconciliation, err = w.shop.Reconcile(ctx, c, w.event.EventRef)
+	e.reconciliation, err = d.shop.Reconcile(ctx, c, d.event.EventRef)
 	return e, err
 }
 

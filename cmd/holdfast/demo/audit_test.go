@@ -1,7 +1,6 @@
 package demo
 
 import (
-	"context"
 	"errors"
 	"os"
 	"slices"
@@ -11,9 +10,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/crowd"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/eventfile"
 	"github.com/holdfast-db/holdfast/frontend/settle"
-	"github.com/holdfast-db/holdfast/frontend/visitor"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -48,7 +47,7 @@ func saleEvidence(t *testing.T) evidence {
 		if err != nil {
 			t.Fatal(err)
 		}
-		e.confirmed = append(e.confirmed, confirmedSale{Order: o.ID, Buyer: buyer, Seats: h.Seats, Amount: h.Amount})
+		e.confirmed = append(e.confirmed, crowd.Sale{Order: o.ID, Buyer: buyer, Seats: h.Seats, Amount: h.Amount})
 		e.payments = append(e.payments, client.Payment{Hold: h.ID, State: holdfast.PaymentCaptured, Ordered: true, CapturedMinor: h.Amount.AmountMinor})
 		e.reconciliation.Captured, e.reconciliation.Known = e.reconciliation.Captured+h.Amount.AmountMinor, e.reconciliation.Known+1
 	}
@@ -124,63 +123,6 @@ func TestAuditDetectsEachError(t *testing.T) {
 		at := slices.IndexFunc(v.Checks, func(k auditCheck) bool { return k.Name == c.check })
 		if at < 0 || v.Checks[at].OK {
 			t.Errorf("%s: the check %q did not fail", c.fault, c.check)
-		}
-	}
-}
-
-func TestBuyerReportsEarlyExpiry(t *testing.T) {
-	w := &crowd{unconfirmed: map[holdfast.HoldID]bool{}}
-	b := &buyer{crowd: w}
-	held := func(left time.Duration) buyerHold { return buyerHold{until: time.Now().Add(left)} }
-	expired := &visitor.APIError{Code: holdfast.HoldExpired.String()}
-	if how := b.checkRefusal("sell", held(-time.Second), expired); how != paidTooLate || len(w.brokenPromises) != 0 {
-		t.Errorf("a hold that expired in time was reported: %s, %v", how, w.brokenPromises)
-	}
-	if b.checkRefusal("sell", held(time.Hour), expired); len(w.brokenPromises) != 1 {
-		t.Error("a hold that expired early was not reported")
-	}
-	if b.checkRefusal("sell", held(-time.Second), &visitor.APIError{Code: "not_found"}); len(w.brokenPromises) != 2 {
-		t.Error("a missing hold was not reported")
-	}
-	if how := b.checkRefusal("sell", held(time.Hour), context.DeadlineExceeded); how != unanswered {
-		t.Errorf("a payment without an answer: %s", how)
-	}
-	id := holdfast.HoldID{1}
-	hold := buyerHold{Hold: visitor.Hold{ID: id.String() + ".7", Seats: []visitor.Seat{{Index: 3}}}}
-	if how := b.leaveUnconfirmed(hold, paidUnseen); how != paidUnseen || !w.unconfirmed[id] {
-		t.Error("a payment without a known result must count as a possible sale")
-	}
-	if how := b.recordSale(hold, visitor.Checkout{}, id.Order().String()+".7"); how != bought || len(w.confirmed) != 1 || w.confirmed[0].Order != id.Order() {
-		t.Errorf("a confirmed sale: %s, %+v", how, w.confirmed)
-	}
-	if how := b.recordSale(hold, visitor.Checkout{}, holdfast.OrderID{2}.String()); how != unanswered || len(w.brokenPromises) != 3 {
-		t.Error("the order of another hold was used")
-	}
-}
-
-func TestWriteGapBelongsToTheFault(t *testing.T) {
-	ms := func(all ...int) (d []time.Duration) {
-		for _, n := range all {
-			d = append(d, time.Duration(n)*time.Millisecond)
-		}
-		return d
-	}
-	for _, c := range []struct {
-		name string
-		acks []time.Duration
-		at   int
-		want int
-	}{
-		{"simple", ms(10, 20, 30, 900, 910), 35, 870},
-		{"answers in flight still arrive", ms(10, 20, 30, 40, 900), 25, 860},
-		{"answers out of order", ms(900, 10, 30, 20), 25, 870},
-		{"a gap long before the fault does not count", ms(10, 2000, 2010, 2020, 2500), 2015, 480},
-		{"a gap long after the fault does not count", ms(10, 20, 30, 800, 5000), 25, 770},
-		{"never again", ms(10, 20), 25, 0},
-	} {
-		w := &crowd{acks: c.acks}
-		if got := w.writeGap(time.Duration(c.at) * time.Millisecond); got != time.Duration(c.want)*time.Millisecond {
-			t.Errorf("%s: %v, want %d ms", c.name, got, c.want)
 		}
 	}
 }

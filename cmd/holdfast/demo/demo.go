@@ -1,6 +1,6 @@
 // Package demo runs a complete on-sale on this machine: a cluster, two frontends, thousands of buyers, a leader that is
-// killed in the middle, and an audit at the end. This file has the order of events; buyers, audit and screen have files
-// of their own.
+// killed in the middle, and an audit at the end. This file has the order of events; sale.go has the sale itself, and
+// minute.go measures it for "bench minute". Package crowd has the buyers.
 package demo
 
 import (
@@ -17,11 +17,10 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/clusterstatus"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/crowd"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/eventfile"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -61,7 +60,9 @@ type demoFlags struct {
 	prequeue   time.Duration
 	mailConfig string
 
-	rate int // buyers called per second; 0: by the number of buyers
+	rate          int    // buyers called per second; 0: by the number of buyers
+	providerLimit uint32 // reads and writes per second that the payment provider allows; 0: a raised limit
+	sellAll       bool   // block no seats
 }
 
 func Command(out *console.Console) *cobra.Command {
@@ -113,12 +114,7 @@ type faultReport struct {
 	AtMs        int64  `json:"at_ms"` // since the sale opened
 	WriteGapMs  int64  `json:"write_gap_ms"`
 	RestartedMs int64  `json:"restarted_at_ms,omitempty"`
-}
-
-// overlaps reports whether the hold was requested so close to the fault that its answer had to wait for an election.
-func (f faultReport) overlaps(h holdSample) bool {
-	at := time.Duration(f.AtMs) * time.Millisecond
-	return h.at+h.took >= at && h.at <= at+writeGapMax
+	at          time.Time
 }
 
 // demoReport is what the demo prints. Its JSON field names must not change: figures are compared over time.
@@ -156,10 +152,11 @@ type demonstration struct {
 	client  *client.Client
 	spec    command.EventSpec
 	event   client.Event
-	crowd   *crowd
+	crowd   *crowd.Crowd
 	blocked int
 	screen  *screen
 	started time.Time
+	opened  time.Time // the sale
 	report  demoReport
 }
 
@@ -258,7 +255,7 @@ func (d *demonstration) open(ctx context.Context) (err error) {
 	if d.event, err = d.client.Event(ctx, applied.EventRef); err != nil {
 		return err
 	}
-	if file, err := d.readEvent(); err == nil && file.Picture != nil {
+	if file, err := d.readEvent(); err == nil && file.Picture != nil && d.spec.Details.Picture.Width > 0 {
 		if err := d.client.PutPicture(ctx, applied.EventRef, file.Picture); err != nil {
 			return err
 		}
@@ -269,7 +266,7 @@ func (d *demonstration) open(ctx context.Context) (err error) {
 	if err := d.client.OpenQueue(ctx, d.event.EventRef); err != nil {
 		return err
 	}
-	if d.shop, err = localcluster.StartShop(ctx, d.dir, d.cluster, d.spec.Name, localcluster.SandboxConfig(d.seed), d.mailConfig); err != nil {
+	if d.shop, err = localcluster.StartShop(ctx, d.dir, d.cluster, d.spec.Name, localcluster.SandboxConfig(d.seed, d.providerLimit), d.mailConfig); err != nil {
 		return err
 	}
 	d.screen.log("created the event %q with %d seats and a waiting room", d.spec.Title, d.spec.Units()-d.blocked)
@@ -281,7 +278,7 @@ func (d *demonstration) open(ctx context.Context) (err error) {
 
 // blockSeats takes up to ten seats of the last row off sale, as an arena does for cameras.
 func (d *demonstration) blockSeats(ctx context.Context) error {
-	for s := len(d.spec.Sections) - 1; s >= 0; s-- {
+	for s := len(d.spec.Sections) - 1; s >= 0 && !d.sellAll; s-- {
 		rows := d.spec.Sections[s].Rows
 		if len(rows) == 0 {
 			continue
@@ -295,151 +292,6 @@ func (d *demonstration) blockSeats(ctx context.Context) error {
 		d.blocked = len(seats)
 		return d.client.Block(ctx, d.event.EventRef, seats...)
 	}
-	return nil
-}
-
-// runSale sends the buyers, opens the sale, kills the leader, waits until everything is settled, and audits.
-func (d *demonstration) runSale(ctx context.Context) error {
-	d.crowd = newCrowd(d.shop, d.event, d.buyers, d.arrivalWindow, d.seed)
-	d.screen.watch(ctx, d)
-	d.screen.log("%d buyers arrive; 40 %% of them join the queue before the draw", d.buyers)
-	ctx, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
-	doing := make(chan error, 1) // the error of openSale or killLeader
-	go func() {
-		err := d.openSale(ctx)
-		if err == nil {
-			err = d.killLeader(ctx, time.Now())
-		}
-		if err != nil {
-			stop(err) // else the buyers would wait forever for the sale to open
-		}
-		doing <- err
-	}()
-	d.crowd.run(ctx)
-	if err := cmp.Or(<-doing, ctx.Err()); err != nil {
-		return err
-	}
-	d.report.SaleMs = d.crowd.since(time.Now()).Milliseconds()
-	d.screen.log("all buyers have left; waiting until abandoned holds expire and all payments are settled")
-	if err := d.awaitSettlement(ctx); err != nil {
-		return err
-	}
-	d.screen.log("audit: comparing the cluster's records with what buyers were told and what the payment provider charged")
-	return d.audit(ctx)
-}
-
-// openSale draws the order of the queue and opens the sale.
-func (d *demonstration) openSale(ctx context.Context) error {
-	if !timing.Sleep(ctx, d.prequeue) {
-		return ctx.Err()
-	}
-	if err := d.client.Draw(ctx, d.event.EventRef, holdfast.BeaconRound{}); err != nil {
-		return err
-	}
-	if err := d.client.OpenSale(ctx, d.event.EventRef); err != nil {
-		return err
-	}
-	d.crowd.open()
-	d.screen.log("the draw has set the order of the queue; the sale is open")
-	return nil
-}
-
-// killLeader kills the leader of the event's shard in the middle of the sale and restarts it after restartDelay.
-func (d *demonstration) killLeader(ctx context.Context, opened time.Time) error {
-	if d.noKill || !timing.Sleep(ctx, d.arrivalWindow*2/5) {
-		return nil
-	}
-	leader, err := d.cluster.Leader(ctx, d.client, d.event.Shard)
-	if err != nil {
-		return err
-	}
-	at := time.Since(opened)
-	if err := leader.Kill(); err != nil {
-		return err
-	}
-	d.screen.log("killed the leader %s with SIGKILL", leader.Name)
-	d.report.Faults = append(d.report.Faults, faultReport{Kind: "kill_leader", Member: leader.Name, AtMs: at.Milliseconds()})
-	if !timing.Sleep(ctx, restartDelay) {
-		return nil
-	}
-	d.report.Faults[0].RestartedMs = time.Since(opened).Milliseconds()
-	if gap := d.crowd.writeGap(at); gap > 0 {
-		d.screen.log("claims continued after %v; restarting %s", gap.Round(time.Millisecond), leader.Name)
-	} else {
-		d.screen.log("no claim was acknowledged since; restarting %s", leader.Name)
-	}
-	return d.cluster.Start(leader)
-}
-
-// awaitSettlement waits until no seat is held and no payment work is pending. Abandoned holds expire by themselves.
-func (d *demonstration) awaitSettlement(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, demoPayWindow+holdfast.GraceMax+localcluster.StartTimeout)
-	defer cancel()
-	for {
-		e, err := d.client.Event(ctx, d.event.EventRef)
-		if err != nil {
-			return err
-		}
-		pending := 0
-		for effect, err := range d.client.Effects(ctx, d.event.Shard) {
-			if err != nil {
-				return err
-			}
-			if effect.Kind != holdfast.EffectReceipt && effect.Kind != holdfast.EffectNotify { // the demo sends no mails and webhooks
-				pending++
-			}
-		}
-		if e.Total.Held+e.Total.Paying == 0 && pending == 0 {
-			return nil
-		}
-		if !timing.Sleep(ctx, 100*time.Millisecond) {
-			return fmt.Errorf("%d seats are still held, %d in payment, and %d payment effects pending: %w", e.Total.Held, e.Total.Paying, pending, ctx.Err())
-		}
-	}
-}
-
-func (d *demonstration) audit(ctx context.Context) error {
-	status, err := d.cluster.Ready(ctx, d.client)
-	if err != nil {
-		return err
-	}
-	found, err := collectEvidence(ctx, d.client, d.crowd, d.blocked)
-	if err != nil {
-		return err
-	}
-	hashes, err := clusterstatus.CompareStates(ctx, d.client, status, localcluster.StartTimeout)
-	if err != nil {
-		return err
-	}
-	o, w := &d.report, d.crowd
-	o.auditReport = auditSale(found)
-	o.Event, o.Nodes, o.Seed, o.Buyers = d.event.ID.String(), d.nodes, d.seed, d.buyers
-	o.Answered, o.Dropped = w.countAnswered()
-	o.Endings, o.Refused, o.Failed, o.RefusedReason = map[string]int{}, w.refused, w.retried, w.outcomes[joinRefused]
-	for how, n := range w.outcomes {
-		if visitOutcome(how) != ongoing {
-			o.Endings[visitOutcome(how).String()] = n
-		}
-	}
-	o.Claims = int64(len(w.acks))
-	o.ClaimsPerS = float64(o.Claims) / (float64(o.SaleMs) / 1000)
-	o.HoldP50Ms, o.HoldP99Ms = w.latencies(o.Faults)
-	_, o.HoldP99AllMs = w.latencies(nil)
-	o.StateHashEqual = hashes.Equal
-	o.check("every buyer got an answer", o.Dropped == 0 && o.Answered == o.Buyers, "%d of %d buyers were answered", o.Answered, o.Buyers)
-	o.check("all replicas have the same state", hashes.Equal, "state hashes of %d nodes compared", len(status.Members))
-	if o.Faults == nil {
-		o.Faults = []faultReport{}
-	}
-	for i := range o.Faults {
-		f := &o.Faults[i]
-		gap := w.writeGap(time.Duration(f.AtMs) * time.Millisecond)
-		f.WriteGapMs = gap.Milliseconds()
-		o.check(GapCheck, gap <= writeGapMax && gap > 0, "%d ms without an acknowledged claim after %s was killed; the limit is %d ms", f.WriteGapMs, f.Member, writeGapMax.Milliseconds())
-	}
-	o.OK = o.failedChecks() == ""
-	o.DurationMs = time.Since(d.started).Milliseconds()
 	return nil
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/crowd"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/payment/sandbox"
@@ -62,20 +63,11 @@ func newFaultySale(t *testing.T, buyers int, rush time.Duration) *faultySale {
 func (s *faultySale) during(bad func(ctx context.Context) error, patience time.Duration) {
 	s.t.Helper()
 	ctx := s.t.Context()
-	s.crowd = newCrowd(s.shop, s.event, s.buyers, s.arrivalWindow, s.seed)
-	doing := make(chan error, 1)
-	go func() {
-		err := s.openSale(ctx)
-		if err == nil {
-			err = bad(ctx)
-		}
-		doing <- err
-	}()
-	s.crowd.run(ctx)
-	gone := time.Now()
-	if err := <-doing; err != nil {
+	s.crowd = crowd.New(s.crowdConfig())
+	if err := s.sendBuyers(ctx, s.openSale, bad); err != nil {
 		s.t.Fatal(err)
 	}
+	gone := time.Now()
 	// All buyers have left, so every unsold seat must be free after the pay window and the grace period. The clock of
 	// holds stops while a shard has no leader: add time for elections.
 	const slack = 5 * time.Second

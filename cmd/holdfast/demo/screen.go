@@ -42,10 +42,15 @@ type screen struct {
 	closed   bool
 }
 
+// plainScreen prints lines, also on a terminal.
+func plainScreen(a *console.Console) *screen {
+	return &screen{out: a.Err, restore: func() {}, began: time.Now(), stop: func() {}}
+}
+
 // newScreen starts the output. On a terminal it also reads the keyboard: q and Ctrl-C call quit. release resets the
 // terminal.
 func newScreen(a *console.Console, quit func()) *screen {
-	v := &screen{out: a.Err, restore: func() {}, began: time.Now(), stop: func() {}}
+	v := plainScreen(a)
 	screen, ok := a.Err.(*os.File)
 	if !ok || !term.IsTerminal(int(screen.Fd())) || !term.IsTerminal(int(os.Stdin.Fd())) {
 		return v
@@ -111,7 +116,7 @@ func (v *screen) watch(ctx context.Context, d *demonstration) {
 	v.wg.Go(func() {
 		before, latest := int64(0), holdfast.Revision(0)
 		for timing.Sleep(ctx, every) {
-			acked := d.crowd.live.acked.Load()
+			acked := d.crowd.Live.Answers.Load()
 			rate := float64(acked-before) / every.Seconds()
 			before = acked
 			e, err := d.client.Event(ctx, d.event.EventRef, client.AllowStale())
@@ -122,9 +127,9 @@ func (v *screen) watch(ctx context.Context, d *demonstration) {
 			if v.terminal {
 				v.draw(ctx, d, e, rate)
 			} else {
-				live := &d.crowd.live
+				live := &d.crowd.Live
 				v.log("sold %5d  held %5d  free %5d of %d | %5d in queue, %5d shopping | %s paid | %6.0f answers/s", e.Total.Sold, e.Total.Held+e.Total.Paying, e.Total.Free,
-					d.spec.Units(), live.inQueue.Load(), live.inside.Load(), live.paid(d.spec.Currency), rate)
+					d.spec.Units(), live.InQueue.Load(), live.Shopping.Load(), d.paid(), rate)
 			}
 		}
 	})
@@ -134,13 +139,13 @@ func (v *screen) watch(ctx context.Context, d *demonstration) {
 func (v *screen) draw(ctx context.Context, d *demonstration, e client.Event, rate float64) {
 	var b strings.Builder
 	fmt.Fprintf(&b, "holdfast demo   %s   %.1f s\n\n", d.spec.Title, time.Since(v.began).Seconds())
-	live := &d.crowd.live
-	fmt.Fprintf(&b, "buyers    %6d arrived  %6d in queue  %6d shopping\n", live.arrived.Load(), live.inQueue.Load(), live.inside.Load())
-	fmt.Fprintf(&b, "answers   %6d  %6.0f/s\n", live.acked.Load(), rate)
+	live := &d.crowd.Live
+	fmt.Fprintf(&b, "buyers    %6d arrived  %6d in queue  %6d shopping\n", live.Arrived.Load(), live.InQueue.Load(), live.Shopping.Load())
+	fmt.Fprintf(&b, "answers   %6d  %6.0f/s\n", live.Answers.Load(), rate)
 	if l := e.Queue; l != nil {
 		fmt.Fprintf(&b, "queue     %6d entries  %6d called   %6d yet to come   %s, limited by %s\n", l.Joined, l.CalledUpTo, l.Called, l.State, l.LimitedBy)
 	}
-	fmt.Fprintf(&b, "money     %6d orders   %s confirmed to buyers, %s sold\n", live.orders.Load(), live.paid(d.spec.Currency), soldValue(e))
+	fmt.Fprintf(&b, "money     %6d orders   %s confirmed to buyers, %s sold\n", live.Orders.Load(), d.paid(), soldValue(e))
 	fmt.Fprintf(&b, "seats     %6d sold  %6d held  %6d free  %4d blocked  of %d\n\n", e.Total.Sold, e.Total.Held+e.Total.Paying, e.Total.Free, e.Total.Blocked, d.spec.Units())
 	for i, n := range e.Tiers {
 		fmt.Fprintf(&b, "%-12.12s %12s  %s %6d sold  %6d free\n", e.Spec.Tiers[i].Name,
@@ -167,6 +172,11 @@ func (v *screen) draw(ctx context.Context, d *demonstration, e client.Event, rat
 	}
 	v.drawn = true
 	fmt.Fprint(v.out, frame)
+}
+
+// paid is the total of the sales that buyers were told of.
+func (d *demonstration) paid() string {
+	return console.Money(holdfast.Money{AmountMinor: d.crowd.Live.PaidMinor.Load(), Currency: d.spec.Currency})
 }
 
 // soldValue is the value of all sold seats at the prices of their tiers.

@@ -37,11 +37,13 @@ type Member struct {
 	Name   string
 	Dir    string
 	Client string // client address
+	Admin  string // address for metrics and profiles
 	args   []string
 
 	mu      sync.Mutex
 	process *exec.Cmd
 	ended   chan struct{} // closed when the process has ended
+	usedCPU time.Duration // by earlier processes of this member
 }
 
 // Program is the holdfast binary that the processes run; empty: this program. Tests of other packages set it.
@@ -56,6 +58,7 @@ type MemberConfig struct {
 	Dir    string
 	Raft   string   // address
 	client string   // address
+	admin  string   // address
 	Peers  []string // Raft addresses of all nodes
 }
 
@@ -95,12 +98,12 @@ func StartWithTLS(dir string, nodes, shards int) (c *Cluster, own *identity.Iden
 func (f MemberConfig) nodeRun(shards int) []string {
 	return []string{"node", "run", "--name", f.name, "--data-dir", f.Dir, "--listen-raft", f.Raft, "--listen-client", f.client,
 		"--peers", strings.Join(f.Peers, ","), "--bootstrap-expect", strconv.Itoa(len(f.Peers)), "--shards", strconv.Itoa(shards), "--log-level", "warn",
-		"--orders-per-second", "0"}
+		"--listen-admin", f.admin, "--orders-per-second", "0"}
 }
 
 // StartProcesses starts processes that know each other's addresses, each with a folder and a log in dir.
 func StartProcesses(dir string, nodes int, args func(MemberConfig) []string) (*Cluster, error) {
-	ports, err := FreePorts(2 * nodes)
+	ports, err := FreePorts(3 * nodes)
 	if err != nil {
 		return nil, err
 	}
@@ -110,9 +113,9 @@ func StartProcesses(dir string, nodes int, args func(MemberConfig) []string) (*C
 	}
 	c := &Cluster{spawn: make(chan func())}
 	for i := range nodes {
-		f := MemberConfig{name: fmt.Sprintf("n%d", i+1), Raft: peers[i], client: Loopback(ports[nodes+i]), Peers: peers}
+		f := MemberConfig{name: fmt.Sprintf("n%d", i+1), Raft: peers[i], client: Loopback(ports[nodes+i]), admin: Loopback(ports[2*nodes+i]), Peers: peers}
 		f.Dir = filepath.Join(dir, f.name)
-		c.Members = append(c.Members, &Member{Name: f.name, Dir: f.Dir, Client: f.client, args: args(f)})
+		c.Members = append(c.Members, &Member{Name: f.name, Dir: f.Dir, Client: f.client, Admin: f.admin, args: args(f)})
 	}
 	c.threads.Go(func() {
 		// Linux kills children when the thread that started them ends, so one thread starts them all and stays.
@@ -203,6 +206,9 @@ func (c *Cluster) Start(m *Member) error {
 	m.mu.Unlock()
 	go func() {
 		_ = cmd.Wait() // the reason is in its log
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.usedCPU += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 		close(ended)
 	}()
 	return nil
@@ -231,6 +237,13 @@ func (m *Member) PID() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.process.Process.Pid
+}
+
+// CPUTime returns the CPU time of the member, also from before its restarts.
+func (m *Member) CPUTime() time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.usedCPU + CPUTime(m.process.Process.Pid)
 }
 
 // Running reports whether the process runs.

@@ -1,6 +1,7 @@
 package localcluster
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -34,13 +35,14 @@ type Shop struct {
 	stop   context.CancelFunc
 	served chan error // receives the error with which the sandbox ended
 	client *stripe.Client
+	limits payment.Limits // four fifths of what the sandbox allows, as the defaults are of Stripe's
 }
 
 const (
 	shopFrontends = 2
 	ShopAccount   = "acct_demo"
-	// High rate limits, as a payment provider grants them to merchants before a large sale.
-	shopReadsPerSecond, shopWritesPerSecond = 4000, 4000
+	// RaisedLimit is a rate limit as a payment provider grants it to merchants before a large sale.
+	RaisedLimit = 4000
 )
 
 // shopSettings raises the rate limits: all buyers come from one address, this process.
@@ -49,9 +51,10 @@ limits: {frontends: 2, in_flight: 4096, session_per_second: 20, session_burst: 6
 `
 
 // SandboxConfig makes the sandbox behave like a busy provider: some answers are late, and webhooks arrive late, twice
-// and out of order.
-func SandboxConfig(seed uint64) sandbox.Config {
-	return sandbox.Config{Seed: seed, Account: ShopAccount, ReadsPerSecond: shopReadsPerSecond, WritesPerSecond: shopWritesPerSecond,
+// and out of order. limit is in reads and in writes per second; 0: RaisedLimit.
+func SandboxConfig(seed uint64, limit uint32) sandbox.Config {
+	limit = cmp.Or(limit, RaisedLimit)
+	return sandbox.Config{Seed: seed, Account: ShopAccount, ReadsPerSecond: limit, WritesPerSecond: limit,
 		Latency: sandbox.Latency{Base: 5 * time.Millisecond, Mean: 20 * time.Millisecond, Max: time.Second}, LateAfter: 2 * time.Second,
 		RefundAfter: time.Second, Webhooks: sandbox.Webhooks{Spread: 300 * time.Millisecond, DuplicatesPerMille: 50, LostPerMille: 20}}
 }
@@ -59,11 +62,12 @@ func SandboxConfig(seed uint64) sandbox.Config {
 // StartShop starts the sandbox and the frontends, with their files in dir, and waits until the frontends show the
 // event. Without a mailConfig no mails are sent.
 func StartShop(ctx context.Context, dir string, cluster *Cluster, event string, bank sandbox.Config, mailConfig string) (s *Shop, err error) {
-	ports, err := FreePorts(shopFrontends)
+	ports, err := FreePorts(2 * shopFrontends)
 	if err != nil {
 		return nil, err
 	}
-	s = &Shop{stop: func() {}}
+	ports, adminPorts := ports[:shopFrontends], ports[shopFrontends:]
+	s = &Shop{stop: func() {}, limits: payment.Limits{ReadsPerSecond: bank.ReadsPerSecond * 4 / 5, WritesPerSecond: bank.WritesPerSecond * 4 / 5}}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, s.Close())
@@ -72,8 +76,9 @@ func StartShop(ctx context.Context, dir string, cluster *Cluster, event string, 
 	keys := shopKeys{secret: "sk_test_" + RandomHex(), publishable: "pk_test_" + RandomHex(), webhook: "whsec_" + RandomHex()}
 	for i := range ports {
 		s.Addresses = append(s.Addresses, "http://"+Loopback(ports[i]))
-		bank.Endpoints = append(bank.Endpoints, sandbox.Endpoint{URL: s.Addresses[i] + "/webhooks/stripe", Secret: payment.Hide(keys.webhook)})
 	}
+	// One endpoint, as behind a load balancer: the provider sends each webhook to every endpoint.
+	bank.Endpoints = []sandbox.Endpoint{{URL: s.Addresses[0] + "/webhooks/stripe", Secret: payment.Hide(keys.webhook)}}
 	if err := s.startSandbox(bank, keys); err != nil {
 		return s, err
 	}
@@ -88,11 +93,12 @@ func StartShop(ctx context.Context, dir string, cluster *Cluster, event string, 
 		name := fmt.Sprintf("f%d", i+1)
 		m, err := cluster.StartProcess(name, filepath.Join(dir, name), append([]string{"frontend", "run", "--name", name, "--listen", Loopback(ports[i]),
 			"--endpoints", strings.Join(cluster.Endpoints(), ","), "--payments", "sandbox", "--sandbox", s.SandboxURL, "--publishable-key", keys.publishable,
-			"--payments-reads", fmt.Sprint(shopReadsPerSecond), "--payments-writes", fmt.Sprint(shopWritesPerSecond),
-			"--trusted-proxies", "127.0.0.0/8", "--log-level", "warn"}, files...)...)
+			"--payments-reads", fmt.Sprint(s.limits.ReadsPerSecond), "--payments-writes", fmt.Sprint(s.limits.WritesPerSecond),
+			"--listen-admin", Loopback(adminPorts[i]), "--trusted-proxies", "127.0.0.0/8", "--log-level", "warn"}, files...)...)
 		if err != nil {
 			return s, err
 		}
+		m.Admin = Loopback(adminPorts[i])
 		s.Frontends = append(s.Frontends, m)
 	}
 	return s, s.Ready(ctx, event)
@@ -179,7 +185,7 @@ func RespondsOK(ctx context.Context, url string) bool {
 // Reconcile compares the sandbox's payments of an event with the cluster's.
 func (s *Shop) Reconcile(ctx context.Context, c *client.Client, event client.EventRef) (settle.Report, error) {
 	w, err := settle.New(ctx, settle.Config{Client: c, Provider: s.client, Name: "audit",
-		Limits: payment.Limits{ReadsPerSecond: shopReadsPerSecond, WritesPerSecond: shopWritesPerSecond}})
+		Limits: s.limits})
 	if err != nil {
 		return settle.Report{}, err
 	}

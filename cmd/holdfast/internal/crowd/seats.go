@@ -1,4 +1,4 @@
-package demo
+package crowd
 
 import (
 	"context"
@@ -8,13 +8,14 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/frontend/visitor"
+	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
 // How simulated buyers look for seats.
 
 // findSeats tries the buyer's first choice, then what the event's page shows as free. It tries again when seats that
 // are held now may come back.
-func (b *buyer) findSeats(ctx context.Context) (buyerHold, visitOutcome) {
+func (b *buyer) findSeats(ctx context.Context) (buyerHold, outcome) {
 	count := []int{1, 2, 2, 2, 2, 3, 4, 4}[b.rng.IntN(8)]
 	wants := []visitor.SeatSelection{b.firstChoice(count)}
 	for round := 0; ; round++ {
@@ -23,7 +24,7 @@ func (b *buyer) findSeats(ctx context.Context) (buyerHold, visitOutcome) {
 				return hold, how
 			}
 		}
-		if round > 0 && !timing.Sleep(ctx, retryDelayMin+b.randomDuration(retryDelayMax-retryDelayMin)) {
+		if round > 0 && !timing.Sleep(ctx, b.between(retryDelayMin, retryDelayMax)) {
 			return buyerHold{}, unanswered
 		}
 		sale, err := b.fetchAvailability(ctx)
@@ -84,7 +85,7 @@ func (s *availability) selections(count int) (wants []visitor.SeatSelection) {
 
 // tryHold tries to hold a selection, and then the alternatives of the answer. The outcome is ongoing when it succeeded,
 // soldOut when the seats are sold, and gaveUp when other buyers hold them.
-func (b *buyer) tryHold(ctx context.Context, want visitor.SeatSelection) (buyerHold, visitOutcome) {
+func (b *buyer) tryHold(ctx context.Context, want visitor.SeatSelection) (buyerHold, outcome) {
 	for first := true; ; first = false {
 		hold, err := b.hold(ctx, want)
 		var no *visitor.APIError
@@ -112,7 +113,7 @@ func (b *buyer) firstChoice(count int) visitor.SeatSelection {
 	case kind < pickOnMapShare+generalShare && len(b.general) > 0:
 		return visitor.SeatSelection{General: &visitor.General{Section: int(b.general[b.rng.IntN(len(b.general))]), Count: count}}
 	}
-	tier := b.rng.IntN(len(b.event.Spec.Tiers))
+	tier := b.rng.IntN(len(b.cfg.Event.Spec.Tiers))
 	return visitor.SeatSelection{Best: &visitor.Best{Count: count, Tier: &tier}}
 }
 
@@ -125,4 +126,27 @@ func (b *buyer) pickOnMap(count int) (want visitor.SeatSelection) {
 		want.Seats = append(want.Seats, from+uint32(i))
 	}
 	return want
+}
+
+// frontRow is a row of seats with consecutive numbers.
+type frontRow struct {
+	first holdfast.SeatIndex
+	seats int
+}
+
+// findGoodSeats finds the front rows and the sections with general admission.
+func (w *Crowd) findGoodSeats() {
+	event := &w.cfg.Event
+	for i := range event.Spec.Sections {
+		sec, index := &event.Spec.Sections[i], holdfast.SectionIndex(i)
+		if sec.General() {
+			w.general = append(w.general, index)
+			continue
+		}
+		for r := range sec.Rows[:(len(sec.Rows)+2)/3] {
+			if first, ok := event.Layout.Unit(command.SeatLocation{Section: index, Row: r}); ok {
+				w.rows = append(w.rows, frontRow{first, int(sec.Rows[r].Seats)})
+			}
+		}
+	}
 }

@@ -1,4 +1,4 @@
-package demo
+package crowd
 
 import (
 	"context"
@@ -24,10 +24,10 @@ const (
 )
 
 // pay begins a payment, pays at the provider, and waits for the frontend's confirmation.
-func (b *buyer) pay(ctx context.Context, hold buyerHold) visitOutcome {
+func (b *buyer) pay(ctx context.Context, hold buyerHold) outcome {
 	var c visitor.Checkout
 	who := visitor.Buyer{Mail: fmt.Sprintf("buyer-%d@example.org", b.number), Name: fmt.Sprintf("Buyer %d", b.number)}
-	sent, err := time.Now(), error(nil)
+	asked, sent, err := b.clicked(), time.Now(), error(nil)
 	for again := true; again; {
 		key := visitor.NewKey() // pressing the button again is a new request
 		err = b.requestWrite(ctx, func(ctx context.Context) (err error) {
@@ -36,18 +36,19 @@ func (b *buyer) pay(ctx context.Context, hold buyerHold) visitOutcome {
 			return err
 		})
 		var no *visitor.APIError
-		again = errors.As(err, &no) && no.Code == "payment_over" && timing.Sleep(ctx, b.randomDuration(payMax))
+		again = errors.As(err, &no) && no.Code == "payment_over" && timing.Sleep(ctx, retryDelayMin)
 	}
+	b.note(func(r *Record) { r.Checkouts = append(r.Checkouts, sampleSince(asked)) })
 	if err != nil {
 		return b.checkRefusal("begin payment", hold, err)
 	}
 	hold.until = sent.Add(time.Duration(c.RemainingMs) * time.Millisecond)
-	if b.chance(abandonPaymentShare) {
+	if b.chance(b.cfg.AbandonPercent) {
 		return abandonedPayment
 	}
 	for _, card := range b.cards() {
-		timing.Sleep(ctx, b.randomDuration(payMax))
-		if err := b.Pay(ctx, b.shop.SandboxURL, c, card); err != nil {
+		timing.Sleep(ctx, b.between(b.cfg.PayMin, b.cfg.PayMax))
+		if err := b.Pay(ctx, b.cfg.Provider, c, card); err != nil {
 			b.recordRetry(err)
 		}
 		switch {
@@ -67,12 +68,12 @@ func (b *buyer) pay(ctx context.Context, hold buyerHold) visitOutcome {
 
 // answerBankChallenge authenticates at the bank or refuses to. It reports whether the buyer leaves afterwards.
 func (b *buyer) answerBankChallenge(ctx context.Context, c visitor.Checkout) (gone bool) {
-	timing.Sleep(ctx, b.randomDuration(payMax))
+	timing.Sleep(ctx, b.between(b.cfg.PayMin, b.cfg.PayMax))
 	answer, gone := "yes", b.chance(refuseShare)
 	if gone {
 		answer = "no"
 	}
-	if err := b.Authenticate(ctx, b.shop.SandboxURL, c, answer); err != nil {
+	if err := b.Authenticate(ctx, b.cfg.Provider, c, answer); err != nil {
 		b.recordRetry(err)
 	}
 	return gone
@@ -92,17 +93,17 @@ func (b *buyer) cards() []string {
 }
 
 // leaveUnconfirmed ends the visit of a buyer who may have bought without learning of it.
-func (b *buyer) leaveUnconfirmed(hold buyerHold, how visitOutcome) visitOutcome {
+func (b *buyer) leaveUnconfirmed(hold buyerHold, how outcome) outcome {
 	if id, err := parseHoldName(hold.ID); err == nil {
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		b.unconfirmed[id] = true
+		b.record.Unconfirmed[id] = true
 	}
 	return how
 }
 
 // awaitConfirmation polls the payment until it is decided. The result ongoing means that another card may be tried.
-func (b *buyer) awaitConfirmation(ctx context.Context, hold buyerHold, c visitor.Checkout) visitOutcome {
+func (b *buyer) awaitConfirmation(ctx context.Context, hold buyerHold, c visitor.Checkout) outcome {
 	// After the deadline and the grace period the frontend answers that the payment was too late.
 	for patience := hold.until.Add(holdfast.GraceMax + requestTimeout); ; {
 		var stand visitor.Confirmation
@@ -116,6 +117,7 @@ func (b *buyer) awaitConfirmation(ctx context.Context, hold buyerHold, c visitor
 		}
 		switch stand.State {
 		case "sold":
+			defer b.openOrder(ctx, stand.Order)
 			return b.recordSale(hold, c, stand.Order)
 		case "declined":
 			return ongoing
@@ -129,23 +131,23 @@ func (b *buyer) awaitConfirmation(ctx context.Context, hold buyerHold, c visitor
 }
 
 // recordSale records a sale that the buyer was told of.
-func (b *buyer) recordSale(hold buyerHold, c visitor.Checkout, order string) visitOutcome {
+func (b *buyer) recordSale(hold buyerHold, c visitor.Checkout, order string) outcome {
 	id, err := parseHoldName(hold.ID)
 	name, _, _ := strings.Cut(order, ".")
 	if err != nil || name != id.Order().String() {
 		b.reportBrokenPromise("%s became %s", hold.ID, order)
 		return unanswered
 	}
-	t := confirmedSale{Order: id.Order(), Buyer: b.id,
+	t := Sale{Order: id.Order(), Buyer: b.key.Buyer(),
 		Amount: holdfast.Money{AmountMinor: c.Quote.Total.AmountMinor, Currency: holdfast.Currency(c.Quote.Total.Currency)}}
 	for _, s := range hold.Seats {
 		t.Seats = append(t.Seats, holdfast.SeatIndex(s.Index))
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.confirmed = append(b.confirmed, t)
-	b.live.orders.Add(1)
-	b.live.paidMinor.Add(t.Amount.AmountMinor)
+	b.record.Confirmed = append(b.record.Confirmed, t)
+	b.Live.Orders.Add(1)
+	b.Live.PaidMinor.Add(t.Amount.AmountMinor)
 	return bought
 }
 
@@ -157,7 +159,7 @@ func parseHoldName(name string) (holdfast.HoldID, error) {
 
 // checkRefusal checks the refusal of a buyer who has a hold. The only valid reason is that the hold has expired. A hold
 // may end later than the buyer was told, but never earlier.
-func (b *buyer) checkRefusal(what string, hold buyerHold, err error) visitOutcome {
+func (b *buyer) checkRefusal(what string, hold buyerHold, err error) outcome {
 	var no *visitor.APIError
 	if !errors.As(err, &no) {
 		return unanswered

@@ -1,0 +1,212 @@
+package demo
+
+import (
+	"context"
+	"crypto/ed25519"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/node/archive"
+	"github.com/holdfast-db/holdfast/node/disk"
+	"github.com/holdfast-db/holdfast/payment/sandbox"
+)
+
+// How "bench minute" measures the processes of a sale. It looks from outside, so that it can measure older builds.
+
+type measurements struct {
+	start, drawn, opened, end meters
+	empty, waiting            memory
+	entries                   int            // in the shard's log
+	commands                  map[string]int // by kind
+}
+
+// meters are totals at one moment.
+type meters struct {
+	nodes, frontends time.Duration // CPU time
+	generator        time.Duration // CPU time of this process: buyers, CDN and payment provider
+	joined           int
+	requests, cdn    int64
+	provider         sandbox.Counts
+}
+
+func (m meters) product() time.Duration { return m.nodes + m.frontends }
+
+func (d *demonstration) readMeters() meters {
+	return meters{nodes: cpuTime(d.cluster.Members), frontends: cpuTime(d.shop.Frontends), generator: localcluster.CPUTime(os.Getpid()),
+		joined: d.crowd.Record().QueueNumbers, requests: d.crowd.Live.Answers.Load(), cdn: d.crowd.Live.FromCDN.Load(), provider: d.shop.Bank.Counts()}
+}
+
+func cpuTime(processes []*localcluster.Member) (sum time.Duration) {
+	for _, p := range processes {
+		sum += p.CPUTime()
+	}
+	return sum
+}
+
+// memory is in bytes.
+type memory struct {
+	frontends int64 // live heap of all frontends
+	state     int64 // of the shard, as a snapshot
+}
+
+var heapBytes = regexp.MustCompile(`# HeapAlloc = (\d+)`)
+
+// readMemory measures without idle connections, whose number depends on the CDN and not on the visitors.
+func (d *demonstration) readMemory(ctx context.Context) (m memory, err error) {
+	d.crowd.Disconnect()
+	for _, f := range d.shop.Frontends {
+		var text []byte
+		for range 3 { // buffers of closed connections survive two collections in pools
+			if text, err = download(ctx, "http://"+f.Admin+"/debug/pprof/heap?gc=1&debug=1"); err != nil {
+				return m, err
+			}
+		}
+		found := heapBytes.FindSubmatch(text)
+		if found == nil {
+			return m, fmt.Errorf("the heap profile of %s has no HeapAlloc", f.Name)
+		}
+		size, _ := strconv.ParseInt(string(found[1]), 10, 64)
+		m.frontends += size
+	}
+	m.state, err = d.stateBytes(ctx)
+	return m, err
+}
+
+// stateBytes replays a node's archive as soon as it has all committed entries.
+func (d *demonstration) stateBytes(ctx context.Context) (int64, error) {
+	ctx, cancel := context.WithTimeout(ctx, localcluster.StartTimeout)
+	defer cancel()
+	event, err := d.client.Event(ctx, d.event.EventRef)
+	for err == nil || errors.Is(err, holdfast.NotFound) {
+		var report archive.Report
+		if report, err = archive.Verify(d.archiveDir(), nil); err == nil && report.Index >= event.LogPosition.Index {
+			return report.StateBytes, nil
+		}
+		if !timing.Sleep(ctx, 50*time.Millisecond) {
+			err = ctx.Err()
+		}
+	}
+	return 0, fmt.Errorf("reading the archive: %w", err)
+}
+
+// archiveDir is the archive of the event's shard on a node that was not killed.
+func (d *demonstration) archiveDir() string {
+	node := d.cluster.Members[0]
+	if faults := d.report.Faults; len(faults) > 0 && faults[0].Member == node.Name {
+		node = d.cluster.Members[1]
+	}
+	return filepath.Join(node.Dir, disk.ShardDir(d.event.Shard), archive.DirName)
+}
+
+// readLog counts the entries and commands since the sale opened.
+func (d *demonstration) readLog() (entries int, commands map[string]int, err error) {
+	commands = map[string]int{}
+	_, err = archive.Read(d.archiveDir(), 0, func(r archive.Record) error {
+		entry, err := command.OpenEntry(r.Entry)
+		if err != nil || entry.WallMs < d.opened.UnixMilli() {
+			return err
+		}
+		entries++
+		for rest := entry.Commands; len(rest) > 0 && err == nil; {
+			var one []byte
+			if one, rest, err = command.Split(rest); err == nil {
+				commands[command.KindOf(one).String()]++
+			}
+		}
+		return err
+	})
+	return entries, commands, err
+}
+
+// bareParts is the CPU time of what every purchase is made of, one at a time on the idle shop.
+type bareParts struct {
+	RequestMs   float64 `json:"http_request_cpu_ms"` // GET /livez, at the frontend
+	SignatureMs float64 `json:"signature_cpu_ms"`    // Ed25519, as for a queue token
+	ReadMs      float64 `json:"rpc_cpu_ms"`          // a stale read, at the nodes
+	EntryMs     float64 `json:"log_entry_cpu_ms"`    // a read that needs an empty log entry, at all nodes
+}
+
+func (d *demonstration) measureBareParts(ctx context.Context) (b bareParts, err error) {
+	each := func(cpu func(meters) time.Duration, do func() error) float64 {
+		const times = 200
+		before := cpu(d.readMeters())
+		for i := 0; i < times && err == nil; i++ {
+			err = do()
+		}
+		return per(ms(cpu(d.readMeters())-before), times)
+	}
+	read := func(options ...client.ReadOption) float64 {
+		return each(func(m meters) time.Duration { return m.nodes }, func() error {
+			_, err := d.client.Queue(ctx, d.event.EventRef, options...)
+			return err
+		})
+	}
+	b.EntryMs, b.ReadMs = read(), read(client.AllowStale())
+	b.RequestMs = each(func(m meters) time.Duration { return m.frontends }, func() error {
+		_, err := download(ctx, d.shop.Addresses[0]+"/livez")
+		return err
+	})
+	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	b.SignatureMs = each(func(m meters) time.Duration { return m.generator }, func() error {
+		ed25519.Sign(key, make([]byte, 256))
+		return nil
+	})
+	for _, address := range d.shop.Addresses { // the first use of a template needs memory that is not a visitor's
+		for _, below := range []string{"", "/queue"} {
+			if err == nil {
+				_, err = download(ctx, address+"/e/"+d.spec.Name+below)
+			}
+		}
+	}
+	return b, err
+}
+
+// profile writes a CPU profile of each process to dir/PROCESS-PHASE.pprof, if dir is not empty. A process that is
+// killed meanwhile has none. wait waits for the profiles.
+func (d *demonstration) profile(ctx context.Context, dir, phase string, length time.Duration) (wait func() error) {
+	if dir == "" {
+		return func() error { return nil }
+	}
+	var wg sync.WaitGroup
+	errs := make([]error, len(d.cluster.Processes()))
+	for i, p := range d.cluster.Processes() {
+		wg.Go(func() {
+			data, err := download(ctx, fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%d", p.Admin, max(length/time.Second, 1)))
+			if err != nil {
+				d.screen.log("no profile of %s: %v", p.Name, err)
+				return
+			}
+			errs[i] = errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, p.Name+"-"+phase+".pprof"), data, 0o644))
+		})
+	}
+	return func() error { wg.Wait(); return errors.Join(errs...) }
+}
+
+func download(ctx context.Context, address string) ([]byte, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+	if err != nil {
+		return nil, err
+	}
+	res, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return nil, err
+	}
+	defer res.Body.Close()
+	if res.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("%s: %s", address, res.Status)
+	}
+	return io.ReadAll(res.Body)
+}

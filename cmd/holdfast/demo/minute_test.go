@@ -1,0 +1,40 @@
+package demo
+
+import (
+	"testing"
+	"time"
+)
+
+func TestCostsAreSplitBetweenVisitorsAndOrders(t *testing.T) {
+	// A visitor costs 0.1 ms and an order 3 ms. Measuring the memory at the draw costs 50 ms.
+	at := func(ms time.Duration, joined int) meters {
+		return meters{frontends: ms * time.Millisecond, joined: joined}
+	}
+	var r MinuteReport
+	r.Orders = 100
+	r.setCosts(&measurements{start: at(70, 0), drawn: at(470, 4000), opened: at(520, 4000), end: at(1420, 10_000),
+		empty: memory{frontends: 1e6}, waiting: memory{frontends: 1e6 + 200_000}})
+	if r.CPUPerBuyerMs != 0.1 || r.CPUPerOrderMs != 3 || r.BytesPerVisitor != 50 {
+		t.Errorf("%+v", r)
+	}
+}
+
+func TestAStepBackFailsTheComparison(t *testing.T) {
+	for _, c := range []struct {
+		buyer, order float64
+		ok           bool
+	}{{0.1, 3, true}, {0.12, 2, true}, {0.2, 3, false}, {0.1, 4.5, false}, {0, 0, false}} {
+		r := MinuteReport{CPUPerBuyerMs: c.buyer, CPUPerOrderMs: c.order}
+		if r.compare(&MinuteReport{CPUPerBuyerMs: 0.1, CPUPerOrderMs: 3}, 1.3); r.OK != c.ok {
+			t.Errorf("%+v: %v", c, r.Checks)
+		}
+	}
+}
+
+func TestMinuteHasTheSeatsAskedFor(t *testing.T) {
+	for _, seats := range []int{minuteSeatsMin, 650, 5000, minuteSeatsMax} {
+		if spec, err := minuteSpec(seats); err != nil || spec.Units() != seats {
+			t.Errorf("%d seats: %d, %v", seats, spec.Units(), err)
+		}
+	}
+}

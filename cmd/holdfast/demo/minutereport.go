@@ -1,0 +1,130 @@
+package demo
+
+import (
+	"fmt"
+	"io"
+	"math"
+	"time"
+
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
+)
+
+// MinuteReport is what "bench minute" prints. Its JSON field names must not change: figures are compared over time.
+// docs/performance.md explains them.
+type MinuteReport struct {
+	demoReport
+	CDN           bool   `json:"cdn"`
+	ProviderLimit uint32 `json:"provider_limit"`
+	Cores         int    `json:"cores"`
+
+	WriteGapMs    int64   `json:"write_gap_ms"`
+	JoinP50Ms     float64 `json:"join_p50_ms"`
+	JoinP99Ms     float64 `json:"join_p99_ms"`
+	CheckoutP50Ms float64 `json:"checkout_p50_ms"`
+	CheckoutP99Ms float64 `json:"checkout_p99_ms"`
+
+	CPUPerBuyerMs     float64   `json:"product_cpu_ms_per_buyer"` // who never gets a turn
+	CPUPerOrderMs     float64   `json:"product_cpu_ms_per_order"`
+	NodeCPUPerOrderMs float64   `json:"node_cpu_ms_per_order"` // the nodes' part of it
+	CPUSeconds        float64   `json:"product_cpu_s"`
+	GeneratorShare    float64   `json:"generator_cpu_share"`
+	Bare              bareParts `json:"bare"`
+
+	BytesPerVisitor        float64 `json:"bytes_per_waiting_visitor"`
+	ClusterBytesPerVisitor float64 `json:"cluster_bytes_per_waiting_visitor"`
+
+	RequestsPerBuyer   float64            `json:"requests_per_buyer"`
+	RequestsPerOrder   float64            `json:"requests_per_order"`
+	CDNRequests        int64              `json:"cdn_requests"`
+	EntriesPerOrder    float64            `json:"log_entries_per_order"`
+	CommandsPerOrder   map[string]float64 `json:"commands_per_order"`
+	ProviderPerOrder   float64            `json:"provider_requests_per_order"` // those of browsers included
+	ProviderLimited    uint64             `json:"provider_requests_limited"`
+	HoldsExpiredPaying int                `json:"holds_expired_while_paying"`
+
+	Against *MinuteReport      `json:"against,omitempty"`
+	Ratios  map[string]float64 `json:"ratios,omitempty"` // this build's figures divided by those of Against
+}
+
+func ms(d time.Duration) float64 { return d.Seconds() * 1000 }
+
+// per divides, to four decimals. It returns 0 for a divisor of 0.
+func per[A, B int | int64 | uint64 | float64](sum A, count B) float64 {
+	if count == 0 {
+		return 0
+	}
+	return math.Round(float64(sum)/float64(count)*1e4) / 1e4
+}
+
+// setCosts divides the costs between waiting visitors and orders. Before the draw there are only waiting visitors.
+// Those who join later are taken to cost the same, and all other costs of the sale are those of the orders.
+func (r *MinuteReport) setCosts(m *measurements) {
+	early, late := m.drawn.joined, float64(m.end.joined-m.drawn.joined)
+	split := func(read func(meters) float64) (perVisitor, perOrder float64) {
+		perVisitor = per(read(m.drawn)-read(m.start), early)
+		return perVisitor, per(read(m.end)-read(m.opened)-late*perVisitor, r.Orders)
+	}
+	r.CPUPerBuyerMs, r.CPUPerOrderMs = split(func(m meters) float64 { return ms(m.product()) })
+	_, r.NodeCPUPerOrderMs = split(func(m meters) float64 { return ms(m.nodes) })
+	r.RequestsPerBuyer, r.RequestsPerOrder = split(func(m meters) float64 { return float64(m.requests) })
+	product, generator := ms(m.end.product()-m.start.product()), ms(m.end.generator-m.start.generator)
+	r.CPUSeconds, r.GeneratorShare = per(product, 1000), per(generator, product+generator)
+	r.BytesPerVisitor = per(m.waiting.frontends-m.empty.frontends, early)
+	r.ClusterBytesPerVisitor = per(m.waiting.state-m.empty.state, early)
+	r.CDNRequests, r.ProviderLimited = m.end.cdn, m.end.provider.Limited
+	r.ProviderPerOrder = per(m.end.provider.Requests-m.opened.provider.Requests, r.Orders)
+	r.EntriesPerOrder, r.CommandsPerOrder = per(m.entries, r.Orders), map[string]float64{}
+	for kind, n := range m.commands {
+		r.CommandsPerOrder[kind] = per(n, r.Orders)
+	}
+	for _, f := range r.Faults {
+		r.WriteGapMs = max(r.WriteGapMs, f.WriteGapMs)
+	}
+}
+
+type figure struct {
+	name    string
+	value   float64
+	limited bool // by --max-ratio
+}
+
+// figures are those that the table shows, and that are compared with another build.
+func (r *MinuteReport) figures() []figure {
+	return []figure{
+		{"product_cpu_ms_per_buyer", r.CPUPerBuyerMs, true}, {"product_cpu_ms_per_order", r.CPUPerOrderMs, true},
+		{"generator_cpu_share", r.GeneratorShare, false}, {"bytes_per_waiting_visitor", r.BytesPerVisitor, false},
+		{"requests_per_buyer", r.RequestsPerBuyer, false}, {"requests_per_order", r.RequestsPerOrder, false},
+		{"log_entries_per_order", r.EntriesPerOrder, false}, {"provider_requests_per_order", r.ProviderPerOrder, false},
+		{"hold_p50_ms", r.HoldP50Ms, false}, {"hold_p99_ms", r.HoldP99Ms, false}, {"checkout_p99_ms", r.CheckoutP99Ms, false},
+		{"write_gap_ms", float64(r.WriteGapMs), false}, {"sale_ms", float64(r.SaleMs), false},
+	}
+}
+
+// compare adds the figures of another build. If ratioMax is not 0, a higher ratio of CPU times fails a check, and so
+// does one that could not be measured.
+func (r *MinuteReport) compare(other *MinuteReport, ratioMax float64) {
+	r.Against, r.Ratios = other, map[string]float64{}
+	for i, f := range r.figures() {
+		ratio := per(f.value, other.figures()[i].value)
+		if r.Ratios[f.name] = ratio; f.limited && ratioMax > 0 {
+			r.check(f.name+" has not grown", ratio > 0 && ratio <= ratioMax, "%.2f times the other build's; the limit is %.2f", ratio, ratioMax)
+		}
+	}
+	r.OK = r.failedChecks() == ""
+}
+
+// Table prints the sale, its audit and the costs.
+func (r *MinuteReport) Table(w io.Writer) {
+	r.demoReport.Table(w)
+	console.Row(w)
+	if r.Against != nil {
+		console.Row(w, "", "THIS BUILD", "OTHER BUILD", "RATIO")
+	}
+	for i, f := range r.figures() {
+		if r.Against == nil {
+			console.Row(w, f.name, f.value)
+		} else {
+			console.Row(w, f.name, f.value, r.Against.figures()[i].value, fmt.Sprintf("%.2f", r.Ratios[f.name]))
+		}
+	}
+}

@@ -1,0 +1,135 @@
+package crowd
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"regexp"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/frontend/queue"
+	"github.com/holdfast-db/holdfast/frontend/visitor"
+)
+
+// What the buyers' browsers load, and the CDN in front of the frontends.
+
+// resource is a response. Buyers who share it also share the work of parsing it.
+type resource struct {
+	visitor.Resource
+	until    time.Time
+	document func() (*queue.Document, error)
+}
+
+// cdn is a shared cache. While one request updates a response, the others get the old one.
+type cdn struct{ paths sync.Map }
+
+type cdnEntry struct {
+	last     atomic.Pointer[resource] // nil: the last response was not for sharing
+	updating atomic.Bool
+}
+
+// get returns the stored response for a path, or that of fetch.
+func (c *cdn) get(path string, fetch func() (*resource, error)) (r *resource, hit bool, err error) {
+	found, _ := c.paths.LoadOrStore(path, &cdnEntry{})
+	e := found.(*cdnEntry)
+	if r = e.last.Load(); r != nil {
+		if time.Now().Before(r.until) || !e.updating.CompareAndSwap(false, true) {
+			return r, true, nil
+		}
+		defer e.updating.Store(false)
+	}
+	if r, err = fetch(); err == nil && r.SharedFor > 0 {
+		e.last.Store(r)
+	} else if err == nil {
+		e.last.Store(nil)
+	}
+	return r, false, err
+}
+
+// fetch loads a path from a frontend.
+func (b *buyer) fetch(ctx context.Context, path string) (*resource, error) {
+	r := &resource{}
+	err := b.request(ctx, func(ctx context.Context) (err error) { r.Resource, err = b.Get(ctx, path); return err })
+	r.until = time.Now().Add(r.SharedFor)
+	r.document = sync.OnceValues(func() (*queue.Document, error) {
+		d := &queue.Document{}
+		return d, json.Unmarshal(r.Body, d)
+	})
+	return r, err
+}
+
+// load loads a path that many buyers ask for, through the CDN if there is one.
+func (b *buyer) load(ctx context.Context, path string) (*resource, error) {
+	if !b.cfg.CDN {
+		return b.fetch(ctx, path)
+	}
+	r, hit, err := b.cdn.get(path, func() (*resource, error) { return b.fetch(ctx, path) })
+	if hit {
+		b.Live.FromCDN.Add(1)
+	}
+	return r, err
+}
+
+// The files that a page names. After the first page, a browser has all but the script.
+var (
+	allFiles = regexp.MustCompile(`(?:src|href)="(/static/[^"]+|/e/[^"]+/picture[^"]*)"`)
+	scripts  = regexp.MustCompile(`src="(/static/[^"]+)"`)
+)
+
+// loadFiles loads the files of a page. A missing file does not stop a buyer; the record counts the refusal.
+func (b *buyer) loadFiles(ctx context.Context, kind string, page *resource, names *regexp.Regexp) {
+	paths, known := b.files.Load(kind)
+	if !known {
+		paths = names.FindAllStringSubmatch(string(page.Body), -1)
+		b.files.Store(kind, paths)
+	}
+	for _, match := range paths.([][]string) {
+		_, _ = b.load(ctx, match[1])
+	}
+}
+
+// open loads a page of the event that is made for this buyer, and its script.
+func (b *buyer) open(ctx context.Context, below string) error {
+	page, err := b.fetch(ctx, b.pagePath(below))
+	if err == nil {
+		b.loadFiles(ctx, below, page, scripts)
+	}
+	return err
+}
+
+func (w *Crowd) pagePath(below string) string { return "/e/" + w.cfg.Event.Spec.Name + below }
+func (w *Crowd) apiPath(below string) string {
+	return "/api/v1/events/" + w.cfg.Event.Spec.Name + below
+}
+
+// openSeatMap loads the page with the seat map, and follows its changes until stop is called.
+func (b *buyer) openSeatMap(ctx context.Context) (stop func(), err error) {
+	err = b.open(ctx, "/seats")
+	for _, below := range []string{"/map", "/seats"} {
+		if err == nil {
+			_, err = b.load(ctx, b.apiPath(below))
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return b.FollowSeats(ctx), nil
+}
+
+// orderReload is when the page of an order loads itself again, to show the tickets after the capture.
+const orderReload = 2 * time.Second
+
+// openOrder looks at the tickets. The sale is recorded already, so failures do not change the outcome.
+func (b *buyer) openOrder(ctx context.Context, order string) {
+	page, err := b.fetch(ctx, "/o/"+order)
+	if err != nil {
+		return
+	}
+	b.loadFiles(ctx, "order", page, scripts)
+	if bytes.Contains(page.Body, []byte(`id="capturing"`)) && timing.Sleep(ctx, orderReload) {
+		_, _ = b.fetch(ctx, "/o/"+order)
+	}
+}

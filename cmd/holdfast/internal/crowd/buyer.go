@@ -1,0 +1,193 @@
+package crowd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/frontend/queue"
+	"github.com/holdfast-db/holdfast/frontend/visitor"
+)
+
+// How buyers behave. Shares are in percent of the buyers; times are short, so that a sale takes seconds.
+const (
+	pickOnMapShare        = 30 // choose seats in the front rows of the map
+	generalShare          = 20 // choose general admission
+	releaseShare          = 8  // release their hold
+	abandonHoldShare      = 4  // close the page, so that their hold expires
+	declineShare          = 10 // have their first card declined
+	authenticateShare     = 5  // must authenticate at their bank
+	refuseShare           = 20 // of these refuse to authenticate, and leave
+	lateShare             = 4  // have a bank that answers late
+	closePageShare        = 10 // of those who find no seats: close the page instead of leaving the queue
+	skipConfirmationShare = 5  // close the page after paying: only the webhook reports the payment
+	thinkMax              = 600 * time.Millisecond
+	retryDelayMin         = 100 * time.Millisecond // before a buyer looks for seats again
+	retryDelayMax         = 500 * time.Millisecond
+	searchRoundsMax       = 3               // attempts to find seats before a buyer gives up
+	impatientShare        = 5               // leave the queue if they have little chance of a seat
+	hopelessWaitMin       = 3 * time.Second // how long they stay at least
+	hopelessWaitMax       = 8 * time.Second
+	firstPoll             = time.Second
+	reconnectDelay        = 4 * time.Second       // after a poll has failed
+	requestTimeout        = 30 * time.Second      // for one request, retries included
+	queueTimeout          = 2 * queue.PollLongest // for a queue that does not move
+)
+
+// buyerHold is a hold with the earliest time at which it may expire. The remaining time in the answer counts from when
+// the request was sent.
+type buyerHold struct {
+	visitor.Hold
+	until time.Time
+}
+
+// buyer is one simulated buyer.
+type buyer struct {
+	*Crowd
+	*visitor.Visitor
+	waiter
+	number int
+	rng    *rand.Rand
+	meant  time.Time // when the buyer meant to click after the last pause; zero: the next request follows an answer
+}
+
+func (w *Crowd) newBuyer(number int) *buyer {
+	return &buyer{Crowd: w, number: number, rng: rand.New(rand.NewPCG(w.cfg.Seed, uint64(number))),
+		Visitor: visitor.New(visitor.Config{Frontends: w.frontends[number%len(w.frontends)], Event: w.cfg.Event.Spec.Name,
+			HTTP: w.http, Browser: true, OnRetry: w.recordRetry,
+			Address: fmt.Sprintf("10.%d.%d.%d", number>>16&0xFF, number>>8&0xFF, number&0xFF)})}
+}
+
+// end ends the visit.
+func (b *buyer) end(how outcome) {
+	b.note(func(r *Record) {
+		r.outcomes[how]++
+		delete(b.asleep, b)
+	})
+	b.visits.Done()
+}
+
+// recordRetry counts a request that is repeated.
+func (w *Crowd) recordRetry(err error) {
+	code := "unreachable"
+	var p *visitor.APIError
+	if errors.As(err, &p) {
+		code = p.Code
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.record.Retried[code]++
+}
+
+func (b *buyer) chance(share int) bool { return b.rng.IntN(100) < share }
+
+func (b *buyer) between(shortest, longest time.Duration) time.Duration {
+	return shortest + time.Duration(b.rng.Int64N(int64(longest-shortest)+1))
+}
+
+// think pauses before a click. If this process wakes the buyer late, the delay counts as latency.
+func (b *buyer) think(ctx context.Context) {
+	b.meant = time.Now().Add(b.between(0, thinkMax))
+	timing.Sleep(ctx, time.Until(b.meant))
+}
+
+// clicked returns the moment from which the latency of the next request counts.
+func (b *buyer) clicked() (at time.Time) {
+	at, b.meant = cmp.Or(b.meant, time.Now()), time.Time{}
+	return at
+}
+
+// shop is the visit of an admitted buyer, from the seat map to the order.
+func (b *buyer) shop(ctx context.Context) outcome {
+	b.Live.Shopping.Add(1)
+	defer b.Live.Shopping.Add(-1)
+	closeMap, err := b.openSeatMap(ctx)
+	if err != nil {
+		return b.outcomeOfError(err, gaveUp)
+	}
+	b.think(ctx)
+	hold, how := b.findSeats(ctx)
+	if closeMap(); how != ongoing {
+		return how
+	}
+	if err := b.open(ctx, "/checkout"); err != nil {
+		return b.outcomeOfError(err, abandonedHold)
+	}
+	b.think(ctx)
+	switch {
+	case b.chance(releaseShare):
+		return b.releaseHold(ctx, hold)
+	case b.chance(abandonHoldShare):
+		return abandonedHold
+	}
+	return b.pay(ctx, hold)
+}
+
+// outcomeOfError returns refused when a frontend gave a reason, else unanswered.
+func (b *buyer) outcomeOfError(err error, refused outcome) outcome {
+	var p *visitor.APIError
+	if errors.As(err, &p) {
+		return refused
+	}
+	return unanswered
+}
+
+func (b *buyer) hold(ctx context.Context, want visitor.SeatSelection) (hold buyerHold, err error) {
+	asked, key := b.clicked(), visitor.NewKey()
+	err = b.requestWrite(ctx, func(ctx context.Context) (err error) {
+		sent := time.Now()
+		hold.Hold, err = b.Hold(ctx, key, want)
+		hold.until = sent.Add(time.Duration(hold.RemainingMs) * time.Millisecond)
+		return err
+	})
+	b.note(func(r *Record) { r.Holds = append(r.Holds, sampleSince(asked)) })
+	return hold, err
+}
+
+func (b *buyer) releaseHold(ctx context.Context, hold buyerHold) outcome {
+	if err := b.requestWrite(ctx, func(ctx context.Context) error { return b.Release(ctx, hold.ID) }); err != nil {
+		return b.checkRefusal("release", hold, err)
+	}
+	return releasedHold
+}
+
+func (b *buyer) reportBrokenPromise(format string, args ...any) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.record.BrokenPromises = append(b.record.BrokenPromises, fmt.Sprintf(format, args...))
+}
+
+// request sends a request, with retries, until it is answered or requestTimeout is over.
+func (b *buyer) request(ctx context.Context, send func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	err := send(ctx)
+	var p *visitor.APIError
+	switch {
+	case err == nil:
+		b.Live.Answers.Add(1)
+	case errors.As(err, &p):
+		b.Live.Answers.Add(1)
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.record.Refused[p.Code]++
+	}
+	return err
+}
+
+// requestWrite is like request, for writes that the cluster must commit. It records when they were acknowledged,
+// because a gap between them shows how long an election took. Polls do not show it: frontends answer them without a
+// leader.
+func (b *buyer) requestWrite(ctx context.Context, send func(context.Context) error) error {
+	err := b.request(ctx, send)
+	if err == nil {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.record.acks = append(b.record.acks, time.Since(epoch))
+	}
+	return err
+}

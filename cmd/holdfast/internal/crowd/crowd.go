@@ -1,0 +1,133 @@
+// Package crowd simulates the buyers of an on-sale, for "demo" and "bench minute". They load what browsers load, wait
+// in the queue, want the same good seats, change their minds, and pay at the sandbox.
+//
+// The load is an open loop. Buyers arrive on a schedule, however slow the shop is, and a latency counts from the
+// moment at which the buyer meant to click. A waiting buyer is a few cookies and a timer. Only buyers who shop, or
+// whose request is in progress, have a goroutine.
+package crowd
+
+import (
+	"context"
+	"maps"
+	"net/http"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
+)
+
+// Config describes a crowd. All fields but Seed and CDN are required.
+type Config struct {
+	Frontends []string // base URLs
+	Provider  string   // base URL of the payment sandbox
+	Event     client.Event
+	Seed      uint64
+	// CDN puts a shared cache between the buyers and the frontends. It obeys Cache-Control.
+	CDN bool
+	// A buyer needs between PayMin and PayMax for each card. AbandonPercent of the payments are never finished.
+	PayMin, PayMax time.Duration
+	AbandonPercent int
+}
+
+// Crowd is the buyers of one sale. It is safe for concurrent use.
+type Crowd struct {
+	Live Counters
+
+	cfg       Config
+	frontends [][]string              // cfg.Frontends in each rotation
+	rows      []frontRow              // front rows of all sections, best first
+	general   []holdfast.SectionIndex // sections with general admission
+	http      *http.Client
+	cdn       cdn
+	files     sync.Map    // kind of page → the paths of its files
+	noShared  atomic.Bool // the frontends are of a version without the queue's document
+
+	visits sync.WaitGroup
+
+	mu      sync.Mutex
+	record  Record
+	numbers map[uint32]struct{} // queue numbers that buyers received
+	asleep  map[*buyer]struct{} // waiting buyers whose timer is set
+}
+
+// Counters can be read while the sale runs.
+type Counters struct {
+	Arrived, InQueue, Shopping atomic.Int64 // buyers
+	Answers, FromCDN           atomic.Int64 // requests that frontends answered, and that the CDN answered
+	Orders, PaidMinor          atomic.Int64 // of confirmed sales
+}
+
+// connsMax limits the connections to each frontend, so that this process does not run out of files. Time spent
+// waiting for a connection counts as latency.
+const connsMax = 4096
+
+// New returns a crowd without buyers.
+func New(cfg Config) *Crowd {
+	w := &Crowd{cfg: cfg, numbers: map[uint32]struct{}{}, asleep: map[*buyer]struct{}{},
+		record: Record{Unconfirmed: map[holdfast.HoldID]bool{}, Refused: map[string]int{}, Retried: map[string]int{}},
+		http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: connsMax, MaxConnsPerHost: connsMax,
+			DisableCompression: true}}}
+	for i := range cfg.Frontends {
+		w.frontends = append(w.frontends, slices.Concat(cfg.Frontends[i:], cfg.Frontends[:i]))
+	}
+	w.findGoodSeats()
+	return w
+}
+
+// Arrive lets buyers arrive at even intervals within the window. It returns when each of them is in the queue or has
+// left. Their visits go on until they end by themselves, or ctx ends and Wait is called.
+func (w *Crowd) Arrive(ctx context.Context, buyers int, window time.Duration) {
+	var joining sync.WaitGroup
+	defer joining.Wait()
+	began := time.Now()
+	for i := range buyers {
+		due := began.Add(time.Duration(float64(window) * float64(i) / float64(buyers)))
+		if !timing.Sleep(ctx, time.Until(due)) {
+			return
+		}
+		b := w.newBuyer(int(w.Live.Arrived.Add(1)))
+		w.visits.Add(1)
+		joining.Go(func() { b.arrive(ctx, due) })
+	}
+}
+
+// Wait waits until all buyers have left. Call it after Arrive has returned, with the same ctx.
+func (w *Crowd) Wait(ctx context.Context) {
+	defer context.AfterFunc(ctx, w.wakeAll)()
+	w.visits.Wait()
+	w.Disconnect()
+}
+
+// Disconnect closes the connections that are not in use.
+func (w *Crowd) Disconnect() { w.http.CloseIdleConnections() }
+
+func (w *Crowd) wakeAll() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for b := range w.asleep {
+		if b.timer.Stop() {
+			b.timer.Reset(0)
+		}
+	}
+}
+
+// note changes the record.
+func (w *Crowd) note(change func(r *Record)) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	change(&w.record)
+}
+
+// Record returns what has happened so far.
+func (w *Crowd) Record() Record {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	r := w.record
+	r.Unconfirmed, r.Refused, r.Retried = maps.Clone(r.Unconfirmed), maps.Clone(r.Refused), maps.Clone(r.Retried)
+	r.QueueNumbers = len(w.numbers)
+	return r
+}

@@ -1,0 +1,130 @@
+package crowd
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
+)
+
+// What the buyers were told, and how long they waited for it.
+
+// outcome says how a buyer's visit ended.
+type outcome uint8
+
+const (
+	ongoing outcome = iota
+	bought
+	soldOut          // no suitable seat is left
+	gaveUp           // seats were in other buyers' carts too often
+	releasedHold     // released the hold
+	abandonedHold    // left the hold to expire
+	abandonedPayment // began a payment and did not finish it
+	paidUnseen       // paid, and did not wait for the confirmation
+	paidTooLate      // the hold expired before the payment finished
+	sessionExpired   // the session had expired before the hold
+	joinRefused      // could not join the queue, and was told why
+	leftQueue        // left the queue because hardly any seat would be left
+	entryLost        // was told that the queue entry does not exist
+	unanswered       // got no answer
+	outcomes
+)
+
+var outcomeNames = [outcomes]string{"still_here", "bought", "sold_out", "gave_up", "gave_back", "vanished", "abandoned", "paid_unseen", "late_to_pay", "shown_out",
+	"turned_off", "discouraged", "lost_place", "dropped"}
+
+func (e outcome) String() string { return outcomeNames[e] }
+
+// Sale is a sale that a buyer was told of.
+type Sale struct {
+	Order  holdfast.OrderID
+	Buyer  holdfast.BuyerID
+	Seats  []holdfast.SeatIndex
+	Amount holdfast.Money
+}
+
+// Record is what the buyers were told. The audit compares it with the cluster.
+type Record struct {
+	Confirmed        []Sale
+	Unconfirmed      map[holdfast.HoldID]bool // holds that may have been paid without the buyer learning of it
+	BrokenPromises   []string                 // holds that ended before the time that the buyer was told
+	QueueNumbers     int                      // distinct numbers that buyers received
+	DuplicateNumbers int                      // numbers that two buyers received
+	Refused          map[string]int           // requests, by error code
+	Retried          map[string]int           // requests that were repeated, by error code
+
+	Joins, Holds, Checkouts Latencies
+
+	outcomes [outcomes]int
+	acks     []time.Duration // times of acknowledged writes, since epoch
+}
+
+// epoch is the origin of recorded times, which are smaller as durations.
+var epoch = time.Now()
+
+// Endings counts the buyers who have left, by the name of their outcome.
+func (r *Record) Endings() map[string]int {
+	endings := map[string]int{}
+	for how := ongoing + 1; how < outcomes; how++ {
+		endings[how.String()] = r.outcomes[how]
+	}
+	return endings
+}
+
+// Answered counts the buyers who left with an order or a reason, and those who left without.
+func (r *Record) Answered() (answered, dropped int) {
+	for _, n := range r.outcomes {
+		answered += n
+	}
+	return answered - r.outcomes[unanswered], r.outcomes[unanswered]
+}
+
+// JoinsRefused counts the buyers who could not join the queue and were told why.
+func (r *Record) JoinsRefused() int { return r.outcomes[joinRefused] }
+
+// EntriesLost counts the buyers who were told that their queue entry does not exist.
+func (r *Record) EntriesLost() int { return r.outcomes[entryLost] }
+
+// PaidTooLate counts the buyers whose hold expired while they tried to pay.
+func (r *Record) PaidTooLate() int { return r.outcomes[paidTooLate] }
+
+// Writes counts the acknowledged requests that the cluster had to commit.
+func (r *Record) Writes() int { return len(r.acks) }
+
+// gapStartMax is how long after a fault the gap may begin, because answers that were on their way still arrive.
+const gapStartMax = 500 * time.Millisecond
+
+// WriteGap is the longest time between two acknowledged writes around a fault; 0 if none was acknowledged after it.
+func (r *Record) WriteGap(fault time.Time) (longest time.Duration) {
+	acks, at := slices.Sorted(slices.Values(r.acks)), fault.Sub(epoch)
+	for i := 1; i < len(acks); i++ {
+		if acks[i] >= at && acks[i-1] <= at+gapStartMax {
+			longest = max(longest, acks[i]-acks[i-1])
+		}
+	}
+	return longest
+}
+
+// Latencies are those of one kind of request.
+type Latencies []sample
+
+// sample is one request: when the buyer meant to send it, and how long after that it was answered.
+type sample struct{ at, took time.Duration }
+
+func sampleSince(meant time.Time) sample { return sample{meant.Sub(epoch), time.Since(meant)} }
+
+// Outside returns the requests that did not overlap a period.
+func (l Latencies) Outside(from time.Time, length time.Duration) Latencies {
+	at := from.Sub(epoch)
+	return slices.DeleteFunc(slices.Clone(l), func(s sample) bool { return s.at+s.took >= at && s.at <= at+length })
+}
+
+// Percentiles returns the median and the 99th percentile in milliseconds.
+func (l Latencies) Percentiles() (p50, p99 float64) {
+	took := make([]time.Duration, len(l))
+	for i, s := range l {
+		took[i] = s.took
+	}
+	return timing.Percentile(took, 50), timing.Percentile(took, 99)
+}

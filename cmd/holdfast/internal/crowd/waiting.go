@@ -1,0 +1,192 @@
+package crowd
+
+import (
+	"bytes"
+	"context"
+	"encoding/hex"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/frontend/queue"
+	"github.com/holdfast-db/holdfast/frontend/visitor"
+)
+
+// A buyer's way from the event's page to the front of the queue. It follows page/static/join.js and queue.js.
+
+// waiter is what a buyer remembers between two polls.
+type waiter struct {
+	timer    *time.Timer
+	key      holdfast.QueueKey
+	entry    holdfast.QueueNumber
+	position holdfast.QueuePosition
+	drawn    bool
+	screen   screen    // what the page shows
+	moved    time.Time // when the buyer last saw the queue move
+	ahead    int64
+	leaveAt  time.Time // from then on the buyer leaves if tickets are unlikely; zero: never
+}
+
+// screen has what makes the waiting room load its page again.
+type screen struct {
+	page, sale         string
+	paused, leaderless bool
+}
+
+// arrive opens the event's page and joins the queue. due is when the buyer meant to come.
+func (b *buyer) arrive(ctx context.Context, due time.Time) {
+	page, err := b.load(ctx, b.pagePath(""))
+	if err != nil {
+		b.end(b.outcomeOfError(err, joinRefused))
+		return
+	}
+	b.loadFiles(ctx, "event", page, allFiles)
+	if bytes.Contains(page.Body, []byte(`id="action-h">Sold out<`)) {
+		b.end(soldOut)
+		return
+	}
+	var entry visitor.QueueEntry
+	err = b.requestWrite(ctx, func(ctx context.Context) (err error) { entry, err = b.Join(ctx); return err })
+	if err != nil {
+		b.end(b.outcomeOfError(err, joinRefused))
+		return
+	}
+	b.recordEntry(entry, due)
+	if page.SharedFor == 0 && b.open(ctx, "/queue") == nil { // the form of a personal page leads to another one
+		b.screen = screen{page: entry.Room, sale: entry.Sale}
+	}
+	if b.moved = time.Now(); b.chance(impatientShare) {
+		b.leaveAt = b.moved.Add(b.between(hopelessWaitMin, hopelessWaitMax))
+	}
+	b.Live.InQueue.Add(1)
+	b.sleep(ctx, b.between(firstPoll/2, firstPoll))
+}
+
+func (b *buyer) recordEntry(entry visitor.QueueEntry, due time.Time) {
+	key, _ := hex.DecodeString(entry.Key) // with a wrong key, the audit finds orders of unknown buyers
+	copy(b.key[:], key)
+	b.entry = holdfast.QueueNumber(entry.Number)
+	b.note(func(r *Record) {
+		if _, taken := b.numbers[entry.Number]; taken {
+			r.DuplicateNumbers++
+		}
+		b.numbers[entry.Number] = struct{}{}
+		r.Joins = append(r.Joins, sampleSince(due))
+	})
+}
+
+// sleep sets the timer for the next poll. The caller must not use the buyer afterwards.
+func (b *buyer) sleep(ctx context.Context, d time.Duration) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if ctx.Err() != nil {
+		d = 0
+	}
+	b.asleep[b], b.timer = struct{}{}, time.AfterFunc(d, func() { b.wake(ctx) })
+}
+
+// wake polls, and then sleeps again, shops or leaves.
+func (b *buyer) wake(ctx context.Context) {
+	next, how := b.poll(ctx)
+	if how == ongoing && next > 0 {
+		b.sleep(ctx, next)
+		return
+	}
+	b.Live.InQueue.Add(-1)
+	if how == ongoing {
+		how = b.shop(ctx)
+		if (how == gaveUp || how == soldOut) && !b.chance(closePageShare) {
+			how = b.leaveQueue(ctx, how)
+		}
+	}
+	b.end(how)
+}
+
+// poll returns the time until the next poll; 0 if the buyer may shop now.
+func (b *buyer) poll(ctx context.Context) (next time.Duration, how outcome) {
+	if ctx.Err() != nil || time.Since(b.moved) > queueTimeout {
+		return 0, unanswered
+	}
+	o, err := b.readDocument(ctx)
+	if err == nil && o.Called {
+		o, err = b.askFrontend(ctx)
+	}
+	var no *visitor.APIError
+	switch {
+	case errors.As(err, &no) && no.Status == http.StatusUnauthorized:
+		return 0, entryLost
+	case err != nil:
+		return reconnectDelay, ongoing
+	case o.Called:
+		return 0, ongoing
+	case b.screen.page == "sold_out" || b.screen.page == "sale_over":
+		return 0, soldOut
+	case o.Ahead >= 0 && o.Availability == queue.AvailabilityUnlikely && !b.leaveAt.IsZero() && time.Now().After(b.leaveAt):
+		return 0, b.leaveQueue(ctx, leftQueue)
+	}
+	if o.Ahead != b.ahead || o.Ahead < 0 {
+		b.ahead, b.moved = o.Ahead, time.Now()
+	}
+	return queue.Spread(max(o.NextPoll, retryDelayMin), b.rng.Uint32()), ongoing
+}
+
+// readDocument computes the buyer's outlook from the queue's document. Called means that a frontend must be asked.
+func (b *buyer) readDocument(ctx context.Context) (queue.Outlook, error) {
+	if b.noShared.Load() {
+		return queue.Outlook{Called: true}, nil
+	}
+	r, err := b.load(ctx, b.apiPath("/queue"))
+	if no := (*visitor.APIError)(nil); errors.As(err, &no) && no.Status == http.StatusMethodNotAllowed {
+		b.noShared.Store(true)
+		return queue.Outlook{Called: true}, nil
+	} else if err != nil {
+		return queue.Outlook{}, err
+	}
+	d, err := r.document()
+	if err != nil {
+		return queue.Outlook{}, err
+	}
+	if !b.drawn {
+		b.position, b.drawn = d.Position(b.entry, b.key)
+	}
+	o := d.Outlook(b.position)
+	if now := (screen{d.Page, d.Sale, d.Paused, d.Leaderless}); now != b.screen && !o.Called {
+		b.screen = now
+		_, err = b.load(ctx, b.pagePath("/queue/shared?lang=en"))
+	}
+	return o, err
+}
+
+// askFrontend polls the buyer's own entry, which starts the session. Called means that it has started.
+func (b *buyer) askFrontend(ctx context.Context) (queue.Outlook, error) {
+	var entry visitor.QueueEntry
+	err := b.request(ctx, func(ctx context.Context) (err error) {
+		entry, err = b.QueueEntry(ctx)
+		if no := (*visitor.APIError)(nil); errors.As(err, &no) && no.Code == "token_expired" {
+			entry, err = b.Join(ctx)
+		}
+		return err
+	})
+	if err != nil {
+		return queue.Outlook{}, err
+	}
+	if now := (screen{page: entry.Room, sale: entry.Sale}); now != b.screen {
+		b.screen = now
+		_, err = b.fetch(ctx, b.pagePath("/queue"))
+	}
+	return queue.Outlook{Called: !visitor.IsWaiting(entry.State), Ahead: entry.Ahead, Availability: queue.Availability(entry.Odds),
+		NextPoll: time.Duration(entry.NextPollMs) * time.Millisecond}, err
+}
+
+// leaveQueue gives up the queue entry, which leads back to the event's page.
+func (b *buyer) leaveQueue(ctx context.Context, how outcome) outcome {
+	err := b.request(ctx, b.Leave)
+	if err == nil {
+		_, err = b.fetch(ctx, b.pagePath(""))
+	}
+	if err != nil {
+		return b.outcomeOfError(err, how)
+	}
+	return how
+}

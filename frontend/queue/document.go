@@ -1,0 +1,108 @@
+package queue
+
+import (
+	"encoding/hex"
+	"math"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/draw"
+)
+
+// Document is the public state of a queue. It is the same for all visitors, so a CDN can serve it. A visitor computes
+// their position, waiting time and next poll from it, and asks a frontend only when the position is called.
+// page/static/outlook.js has the same formulas for browsers.
+type Document struct {
+	Page       string `json:"page"` // for visitors who are not called: before_draw, waiting, sold_out or sale_over
+	Sale       string `json:"sale"`
+	Paused     bool   `json:"paused"`
+	Leaderless bool   `json:"leaderless"`
+
+	Commitment   string `json:"commitment,omitempty"` // differs between the queues of a sale's phases
+	JoinLogHash  string `json:"join_log_hash,omitempty"`
+	Seed         string `json:"seed,omitempty"` // in hex; empty before the draw
+	DrawnEntries uint32 `json:"drawn_entries"`
+	Joined       uint32 `json:"joined"`
+	CalledUpTo   uint32 `json:"called_up_to"`
+
+	CallsMinPerS float64    `json:"calls_min_per_s"` // how fast the queue moves; both 0: unknown
+	CallsMaxPerS float64    `json:"calls_max_per_s"`
+	WaitReason   WaitReason `json:"wait_reason,omitempty"`
+
+	Free     int         `json:"free"`
+	Reserved int         `json:"reserved"` // held or in payment
+	Tiers    []TierStock `json:"tiers"`
+
+	// A visitor polls after one second for every PollStep people ahead, within PollMinMs and PollMaxMs. Without a
+	// position the interval is PollMaxMs.
+	PollMinMs int64 `json:"poll_min_ms"`
+	PollMaxMs int64 `json:"poll_max_ms"`
+	PollStep  int64 `json:"poll_step"`
+}
+
+// TierStock is the full price of a price category and the number of its free seats.
+type TierStock struct {
+	PriceMinor int64 `json:"price_minor"`
+	Free       int   `json:"free"`
+}
+
+const (
+	// PollBudgetDefault is how many polls per second all visitors of a queue send together.
+	PollBudgetDefault = 5000
+	// PollLongest is the longest interval, whatever the budget. Visitors learn of the end of a sale within it.
+	PollLongest  = 5 * time.Minute
+	pollShortest = time.Second
+)
+
+// PlanPolls sets the poll intervals so that all waiting visitors together send at most budget polls per second. It
+// exceeds the budget only if intervals would be longer than PollLongest, or visitors would miss their turn. turn is how
+// long a called visitor has to come. untilDraw is 0 if the time of the draw is unknown or past.
+func (d *Document) PlanPolls(budget int, turn, untilDraw time.Duration) {
+	// The back of the queue gets half of the budget.
+	half := float64(budget) / 2
+	longest := min(float64(d.Joined-min(d.Joined, d.CalledUpTo))/half, PollLongest.Seconds())
+	if d.Seed == "" { // any visitor may be the first
+		longest = min(longest, (untilDraw + turn/4).Seconds())
+	}
+	longest = max(longest, pollShortest.Seconds())
+	// The front gets the other half: the sum of min(1, step/ahead) up to ahead = step·longest is step·(1 + ln longest).
+	// But each visitor polls again before half of the people ahead are called.
+	step := max(half/(1+math.Log(longest)), 2*d.CallsMaxPerS, 1)
+	d.PollMinMs, d.PollMaxMs, d.PollStep = pollShortest.Milliseconds(), int64(longest*1000), int64(step)
+}
+
+// Position returns the drawn position of an entry; false before the draw.
+func (d *Document) Position(number holdfast.QueueNumber, key holdfast.QueueKey) (holdfast.QueuePosition, bool) {
+	seed, err := hex.DecodeString(d.Seed)
+	if err != nil || len(seed) != len(draw.Hash{}) {
+		return 0, false
+	}
+	return draw.Position(draw.Hash(seed), d.DrawnEntries, number, key), true
+}
+
+// Outlook is what a document means for one visitor.
+type Outlook struct {
+	Called           bool
+	Ahead            int64         // people; -1 before the draw
+	WaitMin, WaitMax time.Duration // both 0: unknown
+	Availability     Availability
+	NextPoll         time.Duration // to be varied with Spread
+}
+
+// Outlook computes the outlook of a position. Before the draw it ignores the position.
+func (d *Document) Outlook(position holdfast.QueuePosition) Outlook {
+	if d.Seed == "" { // on average half of the entries are drawn before this one
+		return Outlook{Ahead: -1, NextPoll: time.Duration(d.PollMaxMs) * time.Millisecond,
+			Availability: EstimateAvailability(d.Free, d.Reserved, uint64(d.Joined/2))}
+	}
+	o := Outlook{Called: uint32(position) < d.CalledUpTo, Ahead: max(int64(position)-int64(d.CalledUpTo), 0)}
+	o.Availability = EstimateAvailability(d.Free, d.Reserved, uint64(o.Ahead))
+	o.NextPoll = time.Duration(min(max(o.Ahead*1000/max(d.PollStep, 1), d.PollMinMs), d.PollMaxMs)) * time.Millisecond
+	if d.CallsMinPerS > 0 && !o.Called {
+		wait := func(rate float64) time.Duration {
+			return time.Duration(min(float64(o.Ahead+1)/rate, waitMax.Seconds()) * float64(time.Second))
+		}
+		o.WaitMin, o.WaitMax = wait(d.CallsMaxPerS), wait(d.CallsMinPerS)
+	}
+	return o
+}

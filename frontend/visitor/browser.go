@@ -1,0 +1,71 @@
+package visitor
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+)
+
+// What a browser does besides calling the API: it keeps cookies, loads pages and files, and follows streams.
+
+// Resource is a page, a file or a document.
+type Resource struct {
+	Body      []byte        // as it was sent: files and seat maps are compressed with gzip
+	SharedFor time.Duration // how long a CDN may give it to other visitors; 0: not at all
+}
+
+// Get loads a path, such as /e/concert.
+func (v *Visitor) Get(ctx context.Context, path string) (Resource, error) {
+	var r Resource
+	err := v.call(ctx, http.MethodGet, path, "", nil, &r)
+	return r, err
+}
+
+// sharedFor reads Cache-Control as a shared cache does (RFC 9111).
+func sharedFor(h http.Header) time.Duration {
+	control := h.Get("Cache-Control")
+	if !strings.Contains(control, "public") || h.Get("Set-Cookie") != "" {
+		return 0
+	}
+	_, value, ok := strings.Cut(control, "s-maxage=")
+	if !ok {
+		_, value, _ = strings.Cut(control, "max-age=")
+	}
+	value, _, _ = strings.Cut(value, ",")
+	seconds, _ := strconv.Atoi(value)
+	return time.Duration(seconds) * time.Second
+}
+
+// FollowSeats reads and discards the live changes of the seat map, as an open page does, until stop is called. A
+// stream that is refused or fails is not opened again.
+func (v *Visitor) FollowSeats(ctx context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, v.cfg.Frontends[v.at]+v.event("/stream"), nil)
+	if err != nil {
+		return cancel
+	}
+	v.identify(req)
+	var reading sync.WaitGroup
+	reading.Go(func() {
+		if res, err := v.cfg.HTTP.Do(req); err == nil {
+			_, _ = io.Copy(io.Discard, res.Body)
+			res.Body.Close()
+		}
+	})
+	return func() { cancel(); reading.Wait() }
+}
+
+// keepCookies stores the cookies of a response. All cookies of a frontend have the path /.
+func (v *Visitor) keepCookies(res *http.Response) {
+	for _, c := range res.Cookies() {
+		v.cookies = slices.DeleteFunc(v.cookies, func(old string) bool { return strings.HasPrefix(old, c.Name+"=") })
+		if c.MaxAge >= 0 {
+			v.cookies = append(v.cookies, c.Name+"="+c.Value)
+		}
+	}
+}
