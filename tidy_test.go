@@ -58,7 +58,7 @@ var allowedImports = map[string][]string{
 	"payment":             {"", "internal/filemode"},
 	"frontend":            {"frontend/checkout", "frontend/page", "frontend/dashboard", "frontend/ticket", "frontend/yamlfile", "frontend/show", "frontend/staff"}, // neither node nor fsm: a frontend is stateless
 	"frontend/checkout":   {"frontend/eventcache", "frontend/overload", "frontend/person", "frontend/settle", "frontend/statement", "tracing"},
-	"frontend/eventcache": {"timezone", "frontend/queue"},
+	"frontend/eventcache": {"timezone", "frontend/queue", "frontend/shared"},
 	"frontend/queue":      {"client", "frontend/apierror", "frontend/mac", "frontend/locale"},
 	"frontend/show":       {"timezone", "frontend/locale"},
 	"frontend/overload":   {""},
@@ -74,7 +74,8 @@ var allowedImports = map[string][]string{
 	"payment/stripe":      {"payment"},
 	"payment/sandbox":     {"payment"},
 	"payment/paymenttest": {"payment"},
-	"frontend/page":       {"frontend/locale"},
+	"frontend/page":       {"frontend/locale", "frontend/shared"},
+	"frontend/shared":     {},
 	"node/outbox":         {"fsm", "payment"}, // payment: computes a provider's rate budget
 	"frontend/settle":     {"timezone", "client", "payment"},
 	"frontend/person":     {"client", "frontend/secretfile"},

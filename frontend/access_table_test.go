@@ -97,6 +97,7 @@ var accessTable = map[string]access{
 	"GET /api/v1/events/{event}/draw":   everybody(public(200)),
 
 	"GET /api/v1/events/{event}/queue/challenge": {stranger: refused(401), newcomer: own(200), other: own(200), signedIn: own(200)},
+	"GET /api/v1/events/{event}/queue":           everybody(own(200)),
 	"POST /api/v1/events/{event}/queue":          {stranger: refused(401), newcomer: own(200), other: own(200), signedIn: own(200), body: joinQueueRequest{}},
 	"GET /api/v1/events/{event}/queue/entry":     {stranger: refused(401), other: own(200), signedIn: refused(401)},
 	"DELETE /api/v1/events/{event}/queue/entry":  {stranger: refused(401), other: own(204), signedIn: refused(401)},
@@ -137,6 +138,7 @@ var accessTable = map[string]access{
 	"GET /e/{event}/calendar.ics": everybody(refused(404)),
 	"GET /e/{event}/picture":      everybody(refused(404)),
 
+	"GET /e/{event}/queue/shared": everybody(own(200)),
 	"GET /e/{event}/queue":        everybody(own(200)),
 	"GET /e/{event}/line":         everybody(own(303)), // old address, used by links in mails of earlier versions
 	"POST /e/{event}/code":        {stranger: refused(403), other: own(303), signedIn: own(303), form: noFields},

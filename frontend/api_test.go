@@ -70,7 +70,7 @@ func TestMapAndSeatsAreCacheable(t *testing.T) {
 			t.Errorf("%s: ETag %q, Cache-Control %q", path, tag, a.header.Get("Cache-Control"))
 		} else {
 			b.api(s, "GET", path, nil, "If-None-Match", tag).want(304)
-			b.api(s, "GET", path, nil, "If-None-Match", `"other", W/`+tag).want(304)
+			b.api(s, "GET", path, nil, "If-None-Match", `"other", `+strings.TrimPrefix(tag, "W/")).want(304)
 			b.api(s, "GET", path, nil, "If-None-Match", `"other"`).want(200)
 		}
 	}

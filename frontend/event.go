@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/frontend/queue"
+	"github.com/holdfast-db/holdfast/frontend/shared"
 	"github.com/holdfast-db/holdfast/frontend/show"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
@@ -186,7 +187,7 @@ func (s *Server) getSeats(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, &holdfast.Error{Kind: holdfast.Unavailable, Message: "the seats are not known here yet", RetryAfter: retryDefault})
 		return
 	}
-	w.Header().Set("Cache-Control", "public, max-age=0, must-revalidate")
+	w.Header().Set("Cache-Control", shared.ForOneSecond)
 	s.cacheable(w, r, `"r`+strconv.FormatUint(uint64(revision), 10)+`"`, body)
 }
 
@@ -213,19 +214,20 @@ func (s *Server) getDraw(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "public, max-age=2")
 	}
 	sum := sha256.Sum256(body)
-	s.cacheable(w, r, `"`+hex.EncodeToString(sum[:8])+`"`, append(body, '\n'))
+	s.cacheable(w, r, `"`+hex.EncodeToString(sum[:8])+`"`, shared.NewBody(append(body, '\n')))
 }
 
 // cacheable answers with a document and its ETag, or with 304 if the browser already has this version.
-func (s *Server) cacheable(w http.ResponseWriter, r *http.Request, etag string, body []byte) {
-	w.Header().Set("ETag", etag)
+func (s *Server) cacheable(w http.ResponseWriter, r *http.Request, etag string, body *shared.Body) {
+	encoded := body.Encode(w.Header(), r)
+	w.Header().Set("ETag", "W/"+etag) // weak, because it stands for both encodings
 	for _, have := range strings.Split(r.Header.Get("If-None-Match"), ",") {
 		if have = strings.TrimPrefix(strings.TrimSpace(have), "W/"); have == etag || have == "*" {
 			w.WriteHeader(http.StatusNotModified)
 			return
 		}
 	}
-	s.bytes(w, http.StatusOK, "application/json", body)
+	s.bytes(w, http.StatusOK, "application/json", encoded)
 }
 
 type keysResponse struct {

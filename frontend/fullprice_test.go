@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/frontend/queue"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -111,13 +112,13 @@ func TestWaitingVisitorsSeeThatATierIsSoldOut(t *testing.T) {
 	g.draw()
 	s, b := g.serve(), newBrowser(t)
 	b.form(s, "/e/evening/queue", "/e/evening/queue", nil).want(http.StatusSeeOther)
-	free := func() []tierStockResponse {
+	free := func() []queue.TierStock {
 		return b.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).place().Tiers
 	}
 	// Tier A has 20 seats, of which 2 are reserved for friends; tier B has 6 seats and 20 places.
 	until(t, "the seats are known", func() bool {
 		f := free()
-		return f[0] == tierStockResponse{5000, 18} && f[1] == tierStockResponse{0, 26}
+		return f[0] == queue.TierStock{PriceMinor: 5000, Free: 18} && f[1] == queue.TierStock{PriceMinor: 0, Free: 26}
 	})
 	var all []holdfast.SeatIndex
 	for seat := range holdfast.SeatIndex(18) {

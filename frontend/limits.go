@@ -35,6 +35,8 @@ type Limits struct {
 	StreamsMax int
 	// JoinsPerSecond bounds the new queue entries of all visitors; 20,000.
 	JoinsPerSecond int
+	// PollsPerSecond is the budget for the polls of one queue, at all frontends and CDNs together; 5,000.
+	PollsPerSecond int
 	// The limits per address. Many people can share one address, for example on a campus or in a mobile network. The
 	// defaults are far above what these need. For IPv6, the limit applies to each /64; the /56 and the /48 around it have
 	// two and four times the limit. Each frontend counts separately, so it uses the limit divided by Frontends.
@@ -72,6 +74,7 @@ func (l Limits) withDefaults() Limits {
 	whole(&l.InFlightMax, 2048)
 	whole(&l.StreamsMax, 4096)
 	whole(&l.JoinsPerSecond, 20_000)
+	whole(&l.PollsPerSecond, queue.PollBudgetDefault)
 	real(&l.AddressPerSecond, 1000)
 	whole(&l.AddressBurst, 4000)
 	real(&l.AddressJoinsPerMinute, 1200)

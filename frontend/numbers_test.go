@@ -54,7 +54,7 @@ func TestQueuePositionsAndWaits(t *testing.T) {
 			t.Errorf("position %d: %+v, want %d visitors ahead and %d ms", *p.Position, p, ahead, wait)
 		}
 		for _, want := range []string{fmt.Sprintf(`data-show="ahead">%d<`, ahead), fmt.Sprintf(`data-show="position">%d<`, *p.Position+1),
-			fmt.Sprintf(`<dd>%d <small>of <span data-show="joined">9<`, p.Number+1), `data-show="wait">about a minute or less<`} {
+			fmt.Sprintf(`"number">%d</span> <small>of <span data-show="joined">9<`, p.Number+1), `data-show="wait">about a minute or less<`} {
 			if !strings.Contains(page, want) {
 				t.Errorf("position %d: the page does not show %s", *p.Position, want)
 			}

@@ -98,6 +98,16 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/events/{event}/queue:
     parameters: [{$ref: "#/components/parameters/event"}]
+    get:
+      operationId: getQueue
+      summary: The public state of the queue, from which a visitor computes position, waiting time and next poll
+      description: >-
+        The document is the same for all visitors, and a CDN may store it for a second. docs/draw.md says how the position
+        follows from the seed. Ask for the entry when the position is below called_up_to.
+      security: []
+      responses:
+        "200": {description: The document, content: {application/json: {schema: {$ref: "#/components/schemas/QueueDocument"}}}}
+        default: {$ref: "#/components/responses/Failure"}
     post:
       operationId: joinQueue
       summary: Join the queue, or get the visitor's entry
@@ -120,6 +130,7 @@ paths:
     delete:
       operationId: leaveQueue
       summary: Leave the queue
+      description: An entry that has not been called is stored only in its token. Discard the token afterwards.
       parameters: [{$ref: "#/components/parameters/idempotency"}]
       responses:
         "204": {description: The entry is given up}
@@ -573,6 +584,35 @@ components:
         work: {type: string}
         captcha: {type: string}
         delay: {type: string}
+    QueueDocument:
+      type: object
+      additionalProperties: false
+      required: [page, sale, paused, leaderless, drawn_entries, joined, called_up_to, calls_min_per_s, calls_max_per_s, free, reserved, tiers, poll_min_ms, poll_max_ms, poll_step]
+      properties:
+        page: {type: string, description: "as in a queue entry that is not called: before_draw, waiting, sale_over or sold_out"}
+        sale: {enum: [draft, open, paused, closed]}
+        paused: {type: boolean}
+        leaderless: {type: boolean}
+        commitment: {type: string, description: differs between the queues of a sale's phases}
+        join_log_hash: {type: string}
+        seed: {type: string, description: missing before the draw}
+        drawn_entries: {type: integer}
+        joined: {type: integer}
+        called_up_to: {type: integer}
+        calls_min_per_s: {type: number, description: "how fast the queue moves; both 0: unknown"}
+        calls_max_per_s: {type: number}
+        wait_reason: {enum: [paused, no_leader, slower, few_free_seats]}
+        free: {type: integer}
+        reserved: {type: integer, description: seats that are held or in payment}
+        tiers: {type: array, items: {$ref: "#/components/schemas/TierStock"}}
+        poll_min_ms: {type: integer}
+        poll_max_ms: {type: integer, description: also the interval before the draw}
+        poll_step: {type: integer, description: "poll after one second for every poll_step people ahead, within the two limits"}
+    TierStock:
+      type: object
+      additionalProperties: false
+      required: [price_minor, free]
+      properties: {price_minor: {type: integer, description: the full price}, free: {type: integer, description: about how many seats are free}}
     QueueEntry:
       type: object
       additionalProperties: false
@@ -600,11 +640,7 @@ components:
         tiers:
           type: array
           description: the event's price categories, in their order
-          items:
-            type: object
-            additionalProperties: false
-            required: [price_minor, free]
-            properties: {price_minor: {type: integer, description: the full price}, free: {type: integer, description: about how many seats are free}}
+          items: {$ref: "#/components/schemas/TierStock"}
         join_log_hash: {type: string, description: "the hash of all joins before the draw; two different values for one event prove a manipulated draw"}
         call_remaining_ms: {type: integer}
         session_remaining_ms: {type: integer}

@@ -410,10 +410,10 @@ func (p *pageRequest) join() page.JoinForm {
 		j.NeedsAccount = !signedIn
 	}
 	key, err := p.s.queueKey(&p.visitor, p.event)
-	if err != nil {
+	if err != nil && !p.frame.IsShared() {
 		return j
 	}
-	c := p.event.Challenger.New(&rules, key, now)
+	c := p.event.Challenger.New(&rules, key, now) // on a shared page, the script fetches the visitor's own challenge
 	switch rules.Challenge {
 	case command.ChallengeWork:
 		j.Challenge = page.Challenge{Kind: "work", Value: c.Value, Bits: c.Bits,

@@ -329,8 +329,11 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 		proofs[i] = g.proof(t, people[i].join(one))
 	}
 	gone := newBrowser(t) // leaves, but keeps the token
-	text := gone.join(one).Token
-	gone.api(one, "DELETE", "/api/v1/events/evening/queue/entry", nil, "Authorization", "Queue "+text).want(204)
+	left := gone.join(one)
+	text := left.Token
+	if err := g.client.LeaveQueue(t.Context(), g.proof(t, left)); err != nil {
+		t.Fatal(err)
+	}
 	g.draw()
 	truth := func(i int) holdfast.QueueEntryState {
 		place, err := g.client.QueueEntry(t.Context(), proofs[i])

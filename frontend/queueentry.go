@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"net/http"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/frontend/page"
 	"github.com/holdfast-db/holdfast/frontend/queue"
+	"github.com/holdfast-db/holdfast/frontend/shared"
 )
 
 // queueResponse is the public state of a queue.
@@ -76,18 +78,13 @@ type queueEntryResponse struct {
 	Sale         string   `json:"sale"`
 	JoinLogHash  string   `json:"join_log_hash,omitempty"`
 
-	Tiers []tierStockResponse `json:"tiers"` // in the order of the event's price categories
+	Tiers []queue.TierStock `json:"tiers"` // in the order of the event's price categories
 
 	CallRemainingMs    int64  `json:"call_remaining_ms,omitempty"`
 	SessionRemainingMs int64  `json:"session_remaining_ms,omitempty"`
 	Hold               string `json:"hold,omitempty"` // the visitor's open hold, or an offer from the waitlist
-}
 
-// tierStockResponse is the full price of a price category and the number of its free seats. Waiting visitors see a change
-// within one poll.
-type tierStockResponse struct {
-	PriceMinor int64 `json:"price_minor"`
-	Free       int   `json:"free"`
+	reason queue.WaitReason
 }
 
 // screen returns the page of the waiting room for a status.
@@ -103,7 +100,7 @@ func screen(s queue.Status, v *eventcache.View) page.Screen {
 	switch {
 	case v.Over():
 		return page.ScreenSaleClosed
-	case v.SeatsKnown && v.Stock.SoldOut() && v.Event.Spec.Units() > 0:
+	case v.SoldOut():
 		return page.ScreenSoldOut
 	}
 	switch s.State {
@@ -264,7 +261,7 @@ func (s *Server) startSession(ctx context.Context, q *queueEntry, status queue.S
 			status.State = holdfast.EntryWaiting // the cached event was newer than the leader's answer
 		}
 	case holdfast.SessionsFull, holdfast.QueuePaused:
-		status.RetryAfter = max(refused.RetryAfter, queue.PollMin)
+		status.RetryAfter = max(refused.RetryAfter, pollCalled)
 	case holdfast.QueueEntryUsed: // the visitor has bought or left
 		v, err := s.cfg.Client.Visitor(ctx, q.event.Ref, q.token.Key.Buyer())
 		if err == nil {
@@ -312,37 +309,21 @@ func (s *Server) findOffer(ctx context.Context, q *queueEntry, status queue.Stat
 }
 
 func (s *Server) queueEntryResponse(r *http.Request, q *queueEntry, status queue.Status) queueEntryResponse {
-	now := s.now()
-	v := q.event.Summary(now)
-	state := screen(status, &v)
-	out := queueEntryResponse{Number: uint32(q.token.Number), State: status.State.String(), Page: state.String(), Ahead: -1, Availability: string(queue.AvailabilityUnknown),
-		Leaderless: v.Leaderless, Sale: v.Sale.String(), Tiers: make([]tierStockResponse, len(v.Tiers))}
-	for i := range v.Tiers {
-		out.Tiers[i] = tierStockResponse{PriceMinor: v.Event.FullPrice(holdfast.TierIndex(i), 0).AmountMinor, Free: v.Tiers[i].Free}
+	v := q.event.Summary(s.now())
+	d, state := q.event.QueueDocument(&v, s.now(), s.cfg.Limits.PollsPerSecond), screen(status, &v)
+	if !status.Drawn {
+		d.Seed = "" // the draw came after the status was read
 	}
-	var ahead uint64
-	if summary := v.Queue; summary != nil {
-		// The cached event may not include this entry yet.
-		out.Joined, out.CalledUpTo, out.Paused, out.JoinLogHash = max(summary.Joined, out.Number+1), uint32(summary.CalledUpTo), summary.Paused, hexHash(summary.Chain)
-		if status.Drawn {
-			position := uint32(status.Position)
-			out.Position = &position
-			calls := uint64(0) // how many must be called until this visitor's turn, including this visitor
-			if status.Position >= summary.CalledUpTo {
-				ahead = uint64(status.Position - summary.CalledUpTo)
-				calls = ahead + 1
-			}
-			out.Ahead = int64(ahead)
-			low, high, reason := q.event.Wait.Estimate(now, calls)
-			out.WaitMinMs, out.WaitMaxMs, out.WaitReason = low.Milliseconds(), high.Milliseconds(), s.locale(r).Text(reason.Text())
-		}
-		if status.Drawn || summary.Joined > 0 {
-			expected := ahead
-			if !status.Drawn { // on average half of the entries are drawn before this one
-				expected = uint64(summary.Joined) / 2
-			}
-			out.Availability = string(queue.EstimateAvailability(v.Stock.Free, v.Stock.Held+v.Stock.Paying, expected))
-		}
+	o, number := d.Outlook(status.Position), uint32(q.token.Number)
+	out := queueEntryResponse{Number: number, State: status.State.String(), Page: state.String(), Ahead: o.Ahead, Availability: string(o.Availability),
+		WaitMinMs: o.WaitMin.Milliseconds(), WaitMaxMs: o.WaitMax.Milliseconds(), reason: d.WaitReason,
+		Joined:     max(d.Joined, number+1), // the cached event may not include this entry yet
+		CalledUpTo: d.CalledUpTo, Paused: d.Paused, Leaderless: d.Leaderless, Sale: d.Sale, JoinLogHash: d.JoinLogHash, Tiers: d.Tiers}
+	if status.Drawn {
+		out.Position = new(uint32(status.Position))
+	}
+	if d.WaitReason != queue.WaitNormal {
+		out.WaitReason = s.locale(r).Text(d.WaitReason.Text())
 	}
 	switch state {
 	case page.ScreenTurn:
@@ -353,7 +334,7 @@ func (s *Server) queueEntryResponse(r *http.Request, q *queueEntry, status queue
 	if !status.Hold.IsZero() {
 		out.Hold = holdName(q.event.Ref.ID, status.Hold)
 	}
-	out.NextPollMs = s.nextPoll(&v, q, status, state, ahead, time.Duration(out.WaitMinMs)*time.Millisecond).Milliseconds()
+	out.NextPollMs = nextPoll(&v, q, status, state, o.NextPoll).Milliseconds()
 	return out
 }
 
@@ -363,11 +344,9 @@ const (
 	pollAdmitted   = 5 * time.Second
 	pollWaitlisted = 10 * time.Second
 	pollOver       = 30 * time.Second
-	pollBeforeDraw = 10 * time.Second
-	drawIsNear     = time.Minute // this long before the draw, visitors begin to poll every pollBeforeDraw
 )
 
-func (s *Server) nextPoll(v *eventcache.View, q *queueEntry, status queue.Status, state page.Screen, ahead uint64, shortestWait time.Duration) time.Duration {
+func nextPoll(v *eventcache.View, q *queueEntry, status queue.Status, state page.Screen, planned time.Duration) time.Duration {
 	spread := binary.LittleEndian.Uint32(q.token.Key[len(q.token.Key)-4:]) ^ uint32(v.Revision)*2654435761
 	switch {
 	case status.RetryAfter > 0:
@@ -379,25 +358,43 @@ func (s *Server) nextPoll(v *eventcache.View, q *queueEntry, status queue.Status
 	case state == page.ScreenAdmitted:
 		return pollAdmitted
 	case state == page.ScreenSaleClosed, state == page.ScreenPurchased, state == page.ScreenLeft, state == page.ScreenSoldOut:
-		return pollOver
-	case state == page.ScreenBeforeDraw:
-		d := pollBeforeDraw
-		if at := v.Event.Spec.Queue.DrawMs; at > 0 {
-			if left := time.UnixMilli(at).Sub(s.now()); left > drawIsNear {
-				d = min(left/4, queue.PollMax)
-			}
-		}
-		return queue.Spread(d, spread)
+		return max(pollOver, planned)
 	}
-	return queue.NextPoll(ahead, shortestWait, s.gate.Load(), spread)
+	return queue.Spread(max(planned, pollCalled), spread)
 }
 
-// leave removes the visitor's entry from the queue.
-func (s *Server) leave(ctx context.Context, q *queueEntry) error {
-	if err := s.verifyToken(ctx, q); err != nil {
-		return err
+// getQueue serves the document that all waiting visitors poll.
+func (s *Server) getQueue(w http.ResponseWriter, r *http.Request) {
+	event, err := s.events.Get(r.Context(), r.PathValue("event"))
+	var doc shared.Response
+	if err == nil {
+		doc, err = event.Documents.Get("queue", func() (doc shared.Response, err error) {
+			v := event.Summary(s.now())
+			doc.Body, err = json.Marshal(event.QueueDocument(&v, s.now(), s.cfg.Limits.PollsPerSecond))
+			return doc, err
+		})
 	}
-	err := s.cfg.Client.LeaveQueue(ctx, q.ref())
+	if err != nil {
+		s.fail(w, r, err)
+		return
+	}
+	w.Header().Set("Cache-Control", shared.ForOneSecond)
+	s.bytes(w, http.StatusOK, "application/json", doc.Body)
+}
+
+// onlyWaits reports whether the entry has not been called and is not on the waitlist. The shard then has no record of it.
+func (q *queueEntry) onlyWaits() bool {
+	return q.token.State == queue.TokenWaiting && q.token.Status(q.event.Queue()).State == holdfast.EntryWaiting
+}
+
+// leave gives up the visitor's entry. For one that only waits, the shard is not told: its position is called anyway,
+// and admission allows for visitors who do not come.
+func (s *Server) leave(ctx context.Context, q *queueEntry) error {
+	recorded := !q.onlyWaits() // before verifyToken, which may reset the token's state
+	err := s.verifyToken(ctx, q)
+	if err == nil && recorded {
+		err = s.cfg.Client.LeaveQueue(ctx, q.ref())
+	}
 	if errors.Is(err, holdfast.QueueEntryUsed) {
 		err = nil
 	}

@@ -1,6 +1,8 @@
 package frontend
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"encoding/hex"
 	"io"
@@ -10,9 +12,11 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/frontend/apierror"
+	"github.com/holdfast-db/holdfast/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/frontend/locale"
 	"github.com/holdfast-db/holdfast/frontend/page"
 	"github.com/holdfast-db/holdfast/frontend/queue"
+	"github.com/holdfast-db/holdfast/frontend/shared"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -79,10 +83,7 @@ func (s *Server) queuePage(w http.ResponseWriter, r *http.Request) {
 		p.recoverEntry(token, false)
 		return
 	}
-	v := page.WaitingRoomView{Frame: p.frame, Event: p.head(), Screen: page.ScreenJoin, Sale: p.sale(), Tiers: p.tiers(), Draw: p.draw(), Live: true}
-	if p.view.Queue != nil {
-		v.Paused = p.view.Queue.Paused
-	}
+	v := p.waitingRoom()
 	if q, ok := p.currentEntry(); ok {
 		status, err := p.status(r.Context(), &q)
 		if err != nil {
@@ -95,12 +96,59 @@ func (s *Server) queuePage(w http.ResponseWriter, r *http.Request) {
 		if _, err := s.queueKey(&p.visitor, p.event); err != nil {
 			v.Join, v.SignIn = p.join(), true
 			v.Join.Open, v.Join.Challenge = true, page.Challenge{}
+		} else if q.onlyWaits() {
+			v.Entry.Key = hex.EncodeToString(q.token.Key[:])
 		}
 	}
 	if v.Screen == page.ScreenJoin || v.Screen == page.ScreenLeft {
 		v.Join = p.join()
 	}
 	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.WaitingRoom(w, v) })
+}
+
+// waitingRoom returns the part of the page that is the same for all visitors.
+func (p *pageRequest) waitingRoom() page.WaitingRoomView {
+	v := page.WaitingRoomView{Frame: p.frame, Event: p.head(), Screen: page.ScreenJoin, Sale: p.sale(), Tiers: p.tiers(), Draw: p.draw()}
+	if p.view.Queue != nil {
+		v.Paused = p.view.Queue.Paused
+	}
+	return v
+}
+
+// sharedQueuePage is the waiting room of all visitors who only wait. The script adds their numbers. With it, the draw,
+// a pause or the last sale do not make a frontend render a page for each of them.
+func (s *Server) sharedQueuePage(w http.ResponseWriter, r *http.Request) {
+	event, err := s.events.Get(r.Context(), r.PathValue("event"))
+	if err != nil {
+		s.fail(w, r, err)
+		return
+	}
+	s.sharedPage(w, r, event, "/queue", cmp.Or(locale.Find(r.FormValue(languageField)), s.cfg.Locale), func(p *pageRequest, w io.Writer) error {
+		v, d := p.waitingRoom(), event.QueueDocument(&p.view, s.now(), s.cfg.Limits.PollsPerSecond)
+		v.Entry = page.QueueEntry{Drawn: d.Seed != "", Ahead: -1, DelayReason: p.locale.Text(d.WaitReason.Text()), DelayCode: string(d.WaitReason)}
+		v.Screen = screen(queue.Status{State: holdfast.EntryWaiting, Drawn: v.Entry.Drawn}, &p.view)
+		return s.pages.WaitingRoom(w, v)
+	})
+}
+
+// sharedPage serves a page of an event that a CDN may store. render sees a request without headers and without a
+// visitor, so nothing of one visitor can reach the others.
+func (s *Server) sharedPage(w http.ResponseWriter, r *http.Request, event *eventcache.Event, below string, l *locale.Locale, render func(*pageRequest, io.Writer) error) {
+	out, err := event.Pages.Get(l.Tag+below, func() (shared.Response, error) {
+		blank := (&http.Request{Method: http.MethodGet, URL: &url.URL{Path: "/e/" + event.Ref.Name + below}}).WithContext(r.Context())
+		p := &pageRequest{s: s, r: blank, locale: l, event: event, view: event.View(s.now()), isNew: true,
+			frame: page.Frame{Locale: l, Languages: s.languages(blank), CSRF: page.SharedCSRF}, needs: page.PolicyOptions{Ancestors: s.cfg.Origins}}
+		var b bytes.Buffer
+		err := render(p, &b)
+		return shared.Response{Body: b.Bytes(), Policy: s.pages.Policy(p.needs)}, err
+	})
+	if err != nil {
+		s.fail(w, r, err)
+		return
+	}
+	w.Header().Set("Cache-Control", shared.ForOneSecond)
+	w.Header().Set("Content-Security-Policy", out.Policy)
+	s.bytes(w, http.StatusOK, "text/html; charset=utf-8", out.Body)
 }
 
 // earlierQueuePage serves the old address of the queue page. Mails of earlier versions contain it, in links to a queue
@@ -151,7 +199,7 @@ var pageAvailability = map[queue.Availability]page.Availability{queue.Availabili
 
 func pageEntry(out *queueEntryResponse) page.QueueEntry {
 	p := page.QueueEntry{Number: out.Number, Ahead: out.Ahead, CalledUpTo: out.CalledUpTo, Joined: out.Joined, WaitMinMs: out.WaitMinMs, WaitMaxMs: out.WaitMaxMs,
-		Availability: pageAvailability[queue.Availability(out.Availability)], DelayReason: out.WaitReason, CallRemainingMs: out.CallRemainingMs, SessionRemainingMs: out.SessionRemainingMs, NextPollMs: out.NextPollMs}
+		Availability: pageAvailability[queue.Availability(out.Availability)], DelayReason: out.WaitReason, DelayCode: string(out.reason), CallRemainingMs: out.CallRemainingMs, SessionRemainingMs: out.SessionRemainingMs, NextPollMs: out.NextPollMs}
 	if out.Position != nil {
 		p.Drawn, p.Position = true, *out.Position
 	}
@@ -185,6 +233,10 @@ func (p *pageRequest) draw() *page.Draw {
 
 // joinForm joins the queue, or admits a called visitor.
 func (s *Server) joinForm(w http.ResponseWriter, r *http.Request) {
+	if r.PostFormValue("csrf") == page.SharedCSRF { // without JavaScript: the visitor needs a form of their own
+		http.Redirect(w, r, r.URL.EscapedPath(), http.StatusSeeOther)
+		return
+	}
 	p, ok := s.beginEventForm(w, r)
 	if !ok {
 		return

@@ -21,8 +21,8 @@ func TestWrongMethodIsAnsweredWithAllow(t *testing.T) {
 	s := g.serve()
 	b := newBrowser(t)
 	for _, c := range []struct{ method, path, allow string }{
-		{"PUT", "/api/v1/events/evening/queue", "POST"},
-		{"GET", "/api/v1/events/evening/queue", "POST"},
+		{"PUT", "/api/v1/events/evening/queue", "GET, HEAD, POST"},
+		{"GET", "/api/v1/events/evening/holds", "POST"},
 		{"POST", "/api/v1/events/evening/queue/entry", "GET, HEAD, DELETE"},
 		{"PUT", "/api/v1/holds/hold_00.1", "GET, HEAD, PATCH, DELETE"},
 		{"GET", "/webhooks/stripe", "POST"},

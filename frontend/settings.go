@@ -52,6 +52,7 @@ type settings struct {
 		InFlight              int     `yaml:"in_flight"`
 		Streams               int     `yaml:"streams"`
 		JoinsPerSecond        int     `yaml:"joins_per_second"`
+		PollsPerSecond        int     `yaml:"polls_per_second"`
 		AddressPerSecond      float64 `yaml:"address_per_second"`
 		AddressBurst          int     `yaml:"address_burst"`
 		AddressJoinsPerMinute float64 `yaml:"address_joins_per_minute"`
@@ -94,7 +95,7 @@ func (c *Config) ReadSettings(path string) error {
 	l := s.Limits
 	c.Limits = Limits{ConnsMax: l.Conns, InFlightMax: l.InFlight, StreamsMax: l.Streams, JoinsPerSecond: l.JoinsPerSecond, AddressPerSecond: l.AddressPerSecond,
 		AddressBurst: l.AddressBurst, AddressJoinsPerMinute: l.AddressJoinsPerMinute, AddressFailedPaymentsPerHour: cmp.Or(l.AddressFailedPayments, l.AddressPays),
-		SessionPerSecond: l.SessionPerSecond, SessionBurst: l.SessionBurst, Frontends: l.Frontends}
+		SessionPerSecond: l.SessionPerSecond, SessionBurst: l.SessionBurst, Frontends: l.Frontends, PollsPerSecond: l.PollsPerSecond}
 	return nil
 }
 

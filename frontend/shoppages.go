@@ -88,10 +88,27 @@ func (p *pageRequest) otherDates() (dates []page.ListedEvent) {
 }
 
 func (s *Server) eventPage(w http.ResponseWriter, r *http.Request) {
-	p, ok := s.beginEventPage(w, r)
-	if !ok {
-		return
+	event, err := s.events.Get(r.Context(), r.PathValue("event"))
+	switch {
+	case err != nil:
+		s.fail(w, r, err)
+	case isNewcomer(r, event) && event.Arrivals.Count(s.now()):
+		w.Header().Set("Vary", "Cookie, Accept-Language")
+		s.sharedPage(w, r, event, "", s.locale(r), (*pageRequest).writeEvent)
+	default:
+		p := s.pageRequest(w, r, event)
+		p.write(http.StatusOK, p.writeEvent)
 	}
+}
+
+// isNewcomer reports whether the event's page has nothing personal for this visitor, and no field to fill in.
+func isNewcomer(r *http.Request, event *eventcache.Event) bool {
+	rules, query := &event.Spec().Queue, r.URL.Query()
+	return rules.Enabled && rules.Who != command.ByLink && audience(event) != command.ForCodes &&
+		!strings.Contains(r.Header.Get("Cookie"), "hf_") && !query.Has(languageField) && !query.Has("back")
+}
+
+func (p *pageRequest) writeEvent(w io.Writer) error {
 	spec := &p.view.Event.Spec
 	d := &spec.Details
 	v := page.EventView{About: show.HTML(d.Description), Ends: show.Clock(d.Ends, spec), Performers: d.Performers, ContactName: d.Contact.Name, ContactMail: d.Contact.Mail,
@@ -108,11 +125,11 @@ func (s *Server) eventPage(w http.ResponseWriter, r *http.Request) {
 		v.Join = p.join()
 	}
 	v.Phases, v.NeedsCode, v.Extras = p.phases(), p.needsCode(), p.extras(nil)
-	if h, ok := p.openHold(r.Context()); ok {
+	if h, ok := p.openHold(p.r.Context()); ok {
 		v.Hold = p.hold(h)
 	}
 	v.Frame = p.frame
-	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Event(w, v) })
+	return p.s.pages.Event(w, v)
 }
 
 // structured is the event for search engines.

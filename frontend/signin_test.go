@@ -229,6 +229,13 @@ func TestJoiningAfterLeaving(t *testing.T) {
 	b.signInByMail(s, "ann@example.org")
 	b.join(s)
 	b.api(s, "DELETE", "/api/v1/events/evening/queue/entry", nil).want(204)
+	g.draw()
+	if p := b.join(s); p.Number != 1 { // an account that only waited starts again at the end
+		t.Errorf("%+v", p)
+	}
+	g.cluster.AdvanceQueue(g.event, 2)
+	until(t, "the account is admitted", func() bool { return b.poll(s).State == "admitted" })
+	b.api(s, "DELETE", "/api/v1/events/evening/queue/entry", nil).want(204)
 	if a := b.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).want(409); a.code() != "queue_entry_left" {
 		t.Errorf("%s", a.body)
 	}

@@ -19,7 +19,7 @@ import (
 
 const (
 	// streamPause is the minimum time between two writes to one stream; changes in between are combined.
-	streamPause = 100 * time.Millisecond
+	streamPause = 250 * time.Millisecond
 	// streamCheck is how often an idle stream checks whether the states of the sale and the queue have changed.
 	streamCheck = time.Second
 	// streamKeepAlive is how often an idle stream writes something, so that proxies keep it open.
@@ -118,9 +118,7 @@ func (st *stream) run(r *http.Request) {
 			st.add("reset", current, resetEvent{current})
 			st.at = current
 		}
-		for _, c := range changes {
-			st.addSeats(c)
-		}
+		st.addSeats(changes)
 		if len(st.buf) == 0 && st.s.now().Sub(wrote) >= streamKeepAlive {
 			st.buf = append(st.buf, ": alive\n\n"...)
 		}
@@ -171,16 +169,18 @@ func (st *stream) addState(both bool) {
 	}
 }
 
-func (st *stream) addSeats(c eventcache.Changes) {
-	st.at = max(st.at, c.Revision)
-	if len(c.Seats) == 0 || !st.seats {
-		return
+// addSeats adds all changes as one event.
+func (st *stream) addSeats(changes []eventcache.Changes) {
+	var e seatsEvent
+	for _, c := range changes {
+		st.at = max(st.at, c.Revision)
+		for i, seat := range c.Seats {
+			e.Revision, e.Seats = c.Revision, append(e.Seats, [2]uint32{uint32(seat), uint32(c.States[i])})
+		}
 	}
-	e := seatsEvent{Revision: c.Revision, Seats: make([][2]uint32, len(c.Seats))}
-	for i, seat := range c.Seats {
-		e.Seats[i] = [2]uint32{uint32(seat), uint32(c.States[i])}
+	if len(e.Seats) > 0 && st.seats {
+		st.add("seats", e.Revision, e)
 	}
-	st.add("seats", c.Revision, e)
 }
 
 func (st *stream) add(name string, revision holdfast.Revision, v any) {

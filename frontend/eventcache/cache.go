@@ -33,9 +33,7 @@ type Config struct {
 
 const (
 	eventsMax = 512
-	// leaderTimeout is the default of Config.LeaderTimeout. Members report every half second. When a leader fails, pages
-	// show it within two seconds: leaderTimeout, plus leaderCheckInterval, plus half a second until the browser's next
-	// poll.
+	// leaderTimeout is the default of Config.LeaderTimeout. Members report every half second.
 	leaderTimeout = 1200 * time.Millisecond
 	// idleTimeout is how long an event is watched after its last request.
 	idleTimeout = 10 * time.Minute

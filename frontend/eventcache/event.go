@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/queue"
+	"github.com/holdfast-db/holdfast/frontend/shared"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -23,6 +24,10 @@ type Event struct {
 
 	Wait    queue.WaitEstimator
 	picture pictureCache
+
+	// Pages and Documents are those that visitors share. Arrivals counts the new visitors of the event's page.
+	Pages, Documents shared.Cache
+	Arrivals         shared.Rush
 
 	description atomic.Pointer[description]
 	summary     atomic.Pointer[client.QueueSummary] // nil: not known yet

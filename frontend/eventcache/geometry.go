@@ -10,13 +10,14 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/frontend/shared"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
 // Geometry is computed once for each version of an event's description: the section and the tier of each seat, and the
 // JSON document with which browsers show the seat map.
 type Geometry struct {
-	Document []byte
+	Document *shared.Body
 	ETag     string
 	// Outlines has the outline of each section in the drawing of the hall; nil for a section without positions.
 	Outlines [][]command.Point
@@ -190,7 +191,8 @@ func newGeometry(event client.Event, ms int64) *Geometry {
 		}
 	}
 	g.setRestricted(event, ms)
-	g.Document, _ = json.Marshal(out) // cannot fail: plain structs of text and numbers
+	document, _ := json.Marshal(out) // cannot fail: plain structs of text and numbers
+	g.Document = shared.NewBody(document)
 	return g
 }
 

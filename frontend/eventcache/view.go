@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/frontend/shared"
 )
 
 // View is an event at one moment, for a page or a document.
@@ -168,7 +169,7 @@ func (e *Event) ChangesSince(revision holdfast.Revision) (changes []Changes, cur
 type seatsDocument struct {
 	revision holdfast.Revision
 	at       time.Time
-	body     []byte
+	body     *shared.Body
 }
 
 // documentInterval is the minimum time between two documents, since it takes some milliseconds to write a million seats.
@@ -176,7 +177,7 @@ type seatsDocument struct {
 const documentInterval = 200 * time.Millisecond
 
 // SeatsDocument returns the document with the public states of all seats, and its revision; nil while they are not known.
-func (e *Event) SeatsDocument(now time.Time) ([]byte, holdfast.Revision) {
+func (e *Event) SeatsDocument(now time.Time) (*shared.Body, holdfast.Revision) {
 	current := func() bool {
 		return e.document.body != nil && (e.document.revision == e.revision || now.Sub(e.document.at) < documentInterval)
 	}
@@ -193,7 +194,7 @@ func (e *Event) SeatsDocument(now time.Time) ([]byte, holdfast.Revision) {
 	}
 	if !current() {
 		body := e.description.Load().geometry.appendSeats(nil, e.revision, e.sale, e.states)
-		e.document = seatsDocument{revision: e.revision, at: now, body: body}
+		e.document = seatsDocument{revision: e.revision, at: now, body: shared.NewBody(body)}
 	}
 	return e.document.body, e.document.revision
 }

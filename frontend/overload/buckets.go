@@ -1,89 +1,81 @@
 package overload
 
 import (
+	"maps"
 	"sync"
 	"time"
-
-	"golang.org/x/time/rate"
 )
 
-// Buckets has a token bucket for each key. The number of buckets is bounded: when the limit is reached, the less recently
-// used half is dropped. A dropped bucket starts full again. If it had no time to fill, its owner gets one additional
-// burst.
+// Buckets has a token bucket for each key. A bucket is stored as the time at which it is full again (the generic cell
+// rate algorithm), and full buckets are dropped. So a visitor who sends a few requests needs memory only for moments.
+// The number of buckets is bounded: at the limit, the less recently used half is dropped, and their owners get one
+// additional burst.
 type Buckets[K comparable] struct {
-	perSecond rate.Limit
-	burst     int
-	max       int
+	token time.Duration // time in which one token is added
+	fill  time.Duration // time in which an empty bucket fills
+	max   int
+	now   func() time.Time
 
-	mu      sync.Mutex // guards what follows
-	current map[K]*rate.Limiter
-	old     map[K]*rate.Limiter
-	since   time.Time // when current was created
-	now     func() time.Time
+	mu           sync.Mutex          // guards what follows
+	current, old map[K]time.Duration // when each bucket is full, counted from origin
+	origin       time.Time
+	swept        time.Duration
 }
 
-// bucketsMax bounds the buckets of one kind: about 100 bytes each.
-const bucketsMax = 1 << 18
+const (
+	bucketsMax   = 1 << 18 // of one kind: about 60 bytes each
+	dropInterval = time.Second
+)
 
 // NewBuckets makes buckets that fill by perSecond tokens a second up to burst.
 func NewBuckets[K comparable](perSecond float64, burst int) *Buckets[K] {
-	return &Buckets[K]{perSecond: rate.Limit(perSecond), burst: max(burst, 1), max: bucketsMax / 2, current: map[K]*rate.Limiter{}, now: time.Now, since: time.Now()}
+	token := max(time.Duration(float64(time.Second)/perSecond), 1)
+	return &Buckets[K]{token: token, fill: token * time.Duration(max(burst, 1)), max: bucketsMax / 2, now: time.Now,
+		current: map[K]time.Duration{}, origin: time.Now()}
 }
 
 // Take takes one token of the key's bucket. If there is none, it returns how long until there is one.
-func (b *Buckets[K]) Take(key K) (wait time.Duration, ok bool) {
-	l, now := b.bucket(key)
-	if l.AllowN(now, 1) {
-		return 0, true
-	}
-	return b.wait(l, now), false
-}
+func (b *Buckets[K]) Take(key K) (wait time.Duration, ok bool) { return b.wait(b.take(key, 1)) }
 
 // Check reports whether Take would succeed now, and takes nothing.
-func (b *Buckets[K]) Check(key K) (wait time.Duration, ok bool) {
-	l, now := b.bucket(key)
-	if l.TokensAt(now) >= 1 {
-		return 0, true
-	}
-	return b.wait(l, now), false
-}
+func (b *Buckets[K]) Check(key K) (wait time.Duration, ok bool) { return b.wait(b.take(key, 0)) }
 
 // Used is the part of the burst that is used up: 0 to 1.
-func (b *Buckets[K]) Used(key K) float64 {
-	l, now := b.bucket(key)
-	return 1 - max(l.TokensAt(now), 0)/float64(b.burst)
-}
+func (b *Buckets[K]) Used(key K) float64 { return float64(b.take(key, 0)) / float64(b.fill) }
 
 // Give puts tokens into the key's bucket, up to its burst.
-func (b *Buckets[K]) Give(key K, tokens int) {
-	l, now := b.bucket(key)
-	l.AllowN(now, -tokens) // rate.Limiter has no method to add tokens; on its next use, it limits the sum to the burst
+func (b *Buckets[K]) Give(key K, tokens int) { b.take(key, -tokens) }
+
+func (b *Buckets[K]) wait(missing time.Duration) (time.Duration, bool) {
+	if wait := missing + b.token - b.fill; wait > 0 {
+		return max(wait, time.Millisecond), false
+	}
+	return 0, true
 }
 
-func (b *Buckets[K]) wait(l *rate.Limiter, now time.Time) time.Duration {
-	reservation := l.ReserveN(now, 1)
-	defer reservation.CancelAt(now)
-	return max(reservation.DelayFrom(now), time.Millisecond)
-}
-
-func (b *Buckets[K]) bucket(key K) (*rate.Limiter, time.Time) {
-	now := b.now()
+// take takes tokens if the bucket has them. It returns how long the bucket needed to fill before that.
+func (b *Buckets[K]) take(key K, tokens int) (missing time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	l := b.current[key]
-	if l == nil {
-		if l = b.old[key]; l == nil {
-			l = rate.NewLimiter(b.perSecond, b.burst)
-		}
-		if len(b.current) >= b.max || now.Sub(b.since) > b.fillTime() {
-			b.old, b.current, b.since = b.current, make(map[K]*rate.Limiter), now
-		}
-		b.current[key] = l
+	now := b.now().Sub(b.origin)
+	if now-b.swept > dropInterval {
+		b.swept = now
+		full := func(_ K, at time.Duration) bool { return at <= now }
+		maps.DeleteFunc(b.current, full)
+		maps.DeleteFunc(b.old, full)
 	}
-	return l, now
-}
-
-// fillTime is how long an empty bucket takes to fill.
-func (b *Buckets[K]) fillTime() time.Duration {
-	return time.Duration(float64(b.burst)/float64(b.perSecond)*float64(time.Second)) + time.Second
+	missing = max(b.current[key], b.old[key], now) - now
+	next := missing + time.Duration(tokens)*b.token
+	if next > b.fill {
+		next = missing
+	}
+	delete(b.old, key)
+	delete(b.current, key)
+	if next > 0 {
+		if len(b.current) >= b.max {
+			b.old, b.current = b.current, map[K]time.Duration{}
+		}
+		b.current[key] = now + next
+	}
+	return missing
 }

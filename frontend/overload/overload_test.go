@@ -12,7 +12,7 @@ import (
 func TestBucketsRefillAndAreBounded(t *testing.T) {
 	now := time.Now()
 	b := NewBuckets[int](2, 4)
-	b.now, b.since, b.max = func() time.Time { return now }, now, 8
+	b.now, b.origin, b.max = func() time.Time { return now }, now, 8
 	for i := range 4 {
 		if _, ok := b.Take(1); !ok {
 			t.Fatalf("token %d is missing", i)
@@ -31,6 +31,10 @@ func TestBucketsRefillAndAreBounded(t *testing.T) {
 	}
 	if len(b.current) > b.max || len(b.old) > b.max {
 		t.Errorf("%d and %d buckets", len(b.current), len(b.old))
+	}
+	now = now.Add(3 * time.Second)
+	if b.Check(1); len(b.current)+len(b.old) != 0 {
+		t.Errorf("%d and %d full buckets are kept", len(b.current), len(b.old))
 	}
 }
 

@@ -1,8 +1,6 @@
 package page
 
 import (
-	"bytes"
-	"compress/gzip"
 	"crypto/sha256"
 	"embed"
 	"encoding/hex"
@@ -15,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast/frontend/locale"
+	"github.com/holdfast-db/holdfast/frontend/shared"
 )
 
 //go:embed static
@@ -30,12 +29,17 @@ type assets struct {
 }
 
 type asset struct {
-	kind           string // media type
-	plain, gzipped []byte
+	kind string // media type
+	*shared.Body
 }
 
 // imports matches the import statements of our scripts, in the two forms that they use.
 var imports = regexp.MustCompile(`(from|import) '\./([a-z]+\.js)'`)
+
+var commentsAndIndents = regexp.MustCompile(`(?m)^ *(//.*\n)?`)
+
+// shrink removes indents and lines of comment from a script. Our scripts have no strings of several lines.
+func shrink(script []byte) []byte { return commentsAndIndents.ReplaceAll(script, nil) }
 
 func newAssets(prefix, themeCSS string, l *locale.Locale, served map[string]asset) (*assets, error) {
 	a := &assets{prefix: prefix, locale: l, urls: map[string]string{}, served: served}
@@ -68,7 +72,7 @@ func (a *assets) add(name, themeCSS string, depth int) error {
 	case ".css":
 		raw = append([]byte(themeCSS), raw...)
 	case ".js":
-		raw = []byte(a.locale.Script(string(raw)))
+		raw = shrink([]byte(a.locale.Script(string(raw))))
 		for _, m := range imports.FindAllSubmatch(raw, -1) {
 			if err := a.add(string(m[2]), themeCSS, depth+1); err != nil {
 				return err
@@ -81,27 +85,8 @@ func (a *assets) add(name, themeCSS string, depth int) error {
 	}
 	sum := sha256.Sum256(raw)
 	hashed := strings.TrimSuffix(name, path.Ext(name)) + "-" + hex.EncodeToString(sum[:8]) + path.Ext(name)
-	packed, err := compress(raw)
-	if err != nil {
-		return err
-	}
-	a.urls[name], a.served[hashed] = a.prefix+hashed, asset{kind: kind, plain: raw, gzipped: packed}
+	a.urls[name], a.served[hashed] = a.prefix+hashed, asset{kind: kind, Body: shared.NewBody(raw)}
 	return nil
-}
-
-func compress(raw []byte) ([]byte, error) {
-	var b bytes.Buffer
-	w, err := gzip.NewWriterLevel(&b, gzip.BestCompression)
-	if err != nil {
-		return nil, err
-	}
-	if _, err := w.Write(raw); err != nil {
-		return nil, err
-	}
-	if err := w.Close(); err != nil {
-		return nil, err
-	}
-	return b.Bytes(), nil
 }
 
 // Static serves the scripts and the style sheet below Config.Prefix.
@@ -123,26 +108,9 @@ func (a *assets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.Set("Content-Type", file.kind)
 	h.Set("Cache-Control", "public, max-age=31536000, immutable")
 	h.Set("X-Content-Type-Options", "nosniff")
-	h.Set("Vary", "Accept-Encoding")
-	body := file.plain
-	if acceptsGzip(r.Header.Get("Accept-Encoding")) {
-		h.Set("Content-Encoding", "gzip")
-		body = file.gzipped
-	}
+	body := file.Encode(h, r)
 	h.Set("Content-Length", strconv.Itoa(len(body)))
 	if r.Method == http.MethodGet {
 		w.Write(body) // a failed write means that the visitor has disconnected
 	}
-}
-
-// acceptsGzip reports whether an Accept-Encoding header names gzip and does not refuse it with q=0.
-func acceptsGzip(header string) bool {
-	for part := range strings.SplitSeq(header, ",") {
-		coding, q, _ := strings.Cut(strings.TrimSpace(part), ";")
-		if strings.EqualFold(strings.TrimSpace(coding), "gzip") {
-			weight, err := strconv.ParseFloat(strings.TrimPrefix(strings.ReplaceAll(q, " ", ""), "q="), 64)
-			return q == "" || err == nil && weight > 0
-		}
-	}
-	return false
 }

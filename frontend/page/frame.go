@@ -172,3 +172,9 @@ type Question struct {
 	Consent, Required bool
 	Value, Error      string
 }
+
+// SharedCSRF takes the place of the CSRF token in pages that many visitors share. No form accepts it.
+const SharedCSRF = "shared"
+
+// IsShared reports whether many visitors get this page.
+func (f *Frame) IsShared() bool { return f.CSRF == SharedCSRF }

@@ -181,7 +181,7 @@ func TestDefaultContrast(t *testing.T) {
 	}
 }
 
-// scriptBytesMax limits the size of all scripts together, uncompressed.
+// scriptBytesMax limits the size of all scripts together as they are served, uncompressed.
 const scriptBytesMax = 44_000
 
 func TestScriptSize(t *testing.T) {
@@ -195,7 +195,7 @@ func TestScriptSize(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		total += len(raw)
+		total += len(shrink(raw))
 	}
 	if total >= scriptBytesMax {
 		t.Errorf("the scripts have %d bytes, the budget is %d", total, scriptBytesMax)

@@ -7,7 +7,7 @@ import (
 
 // PolicyOptions lists what a page's Content-Security-Policy must allow.
 type PolicyOptions struct {
-	Nonce   string   // the same as Frame.Nonce
+	Nonce   string   // the same as Frame.Nonce; empty for shared pages, whose nonce would be no secret
 	Pay     Pay      // for a checkout; zero elsewhere
 	Captcha []string // origins of the captcha provider, for scripts, frames and requests
 	// Ancestors are the origins that may embed the page in a frame; empty: none.
@@ -18,7 +18,10 @@ type PolicyOptions struct {
 // server, the payment provider, the captcha provider and the host of the organizer's logo. Forms may be sent only to
 // this server and the payment sandbox.
 func (p *Pages) Policy(n PolicyOptions) string {
-	script, frame := []string{"'self'", "'nonce-" + n.Nonce + "'"}, n.Captcha
+	script, frame := []string{"'self'"}, n.Captcha
+	if n.Nonce != "" {
+		script = append(script, "'nonce-"+n.Nonce+"'")
+	}
 	connect, image, form := []string{"'self'"}, []string{"'self'", "data:"}, []string{"'self'"}
 	script, connect = append(script, n.Captcha...), append(connect, n.Captcha...)
 	if u, err := url.Parse(p.theme.LogoURL); err == nil && u.Host != "" {

@@ -146,8 +146,6 @@ type WaitingRoomView struct {
 	Draw   *Draw
 	// Message is a text of the organizer for waiting visitors; may be empty.
 	Message string
-	// Live: the page also opens the event stream, to show a pause before the next poll.
-	Live bool
 }
 
 // Key identifies what the page shows. The response to a poll contains the same four values (page, paused, leaderless,
@@ -189,6 +187,9 @@ type QueueEntry struct {
 	Availability         Availability
 	// DelayReason says why the waiting time has grown; may be empty.
 	DelayReason string
+	DelayCode   string // the same as wait_reason in the queue's document
+	// Key is the key in the draw, in hex. It is set if the script can compute the entry from the queue's document.
+	Key string
 	// CallRemainingMs is the time left to start for ScreenTurn, SessionRemainingMs the time left to choose seats and
 	// pay.
 	CallRemainingMs, SessionRemainingMs int64

@@ -4,6 +4,7 @@
 //	token.go        the token that a visitor carries: a queue entry with its proof, a MAC and a signature
 //	signingkeys.go  the keys that sign tokens, shared through the cluster's directory
 //	position.go     where an entry stands, computed from its token and the queue's summary
+//	document.go     the public state of the queue, from which browsers compute their position and next poll
 //	wait.go         the expected wait, measured from how fast visitors are called
 //	challenge.go    proofs of work, delays and captchas before joining
 //	beacon.go       public randomness for the draw

@@ -52,6 +52,8 @@ const (
 	// PollLongest is the longest interval, whatever the budget. Visitors learn of the end of a sale within it.
 	PollLongest  = 5 * time.Minute
 	pollShortest = time.Second
+	// pollStepMin protects the front of a queue whose speed is not known yet.
+	pollStepMin = 200
 )
 
 // PlanPolls sets the poll intervals so that all waiting visitors together send at most budget polls per second. It
@@ -67,7 +69,7 @@ func (d *Document) PlanPolls(budget int, turn, untilDraw time.Duration) {
 	longest = max(longest, pollShortest.Seconds())
 	// The front gets the other half: the sum of min(1, step/ahead) up to ahead = step·longest is step·(1 + ln longest).
 	// But each visitor polls again before half of the people ahead are called.
-	step := max(half/(1+math.Log(longest)), 2*d.CallsMaxPerS, 1)
+	step := max(half/(1+math.Log(longest)), 2*d.CallsMaxPerS, pollStepMin)
 	d.PollMinMs, d.PollMaxMs, d.PollStep = pollShortest.Milliseconds(), int64(longest*1000), int64(step)
 }
 

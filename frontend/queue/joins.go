@@ -13,8 +13,8 @@ import (
 )
 
 // Joins adds visitors to the queue of one event, in batches. Visitors who arrive while a command is in progress go into
-// the next one together. A thousand visitors therefore cost the shard one command. Batches are delayed only if the
-// queue already has many: see batchIntervals. Each visitor gets the answer after the commit, with a number and the
+// the next one together. A thousand visitors therefore cost the shard one command. Batches are delayed in a rush, and
+// if the queue already has many: see batchIntervals. Each visitor gets the answer after the commit, with a number and the
 // Merkle path that proves it, or with an error that says when to retry.
 type Joins struct {
 	event holdfast.EventID
@@ -69,7 +69,10 @@ const (
 	// joinTimeout is how long a command with an unknown outcome is repeated; the shard remembers its id a little longer.
 	joinTimeout        = 25 * time.Second
 	joinAttemptTimeout = 5 * time.Second
-	joinRetryPause     = 100 * time.Millisecond
+	// rushInterval is the time between two batches while visitors arrive together. A log entry costs the cluster as much
+	// CPU time as ten joins cost a frontend.
+	rushInterval   = 100 * time.Millisecond
+	joinRetryPause = 100 * time.Millisecond
 )
 
 // NewJoins makes the joins of an event. They run in goroutines of wg until ctx ends.
@@ -147,8 +150,8 @@ func batchInterval(batches uint32) time.Duration {
 
 // run commits batches until no join waits.
 func (j *Joins) run() {
-	for {
-		if wait := batchInterval(j.batches.Load()) - time.Since(j.lastBatch); wait > 0 {
+	for pause := time.Duration(0); ; {
+		if wait := max(batchInterval(j.batches.Load()), pause) - time.Since(j.lastBatch); wait > 0 {
 			select {
 			case <-time.After(wait):
 			case <-j.ctx.Done(): // the commit fails, and the visitors get its error
@@ -170,6 +173,9 @@ func (j *Joins) run() {
 		batch := append([]*joiner(nil), j.waiting[:n]...)
 		j.waiting = append(j.waiting[:0], j.waiting[n:]...)
 		j.mu.Unlock()
+		if pause = 0; n > 1 && n < limit {
+			pause = rushInterval
+		}
 		j.commit(batch)
 	}
 }
@@ -253,8 +259,9 @@ type recentEntry struct {
 	tree  *merkleTree
 }
 
-// recentMax bounds the remembered entries of one event: about 150 bytes each.
-const recentMax = 1 << 17
+// recentMax bounds the remembered entries of one event: about 200 bytes each. They are needed only until a visitor
+// has received the token, which proves the entry from then on.
+const recentMax = 1 << 12
 
 func (r *recentEntries) find(key holdfast.QueueKey) (Entry, bool) {
 	e, ok := r.byKey[key]

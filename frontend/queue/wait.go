@@ -126,8 +126,8 @@ func (e *WaitEstimator) rates(now time.Time) (slow, fast float64, ok bool) {
 	return slow, fast, ok
 }
 
-// Estimate returns a range for the time until this many more entries are called. Both ends are 0 if it is unknown.
-func (e *WaitEstimator) Estimate(now time.Time, entries uint64) (low, high time.Duration, reason WaitReason) {
+// Rates returns a range for the number of entries that are called per second. Both ends are 0 if it is unknown.
+func (e *WaitEstimator) Rates(now time.Time) (slow, fast float64, reason WaitReason) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.reason != WaitNormal && now.Sub(e.since) < reasonLife {
@@ -137,44 +137,9 @@ func (e *WaitEstimator) Estimate(now time.Time, entries uint64) (low, high time.
 	if !ok || fast <= 0 {
 		return 0, 0, reason
 	}
-	// The upper end of the range uses the slower of this rate and lastRate, but at least a twentieth of the fastest
+	// The lower end is the slower of this rate and lastRate, but at least a twentieth of the fastest
 	// rate.
-	slow = max(min(slow, e.lastRate), fast/20)
-	seconds := func(rate float64) time.Duration {
-		return time.Duration(min(float64(entries)/rate, waitMax.Seconds()) * float64(time.Second))
-	}
-	return seconds(fast), seconds(slow), reason
-}
-
-// The limits of a polling interval, before Spread changes it. PollMax is short enough for visitors to learn of a pause or
-// the end of the sale in time.
-const (
-	PollMin = 2 * time.Second
-	PollMax = 30 * time.Second
-)
-
-// NextPoll says when an entry with so many people ahead should poll again: after a quarter of the shortest wait, so that a
-// visitor learns of the turn in time. load is the share of this frontend's capacity in use; a high load lengthens the interval.
-// spread is a random number that keeps visitors who came together from polling together.
-func NextPoll(ahead uint64, shortestWait time.Duration, load float64, spread uint32) time.Duration {
-	var d time.Duration
-	switch {
-	case shortestWait > 0:
-		d = shortestWait / 4
-	case ahead < 100:
-		d = 2 * time.Second
-	case ahead < 1_000:
-		d = 4 * time.Second
-	case ahead < 10_000:
-		d = 8 * time.Second
-	default:
-		d = 15 * time.Second
-	}
-	d = min(max(d, PollMin), PollMax)
-	if load > 0.5 {
-		d = min(time.Duration(float64(d)*(1+4*(load-0.5))), PollMax)
-	}
-	return Spread(d, spread)
+	return max(min(slow, e.lastRate), fast/20), fast, reason
 }
 
 // Spread changes an interval by up to a fifth in either direction.

@@ -3,6 +3,8 @@ package queue
 import (
 	"testing"
 	"time"
+
+	"github.com/holdfast-db/holdfast"
 )
 
 // drain calls visitors at a constant rate, and lets the estimator observe the queue once a second.
@@ -17,15 +19,15 @@ func drain(o *WaitEstimator, from time.Time, served, rate float64, seconds int) 
 func TestWaitIsUnknownAtFirst(t *testing.T) {
 	var o WaitEstimator
 	o.Observe(noon, 0, WaitNormal)
-	if low, high, cause := o.Estimate(noon, 100); low != 0 || high != 0 || cause != WaitNormal {
+	if low, high, cause := o.estimate(noon, 100); low != 0 || high != 0 || cause != WaitNormal {
 		t.Errorf("without observations the estimate is %v to %v, cause %q", low, high, cause)
 	}
 	at, _ := drain(&o, noon, 0, 10, 9)
-	if _, high, _ := o.Estimate(at, 100); high != 0 {
+	if _, high, _ := o.estimate(at, 100); high != 0 {
 		t.Errorf("after 9 seconds the estimate is %v", high)
 	}
 	at, _ = drain(&o, at, 90, 10, 10)
-	if low, high, _ := o.Estimate(at, 100); low < 9*time.Second || high > 12*time.Second || low > high {
+	if low, high, _ := o.estimate(at, 100); low < 9*time.Second || high > 12*time.Second || low > high {
 		t.Errorf("100 visitors ahead at 10 per second: %v to %v", low, high)
 	}
 }
@@ -42,7 +44,7 @@ func TestWaitGrowsOnlyWithAReason(t *testing.T) {
 	}{{20, 60}, {40, 60}, {15, 60}, {14, 60}, {30, 30}, {2, 60}} {
 		for range phase.seconds {
 			at, served = drain(&o, at, served, phase.rate, 1)
-			_, high, cause := o.Estimate(at, uint64(mine-served))
+			_, high, cause := o.estimate(at, uint64(mine-served))
 			if high == 0 {
 				continue
 			}
@@ -53,7 +55,7 @@ func TestWaitGrowsOnlyWithAReason(t *testing.T) {
 			}
 		}
 	}
-	if _, _, cause := o.Estimate(at, uint64(mine-served)); cause != WaitSlower {
+	if _, _, cause := o.estimate(at, uint64(mine-served)); cause != WaitSlower {
 		t.Errorf("after the rate has dropped, the cause is %q", cause)
 	}
 }
@@ -61,16 +63,16 @@ func TestWaitGrowsOnlyWithAReason(t *testing.T) {
 func TestWaitIsNotMeasuredDuringAPause(t *testing.T) {
 	var o WaitEstimator
 	at, served := drain(&o, noon, 0, 20, 60)
-	before, _, _ := o.Estimate(at, 1000)
+	before, _, _ := o.estimate(at, 1000)
 	for range 30 {
 		at = at.Add(time.Second)
 		o.Observe(at, uint64(served), WaitPaused)
 	}
-	if low, high, cause := o.Estimate(at, 1000); low != 0 || high != 0 || cause != WaitPaused {
+	if low, high, cause := o.estimate(at, 1000); low != 0 || high != 0 || cause != WaitPaused {
 		t.Errorf("while paused: %v to %v, cause %q", low, high, cause)
 	}
 	at, _ = drain(&o, at, served, 20, 60)
-	if after, _, _ := o.Estimate(at, 1000); after > before+before/10 {
+	if after, _, _ := o.estimate(at, 1000); after > before+before/10 {
 		t.Errorf("the wait is %v after the pause and was %v before it: the pause must not count as a lower rate", after, before)
 	}
 }
@@ -90,19 +92,45 @@ func TestAvailabilityDependsOnSeatsAndPeopleAhead(t *testing.T) {
 	}
 }
 
-func TestPollIntervalGrowsWithTheDistance(t *testing.T) {
-	last := time.Duration(0)
-	for _, ahead := range []uint64{0, 500, 5_000, 50_000} {
-		d := NextPoll(ahead, 0, 0, 0)
-		if d <= last || d < PollMin*4/5 || d > PollMax*6/5 {
-			t.Errorf("%d visitors ahead: a poll after %v, and after %v for the next shorter queue", ahead, d, last)
+// estimate returns the wait until this many entries are called, as a visitor computes it.
+func (e *WaitEstimator) estimate(now time.Time, entries uint64) (low, high time.Duration, reason WaitReason) {
+	d := Document{Seed: "00"}
+	d.CallsMinPerS, d.CallsMaxPerS, reason = e.Rates(now)
+	o := d.Outlook(holdfast.QueuePosition(entries - 1))
+	return o.WaitMin, o.WaitMax, reason
+}
+
+func TestPollsStayWithinTheBudget(t *testing.T) {
+	for _, c := range []struct{ waiting, budget int }{{100, 5000}, {100_000, 5000}, {700_000, 5000}, {14_000_000, 100_000}} {
+		for _, seed := range []string{"", "00"} {
+			d := Document{Seed: seed, Joined: uint32(c.waiting + 500), CalledUpTo: 500, CallsMinPerS: 30, CallsMaxPerS: 40}
+			d.PlanPolls(c.budget, 2*time.Minute, time.Hour)
+			perSecond := 0.0
+			for ahead := 0; ahead < c.waiting; ahead += 20 {
+				perSecond += 20 / d.Outlook(holdfast.QueuePosition(500+ahead)).NextPoll.Seconds()
+			}
+			if perSecond > float64(c.budget) || perSecond < 0.45*float64(min(c.budget, c.waiting)) {
+				t.Errorf("%+v, seed %q: %.0f polls per second", c, seed, perSecond)
+			}
 		}
-		last = d
 	}
-	if a, b := NextPoll(500, 0, 0, 0), NextPoll(500, 0, 0, 0xFFFF); b <= a {
+}
+
+// However small the budget is, no visitor sleeps through their turn.
+func TestPollsComeBeforeTheTurn(t *testing.T) {
+	const turn = 2 * time.Minute
+	d := Document{Joined: 5_000_000}
+	if d.PlanPolls(10, turn, time.Minute); Spread(d.Outlook(0).NextPoll, 0xFFFF) > time.Minute+turn/2 {
+		t.Errorf("a minute before the draw, the interval is %v", d.Outlook(0).NextPoll)
+	}
+	d.Seed, d.CallsMinPerS, d.CallsMaxPerS = "00", 500, 800
+	d.PlanPolls(10, turn, 0)
+	for position := holdfast.QueuePosition(1); position < 5_000_000; position *= 2 {
+		if o := d.Outlook(position); o.NextPoll > max(o.WaitMin/2, time.Second) {
+			t.Errorf("position %d: %+v", position, o)
+		}
+	}
+	if Spread(time.Second, 0) >= Spread(time.Second, 0xFFFF) {
 		t.Error("visitors who joined together poll at the same time")
-	}
-	if calm, full := NextPoll(500, 0, 0.2, 7), NextPoll(500, 0, 1, 7); full <= calm {
-		t.Error("the interval does not grow with the load")
 	}
 }

@@ -1,16 +1,10 @@
 // Repeats the draw of the queue order in the visitor's browser, from the published record (package fsm/draw does the same).
 import { $, count, el, t } from './live.js';
+import { bytes, computePosition, hmac, join } from './outlook.js';
 
-const bytes = hex => Uint8Array.from(hex.match(/../g) || [], h => parseInt(h, 16));
 const hex = b => [...b].map(x => x.toString(16).padStart(2, '0')).join('');
 const integer = (n, size) => bytes(BigInt(n).toString(16).padStart(size * 2, '0'));
-const join = parts => new Uint8Array(parts.flatMap(p => [...p]));
 const sha = async (...parts) => new Uint8Array(await crypto.subtle.digest('SHA-256', join(parts)));
-
-async function hmac(key, ...parts) {
-  const k = await crypto.subtle.importKey('raw', key, { name: 'HMAC', hash: 'SHA-256' }, false, ['sign']);
-  return new Uint8Array(await crypto.subtle.sign('HMAC', k, join(parts)));
-}
 
 async function recordHash(r) {
   let chain = await sha([2], integer(r.event, 4)), next = 0;
@@ -48,12 +42,6 @@ async function verifyInclusion(r, number, key, path) {
     last >>= 1;
   }
   return !last && hex(is) === h.root;
-}
-
-async function computePosition(r, number, key) {
-  if (number >= r.cohort) return number;
-  const lot = BigInt('0x' + hex((await hmac(bytes(r.seed), bytes(key))).slice(0, 8)));
-  return Number(lot * BigInt(r.cohort) >> 64n);
 }
 
 async function verify(data, report) {

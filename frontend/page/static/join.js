@@ -1,5 +1,5 @@
 // Proof of work before joining a queue: finds a number for which SHA-256(challenge:number) starts with enough zero bits.
-import { $, announce, t } from './live.js';
+import { $, announce, api, jitter, pause, retryAfter, t } from './live.js';
 
 async function solve(challenge, bits) {
   const text = new TextEncoder(), zeros = async n => {
@@ -12,14 +12,39 @@ async function solve(challenge, bits) {
   }
 }
 
+// insist repeats a request while the shop is busy or cannot be reached.
+async function insist(...request) {
+  for (;;) {
+    const r = await api(...request);
+    if (![0, 429, 503].includes(r.status)) return r;
+    await pause(jitter(retryAfter(r, 4000)));
+  }
+}
+
+// joinShared joins from a page that a CDN may have served, with one request to a frontend. queue.js continues.
+async function joinShared(form) {
+  const event = form.getAttribute('action').split('/')[2], path = `/api/v1/events/${event}/queue`;
+  const body = { captcha: $('[name$=-response]', form)?.value };
+  if (form.elements.work) {
+    const { value, bits } = (await insist('GET', `${path}/challenge`)).body;
+    if (value) Object.assign(body, { challenge: value, work: String(await solve(value, bits)) });
+  }
+  const r = await insist('POST', path, body);
+  if (!r.ok) return form.submit(); // leads to the visitor's own page
+  history.pushState(null, '', form.action);
+  addEventListener('popstate', () => location.href.startsWith(form.action) || location.reload());
+  document.dispatchEvent(new CustomEvent('joined', { detail: { ...r.body, event } }));
+}
+
 document.addEventListener('submit', async e => {
-  const form = e.target, { work: answer } = form.elements;
-  if (!form.dataset.challenge || answer.value || !crypto.subtle) return;
+  const form = e.target, { work: answer, csrf } = form.elements, shared = csrf?.value === 'shared';
+  if (form.id !== 'join' || (answer ? answer.value || !crypto.subtle : !shared)) return;
   e.preventDefault();
   const button = $('button', form);
   button.disabled = true;
   button.textContent = t('One moment …');
   announce(button.textContent);
+  if (shared) return joinShared(form);
   answer.value = await solve(form.dataset.challenge, Math.min(32, form.dataset.bits));
   form.submit();
 });

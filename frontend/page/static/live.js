@@ -87,15 +87,20 @@ export function activate(root = document) {
 }
 
 // refresh loads this page again and replaces its content, without a flash and without stopping the sound.
-export async function refresh() {
+export async function refresh(url = location.href) {
   try {
-    const r = await fetch(location.href, { headers: { Accept: 'text/html' } });
+    const r = await fetch(url, { headers: { Accept: 'text/html' } });
+    if (r.status === 429 || r.status >= 500) return false;
     const page = new DOMParser().parseFromString(await r.text(), 'text/html'), main = $('main', page);
     if (!main || r.redirected) return location.assign(r.url);
     const focused = $('main').contains(document.activeElement);
     $('main').replaceWith(document.adoptNode(main));
     document.title = page.title;
-    $('meta[name=csrf]').content = $('meta[name=csrf]', page).content;
+    document.body.className = page.body.className;
+    // A shared page has no CSRF token: its forms get the one that this page had.
+    const csrf = $('meta[name=csrf]'), fresh = $('meta[name=csrf]', page).content;
+    if (fresh !== 'shared') csrf.content = fresh;
+    for (const input of $$('input[name=csrf]')) input.value = csrf.content;
     activate();
     if (focused) $('main').focus();
     announce($('h1').textContent);

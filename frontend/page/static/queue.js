@@ -1,9 +1,13 @@
-// The waiting room: polls at the interval that the server sets, and shows what changed.
+// The waiting room: polls the queue's document, which is the same for all visitors, and computes the visitor's position and
+// waiting time from it. It asks a frontend only when the position is called.
 import { $, $$, api, count, el, jitter, money, plural, refresh, retryAfter, t } from './live.js';
+import { computePosition, outlook } from './outlook.js';
 import './join.js';
 
 const finalScreens = ['outside', 'finished', 'left', 'sale_over', 'admitted'];
-let updated = Date.now(), timer, stream, audio;
+let updated = Date.now(), timer, audio;
+// me is the entry of a visitor who only waits. Without it, each poll asks a frontend.
+let me;
 const root = () => $('#queue');
 
 function range(low, high) {
@@ -24,55 +28,93 @@ function show(entry) {
   const put = (name, text) => $$(`[data-show=${name}]`).forEach(e => { e.textContent = text; });
   put('ahead', entry.ahead >= 0 ? count(entry.ahead) : t('unknown'));
   put('wait', range(entry.wait_min_ms, entry.wait_max_ms));
-  put('joined', count(entry.joined ?? 0));
+  put('joined', count(Math.max(entry.joined, entry.number + 1)));
+  put('number', count(entry.number + 1));
+  put('position', count(entry.position + 1));
   entry.tiers.forEach((tier, i) => {
     const price = $(`[data-tier-price="${i}"]`), free = $(`[data-tier-free="${i}"]`);
     if (price) price.textContent = money(tier.price_minor, root().dataset);
     if (free) free.textContent = tier.free ? count(tier.free) : t('none');
   });
   const bar = $('progress[data-show=progress]');
-  if (bar && entry.called_up_to != null) bar.value = entry.called_up_to;
+  if (bar) Object.assign(bar, { max: entry.position + 1, value: entry.called_up_to });
   const tag = $('[data-show=availability] .tag'), [tone, sign, text] = availabilityTags[entry.availability] || ['', '?', t('unknown')];
   if (tag) {
     tag.className = `tag ${tone}`;
     tag.replaceChildren(el('i', { 'aria-hidden': true }, sign), ' ' + text);
   }
   const delay = $('[data-show=delay]');
-  if (delay) delay.hidden = !(delay.textContent = entry.wait_reason || '');
+  if (delay && !me) delay.hidden = !(delay.textContent = entry.wait_reason || '');
 }
 
 const wait = ms => { clearTimeout(timer); timer = setTimeout(poll, jitter(ms)); };
 
+function readEntry() {
+  const { number, entryKey: key, event } = root()?.dataset || {};
+  me = key && { number: Number(number), key, event };
+}
+
+// fromDocument returns the visitor's entry as a frontend would, or nothing if a frontend must be asked.
+async function fromDocument() {
+  const r = await api('GET', `/api/v1/events/${me.event}/queue`), d = r.body;
+  if (!r.ok) return r.status === 405 ? null : r; // 405: an older frontend
+  if (d.commitment !== (me.commitment ??= d.commitment)) return me = null; // the queue of the next phase
+  if (d.seed && crypto.subtle) me.position ??= await computePosition({ seed: d.seed, cohort: d.drawn_entries }, me.number, me.key);
+  if (d.seed && !(me.position >= d.called_up_to)) return null;
+  return { ok: true, shared: true, body: { ...d, ...me, ...outlook(d, me.position) } };
+}
+
+// showShared shows the page that all waiting visitors share, with this visitor's numbers.
+async function showShared(entry) {
+  const shown = await refresh(`/e/${me.event}/queue/shared?lang=${document.documentElement.lang}`);
+  if (shown && root()) show(entry);
+  return shown;
+}
+
+async function showOwn() {
+  if (!await refresh()) return;
+  readEntry();
+  if (['called', 'admitted'].includes(root()?.dataset.screen)) playSound();
+}
+
 async function poll() {
   if (!root() || finalScreens.includes(root().dataset.screen)) return;
-  const r = await api('GET', `/api/v1/events/${root().dataset.event}/queue/entry`);
-  if (r.status === 401) await refresh();
+  const r = me && await fromDocument() || await api('GET', `/api/v1/events/${root().dataset.event}/queue/entry`);
+  if (r.status === 401) await showOwn(); // renews an expired token
   if (!r.ok) {
     const note = $('[data-show=updated]');
     if (note) note.textContent = t('Reconnecting. You keep your place.');
     return wait(retryAfter(r, 4000));
   }
   updated = Date.now();
-  const p = r.body;
-  if ([p.page, !!p.paused, !!p.leaderless, p.sale].join('|') !== root().dataset.key && await refresh()) {
-    if (['called', 'admitted'].includes(root()?.dataset.screen)) playSound();
-  } else {
-    show(p);
-  }
-  wait(Math.max(1000, p.next_poll_ms || 5000));
+  const p = r.body, page = root().dataset;
+  const changed = [p.page, p.paused, p.leaderless, p.sale].join('|') !== page.key;
+  if (me) me.position ??= p.position ?? undefined;
+  if (r.shared && (changed || p.wait_reason !== page.reason)) await showShared(p);
+  else if (changed) await showOwn();
+  else show(p);
+  const box = $('#sound');
+  if (box) box.checked = !!audio;
+  wait(Math.max(1000, p.next_poll_ms));
 }
 
-// The event stream reports a pause before the next poll would.
-function listen() {
-  if (stream || !root() || !('live' in root().dataset)) return;
-  stream = new EventSource(`/api/v1/events/${root().dataset.event}/stream?seats=no`);
-  const onChange = e => {
-    const was = root().dataset.key.split('|'), now = JSON.parse(e.data);
-    if (['', 'paused', 'leaderless', 'sale'].some((name, i) => name in now && String(now[name]) !== was[i])) wait(Math.random() * 500);
-  };
-  stream.addEventListener('queue', onChange);
-  stream.addEventListener('sale', onChange);
-}
+document.addEventListener('joined', async ({ detail: entry }) => {
+  me = { number: entry.number, key: entry.key, event: entry.event };
+  if (!await showShared(entry)) location.reload();
+  scrollTo(0, 0);
+  wait(1000);
+});
+
+// The end of a countdown does not reload the page, because all visitors see it at once. The next poll shows the change.
+addEventListener('expired', e => { if (me) e.preventDefault(); }, true);
+
+// A visitor who has seen only shared pages has no CSRF token, and leaves through the API.
+document.addEventListener('submit', async e => {
+  if (!me || e.target.elements.csrf?.value !== 'shared') return;
+  e.preventDefault();
+  if ((await api('DELETE', `/api/v1/events/${me.event}/queue/entry`)).ok) location.assign(`/e/${me.event}`);
+  else if (await refresh()) $('form[action$=leave]')?.submit();
+});
 
 function playSound() {
   if (!audio) return;
@@ -95,5 +137,5 @@ setInterval(() => {
   if (note && s < 60) note.textContent = t('Updated {time} ago.', { time: plural(s, 'second', 'seconds') });
 }, 1000);
 addEventListener('visibilitychange', () => { if (!document.hidden && Date.now() - updated > 5000) wait(Math.random() * 500); });
-listen();
+readEntry();
 wait(Number(root()?.dataset.poll) || 2000);

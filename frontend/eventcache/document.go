@@ -1,0 +1,38 @@
+package eventcache
+
+import (
+	"encoding/hex"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/frontend/queue"
+)
+
+// QueueDocument returns the public state of the queue in a view of the event. pollBudget is the number of polls per
+// second that all its visitors may send together.
+func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.Document {
+	d := queue.Document{Page: "before_draw", Sale: v.Sale.String(), Leaderless: v.Leaderless, Free: v.Stock.Free,
+		Reserved: v.Stock.Held + v.Stock.Paying, Tiers: make([]queue.TierStock, len(v.Tiers))}
+	for i := range v.Tiers {
+		d.Tiers[i] = queue.TierStock{PriceMinor: v.Event.FullPrice(holdfast.TierIndex(i), 0).AmountMinor, Free: v.Tiers[i].Free}
+	}
+	if q := v.Queue; q != nil {
+		d.Paused, d.Joined, d.CalledUpTo, d.DrawnEntries = q.Paused, q.Joined, uint32(q.CalledUpTo), q.DrawnEntries
+		d.Commitment, d.JoinLogHash = hex.EncodeToString(q.Commitment[:]), hex.EncodeToString(q.Chain[:])
+		if q.DrawnMs != 0 {
+			d.Page, d.Seed = "waiting", hex.EncodeToString(q.Seed[:])
+			d.CallsMinPerS, d.CallsMaxPerS, d.WaitReason = e.Wait.Rates(now)
+		}
+	}
+	if v.Over() {
+		d.Page = "sale_over"
+	} else if v.SoldOut() {
+		d.Page = "sold_out"
+	}
+	rules := v.Event.Spec.Queue.WithDefaults()
+	d.PlanPolls(pollBudget, time.Duration(rules.CallMs)*time.Millisecond, max(time.UnixMilli(rules.DrawMs).Sub(now), 0))
+	return d
+}
+
+// SoldOut reports whether the event is known to have no seat that is free, held or being paid for.
+func (v *View) SoldOut() bool { return v.SeatsKnown && v.Stock.SoldOut() && v.Event.Spec.Units() > 0 }

@@ -1,0 +1,121 @@
+// Package shared has the responses that are the same for many visitors. A frontend makes and compresses each of them
+// once, and lets CDNs and proxies store it.
+package shared
+
+import (
+	"bytes"
+	"compress/gzip"
+	"net/http"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+)
+
+// ForOneSecond is the Cache-Control of documents that change during a sale. Browsers ask each time, and a shared cache
+// asks once a second.
+const ForOneSecond = "public, max-age=0, s-maxage=1"
+
+// Body is the content of a response. It does not change, and is safe for concurrent use.
+type Body struct {
+	Plain   []byte
+	gzipped func() []byte
+}
+
+// NewBody returns a body that is compressed when the first browser asks for that.
+func NewBody(plain []byte) *Body {
+	return &Body{Plain: plain, gzipped: sync.OnceValue(func() []byte {
+		var b bytes.Buffer
+		w := gzip.NewWriter(&b)
+		_, _ = w.Write(plain) // a buffer accepts all data
+		_ = w.Close()
+		return b.Bytes()
+	})}
+}
+
+// Encode returns the bytes for a request, and sets the headers that describe their encoding.
+func (b *Body) Encode(h http.Header, r *http.Request) []byte {
+	h.Add("Vary", "Accept-Encoding")
+	if !acceptsGzip(r.Header.Get("Accept-Encoding")) {
+		return b.Plain
+	}
+	h.Set("Content-Encoding", "gzip")
+	return b.gzipped()
+}
+
+// acceptsGzip reports whether an Accept-Encoding header names gzip and does not refuse it with q=0.
+func acceptsGzip(header string) bool {
+	for part := range strings.SplitSeq(header, ",") {
+		coding, q, _ := strings.Cut(strings.TrimSpace(part), ";")
+		if strings.EqualFold(strings.TrimSpace(coding), "gzip") {
+			weight, err := strconv.ParseFloat(strings.TrimPrefix(strings.ReplaceAll(q, " ", ""), "q="), 64)
+			return q == "" || err == nil && weight > 0
+		}
+	}
+	return false
+}
+
+// Response is a page or a document.
+type Response struct {
+	Body   []byte
+	Policy string // the Content-Security-Policy of a page
+}
+
+// maxAge is how long a frontend uses a response. It adds little to the second of a CDN.
+const maxAge = 100 * time.Millisecond
+
+// Cache keeps responses for maxAge. It never drops a key, so visitors must not choose the keys. The zero value is
+// ready, and safe for concurrent use.
+type Cache struct {
+	mu      sync.Mutex
+	entries map[string]entry
+}
+
+type entry struct {
+	Response
+	made time.Time
+}
+
+// Get returns the response with this key. If it is missing or old, one caller builds it while the others wait.
+func (c *Cache) Get(key string, build func() (Response, error)) (Response, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if e, ok := c.entries[key]; ok && time.Since(e.made) < maxAge {
+		return e.Response, nil
+	}
+	r, err := build()
+	if err == nil {
+		if c.entries == nil {
+			c.entries = map[string]entry{}
+		}
+		c.entries[key] = entry{r, time.Now()}
+	}
+	return r, err
+}
+
+const (
+	// RushPerSecond is the number of requests in one second above which there is a rush.
+	RushPerSecond = 20
+	// rushLasts is long, because a CDN hides the rush as soon as it may store the response.
+	rushLasts = time.Minute
+)
+
+// Rush detects that many visitors ask for the same page. The zero value is ready, and safe for concurrent use.
+type Rush struct {
+	mu           sync.Mutex
+	count        int
+	since, until time.Time
+}
+
+// Count counts a request and reports whether there is a rush.
+func (r *Rush) Count(now time.Time) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if now.Sub(r.since) > time.Second {
+		r.count, r.since = 0, now
+	}
+	if r.count++; r.count > RushPerSecond {
+		r.until = now.Add(rushLasts)
+	}
+	return now.Before(r.until)
+}

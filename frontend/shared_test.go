@@ -1,0 +1,150 @@
+package frontend
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/hex"
+	"io"
+	"net/http/httptest"
+	"net/url"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/frontend/page"
+	"github.com/holdfast-db/holdfast/frontend/queue"
+	"github.com/holdfast-db/holdfast/frontend/shared"
+	"github.com/holdfast-db/holdfast/fsm/command"
+)
+
+func wantShared(t *testing.T, a answer) {
+	t.Helper()
+	if h := a.want(200).header; h.Get("Cache-Control") != shared.ForOneSecond || h.Get("Set-Cookie") != "" || strings.Contains(h.Get("Content-Security-Policy"), "nonce") {
+		t.Errorf("a CDN may not store this: %v", h)
+	}
+}
+
+// The document tells each visitor what a frontend would, and is the same at every frontend.
+func TestVisitorsComputeTheirEntryFromTheDocument(t *testing.T) {
+	const path = "/api/v1/events/evening/queue"
+	g := newTestCluster(t, queuedSpec("evening"))
+	s, other := g.serve(), g.serve()
+	joined := map[*browser]queueEntryResponse{}
+	for i := range 12 {
+		if i == 8 {
+			g.draw()
+		}
+		b := newBrowser(t)
+		joined[b] = b.api(s, "POST", path, joinQueueRequest{}).place()
+	}
+	g.cluster.AdvanceQueue(g.event, 4)
+	var d queue.Document
+	until(t, "both frontends know of the call", func() bool {
+		a := newBrowser(t).api(s, "GET", path, nil)
+		wantShared(t, a)
+		a.into(&d)
+		return d.CalledUpTo == 4 && bytes.Equal(a.body, newBrowser(t).api(other, "GET", path, nil).body)
+	})
+	for b, entry := range joined {
+		key, _ := hex.DecodeString(entry.Key)
+		position, _ := d.Position(holdfast.QueueNumber(entry.Number), holdfast.QueueKey(key))
+		o, told := d.Outlook(position), b.api(s, "GET", path+"/entry", nil).place()
+		if uint32(position) != *told.Position || o.Ahead != told.Ahead || o.Called != (told.State == "admitted") {
+			t.Errorf("computed position %d and %+v, but the frontend says %+v", position, o, told)
+		}
+	}
+}
+
+func TestLeavingWritesToTheLogOnlyAfterTheCall(t *testing.T) {
+	const path = "/api/v1/events/evening/queue"
+	g := newTestCluster(t, queuedSpec("evening"))
+	s, first, second := g.serve(), newBrowser(t), newBrowser(t)
+	g.draw()
+	first.api(s, "POST", path, joinQueueRequest{}).place()
+	second.api(s, "POST", path, joinQueueRequest{}).place()
+	g.cluster.AdvanceQueue(g.event, 1)
+	until(t, "the first is admitted", func() bool { return first.api(s, "GET", path+"/entry", nil).place().State == "admitted" })
+	read := func() client.Queue {
+		q, err := g.client.Queue(t.Context(), g.event, client.AllowStale())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return q
+	}
+	before := read().LogPosition.Index
+	second.api(s, "DELETE", path+"/entry", nil).want(204)
+	second.api(s, "GET", path+"/entry", nil).want(401)
+	if after := read().LogPosition.Index; after != before {
+		t.Errorf("the log grew from %d to %d", before, after)
+	}
+	first.api(s, "DELETE", path+"/entry", nil).want(204)
+	if q := read(); q.Sessions != 0 || q.LogPosition.Index == before {
+		t.Errorf("the session has not ended: %+v", q)
+	}
+}
+
+func TestPagesAreSharedInARushAndHaveNothingPersonal(t *testing.T) {
+	g := newTestCluster(t, queuedSpec("evening"))
+	now := time.Now()
+	s := g.serve(func(c *Config) { c.Now = func() time.Time { return now } })
+	for range shared.RushPerSecond {
+		if h := newBrowser(t).do("GET", s.base+"/e/evening", nil).header; h.Get("Cache-Control") != "no-store" {
+			t.Fatalf("without a rush: %v", h)
+		}
+	}
+	b := newBrowser(t)
+	a := b.do("GET", s.base+"/e/evening?campaign=private", nil)
+	if wantShared(t, a); bytes.Contains(a.body, []byte("private")) || !strings.Contains(a.header.Get("Vary"), "Cookie") {
+		t.Errorf("%v\n%s", a.header, a.body)
+	}
+	// Without JavaScript, the shared form only leads to the visitor's own.
+	b.form(s, "/e/evening", "/e/evening/queue", url.Values{})
+	b.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).want(401)
+	b.form(s, "/e/evening/queue", "/e/evening/queue", url.Values{})
+	b.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).want(200)
+	b.do("POST", s.base+"/e/evening/queue/leave", url.Values{"csrf": {page.SharedCSRF}}).want(403)
+	if h := b.do("GET", s.base+"/e/evening", nil).header; h.Get("Cache-Control") != "no-store" {
+		t.Errorf("the page of a visitor in the queue: %v", h)
+	}
+	a = b.do("GET", s.base+"/e/evening/queue/shared?lang=de", nil)
+	if wantShared(t, a); bytes.Contains(a.body, []byte("data-entry-key")) || !bytes.Contains(a.body, []byte(`<html lang="de">`)) {
+		t.Errorf("%s", a.body)
+	}
+}
+
+func TestSeatMapOfAStadiumIsCompressed(t *testing.T) {
+	spec := hallSpec("evening")
+	spec.Sections, spec.Allocations = nil, nil
+	for i := range 90 {
+		section := command.Section{Name: strconv.Itoa(100 + i)}
+		for row := range 40 {
+			section.Rows = append(section.Rows, command.Row{Label: strconv.Itoa(row + 1), First: 1, Seats: 25, Tier: holdfast.AnyTier})
+		}
+		spec.Sections = append(spec.Sections, section)
+	}
+	s := newTestCluster(t, spec).serve()
+	for _, document := range []string{"map", "seats"} {
+		get := func(encoding string) *httptest.ResponseRecorder {
+			w, r := httptest.NewRecorder(), httptest.NewRequest("GET", "/api/v1/events/evening/"+document, nil)
+			r.Header.Set("Accept-Encoding", encoding)
+			s.http.Handler.ServeHTTP(w, r)
+			return w
+		}
+		until(t, "the seats are known", func() bool { return get("").Code == 200 })
+		plain, packed := get("").Body, get("br, gzip").Body
+		t.Logf("%s of 90,000 seats: %d bytes, compressed %d", document, plain.Len(), packed.Len())
+		if packed.Len() > plain.Len()/10 {
+			t.Fatal("it is hardly compressed")
+		}
+		r, err := gzip.NewReader(packed)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if unpacked, err := io.ReadAll(r); err != nil || !bytes.Equal(unpacked, plain.Bytes()) {
+			t.Errorf("the two encodings differ: %v", err)
+		}
+	}
+}
