@@ -93,7 +93,7 @@ var allowedImports = map[string][]string{
 	"client/retry":        {""},
 	"client/login":        {"client"},
 	"node/holdclock":      {""},
-	"node/disk":           {""},
+	"node/disk":           {"", "node/disk/wal"},
 	"node/archive":        {"fsm", "fsm/directory", "node/disk"},
 	"node/storage":        {"node/archive"},
 	"node/transport":      {""},

@@ -32,6 +32,7 @@ type runOptions struct {
 	dir       string
 	keep      bool
 	snapshots int
+	logStore  string
 	intensity float64
 	binary    string
 	failFast  bool
@@ -52,6 +53,7 @@ func runCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 	set.StringVar(&o.dir, "dir", "", "folder for histories, logs and the report; default: a new temporary folder")
 	set.BoolVar(&o.keep, "keep", false, "keep histories without violations, and the members' disks")
 	set.IntVar(&o.snapshots, "snapshot-entries", 2000, "entries between two snapshots of a member")
+	set.StringVar(&o.logStore, "log-store", "", "store of the members' Raft logs: wal (the default) or bolt")
 	set.Float64Var(&o.intensity, "intensity", 1, "rate of requests; 1 saturates two cores")
 	set.StringVar(&o.binary, "binary", "", "holdfast binary built with the tag jepsen; default: build it")
 	set.BoolVar(&o.failFast, "fail-fast", false, "stop after the first round with a violation")

@@ -53,7 +53,8 @@ func (r *runner) runCluster(ctx context.Context, done time.Duration) (_ time.Dur
 	r.clusters++
 	l := &clusterRun{runner: r}
 	l.cluster, err = cluster.Start(cluster.Config{Dir: filepath.Join(r.options.dir, fmt.Sprintf("cluster-%d", r.clusters)), Members: r.options.members,
-		Namespaces: r.result.Network == "namespaces", CrashFS: r.crashfs, SnapshotEntries: r.options.snapshots, Binary: r.binary, Logger: r.log})
+		Namespaces: r.result.Network == "namespaces", CrashFS: r.crashfs, SnapshotEntries: r.options.snapshots, LogStore: r.options.logStore,
+		Binary: r.binary, Logger: r.log})
 	if err != nil {
 		return done, false, err
 	}

@@ -187,6 +187,9 @@ func (r *runner) finish() {
 	r.result.Command = fmt.Sprintf("go run ./jepsen run --duration %v --round %v --nemesis %s --workload %s --intensity %v --snapshot-entries %d --members %d --network %s --disk %s --seed %d",
 		r.options.duration, r.options.round, r.options.nemeses, r.options.workloads, r.options.intensity, r.options.snapshots,
 		r.result.Members, r.result.Network, r.options.disk, r.result.Seed)
+	if r.options.logStore != "" {
+		r.result.Command += " --log-store " + r.options.logStore
+	}
 }
 
 func faultDescription(name string) string {

@@ -48,6 +48,8 @@ type Config struct {
 	// SnapshotEntries is the maximum number of entries between two snapshots of a shard. After a snapshot, at most
 	// half as many older entries stay in the log. 0 means 200,000.
 	SnapshotEntries int
+	// LogStore has the Raft logs in Dir. Empty: disk.WAL, unless an upgrade can still be rolled back.
+	LogStore disk.LogStore
 
 	Logger  *slog.Logger // nil: no log
 	Timing  Timing
@@ -116,6 +118,8 @@ func (c Config) check() error {
 	case c.BootstrapExpect < 0 || c.BootstrapExpect != 0 && c.BootstrapExpect != len(c.Peers):
 		// Requires all peers, so that two halves of the members can never create a cluster each.
 		return refuse("bootstrap-expect", "%d, but %d peers are given: a new cluster needs all of its members as peers", c.BootstrapExpect, len(c.Peers))
+	case c.LogStore != "" && c.LogStore != disk.WAL && c.LogStore != disk.Bolt:
+		return refuse("log-store", "%q is neither wal nor bolt", c.LogStore)
 	case c.SnapshotEntries < 2:
 		return refuse("snapshot-entries", "%d is less than 2", c.SnapshotEntries)
 	case !(c.OrdersPerSecond >= 0 && c.OrdersPerSecond <= ordersPerSecondMax):

@@ -47,7 +47,9 @@ func TestAcknowledgedDataIsOnDisk(t *testing.T) {
 	}{
 		{name: "as it is"},
 		{name: "bbolt without syncs", plant: "nosync", lost: "store of shard 1"},
-		{name: "log not synced", overlook: func(path string, _ bool) bool { return strings.HasSuffix(path, "raft.db") }, lost: "store of shard 1"},
+		{name: "log in bbolt", plant: "bolt"},
+		{name: "segments not synced", overlook: func(path string, _ bool) bool { return strings.HasSuffix(path, ".wal") }, lost: "log"},
+		{name: "log not synced", plant: "bolt", overlook: func(path string, _ bool) bool { return strings.HasSuffix(path, "raft.db") }, lost: "store of shard 1"},
 		{name: "snapshots not synced", overlook: func(path string, _ bool) bool { return strings.Contains(path, ".snap") }, lost: "snapshot"},
 		{name: "archive not synced", overlook: func(path string, _ bool) bool { return strings.HasSuffix(path, ".seg") }, lost: "archive"},
 		{name: "identity not synced", overlook: func(path string, _ bool) bool { return strings.Contains(path, "node.json") }, lost: "node.json"},
@@ -78,7 +80,8 @@ func crashes(asItIs bool) []int {
 
 // acknowledge is the traced process: it does everything that a node's storage does, and prints what was acknowledged.
 func acknowledge(t *testing.T, dir, plant string) {
-	disk, err := disk.OpenFolder(dir)
+	store := map[bool]disk.LogStore{true: disk.WAL, false: disk.Bolt}[plant == ""]
+	disk, err := disk.OpenFolderWith(dir, func() disk.LogStore { return store })
 	must(t, err)
 	if plant == "nosync" {
 		disk = noSync{disk, dir}
@@ -174,7 +177,8 @@ func listen(out io.Reader, acks int, tr *tracer) (said told, fault error) {
 			var counted int
 			fmt.Sscan(lines.Text()[len("syncs "):], &counted)
 			// The kernel has also seen the syncs when the file was created, and those after the last acknowledgement.
-			if real := tr.synced("shard-1/raft.db"); counted > real {
+			real := tr.synced("shard-1/raft.db") + tr.synced("shard-1/votes.db") + tr.synced("shard-1/wal/00000000000000000001-0000000000000000.wal")
+			if counted > real {
 				fault = fmt.Errorf("%d syncs of the log are counted, the kernel has seen %d", counted, real)
 			}
 			continue

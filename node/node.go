@@ -127,7 +127,7 @@ func (n *Node) Open(ctx context.Context) (err error) {
 func (n *Node) openStorageAndTransport() (err error) {
 	store := n.cfg.Disk
 	if store == nil {
-		if store, err = disk.OpenFolder(n.cfg.Dir); err != nil {
+		if store, err = disk.OpenFolderWith(n.cfg.Dir, n.logStore); err != nil {
 			return err
 		}
 	}

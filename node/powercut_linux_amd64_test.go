@@ -68,7 +68,8 @@ func TestPowerCutsDetectMissingSync(t *testing.T) {
 		t.Skip("it starts many processes")
 	}
 	for _, c := range []struct{ name, forget string }{
-		{"log", `raft\.db$`},
+		{"log and votes", `\.db$`},
+		{"segments of the log", `\.wal$`},
 		{"snapshots", `\.snap`},
 		{"archive", `\.seg$`},
 		{"identity", `node\.json`},
@@ -290,8 +291,11 @@ type powerStores struct {
 	cancel  context.CancelFunc
 }
 
+// powerLogStore is changed by every third working process, so that the power also fails during conversions.
+var powerLogStore = disk.WAL
+
 func openPowerStores(dir string) (p *powerStores, err error) {
-	disk, err := disk.OpenFolder(dir)
+	disk, err := disk.OpenFolderWith(dir, func() disk.LogStore { return powerLogStore })
 	if err != nil {
 		return nil, err
 	}
@@ -338,6 +342,9 @@ func (p *powerStores) reached() (last, snapshot uint64, err error) {
 func workUnderPowerCuts(t *testing.T, dir string) {
 	var seed uint64
 	fmt.Sscan(os.Getenv(powerSeed), &seed)
+	if seed%3 == 0 {
+		powerLogStore = disk.Bolt
+	}
 	r, told := rand.New(rand.NewPCG(seed, 8)), promises{}
 	for fields := strings.Fields(os.Getenv(powerTold)); len(fields) > 0; fields = fields[2:] {
 		var n uint64

@@ -408,7 +408,7 @@ func TestFailedOpenReleasesEverything(t *testing.T) {
 	if err := open(l.Addr().String()); err != nil {
 		t.Errorf("the data folder was not released: %v", err)
 	}
-	if err := os.Remove(filepath.Join(dir, "shard-1", "raft.db")); err != nil {
+	if err := os.Remove(filepath.Join(dir, "shard-1", "votes.db")); err != nil {
 		t.Fatal(err)
 	}
 	if err := open(l.Addr().String()); err == nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/node/disk"
 	"github.com/holdfast-db/holdfast/node/storage"
 	"github.com/holdfast-db/holdfast/node/upgrade"
 )
@@ -100,4 +101,13 @@ func (g *group) withholdNewCommands(b *Batch) error {
 		done(r)
 	}
 	return nil
+}
+
+// logStore returns the store for Raft logs. Builds before cluster version 3 know only Bolt, and a rollback to them must
+// stay possible.
+func (n *Node) logStore() disk.LogStore {
+	if id := n.storage.Identity(); id.Cluster != "" && id.Version < 3 {
+		return cmp.Or(n.cfg.LogStore, disk.Bolt)
+	}
+	return cmp.Or(n.cfg.LogStore, disk.WAL)
 }

@@ -78,6 +78,7 @@ Without --identity all addresses must be on loopback, because nothing is encrypt
 	c.Flags().IntVar(&f.BootstrapExpect, "bootstrap-expect", 0, "number of nodes that form a new cluster; 0: join an existing one")
 	c.Flags().StringVar(&f.Zone, "zone", "", "what fails together with this node, such as a data centre; leaders are spread over zones")
 	c.Flags().BoolVar(&f.AutoReplace, "auto-replace", false, "a node that returns with an empty disk votes again when it has caught up")
+	c.Flags().StringVar((*string)(&f.LogStore), "log-store", "", "store of the Raft logs: wal (the default) or bolt; converted at the start")
 	c.Flags().IntVar(&f.Shards, "shards", 1, "number of shards of a new cluster; the same on all nodes, also if shards were added later")
 	c.Flags().Float64Var(&f.OrdersPerSecond, "orders-per-second", ordersPerSecondDefault, "how many orders per second the payment provider can process; the queue admits buyers at this rate; 0: no limit")
 	c.Flags().IntVar(&f.SnapshotEntries, "snapshot-entries", 0, "")

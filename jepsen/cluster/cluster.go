@@ -36,8 +36,10 @@ type Config struct {
 	CrashFS    CrashFS
 	// SnapshotEntries is the number of entries between two snapshots; 0: the default of the product.
 	SnapshotEntries int
-	Binary          string       // empty: build it
-	Logger          *slog.Logger // nil discards
+	// LogStore is the value of --log-store; empty: the default of the product.
+	LogStore string
+	Binary   string       // empty: build it
+	Logger   *slog.Logger // nil discards
 }
 
 // Cluster is a running cluster. It is safe for concurrent use.
@@ -273,6 +275,9 @@ func (c *Cluster) Start(i int) error {
 	}
 	args := append(c.network.enter(i), c.cfg.Binary, "node", "run", "--name", Name(i), "--data-dir", c.Folder(i), "--listen-raft", m.raft,
 		"--listen-client", m.listen, "--peers", strings.Join(peers, ","), "--bootstrap-expect", strconv.Itoa(expect), "--log-level", "warn")
+	if c.cfg.LogStore != "" {
+		args = append(args, "--log-store", c.cfg.LogStore)
+	}
 	if c.cfg.SnapshotEntries > 0 {
 		args = append(args, "--snapshot-entries", strconv.Itoa(c.cfg.SnapshotEntries))
 	}

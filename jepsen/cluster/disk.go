@@ -9,7 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
+	"regexp"
 	"syscall"
 	"time"
 
@@ -127,10 +127,10 @@ func (c *Cluster) Unfill(i int) error {
 	return err
 }
 
-// Files gives a member's files whose path contains the text.
+// Files gives a member's files whose path matches a regular expression.
 func (c *Cluster) Files(i int, with string) (paths []string, err error) {
 	err = filepath.WalkDir(c.Folder(i), func(path string, d fs.DirEntry, err error) error {
-		if err == nil && d.Type().IsRegular() && strings.Contains(path, with) {
+		if err == nil && d.Type().IsRegular() && regexp.MustCompile(with).MatchString(path) {
 			paths = append(paths, path)
 		}
 		return err

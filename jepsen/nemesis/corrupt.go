@@ -3,6 +3,7 @@
 package nemesis
 
 import (
+	"bytes"
 	"math/rand/v2"
 	"os"
 	"time"
@@ -13,10 +14,10 @@ import (
 // corruptions damage files of one stopped member. The member must tolerate or notice the damage, and never send damaged
 // data to others. If the member does not start, it gets an empty disk, as the operations manual says.
 var corruptions = []Fault{
-	{Name: "corrupt-log", Description: "bits of one member's log flip", Destroys: true, Single: true, Strike: damage("raft.db", flip)},
+	{Name: "corrupt-log", Description: "bits of one member's log flip", Destroys: true, Single: true, Strike: damage(logFiles, flip)},
 	{Name: "corrupt-snapshot", Description: "bits of one member's snapshots flip", Destroys: true, Single: true, Strike: damage("snapshots", flip)},
 	{Name: "corrupt-archive", Description: "bits of one member's archive flip", Destroys: true, Single: true, Strike: damage("archive", flip)},
-	{Name: "truncate-log", Description: "the end of one member's log is missing", Destroys: true, Single: true, Strike: damage("raft.db", truncate)},
+	{Name: "truncate-log", Description: "the end of one member's log is missing", Destroys: true, Single: true, Strike: damage(logFiles, truncate)},
 	{Name: "truncate-snapshot", Description: "the end of one member's snapshots is missing", Destroys: true, Single: true, Strike: damage("snapshots", truncate)},
 	{Name: "wiped-disk", Description: "one member loses its disk and restarts with an empty one", Destroys: true, Single: true, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
 		i := f.any(r)
@@ -25,6 +26,9 @@ var corruptions = []Fault{
 		return func() error { return f.Cluster.Start(i) }, err
 	}},
 }
+
+// logFiles matches the files of both log stores.
+const logFiles = `(raft\.db|\.wal)$`
 
 // damage kills a member, changes its files, and restarts it.
 func damage(with string, how func(path string, r *rand.Rand) error) func(f *Target, r *rand.Rand) (func() error, error) {
@@ -63,12 +67,12 @@ func restartDamaged(f *Target, i int) error {
 
 // flip flips some bits.
 func flip(path string, r *rand.Rand) error {
-	st, err := os.Stat(path)
-	if err != nil || st.Size() == 0 {
+	size, err := usedBytes(path)
+	if err != nil || size == 0 {
 		return err
 	}
 	for range 1 + r.IntN(8) {
-		if err := cluster.FlipBit(path, r.Int64N(st.Size()), r.IntN(8)); err != nil {
+		if err := cluster.FlipBit(path, r.Int64N(size), r.IntN(8)); err != nil {
 			return err
 		}
 	}
@@ -77,9 +81,15 @@ func flip(path string, r *rand.Rand) error {
 
 // truncate removes up to a tenth of a file.
 func truncate(path string, r *rand.Rand) error {
-	st, err := os.Stat(path)
-	if err != nil || st.Size() == 0 {
+	size, err := usedBytes(path)
+	if err != nil || size == 0 {
 		return err
 	}
-	return os.Truncate(path, st.Size()-1-r.Int64N(st.Size()/10+1))
+	return os.Truncate(path, size-1-r.Int64N(size/10+1))
+}
+
+// usedBytes returns the size of a file without the zeros at its end, where damage would have no effect.
+func usedBytes(path string) (int64, error) {
+	content, err := os.ReadFile(path)
+	return int64(len(bytes.TrimRight(content, "\x00"))), err
 }

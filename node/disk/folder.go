@@ -19,7 +19,6 @@ import (
 const (
 	lockFile    = "lock"
 	ballastFile = "ballast"
-	raftFile    = "raft.db"
 )
 
 // mmapBytes is the initial size of the memory map of each log. bbolt blocks all readers while it grows a map; between
@@ -33,6 +32,11 @@ const lockTimeout = time.Second
 // OpenFolder opens a folder of the operating system as a Disk, and creates it if it does not exist. Only one process
 // can have it open.
 func OpenFolder(path string) (Disk, error) {
+	return OpenFolderWith(path, func() LogStore { return WAL })
+}
+
+// OpenFolderWith is OpenFolder with a choice of the store for Raft logs. logStore is called whenever a log is opened.
+func OpenFolderWith(path string, logStore func() LogStore) (Disk, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return nil, err
@@ -48,7 +52,7 @@ func OpenFolder(path string) (Disk, error) {
 		lock.Close()
 		return nil, fmt.Errorf("another process has %s open: %w", path, err)
 	}
-	return &folder{path: path, lock: lock}, nil
+	return &folder{path: path, lock: lock, logStore: logStore}, nil
 }
 
 func flock(f *os.File) error {
@@ -62,8 +66,9 @@ func flock(f *os.File) error {
 
 // folder is a Disk in a folder of the operating system.
 type folder struct {
-	path string
-	lock *os.File // held while the disk is open
+	path     string
+	lock     *os.File // held while the disk is open
+	logStore func() LogStore
 }
 
 func (d *folder) Dir(name string) (Dir, error) {
@@ -71,19 +76,19 @@ func (d *folder) Dir(name string) (Dir, error) {
 	return OSDir(path), makeDir(path)
 }
 
-func (d *folder) Raft(name string, create bool) (RaftStore, error) {
-	dir := filepath.Join(d.path, filepath.FromSlash(name))
-	path := filepath.Join(dir, raftFile)
+// openBolt opens a raft-boltdb file. With create it creates a missing one.
+func openBolt(path string, create bool) (boltStore, error) {
+	dir := filepath.Dir(path)
 	err := checkPages(path)
 	if err != nil && (!create || !errors.Is(err, fs.ErrNotExist)) {
-		return nil, err
+		return boltStore{}, err
 	}
 	if err := makeDir(dir); err != nil {
-		return nil, err
+		return boltStore{}, err
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		if err := createRaftFile(path); err != nil {
-			return nil, fmt.Errorf("create %s: %w", path, err)
+			return boltStore{}, fmt.Errorf("create %s: %w", path, err)
 		}
 	}
 	opened, err := raftboltdb.New(raftboltdb.Options{Path: path, NoSync: faultinject.Active(faultinject.MissingSync), BoltOptions: &bbolt.Options{
@@ -95,11 +100,11 @@ func (d *folder) Raft(name string, create bool) (RaftStore, error) {
 		InitialMmapSize: mmapBytes,
 	}})
 	if err != nil {
-		return nil, fmt.Errorf("open %s: %w", path, err)
+		return boltStore{}, fmt.Errorf("open %s: %w", path, err)
 	}
 	if err := OSDir(dir).Sync(); err != nil {
 		opened.Close()
-		return nil, err
+		return boltStore{}, err
 	}
 	return boltStore{opened}, nil
 }

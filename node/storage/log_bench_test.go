@@ -13,9 +13,15 @@ import (
 
 // BenchmarkLog measures a synced append of one entry to a real log.
 func BenchmarkLog(b *testing.B) {
+	for _, store := range []disk.LogStore{disk.WAL, disk.Bolt} {
+		b.Run(string(store), func(b *testing.B) { benchmarkLog(b, store) })
+	}
+}
+
+func benchmarkLog(b *testing.B, store disk.LogStore) {
 	for _, commands := range []int{1, 1000} {
 		b.Run(map[int]string{1: "64B", 1000: "64kB"}[commands], func(b *testing.B) {
-			disk, err := disk.OpenFolder(b.TempDir())
+			disk, err := disk.OpenFolderWith(b.TempDir(), func() disk.LogStore { return store })
 			must(b, err)
 			s, err := storage.Open(storage.Config{Disk: disk, Name: "n1", Shards: 1, Headroom: 1 << 20, Log: slog.New(slog.DiscardHandler)})
 			must(b, err)

@@ -67,6 +67,9 @@ func (s *logStore) StoreLogs(entries []*raft.Log) error {
 // DeleteRange removes the entries first to last in small steps, so that appends can run in between. The head of a log
 // is removed in ascending order, with pauses, and the tail in descending order, so that a crash never leaves a gap.
 func (s *logStore) DeleteRange(first, last uint64) error {
+	if _, atOnce := s.under.(interface{ DeletesAtOnce() }); atOnce {
+		return s.commit("truncate the log", func() error { return s.under.DeleteRange(first, last) })
+	}
 	end, err := s.LastIndex()
 	if err != nil {
 		return err

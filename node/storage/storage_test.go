@@ -183,7 +183,7 @@ func TestTheLogComesBack(t *testing.T) {
 func TestSyncsAreCounted(t *testing.T) {
 	disktest.Each(t, func(t *testing.T, c disktest.Computer) {
 		perChange := uint64(1)
-		if strings.HasSuffix(t.Name(), "folder") {
+		if strings.HasSuffix(t.Name(), "bolt") {
 			perChange = 2
 		}
 		s := open(t, c, "n1")
@@ -223,7 +223,7 @@ func TestDamagedLogFileIsNamed(t *testing.T) {
 	one := openShard(t, s, 1)
 	must(t, one.Log.StoreLogs(entries(1, 2000)))
 	closeAll(t, one, s)
-	path := filepath.Join(dir, "shard-1", "raft.db")
+	path := filepath.Join(dir, "shard-1", "votes.db")
 	data, err := os.ReadFile(path)
 	must(t, err)
 	for at := 4096 * 2; at < len(data); at++ { // all except the two meta pages
@@ -250,7 +250,8 @@ func TestFileNamesAreStable(t *testing.T) {
 		got = append(got, rel)
 		return err
 	}))
-	want := []string{".", "ballast", "lock", "node.json", "shard-0", "shard-0/archive", "shard-0/raft.db", "shard-0/snapshots"}
+	want := []string{".", "ballast", "lock", "node.json", "shard-0", "shard-0/archive", "shard-0/snapshots", "shard-0/votes.db",
+		"shard-0/wal", "shard-0/wal/00000000000000000001-0000000000000000.wal", "shard-0/wal/last-index"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

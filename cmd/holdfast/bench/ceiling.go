@@ -15,12 +15,11 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
-	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"github.com/spf13/cobra"
-	"go.etcd.io/bbolt"
 
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/node/disk"
 )
 
 // The ceiling is the throughput that Raft allows on this machine. It is measured with plain hashicorp/raft, the log
@@ -131,8 +130,11 @@ func (m raftMember) run(ctx context.Context) error {
 
 // open starts Raft with the same options as package node.
 func (m raftMember) open() (r *raft.Raft, closeAll func(), err error) {
-	store, err := raftboltdb.New(raftboltdb.Options{Path: filepath.Join(m.dir, "raft.db"),
-		BoltOptions: &bbolt.Options{NoFreelistSync: true, FreelistType: bbolt.FreelistMapType}})
+	folder, err := disk.OpenFolder(m.dir)
+	if err != nil {
+		return nil, nil, err
+	}
+	store, err := folder.Raft("log", true)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -165,6 +167,7 @@ func (m raftMember) open() (r *raft.Raft, closeAll func(), err error) {
 		_ = r.Shutdown().Error()
 		_ = transport.Close()
 		_ = store.Close()
+		_ = folder.Close()
 	}, nil
 }
 

@@ -17,24 +17,25 @@ type Computer struct {
 	Remove func(t testing.TB, name string) // removes a file, or the Raft log of a folder
 }
 
-// Each runs a test on a folder and on a simulated disk.
+// Each runs a test on a folder with each log store, and on a simulated disk.
 func Each(t *testing.T, test func(t *testing.T, c Computer)) {
-	t.Run("folder", func(t *testing.T) { test(t, folder(t)) })
+	t.Run("wal", func(t *testing.T) { test(t, folder(t, disk.WAL, "votes.db")) })
+	t.Run("bolt", func(t *testing.T) { test(t, folder(t, disk.Bolt, "raft.db")) })
 	t.Run("memory", func(t *testing.T) { test(t, memory()) })
 }
 
-func folder(t testing.TB) Computer {
+func folder(t testing.TB, store disk.LogStore, boltFile string) Computer {
 	dir := t.TempDir()
 	return Computer{
 		Mount: func(t testing.TB) disk.Disk {
-			d, err := disk.OpenFolder(dir)
+			d, err := disk.OpenFolderWith(dir, func() disk.LogStore { return store })
 			Must(t, err)
 			return d
 		},
 		Remove: func(t testing.TB, name string) {
 			path := filepath.Join(dir, name)
 			if st, err := os.Stat(path); err == nil && st.IsDir() {
-				path = filepath.Join(path, "raft.db")
+				path = filepath.Join(path, boltFile)
 			}
 			Must(t, os.Remove(path))
 		},

@@ -1,0 +1,135 @@
+package disk
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-db/holdfast/node/disk/wal"
+)
+
+// LogStore says how a folder stores its Raft logs. A log that is in the other store is converted when it is opened.
+type LogStore string
+
+// The log stores. Both keep the votes in a bbolt file, whose name says which store has the log. Renaming the file
+// completes a conversion in one atomic step.
+const (
+	WAL  LogStore = "wal"  // raft-wal: one sync for each append
+	Bolt LogStore = "bolt" // raft-boltdb: two syncs
+)
+
+const (
+	raftFile  = "raft.db"  // log and votes
+	votesFile = "votes.db" // votes; the log is in walDir
+	walDir    = "wal"
+)
+
+func (d *folder) Raft(name string, create bool) (RaftStore, error) {
+	dir := filepath.Join(d.path, filepath.FromSlash(name))
+	has, file := WAL, votesFile
+	if _, err := os.Stat(filepath.Join(dir, votesFile)); errors.Is(err, fs.ErrNotExist) {
+		has, file = Bolt, raftFile
+	}
+	bolt, err := openBolt(filepath.Join(dir, file), create)
+	if err != nil {
+		return nil, err
+	}
+	store, err := openLog(dir, bolt, has, d.logStore())
+	if err != nil {
+		return nil, errors.Join(err, bolt.Close())
+	}
+	return store, nil
+}
+
+// openLog opens the log in the wanted store, and removes what is left in the other one.
+func openLog(dir string, bolt boltStore, has, want LogStore) (RaftStore, error) {
+	segments := filepath.Join(dir, walDir)
+	if has == Bolt {
+		if err := os.RemoveAll(segments); err != nil || want == Bolt {
+			return bolt, err
+		}
+		if err := wal.Reset(bolt); err != nil {
+			return nil, err
+		}
+	} else if _, err := os.Stat(segments); err != nil {
+		return nil, err
+	}
+	if err := makeDir(segments); err != nil {
+		return nil, err
+	}
+	log, err := wal.Open(segments, bolt)
+	if err != nil {
+		return nil, err
+	}
+	if has == Bolt {
+		err = convert(dir, bolt, log, raftFile, votesFile)
+	}
+	if err == nil {
+		err = clearLog(bolt)
+	}
+	if err == nil && want == WAL {
+		return walStore{log, bolt, bolt}, nil
+	}
+	if err == nil {
+		err = convert(dir, log, bolt, votesFile, raftFile)
+	}
+	if err := errors.Join(err, log.Close()); err != nil {
+		return nil, err
+	}
+	return bolt, os.RemoveAll(segments)
+}
+
+// convert copies a log into an empty store, and then renames the bbolt file. If the log has a gap, the entries before
+// it are left out: a snapshot covers them.
+func convert(dir string, from, to raft.LogStore, oldName, newName string) error {
+	last, err := from.LastIndex()
+	if err != nil {
+		return err
+	}
+	var entries []*raft.Log
+	for index := last; index > 0; index-- {
+		entry := new(raft.Log)
+		if err := from.GetLog(index, entry); errors.Is(err, raft.ErrLogNotFound) {
+			break
+		} else if err != nil {
+			return err
+		}
+		entries = append(entries, entry)
+	}
+	slices.Reverse(entries)
+	for batch := range slices.Chunk(entries, 256) {
+		if err := to.StoreLogs(batch); err != nil {
+			return err
+		}
+	}
+	if err := OSDir(dir).Rename(oldName, newName); err != nil {
+		return err
+	}
+	return OSDir(dir).Sync()
+}
+
+func clearLog(log raft.LogStore) error {
+	last, err := log.LastIndex()
+	if err != nil || last == 0 {
+		return err
+	}
+	return log.DeleteRange(0, last)
+}
+
+// walStore has the log in raft-wal and the votes in raft-boltdb.
+type walStore struct {
+	*wal.Log
+	raft.StableStore
+	bolt boltStore
+}
+
+func (walStore) SyncsPerChange() int { return 1 }
+
+// DeletesAtOnce tells package storage that the time of DeleteRange does not depend on the number of entries.
+func (walStore) DeletesAtOnce() {}
+
+func (s walStore) Close() error { return errors.Join(s.Log.Close(), s.bolt.Close()) }

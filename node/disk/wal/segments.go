@@ -1,0 +1,113 @@
+package wal
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+
+	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+	"github.com/hashicorp/raft-wal/segment"
+	"github.com/hashicorp/raft-wal/types"
+)
+
+// segmentList stores which files make up the log. It implements raft-wal's MetaStore in the store of the votes.
+type segmentList struct {
+	store   raft.StableStore
+	filer   *segment.Filer
+	reached uint64 // see Log.mark
+}
+
+var segmentsKey = []byte("Segments")
+
+// Reset removes the list of files from meta, so that Open creates an empty log. Its folder must be empty then.
+func Reset(meta raft.StableStore) error {
+	return (&segmentList{store: meta}).CommitState(types.PersistentState{})
+}
+
+func (s *segmentList) CommitState(state types.PersistentState) error {
+	value, err := json.Marshal(state)
+	if err != nil {
+		return err
+	}
+	return s.store.Set(segmentsKey, value)
+}
+
+func (s *segmentList) GetStable(key []byte) ([]byte, error) { return s.store.Get(key) }
+func (s *segmentList) SetStable(key, value []byte) error    { return s.store.Set(key, value) }
+func (s *segmentList) Close() error                         { return nil }
+
+// Load returns the list, after it has replaced the last segment by a synced copy of its entries. The old file may have
+// unsynced data or the rest of a torn append. It may also be full, if the process ended before raft-wal had begun the
+// next one; raft-wal would then refuse every append.
+func (s *segmentList) Load(string) (state types.PersistentState, err error) {
+	value, err := s.store.Get(segmentsKey)
+	if err == nil {
+		err = json.Unmarshal(value, &state)
+	}
+	if err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) {
+		return state, err
+	}
+	if len(state.Segments) == 0 {
+		return state, s.checkEnd(0)
+	}
+	tail := &state.Segments[len(state.Segments)-1]
+	entries, err := s.read(*tail)
+	if err == nil {
+		err = s.checkEnd(tail.MinIndex + uint64(len(entries)) - 1)
+	}
+	if err != nil {
+		return state, err
+	}
+	tail.ID, tail.BaseIndex = state.NextSegmentID, tail.MinIndex
+	state.NextSegmentID++
+	if err := s.write(tail, entries); err != nil {
+		return state, err
+	}
+	return state, s.CommitState(state) // raft-wal deletes the old file
+}
+
+func (s *segmentList) checkEnd(last uint64) error {
+	if last >= s.reached {
+		return nil
+	}
+	return fmt.Errorf("the log is damaged: it ends at entry %d, but had reached %d: move the node's data folder away "+
+		"and start the node again, so that it joins as a new member", last, s.reached)
+}
+
+// read returns the complete entries of the last segment. Its file may not have been created yet.
+func (s *segmentList) read(info types.SegmentInfo) (entries []types.LogEntry, err error) {
+	file, err := s.filer.RecoverTail(info)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	for index := info.MinIndex; index <= file.LastIndex(); index++ {
+		data, err := file.GetLog(index)
+		if err != nil {
+			return nil, err
+		}
+		entries = append(entries, types.LogEntry{Index: index, Data: bytes.Clone(data.Bs)})
+		data.Close()
+	}
+	return entries, nil
+}
+
+// write creates a segment with the entries, and sets its size so that it is not full.
+func (s *segmentList) write(info *types.SegmentInfo, entries []types.LogEntry) error {
+	const overheadBytes = 32 // more than raft-wal needs for an entry
+	size := 4096
+	for _, e := range entries {
+		size += len(e.Data) + overheadBytes
+	}
+	info.SizeLimit = uint32(max(size, segmentBytes))
+	file, err := s.filer.Create(*info)
+	if err != nil {
+		return err
+	}
+	return errors.Join(file.Append(entries), file.Close())
+}

@@ -1,0 +1,127 @@
+// Package wal is a Raft log in hashicorp/raft-wal, with one disk sync for each append. It adds what a voter needs beyond
+// that library: see docs/decisions/0057-write-ahead-log.md.
+package wal
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+	raftwal "github.com/hashicorp/raft-wal"
+	walfs "github.com/hashicorp/raft-wal/fs"
+	"github.com/hashicorp/raft-wal/segment"
+)
+
+// segmentBytes is the size at which a new file begins. Open copies the last file, so it should not be large.
+const segmentBytes = 16 << 20
+
+// Log implements raft.LogStore. Each change is durable when its call returns. Safe for concurrent use.
+type Log struct {
+	wal *raftwal.WAL
+
+	mu sync.Mutex // held during changes
+	// mark is a file with an index that the log has durably reached. raft-wal takes damage in its last file for an
+	// unfinished append, and drops the entries from there on. The mark shows that they were acknowledged. It is
+	// written after each append without a sync, so after a power failure it may be too low, but never too high.
+	mark *os.File
+}
+
+// Open opens the log in an existing folder. meta stores the list of its files; if it has none, the log is empty. Open
+// fails if acknowledged entries are missing.
+func Open(dir string, meta raft.StableStore) (*Log, error) {
+	mark, err := os.OpenFile(filepath.Join(dir, "last-index"), os.O_CREATE|os.O_RDWR, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	l, filer := &Log{mark: mark}, segment.NewFiler(dir, files{walfs.New()})
+	reached, err := l.readMark()
+	if err == nil {
+		list := &segmentList{store: meta, filer: filer, reached: reached}
+		l.wal, err = raftwal.Open(dir, raftwal.WithSegmentFiler(filer), raftwal.WithMetaStore(list),
+			raftwal.WithSegmentSize(segmentBytes), raftwal.WithLogger(hclog.NewNullLogger()))
+	}
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("open %s: %w", dir, err), mark.Close())
+	}
+	return l, nil
+}
+
+// readMark returns 0 if the mark is missing or incomplete.
+func (l *Log) readMark() (uint64, error) {
+	var b [16]byte
+	if _, err := l.mark.ReadAt(b[:], 0); err != nil && err != io.EOF {
+		return 0, err
+	}
+	if index := binary.LittleEndian.Uint64(b[:]); index == ^binary.LittleEndian.Uint64(b[8:]) {
+		return index, nil
+	}
+	return 0, nil
+}
+
+func (l *Log) writeMark(index uint64) error {
+	var b [16]byte
+	binary.LittleEndian.PutUint64(b[:], index)
+	binary.LittleEndian.PutUint64(b[8:], ^index)
+	_, err := l.mark.WriteAt(b[:], 0)
+	return err
+}
+
+func (l *Log) FirstIndex() (uint64, error) { return l.wal.FirstIndex() }
+func (l *Log) LastIndex() (uint64, error)  { return l.wal.LastIndex() }
+
+// GetLog reads an entry. raft-wal still returns deleted entries of its last file, so GetLog checks the index first.
+func (l *Log) GetLog(index uint64, out *raft.Log) error {
+	if first, err := l.wal.FirstIndex(); err == nil && index < first {
+		return raft.ErrLogNotFound
+	}
+	return l.wal.GetLog(index, out)
+}
+
+func (l *Log) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
+
+// StoreLogs appends consecutive entries. After Raft has installed a snapshot, they may leave a gap. raft-wal allows
+// none, so StoreLogs then deletes the older entries, which the snapshot covers.
+func (l *Log) StoreLogs(entries []*raft.Log) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	last, err := l.wal.LastIndex()
+	if err != nil || len(entries) == 0 {
+		return err
+	}
+	if last != 0 && entries[0].Index > last+1 {
+		if err := l.deleteRange(0, last); err != nil {
+			return err
+		}
+	}
+	if err := l.wal.StoreLogs(entries); err != nil {
+		return err
+	}
+	return l.writeMark(entries[len(entries)-1].Index)
+}
+
+// DeleteRange removes the entries from first to last, which must be the beginning or the end of the log.
+func (l *Log) DeleteRange(first, last uint64) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.deleteRange(first, last)
+}
+
+func (l *Log) deleteRange(first, last uint64) error {
+	end, err := l.wal.LastIndex()
+	if err == nil && last >= end {
+		err = errors.Join(l.writeMark(0), l.mark.Sync())
+	}
+	if err != nil {
+		return err
+	}
+	return l.wal.DeleteRange(first, last)
+}
+
+// Close closes the files. It does not close meta.
+func (l *Log) Close() error { return errors.Join(l.wal.Close(), l.mark.Close()) }
