@@ -83,6 +83,7 @@ func entryStatusOf(r *command.Result, logPosition holdfast.LogPosition) EntrySta
 type QueueSummary struct {
 	State        holdfast.QueueState
 	Paused       bool
+	Message      string                 // of the organizer: see SetQueueMessage
 	Joined       uint32                 // number of entries
 	CalledUpTo   holdfast.QueuePosition // entries before this position have been called
 	Tail         holdfast.QueuePosition // the position after the last entry
@@ -213,6 +214,17 @@ func (c *Client) LeaveQueue(ctx context.Context, q QueueEntryRef) error {
 // command.QueueRate.
 func (c *Client) SetQueue(ctx context.Context, event EventRef, change command.QueueChange, value uint32) error {
 	_, err := c.submit(ctx, "set queue", event, &command.SetQueue{Change: change, Value: value})
+	return err
+}
+
+// SetQueueMessage shows one line of text to all visitors who wait, until the queue's phase ends. An empty text removes
+// it. More than command.MessageBytesMax bytes are holdfast.Invalid; without an open queue it is holdfast.QueueNotOpen.
+func (c *Client) SetQueueMessage(ctx context.Context, event EventRef, text string) error {
+	const op = "set queue message"
+	if len(text) > command.MessageBytesMax {
+		return withOp(op, invalid("message", "%d bytes, at most %d", len(text), command.MessageBytesMax))
+	}
+	_, err := c.submit(ctx, op, event, &command.SetQueue{Change: command.QueueMessage, Message: text})
 	return err
 }
 
@@ -354,6 +366,7 @@ func summaryOf(s *api.QueueSummary) *QueueSummary {
 	l := &QueueSummary{State: holdfast.QueueState(s.GetState()), Paused: s.GetPaused(), Joined: s.GetJoined(), CalledUpTo: holdfast.QueuePosition(s.GetCalledUpTo()),
 		Tail: holdfast.QueuePosition(s.GetTail()), DrawnEntries: s.GetCohort(), FrozenMs: s.GetFrozenMs(), DrawnMs: s.GetDrawnMs(), Round: s.GetRound(),
 		Sessions: s.GetSessions(), Browsing: s.GetBrowsing(), Called: s.GetCalled(), Ceiling: s.GetCeiling(), Waitlisted: s.GetWaitlist(), Units: countsOf(s.GetUnits()), LimitedBy: holdfast.LimitedBy(s.GetLimitedBy())}
+	l.Message = s.GetMessage()
 	copy(l.Commitment[:], s.GetCommitment())
 	copy(l.Chain[:], s.GetChain())
 	copy(l.Seed[:], s.GetSeed())

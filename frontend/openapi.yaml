@@ -593,6 +593,7 @@ components:
         sale: {enum: [draft, open, paused, closed]}
         paused: {type: boolean}
         leaderless: {type: boolean}
+        message: {type: string, description: of the organizer to all who wait}
         commitment: {type: string, description: differs between the queues of a sale's phases}
         join_log_hash: {type: string}
         seed: {type: string, description: missing before the draw}
@@ -634,6 +635,7 @@ components:
         wait_min_ms: {type: integer, description: "the expected wait; both 0: unknown"}
         wait_max_ms: {type: integer}
         wait_reason: {type: string, description: why the wait grew}
+        message: {type: string, description: of the organizer to all who wait}
         paused: {type: boolean}
         leaderless: {type: boolean}
         sale: {enum: [draft, open, paused, closed]}

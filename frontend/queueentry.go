@@ -73,6 +73,7 @@ type queueEntryResponse struct {
 	WaitMinMs    int64    `json:"wait_min_ms"` // with WaitMaxMs the range of the expected wait; both 0: unknown
 	WaitMaxMs    int64    `json:"wait_max_ms"`
 	WaitReason   string   `json:"wait_reason,omitempty"` // why the wait grew
+	Message      string   `json:"message,omitempty"`     // of the organizer
 	Paused       bool     `json:"paused"`
 	Leaderless   bool     `json:"leaderless"`
 	Sale         string   `json:"sale"`
@@ -316,7 +317,7 @@ func (s *Server) queueEntryResponse(r *http.Request, q *queueEntry, status queue
 	}
 	o, number := d.Outlook(status.Position), uint32(q.token.Number)
 	out := queueEntryResponse{Number: number, State: status.State.String(), Page: state.String(), Ahead: o.Ahead, Availability: string(o.Availability),
-		WaitMinMs: o.WaitMin.Milliseconds(), WaitMaxMs: o.WaitMax.Milliseconds(), reason: d.WaitReason,
+		WaitMinMs: o.WaitMin.Milliseconds(), WaitMaxMs: o.WaitMax.Milliseconds(), reason: d.WaitReason, Message: d.Message,
 		Joined:     max(d.Joined, number+1), // the cached event may not include this entry yet
 		CalledUpTo: d.CalledUpTo, Paused: d.Paused, Leaderless: d.Leaderless, Sale: d.Sale, JoinLogHash: d.JoinLogHash, Tiers: d.Tiers}
 	if status.Drawn {

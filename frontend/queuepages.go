@@ -110,7 +110,7 @@ func (s *Server) queuePage(w http.ResponseWriter, r *http.Request) {
 func (p *pageRequest) waitingRoom() page.WaitingRoomView {
 	v := page.WaitingRoomView{Frame: p.frame, Event: p.head(), Screen: page.ScreenJoin, Sale: p.sale(), Tiers: p.tiers(), Draw: p.draw()}
 	if p.view.Queue != nil {
-		v.Paused = p.view.Queue.Paused
+		v.Paused, v.Message = p.view.Queue.Paused, p.view.Queue.Message
 	}
 	return v
 }

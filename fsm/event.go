@@ -397,7 +397,7 @@ func (m *Machine) before(cmd []byte) []byte {
 		}
 	case command.KindSetQueue:
 		if c, err := m.decoder.SetQueue(cmd); err == nil && e.queue != nil {
-			old = e.queue.setting(c.Change)
+			old = e.queueSetting(c.Change)
 		}
 	}
 	if old == nil {
@@ -407,9 +407,11 @@ func (m *Machine) before(cmd []byte) []byte {
 	return packed(old)
 }
 
-// setting returns the command that sets the current value of a setting; nil if there is none.
-func (q *queueRecord) setting(change command.QueueChange) command.Command {
-	switch change {
+// queueSetting returns the command that sets the current value of a setting; nil if there is none.
+func (e *event) queueSetting(change command.QueueChange) command.Command {
+	switch q := e.queue; change {
+	case command.QueueMessage:
+		return &command.SetQueue{Change: change, Message: e.activity.Message}
 	case command.QueuePause, command.QueueResume:
 		if q.paused {
 			return &command.SetQueue{Change: command.QueuePause}

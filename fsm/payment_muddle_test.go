@@ -182,6 +182,7 @@ func (b *bank) see(m *Machine, c command.Command) {
 
 // agree checks that the bank and the machine's ledger have equal totals, and that no promotion code exceeds its limit.
 func (b *bank) agree(s *shard) {
+	s.salesAddUp(b.captured - b.refunded - b.chargeback)
 	books := s.m.Ledger(theEvent)
 	if books.Captured != b.captured || books.Refunded != b.refunded || books.ChargedBack != b.chargeback {
 		s.Fatalf("entry %d: the bank captured %d, refunded %d and lost %d to disputes; the ledger is %+v", s.index, b.captured, b.refunded, b.chargeback, books)

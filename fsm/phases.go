@@ -82,6 +82,7 @@ func (m *Machine) endPhaseQueue(e *event) {
 	}
 	m.changedQueues = slices.DeleteFunc(m.changedQueues, func(x *event) bool { return x == e })
 	e.queue = nil
+	e.activity.EndQueue()
 }
 
 // An event is cancelled or postponed by a change of its description. The shard then goes through the orders by itself, a

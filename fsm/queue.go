@@ -1,11 +1,14 @@
 package fsm
 
 import (
+	"strings"
+
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/container"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
+	"github.com/holdfast-db/holdfast/fsm/sales"
 )
 
 // An event's waiting room: how the queue opens, how visitors join, and how the draw determines their order. session.go
@@ -322,6 +325,8 @@ func (m *Machine) setQueue(c *command.SetQueue) holdfast.Outcome {
 		l.ceiling = c.Value
 	case command.QueueRate:
 		l.rate = c.Value
+	case command.QueueMessage:
+		e.activity.Message = strings.Clone(c.Message)
 	case command.QueueFreeze:
 		if l.state == holdfast.QueueOpen {
 			m.freezeCohort(e)
@@ -346,6 +351,10 @@ func (m *Machine) markQueueChanged(e *event) {
 func (m *Machine) publishQueueChanges() {
 	for _, e := range m.changedQueues {
 		e.queue.changed = false
+		if q := e.queue; m.rules >= 3 {
+			e.activity.Record(sales.Sample{AtMs: m.state.wallMs, Tail: uint32(q.tail), Called: uint32(q.calledUpTo),
+				Admitted: uint32(q.history.totals.Came)})
+		}
 		m.publishEventChange(e)
 	}
 	m.changedQueues = m.changedQueues[:0]

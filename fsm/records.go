@@ -80,6 +80,9 @@ func (m *Machine) endHold(slot uint32, how holdfast.Outcome) {
 	m.deleteUnneededPerson(h.ID)
 	m.state.holds.Remove(slot)
 	m.state.endedHolds.Add(h.ID, how)
+	if m.rules >= 3 {
+		m.state.events[h.Event].activity.DropOuts.Add(how == holdfast.HoldExpired, h.Attempt > 0)
+	}
 	if m.state.buyers.At(h.Buyer).EntryState != notInQueue {
 		m.updateEntryAfterHold(&h, how)
 	}

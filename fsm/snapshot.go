@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
@@ -51,6 +52,8 @@ const (
 	partCodes    uint8 = 18 // only if there have been access codes
 	partMoves    uint8 = 61 // only if an event has moved
 
+	partActivity uint8 = 50 // before an event, if it has any
+
 	partOutbox   uint8 = 32
 	partPayments uint8 = 33
 	partEffects  uint8 = 34
@@ -61,55 +64,33 @@ const (
 	partManualRefunds uint8 = 38 // only if there are any
 )
 
-func partName(part uint8) string {
-	switch part {
-	case partMachine:
-		return "machine"
-	case partEvent:
-		return "event"
-	case partHolds:
-		return "holds"
-	case partOrders:
-		return "orders"
-	case partBuyers:
-		return "buyers"
-	case partOutcomes:
-		return "memory"
-	case partEnded:
-		return "ended"
-	case partRequests:
-		return "requests"
-	case partAudit:
-		return "audit"
-	case partPictures:
-		return "pictures"
-	case partQueue:
-		return "line"
-	case partWaitlist:
-		return "returns"
-	case partCodes:
-		return "codes"
-	case partMoves:
-		return "moves"
-	case partOutbox:
-		return "outbox"
-	case partPayments:
-		return "payments"
-	case partEffects:
-		return "effects"
-	case partPromos:
-		return "promotions"
-	case partPersons:
-		return "persons"
-	case partChunks:
-		return "chunks"
-	case partManualRefunds:
-		return "manual refunds"
-	case frame.End:
-		return "end"
-	}
-	return "unknown"
+var partNames = map[uint8]string{
+	partMachine:       "machine",
+	partEvent:         "event",
+	partActivity:      "activity",
+	partHolds:         "holds",
+	partOrders:        "orders",
+	partBuyers:        "buyers",
+	partOutcomes:      "memory",
+	partEnded:         "ended",
+	partRequests:      "requests",
+	partAudit:         "audit",
+	partPictures:      "pictures",
+	partQueue:         "line",
+	partWaitlist:      "returns",
+	partCodes:         "codes",
+	partMoves:         "moves",
+	partOutbox:        "outbox",
+	partPayments:      "payments",
+	partEffects:       "effects",
+	partPromos:        "promotions",
+	partPersons:       "persons",
+	partChunks:        "chunks",
+	partManualRefunds: "manual refunds",
+	frame.End:         "end",
 }
+
+func partName(part uint8) string { return cmp.Or(partNames[part], "unknown") }
 
 // WriteTo writes the snapshot and returns the number of bytes.
 func (c *StateView) WriteTo(w io.Writer) (int64, error) {
@@ -150,7 +131,6 @@ func (s *state) write(f *frame.Writer, shard holdfast.ShardID) {
 		f.U8(s.rules)
 	}
 	for _, e := range s.events {
-		f.Begin(partEvent)
 		e.write(f)
 	}
 	if len(s.audit.Records()) > 0 {
@@ -185,6 +165,11 @@ func (s *state) write(f *frame.Writer, shard holdfast.ShardID) {
 }
 
 func (e *event) write(f *frame.Writer) {
+	if !e.activity.IsZero() {
+		f.Begin(partActivity)
+		e.activity.Write(f)
+	}
+	f.Begin(partEvent)
 	f.U32(uint32(e.id))
 	f.U8(uint8(e.sale))
 	f.U32(e.version)
@@ -318,7 +303,6 @@ func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 		}
 	}
 	for range events {
-		f.Begin(partEvent)
 		if e := readEvent(f); !f.Failed() {
 			s.events = append(s.events, e)
 		}
@@ -357,7 +341,12 @@ func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 }
 
 func readEvent(f *frame.Reader) *event {
-	e := &event{id: holdfast.EventID(f.U32()), sale: holdfast.SaleState(f.U8()), version: f.U32(), revision: holdfast.Revision(f.U64())}
+	e := &event{}
+	if f.BeginEither(partActivity, partEvent) == partActivity {
+		e.activity.Read(f)
+		f.Begin(partEvent)
+	}
+	e.id, e.sale, e.version, e.revision = holdfast.EventID(f.U32()), holdfast.SaleState(f.U8()), f.U32(), holdfast.Revision(f.U64())
 	packed := f.Long(f.Count("bytes of description", holdfast.SpecBytesMax))
 	e.currentPrices = f.U16()
 	lists := f.Count("price lists", priceListsMax)

@@ -269,8 +269,9 @@ func (c *StateView) Currency(id holdfast.EventID) (holdfast.Currency, bool) {
 // QueueView is the current state of an event's queue. The numbers of called and missing visitors are estimates:
 // positions without a record are not known individually.
 type QueueView struct {
-	State  holdfast.QueueState
-	Paused bool
+	State   holdfast.QueueState
+	Paused  bool
+	Message string // of the organizer
 
 	Commitment [32]byte // public hash of the draw's secret
 	OpenedMs   int64    // wall clock of the OpenQueue command; 0: not yet
@@ -373,7 +374,7 @@ func (e *event) queueView(clock holdfast.Clock) QueueView {
 	if l == nil {
 		return v
 	}
-	v.State, v.Paused = l.state, l.paused
+	v.State, v.Paused, v.Message = l.state, l.paused, e.activity.Message
 	v.Commitment, v.OpenedMs, v.FrozenMs, v.DrawnMs = l.commitment, l.openedMs, l.frozenMs, l.drawnMs
 	if l.frozen {
 		v.Cohort, v.Chain = l.cohort, l.chain

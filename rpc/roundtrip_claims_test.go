@@ -264,6 +264,15 @@ func testLines(t *testing.T, w *wire) {
 	}), func(q change) command.Command {
 		return &command.SetQueue{Header: head(holdfast.CommandID{}, q.Event), Change: q.Change, Value: q.Value}
 	}, nothing)
+	type message struct {
+		Event   client.EventRef
+		Message string
+	}
+	claims(t, w, plain(func(c *client.Client, ctx context.Context, q message) error {
+		return c.SetQueueMessage(ctx, q.Event, q.Message)
+	}), func(q message) command.Command {
+		return &command.SetQueue{Header: head(holdfast.CommandID{}, q.Event), Change: command.QueueMessage, Message: q.Message}
+	}, nothing)
 	count := func(q client.JoinWaitlistRequest) int { return 1 + q.Count%holdfast.UnitsPerHoldMax }
 	offer := func(q client.JoinWaitlistRequest) holdfast.HoldID {
 		return holdfast.NewOfferID(time.Unix(1, 0), [6]byte(q.Offer[:]))

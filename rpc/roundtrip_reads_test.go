@@ -57,7 +57,7 @@ func summaryOf(l *fsm.QueueView) *client.QueueSummary {
 	if l == nil {
 		return nil
 	}
-	return &client.QueueSummary{State: l.State, Paused: l.Paused, Joined: l.Issued, CalledUpTo: l.CalledUpTo, Tail: l.Tail,
+	return &client.QueueSummary{State: l.State, Paused: l.Paused, Message: l.Message, Joined: l.Issued, CalledUpTo: l.CalledUpTo, Tail: l.Tail,
 		DrawnEntries: l.Cohort, Commitment: l.Commitment, Chain: l.Chain, Seed: l.Seed, FrozenMs: l.FrozenMs,
 		DrawnMs: l.DrawnMs, Round: l.Round, Sessions: l.Sessions, Browsing: l.Browsing, Called: l.Called,
 		Ceiling: l.Ceiling, Waitlisted: l.Waitlist, Units: countsOf(l.Units), LimitedBy: l.LimitedBy}
@@ -108,7 +108,7 @@ func orderOf(event client.EventRef, o fsm.OrderView, at holdfast.LogPosition) cl
 	return client.Order{ID: o.ID, EventVersion: o.EventVersion, Event: event, FailedRefunds: failed, ManualRefunds: manual, Buyer: o.Buyer, Seats: o.Seats, Prices: o.Prices, Amount: o.Amount, SaleKind: o.SaleKind,
 		Payment: o.Payment, Attempt: o.Attempt, SoldAt: time.UnixMilli(o.SoldAtMs), State: o.State, LineItems: o.LineItems,
 		Refunded: o.Refunded, CapturedMinor: o.Ledger.Captured, OwedMinor: o.Ledger.Owed,
-		RefundedMinor: o.Ledger.Refunded, ChargedBackMinor: o.Ledger.ChargedBack, Disputed: o.Disputed,
+		RefundedMinor: o.Ledger.Refunded, ChargedBackMinor: o.Ledger.ChargedBack, Disputed: o.Disputed, RemainingMinor: o.Remaining,
 		Deadline: o.Deadline, Promo: o.Promo, Contact: o.Contact, LogPosition: logPositionOf(at)}
 }
 

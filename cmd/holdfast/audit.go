@@ -174,6 +174,8 @@ func describeChange(c command.Command) (map[string]any, error) {
 			return map[string]any{"ceiling": c.Value}, nil
 		case command.QueueRate:
 			return map[string]any{"rate": c.Value}, nil
+		case command.QueueMessage:
+			return map[string]any{"message": c.Message}, nil
 		case command.QueueFreeze:
 			return map[string]any{"frozen": true}, nil
 		}

@@ -307,10 +307,14 @@ func (o saleOutput) Table(w io.Writer) {
 
 func (a *app) eventWatch() *cobra.Command {
 	var from uint64
+	var once bool
 	c := &cobra.Command{
 		Use:   "watch EVENT",
-		Short: "Print the changes of an event until interrupted",
-		Long: `Print the changes of an event until interrupted. With -o json each line is one message with the changed seats and their
+		Short: "Show the figures of the dashboard until interrupted",
+		Long: `Show the figures of the dashboard until interrupted: seats, revenue, waiting room, drop-outs and alerts. --once prints
+them one time, also as JSON.
+
+Otherwise -o json and --from print the change feed. As JSON each line is one message with the changed seats and their
 new states; as a table there is one line per second in which something changed.`,
 		Example: `  holdfast event watch harbour-arena-last-night
   holdfast event watch evt_1 -o json --from 4711`,
@@ -319,6 +323,9 @@ new states; as a table there is one line per second in which something changed.`
 			c, err := a.connect()
 			if err != nil {
 				return err
+			}
+			if once || a.Format == console.FormatTable && !cmd.Flags().Changed("from") {
+				return a.watchFigures(cmd.Context(), c, parseEventRef(args[0]), once)
 			}
 			w := watchPrinter{app: a}
 			for changes, err := range c.Watch(cmd.Context(), parseEventRef(args[0]), holdfast.Revision(from)) {
@@ -335,6 +342,7 @@ new states; as a table there is one line per second in which something changed.`
 			return nil
 		},
 	}
+	c.Flags().BoolVar(&once, "once", false, "print the figures one time")
 	c.Flags().Uint64Var(&from, "from", 0, "first revision to print; 0 begins with the state of all seats")
 	return c
 }

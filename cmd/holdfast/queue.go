@@ -22,7 +22,7 @@ import (
 
 func (a *app) queueCommand() *cobra.Command {
 	c := &cobra.Command{Use: "queue", Short: "Manage the queue of an event"}
-	c.AddCommand(a.queueShow(), a.queueOpen(), a.queueDraw(),
+	c.AddCommand(a.queueShow(), a.queueOpen(), a.queueDraw(), a.queueMessage(),
 		a.queueLimitCommand("rate", "Set how many buyers are called per second at most; 0: as in the event file", command.QueueRate),
 		a.queueLimitCommand("ceiling", "Set how many sessions can be open at a time; 0: as in the event file", command.QueueCeiling),
 		a.queueChangeCommand("pause", "Pause a queue: no buyer is called, entries keep their position, and no session expires", command.QueuePause),
@@ -89,6 +89,19 @@ by itself a minute before.`,
 				}
 				return c.OpenQueue(cmd.Context(), ref)
 			})
+		},
+	}
+}
+
+func (a *app) queueMessage() *cobra.Command {
+	return &cobra.Command{
+		Use:     "message EVENT TEXT",
+		Short:   "Show a message to the visitors who wait; an empty text removes it",
+		Example: `  holdfast queue message harbour-arena-last-night "The floor is sold out. Seats are still available."`,
+		Args:    cobra.ExactArgs(2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			set := func(c *client.Client, e client.EventRef) error { return c.SetQueueMessage(cmd.Context(), e, args[1]) }
+			return a.changeQueue(cmd.Context(), args[0], set)
 		},
 	}
 }

@@ -86,16 +86,13 @@ func (a *app) downloadReport(cmd *cobra.Command, s *savedSession, event, kind st
 	return err
 }
 
-// terminal returns the file descriptor of the output, and whether it is a terminal.
-func (a *app) terminal() (fd int, is bool) {
-	if file, ok := a.Out.(*os.File); ok {
-		return int(file.Fd()), term.IsTerminal(int(file.Fd()))
-	}
-	return 0, false
+func (a *app) isTerminal() bool {
+	file, ok := a.Out.(*os.File)
+	return ok && term.IsTerminal(int(file.Fd()))
 }
 
 func (a *app) checkBinaryOutput(cmd *cobra.Command) error {
-	if _, is := a.terminal(); is && a.Format == sheet.XLSX {
+	if a.isTerminal() && a.Format == sheet.XLSX {
 		return console.Usage(cmd, "xlsx is not text: add > FILE.xlsx")
 	}
 	return nil

@@ -26,6 +26,7 @@ type demoCluster struct {
 	t         testing.TB
 	Event     string   `json:"event"`
 	Addresses []string `json:"addresses"`
+	Dashboard string   `json:"dashboard"`
 	Sandbox   string   `json:"sandbox"`
 	Endpoints []string `json:"endpoints"`
 	Processes []process

@@ -39,9 +39,11 @@ type Config struct {
 // Dashboard handles all requests below Path. It is safe for concurrent use, and has no goroutines of its own.
 type Dashboard struct {
 	Config
-	mux     *http.ServeMux
-	pages   map[string]*template.Template
-	reports slots
+	mux   *http.ServeMux
+	pages map[string]*template.Template
+	cache figureCache
+
+	reports, staffStreams, sharedStreams slots
 }
 
 // roles are the users who may use a route; nil: it needs no sign-in.
@@ -75,6 +77,22 @@ func (d *Dashboard) routes() []route {
 		{"POST /signout", allStaff, d.signOut},
 		{"GET /{$}", allStaff, d.eventsPage},
 
+		{"GET /events/{event}", figureReaders, d.overviewPage},
+		{"GET /events/{event}/stream", figureReaders, d.overviewStream},
+		{"GET /shared/{link}", nil, d.sharedPage},
+		{"GET /shared/{link}/stream", nil, d.sharedStream},
+
+		{"GET /events/{event}/controls", sellers, d.controlsPage},
+		{"POST /events/{event}/pause", owners, control(pauseSale)},
+		{"POST /events/{event}/resume", owners, control(resumeSale)},
+		{"POST /events/{event}/queue/pause", owners, control(pauseQueue)},
+		{"POST /events/{event}/queue/resume", owners, control(resumeQueue)},
+		{"POST /events/{event}/queue/rate", owners, control(setRate)},
+		{"POST /events/{event}/queue/message", owners, control(setMessage)},
+		{"POST /events/{event}/block", sellers, control(blockSeats)},
+		{"POST /events/{event}/links", owners, control(d.createLink)},
+		{"POST /events/{event}/links/revoke", owners, control(d.revokeLink)},
+
 		{"GET /events/{event}/reports", allStaff, d.reportsPage},
 		{"GET /events/{event}/reports/{file}", allStaff, d.download}, // see reportReaders
 		{"GET /events/{event}/guests", guestReaders, d.guestsPage},
@@ -88,12 +106,16 @@ type tab struct {
 }
 
 var tabs = []tab{
+	{"Overview", "", figureReaders},
+	{"Controls", "/controls", sellers},
 	{"Reports", "/reports", allStaff},
 }
 
 // New returns a dashboard.
 func New(c Config) *Dashboard {
-	d := &Dashboard{Config: c, mux: http.NewServeMux(), pages: parsePages(), reports: make(slots, reportsMax)}
+	d := &Dashboard{Config: c, mux: http.NewServeMux(), pages: parsePages(), reports: make(slots, reportsMax),
+		staffStreams: make(slots, streamsMax), sharedStreams: make(slots, streamsMax)}
+	d.cache.events = map[holdfast.EventID]*cachedFigures{}
 	for _, r := range d.routes() {
 		d.mux.Handle(r.pattern, d.handler(r))
 	}

@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"errors"
+	"net/http"
 	"slices"
 	"strconv"
 
@@ -11,7 +12,8 @@ import (
 
 const eventsPerPage = 50
 
-// eventsPage lists the events of the person's organizations, the newest first.
+// eventsPage lists the events of the person's organizations, the newest first. After a sign-in, a person
+// with one event goes straight to it.
 func (d *Dashboard) eventsPage(q *request) error {
 	all, err := d.eventsOf(q)
 	if err != nil {
@@ -38,6 +40,10 @@ func (d *Dashboard) eventsPage(q *request) error {
 		if user, ok := q.userFor(&e); ok {
 			page.Events = append(page.Events, &request{User: user, Event: &e})
 		}
+	}
+	if len(page.Events) == 1 && q.URL.Query().Has("start") {
+		http.Redirect(q.w, q.Request, page.Events[0].Home(), http.StatusSeeOther)
+		return nil
 	}
 	return q.render("events", page)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/locale"
+	"github.com/holdfast-db/holdfast/frontend/report"
 	"github.com/holdfast-db/holdfast/frontend/show"
 )
 
@@ -30,7 +31,19 @@ var functions = template.FuncMap{
 	},
 	"title": func(e *client.Event) string { return show.Title(&e.Spec) },
 	"when":  func(e *client.Event) string { return show.When(&e.Spec, locale.English) },
+
+	"status":  report.Status,
+	"tone":    func(status string) string { return tones[status] },
+	"wait":    report.Wait,
+	"percent": func(n, all int) int { return 100 * n / max(all, 1) }, // rounded down: 100 means all
+	"meter":   func(sold, held, free int) meter { return meter{sold, held, max(sold+held+free, 1)} },
+	"part":    func(n, all int) meter { return meter{Done: n, All: max(all, 1)} },
 }
+
+var tones = map[string]string{report.OnSale: "good", report.SoldOut: "good", report.Paused: "warn"}
+
+// meter is a horizontal bar with two parts.
+type meter struct{ Done, Held, All int }
 
 func count(n int) string { return locale.English.Count(int64(n)) }
 

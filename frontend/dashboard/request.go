@@ -159,6 +159,9 @@ func (q *request) Tabs() []tab {
 	return slices.DeleteFunc(slices.Clone(tabs), func(t tab) bool { return !q.is(t.roles) })
 }
 
+// Home returns the address of the first tab.
+func (q *request) Home() string { return q.Base() + q.Tabs()[0].Path }
+
 // In reports whether the request is for a page of a tab.
 func (q *request) In(t tab) bool {
 	rest := strings.TrimPrefix(q.URL.Path, "/events/"+q.Event.Name)

@@ -2,8 +2,6 @@ package dashboard
 
 import (
 	"net/http"
-	"net/url"
-	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/frontend/apierror"
@@ -68,17 +66,13 @@ func (d *Dashboard) SignIn(w http.ResponseWriter, r *http.Request, mail string) 
 	}})(w, r)
 }
 
-// startSession sets the cookie, and leads to the list of events or to the event that the address names.
+// startSession sets the cookie and leads to the events.
 func (q *request) startSession(s staff.Session, err error) error {
 	if err != nil {
 		return q.signInFailed(err)
 	}
 	q.setCookie(cookieSession, s.Session, time.UnixMilli(s.ExpiresMs).Sub(q.d.Staff.Now()))
-	to := Path + "/"
-	if event := strings.Trim(q.URL.Query().Get("event"), "."); event != "" {
-		to += "events/" + url.PathEscape(event)
-	}
-	http.Redirect(q.w, q.Request, to, http.StatusSeeOther)
+	http.Redirect(q.w, q.Request, Path+"/?start", http.StatusSeeOther)
 	return nil
 }
 

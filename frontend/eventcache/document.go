@@ -19,6 +19,7 @@ func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.Docu
 	if q := v.Queue; q != nil {
 		d.Paused, d.Joined, d.CalledUpTo, d.DrawnEntries = q.Paused, q.Joined, uint32(q.CalledUpTo), q.DrawnEntries
 		d.Commitment, d.JoinLogHash = hex.EncodeToString(q.Commitment[:]), hex.EncodeToString(q.Chain[:])
+		d.Message = q.Message
 		if q.DrawnMs != 0 {
 			d.Page, d.Seed = "waiting", hex.EncodeToString(q.Seed[:])
 			d.CallsMinPerS, d.CallsMaxPerS, d.WaitReason = e.Wait.Rates(now)

@@ -44,6 +44,7 @@ func sources(t *testing.T) map[message][]string {
 			plural: func(one, many string) []string { add(one, many); return []string{one, many} }}
 		dir, kind := filepath.Base(filepath.Dir(file)), filepath.Ext(file)
 		switch {
+		case strings.Contains(filepath.ToSlash(file), "/dashboard/"): // its pages are for staff, and in English only
 		case dir == "templates" || dir == "mail" && (kind == ".html" || kind == ".txt"):
 			collect.template(read(t, file))
 		case dir == "static" && kind == ".js":

@@ -17,6 +17,7 @@ type Document struct {
 	Sale       string `json:"sale"`
 	Paused     bool   `json:"paused"`
 	Leaderless bool   `json:"leaderless"`
+	Message    string `json:"message,omitempty"` // of the organizer
 
 	Commitment   string `json:"commitment,omitempty"` // differs between the queues of a sale's phases
 	JoinLogHash  string `json:"join_log_hash,omitempty"`

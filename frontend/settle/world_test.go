@@ -368,11 +368,18 @@ func (w *world) moneyEqualsSeats() {
 			w.t.Errorf("%s has seats for %d, but was charged %d", hold, amount, charged[hold])
 		}
 	}
-	e, err := w.client.Event(w.ctx, w.event)
+	sales, err := w.client.Sales(w.ctx, w.event)
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	if e.Total.Sold != sold || e.Total.Free != w.capacity-sold {
+	payout := int64(0)
+	for _, amount := range charged {
+		payout += amount
+	}
+	if sales.Balance.ProviderMinor != payout || sales.Total.RevenueMinor != payout {
+		w.t.Errorf("the provider pays out %d, but the sales report has %+v and %+v", payout, sales.Total, sales.Balance)
+	}
+	if e := sales.Event; e.Total.Sold != sold || e.Total.Free != w.capacity-sold {
 		w.t.Errorf("%d sold and %d free of %d, with %d in orders", e.Total.Sold, e.Total.Free, w.capacity, sold)
 	}
 }

@@ -67,13 +67,18 @@ const (
 	QueueRate    QueueChange = 4 // at most Value calls per second; 0: the limit of the event's rules
 	QueueFreeze  QueueChange = 5 // fixes the participants of the draw, if no time is scheduled
 	QueueClose   QueueChange = 6 // ends the queue for good
+	QueueMessage QueueChange = 7 // shows Message to the visitors who wait
 )
+
+// MessageBytesMax limits the message to a waiting room.
+const MessageBytesMax = 255
 
 // SetQueue changes how the queue runs.
 type SetQueue struct {
 	Header
-	Change QueueChange
-	Value  uint32 // for QueueCeiling and QueueRate
+	Change  QueueChange
+	Value   uint32 // for QueueCeiling and QueueRate
+	Message string // for QueueMessage: one line of text; empty: none
 }
 
 // LeaveQueue ends a queue entry and its session.
@@ -167,6 +172,9 @@ func (c *SetQueue) Append(b []byte) []byte {
 	b, at := begin(b, c.Header)
 	b = append(b, byte(c.Change))
 	b = binary.LittleEndian.AppendUint32(b, c.Value)
+	if c.Change == QueueMessage {
+		b = appendString(b, c.Message)
+	}
 	return end(b, at)
 }
 
@@ -293,10 +301,15 @@ func (d *Decoder) AdvanceQueue(cmd []byte) (*AdvanceQueue, error) {
 func (d *Decoder) SetQueue(cmd []byte) (*SetQueue, error) {
 	r, c := open(cmd, KindSetQueue), &d.line.set
 	c.Header = r.header()
-	c.Change, c.Value = QueueChange(r.u8()), r.u32()
+	c.Change, c.Value, c.Message = QueueChange(r.u8()), r.u32(), ""
+	if c.Change == QueueMessage {
+		c.Message = r.text("message", MessageBytesMax)
+	}
 	switch {
 	case r.err != nil:
-	case c.Change < QueuePause || c.Change > QueueClose:
+	case !printable(c.Message):
+		r.fail("message", "it has control characters, or is not UTF-8")
+	case c.Change < QueuePause || c.Change > QueueMessage:
 		r.fail("change", "unknown change %d", c.Change)
 	case c.Value != 0 && c.Change != QueueCeiling && c.Change != QueueRate:
 		r.fail("value", "value %d, but this change has none", c.Value)

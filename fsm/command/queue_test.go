@@ -93,7 +93,10 @@ func queueCommand(t *rapid.T, kind command.Kind) command.Command {
 		return &command.AdvanceQueue{Header: header(t, kind), LimitedBy: holdfast.LimitedBy(rapid.Uint8Max(holdfast.LimitedByCount-1).Draw(t, "bound")), Count: rapid.Uint32().Draw(t, "count"), Target: rapid.Uint32().Draw(t, "target"),
 			BusyPermille: rapid.Uint16().Draw(t, "busy"), ProviderPerMinute: rapid.Uint32().Draw(t, "provider")}
 	case command.KindSetQueue:
-		c := &command.SetQueue{Header: header(t, kind), Change: command.QueueChange(rapid.Uint8Range(1, 6).Draw(t, "change"))}
+		c := &command.SetQueue{Header: header(t, kind), Change: command.QueueChange(rapid.Uint8Range(1, 7).Draw(t, "change"))}
+		if c.Change == command.QueueMessage {
+			c.Message = rapid.StringMatching(`[a-zü .]{0,100}`).Draw(t, "message")
+		}
 		if c.Change == command.QueueCeiling || c.Change == command.QueueRate {
 			c.Value = rapid.Uint32().Draw(t, "value")
 		}
@@ -220,7 +223,8 @@ func TestLineCommandsRefuseWhatIsSenseless(t *testing.T) {
 		{"count", &command.JoinWaitlist{}},
 		{"count", &command.JoinWaitlist{Count: holdfast.UnitsPerHoldMax + 1}},
 		{"change", &command.SetQueue{}},
-		{"change", &command.SetQueue{Change: command.QueueClose + 1}},
+		{"change", &command.SetQueue{Change: command.QueueMessage + 1}},
+		{"message", &command.SetQueue{Change: command.QueueMessage, Message: "two\nlines"}},
 		{"value", &command.SetQueue{Change: command.QueuePause, Value: 1}},
 		{"", &command.SetQueue{Change: command.QueueCeiling, Value: 1}},
 	} {

@@ -10,6 +10,7 @@ import (
 // depends on it. A copy does not change with the original.
 type Activity struct {
 	DropOuts DropOuts
+	Message  string // of the organizer to the waiting room
 
 	earlier []Sample // oldest first; replaced at each change, never modified
 	latest  Sample   // zero: none
@@ -56,10 +57,7 @@ const (
 
 // Record adds the current state of the queue. It allocates at most once a second.
 func (a *Activity) Record(s Sample) {
-	switch {
-	case s.Tail < a.latest.Tail: // the queue of another phase
-		a.earlier = nil
-	case a.latest != Sample{} && s.AtMs/1000 != a.latest.AtMs/1000:
+	if a.latest != (Sample{}) && s.AtMs/1000 != a.latest.AtMs/1000 {
 		all := a.Samples()
 		if len(all) == samplesMax {
 			gap := func(i int) int64 { return all[i+1].AtMs - all[i-1].AtMs }
@@ -76,7 +74,10 @@ func (a *Activity) Record(s Sample) {
 	a.latest = s
 }
 
-// Samples returns the history of the latest queue, oldest first.
+// EndQueue drops what belongs to the queue of a phase that has ended.
+func (a *Activity) EndQueue() { *a = Activity{DropOuts: a.DropOuts} }
+
+// Samples returns the history of the queue, oldest first.
 func (a *Activity) Samples() []Sample {
 	if a.latest == (Sample{}) {
 		return nil
@@ -85,7 +86,9 @@ func (a *Activity) Samples() []Sample {
 }
 
 // IsZero reports whether nothing is recorded.
-func (a *Activity) IsZero() bool { return a.DropOuts == DropOuts{} && a.latest == Sample{} }
+func (a *Activity) IsZero() bool {
+	return a.DropOuts == DropOuts{} && a.latest == Sample{} && a.Message == ""
+}
 
 // Write writes the activity to a snapshot.
 func (a *Activity) Write(f *frame.Writer) {
@@ -102,6 +105,8 @@ func (a *Activity) Write(f *frame.Writer) {
 		f.U32(s.Called)
 		f.U32(s.Admitted)
 	}
+	f.U8(uint8(len(a.Message)))
+	f.Long([]byte(a.Message))
 }
 
 // Read reads what Write wrote.
@@ -113,4 +118,5 @@ func (a *Activity) Read(f *frame.Reader) {
 		}
 		a.latest = Sample{AtMs: int64(f.U64()), Tail: f.U32(), Called: f.U32(), Admitted: f.U32()}
 	}
+	a.Message = string(f.Long(int(f.U8())))
 }

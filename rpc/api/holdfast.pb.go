@@ -2550,6 +2550,7 @@ type QueueSummary struct {
 	Ceiling       uint32                 `protobuf:"varint,16,opt,name=ceiling,proto3" json:"ceiling,omitempty"`                      // maximum number of sessions
 	Waitlist      uint32                 `protobuf:"varint,17,opt,name=waitlist,proto3" json:"waitlist,omitempty"`                    // entries on the waitlist
 	Units         *Counts                `protobuf:"bytes,18,opt,name=units,proto3" json:"units,omitempty"`                           // of the public allocation
+	Message       string                 `protobuf:"bytes,60,opt,name=message,proto3" json:"message,omitempty"`                       // of the organizer to the visitors who wait
 	LimitedBy     uint32                 `protobuf:"varint,19,opt,name=limited_by,json=limitedBy,proto3" json:"limited_by,omitempty"` // holdfast.LimitedBy: the limit that decides how many visitors are called
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2709,6 +2710,13 @@ func (x *QueueSummary) GetUnits() *Counts {
 		return x.Units
 	}
 	return nil
+}
+
+func (x *QueueSummary) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
 }
 
 func (x *QueueSummary) GetLimitedBy() uint32 {
@@ -6826,7 +6834,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\vseat_states\x18\x06 \x01(\fR\n" +
 	"seatStates\x12\x12\n" +
 	"\x04sale\x18\a \x01(\rR\x04sale\x12/\n" +
-	"\x05queue\x18\b \x01(\v2\x19.holdfast.v1.QueueSummaryR\x05queue\"\x8a\x04\n" +
+	"\x05queue\x18\b \x01(\v2\x19.holdfast.v1.QueueSummaryR\x05queue\"\xa4\x04\n" +
 	"\fQueueSummary\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\rR\x05state\x12\x16\n" +
 	"\x06paused\x18\x02 \x01(\bR\x06paused\x12\x16\n" +
@@ -6849,7 +6857,8 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x06called\x18\x0f \x01(\rR\x06called\x12\x18\n" +
 	"\aceiling\x18\x10 \x01(\rR\aceiling\x12\x1a\n" +
 	"\bwaitlist\x18\x11 \x01(\rR\bwaitlist\x12)\n" +
-	"\x05units\x18\x12 \x01(\v2\x13.holdfast.v1.CountsR\x05units\x12\x1d\n" +
+	"\x05units\x18\x12 \x01(\v2\x13.holdfast.v1.CountsR\x05units\x12\x18\n" +
+	"\amessage\x18< \x01(\tR\amessage\x12\x1d\n" +
 	"\n" +
 	"limited_by\x18\x13 \x01(\rR\tlimitedBy\"y\n" +
 	"\x0fGetQueueRequest\x12\x14\n" +

@@ -30,7 +30,7 @@ func QueueSummary(v *fsm.QueueView) *api.QueueSummary {
 	}
 	s := &api.QueueSummary{State: uint32(v.State), Paused: v.Paused, Joined: v.Issued, CalledUpTo: uint32(v.CalledUpTo), Tail: uint32(v.Tail), Cohort: v.Cohort,
 		FrozenMs: v.FrozenMs, DrawnMs: v.DrawnMs, Round: v.Round, Sessions: v.Sessions, Browsing: v.Browsing, Called: v.Called, Ceiling: v.Ceiling,
-		Waitlist: v.Waitlist, Units: counts(v.Units), LimitedBy: uint32(v.LimitedBy)}
+		Waitlist: v.Waitlist, Units: counts(v.Units), LimitedBy: uint32(v.LimitedBy), Message: v.Message}
 	for _, h := range []struct {
 		from [32]byte
 		to   *[]byte

@@ -158,6 +158,8 @@ type demonstration struct {
 	started time.Time
 	opened  time.Time // the sale
 	report  demoReport
+
+	dashboard string // link that signs the owner in
 }
 
 func runDemo(ctx context.Context, out *console.Console, f demoFlags) (err error) {
@@ -210,7 +212,7 @@ func (f demoFlags) spec() (command.EventSpec, error) {
 	if !spec.Checkout.Enabled() {
 		spec.Checkout = command.Checkout{Mode: holdfast.ModeTest}
 	}
-	spec.Checkout.Account = localcluster.ShopAccount
+	spec.Checkout.Account, spec.Organization = localcluster.ShopAccount, cmp.Or(spec.Organization, demoOrganization)
 	if f.noCrowd {
 		return withDefaultQueue(spec), nil
 	}
@@ -273,7 +275,7 @@ func (d *demonstration) open(ctx context.Context) (err error) {
 	for _, address := range d.shop.Addresses {
 		d.screen.log("shop: %s/e/%s", address, d.spec.Name)
 	}
-	return nil
+	return d.openDashboard(ctx)
 }
 
 // blockSeats takes up to ten seats of the last row off sale, as an arena does for cameras.

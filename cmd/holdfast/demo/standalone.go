@@ -22,6 +22,7 @@ import (
 type shopOutput struct {
 	Event     string          `json:"event"` // name of the event
 	Addresses []string        `json:"addresses"`
+	Dashboard string          `json:"dashboard"`
 	Sandbox   string          `json:"sandbox"`
 	Endpoints []string        `json:"endpoints"`
 	Processes []processOutput `json:"processes"`
@@ -108,6 +109,7 @@ func (d *demonstration) printAnswer(v console.Answer) error {
 
 func (d *demonstration) describeShop() shopOutput {
 	o := shopOutput{Event: d.spec.Name, Addresses: d.shop.Addresses, Sandbox: d.shop.SandboxURL, Endpoints: d.cluster.Endpoints()}
+	o.Dashboard = d.dashboard
 	for _, m := range d.cluster.Processes() {
 		o.Processes = append(o.Processes, d.describeProcess(m))
 	}
@@ -149,5 +151,9 @@ In another terminal:
   %[3]s event open %[4]s && %[3]s hold create %[4]s --buyer ada --best 2
   %[3]s queue show %[4]s && %[3]s queue verify-draw %[4]s
   %[3]s cluster verify
-`, console.EndpointsEnv, strings.Join(d.cluster.Endpoints(), ","), self, d.spec.Name, d.shop.Addresses[0], until)
+
+The organizer's dashboard:
+
+  %[7]s
+`, console.EndpointsEnv, strings.Join(d.cluster.Endpoints(), ","), self, d.spec.Name, d.shop.Addresses[0], until, d.dashboard)
 }

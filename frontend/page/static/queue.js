@@ -43,6 +43,8 @@ function show(entry) {
     tag.className = `tag ${tone}`;
     tag.replaceChildren(el('i', { 'aria-hidden': true }, sign), ' ' + text);
   }
+  const message = $('[data-show=message]'), said = entry.message || '';
+  if (message && message.textContent !== said) message.parentNode.hidden = !(message.textContent = said);
   const delay = $('[data-show=delay]');
   if (delay && !me) delay.hidden = !(delay.textContent = entry.wait_reason || '');
 }

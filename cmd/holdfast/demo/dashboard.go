@@ -1,0 +1,28 @@
+package demo
+
+import (
+	"context"
+	"path/filepath"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/frontend"
+)
+
+// demoOrganization owns the demo's event, unless the event file names an organization.
+const demoOrganization = "harbour"
+
+// openDashboard adds an owner to the event's organization, and makes the link that signs this person in.
+func (d *demonstration) openDashboard(ctx context.Context) error {
+	owner := holdfast.User{Organization: d.spec.Organization, Mail: "owner@example.org", Role: holdfast.RoleOwner}
+	if err := d.client.PutUser(ctx, owner); err != nil {
+		return err
+	}
+	secrets, err := frontend.ReadSecrets(filepath.Join(d.dir, "shop", "fleet"), nil)
+	if err != nil {
+		return err
+	}
+	d.dashboard = secrets.DashboardLink(d.shop.Addresses[0], owner.Mail, 24*time.Hour)
+	d.screen.log("dashboard: %s", d.dashboard)
+	return nil
+}

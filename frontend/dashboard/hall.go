@@ -1,0 +1,126 @@
+package dashboard
+
+import (
+	"fmt"
+	"image"
+	"math"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+)
+
+// hall is the heat map: one dot for each seat, whose colour says how early it was sold.
+type hall struct {
+	Plan  *drawing  // the sections whose seats have positions; nil: none
+	Tiles []drawing // each other section
+}
+
+// drawing is one SVG. Neighbouring seats are seatWidth apart.
+type drawing struct {
+	Name           string
+	Sold, Capacity int
+	Box            image.Rectangle
+	Outlines       []string // of the stage and other shapes
+	Labels         []label
+
+	dots [sales.Heats][]byte
+	last [sales.Heats]image.Point
+}
+
+type label struct {
+	Text string
+	image.Point
+}
+
+const (
+	seatWidth = 25
+	// Of a hall with more than dotsMax seats, and of standing room, a tile shows an even sample of up to sampleMax.
+	dotsMax   = 30_000
+	sampleMax = 384
+)
+
+// add adds a dot: a line of no length with round ends. Relative moves repeat, so they compress well.
+func (d *drawing) add(at image.Point, heat sales.Heat) {
+	move := at.Sub(d.last[heat])
+	d.dots[heat], d.last[heat] = fmt.Appendf(d.dots[heat], "m%d %dh0", move.X, move.Y), at
+	d.Box = d.Box.Union(around(at))
+}
+
+// Dots returns the path of the seats with each sales.Heat.
+func (d drawing) Dots() (paths []string) {
+	for _, path := range d.dots {
+		paths = append(paths, string(path))
+	}
+	return paths
+}
+
+// FontSize returns a size that is legible however large the hall is.
+func (d drawing) FontSize() int { return max(d.Box.Dx(), d.Box.Dy()) / 32 }
+
+func (d *drawing) addLabel(text string, in image.Rectangle) {
+	d.Labels, d.Box = append(d.Labels, label{text, in.Min.Add(in.Max).Div(2)}), d.Box.Union(in)
+}
+
+func around(p image.Point) image.Rectangle {
+	return image.Rectangle{Min: p, Max: p}.Inset(-seatWidth / 2)
+}
+func pointOf(p command.Point) image.Point { return image.Pt(int(p.X/10), int(p.Y/10)) }
+
+func drawHall(s *client.Sales) (h hall) {
+	e, plan := &s.Event, &drawing{Name: "The hall"}
+	units := make([][]holdfast.SeatIndex, len(e.Spec.Sections))
+	for unit := range holdfast.SeatIndex(len(s.Seats)) {
+		at, _ := e.Layout.SeatLocation(unit)
+		units[at.Section] = append(units[at.Section], unit)
+	}
+	for i, n := range e.Sections {
+		section := &e.Spec.Sections[i]
+		tile := drawing{Name: section.Name, Sold: n.Sold, Capacity: n.Sold + n.Held + n.Paying + n.Free}
+		switch {
+		case tile.Capacity+n.Blocked == 0: // it was removed
+		case section.General() || len(s.Seats) > dotsMax:
+			dots := min(len(units[i]), sampleMax, dotsMax/len(units))
+			columns := int(math.Ceil(math.Sqrt(1.5 * float64(dots))))
+			for dot := range dots {
+				tile.add(image.Pt(dot%columns, dot/columns).Mul(seatWidth), s.Seats[units[i][dot*len(units[i])/dots]])
+			}
+		default:
+			drawSeats(s, units[i], plan, &tile)
+		}
+		if !tile.Box.Empty() {
+			h.Tiles = append(h.Tiles, tile)
+		}
+	}
+	if plan.Box.Empty() {
+		return h
+	}
+	for _, shape := range e.Spec.Shapes {
+		outline, box := "M", image.Rectangle{}
+		for _, p := range shape.Points {
+			outline, box = fmt.Sprintf("%s %d %d", outline, pointOf(p).X, pointOf(p).Y), box.Union(around(pointOf(p)))
+		}
+		plan.Outlines = append(plan.Outlines, outline+"z")
+		plan.addLabel(shape.Text, box)
+	}
+	h.Plan = plan
+	return h
+}
+
+// drawSeats adds the seats of a section to the plan or, if they have no positions, to its tile in centred rows.
+func drawSeats(s *client.Sales, units []holdfast.SeatIndex, plan, tile *drawing) {
+	var box image.Rectangle
+	for _, unit := range units {
+		at, _ := s.Event.Layout.SeatLocation(unit)
+		if row := &s.Event.Spec.Sections[at.Section].Rows[at.Row]; len(row.Points) > 0 {
+			plan.add(pointOf(row.Points[at.Seat]), s.Seats[unit])
+			box = box.Union(around(pointOf(row.Points[at.Seat])))
+		} else {
+			tile.add(image.Pt(int(at.Seat)*seatWidth-int(row.Seats)*seatWidth/2, at.Row*seatWidth), s.Seats[unit])
+		}
+	}
+	if !box.Empty() {
+		plan.addLabel(tile.Name, box)
+	}
+}

@@ -1,0 +1,188 @@
+package dashboard
+
+import (
+	"compress/gzip"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/frontend/report"
+	"github.com/holdfast-db/holdfast/timezone"
+)
+
+// The overview of an event, and the stream of server-sent events that keeps it current.
+
+// figures are those of one revision with their drawings. They are never modified.
+type figures struct {
+	*report.Overview
+	Event       *client.Event
+	Time        string
+	SalesCharts []chart
+	QueueChart  *chart
+	Hall        hall
+}
+
+// figureCache lets all people who watch an event share one read of the shard.
+type figureCache struct {
+	mu     sync.Mutex // guards events, and used of each
+	events map[holdfast.EventID]*cachedFigures
+}
+
+type cachedFigures struct {
+	used time.Time
+
+	mu      sync.Mutex // held while the shard is read
+	until   time.Time
+	took    time.Duration
+	figures *figures
+	err     error
+}
+
+// entry returns the entry of an event, and evicts those that are no longer watched.
+func (c *figureCache) entry(event holdfast.EventID) *cachedFigures {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(c.events, func(_ holdfast.EventID, e *cachedFigures) bool { return time.Since(e.used) > time.Minute })
+	if c.events[event] == nil {
+		c.events[event] = &cachedFigures{}
+	}
+	c.events[event].used = time.Now()
+	return c.events[event]
+}
+
+// figuresOf returns the latest figures of the request's event.
+func (d *Dashboard) figuresOf(q *request) (*figures, error) {
+	c := d.cache.entry(q.Event.ID)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if began := time.Now(); began.After(c.until) {
+		s, err := d.Client.Sales(context.WithoutCancel(q.Context()), q.Event.EventRef) // others wait for it too
+		took := time.Since(began)
+		if c.err = err; err == nil {
+			c.figures = draw(&s)
+		} else {
+			took = 0
+		}
+		c.until, c.took = time.Now().Add(report.Pause(min(took, c.took))), took // one slow read may be an election
+	}
+	return c.figures, c.err
+}
+
+func draw(s *client.Sales) *figures {
+	return &figures{Overview: report.NewOverview(s), Event: &s.Event, SalesCharts: salesCharts(s),
+		QueueChart: queueChart(s), Hall: drawHall(s),
+		Time: timezone.In(s.AtMs, s.Event.Spec.TimeZone.Name).Format("15:04:05 MST")}
+}
+
+// overview is the data of the page and of its parts.
+type overview struct {
+	*figures
+	Stream       string // its address
+	Staff, Money bool   // what the visitor may see: alerts; amounts
+}
+
+// overviewParts are the templates in overview.html that the stream replaces. Each is inside an element with this id.
+var overviewParts = []string{"status", "alerts", "totals", "sales", "queue", "breakdowns", "hall", "funnel"}
+
+func (d *Dashboard) overviewPage(q *request) error {
+	return d.showOverview(q, overview{Staff: true, Money: true})
+}
+
+func (d *Dashboard) overviewStream(q *request) error {
+	return d.stream(q, d.staffStreams, overview{Staff: true, Money: true}, func() error { return q.authorize(figureReaders) })
+}
+
+func (d *Dashboard) showOverview(q *request, page overview) (err error) {
+	if page.figures, err = d.figuresOf(q); err != nil {
+		return err
+	}
+	page.Stream = Path + q.URL.EscapedPath() + "/stream"
+	return q.render("overview", page)
+}
+
+const (
+	streamsMax = 200 // of staff on one frontend, and as many of read-only links
+	streamTick = 250 * time.Millisecond
+	// checkInterval is how often a stream checks that its visitor still has access, and sends at least a heartbeat.
+	checkInterval = 5 * time.Second
+)
+
+// stream sends the parts of the overview as they change, until check fails. After any other error it ends too, and the
+// browser shows that its figures are old until it has reconnected.
+func (d *Dashboard) stream(q *request, limit slots, page overview, check func() error) error {
+	free, err := limit.take("live pages")
+	if err != nil {
+		return err
+	}
+	defer free()
+	defer d.Idle(q.Request)()
+	send, sent, checked := q.beginStream(), map[string]string{}, d.Staff.Now()
+	for tick := time.Tick(streamTick); err == nil && !d.Draining(); {
+		if now := d.Staff.Now(); now.Sub(checked) >= checkInterval {
+			if err := check(); err != nil {
+				if d.Explain(err).Status < http.StatusInternalServerError {
+					_ = send("denied", nil)
+				}
+				break
+			}
+			checked, page.figures = now, nil
+		}
+		before := page.figures
+		if page.figures, err = d.figuresOf(q); err == nil && page.figures != before {
+			var changed map[string]string
+			if changed, err = d.changedParts(page, sent); err == nil {
+				err = send("message", changed)
+			}
+		}
+		select {
+		case <-tick:
+		case <-q.Context().Done():
+			return nil
+		}
+	}
+	return nil
+}
+
+// changedParts renders the parts, and returns those that differ from sent, which it updates.
+func (d *Dashboard) changedParts(page overview, sent map[string]string) (map[string]string, error) {
+	changed := map[string]string{}
+	for _, part := range overviewParts {
+		var html strings.Builder
+		if err := d.pages["overview"].ExecuteTemplate(&html, part, page); err != nil {
+			return nil, err
+		}
+		if before, known := sent[part]; !known || before != html.String() {
+			sent[part], changed[part] = html.String(), html.String()
+		}
+	}
+	return changed, nil
+}
+
+// beginStream returns the function that sends one event. It compresses, because the map of a hall is long and regular.
+func (q *request) beginStream() (send func(event string, parts map[string]string) error) {
+	q.w.Header().Set("Content-Type", "text/event-stream")
+	q.w.Header().Set("X-Accel-Buffering", "no")
+	control := http.NewResponseController(q.w)
+	_ = control.SetReadDeadline(time.Time{})
+	out, flush := io.Writer(q.w), func() error { return nil }
+	if strings.Contains(q.Header.Get("Accept-Encoding"), "gzip") {
+		q.w.Header().Set("Content-Encoding", "gzip")
+		packed, _ := gzip.NewWriterLevel(q.w, gzip.BestSpeed) // the level is valid
+		out, flush = packed, packed.Flush
+	}
+	return func(event string, parts map[string]string) error {
+		_ = control.SetWriteDeadline(time.Now().Add(time.Minute))
+		data, _ := json.Marshal(parts) // cannot fail for strings
+		_, err := fmt.Fprintf(out, "event: %s\ndata: %s\n\n", event, data)
+		return errors.Join(err, flush(), control.Flush())
+	}
+}

@@ -1,0 +1,179 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+)
+
+// Overview is what the dashboard and "event watch" show: the figures of one revision, and what follows from them.
+type Overview struct {
+	Revision holdfast.Revision `json:"revision"`
+	Index    uint64            `json:"index"` // of the shard's log
+	Status   string            `json:"status"`
+	Currency holdfast.Currency `json:"currency"`
+	Orders   int               `json:"orders"`
+	Free     int               `json:"free"`
+	Blocked  int               `json:"blocked"`
+	sales.Figures
+
+	Breakdowns []Breakdown `json:"-"`
+	Queue      *Queue      `json:"queue,omitempty"`
+	Funnel     []Count     `json:"funnel"`           // how many reached each step
+	Reasons    []Count     `json:"drop_out_reasons"` // the most frequent first
+	Alerts     []Alert     `json:"alerts"`
+}
+
+// Breakdown divides the seats by tier, price type or phase.
+type Breakdown struct {
+	By   string
+	Rows []Row
+}
+
+// Row is a tier, price type or phase. Price types and phases share their free seats.
+type Row struct {
+	sales.Group
+	Free int
+}
+
+// Count is a number with its meaning.
+type Count struct {
+	Text  string `json:"text"`
+	Count int    `json:"count"`
+}
+
+// Alert is a problem with the next step.
+type Alert struct {
+	Title string `json:"title"`
+	Text  string `json:"text"`
+}
+
+// NewOverview interprets the figures of a sale.
+func NewOverview(s *client.Sales) *Overview {
+	e := &s.Event
+	o := &Overview{Revision: e.Revision, Index: e.LogPosition.Index, Status: Status(e), Currency: e.Spec.Currency,
+		Orders: e.Orders, Free: e.Total.Free, Blocked: e.Total.Blocked, Figures: s.Figures, Alerts: alerts(s)}
+	o.addBreakdown("tier", s.Tiers, func(i int) int { return e.Tiers[i].Free })
+	o.addBreakdown("price type", s.PriceTypes, func(int) int { return e.Total.Free })
+	o.addBreakdown("phase", s.Phases, func(i int) int { return freeInPhase(s, i) })
+	if s.Queue != nil {
+		o.Queue = newQueue(s)
+	}
+	o.addFunnel(s)
+	return o
+}
+
+// Capacity returns the number of seats that are not blocked.
+func (o *Overview) Capacity() int { return o.Total.Sold + o.Total.Held + o.Free }
+
+// The results of Status that pages mark.
+const (
+	OnSale  = "on sale"
+	Paused  = "paused"
+	SoldOut = "sold out"
+)
+
+// Status says in a few words whether an event sells.
+func Status(e *client.Event) string {
+	switch {
+	case e.Spec.Stage == command.StageCancelled:
+		return "cancelled"
+	case e.Sale == holdfast.SaleClosed:
+		return "sale closed"
+	case e.Sale == holdfast.SalePaused:
+		return Paused
+	case e.Total.Sold > 0 && e.Total.Free+e.Total.Held+e.Total.Paying == 0:
+		return SoldOut
+	case e.Sale == holdfast.SaleOpen:
+		return OnSale
+	case e.Spec.Stage == command.StageDraft:
+		return "draft"
+	}
+	return "not on sale"
+}
+
+// Pause returns how long to wait before the figures are read again, after a read that took this long. Large events are
+// read less often, so that a reader takes at most a tenth of a core from the shard's leader.
+func Pause(took time.Duration) time.Duration { return min(max(time.Second, 9*took), time.Minute) }
+
+func (o *Overview) addBreakdown(by string, groups []sales.Group, free func(int) int) {
+	if len(groups) == 0 {
+		return
+	}
+	b := Breakdown{By: by}
+	for i, g := range groups {
+		b.Rows = append(b.Rows, Row{g, free(i)})
+	}
+	o.Breakdowns = append(o.Breakdowns, b)
+}
+
+// freeInPhase returns how many of the free seats a phase offers; 0 after its end.
+func freeInPhase(s *client.Sales, phase int) (free int) {
+	spec := &s.Event.Spec
+	if phase < spec.PhaseAt(s.AtMs) {
+		return 0
+	}
+	soldAs := spec.AllocationsAt(max(s.AtMs, spec.Phases[phase].Opens.UnixMs))
+	for i, n := range s.Event.Allocations {
+		offered := soldAs == nil && i == 0 || soldAs != nil && soldAs[i] == holdfast.Public
+		if offered || i > 0 && i == int(spec.Accessible.Allocation) {
+			free += n.Free
+		}
+	}
+	return free
+}
+
+func (o *Overview) addFunnel(s *client.Sales) {
+	d := s.DropOuts
+	o.Reasons = []Count{
+		{"gave the seats back before checkout", int(d.Released)}, {"let the hold expire before checkout", int(d.Expired)},
+		{"gave the seats back at payment", int(d.Cancelled)}, {"payment declined or not finished in time", int(d.NotPaid)},
+	}
+	if q := s.Queue; q != nil {
+		o.Funnel = []Count{{"joined the queue", int(q.Joined)}, {"entered the shop", o.Queue.Admitted}}
+		o.Reasons = append(o.Reasons, Count{"left the queue", int(q.Counts[holdfast.EntryLeft])},
+			Count{"did not come when called", int(q.Counts[holdfast.EntryNoShow])},
+			Count{"session ended without a purchase", int(q.Counts[holdfast.EntrySessionExpired])})
+		if o.Status == SoldOut {
+			o.Reasons = append(o.Reasons, Count{"sold out before their turn", int(q.Counts[holdfast.EntryWaiting])})
+		}
+	}
+	checkouts := o.Orders + int(d.Cancelled+d.NotPaid)
+	o.Funnel = append(o.Funnel, Count{"held seats", checkouts + int(d.Released+d.Expired) + s.Event.Holds},
+		Count{"checked out", checkouts + s.HoldsPaying}, Count{"bought", o.Orders})
+	o.Reasons = slices.DeleteFunc(o.Reasons, func(c Count) bool { return c.Count == 0 })
+	slices.SortStableFunc(o.Reasons, func(a, b Count) int { return b.Count - a.Count })
+}
+
+func alerts(s *client.Sales) []Alert {
+	const unpaidAtLeast = 5 // fewer are chance
+	all, p, rules := []Alert{}, s.Problems, s.Event.Spec.Checkout
+	account := holdfast.PaymentAccount{Name: rules.Account, Mode: rules.Mode}
+	// A new leader knows no accounts at first, so recent sales count as proof too.
+	connected := slices.Contains(s.Event.PaymentAccounts, account) || s.SoldLastMinute > 0
+	if rules.Enabled() && s.Event.Sale == holdfast.SaleOpen && !connected {
+		all = append(all, Alert{"Payments are not connected", "No frontend has lately reported for the payment account " +
+			account.Name + ". If this lasts, buyers cannot pay: tell the operator."})
+	}
+	if p.RecentUnpaid >= unpaidAtLeast && p.RecentUnpaid > p.RecentPaid {
+		all = append(all, Alert{"Payments are failing", fmt.Sprintf("%d of %d payments in the last 30 minutes were not "+
+			"completed. Check the payment provider, and consider a pause.", p.RecentUnpaid, p.RecentUnpaid+p.RecentPaid)})
+	}
+	add := func(count int, title, text string) {
+		if count > 0 {
+			all = append(all, Alert{fmt.Sprintf("%s: %d", title, count), text})
+		}
+	}
+	add(p.StuckPayments, "Payments stuck", "The payment provider refuses them or does not answer. Tell the operator.")
+	add(p.StuckRefunds, "Refunds stuck", "These buyers do not have their money yet. Try again, or return it by hand.")
+	add(p.StuckMails, "Mails refused", "These buyers may lack their tickets. Correct the addresses and send them again.")
+	add(p.StuckWebhooks, "Webhooks refused", "Your own system has not been told of these orders.")
+	add(p.UnpaidOrders, "Orders unpaid", "The money could not be captured. The buyers are asked to pay again.")
+	add(p.Disputes, "Payments disputed", "The tickets are suspended. Answer the disputes at the payment provider.")
+	return all
+}

@@ -1,0 +1,37 @@
+package fsm
+
+import (
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+)
+
+// salesAddUp compares the figures of the dashboard with the inventory's counters and the money at the provider. The
+// tests with random payments call it after each entry.
+func (s *shard) salesAddUp(atProvider int64) {
+	e, _ := s.m.Event(theEvent)
+	layout, err := command.NewLayout(e.Spec, e.Grown)
+	if err != nil {
+		s.Fatalf("%v", err)
+	}
+	view := s.m.StateView()
+	defer view.Release()
+	t := view.Sales(theEvent, layout, func(int64) string { return "today" })
+	revenue := int64(0)
+	for i, n := range e.Tiers {
+		if g := t.Tiers[i]; g.Sold != int(n[holdfast.Sold]) || g.Held != int(n[holdfast.Held]+n[holdfast.Paying]) {
+			s.Fatalf("entry %d: tier %d has %v, but the figures say %+v", s.index, i, n, g)
+		}
+		revenue += t.Tiers[i].RevenueMinor
+	}
+	b := t.Balance
+	payout := revenue + b.KeptMinor + b.PendingMinor + b.ByHandMinor - b.OutsideMinor - b.CapturingMinor - b.OverdrawnMinor
+	if payout != b.ProviderMinor || payout-b.ByHandMinor != atProvider {
+		s.Fatalf("entry %d: revenue %d and %+v do not lead to %d", s.index, revenue, b, atProvider)
+	}
+	for unit, heat := range t.Seats {
+		if heat == sales.Heat(holdfast.Sold) || heat >= sales.Heats {
+			s.Fatalf("entry %d: unit %d has heat %d", s.index, unit, heat)
+		}
+	}
+}
