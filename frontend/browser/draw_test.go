@@ -34,7 +34,6 @@ func TestBrowserAcceptsValidDraw(t *testing.T) {
 	v.wellBehaved()
 }
 
-// The browser cannot verify drand's signatures. It checks the rest, and shows where drand published the round.
 func TestBrowserAcceptsDrawWithQuicknet(t *testing.T) {
 	record, _ := drawRecord(withQuicknet)
 	if err := draw.Verify(record); err != nil {
@@ -44,7 +43,7 @@ func TestBrowserAcceptsDrawWithQuicknet(t *testing.T) {
 	v.open("/draw?forge=" + withQuicknet)
 	checks, result := v.verifyDraw()
 	v.shoot("draw-quicknet")
-	if strings.Contains(checks, "wrong") || result != "The draw is correct." || !strings.Contains(checks, "round 1000 of drand") || !strings.Contains(checks, "b44679b9a59af2ec") {
+	if strings.Contains(checks, "wrong") || result != "The draw is correct." || !strings.Contains(checks, "its signature is valid") {
 		t.Errorf("%s: %s", result, checks)
 	}
 	v.wellBehaved()

@@ -111,15 +111,20 @@ func drawRecord(forged string) (r *draw.Record, path []draw.Hash) {
 	switch forged {
 	case "":
 	case withQuicknet:
-		published := &holdfast.BeaconRound{Round: 1000}
-		copy(published.Signature[:], quicknetRound1000())
-		r.Beacon = holdfast.Quicknet()
-		r.OpenedMs, r.DrawMs, r.FrozenMs, r.DrawnMs = 1, 0, r.Beacon.RoundTimeMs(1000)-1, r.Beacon.RoundTimeMs(1000)+1
-		r.Round, r.Seed = published, draw.Seed(secret, r.Chain, r.Cohort, published)
+		useQuicknet(r, 1000, func([]byte) {})
 	default:
 		forgeries[forged](r)
 	}
 	return r, path
+}
+
+// useQuicknet makes a record consistent with a round that has the signature of round 1000, after a change.
+func useQuicknet(r *draw.Record, round uint64, change func(signature []byte)) {
+	r.Beacon, r.Round = holdfast.Quicknet(), &holdfast.BeaconRound{Round: round}
+	copy(r.Round.Signature[:], quicknetRound1000())
+	change(r.Round.Signature[:draw.SignatureBytes])
+	r.OpenedMs, r.DrawMs, r.FrozenMs, r.DrawnMs = 1, 0, r.Beacon.RoundTimeMs(round)-1, r.Beacon.RoundTimeMs(round)+1
+	r.Seed = draw.Seed(holdfast.QueueSecret(r.Secret), r.Chain, r.Cohort, r.Round)
 }
 
 // forgeries change one field of a record each.
@@ -130,15 +135,19 @@ var forgeries = map[string]func(*draw.Record){
 		r.Commitment = draw.Commitment(drawEvent, holdfast.QueueSecret(r.Secret))
 		r.Seed = draw.Seed(holdfast.QueueSecret(r.Secret), r.Chain, r.Cohort, r.Round)
 	},
-	"seed":             func(r *draw.Record) { r.Seed[31] ^= 1 },
-	"chain":            func(r *draw.Record) { r.Chain[0] ^= 1 },
-	"order of headers": func(r *draw.Record) { r.Headers[0], r.Headers[1] = r.Headers[1], r.Headers[0] },
-	"a root":           func(r *draw.Record) { r.Headers[2].Root[5] ^= 1 },
-	"cohort":           func(r *draw.Record) { r.Cohort-- },
-	"frozen_ms":        func(r *draw.Record) { r.FrozenMs = 1999 },
-	"drawn_ms":         func(r *draw.Record) { r.DrawnMs = 1999 },
-	"signature":        func(r *draw.Record) { r.Round.Signature[7] ^= 1 },
-	"round":            func(r *draw.Record) { r.Round.Round++ },
+	"seed":                  func(r *draw.Record) { r.Seed[31] ^= 1 },
+	"chain":                 func(r *draw.Record) { r.Chain[0] ^= 1 },
+	"order of headers":      func(r *draw.Record) { r.Headers[0], r.Headers[1] = r.Headers[1], r.Headers[0] },
+	"a root":                func(r *draw.Record) { r.Headers[2].Root[5] ^= 1 },
+	"cohort":                func(r *draw.Record) { r.Cohort-- },
+	"frozen_ms":             func(r *draw.Record) { r.FrozenMs = 1999 },
+	"drawn_ms":              func(r *draw.Record) { r.DrawnMs = 1999 },
+	"signature":             func(r *draw.Record) { r.Round.Signature[7] ^= 1 },
+	"round":                 func(r *draw.Record) { r.Round.Round++ },
+	"round of drand":        func(r *draw.Record) { useQuicknet(r, 1001, func([]byte) {}) },
+	"sign of drand's point": func(r *draw.Record) { useQuicknet(r, 1000, func(s []byte) { s[0] ^= 0x20 }) },
+	"point, at infinity":    func(r *draw.Record) { useQuicknet(r, 1000, func(s []byte) { clear(s); s[0] = 0xc0 }) },
+	"point, of order 3":     func(r *draw.Record) { useQuicknet(r, 1000, func(s []byte) { clear(s); s[0] = 0x80 }) },
 	"fallback": func(r *draw.Record) {
 		r.Round, r.Fallback, r.DrawnMs = nil, true, 2001
 		r.Seed = draw.Seed(holdfast.QueueSecret(r.Secret), r.Chain, r.Cohort, nil)

@@ -1,4 +1,5 @@
 // Repeats the draw of the queue order in the visitor's browser, from the published record (package fsm/draw does the same).
+import { verifyRound } from './quicknet.js';
 import { $, count, el, t } from './live.js';
 import { bytes, computePosition, hmac, join } from './outlook.js';
 
@@ -16,13 +17,13 @@ async function recordHash(r) {
   return next === r.cohort ? hex(chain) : null;
 }
 
-// verifyBeacon checks the number of the round, and its signature if the browser supports it. No browser supports drand's:
-// the page shows where drand has published the round.
+// verifyBeacon checks the number of the round and its signature.
 async function verifyBeacon(r) {
   const b = r.beacon, want = Math.max(b.round, r.frozen_ms < b.genesis_ms ? 1 : Math.floor((r.frozen_ms - b.genesis_ms) / b.period_ms) + 2);
   if (r.fallback) return !r.round && r.drawn_ms >= b.genesis_ms + (want - 1) * b.period_ms + b.fallback_ms;
   if (r.round?.round !== want) return false;
-  if (b.kind === 'quicknet') return b.genesis_ms === 1692803367000 && b.period_ms === 3000;
+  if (b.kind === 'quicknet') return b.genesis_ms === 1692803367000 && b.period_ms === 3000 &&
+    verifyRound(await sha(integer(want, 8)), r.round.signature, sha);
   const key = await crypto.subtle.importKey('raw', bytes(b.public_key), 'Ed25519', false, ['verify']);
   return crypto.subtle.verify('Ed25519', key, bytes(r.round.signature), await sha(bytes(r.round.previous), integer(want, 8)));
 }
@@ -52,12 +53,7 @@ async function verify(data, report) {
     r.commitment === data.commit && hex(await sha([4], integer(r.event, 4), secret)) === r.commitment);
   await report(t('The list of {count} participants is complete and unchanged', { count: count(r.cohort) }), await recordHash(r) === r.chain);
   await report(t('The draw took place after the list was closed'), r.frozen_ms >= Math.max(r.draw_ms, r.opened_ms) && r.drawn_ms >= r.frozen_ms);
-  const drand = r.round && r.beacon.kind === 'quicknet';
-  if (drand) {
-    await report(t('The public random number is round {round} of drand, the first one after the list was closed', { round: r.round.round }), await verifyBeacon(r));
-    const published = `https://api.drand.sh/52db9ba70e0cc0f6eaf7803dd07447a1f5477735fd3f661792ba94600c84e971/public/${r.round.round}`;
-    $('#checks').append(el('li', {}, el('a', { href: published, target: '_blank', rel: 'noreferrer' }, t('Compare it with the one that drand published:')), ' ', el('code', {}, r.round.signature)));
-  } else if (r.beacon) await report(r.fallback ? t('The public random number was not published in time') : t('The public random number is the right one, and its signature is valid'), await verifyBeacon(r));
+  if (r.beacon) await report(r.fallback ? t('The public random number was not published in time') : t('The public random number is the right one, and its signature is valid'), await verifyBeacon(r));
   await report(t('The seed results from the secret number, the list and the public random number'),
     hex(await hmac(secret, bytes(r.chain), integer(r.cohort, 4), bytes(r.round ? r.round.signature.padEnd(128, '0') : ''))) === r.seed);
   if (!own) return;
