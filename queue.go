@@ -170,6 +170,9 @@ const (
 	// JoinBatchesMax is the maximum number of JoinBatch commands for one event: each uses 40 bytes of the shard's
 	// memory permanently. Frontends put more visitors into each batch when the number comes close to the limit.
 	JoinBatchesMax = 1 << 16
+	// JoinOnceBatchesMax is the number of batches up to which a join can have a batch of its own, which makes it
+	// idempotent at every frontend. The rest is kept for shared batches, so that such joins cannot fill the queue.
+	JoinOnceBatchesMax = JoinBatchesMax / 4
 	// JoinBatchEntriesMax is the maximum number of queue entries that one JoinBatch creates.
 	JoinBatchEntriesMax = 4096
 	// PathMax is the maximum number of hashes in a Merkle path: the height of a tree with JoinBatchEntriesMax leaves.

@@ -39,6 +39,7 @@ type JoinBatchRequest struct {
 	Event     EventRef
 	Count     int // 1 to holdfast.JoinBatchEntriesMax
 	Root      draw.Hash
+	Once      bool // for Count 1: a key that has such a batch gets its number again; see command.JoinBatch
 }
 
 // JoinWaitlistRequest asks for Count adjacent seats if such seats are returned.
@@ -186,7 +187,7 @@ func (c *Client) JoinBatch(ctx context.Context, q JoinBatchRequest) (holdfast.Qu
 	if q.Count < 1 || q.Count > holdfast.JoinBatchEntriesMax {
 		return 0, holdfast.LogPosition{}, withOp(op, invalid("count", "%d entries; a batch has 1 to %d", q.Count, holdfast.JoinBatchEntriesMax))
 	}
-	a, err := c.submit(ctx, op, q.Event, &command.JoinBatch{Header: command.Header{ID: q.CommandID}, Count: uint16(q.Count), Root: q.Root})
+	a, err := c.submit(ctx, op, q.Event, &command.JoinBatch{Header: command.Header{ID: q.CommandID}, Count: uint16(q.Count), Root: q.Root, Once: q.Once})
 	return a.QueueNumber, a.logPosition, err
 }
 

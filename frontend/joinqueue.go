@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 	"github.com/holdfast-db/holdfast/frontend/queue"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
 // joinQueueRequest is what a visitor sends to join.
@@ -91,7 +92,7 @@ func (s *Server) join(ctx context.Context, r *http.Request, q *queueEntry, known
 	if err := s.mayJoin(ctx, r, q, in); err != nil {
 		return err
 	}
-	entry, err := q.event.Joins.Join(ctx, q.token.Key)
+	entry, err := s.addEntry(ctx, r, q)
 	if err != nil {
 		return err
 	}
@@ -103,6 +104,23 @@ func (s *Server) join(ctx context.Context, r *http.Request, q *queueEntry, known
 	}
 	q.joined = true
 	return nil
+}
+
+// addEntry adds the visitor to the queue. Visitors share batches, of which the shard knows only a hash. A request with an
+// Idempotency-Key gets a batch of its own, so that the shard recognises a repetition from any frontend.
+func (s *Server) addEntry(ctx context.Context, r *http.Request, q *queueEntry) (queue.Entry, error) {
+	key, err := idempotencyKey(r)
+	if err != nil {
+		return queue.Entry{}, err
+	}
+	if key != "" {
+		number, _, err := s.cfg.Client.JoinBatch(ctx, client.JoinBatchRequest{Event: q.event.Ref, Count: 1, Once: true,
+			Root: draw.Leaf(q.event.Ref.ID, q.token.Key)})
+		if !errors.Is(err, holdfast.QueueFull) && !errors.Is(err, holdfast.UpgradePending) {
+			return queue.Entry{Number: number}, err
+		}
+	}
+	return q.event.Joins.Join(ctx, q.token.Key)
 }
 
 // earlierVisit asks the shard about a visitor who is identified by an account and has lost the token. The shard knows

@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm"
 )
 
@@ -139,4 +140,35 @@ func (w *repeatWorld) state() (all []any) {
 		}
 	})
 	return all
+}
+
+// The visitor gets no answer, and so has no token: the repetition has only the same secret and key.
+func TestARepeatedJoinAddsNoEntry(t *testing.T) {
+	g := newTestCluster(t, queuedSpec("evening"))
+	var s *testFrontend
+	var b *browser
+	var token string
+	join := func(visitor string) holdfast.QueueNumber {
+		s, b = g.serve(), newBrowser(t)
+		in := joinQueueRequest{Secret: strings.Repeat(visitor, 64)}
+		p := b.api(s, "POST", "/api/v1/events/evening/queue", in, "Idempotency-Key", "join").place()
+		token = p.Token
+		return holdfast.QueueNumber(p.Number)
+	}
+	join("a")
+	first := join("b")
+	for i, between := range []func(){func() {}, func() { g.cluster.StepDown() }, func() { g.cluster.DropReply(1) },
+		g.draw, func() { g.cluster.Advance(2 * time.Minute) }} {
+		between()
+		again := join("b")
+		if q, err := g.client.Queue(t.Context(), g.event); err != nil || again != first || q.Joined != 2 {
+			t.Fatalf("repetition %d has the number %d, want %d; the queue has %d entries, want 2; %v", i, again, first, q.Joined, err)
+		}
+	}
+	g.cluster.AdvanceQueue(g.event, 2)
+	s.sees("both are called", func(q *client.QueueSummary) bool { return q.CalledUpTo == 2 })
+	b.header.Set("Authorization", "Bearer "+token)
+	if p := b.poll(s); p.Page != "admitted" {
+		t.Errorf("the entry opens no session: %+v", p)
+	}
 }

@@ -57,6 +57,9 @@ type queueRecord struct {
 	counts       [holdfast.QueueEntryStates]uint32 // entries with a record, by state
 	idleSessions uint32                            // number of sessions without a hold
 
+	singles map[draw.Hash]holdfast.QueueNumber // see findSingle
+	indexed int                                // number of headers that singles covers
+
 	changed bool // to be published at the end of the log entry
 }
 
@@ -70,6 +73,7 @@ func (l *queueRecord) freeze(lease *container.Lease) *queueRecord {
 	}
 	c := *l
 	c.headers = l.headers.Freeze(lease)
+	c.singles, c.indexed = nil, 0
 	return &c
 }
 
@@ -114,7 +118,11 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 		return holdfast.QueueNotOpen
 	case e.queue.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
-	case e.queue.headers.Len() == holdfast.JoinBatchesMax:
+	}
+	switch _, joined := e.queue.findSingle(c); {
+	case joined:
+		return holdfast.OK
+	case e.queue.headers.Len() == holdfast.JoinBatchesMax, c.Once && e.queue.headers.Len() >= holdfast.JoinOnceBatchesMax:
 		return holdfast.QueueFull
 	}
 	if faultinject.Active(faultinject.PlaceLost) && !m.output.wantResults {
@@ -135,6 +143,25 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 	return holdfast.OK
 }
 
+// findSingle returns the number that the visitor of a batch with Once has already. It builds its index when it needs it,
+// so that queues without such batches have none.
+func (l *queueRecord) findSingle(c *command.JoinBatch) (number holdfast.QueueNumber, found bool) {
+	if !c.Once {
+		return 0, false
+	}
+	if l.singles == nil {
+		l.singles = map[draw.Hash]holdfast.QueueNumber{}
+	}
+	for ; l.indexed < min(l.headers.Len(), holdfast.JoinOnceBatchesMax); l.indexed++ {
+		h := l.headers.At(uint32(l.indexed))
+		if _, earlier := l.singles[h.Root]; h.Count == 1 && !earlier {
+			l.singles[h.Root] = h.Base
+		}
+	}
+	number, found = l.singles[c.Root]
+	return number, found
+}
+
 // fillJoinBatchResult adds the number of the first entry. It finds the batch by its root, so that it also works for a
 // retry.
 func (m *Machine) fillJoinBatchResult(c *command.JoinBatch, o holdfast.Outcome) {
@@ -148,7 +175,9 @@ func (m *Machine) fillJoinBatchResult(c *command.JoinBatch, o holdfast.Outcome) 
 	if o != holdfast.OK || e.queue == nil {
 		return
 	}
-	for i := e.queue.headers.Len() - 1; i >= 0; i-- {
+	var single bool
+	r.QueueNumber, single = e.queue.findSingle(c)
+	for i := e.queue.headers.Len() - 1; i >= 0 && !single; i-- {
 		if h := e.queue.headers.At(uint32(i)); h.Root == c.Root && h.Count == uint32(c.Count) {
 			r.QueueNumber = h.Base
 			break

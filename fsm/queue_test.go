@@ -329,3 +329,18 @@ func TestInconsistentQueueSnapshotIsRefused(t *testing.T) {
 		}
 	}
 }
+
+// Joins with batches of their own cannot fill a queue, and those that it has stay idempotent.
+func TestJoinsWithOwnBatchesAreLimited(t *testing.T) {
+	s := newCheckout(t, func(spec *command.EventSpec) { spec.Queue.Enabled = true })
+	s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
+	once := func(i int) *command.JoinBatch {
+		return &command.JoinBatch{Header: command.Header{Event: theEvent}, Count: 1, Root: [32]byte{byte(i), byte(i >> 8)}, Once: true}
+	}
+	for i := range holdfast.JoinOnceBatchesMax {
+		equal(t, "outcome", s.m.joinQueue(once(i)), holdfast.OK)
+	}
+	s.must(holdfast.QueueFull, once(holdfast.JoinOnceBatchesMax))
+	equal(t, "number of a repetition", s.must(holdfast.OK, once(7)).QueueNumber, 7)
+	equal(t, "number in a shared batch", s.must(holdfast.OK, &command.JoinBatch{Count: 2}).QueueNumber, holdfast.JoinOnceBatchesMax)
+}

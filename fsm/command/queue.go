@@ -21,6 +21,9 @@ type JoinBatch struct {
 	Header
 	Count uint16 // 1 to JoinBatchEntriesMax
 	Root  [32]byte
+	// Once makes a batch of one entry idempotent for the life of the queue: if there is a batch with this root, the result
+	// is its number. Otherwise it is refused with QueueFull if the queue has JoinOnceBatchesMax batches.
+	Once bool
 }
 
 // Draw determines the random order of a queue whose participants are fixed (frozen). If the event has neither a
@@ -132,6 +135,9 @@ func (c *JoinBatch) Append(b []byte) []byte {
 	b, at := begin(b, c.Header)
 	b = binary.LittleEndian.AppendUint16(b, c.Count)
 	b = append(b, c.Root[:]...)
+	if c.Once { // optional: earlier versions did not write it
+		b = append(b, 1)
+	}
 	return end(b, at)
 }
 
@@ -256,6 +262,9 @@ func (d *Decoder) JoinBatch(cmd []byte) (*JoinBatch, error) {
 	c.Header = r.header()
 	c.Count = r.u16()
 	c.Root = r.id32()
+	if c.Once = r.err == nil && len(r.b) > 0; c.Once && (!r.bool() || c.Count != 1) {
+		r.fail("body", "only a batch of one entry can have the flag once")
+	}
 	if r.err == nil && (c.Count == 0 || c.Count > holdfast.JoinBatchEntriesMax) {
 		r.fail("count", "%d entries, 1 to %d", c.Count, holdfast.JoinBatchEntriesMax)
 	}
