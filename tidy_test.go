@@ -46,7 +46,7 @@ var allowedImports = map[string][]string{
 	"fsm/seating":         {"fsm/command", "fsm/container"},
 	"fsm":                 {"fsm/sales", "fsm/draw", "fsm/dedup", "fsm/audit", "fsm/pictures", "fsm/moves", "fsm/accesscode", "fsm/seating"},
 	"fsm/directory":       {"fsm/audit", "fsm/command"},
-	"node":                {"node/outbox", "node/admission", "node/holdclock", "node/personkeys", "node/raftlog", "node/storage", "node/transport", "node/upgrade", "node/tally"},
+	"node":                {"timezone", "node/outbox", "node/admission", "node/holdclock", "node/personkeys", "node/raftlog", "node/storage", "node/transport", "node/upgrade", "node/tally"},
 	"identity":            {""},
 	"admin":               {"identity"},
 	"identity/authority":  {"identity"},

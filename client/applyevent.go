@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
@@ -24,6 +25,8 @@ type Plan struct {
 	Current Event             // the event as it is now; without an ID it does not exist yet
 	Next    command.EventSpec // the description that it would get
 	Refusal *Refusal          // why ApplyEvent would refuse the change; nil: it would not
+	// Reallocated are the held and sold seats that would belong to another allocation. Their buyers keep them.
+	Reallocated []holdfast.SeatIndex
 }
 
 // IsNew reports whether ApplyEvent would create the event.
@@ -57,8 +60,62 @@ func (c *Client) PlanEvent(ctx context.Context, spec command.EventSpec) (Plan, e
 	}
 	if refusal.Reason != "" {
 		p.Refusal = refusal
+		return p, nil
 	}
-	return p, nil
+	p.Reallocated, err = c.reallocated(ctx, &current, &p.Next)
+	return p, err
+}
+
+// taken reports whether a buyer has a unit.
+func (m *SeatMap) taken(u holdfast.SeatIndex) bool {
+	return int(u) < len(m.States) && m.States[u] != holdfast.Free && m.States[u] != holdfast.Blocked
+}
+
+// reallocated returns the seats of buyers whose allocation has another name in the description next.
+func (c *Client) reallocated(ctx context.Context, e *Event, next *command.EventSpec) (moved []holdfast.SeatIndex, err error) {
+	seats, err := c.Seats(ctx, e.EventRef)
+	before, after := e.Layout.Allocations(&e.Spec), e.Layout.Allocations(next)
+	for u := range holdfast.SeatIndex(len(before)) {
+		if seats.taken(u) && e.Spec.AllocationName(before[u]) != next.AllocationName(after[u]) {
+			moved = append(moved, u)
+		}
+	}
+	return moved, err
+}
+
+// Allocate moves seats into an allocation, or into holdfast.Public: all of them or none. It changes the event's
+// description, so a later ApplyEvent of the old one moves them back. It first reads the seats, and refuses with
+// holdfast.SeatTaken if buyers have some; ApplyEvent can move those. Wheelchair spaces, companion seats and extras
+// cannot move: that is holdfast.Invalid. If the description changes at the same time, the error is holdfast.EventChanged.
+func (c *Client) Allocate(ctx context.Context, event EventRef, to holdfast.AllocationIndex, seats ...holdfast.SeatIndex) error {
+	const op = "allocate"
+	e, err := c.Event(ctx, event)
+	if err != nil {
+		return withOp(op, err)
+	}
+	accessible := func(a holdfast.AllocationIndex) bool {
+		return a != holdfast.Public && a == e.Spec.Accessible.Allocation
+	}
+	if int(to) > len(e.Spec.Allocations) || accessible(to) {
+		return withOp(op, invalid("allocation", "it does not exist, or is that of the wheelchair spaces"))
+	}
+	of := e.Layout.Allocations(&e.Spec)
+	for _, u := range seats {
+		if int(u) >= len(of) || accessible(of[u]) || e.Layout.IsExtra(u) {
+			return withOp(op, invalid("seats", "%s is no ordinary seat; nothing was changed", e.Layout.Label(u)))
+		}
+		of[u] = to
+	}
+	next := e.Layout.WithAllocations(of)
+	taken, err := c.reallocated(ctx, &e, &next)
+	if err != nil {
+		return withOp(op, err)
+	}
+	if len(taken) > 0 {
+		return &Refusal{Op: op, Outcome: holdfast.SeatTaken, Unavailable: taken[:min(len(taken), command.ResultSeatsMax)]}
+	}
+	_, err = c.correctEvent(ctx, op, &e, next)
+	return err
 }
 
 // ApplyEvent creates the event with the name in spec, or changes it to this description. An identical description
@@ -114,18 +171,35 @@ func (c *Client) correctEvent(ctx context.Context, op string, current *Event, ne
 // explainConflict adds to a refusal why an event cannot get its next description: the field, the reason, and the seats in
 // the way. It adds nothing if there is no conflict, unless the shard has refused the description.
 func (c *Client) explainConflict(ctx context.Context, r *Refusal, current *Event, next *command.EventSpec, refused bool) error {
-	if r.Field, r.Reason = current.conflict(next, refused); r.Reason != "" {
+	seats, err := c.Seats(ctx, current.EventRef)
+	if err != nil {
+		return err
+	}
+	field, reason, inTheWay := current.Layout.Conflict(next, seats.taken)
+	codesField, codesReason := current.Spec.FieldOfCodes(next)
+	draft := current.isUntouched()
+	if codesField != "" || draft && field != "" {
+		for code, err := range c.Codes(ctx, current.EventRef) {
+			if r.Field, r.Reason = codesField, codesReason; draft {
+				r.Field, r.Reason = code.Conflict(&current.Spec, next)
+			}
+			if err != nil || r.Field != "" {
+				return err
+			}
+		}
+	}
+	if draft {
 		return nil
 	}
-	if len(next.Removed) > 0 {
-		states, err := c.Seats(ctx, current.EventRef)
-		if err != nil {
-			return err
-		}
-		if r.Unavailable = current.inTheWay(next.Removed, states.States); len(r.Unavailable) > 0 {
-			r.Field, r.Reason = "sections", "buyers have seats that the description no longer has: refund or move them first, or keep their rows"
-			return nil
-		}
+	if r.Field, r.Reason, r.Unavailable = field, reason, inTheWay; field != "" {
+		return nil
+	}
+	if r.Unavailable = current.inTheWay(next.Removed, seats.States); len(r.Unavailable) > 0 {
+		r.Field, r.Reason = "sections", "buyers have seats that the description no longer has: refund or move them first, or keep their rows"
+		return nil
+	}
+	if r.Field, r.Reason = current.conflict(next, refused); r.Reason != "" {
+		return nil
 	}
 	if refused {
 		r.Field, r.Reason = "tiers", "the prices have changed too often"
@@ -273,23 +347,20 @@ func (e *Event) isUntouched() bool {
 	return e.Sale == holdfast.SaleDraft && (e.Queue == nil || e.Queue.Commitment == draw.Hash{}) && e.Holds == 0 && e.Orders == 0 && e.Total.Blocked == 0 && len(e.Spec.Removed) == 0
 }
 
-// conflict returns the first field that an event's new description cannot change, and why. Without a reason there is
+// conflict returns the first rule of the queue or of payments that cannot change, and why. Without a reason there is
 // none. refused says that the shard has refused the description: it also knows of earlier payments.
 func (e *Event) conflict(next *command.EventSpec, refused bool) (field, reason string) {
 	before := &e.Spec
 	if before.Stage == command.StageCancelled && next.Stage != before.Stage {
 		return "stage", "the event is cancelled"
 	}
-	if e.isUntouched() && next.Name == before.Name {
-		return "", ""
-	}
-	field, reason = before.FixedField(next)
+	phase := before.PhaseAt(time.Now().UnixMilli())
+	_, queue := before.RulesIn(phase)
+	_, nextQueue := next.RulesIn(phase)
 	sold := refused || e.Orders > 0 || e.Total.Paying > 0
 	switch {
-	case reason != "":
-		return field, reason
-	case e.Queue != nil && e.Queue.Commitment != (draw.Hash{}) && !next.Queue.SameDraw(&before.Queue):
-		return "queue", "the draw depends on it, and the queue has published its commitment"
+	case e.Queue != nil && e.Queue.Commitment != (draw.Hash{}) && !nextQueue.SameDraw(&queue):
+		return "queue", "the draw depends on it, and the queue has published its commitment: keep its times and rules"
 	case sold && next.Checkout.Mode != before.Checkout.Mode:
 		return "checkout.mode", "buyers have paid or are paying"
 	case sold && next.Checkout.Account != before.Checkout.Account:

@@ -304,3 +304,40 @@ func Example_queue() {
 	// ada holds 2 seats: true
 	// bob has not come yet: true
 }
+
+// An extra has a stock of its own, and is held in the same command as the seats.
+func ExampleEvent_SelectExtra() {
+	tb := &exampleTB{}
+	defer tb.cleanup()
+	cluster, spec, ctx := clienttest.New(tb, clienttest.Config{}), concert, context.Background()
+	spec.AddExtra("parking", 8_00, 40, 1)
+	c := cluster.Client()
+	event, err := c.Event(ctx, cluster.LoadEvent(spec))
+	if err != nil {
+		log.Fatal(err)
+	}
+	parking, err := event.SelectExtra("parking", 1)
+	if err != nil {
+		log.Fatal(err)
+	}
+	hold, err := c.Hold(ctx, client.HoldRequest{Event: event.EventRef, Buyer: holdfast.BuyerID{1},
+		Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 1, Count: 2}, parking}})
+	fmt.Println(len(event.Layout.Tickets(hold.Seats)), "tickets and parking for", hold.Amount.Decimal(), err)
+	// Output: 2 tickets and parking for 28.00 <nil>
+}
+
+// Seats move into an allocation during the sale.
+func ExampleClient_Allocate() {
+	tb := &exampleTB{}
+	defer tb.cleanup()
+	cluster, spec, ctx := clienttest.New(tb, clienttest.Config{}), concert, context.Background()
+	spec.Allocations = []command.Allocation{{Name: "press"}}
+	const press = 1 // 0 is the public allocation
+	c, ref := cluster.Client(), cluster.LoadEvent(spec)
+	if err := c.Allocate(ctx, ref, press, 3, 4); err != nil {
+		log.Fatal(err)
+	}
+	event, err := c.Event(ctx, ref)
+	fmt.Println(event.Allocations[press].Free, "seats for the press", err)
+	// Output: 2 seats for the press <nil>
+}

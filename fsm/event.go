@@ -33,6 +33,14 @@ func (m *Machine) Listing(id holdfast.EventID) (title string, published bool) {
 	return e.spec.Title, e.spec.Published(e.sale, queue)
 }
 
+// Descriptions returns the descriptions of all events, which must not be changed. It is cheaper than Events.
+func (m *Machine) Descriptions() (all []EventView) {
+	for _, e := range m.state.events {
+		all = append(all, EventView{ID: e.id, Version: e.version, Spec: e.spec})
+	}
+	return all
+}
+
 // eventView returns the current state of an event with the prices for new holds.
 func (m *Machine) eventView(e *event) EventView {
 	v := e.view()
@@ -100,7 +108,7 @@ func (m *Machine) updateEvent(e *event, expect uint32, spec *command.EventSpec) 
 		return holdfast.EventChanged
 	case spec.Stage == command.StageDeleted:
 		return holdfast.EventConflict
-	case e.sale != holdfast.SaleDraft && !samePaymentAccount(spec, e.spec), !m.keepsUnits(e, spec):
+	case e.sale != holdfast.SaleDraft && !samePaymentAccount(spec, e.spec), !m.keepsUnits(e, spec, false):
 		return holdfast.EventConflict
 	}
 	return m.setSpec(e, spec, 0)
@@ -119,14 +127,15 @@ func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 		return holdfast.EventUnknown
 	case c.Expect != e.version:
 		return holdfast.EventChanged
-	case spec.Name == e.spec.Name && isUntouched(e, &spec) && m.state.codes.Len(e.index) == 0 && len(spec.Removed) == 0: // codes can name seats
+	case spec.Name == e.spec.Name && isUntouched(e, &spec) && len(spec.Removed) == 0 &&
+		(m.state.codes.Len(e.index) == 0 || m.rules >= 3 && m.state.codes.Restart(e.index, e.spec, &spec)):
 		e.units, e.prices = seating.Inventory{}, nil
 		if spec.Stage == command.StageDeleted {
 			e.sale = holdfast.SaleClosed
 		}
 	case spec.Stage == command.StageDeleted:
 		return holdfast.EventConflict
-	case !samePaymentAccount(&spec, e.spec) && m.hasPayments(e), !m.keepsUnits(e, &spec):
+	case !samePaymentAccount(&spec, e.spec) && m.hasPayments(e), !m.keepsUnits(e, &spec, m.rules >= 3):
 		return holdfast.EventConflict
 	}
 	return m.setSpec(e, &spec, 1)
@@ -158,8 +167,9 @@ func (m *Machine) hasPayments(e *event) bool {
 }
 
 // keepsUnits reports whether a description keeps every unit of the event, and the rules of its draw.
-func (m *Machine) keepsUnits(e *event, spec *command.EventSpec) bool {
-	if field, _ := e.spec.FixedField(spec); field != "" {
+// With relabel, units that no buyer has may get another label or tier.
+func (m *Machine) keepsUnits(e *event, spec *command.EventSpec, relabel bool) bool {
+	if field, _ := e.spec.FixedField(spec); field != "" && !(relabel && e.units.CanBecome(e.spec, spec)) {
 		return false
 	}
 	if field, _ := e.spec.FieldOfCodes(spec); field != "" && m.state.codes.Len(e.index) > 0 {

@@ -347,6 +347,13 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	if slices.ContainsFunc(types, e.needsCode) { // the use of the code ended with the hold
 		return false
 	}
+	price := int64(0)
+	for i, unit := range seats {
+		price += e.prices[p.Prices][int(e.units.Tier(unit))*e.priceTypes+int(types[i])]
+	}
+	if m.rules >= 3 && price != p.Quote.SeatsMinor { // the seats have another tier by now
+		return false
+	}
 	selections, tickets := e.units.Reselect(seats), e.units.Tickets(seats)
 	allocation := e.units.Allocation(seats[0])
 	buyer := m.findBuyer(e, p.Buyer)

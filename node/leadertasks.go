@@ -13,9 +13,11 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/directory"
 	"github.com/holdfast-db/holdfast/node/transport"
+	"github.com/holdfast-db/holdfast/timezone"
 )
 
 // Tasks of a shard's leader: it creates the events that the directory assigned to the shard, manages their waiting
@@ -28,6 +30,7 @@ type leaderTasks struct {
 	servingSince    time.Duration // Clock.Monotonic when this node began to serve; 0: it does not serve
 	lastTransfer    time.Duration // Clock.Monotonic at the last attempt to transfer leadership; 0: none
 	queues          queueTasks
+	nextZoneCheck   time.Duration               // Clock.Monotonic at which applyZoneData runs again
 	removed         map[raft.ServerID]time.Time // when this node removed members
 }
 
@@ -73,6 +76,7 @@ func (g *group) runLeaderTasks(ctx context.Context) {
 		g.createAssignedEvents(ctx)
 		if checkQueues {
 			g.manageQueues(now)
+			g.applyZoneData(now)
 		}
 		if checkMembers {
 			g.addLearners(ctx)
@@ -150,6 +154,31 @@ func (g *group) createEvent(ctx context.Context, a directory.Assignment, clock h
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
+	}
+}
+
+// applyZoneData moves scheduled times whose time zone has other rules in this node's data than in the data with which they
+// were converted, so that a sale still opens at the announced local time. It looks once a minute, and so also repeats a
+// change that was lost.
+func (g *group) applyZoneData(now time.Duration) {
+	if g.shard == holdfast.Directory || now < g.tasks.nextZoneCheck {
+		return
+	}
+	g.tasks.nextZoneCheck = now + time.Minute
+	var events []fsm.EventView
+	var clock holdfast.Clock
+	if _, err := g.applier.view(func(m machine) { events, clock = m.(salesMachine).Descriptions(), m.Clock() }); err != nil {
+		return
+	}
+	for _, e := range events {
+		next, moved := timezone.Recompute(e.Spec, g.clock.Now())
+		if len(moved) == 0 {
+			continue
+		}
+		c := command.PutEvent{Header: command.Header{ID: newCommandID(clock), Event: e.ID}, Expect: e.Version, Spec: next}
+		err := g.submit(Batch{Shard: g.shard, Commands: c.Append(nil), Count: 1, Done: func(Reply) {}})
+		g.log.Warn("moving times of an event, because the rules of its time zone have changed", "event", e.ID.String(),
+			"fields", moved, "release", next.TimeZone.Release, "error", err)
 	}
 }
 

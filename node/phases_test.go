@@ -113,6 +113,31 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 	})
 }
 
+// Release 2025c has 10:00 in Vancouver on 2026-12-15 at 18:00 UTC. By the rules of 2026 it is at 17:00.
+func TestNewerZoneDataMovesTheOpening(t *testing.T) {
+	for release, want := range map[string]holdfast.SaleState{"2025c": holdfast.SaleOpen, "2999a": holdfast.SaleDraft} {
+		synctest.Test(t, func(t *testing.T) {
+			right := time.Date(2026, time.December, 15, 17, 0, 0, 0, time.UTC)
+			time.Sleep(time.Until(right) - 90*time.Second)
+			c := newNodes(t, 1, node.Config{})
+			defer c.closeAll()
+			c.openAll()
+			c.awaitReady()
+			assign := &command.AssignEvent{Header: command.Header{ID: c.id(holdfast.Directory)}, Spec: theatre(right)}
+			assign.Spec.TimeZone = command.TimeZone{Name: "America/Vancouver", Release: release}
+			assign.Spec.Phases = []command.Phase{{Name: "Sale", Opens: command.LocalTime{UnixMs: right.Add(time.Hour).UnixMilli(), Local: "2026-12-15 10:00"}}}
+			r, _ := c.do(holdfast.Directory, assign)
+			cr := &crowd{cluster: c, t: t, event: r[0].Event, shard: r[0].Shard}
+			time.Sleep(time.Until(right) - time.Second)
+			before := cr.sale()
+			time.Sleep(2 * time.Second)
+			if before != holdfast.SaleDraft || cr.sale() != want {
+				t.Errorf("converted with %s: the sale is %s before 17:00 UTC and %s after, want %s", release, before, cr.sale(), want)
+			}
+		})
+	}
+}
+
 // sold returns how many seats of an allocation are sold.
 func sold(c *cluster, cr *crowd, allocation int) (n int) {
 	_, _ = c.nodes[c.awaitLeader(cr.shard)].Read(c.t.Context(), cr.shard, true, func(m *fsm.Machine) {

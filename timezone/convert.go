@@ -8,6 +8,7 @@ package timezone
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/command"
@@ -50,6 +51,26 @@ func Parse(text, zone string) (command.LocalTime, error) {
 		return command.LocalTime{UnixMs: t.UnixMilli(), Local: local}, nil
 	}
 	return command.LocalTime{}, fmt.Errorf("%q is not a time like 2026-12-15 10:00, or 2026-12-15T10:00:00-07:00", text)
+}
+
+// Recompute converts the local times of a description again, if this process has newer zone data than that which converted
+// them. Only times move that are after now both by the old and by the new rules. It returns a changed copy and the names of
+// the fields that moved; without fields there is nothing to change.
+func Recompute(spec *command.EventSpec, now time.Time) (next command.EventSpec, moved []string) {
+	if spec.TimeZone.Name == "" || !IsNewerThan(spec.TimeZone.Release) {
+		return next, nil
+	}
+	next = *spec
+	next.Phases, next.Allocations = slices.Clone(spec.Phases), slices.Clone(spec.Allocations)
+	next.Prices.Steps, next.TimeZone.Release = slices.Clone(spec.Prices.Steps), Release()
+	for _, f := range next.TimeFields() {
+		// A time that no longer exists, or occurs twice, stays: "event check" asks the organizer to decide.
+		t, err := Parse(*f.Local, spec.TimeZone.Name)
+		if err == nil && t.UnixMs != *f.UnixMs && min(t.UnixMs, *f.UnixMs) > now.UnixMilli() {
+			*f.UnixMs, moved = t.UnixMs, append(moved, f.Field)
+		}
+	}
+	return next, moved
 }
 
 // instant returns when the zone's clocks show the time of day that wall has in UTC.

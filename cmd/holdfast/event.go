@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,6 +22,7 @@ import (
 func (a *app) eventCommand() *cobra.Command {
 	c := &cobra.Command{Use: "event", Short: "Create, open and watch events"}
 	c.AddCommand(a.eventPlan(), a.eventApply(), a.eventCheck(), a.eventPublish(), a.eventDelete(), a.eventMove(), a.eventExample(), a.eventSchema(), a.eventList(), a.eventShow(), a.eventWatch(),
+		a.eventAllocate(),
 		a.eventBlock("block", "Take free seats off sale: all of them or none", (*client.Client).Block),
 		a.eventBlock("unblock", "Put blocked seats back on sale", (*client.Client).Unblock),
 		a.eventSale("open", "Open the sale of an event, or continue a paused sale", (*client.Client).OpenSale),
@@ -39,11 +41,16 @@ func parseEventRef(text string) client.EventRef {
 
 func (a *app) eventExample() *cobra.Command {
 	return &cobra.Command{
-		Use:   "example",
-		Short: "Print an example event file",
-		Args:  cobra.NoArgs,
-		RunE: func(*cobra.Command, []string) error {
-			_, err := a.Out.Write(eventfile.Example)
+		Use:       "example [arena|theatre]",
+		Short:     "Print an example event file: an arena, or a theatre with a presale, child prices, extras and questions",
+		Args:      cobra.MatchAll(cobra.MaximumNArgs(1), cobra.OnlyValidArgs),
+		ValidArgs: []string{"arena", "theatre"},
+		RunE: func(_ *cobra.Command, args []string) error {
+			text := eventfile.Example
+			if slices.Contains(args, "theatre") {
+				text = eventfile.Theatre
+			}
+			_, err := a.Out.Write(text)
 			return err
 		},
 	}
@@ -205,10 +212,7 @@ func newEventOutput(e client.Event) eventOutput {
 		*list = append(*list, tierCounts{Name: t.Name, Price: holdfast.Money{AmountMinor: e.Price(holdfast.TierIndex(i), 0), Currency: e.Spec.Currency}, Counts: console.CountsOf(n)})
 	}
 	for i, n := range e.Allocations {
-		name := "public"
-		if i > 0 {
-			name = e.Spec.Allocations[i-1].Name
-		}
+		name := e.Spec.AllocationName(holdfast.AllocationIndex(i))
 		o.Allocations = append(o.Allocations, allocationCounts{Name: name, Counts: console.CountsOf(n)})
 	}
 	o.Phases = phaseOutputs(&e.Spec, time.Now())

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -93,16 +94,17 @@ type planOutput struct {
 }
 
 type plannedEvent struct {
-	Name     string                 `json:"name"`
-	Action   string                 `json:"action"` // create, change, none or refuse
-	Changes  []eventfile.Difference `json:"changes"`
-	Orders   int                    `json:"orders"` // whose buyers are affected
-	Holds    int                    `json:"holds"`
-	Waiting  int                    `json:"waiting"` // visitors in the waiting room
-	Field    string                 `json:"refused_field,omitempty"`
-	Refusal  string                 `json:"refusal,omitempty"`
-	Seats    []console.Seat         `json:"seats_in_the_way,omitempty"`
-	Capacity int                    `json:"capacity"`
+	Name        string                 `json:"name"`
+	Action      string                 `json:"action"` // create, change, none or refuse
+	Changes     []eventfile.Difference `json:"changes"`
+	Orders      int                    `json:"orders"` // whose buyers are affected
+	Holds       int                    `json:"holds"`
+	Waiting     int                    `json:"waiting"` // visitors in the waiting room
+	Field       string                 `json:"refused_field,omitempty"`
+	Refusal     string                 `json:"refusal,omitempty"`
+	Seats       []console.Seat         `json:"seats_in_the_way,omitempty"`
+	Reallocated []console.Seat         `json:"seats_of_buyers_that_change_allocation,omitempty"`
+	Capacity    int                    `json:"capacity"`
 }
 
 func newPlannedEvent(p *client.Plan) (plannedEvent, error) {
@@ -122,6 +124,7 @@ func newPlannedEvent(p *client.Plan) (plannedEvent, error) {
 		out.Action, out.Field, out.Refusal = "refuse", p.Refusal.Field, p.Refusal.Reason
 		out.Seats = console.SeatsOf(p.Current.Layout, p.Refusal.Unavailable)
 	}
+	out.Reallocated = console.SeatsOf(p.Current.Layout, p.Reallocated)
 	changes, err := eventfile.Diff(&p.Current.Spec, &p.Next)
 	out.Changes = append(out.Changes, changes...)
 	return out, err
@@ -143,6 +146,10 @@ func (o planOutput) Table(w io.Writer) {
 		}
 	}
 	for _, e := range o.Events {
+		if len(e.Reallocated) > 0 {
+			console.Row(w)
+			console.Row(w, reallocatedText(e.Name, e.Reallocated))
+		}
 		if e.Refusal != "" {
 			console.Row(w)
 			console.Row(w, fmt.Sprintf("%s: %s cannot change: %s", e.Name, e.Field, e.Refusal))
@@ -151,6 +158,16 @@ func (o planOutput) Table(w io.Writer) {
 			}
 		}
 	}
+}
+
+func reallocatedText(event string, seats []console.Seat) string {
+	const shown = 20
+	text := fmt.Sprintf("%s: held or sold seats change their allocation; their buyers keep them: %s",
+		event, seatList(seats[:min(len(seats), shown)]))
+	if len(seats) > shown {
+		text += fmt.Sprintf("; and %d more", len(seats)-shown)
+	}
+	return text
 }
 
 func (a *app) eventApply() *cobra.Command {
@@ -163,7 +180,8 @@ be applied, none is.
 A new event is a draft: visitors do not see it, and its schedule does not start, until "event publish", or until its
 sale or queue is opened by hand. A draft can change completely, but for its name. Later an update can change the title,
 rules, allocations and the prices of new holds, add tiers, sections, rows and places, and remove sections, rows and places
-that no buyer has; the payment account until the first payment. Other changes are refused. "event plan" shows the changes
+that no buyer has, or give them other tiers and seat labels;
+and change the payment account until the first payment. Other changes are refused. "event plan" shows the changes
 first.`,
 		Example: `  holdfast event example > event.yaml
   holdfast event apply -f event.yaml`,
@@ -188,12 +206,15 @@ first.`,
 			}
 		}
 		var out appliedOutput
-		for _, f := range files {
+		for i, f := range files {
 			one, err := a.applyFile(cmd.Context(), f)
 			if err != nil {
 				return err
 			}
 			out = append(out, one)
+			if p := &plans[i]; len(p.Reallocated) > 0 {
+				fmt.Fprintln(a.Err, "!", reallocatedText(one.Name, console.SeatsOf(p.Current.Layout, p.Reallocated)))
+			}
 		}
 		if len(out) == 1 {
 			return a.Print(out[0])
@@ -279,7 +300,7 @@ a title, a date and a venue. Other problems that "event check" finds are printed
 			if err != nil {
 				return err
 			}
-			for _, p := range eventcheck.Problems(eventcheck.Run(cmd.Context(), c, &e, a.memberAddresses())) {
+			for _, p := range eventcheck.Problems(eventcheck.Run(cmd.Context(), c, &e, a.memberAddresses(), time.Now())) {
 				fmt.Fprintf(a.Err, "! %s: %s\n", p.Check, p.Problem)
 			}
 			return a.Print(saleOutput{Event: e.ID.String(), Name: e.Name, Sale: e.Sale.String()})
@@ -290,8 +311,8 @@ a title, a date and a venue. Other problems that "event check" finds are printed
 func (a *app) eventCheck() *cobra.Command {
 	return &cobra.Command{
 		Use:   "check EVENT",
-		Short: "Check what buyers will need: payment, prices, mail, times and the cluster",
-		Long: `Check what buyers will need: payment, prices, mail, times and the cluster. The exit code is 3 if there is a problem.
+		Short: "Check what buyers will need: payment, prices, codes, mail, times and the cluster",
+		Long: `Check what buyers will need: payment, prices, codes, mail, times and the cluster. The exit code is 3 if there is a problem.
 "event publish" does the same. Settlement frontends repeat it a day and an hour before the waiting room or the sale
 opens, and mail problems to the event's contact.`,
 		Example: "  holdfast event check hamlet-2027-03-12",
@@ -305,7 +326,7 @@ opens, and mail problems to the event's contact.`,
 			if err != nil {
 				return err
 			}
-			out := checkOutput{Checks: eventcheck.Run(cmd.Context(), c, &e, a.memberAddresses())}
+			out := checkOutput{Checks: eventcheck.Run(cmd.Context(), c, &e, a.memberAddresses(), time.Now())}
 			if err := a.Print(out); err != nil {
 				return err
 			}
@@ -332,7 +353,7 @@ type checkOutput struct {
 func (o checkOutput) Table(w io.Writer) {
 	console.Row(w, "CHECK", "RESULT")
 	for _, c := range o.Checks {
-		console.Row(w, c.Check, cmp.Or(c.Problem, "ok"))
+		console.Row(w, c.Check, cmp.Or(c.Problem, c.Advice, "ok"))
 	}
 }
 

@@ -164,3 +164,76 @@ func TestFolderIsPlannedAppliedAndPublished(t *testing.T) {
 		t.Errorf("events after a refusal: %+v, %v", events, err)
 	}
 }
+
+// prints runs a command line that must end with this exit code and print this text.
+func (s *shell) prints(want int, text string, args ...string) {
+	s.t.Helper()
+	if code, out, errs := s.run(args...); code != want || !strings.Contains(out+errs, text) {
+		s.t.Errorf("%v: exit code %d, %s%s\nwant %d, %s", args, code, out, errs, want, text)
+	}
+}
+
+// applies applies an event file, which must end with this exit code and print this text on stderr.
+func (s *shell) applies(file string, want int, text string) {
+	s.t.Helper()
+	if code, errs := s.apply(file); code != want || !strings.Contains(errs, text) || text == "" && errs != "" {
+		s.t.Errorf("exit code %d, %s\nwant %d, %s", code, errs, want, text)
+	}
+}
+
+func TestSeatsMoveBetweenAllocations(t *testing.T) {
+	s, file := newShell(t), paidEvent+"allocations: [{name: press, seats: [{section: Hall, rows: A}]}]\n"
+	s.applies(file, exitOK, "")
+	s.must("event", "open", "gala")
+	s.must("event", "allocate", "gala", "Hall/B", "--to", "press")
+	s.must("event", "allocate", "gala", "Hall/A/7", "--to", "public")
+	s.prints(exitDenied, "row B, seat 1", "hold", "create", "gala", "--seat", "Hall/B/1")
+	s.must("hold", "create", "gala", "--seat", "Hall/A/7")
+	s.prints(exitConflict, "row A, seat 7", "event", "allocate", "gala", "Hall/A", "Hall/C", "--to", "press")
+	s.must("hold", "create", "gala", "--seat", "Hall/C/1") // the refusal moved nothing
+	s.prints(exitUsage, "press", "event", "allocate", "gala", "Hall/D", "--to", "pres")
+	s.applies(s.must("event", "show", "gala", "-o", "yaml"), exitOK, "")
+	s.applies(file, exitOK, "change their allocation; their buyers keep them: Hall, row A, seat 7")
+}
+
+func TestWhatNoBuyerHasChangesDuringTheSale(t *testing.T) {
+	const parking, drink = "{name: Parking, price: 8, stock: 5}", "{name: Drink, price: 3, stock: 5}"
+	s, file := newShell(t), paidEvent+"extras: ["+drink+", "+parking+"]\n"
+	s.applies(file, exitOK, "")
+	s.must("event", "open", "gala")
+	s.must("hold", "create", "gala", "--seat", "Hall/A/1", "--extra", "Parking=2")
+	file = strings.NewReplacer("tiers: [", "tiers: [{name: cheap, price: 5}, ", drink+", ", "", "stock: 5", "stock: 3",
+		`"A-E x 44"`, `["A-D x 44", {row: E, seats: 101-144, tier: cheap}]`).Replace(file)
+	s.applies(file, exitOK, "")
+	s.prints(exitOK, "13.00 EUR", "hold", "create", "gala", "--seat", "Hall/E/101", "--extra", "Parking=1")
+	for _, extra := range []string{"Parking=1", "Drink=1"} {
+		s.prints(exitConflict, "not enough of this extra", "hold", "create", "gala", "--best", "1", "--extra", extra)
+	}
+	s.applies(s.must("event", "show", "gala", "-o", "yaml"), exitOK, "")
+	s.prints(exitOK, "version 3", "event", "show", "gala") // created, published, changed
+	s.applies(strings.Replace(file, "tier: cheap", "tier: a", 1), exitConflict, "Hall, row E, seat 101")
+	s.applies(strings.Replace(file, "101-144", "1-44", 1), exitConflict, "move or refund them first")
+	s.applies(strings.Replace(file, "stock: 3", "stock: 2", 1), exitConflict, "Parking")
+}
+
+func TestDraftWithCodesChangesAndIsDeleted(t *testing.T) {
+	s, file := newShell(t), paidEvent+"allocations: [{name: press}]\n"
+	s.applies(file, exitOK, "")
+	s.must("code", "create", "gala", "--allocation", "press")
+	s.applies(strings.NewReplacer("eur", "gbp", "x 44", "x 40").Replace(file), exitOK, "")
+	s.applies(paidEvent, exitConflict, `"press" must keep its place and its name, because there are access codes`)
+	s.must("code", "create", "gala", "--seat", "Hall/E/40")
+	s.applies(file, exitConflict, "each seat must keep")
+	s.must("event", "delete", "gala")
+}
+
+// The theatre's file survives printing, and its times are in UTC for programs.
+func TestTheatreAsTheCommandLineShowsIt(t *testing.T) {
+	s := newShell(t)
+	s.applies(s.must("event", "example", "theatre"), exitOK, "")
+	s.applies(s.must("event", "show", "the-keeper", "-o", "yaml"), exitOK, "")
+	for _, want := range []string{`"version": 1,`, `"starts_at": "2027-12-10T18:30:00Z"`, `"opens_at": "2027-09-14T08:00:00Z"`,
+		`"closes_at": "2027-09-16T20:00:00Z"`, `"capacity": 1200`} {
+		s.prints(exitOK, want, "event", "show", "the-keeper", "-o", "json")
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
@@ -20,10 +21,11 @@ import (
 type Result struct {
 	Check   string `json:"check"`
 	Problem string `json:"problem,omitempty"` // what is wrong and what to do; empty: nothing
+	Advice  string `json:"advice,omitempty"`  // what should be better, although buyers can buy
 }
 
 // Run checks an event. It reads the status of the cluster from endpoints, the client addresses of members.
-func Run(ctx context.Context, c *client.Client, e *client.Event, endpoints []string) []Result {
+func Run(ctx context.Context, c *client.Client, e *client.Event, endpoints []string, now time.Time) []Result {
 	checks := []struct {
 		name string
 		run  func() string
@@ -31,6 +33,7 @@ func Run(ctx context.Context, c *client.Client, e *client.Event, endpoints []str
 		{"description", func() string { return description(&e.Spec) }},
 		{"prices", func() string { return text(e.Spec.ValidateNew()) }},
 		{"payment account", func() string { return text(Payable(&e.Spec, e.PaymentAccounts, true)) }},
+		{"access codes", func() string { return codes(ctx, c, e, now) }},
 		{"mail", func() string { return mails(ctx, c, e) }},
 		{"times", func() string { return times(&e.Spec) }},
 		{"cluster", func() string { return cluster(ctx, c, endpoints) }},
@@ -39,7 +42,7 @@ func Run(ctx context.Context, c *client.Client, e *client.Event, endpoints []str
 	for i, check := range checks {
 		results[i] = Result{Check: check.name, Problem: check.run()}
 	}
-	return results
+	return append(results, Result{Check: "wheelchair spaces", Advice: wheelchairs(&e.Spec)})
 }
 
 // Problems returns the results with a problem.
@@ -83,6 +86,50 @@ func Payable(s *command.EventSpec, accounts []holdfast.PaymentAccount, mustRun b
 	}
 	return &holdfast.Error{Kind: holdfast.Invalid, Op: "event", Field: field,
 		Message: fmt.Sprintf("%s, but %s, so buyers could not pay: correct the event's file and apply it", is, served)}
+}
+
+// codes looks for a phase that will open for holders of a code, although no code is good for it.
+func codes(ctx context.Context, c *client.Client, e *client.Event, now time.Time) string {
+phases:
+	for i, p := range e.Spec.Phases {
+		if p.Audience != command.ForCodes || p.Opens.UnixMs <= now.UnixMilli() {
+			continue
+		}
+		for code, err := range c.Codes(ctx, e.EventRef) {
+			if err != nil {
+				return fmt.Sprintf("the access codes cannot be read: %v", err)
+			}
+			if !code.Revoked && (code.Phase == 0 || int(code.Phase) == i+1) && (code.UsesMax == 0 || code.Uses < code.UsesMax) {
+				continue phases
+			}
+		}
+		return fmt.Sprintf("phase %q needs an access code, but no code is valid in it: see \"holdfast code create\"", p.Name)
+	}
+	return ""
+}
+
+// wheelchairs names the tiers of numbered seats without a wheelchair space.
+func wheelchairs(all *command.EventSpec) string {
+	has := map[holdfast.TierIndex]bool{}
+	for _, sec := range all.WithoutRemoved().Sections {
+		for _, row := range sec.Rows {
+			for _, seat := range row.SeatList() {
+				tiers := []holdfast.TierIndex{seat.Tier, row.Tier, sec.Tier}
+				tier := tiers[slices.IndexFunc(tiers, func(t holdfast.TierIndex) bool { return t != holdfast.AnyTier })]
+				has[tier] = has[tier] || seat.Access == command.WheelchairSpace
+			}
+		}
+	}
+	var without []string
+	for i, t := range all.Tiers {
+		if space, numbered := has[holdfast.TierIndex(i)]; numbered && !space {
+			without = append(without, t.Name)
+		}
+	}
+	if without == nil {
+		return ""
+	}
+	return "none in " + strings.Join(without, ", ") + ": offer some at every price, with seat_tiers if necessary"
 }
 
 // mails looks for mails of the event that could not be sent.

@@ -1,7 +1,9 @@
 package eventcheck_test
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"log/slog"
 	"strings"
 	"testing"
@@ -45,7 +47,7 @@ func TestEachProblemIsFound(t *testing.T) {
 			t.Fatal(err)
 		}
 		var names []string
-		for _, p := range eventcheck.Problems(eventcheck.Run(t.Context(), c, &e, cluster.Endpoints())) {
+		for _, p := range eventcheck.Problems(eventcheck.Run(t.Context(), c, &e, cluster.Endpoints(), time.Now())) {
 			names = append(names, p.Check)
 		}
 		return strings.Join(names, ", ")
@@ -66,6 +68,29 @@ func TestEachProblemIsFound(t *testing.T) {
 	spec.Details.Venue.Name, spec.Checkout.Account = "", "other"
 	if got := problems(); got != "description, payment account, times" {
 		t.Errorf("problems without a venue: %s", got)
+	}
+}
+
+func TestPresaleWithoutCodesIsAProblem(t *testing.T) {
+	cluster, spec := clienttest.New(t, clienttest.Config{}), gala(t)
+	opens := spec.Queue.SaleMs
+	spec.Queue, spec.TimeZone.QueueSale = command.QueueRules{}, ""
+	spec.Phases = []command.Phase{{Name: "Members", Audience: command.ForCodes, Opens: command.LocalTime{UnixMs: opens}},
+		{Name: "All", Opens: command.LocalTime{UnixMs: opens + 1e8}}}
+	spec.Sections = []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", Seats: 9, Tier: holdfast.AnyTier}}}}
+	c := cluster.Client()
+	if _, err := c.ApplyEvent(t.Context(), spec); err != nil {
+		t.Fatal(err)
+	}
+	for i, terms := range []command.CodeTerms{{Phase: 2}, {Phase: 1}, {Revoked: true}} {
+		e, err := c.Event(t.Context(), client.Named("gala"))
+		if err := cmp.Or(err, c.PutCodes(t.Context(), e.EventRef, terms, holdfast.AccessCode{1})); err != nil {
+			t.Fatal(err)
+		}
+		got := fmt.Sprint(eventcheck.Run(t.Context(), c, &e, nil, time.UnixMilli(opens-1)))
+		if strings.Contains(got, `phase "Members" needs`) == (i == 1) || !strings.Contains(got, "none in all") {
+			t.Errorf("with a code of %+v: %s", terms, got)
+		}
 	}
 }
 

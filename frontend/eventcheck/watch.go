@@ -76,7 +76,7 @@ func (w *Watcher) Tick(ctx context.Context) error {
 		for _, opening := range openings(&e) {
 			if key := due(&e, opening, now); key != "" && w.checked[key].IsZero() {
 				w.checked[key] = now
-				if problems := Problems(Run(ctx, w.Client, &e, w.Endpoints)); len(problems) > 0 {
+				if problems := Problems(Run(ctx, w.Client, &e, w.Endpoints, now)); len(problems) > 0 {
 					w.alert(ctx, &e, opening, key, problems)
 				}
 			}

@@ -136,6 +136,20 @@ func (t *Table) Revoke(event uint16, codes []holdfast.AccessCode) bool {
 	return true
 }
 
+// Restart prepares the codes of a draft for a description that replaces its old one completely. It returns false, and
+// changes nothing, if a valid code would get another meaning. Revoked codes lose their terms. A deletion revokes all.
+func (t *Table) Restart(event uint16, old, next *command.EventSpec) bool {
+	var revoked []holdfast.AccessCode
+	for c := range t.Event(event) {
+		if c.Revoked || next.Stage == command.StageDeleted {
+			revoked = append(revoked, c.Hash)
+		} else if field, _ := c.Conflict(old, next); field != "" {
+			return false
+		}
+	}
+	return revoked == nil || t.Put(event, command.CodeTerms{}, revoked) && t.Revoke(event, revoked)
+}
+
 // UsedBy returns the slot of the code that a hold uses; 0 if there is none.
 func (t *Table) UsedBy(hold holdfast.HoldID) uint32 {
 	if slot := t.findUse(hold); slot != 0 {

@@ -172,7 +172,8 @@ type PutEvent struct {
 }
 
 // CorrectEvent changes the event's description like PutEvent, and also accepts changes that PutEvent refuses: another
-// payment account, until the first payment; and any change except of the name, while the event is a draft without
+// payment account, until the first payment; other labels and tiers of units that no buyer has;
+// and any change except of the name, while the event is a draft without
 // holds, orders, blocked units and queue.
 type CorrectEvent PutEvent
 

@@ -2,6 +2,9 @@ package command
 
 import (
 	"fmt"
+	"slices"
+
+	"github.com/holdfast-db/holdfast"
 )
 
 // FixedField returns the first field of the description that next changes although units depend on it, and why that is
@@ -71,4 +74,92 @@ func (s *Section) fixedField(next *Section) (field, reason string) {
 		}
 	}
 	return "", ""
+}
+
+// Conflict is FixedField for an event of which it is known which units buyers have. Other units may get another label or
+// tier, and a tier without buyers another name. inTheWay has up to ResultSeatsMax taken units that next would change.
+func (l *Layout) Conflict(next *EventSpec, taken func(holdfast.SeatIndex) bool) (field, reason string, inTheWay []holdfast.SeatIndex) {
+	s := l.spec
+	if field, reason = s.FixedField(next); field == "" {
+		return "", "", nil
+	}
+	if field, reason := s.relabelled(next).FixedField(next); field != "" {
+		return field, reason + ": keep it as it is and block what is not for sale, or create another event", nil
+	}
+	after := &Layout{spec: next, runs: l.runs}
+	for u := range holdfast.SeatIndex(s.Units()) {
+		if len(inTheWay) < ResultSeatsMax && taken(u) {
+			if t := l.Tier(u); after.Tier(u) != t || next.Tiers[t].Name != s.Tiers[t].Name || after.Label(u) != l.Label(u) {
+				inTheWay = append(inTheWay, u)
+			}
+		}
+	}
+	if inTheWay == nil {
+		return "", "", nil
+	}
+	return field, "buyers have seats whose label or tier would change: move or refund them first, or keep these seats as they are", inTheWay
+}
+
+// relabelled returns the description with the names of tiers, and the labels and tiers of seats, that next has.
+func (s EventSpec) relabelled(next *EventSpec) *EventSpec {
+	s.Tiers, s.Sections = slices.Clone(s.Tiers), slices.Clone(s.Sections)
+	for i := range min(len(s.Tiers), len(next.Tiers)) {
+		s.Tiers[i].Name = next.Tiers[i].Name
+	}
+	for i := range min(len(s.Sections), len(next.Sections)) {
+		sec, rows := &s.Sections[i], next.Sections[i].Rows
+		sec.Tier, sec.Rows = next.Sections[i].Tier, slices.Clone(sec.Rows)
+		for j := range min(len(sec.Rows), len(rows)) {
+			if rows[j].Label == sec.Rows[j].Label && rows[j].Seats == sec.Rows[j].Seats {
+				sec.Rows[j] = rows[j]
+			}
+		}
+	}
+	return &s
+}
+
+// Allocations returns the allocation of each unit according to spec, which must have all units of the layout.
+func (l *Layout) Allocations(spec *EventSpec) []holdfast.AllocationIndex {
+	of, runs := make([]holdfast.AllocationIndex, l.spec.Units()), map[[2]int][]run{}
+	for _, r := range l.runs {
+		at := [2]int{int(r.section), r.row}
+		runs[at] = append(runs[at], r)
+	}
+	for i, a := range spec.Allocations {
+		for _, sp := range a.Spans {
+			for _, r := range runs[[2]int{int(sp.Section), int(sp.Row)}] {
+				for p := max(sp.First, r.place); p < min(sp.Last+1, r.place+r.count); p++ {
+					of[uint32(r.first)+p-r.place] = holdfast.AllocationIndex(i + 1)
+				}
+			}
+		}
+	}
+	return of
+}
+
+// WithAllocations is the inverse of Allocations: it returns the description in which each unit has this allocation.
+// Allocations whose units are the same keep their spans.
+func (l *Layout) WithAllocations(of []holdfast.AllocationIndex) EventSpec {
+	next, before := *l.spec, l.Allocations(l.spec)
+	spans, changed := map[holdfast.AllocationIndex][]Span{}, map[holdfast.AllocationIndex]bool{}
+	for _, r := range l.runs {
+		for i := range r.count {
+			u := uint32(r.first) + i
+			if of[u] != before[u] {
+				changed[of[u]], changed[before[u]] = true, true
+			}
+			if list := spans[of[u]]; i > 0 && of[u-1] == of[u] {
+				list[len(list)-1].Last++
+			} else {
+				spans[of[u]] = append(list, Span{Section: r.section, Row: uint16(r.row), First: r.place + i, Last: r.place + i})
+			}
+		}
+	}
+	next.Allocations = slices.Clone(next.Allocations)
+	for i := range next.Allocations {
+		if a := holdfast.AllocationIndex(i + 1); changed[a] {
+			next.Allocations[i].Spans = spans[a]
+		}
+	}
+	return next
 }

@@ -110,6 +110,14 @@ func (s *EventSpec) RulesIn(phase int) (Rules, QueueRules) {
 	return rules, queue
 }
 
+// AllocationName returns the name of an allocation that exists; "public" for holdfast.Public.
+func (s *EventSpec) AllocationName(a holdfast.AllocationIndex) string {
+	if a == holdfast.Public {
+		return "public"
+	}
+	return s.Allocations[a-1].Name
+}
+
 // AllocationsAt says from which allocation the units of each described allocation are sold at a time; the first is
 // Public. What is on sale in the current phase is sold as Public. A released allocation is sold like the public one. If
 // a phase does not sell the public allocation, that has the index after all others, which no buyer can name. nil means

@@ -12,10 +12,21 @@ type part struct {
 	row     int
 }
 
-// parts returns a function that says to which part a unit belongs.
-func (v *Inventory) parts(spec *command.EventSpec) func(holdfast.SeatIndex) part {
+func (v *Inventory) layout(spec *command.EventSpec) *command.Layout {
 	layout, err := command.NewLayout(spec, v.Grown())
 	invariant.Require(err == nil, "the description does not fit the units: %v", err)
+	return layout
+}
+
+// CanBecome reports whether the description next keeps every unit of spec, and label and tier of those that buyers have.
+func (v *Inventory) CanBecome(spec, next *command.EventSpec) bool {
+	field, _, _ := v.layout(spec).Conflict(next, func(u holdfast.SeatIndex) bool { return v.Owner(u) != 0 })
+	return field == ""
+}
+
+// parts returns a function that says to which part a unit belongs.
+func (v *Inventory) parts(spec *command.EventSpec) func(holdfast.SeatIndex) part {
+	layout := v.layout(spec)
 	return func(unit holdfast.SeatIndex) part {
 		at, _ := layout.SeatLocation(unit)
 		return part{at.Section, at.Row}

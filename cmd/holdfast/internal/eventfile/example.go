@@ -7,6 +7,11 @@ import "embed"
 //go:embed event.yaml
 var Example []byte
 
+// Theatre is an event file with a drawn hall, phases, price types, extras and questions.
+//
+//go:embed theatre.yaml
+var Theatre []byte
+
 // exampleFiles are the files that Example names. They are part of the program, so that the example works as it is printed.
 //
 //go:embed lighthouse.jpg

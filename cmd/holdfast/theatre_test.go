@@ -1,0 +1,249 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"html"
+	"io"
+	"net"
+	"net/http"
+	"net/http/cookiejar"
+	"net/url"
+	"regexp"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/eventfile"
+	"github.com/holdfast-db/holdfast/frontend"
+	"github.com/holdfast-db/holdfast/frontend/checkout"
+	"github.com/holdfast-db/holdfast/frontend/person"
+	"github.com/holdfast-db/holdfast/frontend/secretfile"
+	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/node"
+	"github.com/holdfast-db/holdfast/node/sim"
+	"github.com/holdfast-db/holdfast/payment/sandbox"
+	"github.com/holdfast-db/holdfast/payment/stripe"
+	"github.com/holdfast-db/holdfast/rpc"
+)
+
+// TestTheatreSellsByItself sells "event example theatre" on a simulated clock. After publishing, the organizer does
+// nothing. The buyers use the pages of a real frontend, in front of a real node.
+func TestTheatreSellsByItself(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := openTheatre(t)
+		member, wheelchair, public := w.patron(), w.patron(), w.patron()
+		two := url.Values{"count": {"2"}}
+
+		w.until("2027-09-14T09:25:00+02:00")
+		member.open("").sees("The waiting room opens in", "Members' presale", "General sale", "€60.00", "Child €30.00")
+
+		w.until("2027-09-14T09:30:00+02:00")
+		public.open("").submit("/queue", url.Values{"code": {"a guess"}}).sees("Not possible.", "access code")
+		member.open("").submit("/queue", url.Values{"code": {"MEMBER-1"}})
+		wheelchair.open("").submit("/queue", url.Values{"code": {"MEMBER-2"}})
+		w.until("2027-09-14T09:59:30+02:00")
+		member.submit("/hold", two).sees("Not possible.")
+
+		w.until("2027-09-14T10:00:00+02:00")
+		member.open("/queue").sees("It's your turn").submit("/queue", nil)
+		member.submit("/hold", url.Values{"count": {"5"}}).sees("Not possible.") // the presale allows four
+		member.submit("/hold", two).sees("Stalls, row A, seat 1", "Total €120.00")
+		child := member.find(`name="type-(\d+)"`)
+		member.submit("/checkout", url.Values{"type-" + child: {"1"}, "extra-2": {"1"}}).sees("Total €98.00")
+		member.pay(url.Values{"answers.guest." + child: {"Little Ben"}}).sees("Little Ben", "Parking", "19:30", "Stadttheater")
+		wheelchair.open("/queue").submit("/queue", nil)
+		wheelchair.submit("/hold", url.Values{"count": {"4"}, "accessible": {"1"}, "tier": {"2"}})
+		wheelchair.sees("Balcony, row XII, seat 41", "Balcony, row XII, seat 35").pay(url.Values{})
+		public.open("").sees("With an access code").submit("/hold", two).sees("Not possible.")
+
+		w.until("2027-09-17T09:59:30+02:00")
+		public.open("").sees("Tickets go on sale in").submit("/hold", two).sees("Not possible.")
+		w.until("2027-09-17T10:00:00+02:00")
+		public.open("").sees("On sale").submit("/hold", url.Values{"count": {"5"}}).pay(url.Values{})
+
+		const accessible, sponsor = 24, 20
+		w.has(11, 1200-accessible-sponsor-7)
+		w.until("2027-12-01T10:00:00+01:00")
+		w.has(11, 1200-accessible-7)
+	})
+}
+
+// theatreWorld is a node, a frontend and a payment provider in virtual time. Its wall clock can skip ahead.
+type theatreWorld struct {
+	node.Clock
+	t       *testing.T
+	skipped atomic.Int64 // nanoseconds
+	web     *http.Transport
+	bank    *sandbox.Server
+}
+
+func (w *theatreWorld) Now() time.Time { return time.Now().Add(time.Duration(w.skipped.Load())) }
+
+// until skips to a time, and lets some seconds pass.
+func (w *theatreWorld) until(instant string) {
+	at, err := time.Parse(time.RFC3339, instant)
+	w.must(err)
+	w.skipped.Store(int64(time.Until(at)))
+	time.Sleep(15 * time.Second)
+}
+
+func (w *theatreWorld) must(err error) {
+	w.t.Helper()
+	if err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+func openTheatre(t *testing.T) *theatreWorld {
+	time.Sleep(time.Until(time.Date(2027, time.September, 13, 0, 0, 0, 0, time.UTC)))
+	w, network, ctx := &theatreWorld{t: t, Clock: node.SystemClock()}, sim.NewNetwork(1), t.Context()
+	var running sync.WaitGroup
+	t.Cleanup(running.Wait)
+	listen := func(host string) net.Listener {
+		l, err := network.Host(host).Listen(host + ":80")
+		w.must(err)
+		return l
+	}
+	dial := func(_ context.Context, to string) (net.Conn, error) {
+		return network.Host("shop").Dial(to, time.Second)
+	}
+	w.web = &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, to string) (net.Conn, error) { return dial(ctx, to) }}
+
+	n, err := node.New(node.Config{Name: "n1", RaftAddress: "n1:7000", ClientAddress: "n1:80", Peers: []string{"n1:7000"},
+		BootstrapExpect: 1, Shards: 1, Clock: w, Network: network.Host("n1"), Disk: sim.NewDisk(1, 4<<30).Mount()})
+	w.must(err)
+	w.must(n.Open(context.Background()))
+	server, err := rpc.New(rpc.Config{Node: n, Listener: listen("n1")})
+	w.must(err)
+	running.Go(func() { _ = server.Serve() })
+	c, err := client.New([]string{"n1:80"}, client.WithDialOptions(grpc.WithContextDialer(dial)))
+	w.must(err)
+	t.Cleanup(func() { c.Close(); server.Close(); n.Close() })
+
+	spec, err := eventfile.Read("theatre.yaml", eventfile.Theatre)
+	w.must(err)
+	spec.Stage = command.StageDraft
+	event, err := c.ApplyEvent(ctx, spec)
+	w.must(err)
+	codes := []holdfast.AccessCode{command.AccessCodeOf("MEMBER-1"), command.AccessCodeOf("MEMBER-2")}
+	w.must(c.PutCodes(ctx, event.EventRef, command.CodeTerms{UsesMax: 1, Phase: 1}, codes...))
+	w.must(c.PublishEvent(ctx, event.EventRef))
+
+	w.bank, err = sandbox.New(sandbox.Config{})
+	w.must(err)
+	secret, publishable := w.bank.Keys()
+	provider, err := stripe.New(stripe.Config{Key: secret, Backend: "http://bank", Transport: w.bank.Transport()})
+	w.must(err)
+	worker, err := settle.New(ctx, settle.Config{Client: c, Provider: provider, Name: "shop", ReconcileEvery: -1})
+	w.must(err)
+	running.Go(func() { _ = worker.Run(ctx) })
+	shop, err := frontend.New(frontend.Config{Name: "shop", Client: c, Listener: listen("shop"), Now: w.Now, PublicURL: "http://shop",
+		Secret: frontend.NewSecrets(secretfile.Secret{1}), Persons: person.NewVault(person.RandomMasterKeys(), c),
+		Payments: checkout.NewSettlement(c, provider, worker, checkout.Provider{Name: "sandbox", SandboxURL: "http://bank",
+			PublishableKey: publishable.Reveal(), TestMode: true})})
+	w.must(err)
+	w.must(shop.Open(ctx))
+	t.Cleanup(func() { shop.Close(); worker.Close(); w.bank.Close() })
+	return w
+}
+
+func (w *theatreWorld) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.URL.Host == "bank" {
+		return w.bank.Transport().RoundTrip(r)
+	}
+	return w.web.RoundTrip(r)
+}
+
+// has checks how many seats are sold, and how many everyone can buy.
+func (w *theatreWorld) has(sold, free int) {
+	w.t.Helper()
+	p := w.patron()
+	var got struct{ Sold, Free, Total int }
+	w.must(json.Unmarshal([]byte(p.read(p.http.Get("http://shop/api/v1/events/the-keeper")).page), &got))
+	if got.Sold != sold || got.Free != free || got.Total != 1200 {
+		w.t.Errorf("at %v: %+v, want %d sold and %d free of 1200", w.Now(), got, sold, free)
+	}
+}
+
+// patron is a browser without scripts.
+type patron struct {
+	*theatreWorld
+	http       *http.Client
+	page, csrf string
+}
+
+func (w *theatreWorld) patron() *patron {
+	jar, _ := cookiejar.New(nil)
+	return &patron{theatreWorld: w, http: &http.Client{Jar: jar, Transport: w}}
+}
+
+func (p *patron) read(r *http.Response, err error) *patron {
+	p.t.Helper()
+	p.must(err)
+	defer r.Body.Close()
+	body, err := io.ReadAll(r.Body)
+	p.must(err)
+	if p.page = string(body); strings.Contains(p.page, `name="csrf" value`) {
+		p.csrf = p.find(`name="csrf" value="([^"]*)"`)
+	}
+	time.Sleep(time.Second)
+	return p
+}
+
+func (p *patron) open(path string) *patron {
+	return p.read(p.http.Get("http://shop/e/the-keeper" + path))
+}
+
+func (p *patron) submit(path string, form url.Values) *patron {
+	body := strings.NewReader(form.Encode() + "&csrf=" + p.csrf)
+	return p.read(p.http.Post("http://shop/e/the-keeper"+path, "application/x-www-form-urlencoded", body))
+}
+
+func (p *patron) find(pattern string) string {
+	p.t.Helper()
+	m := regexp.MustCompile(pattern).FindStringSubmatch(p.page)
+	if m == nil {
+		p.t.Fatalf("at %v the page lacks %s: %s", p.Now(), pattern, p.text())
+	}
+	return m[1]
+}
+
+func (p *patron) text() string {
+	return strings.Join(strings.Fields(html.UnescapeString(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(p.page, " "))), " ")
+}
+
+func (p *patron) sees(texts ...string) *patron {
+	p.t.Helper()
+	for _, text := range texts {
+		if !strings.Contains(p.text(), text) {
+			p.t.Fatalf("at %v the page lacks %q: %s", p.Now(), text, p.text())
+		}
+	}
+	return p
+}
+
+// pay completes the checkout form, pays by card, and ends on the page with the tickets.
+func (p *patron) pay(form url.Values) *patron {
+	p.t.Helper()
+	form["mail"], form["name"], form["answers.terms"] = []string{"ada@example.org"}, []string{"Ada"}, []string{"yes"}
+	p.submit("/checkout", form)
+	card := url.Values{"payment_method": {"pm_card_visa"}}
+	for _, name := range []string{"key", "client_secret"} {
+		card.Set(name, p.find(fmt.Sprintf(`name=%q value="([^"]*)"`, name)))
+	}
+	p.read(p.http.PostForm(p.find(`action="(http://bank[^"]*)"`), card))
+	p.open("/checkout")
+	time.Sleep(5 * time.Second) // for the capture
+	p.open("/checkout").find("<h1>(Your tickets)</h1>")
+	return p
+}
