@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -254,13 +255,14 @@ func (s *EventSpec) validateSections() error {
 		if sec.Capacity > holdfast.UnitsPerEventMax {
 			return invalid(field+".capacity", "%d, at most %d", sec.Capacity, holdfast.UnitsPerEventMax)
 		}
-		labels := map[string]bool{}
+		labels := make(map[string]bool, len(sec.Rows))
 		for j := range sec.Rows {
-			field := fmt.Sprintf("%s.rows[%d]", field, j)
-			if err := validUnique(field+".label", sec.Rows[j].Label, labels); err != nil {
-				return err
+			// Formatting the path of every row would take longer than checking it.
+			err := cmp.Or(validUnique(".label", sec.Rows[j].Label, labels), sec.Rows[j].validate("", len(s.Tiers)))
+			if e, failed := errors.AsType[*holdfast.Error](err); failed {
+				e.Field = fmt.Sprintf("%s.rows[%d]%s", field, j, e.Field)
 			}
-			if err := sec.Rows[j].validate(field, len(s.Tiers)); err != nil {
+			if err != nil {
 				return err
 			}
 		}

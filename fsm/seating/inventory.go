@@ -195,9 +195,11 @@ func (v *Inventory) Link(units []holdfast.SeatIndex) {
 	}
 }
 
-// Prefetch reads the unit, so that the processor loads it into its cache.
+// Prefetch reads the unit and its segment, so that the processor loads them into its cache.
 func (v *Inventory) Prefetch(u holdfast.SeatIndex) uint64 {
-	return uint64(v.units.At(uint32(u)).packed)
+	g := v.geometry
+	near := g.segmentNear[u/stride]
+	return uint64(v.units.At(uint32(u)).packed + g.segments[near].zone + g.segments[near+1].first)
 }
 
 // Tier returns the unit's price tier.

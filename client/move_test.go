@@ -1,0 +1,50 @@
+package client_test
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"net"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/node"
+	"github.com/holdfast-db/holdfast/node/sim"
+	"github.com/holdfast-db/holdfast/rpc"
+)
+
+// An operator adds a shard and moves an event there. References from before the move stay valid.
+func ExampleClient_MoveEvent() {
+	c, stop := startNode()
+	defer stop()
+	ctx := context.Background()
+	created := orExit(c.ApplyEvent(ctx, command.EventSpec{Name: "final", Currency: "eur",
+		Tiers: []command.Tier{{Name: "all"}}, Sections: []command.Section{{Name: "floor", Capacity: 100}}}))
+
+	shard := orExit(c.AddShard(ctx))
+	orExit(c.MoveEvent(ctx, created.EventRef, shard))
+
+	event := orExit(c.Event(ctx, created.EventRef))
+	fmt.Println("from shard", created.Shard, "to shard", event.Shard, "with", event.Total.Free, "places")
+	// Output: from shard 1 to shard 2 with 100 places
+}
+
+// startNode starts a cluster of one real node, because the cluster of package clienttest cannot grow.
+func startNode() (c *client.Client, stop func()) {
+	listener := orExit(net.Listen("tcp", "127.0.0.1:0"))
+	address := listener.Addr().String()
+	n := orExit(node.New(node.Config{Name: "n1", RaftAddress: "n1:7000", ClientAddress: address, BootstrapExpect: 1,
+		Network: sim.NewNetwork(1).Host("n1"), Disk: sim.NewDisk(1, 4<<30).Mount()}))
+	orExit(n, n.Open(context.Background()))
+	server := orExit(rpc.New(rpc.Config{Node: n, Listener: listener}))
+	go server.Serve()
+	c = orExit(client.New([]string{address}))
+	return c, func() { c.Close(); server.Close(); n.Close() }
+}
+
+func orExit[T any](value T, err error) T {
+	if err != nil {
+		log.Fatal(err)
+	}
+	return value
+}
