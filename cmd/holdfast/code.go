@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/timezone"
 )
 
 func (a *app) codeCommand() *cobra.Command {
@@ -461,7 +462,8 @@ func phaseOutputs(spec *command.EventSpec, now time.Time) []phaseOutput {
 	return phases
 }
 
-func printPhases(w io.Writer, phases []phaseOutput) {
+func printPhases(w io.Writer, phases []phaseOutput, zone string) {
+	local := func(t time.Time) string { return timezone.In(t.UnixMilli(), zone).Format("Mon 2006-01-02 15:04 MST") }
 	if len(phases) == 0 {
 		return
 	}
@@ -470,11 +472,11 @@ func printPhases(w io.Writer, phases []phaseOutput) {
 	for _, p := range phases {
 		closes, open := "", ""
 		if p.ClosesAt != nil {
-			closes = p.ClosesAt.Format(time.RFC3339)
+			closes = local(*p.ClosesAt)
 		}
 		if p.Open {
 			open = "open"
 		}
-		console.Row(w, p.Name, p.OpensAt.Format(time.RFC3339), closes, p.Audience, open)
+		console.Row(w, p.Name, local(p.OpensAt), closes, p.Audience, open)
 	}
 }

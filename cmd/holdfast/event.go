@@ -232,7 +232,7 @@ func (o eventOutput) Table(w io.Writer) {
 		console.Row(w)
 		console.Row(w, noun, note, "CAPACITY", "FREE", "HELD", "PAYING", "SOLD", "BLOCKED")
 	}
-	printPhases(w, o.Phases)
+	printPhases(w, o.Phases, o.TimeZone)
 	head("TIER", "PRICE")
 	for _, t := range o.Tiers {
 		line(t.Name, console.Money(t.Price), t.Counts)

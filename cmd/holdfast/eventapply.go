@@ -297,11 +297,17 @@ a title, a date and a venue. Other problems that "event check" finds are printed
 			if err == nil {
 				err = c.PublishEvent(cmd.Context(), ref)
 			}
+			if err == nil {
+				e, err = c.Event(cmd.Context(), ref) // its schedule may have opened the sale
+			}
 			if err != nil {
 				return err
 			}
 			for _, p := range eventcheck.Problems(eventcheck.Run(cmd.Context(), c, &e, a.memberAddresses(), time.Now())) {
 				fmt.Fprintf(a.Err, "! %s: %s\n", p.Check, p.Problem)
+			}
+			if e.Sale == holdfast.SaleDraft {
+				fmt.Fprintln(a.Err, `Visitors see the event now. Its sale opens by its schedule, or with "event open".`)
 			}
 			return a.Print(saleOutput{Event: e.ID.String(), Name: e.Name, Sale: e.Sale.String()})
 		},

@@ -237,3 +237,23 @@ func TestTheatreAsTheCommandLineShowsIt(t *testing.T) {
 		s.prints(exitOK, want, "event", "show", "the-keeper", "-o", "json")
 	}
 }
+
+// Blocks of a handball arena, and a theatre with Roman rows, from their files to the labels of held seats.
+func TestRealHallsSellFromTheirFiles(t *testing.T) {
+	head, _, _ := strings.Cut(paidEvent, "sections:")
+	s, file := newShell(t), head+`sections:
+  - name: Block D
+    tier: a
+    rows: ["14 x 28, 11-13 x 25, 7-10 x 20", {row: 6, seats: "1-11, 13-19 odd", wheelchair: 13-19 odd}]
+  - {name: Block E, tier: a, rows: "14 x 28, 11-13 x 25, 7-10 x 20, 6 x 10"}
+  - {name: Stalls, tier: a, rows: [{row: A, seats: 24, wheelchair: "1-2, 23-24"}, "B-L x 24"]}
+  - {name: Upper Ring, tier: a, rows: [{rows: I-VIII roman, seats: 44}]}
+`
+	s.applies(strings.Replace(file, "I-VIII roman", "I-V", 1), exitUsage, "roman")
+	s.applies(file, exitOK, "")
+	s.must("event", "open", "gala")
+	s.prints(exitOK, `"capacity": 1031`, "event", "show", "gala", "-o", "json")
+	s.prints(exitOK, "Block D, row 6, seat 13", "hold", "create", "gala", "--wheelchair", "1")
+	s.prints(exitOK, "Upper Ring, row VIII, seat 44", "hold", "create", "gala", "--seat", "Upper Ring/VIII/44")
+	s.prints(exitUsage, "no such seat", "hold", "create", "gala", "--seat", "Block D/6/12")
+}

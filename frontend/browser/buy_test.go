@@ -7,6 +7,8 @@ import (
 
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
+
+	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
 // TestBuyTicket joins the queue, waits, chooses a seat on the map, and pays.
@@ -36,6 +38,27 @@ func TestBuyTicket(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestBuyWithAnExtraAndAnswers: the page shows the new total at once, keeps what the buyer typed, and sends the answers.
+func TestBuyWithAnExtraAndAnswers(t *testing.T) {
+	v := visit(t, testShop(t, func(s *command.EventSpec) {
+		s.AddExtra("Parking", 800, 5, 1)
+		s.Questions = []command.Question{{Name: "guest", Label: "Guest", PerTicket: true},
+			{Name: "terms", Label: "I accept the terms", Kind: command.AskConsent, Required: true}}
+	}).URL, phone)
+	v.joinAndWait()
+	v.do("reserve and fill in", chromedp.Click(chromedp.CSS("#best button")), chromedp.WaitVisible(chromedp.CSS("#pay")),
+		chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"), chromedp.SendKeys(chromedp.CSS("#name"), "Ada"),
+		chromedp.SendKeys(chromedp.CSS(".questions:first-of-type input"), "Ben Vogel"),
+		chromedp.Click(chromedp.CSS(`[name="answers.terms"]`)))
+	v.until("the script runs", `document.querySelector('#update-prices').hidden`)
+	v.eval("add parking", `{ const s = document.querySelector('.extras select'); s.value = 1; s.dispatchEvent(new Event('change')); }`)
+	v.until("the total has it", `document.readyState === 'complete' && document.querySelector('#quote').textContent.includes('Parking')`)
+	v.check("extras-checkout")
+	v.do("pay", chromedp.Click(chromedp.CSS(`#pay button.large`)), chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")))
+	v.until("the tickets have the answer and the voucher", `/Ben Vogel[^]*Parking/.test(document.querySelector('.tickets')?.textContent)`)
+	v.wellBehaved()
 }
 
 // joinAndWait joins the queue and continues to the seat map when it is the visitor's turn.

@@ -111,7 +111,7 @@ func (t templates) compose(s *subject, reason holdfast.NotificationReason, name 
 	}
 	v.addDetails(s, reason)
 	for _, seat := range s.Seats {
-		label := seat.Label
+		label := seat.LabelIn(tr)
 		if !seat.Live && reason == holdfast.NotificationRefunded {
 			label += " (" + tr.Text("refunded") + ")"
 		}

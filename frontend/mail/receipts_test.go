@@ -154,6 +154,9 @@ func TestReceiptSpeaksLanguageOfOrder(t *testing.T) {
 	m := s.server.Mails()[0]
 	subject, _ := new(mime.WordDecoder).DecodeHeader(m.Message(t).Header.Get("Subject"))
 	plain, rich := parts(t, m)
+	if !strings.Contains(plain, ", Reihe ") || strings.Contains(plain, ", row ") {
+		t.Errorf("the seats are not in German: %s", plain)
+	}
 	for text, want := range map[string]string{subject: "Ihre Tickets für Spring <Concert>", plain: "Gesamt: 99,00\u00a0€", rich: `<html lang="de">`} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is not in %s", want, text)

@@ -45,6 +45,17 @@ type Seat struct {
 	Label string // such as "Stalls, row C, seat 12", with the price type in parentheses if the event has any
 	Live  bool   // not refunded
 	Extra bool   // an extra, such as parking, and no ticket
+
+	// Parts of the Label of a numbered seat. Suffix has the price type.
+	Section, Row, Number, Suffix string
+}
+
+// LabelIn returns the label in a language.
+func (s Seat) LabelIn(l *locale.Locale) string {
+	if s.Row == "" {
+		return s.Label
+	}
+	return l.Text("{section}, row {row}, seat {seat}", "section", s.Section, "row", s.Row, "seat", s.Number) + s.Suffix
 }
 
 // LineItem is one line item of an order.
@@ -175,11 +186,16 @@ func New(o client.Order, spec command.EventSpec, layout *command.Layout) Stateme
 		s.Title = spec.Name
 	}
 	for i, unit := range o.Seats {
-		label := layout.Label(unit)
-		if i < len(o.Prices) && !layout.IsExtra(unit) && layout.PriceType(o.Prices[i].Type) != "" {
-			label += " (" + layout.PriceType(o.Prices[i].Type) + ")"
+		seat := Seat{Unit: unit, Extra: layout.IsExtra(unit), Live: !slices.Contains(o.Refunded, unit)}
+		if i < len(o.Prices) && !seat.Extra && layout.PriceType(o.Prices[i].Type) != "" {
+			seat.Suffix = " (" + layout.PriceType(o.Prices[i].Type) + ")"
 		}
-		s.Seats = append(s.Seats, Seat{Unit: unit, Extra: layout.IsExtra(unit), Label: label, Live: !slices.Contains(o.Refunded, unit)})
+		if at, ok := layout.SeatLocation(unit); ok && !spec.Sections[at.Section].General() {
+			row := &spec.Sections[at.Section].Rows[at.Row]
+			seat.Section, seat.Row, seat.Number = spec.Sections[at.Section].Name, row.Label, row.SeatLabel(at.Seat)
+		}
+		seat.Label = layout.Label(unit) + seat.Suffix
+		s.Seats = append(s.Seats, seat)
 	}
 	for _, line := range o.LineItems {
 		s.LineItems = append(s.LineItems, LineItem{Kind: line.Kind, Amount: money(line.AmountMinor)})

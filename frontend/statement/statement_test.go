@@ -55,7 +55,7 @@ func TestStatement(t *testing.T) {
 		s.Total.AmountMinor != 10_000 || len(s.LineItems) != 2 || s.LineItems[1].Kind != holdfast.LineItemFee || s.LineItems[1].Amount.AmountMinor != 100 {
 		t.Errorf("the statement is %+v", s)
 	}
-	if len(s.Seats) != 2 || s.Seats[1] != (statement.Seat{Unit: 2, Label: "Stalls, row A, seat 3", Live: true}) {
+	if len(s.Seats) != 2 || s.Seats[1] != (statement.Seat{Unit: 2, Label: "Stalls, row A, seat 3", Live: true, Section: "Stalls", Row: "A", Number: "3"}) {
 		t.Errorf("its seats are %+v", s.Seats)
 	}
 	spec.Sections[0].Rows = append(spec.Sections[0].Rows, command.Row{Label: "B", First: 1, Seats: 3, Tier: holdfast.AnyTier})
