@@ -202,7 +202,8 @@ const (
 	// MoveMixesPrices: after the move, tickets of one tier and price type would have different prices within the order.
 	MoveMixesPrices Outcome = 151
 
-	// SeatTaken: a seat to block or unblock is held, in payment or sold. The answer contains the seat.
+	// SeatTaken: a seat to block or unblock is held, in payment or sold, or a new seat of an order is not free. The
+	// answer contains the seat.
 	SeatTaken Outcome = 60
 )
 

@@ -71,21 +71,29 @@ func (c *Client) GetOrder(ctx context.Context, event EventRef, id holdfast.Order
 	if err != nil {
 		return Order{}, withOp(op, err)
 	}
+	if holdfast.EventID(o.GetEvent()) != event.ID { // the shard has other events too
+		return Order{}, &holdfast.Error{Kind: holdfast.NotFound, Op: op, Field: "order", Message: id.String() + " is not an order of this event"}
+	}
 	return orderOf(event, o, logPositionOf(o.GetLogPosition())), nil
 }
 
 // Orders returns all orders of an event, from one consistent state. An error ends the sequence; the orders before it
 // are then incomplete.
 func (c *Client) Orders(ctx context.Context, event EventRef, opts ...ReadOption) iter.Seq2[Order, error] {
-	return c.orders(ctx, event, nil, opts)
+	return c.orders(ctx, event, nil, nil, opts)
 }
 
 // OrdersOf returns the orders of one buyer's email address, as Orders does.
 func (c *Client) OrdersOf(ctx context.Context, event EventRef, contact holdfast.ContactID, opts ...ReadOption) iter.Seq2[Order, error] {
-	return c.orders(ctx, event, contact[:], opts)
+	return c.orders(ctx, event, contact[:], nil, opts)
 }
 
-func (c *Client) orders(ctx context.Context, event EventRef, contact []byte, opts []ReadOption) iter.Seq2[Order, error] {
+// OrdersWithCode returns the orders that were bought with an access code, as Orders does.
+func (c *Client) OrdersWithCode(ctx context.Context, event EventRef, code holdfast.AccessCode) iter.Seq2[Order, error] {
+	return c.orders(ctx, event, nil, code[:], nil)
+}
+
+func (c *Client) orders(ctx context.Context, event EventRef, contact, code []byte, opts []ReadOption) iter.Seq2[Order, error] {
 	const op = "list orders"
 	return func(yield func(Order, error) bool) {
 		event, err := c.resolve(ctx, event)
@@ -95,7 +103,7 @@ func (c *Client) orders(ctx context.Context, event EventRef, contact []byte, opt
 		}
 		r := c.readingEvent(ctx, &event, opts)
 		pages, page, err := openAnyPages(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (grpc.ServerStreamingClient[api.OrderPage], error) {
-			request := &api.OrdersRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency(), Contact: contact}
+			request := &api.OrdersRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency(), Contact: contact, Code: code}
 			return api.NewEventsClient(conn).Orders(ctx, request)
 		})
 		defer pages.close()

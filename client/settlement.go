@@ -359,7 +359,7 @@ func (c *Client) Progress(ctx context.Context, event EventRef, opts ...ReadOptio
 	if err != nil {
 		return holdfast.Progress{}, withOp(op, err)
 	}
-	r := c.reading(ctx, event.Shard, opts)
+	r := c.readingEvent(ctx, &event, opts)
 	p, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.EventProgress, error) {
 		q := &api.PaymentsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency()}
 		return api.NewSettlementClient(conn).Progress(ctx, q)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
 // Moves, refunds by hand, cancelled and postponed events, and the waitlist by mail.
@@ -36,7 +37,8 @@ func (s *shard) finishEffects() (refunds map[string]int64, mails map[holdfast.No
 	for {
 		var acks []command.Command
 		s.m.DueEffects(1000, func(x EffectView) bool {
-			acks = append(acks, &command.AckEffect{Effect: x.ID, Result: holdfast.EffectDone, Amount: x.Amount, Payment: x.Payment})
+			acks = append(acks, &command.AckEffect{Header: command.Header{Event: x.Event},
+				Effect: x.ID, Result: holdfast.EffectDone, Amount: x.Amount, Payment: x.Payment})
 			switch x.Kind {
 			case holdfast.EffectVoid:
 				acks[len(acks)-1].(*command.AckEffect).Amount = eur(0)
@@ -170,6 +172,9 @@ func TestCancellationWaitsForTheWorkers(t *testing.T) {
 	equal(t, "after one entry", s.progress().Waiting, orders-announceOrdersMax)
 	s.wait(3000)
 	equal(t, "without workers", s.progress().Waiting, 100)
+	to := shardWithNeighbour(t, 4)
+	equal(t, "move to another shard", move(s, to), holdfast.OK)
+	s = to
 	_, mails := s.finishEffects()
 	equal(t, "mails", mails[holdfast.NotificationEventCancelled], orders)
 	equal(t, "done", s.progress().Done(), true)
@@ -207,6 +212,7 @@ func twoSeatHall(spec *command.EventSpec) {
 func TestWaitlistWithoutAQueue(t *testing.T) {
 	s := newCheckout(t, twoSeatHall)
 	s.compareWithRestored()
+	s.idsNameShard = true
 	s.must(holdfast.WaitlistNotNeeded, s.joinByMail(2, 2))
 	order := s.paidOrder("pi_1", 0, 1)
 	first, second, third := s.joinByMail(4, 2), s.joinByMail(3, 2), s.joinByMail(2, 2)
@@ -215,6 +221,11 @@ func TestWaitlistWithoutAQueue(t *testing.T) {
 	again := s.joinByMail(4, 2)
 	again.IdempotencyKey = first.IdempotencyKey
 	equal(t, "repeated", s.must(holdfast.OK, again).Repeated, true)
+	s.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
+	to := shardWithNeighbour(t, 4)
+	equal(t, "move to another shard", move(s, to), holdfast.OK)
+	equal(t, "move back", move(to, s), holdfast.OK)
+	s.must(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
 	visitor, _ := s.m.Visitor(theEvent, buyerNo(2))
 	equal(t, "rank", visitor.Rank, 2)
 
@@ -263,4 +274,40 @@ func TestRandomSaleEndsInCancellation(t *testing.T) {
 		equal(t, "ledger", l, Ledger{Captured: l.Captured, Refunded: l.Captured})
 		equal(t, "holds and waitlist", s.m.liveHolds()+s.m.state.waitlist.Len(), 0)
 	}
+}
+
+func TestWaitlistBesideAQueue(t *testing.T) {
+	s := newSale(t, twoSeatHall, func(spec *command.EventSpec) { spec.Queue.Enabled = true })
+	s.compareWithRestored()
+	key, both := holdfast.QueueKey{0: 1, 15: 1}, []holdfast.SeatIndex{0, 1}
+	s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
+	s.must(holdfast.OK, &command.JoinBatch{Count: 1, Root: draw.Root([]draw.Hash{draw.Leaf(theEvent, key)})})
+	s.must(holdfast.OK, &command.Draw{})
+	s.must(holdfast.SessionRequired, s.joinByMail(2, 2)) // a visitor waits for these seats
+	s.must(holdfast.OK, &command.Block{Seats: both})
+	late, queued := s.joinByMail(2, 2), s.joinByMail(1, 2)
+	queued.WithoutEntry = false
+	s.entry(0, late, queued)
+
+	s.must(holdfast.OK, &command.Block{Seats: both, Unblock: true})
+	s.must(holdfast.OK, &command.ClaimOffer{Hold: queued.Offer, Buyer: buyerNo(3)})
+	s.must(holdfast.OK, &command.Release{Hold: queued.Offer, Buyer: buyerNo(3)})
+	visitor, _ := s.m.Visitor(theEvent, buyerNo(2))
+	equalAll(t, "holds of the late buyer", visitor.Holds, late.Offer)
+	s.must(holdfast.OK, &command.BeginPayment{Hold: late.Offer, Buyer: buyerNo(2), Attempt: 1, Amount: eur(10_000)})
+}
+
+func TestWaitlistOutlivesItsPhase(t *testing.T) {
+	s := newShard(t)
+	spec, both := hall(), []holdfast.SeatIndex{0, 1}
+	twoSeatHall(&spec)
+	spec.Phases = []command.Phase{{Name: "first", Opens: command.LocalTime{UnixMs: 1}, Closes: command.LocalTime{UnixMs: 10_000}},
+		{Name: "second", Opens: command.LocalTime{UnixMs: 10_000}}}
+	s.must(holdfast.OK, &command.PutEvent{Spec: spec})
+	s.must(holdfast.OK, &command.Block{Seats: both})
+	join := s.joinByMail(2, 2)
+	s.must(holdfast.OK, join)
+	s.wait(5000)
+	s.must(holdfast.OK, &command.Block{Seats: both, Unblock: true})
+	s.must(holdfast.OK, &command.Release{Hold: join.Offer, Buyer: buyerNo(2)})
 }

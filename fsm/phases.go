@@ -389,3 +389,8 @@ func (c *StateView) Codes(event holdfast.EventID) iter.Seq[CodeView] {
 		}
 	}
 }
+
+// HoldsWithCode returns the holds and orders that use an access code, in any event.
+func (c *StateView) HoldsWithCode(code holdfast.AccessCode) map[holdfast.HoldID]bool {
+	return c.state.codes.HoldsWith(code)
+}

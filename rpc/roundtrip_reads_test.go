@@ -210,8 +210,9 @@ func testReads(t *testing.T, w *wire) {
 	}
 	reads(t, w, func(f order) []proto.Message { return single(orderMessage(f)) },
 		func(ctx context.Context, c *client.Client, f order) (client.Order, error) {
+			f.Event.ID = f.View.Event
 			return c.GetOrder(ctx, f.Event, f.View.ID)
-		}, func(f order) client.Order { return orderOf(f.Event, f.View, f.At) })
+		}, func(f order) client.Order { f.Event.ID = f.View.Event; return orderOf(f.Event, f.View, f.At) })
 	reads(t, w, func(f order) []proto.Message {
 		return single(&api.OrderPage{LogPosition: convert.LogPosition(f.At),
 			Orders: []*api.Order{convert.Order(f.View)}})

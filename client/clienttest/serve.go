@@ -242,7 +242,7 @@ func (m *member) Orders(q *api.OrdersRequest, stream grpc.ServerStreamingServer[
 		return err
 	}
 	defer t.cut.Release()
-	return convert.Status(convert.Orders(t.cut, holdfast.EventID(q.GetEvent()), q.GetContact(), t.logPosition, stream.Send))
+	return convert.Status(convert.Orders(t.cut, q, t.logPosition, stream.Send))
 }
 
 func (m *member) Codes(q *api.CodesRequest, stream grpc.ServerStreamingServer[api.CodePage]) error {

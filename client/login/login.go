@@ -230,3 +230,17 @@ func (t *tokens) get(ctx context.Context) (string, error) {
 	t.token, t.expires = out.Token, time.UnixMilli(out.ExpiresMs)
 	return t.token, nil
 }
+
+// Orders sends a form of the dashboard's order pages, for work that needs the buyers' names. path follows
+// /dashboard/events/EVENT/orders: see routes in package dashboard.
+// A refusal is an *Error. The caller closes the result.
+func (s Site) Orders(ctx context.Context, session Session, event, path string, form url.Values) (io.ReadCloser, error) {
+	address := strings.TrimSuffix(s.URL, "/") + "/dashboard/events/" + url.PathEscape(event) + "/orders" + path
+	q, err := http.NewRequestWithContext(ctx, http.MethodPost, address, strings.NewReader(form.Encode()))
+	if err != nil {
+		return nil, err
+	}
+	q.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	q.Header.Set("Authorization", "Bearer "+session.Session)
+	return s.do("orders", q)
+}

@@ -25,6 +25,7 @@ func (a *app) eventCommand() *cobra.Command {
 		a.eventAllocate(),
 		a.eventBlock("block", "Take free seats off sale: all of them or none", (*client.Client).Block),
 		a.eventBlock("unblock", "Put blocked seats back on sale", (*client.Client).Unblock),
+		a.eventCancel(), a.eventPostpone(), a.eventProgress(),
 		a.eventSale("open", "Open the sale of an event, or continue a paused sale", (*client.Client).OpenSale),
 		a.eventSale("pause", "Pause a sale: no new holds; existing holds can still be paid", (*client.Client).PauseSale),
 		a.eventSale("close", "Close the sale of an event for good", (*client.Client).CloseSale))
@@ -157,6 +158,8 @@ type eventOutput struct {
 	Currency    holdfast.Currency  `json:"currency"`
 	Holds       int                `json:"holds"`
 	Orders      int                `json:"orders"`
+	Waitlisted  int                `json:"waitlisted,omitempty"`
+	Cancelled   bool               `json:"cancelled,omitempty"`
 	Total       console.Counts     `json:"total"`
 	Sections    []sectionCounts    `json:"sections"`
 	Tiers       []tierCounts       `json:"tiers"`
@@ -197,6 +200,7 @@ func newEventOutput(e client.Event) eventOutput {
 	o := eventOutput{DoorsAt: utc(d.Doors), StartsAt: utc(d.Starts), EndsAt: utc(d.Ends), TimeZone: e.Spec.TimeZone.Name, Venue: d.Venue.Name,
 		Event: e.ID.String(), Name: e.Name, Title: e.Spec.Title, Shard: e.Shard, Sale: e.Sale.String(), Version: e.Version,
 		Revision: e.Revision, Index: e.LogPosition.Index, Currency: e.Spec.Currency, Holds: e.Holds, Orders: e.Orders, Total: console.CountsOf(e.Total)}
+	o.Waitlisted, o.Cancelled = e.Waitlisted, e.Spec.Stage == command.StageCancelled
 	for i, n := range e.Sections {
 		sec := &e.Spec.Sections[i]
 		if e.Spec.Tiers[sec.Tier].Extra {
@@ -222,6 +226,11 @@ func newEventOutput(e client.Event) eventOutput {
 func (o eventOutput) Table(w io.Writer) {
 	console.Row(w, o.Name, o.Event, "shard "+o.Shard.String(), "sale "+o.Sale, fmt.Sprintf("version %d", o.Version))
 	console.Row(w, fmt.Sprintf("%d holds", o.Holds), fmt.Sprintf("%d orders", o.Orders), "", "", o.Title)
+	if o.Cancelled {
+		console.Row(w, "cancelled", `see "event progress"`, "", "", "")
+	} else if o.Waitlisted > 0 {
+		console.Row(w, "waitlist", o.Waitlisted, "", "", "")
+	}
 	if o.StartsAt != nil {
 		console.Row(w, "starts", timezone.In(o.StartsAt.UnixMilli(), o.TimeZone).Format("Mon 2 January 2006, 15:04 MST"), "", "", o.Venue)
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"net/url"
 	"os"
 	"slices"
 	"strings"
@@ -11,105 +12,127 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/login"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/suggest"
+	"github.com/holdfast-db/holdfast/frontend/orderdesk"
 	"github.com/holdfast-db/holdfast/frontend/person"
+	"github.com/holdfast-db/holdfast/frontend/sheet"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
 func (a *app) orderCommand() *cobra.Command {
-	c := &cobra.Command{Use: "order", Short: "Show, find and refund orders, and sell by invoice"}
-	c.AddCommand(a.orderShow(), a.orderList(), a.orderFind(), a.orderRefund(), a.orderInvoice(), a.orderMail(), a.orderTickets())
+	c := &cobra.Command{Use: "order", Short: "Find, change and refund orders, and sell by invoice"}
+	c.AddCommand(a.orderShow(), a.orderList(), a.orderFind(), a.orderRefund(), a.orderInvoice(), a.orderResend(), a.orderChange(),
+		a.orderTickets())
 	return c
 }
 
-func (a *app) orderMail() *cobra.Command {
-	var changed bool
-	var keys string
-	c := &cobra.Command{
-		Use:   "mail EVENT ORDER",
-		Short: "Send the buyer the link to the tickets again, also to another address",
-		Long: `Send the buyer a mail about the order as it is now, with the link to the tickets. With --mail, the address on standard
-input replaces the buyer's: buyers mistype theirs. "payments effects --kind receipt" shows mails that were not accepted.`,
-		Example: `  holdfast order mail concert ord_0000018b0a5e4f1c9d2a6b3c8e7f0011
-  echo anna@example.org | holdfast order mail concert ord_0000018b0a5e4f1c9d2a6b3c8e7f0011 --mail --master-keys-file keys`,
-		Args: cobra.ExactArgs(2),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			order, err := holdfast.ParseOrderID(args[1])
+// orderRun is one run of a command about the orders of an event.
+type orderRun struct {
+	orderdesk.Desk
+	a       *app
+	cmd     *cobra.Command
+	id      holdfast.OrderID // of commands with the argument ORDER
+	session *savedSession    // after holdfast login: the site does the work that needs names
+}
+
+// orderDesk completes a command whose first argument is EVENT.
+func (a *app) orderDesk(c *cobra.Command, run func(r *orderRun, args []string) error) *cobra.Command {
+	keys := c.Flags().String("master-keys-file", os.Getenv(masterKeysEnv),
+		"file with the master keys, for names and addresses; also from "+masterKeysEnv+"; not needed after holdfast login")
+	c.Annotations = map[string]string{console.SheetOK: "yes"}
+	c.RunE = func(cmd *cobra.Command, args []string) (err error) {
+		r := &orderRun{a: a, cmd: cmd}
+		if err := a.checkBinaryOutput(cmd); err != nil {
+			return err
+		}
+		if strings.Contains(cmd.Use, " ORDER") {
+			if r.id, err = holdfast.ParseOrderID(args[1]); err != nil {
+				return err
+			}
+		}
+		if r.Client, err = a.connect(); err != nil {
+			return err
+		}
+		e, err := r.Client.Event(cmd.Context(), parseEventRef(args[0]))
+		if err != nil {
+			return err
+		}
+		r.Reader, r.Event, a.layout = r.Client, &e, e.Layout
+		if r.session, err = a.session(); err != nil {
+			return err
+		}
+		if r.session == nil && *keys != "" {
+			masters, err := person.ReadMasterKeys(*keys)
 			if err != nil {
 				return err
 			}
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
-			event, err := c.Locate(cmd.Context(), parseEventRef(args[0]))
-			if err != nil {
-				return err
-			}
-			var contact holdfast.ContactID
-			if changed {
-				masters, err := person.ReadMasterKeys(keys)
-				if err != nil {
-					return err
-				}
-				mail, err := readMail(cmd.InOrStdin())
-				if err != nil {
-					return err
-				}
-				if contact, err = person.NewVault(masters, c).ChangeMail(cmd.Context(), c, event, order, mail); err != nil {
-					return err
-				}
-			}
-			if err := c.MailOrder(cmd.Context(), event, order, contact); err != nil {
-				return err
-			}
-			return a.Print(mailedOutput{Event: event.ID.String(), Order: order.String(), NewAddress: changed})
-		},
+			r.Vault = person.NewVault(masters, r.Client)
+		}
+		return run(r, args)
 	}
-	c.Flags().BoolVar(&changed, "mail", false, "replace the mail address by the one on standard input")
-	c.Flags().StringVar(&keys, "master-keys-file", os.Getenv(masterKeysEnv), "file with the master keys, for --mail; also from "+masterKeysEnv)
 	return c
 }
 
-type mailedOutput struct {
-	Event      string `json:"event"`
-	Order      string `json:"order"`
-	NewAddress bool   `json:"new_address"`
+// atSite sends a form of the dashboard and copies the answer to out.
+func (r *orderRun) atSite(out io.Writer, path string, form url.Values) error {
+	answer, err := login.Site{URL: r.session.Site}.Orders(r.cmd.Context(), r.session.Session, r.Event.Name, path, form)
+	if err != nil {
+		return err
+	}
+	defer answer.Close()
+	_, err = io.Copy(out, answer)
+	return err
 }
 
-func (o mailedOutput) Table(w io.Writer) {
-	console.Row(w, o.Order, "the mail is sent within a few seconds")
+func (r *orderRun) wantsSheet() bool { return r.a.Format == sheet.CSV || r.a.Format == sheet.XLSX }
+
+// printOrder prints the order as it is now. page is the link to the buyer's page, or empty.
+func (r *orderRun) printOrder(page string) error {
+	if r.wantsSheet() {
+		return r.printOrders(r.id.String(), "")
+	}
+	o, err := r.Order(r.cmd.Context(), r.id)
+	if err != nil {
+		return err
+	}
+	if r.session != nil {
+		for found := range r.findAtSite(r.id.String()) { // after a refusal, the role sees the order without its buyer
+			o.Person = found.Person
+		}
+	}
+	out := newOrderOutput(o.Order, r.Event.Layout)
+	out.Name, out.Mail, out.Page = o.Person.Name, o.Person.Mail, page
+	return r.a.Print(out)
 }
 
 func (a *app) orderShow() *cobra.Command {
-	return &cobra.Command{
+	c := &cobra.Command{
 		Use:     "show EVENT ORDER",
-		Short:   "Show an order",
+		Short:   "Show an order with its buyer, and with --secret-file the link to its page",
 		Example: `  holdfast order show evt_1 ord_0000018b0a5e4f1c9d2a6b3c8e7f0011`,
 		Args:    cobra.ExactArgs(2),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			id, err := holdfast.ParseOrderID(args[1])
-			if err != nil {
-				return err
-			}
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
-			o, err := c.GetOrder(cmd.Context(), parseEventRef(args[0]), id)
-			if err != nil {
-				return err
-			}
-			return a.Print(newOrderOutput(o, fetchLayout(cmd.Context(), c, o.Event)))
-		},
 	}
+	link := newLinkFlags(c)
+	return a.orderDesk(c, func(r *orderRun, _ []string) error {
+		if !link.given() {
+			return r.printOrder("")
+		}
+		secrets, err := link.secrets()
+		if err != nil {
+			return err
+		}
+		return r.printOrder(link.page(secrets, r.Event.ID, r.id))
+	})
 }
 
 type orderOutput struct {
 	Order   string           `json:"order"`
 	Event   string           `json:"event"`
 	Buyer   string           `json:"buyer"`
+	Name    string           `json:"name,omitempty"`
+	Mail    string           `json:"mail,omitempty"`
+	Page    string           `json:"page,omitempty"`
 	Seats   []console.Seat   `json:"seats"`
 	Amount  holdfast.Money   `json:"amount"`
 	Kind    string           `json:"kind"`
@@ -194,9 +217,17 @@ func (o orderOutput) Table(w io.Writer) {
 	console.Row(w, "order", o.Order)
 	console.Row(w, "event", o.Event)
 	console.Row(w, "buyer", o.Buyer)
+	for _, row := range [][2]string{{"name", o.Name}, {"mail", o.Mail}, {"page", o.Page}} {
+		if row[1] != "" {
+			console.Row(w, row[0], row[1])
+		}
+	}
 	state := o.State
 	if o.Disputed {
 		state += ", disputed: the ticket is suspended"
+	}
+	if len(o.FailedRefunds) > 0 {
+		state += ", but a refund failed: the buyer does not have the money"
 	}
 	console.Row(w, "state", state)
 	console.Row(w, "amount", console.Money(o.Amount))
@@ -229,212 +260,4 @@ func (o orderOutput) Table(w io.Writer) {
 		}
 		console.Row(w, "seat", s)
 	}
-}
-
-func (a *app) orderList() *cobra.Command {
-	var state string
-	c := &cobra.Command{
-		Use:   "list EVENT",
-		Short: "List the orders of an event in the order in which they were sold",
-		Long: `List the orders of an event in the order in which they were sold, from one consistent state. With -o json each order is
-one line.`,
-		Example: `  holdfast order list harbour-arena-last-night --state unpaid
-  holdfast order list harbour-arena-last-night -o json | wc -l`,
-		Args: cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := checkOrderState(cmd, state); err != nil {
-				return err
-			}
-			return a.printOrders(cmd, args[0], holdfast.ContactID{}, func(o client.Order) bool { return state == "" || o.State.String() == state })
-		},
-	}
-	c.Flags().StringVar(&state, "state", "", "only orders in this state: capturing, paid, unpaid, refunded or cancelled")
-	return c
-}
-
-func checkOrderState(cmd *cobra.Command, state string) error {
-	var names []string
-	for s := holdfast.OrderCapturing; s <= holdfast.OrderCancelled; s++ {
-		names = append(names, s.String())
-	}
-	if state != "" && !slices.Contains(names, state) {
-		return console.Usage(cmd, "--state: there is no state %q%s", state, suggest.DidYouMean(state, names))
-	}
-	return nil
-}
-
-// printOrders prints the orders that match, as they arrive.
-func (a *app) printOrders(cmd *cobra.Command, event string, contact holdfast.ContactID, want func(client.Order) bool) error {
-	c, err := a.connect()
-	if err != nil {
-		return err
-	}
-	ref, err := c.Locate(cmd.Context(), parseEventRef(event))
-	if err != nil {
-		return err
-	}
-	layout := fetchLayout(cmd.Context(), c, ref)
-	orders := c.Orders(cmd.Context(), ref)
-	if contact != (holdfast.ContactID{}) {
-		orders = c.OrdersOf(cmd.Context(), ref, contact)
-	}
-	out := orderListOutput{}
-	for o, err := range orders {
-		if err != nil {
-			return err
-		}
-		if !want(o) {
-			continue
-		}
-		if a.Format == console.FormatJSON {
-			if err := console.PrintLine(a.Out, newOrderOutput(o, layout)); err != nil {
-				return err
-			}
-			continue
-		}
-		out.items = append(out.items, newOrderOutput(o, layout))
-	}
-	if a.Format == console.FormatJSON {
-		return nil
-	}
-	return a.Print(out)
-}
-
-type orderListOutput struct{ items []orderOutput }
-
-func (o orderListOutput) Table(w io.Writer) {
-	console.Row(w, "ORDER", "STATE", "AMOUNT", "SEATS", "SOLD AT", "PAYMENT")
-	for _, item := range o.items {
-		state := item.State
-		if item.Disputed {
-			state += ", disputed"
-		}
-		if len(item.FailedRefunds) > 0 {
-			state += ", refund failed"
-		}
-		console.Row(w, item.Order, state, console.Money(item.Amount), len(item.Seats)-len(item.Refunded), item.SoldAt, item.Payment)
-	}
-}
-
-func (a *app) orderFind() *cobra.Command {
-	var contact, payment, buyer, keys string
-	var mail bool
-	c := &cobra.Command{
-		Use:   "find EVENT --mail | --contact CONTACT | --payment REFERENCE | --buyer BUYER",
-		Short: "Find orders by buyer or payment",
-		Long: `Find orders by the buyer's mail address, the keyed hash of an address (order show prints it), the payment provider's
-reference, or the buyer as for hold create. The address is read from standard input, so that the list of processes does
-not show it. --mail needs the frontends' master keys, because the cluster does not know addresses.`,
-		Example: `  holdfast order find harbour-arena-last-night --mail --master-keys-file /etc/holdfast/keys < address.txt
-  holdfast order find harbour-arena-last-night --payment pi_3Mt1abc
-  holdfast order find harbour-arena-last-night --contact contact_5f0c2b7d9a1e4c3f8b6d0e2a4c6f8091 -o json`,
-		Args: cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			given := 0
-			for _, flag := range []string{contact, payment, buyer} {
-				if flag != "" {
-					given++
-				}
-			}
-			if mail {
-				given++
-			}
-			if given != 1 {
-				return console.Usage(cmd, "give one of --mail, --contact, --payment and --buyer")
-			}
-			var id holdfast.ContactID
-			if contact != "" {
-				var err error
-				if id, err = holdfast.ParseContactID(contact); err != nil {
-					return err
-				}
-			}
-			if mail {
-				var err error
-				if id, err = a.contactOfMail(cmd, args[0], keys); err != nil {
-					return err
-				}
-			}
-			return a.printOrders(cmd, args[0], id, func(o client.Order) bool {
-				return mail || contact != "" || payment != "" && o.Payment == payment || buyer != "" && o.Buyer == parseBuyer(buyer)
-			})
-		},
-	}
-	c.Flags().BoolVar(&mail, "mail", false, "by the mail address on standard input")
-	c.Flags().StringVar(&keys, "master-keys-file", os.Getenv(masterKeysEnv), "file with the master keys, for --mail; also from "+masterKeysEnv)
-	c.Flags().StringVar(&contact, "contact", "", "by the keyed hash of a mail address")
-	c.Flags().StringVar(&payment, "payment", "", "by the payment provider's reference")
-	c.Flags().StringVar(&buyer, "buyer", "", "by the buyer, as for hold create")
-	return c
-}
-
-func (a *app) orderRefund() *cobra.Command {
-	var seats []string
-	var keep bool
-	var reason, repeat string
-	c := &cobra.Command{
-		Use:   "refund EVENT ORDER",
-		Short: "Refund an order, or some of its seats",
-		Long: `Refund an order, or some of its seats. When this command has succeeded the refund is recorded, and a frontend makes it at
-the payment provider. The seats are on sale again at once, unless --keep-seats is given.
-
-With --reason buyer the event's rules decide whether fees are kept; with --reason organizer fees are refunded too.`,
-		Example: `  holdfast order refund harbour-arena-last-night ord_0000018b0a5e4f1c9d2a6b3c8e7f0011
-  holdfast order refund harbour-arena-last-night ord_0000018b0a5e4f1c9d2a6b3c8e7f0011 --seat 105/A/2 --reason organizer --keep-seats`,
-		Args: cobra.ExactArgs(2),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			q := client.RefundRequest{ReturnSeats: !keep}
-			var err error
-			if q.Order, err = holdfast.ParseOrderID(args[1]); err != nil {
-				return err
-			}
-			switch reason {
-			case holdfast.RefundBuyer.String():
-				q.Reason = holdfast.RefundBuyer
-			case holdfast.RefundOrganizer.String():
-				q.Reason = holdfast.RefundOrganizer
-			default:
-				return console.Usage(cmd, "--reason is buyer or organizer, not %q", reason)
-			}
-			if repeat != "" {
-				if q.CommandID, err = holdfast.ParseCommandID(repeat); err != nil {
-					return err
-				}
-			}
-			return a.refund(cmd, args[0], q, seats)
-		},
-	}
-	c.Flags().StringArrayVar(&seats, "seat", nil, "refund only this seat, as SECTION/ROW/NUMBER; can be repeated")
-	c.Flags().BoolVar(&keep, "keep-seats", false, "do not put the seats on sale again")
-	c.Flags().StringVar(&reason, "reason", holdfast.RefundBuyer.String(), "who asked for the refund: buyer or organizer")
-	commandFlag(c, &repeat)
-	return c
-}
-
-func (a *app) refund(cmd *cobra.Command, event string, q client.RefundRequest, seats []string) error {
-	c, err := a.connect()
-	if err != nil {
-		return err
-	}
-	e, err := c.Event(cmd.Context(), parseEventRef(event))
-	if err != nil {
-		return err
-	}
-	a.layout, q.Event = e.Layout, e.EventRef
-	for _, text := range seats {
-		seat, err := e.Layout.FindSeat(text)
-		if err != nil {
-			return console.Usage(cmd, "--seat: %v", err)
-		}
-		q.Seats = append(q.Seats, seat)
-	}
-	slices.Sort(q.Seats)
-	if _, err := c.Refund(cmd.Context(), q); err != nil {
-		return err
-	}
-	o, err := c.GetOrder(cmd.Context(), e.EventRef, q.Order)
-	if err != nil {
-		return fmt.Errorf("the refund is recorded, but the order cannot be read: %w", err)
-	}
-	return a.Print(newOrderOutput(o, e.Layout))
 }

@@ -115,7 +115,7 @@ func (a *app) invoice(cmd *cobra.Command, c *client.Client, hold holdfast.HoldID
 }
 
 func (a *app) orderTickets() *cobra.Command {
-	var secretFile, publicURL string
+	var link *linkFlags
 	c := &cobra.Command{
 		Use:   "tickets EVENT ORDER",
 		Short: "Print the tickets of an order, and the link to its page",
@@ -126,14 +126,14 @@ tickets.`,
       --secret-file /etc/holdfast/secret --public-url https://tickets.example.org`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if secretFile == "" && os.Getenv(frontend.SecretEnv) == "" {
+			if !link.given() {
 				return console.Usage(cmd, "--secret-file or %s is required: the secret of the frontends", frontend.SecretEnv)
 			}
 			id, err := holdfast.ParseOrderID(args[1])
 			if err != nil {
 				return err
 			}
-			secrets, err := frontend.ReadSecrets(secretFile, slog.New(slog.DiscardHandler))
+			secrets, err := link.secrets()
 			if err != nil {
 				return err
 			}
@@ -157,16 +157,35 @@ tickets.`,
 			if err != nil {
 				return &console.CheckFailed{Message: err.Error() + `: see "order show"`}
 			}
-			out := ticketsOutput{Order: id.String(), Page: strings.TrimSuffix(publicURL, "/") + secrets.OrderPath(event.ID, id), Tickets: []ticketOutput{}}
+			out := ticketsOutput{Order: id.String(), Page: link.page(secrets, event.ID, id), Tickets: []ticketOutput{}}
 			for _, t := range codes {
 				out.Tickets = append(out.Tickets, ticketOutput{Seat: t.Label, Code: t.Code})
 			}
 			return a.Print(out)
 		},
 	}
-	c.Flags().StringVar(&secretFile, "secret-file", "", "file with the secrets of the frontends; without it they come from "+frontend.SecretEnv)
-	c.Flags().StringVar(&publicURL, "public-url", "", "address of the frontends, for the link; without it only the path is printed")
+	link = newLinkFlags(c)
 	return c
+}
+
+// linkFlags have what is needed for the link to an order's page.
+type linkFlags struct{ secretFile, publicURL string }
+
+func newLinkFlags(c *cobra.Command) *linkFlags {
+	f := &linkFlags{}
+	c.Flags().StringVar(&f.secretFile, "secret-file", "", "file with the secrets of the frontends; without it they come from "+frontend.SecretEnv)
+	c.Flags().StringVar(&f.publicURL, "public-url", "", "address of the frontends, for the link; without it only the path is printed")
+	return f
+}
+
+func (f *linkFlags) given() bool { return f.secretFile != "" || os.Getenv(frontend.SecretEnv) != "" }
+
+func (f *linkFlags) secrets() (*frontend.Secrets, error) {
+	return frontend.ReadSecrets(f.secretFile, slog.New(slog.DiscardHandler))
+}
+
+func (f *linkFlags) page(secrets *frontend.Secrets, event holdfast.EventID, id holdfast.OrderID) string {
+	return strings.TrimSuffix(f.publicURL, "/") + secrets.OrderPath(event, id)
 }
 
 type ticketsOutput struct {

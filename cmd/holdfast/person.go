@@ -82,30 +82,6 @@ func readMail(in io.Reader) (string, error) {
 	return strings.TrimSpace(mail), nil
 }
 
-// contactOfMail returns the keyed hash of the address on standard input. Orders are found by this hash.
-func (a *app) contactOfMail(cmd *cobra.Command, event, keys string) (id holdfast.ContactID, err error) {
-	masters, err := person.ReadMasterKeys(keys)
-	if err != nil {
-		return id, err
-	}
-	mail, err := readMail(cmd.InOrStdin())
-	if err != nil {
-		return id, err
-	}
-	c, err := a.connect()
-	if err != nil {
-		return id, err
-	}
-	ref, err := c.Locate(cmd.Context(), parseEventRef(event))
-	if err != nil {
-		return id, err
-	}
-	if id = person.NewVault(masters, c).ContactID(ref.ID, mail); id == (holdfast.ContactID{}) {
-		return id, console.Usage(cmd, "--mail: standard input does not begin with a mail address")
-	}
-	return id, nil
-}
-
 // find returns the holds whose personal data is to be erased.
 func (f eraseFlags) find(cmd *cobra.Command, c *client.Client, event client.EventRef, orders []string) (holds []holdfast.HoldID, err error) {
 	ways := 0

@@ -34,6 +34,8 @@ type Config struct {
 	LimitMails func(r *http.Request, mail string) error // refuses too many sign-in codes
 	Idle       func(*http.Request) (resume func())      // stops counting a long request as load
 	Draining   func() bool                              // the frontend is stopping
+
+	OrderPath func(holdfast.EventID, holdfast.OrderID) string // of the buyer's page, with its token
 }
 
 // Dashboard handles all requests below Path. It is safe for concurrent use, and has no goroutines of its own.
@@ -43,7 +45,7 @@ type Dashboard struct {
 	pages map[string]*template.Template
 	cache figureCache
 
-	reports, staffStreams, sharedStreams slots
+	reports, searches, staffStreams, sharedStreams slots
 }
 
 // roles are the users who may use a route; nil: it needs no sign-in.
@@ -93,6 +95,17 @@ func (d *Dashboard) routes() []route {
 		{"POST /events/{event}/links", owners, control(d.createLink)},
 		{"POST /events/{event}/links/revoke", owners, control(d.revokeLink)},
 
+		{"GET /events/{event}/orders", orderReaders, d.ordersPage},
+		{"POST /events/{event}/orders", orderReaders, d.ordersPage}, // a search: names must not be in addresses
+		{"GET /events/{event}/orders/{order}", orderReaders, d.orderPage},
+		{"POST /events/{event}/orders/{order}/buyer", helpers, orderForm(changeBuyer)},
+		{"POST /events/{event}/orders/{order}/move", helpers, orderForm(moveSeats)},
+		{"POST /events/{event}/orders/{order}/refund", helpers, orderForm(refundSeats)},
+		{"POST /events/{event}/orders/{order}/failed-refund", refundRepairers, orderForm(repairRefund)},
+		{"GET /events/{event}/date", orderReaders, d.datePage},
+		{"POST /events/{event}/date/postpone", owners, d.postpone},
+		{"POST /events/{event}/date/cancel", owners, d.cancel},
+
 		{"GET /events/{event}/reports", allStaff, d.reportsPage},
 		{"GET /events/{event}/reports/{file}", allStaff, d.download}, // see reportReaders
 		{"GET /events/{event}/guests", guestReaders, d.guestsPage},
@@ -108,13 +121,15 @@ type tab struct {
 var tabs = []tab{
 	{"Overview", "", figureReaders},
 	{"Controls", "/controls", sellers},
+	{"Orders", "/orders", orderReaders},
 	{"Reports", "/reports", allStaff},
+	{"Postpone or cancel", "/date", owners},
 }
 
 // New returns a dashboard.
 func New(c Config) *Dashboard {
 	d := &Dashboard{Config: c, mux: http.NewServeMux(), pages: parsePages(), reports: make(slots, reportsMax),
-		staffStreams: make(slots, streamsMax), sharedStreams: make(slots, streamsMax)}
+		searches: make(slots, searchesMax), staffStreams: make(slots, streamsMax), sharedStreams: make(slots, streamsMax)}
 	d.cache.events = map[holdfast.EventID]*cachedFigures{}
 	for _, r := range d.routes() {
 		d.mux.Handle(r.pattern, d.handler(r))

@@ -42,6 +42,17 @@ var allowed = map[string]string{
 	"GET /reports/sales.xlsx":  readFigures,
 	"GET /reports/guests.csv":  readGuests,
 	"GET /guests":              readGuests,
+
+	"GET /orders":                        readOrders,
+	"POST /orders":                       readOrders,
+	"GET /orders/{order}":                readOrders,
+	"POST /orders/{order}/buyer":         "owner box-office support",
+	"POST /orders/{order}/move":          "owner box-office support",
+	"POST /orders/{order}/refund":        "owner box-office support",
+	"POST /orders/{order}/failed-refund": "owner support",
+	"GET /date":                          readOrders,
+	"POST /date/postpone":                "owner",
+	"POST /date/cancel":                  "owner",
 }
 
 func TestEveryRoleTriesEveryRoute(t *testing.T) {

@@ -65,8 +65,13 @@ func (d *Dashboard) download(q *request) error {
 	if reportReaders[kind] == nil || sheet.ContentTypes[format] == "" {
 		return apierror.NotFound("report")
 	}
+	return d.sendTable(q, kind, format, func(use func(sheet.Table) error) error { return d.withReport(q, kind, use) })
+}
+
+// sendTable sends the table that with provides as a file.
+func (d *Dashboard) sendTable(q *request, kind, format string, with func(use func(sheet.Table) error) error) error {
 	file := attachment{w: q.w, name: q.Event.Name + "-" + kind + "." + format, contentType: sheet.ContentTypes[format]}
-	err := d.withReport(q, kind, func(t sheet.Table) error { return sheet.Write(&file, format, t) })
+	err := with(func(t sheet.Table) error { return sheet.Write(&file, format, t) })
 	switch {
 	case err == nil:
 		file.begin() // JSON without rows has no bytes

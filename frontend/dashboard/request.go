@@ -69,7 +69,9 @@ func (q *request) serve(route route) error {
 	if err := q.authorize(route.roles); err != nil {
 		return err
 	}
-	if q.Method == http.MethodPost && subtle.ConstantTimeCompare([]byte(q.PostFormValue("csrf")), []byte(q.CSRF())) != 1 {
+	_, program := q.bearer() // other sites cannot make a browser send this header
+	if q.Method == http.MethodPost && !program &&
+		subtle.ConstantTimeCompare([]byte(q.PostFormValue("csrf")), []byte(q.CSRF())) != 1 {
 		return errForged
 	}
 	if q.Event == nil {

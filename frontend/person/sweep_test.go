@@ -88,3 +88,26 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 		}
 	}
 }
+
+func TestSweepKeepsAddressesOfTheWaitlist(t *testing.T) {
+	cluster := clienttest.New(t, clienttest.Config{})
+	c, ctx := cluster.Client(), t.Context()
+	event := cluster.LoadEvent(command.EventSpec{Name: "full", Currency: "eur", Tiers: []command.Tier{{Name: "seat"}},
+		Sections: []command.Section{{Name: "Floor", Capacity: 1}}})
+	vault, yesterday := person.NewVault(person.RandomMasterKeys(), c), time.Now().Add(-24*time.Hour)
+	joining, refused := holdfast.NewOfferID(time.Now(), [6]byte{1}), holdfast.NewOfferID(yesterday, [6]byte{2})
+	join := client.JoinWaitlistRequest{QueueEntryRef: client.QueueEntryRef{Event: event}, WithoutEntry: true, Count: 2,
+		Offer: holdfast.NewOfferID(yesterday, [6]byte{3})}
+	var err error
+	for _, id := range []holdfast.HoldID{joining, refused, join.Offer} {
+		if join.Person, err = vault.Encrypt(ctx, event.ID, id, person.Person{Mail: "anna@example.org"}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := c.JoinWaitlist(ctx, join); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := person.AbandonedHolds(ctx, c, event, 9); err != nil || len(got) != 1 || got[0] != refused {
+		t.Errorf("abandoned: %v, %v", got, err)
+	}
+}

@@ -150,13 +150,9 @@ var (
 
 // Verify returns the content of a code with a valid signature. It cannot know whether the order is still paid.
 func (d *Verifier) Verify(code string) (Ticket, error) {
-	rest, ok := strings.CutPrefix(strings.ToUpper(strings.TrimSpace(code)), prefix)
-	if !ok || len(rest) != encoding.EncodedLen(codeBytes) {
-		return Ticket{}, ErrNoTicket
-	}
-	b, err := encoding.DecodeString(rest)
-	if err != nil || len(b) != codeBytes || b[0] != version && b[0] != versionVoucher || encoding.EncodeToString(b) != rest { // each ticket has exactly one code
-		return Ticket{}, ErrNoTicket
+	b, err := decode(code)
+	if err != nil {
+		return Ticket{}, err
 	}
 	key, ok := d.keys[[keyIDBytes]byte(b[1:])]
 	if !ok {
@@ -172,4 +168,25 @@ func (d *Verifier) Verify(code string) (Ticket, error) {
 	}
 	return Ticket{Extra: err != nil, Event: holdfast.EventID(binary.LittleEndian.Uint32(body[at:])), Order: holdfast.OrderID(body[at+4:]),
 		Seat: holdfast.SeatIndex(binary.LittleEndian.Uint32(body[at+20:])), Serial: binary.LittleEndian.Uint16(body[at+24:])}, err
+}
+
+func decode(code string) ([]byte, error) {
+	rest, ok := strings.CutPrefix(strings.ToUpper(strings.TrimSpace(code)), prefix)
+	if !ok || len(rest) != encoding.EncodedLen(codeBytes) {
+		return nil, ErrNoTicket
+	}
+	b, err := encoding.DecodeString(rest)
+	if err != nil || len(b) != codeBytes || b[0] != version && b[0] != versionVoucher || encoding.EncodeToString(b) != rest { // each ticket has exactly one code
+		return nil, ErrNoTicket
+	}
+	return b, nil
+}
+
+// OrderOf returns the order that a code names, for a search. It does not verify the code.
+func OrderOf(code string) (holdfast.OrderID, error) {
+	b, err := decode(code)
+	if err != nil {
+		return holdfast.OrderID{}, err
+	}
+	return holdfast.OrderID(b[1+keyIDBytes+4:]), nil
 }

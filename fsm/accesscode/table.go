@@ -349,3 +349,14 @@ func (t *Table) Check(exists func(holdfast.HoldID) bool) (wrong []string) {
 	}
 	return wrong
 }
+
+// HoldsWith returns the holds and orders that use a code. It needs no index, so it works on a frozen copy.
+func (t *Table) HoldsWith(code holdfast.AccessCode) map[holdfast.HoldID]bool {
+	holds := map[holdfast.HoldID]bool{}
+	for _, u := range t.uses.All() {
+		if t.At(u.Code).Hash == code {
+			holds[u.Hold] = true
+		}
+	}
+	return holds
+}

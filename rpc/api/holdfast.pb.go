@@ -1837,6 +1837,7 @@ type OrdersRequest struct {
 	Event         uint32                 `protobuf:"varint,2,opt,name=event,proto3" json:"event,omitempty"`
 	Consistency   Consistency            `protobuf:"varint,3,opt,name=consistency,proto3,enum=holdfast.v1.Consistency" json:"consistency,omitempty"`
 	Contact       []byte                 `protobuf:"bytes,4,opt,name=contact,proto3" json:"contact,omitempty"` // return only orders with this holdfast.ContactID; empty: all
+	Code          []byte                 `protobuf:"bytes,50,opt,name=code,proto3" json:"code,omitempty"`      // return only orders that used this holdfast.AccessCode; empty: all
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1895,6 +1896,13 @@ func (x *OrdersRequest) GetConsistency() Consistency {
 func (x *OrdersRequest) GetContact() []byte {
 	if x != nil {
 		return x.Contact
+	}
+	return nil
+}
+
+func (x *OrdersRequest) GetCode() []byte {
+	if x != nil {
+		return x.Code
 	}
 	return nil
 }
@@ -6778,12 +6786,13 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12!\n" +
 	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\x12\x16\n" +
 	"\x06author\x18\x03 \x01(\tR\x06author\x12\x1c\n" +
-	"\treference\x18\x04 \x01(\tR\treference\"\x91\x01\n" +
+	"\treference\x18\x04 \x01(\tR\treference\"\xa5\x01\n" +
 	"\rOrdersRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05event\x18\x02 \x01(\rR\x05event\x12:\n" +
 	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\x12\x18\n" +
-	"\acontact\x18\x04 \x01(\fR\acontact\"t\n" +
+	"\acontact\x18\x04 \x01(\fR\acontact\x12\x12\n" +
+	"\x04code\x182 \x01(\fR\x04code\"t\n" +
 	"\tOrderPage\x12;\n" +
 	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12*\n" +
 	"\x06orders\x18\x02 \x03(\v2\x12.holdfast.v1.OrderR\x06orders\"\x8a\x01\n" +

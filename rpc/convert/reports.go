@@ -41,7 +41,7 @@ func ReportPages(ctx context.Context, view *fsm.StateView, q *api.ReportOrdersRe
 	if q.GetPersons() {
 		personOf = view.Persons()
 	}
-	return Orders(view, holdfast.EventID(q.GetEvent()), nil, at, func(orders *api.OrderPage) error {
+	return Orders(view, &api.OrdersRequest{Event: q.GetEvent()}, at, func(orders *api.OrderPage) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}

@@ -105,13 +105,21 @@ const ordersPerPage = 1000
 
 // Orders sends the orders of an event in pages: all of them or, if contact is not empty, only those of that contact. It
 // returns an error if the event does not exist, or if send fails.
-func Orders(cut *fsm.StateView, id holdfast.EventID, contact []byte, logPosition *api.LogPosition, send func(*api.OrderPage) error) error {
+func Orders(cut *fsm.StateView, q *api.OrdersRequest, logPosition *api.LogPosition, send func(*api.OrderPage) error) error {
+	id, contact := holdfast.EventID(q.GetEvent()), q.GetContact()
+	var withCode map[holdfast.HoldID]bool
+	if code := (holdfast.AccessCode{}); copy(code[:], q.GetCode()) > 0 {
+		withCode = cut.HoldsWithCode(code)
+	}
 	if _, ok := cut.Currency(id); !ok {
 		return notFound("event", id)
 	}
+	if withCode != nil && len(withCode) == 0 {
+		return nil
+	}
 	page := &api.OrderPage{LogPosition: logPosition}
 	for o := range cut.Orders(id) {
-		if len(contact) > 0 && !bytes.Equal(contact, o.Contact[:]) {
+		if len(contact) > 0 && !bytes.Equal(contact, o.Contact[:]) || withCode != nil && !withCode[o.ID.Hold()] {
 			continue
 		}
 		page.Orders = append(page.Orders, Order(o))

@@ -1,0 +1,48 @@
+package client_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/fsm/command"
+)
+
+// An order gets another seat. Then the event is postponed, and in the end cancelled.
+func ExampleClient_CancelEvent() {
+	tb, ctx, spec := &exampleTB{}, context.Background(), concert
+	defer tb.cleanup()
+	spec.Details.Starts.UnixMs = time.Date(2040, 3, 12, 19, 0, 0, 0, time.UTC).UnixMilli()
+	cluster := clienttest.New(tb, clienttest.Config{})
+	event, c := cluster.LoadEvent(spec), cluster.Client()
+	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1},
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}}})
+	if err != nil {
+		log.Fatal(err)
+	}
+	order, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: hold.ID, SaleKind: command.SoldByInvoice, Amount: hold.Amount})
+	if err != nil {
+		log.Fatal(err)
+	}
+
+	autumn := command.LocalTime{UnixMs: time.Date(2040, 9, 18, 19, 0, 0, 0, time.UTC).UnixMilli()}
+	err = errors.Join(
+		c.MoveOrder(ctx, client.MoveRequest{Event: event, Order: order.ID, From: order.Seats, To: []holdfast.SeatIndex{3}}),
+		c.PostponeEvent(ctx, event, client.NewDate{Starts: autumn}),
+		c.CancelEvent(ctx, event))
+	if err != nil {
+		log.Fatal(err)
+	}
+	order, err = c.GetOrder(ctx, event, order.ID)
+	fmt.Println(order.Seats, order.State, err)
+	progress, err := c.Progress(ctx, event)
+	fmt.Println("done:", progress.Done(), "invoices to pay back:", progress.Outside, err)
+	// Output:
+	// [3] refunded <nil>
+	// done: true invoices to pay back: 1 <nil>
+}

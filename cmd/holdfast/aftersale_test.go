@@ -1,0 +1,339 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"html"
+	"io"
+	"mime"
+	"mime/quotedprintable"
+	"net/http"
+	"net/http/cookiejar"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
+	"github.com/holdfast-db/holdfast/frontend/mail/mailtest"
+	"github.com/holdfast-db/holdfast/frontend/visitor"
+)
+
+var cancelledOrders = flag.Int("cancelled-orders", 5000, "orders in TestCancellationSurvivesAKilledFrontend")
+
+// mailingShop is a node and two frontends as processes, with a payment sandbox and a mail server. Its event is gig.
+type mailingShop struct {
+	*shell
+	*localcluster.Shop
+	dir    string
+	local  *localcluster.Cluster
+	client *client.Client
+	mails  *mailtest.Server
+	http   *http.Client
+}
+
+func newMailingShop(t *testing.T, places int) *mailingShop {
+	if testing.Short() {
+		t.Skip("starts processes")
+	}
+	s := &mailingShop{shell: &shell{t: t}, dir: t.TempDir(), mails: mailtest.New(t),
+		http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}}
+	var err error
+	s.local, err = localcluster.Start(s.dir, 1, 1)
+	s.ok(err)
+	t.Cleanup(func() { s.http.CloseIdleConnections(); _ = s.local.Stop() })
+	s.endpoints = strings.Join(s.local.Endpoints(), ",")
+	s.client, err = client.New(s.local.Endpoints())
+	s.ok(err)
+	t.Cleanup(func() { s.client.Close() })
+	_, err = s.local.Ready(t.Context(), s.client)
+	s.ok(err)
+	event, mail := filepath.Join(s.dir, "gig.yaml"), filepath.Join(s.dir, "mail.yaml")
+	s.ok(os.WriteFile(event, fmt.Appendf(nil, `%sname: gig
+title: Gig
+currency: eur
+checkout: {mode: test, account: %s}
+tiers: [{name: all, price: 20}]
+sections: [{name: Floor, tier: all, capacity: %d}]`, dated, localcluster.ShopAccount, places), 0o600))
+	s.ok(os.WriteFile(mail, fmt.Appendf(nil, "host: %s\nport: %d\ntls: none\nfrom: shop@example.org", s.mails.Host, s.mails.Port), 0o600))
+	s.must("event", "apply", "-f", event)
+	s.must("event", "open", "gig")
+	s.Shop, err = localcluster.StartShop(t.Context(), s.dir, s.local, "gig", localcluster.SandboxConfig(1, 1000), mail)
+	s.ok(err)
+	t.Cleanup(func() { _ = s.Shop.Close() })
+	t.Setenv(masterKeysEnv, filepath.Join(s.dir, "shop", "fleet"))
+	return s
+}
+
+func (s *mailingShop) ok(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func awaitCondition(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(3 * time.Minute); !holds(); time.Sleep(50 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("waited in vain for %s", what)
+		}
+	}
+}
+
+// buy buys a ticket for zorblaxN@example.org.
+func (s *mailingShop) buy(n int, card string) error {
+	ctx, cancel := context.WithTimeout(s.t.Context(), 2*time.Minute)
+	defer cancel()
+	v := visitor.New(visitor.Config{Frontends: s.Addresses[n%2:], Event: "gig", HTTP: s.http, Address: fmt.Sprintf("11.%d.%d.1", n%256, n/256)})
+	h, err := v.Hold(ctx, "hold", visitor.SeatSelection{General: &visitor.General{Count: 1}})
+	if err != nil {
+		return err
+	}
+	c, err := v.Checkout(ctx, "pay", h.ID, visitor.Buyer{Mail: fmt.Sprintf("zorblax%d@example.org", n), Name: "Zoë Zorblax"})
+	if err == nil {
+		err = v.Pay(ctx, s.SandboxURL, c, card)
+	}
+	for state := (visitor.Confirmation{}); err == nil && state.Order == ""; state, err = v.Confirm(ctx, h.ID) {
+		time.Sleep(time.Duration(state.NextPollMs) * time.Millisecond)
+	}
+	return err
+}
+
+// checkBooksAndPrivacy reconciles with the provider, and looks for names in logs, stored files, metrics and the feed.
+func (s *mailingShop) checkBooksAndPrivacy() {
+	report, err := s.Reconcile(s.t.Context(), s.client, client.Named("gig"))
+	if err != nil || len(report.Differences) > 0 {
+		s.t.Errorf("reconciliation: %+v, %v", report.Differences, err)
+	}
+	seen := map[string]string{"audit log": s.must("audit", "list", "gig")}
+	s.ok(filepath.WalkDir(s.dir, func(path string, _ os.DirEntry, _ error) error {
+		text, _ := os.ReadFile(path) // folders have none
+		seen[path] = string(text)
+		return nil
+	}))
+	for _, m := range s.local.Processes() {
+		if m.Running() {
+			seen["metrics of "+m.Name] = newDevice(s.t, "http://"+m.Admin).open("/metrics", "holdfast_")
+		}
+	}
+	for changes, err := range s.client.Watch(s.t.Context(), client.Named("gig"), 1) {
+		s.ok(err)
+		seen["feed"] = fmt.Sprintf("%+v", changes)
+		break
+	}
+	for where, text := range seen {
+		if strings.Contains(text, "orblax") {
+			s.t.Errorf("%s has a name or an address", where)
+		}
+	}
+}
+
+func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
+	const buyersAtOnce = 32
+	orders := *cancelledOrders
+	s := newMailingShop(t, orders)
+	var buying sync.WaitGroup
+	failures := make([]error, buyersAtOnce)
+	for i := range failures {
+		buying.Go(func() {
+			for n := i; n < orders && failures[i] == nil; n += buyersAtOnce {
+				failures[i] = s.buy(n, "pm_card_visa")
+			}
+		})
+	}
+	buying.Wait()
+	s.ok(errors.Join(failures...))
+
+	if code, _, _ := s.run("event", "cancel", "gig"); code != exitUsage {
+		t.Fatalf("without --yes: exit %d", code)
+	}
+	began, limited := time.Now(), s.Bank.Counts().Limited
+	s.must("event", "cancel", "gig", "--yes")
+	var p holdfast.Progress
+	awaitCondition(t, "the first refunds", func() bool {
+		p, _ = s.client.Progress(t.Context(), client.Named("gig"))
+		return p.Refunded > int64(orders/10)
+	})
+	s.ok(s.Frontends[1].Kill())
+	if p.Refunded == p.Orders {
+		t.Fatal("the frontend was killed too late")
+	}
+	out := s.must("event", "cancel", "gig", "--wait") // a repetition
+	t.Logf("killed after %d refunds; done after %s; the provider limited %d calls\n%s", p.Refunded, time.Since(began), s.Bank.Counts().Limited-limited, out)
+
+	for _, payment := range s.Bank.Books() {
+		if payment.Refunds != 1 || payment.RefundedMinor != 20_00 || payment.CapturedMinor != 20_00 {
+			t.Fatalf("not refunded once: %+v", payment)
+		}
+	}
+	// A mail whose sender was killed may arrive twice, with the same id.
+	informed, ids := map[string]bool{}, map[string]bool{}
+	for _, mail := range s.mails.Mails() {
+		if header := mail.Message(t).Header; header.Get("Subject") == "Gig is cancelled" {
+			informed[mail.To[0]], ids[header.Get("Message-ID")] = true, true
+		}
+	}
+	if len(s.Bank.Books()) != orders || len(informed) != orders || len(ids) != orders {
+		t.Errorf("%d payments, %d informed buyers, %d messages; want %d", len(s.Bank.Books()), len(informed), len(ids), orders)
+	}
+	newDevice(t, s.Addresses[0]).open("/e/gig", "This event is cancelled")
+	s.checkBooksAndPrivacy()
+}
+
+// device is a buyer's browser without scripts.
+type device struct {
+	t    *testing.T
+	site string
+	http http.Client
+	page string
+}
+
+func newDevice(t *testing.T, site string) *device {
+	jar, _ := cookiejar.New(nil)
+	return &device{t: t, site: site, http: http.Client{Jar: jar, Transport: &http.Transport{DisableKeepAlives: true}}}
+}
+
+func (d *device) read(r *http.Response, err error) {
+	if err != nil {
+		d.t.Fatal(err)
+	}
+	defer r.Body.Close()
+	text, _ := io.ReadAll(r.Body)
+	d.page = html.UnescapeString(string(text))
+}
+
+// open loads a page until it has a text.
+func (d *device) open(path, want string) string {
+	d.t.Helper()
+	awaitCondition(d.t, want+" on "+path, func() bool { d.read(d.http.Get(d.site + path)); return strings.Contains(d.page, want) })
+	return d.page
+}
+
+// submit sends the form of the page whose action has a text, with its hidden fields.
+func (d *device) submit(action string, fields url.Values, want string) {
+	d.t.Helper()
+	form := regexp.MustCompile(`(?s)<form [^>]*action="([^"]*` + action + `[^"]*)".*?</form>`).FindStringSubmatch(d.page)
+	if form == nil {
+		d.t.Fatalf("no form %s:\n%s", action, d.page)
+	}
+	for _, hidden := range regexp.MustCompile(`type="hidden" name="(\w+)" value="([^"]*)"`).FindAllStringSubmatch(form[0], -1) {
+		if !fields.Has(hidden[1]) {
+			fields.Set(hidden[1], hidden[2])
+		}
+	}
+	if d.read(d.http.PostForm(d.site+form[1], fields)); !strings.Contains(d.page, want) {
+		d.t.Fatalf("after %s the page lacks %q:\n%s", action, want, d.page)
+	}
+}
+
+// awaitMail returns the text of a mail, and the path of its link.
+func awaitMail(t *testing.T, server *mailtest.Server, to, subject string) (text, link string) {
+	t.Helper()
+	awaitCondition(t, "the mail "+subject, func() bool {
+		for _, mail := range server.Mails() {
+			m := mail.Message(t)
+			if got, _ := new(mime.WordDecoder).DecodeHeader(m.Header.Get("Subject")); mail.To[0] == to && strings.Contains(got, subject) {
+				body, _ := io.ReadAll(quotedprintable.NewReader(m.Body)) // up to an attachment
+				text = string(body)
+			}
+		}
+		return text != ""
+	})
+	return text, regexp.MustCompile(`/[eo]/\S+\?t=[\w-]+`).FindString(text)
+}
+
+// A sold-out event is postponed. Its buyer returns the ticket, the bank rejects the refund, and the waitlist gets the seat.
+func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
+	s := newMailingShop(t, 1)
+	s.ok(s.buy(0, "pm_card_refundFail"))
+	awaitMail(t, s.mails, "zorblax0@example.org", "Your tickets")
+	laptop, phone, buyer := newDevice(t, s.Addresses[0]), newDevice(t, s.Addresses[1]), newDevice(t, s.Addresses[0])
+	laptop.open("/e/gig/waitlist", "Sold out")
+	laptop.submit("/waitlist", url.Values{"count": {"1"}, "mail": {"zorblax"}}, "Join the waitlist")
+	laptop.submit("/waitlist", url.Values{"count": {"1"}, "mail": {"zorblax1@example.org"}}, "You're next")
+	s.must("person", "erase", "gig", "--abandoned")
+
+	s.must("event", "postpone", "gig", "--starts", "2098-09-18 20:00", "--wait")
+	text, order := awaitMail(t, s.mails, "zorblax0@example.org", "New date")
+	if !strings.Contains(text, "18 September 2098, 20:00 instead of") || !strings.Contains(text, "17 September 2098") {
+		t.Errorf("the mail lacks the new date or the deadline:\n%s", text)
+	}
+	if code, _, errs := s.run("event", "apply", "-f", filepath.Join(s.dir, "gig.yaml")); code == exitOK || !strings.Contains(errs, "postponed") {
+		t.Errorf("the file with the old date: exit %d, %s", code, errs)
+	}
+	buyer.open(order, "Return my tickets")
+	buyer.submit("/return", url.Values{}, "Your order was refunded")
+
+	_, offer := awaitMail(t, s.mails, "zorblax1@example.org", "available for you")
+	laptop.open("/e/gig/waitlist", "These seats are reserved for you")
+	phone.open(offer[:len(offer)-6]+"AAAAAA", "Show my offer")
+	phone.submit("/offer", url.Values{}, "not_found")
+	phone.open(offer, "Show my offer")
+	phone.submit("/offer", url.Values{}, "These seats are reserved for you")
+	phone.open("/e/gig/checkout", "€20.00")
+
+	buyer.open(order, "Your bank did not accept the refund")
+	effect := regexp.MustCompile(`eff_\d+`).FindString(s.must("order", "list", "gig", "--state", "refund_failed", "-o", "json"))
+	if out := s.must("order", "find", "gig", effect); !strings.Contains(out, "refund failed") || !strings.Contains(out, "Zoë") {
+		t.Errorf("the order of %s: %s", effect, out)
+	}
+	if code, _, _ := s.run("event", "progress", "gig", "--wait"); code != exitUnhealthy {
+		t.Errorf("with a failed refund: exit %d", code)
+	}
+	s.must("payments", "mark-refunded", "gig", effect, "--reference", "transfer 7")
+	s.must("event", "progress", "gig", "--wait", "-o", "csv")
+	s.checkBooksAndPrivacy()
+}
+
+// A person with the role support has no master keys. The site has no payment provider, and still sends mails.
+func TestSupportHelpsThroughTheSite(t *testing.T) {
+	s := newSite(t)
+	run := func(who, input, args, want string) string {
+		t.Helper()
+		cmd := s.person(who, strings.Fields(args)...)
+		if cmd.Stdin = strings.NewReader(input); who == "operator" {
+			cmd.Args = append(cmd.Args, "--identity", filepath.Join(s.dir, "ca", "operator"), "--endpoints", s.cluster.Endpoints()[0])
+		}
+		out, _ := cmd.CombinedOutput()
+		found := regexp.MustCompile(want).Find(out)
+		if found == nil {
+			t.Fatalf("%s lacks %s:\n%s", args, want, out)
+		}
+		return string(found)
+	}
+	s.write("event.yaml", dated+`name: hall
+title: Hall
+organization: acme
+currency: eur
+tiers: [{name: all, price: 0}]
+sections: [{name: Floor, tier: all, capacity: 2}, {name: Gallery, tier: all, capacity: 2}]`)
+	run("operator", "", "event apply -f "+s.file("event.yaml"), "hall")
+	run("operator", "", "event open hall", "open")
+	run("operator", "", "user set acme sam@example.org support", "support")
+	hold := run("operator", "", "hold create hall --general 2 --section Floor", `hold_\w+`)
+	order := run("operator", "", "order invoice hall "+hold, `ord_\w+`)
+	if err := s.login("sam", "sam@example.org"); err != nil {
+		t.Fatal(err)
+	}
+
+	run("sam", "ann\nAnn", "order change hall --mail --name "+order, "not an email address")
+	run("sam", "ann@example.org\nAnn Müller", "order change hall --mail --name "+order, "Ann Müller")
+	awaitMail(t, s.mails, "ann@example.org", "Your tickets")
+	run("sam", "muller", "order find hall --name", order+".*Ann Müller")
+	run("sam", "", "order change hall --seat Floor --to Gallery -o csv "+order, "ann@example.org,paid,2,Gallery; Floor")
+	awaitMail(t, s.mails, "ann@example.org", "Your new seats")
+	run("sam", "", "order refund hall --seat Floor --keep-seats "+order, "Floor, refunded")
+	run("sam", "", "order resend hall -o json "+order, `"name": "Ann Müller"`)
+	run("sam", "", "order list hall -o xlsx", "^PK")
+	run("sam", "", "event cancel hall --yes", "may not")
+	run("operator", "", "audit list hall", `(?s)sam@example.org +mail_order.*sam@example.org +move_order`)
+}

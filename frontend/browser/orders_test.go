@@ -1,0 +1,51 @@
+package browser
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+)
+
+// The owner finds a buyer's order, corrects the name, postpones the event and cancels it.
+func TestDashboardHelpsPostponesAndCancels(t *testing.T) {
+	s := startDemo(t, "--seats", "600")
+	pages := "/dashboard/events/" + s.Event
+	owner, buyer := visit(t, s.Addresses[0], phone), visit(t, s.Addresses[1], phone)
+	buyer.hold()
+	buyer.buy("pm_card_visa", "anna@example.org")
+	tickets := eval[string](buyer, "location.pathname + location.search")
+	inspect := func(v *tab, name, says string) {
+		t.Helper()
+		v.until(says, fmt.Sprintf("document.readyState === 'complete' && document.body.innerText.includes(%q)", says))
+		v.shoot("orders-" + name)
+		v.wellBehaved()
+		if *axe != "" {
+			for _, found := range v.violations() {
+				t.Errorf("%s: %s", name, found)
+			}
+		}
+	}
+	submit := func(form, field, value, says string) {
+		t.Helper()
+		owner.do("send "+form, chromedp.WaitReady(chromedp.CSS(form+" button")))
+		owner.eval("fill in", fmt.Sprintf("void(document.querySelector('%s [name=%s]').value = %q)", form, field, value))
+		owner.do("send "+form, chromedp.Click(chromedp.CSS(form+" button")))
+		inspect(owner, field, says)
+	}
+	owner.open(strings.TrimPrefix(s.Dashboard, s.Addresses[0]))
+	owner.open(pages + "/orders")
+	submit("[role=search]", "query", "bob@", "No order was found")
+	submit("[role=search]", "query", "anna@", "anna@example.org")
+	owner.do("open the order", chromedp.Click(chromedp.CSS(".orders a")))
+	submit("#buyer", "name", "Anna Müller", "on its way")
+
+	owner.open(pages + "/date")
+	submit("#postpone", "starts", "2098-09-18T20:00", "Done")
+	buyer.open(tickets)
+	inspect(buyer, "postponed", "Return my tickets")
+	submit("#cancel", "confirm", s.Event, "The event is cancelled\nDone")
+	buyer.open(tickets)
+	inspect(buyer, "cancelled", "Your order was refunded")
+}

@@ -1,0 +1,149 @@
+// Package orderdesk has the work of staff who help buyers: finding an order, correcting its buyer, moving it to other
+// seats, and reading a new date for the event. The dashboard and the command line both use it.
+package orderdesk
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/frontend/person"
+	"github.com/holdfast-db/holdfast/frontend/report"
+)
+
+// Desk works on the orders of one event. It is safe for concurrent use. Its errors contain no name or address.
+type Desk struct {
+	Event *client.Event
+	// Client sends the commands, so members check its role and the audit log names it.
+	Client *client.Client
+	// Reader reads orders, and reads and stores personal data. With a Vault it must be the client of a settlement
+	// frontend or an operator. The caller checks that the person may see and change this data.
+	Reader *client.Client
+	Vault  *person.Vault // nil: names and addresses are not available
+}
+
+func invalid(field, format string, args ...any) error {
+	return &holdfast.Error{Kind: holdfast.Invalid, Op: "order", Field: field, Message: fmt.Sprintf(format, args...)}
+}
+
+var errNoVault = invalid("master-keys-file", "names, addresses and answers need the master keys; nothing was changed")
+
+// Order reads an order with its buyer. An order of another event is holdfast.NotFound.
+func (d Desk) Order(ctx context.Context, id holdfast.OrderID) (o report.Order, err error) {
+	if o.Order, err = d.Reader.GetOrder(ctx, d.Event.EventRef, id); err == nil && d.Vault != nil {
+		o.Person, _, err = d.Vault.Lookup(ctx, d.Reader, d.Event.EventRef, id.Hold())
+	}
+	return o, err
+}
+
+// ChangeBuyer corrects the name or the address of an order, and mails the order to the buyer. An empty text keeps the
+// present one. After an error it is safe to repeat.
+func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail string) error {
+	if d.Vault == nil {
+		return errNoVault
+	}
+	o, err := d.Order(ctx, id)
+	if err != nil {
+		return err
+	}
+	buyer := o.Person
+	buyer.Name, buyer.Mail = cmp.Or(name, buyer.Name), cmp.Or(mail, buyer.Mail)
+	if buyer != o.Person { // an order can have only a few data keys
+		if err := d.store(ctx, id, buyer); err != nil {
+			return err
+		}
+	}
+	return d.Client.MailOrder(ctx, d.Event.EventRef, id, d.Vault.ContactID(d.Event.ID, buyer.Mail))
+}
+
+// Move moves tickets as client.MoveOrder does. to has the names of the new seats: see Seats. The buyer's
+// answers for these tickets move with them.
+func (d Desk) Move(ctx context.Context, id holdfast.OrderID, from []holdfast.SeatIndex, to []string, block bool) error {
+	if d.Vault == nil && len(d.Event.Spec.Questions) > 0 {
+		return errNoVault
+	}
+	o, err := d.Order(ctx, id)
+	if err != nil {
+		return err
+	}
+	states, err := d.Reader.Seats(ctx, d.Event.EventRef)
+	if err != nil {
+		return err
+	}
+	q := client.MoveRequest{Event: d.Event.EventRef, Order: id, From: from, Block: block}
+	if q.To, err = d.findSeats(to, func(unit holdfast.SeatIndex) bool { return states.States[unit] == holdfast.Free }); err != nil {
+		return err
+	}
+	for _, unit := range q.To {
+		if state := states.States[unit]; state != holdfast.Free && !slices.Contains(from, unit) {
+			return invalid("to", "%s is %s; nothing was moved", d.Event.Layout.Label(unit), state)
+		}
+	}
+	if err := d.Client.MoveOrder(ctx, q); err != nil {
+		return err
+	}
+	if err := d.moveAnswers(ctx, &o, q); err != nil {
+		return &holdfast.Error{Kind: holdfast.Unavailable, Op: "move order", Err: err,
+			Message: "the tickets were moved, but the buyer's answers for them were not"}
+	}
+	return nil
+}
+
+func (d Desk) moveAnswers(ctx context.Context, o *report.Order, q client.MoveRequest) error {
+	answers, moved := o.Person.Answers.List(o.Seats), false
+	for i, a := range answers {
+		if at := slices.Index(q.From, a.Seat); at >= 0 {
+			answers[i].Seat, moved = q.To[at], true
+		}
+	}
+	if !moved {
+		return nil
+	}
+	o.Person.Answers, _ = person.NewAnswers(answers) // their size is as before
+	return d.store(ctx, o.ID, o.Person)
+}
+
+func (d Desk) store(ctx context.Context, id holdfast.OrderID, buyer person.Person) error {
+	blob, err := d.Vault.Encrypt(ctx, d.Event.ID, id.Hold(), buyer)
+	if err != nil {
+		return err
+	}
+	return d.Reader.PutPerson(ctx, d.Event.EventRef, id.Hold(), blob)
+}
+
+// Seats finds seats of an order. A name is SECTION/ROW/NUMBER. The name of a general-admission section or of an extra
+// stands for one of its units that is not refunded.
+func (d Desk) Seats(o *client.Order, names []string) ([]holdfast.SeatIndex, error) {
+	return d.findSeats(names, func(unit holdfast.SeatIndex) bool {
+		return slices.Contains(o.Seats, unit) && !slices.Contains(o.Refunded, unit)
+	})
+}
+
+// findSeats returns one unit for each name. Of a general-admission section it takes the first one that fits.
+func (d Desk) findSeats(names []string, fits func(holdfast.SeatIndex) bool) (units []holdfast.SeatIndex, err error) {
+	if len(names) > holdfast.UnitsPerHoldMax {
+		return nil, invalid("seat", "%d seats, at most %d", len(names), holdfast.UnitsPerHoldMax)
+	}
+	for _, name := range names {
+		found, err := d.Event.Layout.FindSeat(name)
+		for unit := range holdfast.SeatIndex(d.Event.Spec.Units()) {
+			if err == nil {
+				break
+			}
+			if fits(unit) && !slices.Contains(units, unit) && d.Event.Layout.Label(unit) == name {
+				found, err = unit, nil
+			}
+		}
+		if err != nil && !strings.Contains(name, "/") {
+			return nil, invalid("seat", "%q is neither a seat like 101/A/12, nor a standing section with such a place", name)
+		} else if err != nil {
+			return nil, invalid("seat", "%v", err)
+		}
+		units = append(units, found)
+	}
+	return units, nil
+}

@@ -1,0 +1,129 @@
+package orderdesk_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/frontend/orderdesk"
+	"github.com/holdfast-db/holdfast/frontend/person"
+	"github.com/holdfast-db/holdfast/frontend/ticket"
+	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/timezone"
+)
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+// newDesk returns a desk with two orders. The first used codes and needed two payment attempts.
+func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other client.Event) {
+	promo, code := command.PromoOf("SPRING"), command.AccessCodeOf("FANCLUB7")
+	spec := command.EventSpec{Name: "gala", Currency: "eur", Tiers: []command.Tier{{Name: "all", PriceMinor: 25_00}},
+		Checkout: command.Checkout{Mode: holdfast.ModeTest, Account: "acct", Promos: []command.Promo{{Code: promo, AmountMinor: 100}}},
+		Sections: []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}}}
+	cluster, ctx := clienttest.New(t, clienttest.Config{Shards: 1}), t.Context()
+	event, c := cluster.LoadEvent(spec), cluster.Client()
+	e := must(c.Event(ctx, event))
+	d = orderdesk.Desk{Event: &e, Client: c, Reader: c, Vault: person.NewVault(person.RandomMasterKeys(), c)}
+	must(0, c.PutCodes(ctx, event, command.CodeTerms{}, code))
+	meal, _ := person.NewAnswers([]person.Answer{{Question: "meal", Seat: 0, Value: "fish"}})
+	for i, p := range []person.Person{{Name: "Jürgen Großmann", Mail: "jg@exmaple.org", Answers: meal}, {Name: "Zoë O’Neill", Mail: "zoe@example.org"}} {
+		buyer := holdfast.BuyerID{byte(1 + i)}
+		h := must(c.Hold(ctx, client.HoldRequest{Event: event, Buyer: buyer, Code: code,
+			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(i)}}}}))
+		must(0, c.PutPerson(ctx, event, h.ID, must(d.Vault.Encrypt(ctx, event.ID, h.ID, p))))
+		sale := client.SellRequest{Event: event, Hold: h.ID, SaleKind: command.SoldByPayment, Mode: holdfast.ModeTest, Account: "acct",
+			Amount: must(c.Quote(ctx, event, h.ID, promo)).Total}
+		for range 2 - i {
+			sale.Attempt++
+			sale.Payment = fmt.Sprintf("pi_%d_%d", i, sale.Attempt)
+			must(c.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: buyer, Hold: h.ID, Attempt: sale.Attempt,
+				Amount: sale.Amount, Promo: promo, Contact: d.Vault.ContactID(event.ID, p.Mail)}))
+			must(0, c.AttachPayment(ctx, client.AttemptRef{Event: event, Hold: h.ID, Attempt: sale.Attempt, Payment: sale.Payment}))
+		}
+		orders, promo, code = append(orders, must(c.Sell(ctx, sale)).ID), holdfast.PromoCode{}, holdfast.AccessCode{}
+	}
+	spec.Name = "other"
+	return d, orders, must(c.Event(ctx, cluster.LoadEvent(spec)))
+}
+
+func finds(t *testing.T, d orderdesk.Desk, want []holdfast.OrderID, texts ...any) {
+	t.Helper()
+	for _, text := range texts {
+		var got []holdfast.OrderID
+		for o, err := range d.Find(t.Context(), fmt.Sprint(text)) {
+			got = append(got, must(o, err).ID)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%q finds %v, want %v", text, got, want)
+		}
+	}
+}
+
+func TestFind(t *testing.T) {
+	d, orders, other := newDesk(t)
+	o := must(d.Order(t.Context(), orders[0]))
+	code := must(ticket.NewSigner(make([]byte, 32))).Code(ticket.Ticket{Order: o.ID})
+	finds(t, d, orders[:1], "grossmann, JURGEN", "Ju\u0308rg", "@exmaple", "Stalls/A/1", "Stalls, row A, seat 1",
+		code, strings.ToLower(code), "spring", "fanclub7", "pi_0_1", " pi_0_2 ", "eff_1",
+		o.ID, o.ID.Hold(), holdfast.CommandID(o.ID), o.Buyer, o.Contact, o.Promo, command.AccessCodeOf("FANCLUB7"),
+		"https://shop.example/o/"+o.ID.String()+".1?t=x", o.ID.String()[20:])
+	finds(t, d, orders[1:], "zoe o'neill", "Zoe@Example.org")
+	finds(t, d, orders, "", "Stalls/A")
+	finds(t, d, nil, "zoe grossmann", "Stalls/A/3", "pi_0", ",", "eff_99", holdfast.OrderID{1}, holdfast.PromoCode{})
+
+	must(d.Client.ErasePersons(t.Context(), []holdfast.HoldID{o.ID.Hold()}))
+	finds(t, d, nil, "jurgen")
+	d.Event = &other // may belong to another organization
+	finds(t, d, nil, orders[1], "zoe", "eff_1")
+}
+
+func TestChangesKeepTheRest(t *testing.T) {
+	d, orders, _ := newDesk(t)
+	ctx, first := t.Context(), []holdfast.SeatIndex{0}
+	for _, err := range []error{
+		d.ChangeBuyer(ctx, orders[0], "Jürgen", "jürgen"), d.Move(ctx, orders[0], first, []string{"Stalls/A/2"}, false),
+		d.Move(ctx, orders[0], first, []string{"Roof"}, false), d.Move(ctx, orders[0], first, nil, false),
+	} {
+		if !errors.Is(err, holdfast.Invalid) || strings.Contains(err.Error(), "rgen") {
+			t.Errorf("bad input: %v", err)
+		}
+	}
+	for range 10 { // more often than an order can have keys
+		must(0, d.ChangeBuyer(ctx, orders[0], "", "jg@example.org"))
+	}
+	must(0, d.Move(ctx, orders[0], first, []string{"Stalls/A/5"}, false))
+	o := must(d.Order(ctx, orders[0]))
+	if got := fmt.Sprint(o.Person.Name, o.Seats, o.Person.Answers.List(o.Seats)); got != "Jürgen Großmann[4] [{meal 4 fish}]" {
+		t.Error(got)
+	}
+	finds(t, d, orders[:1], d.Vault.ContactID(d.Event.ID, "jg@example.org"))
+}
+
+func TestNewDate(t *testing.T) {
+	spec := command.EventSpec{TimeZone: command.TimeZone{Name: "Europe/Berlin"}}
+	spec.Details.Doors = must(timezone.Parse("2027-01-08 18:30", "Europe/Berlin"))
+	spec.Details.Starts = must(timezone.Parse("2027-01-08 20:00", "Europe/Berlin"))
+	now, summer := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), "2027-07-02T19:00"
+	to := must(orderdesk.NewDate{Starts: summer, RefundUntil: orderdesk.NoReturns}.Parse(&spec, now))
+	if to.Doors.Local != "2027-07-02 17:30" || to.Ends.IsSet() || to.RefundUntil.IsSet() {
+		t.Errorf("%+v", to)
+	}
+	for field, date := range map[string]orderdesk.NewDate{"starts": {Starts: "2026-07-02 19:00"},
+		"doors": {Starts: summer, Doors: "18:00"}, "refund-until": {Starts: summer, RefundUntil: "2027-07-03 10:00"}} {
+		var e *holdfast.Error
+		if _, err := date.Parse(&spec, now); !errors.As(err, &e) || e.Field != field {
+			t.Errorf("%s: %v", field, err)
+		}
+	}
+}

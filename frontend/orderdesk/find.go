@@ -1,0 +1,205 @@
+package orderdesk
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"iter"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/frontend/report"
+	"github.com/holdfast-db/holdfast/frontend/sheet"
+	"github.com/holdfast-db/holdfast/frontend/ticket"
+	"github.com/holdfast-db/holdfast/fsm/command"
+)
+
+// queryBytesMax is enough for the link to an order.
+const queryBytesMax = 512
+
+// Find returns the orders that match a text, in the order of sale; all orders if it is empty. The text can be:
+//
+//   - parts of the buyer's name and address, in any order, with or without accents; this needs a Vault;
+//   - a seat, as Stalls/C/12 or as tickets print it, or a row, as Stalls/C;
+//   - a ticket code, an access code or a promotion code;
+//   - the reference of a payment attempt, an invoice or a refund by hand;
+//   - an id with the prefix ord, hold, cmd, buyer, contact, promo, code or eff, the link to an order, or at least
+//     six digits of its id.
+//
+// Unless the text names one order, Find reads all orders of the event, because names are encrypted and have no index.
+// An error ends the sequence.
+func (d Desk) Find(ctx context.Context, text string) iter.Seq2[report.Order, error] {
+	text = strings.TrimSpace(text)
+	return func(yield func(report.Order, error) bool) {
+		if id, ok := namedOrder(text); ok {
+			if o, err := d.Order(ctx, id); !errors.Is(err, holdfast.NotFound) {
+				yield(o, err)
+			}
+			return
+		}
+		q, err := d.parseQuery(ctx, text)
+		if err != nil {
+			yield(report.Order{}, err)
+			return
+		}
+		for o, err := range report.Orders(ctx, d.Reader, d.Vault, d.Event.EventRef) {
+			if (err != nil || text == "" || q.matches(&o)) && !yield(o, err) {
+				return
+			}
+		}
+	}
+}
+
+var (
+	// An order has the digits of its hold, and these are the digits of the command that made the hold.
+	orderID     = regexp.MustCompile(`(?i)\b(?:ord|hold|cmd)_([0-9a-f]{32})\b`)
+	orderDigits = regexp.MustCompile(`^(ord_)?[0-9a-f]{6,32}$`)
+	seatLabel   = strings.NewReplacer(", row ", "/", ", seat ", "/")
+)
+
+func namedOrder(text string) (id holdfast.OrderID, ok bool) {
+	if match := orderID.FindStringSubmatch(text); match != nil {
+		_, err := hex.Decode(id[:], []byte(match[1]))
+		return id, err == nil
+	}
+	id, err := ticket.OrderOf(text)
+	return id, err == nil
+}
+
+// query has every meaning of a text. Fields are zero for meanings that it cannot have.
+type query struct {
+	text    string
+	words   []string // folded
+	digits  string
+	seats   []holdfast.SeatIndex
+	buyer   holdfast.BuyerID
+	contact holdfast.ContactID
+	promo   holdfast.PromoCode
+	orders  map[holdfast.OrderID]bool // found by their access code, payment attempts or effects
+}
+
+func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) {
+	switch {
+	case text == "":
+		return q, nil
+	case len(text) > queryBytesMax:
+		return q, invalid("query", "%d bytes, at most %d", len(text), queryBytesMax)
+	}
+	q = query{text: text, words: strings.Fields(fold(text)), orders: map[holdfast.OrderID]bool{}}
+	if lower := strings.ToLower(text); orderDigits.MatchString(lower) {
+		q.digits = lower
+	}
+	q.seats, _ = d.Event.Layout.FindSeats(seatLabel.Replace(text))
+	q.buyer, _ = holdfast.ParseBuyerID(text)
+	q.contact, _ = holdfast.ParseContactID(text)
+	if q.promo, err = holdfast.ParsePromoCode(text); err != nil {
+		q.promo = command.PromoOf(text)
+	}
+	code, err := holdfast.ParseAccessCode(text)
+	if err != nil {
+		code = command.AccessCodeOf(text)
+	}
+	for o, err := range d.Reader.OrdersWithCode(ctx, d.Event.EventRef, code) {
+		if err != nil {
+			return q, err
+		}
+		q.orders[o.ID] = true
+	}
+	if err := d.findPaymentWork(ctx, &q); !errors.Is(err, holdfast.Denied) { // some roles search without it
+		return q, err
+	}
+	return q, nil
+}
+
+// findPaymentWork finds the order of an effect, or of a payment attempt that failed. Providers' references look like
+// pi_3Mt1abc.
+func (d Desk) findPaymentWork(ctx context.Context, q *query) error {
+	if id, err := holdfast.ParseEffectID(q.text); err == nil {
+		for e, err := range d.Reader.Effects(ctx, d.Event.Shard) {
+			if err != nil || e.ID == id {
+				q.orders[e.Hold.Order()] = err == nil
+				return err
+			}
+		}
+	}
+	if !strings.HasPrefix(q.text, "pi_") {
+		return nil
+	}
+	all, err := d.Reader.Payments(ctx, d.Event.EventRef)
+	for _, p := range all.Payments {
+		if p.Ref == q.text {
+			q.orders[p.Hold.Order()] = true
+		}
+	}
+	return err
+}
+
+func (q *query) matches(o *report.Order) bool {
+	switch {
+	case q.orders[o.ID], o.Payment == q.text, same(q.buyer, o.Buyer), same(q.contact, o.Contact), same(q.promo, o.Promo),
+		q.digits != "" && strings.Contains(o.ID.String(), q.digits),
+		slices.ContainsFunc(o.Seats, func(s holdfast.SeatIndex) bool { return slices.Contains(q.seats, s) }),
+		slices.ContainsFunc(o.ManualRefunds, func(r client.ManualRefund) bool { return r.Reference == q.text }):
+		return true
+	}
+	buyer := fold(o.Person.Name + " " + o.Person.Mail)
+	return len(q.words) > 0 && !slices.ContainsFunc(q.words, func(word string) bool { return !strings.Contains(buyer, word) })
+}
+
+// same reports whether two ids are equal and not zero.
+func same[T ~[16]byte](a, b T) bool { return a == b && a != T{} }
+
+// plainLetters replaces letters that Unicode does not split into a letter and an accent, and the comma of "Doe, Jo".
+var plainLetters = strings.NewReplacer("ß", "ss", "ø", "o", "ł", "l", "ı", "i", "đ", "d", "æ", "ae", "’", "'", ",", " ")
+
+// fold removes case and accents, because staff type what they hear on the phone.
+func fold(text string) string {
+	return plainLetters.Replace(strings.Map(func(r rune) rune {
+		if unicode.Is(unicode.Mn, r) {
+			return -1
+		}
+		return unicode.ToLower(r)
+	}, norm.NFKD.String(text)))
+}
+
+// States has the texts that InState accepts.
+var States = []string{"capturing", "paid", "unpaid", "refunded", "cancelled", "disputed", "refund_pending", "refund_failed"}
+
+// State returns the most important of the States that an order is in.
+func State(o *client.Order) string {
+	switch {
+	case len(o.FailedRefunds) > 0:
+		return "refund_failed"
+	case o.Disputed:
+		return "disputed"
+	case o.OwedMinor > 0:
+		return "refund_pending"
+	}
+	return o.State.String()
+}
+
+// InState leaves out the orders that are not in a state, unless it is empty.
+func InState(orders iter.Seq2[report.Order, error], state string) iter.Seq2[report.Order, error] {
+	return func(yield func(report.Order, error) bool) {
+		for o, err := range orders {
+			if (err != nil || state == "" || state == o.State.String() || state == State(&o.Order)) && !yield(o, err) {
+				return
+			}
+		}
+	}
+}
+
+// Table returns the orders with a text and a state for a spreadsheet. If both are empty it has one row for each
+// ticket. Otherwise it has one row for each order, because a refunded order may have no tickets left.
+func (d Desk) Table(ctx context.Context, text, state string) sheet.Table {
+	if text == "" && state == "" {
+		return report.TicketTable(d.Event, d.Find(ctx, ""))
+	}
+	return report.OrderTable(d.Event, InState(d.Find(ctx, text), state))
+}
