@@ -1,0 +1,298 @@
+package main
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
+	"github.com/holdfast-db/holdfast/node"
+	"github.com/holdfast-db/holdfast/node/disk"
+	"github.com/holdfast-db/holdfast/payment"
+	"github.com/holdfast-db/holdfast/payment/sandbox"
+)
+
+var prometheusProgram = flag.String("prometheus", "", "the binary of Prometheus")
+
+// faultsEnv gives a node process a disk and a clock that fail while a file such as n1.slow exists.
+const faultsEnv = "HOLDFAST_TEST_FAULTS"
+
+func init() {
+	if os.Getenv(faultsEnv) != "" {
+		installTestHooks = func(c *node.Config) error {
+			folder, err := disk.OpenFolder(c.Dir)
+			machine := faultyMachine{folder, node.SystemClock(), c.Name}
+			c.Disk, c.Clock = machine, machine
+			return err
+		}
+	}
+}
+
+type faultyMachine struct {
+	disk.Disk
+	node.Clock
+	name string
+}
+
+func (m faultyMachine) has(fault string) bool { return unix.Access(m.name+"."+fault, unix.F_OK) == nil }
+
+func (m faultyMachine) Now() time.Time {
+	if m.has("late") {
+		return m.Clock.Now().Add(-2 * time.Second)
+	}
+	return m.Clock.Now()
+}
+
+func (m faultyMachine) Free() (uint64, error) {
+	if m.has("full") {
+		return 100 << 20, nil
+	}
+	return 100 << 30, nil
+}
+
+func (m faultyMachine) Raft(name string, create bool) (disk.RaftStore, error) {
+	store, err := m.Disk.Raft(name, create)
+	return faultyLog{store, m}, err
+}
+
+type faultyLog struct {
+	disk.RaftStore
+	machine faultyMachine
+}
+
+func (l faultyLog) StoreLogs(entries []*raft.Log) error {
+	for l.machine.has("hung") {
+		time.Sleep(50 * time.Millisecond)
+	}
+	if l.machine.has("slow") {
+		time.Sleep(270 * time.Millisecond)
+	}
+	if entries[0].Type == raft.LogCommand && l.machine.has("damaged") {
+		entries[0].Data[8] ^= 1
+	}
+	return l.RaftStore.StoreLogs(entries)
+}
+
+// startPrometheus runs Prometheus, and returns a function that evaluates a query. Its results are "labels value".
+func (s *liveSale) startPrometheus(config string) (query func(string) []string) {
+	address := s.addresses(1)[0]
+	s.write("prometheus.yaml", config)
+	s.start(&liveProcess{name: "prometheus"}, *prometheusProgram, "--config.file=prometheus.yaml", "--storage.tsdb.path=tsdb", "--web.listen-address="+address)
+	s.await("Prometheus runs", func() bool { return localcluster.RespondsOK(s.Context(), "http://"+address+"/-/ready") })
+	return func(query string) (results []string) {
+		res, err := http.PostForm("http://"+address+"/api/v1/query", url.Values{"query": {query}})
+		s.must(err)
+		defer res.Body.Close()
+		var answer struct {
+			Error string
+			Data  struct {
+				Result []struct {
+					Metric map[string]string
+					Value  [2]any
+				}
+			}
+		}
+		if s.must(json.NewDecoder(res.Body).Decode(&answer)); answer.Error != "" {
+			s.Fatalf("%s: %s", query, answer.Error)
+		}
+		for _, r := range answer.Data.Result {
+			if r.Value[1] != "NaN" {
+				results = append(results, fmt.Sprint(r.Metric, " ", r.Value[1]))
+			}
+		}
+		return results
+	}
+}
+
+func TestDashboardsHaveDataDuringTheDemo(t *testing.T) {
+	if *prometheusProgram == "" {
+		t.Skip("needs -prometheus: see .ci/deploy")
+	}
+	s := newLiveFolder(t)
+	files, _ := filepath.Glob("../../deploy/grafana/dashboards/*.json")
+	variables, empty := strings.NewReplacer("$job", "holdfast", "$event", ".*", "$__rate_interval", "10s"), []string(nil)
+	for _, file := range files {
+		var dashboard struct {
+			Panels     []struct{ Targets []struct{ Expr string } }
+			Templating struct{ List []struct{ Query string } }
+		}
+		s.must(json.Unmarshal([]byte(variables.Replace(s.read(file))), &dashboard))
+		for _, panel := range dashboard.Panels {
+			for _, target := range panel.Targets {
+				empty = append(empty, target.Expr)
+			}
+		}
+		for _, v := range dashboard.Templating.List[1:] { // the first is the data source
+			empty = append(empty, regexp.MustCompile(`label_values\((.*), (\w+)\)`).ReplaceAllString(v.Query, "group by ($2) ($1)"))
+		}
+	}
+	if t.Logf("%d queries", len(empty)); len(empty) < 40 {
+		t.Fatal("too few")
+	}
+	defer func() { t.Log("without data:", empty) }()
+	query := s.startPrometheus(`{global: {scrape_interval: 1s}, scrape_configs: [{job_name: holdfast, file_sd_configs: [{files: [targets.json]}]}]}`)
+	s.start(&liveProcess{name: "demo"}, s.self, strings.Fields("demo --exit --buyers 1000 --seats 1500 --arrival-window 40s --data-dir data --targets targets.json")...)
+	s.await("every query has had data", func() bool {
+		time.Sleep(time.Second)
+		empty = slices.DeleteFunc(empty, func(q string) bool { return len(query(q)) > 0 })
+		return len(empty) == 0
+	})
+}
+
+// alertDrill is a sale that Prometheus watches with the files of deploy/prometheus. A minute takes a second.
+type alertDrill struct {
+	*liveSale
+	query func(string) []string
+	fired []string
+}
+
+func (d *alertDrill) firing(name string) bool {
+	return len(d.query(`ALERTS{alertstate="firing",alertname="Holdfast`+name+`"}`)) > 0
+}
+
+// expect causes a fault while the alerts are silent, waits until they fire, and runs their commands of the runbook.
+func (d *alertDrill) expect(alerts string, fault func()) {
+	d.Helper()
+	began := time.Now()
+	for name := range strings.FieldsSeq(alerts) {
+		d.await(name+" is silent", func() bool { return !d.firing(name) })
+	}
+	fault()
+	for name := range strings.FieldsSeq(alerts) {
+		d.await(name+" fires", func() bool { return d.firing(name) })
+		commands := guideCommands(d.T, "runbook.md", "Holdfast"+name)
+		for _, args := range commands {
+			line := strings.NewReplacer("EVENT", "direct", " N", " 7", "stripe", "sandbox --sandbox "+d.bankURL).Replace(strings.Join(args, " "))
+			out, code := d.try(line)
+			if code != exitOK && code != exitUnhealthy && (code != exitUnavailable || line != "cluster health") {
+				d.Errorf("%s: %s: exit code %d: %s", name, line, code, out)
+			}
+			d.fired = append(d.fired, name)
+		}
+	}
+	d.Logf("%s: %.1f s", alerts, time.Since(began).Seconds())
+}
+
+// expectWhile is expect for faults of faultyMachine, which end afterwards.
+func (d *alertDrill) expectWhile(alerts string, faults ...string) {
+	d.Helper()
+	d.expect(alerts, func() {
+		for _, name := range faults {
+			d.write(name, "")
+		}
+	})
+	for _, name := range faults {
+		d.must(os.Remove(filepath.Join(d.dir, name)))
+	}
+}
+
+func TestAlerts(t *testing.T) {
+	if *prometheusProgram == "" || *baseline == "" {
+		t.Skip("needs -prometheus and -baseline: see .ci/deploy")
+	}
+	d := &alertDrill{liveSale: newLiveFolder(t)}
+	d.env = append(d.env, faultsEnv+"=1")
+	d.open(*baseline, "", "")
+	rules, changes := d.read("../../deploy/prometheus/alerts.yaml"), []string{"5s", "500ms", "/identity", "ca/monitor-prometheus"}
+	for _, p := range slices.Concat(d.nodes, d.frontends) {
+		changes = append(changes, p.name+":7500", p.admin)
+	}
+	d.write("alerts.yaml", regexp.MustCompile(`(\d)m\b`).ReplaceAllString(rules, "${1}s"))
+	d.do("ca issue monitor prometheus")
+	d.query = d.startPrometheus(strings.NewReplacer(changes...).Replace(d.read("../../deploy/prometheus/prometheus.yaml")))
+	d.expect("UpgradeNotFinalized", func() {
+		for _, p := range slices.Concat(d.nodes, d.frontends) {
+			if d.stop(p); p.address != "" {
+				p.args = append(p.args, "--reconcile-every", "3s")
+			}
+			d.start(p, d.self)
+		}
+	})
+
+	d.await("the upgrade is over", func() bool { return len(d.query("ALERTS")) == 0 })
+	stop, began := d.startBuyers(time.Minute), time.Now()
+	time.Sleep(12 * time.Second) // longer than any alert waits
+	d.awaitPurchases(10)
+	if fired := d.query(fmt.Sprintf(`max_over_time(ALERTS{alertstate="firing"}[%dms])`, time.Since(began).Milliseconds())); len(fired) > 0 {
+		t.Errorf("alerts in a normal sale: %v", fired)
+	}
+	d.must(stop())
+
+	d.startBuyers(4 * time.Second)
+	d.machineFaults()
+	d.paymentFaults()
+	d.outages()
+	for _, m := range regexp.MustCompile(`alert: Holdfast(\w+)`).FindAllStringSubmatch(rules, -1) {
+		if !slices.Contains(d.fired, m[1]) {
+			t.Errorf("%s has no fault in this test, or no command in the runbook", m[1])
+		}
+	}
+}
+
+func (d *alertDrill) machineFaults() {
+	d.expect("CertificateExpires FileDescriptorsLow", func() {
+		d.do("ca issue member n1 --days 2")
+		d.must(unix.Prlimit(d.frontends[1].cmd.Process.Pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 1000, Max: 1000}, nil))
+		for range 800 {
+			idle := &http.Client{Transport: &http.Transport{}}
+			_, err := idle.Head("http://" + d.frontends[1].address + "/livez")
+			d.must(err)
+			d.Cleanup(idle.CloseIdleConnections)
+		}
+	})
+	d.expectWhile("DiskSlow ReplicaBehind ClockWrong", "n3.hung", "n3.late")
+	d.expectWhile("HoldsSlow", "n1.slow", "n2.slow", "n3.slow")
+	d.expectWhile("DiskFillingUp CommandsRejected", "n1.full", "n2.full", "n3.full")
+	d.expect("LeaderChangesOften", func() {
+		d.await("leaders have changed", func() bool {
+			for _, p := range d.nodes {
+				d.try("cluster transfer --shard 0 --to " + p.name)
+			}
+			return d.firing("LeaderChangesOften")
+		})
+	})
+}
+
+func (d *alertDrill) paymentFaults() {
+	d.expect("PaymentsDiffer", func() {
+		books := d.bank.Books()
+		paid := slices.IndexFunc(books, func(e sandbox.Entry) bool { return e.CapturedMinor > 0 })
+		d.must(d.bank.Act(payment.Ref(books[paid].Payment), sandbox.ActRefund, sandbox.Arguments{}))
+	})
+	d.expect("ProviderFails", func() { d.must(d.bank.SetFaults(sandbox.Fault{Do: sandbox.Unavailable, Op: "capture"})) })
+	d.expect("EffectsDeadLettered SalesSuspended", func() { // the entry that a restore appends
+		d.must(d.connect().SetRestoreEpoch(d.Context(), 1, 7, false))
+		d.must(d.bank.SetFaults())
+	})
+}
+
+func (d *alertDrill) outages() {
+	d.expect("FrontendOverloaded", func() {
+		d.write("tiny.yaml", "limits: {in_flight: 1}")
+		d.stop(d.frontends[1])
+		d.start(d.frontends[1], d.self, "--settings", "tiny.yaml")
+		go func() {
+			for ; d.Context().Err() == nil; time.Sleep(500 * time.Millisecond) {
+				localcluster.RespondsOK(d.Context(), "http://"+d.frontends[1].address+"/e/queued/queue")
+			}
+		}()
+	})
+	d.do("node drain n3") // a leader would send its damaged entry to all
+	d.expectWhile("ShardHalted NoFailureTolerance", "n3.damaged")
+	kill := func(p *liveProcess) { d.must(p.cmd.Process.Signal(syscall.SIGKILL)) }
+	d.expect("NoLeader ProcessDown RequestsFail", func() { kill(d.nodes[1]); kill(d.nodes[2]) })
+	d.expect("MetricsMissing", func() { kill(d.nodes[0]) })
+}

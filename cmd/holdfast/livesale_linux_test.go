@@ -1,0 +1,270 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/frontend/visitor"
+	"github.com/holdfast-db/holdfast/identity"
+	"github.com/holdfast-db/holdfast/payment"
+	"github.com/holdfast-db/holdfast/payment/sandbox"
+)
+
+// What must not appear in metrics, traces and logs.
+const (
+	liveName    = "Zofia Quillfeather"
+	liveMail    = "quillfeather@example.org"
+	liveKey     = "sk_test_00112233445566778899aabb"
+	liveWebhook = "whsec_00112233445566778899aabb"
+	liveSecret  = "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
+)
+
+// liveSale is three nodes and two frontends as processes with certificates, and the payment sandbox. It sells the events
+// "direct" and "queued".
+type liveSale struct {
+	*testing.T
+	dir              string
+	self             string // this program
+	env              []string
+	endpoints        []string
+	nodes, frontends []*liveProcess
+	bank             *sandbox.Server
+	bankURL          string
+	bought           atomic.Int64
+}
+
+type liveProcess struct {
+	name, address, admin string
+	args                 []string
+	cmd                  *exec.Cmd
+}
+
+func (s *liveSale) must(err error) {
+	s.Helper()
+	if err != nil {
+		s.Fatal(err)
+	}
+}
+
+func (s *liveSale) write(name, text string) {
+	s.must(os.WriteFile(filepath.Join(s.dir, name), []byte(text), 0o600))
+}
+
+func (s *liveSale) read(path string) string {
+	text, err := os.ReadFile(path)
+	s.must(err)
+	return string(text)
+}
+
+func (s *liveSale) addresses(n int) (addresses []string) {
+	ports, err := localcluster.FreePorts(n)
+	s.must(err)
+	for _, port := range ports {
+		addresses = append(addresses, localcluster.Loopback(port))
+	}
+	return addresses
+}
+
+// newLiveFolder returns a sale without processes.
+func newLiveFolder(t *testing.T) *liveSale {
+	if testing.Short() {
+		t.Skip("starts processes")
+	}
+	self, err := os.Executable()
+	s := &liveSale{T: t, dir: t.TempDir(), self: self, env: append(os.Environ(), localcluster.ChildEnv+"=1")}
+	s.must(err)
+	return s
+}
+
+// open starts the processes with a program and more flags, and opens the sales.
+func (s *liveSale) open(program, nodeFlags, frontendFlags string) {
+	free := s.addresses(13)
+	s.endpoints = free[3:6]
+	s.env = append(s.env, "HOLDFAST_ENDPOINTS="+strings.Join(s.endpoints, ","), identityEnv+"=ca/operator-anna",
+		stripeKeyEnv+"="+liveKey, stripeWebhookEnv+"="+liveWebhook)
+	s.do("ca init --cluster test")
+	s.do("ca issue operator anna")
+	for i := range 3 {
+		p := &liveProcess{name: fmt.Sprint("n", i+1), admin: free[6+i]}
+		s.do("ca issue member " + p.name)
+		p.args = strings.Fields(fmt.Sprintf("node run --name %[1]s --identity ca/member-%[1]s --data-dir %[1]s --listen-raft %s --listen-client %s "+
+			"--listen-admin %s --peers %s --bootstrap-expect 3 %s", p.name, free[i], s.endpoints[i], p.admin, strings.Join(free[:3], ","), nodeFlags))
+		s.nodes = append(s.nodes, s.start(p, program))
+	}
+	s.openBank(free[9])
+	s.do("cluster health")
+	for name, queue := range map[string]string{"direct": "", "queued": "queue: {}\n"} {
+		s.write("event.yaml", dated+queue+"name: "+name+"\ntitle: Hall\ncurrency: eur\ntiers: [{name: seat, price: 20}]\n"+
+			"sections: [{name: floor, tier: seat, capacity: 20000}]\ncheckout: {mode: test, account: acct_sandbox}\n")
+		s.do("event apply -f event.yaml")
+	}
+	for _, line := range []string{"queue open queued", "queue draw queued", "event open queued", "event open direct"} {
+		s.do(line)
+	}
+	s.write("secret", liveSecret)
+	for i := range 2 {
+		p := &liveProcess{name: fmt.Sprint("f", i+1), address: free[9+i], admin: free[11+i]}
+		s.do("ca issue settlement " + p.name)
+		p.args = strings.Fields(fmt.Sprintf("frontend run --name %[1]s --identity ca/settlement-%[1]s --listen %s --listen-admin %s --secret-file secret "+
+			"--trusted-proxies 127.0.0.0/8 --mail log --payments sandbox --sandbox %s --publishable-key pk_test_1 %s", p.name, p.address, p.admin, s.bankURL, frontendFlags))
+		s.frontends = append(s.frontends, s.start(p, program))
+	}
+}
+
+func (s *liveSale) openBank(frontend string) {
+	listener, err := net.Listen("tcp", localcluster.Loopback(0))
+	s.must(err)
+	s.bankURL = "http://" + listener.Addr().String()
+	s.bank, err = sandbox.New(sandbox.Config{SecretKey: payment.Hide(liveKey), PublishableKey: payment.Hide("pk_test_1"), ReadsPerSecond: 1000, WritesPerSecond: 1000,
+		Endpoints: []sandbox.Endpoint{{URL: "http://" + frontend + "/webhooks/stripe", Secret: payment.Hide(liveWebhook)}}})
+	s.must(err)
+	var serving sync.WaitGroup
+	serving.Go(func() { _ = s.bank.Serve(s.Context(), listener) })
+	s.Cleanup(serving.Wait)
+}
+
+// start runs a process until the end of the test. It waits until a frontend is ready.
+func (s *liveSale) start(p *liveProcess, program string, more ...string) *liveProcess {
+	log, err := os.OpenFile(filepath.Join(s.dir, p.name+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	s.must(err)
+	defer log.Close()
+	cmd := exec.CommandContext(s.Context(), program, append(p.args, more...)...)
+	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr, p.cmd = s.dir, s.env, log, log, cmd
+	s.must(cmd.Start())
+	s.Cleanup(func() {
+		if _ = cmd.Wait(); s.Failed() && p.cmd == cmd {
+			text := s.read(log.Name())
+			s.Logf("%s: %s", p.name, text[max(0, len(text)-1000):])
+		}
+	})
+	s.await(p.name+" is ready", func() bool {
+		return p.address == "" || localcluster.RespondsOK(s.Context(), "http://"+p.address+"/readyz")
+	})
+	return p
+}
+
+func (s *liveSale) stop(p *liveProcess) {
+	s.Helper()
+	s.must(errors.Join(p.cmd.Process.Signal(syscall.SIGTERM), p.cmd.Wait()))
+}
+
+func (s *liveSale) await(what string, condition func() bool) {
+	s.Helper()
+	for deadline := time.Now().Add(90 * time.Second); !condition(); time.Sleep(200 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			s.Fatal("waited in vain until " + what)
+		}
+	}
+}
+
+// try runs a command line of an operator.
+func (s *liveSale) try(line string) (out string, code int) {
+	cmd := exec.Command(s.self, strings.Fields(line)...)
+	cmd.Dir, cmd.Env = s.dir, s.env
+	text, _ := cmd.CombinedOutput()
+	return string(text), cmd.ProcessState.ExitCode()
+}
+
+// do repeats a command line until it succeeds.
+func (s *liveSale) do(line string) string {
+	s.Helper()
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(300 * time.Millisecond) {
+		if out, code := s.try(line); code == exitOK {
+			return out
+		} else if code == exitUsage || time.Now().After(deadline) {
+			s.Fatalf("%s: exit code %d: %s", line, code, out)
+		}
+	}
+}
+
+func (s *liveSale) connect() *client.Client {
+	own, err := identity.Load(filepath.Join(s.dir, "ca/operator-anna"), nil)
+	s.must(err)
+	c, err := client.New(s.endpoints, client.WithCredentials(own.ClientCredentials()))
+	s.must(err)
+	s.Cleanup(func() { c.Close(); own.Close() })
+	return c
+}
+
+// buy is one visit. Its requests alternate between the frontends. Every seventh buyer releases the seats.
+func (s *liveSale) buy(ctx context.Context, event string, n int, web *http.Client) error {
+	v := visitor.New(visitor.Config{Event: event, HTTP: web, Address: fmt.Sprintf("10.%d.%d.1", n%256, n/256%256),
+		Frontends: []string{"http://" + s.frontends[n%2].address, "http://" + s.frontends[1-n%2].address}})
+	if event == "queued" {
+		if _, err := v.Join(ctx); err != nil {
+			return fmt.Errorf("join: %w", err)
+		}
+		if _, err := v.AwaitTurn(ctx); err != nil {
+			return fmt.Errorf("wait: %w", err)
+		}
+	}
+	v.SwitchFrontend()
+	h, err := v.Hold(ctx, visitor.NewKey(), visitor.SeatSelection{General: &visitor.General{Count: 2}})
+	if err != nil {
+		return fmt.Errorf("hold: %w", err)
+	}
+	if n%7 == 6 {
+		return v.Release(ctx, h.ID)
+	}
+	v.SwitchFrontend()
+	begun, err := v.Checkout(ctx, visitor.NewKey(), h.ID, visitor.Buyer{Name: liveName, Mail: liveMail})
+	if err != nil {
+		return fmt.Errorf("checkout: %w", err)
+	}
+	if err := v.Pay(ctx, s.bankURL, begun, "pm_card_visa"); err != nil {
+		return fmt.Errorf("pay: %w", err)
+	}
+	for v.SwitchFrontend(); ; time.Sleep(500 * time.Millisecond) {
+		switch c, err := v.Confirm(ctx, h.ID); {
+		case err == nil && c.Order != "":
+			s.bought.Add(1)
+			return nil
+		case err != nil || c.State != "pending":
+			return fmt.Errorf("confirm: %+v, %v", c, err)
+		}
+	}
+}
+
+// startBuyers buys tickets until stop, which returns the failed purchases. patience is the time for one.
+func (s *liveSale) startBuyers(patience time.Duration) (stop func() error) {
+	running, cancel := context.WithCancel(s.Context())
+	var buyers sync.WaitGroup
+	var visits atomic.Int64
+	failures := make([]error, 8)
+	for i := range failures {
+		buyers.Go(func() {
+			for timing.Sleep(running, 300*time.Millisecond) {
+				ctx, cancel := context.WithTimeout(s.Context(), patience)
+				failures[i] = errors.Join(failures[i], s.buy(ctx, []string{"direct", "queued"}[i%2], int(visits.Add(1)), nil))
+				cancel()
+			}
+		})
+	}
+	s.Cleanup(buyers.Wait)
+	return func() error {
+		cancel()
+		buyers.Wait()
+		return errors.Join(failures...)
+	}
+}
+
+func (s *liveSale) awaitPurchases(more int64) {
+	s.Helper()
+	want := s.bought.Load() + more
+	s.await("tickets are sold", func() bool { return s.bought.Load() >= want })
+}

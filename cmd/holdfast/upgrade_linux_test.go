@@ -1,0 +1,73 @@
+package main
+
+import (
+	"flag"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+)
+
+var baseline = flag.String("baseline", "", "the binary that .ci/build-baseline prints")
+
+// The steps of docs/upgrades.md during a sale: upgrade, roll back, upgrade again, finalize.
+func TestRollingUpgradeAndRollback(t *testing.T) {
+	if *baseline == "" {
+		t.Skip("needs -baseline: see .ci/deploy")
+	}
+	s := newLiveFolder(t)
+	s.open(*baseline, "--snapshot-entries 150", "") // so that each build starts from snapshots of the other
+	stop := s.startBuyers(time.Minute)
+	s.awaitPurchases(10)
+	expect := func(line string, code int, says string) {
+		t.Helper()
+		if out, got := s.try(line); got != code || !strings.Contains(out, says) {
+			t.Fatalf("%s: exit code %d, want %d and %q: %s", line, got, code, says, out)
+		}
+	}
+	replace := func(program string, processes ...*liveProcess) {
+		for _, p := range processes {
+			s.stop(p)
+			s.start(p, program)
+			s.do("cluster health")
+			s.awaitPurchases(8)
+			expect("cluster verify", exitOK, "") // both builds have the same state, byte for byte
+		}
+	}
+	const newCommand = NEWCMD
+
+	replace(s.self, s.nodes[0])
+	s.do("order refund direct " + regexp.MustCompile(`ord_\w+`).FindString(s.do("order list direct")))
+	replace(s.self, s.nodes[1])
+	expect("cluster upgrade status", exitOK, "upgrade n3")
+	expect("cluster upgrade finalize", exitUsage, "n3 runs the earlier build")
+	replace(s.self, s.nodes[2], s.frontends[0], s.frontends[1])
+	expect(newCommand, exitConflict, "cluster upgrade finalize")
+	s.awaitPurchases(20)
+
+	replace(*baseline, s.frontends...)
+	replace(*baseline, s.nodes...)
+
+	replace(s.self, s.nodes...)
+	replace(s.self, s.frontends...)
+	expect("cluster upgrade finalize", exitOK, "no upgrade is in progress")
+	expect(newCommand, exitOK, "")
+	replace(s.self, s.nodes[0])
+
+	s.must(stop())
+	c, orders := s.connect(), 0
+	for _, name := range []string{"direct", "queued"} {
+		s.do("payments reconcile " + name + " --payments sandbox --sandbox " + s.bankURL)
+		event, err := c.Event(t.Context(), client.Named(name))
+		if orders += event.Orders; err != nil || event.Orders == 0 {
+			t.Errorf("%s has %d orders: %v", name, event.Orders, err)
+		}
+	}
+	if t.Logf("%d purchases, none failed", s.bought.Load()); int64(orders) != s.bought.Load() {
+		t.Errorf("the cluster has %d orders", orders)
+	}
+	s.stop(s.nodes[0])
+	expect("archive verify n1/shard-1/archive", exitOK, "")
+}

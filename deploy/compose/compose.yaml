@@ -1,0 +1,86 @@
+# Three nodes, two frontends, Prometheus and Grafana on one machine, with certificates. Run ./setup first.
+name: holdfast
+
+x-confined: &confined
+  user: ${HOLDFAST_USER:?run ./setup first}
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+  restart: unless-stopped
+
+x-holdfast: &holdfast
+  <<: *confined
+  image: ${HOLDFAST_IMAGE:-holdfast:v0.1.0}
+  stop_grace_period: 30s
+  ulimits: {nofile: 65536}
+  environment:
+    HOLDFAST_IDENTITY: /identity
+    HOLDFAST_ENDPOINTS: n1:7400,n2:7400,n3:7400
+
+x-frontend: &frontend
+  <<: *holdfast
+  env_file: [{path: state/payments.env, required: false}]
+  command: >-
+    frontend run --listen=0.0.0.0:8080 --listen-admin=0.0.0.0:7500 --public-url=http://localhost:8081
+    --trusted-proxies=172.29.74.1/32 --secret-file=/secret
+    --payments=${HOLDFAST_PAYMENTS:-none} --publishable-key=${HOLDFAST_PUBLISHABLE_KEY:-}
+
+services:
+  n1:
+    <<: *holdfast
+    command: >-
+      node run --name=n1 --data-dir=/data --bind=0.0.0.0 --listen-raft=n1:7300 --listen-client=n1:7400
+      --listen-admin=0.0.0.0:7500 --peers=n1:7300,n2:7300,n3:7300 --bootstrap-expect=3
+    volumes: ["./state/ca/member-n1:/identity:ro", "./state/n1:/data"]
+  n2:
+    <<: *holdfast
+    command: >-
+      node run --name=n2 --data-dir=/data --bind=0.0.0.0 --listen-raft=n2:7300 --listen-client=n2:7400
+      --listen-admin=0.0.0.0:7500 --peers=n1:7300,n2:7300,n3:7300 --bootstrap-expect=3
+    volumes: ["./state/ca/member-n2:/identity:ro", "./state/n2:/data"]
+  n3:
+    <<: *holdfast
+    command: >-
+      node run --name=n3 --data-dir=/data --bind=0.0.0.0 --listen-raft=n3:7300 --listen-client=n3:7400
+      --listen-admin=0.0.0.0:7500 --peers=n1:7300,n2:7300,n3:7300 --bootstrap-expect=3
+    volumes: ["./state/ca/member-n3:/identity:ro", "./state/n3:/data"]
+  f1:
+    <<: *frontend
+    hostname: f1
+    ports: ["127.0.0.1:8081:8080"]
+    volumes: ["./state/ca/settlement-f1:/identity:ro", "./state/secret:/secret:ro"]
+  f2:
+    <<: *frontend
+    hostname: f2
+    ports: ["127.0.0.1:8082:8080"]
+    volumes: ["./state/ca/settlement-f2:/identity:ro", "./state/secret:/secret:ro"]
+  cli: # docker compose run --rm cli cluster status
+    <<: *holdfast
+    profiles: [cli]
+    restart: "no"
+    command: cluster health
+    working_dir: /files
+    volumes: ["./state/ca/operator-cli:/identity:ro", "./state/files:/files"]
+  prometheus:
+    <<: *confined
+    image: prom/prometheus:v3.5.0
+    command: --config.file=/etc/prometheus/prometheus.yaml --storage.tsdb.path=/prometheus
+    ports: ["127.0.0.1:9090:9090"]
+    volumes:
+      - ../prometheus:/etc/prometheus:ro
+      - ./state/ca/monitor-prometheus:/identity:ro
+      - ./state/prometheus:/prometheus
+  grafana:
+    <<: *confined
+    image: grafana/grafana:12.1.0
+    environment: {GF_AUTH_ANONYMOUS_ENABLED: "true", GF_SECURITY_DISABLE_INITIAL_ADMIN_CREATION: "true"}
+    ports: ["127.0.0.1:3000:3000"]
+    tmpfs: [/tmp]
+    volumes:
+      - ../grafana/provisioning:/etc/grafana/provisioning:ro
+      - ../grafana/dashboards:/etc/grafana/dashboards:ro
+      - ./state/grafana:/var/lib/grafana
+
+networks:
+  default: # the gateway is the host, where a proxy with TLS can run
+    ipam: {config: [{subnet: 172.29.74.0/24, gateway: 172.29.74.1}]}

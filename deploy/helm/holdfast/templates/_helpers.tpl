@@ -1,0 +1,56 @@
+{{/* The labels of a component. Argument: (list $ "node") */}}
+{{- define "holdfast.labels" -}}
+{app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}, app.kubernetes.io/name: holdfast-{{ last . }}}
+{{- end }}
+
+{{/* The domain of the nodes. Kubernetes fills in the namespace, so that kustomize can change it. */}}
+{{- define "holdfast.domain" -}}
+{{ .Release.Name }}-node.$(NAMESPACE).svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{/* One flag for each node. Argument: (list $ "peers" 7300) */}}
+{{- define "holdfast.nodes" -}}
+{{- $root := first . }}
+{{- range $i := until (int $root.Values.node.replicas) }}
+- --{{ index $ 1 }}={{ $root.Release.Name }}-node-{{ $i }}.{{ include "holdfast.domain" $root }}:{{ last $ }}
+{{- end }}
+{{- end }}
+
+{{- define "holdfast.pod" -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+terminationGracePeriodSeconds: 45
+imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+{{- end }}
+
+{{- define "holdfast.container" -}}
+env:
+  - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+  - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+# No probe needs a leader. Otherwise an election would restart pods, or take the waiting room offline.
+livenessProbe:
+  httpGet: {path: /livez, port: admin, scheme: HTTPS}
+  timeoutSeconds: 5
+  failureThreshold: 6
+readinessProbe:
+  httpGet: {path: /startedz, port: admin, scheme: HTTPS}
+  periodSeconds: 5
+  timeoutSeconds: 5
+{{- end }}
+
+{{- define "holdfast.flags" -}}
+- --name=$(POD)
+- --listen-admin=0.0.0.0:7500
+- --log-format=json
+{{- with .Values.otlpEndpoint }}
+- --otlp-endpoint={{ . }}
+{{- end }}
+{{- end }}

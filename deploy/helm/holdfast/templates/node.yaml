@@ -1,0 +1,132 @@
+{{- $labels := include "holdfast.labels" (list . "node") -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ .Release.Name }}-node
+  labels: {{ $labels }}
+spec:
+  serviceName: {{ .Release.Name }}-node
+  replicas: {{ .Values.node.replicas | int }}
+  podManagementPolicy: Parallel # a new cluster needs all members at once; updates still go one by one
+  minReadySeconds: 15
+  selector:
+    matchLabels: {{ $labels }}
+  template:
+    metadata:
+      labels: {{ $labels }}
+    spec:
+      {{- include "holdfast.pod" . | nindent 6 }}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {{ $labels }}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {{ $labels }}
+      containers:
+        - name: node # it drains itself on SIGTERM
+          image: {{ quote .Values.image }}
+          args:
+            - node
+            - run
+            {{- include "holdfast.flags" . | nindent 12 }}
+            - --identity=/identity/$(POD)
+            - --data-dir=/data/holdfast
+            - --bind=0.0.0.0
+            - --listen-raft=$(POD).{{ include "holdfast.domain" . }}:7300
+            - --listen-client=$(POD).{{ include "holdfast.domain" . }}:7400
+            {{- include "holdfast.nodes" (list . "peers" 7300) | trim | nindent 12 }}
+            - --bootstrap-expect={{ .Values.node.replicas | int }}
+            - --auto-replace
+            - --shards={{ .Values.node.shards | int }}
+            - --orders-per-second={{ .Values.node.ordersPerSecond | int }}
+            {{- range .Values.node.extraArgs }}
+            - {{ quote . }}
+            {{- end }}
+          ports:
+            - {name: raft, containerPort: 7300}
+            - {name: client, containerPort: 7400}
+            - {name: admin, containerPort: 7500}
+          resources: {{ toJson .Values.node.resources }}
+          {{- include "holdfast.container" . | nindent 10 }}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            {{- range until (int .Values.node.replicas) }}
+            - {name: identity-{{ . }}, mountPath: /identity/{{ $.Release.Name }}-node-{{ . }}, readOnly: true}
+            {{- end }}
+      volumes:
+        {{- range until (int .Values.node.replicas) }}
+        - name: identity-{{ . }}
+          secret: {secretName: {{ $.Release.Name }}-node-{{ . }}-identity, defaultMode: 288} # 0440
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.node.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ quote .Values.node.storage }}}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}-node
+  labels: {{ $labels }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true # members must find each other before they are ready
+  selector: {{ $labels }}
+  ports: [{name: raft, port: 7300}, {name: client, port: 7400}]
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ .Release.Name }}-node
+  labels: {{ $labels }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{ $labels }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ .Release.Name }}-node
+  labels: {{ $labels }}
+spec:
+  podSelector:
+    matchLabels: {{ $labels }}
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - ports: [{port: raft}]
+      from:
+        - podSelector:
+            matchLabels: {{ $labels }}
+    - ports: [{port: client}]
+      from:
+        - podSelector:
+            matchLabels: {{ include "holdfast.labels" (list . "frontend") }}
+        - podSelector:
+            matchLabels: {{ include "holdfast.labels" (list . "client") }}
+    - ports: [{port: admin}]
+      from:
+        - namespaceSelector:
+            matchLabels: {kubernetes.io/metadata.name: {{ quote .Values.monitoringNamespace }}}
+        - podSelector:
+            matchLabels: {{ include "holdfast.labels" (list . "client") }}
+  egress:
+    - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
+    - to:
+        - podSelector:
+            matchLabels: {{ $labels }}
+        {{- if .Values.otlpEndpoint }}
+        - namespaceSelector:
+            matchLabels: {kubernetes.io/metadata.name: {{ quote .Values.monitoringNamespace }}}
+        {{- end }}

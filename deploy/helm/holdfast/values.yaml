@@ -1,0 +1,31 @@
+# docs/deployment.md says which secrets must exist, and how to choose the sizes.
+image: holdfast:v0.1.0 # for the nodes
+imagePullSecrets: []
+clusterDomain: cluster.local
+otlpEndpoint: "" # such as http://collector.monitoring:4318
+
+node:
+  replicas: 3 # after a change, run "holdfast cluster members add" or "remove"
+  shards: 1 # of the new cluster; never change it
+  ordersPerSecond: 25
+  storage: 20Gi
+  storageClass: ""
+  # No CPU limit: a throttled leader misses its heartbeats.
+  resources: {requests: {cpu: "2", memory: 2Gi}, limits: {memory: 2Gi}}
+  extraArgs: []
+
+frontend:
+  image: holdfast:v0.1.0 # upgrade it after the nodes, and roll it back before them
+  replicas: 2
+  publicURL: https://tickets.example.org
+  trustedProxies: [10.0.0.0/8] # the pods of the ingress controller
+  payments: none # or stripe
+  publishableKey: ""
+  connections: 20000
+  settings: {} # more of the settings file: see docs/frontend.md
+  resources: {requests: {cpu: "1", memory: 1Gi}, limits: {memory: 1Gi}}
+  extraArgs: [] # such as --mail-config=/secrets/mail.yaml
+
+# Namespaces that the network policies let in.
+ingressNamespace: ingress
+monitoringNamespace: monitoring

@@ -1,0 +1,116 @@
+package deploy
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	apps "k8s.io/api/apps/v1"
+	core "k8s.io/api/core/v1"
+	networking "k8s.io/api/networking/v1"
+	policy "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/serializer/json"
+)
+
+var rewrite = flag.Bool("rewrite", false, "write the base of kustomize from the chart")
+
+// decode uses the serializer of the API server. UnmarshalStrict of sigs.k8s.io/yaml would accept wrong capitals.
+func decode(text string) (all []runtime.Object, err error) {
+	s := runtime.NewScheme()
+	if err := errors.Join(apps.AddToScheme(s), core.AddToScheme(s), networking.AddToScheme(s), policy.AddToScheme(s)); err != nil {
+		return nil, err
+	}
+	strict := json.NewSerializerWithOptions(json.DefaultMetaFactory, s, s, json.SerializerOptions{Yaml: true, Strict: true})
+	for document := range strings.SplitSeq(text, "\n---\n") {
+		object, _, err := strict.Decode([]byte(document), nil, nil)
+		if err != nil {
+			return nil, fmt.Errorf("%w in\n%s", err, document)
+		}
+		all = append(all, object)
+	}
+	return all, nil
+}
+
+// check decodes manifests, and checks the flags and that each pod has a service, a budget and a network policy.
+func check(t *testing.T, text string) (pods []core.PodTemplateSpec, settings string) {
+	t.Helper()
+	objects, err := decode(text)
+	must(t, err)
+	selected := map[string]int{}
+	for _, object := range objects {
+		switch o := object.(type) {
+		case *apps.StatefulSet:
+			pods = append(pods, o.Spec.Template)
+		case *apps.Deployment:
+			pods = append(pods, o.Spec.Template)
+		case *core.ConfigMap:
+			settings = o.Data["settings.yaml"]
+		case *core.Service:
+			selected[labels.FormatLabels(o.Spec.Selector)]++
+		case *policy.PodDisruptionBudget:
+			selected[labels.FormatLabels(o.Spec.Selector.MatchLabels)]++
+		case *networking.NetworkPolicy:
+			selected[labels.FormatLabels(o.Spec.PodSelector.MatchLabels)]++
+		}
+	}
+	if len(pods) != 2 {
+		t.Fatalf("%d kinds of pods", len(pods))
+	}
+	for _, pod := range pods {
+		c := pod.Spec.Containers[0]
+		if !accepts(c.Args...) {
+			t.Errorf("holdfast refuses %v", c.Args)
+		}
+		if n := selected[labels.FormatLabels(pod.Labels)]; n != 3 {
+			t.Errorf("%d objects select %s", n, c.Name)
+		}
+	}
+	return pods, settings
+}
+
+func TestWrongCapitalsAreFound(t *testing.T) {
+	if _, err := decode(strings.Replace(read(t, "kustomize/base/holdfast.yaml"), "clusterIP", "clusterIp", 1)); err == nil {
+		t.Error("clusterIp was accepted")
+	}
+}
+
+func TestHelm(t *testing.T) {
+	run(t, "helm", "lint", "--strict", "helm/holdfast")
+	values := filepath.Join(t.TempDir(), "values.yaml") // only numbers in files become floats
+	must(t, os.WriteFile(values, []byte(`
+otlpEndpoint: http://collector:4318
+imagePullSecrets: [{name: pull}]
+node: {replicas: 5, ordersPerSecond: 1000000, storageClass: fast, extraArgs: [--log-level=warn]}
+frontend:
+  {payments: stripe, publishableKey: pk_test_1, connections: 1048576, settings: {limits: {streams: 2097152}}, extraArgs: [--mail=log]}
+`), 0o644))
+	text := run(t, "helm", "template", "shop", "helm/holdfast", "-f", values)
+	_, settings := check(t, text)
+	if strings.Contains(text, "e+06") || settings != `{"limits":{"connections":1048576,"frontends":2,"streams":2097152}}` {
+		t.Errorf("large numbers are changed:\n%s", text)
+	}
+	for _, wrong := range []string{"node.replicas=2", "node.replica=3", "frontend.payments=stripe"} {
+		if _, err := try("helm", "template", "helm/holdfast", "--set", wrong); err == nil {
+			t.Errorf("%s was accepted", wrong)
+		}
+	}
+}
+
+func TestKustomize(t *testing.T) {
+	const base = "kustomize/base/holdfast.yaml"
+	chart := run(t, "helm", "template", "holdfast", "helm/holdfast")
+	if *rewrite {
+		must(t, os.WriteFile(base, []byte(chart), 0o644))
+	}
+	if read(t, base) != chart {
+		t.Errorf("%s differs from the chart: use -rewrite", base)
+	}
+	check(t, run(t, "kustomize", "build", "kustomize/base"))
+	check(t, run(t, "kustomize", "build", "kustomize/example"))
+}

@@ -1,0 +1,301 @@
+---
+# Source: holdfast/templates/frontend.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: holdfast-frontend
+  labels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-frontend}
+spec:
+  podSelector:
+    matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-frontend}
+  policyTypes: [Ingress] # frontends call the payment provider, the mail server and organizers' webhooks
+  ingress:
+    - ports: [{port: http}]
+      from:
+        - namespaceSelector:
+            matchLabels: {kubernetes.io/metadata.name: "ingress"}
+    - ports: [{port: admin}]
+      from:
+        - namespaceSelector:
+            matchLabels: {kubernetes.io/metadata.name: "monitoring"}
+        - podSelector:
+            matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-client}
+
+---
+# Source: holdfast/templates/node.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: holdfast-node
+  labels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-node}
+spec:
+  podSelector:
+    matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-node}
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - ports: [{port: raft}]
+      from:
+        - podSelector:
+            matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-node}
+    - ports: [{port: client}]
+      from:
+        - podSelector:
+            matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-frontend}
+        - podSelector:
+            matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-client}
+    - ports: [{port: admin}]
+      from:
+        - namespaceSelector:
+            matchLabels: {kubernetes.io/metadata.name: "monitoring"}
+        - podSelector:
+            matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-client}
+  egress:
+    - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
+    - to:
+        - podSelector:
+            matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-node}
+
+---
+# Source: holdfast/templates/frontend.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: holdfast-frontend
+  labels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-frontend}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-frontend}
+---
+# Source: holdfast/templates/node.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: holdfast-node
+  labels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-node}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-node}
+---
+# Source: holdfast/templates/frontend.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: holdfast-frontend
+  labels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-frontend}
+data:
+  settings.yaml: "{\"limits\":{\"connections\":20000,\"frontends\":2}}"
+---
+# Source: holdfast/templates/frontend.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: holdfast-frontend
+  labels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-frontend}
+spec:
+  selector: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-frontend}
+  ports: [{name: http, port: 80, targetPort: http}]
+---
+# Source: holdfast/templates/node.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: holdfast-node
+  labels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-node}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true # members must find each other before they are ready
+  selector: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-node}
+  ports: [{name: raft, port: 7300}, {name: client, port: 7400}]
+---
+# Source: holdfast/templates/frontend.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: holdfast-frontend
+  labels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-frontend}
+spec:
+  replicas: 2
+  strategy:
+    rollingUpdate: {maxUnavailable: 0, maxSurge: 1}
+  selector:
+    matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-frontend}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-frontend}
+      annotations: {checksum/settings: "c0a9ab303d7ad39e1c1336a2d27dd066b6a103aa62c497f339d84ad4c5b800a1"}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 45
+      imagePullSecrets: []
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-frontend}
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-frontend}
+      containers:
+        - name: frontend
+          image: "holdfast:v0.1.0"
+          args:
+            - frontend
+            - run
+            - --name=$(POD)
+            - --listen-admin=0.0.0.0:7500
+            - --log-format=json
+            - --identity=/identity
+            - --listen=0.0.0.0:8080
+            - --endpoints=holdfast-node-0.holdfast-node.$(NAMESPACE).svc.cluster.local:7400
+            - --endpoints=holdfast-node-1.holdfast-node.$(NAMESPACE).svc.cluster.local:7400
+            - --endpoints=holdfast-node-2.holdfast-node.$(NAMESPACE).svc.cluster.local:7400
+            - --public-url=https://tickets.example.org
+            - --trusted-proxies=10.0.0.0/8
+            - --settings=/settings/settings.yaml
+            - --secret-file=/secrets/secret
+            - --payments=none
+          ports: [{name: http, containerPort: 8080}, {name: admin, containerPort: 7500}]
+          resources: {"limits":{"memory":"1Gi"},"requests":{"cpu":"1","memory":"1Gi"}}
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          # No probe needs a leader. Otherwise an election would restart pods, or take the waiting room offline.
+          livenessProbe:
+            httpGet: {path: /livez, port: admin, scheme: HTTPS}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /startedz, port: admin, scheme: HTTPS}
+            periodSeconds: 5
+            timeoutSeconds: 5
+          startupProbe: # any member must answer once, so that a wrong certificate stops a rollout
+            httpGet: {path: /readyz, port: admin, scheme: HTTPS}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 150
+          lifecycle:
+            preStop: # until the load balancer has noticed; after SIGTERM the frontend finishes its requests
+              sleep: {seconds: 10}
+          volumeMounts:
+            - {name: identity, mountPath: /identity, readOnly: true}
+            - {name: secrets, mountPath: /secrets, readOnly: true}
+            - {name: settings, mountPath: /settings, readOnly: true}
+      volumes:
+        - name: identity
+          secret: {secretName: holdfast-frontend-identity, defaultMode: 288} # 0440
+        - name: secrets
+          secret: {secretName: holdfast-frontend, defaultMode: 288}
+        - name: settings
+          configMap: {name: holdfast-frontend}
+---
+# Source: holdfast/templates/node.yaml
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: holdfast-node
+  labels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-node}
+spec:
+  serviceName: holdfast-node
+  replicas: 3
+  podManagementPolicy: Parallel # a new cluster needs all members at once; updates still go one by one
+  minReadySeconds: 15
+  selector:
+    matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-node}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-node}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 45
+      imagePullSecrets: []
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-node}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-node}
+      containers:
+        - name: node # it drains itself on SIGTERM
+          image: "holdfast:v0.1.0"
+          args:
+            - node
+            - run
+            - --name=$(POD)
+            - --listen-admin=0.0.0.0:7500
+            - --log-format=json
+            - --identity=/identity/$(POD)
+            - --data-dir=/data/holdfast
+            - --bind=0.0.0.0
+            - --listen-raft=$(POD).holdfast-node.$(NAMESPACE).svc.cluster.local:7300
+            - --listen-client=$(POD).holdfast-node.$(NAMESPACE).svc.cluster.local:7400
+            - --peers=holdfast-node-0.holdfast-node.$(NAMESPACE).svc.cluster.local:7300
+            - --peers=holdfast-node-1.holdfast-node.$(NAMESPACE).svc.cluster.local:7300
+            - --peers=holdfast-node-2.holdfast-node.$(NAMESPACE).svc.cluster.local:7300
+            - --bootstrap-expect=3
+            - --auto-replace
+            - --shards=1
+            - --orders-per-second=25
+          ports:
+            - {name: raft, containerPort: 7300}
+            - {name: client, containerPort: 7400}
+            - {name: admin, containerPort: 7500}
+          resources: {"limits":{"memory":"2Gi"},"requests":{"cpu":"2","memory":"2Gi"}}
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          # No probe needs a leader. Otherwise an election would restart pods, or take the waiting room offline.
+          livenessProbe:
+            httpGet: {path: /livez, port: admin, scheme: HTTPS}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /startedz, port: admin, scheme: HTTPS}
+            periodSeconds: 5
+            timeoutSeconds: 5
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: identity-0, mountPath: /identity/holdfast-node-0, readOnly: true}
+            - {name: identity-1, mountPath: /identity/holdfast-node-1, readOnly: true}
+            - {name: identity-2, mountPath: /identity/holdfast-node-2, readOnly: true}
+      volumes:
+        - name: identity-0
+          secret: {secretName: holdfast-node-0-identity, defaultMode: 288} # 0440
+        - name: identity-1
+          secret: {secretName: holdfast-node-1-identity, defaultMode: 288} # 0440
+        - name: identity-2
+          secret: {secretName: holdfast-node-2-identity, defaultMode: 288} # 0440
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: "20Gi"}

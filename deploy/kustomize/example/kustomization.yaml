@@ -1,0 +1,15 @@
+# A site with its own namespace, image, address and Stripe. Of two flags with one value each, the last counts.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+namespace: tickets
+resources: [../base]
+images:
+  - {name: holdfast, newName: images.example.org/holdfast, newTag: v0.1.0}
+patches:
+  - target: {kind: Deployment, name: holdfast-frontend}
+    patch: |-
+      - {op: add, path: /spec/template/spec/containers/0/args/-, value: "--public-url=https://shop.example.org"}
+      - {op: add, path: /spec/template/spec/containers/0/args/-, value: "--payments=stripe"}
+      - {op: add, path: /spec/template/spec/containers/0/args/-, value: "--publishable-key=pk_live_replace_me"}
+      - {op: add, path: /spec/template/spec/containers/0/args/-, value: "--payments-key-file=/secrets/stripe-key"}
+      - {op: add, path: /spec/template/spec/containers/0/args/-, value: "--payments-webhook-file=/secrets/stripe-webhook"}

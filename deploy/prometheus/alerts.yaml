@@ -1,0 +1,156 @@
+# Alerts for holdfast. Use one job for each cluster, whose name begins with "holdfast", and scrape at least every 30 s.
+# Write durations in minutes: TestAlerts runs these rules with seconds in their place.
+groups:
+  - name: holdfast
+    rules:
+      - alert: HoldfastProcessDown
+        expr: up{job=~"holdfast.*"} == 0
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer Prometheus"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastprocessdown
+      - alert: HoldfastMetricsMissing
+        expr: absent(holdfast_shard_leader)
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "No node reports metrics, so the other alerts cannot fire"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastmetricsmissing
+      - alert: HoldfastNoLeader
+        expr: max by (job, shard) (holdfast_shard_leader) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Shard {{ $labels.shard }} has no leader and does not sell"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastnoleader
+      - alert: HoldfastNoFailureTolerance
+        expr: min by (job, shard) (holdfast_shard_failure_tolerance) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "One more failure stops shard {{ $labels.shard }}"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastnofailuretolerance
+      - alert: HoldfastLeaderChangesOften
+        expr: sum by (job, shard) (increase(holdfast_shard_leader_changes_total[15m])) > 8
+        labels: {severity: warning}
+        annotations:
+          summary: "The leader of shard {{ $labels.shard }} changes often"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastleaderchangesoften
+      - alert: HoldfastShardHalted
+        expr: holdfast_shard_halted == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "Shard {{ $labels.shard }} has halted on {{ $labels.instance }}"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastshardhalted
+      - alert: HoldfastReplicaBehind
+        expr: |-
+          holdfast_shard_applied_index < on (job, shard) group_left
+          max by (job, shard) (holdfast_shard_applied_index offset 2m)
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is minutes behind in shard {{ $labels.shard }}"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastreplicabehind
+      - alert: HoldfastDiskSlow
+        expr: avg_over_time(holdfast_node_last_sync_seconds[2m]) > 0.25
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "Writes to the log take {{ $value | humanizeDuration }} on {{ $labels.instance }}"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastdiskslow
+      - alert: HoldfastDiskFillingUp
+        expr: holdfast_node_disk_free_bytes < 1024 ^ 3 or holdfast_node_disk_low == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has less than 1 GiB of disk left"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastdiskfillingup
+      - alert: HoldfastClockWrong
+        expr: abs(holdfast_node_clock_offset_seconds) > 0.25
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs from the other members"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastclockwrong
+      - alert: HoldfastCommandsRejected
+        expr: sum by (job, shard) (rate(holdfast_shard_rejected_total{reason="overloaded"}[2m])) > 0
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "Shard {{ $labels.shard }} rejects commands"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastcommandsrejected
+      - alert: HoldfastHoldsSlow
+        expr: histogram_quantile(0.9, sum by (job, le) (rate(holdfast_frontend_hold_seconds_bucket[5m]))) > 0.5
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "One buyer in ten waits {{ $value | humanizeDuration }} for seats"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastholdsslow
+      - alert: HoldfastRequestsFail
+        expr: |-
+          sum by (job) (rate(holdfast_frontend_requests_total{status=~"5.."}[5m]))
+          / sum by (job) (rate(holdfast_frontend_requests_total[5m])) > 0.05
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of requests fail"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastrequestsfail
+      - alert: HoldfastFrontendOverloaded
+        expr: sum by (job, instance) (rate(holdfast_frontend_shed_total{class!="viewer"}[2m])) > 0
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} turns away waiting visitors or buyers"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastfrontendoverloaded
+      - alert: HoldfastProviderFails
+        expr: |-
+          sum by (job) (rate(holdfast_settlement_provider_calls_total{end=~"unknown|limited|denied"}[5m]))
+          / sum by (job) (rate(holdfast_settlement_provider_calls_total[5m])) > 0.2
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of calls to the payment provider fail"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastproviderfails
+      - alert: HoldfastEffectsDeadLettered
+        expr: max by (job, shard) (holdfast_shard_effects{state="dead_lettered"}) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Payment work or mails of shard {{ $labels.shard }} have failed for good"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfasteffectsdeadlettered
+      - alert: HoldfastPaymentsDiffer
+        expr: max by (job) (holdfast_settlement_differences) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The payment provider and the cluster disagree about money"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastpaymentsdiffer
+      - alert: HoldfastSalesSuspended
+        expr: max by (job, shard) (holdfast_shard_suspended) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Shard {{ $labels.shard }} was restored and waits for a reconciliation"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastsalessuspended
+      - alert: HoldfastCertificateExpires
+        expr: holdfast_certificate_expires_seconds - time() < 7 * 86400
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastcertificateexpires
+      - alert: HoldfastFileDescriptorsLow
+        expr: process_open_fds{job=~"holdfast.*"} / process_max_fds > 0.8
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its open files"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastfiledescriptorslow
+      - alert: HoldfastUpgradeNotFinalized
+        expr: min by (job) (holdfast_node_cluster_version_max) > max by (job) (holdfast_node_cluster_version)
+        for: 10m
+        labels: {severity: info}
+        annotations:
+          summary: "The new build runs, but its features are still off"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastupgradenotfinalized
