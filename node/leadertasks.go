@@ -196,11 +196,11 @@ func (g *group) addLearners(ctx context.Context) {
 		if known || !peer.Reachable(g.timing.PeerPoll) || peer.Cluster != own.Cluster || peer.RestoreEpoch != own.RestoreEpoch || peer.Left || len(servers) == 0 {
 			continue
 		}
-		g.log.Info("adding a node as a learner", "shard", uint32(g.shard), "id", peer.ID, "address", peer.Address)
+		g.log.Info("adding a node as a learner", "shard", uint32(g.shard), "peer", peer.ID, "address", peer.Address)
 		// Addresses in a configuration must be unique, and the old node may still be in it with this address.
 		at := raft.ServerAddress(peer.Address + transport.AddressSeparator + peer.ID)
 		if err := g.awaitFuture(ctx, g.raft.AddNonvoter(raft.ServerID(peer.ID), at, 0, 0)); err != nil {
-			g.log.Warn("could not add the node", "shard", uint32(g.shard), "id", peer.ID, "error", err)
+			g.log.Warn("could not add the node", "shard", uint32(g.shard), "peer", peer.ID, "error", err)
 		}
 		return // one configuration change at a time
 	}

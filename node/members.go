@@ -204,7 +204,7 @@ func (g *group) changeMember(ctx context.Context, c changeRequest) error {
 		}
 		return g.proposer.notLeaderError()
 	}
-	g.log.Info("changing a member", "shard", uint32(g.shard), "id", string(c.id), "change", c.change)
+	g.log.Info("changing a member", "shard", uint32(g.shard), "peer", string(c.id), "change", c.change)
 	switch c.change {
 	case Promote:
 		return g.awaitChange(ctx, g.raft.AddVoter(server.ID, server.Address, 0, 0))
@@ -279,7 +279,7 @@ func (g *group) replaceWipedVoters(ctx context.Context) {
 		if old < 0 || string(servers[old].ID) == g.id {
 			continue
 		}
-		g.log.Warn("a member has lost its data and caught up: it votes again", "shard", uint32(g.shard), "id", string(learner.ID), "before", string(servers[old].ID))
+		g.log.Warn("a member has lost its data and caught up: it votes again", "shard", uint32(g.shard), "peer", string(learner.ID), "before", string(servers[old].ID))
 		for _, c := range []changeRequest{{ctx: ctx, change: Promote, id: learner.ID}, {ctx: ctx, change: Remove, id: servers[old].ID}} {
 			if err := g.changeMember(ctx, c); err != nil {
 				g.log.Warn("the member could not be replaced yet", "shard", uint32(g.shard), "error", err)

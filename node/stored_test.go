@@ -6,10 +6,12 @@ import (
 	"compress/gzip"
 	"errors"
 	"flag"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -20,13 +22,15 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/node/archive"
 	"github.com/holdfast-db/holdfast/node/disk"
+	"github.com/holdfast-db/holdfast/node/upgrade"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write the fixture with this build instead of an earlier one")
+var rewrite = flag.Bool("rewrite", false, "write the data folder of this build: see docs/upgrades.md")
 
-// storedFolder is the data folder of a cluster's only member after a small sale, written by the build of December 2026.
-// To write it again: go test ./node -run TestMemberOfEarlierBuildStarts -rewrite.
-var storedFolder = filepath.Join("testdata", "member.tar.gz")
+// storedFolder names the data folder of a cluster's only member after a small sale. Each release adds one.
+func storedFolder(version int) string {
+	return filepath.Join("testdata", fmt.Sprintf("member-v%v.tar.gz", version))
+}
 
 // TestMemberOfEarlierBuildStarts starts this build on a data folder that an earlier build wrote: identity, votes, log,
 // snapshots, archives and the keys of personal data. This happens when a cluster is updated during a sale.
@@ -34,8 +38,18 @@ func TestMemberOfEarlierBuildStarts(t *testing.T) {
 	if *rewrite {
 		synctest.Test(t, writeMember)
 	}
+	files, _ := filepath.Glob(filepath.Join("testdata", "member*.tar.gz"))
+	if !slices.Contains(files, storedFolder(upgrade.Previous)) {
+		t.Errorf("%s is missing", storedFolder(upgrade.Previous))
+	}
+	for _, file := range files {
+		t.Run(filepath.Base(file), func(t *testing.T) { startStoredMember(t, file) })
+	}
+}
+
+func startStoredMember(t *testing.T, file string) {
 	dir := t.TempDir()
-	unpack(t, storedFolder, dir)
+	unpack(t, file, dir)
 	verifyArchives(t, dir)
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(24 * time.Hour)
@@ -49,6 +63,7 @@ func TestMemberOfEarlierBuildStarts(t *testing.T) {
 		if r, _ := c.do(1, c.hold(1, 1, 9, 2)); r[0].Outcome != holdfast.SeatSold {
 			t.Errorf("a sold seat was held again: %v", r[0].Outcome)
 		}
+		must(t, c.nodes[0].FinalizeUpgrade())
 		if r, _ := c.do(1, c.hold(1, 1, 9, 6)); r[0].Outcome != holdfast.OK {
 			t.Errorf("the next hold failed: %v", r[0].Outcome)
 		}
@@ -156,7 +171,7 @@ func writeMember(t *testing.T) {
 	}
 	must(t, c.nodes[0].PersonKeys().Erase(t.Context(), []holdfast.HoldID{personKey(2).Hold}))
 	c.closeAll()
-	pack(t, dir, storedFolder)
+	pack(t, dir, storedFolder(upgrade.Latest))
 }
 
 // pack writes a folder to a compressed archive, without empty files.

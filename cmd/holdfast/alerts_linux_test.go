@@ -144,12 +144,14 @@ func TestDashboardsHaveDataDuringTheDemo(t *testing.T) {
 	}
 	defer func() { t.Log("without data:", empty) }()
 	query := s.startPrometheus(`{global: {scrape_interval: 1s}, scrape_configs: [{job_name: holdfast, file_sd_configs: [{files: [targets.json]}]}]}`)
-	s.start(&liveProcess{name: "demo"}, s.self, strings.Fields("demo --exit --buyers 1000 --seats 1500 --arrival-window 40s --data-dir data --targets targets.json")...)
+	demo := s.start(&liveProcess{name: "demo"}, s.self, strings.Fields("demo --exit --buyers 1000 --seats 1500 --arrival-window 40s --data-dir data --targets targets.json")...)
 	s.await("every query has had data", func() bool {
 		time.Sleep(time.Second)
 		empty = slices.DeleteFunc(empty, func(q string) bool { return len(query(q)) > 0 })
 		return len(empty) == 0
 	})
+	_ = demo.cmd.Process.Signal(os.Interrupt) // so that it stops its processes before their folders are deleted
+	_ = demo.cmd.Wait()
 }
 
 // alertDrill is a sale that Prometheus watches with the files of deploy/prometheus. A minute takes a second.
@@ -175,7 +177,7 @@ func (d *alertDrill) expect(alerts string, fault func()) {
 		d.await(name+" fires", func() bool { return d.firing(name) })
 		commands := guideCommands(d.T, "runbook.md", "Holdfast"+name)
 		for _, args := range commands {
-			line := strings.NewReplacer("EVENT", "direct", " N", " 7", "stripe", "sandbox --sandbox "+d.bankURL).Replace(strings.Join(args, " "))
+			line := strings.NewReplacer("show EVENT", "show queued", "EVENT", "direct", " N", " 7", "stripe", "sandbox --sandbox "+d.bankURL).Replace(strings.Join(args, " "))
 			out, code := d.try(line)
 			if code != exitOK && code != exitUnhealthy && (code != exitUnavailable || line != "cluster health") {
 				d.Errorf("%s: %s: exit code %d: %s", name, line, code, out)
@@ -272,7 +274,11 @@ func (d *alertDrill) paymentFaults() {
 		paid := slices.IndexFunc(books, func(e sandbox.Entry) bool { return e.CapturedMinor > 0 })
 		d.must(d.bank.Act(payment.Ref(books[paid].Payment), sandbox.ActRefund, sandbox.Arguments{}))
 	})
-	d.expect("ProviderFails", func() { d.must(d.bank.SetFaults(sandbox.Fault{Do: sandbox.Unavailable, Op: "capture"})) })
+	d.expect("ProviderFails", func() {
+		d.must(d.bank.SetFaults(sandbox.Fault{Do: sandbox.Unavailable, Op: "capture"}))
+		d.await("a capture is pending", func() bool { return strings.Contains(d.do("payments effects --kind capture"), "unknown") })
+		d.must(d.bank.SetFaults(sandbox.Fault{Do: sandbox.Unavailable}))
+	})
 	d.expect("EffectsDeadLettered SalesSuspended", func() { // the entry that a restore appends
 		d.must(d.connect().SetRestoreEpoch(d.Context(), 1, 7, false))
 		d.must(d.bank.SetFaults())

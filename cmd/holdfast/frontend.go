@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/resources"
 	"github.com/holdfast-db/holdfast/frontend"
 	"github.com/holdfast-db/holdfast/frontend/reload"
+	"github.com/holdfast-db/holdfast/frontend/settle"
 )
 
 func (a *app) frontendCommand() *cobra.Command {
@@ -45,6 +46,7 @@ type frontendFlags struct {
 	mailConfig     string
 	notifyConfig   string
 	settings       string
+	reconcileEvery time.Duration
 	drain          time.Duration
 	monitoring     monitoring
 }
@@ -96,6 +98,7 @@ The file of --settings configures sign-in, shops, captcha, codes, limits and the
 	flags.StringVar(&f.mailConfig, "mail-config", "", "file with the mail server")
 	flags.StringVar(&f.notifyConfig, "notify-config", "", "file with the organizers' webhooks that are notified of orders")
 	flags.StringVar(&f.settings, "settings", "", "file with sign-in, shops, captcha, codes, limits and theme")
+	flags.DurationVar(&f.reconcileEvery, "reconcile-every", settle.ReconcileEveryDefault, "how often payments are compared with the provider's; negative: never")
 	flags.DurationVar(&f.drain, "drain", 20*time.Second, "how long requests in progress may take when the frontend stops")
 	f.monitoring.addFlags(c)
 	flags.Float64Var(&f.monitoring.traceRatio, "trace-ratio", 0.01, "share of requests that are traced, with --otlp-endpoint")

@@ -71,7 +71,8 @@ func (f *frontendFlags) startWorker(cmd *cobra.Command, c *client.Client, p paym
 	if err != nil {
 		return nil, err
 	}
-	worker, err := settle.New(cmd.Context(), settle.Config{Client: c, Provider: p, Name: f.Name, Limits: f.provider.limits(), Handlers: handlers, Logger: f.Logger})
+	worker, err := settle.New(cmd.Context(), settle.Config{Client: c, Provider: p, Name: f.Name, Limits: f.provider.limits(), Handlers: handlers, Logger: f.Logger,
+		ReconcileEvery: f.reconcileEvery})
 	if err != nil {
 		closeHandlers()
 		return nil, err

@@ -36,7 +36,10 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 			expect("cluster verify", exitOK, "") // both builds have the same state, byte for byte
 		}
 	}
-	const newCommand = NEWCMD
+	// A field that the baseline does not know. Choose another one when the baseline moves.
+	s.write("new.yaml", dated+"name: new\ntitle: New\ncurrency: eur\ntiers: [{name: seat, price: 0}]\n"+
+		"sections: [{name: floor, tier: seat, capacity: 10}]\nquestions: [{name: guest, label: Guest}]\n")
+	const newCommand = "event apply -f new.yaml"
 
 	replace(s.self, s.nodes[0])
 	s.do("order refund direct " + regexp.MustCompile(`ord_\w+`).FindString(s.do("order list direct")))

@@ -210,7 +210,8 @@ func (c *Executor) ackDone(ctx context.Context, e client.Effect, ref string, mov
 }
 
 func (c *Executor) ackFailed(ctx context.Context, e client.Effect, ref string, moved int64, code string) error {
-	c.Log.Warn("an effect did not succeed; the shard decides what follows", "effect", e.ID.String(), "kind", e.Kind.String(), "hold", e.Hold.String(), "payment", e.Payment, "code", code)
+	c.Log.Warn("an effect did not succeed; the shard decides what follows", "event", e.Event.ID.String(), "shard", uint32(e.Event.Shard),
+		"effect", e.ID.String(), "kind", e.Kind.String(), "hold", e.Hold.String(), "payment", e.Payment, "code", code)
 	return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectFailed, Payment: ref, Amount: holdfast.Money{AmountMinor: moved}, Code: code})
 }
 
@@ -231,7 +232,8 @@ func (c *Executor) ack(ctx context.Context, e client.Effect, a client.EffectRepo
 		// until it is dead-lettered.
 		var refused *client.Refusal
 		errors.As(err, &refused)
-		c.Log.Error("the provider did something else than requested", "effect", e.ID.String(), "kind", e.Kind.String(), "payment", e.Payment, "refused", refused.Outcome.String())
+		c.Log.Error("the provider did something else than requested", "event", e.Event.ID.String(), "shard", uint32(e.Event.Shard),
+			"effect", e.ID.String(), "kind", e.Kind.String(), "payment", e.Payment, "refused", refused.Outcome.String())
 		return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectRetry, Code: refused.Outcome.String()})
 	}
 	c.Stats.countAck(a.Result, err)

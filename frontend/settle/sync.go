@@ -167,13 +167,15 @@ func (c *Executor) sell(ctx context.Context, a attempt, available holdfast.Money
 	case err == nil:
 		result.Unmatched = true
 		c.Stats.UnmatchedPayments.Add(1)
-		c.Log.Warn("a payment has no order; it is refunded unless the seats can still be sold", "payment", string(a.Ref), "hold", a.Key.Hold.String(), "refused", result.Refused.String(), "captured", p.Status == payment.StatusCaptured)
+		c.Log.Warn("a payment has no order; it is refunded unless the seats can still be sold", "payment", string(a.Ref),
+			"event", a.Key.Event.String(), "hold", a.Key.Hold.String(), "refused", result.Refused.String(), "captured", p.Status == payment.StatusCaptured)
 	case errors.Is(err, holdfast.PaymentInUse): // an order uses the payment after all
 		err = nil
 	case errors.As(err, &refused) && !temporaryRefusals[refused.Outcome]:
 		// The shard refuses the report. Reconciliation lists the payment until an operator has dealt with it.
 		c.Stats.UnreportedPayments.Add(1)
-		c.Log.Error("a payment has no order, and the shard refuses the report: refund it at the provider", "payment", string(a.Ref), "hold", a.Key.Hold.String(), "refused", refused.Outcome.String())
+		c.Log.Error("a payment has no order, and the shard refuses the report: refund it at the provider", "payment", string(a.Ref),
+			"event", a.Key.Event.String(), "hold", a.Key.Hold.String(), "refused", refused.Outcome.String())
 		err = nil
 	}
 	return result, err
@@ -292,7 +294,8 @@ func (c *Executor) reportRefunds(ctx context.Context, event client.EventRef, p p
 			q.Code = refunds[i].Failure
 		}
 	}
-	c.Log.Warn("the provider has refunded another amount than the shard has recorded", "payment", q.Payment, "hold", p.Key.Hold.String(),
+	c.Log.Warn("the provider has refunded another amount than the shard has recorded", "payment", q.Payment,
+		"event", p.Key.Event.String(), "hold", p.Key.Hold.String(),
 		"refunded", q.Refunded.String(), "recorded_minor", recorded, "code", q.Code)
 	return c.Command(ctx, "report refunds", func(ctx context.Context) error { return c.Cluster.ReportRefunds(ctx, q) })
 }

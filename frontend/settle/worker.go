@@ -379,7 +379,8 @@ func (w *Worker) releaseLeases(shard holdfast.ShardID, s service, h *inFlightEff
 func (w *Worker) handleEffect(ctx context.Context, s service, h *inFlightEffects, e client.Effect, lease client.Lease) {
 	defer h.remove(e.ID)
 	if err := w.handleWithinLease(ctx, s, e, lease); err != nil {
-		w.log.Warn("an effect was not acknowledged; it is repeated", "effect", e.ID.String(), "kind", e.Kind.String(), "hold", e.Hold.String(), "payment", e.Payment, "error", err)
+		w.log.Warn("an effect was not acknowledged; it is repeated", "event", e.Event.ID.String(), "shard", uint32(e.Event.Shard),
+			"effect", e.ID.String(), "kind", e.Kind.String(), "hold", e.Hold.String(), "payment", e.Payment, "error", err)
 		_ = pause(ctx, errorPause)
 	}
 }

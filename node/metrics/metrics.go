@@ -26,7 +26,7 @@ type metric struct {
 var all []metric
 
 func define(name, labels, help string) metric {
-	m := metric{prometheus.NewDesc("holdfast_"+name, help, strings.Fields(labels), nil), prometheus.GaugeValue}
+	m := metric{prometheus.NewDesc(name, help, strings.Fields(labels), nil), prometheus.GaugeValue}
 	if strings.HasSuffix(name, "_total") {
 		m.kind = prometheus.CounterValue
 	}
@@ -35,38 +35,46 @@ func define(name, labels, help string) metric {
 }
 
 var (
-	diskFree   = define("node_disk_free_bytes", "", "Free space of the data folder's disk.")
-	diskLow    = define("node_disk_low", "", "1 if the node refuses new holds because its disk is nearly full.")
-	lastSync   = define("node_last_sync_seconds", "", "Duration of the last append to a log, or of one that hangs.")
-	clock      = define("node_clock_offset_seconds", "", "The wall clock minus the median of the members' clocks.")
-	version    = define("node_cluster_version", "", "The cluster version.")
-	versionMax = define("node_cluster_version_max", "", "The newest cluster version that this build knows.")
+	diskFree = define("holdfast_node_disk_free_bytes", "", "Free space of the data folder's disk.")
+	diskLow  = define("holdfast_node_disk_low", "",
+		"1 if the node refuses new holds because its disk is nearly full.")
+	lastSync = define("holdfast_node_last_sync_seconds", "",
+		"Duration of the last append to a log, or of one that hangs.")
+	clock = define("holdfast_node_clock_offset_seconds", "",
+		"The wall clock minus the median of the members' clocks.")
+	version    = define("holdfast_node_cluster_version", "", "The cluster version.")
+	versionMax = define("holdfast_node_cluster_version_max", "", "The newest cluster version that this build knows.")
 
-	leader    = define("shard_leader", "shard", "1 if this node leads the shard.")
-	elected   = define("shard_leader_changes_total", "shard", "Times that this node became the leader.")
-	halted    = define("shard_halted", "shard", "1 if a failed assertion stopped the shard on this node.")
-	tolerance = define("shard_failure_tolerance", "shard", "Voters that can fail before sales stop. Leader only.")
-	applied   = define("shard_applied_index", "shard", "Index of the last entry that this replica applied.")
-	lag       = define("shard_apply_lag_entries", "shard", "Committed entries that this replica has not applied.")
-	queued    = define("shard_queued_commands", "shard", "Commands that wait for a log entry.")
-	commands  = define("shard_commands_total", "shard kind outcome", "Commands that this node answered as leader.")
-	rejected  = define("shard_rejected_total", "shard reason", "Commands that this node did not queue.")
-	commit    = define("shard_commit_seconds", "shard", "Histogram: time of a command from the queue to its answer.")
-	batch     = define("shard_batch_commands", "shard", "Histogram: commands in a log entry.")
-	synced    = define("shard_sync_seconds", "shard", "Histogram: duration of an append to the log, with its syncs.")
+	leader    = define("holdfast_shard_leader", "shard", "1 if this node leads the shard.")
+	elected   = define("holdfast_shard_leader_changes_total", "shard", "Times that this node became the leader.")
+	halted    = define("holdfast_shard_halted", "shard", "1 if a failed assertion stopped the shard on this node.")
+	tolerance = define("holdfast_shard_failure_tolerance", "shard",
+		"Voters that can fail before sales stop. Leader only.")
+	applied = define("holdfast_shard_applied_index", "shard", "Index of the last entry that this replica applied.")
+	lag     = define("holdfast_shard_apply_lag_entries", "shard",
+		"Committed entries that this replica has not applied.")
+	queued   = define("holdfast_shard_queued_commands", "shard", "Commands that wait for a log entry.")
+	commands = define("holdfast_shard_commands_total", "shard kind outcome",
+		"Commands that this node answered as leader.")
+	rejected = define("holdfast_shard_rejected_total", "shard reason", "Commands that this node did not queue.")
+	commit   = define("holdfast_shard_commit_seconds", "shard",
+		"Histogram: time of a command from the queue to its answer.")
+	batch  = define("holdfast_shard_batch_commands", "shard", "Histogram: commands in a log entry.")
+	synced = define("holdfast_shard_sync_seconds", "shard",
+		"Histogram: duration of an append to the log, with its syncs.")
 
-	holds     = define("shard_holds", "shard", "Holds that are open or in payment.")
-	expired   = define("shard_expired_holds_total", "shard", "Holds that expired. Every replica counts them.")
-	effects   = define("shard_effects", "shard state", "Effects in the outbox: pending or dead_lettered.")
-	dedup     = define("shard_dedup_usage_ratio", "shard", "How full the deduplication table is.")
-	suspended = define("shard_suspended", "shard", "1 if sales are suspended after a restore.")
+	holds     = define("holdfast_shard_holds", "shard", "Holds that are open or in payment.")
+	expired   = define("holdfast_shard_expired_holds_total", "shard", "Holds that expired. Every replica counts them.")
+	effects   = define("holdfast_shard_effects", "shard state", "Effects in the outbox: pending or dead_lettered.")
+	dedup     = define("holdfast_shard_dedup_usage_ratio", "shard", "How full the deduplication table is.")
+	suspended = define("holdfast_shard_suspended", "shard", "1 if sales are suspended after a restore.")
 
-	seats    = define("event_seats", "event state", "Seats by state. Leader only.")
-	entries  = define("queue_entries", "event state", "Queue entries by state. Leader only.")
-	sessions = define("queue_sessions", "event", "Visitors who are shopping. Leader only.")
-	target   = define("queue_target_sessions", "event", "Sessions that admission aims for. Leader only.")
-	admitted = define("queue_admitted_total", "event", "Sessions that were started. Leader only.")
-	limited  = define("queue_limited_by", "event reason", "1 for what limits admission now. Leader only.")
+	seats    = define("holdfast_event_seats", "event state", "Seats by state. Leader only.")
+	entries  = define("holdfast_queue_entries", "event state", "Queue entries by state. Leader only.")
+	sessions = define("holdfast_queue_sessions", "event", "Visitors who are shopping. Leader only.")
+	target   = define("holdfast_queue_target_sessions", "event", "Sessions that admission aims for. Leader only.")
+	admitted = define("holdfast_queue_admitted_total", "event", "Sessions that were started. Leader only.")
+	limited  = define("holdfast_queue_limited_by", "event reason", "1 for what limits admission now. Leader only.")
 )
 
 // eventsMax limits the events of a shard that have series: those with the most holds, and of these the newest.

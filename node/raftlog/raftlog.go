@@ -26,6 +26,16 @@ var slogLevels = map[hclog.Level]slog.Level{
 func (l logger) Log(level hclog.Level, msg string, args ...any) {
 	l.Logger.Log(context.Background(), slogLevels[level], msg, args...)
 }
+
+// Info leaves out the Raft instance, which the library adds as "node" when its role changes. In JSON it would replace the
+// node's name.
+func (l logger) Info(msg string, args ...any) {
+	if len(args) >= 2 && args[0] == "node" {
+		args = args[2:]
+	}
+	l.Logger.Info(msg, args...)
+}
+
 func (l logger) Trace(msg string, args ...any) { l.Logger.Debug(msg, args...) }
 
 func (l logger) enabled(level slog.Level) bool {

@@ -141,7 +141,7 @@ func (p *Peers) update(address string, h PeerInfo, sent time.Time, rtt time.Dura
 	defer p.mu.Unlock()
 	was := p.table[address]
 	if was.ID != h.ID || was.Cluster != h.Cluster {
-		p.log.Info("found a peer", "address", address, "id", h.ID, "cluster", h.Cluster)
+		p.log.Info("found a peer", "address", address, "peer", h.ID, "cluster", h.Cluster)
 	}
 	p.table[address] = &peerEntry{answeredAt: p.clock.Monotonic(), learned: was.learned, Peer: Peer{PeerInfo: h, Known: true, RTT: rtt, Offset: h.wall().Sub(sent.Add(rtt / 2))}}
 	if h.Cluster != "" && h.Cluster == p.self().Cluster {

@@ -59,6 +59,7 @@ type demoFlags struct {
 	noCrowd    bool
 	prequeue   time.Duration
 	mailConfig string
+	targets    string
 
 	rate          int    // buyers called per second; 0: by the number of buyers
 	providerLimit uint32 // reads and writes per second that the payment provider allows; 0: a raised limit
@@ -103,6 +104,7 @@ that you kill are restarted.`,
 	c.Flags().BoolVar(&f.noKill, "no-kill", false, "do not kill the leader")
 	c.Flags().BoolVar(&f.noCrowd, "no-crowd", false, "start the shop without simulated buyers and keep it open until Ctrl-C")
 	c.Flags().DurationVar(&f.prequeue, "prequeue", prequeueDefault, "how long buyers can join the queue before the draw")
+	c.Flags().StringVar(&f.targets, "targets", "", "write the addresses of the metrics to this file, for file_sd_configs of Prometheus")
 	c.Flags().StringVar(&f.mailConfig, "mail-config", "", "file with the mail server that the frontends use; see frontend run")
 	return c
 }
@@ -275,7 +277,7 @@ func (d *demonstration) open(ctx context.Context) (err error) {
 	for _, address := range d.shop.Addresses {
 		d.screen.log("shop: %s/e/%s", address, d.spec.Name)
 	}
-	return d.openDashboard(ctx)
+	return errors.Join(d.cluster.WriteTargets(d.targets), d.openDashboard(ctx))
 }
 
 // blockSeats takes up to ten seats of the last row off sale, as an arena does for cameras.

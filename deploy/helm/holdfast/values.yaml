@@ -21,7 +21,7 @@ frontend:
   trustedProxies: [10.0.0.0/8] # the pods of the ingress controller
   payments: none # or stripe
   publishableKey: ""
-  connections: 20000
+  connections: 0 # of each frontend; 0: 20,000, or as many as its limits allow
   settings: {} # more of the settings file: see docs/frontend.md
   resources: {requests: {cpu: "1", memory: 1Gi}, limits: {memory: 1Gi}}
   extraArgs: [] # such as --mail-config=/secrets/mail.yaml

@@ -85,7 +85,7 @@ metadata:
   name: holdfast-frontend
   labels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-frontend}
 data:
-  settings.yaml: "{\"limits\":{\"connections\":20000,\"frontends\":2}}"
+  settings.yaml: "{\"limits\":{\"connections\":0,\"frontends\":2}}"
 ---
 # Source: holdfast/templates/frontend.yaml
 apiVersion: v1
@@ -124,7 +124,7 @@ spec:
   template:
     metadata:
       labels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-frontend}
-      annotations: {checksum/settings: "c0a9ab303d7ad39e1c1336a2d27dd066b6a103aa62c497f339d84ad4c5b800a1"}
+      annotations: {checksum/settings: "3cc894166b979491a591708e9da0629e66254547a107eb323f8f3c4d8c024391"}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false

@@ -317,6 +317,18 @@ func (c *Cluster) Processes() []*Member {
 	return append(c.Others[:len(c.Others):len(c.Others)], c.Members...)
 }
 
+// WriteTargets writes the addresses of all processes' metrics in the format of Prometheus, unless path is empty.
+func (c *Cluster) WriteTargets(path string) error {
+	if path == "" {
+		return nil
+	}
+	var groups []string
+	for _, m := range c.Processes() {
+		groups = append(groups, fmt.Sprintf(`{"targets": [%q], "labels": {"instance": %q}}`, m.Admin, m.Name))
+	}
+	return os.WriteFile(path, []byte("["+strings.Join(groups, ",\n")+"]\n"), 0o644)
+}
+
 // CheckRunning returns an error when a process has ended without being killed.
 func (c *Cluster) CheckRunning() error {
 	for _, m := range c.Processes() {

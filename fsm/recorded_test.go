@@ -1,0 +1,88 @@
+package fsm
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/gob"
+	"errors"
+	"flag"
+	"fmt"
+	"hash/crc32"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/command"
+)
+
+var recordSales = flag.Bool("record", false, "record random sales of this build: see docs/upgrades.md")
+
+// recordedSale is a snapshot, the entries after it, and checksums of what each entry led to.
+type recordedSale struct {
+	Start           []byte
+	Entries         [][]byte
+	Results, States []uint32
+}
+
+// Members of two builds apply the same log during an upgrade. Their results and states must have the same bytes.
+func TestEntriesOfEarlierBuildsAreDecidedTheSame(t *testing.T) {
+	if *recordSales {
+		writeRecordedSales(t)
+	}
+	files, _ := filepath.Glob("testdata/rules-*.gob.gz")
+	if len(files) == 0 {
+		t.Fatal("there are no recorded sales")
+	}
+	for _, file := range files {
+		for n, sale := range readRecordedSales(t, file) {
+			m, out := restored(t, sale.Start), &command.Output{Answer: true}
+			for i, entry := range sale.Entries {
+				m.Apply(m.Index()+1, entry, out)
+				results, state := crc32.ChecksumIEEE(out.Results) == sale.Results[i], stateSum(m) == sale.States[i]
+				if !results || !state {
+					t.Errorf("%s, sale %d, entry %d: same results %t, same state %t: %x", file, n, i, results, state, entry)
+					break
+				}
+			}
+		}
+	}
+}
+
+func stateSum(m *Machine) uint32 {
+	view := m.StateView()
+	defer view.Release()
+	digest := view.Digest()
+	return crc32.ChecksumIEEE(digest[:])
+}
+
+func readRecordedSales(t *testing.T, file string) (sales []recordedSale) {
+	data, err := os.ReadFile(file)
+	r, failed := gzip.NewReader(bytes.NewReader(data))
+	if err = errors.Join(err, failed); err == nil {
+		err = gob.NewDecoder(r).Decode(&sales)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return sales
+}
+
+func writeRecordedSales(t *testing.T) {
+	var sales []recordedSale
+	for seed := range uint64(6) {
+		s, r := newCrowdMuddle(t, seed)
+		sale := recordedSale{Start: snapshot(t, s.m)}
+		for range 400 {
+			cmds := []command.Command{r.command(s), r.command(s)}
+			r.after(s, cmds, s.entry([]uint32{0, 3, 500, 500}[r.IntN(4)], cmds...))
+			sale.Entries = append(sale.Entries, s.packed)
+			sale.Results, sale.States = append(sale.Results, crc32.ChecksumIEEE(s.out.Results)), append(sale.States, stateSum(s.m))
+		}
+		sales = append(sales, sale)
+	}
+	var data bytes.Buffer
+	w, file := gzip.NewWriter(&data), fmt.Sprintf("testdata/rules-%d.gob.gz", command.RulesVersion)
+	if err := errors.Join(gob.NewEncoder(w).Encode(sales), w.Close(), os.WriteFile(file, data.Bytes(), 0o644)); err != nil {
+		t.Fatal(err)
+	}
+}
