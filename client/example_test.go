@@ -341,3 +341,31 @@ func ExampleClient_Allocate() {
 	fmt.Println(event.Allocations[press].Free, "seats for the press", err)
 	// Output: 2 seats for the press <nil>
 }
+
+// Sales returns the figures of a dashboard, all at one revision. Package frontend/report makes spreadsheets.
+func ExampleClient_Sales() {
+	tb := &exampleTB{}
+	defer tb.cleanup()
+	cluster := clienttest.New(tb, clienttest.Config{})
+	ctx, event, c := context.Background(), cluster.LoadEvent(concert), cluster.Client()
+	floor := []command.SeatSelection{{Kind: command.SelectGeneral, Section: 1, Count: 3}}
+	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1}, Selections: floor})
+	if err == nil {
+		_, err = c.Sell(ctx, client.SellRequest{Event: event, Hold: hold.ID, SaleKind: command.SoldByInvoice,
+			Amount: hold.Amount, Payment: "invoice-1"})
+	}
+	if err != nil {
+		log.Fatal(err)
+	}
+
+	sales, err := c.Sales(ctx, event)
+	if err != nil {
+		log.Fatal(err)
+	}
+	for i, tier := range sales.Tiers {
+		fmt.Println(tier.Name, "sold:", tier.Sold, "free:", sales.Event.Tiers[i].Free, "revenue:", tier.RevenueMinor)
+	}
+	// Output:
+	// seat sold: 0 free: 8 revenue: 0
+	// floor sold: 3 free: 97 revenue: 3000
+}

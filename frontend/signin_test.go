@@ -19,6 +19,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
+	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
@@ -415,5 +416,29 @@ limits: {connections: 7, frontends: 2}
 		if err := new(Config).ReadSettings(write("bad", text)); err == nil {
 			t.Errorf("%s is accepted", what)
 		}
+	}
+}
+
+func TestStaffSignInAtTheProvider(t *testing.T) {
+	provider, g := newIssuer(t), newTestCluster(t, hallSpec("evening"))
+	s := g.serve(func(c *Config) {
+		c.PublicURL, c.OIDC = "http://shop.test", &OIDCConfig{Issuer: provider.URL, ClientID: "tickets"}
+	})
+	if err := g.client.PutUser(t.Context(), holdfast.User{Organization: "acme", Mail: "ann@example.org", Role: holdfast.RoleOwner}); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		mail           string
+		verified       bool
+		callback, page int
+	}{{"Ann@example.org", true, 303, 200}, {"ann@example.org", false, 403, 401}, {"eve@example.org", true, 403, 401}} {
+		b := newBrowser(t)
+		to, _ := url.Parse(b.do("GET", s.base+"/signin/oidc?to=/dashboard/", nil).want(303).header.Get("Location"))
+		if scope := to.Query().Get("scope"); scope != "openid email" {
+			t.Errorf("the scope is %q", scope)
+		}
+		provider.codes["c1"], provider.mail, provider.checked = to.Query(), c.mail, c.verified
+		b.do("GET", s.base+"/signin/oidc/callback?code=c1&state="+to.Query().Get("state"), nil).want(c.callback)
+		b.do("GET", s.base+"/dashboard/", nil).want(c.page)
 	}
 }

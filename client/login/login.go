@@ -48,6 +48,16 @@ type Error struct {
 
 func (e *Error) Error() string { return e.Message }
 
+// Unwrap returns a *holdfast.Error if the code is the name of a holdfast.Kind, such as denied.
+func (e *Error) Unwrap() error {
+	for _, kind := range holdfast.Kinds() {
+		if e.Code == kind.String() {
+			return &holdfast.Error{Kind: kind, Message: e.Message}
+		}
+	}
+	return nil
+}
+
 // call sends a request to the site's API and decodes the answer.
 func (s Site) call(ctx context.Context, path string, in, out any) error {
 	body, err := json.Marshal(in)

@@ -53,14 +53,10 @@ func (o figuresOutput) Table(w io.Writer) {
 	for _, alert := range o.Alerts {
 		fmt.Fprintf(w, "! %s. %s\n", alert.Title, alert.Text)
 	}
-	console.Row(w)
-	total := report.Row{Group: o.Total, Free: o.Free}
-	total.Name = "total"
-	for i, b := range o.Breakdowns {
+	fmt.Fprintf(w, "%d of %d tickets sold, %d held, %d free; revenue %s\n\n", o.Total.Sold, o.Capacity(), o.Total.Held,
+		o.Free, minor(o.Total.RevenueMinor, o.Currency))
+	for _, b := range o.Breakdowns {
 		console.Row(w, strings.ToUpper(b.By), "SOLD", "HELD", "FREE", "REVENUE")
-		if i == 0 {
-			b.Rows = slices.Concat(b.Rows, []report.Row{total})
-		}
 		for _, r := range b.Rows {
 			console.Row(w, r.Name, r.Sold, r.Held, r.Free, minor(r.RevenueMinor, o.Currency))
 		}

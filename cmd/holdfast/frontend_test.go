@@ -38,7 +38,7 @@ func (w *syncBuffer) String() string {
 	return w.b.String()
 }
 
-func secretFile(t *testing.T, mode os.FileMode) string {
+func secretFile(t testing.TB, mode os.FileMode) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "fleet")
 	if err := os.WriteFile(path, []byte(strings.Repeat("ab", 32)+"\n"), mode); err != nil {

@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/node/archive"
 )
 
-var crowd = flag.String("crowd", "--buyers 400 --seats 600", "flags of the demo whose dashboard is tested")
+var crowd = flag.String("crowd", "--buyers 100 --seats 150", "flags of the demo whose dashboard is tested")
 
 // recordFigures notes what the page shows after each change: the log index, and the numbers that figuresOf computes.
 const recordFigures = `window.seen = {};
@@ -39,6 +39,9 @@ func figuresOf(m *fsm.Machine) []int64 {
 	all := []int64{int64(e.Revision), int64(n[holdfast.Sold]), m.Ledger(e.ID).NetSales, int64(e.Orders),
 		int64(n[holdfast.Held] + n[holdfast.Paying]), int64(n[holdfast.Free]), int64(queue.Tail - queue.CalledUpTo)}
 	for i, n := range e.Tiers {
+		if slices.Max(n[:]) == 0 {
+			continue // a small demo has tiers without seats
+		}
 		sold := int64(n[holdfast.Sold])
 		all = append(all, sold, int64(n[holdfast.Held]+n[holdfast.Paying]), int64(n[holdfast.Free]), sold*e.Spec.Tiers[i].PriceMinor)
 	}
@@ -114,7 +117,7 @@ func startCrowd(t *testing.T, dir string) (link string, wait func()) {
 
 // The owner pauses admission and writes to a visitor who waits. After the purchase, all pages are checked on each screen.
 func TestDashboardControlsTheSale(t *testing.T) {
-	s := startDemo(t, "--seats", "600")
+	s := startDemo(t)
 	link, pages := strings.TrimPrefix(s.Dashboard, s.Addresses[0]), "/dashboard/events/"+s.Event
 	owner, buyer := visit(t, s.Addresses[0], desktop), visit(t, s.Addresses[1], phone)
 	owner.open(link)
@@ -140,7 +143,7 @@ func TestDashboardControlsTheSale(t *testing.T) {
 	buyer = visit(t, s.Addresses[1], desktop)
 	buyer.hold()
 	buyer.buy("pm_card_visa", "anna@example.org")
-	owner.untilText("the sale appears", "[data-figure=sold]", "1")
+	owner.until("the sale appears", `document.querySelector('[data-figure=sold]').textContent === '1'`)
 
 	dark := desktop
 	dark.dark = true

@@ -39,6 +39,8 @@ const (
 	// Of a hall with more than dotsMax seats, and of standing room, a tile shows an even sample of up to sampleMax.
 	dotsMax   = 30_000
 	sampleMax = 384
+
+	largeTilesMax = 6 // more tiles are small: see overview.html
 )
 
 // add adds a dot: a line of no length with round ends. Relative moves repeat, so they compress well.
@@ -79,8 +81,8 @@ func drawHall(s *client.Sales) (h hall) {
 		section := &e.Spec.Sections[i]
 		tile := drawing{Name: section.Name, Sold: n.Sold, Capacity: n.Sold + n.Held + n.Paying + n.Free}
 		switch {
-		case tile.Capacity+n.Blocked == 0: // it was removed
-		case section.General() || len(s.Seats) > dotsMax:
+		case tile.Capacity+n.Blocked == 0, e.Spec.IsExtra(holdfast.SectionIndex(i)): // removed, or no part of the hall
+		case section.General() || len(s.Seats) > dotsMax || len(units) > largeTilesMax && isStrip(section):
 			dots := min(len(units[i]), sampleMax, dotsMax/len(units))
 			columns := int(math.Ceil(math.Sqrt(1.5 * float64(dots))))
 			for dot := range dots {
@@ -90,6 +92,7 @@ func drawHall(s *client.Sales) (h hall) {
 			drawSeats(s, units[i], plan, &tile)
 		}
 		if !tile.Box.Empty() {
+			tile.Box = tile.Box.Inset(min(tile.Box.Dx()-5*seatWidth, 0) / 2) // a single seat must not fill the tile
 			h.Tiles = append(h.Tiles, tile)
 		}
 	}
@@ -106,6 +109,11 @@ func drawHall(s *client.Sales) (h hall) {
 	}
 	h.Plan = plan
 	return h
+}
+
+// isStrip reports whether a section without positions has so few rows that a small tile must wrap them.
+func isStrip(s *command.Section) bool {
+	return len(s.Rows[0].Points) == 0 && int(s.Rows[0].Seats) > 2*len(s.Rows)
 }
 
 // drawSeats adds the seats of a section to the plan or, if they have no positions, to its tile in centred rows.

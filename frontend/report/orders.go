@@ -5,6 +5,7 @@ package report
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"iter"
 	"slices"
 	"strings"
@@ -118,9 +119,9 @@ func rowsOf(e *client.Event, orders iter.Seq2[Order, error], rows func(*Order) [
 	}
 }
 
-// TicketTable has one row for each seat of the orders. docs/organizer.md explains the columns.
+// TicketTable has one row for each ticket and each extra. docs/organizer.md explains the columns.
 func TicketTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
-	own := []string{"state", "section", "row", "seat", "tier", "price_type"}
+	own := []string{"kind", "state", "section", "row", "seat", "tier", "price_type"}
 	rows := rowsOf(e, orders, func(o *Order) (rows [][]any) {
 		for i, amounts := range o.figures().Split(nil) {
 			unit := o.Seats[i]
@@ -129,18 +130,47 @@ func TicketTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
 			if !section.General() {
 				row, seat = section.Rows[at.Row].Label, section.Rows[at.Row].SeatLabel(at.Seat)
 			}
-			rows = append(rows, o.row(e, amounts, o.ticketState(unit), section.Name, row, seat,
-				e.Spec.Tiers[e.Layout.Tier(unit)].Name, e.Layout.PriceType(o.Prices[i].Type)))
+			kind, priceType := "ticket", e.Layout.PriceType(o.Prices[i].Type)
+			if e.Spec.IsExtra(at.Section) {
+				kind, priceType = "extra", ""
+			}
+			cells := o.row(e, amounts, kind, o.ticketState(unit), section.Name, row, seat,
+				e.Spec.Tiers[e.Layout.Tier(unit)].Name, priceType)
+			rows = append(rows, o.appendAnswers(cells, e, o.Seats[i:i+1]))
 		}
 		return rows
 	})
-	return sheet.Table{Name: "Tickets", Columns: slices.Concat(buyerColumns, own, amountColumns), Rows: rows}
+	columns := slices.Concat(buyerColumns, own, amountColumns, answerColumns(e))
+	return sheet.Table{Name: "Tickets", Columns: columns, Rows: rows}
+}
+
+func answerColumns(e *client.Event) (columns []string) {
+	for _, q := range e.Spec.Questions {
+		columns = append(columns, "answer_"+strings.ReplaceAll(q.Name, "-", "_"))
+	}
+	return columns
+}
+
+// appendAnswers appends the cells of answerColumns: the answers for the whole order and for these seats.
+func (o *Order) appendAnswers(row []any, e *client.Event, seats []holdfast.SeatIndex) []any {
+	answers := o.Person.Answers.List(seats)
+	for _, q := range e.Spec.Questions {
+		var values []string
+		for _, a := range answers {
+			if a.Question == q.Name {
+				values = append(values, a.Value)
+			}
+		}
+		row = append(row, strings.Join(values, "; "))
+	}
+	return row
 }
 
 // OrderTable has one row for each order. docs/organizer.md explains the columns.
 func OrderTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	columns := slices.Concat(buyerColumns, []string{"state", "tickets", "seats", "tiers"}, amountColumns,
-		[]string{"captured", "refunded", "refunded_by_hand", "refund_pending", "refund_failed", "charged_back"})
+		[]string{"captured", "refunded", "refunded_by_hand", "refund_pending", "refund_failed", "charged_back"},
+		answerColumns(e))
 	return sheet.Table{Name: "Orders", Columns: columns, Rows: rowsOf(e, orders, func(o *Order) [][]any {
 		var tiers []string
 		seats := o.keptSeats()
@@ -160,9 +190,11 @@ func OrderTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
 		if o.Disputed {
 			state = "disputed"
 		}
-		row := o.row(e, o.figures().Amounts(), state, len(seats), seatNames(e, seats), strings.Join(tiers, "; "))
-		return [][]any{appendMoney(row, e, o.CapturedMinor, o.RefundedMinor-byHand, byHand, o.OwedMinor-failed, failed,
-			o.ChargedBackMinor)}
+		row := o.row(e, o.figures().Amounts(), state, len(e.Layout.Tickets(seats)), seatNames(e, seats),
+			strings.Join(tiers, "; "))
+		row = appendMoney(row, e, o.CapturedMinor, o.RefundedMinor-byHand, byHand, o.OwedMinor-failed, failed,
+			o.ChargedBackMinor)
+		return [][]any{o.appendAnswers(row, e, seats)}
 	})}
 }
 
@@ -172,18 +204,21 @@ func (o *Order) keptSeats() []holdfast.SeatIndex {
 	return slices.DeleteFunc(slices.Clone(o.Seats), refunded)
 }
 
-// seatNames names each row only once: "Stalls, row C, seat 11, 12; Floor".
+// seatNames names each row only once: "Stalls, row C, seat 11, 12; 2 × Parking".
 func seatNames(e *client.Event, seats []holdfast.SeatIndex) string {
 	var names []string
-	var last command.SeatLocation
-	for i, seat := range seats {
+	last, count := command.SeatLocation{}, 0
+	for i, seat := range slices.Sorted(slices.Values(seats)) {
 		at, _ := e.Layout.SeatLocation(seat)
-		if section := &e.Spec.Sections[at.Section]; i == 0 || at.Section != last.Section || at.Row != last.Row {
-			names = append(names, e.Layout.Label(seat))
-		} else if !section.General() {
+		switch section := &e.Spec.Sections[at.Section]; {
+		case i == 0 || at.Section != last.Section || at.Row != last.Row:
+			names, count = append(names, e.Layout.Label(seat)), 0
+		case section.General():
+			names[len(names)-1] = fmt.Sprint(count+1, " × ", section.Name)
+		default:
 			names[len(names)-1] += ", " + section.Rows[at.Row].SeatLabel(at.Seat)
 		}
-		last = at
+		last, count = at, count+1
 	}
 	return strings.Join(names, "; ")
 }
@@ -205,7 +240,7 @@ func GuestTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
 		if o.SaleKind == command.SoldByInvoice {
 			name = cmp.Or(name, o.Payment)
 		}
-		return [][]any{{name, len(seats), seatNames(e, seats), o.ID.String()}}
+		return [][]any{{name, len(e.Layout.Tickets(seats)), seatNames(e, seats), o.ID.String()}}
 	})
 	sorted := func(yield func([]any, error) bool) {
 		var rows [][]any

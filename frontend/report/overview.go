@@ -29,13 +29,14 @@ type Overview struct {
 	Alerts     []Alert     `json:"alerts"`
 }
 
-// Breakdown divides the seats by tier, price type or phase.
+// Breakdown divides the seats by tier, price type or phase, or lists the extras.
 type Breakdown struct {
-	By   string
-	Rows []Row
+	By     string
+	Shared bool // the rows compete for the same free seats
+	Rows   []Row
 }
 
-// Row is a tier, price type or phase. Price types and phases share their free seats.
+// Row is one line of a Breakdown.
 type Row struct {
 	sales.Group
 	Free int
@@ -58,9 +59,7 @@ func NewOverview(s *client.Sales) *Overview {
 	e := &s.Event
 	o := &Overview{Revision: e.Revision, Index: e.LogPosition.Index, Status: Status(e), Currency: e.Spec.Currency,
 		Orders: e.Orders, Free: e.Total.Free, Blocked: e.Total.Blocked, Figures: s.Figures, Alerts: alerts(s)}
-	o.addBreakdown("tier", s.Tiers, func(i int) int { return e.Tiers[i].Free })
-	o.addBreakdown("price type", s.PriceTypes, func(int) int { return e.Total.Free })
-	o.addBreakdown("phase", s.Phases, func(i int) int { return freeInPhase(s, i) })
+	o.addBreakdowns(s)
 	if s.Queue != nil {
 		o.Queue = newQueue(s)
 	}
@@ -101,15 +100,25 @@ func Status(e *client.Event) string {
 // read less often, so that a reader takes at most a tenth of a core from the shard's leader.
 func Pause(took time.Duration) time.Duration { return min(max(time.Second, 9*took), time.Minute) }
 
-func (o *Overview) addBreakdown(by string, groups []sales.Group, free func(int) int) {
-	if len(groups) == 0 {
-		return
+func (o *Overview) addBreakdowns(s *client.Sales) {
+	var tiers, extras, types, phases []Row
+	for i, g := range s.Tiers {
+		switch row := (Row{g, s.Event.Tiers[i].Free}); {
+		case s.Event.Tiers[i] == client.Counts{}: // it has no seats
+		case s.Event.Spec.Tiers[i].Extra:
+			extras = append(extras, row)
+		default:
+			tiers = append(tiers, row)
+		}
 	}
-	b := Breakdown{By: by}
-	for i, g := range groups {
-		b.Rows = append(b.Rows, Row{g, free(i)})
+	for i := range s.Event.Spec.Prices.Types {
+		types = append(types, Row{s.PriceTypes[i], o.Free})
 	}
-	o.Breakdowns = append(o.Breakdowns, b)
+	for i, g := range s.Phases {
+		phases = append(phases, Row{g, freeInPhase(s, i)})
+	}
+	all := []Breakdown{{"tier", false, tiers}, {"extra", false, extras}, {"price type", true, types}, {"phase", true, phases}}
+	o.Breakdowns = slices.DeleteFunc(all, func(b Breakdown) bool { return len(b.Rows) == 0 })
 }
 
 // freeInPhase returns how many of the free seats a phase offers; 0 after its end.

@@ -46,8 +46,11 @@ func salesTable(s *client.Sales) sheet.Table {
 	var rows [][]any
 	currency := string(s.Event.Spec.Currency)
 	add := func(by string, groups ...sales.Group) {
-		for _, g := range groups {
+		for i, g := range groups {
 			row := []any{by, g.Name, g.Sold - g.Refunded, currency}
+			if by == "tier" && s.Event.Spec.Tiers[i].Extra {
+				row[0] = "extra"
+			}
 			rows = append(rows, appendMoney(row, &s.Event, g.FeesMinor, g.TaxMinor, g.RevenueMinor))
 		}
 	}
@@ -60,7 +63,7 @@ func salesTable(s *client.Sales) sheet.Table {
 		rows = append(rows, appendMoney([]any{"adjustment", a.Name, nil, currency, nil, nil}, &s.Event, a.Minor))
 	}
 	payout := []any{"payout", "before the provider's fees", nil, currency, nil, nil}
-	return sheet.Table{Name: "Sales", Columns: []string{"by", "name", "tickets", "currency", "fees", "tax", "revenue"},
+	return sheet.Table{Name: "Sales", Columns: []string{"by", "name", "count", "currency", "fees", "tax", "revenue"},
 		Rows: listed(append(rows, appendMoney(payout, &s.Event, s.Balance.ProviderMinor)))}
 }
 

@@ -6,8 +6,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/frame"
 )
 
-// Activity is the part of an event's history that cannot be computed from its orders. No decision of the state machine
-// depends on it. A copy does not change with the original.
+// Activity is the part of an event's history that cannot be computed from its orders, and the message to its waiting
+// room. No decision of the state machine depends on it. A copy does not change with the original.
 type Activity struct {
 	DropOuts DropOuts
 	Message  string // of the organizer to the waiting room

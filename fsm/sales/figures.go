@@ -11,7 +11,8 @@ import (
 type Figures struct {
 	AtMs int64 `json:"at_ms"` // the shard's wall clock
 
-	// Each list that is not empty adds up to Total. Days have no held seats.
+	// Each list that is not empty adds up to Total. Days have no held seats. Extras are no tickets: only their
+	// own tiers count their units, and their amounts are in a last price type named "extras".
 	Total      Group   `json:"total"`
 	Tiers      []Group `json:"tiers"`
 	PriceTypes []Group `json:"price_types,omitempty"`
@@ -135,7 +136,7 @@ type Tally struct {
 
 	spec    *command.EventSpec
 	layout  *command.Layout
-	sold    int // units in all orders
+	sold    int // tickets in all orders
 	tickets []Amounts
 }
 
@@ -143,8 +144,8 @@ type Tally struct {
 func NewTally(spec *command.EventSpec, layout *command.Layout, states []byte, nowMs int64) *Tally {
 	t := &Tally{spec: spec, layout: layout, Seats: states}
 	t.AtMs, t.LastHour = nowMs, Series{FromMs: (nowMs/minuteMs - 59) * minuteMs, StepMs: minuteMs, Sold: make([]int, 60)}
-	for _, state := range states {
-		if holdfast.SeatState(state) == holdfast.Sold {
+	for unit, state := range states {
+		if holdfast.SeatState(state) == holdfast.Sold && !layout.IsExtra(holdfast.SeatIndex(unit)) {
 			t.sold++
 		}
 	}
@@ -153,6 +154,9 @@ func NewTally(spec *command.EventSpec, layout *command.Layout, states []byte, no
 	}
 	for _, kind := range spec.Prices.Types {
 		t.PriceTypes = append(t.PriceTypes, Group{Name: kind.Name})
+	}
+	if len(t.PriceTypes) > 0 && len(spec.Extras()) > 0 {
+		t.PriceTypes = append(t.PriceTypes, Group{Name: "extras"})
 	}
 	for _, phase := range spec.Phases {
 		t.Phases = append(t.Phases, Group{Name: phase.Name})
@@ -172,6 +176,7 @@ func (t *Tally) AddOrder(o *Order, day string) {
 	if len(t.Days) == 0 || t.Days[len(t.Days)-1].Name != day {
 		t.Days = append(t.Days, Group{Name: day})
 	}
+	before := t.Total.Sold
 	t.tickets = o.Split(t.tickets)
 	for i, a := range t.tickets {
 		g := Group{Sold: 1, RevenueMinor: a.Revenue}
@@ -182,28 +187,34 @@ func (t *Tally) AddOrder(o *Order, day string) {
 			g.Refunded = 1
 		}
 		t.Seats[o.Seats[i]] = FirstSold + Heat(t.Total.Sold*int(Heats-FirstSold)/max(t.sold, t.Total.Sold+1))
-		t.addSeat(o.Seats[i], o.Prices[i].Type, o.SoldAtMs, g)
-		t.Days[len(t.Days)-1].add(g)
+		t.Days[len(t.Days)-1].add(t.addSeat(o.Seats[i], o.Prices[i].Type, o.SoldAtMs, g))
 	}
-	t.Timeline.add(o.SoldAtMs, len(o.Seats))
+	sold := t.Total.Sold - before
+	t.Timeline.add(o.SoldAtMs, sold)
 	if o.SoldAtMs >= t.LastHour.FromMs {
-		t.LastHour.add(o.SoldAtMs, len(o.Seats))
+		t.LastHour.add(o.SoldAtMs, sold)
 	}
 	if o.SoldAtMs > t.AtMs-minuteMs {
-		t.SoldLastMinute += len(o.Seats)
+		t.SoldLastMinute += sold
 	}
 	if o.State == holdfast.OrderUnpaid {
 		t.Problems.UnpaidOrders++
 	}
 }
 
-func (t *Tally) addSeat(seat holdfast.SeatIndex, kind holdfast.PriceTypeIndex, ms int64, g Group) {
+// addSeat returns what it has added to the total.
+func (t *Tally) addSeat(seat holdfast.SeatIndex, kind holdfast.PriceTypeIndex, ms int64, g Group) Group {
+	tier := t.layout.Tier(seat)
+	t.Tiers[tier].add(g)
+	if t.spec.Tiers[tier].Extra {
+		g.Sold, g.Refunded, g.Held, kind = 0, 0, 0, holdfast.PriceTypeIndex(len(t.spec.Prices.Types))
+	}
 	t.Total.add(g)
-	t.Tiers[t.layout.Tier(seat)].add(g)
 	if len(t.PriceTypes) > 0 {
 		t.PriceTypes[kind].add(g)
 	}
 	if len(t.Phases) > 0 {
 		t.Phases[PhaseOf(t.spec, ms)].add(g)
 	}
+	return g
 }

@@ -45,13 +45,22 @@ func ReportPages(ctx context.Context, view *fsm.StateView, q *api.ReportOrdersRe
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		page := &api.ReportPage{Page: orders}
-		if personOf != nil {
-			for _, o := range orders.GetOrders() {
-				page.Persons = append(page.Persons, personOf(holdfast.HoldID(o.GetId())))
+		if personOf == nil {
+			return send(&api.ReportPage{Page: orders})
+		}
+		const personBytesPerPage = 1 << 20 // a person with many answers has 16 KiB
+		for rest := orders.GetOrders(); len(rest) > 0; {
+			page, n := &api.ReportPage{}, 0
+			for size := 0; n < len(rest) && size < personBytesPerPage; n++ {
+				page.Persons = append(page.Persons, personOf(holdfast.HoldID(rest[n].GetId())))
+				size += len(page.Persons[n])
+			}
+			page.Page, rest = &api.OrderPage{LogPosition: at, Orders: rest[:n]}, rest[n:]
+			if err := send(page); err != nil {
+				return err
 			}
 		}
-		return send(page)
+		return nil
 	})
 }
 

@@ -1,0 +1,222 @@
+package main
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"flag"
+	"io"
+	"net/http"
+	"net/http/cookiejar"
+	"net/url"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
+	"github.com/holdfast-db/holdfast/frontend/person"
+	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/identity"
+)
+
+// festival is an event of the organization acme whose orders have one ticket each.
+type festival struct {
+	client *client.Client
+	vault  *person.Vault
+	event  client.EventRef
+	buyers atomic.Uint32
+}
+
+func newFestival(tb testing.TB, c *client.Client, keys string, capacity int) *festival {
+	masters, keysErr := person.ReadMasterKeys(keys)
+	e, err := c.ApplyEvent(tb.Context(), command.EventSpec{Name: "fest", Organization: "acme", Currency: "eur",
+		Tiers:    []command.Tier{{Name: "day", PriceMinor: 49_50}},
+		Sections: []command.Section{{Name: "Field", Capacity: uint32(capacity)}}})
+	if err := errors.Join(keysErr, err, c.OpenSale(tb.Context(), e.EventRef)); err != nil {
+		tb.Fatal(err)
+	}
+	return &festival{client: c, vault: person.NewVault(masters, c), event: e.EventRef}
+}
+
+func (f *festival) hold(ctx context.Context) (client.Hold, error) {
+	n := f.buyers.Add(1)
+	return f.client.Hold(ctx, client.HoldRequest{Event: f.event, Buyer: holdfast.BuyerID{byte(n), byte(n >> 8), byte(n >> 16)},
+		Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}})
+}
+
+func (f *festival) sell(ctx context.Context, named bool) error {
+	h, err := f.hold(ctx)
+	if err == nil && named {
+		var blob []byte
+		if blob, err = f.vault.Encrypt(ctx, f.event.ID, h.ID, person.Person{Name: "Zoë Müller", Mail: "zoe@example.org"}); err == nil {
+			err = f.client.PutPerson(ctx, f.event, h.ID, blob)
+		}
+	}
+	if err == nil {
+		_, err = f.client.Sell(ctx, client.SellRequest{Event: f.event, Hold: h.ID, SaleKind: command.SoldByInvoice,
+			Amount: h.Amount, Payment: "0012"})
+	}
+	return err
+}
+
+// With real certificates: the audit log names the person who pressed a button, and names reach only the right roles.
+func TestDashboardAndReportsWithCertificates(t *testing.T) {
+	s, ctx, secret := newSite(t), t.Context(), secretFile(t, 0o600)
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	connect := func(folder string) (*client.Client, *identity.Identity) {
+		own, err := identity.Load(s.file(folder), nil)
+		check(err)
+		c, err := client.New(s.cluster.Endpoints(), client.WithCredentials(own.ClientCredentials()))
+		check(err)
+		t.Cleanup(func() { c.Close(); own.Close() })
+		return c, own
+	}
+	operator, _ := connect("ca/operator")
+	f := newFestival(t, operator, secret, 10)
+	check(f.sell(ctx, true))
+	for name, role := range map[string]holdfast.UserRole{"anna": holdfast.RoleOwner, "vic": holdfast.RoleViewer} {
+		check(operator.PutUser(ctx, holdfast.User{Organization: "acme", Mail: name + "@example.org", Role: role}))
+		check(s.login(name, name+"@example.org"))
+	}
+
+	link, err := s.person("operator", "user", "link", s.address, "anna@example.org", "--secret-file", secret).Output()
+	check(err)
+	public, err := os.ReadFile(s.file("public.crt"))
+	check(err)
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(public)
+	browser := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}
+	browser.Jar, _ = cookiejar.New(nil)
+	defer browser.CloseIdleConnections()
+	csrfOf := func(r *http.Response, err error) string {
+		check(err)
+		defer r.Body.Close()
+		page, _ := io.ReadAll(r.Body)
+		if r.StatusCode != http.StatusOK {
+			t.Fatalf("%s\n%s", r.Status, page)
+		}
+		return string(regexp.MustCompile(`name="csrf" value="([^"]+)"`).FindSubmatch(page)[1])
+	}
+	form := url.Values{"csrf": {csrfOf(browser.Get(strings.TrimSpace(string(link))))}}
+	csrfOf(browser.PostForm(s.address+"/dashboard/events/fest/pause", form))
+
+	direct := " --identity " + s.file("ca/operator") + " --endpoints " + s.cluster.Endpoints()[0]
+	for _, step := range []struct {
+		who, args string
+		code      int
+		prints    string
+	}{
+		{"anna", "audit list fest", exitOK, `acme/anna@example.org .*paused`},
+		{"anna", "report tickets fest -o csv", exitOK, `Zoë Müller,zoe@example.org,.*"=""0012""",eur,49.50`},
+		{"anna", "report orders fest -o xlsx", exitOK, `^PK`},
+		{"vic", "report tickets fest -o csv", exitDenied, `your role`},
+		{"vic", "report sales fest", exitOK, `total +1 +eur .* 49.50`},
+		{"vic", "event watch fest --once", exitOK, `paused .*\n1 of 10 tickets sold, 0 held, 9 free; revenue 49.50 EUR`},
+		{"vic", "event watch fest --once -o json", exitOK, `"revenue_minor": 4950`},
+		{"operator", "report orders fest -o json" + direct, exitOK, `Names are left out.*\n.*"name":""`},
+		{"operator", "report guests fest --master-keys-file " + secret + direct, exitOK, `Zoë Müller +1 +Field`},
+		{"operator", "report sales fest -o pdf" + direct, exitUsage, `table, csv, xlsx or json`},
+	} {
+		cmd := s.person(step.who, strings.Fields(step.args)...)
+		if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != step.code || !regexp.MustCompile(step.prints).Match(out) {
+			t.Errorf("%s: holdfast %s: %s\n%s", step.who, step.args, cmd.ProcessState, out)
+		}
+	}
+
+	// Members decide by the token, not by the frontend's certificate.
+	frontend, signer := connect("f1-identity")
+	for organization, persons := range map[string]bool{"acme": true, "rival": false} {
+		token, _, err := signer.SignUser(holdfast.User{Organization: organization, Mail: "eve@example.org", Role: holdfast.RoleOwner})
+		check(err)
+		c, err := frontend.As(token)
+		check(err)
+		for _, err = range c.OrderPages(ctx, f.event, persons) {
+			break
+		}
+		_, salesErr := c.Sales(ctx, f.event)
+		if !errors.Is(err, holdfast.Denied) || errors.Is(salesErr, holdfast.Denied) != (organization == "rival") {
+			t.Errorf("an owner of %s reads orders: %v; sales: %v", organization, err, salesErr)
+		}
+		c.Close()
+	}
+}
+
+var (
+	reportOrders = flag.Int("report-orders", 1_000_000, "orders in BenchmarkClaimsDuringReports")
+	reportNames  = flag.Int("report-names", 100_000, "how many of them have a name; storing names takes long")
+)
+
+// BenchmarkClaimsDuringReports times single holds on three nodes while another process writes a report, and compares
+// them with the holds of the five seconds before.
+func BenchmarkClaimsDuringReports(b *testing.B) {
+	ctx, keys := b.Context(), secretFile(b, 0o600)
+	cluster, err := localcluster.Start(b.TempDir(), 3, 1)
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer func() { _ = cluster.Stop() }()
+	c, _ := client.New(cluster.Endpoints(), client.WithTimeout(time.Minute))
+	defer c.Close()
+	if _, err := cluster.Ready(ctx, c); err != nil {
+		b.Fatal(err)
+	}
+	f := newFestival(b, c, keys, *reportOrders+1)
+	var sellers sync.WaitGroup
+	const parallel = 500
+	for first := range parallel {
+		sellers.Go(func() {
+			for i := first; i < *reportOrders && !b.Failed(); i += parallel {
+				if err := f.sell(ctx, i < *reportNames); err != nil {
+					b.Error(err)
+				}
+			}
+		})
+	}
+	sellers.Wait()
+	for _, args := range []string{"event watch fest --once", "report tickets fest -o csv", "report tickets fest -o xlsx"} {
+		b.Run(args, func(b *testing.B) {
+			cmd := exec.Command(os.Args[0], append(strings.Fields(args), "--endpoints", cluster.Endpoints()[0])...)
+			cmd.Env, cmd.Stderr = append(os.Environ(), localcluster.ChildEnv+"=1", masterKeysEnv+"="+keys), os.Stderr
+			before := f.holdTimes(b, func() error { time.Sleep(5 * time.Second); return nil })
+			b.ResetTimer()
+			during := f.holdTimes(b, cmd.Run)
+			for name, percent := range map[string]int{"p50": 50, "p99": 99} {
+				b.ReportMetric(during[len(during)*percent/100], name+"-ms")
+				b.ReportMetric(during[len(during)*percent/100]/before[len(before)*percent/100], name+"-ratio")
+			}
+		})
+	}
+}
+
+// holdTimes holds and releases a seat every 5 ms while work runs. It returns the sorted times of the holds in ms.
+func (f *festival) holdTimes(b *testing.B, work func() error) (times []float64) {
+	done := make(chan error, 1)
+	go func() { done <- work() }()
+	for ; len(done) == 0 || len(times) == 0; time.Sleep(5 * time.Millisecond) {
+		began := time.Now()
+		h, err := f.hold(b.Context())
+		times = append(times, time.Since(began).Seconds()*1000)
+		if err := errors.Join(err, f.client.Release(b.Context(), client.HoldRef{Event: f.event, Buyer: h.Buyer, Hold: h.ID})); err != nil {
+			b.Fatal(err)
+		}
+	}
+	if err := <-done; err != nil {
+		b.Fatal(err)
+	}
+	slices.Sort(times)
+	return times
+}
