@@ -89,8 +89,8 @@ const (
 	EffectDone   EffectResult = 1 // the provider is in the wanted state, even if another request caused it
 	EffectFailed EffectResult = 2 // the provider refused permanently
 	EffectRetry  EffectResult = 3 // result unknown or temporary failure: try again later
-	// EffectInProgress: the provider has accepted a refund and the buyer's bank has not completed it. Check again
-	// later.
+	// EffectInProgress: the provider has accepted a refund or a debit, and the buyer's bank has not completed it.
+	// Check again later.
 	EffectInProgress EffectResult = 4
 )
 

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/checkout"
 	"github.com/holdfast-db/holdfast/frontend/page"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/payment"
 )
 
 // The checkout pages. With JavaScript, the page begins the payment through the API. Without JavaScript, checkoutForm
@@ -347,6 +348,7 @@ func (s *Server) pagePay(returnURL string, currency holdfast.Currency) page.Pay 
 	capture := provider.Methods.Capture(currency)
 	pay := page.Pay{FormMethods: provider.Methods.Types(currency, capture), AtOnce: capture == holdfast.CaptureAtOnce,
 		Provider: provider.Name, PublishableKey: provider.PublishableKey, TestMode: provider.TestMode, SandboxURL: provider.SandboxURL, ReturnURL: returnURL}
+	pay.Slow = payment.Methods(pay.FormMethods).Slow() != ""
 	for _, card := range provider.TestCards {
 		pay.Methods = append(pay.Methods, page.SandboxMethod{ID: card.ID, Text: card.Text})
 	}

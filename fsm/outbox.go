@@ -20,7 +20,7 @@ import (
 type effectRecord struct {
 	ID        holdfast.EffectID
 	NotBefore holdfast.Clock // earliest time of the next try
-	// LatestMs is a time on the wall clock. For a capture it is the latest time to capture; for a refund that is pending at
+	// LatestMs is a time on the wall clock. For a capture it is the latest time to capture; for a refund or debit pending at
 	// the provider, the end of the polling; for a receipt or notification, when it was dead-lettered.
 	LatestMs  int64
 	Amount    int64  // to capture or refund
@@ -208,12 +208,12 @@ func (m *Machine) retryLater(slot uint32, code string) {
 	m.scheduleEffect(slot)
 }
 
-// pollRefund schedules when the provider is asked again about a pending refund. The interval is the time since the
-// refund became pending, at most an hour. These tries do not count towards effectTriesMax; only pendingWithinMs ends
+// pollEffect schedules when the provider is asked again about a pending refund or debit. The interval is the time since
+// it became pending, at most an hour. These tries do not count towards effectTriesMax; only pendingWithinMs ends
 // them.
-func (m *Machine) pollRefund(slot uint32, code string) {
+func (m *Machine) pollEffect(slot uint32, code string) {
 	x := m.state.effects.Edit(slot)
-	if x.Kind != holdfast.EffectRefund {
+	if x.Kind != holdfast.EffectRefund && (x.Kind != holdfast.EffectVoid || m.rules < 3) {
 		m.retryLater(slot, code)
 		return
 	}
@@ -260,7 +260,7 @@ func (m *Machine) requeueEffect(slot uint32) {
 	m.unscheduleEffect(slot)
 	x := m.state.effects.Edit(slot)
 	x.State, x.Tries, x.NotBefore = holdfast.EffectPending, 0, m.state.clock
-	if x.Kind == holdfast.EffectRefund {
+	if x.Kind == holdfast.EffectRefund || x.Kind == holdfast.EffectVoid {
 		x.LatestMs = 0 // polled for another pendingWithinMs
 	}
 	m.scheduleEffect(slot)
@@ -314,7 +314,7 @@ func (m *Machine) ackEffect(c *command.AckEffect) holdfast.Outcome {
 	case holdfast.EffectRetry:
 		m.retryLater(slot, c.Code)
 	case holdfast.EffectInProgress:
-		m.pollRefund(slot, c.Code)
+		m.pollEffect(slot, c.Code)
 	}
 	if x.Kind == holdfast.EffectRefund {
 		m.enqueueRefund(x.Payment) // another refund may have waited for the provider's answer to this one

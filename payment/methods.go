@@ -19,7 +19,7 @@ const methodCard = "card"
 // payment-method-support (2026).
 type methodRule struct {
 	atOnce     bool   // the money is taken when the buyer confirms; others are authorised first
-	slow       bool   // the payment is confirmed after days; not offered, because seats cannot be kept that long
+	slow       bool   // the payment is confirmed after days
 	currencies string // the currencies that it supports; empty: all
 }
 
@@ -37,12 +37,28 @@ var methodRules = map[string]methodRule{
 	"p24": {atOnce: true, currencies: "eur pln"}, "pay_by_bank": {atOnce: true, currencies: "gbp"}, "paynow": {atOnce: true, currencies: "sgd"},
 	"promptpay": {atOnce: true, currencies: "thb"}, "swish": {atOnce: true, currencies: "sek"}, "twint": {atOnce: true, currencies: "chf"},
 
-	"acss_debit": slowMethod, "au_becs_debit": slowMethod, "bacs_debit": slowMethod, "boleto": slowMethod, "customer_balance": slowMethod,
-	"konbini": slowMethod, "multibanco": slowMethod, "nz_bank_account": slowMethod, "oxxo": slowMethod, "payto": slowMethod,
-	"sepa_debit": slowMethod, "us_bank_account": slowMethod,
+	"au_becs_debit": debit("aud"), "bacs_debit": debit("gbp"), "nz_bank_account": debit("nzd"), "sepa_debit": debit("eur"),
+
+	"acss_debit": slowMethod, "boleto": slowMethod, "customer_balance": slowMethod,
+	"konbini": slowMethod, "multibanco": slowMethod, "oxxo": slowMethod, "payto": slowMethod,
+	"us_bank_account": slowMethod,
 }
 
+// slowMethod is never offered: the buyer may still have to act days later, and could block seats by doing nothing.
 var slowMethod = methodRule{atOnce: true, slow: true}
+
+// debit is a direct debit: the buyer has done everything at the checkout, and the bank answers after days.
+func debit(currency string) methodRule {
+	return methodRule{atOnce: true, slow: true, currencies: currency}
+}
+
+// Slow returns the first method that confirms a payment only after days; empty if there is none.
+func (m Methods) Slow() string {
+	if i := slices.IndexFunc(m, func(name string) bool { return methodRules[name].slow }); i >= 0 {
+		return m[i]
+	}
+	return ""
+}
 
 // ParseMethods checks a list of payment methods.
 func ParseMethods(names []string) (Methods, error) {
@@ -52,8 +68,8 @@ func ParseMethods(names []string) (Methods, error) {
 	for i, name := range names {
 		rule, known := methodRules[name]
 		switch {
-		case rule.slow:
-			return refused("%s confirms a payment only after days, and seats cannot be kept that long: remove it", name)
+		case rule == slowMethod:
+			return refused("with %s a buyer may pay only after days, or never, and seats cannot be kept for that: remove it", name)
 		case !known:
 			return refused("%.40q is not one of %s", name, strings.Join(offered(), ", "))
 		case slices.Contains(names[:i], name):
@@ -65,7 +81,7 @@ func ParseMethods(names []string) (Methods, error) {
 
 // offered returns the names of all methods that a shop can offer, in order.
 func offered() []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(methodRules)), func(name string) bool { return methodRules[name].slow })
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(methodRules)), func(name string) bool { return methodRules[name] == slowMethod })
 }
 
 // in returns the methods that can pay in a currency.

@@ -19,6 +19,7 @@ func TestMethodsOfOnePaymentShareACaptureMethod(t *testing.T) {
 		{"card link klarna", "eur", holdfast.CaptureManual, "card link klarna"},
 		{"card ideal", "eur", holdfast.CaptureAtOnce, "card ideal"},
 		{"card ideal", "usd", holdfast.CaptureManual, "card"}, // iDEAL pays in euro only
+		{"card sepa_debit bacs_debit", "eur", holdfast.CaptureAtOnce, "card sepa_debit"},
 		{"ideal", "usd", holdfast.CaptureManual, "card"},
 	} {
 		m, err := ParseMethods(strings.Fields(c.list))
@@ -39,7 +40,7 @@ func TestMethodsOfOnePaymentShareACaptureMethod(t *testing.T) {
 }
 
 func TestUnsuitableMethodsAreRefused(t *testing.T) {
-	for list, want := range map[string]string{"card sepa_debit": "after days", "card,ideal": "is not one of", "apple_pay": "is not one of", "card card": "twice"} {
+	for list, want := range map[string]string{"card boleto": "after days", "card,ideal": "is not one of", "apple_pay": "is not one of", "card card": "twice"} {
 		if _, err := ParseMethods(strings.Fields(list)); KindOf(err) != Invalid || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", list, err)
 		}

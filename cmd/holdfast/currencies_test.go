@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"math"
 	"net"
 	"net/http"
 	"net/http/cookiejar"
@@ -42,6 +43,7 @@ func newBrowserShell(t *testing.T) *browserShell {
 	s.site = "http://" + listener.Addr().String()
 	public := checkout.Provider{Name: "stripe", PublishableKey: publishable.Reveal(), TestMode: true}
 	f, err := frontend.New(frontend.Config{Name: "f1", Client: s.cluster.Client(), Listener: listener, Secret: frontend.NewSecrets(secretfile.Secret{1}),
+		Limits:   frontend.Limits{AddressPerSecond: 1e6, AddressBurst: 1e6},
 		Payments: checkout.NewSettlement(s.cluster.Client(), s.pay, s.worker, public)})
 	if err == nil {
 		err = f.Open(t.Context())
@@ -112,17 +114,37 @@ func (s *browserShell) mustContain(where, text string, want ...string) {
 	}
 }
 
-// TestAmountsInEveryCurrencyFromEventFileToRefund buys two seats in each kind of currency and refunds one. All expected
+type currencyCase struct {
+	currency, price, fee   string
+	pagePrice, pageTotal   string
+	reportTotal, reportOne string
+	bank, back             int64
+}
+
+// allCurrencies has a price of 400 and a fee of 7 in every currency that can be charged. TestCurrenciesMatchStripe checks
+// the rules from which it takes the units.
+func allCurrencies() (all []currencyCase) {
+	if testing.Short() {
+		return nil // the race detector gets one currency of each kind
+	}
+	for i := range 26 * 26 * 26 {
+		code := string([]byte{'a' + byte(i/676), 'a' + byte(i/26%26), 'a' + byte(i%26)})
+		if rule, known := holdfast.Currency(code).Rule(); known && !rule.Uncharged && rule.Successor == "" {
+			zeros, name := strings.TrimSuffix("."+strings.Repeat("0", int(rule.Decimals)), "."), " "+strings.ToUpper(code)
+			unit := int64(math.Pow10(int(rule.Decimals))) * rule.PerMinor
+			all = append(all, currencyCase{code, "400" + zeros, "7" + zeros, "407" + zeros + "<", "814" + zeros + "<",
+				"814" + zeros + name, "407" + zeros + name, 814 * unit, 407 * unit})
+		}
+	}
+	return all
+}
+
+// TestAmountsInEveryCurrencyFromEventFileToRefund buys two seats in each currency and refunds one. For each kind, the expected
 // values are written out: the page shows price + fee, total = 2 × (price + fee), refund = price + fee. bank and back are these amounts in Stripe's
 // units: thousandths for kwd, whole units for jpy and mga, hundredths for all others.
 func TestAmountsInEveryCurrencyFromEventFileToRefund(t *testing.T) {
 	s := newBrowserShell(t)
-	for _, c := range []struct {
-		currency, price, fee   string
-		pagePrice, pageTotal   string
-		reportTotal, reportOne string
-		bank, back             int64
-	}{
+	for _, c := range append([]currencyCase{
 		{"eur", "49.00", "1.50", "€50.50", "€101.00", "101.00 EUR", "50.50 EUR", 10100, 5050},
 		{"jpy", "5000", "150", "¥5,150", "¥10,300", "10300 JPY", "5150 JPY", 10300, 5150},
 		{"mga", "50000", "500", "MGA 50,500", "MGA 101,000", "101000 MGA", "50500 MGA", 101000, 50500},
@@ -131,10 +153,10 @@ func TestAmountsInEveryCurrencyFromEventFileToRefund(t *testing.T) {
 		{"kwd", "12.340", "0.250", "KWD 12.590", "KWD 25.180", "25.180 KWD", "12.590 KWD", 25180, 12590},
 		{"huf", "4900.00", "100.00", "HUF 5,000.00", "HUF 10,000.00", "10000.00 HUF", "5000.00 HUF", 1000000, 500000},
 		{"twd", "900.00", "15.50", "TWD 915.50", "TWD 1,831.00", "1831.00 TWD", "915.50 TWD", 183100, 91550},
-	} {
+	}, allCurrencies()...) {
 		t.Run(c.currency, func(t *testing.T) {
 			s.t, s.paidShell.shell.t = t, t
-			name := "in-" + c.currency
+			name := fmt.Sprint("in-", c.currency, c.bank)
 			file := filepath.Join(t.TempDir(), "event.yaml")
 			text := fmt.Sprintf(dated+"name: %s\ntitle: Evening\ncurrency: %s\ntiers: [{name: stalls, price: %q}]\nsections: [{name: Hall, tier: stalls, rows: \"A x 10\"}]\n"+
 				"checkout: {mode: test, account: acct_sandbox, fees: {per_seat: %q}}\n", name, c.currency, c.price, c.fee)

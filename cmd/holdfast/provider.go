@@ -27,6 +27,7 @@ type providerFlags struct {
 	sandbox         string
 	keyFile         string
 	webhookFile     string
+	allowSlow       bool
 	methodNames     []string
 	methods         payment.Methods // from methodNames, by parseMethods
 	readsPerSecond  uint32
@@ -56,12 +57,18 @@ func (f *providerFlags) add(c *cobra.Command) {
 func (f *providerFlags) addMethods(c *cobra.Command) {
 	c.Flags().StringSliceVar(&f.methodNames, "payment-methods", []string{"card"},
 		"payment methods that buyers are offered, by Stripe's names, such as card,link,ideal; docs/providers.md lists them")
+	c.Flags().BoolVar(&f.allowSlow, "allow-slow-payments", false,
+		"allow direct debits in --payment-methods; their seats are kept for days, until the bank answers")
 }
 
 // parseMethods checks the payment methods.
 func (f *providerFlags) parseMethods(cmd *cobra.Command) (err error) {
 	if f.methods, err = payment.ParseMethods(f.methodNames); err != nil {
 		return console.Usage(cmd, "--payment-methods: %v", err)
+	}
+	if slow := f.methods.Slow(); slow != "" && !f.allowSlow {
+		return console.Usage(cmd, "--payment-methods: %s confirms a payment only after days, and its seats are kept that long: "+
+			"remove it, or add --allow-slow-payments", slow)
 	}
 	return nil
 }

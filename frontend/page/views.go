@@ -304,6 +304,8 @@ type Pay struct {
 	Provider string
 	// PublishableKey is the public key at the provider.
 	PublishableKey string
+	// Slow: one of the methods confirms a payment only after days.
+	Slow bool
 	// TestMode: no money is charged, and the page says so.
 	TestMode bool
 	// SandboxURL is the sandbox's address for browsers, without a slash at the end. Methods are its test cards.

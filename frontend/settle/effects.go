@@ -106,7 +106,8 @@ func isCancelled(err error) bool {
 
 // void cancels the attempt's payment. If money was captured, it acknowledges the amount.
 func (c *Executor) void(ctx context.Context, e client.Effect, a attempt) error {
-	if a.Ref == "" {
+	keepsSeats := e.Urgent && a.Capture == holdfast.CaptureAtOnce
+	if a.Ref == "" || keepsSeats {
 		// The payment may exist without a known reference, if its creator stopped before reporting it or is creating it
 		// now.
 		p, err := c.fetchPayment(ctx, a)
@@ -118,6 +119,10 @@ func (c *Executor) void(ctx context.Context, e client.Effect, a attempt) error {
 			return err
 		}
 		a.Ref = p.Ref
+		if keepsSeats && p.Status == payment.StatusProcessing {
+			// The buyer has paid in time, for example by direct debit. The seats wait for the bank.
+			return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectInProgress, Payment: string(p.Ref), Code: p.Status.String()})
+		}
 	}
 	class := payment.Voiding
 	if e.Urgent {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/payment"
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
@@ -108,5 +109,29 @@ func TestLostResponseIsNotRepeated(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+// A direct debit takes longer than all tries of an effect. Its seats wait for the bank, without an alarm.
+func TestDirectDebitKeepsItsSeatsForDays(t *testing.T) {
+	const takes = 3 * 24 * time.Hour
+	for method, sold := range map[string]int{"pm_sandbox_debit": 2, "pm_sandbox_debitFail": 0} {
+		inWorld(t, sandbox.Config{LateAfter: takes}, func(t *testing.T, w *world) {
+			w.methods = payment.Methods{"card", "sepa_debit"}
+			w.pay(w.must(w.begin(1, 2, holdfast.CaptureAtOnce)), method)
+			for began := time.Now(); time.Since(began) < takes+2*time.Hour; {
+				e, err := w.client.Event(w.ctx, w.event)
+				if err != nil || w.deadLettered() != 0 || time.Since(began) < takes && e.Total.Paying != 2 {
+					t.Fatalf("%s after %v: %+v, %d alarms, %v", method, time.Since(began), e.Total, w.deadLettered(), err)
+				}
+				w.halt()
+				w.leap(time.Hour)
+				w.start()
+				time.Sleep(5 * time.Second)
+			}
+			if e, err := w.client.Event(w.ctx, w.event); err != nil || e.Total.Sold != sold || e.Total.Paying != 0 {
+				t.Errorf("%s at the end: %+v, %v", method, e.Total, err)
+			}
+		})
 	}
 }

@@ -26,6 +26,7 @@ import (
 
 // world is a cluster, a payment sandbox, and a settlement worker, in a synctest bubble.
 type world struct {
+	methods  payment.Methods // of new payments; nil: the provider's
 	t        *testing.T
 	ctx      context.Context
 	cluster  *clienttest.Cluster
@@ -237,7 +238,7 @@ func (w *world) attempt(ctx context.Context, b *begun, number holdfast.Attempt, 
 	}
 	key := payment.Key{Cluster: b.quote.Cluster, RestoreEpoch: b.quote.RestoreEpoch, Event: w.event.ID, Hold: b.hold.ID, Attempt: number}
 	for try := 0; try < 5; try++ {
-		if b.paying, err = w.provider.Create(ctx, payment.Intent{Key: key, Amount: b.quote.Total, Capture: capture, Since: since}); !payment.KindOf(err).Again() {
+		if b.paying, err = w.provider.Create(ctx, payment.Intent{Key: key, Amount: b.quote.Total, Capture: capture, Since: since, Methods: w.methods}); !payment.KindOf(err).Again() {
 			break
 		}
 		time.Sleep(time.Second)

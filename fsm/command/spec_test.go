@@ -38,6 +38,12 @@ func TestDescriptionsSurviveTheRoundTrip(t *testing.T) {
 			func() { shorter.Postponed = command.Postponement{} },
 			func() { shorter.WaitlistOfferMs = 0 },
 			func() { shorter.Stage = 0 },
+			func() { shorter.Questions = nil },
+			func() {
+				for i := range shorter.Tiers {
+					shorter.Tiers[i].Extra = false
+				}
+			},
 			func() { shorter.Prices = command.Prices{} },
 			func() { shorter.Allocations = withoutTerms(shorter.Allocations) },
 			func() { shorter.Phases = nil },
