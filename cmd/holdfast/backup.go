@@ -179,38 +179,42 @@ and checks all invariants, like "holdfast archive verify".`,
 		Example: `  holdfast backup verify s3://backups/tickets --key backup.key`,
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			from, m, err := findBackup(cmd.Context(), args, time.Time{})
-			if err != nil {
-				return err
-			}
-			secret, err := readAgeKey("key", key)
-			if err != nil {
-				return err
-			}
-			reports, err := backup.Verify(cmd.Context(), from, m, secret)
-			var invalid *archive.VerifyError
-			if err != nil && !errors.As(err, &invalid) {
-				return err
-			}
-			out := verifyOutput{OK: err == nil, Archives: []archiveOutput{}}
-			for i, r := range reports {
-				one := newArchiveOutput(m.Name, r)
-				if invalid != nil && i == len(reports)-1 {
-					one.Error = invalid.Error()
-				}
-				out.Archives = append(out.Archives, one)
-			}
-			if secret == nil {
-				a.Progress("%s: the checksums are right; with --key the content is checked too", m.Name)
-			}
-			if err := a.Print(out); err != nil || out.OK {
-				return err
-			}
-			return &console.CheckFailed{Message: "the backup is damaged or violates an invariant"}
+			return a.verifyBackup(cmd.Context(), args, key)
 		},
 	}
 	c.Flags().StringVar(&key, "key", "", "file with the key of the backup")
 	return c
+}
+
+func (a *app) verifyBackup(ctx context.Context, args []string, key string) error {
+	from, m, err := findBackup(ctx, args, time.Time{})
+	if err != nil {
+		return err
+	}
+	secret, err := readAgeKey("key", key)
+	if err != nil {
+		return err
+	}
+	reports, err := backup.Verify(ctx, from, m, secret)
+	var invalid *archive.VerifyError
+	if err != nil && !errors.As(err, &invalid) {
+		return err
+	}
+	out := verifyOutput{OK: err == nil, Archives: []archiveOutput{}}
+	for i, r := range reports {
+		one := newArchiveOutput(m.Name, r)
+		if invalid != nil && i == len(reports)-1 {
+			one.Error = invalid.Error()
+		}
+		out.Archives = append(out.Archives, one)
+	}
+	if secret == nil {
+		a.Progress("%s: the checksums are right; with --key the content is checked too", m.Name)
+	}
+	if err := a.Print(out); err != nil || out.OK {
+		return err
+	}
+	return &console.CheckFailed{Message: "the backup is damaged or violates an invariant"}
 }
 
 func findBackup(ctx context.Context, args []string, at time.Time) (backup.Location, backup.Manifest, error) {
@@ -303,17 +307,27 @@ func (a *app) archiveCommand() *cobra.Command {
 }
 
 func (a *app) archiveVerify() *cobra.Command {
-	return &cobra.Command{
-		Use:   "verify DIR|FILE",
+	var key string
+	c := &cobra.Command{
+		Use:   "verify DIR|FILE|LOCATION",
 		Short: "Replay the archived log of a node offline and check all invariants",
 		Long: `Replay the archived log of a node offline and check the invariants at regular intervals: no seat has two owners, the counters
 add up, holds expire in time, no command is executed twice. DIR is a node's data folder or the archive of one shard; FILE
-is one file of an archive. Nothing is changed, the node need not run, and a copy of the folder works too.`,
+is one file of an archive. Nothing is changed, the node need not run, and a copy of the folder works too.
+With --key the argument is a LOCATION of backups, and the latest backup is replayed.`,
 		Example: `  holdfast archive verify /var/lib/holdfast
-  holdfast archive verify /var/lib/holdfast/shard-1/archive`,
+  holdfast archive verify /var/lib/holdfast/shard-1/archive
+  holdfast archive verify s3://backups/tickets --key backup.key`,
 		Args: cobra.ExactArgs(1),
-		RunE: func(_ *cobra.Command, args []string) error { return a.verifyArchives(args[0]) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if key != "" {
+				return a.verifyBackup(cmd.Context(), args, key)
+			}
+			return a.verifyArchives(args[0])
+		},
 	}
+	c.Flags().StringVar(&key, "key", "", "file with the key of a backup")
+	return c
 }
 
 // verifyArchives replays every archive below the path.

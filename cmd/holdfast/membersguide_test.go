@@ -1,11 +1,15 @@
 package main
 
 import (
+	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"filippo.io/age"
 )
 
 // Everything that docs/operations.md says about changing the members is done while people buy.
@@ -76,4 +80,26 @@ func TestMembersGuideOnSeparateMachines(t *testing.T) {
 	if result.Bought < 100 || result.Failed > 0 {
 		t.Errorf("%d purchases, %d failed: %s", result.Bought, result.Failed, result.Error)
 	}
+	if sold := g.soldInBackup(); sold < result.Bought {
+		t.Errorf("%d purchases were confirmed, but only %d seats are sold", result.Bought, sold)
+	}
+}
+
+// soldInBackup makes a backup, replays it, and returns the number of sold seats.
+func (g *guidedSite) soldInBackup() (sold int) {
+	key, err := age.GenerateX25519Identity()
+	if err != nil {
+		g.t.Fatal(err)
+	}
+	g.write("backup.key", key.String())
+	g.as("backup", "create", "backups", "--recipient", key.Recipient().String())
+	var verified verifyOutput
+	out, err := g.command("office", "archive", "verify", "backups", "--key", "backup.key", "-o", "json").Output()
+	if err := errors.Join(err, json.Unmarshal(out, &verified)); err != nil {
+		g.t.Fatal(err)
+	}
+	for _, shard := range verified.Archives {
+		sold += int(shard.Sold)
+	}
+	return sold
 }
