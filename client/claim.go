@@ -110,6 +110,10 @@ type Hold struct {
 	Deadline  holdfast.Clock
 	Remaining time.Duration
 	Attempt   holdfast.Attempt // the current payment attempt, or the last one of an open hold; 0: none
+	// Quote is the price without a promotion code, and HasPerson says that personal data is stored. Only GetHold sets
+	// them, for an open hold of an event with payment rules, so that a checkout needs one read. Otherwise Quote is nil.
+	Quote     *Quote
+	HasPerson bool
 	// Extended says that the deadline was extended; only GetHold sets it. RemainingLimit is how many more units the
 	// buyer may have; GetHold does not set it. Repeated says that the shard had executed the command before.
 	Extended       bool
@@ -216,10 +220,15 @@ func (c *Client) GetHold(ctx context.Context, event EventRef, id holdfast.HoldID
 	if over := holdfast.Outcome(h.GetOver()); over != 0 {
 		return Hold{}, &Refusal{Op: op, Outcome: over, Hold: id, LogPosition: logPositionOf(h.GetLogPosition())}
 	}
+	var quote *Quote
+	if h.GetQuote() != nil {
+		quote = new(quoteOf(h.GetQuote(), h.GetLogPosition()))
+	}
 	return Hold{ID: id, Event: event, Buyer: buyerOf(h.GetBuyer()), State: holdfast.HoldState(h.GetState()), Seats: seatsOf(h.GetSeats()), Prices: pricesOf(h.GetPrices()),
 		Amount:   holdfast.Money{AmountMinor: h.GetAmountMinor(), Currency: holdfast.Currency(h.GetCurrency())},
 		Deadline: holdfast.Clock(h.GetDeadlineUs()), Remaining: time.Duration(h.GetRemainingMs()) * time.Millisecond,
-		Attempt: holdfast.Attempt(h.GetAttempt()), Extended: h.GetExtended(), LogPosition: logPositionOf(h.GetLogPosition())}, nil
+		Attempt: holdfast.Attempt(h.GetAttempt()), Extended: h.GetExtended(), Quote: quote, HasPerson: h.GetHasPerson(),
+		LogPosition: logPositionOf(h.GetLogPosition())}, nil
 }
 
 // answer is the shard's answer to one command.

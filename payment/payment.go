@@ -201,4 +201,7 @@ type WebhookEvent struct {
 	// cluster or restore epoch belongs to another installation.
 	Key     Key
 	Created time.Time
+	// Undecided events, such as a declined card, leave the payment open. Paid events say that it was authorised or
+	// captured. Both only tell whether a Fetch is worth its cost.
+	Undecided, Paid bool
 }

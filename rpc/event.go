@@ -90,7 +90,8 @@ func (s *events) GetHold(ctx context.Context, q *api.GetHoldRequest) (*api.Hold,
 	if err != nil {
 		return nil, err
 	}
-	h, at, err := readMachine(ctx, s.Server, q.GetShard(), q.GetConsistency(), func(m *fsm.Machine) (*api.Hold, error) { return convert.FindHold(m, id) })
+	cluster := s.node.Cluster()
+	h, at, err := readMachine(ctx, s.Server, q.GetShard(), q.GetConsistency(), func(m *fsm.Machine) (*api.Hold, error) { return convert.FindHold(m, id, cluster) })
 	if err != nil {
 		return nil, err
 	}

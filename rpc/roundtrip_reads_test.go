@@ -187,17 +187,24 @@ func testReads(t *testing.T, w *wire) {
 		return c.Event(ctx, client.EventRef{ID: f.View.ID, Shard: f.At.Shard})
 	}, func(f event) client.Event { return eventOf(f.At.Shard, f.View, f.At) })
 	type hold struct {
-		Event client.EventRef
-		View  fsm.HoldView
-		At    holdfast.LogPosition
+		Event     client.EventRef
+		View      fsm.HoldView
+		Account   string
+		HasPerson bool
+		At        holdfast.LogPosition
 	}
 	reads(t, w, func(f hold) []proto.Message {
 		m := convert.Hold(f.View, f.At.Clock)
+		m.Quote, m.HasPerson = &api.QuoteResponse{Account: f.Account}, f.HasPerson
 		m.LogPosition = convert.LogPosition(f.At)
 		return single(m)
 	}, func(ctx context.Context, c *client.Client, f hold) (client.Hold, error) {
 		return c.GetHold(ctx, f.Event, f.View.ID)
-	}, func(f hold) client.Hold { return holdOf(f.Event, f.View, f.At) })
+	}, func(f hold) client.Hold {
+		h := holdOf(f.Event, f.View, f.At)
+		h.Quote, h.HasPerson = &client.Quote{Account: f.Account, LogPosition: h.LogPosition}, f.HasPerson
+		return h
+	})
 	type order struct {
 		Event client.EventRef
 		View  fsm.OrderView

@@ -193,7 +193,7 @@ func (m *member) GetHold(_ context.Context, q *api.GetHoldRequest) (*api.Hold, e
 		if err != nil {
 			return nil, err
 		}
-		h, err := convert.FindHold(machine, id)
+		h, err := convert.FindHold(machine, id, clusterName)
 		if err == nil {
 			h.LogPosition = logPosition
 		}

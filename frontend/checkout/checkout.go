@@ -165,7 +165,11 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 			return p, repeatedAttempt(err)
 		}
 	}
-	p.ClientSecret, err = s.Payments.Begin(ctx, s.Attempt(event, p.Hold))
+	attempt := s.Attempt(event, p.Hold)
+	if attempt.terms = h.Quote; h.Quote != nil {
+		attempt.terms.Method = request.Capture
+	}
+	p.ClientSecret, err = s.Payments.Begin(ctx, attempt)
 	if !errors.Is(err, ErrAttemptOver) {
 		return p, err
 	}
@@ -212,6 +216,18 @@ var errNotBegun = apierror.New(http.StatusConflict, "payment_not_begun", "no pay
 
 // Status returns the status of a hold's payment, and when the hold expires.
 func (s *Service) Status(ctx context.Context, event *eventcache.Event, buyer holdfast.BuyerID, id holdfast.HoldID) (PaymentStatus, time.Time, error) {
+	// A stale read needs no log entry. It is enough to find a sale, which is final.
+	seen, err := s.Client.GetHold(ctx, event.Ref, id, client.AllowStale())
+	var status PaymentStatus
+	switch {
+	case err != nil || seen.Buyer != buyer:
+	case seen.State == holdfast.HoldSold:
+		return PaymentStatus{State: PaymentSold}, time.Time{}, nil
+	case seen.State == holdfast.HoldPaying && s.Payments != nil:
+		if status, err = s.Payments.Check(ctx, s.Attempt(event, seen)); err != nil || status.State == PaymentSold {
+			return status, time.Time{}, err
+		}
+	}
 	asked := s.Now()
 	h, err := s.OwnHold(ctx, event.Ref, buyer, id)
 	expires := asked.Add(Remaining(h))
@@ -224,8 +240,10 @@ func (s *Service) Status(ctx context.Context, event *eventcache.Event, buyer hol
 		return PaymentStatus{}, expires, errNotBegun
 	case s.Payments == nil:
 		return PaymentStatus{}, expires, ErrUnavailable
+	case status.State != 0 && h.Attempt == seen.Attempt:
+		return status, expires, nil
 	}
-	status, err := s.Payments.Check(ctx, s.Attempt(event, h))
+	status, err = s.Payments.Check(ctx, s.Attempt(event, h))
 	return status, expires, err
 }
 

@@ -65,6 +65,10 @@ type Attempt struct {
 	// Methods are the payment methods in the buyer's payment form. The provider's payment must allow the same ones.
 	Methods payment.Methods
 	Mode    holdfast.PaymentMode // of the publishable key that the form uses
+
+	// terms has the account, the cluster and the capture method, if this process has just read them. Other frontends
+	// read them again.
+	terms *client.Quote
 }
 
 // PaymentStatus is the status of an attempt.

@@ -56,9 +56,13 @@ func (s *Service) Quote(ctx context.Context, event *eventcache.Event, h client.H
 		}
 		return Quote{LineItems: LineItems(event.Description(), nil, h.Seats, h.Prices, h.Amount), Total: h.Amount}, nil
 	}
-	q, err := s.Client.Quote(ctx, event.Ref, h.ID, promoCode(promo))
-	if err != nil {
-		return Quote{}, err
+	q := h.Quote
+	if q == nil || promo != "" {
+		read, err := s.Client.Quote(ctx, event.Ref, h.ID, promoCode(promo))
+		if err != nil {
+			return Quote{}, err
+		}
+		q = &read
 	}
 	quote := Quote{LineItems: LineItems(event.Description(), q.LineItems, h.Seats, h.Prices, q.Total), Total: q.Total}
 	if q.Refused != 0 && q.Refused != holdfast.HoldInPayment {
@@ -126,8 +130,10 @@ func (s *Service) storePerson(ctx context.Context, e *client.Event, h *client.Ho
 	if err != nil {
 		return err
 	}
-	if stored, found, err := s.Persons.Lookup(ctx, s.Client, event, hold); err == nil && found && stored == p {
-		return nil
+	if h.Quote == nil || h.HasPerson {
+		if stored, found, err := s.Persons.Lookup(ctx, s.Client, event, hold); err == nil && found && stored == p {
+			return nil
+		}
 	}
 	blob, err := s.Persons.Encrypt(ctx, event.ID, hold, p)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -42,7 +43,8 @@ func (s *Settlement) Collectors() []prometheus.Collector { return s.worker.Colle
 // Provider returns what browsers need to know about the provider.
 func (s *Settlement) Provider() Provider { return s.public }
 
-// Begin creates the provider's payment for an attempt, or finds the existing one, and records its reference in the shard.
+// Begin creates the provider's payment for an attempt, or finds the existing one. The shard learns its reference
+// with the sale. If there is none, a worker finds the payment by repeating its creation.
 func (s *Settlement) Begin(ctx context.Context, a Attempt) (clientSecret string, err error) {
 	p, _, err := s.create(ctx, a)
 	if err != nil {
@@ -55,8 +57,10 @@ func (s *Settlement) Begin(ctx context.Context, a Attempt) (clientSecret string,
 		}
 		return "", ErrAttemptOver
 	}
-	if err := s.client.AttachPayment(ctx, ref); err != nil {
-		return "", err
+	if !slices.Equal(a.Methods, s.public.Methods) { // a worker would not repeat the same request
+		if err := s.client.AttachPayment(ctx, ref); err != nil {
+			return "", err
+		}
 	}
 	s.refs.put(attemptKey{a.Hold, a.Number}, p.Ref)
 	return p.ClientSecret.Reveal(), nil
@@ -65,7 +69,7 @@ func (s *Settlement) Begin(ctx context.Context, a Attempt) (clientSecret string,
 // create creates the provider's payment for an attempt. The idempotency key is derived from the attempt, so a repeated
 // call returns the same payment.
 func (s *Settlement) create(ctx context.Context, a Attempt) (payment.Payment, client.ClusterIdentity, error) {
-	q, err := s.client.Quote(ctx, a.Event, a.Hold, holdfast.PromoCode{})
+	q, err := s.terms(ctx, a)
 	if err != nil {
 		return payment.Payment{}, client.ClusterIdentity{}, err
 	}
@@ -88,6 +92,13 @@ func (s *Settlement) create(ctx context.Context, a Attempt) (payment.Payment, cl
 		return err
 	})
 	return p, q.ClusterIdentity, err
+}
+
+func (s *Settlement) terms(ctx context.Context, a Attempt) (client.Quote, error) {
+	if a.terms != nil {
+		return *a.terms, nil
+	}
+	return s.client.Quote(ctx, a.Event, a.Hold, holdfast.PromoCode{})
 }
 
 // find returns the reference of an attempt's payment: from the cache, or from a repeated call of create.

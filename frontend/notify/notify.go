@@ -111,6 +111,9 @@ func (w *Webhooks) Handle(ctx context.Context, e client.Effect) error {
 
 // Send informs the organizer about an order. It does nothing if no endpoint wants the event and the topic.
 func (w *Webhooks) Send(ctx context.Context, o statement.Notification) error {
+	if len(w.endpoints) == 0 {
+		return nil
+	}
 	s, err := w.cfg.Orders.Statement(ctx, o.Event, o.Order)
 	if err != nil {
 		return err

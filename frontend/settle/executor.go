@@ -27,6 +27,10 @@ type Executor struct {
 	Identity func(context.Context, holdfast.ShardID) (client.ClusterIdentity, error)
 	Now      func() time.Time // wall clock
 
+	// Sold returns the order that a payment has paid for, if that is known. It only saves work: with nil, or if Sold
+	// itself is nil, the shard answers a repeated sale.
+	Sold func(context.Context, client.EventRef, payment.Key, payment.Ref) *client.Order
+
 	Stats *Stats
 	Log   *slog.Logger
 }

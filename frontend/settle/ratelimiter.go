@@ -24,10 +24,12 @@ type RateLimiter struct {
 
 	mu             sync.Mutex
 	waiting        [payment.Classes][]chan struct{} // each channel is closed when its call is permitted
-	running        bool                             // run is active
-	limited        bool                             // ReportLimited was called; the next request for permits says so
-	reserve        *payment.RateBudget              // used while the directory is unavailable
-	reserveUpdated time.Time                        // when time was last added to reserve
+	spare          payment.Permits                  // requested ahead of their callers
+	spareUntil     [payment.Classes]time.Time
+	running        bool                // run is active
+	limited        bool                // ReportLimited was called; the next request for permits says so
+	reserve        *payment.RateBudget // used while the directory is unavailable
+	reserveUpdated time.Time           // when time was last added to reserve
 }
 
 const (
@@ -77,6 +79,11 @@ func withDefaults(l payment.Limits) payment.Limits {
 func (g *RateLimiter) Wait(ctx context.Context, class payment.Class) error {
 	granted := make(chan struct{})
 	g.mu.Lock()
+	if g.spare[class] > 0 && time.Now().Before(g.spareUntil[class]) {
+		g.spare[class]--
+		g.mu.Unlock()
+		return nil
+	}
 	if len(g.waiting[class]) >= waitingMax {
 		g.mu.Unlock()
 		return &payment.Error{Kind: payment.Limited, Op: class.String(), Message: "too many calls wait for the provider's rate limit; nothing was sent", RetryAfter: time.Second}
@@ -112,7 +119,7 @@ func (g *RateLimiter) removeWaiter(class payment.Class, granted chan struct{}) {
 func (g *RateLimiter) ReportLimited() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.limited = true
+	g.limited, g.spare = true, payment.Permits{}
 }
 
 // run requests permits for all waiting callers, and returns when there are none.
@@ -122,19 +129,29 @@ func (g *RateLimiter) run() {
 		if !ok {
 			return
 		}
-		grant, err := g.requestPermits(client.GrantRequest{Want: want[:], Limited: limited})
+		ask := want
+		for class, n := range want {
+			ask[class] += min(n, 1) * g.spareMax()
+		}
+		grant, err := g.requestPermits(client.GrantRequest{Want: ask[:], Limited: limited})
 		var permits payment.Permits
 		copy(permits[:], grant.Permits)
 		if err != nil {
 			permits, grant.RetryAfter = g.takeFromReserve(want, limited), reserveInterval
 		}
-		if unused := g.distribute(permits); unused != (payment.Permits{}) && err == nil {
+		if unused := g.distribute(permits, grant.For/2); unused != (payment.Permits{}) && err == nil {
 			g.returnPermits(unused)
 		}
 		if pause(g.ctx, grant.RetryAfter) != nil {
 			return
 		}
 	}
+}
+
+// spareMax is how many permits of a class are requested ahead, so that most calls need not ask the directory. Unused
+// ones are lost, so there are none with an ordinary account's limit.
+func (g *RateLimiter) spareMax() uint32 {
+	return min(g.limits.ReadsPerSecond/200, g.limits.WritesPerSecond/200, 16)
 }
 
 // reserveInterval is the time between two checks of the reserve.
@@ -166,8 +183,8 @@ func (g *RateLimiter) takeFromReserve(want payment.Permits, limited bool) paymen
 	return g.reserve.Grant(want)
 }
 
-// distribute permits the waiting callers, and returns the permits that are left.
-func (g *RateLimiter) distribute(permits payment.Permits) (unused payment.Permits) {
+// distribute permits the waiting callers, keeps spare permits for the time valid, and returns the rest.
+func (g *RateLimiter) distribute(permits payment.Permits, valid time.Duration) (unused payment.Permits) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for class := range permits {
@@ -177,6 +194,10 @@ func (g *RateLimiter) distribute(permits payment.Permits) (unused payment.Permit
 		}
 		g.waiting[class] = g.waiting[class][n:]
 		unused[class] = permits[class] - uint32(n)
+		if keep := min(unused[class], g.spareMax()); keep > 0 {
+			g.spare[class], g.spareUntil[class] = keep, time.Now().Add(valid)
+			unused[class] -= keep
+		}
 	}
 	return unused
 }

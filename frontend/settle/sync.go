@@ -140,6 +140,9 @@ func (c *Executor) applyPayment(ctx context.Context, a attempt, p payment.Paymen
 
 // sell sells the seats, or reports the payment as unmatched.
 func (c *Executor) sell(ctx context.Context, a attempt, available holdfast.Money, p payment.Payment, result SyncResult) (SyncResult, error) {
+	if result.Order = c.sold(ctx, a); result.Order != nil { // the buyer and the webhook come at the same time
+		return result, nil
+	}
 	account, err := c.Account(ctx)
 	if err != nil {
 		return result, err
@@ -179,6 +182,13 @@ func (c *Executor) sell(ctx context.Context, a attempt, available holdfast.Money
 		err = nil
 	}
 	return result, err
+}
+
+func (c *Executor) sold(ctx context.Context, a attempt) *client.Order {
+	if c.Sold == nil {
+		return nil
+	}
+	return c.Sold(ctx, a.Event, a.Key, a.Ref)
 }
 
 // temporaryRefusals are outcomes that do not depend on the payment, so that a later attempt may succeed.
@@ -222,11 +232,12 @@ func (c *Executor) reportDispute(ctx context.Context, a attempt, p payment.Payme
 	}
 }
 
-// HandleWebhook syncs the payment that a webhook is about. If the webhook's key belongs to another cluster, no call is
-// made.
+// HandleWebhook syncs the payment that a webhook is about. If the webhook's key belongs to another cluster, or it
+// reports a payment that has its order already, the provider is not called.
 func (c *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEvent) error {
 	if !webhook.Key.IsZero() {
-		if _, err := c.resolveEvent(ctx, webhook.Key); err != nil {
+		event, err := c.resolveEvent(ctx, webhook.Key)
+		if err != nil || webhook.Paid && c.sold(ctx, attempt{Event: event, Key: webhook.Key, Ref: webhook.Payment}) != nil {
 			return err
 		}
 	}

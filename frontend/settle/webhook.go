@@ -66,7 +66,7 @@ func (w *Worker) Webhook(ctx context.Context, body []byte, signature string) err
 		w.log.Error("a webhook cannot be read: check the configuration of the provider", "error", err)
 		return err
 	}
-	if webhook.Kind == payment.WebhookOther || webhook.Payment == "" {
+	if webhook.Kind == payment.WebhookOther || webhook.Payment == "" || webhook.Undecided {
 		w.stats.WebhooksIgnored.Add(1)
 		return nil
 	}
@@ -82,6 +82,20 @@ func (w *Worker) Webhook(ctx context.Context, body []byte, signature string) err
 	}
 	w.stats.WebhooksHandled.Add(1)
 	return nil
+}
+
+// soldTimeout keeps a member that does not answer from delaying a sale.
+const soldTimeout = 500 * time.Millisecond
+
+// sold is Executor.Sold. A stale read is enough, because a payment buys only once.
+func (w *Worker) sold(ctx context.Context, event client.EventRef, key payment.Key, ref payment.Ref) *client.Order {
+	ctx, cancel := context.WithTimeout(ctx, soldTimeout)
+	defer cancel()
+	o, err := w.client().GetOrder(ctx, event, key.Hold.Order(), client.AllowStale())
+	if err != nil || o.Payment != string(ref) || o.State != holdfast.OrderCapturing && o.State != holdfast.OrderPaid {
+		return nil
+	}
+	return &o
 }
 
 // Identity returns the cluster's name and restore epoch, as the shard last reported them. Just after a restore, the

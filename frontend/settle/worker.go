@@ -50,15 +50,16 @@ const (
 	// Each reconciliation reads the provider's payments of a week, at the lowest priority.
 	ReconcileEveryDefault = 10 * time.Minute
 
-	leaseWait       = 5 * time.Second       // how long the shard may wait for effects before it answers
-	leaseTimeout    = 10 * time.Second      // for the whole request
-	leaseInterval   = 50 * time.Millisecond // between two requests while effects are being handled, so that one request covers several acknowledgements
-	shardsInterval  = 30 * time.Second      // between two checks for new shards
-	commandTimeout  = 10 * time.Second      // for one command to the shard
-	nameBytesMax    = 128                   // of the process's name
-	accountInterval = 2 * time.Second       // between two requests for the provider's account
-	startTimeout    = 2 * time.Second       // for the first such request, for which New waits
-	errorPause      = time.Second           // before the cluster is asked again after an error
+	leaseWait       = 5 * time.Second        // how long the shard may wait for effects before it answers
+	leaseTimeout    = 10 * time.Second       // for the whole request
+	leaseInterval   = 50 * time.Millisecond  // between two requests while effects are being handled, so that one request covers several acknowledgements
+	gatherInterval  = 250 * time.Millisecond // after a small lease without a backlog, so that the next effects share their log entries
+	shardsInterval  = 30 * time.Second       // between two checks for new shards
+	commandTimeout  = 10 * time.Second       // for one command to the shard
+	nameBytesMax    = 128                    // of the process's name
+	accountInterval = 2 * time.Second        // between two requests for the provider's account
+	startTimeout    = 2 * time.Second        // for the first such request, for which New waits
+	errorPause      = time.Second            // before the cluster is asked again after an error
 )
 
 // Worker handles effects. It is safe for concurrent use.
@@ -109,7 +110,7 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 	w.services = w.splitByService()
 	w.limiter = newRateLimiter(cfg.Client, w.knownAccount, cfg.Limits)
 	w.executor = &Executor{Cluster: cfg.Client, Provider: cfg.Provider, Handlers: cfg.Handlers, Call: w.call, Command: w.command, Account: w.providerAccount,
-		Identity: w.identity, Now: time.Now, Stats: &w.stats, Log: w.log}
+		Identity: w.identity, Sold: w.sold, Now: time.Now, Stats: &w.stats, Log: w.log}
 	if cfg.Provider == nil {
 		w.services, w.cfg.ReconcileEvery = w.services[1:], -1
 		return w, nil
@@ -293,8 +294,10 @@ func (w *Worker) handleShard(ctx context.Context, shard holdfast.ShardID, s serv
 	var handlers sync.WaitGroup
 	defer w.releaseLeases(shard, s, h)
 	defer handlers.Wait()
-	for ctx.Err() == nil {
-		if len(h.ids()) > 0 {
+	for leased := 0; ctx.Err() == nil; {
+		if leased > 0 && leased < w.shardCapacity()/4 && len(h.ids()) <= leased {
+			_ = pause(ctx, gatherInterval)
+		} else if len(h.ids()) > 0 {
 			_ = pause(ctx, leaseInterval)
 		}
 		free := w.shardCapacity() - len(h.ids())
@@ -306,6 +309,7 @@ func (w *Worker) handleShard(ctx context.Context, shard holdfast.ShardID, s serv
 			continue
 		}
 		lease, err := w.lease(ctx, shard, s, h, free)
+		leased = len(lease.Effects)
 		if w.cfg.Provider == nil && errors.Is(err, holdfast.Denied) {
 			return // an edge frontend leaves mails to settlement frontends
 		}

@@ -64,6 +64,13 @@ func (c *Client) ParseWebhook(body []byte, signature string) (payment.WebhookEve
 	}
 	h := payment.WebhookEvent{ID: event.ID, Type: event.Type, Created: event.created()}
 	h.Kind, h.Payment, h.Key = event.subject()
+	switch strings.TrimPrefix(event.Type, "v1.") {
+	case "payment_intent.created", "payment_intent.requires_action", "payment_intent.processing", "payment_intent.payment_failed",
+		"charge.pending", "charge.failed":
+		h.Undecided = true
+	case "payment_intent.amount_capturable_updated", "payment_intent.succeeded", "charge.succeeded", "charge.captured":
+		h.Paid = true
+	}
 	return h, nil
 }
 

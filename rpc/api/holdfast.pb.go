@@ -1194,8 +1194,11 @@ type Hold struct {
 	Extended    bool                   `protobuf:"varint,12,opt,name=extended,proto3" json:"extended,omitempty"`
 	// For a hold that has ended: the holdfast.Outcome hold_expired or hold_released. Only log_position and id are set
 	// then.
-	Over          uint32       `protobuf:"varint,13,opt,name=over,proto3" json:"over,omitempty"`
-	Prices        []*SeatPrice `protobuf:"bytes,24,rep,name=prices,proto3" json:"prices,omitempty"` // of the seats, in their order
+	Over uint32 `protobuf:"varint,13,opt,name=over,proto3" json:"over,omitempty"`
+	// For an open hold of an event with payment rules: its price without a promotion code, and whether it has personal data.
+	Quote         *QuoteResponse `protobuf:"bytes,80,opt,name=quote,proto3" json:"quote,omitempty"`
+	HasPerson     bool           `protobuf:"varint,81,opt,name=has_person,json=hasPerson,proto3" json:"has_person,omitempty"`
+	Prices        []*SeatPrice   `protobuf:"bytes,24,rep,name=prices,proto3" json:"prices,omitempty"` // of the seats, in their order
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1319,6 +1322,20 @@ func (x *Hold) GetOver() uint32 {
 		return x.Over
 	}
 	return 0
+}
+
+func (x *Hold) GetQuote() *QuoteResponse {
+	if x != nil {
+		return x.Quote
+	}
+	return nil
+}
+
+func (x *Hold) GetHasPerson() bool {
+	if x != nil {
+		return x.HasPerson
+	}
+	return false
 }
 
 func (x *Hold) GetPrices() []*SeatPrice {
@@ -6719,7 +6736,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x12\n" +
 	"\x04hold\x18\x02 \x01(\fR\x04hold\x12:\n" +
 	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\x12\x14\n" +
-	"\x05event\x18\x04 \x01(\rR\x05event\"\xa8\x03\n" +
+	"\x05event\x18\x04 \x01(\rR\x05event\"\xf9\x03\n" +
 	"\x04Hold\x12;\n" +
 	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\fR\x02id\x12\x14\n" +
@@ -6735,7 +6752,10 @@ const file_holdfast_proto_rawDesc = "" +
 	" \x01(\x04R\vremainingMs\x12\x18\n" +
 	"\aattempt\x18\v \x01(\rR\aattempt\x12\x1a\n" +
 	"\bextended\x18\f \x01(\bR\bextended\x12\x12\n" +
-	"\x04over\x18\r \x01(\rR\x04over\x12.\n" +
+	"\x04over\x18\r \x01(\rR\x04over\x120\n" +
+	"\x05quote\x18P \x01(\v2\x1a.holdfast.v1.QuoteResponseR\x05quote\x12\x1d\n" +
+	"\n" +
+	"has_person\x18Q \x01(\bR\thasPerson\x12.\n" +
 	"\x06prices\x18\x18 \x03(\v2\x16.holdfast.v1.SeatPriceR\x06prices\"B\n" +
 	"\tSeatPrice\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\rR\x04type\x12!\n" +
@@ -7367,122 +7387,123 @@ var file_holdfast_proto_depIdxs = []int32{
 	4,  // 12: holdfast.v1.SeatMap.log_position:type_name -> holdfast.v1.LogPosition
 	0,  // 13: holdfast.v1.GetHoldRequest.consistency:type_name -> holdfast.v1.Consistency
 	4,  // 14: holdfast.v1.Hold.log_position:type_name -> holdfast.v1.LogPosition
-	17, // 15: holdfast.v1.Hold.prices:type_name -> holdfast.v1.SeatPrice
-	0,  // 16: holdfast.v1.GetOrderRequest.consistency:type_name -> holdfast.v1.Consistency
-	4,  // 17: holdfast.v1.Order.log_position:type_name -> holdfast.v1.LogPosition
-	82, // 18: holdfast.v1.Order.line_items:type_name -> holdfast.v1.LineItem
-	20, // 19: holdfast.v1.Order.failed_refunds:type_name -> holdfast.v1.FailedRefund
-	21, // 20: holdfast.v1.Order.manual_refunds:type_name -> holdfast.v1.ManualRefund
-	17, // 21: holdfast.v1.Order.prices:type_name -> holdfast.v1.SeatPrice
-	0,  // 22: holdfast.v1.OrdersRequest.consistency:type_name -> holdfast.v1.Consistency
-	4,  // 23: holdfast.v1.OrderPage.log_position:type_name -> holdfast.v1.LogPosition
-	19, // 24: holdfast.v1.OrderPage.orders:type_name -> holdfast.v1.Order
-	0,  // 25: holdfast.v1.CodesRequest.consistency:type_name -> holdfast.v1.Consistency
-	4,  // 26: holdfast.v1.CodePage.log_position:type_name -> holdfast.v1.LogPosition
-	26, // 27: holdfast.v1.CodePage.codes:type_name -> holdfast.v1.Code
-	4,  // 28: holdfast.v1.AuditPage.log_position:type_name -> holdfast.v1.LogPosition
-	29, // 29: holdfast.v1.AuditPage.records:type_name -> holdfast.v1.AuditRecord
-	4,  // 30: holdfast.v1.Changes.log_position:type_name -> holdfast.v1.LogPosition
-	32, // 31: holdfast.v1.Changes.queue:type_name -> holdfast.v1.QueueSummary
-	12, // 32: holdfast.v1.QueueSummary.units:type_name -> holdfast.v1.Counts
-	0,  // 33: holdfast.v1.GetQueueRequest.consistency:type_name -> holdfast.v1.Consistency
-	4,  // 34: holdfast.v1.QueueState.log_position:type_name -> holdfast.v1.LogPosition
-	32, // 35: holdfast.v1.QueueState.summary:type_name -> holdfast.v1.QueueSummary
-	0,  // 36: holdfast.v1.QueueEntryRequest.consistency:type_name -> holdfast.v1.Consistency
-	4,  // 37: holdfast.v1.QueueEntry.log_position:type_name -> holdfast.v1.LogPosition
-	0,  // 38: holdfast.v1.VisitorRequest.consistency:type_name -> holdfast.v1.Consistency
-	4,  // 39: holdfast.v1.QueueVisitor.log_position:type_name -> holdfast.v1.LogPosition
-	0,  // 40: holdfast.v1.DrawRecordRequest.consistency:type_name -> holdfast.v1.Consistency
-	0,  // 41: holdfast.v1.KeysRequest.consistency:type_name -> holdfast.v1.Consistency
-	43, // 42: holdfast.v1.KeysResponse.keys:type_name -> holdfast.v1.Key
-	46, // 43: holdfast.v1.RoutesResponse.members:type_name -> holdfast.v1.Member
-	47, // 44: holdfast.v1.RoutesResponse.shards:type_name -> holdfast.v1.Route
-	50, // 45: holdfast.v1.StatusResponse.shards:type_name -> holdfast.v1.ShardStatus
-	46, // 46: holdfast.v1.StatusResponse.members:type_name -> holdfast.v1.Member
-	53, // 47: holdfast.v1.UsersResponse.users:type_name -> holdfast.v1.User
-	4,  // 48: holdfast.v1.LeaseResponse.log_position:type_name -> holdfast.v1.LogPosition
-	70, // 49: holdfast.v1.LeaseResponse.effects:type_name -> holdfast.v1.Effect
-	0,  // 50: holdfast.v1.EffectsRequest.consistency:type_name -> holdfast.v1.Consistency
-	4,  // 51: holdfast.v1.EffectsResponse.log_position:type_name -> holdfast.v1.LogPosition
-	70, // 52: holdfast.v1.EffectsResponse.effects:type_name -> holdfast.v1.Effect
-	0,  // 53: holdfast.v1.PaymentsRequest.consistency:type_name -> holdfast.v1.Consistency
-	4,  // 54: holdfast.v1.PaymentPage.log_position:type_name -> holdfast.v1.LogPosition
-	79, // 55: holdfast.v1.PaymentPage.ledger:type_name -> holdfast.v1.Ledger
-	78, // 56: holdfast.v1.PaymentPage.payments:type_name -> holdfast.v1.Payment
-	0,  // 57: holdfast.v1.QuoteRequest.consistency:type_name -> holdfast.v1.Consistency
-	4,  // 58: holdfast.v1.QuoteResponse.log_position:type_name -> holdfast.v1.LogPosition
-	82, // 59: holdfast.v1.QuoteResponse.line_items:type_name -> holdfast.v1.LineItem
-	1,  // 60: holdfast.v1.Claims.Submit:input_type -> holdfast.v1.Batch
-	1,  // 61: holdfast.v1.Claims.Stream:input_type -> holdfast.v1.Batch
-	5,  // 62: holdfast.v1.Events.List:input_type -> holdfast.v1.ListEventsRequest
-	8,  // 63: holdfast.v1.Events.Get:input_type -> holdfast.v1.GetEventRequest
-	8,  // 64: holdfast.v1.Events.Picture:input_type -> holdfast.v1.GetEventRequest
-	13, // 65: holdfast.v1.Events.Seats:input_type -> holdfast.v1.SeatsRequest
-	15, // 66: holdfast.v1.Events.GetHold:input_type -> holdfast.v1.GetHoldRequest
-	18, // 67: holdfast.v1.Events.GetOrder:input_type -> holdfast.v1.GetOrderRequest
-	22, // 68: holdfast.v1.Events.Orders:input_type -> holdfast.v1.OrdersRequest
-	24, // 69: holdfast.v1.Events.Codes:input_type -> holdfast.v1.CodesRequest
-	27, // 70: holdfast.v1.Events.Audit:input_type -> holdfast.v1.AuditRequest
-	30, // 71: holdfast.v1.Events.Watch:input_type -> holdfast.v1.WatchRequest
-	33, // 72: holdfast.v1.Queue.Get:input_type -> holdfast.v1.GetQueueRequest
-	35, // 73: holdfast.v1.Queue.Entry:input_type -> holdfast.v1.QueueEntryRequest
-	37, // 74: holdfast.v1.Queue.Visitor:input_type -> holdfast.v1.VisitorRequest
-	39, // 75: holdfast.v1.Queue.DrawRecord:input_type -> holdfast.v1.DrawRecordRequest
-	41, // 76: holdfast.v1.Queue.Keys:input_type -> holdfast.v1.KeysRequest
-	44, // 77: holdfast.v1.Cluster.Routes:input_type -> holdfast.v1.RoutesRequest
-	48, // 78: holdfast.v1.Cluster.Status:input_type -> holdfast.v1.StatusRequest
-	54, // 79: holdfast.v1.Cluster.Digest:input_type -> holdfast.v1.DigestRequest
-	51, // 80: holdfast.v1.Cluster.Users:input_type -> holdfast.v1.UsersRequest
-	58, // 81: holdfast.v1.Cluster.ChangeMember:input_type -> holdfast.v1.ChangeMemberRequest
-	60, // 82: holdfast.v1.Cluster.Drain:input_type -> holdfast.v1.DrainRequest
-	62, // 83: holdfast.v1.Cluster.FinalizeUpgrade:input_type -> holdfast.v1.FinalizeUpgradeRequest
-	64, // 84: holdfast.v1.Cluster.Leave:input_type -> holdfast.v1.LeaveRequest
-	56, // 85: holdfast.v1.Cluster.Backup:input_type -> holdfast.v1.BackupRequest
-	66, // 86: holdfast.v1.Cluster.Transfer:input_type -> holdfast.v1.TransferRequest
-	68, // 87: holdfast.v1.Settlement.Lease:input_type -> holdfast.v1.LeaseRequest
-	71, // 88: holdfast.v1.Settlement.Grant:input_type -> holdfast.v1.GrantRequest
-	73, // 89: holdfast.v1.Settlement.Effects:input_type -> holdfast.v1.EffectsRequest
-	76, // 90: holdfast.v1.Settlement.Payments:input_type -> holdfast.v1.PaymentsRequest
-	76, // 91: holdfast.v1.Settlement.Progress:input_type -> holdfast.v1.PaymentsRequest
-	80, // 92: holdfast.v1.Settlement.Quote:input_type -> holdfast.v1.QuoteRequest
-	2,  // 93: holdfast.v1.Claims.Submit:output_type -> holdfast.v1.BatchResult
-	2,  // 94: holdfast.v1.Claims.Stream:output_type -> holdfast.v1.BatchResult
-	6,  // 95: holdfast.v1.Events.List:output_type -> holdfast.v1.ListEventsResponse
-	9,  // 96: holdfast.v1.Events.Get:output_type -> holdfast.v1.Event
-	10, // 97: holdfast.v1.Events.Picture:output_type -> holdfast.v1.PictureContent
-	14, // 98: holdfast.v1.Events.Seats:output_type -> holdfast.v1.SeatMap
-	16, // 99: holdfast.v1.Events.GetHold:output_type -> holdfast.v1.Hold
-	19, // 100: holdfast.v1.Events.GetOrder:output_type -> holdfast.v1.Order
-	23, // 101: holdfast.v1.Events.Orders:output_type -> holdfast.v1.OrderPage
-	25, // 102: holdfast.v1.Events.Codes:output_type -> holdfast.v1.CodePage
-	28, // 103: holdfast.v1.Events.Audit:output_type -> holdfast.v1.AuditPage
-	31, // 104: holdfast.v1.Events.Watch:output_type -> holdfast.v1.Changes
-	34, // 105: holdfast.v1.Queue.Get:output_type -> holdfast.v1.QueueState
-	36, // 106: holdfast.v1.Queue.Entry:output_type -> holdfast.v1.QueueEntry
-	38, // 107: holdfast.v1.Queue.Visitor:output_type -> holdfast.v1.QueueVisitor
-	40, // 108: holdfast.v1.Queue.DrawRecord:output_type -> holdfast.v1.DrawRecordPart
-	42, // 109: holdfast.v1.Queue.Keys:output_type -> holdfast.v1.KeysResponse
-	45, // 110: holdfast.v1.Cluster.Routes:output_type -> holdfast.v1.RoutesResponse
-	49, // 111: holdfast.v1.Cluster.Status:output_type -> holdfast.v1.StatusResponse
-	55, // 112: holdfast.v1.Cluster.Digest:output_type -> holdfast.v1.DigestResponse
-	52, // 113: holdfast.v1.Cluster.Users:output_type -> holdfast.v1.UsersResponse
-	59, // 114: holdfast.v1.Cluster.ChangeMember:output_type -> holdfast.v1.ChangeMemberResponse
-	61, // 115: holdfast.v1.Cluster.Drain:output_type -> holdfast.v1.DrainResponse
-	63, // 116: holdfast.v1.Cluster.FinalizeUpgrade:output_type -> holdfast.v1.FinalizeUpgradeResponse
-	65, // 117: holdfast.v1.Cluster.Leave:output_type -> holdfast.v1.LeaveResponse
-	57, // 118: holdfast.v1.Cluster.Backup:output_type -> holdfast.v1.BackupPart
-	67, // 119: holdfast.v1.Cluster.Transfer:output_type -> holdfast.v1.TransferResponse
-	69, // 120: holdfast.v1.Settlement.Lease:output_type -> holdfast.v1.LeaseResponse
-	72, // 121: holdfast.v1.Settlement.Grant:output_type -> holdfast.v1.GrantResponse
-	74, // 122: holdfast.v1.Settlement.Effects:output_type -> holdfast.v1.EffectsResponse
-	77, // 123: holdfast.v1.Settlement.Payments:output_type -> holdfast.v1.PaymentPage
-	75, // 124: holdfast.v1.Settlement.Progress:output_type -> holdfast.v1.EventProgress
-	81, // 125: holdfast.v1.Settlement.Quote:output_type -> holdfast.v1.QuoteResponse
-	93, // [93:126] is the sub-list for method output_type
-	60, // [60:93] is the sub-list for method input_type
-	60, // [60:60] is the sub-list for extension type_name
-	60, // [60:60] is the sub-list for extension extendee
-	0,  // [0:60] is the sub-list for field type_name
+	81, // 15: holdfast.v1.Hold.quote:type_name -> holdfast.v1.QuoteResponse
+	17, // 16: holdfast.v1.Hold.prices:type_name -> holdfast.v1.SeatPrice
+	0,  // 17: holdfast.v1.GetOrderRequest.consistency:type_name -> holdfast.v1.Consistency
+	4,  // 18: holdfast.v1.Order.log_position:type_name -> holdfast.v1.LogPosition
+	82, // 19: holdfast.v1.Order.line_items:type_name -> holdfast.v1.LineItem
+	20, // 20: holdfast.v1.Order.failed_refunds:type_name -> holdfast.v1.FailedRefund
+	21, // 21: holdfast.v1.Order.manual_refunds:type_name -> holdfast.v1.ManualRefund
+	17, // 22: holdfast.v1.Order.prices:type_name -> holdfast.v1.SeatPrice
+	0,  // 23: holdfast.v1.OrdersRequest.consistency:type_name -> holdfast.v1.Consistency
+	4,  // 24: holdfast.v1.OrderPage.log_position:type_name -> holdfast.v1.LogPosition
+	19, // 25: holdfast.v1.OrderPage.orders:type_name -> holdfast.v1.Order
+	0,  // 26: holdfast.v1.CodesRequest.consistency:type_name -> holdfast.v1.Consistency
+	4,  // 27: holdfast.v1.CodePage.log_position:type_name -> holdfast.v1.LogPosition
+	26, // 28: holdfast.v1.CodePage.codes:type_name -> holdfast.v1.Code
+	4,  // 29: holdfast.v1.AuditPage.log_position:type_name -> holdfast.v1.LogPosition
+	29, // 30: holdfast.v1.AuditPage.records:type_name -> holdfast.v1.AuditRecord
+	4,  // 31: holdfast.v1.Changes.log_position:type_name -> holdfast.v1.LogPosition
+	32, // 32: holdfast.v1.Changes.queue:type_name -> holdfast.v1.QueueSummary
+	12, // 33: holdfast.v1.QueueSummary.units:type_name -> holdfast.v1.Counts
+	0,  // 34: holdfast.v1.GetQueueRequest.consistency:type_name -> holdfast.v1.Consistency
+	4,  // 35: holdfast.v1.QueueState.log_position:type_name -> holdfast.v1.LogPosition
+	32, // 36: holdfast.v1.QueueState.summary:type_name -> holdfast.v1.QueueSummary
+	0,  // 37: holdfast.v1.QueueEntryRequest.consistency:type_name -> holdfast.v1.Consistency
+	4,  // 38: holdfast.v1.QueueEntry.log_position:type_name -> holdfast.v1.LogPosition
+	0,  // 39: holdfast.v1.VisitorRequest.consistency:type_name -> holdfast.v1.Consistency
+	4,  // 40: holdfast.v1.QueueVisitor.log_position:type_name -> holdfast.v1.LogPosition
+	0,  // 41: holdfast.v1.DrawRecordRequest.consistency:type_name -> holdfast.v1.Consistency
+	0,  // 42: holdfast.v1.KeysRequest.consistency:type_name -> holdfast.v1.Consistency
+	43, // 43: holdfast.v1.KeysResponse.keys:type_name -> holdfast.v1.Key
+	46, // 44: holdfast.v1.RoutesResponse.members:type_name -> holdfast.v1.Member
+	47, // 45: holdfast.v1.RoutesResponse.shards:type_name -> holdfast.v1.Route
+	50, // 46: holdfast.v1.StatusResponse.shards:type_name -> holdfast.v1.ShardStatus
+	46, // 47: holdfast.v1.StatusResponse.members:type_name -> holdfast.v1.Member
+	53, // 48: holdfast.v1.UsersResponse.users:type_name -> holdfast.v1.User
+	4,  // 49: holdfast.v1.LeaseResponse.log_position:type_name -> holdfast.v1.LogPosition
+	70, // 50: holdfast.v1.LeaseResponse.effects:type_name -> holdfast.v1.Effect
+	0,  // 51: holdfast.v1.EffectsRequest.consistency:type_name -> holdfast.v1.Consistency
+	4,  // 52: holdfast.v1.EffectsResponse.log_position:type_name -> holdfast.v1.LogPosition
+	70, // 53: holdfast.v1.EffectsResponse.effects:type_name -> holdfast.v1.Effect
+	0,  // 54: holdfast.v1.PaymentsRequest.consistency:type_name -> holdfast.v1.Consistency
+	4,  // 55: holdfast.v1.PaymentPage.log_position:type_name -> holdfast.v1.LogPosition
+	79, // 56: holdfast.v1.PaymentPage.ledger:type_name -> holdfast.v1.Ledger
+	78, // 57: holdfast.v1.PaymentPage.payments:type_name -> holdfast.v1.Payment
+	0,  // 58: holdfast.v1.QuoteRequest.consistency:type_name -> holdfast.v1.Consistency
+	4,  // 59: holdfast.v1.QuoteResponse.log_position:type_name -> holdfast.v1.LogPosition
+	82, // 60: holdfast.v1.QuoteResponse.line_items:type_name -> holdfast.v1.LineItem
+	1,  // 61: holdfast.v1.Claims.Submit:input_type -> holdfast.v1.Batch
+	1,  // 62: holdfast.v1.Claims.Stream:input_type -> holdfast.v1.Batch
+	5,  // 63: holdfast.v1.Events.List:input_type -> holdfast.v1.ListEventsRequest
+	8,  // 64: holdfast.v1.Events.Get:input_type -> holdfast.v1.GetEventRequest
+	8,  // 65: holdfast.v1.Events.Picture:input_type -> holdfast.v1.GetEventRequest
+	13, // 66: holdfast.v1.Events.Seats:input_type -> holdfast.v1.SeatsRequest
+	15, // 67: holdfast.v1.Events.GetHold:input_type -> holdfast.v1.GetHoldRequest
+	18, // 68: holdfast.v1.Events.GetOrder:input_type -> holdfast.v1.GetOrderRequest
+	22, // 69: holdfast.v1.Events.Orders:input_type -> holdfast.v1.OrdersRequest
+	24, // 70: holdfast.v1.Events.Codes:input_type -> holdfast.v1.CodesRequest
+	27, // 71: holdfast.v1.Events.Audit:input_type -> holdfast.v1.AuditRequest
+	30, // 72: holdfast.v1.Events.Watch:input_type -> holdfast.v1.WatchRequest
+	33, // 73: holdfast.v1.Queue.Get:input_type -> holdfast.v1.GetQueueRequest
+	35, // 74: holdfast.v1.Queue.Entry:input_type -> holdfast.v1.QueueEntryRequest
+	37, // 75: holdfast.v1.Queue.Visitor:input_type -> holdfast.v1.VisitorRequest
+	39, // 76: holdfast.v1.Queue.DrawRecord:input_type -> holdfast.v1.DrawRecordRequest
+	41, // 77: holdfast.v1.Queue.Keys:input_type -> holdfast.v1.KeysRequest
+	44, // 78: holdfast.v1.Cluster.Routes:input_type -> holdfast.v1.RoutesRequest
+	48, // 79: holdfast.v1.Cluster.Status:input_type -> holdfast.v1.StatusRequest
+	54, // 80: holdfast.v1.Cluster.Digest:input_type -> holdfast.v1.DigestRequest
+	51, // 81: holdfast.v1.Cluster.Users:input_type -> holdfast.v1.UsersRequest
+	58, // 82: holdfast.v1.Cluster.ChangeMember:input_type -> holdfast.v1.ChangeMemberRequest
+	60, // 83: holdfast.v1.Cluster.Drain:input_type -> holdfast.v1.DrainRequest
+	62, // 84: holdfast.v1.Cluster.FinalizeUpgrade:input_type -> holdfast.v1.FinalizeUpgradeRequest
+	64, // 85: holdfast.v1.Cluster.Leave:input_type -> holdfast.v1.LeaveRequest
+	56, // 86: holdfast.v1.Cluster.Backup:input_type -> holdfast.v1.BackupRequest
+	66, // 87: holdfast.v1.Cluster.Transfer:input_type -> holdfast.v1.TransferRequest
+	68, // 88: holdfast.v1.Settlement.Lease:input_type -> holdfast.v1.LeaseRequest
+	71, // 89: holdfast.v1.Settlement.Grant:input_type -> holdfast.v1.GrantRequest
+	73, // 90: holdfast.v1.Settlement.Effects:input_type -> holdfast.v1.EffectsRequest
+	76, // 91: holdfast.v1.Settlement.Payments:input_type -> holdfast.v1.PaymentsRequest
+	76, // 92: holdfast.v1.Settlement.Progress:input_type -> holdfast.v1.PaymentsRequest
+	80, // 93: holdfast.v1.Settlement.Quote:input_type -> holdfast.v1.QuoteRequest
+	2,  // 94: holdfast.v1.Claims.Submit:output_type -> holdfast.v1.BatchResult
+	2,  // 95: holdfast.v1.Claims.Stream:output_type -> holdfast.v1.BatchResult
+	6,  // 96: holdfast.v1.Events.List:output_type -> holdfast.v1.ListEventsResponse
+	9,  // 97: holdfast.v1.Events.Get:output_type -> holdfast.v1.Event
+	10, // 98: holdfast.v1.Events.Picture:output_type -> holdfast.v1.PictureContent
+	14, // 99: holdfast.v1.Events.Seats:output_type -> holdfast.v1.SeatMap
+	16, // 100: holdfast.v1.Events.GetHold:output_type -> holdfast.v1.Hold
+	19, // 101: holdfast.v1.Events.GetOrder:output_type -> holdfast.v1.Order
+	23, // 102: holdfast.v1.Events.Orders:output_type -> holdfast.v1.OrderPage
+	25, // 103: holdfast.v1.Events.Codes:output_type -> holdfast.v1.CodePage
+	28, // 104: holdfast.v1.Events.Audit:output_type -> holdfast.v1.AuditPage
+	31, // 105: holdfast.v1.Events.Watch:output_type -> holdfast.v1.Changes
+	34, // 106: holdfast.v1.Queue.Get:output_type -> holdfast.v1.QueueState
+	36, // 107: holdfast.v1.Queue.Entry:output_type -> holdfast.v1.QueueEntry
+	38, // 108: holdfast.v1.Queue.Visitor:output_type -> holdfast.v1.QueueVisitor
+	40, // 109: holdfast.v1.Queue.DrawRecord:output_type -> holdfast.v1.DrawRecordPart
+	42, // 110: holdfast.v1.Queue.Keys:output_type -> holdfast.v1.KeysResponse
+	45, // 111: holdfast.v1.Cluster.Routes:output_type -> holdfast.v1.RoutesResponse
+	49, // 112: holdfast.v1.Cluster.Status:output_type -> holdfast.v1.StatusResponse
+	55, // 113: holdfast.v1.Cluster.Digest:output_type -> holdfast.v1.DigestResponse
+	52, // 114: holdfast.v1.Cluster.Users:output_type -> holdfast.v1.UsersResponse
+	59, // 115: holdfast.v1.Cluster.ChangeMember:output_type -> holdfast.v1.ChangeMemberResponse
+	61, // 116: holdfast.v1.Cluster.Drain:output_type -> holdfast.v1.DrainResponse
+	63, // 117: holdfast.v1.Cluster.FinalizeUpgrade:output_type -> holdfast.v1.FinalizeUpgradeResponse
+	65, // 118: holdfast.v1.Cluster.Leave:output_type -> holdfast.v1.LeaveResponse
+	57, // 119: holdfast.v1.Cluster.Backup:output_type -> holdfast.v1.BackupPart
+	67, // 120: holdfast.v1.Cluster.Transfer:output_type -> holdfast.v1.TransferResponse
+	69, // 121: holdfast.v1.Settlement.Lease:output_type -> holdfast.v1.LeaseResponse
+	72, // 122: holdfast.v1.Settlement.Grant:output_type -> holdfast.v1.GrantResponse
+	74, // 123: holdfast.v1.Settlement.Effects:output_type -> holdfast.v1.EffectsResponse
+	77, // 124: holdfast.v1.Settlement.Payments:output_type -> holdfast.v1.PaymentPage
+	75, // 125: holdfast.v1.Settlement.Progress:output_type -> holdfast.v1.EventProgress
+	81, // 126: holdfast.v1.Settlement.Quote:output_type -> holdfast.v1.QuoteResponse
+	94, // [94:127] is the sub-list for method output_type
+	61, // [61:94] is the sub-list for method input_type
+	61, // [61:61] is the sub-list for extension type_name
+	61, // [61:61] is the sub-list for extension extendee
+	0,  // [0:61] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_proto_init() }

@@ -48,7 +48,7 @@ func Event(e EventView, logPosition *api.LogPosition) *api.Event {
 
 // FindHold reads and converts a hold. Of a hold that was released or has expired it returns only this outcome. The
 // caller sets the log position.
-func FindHold(m *fsm.Machine, id holdfast.HoldID) (*api.Hold, error) {
+func FindHold(m *fsm.Machine, id holdfast.HoldID, cluster string) (*api.Hold, error) {
 	h, ok := m.Hold(id)
 	if !ok {
 		if over, ok := m.OutcomeOf(id); ok {
@@ -56,7 +56,14 @@ func FindHold(m *fsm.Machine, id holdfast.HoldID) (*api.Hold, error) {
 		}
 		return nil, notFound("hold", id)
 	}
-	return Hold(h, m.Clock()), nil
+	out := Hold(h, m.Clock())
+	if h.State == holdfast.HoldOpen {
+		if quote, err := Quote(m, &api.QuoteRequest{Event: uint32(h.Event), Hold: id[:]}); err == nil && quote.Mode != 0 {
+			out.Quote, quote.Cluster = quote, cluster
+			_, out.HasPerson = m.Person(id)
+		}
+	}
+	return out, nil
 }
 
 // Hold converts a hold. now is the hold clock, for the remaining time.

@@ -1,0 +1,85 @@
+package frontend
+
+import (
+	"context"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+
+	"google.golang.org/grpc"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/frontend/checkout"
+	"github.com/holdfast-db/holdfast/frontend/person"
+	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/payment"
+	"github.com/holdfast-db/holdfast/payment/sandbox"
+)
+
+// TestCheckoutIsShort counts what a purchase asks of the cluster and of the provider, from Pay to the order.
+func TestCheckoutIsShort(t *testing.T) {
+	g := newTestCluster(t, pricedSpec())
+	var mu sync.Mutex
+	counts := map[string]int{}
+	count := func(name string) { mu.Lock(); defer mu.Unlock(); counts[name]++ }
+	c := g.cluster.Client(client.WithDialOptions(grpc.WithChainUnaryInterceptor(
+		func(ctx context.Context, method string, q, a any, conn *grpc.ClientConn, call grpc.UnaryInvoker, opts ...grpc.CallOption) error {
+			count(strings.TrimPrefix(method, clusterPath))
+			return call(ctx, method, q, a, conn, opts...)
+		})))
+	money := newBank(g)
+	worker, err := settle.New(t.Context(), settle.Config{Client: c, Provider: money.provider, Name: "w",
+		Step: func(_ context.Context, step string) error { count(step); return nil }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer worker.Close()
+	s := g.serve(func(cfg *Config) {
+		cfg.Client, cfg.Persons = c, person.NewVault(person.NewMasterKeys(testSecrets.Set), c)
+		cfg.Payments = checkout.NewSettlement(c, money.provider, worker, checkout.Provider{Name: "sandbox", PublishableKey: "pk_test_x"})
+	})
+	// The webhooks arrive after the buyer.
+	sold := make(chan struct{})
+	late := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		select {
+		case <-sold:
+			s.http.Handler.ServeHTTP(w, r)
+		case <-t.Context().Done():
+		}
+	}))
+	t.Cleanup(late.Close)
+	for range 2 {
+		if err := money.AddEndpoint(sandbox.Endpoint{URL: late.URL + "/webhooks/stripe", Secret: payment.Hide("whsec_test")}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	b := newBrowser(t)
+	h := b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 2}}).want(201).hold()
+	var begun checkoutResponse
+	b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann"}).want(200).into(&begun)
+	money.pay(begun.ClientSecret, "pm_card_visa_chargeDeclined")
+	money.pay(begun.ClientSecret, "pm_card_visa")
+	var status paymentStatusResponse
+	if b.api(s, "POST", "/api/v1/holds/"+h.ID+"/confirm", nil).want(200).into(&status); status.State != "sold" {
+		t.Fatalf("%+v", status)
+	}
+	want := func(want map[string]int) {
+		t.Helper()
+		mu.Lock()
+		defer mu.Unlock()
+		for name, n := range want {
+			if counts[name] != n {
+				t.Errorf("%d times %q, want %d", counts[name], name, n)
+			}
+		}
+	}
+	want(map[string]int{"Events/GetHold": 2, "Events/GetOrder": 1, "Settlement/Quote": 0, "Persons/Find": 0})
+	close(sold)
+	until(t, "the webhooks are answered", func() bool { n := money.Counts(); return n.WebhooksSent >= 4 && n.WebhooksWaiting == 0 })
+	want(map[string]int{"before create": 1, "before fetch": 1, "before sell": 1})
+	if e, err := g.client.Event(t.Context(), g.event); err != nil || e.LogPosition.Index != h.LogIndex+3 {
+		t.Errorf("%d log entries after the hold, want PutPerson, BeginPayment and Sell; %v", e.LogPosition.Index-h.LogIndex, err)
+	}
+}
