@@ -52,7 +52,7 @@ var allowedImports = map[string][]string{
 	"identity/authority":  {"identity"},
 	"access":              {"fsm/command", "identity"},
 	"rpc/api":             {},
-	"rpc/convert":         {"timezone", "access", "fsm/directory", "rpc/api", "node/outbox"},
+	"rpc/convert":         {"node/admission", "timezone", "access", "fsm/directory", "rpc/api", "node/outbox"},
 	"rpc":                 {"timezone", "node", "rpc/convert", "tracing"},
 	"client":              {"client/retry", "fsm/sales", "fsm/draw", "rpc/api", "fsm/command"},
 	"payment":             {"", "internal/filemode"},

@@ -98,6 +98,7 @@ var methods = map[string]roles{
 	"/holdfast.v1.Queue/Entry":             frontends,
 	"/holdfast.v1.Queue/Visitor":           frontends,
 	"/holdfast.v1.Queue/DrawRecord":        frontends | users,
+	"/holdfast.v1.Queue/ReportLatency":     frontends,
 	"/holdfast.v1.Queue/Keys":              frontends | users,
 	"/holdfast.v1.Cluster/Routes":          frontends | users,
 	"/holdfast.v1.Cluster/Status":          settlements,

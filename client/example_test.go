@@ -369,3 +369,23 @@ func ExampleClient_Sales() {
 	// seat sold: 0 free: 8 revenue: 0
 	// floor sold: 3 free: 97 revenue: 3000
 }
+
+// A shop with its own frontends tells the cluster once a second how long its buyers wait. The waiting room then admits
+// as many as the shop and its payment provider can serve.
+func ExampleClient_ReportLatency() {
+	tb := &exampleTB{}
+	defer tb.cleanup()
+	cluster := clienttest.New(tb, clienttest.Config{})
+	queued := concert
+	queued.Queue.Enabled = true
+	event := cluster.LoadEvent(queued)
+
+	err := cluster.Client().ReportLatency(context.Background(), client.LatencyReport{Event: event, Frontend: "web-1",
+		Holds: 40, Hold: 18 * time.Millisecond, OrdersPerMinute: 1200})
+	if err != nil {
+		log.Fatal(err)
+	}
+	known := cluster.Latency(event)
+	fmt.Println(known.Hold, known.Orders)
+	// Output: 18ms 20
+}

@@ -380,3 +380,24 @@ func holdOf(b []byte) (id holdfast.HoldID) {
 	copy(id[:], b)
 	return id
 }
+
+// LatencyReport is what one frontend measured for one event in the last second.
+type LatencyReport struct {
+	Event            EventRef
+	Frontend         string        // its name, 1 to 256 bytes
+	Holds, Checkouts uint32        // answered requests
+	Hold, Checkout   time.Duration // their 90th percentiles, rounded up to milliseconds
+	OrdersPerMinute  uint32        // that the payment provider's rate limit allows for the event; 0: not known
+}
+
+// ReportLatency tells the event's leader how long buyers wait, so that it admits fewer or more: see docs/admission.md.
+// Call it once a second during a sale. A report replaces the frontend's last one, counts for three seconds, and writes
+// no log entry.
+func (c *Client) ReportLatency(ctx context.Context, r LatencyReport) error {
+	ms := func(d time.Duration) uint32 { return uint32((max(d, 0) + time.Millisecond - 1) / time.Millisecond) }
+	_, _, err := readQueue(ctx, c, "report latency", r.Event, nil, func(ctx context.Context, to api.QueueClient, _ api.Consistency, event EventRef) (*api.LatencyReported, error) {
+		return to.ReportLatency(ctx, &api.LatencyReport{Shard: uint32(event.Shard), Event: uint32(event.ID), Frontend: r.Frontend, Holds: r.Holds,
+			HoldMs: ms(r.Hold), Checkouts: r.Checkouts, CheckoutMs: ms(r.Checkout), OrdersPerMinute: r.OrdersPerMinute})
+	})
+	return err
+}

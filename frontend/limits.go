@@ -20,7 +20,9 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/checkout"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/frontend/overload"
+	"github.com/holdfast-db/holdfast/frontend/page"
 	"github.com/holdfast-db/holdfast/frontend/queue"
+	"github.com/holdfast-db/holdfast/frontend/shared"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -243,7 +245,10 @@ func (s *Server) claimSeats(r *http.Request, b *buyer, hold holdfast.HoldID, in 
 		}
 	}
 	err = s.useCode(r, in.Code, wrongCode, func() error {
-		h, err = s.claim(r.Context(), b, hold, in)
+		began := time.Now()
+		if h, err = s.claim(r.Context(), b, hold, in); !errors.Is(err, holdfast.Invalid) {
+			b.event.Holds.Since(began)
+		}
 		return err
 	})
 	if limited && err != nil {
@@ -336,10 +341,10 @@ func (s *Server) guard(c overload.Class, next http.HandlerFunc) http.HandlerFunc
 		}
 		from := s.address(r)
 		if err := s.gate.Enter(c, from); err != nil {
-			s.fail(w, r, err)
+			s.shed(w, r, c, err)
 			return
 		}
-		defer s.gate.Leave(from)
+		defer s.gate.Leave(c, from)
 		if c != overload.Internal {
 			if wait, ok := s.perAddress.Take(from); !ok {
 				s.fail(w, r, s.limited(wait, "too many requests from your address; nothing was changed"))
@@ -348,6 +353,32 @@ func (s *Server) guard(c overload.Class, next http.HandlerFunc) http.HandlerFunc
 		}
 		next(w, r)
 	}
+}
+
+// shed answers a request that the gate has refused. Its page is made once for all visitors and sets no cookie, because
+// refusing must cost less than serving.
+func (s *Server) shed(w http.ResponseWriter, r *http.Request, c overload.Class, refusal error) {
+	if !isPage(r) || r.Method != http.MethodGet {
+		s.fail(w, r, refusal)
+		return
+	}
+	status, body := httpError(refusal, 0)
+	l := s.locale(r)
+	out, err := s.refusals.Get(l.Tag+c.String(), func() (shared.Response, error) {
+		var b bytes.Buffer
+		err := s.pages.Error(&b, page.ErrorView{Frame: page.Frame{Locale: l, CSRF: page.SharedCSRF}, Status: status,
+			Title: l.Text(errorTitles[status]), Message: errorSentence(l, status, body.Message), Code: body.Code, RetryAfterMs: body.RetryAfterMs})
+		return shared.Response{Body: b.Bytes(), Policy: s.pages.Policy(page.PolicyOptions{Ancestors: s.cfg.Origins})}, err
+	})
+	if err != nil {
+		s.fail(w, r, err)
+		return
+	}
+	s.metrics.refusals.WithLabelValues(body.Code).Inc()
+	retryAfter(w.Header(), body.RetryAfterMs)
+	w.Header().Set("Refresh", w.Header().Get("Retry-After"))
+	w.Header().Set("Content-Security-Policy", out.Policy)
+	s.bytes(w, status, "text/html; charset=utf-8", out.Body)
 }
 
 var errBodyLost = apierror.New(http.StatusRequestTimeout, "invalid", "the request did not arrive completely in time; nothing was changed: send it again")

@@ -54,21 +54,30 @@ func TestClassesAreShedInOrder(t *testing.T) {
 	b := newBrowser(t)
 	b.join(s)
 	for _, c := range []struct {
-		busy             int64
-		view, wait, hold int
-	}{{0, 200, 200, 403}, {70, 429, 200, 403}, {90, 429, 429, 403}, {100, 429, 429, 429}} {
+		busy                   int64
+		join, wait, view, hold int
+	}{{0, 200, 200, 200, 403}, {70, 429, 200, 200, 403}, {80, 429, 429, 200, 403}, {90, 429, 429, 429, 403}, {100, 429, 429, 429, 429}} {
 		for s.gate.InFlight() < c.busy {
-			if err := s.gate.Enter(overload.Internal, netip.Addr{}); err != nil {
+			if err := s.gate.Enter(overload.Buyer, netip.Addr{}); err != nil {
 				t.Fatal(err)
 			}
 		}
 		b.api(s, "GET", "/api/v1/events/evening", nil).want(c.view)
 		b.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).want(c.wait)
 		b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}}).want(c.hold)
+		b.api(s, "POST", "/api/v1/events/evening/queue", joinQueueRequest{}).want(c.join)
+		if a := newBrowser(t).do("GET", s.base+"/e/evening", nil).want(c.join); c.join == 429 && (a.header.Get("Refresh") == "" || a.header.Get("Set-Cookie") != "") {
+			t.Errorf("the page of a refused arrival: %v", a.header)
+		}
 		b.do("GET", s.base+"/livez", nil).want(200)
+		for _, path := range []string{"/webhooks/stripe", "/dashboard/", clusterPath + "Claims/Stream"} {
+			if a := b.do("POST", s.base+path, nil); a.status == 429 {
+				t.Errorf("%s was shed", path)
+			}
+		}
 	}
 	for s.gate.InFlight() > 0 {
-		s.gate.Leave(netip.Addr{})
+		s.gate.Leave(overload.Buyer, netip.Addr{})
 	}
 }
 

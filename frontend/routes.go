@@ -23,9 +23,8 @@ type route struct {
 // routes lists everything that is served. openapi.yaml describes the part below /api, and a test compares the two.
 func (s *Server) routes() []route {
 	return slices.Concat(s.apiRoutes(), s.pageRoutes(), s.clusterRoutes(), []route{
-		// Organizers must be able to pause a sale under load, so they are refused as late as buyers.
-		{"GET /dashboard/", overload.Buyer, s.serveDashboard},
-		{"POST /dashboard/", overload.Buyer, s.serveDashboard},
+		{"GET /dashboard/", overload.Staff, s.serveDashboard},
+		{"POST /dashboard/", overload.Staff, s.serveDashboard},
 		{"POST /webhooks/stripe", overload.Internal, s.webhook},
 		{"POST " + checkout.SettlementPath + "{action}", overload.Internal, s.settle},
 		{"GET /livez", overload.Internal, s.livez},
@@ -35,17 +34,17 @@ func (s *Server) routes() []route {
 
 func (s *Server) apiRoutes() []route {
 	return []route{
-		{"GET /api/v1/openapi.json", overload.Viewer, s.openAPI},
+		{"GET /api/v1/openapi.json", overload.Arrival, s.openAPI},
 		{"GET /api/v1/keys", overload.Viewer, s.publicKeys},
-		{"GET /api/v1/events", overload.Viewer, s.listEvents},
+		{"GET /api/v1/events", overload.Arrival, s.listEvents},
 		{"GET /api/v1/events/{event}", overload.Viewer, s.getEvent},
 		{"GET /api/v1/events/{event}/map", overload.Viewer, s.getMap},
 		{"GET /api/v1/events/{event}/seats", overload.Viewer, s.getSeats},
 		{"GET /api/v1/events/{event}/stream", overload.Viewer, s.streamEvent},
-		{"GET /api/v1/events/{event}/draw", overload.Viewer, s.getDraw},
-		{"GET /api/v1/events/{event}/queue/challenge", overload.Waiter, s.getChallenge},
+		{"GET /api/v1/events/{event}/draw", overload.Arrival, s.getDraw},
+		{"GET /api/v1/events/{event}/queue/challenge", overload.Arrival, s.getChallenge},
 		{"GET /api/v1/events/{event}/queue", overload.Waiter, s.getQueue},
-		{"POST /api/v1/events/{event}/queue", overload.Waiter, s.joinQueue},
+		{"POST /api/v1/events/{event}/queue", overload.Arrival, s.joinQueue},
 		{"GET /api/v1/events/{event}/queue/entry", overload.Waiter, s.getQueueEntry},
 		{"DELETE /api/v1/events/{event}/queue/entry", overload.Waiter, s.leaveQueue},
 		{"POST /api/v1/events/{event}/waitlist", overload.Waiter, s.joinWaitlist},
@@ -61,11 +60,11 @@ func (s *Server) apiRoutes() []route {
 		{"GET /api/v1/orders/{order}/tickets", overload.Buyer, s.getTickets},
 		{"POST /api/v1/orders/{order}/pay", overload.Buyer, s.payAgain},
 		{"POST /api/v1/orders/{order}/confirm", overload.Buyer, s.getRepaymentStatus},
-		{"POST /api/v1/login/device", overload.Waiter, login(s, (*staff.Service).BeginDevice)},
-		{"POST /api/v1/login/device/session", overload.Waiter, login(s, (*staff.Service).FinishDevice)},
-		{"POST /api/v1/login/mail", overload.Waiter, login(s, (*staff.Service).BeginMail)},
-		{"POST /api/v1/login/mail/session", overload.Waiter, login(s, (*staff.Service).FinishMail)},
-		{"POST /api/v1/login/token", overload.Waiter, login(s, (*staff.Service).Token)},
+		{"POST /api/v1/login/device", overload.Staff, login(s, (*staff.Service).BeginDevice)},
+		{"POST /api/v1/login/device/session", overload.Staff, login(s, (*staff.Service).FinishDevice)},
+		{"POST /api/v1/login/mail", overload.Staff, login(s, (*staff.Service).BeginMail)},
+		{"POST /api/v1/login/mail/session", overload.Staff, login(s, (*staff.Service).FinishMail)},
+		{"POST /api/v1/login/token", overload.Staff, login(s, (*staff.Service).Token)},
 	}
 }
 
@@ -82,16 +81,16 @@ func (s *Server) clusterRoutes() (routes []route) {
 
 func (s *Server) pageRoutes() []route {
 	return []route{
-		{"GET /{$}", overload.Viewer, s.listPage},
-		{"GET /e/{event}", overload.Viewer, s.eventPage},
-		{"GET /e/{event}/calendar.ics", overload.Viewer, s.calendarFile},
-		{"GET /e/{event}/picture", overload.Viewer, s.pictureFile},
+		{"GET /{$}", overload.Arrival, s.listPage},
+		{"GET /e/{event}", overload.Arrival, s.eventPage},
+		{"GET /e/{event}/calendar.ics", overload.Arrival, s.calendarFile},
+		{"GET /e/{event}/picture", overload.Arrival, s.pictureFile},
 		{"GET /e/{event}/queue", overload.Waiter, s.queuePage},
 		{"GET /e/{event}/queue/shared", overload.Waiter, s.sharedQueuePage},
 		{"GET /e/{event}/line", overload.Waiter, s.earlierQueuePage},
 		{"POST /e/{event}/queue", overload.Waiter, s.joinForm},
 		{"POST /e/{event}/queue/leave", overload.Waiter, s.leaveForm},
-		{"POST /e/{event}/code", overload.Waiter, s.codeForm},
+		{"POST /e/{event}/code", overload.Arrival, s.codeForm},
 		{"GET /e/{event}/seats", overload.Viewer, s.seatsPage},
 		{"POST /e/{event}/hold", overload.Buyer, s.holdForm},
 		{"POST /e/{event}/release", overload.Buyer, s.releaseForm},
@@ -101,8 +100,8 @@ func (s *Server) pageRoutes() []route {
 		{"POST /e/{event}/waitlist", overload.Waiter, s.waitlistForm},
 		{"GET /e/{event}/offer", overload.Waiter, s.offerPage},
 		{"POST /e/{event}/offer", overload.Buyer, s.offerForm},
-		{"GET /e/{event}/draw", overload.Viewer, s.drawPage},
-		{"GET /e/{event}/delay", overload.Waiter, s.delayPage},
+		{"GET /e/{event}/draw", overload.Arrival, s.drawPage},
+		{"GET /e/{event}/delay", overload.Arrival, s.delayPage},
 		{"GET /o/{order}", overload.Buyer, s.orderPage},
 		{"GET /o/{order}/pay", overload.Buyer, s.payAgainPage},
 		{"POST /o/{order}/pay", overload.Buyer, s.payAgainForm},
@@ -110,12 +109,12 @@ func (s *Server) pageRoutes() []route {
 		{"POST /o/{order}/return", overload.Buyer, s.returnOrderForm},
 		{"GET /find", overload.Viewer, s.findPage},
 		{"POST /find", overload.Viewer, s.findForm},
-		{"GET /signin/oidc", overload.Waiter, s.signIn.begin},
-		{"GET /signin/oidc/callback", overload.Waiter, s.signIn.callback},
-		{"GET /signin/assertion", overload.Waiter, s.signIn.byAssertion},
-		{"POST /signin/assertion", overload.Waiter, s.signIn.byAssertion},
-		{"GET /signin/link", overload.Waiter, s.signIn.byLink},
-		{"POST /signin/link", overload.Waiter, s.signIn.mailLink},
+		{"GET /signin/oidc", overload.Arrival, s.signIn.begin},
+		{"GET /signin/oidc/callback", overload.Arrival, s.signIn.callback},
+		{"GET /signin/assertion", overload.Arrival, s.signIn.byAssertion},
+		{"POST /signin/assertion", overload.Arrival, s.signIn.byAssertion},
+		{"GET /signin/link", overload.Arrival, s.signIn.byLink},
+		{"POST /signin/link", overload.Arrival, s.signIn.mailLink},
 	}
 }
 
@@ -129,7 +128,7 @@ func (s *Server) handler() http.Handler {
 	}
 	mux.Handle("GET /static/", s.pages.Static())
 	mux.HandleFunc("OPTIONS /api/", s.preflight)
-	mux.HandleFunc("/", s.measured("/", s.guard(overload.Viewer, func(w http.ResponseWriter, r *http.Request) {
+	mux.HandleFunc("/", s.measured("/", s.guard(overload.Arrival, func(w http.ResponseWriter, r *http.Request) {
 		if allowed := allowedMethods(known, r); allowed != "" {
 			w.Header().Set("Allow", allowed)
 			s.fail(w, r, errMethod)

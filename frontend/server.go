@@ -15,7 +15,7 @@
 //
 // # Handling a request
 //
-// routes.go lists all routes with their classes. Under load, package overload refuses viewers first, then people who wait, and
+// routes.go lists all routes with their classes. Under load, package overload refuses arrivals first, then polls, and
 // buyers last; limits.go limits each address. A handler finds the event in the cache, identifies the visitor (identity.go),
 // reads the body, and calls the cluster. response.go translates errors. Every refusal says what it means for the visitor's
 // seats and when to retry.
@@ -41,6 +41,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/overload"
 	"github.com/holdfast-db/holdfast/frontend/page"
 	"github.com/holdfast-db/holdfast/frontend/queue"
+	"github.com/holdfast-db/holdfast/frontend/shared"
 	"github.com/holdfast-db/holdfast/frontend/staff"
 	"github.com/holdfast-db/holdfast/frontend/ticket"
 )
@@ -69,6 +70,7 @@ type Server struct {
 	http         *http.Server
 	listener     *overload.Listener
 	gate         overload.Gate
+	refusals     shared.Cache // the pages of shed requests
 	outside      outsideServices
 	unfinished   atomic.Int64 // requests whose body is being read
 	streams      atomic.Int64
@@ -176,6 +178,11 @@ func (s *Server) Open(ctx context.Context) error {
 	s.wg.Go(func() { s.keys.Run(s.ctx) })
 	s.wg.Go(func() { s.beacons.Run(s.ctx) })
 	s.wg.Go(s.events.EvictIdle)
+	orders := 0.0
+	if s.cfg.Payments != nil {
+		orders = s.cfg.Payments.Provider().OrdersPerSecond
+	}
+	s.wg.Go(func() { s.events.ReportLatencies(s.cfg.Name, orders, s.gate.Observe) })
 	s.wg.Go(s.finder.run)
 	for range mailSenders {
 		s.wg.Go(s.sendMails)

@@ -2,6 +2,7 @@ package frontend
 
 import (
 	"context"
+	"math"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -82,4 +83,23 @@ func TestCheckoutIsShort(t *testing.T) {
 	if e, err := g.client.Event(t.Context(), g.event); err != nil || e.LogPosition.Index != h.LogIndex+3 {
 		t.Errorf("%d log entries after the hold, want PutPerson, BeginPayment and Sell; %v", e.LogPosition.Index-h.LogIndex, err)
 	}
+}
+
+func TestFrontendReportsLatenciesAndTheProvidersLimit(t *testing.T) {
+	spec := pricedSpec()
+	spec.Queue.Enabled = true
+	g := newTestCluster(t, spec)
+	payments := newBank(g).settlement()
+	s, b := g.serve(func(c *Config) { c.Payments = payments }), newBrowser(t)
+	g.draw()
+	b.join(s)
+	g.cluster.AdvanceQueue(g.event, 1)
+	until(t, "the visitor is admitted", func() bool { return b.poll(s).State == "admitted" })
+	h := b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 2}}).want(201).hold()
+	until(t, "the hold is reported", func() bool { r := g.cluster.Latency(g.event); return r.Holds == 1 && r.Hold > 0 })
+	b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann"}).want(200)
+	until(t, "the checkout and the limit are reported", func() bool {
+		r := g.cluster.Latency(g.event)
+		return r.Checkouts == 1 && r.Checkout > 0 && math.Abs(r.Orders-80/payment.WritesPerOrder) < 0.1
+	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/node/admission"
 	"github.com/holdfast-db/holdfast/node/outbox"
 )
 
@@ -19,7 +20,8 @@ type workerGrants struct {
 	mu          sync.Mutex
 	leaderEpoch uint64
 	leases      outbox.Leases
-	budgets     outbox.Budgets // used by the directory's leader only
+	budgets     outbox.Budgets    // used by the directory's leader only
+	reports     admission.Reports // of frontends; like grants, they end with the leader epoch
 }
 
 // lockGrants returns the grants of the current leader epoch. The caller must unlock mu. It fails if this node does not
@@ -35,6 +37,7 @@ func (g *group) lockGrants() (*workerGrants, error) {
 		o.leaderEpoch = epoch
 		o.leases.Clear()
 		o.budgets.Clear()
+		o.reports = admission.Reports{}
 	}
 	return o, nil
 }

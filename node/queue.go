@@ -127,6 +127,11 @@ func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, busy flo
 	l := &g.tasks.queues
 	inputs := controllerInputs(e)
 	inputs.Busy, inputs.Orders = busy, g.ordersPerSecond/float64(selling) // all selling events share the provider's capacity evenly
+	if o, err := g.lockGrants(); err == nil {
+		r := o.reports.Merged(g.clock.Monotonic(), e.ID)
+		o.mu.Unlock()
+		inputs.HoldLatency, inputs.CheckoutLatency, inputs.Orders = r.Hold, r.Checkout, admission.LowerLimit(inputs.Orders, r.Orders)
+	}
 	m := l.controllers[e.ID]
 	if m == nil {
 		resumed := admission.Resume(inputs, admission.Handover{Target: float64(e.Queue.Target), Busy: float64(e.Queue.BusyPermille) / 1000,
@@ -142,10 +147,31 @@ func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, busy flo
 		return nil
 	}
 	g.log.Debug("calling visitors from the queue", "shard", uint32(g.shard), "event", e.ID.String(), "count", count, "limited_by", why.String(), "busy", busy,
-		"target", m.Target, "browsing", inputs.Browsing, "active", inputs.Active, "waiting", inputs.Waiting)
+		"slowness", m.Slowness, "target", m.Target, "browsing", inputs.Browsing, "active", inputs.Active, "waiting", inputs.Waiting)
 	return &command.AdvanceQueue{Count: uint32(count), Target: uint32(math.Round(m.Target)), BusyPermille: uint16(math.Round(1000 * m.Busy)),
 		ProviderPerMinute: uint32(math.Round(60 * inputs.Orders)), LimitedBy: why}
 }
+
+// ReportLatency gives the admission controller what a frontend has measured. This node must lead the event's shard.
+// Reports stay in its memory for a few seconds.
+func (n *Node) ReportLatency(shard holdfast.ShardID, event holdfast.EventID, frontend string, r admission.Report) error {
+	if frontend == "" || len(frontend) > frontendNameMax {
+		return invalid("frontend", "the name must have 1 to 256 bytes")
+	}
+	g, err := n.group(shard)
+	if err != nil {
+		return err
+	}
+	o, err := g.lockGrants()
+	if err != nil {
+		return err
+	}
+	defer o.mu.Unlock()
+	o.reports.Add(g.clock.Monotonic(), event, frontend, r)
+	return nil
+}
+
+const frontendNameMax = 256
 
 // controllerInputs returns the inputs of the admission controller for a queue.
 func controllerInputs(e *fsm.QueuedEvent) admission.Inputs {

@@ -36,6 +36,18 @@ type Limits struct {
 	Burst                           time.Duration // unused requests are saved for up to this time; default 1 s
 }
 
+// Requests for one order, with those of buyers who give up or whose card is declined. The writes are the creation, the
+// browser's confirmation and the capture.
+const (
+	WritesPerOrder = 3.5
+	ReadsPerOrder  = 2.5
+)
+
+// OrdersPerSecond returns how many orders the limits allow. It does not apply the defaults.
+func (l Limits) OrdersPerSecond() float64 {
+	return min(float64(l.WritesPerSecond)/WritesPerOrder, float64(l.ReadsPerSecond)/ReadsPerOrder)
+}
+
 // Permits is a number of calls for each class.
 type Permits [Classes]uint32
 

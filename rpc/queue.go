@@ -71,3 +71,11 @@ func (s *queues) Keys(ctx context.Context, q *api.KeysRequest) (*api.KeysRespons
 	}
 	return convert.Keys(keys), nil
 }
+
+func (s *queues) ReportLatency(ctx context.Context, q *api.LatencyReport) (*api.LatencyReported, error) {
+	// The read fails if the event is unknown or has moved to another shard.
+	if _, err := s.Get(ctx, &api.GetQueueRequest{Shard: q.GetShard(), Event: q.GetEvent(), Consistency: api.Consistency_STALE}); err != nil {
+		return nil, err
+	}
+	return &api.LatencyReported{}, s.node.ReportLatency(holdfast.ShardID(q.GetShard()), holdfast.EventID(q.GetEvent()), q.GetFrontend(), convert.LatencyReport(q))
+}

@@ -94,3 +94,42 @@ func TestQueueReadsRejectInvalidRequests(t *testing.T) {
 		}
 	})
 }
+
+func TestAdmissionFollowsTheReportsOfFrontends(t *testing.T) {
+	inCluster(t, 3, 1, func(t *testing.T, s *served) {
+		c, ctx := s.client(), t.Context()
+		defer c.Close()
+		applied, err := c.ApplyEvent(ctx, command.EventSpec{Name: "night", Title: "Night", Currency: "eur", Tiers: []command.Tier{{Name: "all"}},
+			Sections: []command.Section{{Name: "floor", Capacity: 10_000}}, Queue: command.QueueRules{Enabled: true}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		report := client.LatencyReport{Event: applied.EventRef, Frontend: "f1", Holds: 10, Hold: 5 * time.Millisecond, OrdersPerMinute: 60}
+		err = errors.Join(c.OpenQueue(ctx, report.Event), c.Draw(ctx, report.Event, holdfast.BeaconRound{}), c.OpenSale(ctx, report.Event))
+		if _, _, failed := c.JoinBatch(ctx, client.JoinBatchRequest{Event: report.Event, Count: 4000, Root: [32]byte{1}}); err != nil || failed != nil {
+			t.Fatal(err, failed)
+		}
+		after := func(seconds int) client.Queue {
+			for range seconds {
+				err = errors.Join(err, c.ReportLatency(ctx, report))
+				time.Sleep(time.Second)
+			}
+			q, failed := c.Queue(ctx, report.Event)
+			if err != nil || failed != nil {
+				t.Fatal(err, failed)
+			}
+			return q
+		}
+		if q := after(5); q.LimitedBy != holdfast.LimitedByProvider || q.Target < 100 {
+			t.Errorf("with one order per second: %+v", q)
+		}
+		report.Hold = time.Second
+		if q := after(14); q.Target > 20 {
+			t.Errorf("with slow holds: %+v", q)
+		}
+		report.Frontend = ""
+		if err := c.ReportLatency(ctx, report); !errors.Is(err, holdfast.Invalid) {
+			t.Errorf("a report without a name: %v", err)
+		}
+	})
+}

@@ -184,11 +184,13 @@ func (p *shop) sale() {
 	same(p, func(o ...client.ReadOption) (client.Hold, error) { return c.GetHold(ctx, p.event, open.ID, o...) },
 		func(h client.Hold) holdfast.LogPosition { return h.LogPosition },
 		func(at holdfast.LogPosition) client.Hold {
-			return holdOf(p.event, machine(p, func(m *fsm.Machine) fsm.HoldView {
-				v,
-					_ := m.Hold(open.ID)
-				return v
-			}), at)
+			h := holdOf(p.event, machine(p, func(m *fsm.Machine) fsm.HoldView { v, _ := m.Hold(open.ID); return v }), at)
+			quote, err := c.Quote(ctx, p.event, open.ID, holdfast.PromoCode{})
+			if err != nil {
+				p.Errorf("the quote reads %v", err)
+			}
+			h.Quote, quote.LogPosition = &quote, at
+			return h
 		})
 	order := func(m *fsm.Machine) fsm.OrderView { v, _ := m.Order(sold[0].ID.Order()); return v }
 	same(p, func(o ...client.ReadOption) (client.Order, error) {

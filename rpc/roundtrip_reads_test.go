@@ -3,8 +3,9 @@ package rpc_test
 import (
 	"context"
 	"encoding/json"
-	"github.com/holdfast-db/holdfast/fsm/seating"
 	"iter"
+	"math"
+	"testing"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -16,12 +17,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/directory"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/seating"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc"
 	"github.com/holdfast-db/holdfast/rpc/api"
 	"github.com/holdfast-db/holdfast/rpc/convert"
-
-	"testing"
 )
 
 // The expected results of package client for a node's data. These functions do not use the messages, so they cannot
@@ -337,6 +337,16 @@ func testQueueReads(t *testing.T, w *wire) {
 	}, func(ctx context.Context, c *client.Client, f visitor) (client.Visitor, error) {
 		return c.Visitor(ctx, f.Event, f.View.Buyer)
 	}, func(f visitor) client.Visitor { return visitorOf(f.Event, f.View, f.At) })
+	reads(t, w, func(client.LatencyReport) []proto.Message { return single(&api.LatencyReported{}) },
+		func(ctx context.Context, c *client.Client, f client.LatencyReport) (client.LatencyReport, error) {
+			if err := c.ReportLatency(ctx, f); err != nil {
+				return f, err
+			}
+			q := w.question().(*api.LatencyReport)
+			r := convert.LatencyReport(q)
+			return client.LatencyReport{Event: f.Event, Frontend: q.GetFrontend(), Holds: uint32(r.Holds), Hold: r.Hold, Checkouts: uint32(r.Checkouts),
+				Checkout: r.Checkout, OrdersPerMinute: uint32(math.Round(r.Orders * 60))}, nil
+		}, func(f client.LatencyReport) client.LatencyReport { return f })
 	type record struct {
 		Event  client.EventRef
 		Record draw.Record

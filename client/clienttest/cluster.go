@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/directory"
+	"github.com/holdfast-db/holdfast/node/admission"
 	"github.com/holdfast-db/holdfast/node/outbox"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -49,6 +50,7 @@ type Cluster struct {
 	wallAhead time.Duration     // how far the wall clock is ahead of wallStart plus the hold clock
 	watches   chan struct{}     // closed and replaced to end the running watches
 	budgets   outbox.Budgets
+	reports   admission.Reports
 	began     time.Time
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/node/admission"
 	"github.com/holdfast-db/holdfast/rpc/api"
 	"github.com/holdfast-db/holdfast/rpc/convert"
 )
@@ -109,4 +110,19 @@ func (c *Cluster) SetWall(to time.Time) {
 		s.wallAhead = c.wallAhead
 		s.apply(nil, 0, "", 0)
 	}
+}
+
+func (s *queueService) ReportLatency(_ context.Context, q *api.LatencyReport) (*api.LatencyReported, error) {
+	c := s.member.cluster
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.reports.Add(time.Since(c.began), holdfast.EventID(q.GetEvent()), q.GetFrontend(), convert.LatencyReport(q))
+	return &api.LatencyReported{}, nil
+}
+
+// Latency returns what frontends have reported for an event in the last seconds.
+func (c *Cluster) Latency(event client.EventRef) admission.Report {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.reports.Merged(time.Since(c.began), event.ID)
 }

@@ -31,9 +31,6 @@ func (a *app) nodeCommand() *cobra.Command {
 	return c
 }
 
-// ordersPerSecondDefault is about what Stripe's default rate limits allow.
-const ordersPerSecondDefault = 25
-
 // nodeFlags are node.Config as flags, and the address for clients.
 type nodeFlags struct {
 	node.Config
@@ -80,7 +77,7 @@ Without --identity all addresses must be on loopback, because nothing is encrypt
 	c.Flags().BoolVar(&f.AutoReplace, "auto-replace", false, "a node that returns with an empty disk votes again when it has caught up")
 	c.Flags().StringVar((*string)(&f.LogStore), "log-store", "", "store of the Raft logs: wal (the default) or bolt; converted at the start")
 	c.Flags().IntVar(&f.Shards, "shards", 1, "number of shards of a new cluster; the same on all nodes, also if shards were added later")
-	c.Flags().Float64Var(&f.OrdersPerSecond, "orders-per-second", ordersPerSecondDefault, "how many orders per second the payment provider can process; the queue admits buyers at this rate; 0: no limit")
+	c.Flags().Float64Var(&f.OrdersPerSecond, "orders-per-second", 0, "orders per second for which each shard admits buyers at most; 0: as the frontends' payment limits allow")
 	c.Flags().IntVar(&f.SnapshotEntries, "snapshot-entries", 0, "")
 	_ = c.Flags().MarkHidden("snapshot-entries") // only for benchmarks
 	f.monitoring.addFlags(c)

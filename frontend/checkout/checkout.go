@@ -111,7 +111,7 @@ func (s *Service) SetPriceTypes(ctx context.Context, q client.PriceTypesRequest)
 // total begins another attempt. If nothing is to be paid, the seats are sold at once. A request that is repeated with its
 // idempotency key begins no second attempt: if the first has failed, the error is ErrAttemptOver.
 func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer holdfast.BuyerID, id holdfast.HoldID, details Buyer, key string) (Payment, error) {
-	asked := s.Now()
+	asked, began := s.Now(), time.Now()
 	h, err := s.OwnHold(ctx, event.Ref, buyer, id)
 	if err != nil {
 		return Payment{}, err
@@ -121,6 +121,7 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 		quote := Quote{LineItems: LineItems(event.Description(), order.LineItems, order.Seats, order.Prices, order.Amount), Total: order.Amount}
 		return Payment{Hold: h, Quote: quote, Order: &order}, err
 	}
+	defer event.Checkouts.Since(began)
 	p := Payment{Hold: h, Expires: asked.Add(Remaining(h))}
 	quote, err := s.Quote(ctx, event, h, details.Promo)
 	if err != nil {
@@ -165,11 +166,7 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 			return p, repeatedAttempt(err)
 		}
 	}
-	attempt := s.Attempt(event, p.Hold)
-	if attempt.terms = h.Quote; h.Quote != nil {
-		attempt.terms.Method = request.Capture
-	}
-	p.ClientSecret, err = s.Payments.Begin(ctx, attempt)
+	p.ClientSecret, err = s.Payments.Begin(ctx, s.Attempt(event, p.Hold).withTerms(h.Quote, request.Capture))
 	if !errors.Is(err, ErrAttemptOver) {
 		return p, err
 	}

@@ -33,12 +33,13 @@ type Payments interface {
 
 // Provider is what browsers need to know about the payment provider.
 type Provider struct {
-	Name           string // "stripe" or "sandbox"
-	PublishableKey string
-	TestMode       bool
-	SandboxURL     string
-	TestCards      []TestCard      // only for the sandbox
-	Methods        payment.Methods // what buyers can pay with; empty: cards
+	Name            string // "stripe" or "sandbox"
+	PublishableKey  string
+	TestMode        bool
+	SandboxURL      string
+	TestCards       []TestCard      // only for the sandbox
+	Methods         payment.Methods // what buyers can pay with; empty: cards
+	OrdersPerSecond float64         // that the account's rate limits allow; 0: not known here
 }
 
 // Mode returns the mode of the publishable key, live or test; 0 if there is no key.
@@ -69,6 +70,15 @@ type Attempt struct {
 	// terms has the account, the cluster and the capture method, if this process has just read them. Other frontends
 	// read them again.
 	terms *client.Quote
+}
+
+// withTerms adds the quote that was read before the attempt began, if there is one.
+func (a Attempt) withTerms(q *client.Quote, capture holdfast.CaptureMethod) Attempt {
+	if q != nil {
+		a.terms = new(*q)
+		a.terms.Method = capture
+	}
+	return a
 }
 
 // PaymentStatus is the status of an attempt.

@@ -34,6 +34,7 @@ type Settlement struct {
 // NewSettlement makes a settlement. public is what browsers need to know about the provider.
 func NewSettlement(c *client.Client, p payment.Provider, w *settle.Worker, public Provider) *Settlement {
 	public.TestMode = p.Mode() != holdfast.ModeLive
+	public.OrdersPerSecond = w.RateLimiter().Limits().OrdersPerSecond()
 	return &Settlement{client: c, provider: p, worker: w, public: public, log: w.Logger()}
 }
 

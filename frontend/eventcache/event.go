@@ -25,6 +25,9 @@ type Event struct {
 	Wait    queue.WaitEstimator
 	picture pictureCache
 
+	// Holds and Checkouts steer admission. They do not include the time of uploads, which visitors control.
+	Holds, Checkouts Latencies
+
 	// Pages and Documents are those that visitors share. Arrivals counts the new visitors of the event's page.
 	Pages, Documents shared.Cache
 	Arrivals         shared.Rush

@@ -17,30 +17,35 @@ type Class uint8
 
 // The classes.
 const (
-	Viewer   Class = iota // looks at pages, maps, streams
-	Waiter                // is in the queue or joins it
-	Buyer                 // has seats or a session: holds and pays
-	Internal              // health checks, metrics, webhooks: not shed in practice
+	Arrival  Class = iota // opens an event's page, signs in or joins the queue
+	Waiter                // polls in the queue
+	Viewer                // browses the seat map
+	Buyer                 // holds seats and pays
+	Staff                 // organizers' controls and ticket scans: never shed, but limited by address
+	Internal              // health checks, webhooks, other frontends: never shed
 	classes
 )
 
-func (c Class) String() string { return [classes]string{"viewer", "waiter", "buyer", "internal"}[c] }
+func (c Class) String() string {
+	return [classes]string{"arrival", "waiter", "viewer", "buyer", "staff", "internal"}[c]
+}
 
-// Classes are all classes.
-func Classes() []Class { return []Class{Viewer, Waiter, Buyer, Internal} }
+// Classes are the classes that can be shed.
+func Classes() []Class { return []Class{Arrival, Waiter, Viewer, Buyer} }
 
-// loadMax is the highest load, in percent of the capacity, at which a class is still admitted. Above 60 % viewers are
-// refused, above 85 % also waiters, and buyers only above 100 %.
-var loadMax = [classes]int{Viewer: 60, Waiter: 85, Buyer: 100, Internal: 110}
+// loadMax is the highest load, in percent of the capacity, at which a class is still admitted.
+var loadMax = [Staff]int{Arrival: 60, Waiter: 75, Viewer: 85, Buyer: 100}
 
-var retryAfter = [classes]time.Duration{Viewer: 10 * time.Second, Waiter: 5 * time.Second, Buyer: time.Second, Internal: time.Second}
+var retryAfter = [Staff]time.Duration{Arrival: 5 * time.Second, Waiter: 4 * time.Second, Viewer: 2 * time.Second, Buyer: time.Second}
 
-// Gate counts the requests in flight and refuses those over the capacity.
+// Gate counts the requests in flight and refuses those over the capacity. It also keeps CPU time free for buyers: see
+// Observe.
 type Gate struct {
 	Capacity int64
 	inFlight atomic.Int64
 	shed     [classes]atomic.Uint64
 	networks Usage
+	throttle throttle
 }
 
 // requestsAtLeast is how many requests each network may always have in flight, as long as its class is admitted.
@@ -49,6 +54,12 @@ const requestsAtLeast = 8
 // Enter admits or refuses a request. When an admitted request ends, call Leave. One network may use at most a quarter of
 // the free capacity, so that it cannot block others by reading its responses slowly.
 func (g *Gate) Enter(c Class, from netip.Addr) error {
+	if c >= Staff { // they do not count either, so that slow ones cannot lock buyers out
+		return nil
+	}
+	if !g.throttle.allow(c, time.Now()) {
+		return g.Refuse(c)
+	}
 	n := g.inFlight.Add(1)
 	if n*100 <= g.Capacity*int64(loadMax[c]) && g.networks.Take(from, 1, g.Capacity-n, requestsAtLeast) {
 		return nil
@@ -58,7 +69,10 @@ func (g *Gate) Enter(c Class, from netip.Addr) error {
 }
 
 // Leave ends a request.
-func (g *Gate) Leave(from netip.Addr) {
+func (g *Gate) Leave(c Class, from netip.Addr) {
+	if c >= Staff {
+		return
+	}
 	g.inFlight.Add(-1)
 	g.networks.Give(from, 1)
 }
@@ -66,7 +80,7 @@ func (g *Gate) Leave(from netip.Addr) {
 // Suspend stops counting a request as in flight until resume is called. Streams use it, since they last for minutes and
 // are mostly idle.
 func (g *Gate) Suspend(from netip.Addr) (resume func()) {
-	g.Leave(from)
+	g.Leave(Viewer, from)
 	return func() {
 		g.inFlight.Add(1)
 		g.networks.Take(from, 1, math.MaxInt64, 0)
@@ -91,6 +105,3 @@ func (g *Gate) InFlight() int64 { return g.inFlight.Load() }
 
 // Shed is the number of refused requests of a class.
 func (g *Gate) Shed(c Class) uint64 { return g.shed[c].Load() }
-
-// Load is the share of the capacity in use: from 0 to slightly above 1.
-func (g *Gate) Load() float64 { return float64(g.inFlight.Load()) / float64(g.Capacity) }

@@ -2,7 +2,10 @@ package overload
 
 import (
 	"errors"
+	"maps"
 	"net/netip"
+	"runtime"
+	"sync"
 	"testing"
 	"time"
 
@@ -39,28 +42,77 @@ func TestBucketsRefillAndAreBounded(t *testing.T) {
 }
 
 // As the load grows, lower classes are refused first and get a longer retry delay.
-func TestGateShedsViewersThenWaitersThenBuyers(t *testing.T) {
+func TestGateShedsClassesInOrder(t *testing.T) {
 	g := &Gate{Capacity: 100}
 	admitted := map[Class]int{}
 	for range 200 {
-		for _, c := range []Class{Buyer, Viewer, Waiter} {
+		for _, c := range []Class{Buyer, Viewer, Waiter, Arrival} {
 			if g.Enter(c, netip.Addr{}) == nil {
 				admitted[c]++
 			}
 		}
 	}
-	if admitted[Viewer] != 20 || admitted[Waiter] < 30 || admitted[Waiter] > 34 || g.InFlight() != 100 || admitted[Buyer] <= admitted[Waiter] {
+	if !maps.Equal(admitted, map[Class]int{Arrival: 15, Waiter: 20, Viewer: 25, Buyer: 40}) {
 		t.Errorf("admitted: %v", admitted)
 	}
-	if err := g.Enter(Internal, netip.Addr{}); err != nil {
-		t.Errorf("a health check is refused: %v", err)
+	for range 1000 {
+		if err := errors.Join(g.Enter(Internal, netip.Addr{}), g.Enter(Staff, netip.Addr{})); err != nil {
+			t.Fatalf("a health check or an organizer is refused: %v", err)
+		}
 	}
 	last := time.Hour
-	for _, c := range []Class{Viewer, Waiter, Buyer} {
+	for _, c := range Classes() {
 		var e *holdfast.Error
 		if !errors.As(g.Enter(c, netip.Addr{}), &e) || g.Shed(c) == 0 || e.RetryAfter <= 0 || e.RetryAfter >= last {
 			t.Errorf("%s: %d refused with %v, the class before it retries after %v", c, g.Shed(c), e, last)
 		}
 		last = e.RetryAfter
+	}
+}
+
+// Each class sends 1,000 requests a second. Buyers suffer while more are served than the CPU allows.
+func TestThrottleShedsLowerClassesUntilBuyersAreFast(t *testing.T) {
+	var th throttle
+	now := time.Now()
+	for _, c := range []struct {
+		cpu  int
+		from Class // this class and all above are served completely
+	}{{3700, Waiter}, {2900, Viewer}, {1000, Buyer}, {5000, Arrival}} {
+		var served [Staff]int
+		for range 40 {
+			served = [Staff]int{}
+			for range 1000 {
+				now = now.Add(time.Millisecond)
+				for class := range Staff {
+					if th.allow(class, now) {
+						served[class]++
+					}
+				}
+			}
+			th.adjust(served[Arrival]+served[Waiter]+served[Viewer]+served[Buyer] > c.cpu)
+		}
+		for class, n := range served {
+			if (n == 1000) != (Class(class) >= c.from) || n < rateFloor {
+				t.Errorf("CPU for %d requests: served %v", c.cpu, served)
+			}
+		}
+	}
+}
+
+func TestBusyGoroutinesShowThatTheCPUIsShort(t *testing.T) {
+	var th throttle
+	th.cpuIsShort()
+	var wg sync.WaitGroup
+	for range 16 * runtime.GOMAXPROCS(0) {
+		wg.Go(func() {
+			for range 16 {
+				for began := time.Now(); time.Since(began) < time.Millisecond; {
+				}
+				runtime.Gosched()
+			}
+		})
+	}
+	if wg.Wait(); !th.cpuIsShort() {
+		t.Error("sixteen goroutines for each processor were not noticed")
 	}
 }

@@ -51,6 +51,9 @@ func newRateLimiter(c *client.Client, account func() string, limits payment.Limi
 	return g
 }
 
+// Limits returns the account's rate limits.
+func (g *RateLimiter) Limits() payment.Limits { return g.limits }
+
 // Close stops the limiter. Waiting callers get an error.
 func (g *RateLimiter) Close() {
 	g.mu.Lock()

@@ -32,6 +32,9 @@ type Inputs struct {
 	Orders  float64       // R: orders per second that the payment provider accepts; 0: no limit
 	Window  time.Duration // how long a called visitor has to arrive
 
+	// The 90th percentiles at the frontends in the last second; 0: there was no such request.
+	HoldLatency, CheckoutLatency time.Duration
+
 	Paused bool // by the organizer, or because the event is not on sale
 }
 
@@ -43,7 +46,7 @@ const (
 	busyAim        = 0.5  // aim for the busy share of the commit path
 	busySaturated  = 0.95 // from this busy share on, no visitor is called
 	growMax        = 1.15 // the target grows by at most the square root of this per second
-	shrinkMax      = 0.7  // and shrinks by at most the square root of this
+	shrinkMax      = 0.7  // and shrinks by at most the square root of this; by this if requests are slow
 	usedShare      = 0.8  // the target grows only while this share of it is in use
 	pendingLoadMax = 2    // the predicted load is at most this multiple of the current one
 	slewShare      = 0.1  // at most this share of the target is admitted per second, besides one visitor for each who left
@@ -52,8 +55,12 @@ const (
 	overcommitLast = 1.0  // φ for the last hundredth of the stock
 	lastShare      = 0.01 // share of the units: when no more than this are free, overcommitLast applies
 
-	startShare = 0.25 // the first target, as a share of the ceiling
-	floorShare = 1. / 32
+	startTarget = 100     // the first target, if startShare of the ceiling is not less
+	startShare  = 0.25    // up to this share of the ceiling, each fast hold raises the target
+	startGain   = 8       // by up to this many visitors
+	startLead   = 4       // and to at most 1 + this times the visitors who look
+	floorTarget = 4       // slow requests lower the target down to this
+	floorShare  = 1. / 32 // a busy commit path alone lowers it down to this share of the ceiling
 
 	fillSeconds    = 4.  // time to close a gap to the target
 	roomSeconds    = 30. // time to close a gap to the ceiling; longer, because visitors who are admitted together also leave together
@@ -85,6 +92,9 @@ type Controller struct {
 	Leaving float64 // sessions per second that stopped looking for seats, smoothed
 	Ending  float64 // ended sessions per second, smoothed
 	Work    float64 // commands per second, divided by the commands that one session causes; smoothed
+
+	Hold, Checkout Latency
+	Slowness       float64 // s: the higher of both latencies, divided by its aim
 
 	Came, Due      float64 // decaying sums: arrived visitors, and visitors whose time to arrive has passed
 	Coming         float64 // seconds until arrival, summed over Came
@@ -168,9 +178,12 @@ func (m *Controller) Step(f Inputs, elapsed time.Duration) (count int, why holdf
 	dt := min(max(elapsed.Seconds(), 0), stepSecondsMax)
 	m.updateEstimates(&f, dt)
 	e := m.Estimates()
+	first := max(1, min(startTarget, startShare*float64(f.Ceiling)))
 	if m.Target == 0 {
-		m.Target = max(1, startShare*float64(f.Ceiling))
+		m.Target = first
 	}
+	early, few := m.Target >= first && f.CameTotal <= startTarget, m.Target <= 2*floorTarget && f.Browsing <= 8*floorTarget
+	m.Slowness = max(m.Hold.slowness(f.HoldLatency, holdAim, early, few, dt), m.Checkout.slowness(f.CheckoutLatency, checkoutAim, early, few, dt))
 	m.adjustTarget(&f, e, dt)
 	count, why = m.limitCalls(&f, e, dt)
 	m.Last, m.Primed = f, true
@@ -232,15 +245,28 @@ func (m *Controller) Load() float64 {
 	return m.Busy * min(max(1, m.Inflow/m.Work), pendingLoadMax)
 }
 
-// adjustTarget lowers the target if the commit path is, or will be, too busy, and raises it while the path is idle and
-// the target is in use.
+// adjustTarget lowers the target if buyers' requests are slow, or if the commit path is, or will be, too busy. Otherwise
+// it raises the target while it is in use.
 func (m *Controller) adjustTarget(f *Inputs, e Estimates, dt float64) {
-	g := min(max(math.Pow(busyAim/max(m.Load(), 1e-3), 0.25), math.Sqrt(shrinkMax)), math.Sqrt(growMax))
-	if used := float64(f.Browsing)+e.Coming >= usedShare*m.Target; g > 1 && !used {
-		return
+	ceiling, looking, busy := max(1, float64(f.Ceiling)), float64(f.Browsing)+e.Coming, 0.
+	if m.Target > floorShare*ceiling {
+		busy = m.Load() / busyAim
 	}
-	ceiling := max(1, float64(f.Ceiling))
-	m.Target = min(max(m.Target*math.Pow(g, dt), 1, floorShare*ceiling), ceiling)
+	// As in TCP's slow start, each fast answer allows more. Latency rises steeply near the limit, so the steps get small
+	// early.
+	room := math.Pow(max(1-max(m.Slowness, busy), 0), 2)
+	started := m.Target + startGain*room*growth(f.HeldTotal, m.Last.HeldTotal)
+	m.Target = max(m.Target, min(started, startShare*ceiling, looking*(1+startLead*room)))
+
+	g := min(max(math.Pow(max(busy, 1e-3), -0.25), math.Sqrt(shrinkMax)), math.Sqrt(growMax))
+	if m.Slowness > 1 {
+		g = min(g, max(math.Pow(m.Slowness, -0.25), shrinkMax))
+	} else {
+		g = min(g, 1+(growMax-1)*math.Pow(1-m.Slowness, 2))
+	}
+	if g < 1 || looking >= usedShare*m.Target {
+		m.Target = min(max(m.Target*math.Pow(g, dt), floorTarget), ceiling)
+	}
 }
 
 // limitCalls returns how many visitors may be called now, and which limit determined that.
@@ -266,8 +292,10 @@ func (m *Controller) limitCalls(f *Inputs, e Estimates, dt float64) (int, holdfa
 			allowed, why = people, by
 		}
 	}
-	bound((m.Leaving+(m.Target-looking)/fillSeconds)*dt/e.ShowUp, holdfast.LimitedByTarget)
-	bound((m.Leaving+slewShare*m.Target)*dt/e.ShowUp, holdfast.LimitedBySlew)
+	replaced := m.Leaving / max(m.Slowness, 1) // while requests are slow, not every visitor who is done is replaced
+	bound((replaced+(m.Target-looking)/fillSeconds)*dt/e.ShowUp, holdfast.LimitedByTarget)
+	slew := max(slewShare, m.Leaving/float64(f.Browsing+1)) // visitors who decide quickly show their load quickly
+	bound((replaced+slew*m.Target)*dt/e.ShowUp, holdfast.LimitedBySlew)
 	room := float64(f.Ceiling) - float64(f.Active) - e.Coming
 	bound(min(room, (m.Ending+room/roomSeconds)*dt)/e.ShowUp, holdfast.LimitedByCeiling)
 	bound((stockRule(f, e)-looking)/e.ShowUp, holdfast.LimitedByStock)

@@ -79,6 +79,142 @@ func (Consistency) EnumDescriptor() ([]byte, []int) {
 	return file_holdfast_proto_rawDescGZIP(), []int{0}
 }
 
+type LatencyReport struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Shard           uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
+	Event           uint32                 `protobuf:"varint,2,opt,name=event,proto3" json:"event,omitempty"`
+	Frontend        string                 `protobuf:"bytes,3,opt,name=frontend,proto3" json:"frontend,omitempty"`
+	Holds           uint32                 `protobuf:"varint,4,opt,name=holds,proto3" json:"holds,omitempty"`                 // requests in the last second
+	HoldMs          uint32                 `protobuf:"varint,5,opt,name=hold_ms,json=holdMs,proto3" json:"hold_ms,omitempty"` // their 90th percentile
+	Checkouts       uint32                 `protobuf:"varint,6,opt,name=checkouts,proto3" json:"checkouts,omitempty"`
+	CheckoutMs      uint32                 `protobuf:"varint,7,opt,name=checkout_ms,json=checkoutMs,proto3" json:"checkout_ms,omitempty"`
+	OrdersPerMinute uint32                 `protobuf:"varint,8,opt,name=orders_per_minute,json=ordersPerMinute,proto3" json:"orders_per_minute,omitempty"` // that the payment provider's rate limit allows for the event; 0: not known
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *LatencyReport) Reset() {
+	*x = LatencyReport{}
+	mi := &file_holdfast_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LatencyReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LatencyReport) ProtoMessage() {}
+
+func (x *LatencyReport) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LatencyReport.ProtoReflect.Descriptor instead.
+func (*LatencyReport) Descriptor() ([]byte, []int) {
+	return file_holdfast_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *LatencyReport) GetShard() uint32 {
+	if x != nil {
+		return x.Shard
+	}
+	return 0
+}
+
+func (x *LatencyReport) GetEvent() uint32 {
+	if x != nil {
+		return x.Event
+	}
+	return 0
+}
+
+func (x *LatencyReport) GetFrontend() string {
+	if x != nil {
+		return x.Frontend
+	}
+	return ""
+}
+
+func (x *LatencyReport) GetHolds() uint32 {
+	if x != nil {
+		return x.Holds
+	}
+	return 0
+}
+
+func (x *LatencyReport) GetHoldMs() uint32 {
+	if x != nil {
+		return x.HoldMs
+	}
+	return 0
+}
+
+func (x *LatencyReport) GetCheckouts() uint32 {
+	if x != nil {
+		return x.Checkouts
+	}
+	return 0
+}
+
+func (x *LatencyReport) GetCheckoutMs() uint32 {
+	if x != nil {
+		return x.CheckoutMs
+	}
+	return 0
+}
+
+func (x *LatencyReport) GetOrdersPerMinute() uint32 {
+	if x != nil {
+		return x.OrdersPerMinute
+	}
+	return 0
+}
+
+type LatencyReported struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LatencyReported) Reset() {
+	*x = LatencyReported{}
+	mi := &file_holdfast_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LatencyReported) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LatencyReported) ProtoMessage() {}
+
+func (x *LatencyReported) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LatencyReported.ProtoReflect.Descriptor instead.
+func (*LatencyReported) Descriptor() ([]byte, []int) {
+	return file_holdfast_proto_rawDescGZIP(), []int{1}
+}
+
 type Batch struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Number    uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"` // chosen by the client, repeated in the result
@@ -93,7 +229,7 @@ type Batch struct {
 
 func (x *Batch) Reset() {
 	*x = Batch{}
-	mi := &file_holdfast_proto_msgTypes[0]
+	mi := &file_holdfast_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -105,7 +241,7 @@ func (x *Batch) String() string {
 func (*Batch) ProtoMessage() {}
 
 func (x *Batch) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[0]
+	mi := &file_holdfast_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -118,7 +254,7 @@ func (x *Batch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Batch.ProtoReflect.Descriptor instead.
 func (*Batch) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{0}
+	return file_holdfast_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Batch) GetNumber() uint64 {
@@ -172,7 +308,7 @@ type BatchResult struct {
 
 func (x *BatchResult) Reset() {
 	*x = BatchResult{}
-	mi := &file_holdfast_proto_msgTypes[1]
+	mi := &file_holdfast_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -184,7 +320,7 @@ func (x *BatchResult) String() string {
 func (*BatchResult) ProtoMessage() {}
 
 func (x *BatchResult) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[1]
+	mi := &file_holdfast_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -197,7 +333,7 @@ func (x *BatchResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchResult.ProtoReflect.Descriptor instead.
 func (*BatchResult) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{1}
+	return file_holdfast_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *BatchResult) GetNumber() uint64 {
@@ -271,7 +407,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_holdfast_proto_msgTypes[2]
+	mi := &file_holdfast_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -283,7 +419,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[2]
+	mi := &file_holdfast_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -296,7 +432,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{2}
+	return file_holdfast_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Failure) GetKind() uint32 {
@@ -356,7 +492,7 @@ type LogPosition struct {
 
 func (x *LogPosition) Reset() {
 	*x = LogPosition{}
-	mi := &file_holdfast_proto_msgTypes[3]
+	mi := &file_holdfast_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -368,7 +504,7 @@ func (x *LogPosition) String() string {
 func (*LogPosition) ProtoMessage() {}
 
 func (x *LogPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[3]
+	mi := &file_holdfast_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -381,7 +517,7 @@ func (x *LogPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPosition.ProtoReflect.Descriptor instead.
 func (*LogPosition) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{3}
+	return file_holdfast_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *LogPosition) GetShard() uint32 {
@@ -428,7 +564,7 @@ type ListEventsRequest struct {
 
 func (x *ListEventsRequest) Reset() {
 	*x = ListEventsRequest{}
-	mi := &file_holdfast_proto_msgTypes[4]
+	mi := &file_holdfast_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -440,7 +576,7 @@ func (x *ListEventsRequest) String() string {
 func (*ListEventsRequest) ProtoMessage() {}
 
 func (x *ListEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[4]
+	mi := &file_holdfast_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -453,7 +589,7 @@ func (x *ListEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListEventsRequest.ProtoReflect.Descriptor instead.
 func (*ListEventsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{4}
+	return file_holdfast_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListEventsRequest) GetConsistency() Consistency {
@@ -472,7 +608,7 @@ type ListEventsResponse struct {
 
 func (x *ListEventsResponse) Reset() {
 	*x = ListEventsResponse{}
-	mi := &file_holdfast_proto_msgTypes[5]
+	mi := &file_holdfast_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -484,7 +620,7 @@ func (x *ListEventsResponse) String() string {
 func (*ListEventsResponse) ProtoMessage() {}
 
 func (x *ListEventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[5]
+	mi := &file_holdfast_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -497,7 +633,7 @@ func (x *ListEventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListEventsResponse.ProtoReflect.Descriptor instead.
 func (*ListEventsResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{5}
+	return file_holdfast_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListEventsResponse) GetEvents() []*EventSummary {
@@ -520,7 +656,7 @@ type EventSummary struct {
 
 func (x *EventSummary) Reset() {
 	*x = EventSummary{}
-	mi := &file_holdfast_proto_msgTypes[6]
+	mi := &file_holdfast_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -532,7 +668,7 @@ func (x *EventSummary) String() string {
 func (*EventSummary) ProtoMessage() {}
 
 func (x *EventSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[6]
+	mi := &file_holdfast_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -545,7 +681,7 @@ func (x *EventSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventSummary.ProtoReflect.Descriptor instead.
 func (*EventSummary) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{6}
+	return file_holdfast_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *EventSummary) GetId() uint32 {
@@ -594,7 +730,7 @@ type GetEventRequest struct {
 
 func (x *GetEventRequest) Reset() {
 	*x = GetEventRequest{}
-	mi := &file_holdfast_proto_msgTypes[7]
+	mi := &file_holdfast_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -606,7 +742,7 @@ func (x *GetEventRequest) String() string {
 func (*GetEventRequest) ProtoMessage() {}
 
 func (x *GetEventRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[7]
+	mi := &file_holdfast_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -619,7 +755,7 @@ func (x *GetEventRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetEventRequest.ProtoReflect.Descriptor instead.
 func (*GetEventRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{7}
+	return file_holdfast_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetEventRequest) GetShard() uint32 {
@@ -670,7 +806,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_holdfast_proto_msgTypes[8]
+	mi := &file_holdfast_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -682,7 +818,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[8]
+	mi := &file_holdfast_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -695,7 +831,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{8}
+	return file_holdfast_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Event) GetLogPosition() *LogPosition {
@@ -826,7 +962,7 @@ type PictureContent struct {
 
 func (x *PictureContent) Reset() {
 	*x = PictureContent{}
-	mi := &file_holdfast_proto_msgTypes[9]
+	mi := &file_holdfast_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -838,7 +974,7 @@ func (x *PictureContent) String() string {
 func (*PictureContent) ProtoMessage() {}
 
 func (x *PictureContent) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[9]
+	mi := &file_holdfast_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -851,7 +987,7 @@ func (x *PictureContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PictureContent.ProtoReflect.Descriptor instead.
 func (*PictureContent) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{9}
+	return file_holdfast_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PictureContent) GetData() []byte {
@@ -871,7 +1007,7 @@ type PaymentAccount struct {
 
 func (x *PaymentAccount) Reset() {
 	*x = PaymentAccount{}
-	mi := &file_holdfast_proto_msgTypes[10]
+	mi := &file_holdfast_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -883,7 +1019,7 @@ func (x *PaymentAccount) String() string {
 func (*PaymentAccount) ProtoMessage() {}
 
 func (x *PaymentAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[10]
+	mi := &file_holdfast_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -896,7 +1032,7 @@ func (x *PaymentAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentAccount.ProtoReflect.Descriptor instead.
 func (*PaymentAccount) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{10}
+	return file_holdfast_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PaymentAccount) GetName() string {
@@ -927,7 +1063,7 @@ type Counts struct {
 
 func (x *Counts) Reset() {
 	*x = Counts{}
-	mi := &file_holdfast_proto_msgTypes[11]
+	mi := &file_holdfast_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -939,7 +1075,7 @@ func (x *Counts) String() string {
 func (*Counts) ProtoMessage() {}
 
 func (x *Counts) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[11]
+	mi := &file_holdfast_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -952,7 +1088,7 @@ func (x *Counts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counts.ProtoReflect.Descriptor instead.
 func (*Counts) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{11}
+	return file_holdfast_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Counts) GetFree() uint32 {
@@ -1001,7 +1137,7 @@ type SeatsRequest struct {
 
 func (x *SeatsRequest) Reset() {
 	*x = SeatsRequest{}
-	mi := &file_holdfast_proto_msgTypes[12]
+	mi := &file_holdfast_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1013,7 +1149,7 @@ func (x *SeatsRequest) String() string {
 func (*SeatsRequest) ProtoMessage() {}
 
 func (x *SeatsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[12]
+	mi := &file_holdfast_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1026,7 +1162,7 @@ func (x *SeatsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeatsRequest.ProtoReflect.Descriptor instead.
 func (*SeatsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{12}
+	return file_holdfast_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SeatsRequest) GetShard() uint32 {
@@ -1061,7 +1197,7 @@ type SeatMap struct {
 
 func (x *SeatMap) Reset() {
 	*x = SeatMap{}
-	mi := &file_holdfast_proto_msgTypes[13]
+	mi := &file_holdfast_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1073,7 +1209,7 @@ func (x *SeatMap) String() string {
 func (*SeatMap) ProtoMessage() {}
 
 func (x *SeatMap) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[13]
+	mi := &file_holdfast_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1086,7 +1222,7 @@ func (x *SeatMap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeatMap.ProtoReflect.Descriptor instead.
 func (*SeatMap) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{13}
+	return file_holdfast_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SeatMap) GetLogPosition() *LogPosition {
@@ -1122,7 +1258,7 @@ type GetHoldRequest struct {
 
 func (x *GetHoldRequest) Reset() {
 	*x = GetHoldRequest{}
-	mi := &file_holdfast_proto_msgTypes[14]
+	mi := &file_holdfast_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1134,7 +1270,7 @@ func (x *GetHoldRequest) String() string {
 func (*GetHoldRequest) ProtoMessage() {}
 
 func (x *GetHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[14]
+	mi := &file_holdfast_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1147,7 +1283,7 @@ func (x *GetHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHoldRequest.ProtoReflect.Descriptor instead.
 func (*GetHoldRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{14}
+	return file_holdfast_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GetHoldRequest) GetShard() uint32 {
@@ -1205,7 +1341,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_holdfast_proto_msgTypes[15]
+	mi := &file_holdfast_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1217,7 +1353,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[15]
+	mi := &file_holdfast_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1230,7 +1366,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{15}
+	return file_holdfast_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Hold) GetLogPosition() *LogPosition {
@@ -1356,7 +1492,7 @@ type SeatPrice struct {
 
 func (x *SeatPrice) Reset() {
 	*x = SeatPrice{}
-	mi := &file_holdfast_proto_msgTypes[16]
+	mi := &file_holdfast_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1368,7 +1504,7 @@ func (x *SeatPrice) String() string {
 func (*SeatPrice) ProtoMessage() {}
 
 func (x *SeatPrice) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[16]
+	mi := &file_holdfast_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1381,7 +1517,7 @@ func (x *SeatPrice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeatPrice.ProtoReflect.Descriptor instead.
 func (*SeatPrice) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{16}
+	return file_holdfast_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SeatPrice) GetType() uint32 {
@@ -1410,7 +1546,7 @@ type GetOrderRequest struct {
 
 func (x *GetOrderRequest) Reset() {
 	*x = GetOrderRequest{}
-	mi := &file_holdfast_proto_msgTypes[17]
+	mi := &file_holdfast_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1422,7 +1558,7 @@ func (x *GetOrderRequest) String() string {
 func (*GetOrderRequest) ProtoMessage() {}
 
 func (x *GetOrderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[17]
+	mi := &file_holdfast_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1435,7 +1571,7 @@ func (x *GetOrderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOrderRequest.ProtoReflect.Descriptor instead.
 func (*GetOrderRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{17}
+	return file_holdfast_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *GetOrderRequest) GetShard() uint32 {
@@ -1501,7 +1637,7 @@ type Order struct {
 
 func (x *Order) Reset() {
 	*x = Order{}
-	mi := &file_holdfast_proto_msgTypes[18]
+	mi := &file_holdfast_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1513,7 +1649,7 @@ func (x *Order) String() string {
 func (*Order) ProtoMessage() {}
 
 func (x *Order) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[18]
+	mi := &file_holdfast_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1526,7 +1662,7 @@ func (x *Order) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Order.ProtoReflect.Descriptor instead.
 func (*Order) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{18}
+	return file_holdfast_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Order) GetLogPosition() *LogPosition {
@@ -1730,7 +1866,7 @@ type FailedRefund struct {
 
 func (x *FailedRefund) Reset() {
 	*x = FailedRefund{}
-	mi := &file_holdfast_proto_msgTypes[19]
+	mi := &file_holdfast_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1742,7 +1878,7 @@ func (x *FailedRefund) String() string {
 func (*FailedRefund) ProtoMessage() {}
 
 func (x *FailedRefund) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[19]
+	mi := &file_holdfast_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1755,7 +1891,7 @@ func (x *FailedRefund) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailedRefund.ProtoReflect.Descriptor instead.
 func (*FailedRefund) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{19}
+	return file_holdfast_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *FailedRefund) GetEffect() uint64 {
@@ -1792,7 +1928,7 @@ type ManualRefund struct {
 
 func (x *ManualRefund) Reset() {
 	*x = ManualRefund{}
-	mi := &file_holdfast_proto_msgTypes[20]
+	mi := &file_holdfast_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1804,7 +1940,7 @@ func (x *ManualRefund) String() string {
 func (*ManualRefund) ProtoMessage() {}
 
 func (x *ManualRefund) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[20]
+	mi := &file_holdfast_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1817,7 +1953,7 @@ func (x *ManualRefund) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ManualRefund.ProtoReflect.Descriptor instead.
 func (*ManualRefund) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{20}
+	return file_holdfast_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ManualRefund) GetAtMs() int64 {
@@ -1861,7 +1997,7 @@ type OrdersRequest struct {
 
 func (x *OrdersRequest) Reset() {
 	*x = OrdersRequest{}
-	mi := &file_holdfast_proto_msgTypes[21]
+	mi := &file_holdfast_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1873,7 +2009,7 @@ func (x *OrdersRequest) String() string {
 func (*OrdersRequest) ProtoMessage() {}
 
 func (x *OrdersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[21]
+	mi := &file_holdfast_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1886,7 +2022,7 @@ func (x *OrdersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrdersRequest.ProtoReflect.Descriptor instead.
 func (*OrdersRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{21}
+	return file_holdfast_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *OrdersRequest) GetShard() uint32 {
@@ -1934,7 +2070,7 @@ type OrderPage struct {
 
 func (x *OrderPage) Reset() {
 	*x = OrderPage{}
-	mi := &file_holdfast_proto_msgTypes[22]
+	mi := &file_holdfast_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1946,7 +2082,7 @@ func (x *OrderPage) String() string {
 func (*OrderPage) ProtoMessage() {}
 
 func (x *OrderPage) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[22]
+	mi := &file_holdfast_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1959,7 +2095,7 @@ func (x *OrderPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderPage.ProtoReflect.Descriptor instead.
 func (*OrderPage) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{22}
+	return file_holdfast_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *OrderPage) GetLogPosition() *LogPosition {
@@ -1988,7 +2124,7 @@ type CodesRequest struct {
 
 func (x *CodesRequest) Reset() {
 	*x = CodesRequest{}
-	mi := &file_holdfast_proto_msgTypes[23]
+	mi := &file_holdfast_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2000,7 +2136,7 @@ func (x *CodesRequest) String() string {
 func (*CodesRequest) ProtoMessage() {}
 
 func (x *CodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[23]
+	mi := &file_holdfast_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2013,7 +2149,7 @@ func (x *CodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CodesRequest.ProtoReflect.Descriptor instead.
 func (*CodesRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{23}
+	return file_holdfast_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CodesRequest) GetShard() uint32 {
@@ -2054,7 +2190,7 @@ type CodePage struct {
 
 func (x *CodePage) Reset() {
 	*x = CodePage{}
-	mi := &file_holdfast_proto_msgTypes[24]
+	mi := &file_holdfast_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2066,7 +2202,7 @@ func (x *CodePage) String() string {
 func (*CodePage) ProtoMessage() {}
 
 func (x *CodePage) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[24]
+	mi := &file_holdfast_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2079,7 +2215,7 @@ func (x *CodePage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CodePage.ProtoReflect.Descriptor instead.
 func (*CodePage) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{24}
+	return file_holdfast_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CodePage) GetLogPosition() *LogPosition {
@@ -2114,7 +2250,7 @@ type Code struct {
 
 func (x *Code) Reset() {
 	*x = Code{}
-	mi := &file_holdfast_proto_msgTypes[25]
+	mi := &file_holdfast_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2126,7 +2262,7 @@ func (x *Code) String() string {
 func (*Code) ProtoMessage() {}
 
 func (x *Code) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[25]
+	mi := &file_holdfast_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2139,7 +2275,7 @@ func (x *Code) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Code.ProtoReflect.Descriptor instead.
 func (*Code) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{25}
+	return file_holdfast_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Code) GetCode() []byte {
@@ -2215,7 +2351,7 @@ type AuditRequest struct {
 
 func (x *AuditRequest) Reset() {
 	*x = AuditRequest{}
-	mi := &file_holdfast_proto_msgTypes[26]
+	mi := &file_holdfast_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2227,7 +2363,7 @@ func (x *AuditRequest) String() string {
 func (*AuditRequest) ProtoMessage() {}
 
 func (x *AuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[26]
+	mi := &file_holdfast_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2240,7 +2376,7 @@ func (x *AuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRequest.ProtoReflect.Descriptor instead.
 func (*AuditRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{26}
+	return file_holdfast_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *AuditRequest) GetShard() uint32 {
@@ -2267,7 +2403,7 @@ type AuditPage struct {
 
 func (x *AuditPage) Reset() {
 	*x = AuditPage{}
-	mi := &file_holdfast_proto_msgTypes[27]
+	mi := &file_holdfast_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2279,7 +2415,7 @@ func (x *AuditPage) String() string {
 func (*AuditPage) ProtoMessage() {}
 
 func (x *AuditPage) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[27]
+	mi := &file_holdfast_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2292,7 +2428,7 @@ func (x *AuditPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditPage.ProtoReflect.Descriptor instead.
 func (*AuditPage) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{27}
+	return file_holdfast_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *AuditPage) GetLogPosition() *LogPosition {
@@ -2324,7 +2460,7 @@ type AuditRecord struct {
 
 func (x *AuditRecord) Reset() {
 	*x = AuditRecord{}
-	mi := &file_holdfast_proto_msgTypes[28]
+	mi := &file_holdfast_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2336,7 +2472,7 @@ func (x *AuditRecord) String() string {
 func (*AuditRecord) ProtoMessage() {}
 
 func (x *AuditRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[28]
+	mi := &file_holdfast_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2349,7 +2485,7 @@ func (x *AuditRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRecord.ProtoReflect.Descriptor instead.
 func (*AuditRecord) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{28}
+	return file_holdfast_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *AuditRecord) GetIndex() uint64 {
@@ -2405,7 +2541,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_holdfast_proto_msgTypes[29]
+	mi := &file_holdfast_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2417,7 +2553,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[29]
+	mi := &file_holdfast_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2430,7 +2566,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{29}
+	return file_holdfast_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *WatchRequest) GetShard() uint32 {
@@ -2470,7 +2606,7 @@ type Changes struct {
 
 func (x *Changes) Reset() {
 	*x = Changes{}
-	mi := &file_holdfast_proto_msgTypes[30]
+	mi := &file_holdfast_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2482,7 +2618,7 @@ func (x *Changes) String() string {
 func (*Changes) ProtoMessage() {}
 
 func (x *Changes) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[30]
+	mi := &file_holdfast_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2495,7 +2631,7 @@ func (x *Changes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changes.ProtoReflect.Descriptor instead.
 func (*Changes) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{30}
+	return file_holdfast_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Changes) GetLogPosition() *LogPosition {
@@ -2583,7 +2719,7 @@ type QueueSummary struct {
 
 func (x *QueueSummary) Reset() {
 	*x = QueueSummary{}
-	mi := &file_holdfast_proto_msgTypes[31]
+	mi := &file_holdfast_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2595,7 +2731,7 @@ func (x *QueueSummary) String() string {
 func (*QueueSummary) ProtoMessage() {}
 
 func (x *QueueSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[31]
+	mi := &file_holdfast_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2608,7 +2744,7 @@ func (x *QueueSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueSummary.ProtoReflect.Descriptor instead.
 func (*QueueSummary) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{31}
+	return file_holdfast_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *QueueSummary) GetState() uint32 {
@@ -2762,7 +2898,7 @@ type GetQueueRequest struct {
 
 func (x *GetQueueRequest) Reset() {
 	*x = GetQueueRequest{}
-	mi := &file_holdfast_proto_msgTypes[32]
+	mi := &file_holdfast_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2774,7 +2910,7 @@ func (x *GetQueueRequest) String() string {
 func (*GetQueueRequest) ProtoMessage() {}
 
 func (x *GetQueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[32]
+	mi := &file_holdfast_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2787,7 +2923,7 @@ func (x *GetQueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetQueueRequest.ProtoReflect.Descriptor instead.
 func (*GetQueueRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{32}
+	return file_holdfast_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *GetQueueRequest) GetShard() uint32 {
@@ -2835,7 +2971,7 @@ type QueueState struct {
 
 func (x *QueueState) Reset() {
 	*x = QueueState{}
-	mi := &file_holdfast_proto_msgTypes[33]
+	mi := &file_holdfast_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2847,7 +2983,7 @@ func (x *QueueState) String() string {
 func (*QueueState) ProtoMessage() {}
 
 func (x *QueueState) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[33]
+	mi := &file_holdfast_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2860,7 +2996,7 @@ func (x *QueueState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueState.ProtoReflect.Descriptor instead.
 func (*QueueState) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{33}
+	return file_holdfast_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *QueueState) GetLogPosition() *LogPosition {
@@ -2982,7 +3118,7 @@ type QueueEntryRequest struct {
 
 func (x *QueueEntryRequest) Reset() {
 	*x = QueueEntryRequest{}
-	mi := &file_holdfast_proto_msgTypes[34]
+	mi := &file_holdfast_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2994,7 +3130,7 @@ func (x *QueueEntryRequest) String() string {
 func (*QueueEntryRequest) ProtoMessage() {}
 
 func (x *QueueEntryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[34]
+	mi := &file_holdfast_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3007,7 +3143,7 @@ func (x *QueueEntryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueEntryRequest.ProtoReflect.Descriptor instead.
 func (*QueueEntryRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{34}
+	return file_holdfast_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *QueueEntryRequest) GetShard() uint32 {
@@ -3072,7 +3208,7 @@ type QueueEntry struct {
 
 func (x *QueueEntry) Reset() {
 	*x = QueueEntry{}
-	mi := &file_holdfast_proto_msgTypes[35]
+	mi := &file_holdfast_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3084,7 +3220,7 @@ func (x *QueueEntry) String() string {
 func (*QueueEntry) ProtoMessage() {}
 
 func (x *QueueEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[35]
+	mi := &file_holdfast_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3097,7 +3233,7 @@ func (x *QueueEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueEntry.ProtoReflect.Descriptor instead.
 func (*QueueEntry) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{35}
+	return file_holdfast_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *QueueEntry) GetLogPosition() *LogPosition {
@@ -3196,7 +3332,7 @@ type VisitorRequest struct {
 
 func (x *VisitorRequest) Reset() {
 	*x = VisitorRequest{}
-	mi := &file_holdfast_proto_msgTypes[36]
+	mi := &file_holdfast_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3208,7 +3344,7 @@ func (x *VisitorRequest) String() string {
 func (*VisitorRequest) ProtoMessage() {}
 
 func (x *VisitorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[36]
+	mi := &file_holdfast_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3221,7 +3357,7 @@ func (x *VisitorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VisitorRequest.ProtoReflect.Descriptor instead.
 func (*VisitorRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{36}
+	return file_holdfast_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *VisitorRequest) GetShard() uint32 {
@@ -3272,7 +3408,7 @@ type QueueVisitor struct {
 
 func (x *QueueVisitor) Reset() {
 	*x = QueueVisitor{}
-	mi := &file_holdfast_proto_msgTypes[37]
+	mi := &file_holdfast_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3284,7 +3420,7 @@ func (x *QueueVisitor) String() string {
 func (*QueueVisitor) ProtoMessage() {}
 
 func (x *QueueVisitor) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[37]
+	mi := &file_holdfast_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3297,7 +3433,7 @@ func (x *QueueVisitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueVisitor.ProtoReflect.Descriptor instead.
 func (*QueueVisitor) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{37}
+	return file_holdfast_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *QueueVisitor) GetLogPosition() *LogPosition {
@@ -3395,7 +3531,7 @@ type DrawRecordRequest struct {
 
 func (x *DrawRecordRequest) Reset() {
 	*x = DrawRecordRequest{}
-	mi := &file_holdfast_proto_msgTypes[38]
+	mi := &file_holdfast_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3407,7 +3543,7 @@ func (x *DrawRecordRequest) String() string {
 func (*DrawRecordRequest) ProtoMessage() {}
 
 func (x *DrawRecordRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[38]
+	mi := &file_holdfast_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3420,7 +3556,7 @@ func (x *DrawRecordRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrawRecordRequest.ProtoReflect.Descriptor instead.
 func (*DrawRecordRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{38}
+	return file_holdfast_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *DrawRecordRequest) GetShard() uint32 {
@@ -3453,7 +3589,7 @@ type DrawRecordPart struct {
 
 func (x *DrawRecordPart) Reset() {
 	*x = DrawRecordPart{}
-	mi := &file_holdfast_proto_msgTypes[39]
+	mi := &file_holdfast_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3465,7 +3601,7 @@ func (x *DrawRecordPart) String() string {
 func (*DrawRecordPart) ProtoMessage() {}
 
 func (x *DrawRecordPart) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[39]
+	mi := &file_holdfast_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3478,7 +3614,7 @@ func (x *DrawRecordPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrawRecordPart.ProtoReflect.Descriptor instead.
 func (*DrawRecordPart) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{39}
+	return file_holdfast_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *DrawRecordPart) GetJson() []byte {
@@ -3497,7 +3633,7 @@ type KeysRequest struct {
 
 func (x *KeysRequest) Reset() {
 	*x = KeysRequest{}
-	mi := &file_holdfast_proto_msgTypes[40]
+	mi := &file_holdfast_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3509,7 +3645,7 @@ func (x *KeysRequest) String() string {
 func (*KeysRequest) ProtoMessage() {}
 
 func (x *KeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[40]
+	mi := &file_holdfast_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3522,7 +3658,7 @@ func (x *KeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeysRequest.ProtoReflect.Descriptor instead.
 func (*KeysRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{40}
+	return file_holdfast_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *KeysRequest) GetConsistency() Consistency {
@@ -3541,7 +3677,7 @@ type KeysResponse struct {
 
 func (x *KeysResponse) Reset() {
 	*x = KeysResponse{}
-	mi := &file_holdfast_proto_msgTypes[41]
+	mi := &file_holdfast_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3553,7 +3689,7 @@ func (x *KeysResponse) String() string {
 func (*KeysResponse) ProtoMessage() {}
 
 func (x *KeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[41]
+	mi := &file_holdfast_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3566,7 +3702,7 @@ func (x *KeysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeysResponse.ProtoReflect.Descriptor instead.
 func (*KeysResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{41}
+	return file_holdfast_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *KeysResponse) GetKeys() []*Key {
@@ -3588,7 +3724,7 @@ type Key struct {
 
 func (x *Key) Reset() {
 	*x = Key{}
-	mi := &file_holdfast_proto_msgTypes[42]
+	mi := &file_holdfast_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3600,7 +3736,7 @@ func (x *Key) String() string {
 func (*Key) ProtoMessage() {}
 
 func (x *Key) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[42]
+	mi := &file_holdfast_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3613,7 +3749,7 @@ func (x *Key) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Key.ProtoReflect.Descriptor instead.
 func (*Key) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{42}
+	return file_holdfast_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Key) GetFrontend() string {
@@ -3652,7 +3788,7 @@ type RoutesRequest struct {
 
 func (x *RoutesRequest) Reset() {
 	*x = RoutesRequest{}
-	mi := &file_holdfast_proto_msgTypes[43]
+	mi := &file_holdfast_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3664,7 +3800,7 @@ func (x *RoutesRequest) String() string {
 func (*RoutesRequest) ProtoMessage() {}
 
 func (x *RoutesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[43]
+	mi := &file_holdfast_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3677,7 +3813,7 @@ func (x *RoutesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoutesRequest.ProtoReflect.Descriptor instead.
 func (*RoutesRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{43}
+	return file_holdfast_proto_rawDescGZIP(), []int{45}
 }
 
 type RoutesResponse struct {
@@ -3692,7 +3828,7 @@ type RoutesResponse struct {
 
 func (x *RoutesResponse) Reset() {
 	*x = RoutesResponse{}
-	mi := &file_holdfast_proto_msgTypes[44]
+	mi := &file_holdfast_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3704,7 +3840,7 @@ func (x *RoutesResponse) String() string {
 func (*RoutesResponse) ProtoMessage() {}
 
 func (x *RoutesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[44]
+	mi := &file_holdfast_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3717,7 +3853,7 @@ func (x *RoutesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoutesResponse.ProtoReflect.Descriptor instead.
 func (*RoutesResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{44}
+	return file_holdfast_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RoutesResponse) GetCluster() string {
@@ -3764,7 +3900,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_holdfast_proto_msgTypes[45]
+	mi := &file_holdfast_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3776,7 +3912,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[45]
+	mi := &file_holdfast_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3789,7 +3925,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{45}
+	return file_holdfast_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Member) GetId() string {
@@ -3861,7 +3997,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_holdfast_proto_msgTypes[46]
+	mi := &file_holdfast_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3873,7 +4009,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[46]
+	mi := &file_holdfast_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3886,7 +4022,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{46}
+	return file_holdfast_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Route) GetShard() uint32 {
@@ -3932,7 +4068,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_holdfast_proto_msgTypes[47]
+	mi := &file_holdfast_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3944,7 +4080,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[47]
+	mi := &file_holdfast_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3957,7 +4093,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{47}
+	return file_holdfast_proto_rawDescGZIP(), []int{49}
 }
 
 type StatusResponse struct {
@@ -3985,7 +4121,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_holdfast_proto_msgTypes[48]
+	mi := &file_holdfast_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3997,7 +4133,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[48]
+	mi := &file_holdfast_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4010,7 +4146,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{48}
+	return file_holdfast_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -4166,7 +4302,7 @@ type ShardStatus struct {
 
 func (x *ShardStatus) Reset() {
 	*x = ShardStatus{}
-	mi := &file_holdfast_proto_msgTypes[49]
+	mi := &file_holdfast_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4178,7 +4314,7 @@ func (x *ShardStatus) String() string {
 func (*ShardStatus) ProtoMessage() {}
 
 func (x *ShardStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[49]
+	mi := &file_holdfast_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4191,7 +4327,7 @@ func (x *ShardStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardStatus.ProtoReflect.Descriptor instead.
 func (*ShardStatus) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{49}
+	return file_holdfast_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ShardStatus) GetShard() uint32 {
@@ -4372,7 +4508,7 @@ type UsersRequest struct {
 
 func (x *UsersRequest) Reset() {
 	*x = UsersRequest{}
-	mi := &file_holdfast_proto_msgTypes[50]
+	mi := &file_holdfast_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4384,7 +4520,7 @@ func (x *UsersRequest) String() string {
 func (*UsersRequest) ProtoMessage() {}
 
 func (x *UsersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[50]
+	mi := &file_holdfast_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4397,7 +4533,7 @@ func (x *UsersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsersRequest.ProtoReflect.Descriptor instead.
 func (*UsersRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{50}
+	return file_holdfast_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *UsersRequest) GetOrganization() string {
@@ -4423,7 +4559,7 @@ type UsersResponse struct {
 
 func (x *UsersResponse) Reset() {
 	*x = UsersResponse{}
-	mi := &file_holdfast_proto_msgTypes[51]
+	mi := &file_holdfast_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4435,7 +4571,7 @@ func (x *UsersResponse) String() string {
 func (*UsersResponse) ProtoMessage() {}
 
 func (x *UsersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[51]
+	mi := &file_holdfast_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4448,7 +4584,7 @@ func (x *UsersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsersResponse.ProtoReflect.Descriptor instead.
 func (*UsersResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{51}
+	return file_holdfast_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *UsersResponse) GetUsers() []*User {
@@ -4469,7 +4605,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_holdfast_proto_msgTypes[52]
+	mi := &file_holdfast_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4481,7 +4617,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[52]
+	mi := &file_holdfast_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4494,7 +4630,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{52}
+	return file_holdfast_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *User) GetOrganization() string {
@@ -4528,7 +4664,7 @@ type DigestRequest struct {
 
 func (x *DigestRequest) Reset() {
 	*x = DigestRequest{}
-	mi := &file_holdfast_proto_msgTypes[53]
+	mi := &file_holdfast_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4540,7 +4676,7 @@ func (x *DigestRequest) String() string {
 func (*DigestRequest) ProtoMessage() {}
 
 func (x *DigestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[53]
+	mi := &file_holdfast_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4553,7 +4689,7 @@ func (x *DigestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestRequest.ProtoReflect.Descriptor instead.
 func (*DigestRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{53}
+	return file_holdfast_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *DigestRequest) GetShard() uint32 {
@@ -4580,7 +4716,7 @@ type DigestResponse struct {
 
 func (x *DigestResponse) Reset() {
 	*x = DigestResponse{}
-	mi := &file_holdfast_proto_msgTypes[54]
+	mi := &file_holdfast_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4592,7 +4728,7 @@ func (x *DigestResponse) String() string {
 func (*DigestResponse) ProtoMessage() {}
 
 func (x *DigestResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[54]
+	mi := &file_holdfast_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4605,7 +4741,7 @@ func (x *DigestResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestResponse.ProtoReflect.Descriptor instead.
 func (*DigestResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{54}
+	return file_holdfast_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *DigestResponse) GetIndex() uint64 {
@@ -4633,7 +4769,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_holdfast_proto_msgTypes[55]
+	mi := &file_holdfast_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4645,7 +4781,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[55]
+	mi := &file_holdfast_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4658,7 +4794,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{55}
+	return file_holdfast_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *BackupRequest) GetShard() uint32 {
@@ -4691,7 +4827,7 @@ type BackupPart struct {
 
 func (x *BackupPart) Reset() {
 	*x = BackupPart{}
-	mi := &file_holdfast_proto_msgTypes[56]
+	mi := &file_holdfast_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4703,7 +4839,7 @@ func (x *BackupPart) String() string {
 func (*BackupPart) ProtoMessage() {}
 
 func (x *BackupPart) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[56]
+	mi := &file_holdfast_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4716,7 +4852,7 @@ func (x *BackupPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPart.ProtoReflect.Descriptor instead.
 func (*BackupPart) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{56}
+	return file_holdfast_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *BackupPart) GetData() []byte {
@@ -4737,7 +4873,7 @@ type ChangeMemberRequest struct {
 
 func (x *ChangeMemberRequest) Reset() {
 	*x = ChangeMemberRequest{}
-	mi := &file_holdfast_proto_msgTypes[57]
+	mi := &file_holdfast_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4749,7 +4885,7 @@ func (x *ChangeMemberRequest) String() string {
 func (*ChangeMemberRequest) ProtoMessage() {}
 
 func (x *ChangeMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[57]
+	mi := &file_holdfast_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4762,7 +4898,7 @@ func (x *ChangeMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMemberRequest.ProtoReflect.Descriptor instead.
 func (*ChangeMemberRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{57}
+	return file_holdfast_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ChangeMemberRequest) GetShard() uint32 {
@@ -4794,7 +4930,7 @@ type ChangeMemberResponse struct {
 
 func (x *ChangeMemberResponse) Reset() {
 	*x = ChangeMemberResponse{}
-	mi := &file_holdfast_proto_msgTypes[58]
+	mi := &file_holdfast_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4806,7 +4942,7 @@ func (x *ChangeMemberResponse) String() string {
 func (*ChangeMemberResponse) ProtoMessage() {}
 
 func (x *ChangeMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[58]
+	mi := &file_holdfast_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4819,7 +4955,7 @@ func (x *ChangeMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMemberResponse.ProtoReflect.Descriptor instead.
 func (*ChangeMemberResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{58}
+	return file_holdfast_proto_rawDescGZIP(), []int{60}
 }
 
 type DrainRequest struct {
@@ -4831,7 +4967,7 @@ type DrainRequest struct {
 
 func (x *DrainRequest) Reset() {
 	*x = DrainRequest{}
-	mi := &file_holdfast_proto_msgTypes[59]
+	mi := &file_holdfast_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4843,7 +4979,7 @@ func (x *DrainRequest) String() string {
 func (*DrainRequest) ProtoMessage() {}
 
 func (x *DrainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[59]
+	mi := &file_holdfast_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4856,7 +4992,7 @@ func (x *DrainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainRequest.ProtoReflect.Descriptor instead.
 func (*DrainRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{59}
+	return file_holdfast_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *DrainRequest) GetEnd() bool {
@@ -4874,7 +5010,7 @@ type DrainResponse struct {
 
 func (x *DrainResponse) Reset() {
 	*x = DrainResponse{}
-	mi := &file_holdfast_proto_msgTypes[60]
+	mi := &file_holdfast_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4886,7 +5022,7 @@ func (x *DrainResponse) String() string {
 func (*DrainResponse) ProtoMessage() {}
 
 func (x *DrainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[60]
+	mi := &file_holdfast_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4899,7 +5035,7 @@ func (x *DrainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainResponse.ProtoReflect.Descriptor instead.
 func (*DrainResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{60}
+	return file_holdfast_proto_rawDescGZIP(), []int{62}
 }
 
 type FinalizeUpgradeRequest struct {
@@ -4910,7 +5046,7 @@ type FinalizeUpgradeRequest struct {
 
 func (x *FinalizeUpgradeRequest) Reset() {
 	*x = FinalizeUpgradeRequest{}
-	mi := &file_holdfast_proto_msgTypes[61]
+	mi := &file_holdfast_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4922,7 +5058,7 @@ func (x *FinalizeUpgradeRequest) String() string {
 func (*FinalizeUpgradeRequest) ProtoMessage() {}
 
 func (x *FinalizeUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[61]
+	mi := &file_holdfast_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4935,7 +5071,7 @@ func (x *FinalizeUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinalizeUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{61}
+	return file_holdfast_proto_rawDescGZIP(), []int{63}
 }
 
 type FinalizeUpgradeResponse struct {
@@ -4946,7 +5082,7 @@ type FinalizeUpgradeResponse struct {
 
 func (x *FinalizeUpgradeResponse) Reset() {
 	*x = FinalizeUpgradeResponse{}
-	mi := &file_holdfast_proto_msgTypes[62]
+	mi := &file_holdfast_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4958,7 +5094,7 @@ func (x *FinalizeUpgradeResponse) String() string {
 func (*FinalizeUpgradeResponse) ProtoMessage() {}
 
 func (x *FinalizeUpgradeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[62]
+	mi := &file_holdfast_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4971,7 +5107,7 @@ func (x *FinalizeUpgradeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeUpgradeResponse.ProtoReflect.Descriptor instead.
 func (*FinalizeUpgradeResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{62}
+	return file_holdfast_proto_rawDescGZIP(), []int{64}
 }
 
 type LeaveRequest struct {
@@ -4982,7 +5118,7 @@ type LeaveRequest struct {
 
 func (x *LeaveRequest) Reset() {
 	*x = LeaveRequest{}
-	mi := &file_holdfast_proto_msgTypes[63]
+	mi := &file_holdfast_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4994,7 +5130,7 @@ func (x *LeaveRequest) String() string {
 func (*LeaveRequest) ProtoMessage() {}
 
 func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[63]
+	mi := &file_holdfast_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5007,7 +5143,7 @@ func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveRequest.ProtoReflect.Descriptor instead.
 func (*LeaveRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{63}
+	return file_holdfast_proto_rawDescGZIP(), []int{65}
 }
 
 type LeaveResponse struct {
@@ -5018,7 +5154,7 @@ type LeaveResponse struct {
 
 func (x *LeaveResponse) Reset() {
 	*x = LeaveResponse{}
-	mi := &file_holdfast_proto_msgTypes[64]
+	mi := &file_holdfast_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5030,7 +5166,7 @@ func (x *LeaveResponse) String() string {
 func (*LeaveResponse) ProtoMessage() {}
 
 func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[64]
+	mi := &file_holdfast_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5043,7 +5179,7 @@ func (x *LeaveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveResponse.ProtoReflect.Descriptor instead.
 func (*LeaveResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{64}
+	return file_holdfast_proto_rawDescGZIP(), []int{66}
 }
 
 type TransferRequest struct {
@@ -5056,7 +5192,7 @@ type TransferRequest struct {
 
 func (x *TransferRequest) Reset() {
 	*x = TransferRequest{}
-	mi := &file_holdfast_proto_msgTypes[65]
+	mi := &file_holdfast_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5068,7 +5204,7 @@ func (x *TransferRequest) String() string {
 func (*TransferRequest) ProtoMessage() {}
 
 func (x *TransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[65]
+	mi := &file_holdfast_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5081,7 +5217,7 @@ func (x *TransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferRequest.ProtoReflect.Descriptor instead.
 func (*TransferRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{65}
+	return file_holdfast_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *TransferRequest) GetShard() uint32 {
@@ -5106,7 +5242,7 @@ type TransferResponse struct {
 
 func (x *TransferResponse) Reset() {
 	*x = TransferResponse{}
-	mi := &file_holdfast_proto_msgTypes[66]
+	mi := &file_holdfast_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5118,7 +5254,7 @@ func (x *TransferResponse) String() string {
 func (*TransferResponse) ProtoMessage() {}
 
 func (x *TransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[66]
+	mi := &file_holdfast_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5131,7 +5267,7 @@ func (x *TransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferResponse.ProtoReflect.Descriptor instead.
 func (*TransferResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{66}
+	return file_holdfast_proto_rawDescGZIP(), []int{68}
 }
 
 type LeaseRequest struct {
@@ -5151,7 +5287,7 @@ type LeaseRequest struct {
 
 func (x *LeaseRequest) Reset() {
 	*x = LeaseRequest{}
-	mi := &file_holdfast_proto_msgTypes[67]
+	mi := &file_holdfast_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5163,7 +5299,7 @@ func (x *LeaseRequest) String() string {
 func (*LeaseRequest) ProtoMessage() {}
 
 func (x *LeaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[67]
+	mi := &file_holdfast_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5176,7 +5312,7 @@ func (x *LeaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRequest.ProtoReflect.Descriptor instead.
 func (*LeaseRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{67}
+	return file_holdfast_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *LeaseRequest) GetShard() uint32 {
@@ -5255,7 +5391,7 @@ type LeaseResponse struct {
 
 func (x *LeaseResponse) Reset() {
 	*x = LeaseResponse{}
-	mi := &file_holdfast_proto_msgTypes[68]
+	mi := &file_holdfast_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5267,7 +5403,7 @@ func (x *LeaseResponse) String() string {
 func (*LeaseResponse) ProtoMessage() {}
 
 func (x *LeaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[68]
+	mi := &file_holdfast_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5280,7 +5416,7 @@ func (x *LeaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseResponse.ProtoReflect.Descriptor instead.
 func (*LeaseResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{68}
+	return file_holdfast_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *LeaseResponse) GetLogPosition() *LogPosition {
@@ -5346,7 +5482,7 @@ type Effect struct {
 
 func (x *Effect) Reset() {
 	*x = Effect{}
-	mi := &file_holdfast_proto_msgTypes[69]
+	mi := &file_holdfast_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5358,7 +5494,7 @@ func (x *Effect) String() string {
 func (*Effect) ProtoMessage() {}
 
 func (x *Effect) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[69]
+	mi := &file_holdfast_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5371,7 +5507,7 @@ func (x *Effect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Effect.ProtoReflect.Descriptor instead.
 func (*Effect) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{69}
+	return file_holdfast_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Effect) GetId() uint64 {
@@ -5529,7 +5665,7 @@ type GrantRequest struct {
 
 func (x *GrantRequest) Reset() {
 	*x = GrantRequest{}
-	mi := &file_holdfast_proto_msgTypes[70]
+	mi := &file_holdfast_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5541,7 +5677,7 @@ func (x *GrantRequest) String() string {
 func (*GrantRequest) ProtoMessage() {}
 
 func (x *GrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[70]
+	mi := &file_holdfast_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5554,7 +5690,7 @@ func (x *GrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantRequest.ProtoReflect.Descriptor instead.
 func (*GrantRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{70}
+	return file_holdfast_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *GrantRequest) GetAccount() string {
@@ -5617,7 +5753,7 @@ type GrantResponse struct {
 
 func (x *GrantResponse) Reset() {
 	*x = GrantResponse{}
-	mi := &file_holdfast_proto_msgTypes[71]
+	mi := &file_holdfast_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5629,7 +5765,7 @@ func (x *GrantResponse) String() string {
 func (*GrantResponse) ProtoMessage() {}
 
 func (x *GrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[71]
+	mi := &file_holdfast_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5642,7 +5778,7 @@ func (x *GrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantResponse.ProtoReflect.Descriptor instead.
 func (*GrantResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{71}
+	return file_holdfast_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *GrantResponse) GetGranted() []uint32 {
@@ -5678,7 +5814,7 @@ type EffectsRequest struct {
 
 func (x *EffectsRequest) Reset() {
 	*x = EffectsRequest{}
-	mi := &file_holdfast_proto_msgTypes[72]
+	mi := &file_holdfast_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5690,7 +5826,7 @@ func (x *EffectsRequest) String() string {
 func (*EffectsRequest) ProtoMessage() {}
 
 func (x *EffectsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[72]
+	mi := &file_holdfast_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5703,7 +5839,7 @@ func (x *EffectsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EffectsRequest.ProtoReflect.Descriptor instead.
 func (*EffectsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{72}
+	return file_holdfast_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *EffectsRequest) GetShard() uint32 {
@@ -5745,7 +5881,7 @@ type EffectsResponse struct {
 
 func (x *EffectsResponse) Reset() {
 	*x = EffectsResponse{}
-	mi := &file_holdfast_proto_msgTypes[73]
+	mi := &file_holdfast_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5757,7 +5893,7 @@ func (x *EffectsResponse) String() string {
 func (*EffectsResponse) ProtoMessage() {}
 
 func (x *EffectsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[73]
+	mi := &file_holdfast_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5770,7 +5906,7 @@ func (x *EffectsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EffectsResponse.ProtoReflect.Descriptor instead.
 func (*EffectsResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{73}
+	return file_holdfast_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *EffectsResponse) GetLogPosition() *LogPosition {
@@ -5814,7 +5950,7 @@ type EventProgress struct {
 
 func (x *EventProgress) Reset() {
 	*x = EventProgress{}
-	mi := &file_holdfast_proto_msgTypes[74]
+	mi := &file_holdfast_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5826,7 +5962,7 @@ func (x *EventProgress) String() string {
 func (*EventProgress) ProtoMessage() {}
 
 func (x *EventProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[74]
+	mi := &file_holdfast_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5839,7 +5975,7 @@ func (x *EventProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventProgress.ProtoReflect.Descriptor instead.
 func (*EventProgress) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{74}
+	return file_holdfast_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *EventProgress) GetOrders() int64 {
@@ -5930,7 +6066,7 @@ type PaymentsRequest struct {
 
 func (x *PaymentsRequest) Reset() {
 	*x = PaymentsRequest{}
-	mi := &file_holdfast_proto_msgTypes[75]
+	mi := &file_holdfast_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5942,7 +6078,7 @@ func (x *PaymentsRequest) String() string {
 func (*PaymentsRequest) ProtoMessage() {}
 
 func (x *PaymentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[75]
+	mi := &file_holdfast_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5955,7 +6091,7 @@ func (x *PaymentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentsRequest.ProtoReflect.Descriptor instead.
 func (*PaymentsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{75}
+	return file_holdfast_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *PaymentsRequest) GetShard() uint32 {
@@ -5994,7 +6130,7 @@ type PaymentPage struct {
 
 func (x *PaymentPage) Reset() {
 	*x = PaymentPage{}
-	mi := &file_holdfast_proto_msgTypes[76]
+	mi := &file_holdfast_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6006,7 +6142,7 @@ func (x *PaymentPage) String() string {
 func (*PaymentPage) ProtoMessage() {}
 
 func (x *PaymentPage) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[76]
+	mi := &file_holdfast_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6019,7 +6155,7 @@ func (x *PaymentPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaymentPage.ProtoReflect.Descriptor instead.
 func (*PaymentPage) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{76}
+	return file_holdfast_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *PaymentPage) GetLogPosition() *LogPosition {
@@ -6100,7 +6236,7 @@ type Payment struct {
 
 func (x *Payment) Reset() {
 	*x = Payment{}
-	mi := &file_holdfast_proto_msgTypes[77]
+	mi := &file_holdfast_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6112,7 +6248,7 @@ func (x *Payment) String() string {
 func (*Payment) ProtoMessage() {}
 
 func (x *Payment) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[77]
+	mi := &file_holdfast_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6125,7 +6261,7 @@ func (x *Payment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Payment.ProtoReflect.Descriptor instead.
 func (*Payment) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{77}
+	return file_holdfast_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Payment) GetHold() []byte {
@@ -6289,7 +6425,7 @@ type Ledger struct {
 
 func (x *Ledger) Reset() {
 	*x = Ledger{}
-	mi := &file_holdfast_proto_msgTypes[78]
+	mi := &file_holdfast_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6301,7 +6437,7 @@ func (x *Ledger) String() string {
 func (*Ledger) ProtoMessage() {}
 
 func (x *Ledger) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[78]
+	mi := &file_holdfast_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6314,7 +6450,7 @@ func (x *Ledger) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ledger.ProtoReflect.Descriptor instead.
 func (*Ledger) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{78}
+	return file_holdfast_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Ledger) GetCurrency() string {
@@ -6407,7 +6543,7 @@ type QuoteRequest struct {
 
 func (x *QuoteRequest) Reset() {
 	*x = QuoteRequest{}
-	mi := &file_holdfast_proto_msgTypes[79]
+	mi := &file_holdfast_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6419,7 +6555,7 @@ func (x *QuoteRequest) String() string {
 func (*QuoteRequest) ProtoMessage() {}
 
 func (x *QuoteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[79]
+	mi := &file_holdfast_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6432,7 +6568,7 @@ func (x *QuoteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteRequest.ProtoReflect.Descriptor instead.
 func (*QuoteRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{79}
+	return file_holdfast_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *QuoteRequest) GetShard() uint32 {
@@ -6489,7 +6625,7 @@ type QuoteResponse struct {
 
 func (x *QuoteResponse) Reset() {
 	*x = QuoteResponse{}
-	mi := &file_holdfast_proto_msgTypes[80]
+	mi := &file_holdfast_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6501,7 +6637,7 @@ func (x *QuoteResponse) String() string {
 func (*QuoteResponse) ProtoMessage() {}
 
 func (x *QuoteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[80]
+	mi := &file_holdfast_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6514,7 +6650,7 @@ func (x *QuoteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteResponse.ProtoReflect.Descriptor instead.
 func (*QuoteResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{80}
+	return file_holdfast_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *QuoteResponse) GetLogPosition() *LogPosition {
@@ -6604,7 +6740,7 @@ type LineItem struct {
 
 func (x *LineItem) Reset() {
 	*x = LineItem{}
-	mi := &file_holdfast_proto_msgTypes[81]
+	mi := &file_holdfast_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6616,7 +6752,7 @@ func (x *LineItem) String() string {
 func (*LineItem) ProtoMessage() {}
 
 func (x *LineItem) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_proto_msgTypes[81]
+	mi := &file_holdfast_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6629,7 +6765,7 @@ func (x *LineItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LineItem.ProtoReflect.Descriptor instead.
 func (*LineItem) Descriptor() ([]byte, []int) {
-	return file_holdfast_proto_rawDescGZIP(), []int{81}
+	return file_holdfast_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *LineItem) GetKind() uint32 {
@@ -6650,7 +6786,18 @@ var File_holdfast_proto protoreflect.FileDescriptor
 
 const file_holdfast_proto_rawDesc = "" +
 	"\n" +
-	"\x0eholdfast.proto\x12\vholdfast.v1\"\x88\x01\n" +
+	"\x0eholdfast.proto\x12\vholdfast.v1\"\xf1\x01\n" +
+	"\rLatencyReport\x12\x14\n" +
+	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
+	"\x05event\x18\x02 \x01(\rR\x05event\x12\x1a\n" +
+	"\bfrontend\x18\x03 \x01(\tR\bfrontend\x12\x14\n" +
+	"\x05holds\x18\x04 \x01(\rR\x05holds\x12\x17\n" +
+	"\ahold_ms\x18\x05 \x01(\rR\x06holdMs\x12\x1c\n" +
+	"\tcheckouts\x18\x06 \x01(\rR\tcheckouts\x12\x1f\n" +
+	"\vcheckout_ms\x18\a \x01(\rR\n" +
+	"checkoutMs\x12*\n" +
+	"\x11orders_per_minute\x18\b \x01(\rR\x0fordersPerMinute\"\x11\n" +
+	"\x0fLatencyReported\"\x88\x01\n" +
 	"\x05Batch\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05shard\x18\x02 \x01(\rR\x05shard\x12\x1a\n" +
@@ -7244,14 +7391,15 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x06Orders\x12\x1a.holdfast.v1.OrdersRequest\x1a\x16.holdfast.v1.OrderPage0\x01\x12;\n" +
 	"\x05Codes\x12\x19.holdfast.v1.CodesRequest\x1a\x15.holdfast.v1.CodePage0\x01\x12<\n" +
 	"\x05Audit\x12\x19.holdfast.v1.AuditRequest\x1a\x16.holdfast.v1.AuditPage0\x01\x12:\n" +
-	"\x05Watch\x12\x19.holdfast.v1.WatchRequest\x1a\x14.holdfast.v1.Changes0\x012\xd4\x02\n" +
+	"\x05Watch\x12\x19.holdfast.v1.WatchRequest\x1a\x14.holdfast.v1.Changes0\x012\x9f\x03\n" +
 	"\x05Queue\x12<\n" +
 	"\x03Get\x12\x1c.holdfast.v1.GetQueueRequest\x1a\x17.holdfast.v1.QueueState\x12@\n" +
 	"\x05Entry\x12\x1e.holdfast.v1.QueueEntryRequest\x1a\x17.holdfast.v1.QueueEntry\x12A\n" +
 	"\aVisitor\x12\x1b.holdfast.v1.VisitorRequest\x1a\x19.holdfast.v1.QueueVisitor\x12K\n" +
 	"\n" +
 	"DrawRecord\x12\x1e.holdfast.v1.DrawRecordRequest\x1a\x1b.holdfast.v1.DrawRecordPart0\x01\x12;\n" +
-	"\x04Keys\x12\x18.holdfast.v1.KeysRequest\x1a\x19.holdfast.v1.KeysResponse2\xcf\x05\n" +
+	"\x04Keys\x12\x18.holdfast.v1.KeysRequest\x1a\x19.holdfast.v1.KeysResponse\x12I\n" +
+	"\rReportLatency\x12\x1a.holdfast.v1.LatencyReport\x1a\x1c.holdfast.v1.LatencyReported2\xcf\x05\n" +
 	"\aCluster\x12A\n" +
 	"\x06Routes\x12\x1a.holdfast.v1.RoutesRequest\x1a\x1b.holdfast.v1.RoutesResponse\x12A\n" +
 	"\x06Status\x12\x1a.holdfast.v1.StatusRequest\x1a\x1b.holdfast.v1.StatusResponse\x12A\n" +
@@ -7285,222 +7433,226 @@ func file_holdfast_proto_rawDescGZIP() []byte {
 }
 
 var file_holdfast_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_holdfast_proto_msgTypes = make([]protoimpl.MessageInfo, 82)
+var file_holdfast_proto_msgTypes = make([]protoimpl.MessageInfo, 84)
 var file_holdfast_proto_goTypes = []any{
 	(Consistency)(0),                // 0: holdfast.v1.Consistency
-	(*Batch)(nil),                   // 1: holdfast.v1.Batch
-	(*BatchResult)(nil),             // 2: holdfast.v1.BatchResult
-	(*Failure)(nil),                 // 3: holdfast.v1.Failure
-	(*LogPosition)(nil),             // 4: holdfast.v1.LogPosition
-	(*ListEventsRequest)(nil),       // 5: holdfast.v1.ListEventsRequest
-	(*ListEventsResponse)(nil),      // 6: holdfast.v1.ListEventsResponse
-	(*EventSummary)(nil),            // 7: holdfast.v1.EventSummary
-	(*GetEventRequest)(nil),         // 8: holdfast.v1.GetEventRequest
-	(*Event)(nil),                   // 9: holdfast.v1.Event
-	(*PictureContent)(nil),          // 10: holdfast.v1.PictureContent
-	(*PaymentAccount)(nil),          // 11: holdfast.v1.PaymentAccount
-	(*Counts)(nil),                  // 12: holdfast.v1.Counts
-	(*SeatsRequest)(nil),            // 13: holdfast.v1.SeatsRequest
-	(*SeatMap)(nil),                 // 14: holdfast.v1.SeatMap
-	(*GetHoldRequest)(nil),          // 15: holdfast.v1.GetHoldRequest
-	(*Hold)(nil),                    // 16: holdfast.v1.Hold
-	(*SeatPrice)(nil),               // 17: holdfast.v1.SeatPrice
-	(*GetOrderRequest)(nil),         // 18: holdfast.v1.GetOrderRequest
-	(*Order)(nil),                   // 19: holdfast.v1.Order
-	(*FailedRefund)(nil),            // 20: holdfast.v1.FailedRefund
-	(*ManualRefund)(nil),            // 21: holdfast.v1.ManualRefund
-	(*OrdersRequest)(nil),           // 22: holdfast.v1.OrdersRequest
-	(*OrderPage)(nil),               // 23: holdfast.v1.OrderPage
-	(*CodesRequest)(nil),            // 24: holdfast.v1.CodesRequest
-	(*CodePage)(nil),                // 25: holdfast.v1.CodePage
-	(*Code)(nil),                    // 26: holdfast.v1.Code
-	(*AuditRequest)(nil),            // 27: holdfast.v1.AuditRequest
-	(*AuditPage)(nil),               // 28: holdfast.v1.AuditPage
-	(*AuditRecord)(nil),             // 29: holdfast.v1.AuditRecord
-	(*WatchRequest)(nil),            // 30: holdfast.v1.WatchRequest
-	(*Changes)(nil),                 // 31: holdfast.v1.Changes
-	(*QueueSummary)(nil),            // 32: holdfast.v1.QueueSummary
-	(*GetQueueRequest)(nil),         // 33: holdfast.v1.GetQueueRequest
-	(*QueueState)(nil),              // 34: holdfast.v1.QueueState
-	(*QueueEntryRequest)(nil),       // 35: holdfast.v1.QueueEntryRequest
-	(*QueueEntry)(nil),              // 36: holdfast.v1.QueueEntry
-	(*VisitorRequest)(nil),          // 37: holdfast.v1.VisitorRequest
-	(*QueueVisitor)(nil),            // 38: holdfast.v1.QueueVisitor
-	(*DrawRecordRequest)(nil),       // 39: holdfast.v1.DrawRecordRequest
-	(*DrawRecordPart)(nil),          // 40: holdfast.v1.DrawRecordPart
-	(*KeysRequest)(nil),             // 41: holdfast.v1.KeysRequest
-	(*KeysResponse)(nil),            // 42: holdfast.v1.KeysResponse
-	(*Key)(nil),                     // 43: holdfast.v1.Key
-	(*RoutesRequest)(nil),           // 44: holdfast.v1.RoutesRequest
-	(*RoutesResponse)(nil),          // 45: holdfast.v1.RoutesResponse
-	(*Member)(nil),                  // 46: holdfast.v1.Member
-	(*Route)(nil),                   // 47: holdfast.v1.Route
-	(*StatusRequest)(nil),           // 48: holdfast.v1.StatusRequest
-	(*StatusResponse)(nil),          // 49: holdfast.v1.StatusResponse
-	(*ShardStatus)(nil),             // 50: holdfast.v1.ShardStatus
-	(*UsersRequest)(nil),            // 51: holdfast.v1.UsersRequest
-	(*UsersResponse)(nil),           // 52: holdfast.v1.UsersResponse
-	(*User)(nil),                    // 53: holdfast.v1.User
-	(*DigestRequest)(nil),           // 54: holdfast.v1.DigestRequest
-	(*DigestResponse)(nil),          // 55: holdfast.v1.DigestResponse
-	(*BackupRequest)(nil),           // 56: holdfast.v1.BackupRequest
-	(*BackupPart)(nil),              // 57: holdfast.v1.BackupPart
-	(*ChangeMemberRequest)(nil),     // 58: holdfast.v1.ChangeMemberRequest
-	(*ChangeMemberResponse)(nil),    // 59: holdfast.v1.ChangeMemberResponse
-	(*DrainRequest)(nil),            // 60: holdfast.v1.DrainRequest
-	(*DrainResponse)(nil),           // 61: holdfast.v1.DrainResponse
-	(*FinalizeUpgradeRequest)(nil),  // 62: holdfast.v1.FinalizeUpgradeRequest
-	(*FinalizeUpgradeResponse)(nil), // 63: holdfast.v1.FinalizeUpgradeResponse
-	(*LeaveRequest)(nil),            // 64: holdfast.v1.LeaveRequest
-	(*LeaveResponse)(nil),           // 65: holdfast.v1.LeaveResponse
-	(*TransferRequest)(nil),         // 66: holdfast.v1.TransferRequest
-	(*TransferResponse)(nil),        // 67: holdfast.v1.TransferResponse
-	(*LeaseRequest)(nil),            // 68: holdfast.v1.LeaseRequest
-	(*LeaseResponse)(nil),           // 69: holdfast.v1.LeaseResponse
-	(*Effect)(nil),                  // 70: holdfast.v1.Effect
-	(*GrantRequest)(nil),            // 71: holdfast.v1.GrantRequest
-	(*GrantResponse)(nil),           // 72: holdfast.v1.GrantResponse
-	(*EffectsRequest)(nil),          // 73: holdfast.v1.EffectsRequest
-	(*EffectsResponse)(nil),         // 74: holdfast.v1.EffectsResponse
-	(*EventProgress)(nil),           // 75: holdfast.v1.EventProgress
-	(*PaymentsRequest)(nil),         // 76: holdfast.v1.PaymentsRequest
-	(*PaymentPage)(nil),             // 77: holdfast.v1.PaymentPage
-	(*Payment)(nil),                 // 78: holdfast.v1.Payment
-	(*Ledger)(nil),                  // 79: holdfast.v1.Ledger
-	(*QuoteRequest)(nil),            // 80: holdfast.v1.QuoteRequest
-	(*QuoteResponse)(nil),           // 81: holdfast.v1.QuoteResponse
-	(*LineItem)(nil),                // 82: holdfast.v1.LineItem
+	(*LatencyReport)(nil),           // 1: holdfast.v1.LatencyReport
+	(*LatencyReported)(nil),         // 2: holdfast.v1.LatencyReported
+	(*Batch)(nil),                   // 3: holdfast.v1.Batch
+	(*BatchResult)(nil),             // 4: holdfast.v1.BatchResult
+	(*Failure)(nil),                 // 5: holdfast.v1.Failure
+	(*LogPosition)(nil),             // 6: holdfast.v1.LogPosition
+	(*ListEventsRequest)(nil),       // 7: holdfast.v1.ListEventsRequest
+	(*ListEventsResponse)(nil),      // 8: holdfast.v1.ListEventsResponse
+	(*EventSummary)(nil),            // 9: holdfast.v1.EventSummary
+	(*GetEventRequest)(nil),         // 10: holdfast.v1.GetEventRequest
+	(*Event)(nil),                   // 11: holdfast.v1.Event
+	(*PictureContent)(nil),          // 12: holdfast.v1.PictureContent
+	(*PaymentAccount)(nil),          // 13: holdfast.v1.PaymentAccount
+	(*Counts)(nil),                  // 14: holdfast.v1.Counts
+	(*SeatsRequest)(nil),            // 15: holdfast.v1.SeatsRequest
+	(*SeatMap)(nil),                 // 16: holdfast.v1.SeatMap
+	(*GetHoldRequest)(nil),          // 17: holdfast.v1.GetHoldRequest
+	(*Hold)(nil),                    // 18: holdfast.v1.Hold
+	(*SeatPrice)(nil),               // 19: holdfast.v1.SeatPrice
+	(*GetOrderRequest)(nil),         // 20: holdfast.v1.GetOrderRequest
+	(*Order)(nil),                   // 21: holdfast.v1.Order
+	(*FailedRefund)(nil),            // 22: holdfast.v1.FailedRefund
+	(*ManualRefund)(nil),            // 23: holdfast.v1.ManualRefund
+	(*OrdersRequest)(nil),           // 24: holdfast.v1.OrdersRequest
+	(*OrderPage)(nil),               // 25: holdfast.v1.OrderPage
+	(*CodesRequest)(nil),            // 26: holdfast.v1.CodesRequest
+	(*CodePage)(nil),                // 27: holdfast.v1.CodePage
+	(*Code)(nil),                    // 28: holdfast.v1.Code
+	(*AuditRequest)(nil),            // 29: holdfast.v1.AuditRequest
+	(*AuditPage)(nil),               // 30: holdfast.v1.AuditPage
+	(*AuditRecord)(nil),             // 31: holdfast.v1.AuditRecord
+	(*WatchRequest)(nil),            // 32: holdfast.v1.WatchRequest
+	(*Changes)(nil),                 // 33: holdfast.v1.Changes
+	(*QueueSummary)(nil),            // 34: holdfast.v1.QueueSummary
+	(*GetQueueRequest)(nil),         // 35: holdfast.v1.GetQueueRequest
+	(*QueueState)(nil),              // 36: holdfast.v1.QueueState
+	(*QueueEntryRequest)(nil),       // 37: holdfast.v1.QueueEntryRequest
+	(*QueueEntry)(nil),              // 38: holdfast.v1.QueueEntry
+	(*VisitorRequest)(nil),          // 39: holdfast.v1.VisitorRequest
+	(*QueueVisitor)(nil),            // 40: holdfast.v1.QueueVisitor
+	(*DrawRecordRequest)(nil),       // 41: holdfast.v1.DrawRecordRequest
+	(*DrawRecordPart)(nil),          // 42: holdfast.v1.DrawRecordPart
+	(*KeysRequest)(nil),             // 43: holdfast.v1.KeysRequest
+	(*KeysResponse)(nil),            // 44: holdfast.v1.KeysResponse
+	(*Key)(nil),                     // 45: holdfast.v1.Key
+	(*RoutesRequest)(nil),           // 46: holdfast.v1.RoutesRequest
+	(*RoutesResponse)(nil),          // 47: holdfast.v1.RoutesResponse
+	(*Member)(nil),                  // 48: holdfast.v1.Member
+	(*Route)(nil),                   // 49: holdfast.v1.Route
+	(*StatusRequest)(nil),           // 50: holdfast.v1.StatusRequest
+	(*StatusResponse)(nil),          // 51: holdfast.v1.StatusResponse
+	(*ShardStatus)(nil),             // 52: holdfast.v1.ShardStatus
+	(*UsersRequest)(nil),            // 53: holdfast.v1.UsersRequest
+	(*UsersResponse)(nil),           // 54: holdfast.v1.UsersResponse
+	(*User)(nil),                    // 55: holdfast.v1.User
+	(*DigestRequest)(nil),           // 56: holdfast.v1.DigestRequest
+	(*DigestResponse)(nil),          // 57: holdfast.v1.DigestResponse
+	(*BackupRequest)(nil),           // 58: holdfast.v1.BackupRequest
+	(*BackupPart)(nil),              // 59: holdfast.v1.BackupPart
+	(*ChangeMemberRequest)(nil),     // 60: holdfast.v1.ChangeMemberRequest
+	(*ChangeMemberResponse)(nil),    // 61: holdfast.v1.ChangeMemberResponse
+	(*DrainRequest)(nil),            // 62: holdfast.v1.DrainRequest
+	(*DrainResponse)(nil),           // 63: holdfast.v1.DrainResponse
+	(*FinalizeUpgradeRequest)(nil),  // 64: holdfast.v1.FinalizeUpgradeRequest
+	(*FinalizeUpgradeResponse)(nil), // 65: holdfast.v1.FinalizeUpgradeResponse
+	(*LeaveRequest)(nil),            // 66: holdfast.v1.LeaveRequest
+	(*LeaveResponse)(nil),           // 67: holdfast.v1.LeaveResponse
+	(*TransferRequest)(nil),         // 68: holdfast.v1.TransferRequest
+	(*TransferResponse)(nil),        // 69: holdfast.v1.TransferResponse
+	(*LeaseRequest)(nil),            // 70: holdfast.v1.LeaseRequest
+	(*LeaseResponse)(nil),           // 71: holdfast.v1.LeaseResponse
+	(*Effect)(nil),                  // 72: holdfast.v1.Effect
+	(*GrantRequest)(nil),            // 73: holdfast.v1.GrantRequest
+	(*GrantResponse)(nil),           // 74: holdfast.v1.GrantResponse
+	(*EffectsRequest)(nil),          // 75: holdfast.v1.EffectsRequest
+	(*EffectsResponse)(nil),         // 76: holdfast.v1.EffectsResponse
+	(*EventProgress)(nil),           // 77: holdfast.v1.EventProgress
+	(*PaymentsRequest)(nil),         // 78: holdfast.v1.PaymentsRequest
+	(*PaymentPage)(nil),             // 79: holdfast.v1.PaymentPage
+	(*Payment)(nil),                 // 80: holdfast.v1.Payment
+	(*Ledger)(nil),                  // 81: holdfast.v1.Ledger
+	(*QuoteRequest)(nil),            // 82: holdfast.v1.QuoteRequest
+	(*QuoteResponse)(nil),           // 83: holdfast.v1.QuoteResponse
+	(*LineItem)(nil),                // 84: holdfast.v1.LineItem
 }
 var file_holdfast_proto_depIdxs = []int32{
-	3,  // 0: holdfast.v1.BatchResult.failure:type_name -> holdfast.v1.Failure
+	5,  // 0: holdfast.v1.BatchResult.failure:type_name -> holdfast.v1.Failure
 	0,  // 1: holdfast.v1.ListEventsRequest.consistency:type_name -> holdfast.v1.Consistency
-	7,  // 2: holdfast.v1.ListEventsResponse.events:type_name -> holdfast.v1.EventSummary
+	9,  // 2: holdfast.v1.ListEventsResponse.events:type_name -> holdfast.v1.EventSummary
 	0,  // 3: holdfast.v1.GetEventRequest.consistency:type_name -> holdfast.v1.Consistency
-	4,  // 4: holdfast.v1.Event.log_position:type_name -> holdfast.v1.LogPosition
-	12, // 5: holdfast.v1.Event.total:type_name -> holdfast.v1.Counts
-	12, // 6: holdfast.v1.Event.sections:type_name -> holdfast.v1.Counts
-	12, // 7: holdfast.v1.Event.tiers:type_name -> holdfast.v1.Counts
-	12, // 8: holdfast.v1.Event.allocations:type_name -> holdfast.v1.Counts
-	32, // 9: holdfast.v1.Event.queue:type_name -> holdfast.v1.QueueSummary
-	11, // 10: holdfast.v1.Event.payment_accounts:type_name -> holdfast.v1.PaymentAccount
+	6,  // 4: holdfast.v1.Event.log_position:type_name -> holdfast.v1.LogPosition
+	14, // 5: holdfast.v1.Event.total:type_name -> holdfast.v1.Counts
+	14, // 6: holdfast.v1.Event.sections:type_name -> holdfast.v1.Counts
+	14, // 7: holdfast.v1.Event.tiers:type_name -> holdfast.v1.Counts
+	14, // 8: holdfast.v1.Event.allocations:type_name -> holdfast.v1.Counts
+	34, // 9: holdfast.v1.Event.queue:type_name -> holdfast.v1.QueueSummary
+	13, // 10: holdfast.v1.Event.payment_accounts:type_name -> holdfast.v1.PaymentAccount
 	0,  // 11: holdfast.v1.SeatsRequest.consistency:type_name -> holdfast.v1.Consistency
-	4,  // 12: holdfast.v1.SeatMap.log_position:type_name -> holdfast.v1.LogPosition
+	6,  // 12: holdfast.v1.SeatMap.log_position:type_name -> holdfast.v1.LogPosition
 	0,  // 13: holdfast.v1.GetHoldRequest.consistency:type_name -> holdfast.v1.Consistency
-	4,  // 14: holdfast.v1.Hold.log_position:type_name -> holdfast.v1.LogPosition
-	81, // 15: holdfast.v1.Hold.quote:type_name -> holdfast.v1.QuoteResponse
-	17, // 16: holdfast.v1.Hold.prices:type_name -> holdfast.v1.SeatPrice
+	6,  // 14: holdfast.v1.Hold.log_position:type_name -> holdfast.v1.LogPosition
+	83, // 15: holdfast.v1.Hold.quote:type_name -> holdfast.v1.QuoteResponse
+	19, // 16: holdfast.v1.Hold.prices:type_name -> holdfast.v1.SeatPrice
 	0,  // 17: holdfast.v1.GetOrderRequest.consistency:type_name -> holdfast.v1.Consistency
-	4,  // 18: holdfast.v1.Order.log_position:type_name -> holdfast.v1.LogPosition
-	82, // 19: holdfast.v1.Order.line_items:type_name -> holdfast.v1.LineItem
-	20, // 20: holdfast.v1.Order.failed_refunds:type_name -> holdfast.v1.FailedRefund
-	21, // 21: holdfast.v1.Order.manual_refunds:type_name -> holdfast.v1.ManualRefund
-	17, // 22: holdfast.v1.Order.prices:type_name -> holdfast.v1.SeatPrice
+	6,  // 18: holdfast.v1.Order.log_position:type_name -> holdfast.v1.LogPosition
+	84, // 19: holdfast.v1.Order.line_items:type_name -> holdfast.v1.LineItem
+	22, // 20: holdfast.v1.Order.failed_refunds:type_name -> holdfast.v1.FailedRefund
+	23, // 21: holdfast.v1.Order.manual_refunds:type_name -> holdfast.v1.ManualRefund
+	19, // 22: holdfast.v1.Order.prices:type_name -> holdfast.v1.SeatPrice
 	0,  // 23: holdfast.v1.OrdersRequest.consistency:type_name -> holdfast.v1.Consistency
-	4,  // 24: holdfast.v1.OrderPage.log_position:type_name -> holdfast.v1.LogPosition
-	19, // 25: holdfast.v1.OrderPage.orders:type_name -> holdfast.v1.Order
+	6,  // 24: holdfast.v1.OrderPage.log_position:type_name -> holdfast.v1.LogPosition
+	21, // 25: holdfast.v1.OrderPage.orders:type_name -> holdfast.v1.Order
 	0,  // 26: holdfast.v1.CodesRequest.consistency:type_name -> holdfast.v1.Consistency
-	4,  // 27: holdfast.v1.CodePage.log_position:type_name -> holdfast.v1.LogPosition
-	26, // 28: holdfast.v1.CodePage.codes:type_name -> holdfast.v1.Code
-	4,  // 29: holdfast.v1.AuditPage.log_position:type_name -> holdfast.v1.LogPosition
-	29, // 30: holdfast.v1.AuditPage.records:type_name -> holdfast.v1.AuditRecord
-	4,  // 31: holdfast.v1.Changes.log_position:type_name -> holdfast.v1.LogPosition
-	32, // 32: holdfast.v1.Changes.queue:type_name -> holdfast.v1.QueueSummary
-	12, // 33: holdfast.v1.QueueSummary.units:type_name -> holdfast.v1.Counts
+	6,  // 27: holdfast.v1.CodePage.log_position:type_name -> holdfast.v1.LogPosition
+	28, // 28: holdfast.v1.CodePage.codes:type_name -> holdfast.v1.Code
+	6,  // 29: holdfast.v1.AuditPage.log_position:type_name -> holdfast.v1.LogPosition
+	31, // 30: holdfast.v1.AuditPage.records:type_name -> holdfast.v1.AuditRecord
+	6,  // 31: holdfast.v1.Changes.log_position:type_name -> holdfast.v1.LogPosition
+	34, // 32: holdfast.v1.Changes.queue:type_name -> holdfast.v1.QueueSummary
+	14, // 33: holdfast.v1.QueueSummary.units:type_name -> holdfast.v1.Counts
 	0,  // 34: holdfast.v1.GetQueueRequest.consistency:type_name -> holdfast.v1.Consistency
-	4,  // 35: holdfast.v1.QueueState.log_position:type_name -> holdfast.v1.LogPosition
-	32, // 36: holdfast.v1.QueueState.summary:type_name -> holdfast.v1.QueueSummary
+	6,  // 35: holdfast.v1.QueueState.log_position:type_name -> holdfast.v1.LogPosition
+	34, // 36: holdfast.v1.QueueState.summary:type_name -> holdfast.v1.QueueSummary
 	0,  // 37: holdfast.v1.QueueEntryRequest.consistency:type_name -> holdfast.v1.Consistency
-	4,  // 38: holdfast.v1.QueueEntry.log_position:type_name -> holdfast.v1.LogPosition
+	6,  // 38: holdfast.v1.QueueEntry.log_position:type_name -> holdfast.v1.LogPosition
 	0,  // 39: holdfast.v1.VisitorRequest.consistency:type_name -> holdfast.v1.Consistency
-	4,  // 40: holdfast.v1.QueueVisitor.log_position:type_name -> holdfast.v1.LogPosition
+	6,  // 40: holdfast.v1.QueueVisitor.log_position:type_name -> holdfast.v1.LogPosition
 	0,  // 41: holdfast.v1.DrawRecordRequest.consistency:type_name -> holdfast.v1.Consistency
 	0,  // 42: holdfast.v1.KeysRequest.consistency:type_name -> holdfast.v1.Consistency
-	43, // 43: holdfast.v1.KeysResponse.keys:type_name -> holdfast.v1.Key
-	46, // 44: holdfast.v1.RoutesResponse.members:type_name -> holdfast.v1.Member
-	47, // 45: holdfast.v1.RoutesResponse.shards:type_name -> holdfast.v1.Route
-	50, // 46: holdfast.v1.StatusResponse.shards:type_name -> holdfast.v1.ShardStatus
-	46, // 47: holdfast.v1.StatusResponse.members:type_name -> holdfast.v1.Member
-	53, // 48: holdfast.v1.UsersResponse.users:type_name -> holdfast.v1.User
-	4,  // 49: holdfast.v1.LeaseResponse.log_position:type_name -> holdfast.v1.LogPosition
-	70, // 50: holdfast.v1.LeaseResponse.effects:type_name -> holdfast.v1.Effect
+	45, // 43: holdfast.v1.KeysResponse.keys:type_name -> holdfast.v1.Key
+	48, // 44: holdfast.v1.RoutesResponse.members:type_name -> holdfast.v1.Member
+	49, // 45: holdfast.v1.RoutesResponse.shards:type_name -> holdfast.v1.Route
+	52, // 46: holdfast.v1.StatusResponse.shards:type_name -> holdfast.v1.ShardStatus
+	48, // 47: holdfast.v1.StatusResponse.members:type_name -> holdfast.v1.Member
+	55, // 48: holdfast.v1.UsersResponse.users:type_name -> holdfast.v1.User
+	6,  // 49: holdfast.v1.LeaseResponse.log_position:type_name -> holdfast.v1.LogPosition
+	72, // 50: holdfast.v1.LeaseResponse.effects:type_name -> holdfast.v1.Effect
 	0,  // 51: holdfast.v1.EffectsRequest.consistency:type_name -> holdfast.v1.Consistency
-	4,  // 52: holdfast.v1.EffectsResponse.log_position:type_name -> holdfast.v1.LogPosition
-	70, // 53: holdfast.v1.EffectsResponse.effects:type_name -> holdfast.v1.Effect
+	6,  // 52: holdfast.v1.EffectsResponse.log_position:type_name -> holdfast.v1.LogPosition
+	72, // 53: holdfast.v1.EffectsResponse.effects:type_name -> holdfast.v1.Effect
 	0,  // 54: holdfast.v1.PaymentsRequest.consistency:type_name -> holdfast.v1.Consistency
-	4,  // 55: holdfast.v1.PaymentPage.log_position:type_name -> holdfast.v1.LogPosition
-	79, // 56: holdfast.v1.PaymentPage.ledger:type_name -> holdfast.v1.Ledger
-	78, // 57: holdfast.v1.PaymentPage.payments:type_name -> holdfast.v1.Payment
+	6,  // 55: holdfast.v1.PaymentPage.log_position:type_name -> holdfast.v1.LogPosition
+	81, // 56: holdfast.v1.PaymentPage.ledger:type_name -> holdfast.v1.Ledger
+	80, // 57: holdfast.v1.PaymentPage.payments:type_name -> holdfast.v1.Payment
 	0,  // 58: holdfast.v1.QuoteRequest.consistency:type_name -> holdfast.v1.Consistency
-	4,  // 59: holdfast.v1.QuoteResponse.log_position:type_name -> holdfast.v1.LogPosition
-	82, // 60: holdfast.v1.QuoteResponse.line_items:type_name -> holdfast.v1.LineItem
-	1,  // 61: holdfast.v1.Claims.Submit:input_type -> holdfast.v1.Batch
-	1,  // 62: holdfast.v1.Claims.Stream:input_type -> holdfast.v1.Batch
-	5,  // 63: holdfast.v1.Events.List:input_type -> holdfast.v1.ListEventsRequest
-	8,  // 64: holdfast.v1.Events.Get:input_type -> holdfast.v1.GetEventRequest
-	8,  // 65: holdfast.v1.Events.Picture:input_type -> holdfast.v1.GetEventRequest
-	13, // 66: holdfast.v1.Events.Seats:input_type -> holdfast.v1.SeatsRequest
-	15, // 67: holdfast.v1.Events.GetHold:input_type -> holdfast.v1.GetHoldRequest
-	18, // 68: holdfast.v1.Events.GetOrder:input_type -> holdfast.v1.GetOrderRequest
-	22, // 69: holdfast.v1.Events.Orders:input_type -> holdfast.v1.OrdersRequest
-	24, // 70: holdfast.v1.Events.Codes:input_type -> holdfast.v1.CodesRequest
-	27, // 71: holdfast.v1.Events.Audit:input_type -> holdfast.v1.AuditRequest
-	30, // 72: holdfast.v1.Events.Watch:input_type -> holdfast.v1.WatchRequest
-	33, // 73: holdfast.v1.Queue.Get:input_type -> holdfast.v1.GetQueueRequest
-	35, // 74: holdfast.v1.Queue.Entry:input_type -> holdfast.v1.QueueEntryRequest
-	37, // 75: holdfast.v1.Queue.Visitor:input_type -> holdfast.v1.VisitorRequest
-	39, // 76: holdfast.v1.Queue.DrawRecord:input_type -> holdfast.v1.DrawRecordRequest
-	41, // 77: holdfast.v1.Queue.Keys:input_type -> holdfast.v1.KeysRequest
-	44, // 78: holdfast.v1.Cluster.Routes:input_type -> holdfast.v1.RoutesRequest
-	48, // 79: holdfast.v1.Cluster.Status:input_type -> holdfast.v1.StatusRequest
-	54, // 80: holdfast.v1.Cluster.Digest:input_type -> holdfast.v1.DigestRequest
-	51, // 81: holdfast.v1.Cluster.Users:input_type -> holdfast.v1.UsersRequest
-	58, // 82: holdfast.v1.Cluster.ChangeMember:input_type -> holdfast.v1.ChangeMemberRequest
-	60, // 83: holdfast.v1.Cluster.Drain:input_type -> holdfast.v1.DrainRequest
-	62, // 84: holdfast.v1.Cluster.FinalizeUpgrade:input_type -> holdfast.v1.FinalizeUpgradeRequest
-	64, // 85: holdfast.v1.Cluster.Leave:input_type -> holdfast.v1.LeaveRequest
-	56, // 86: holdfast.v1.Cluster.Backup:input_type -> holdfast.v1.BackupRequest
-	66, // 87: holdfast.v1.Cluster.Transfer:input_type -> holdfast.v1.TransferRequest
-	68, // 88: holdfast.v1.Settlement.Lease:input_type -> holdfast.v1.LeaseRequest
-	71, // 89: holdfast.v1.Settlement.Grant:input_type -> holdfast.v1.GrantRequest
-	73, // 90: holdfast.v1.Settlement.Effects:input_type -> holdfast.v1.EffectsRequest
-	76, // 91: holdfast.v1.Settlement.Payments:input_type -> holdfast.v1.PaymentsRequest
-	76, // 92: holdfast.v1.Settlement.Progress:input_type -> holdfast.v1.PaymentsRequest
-	80, // 93: holdfast.v1.Settlement.Quote:input_type -> holdfast.v1.QuoteRequest
-	2,  // 94: holdfast.v1.Claims.Submit:output_type -> holdfast.v1.BatchResult
-	2,  // 95: holdfast.v1.Claims.Stream:output_type -> holdfast.v1.BatchResult
-	6,  // 96: holdfast.v1.Events.List:output_type -> holdfast.v1.ListEventsResponse
-	9,  // 97: holdfast.v1.Events.Get:output_type -> holdfast.v1.Event
-	10, // 98: holdfast.v1.Events.Picture:output_type -> holdfast.v1.PictureContent
-	14, // 99: holdfast.v1.Events.Seats:output_type -> holdfast.v1.SeatMap
-	16, // 100: holdfast.v1.Events.GetHold:output_type -> holdfast.v1.Hold
-	19, // 101: holdfast.v1.Events.GetOrder:output_type -> holdfast.v1.Order
-	23, // 102: holdfast.v1.Events.Orders:output_type -> holdfast.v1.OrderPage
-	25, // 103: holdfast.v1.Events.Codes:output_type -> holdfast.v1.CodePage
-	28, // 104: holdfast.v1.Events.Audit:output_type -> holdfast.v1.AuditPage
-	31, // 105: holdfast.v1.Events.Watch:output_type -> holdfast.v1.Changes
-	34, // 106: holdfast.v1.Queue.Get:output_type -> holdfast.v1.QueueState
-	36, // 107: holdfast.v1.Queue.Entry:output_type -> holdfast.v1.QueueEntry
-	38, // 108: holdfast.v1.Queue.Visitor:output_type -> holdfast.v1.QueueVisitor
-	40, // 109: holdfast.v1.Queue.DrawRecord:output_type -> holdfast.v1.DrawRecordPart
-	42, // 110: holdfast.v1.Queue.Keys:output_type -> holdfast.v1.KeysResponse
-	45, // 111: holdfast.v1.Cluster.Routes:output_type -> holdfast.v1.RoutesResponse
-	49, // 112: holdfast.v1.Cluster.Status:output_type -> holdfast.v1.StatusResponse
-	55, // 113: holdfast.v1.Cluster.Digest:output_type -> holdfast.v1.DigestResponse
-	52, // 114: holdfast.v1.Cluster.Users:output_type -> holdfast.v1.UsersResponse
-	59, // 115: holdfast.v1.Cluster.ChangeMember:output_type -> holdfast.v1.ChangeMemberResponse
-	61, // 116: holdfast.v1.Cluster.Drain:output_type -> holdfast.v1.DrainResponse
-	63, // 117: holdfast.v1.Cluster.FinalizeUpgrade:output_type -> holdfast.v1.FinalizeUpgradeResponse
-	65, // 118: holdfast.v1.Cluster.Leave:output_type -> holdfast.v1.LeaveResponse
-	57, // 119: holdfast.v1.Cluster.Backup:output_type -> holdfast.v1.BackupPart
-	67, // 120: holdfast.v1.Cluster.Transfer:output_type -> holdfast.v1.TransferResponse
-	69, // 121: holdfast.v1.Settlement.Lease:output_type -> holdfast.v1.LeaseResponse
-	72, // 122: holdfast.v1.Settlement.Grant:output_type -> holdfast.v1.GrantResponse
-	74, // 123: holdfast.v1.Settlement.Effects:output_type -> holdfast.v1.EffectsResponse
-	77, // 124: holdfast.v1.Settlement.Payments:output_type -> holdfast.v1.PaymentPage
-	75, // 125: holdfast.v1.Settlement.Progress:output_type -> holdfast.v1.EventProgress
-	81, // 126: holdfast.v1.Settlement.Quote:output_type -> holdfast.v1.QuoteResponse
-	94, // [94:127] is the sub-list for method output_type
-	61, // [61:94] is the sub-list for method input_type
+	6,  // 59: holdfast.v1.QuoteResponse.log_position:type_name -> holdfast.v1.LogPosition
+	84, // 60: holdfast.v1.QuoteResponse.line_items:type_name -> holdfast.v1.LineItem
+	3,  // 61: holdfast.v1.Claims.Submit:input_type -> holdfast.v1.Batch
+	3,  // 62: holdfast.v1.Claims.Stream:input_type -> holdfast.v1.Batch
+	7,  // 63: holdfast.v1.Events.List:input_type -> holdfast.v1.ListEventsRequest
+	10, // 64: holdfast.v1.Events.Get:input_type -> holdfast.v1.GetEventRequest
+	10, // 65: holdfast.v1.Events.Picture:input_type -> holdfast.v1.GetEventRequest
+	15, // 66: holdfast.v1.Events.Seats:input_type -> holdfast.v1.SeatsRequest
+	17, // 67: holdfast.v1.Events.GetHold:input_type -> holdfast.v1.GetHoldRequest
+	20, // 68: holdfast.v1.Events.GetOrder:input_type -> holdfast.v1.GetOrderRequest
+	24, // 69: holdfast.v1.Events.Orders:input_type -> holdfast.v1.OrdersRequest
+	26, // 70: holdfast.v1.Events.Codes:input_type -> holdfast.v1.CodesRequest
+	29, // 71: holdfast.v1.Events.Audit:input_type -> holdfast.v1.AuditRequest
+	32, // 72: holdfast.v1.Events.Watch:input_type -> holdfast.v1.WatchRequest
+	35, // 73: holdfast.v1.Queue.Get:input_type -> holdfast.v1.GetQueueRequest
+	37, // 74: holdfast.v1.Queue.Entry:input_type -> holdfast.v1.QueueEntryRequest
+	39, // 75: holdfast.v1.Queue.Visitor:input_type -> holdfast.v1.VisitorRequest
+	41, // 76: holdfast.v1.Queue.DrawRecord:input_type -> holdfast.v1.DrawRecordRequest
+	43, // 77: holdfast.v1.Queue.Keys:input_type -> holdfast.v1.KeysRequest
+	1,  // 78: holdfast.v1.Queue.ReportLatency:input_type -> holdfast.v1.LatencyReport
+	46, // 79: holdfast.v1.Cluster.Routes:input_type -> holdfast.v1.RoutesRequest
+	50, // 80: holdfast.v1.Cluster.Status:input_type -> holdfast.v1.StatusRequest
+	56, // 81: holdfast.v1.Cluster.Digest:input_type -> holdfast.v1.DigestRequest
+	53, // 82: holdfast.v1.Cluster.Users:input_type -> holdfast.v1.UsersRequest
+	60, // 83: holdfast.v1.Cluster.ChangeMember:input_type -> holdfast.v1.ChangeMemberRequest
+	62, // 84: holdfast.v1.Cluster.Drain:input_type -> holdfast.v1.DrainRequest
+	64, // 85: holdfast.v1.Cluster.FinalizeUpgrade:input_type -> holdfast.v1.FinalizeUpgradeRequest
+	66, // 86: holdfast.v1.Cluster.Leave:input_type -> holdfast.v1.LeaveRequest
+	58, // 87: holdfast.v1.Cluster.Backup:input_type -> holdfast.v1.BackupRequest
+	68, // 88: holdfast.v1.Cluster.Transfer:input_type -> holdfast.v1.TransferRequest
+	70, // 89: holdfast.v1.Settlement.Lease:input_type -> holdfast.v1.LeaseRequest
+	73, // 90: holdfast.v1.Settlement.Grant:input_type -> holdfast.v1.GrantRequest
+	75, // 91: holdfast.v1.Settlement.Effects:input_type -> holdfast.v1.EffectsRequest
+	78, // 92: holdfast.v1.Settlement.Payments:input_type -> holdfast.v1.PaymentsRequest
+	78, // 93: holdfast.v1.Settlement.Progress:input_type -> holdfast.v1.PaymentsRequest
+	82, // 94: holdfast.v1.Settlement.Quote:input_type -> holdfast.v1.QuoteRequest
+	4,  // 95: holdfast.v1.Claims.Submit:output_type -> holdfast.v1.BatchResult
+	4,  // 96: holdfast.v1.Claims.Stream:output_type -> holdfast.v1.BatchResult
+	8,  // 97: holdfast.v1.Events.List:output_type -> holdfast.v1.ListEventsResponse
+	11, // 98: holdfast.v1.Events.Get:output_type -> holdfast.v1.Event
+	12, // 99: holdfast.v1.Events.Picture:output_type -> holdfast.v1.PictureContent
+	16, // 100: holdfast.v1.Events.Seats:output_type -> holdfast.v1.SeatMap
+	18, // 101: holdfast.v1.Events.GetHold:output_type -> holdfast.v1.Hold
+	21, // 102: holdfast.v1.Events.GetOrder:output_type -> holdfast.v1.Order
+	25, // 103: holdfast.v1.Events.Orders:output_type -> holdfast.v1.OrderPage
+	27, // 104: holdfast.v1.Events.Codes:output_type -> holdfast.v1.CodePage
+	30, // 105: holdfast.v1.Events.Audit:output_type -> holdfast.v1.AuditPage
+	33, // 106: holdfast.v1.Events.Watch:output_type -> holdfast.v1.Changes
+	36, // 107: holdfast.v1.Queue.Get:output_type -> holdfast.v1.QueueState
+	38, // 108: holdfast.v1.Queue.Entry:output_type -> holdfast.v1.QueueEntry
+	40, // 109: holdfast.v1.Queue.Visitor:output_type -> holdfast.v1.QueueVisitor
+	42, // 110: holdfast.v1.Queue.DrawRecord:output_type -> holdfast.v1.DrawRecordPart
+	44, // 111: holdfast.v1.Queue.Keys:output_type -> holdfast.v1.KeysResponse
+	2,  // 112: holdfast.v1.Queue.ReportLatency:output_type -> holdfast.v1.LatencyReported
+	47, // 113: holdfast.v1.Cluster.Routes:output_type -> holdfast.v1.RoutesResponse
+	51, // 114: holdfast.v1.Cluster.Status:output_type -> holdfast.v1.StatusResponse
+	57, // 115: holdfast.v1.Cluster.Digest:output_type -> holdfast.v1.DigestResponse
+	54, // 116: holdfast.v1.Cluster.Users:output_type -> holdfast.v1.UsersResponse
+	61, // 117: holdfast.v1.Cluster.ChangeMember:output_type -> holdfast.v1.ChangeMemberResponse
+	63, // 118: holdfast.v1.Cluster.Drain:output_type -> holdfast.v1.DrainResponse
+	65, // 119: holdfast.v1.Cluster.FinalizeUpgrade:output_type -> holdfast.v1.FinalizeUpgradeResponse
+	67, // 120: holdfast.v1.Cluster.Leave:output_type -> holdfast.v1.LeaveResponse
+	59, // 121: holdfast.v1.Cluster.Backup:output_type -> holdfast.v1.BackupPart
+	69, // 122: holdfast.v1.Cluster.Transfer:output_type -> holdfast.v1.TransferResponse
+	71, // 123: holdfast.v1.Settlement.Lease:output_type -> holdfast.v1.LeaseResponse
+	74, // 124: holdfast.v1.Settlement.Grant:output_type -> holdfast.v1.GrantResponse
+	76, // 125: holdfast.v1.Settlement.Effects:output_type -> holdfast.v1.EffectsResponse
+	79, // 126: holdfast.v1.Settlement.Payments:output_type -> holdfast.v1.PaymentPage
+	77, // 127: holdfast.v1.Settlement.Progress:output_type -> holdfast.v1.EventProgress
+	83, // 128: holdfast.v1.Settlement.Quote:output_type -> holdfast.v1.QuoteResponse
+	95, // [95:129] is the sub-list for method output_type
+	61, // [61:95] is the sub-list for method input_type
 	61, // [61:61] is the sub-list for extension type_name
 	61, // [61:61] is the sub-list for extension extendee
 	0,  // [0:61] is the sub-list for field type_name
@@ -7517,7 +7669,7 @@ func file_holdfast_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_proto_rawDesc), len(file_holdfast_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   82,
+			NumMessages:   84,
 			NumExtensions: 0,
 			NumServices:   5,
 		},

@@ -649,11 +649,12 @@ var Events_ServiceDesc = grpc.ServiceDesc{
 }
 
 const (
-	Queue_Get_FullMethodName        = "/holdfast.v1.Queue/Get"
-	Queue_Entry_FullMethodName      = "/holdfast.v1.Queue/Entry"
-	Queue_Visitor_FullMethodName    = "/holdfast.v1.Queue/Visitor"
-	Queue_DrawRecord_FullMethodName = "/holdfast.v1.Queue/DrawRecord"
-	Queue_Keys_FullMethodName       = "/holdfast.v1.Queue/Keys"
+	Queue_Get_FullMethodName           = "/holdfast.v1.Queue/Get"
+	Queue_Entry_FullMethodName         = "/holdfast.v1.Queue/Entry"
+	Queue_Visitor_FullMethodName       = "/holdfast.v1.Queue/Visitor"
+	Queue_DrawRecord_FullMethodName    = "/holdfast.v1.Queue/DrawRecord"
+	Queue_Keys_FullMethodName          = "/holdfast.v1.Queue/Keys"
+	Queue_ReportLatency_FullMethodName = "/holdfast.v1.Queue/ReportLatency"
 )
 
 // QueueClient is the client API for Queue service.
@@ -671,6 +672,8 @@ type QueueClient interface {
 	DrawRecord(ctx context.Context, in *DrawRecordRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[DrawRecordPart], error)
 	// Keys returns the public keys of frontends.
 	Keys(ctx context.Context, in *KeysRequest, opts ...grpc.CallOption) (*KeysResponse, error)
+	// ReportLatency tells the shard's leader how long buyers waited at a frontend. It writes no log entry.
+	ReportLatency(ctx context.Context, in *LatencyReport, opts ...grpc.CallOption) (*LatencyReported, error)
 }
 
 type queueClient struct {
@@ -740,6 +743,16 @@ func (c *queueClient) Keys(ctx context.Context, in *KeysRequest, opts ...grpc.Ca
 	return out, nil
 }
 
+func (c *queueClient) ReportLatency(ctx context.Context, in *LatencyReport, opts ...grpc.CallOption) (*LatencyReported, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(LatencyReported)
+	err := c.cc.Invoke(ctx, Queue_ReportLatency_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // QueueServer is the server API for Queue service.
 // All implementations must embed UnimplementedQueueServer
 // for forward compatibility.
@@ -755,6 +768,8 @@ type QueueServer interface {
 	DrawRecord(*DrawRecordRequest, grpc.ServerStreamingServer[DrawRecordPart]) error
 	// Keys returns the public keys of frontends.
 	Keys(context.Context, *KeysRequest) (*KeysResponse, error)
+	// ReportLatency tells the shard's leader how long buyers waited at a frontend. It writes no log entry.
+	ReportLatency(context.Context, *LatencyReport) (*LatencyReported, error)
 	mustEmbedUnimplementedQueueServer()
 }
 
@@ -779,6 +794,9 @@ func (UnimplementedQueueServer) DrawRecord(*DrawRecordRequest, grpc.ServerStream
 }
 func (UnimplementedQueueServer) Keys(context.Context, *KeysRequest) (*KeysResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Keys not implemented")
+}
+func (UnimplementedQueueServer) ReportLatency(context.Context, *LatencyReport) (*LatencyReported, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReportLatency not implemented")
 }
 func (UnimplementedQueueServer) mustEmbedUnimplementedQueueServer() {}
 func (UnimplementedQueueServer) testEmbeddedByValue()               {}
@@ -884,6 +902,24 @@ func _Queue_Keys_Handler(srv interface{}, ctx context.Context, dec func(interfac
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Queue_ReportLatency_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(LatencyReport)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(QueueServer).ReportLatency(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Queue_ReportLatency_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(QueueServer).ReportLatency(ctx, req.(*LatencyReport))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Queue_ServiceDesc is the grpc.ServiceDesc for Queue service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -906,6 +942,10 @@ var Queue_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Keys",
 			Handler:    _Queue_Keys_Handler,
+		},
+		{
+			MethodName: "ReportLatency",
+			Handler:    _Queue_ReportLatency_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -2,9 +2,11 @@ package convert
 
 import (
 	"encoding/json"
+	"time"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/node/admission"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -147,4 +149,10 @@ func Keys(keys []holdfast.FrontendKey) *api.KeysResponse {
 		a.Keys = append(a.Keys, &api.Key{Frontend: k.Frontend, Public: k.Public[:], NotBeforeMs: k.NotBeforeMs, NotAfterMs: k.NotAfterMs})
 	}
 	return a
+}
+
+// LatencyReport converts a frontend's report.
+func LatencyReport(q *api.LatencyReport) admission.Report {
+	return admission.Report{Holds: int(q.GetHolds()), Hold: time.Duration(q.GetHoldMs()) * time.Millisecond, Checkouts: int(q.GetCheckouts()),
+		Checkout: time.Duration(q.GetCheckoutMs()) * time.Millisecond, Orders: float64(q.GetOrdersPerMinute()) / 60}
 }

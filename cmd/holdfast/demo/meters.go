@@ -28,6 +28,8 @@ import (
 
 type measurements struct {
 	start, drawn, opened, end meters
+	busy                      meters // when nine tenths of the seats were sold
+	busySold                  int    // seats by then; 0: that never happened
 	empty, waiting            memory
 	entries                   int            // in the shard's log
 	commands                  map[string]int // by kind
@@ -47,6 +49,17 @@ func (m meters) product() time.Duration { return m.nodes + m.frontends }
 func (d *demonstration) readMeters() meters {
 	return meters{nodes: cpuTime(d.cluster.Members), frontends: cpuTime(d.shop.Frontends), generator: localcluster.CPUTime(os.Getpid()),
 		joined: d.crowd.Record().QueueNumbers, requests: d.crowd.Live.Answers.Load(), cdn: d.crowd.Live.FromCDN.Load(), provider: d.shop.Bank.Counts()}
+}
+
+// watchBusyPart reads the meters when nine tenths of the seats are sold. The last seats wait for abandoned holds to
+// expire, for a time that depends on luck, and it would count as the cost of orders.
+func (d *demonstration) watchBusyPart(ctx context.Context, m *measurements) {
+	for timing.Sleep(ctx, 250*time.Millisecond) {
+		if e, err := d.client.Event(ctx, d.event.EventRef, client.AllowStale()); err == nil && e.Total.Sold*10 >= d.seats*9 {
+			m.busy, m.busySold = d.readMeters(), e.Total.Sold
+			return
+		}
+	}
 }
 
 func cpuTime(processes []*localcluster.Member) (sum time.Duration) {
@@ -137,6 +150,7 @@ type bareParts struct {
 	SignatureMs float64 `json:"signature_cpu_ms"`    // Ed25519, as for a queue token
 	ReadMs      float64 `json:"rpc_cpu_ms"`          // a stale read, at the nodes
 	EntryMs     float64 `json:"log_entry_cpu_ms"`    // a read that needs an empty log entry, at all nodes
+	IdleMs      float64 `json:"idle_cpu_ms_per_s"`   // of nodes and frontends without requests
 }
 
 func (d *demonstration) measureBareParts(ctx context.Context) (b bareParts, err error) {
@@ -154,6 +168,9 @@ func (d *demonstration) measureBareParts(ctx context.Context) (b bareParts, err 
 			return err
 		})
 	}
+	idle, began := d.readMeters().product(), time.Now()
+	timing.Sleep(ctx, time.Second)
+	b.IdleMs = per(ms(d.readMeters().product()-idle), time.Since(began).Seconds())
 	b.EntryMs, b.ReadMs = read(), read(client.AllowStale())
 	b.RequestMs = each(func(m meters) time.Duration { return m.frontends }, func() error {
 		_, err := download(ctx, d.shop.Addresses[0]+"/livez")

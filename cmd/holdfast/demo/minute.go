@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -120,6 +121,7 @@ func minuteSpec(seats int) (command.EventSpec, error) {
 title: The busiest minute
 venue: {name: Arena, address: Hamburg, time_zone: Europe/Berlin}
 starts: 2099-01-01 20:00
+organization: ` + demoOrganization + `
 currency: eur
 rules: {hold_ttl: 6s, pay_window: 10s, seats_per_hold: 6, seats_per_buyer: 8}
 queue: {ceiling: 4000, session: 2m, idle: 5s, call: 24s}
@@ -152,6 +154,7 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 	}
 	cfg := d.crowdConfig()
 	cfg.CDN, cfg.PayMin, cfg.PayMax, cfg.AbandonPercent = !f.noCDN, time.Second, 3*time.Second, 10
+	cfg.Eager = false
 	d.crowd = crowd.New(cfg)
 	r = &MinuteReport{CDN: cfg.CDN, ProviderLimit: f.providerLimit, Cores: runtime.NumCPU()}
 	if r.Bare, err = d.measureBareParts(ctx); err != nil {
@@ -183,6 +186,10 @@ func (d *demonstration) measureSale(ctx context.Context, m *measurements, profil
 	}
 	d.screen.watch(ctx, d)
 	profiled := d.profile(ctx, profiles, "waiting", d.prequeue)
+	watching, stop := context.WithCancel(ctx)
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+	defer stop()
 	m.start = d.readMeters()
 	err = d.sendBuyers(ctx, func(ctx context.Context) (err error) {
 		m.drawn = d.readMeters()
@@ -193,6 +200,7 @@ func (d *demonstration) measureSale(ctx context.Context, m *measurements, profil
 			return err
 		}
 		m.opened, profiled = d.readMeters(), d.profile(ctx, profiles, "sale", max(d.arrivalWindow, 20*time.Second))
+		watcher.Go(func() { d.watchBusyPart(watching, m) })
 		return d.openSale(ctx)
 	}, d.killLeader)
 	if err == nil {

@@ -59,10 +59,14 @@ func per[A, B int | int64 | uint64 | float64](sum A, count B) float64 {
 // setCosts divides the costs between waiting visitors and orders. Before the draw there are only waiting visitors.
 // Those who join later are taken to cost the same, and all other costs of the sale are those of the orders.
 func (r *MinuteReport) setCosts(m *measurements) {
-	early, late := m.drawn.joined, float64(m.end.joined-m.drawn.joined)
+	last, orders := m.end, float64(r.Orders)
+	if m.busySold > 0 {
+		last, orders = m.busy, orders*per(m.busySold, r.Sold)
+	}
+	early, late := m.drawn.joined, float64(last.joined-m.drawn.joined)
 	split := func(read func(meters) float64) (perVisitor, perOrder float64) {
 		perVisitor = per(read(m.drawn)-read(m.start), early)
-		return perVisitor, per(read(m.end)-read(m.opened)-late*perVisitor, r.Orders)
+		return perVisitor, per(read(last)-read(m.opened)-late*perVisitor, orders)
 	}
 	r.CPUPerBuyerMs, r.CPUPerOrderMs = split(func(m meters) float64 { return ms(m.product()) })
 	_, r.NodeCPUPerOrderMs = split(func(m meters) float64 { return ms(m.nodes) })

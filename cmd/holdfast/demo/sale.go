@@ -33,7 +33,7 @@ func (d *demonstration) runSale(ctx context.Context) error {
 
 // crowdConfig describes the buyers of the demo, who pay within moments.
 func (d *demonstration) crowdConfig() crowd.Config {
-	return crowd.Config{Frontends: d.shop.Addresses, Provider: d.shop.SandboxURL, Event: d.event, Seed: d.seed, CDN: true,
+	return crowd.Config{Frontends: d.shop.Addresses, Provider: d.shop.SandboxURL, Event: d.event, Seed: d.seed, CDN: true, Eager: true,
 		PayMax: 300 * time.Millisecond, AbandonPercent: 4}
 }
 
@@ -82,6 +82,9 @@ func (d *demonstration) killLeader(ctx context.Context) error {
 		return nil
 	}
 	leader, err := d.cluster.Leader(ctx, d.client, d.event.Shard)
+	for tries := 0; err != nil && tries < 100 && timing.Sleep(ctx, 100*time.Millisecond); tries++ {
+		leader, err = d.cluster.Leader(ctx, d.client, d.event.Shard) // a busy machine has elections of its own
+	}
 	if err != nil {
 		return err
 	}

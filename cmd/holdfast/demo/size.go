@@ -20,9 +20,9 @@ const (
 	// measureTime is how long the machine is measured.
 	measureTime = 300 * time.Millisecond
 	// requestsPerSeat is how many small HTTP requests per second the machine must serve for each seat of the default
-	// sale. A sold seat costs as much CPU time as about 100 such requests. The sale takes 20 seconds and uses half of
-	// the CPU time, so 100 requests / 20 s × 2 are needed for each seat.
-	requestsPerSeat = 10
+	// sale. A sold seat with its pages costs as much CPU time as about 200 such requests. The sale takes 20 seconds
+	// and uses half of the CPU time, so 200 requests / 20 s × 2 are needed for each seat.
+	requestsPerSeat = 20
 	seatsMin        = 300
 
 	// The buyers of a default sale are called within saleSeconds, at least demoRateMin of them a second.

@@ -11,7 +11,7 @@ func TestDefaultSizeFollowsTheMachine(t *testing.T) {
 		seats, buyers int
 	}{
 		{"a fast machine sells the whole arena", demoFlags{}, 1_000_000, arena, arena},
-		{"two cores", demoFlags{}, 30_000, 3000, 3000},
+		{"two cores", demoFlags{}, 30_000, 1500, 1500},
 		{"two busy cores", demoFlags{}, 900, 300, 300},
 		{"flags win", demoFlags{buyers: 15_000, seats: 12_000}, 900, 12_000, 15_000},
 		{"buyers for the given seats", demoFlags{seats: 5000}, 900, 5000, 5000},

@@ -36,6 +36,9 @@ func Scenarios() []Scenario {
 			w.Early, w.Units, w.Ceiling, w.Orders = 120000, 60000, 8000, 0
 			w.Command, w.Known = 2500*time.Microsecond, time.Millisecond
 		}),
+		named("frontends", "a herd, an idle shard, and frontends that 400 people on the seat map would saturate", func(w *Scenario) {
+			w.Frontends = 400
+		}),
 		named("slow", "a herd, and the commit path becomes ten times slower for a minute", func(w *Scenario) {
 			w.Faults = []Fault{{From: 300, To: 360, Slower: 10}}
 		}),
@@ -52,6 +55,7 @@ func Scenarios() []Scenario {
 		}),
 		named("returns", "a herd; every second hold is let go or lapses, so that most of the stock comes back at least once", func(w *Scenario) {
 			w.PayShare, w.ReleaseShare, w.Units = 0.5, 0.3, 12000
+			w.SecondsMax *= 2 // by chance, the last unit can be held for eight minutes many times
 		}),
 	}
 }

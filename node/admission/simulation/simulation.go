@@ -36,6 +36,7 @@ type Scenario struct {
 	Entry        time.Duration // latency of an entry
 	Command      time.Duration // additional latency per command
 	Known        time.Duration // latency per command that the leader assumes
+	Frontends    int           // visitors who look for seats and use up the frontends' CPU; 0: no limit
 	Faults       []Fault
 	SecondsMax   int // end of the simulation at the latest
 
@@ -218,6 +219,7 @@ func (r *run) inputs() admission.Inputs {
 		Free: r.free, Capacity: r.Units,
 		CalledTotal: r.calledTotal, CameTotal: r.cameTotal, HeldTotal: r.heldTotal, UnitsTotal: r.unitsTotal, SoldTotal: r.soldTotal,
 		Busy: r.shard.busy(), Ceiling: r.Ceiling, Orders: r.Orders, Window: r.Window,
+		HoldLatency: time.Duration(quantile(r.second, 0.9) * float64(time.Millisecond)),
 	}
 }
 

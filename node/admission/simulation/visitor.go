@@ -59,6 +59,9 @@ func (r *run) units() int {
 // requestHold requests a hold, and repeats the request a few times.
 func (r *run) requestHold(begun float64, units, tries int) {
 	r.shard.submit(func(ms float64) {
+		if r.Frontends > 0 { // a queue with 4 ms of work for each request
+			ms += 4 / max(1-float64(r.looking)/float64(r.Frontends), 0.002)
+		}
 		r.second = append(r.second, ms)
 		r.holds = append(r.holds, timedHold{r.now, ms})
 		switch {

@@ -29,12 +29,18 @@ type cdn struct{ paths sync.Map }
 type cdnEntry struct {
 	last     atomic.Pointer[resource] // nil: the last response was not for sharing
 	updating atomic.Bool
+	private  atomic.Bool // there is nothing to wait for
+	first    sync.Mutex  // held while the first response is fetched
 }
 
-// get returns the stored response for a path, or that of fetch.
-func (c *cdn) get(path string, fetch func() (*resource, error)) (r *resource, hit bool, err error) {
+// get returns the stored response for a path, or that of fetch. With combine, requests wait for the first one.
+func (c *cdn) get(path string, combine bool, fetch func() (*resource, error)) (r *resource, hit bool, err error) {
 	found, _ := c.paths.LoadOrStore(path, &cdnEntry{})
 	e := found.(*cdnEntry)
+	if combine && e.last.Load() == nil && !e.private.Load() {
+		e.first.Lock()
+		defer e.first.Unlock()
+	}
 	if r = e.last.Load(); r != nil {
 		if time.Now().Before(r.until) || !e.updating.CompareAndSwap(false, true) {
 			return r, true, nil
@@ -46,6 +52,7 @@ func (c *cdn) get(path string, fetch func() (*resource, error)) (r *resource, hi
 	} else if err == nil {
 		e.last.Store(nil)
 	}
+	e.private.Store(r.SharedFor == 0)
 	return r, false, err
 }
 
@@ -66,7 +73,7 @@ func (b *buyer) load(ctx context.Context, path string) (*resource, error) {
 	if !b.cfg.CDN {
 		return b.fetch(ctx, path)
 	}
-	r, hit, err := b.cdn.get(path, func() (*resource, error) { return b.fetch(ctx, path) })
+	r, hit, err := b.cdn.get(path, path != b.pagePath(""), func() (*resource, error) { return b.fetch(ctx, path) })
 	if hit {
 		b.Live.FromCDN.Add(1)
 	}

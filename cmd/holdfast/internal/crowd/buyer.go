@@ -33,6 +33,8 @@ const (
 	hopelessWaitMin       = 3 * time.Second // how long they stay at least
 	hopelessWaitMax       = 8 * time.Second
 	firstPoll             = time.Second
+	eagerAhead            = 10 // people ahead, below which eager buyers poll every eagerPoll
+	eagerPoll             = 200 * time.Millisecond
 	reconnectDelay        = 4 * time.Second       // after a poll has failed
 	requestTimeout        = 30 * time.Second      // for one request, retries included
 	queueTimeout          = 2 * queue.PollLongest // for a queue that does not move

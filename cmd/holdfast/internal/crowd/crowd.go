@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 )
 
-// Config describes a crowd. All fields but Seed and CDN are required.
+// Config describes a crowd. All fields but Seed, CDN and Eager are required.
 type Config struct {
 	Frontends []string // base URLs
 	Provider  string   // base URL of the payment sandbox
@@ -28,6 +28,8 @@ type Config struct {
 	Seed      uint64
 	// CDN puts a shared cache between the buyers and the frontends. It obeys Cache-Control.
 	CDN bool
+	// Eager buyers ask a frontend several times a second when they are almost first. The last seats then sell sooner.
+	Eager bool
 	// A buyer needs between PayMin and PayMax for each card. AbandonPercent of the payments are never finished.
 	PayMin, PayMax time.Duration
 	AbandonPercent int

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
@@ -80,6 +81,13 @@ func (s *availability) selections(count int) (wants []visitor.SeatSelection) {
 			wants = append(wants, visitor.SeatSelection{General: &visitor.General{Section: sec.Index, Count: n}})
 		}
 	}
+	size := func(s visitor.SeatSelection) int {
+		if s.General != nil {
+			return s.General.Count
+		}
+		return s.Best.Count
+	}
+	slices.SortStableFunc(wants, func(a, b visitor.SeatSelection) int { return size(b) - size(a) })
 	return wants
 }
 

@@ -109,8 +109,11 @@ func (b *buyer) poll(ctx context.Context) (next time.Duration, how outcome) {
 		return 0, unanswered
 	}
 	o, err := b.readDocument(ctx)
-	if err == nil && o.Called {
-		o, err = b.askFrontend(ctx)
+	eager := b.cfg.Eager && o.Ahead >= 0 && o.Ahead < eagerAhead
+	if err == nil && (o.Called || eager) {
+		if o, err = b.askFrontend(ctx); eager {
+			o.NextPoll = eagerPoll
+		}
 	}
 	var no *visitor.APIError
 	switch {

@@ -1,0 +1,89 @@
+package eventcache
+
+import (
+	"context"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+)
+
+// Latencies collects how long one kind of request took. The zero value is ready, and safe for concurrent use.
+type Latencies struct {
+	mu   sync.Mutex
+	took []time.Duration
+}
+
+// latenciesMax is how many requests of a second count.
+const latenciesMax = 4096
+
+// Since adds a request that is answered now.
+func (l *Latencies) Since(began time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.took) < latenciesMax {
+		l.took = append(l.took, time.Since(began))
+	}
+}
+
+// take returns the number of requests since the last call, and their 90th percentile.
+func (l *Latencies) take() (count uint32, p90 time.Duration) {
+	l.mu.Lock()
+	took := l.took
+	l.took = nil
+	l.mu.Unlock()
+	if len(took) == 0 {
+		return 0, 0
+	}
+	slices.Sort(took)
+	return uint32(len(took)), took[(len(took)-1)*9/10]
+}
+
+// ReportLatencies tells the leaders of all selling events with a queue what their buyers experience here, once a second
+// until the server closes. Events with waiting visitors share ordersPerSecond, the payment provider's limit; 0: not
+// known. Each second, slowest gets the highest 90th percentile of holds.
+func (c *Cache) ReportLatencies(frontend string, ordersPerSecond float64, slowest func(time.Duration)) {
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	for {
+		select {
+		case <-c.ctx.Done():
+			return
+		case <-tick.C:
+		}
+		reports, waiting, hold := c.takeLatencies()
+		slowest(hold)
+		for _, r := range reports {
+			r.Frontend, r.OrdersPerMinute = frontend, uint32(math.Ceil(ordersPerSecond*60/float64(max(waiting, 1))))
+			c.wg.Go(func() {
+				ctx, cancel := context.WithTimeout(c.ctx, time.Second)
+				defer cancel()
+				_ = c.cfg.Client.ReportLatency(ctx, r) // the next report replaces a lost one
+			})
+		}
+	}
+}
+
+// takeLatencies also returns the number of events whose visitors wait for free seats.
+func (c *Cache) takeLatencies() (reports []client.LatencyReport, waiting int, slowest time.Duration) {
+	for _, e := range c.Open() {
+		r, v := client.LatencyReport{Event: e.Ref}, e.Summary(c.cfg.Now())
+		r.Holds, r.Hold = e.Holds.take()
+		r.Checkouts, r.Checkout = e.Checkouts.take()
+		slowest = max(slowest, r.Hold)
+		if v.Queue == nil || v.Queue.State != holdfast.QueueDrawn || v.Sale != holdfast.SaleOpen {
+			continue
+		}
+		waits := v.Queue.Joined > uint32(v.Queue.CalledUpTo) && !v.Queue.Paused && !v.SoldOut()
+		if waits {
+			waiting++
+		}
+		if waits || r.Holds+r.Checkouts > 0 {
+			reports = append(reports, r)
+		}
+	}
+	return reports, waiting, slowest
+}

@@ -1,0 +1,90 @@
+package overload
+
+import (
+	"math"
+	"runtime/metrics"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/time/rate"
+)
+
+// Requests that wait for the CPU have not reached the gate yet, so the number in flight does not show that the CPU is
+// short. The throttle limits the rate of the classes below Buyer instead.
+
+const (
+	slowHold = 50 * time.Millisecond // 90th percentile
+	// The CPU is short if a tenth of the goroutines that are ready to run wait for longer than cpuWait.
+	cpuWait = 2 * time.Millisecond
+	// rateFloor is in requests per second. Refusing more of a class would free little CPU time.
+	rateFloor        = 200
+	rateDown, rateUp = 0.7, 1.2 // factors for each second
+)
+
+type throttle struct {
+	limits  [Buyer]atomic.Pointer[rate.Limiter] // nil: no limit
+	offered [Buyer]atomic.Int64                 // requests since the last adjustment
+
+	scheduled, delayed uint64 // totals of goroutines at the last reading
+}
+
+func (t *throttle) allow(c Class, now time.Time) bool {
+	if c >= Buyer {
+		return true
+	}
+	t.offered[c].Add(1)
+	l := t.limits[c].Load()
+	return l == nil || l.AllowN(now, 1)
+}
+
+// Observe takes the 90th percentile of holds in the last second. Call it once a second, from one goroutine. While holds
+// are slow and this process is short of CPU time, the gate admits fewer arrivals each second, then fewer polls, and then
+// fewer viewers. They return in the opposite order.
+func (g *Gate) Observe(hold time.Duration) {
+	g.throttle.adjust(g.throttle.cpuIsShort() && hold > slowHold)
+}
+
+func (t *throttle) adjust(overloaded bool) {
+	var offered, limit [Buyer]float64
+	for c := range Buyer {
+		offered[c], limit[c] = float64(t.offered[c].Swap(0)), math.Inf(1)
+		if l := t.limits[c].Load(); l != nil {
+			limit[c] = float64(l.Limit())
+		}
+	}
+	set := func(c Class, perSecond float64) {
+		t.limits[c].Store(rate.NewLimiter(rate.Limit(perSecond), int(perSecond/10)))
+	}
+	if overloaded {
+		for c := range Buyer {
+			if served := min(offered[c], limit[c]); served > rateFloor {
+				set(c, max(served*rateDown, rateFloor))
+				return
+			}
+		}
+		return
+	}
+	for _, c := range []Class{Viewer, Waiter, Arrival} {
+		if limit[c] < offered[c] {
+			set(c, limit[c]*rateUp)
+			return
+		}
+		t.limits[c].Store(nil)
+	}
+}
+
+// cpuIsShort reads how long goroutines have waited for the Go scheduler since the last call.
+func (t *throttle) cpuIsShort() bool {
+	sample := []metrics.Sample{{Name: "/sched/latencies:seconds"}}
+	metrics.Read(sample)
+	var scheduled, delayed uint64
+	h := sample[0].Value.Float64Histogram()
+	for i, n := range h.Counts {
+		if scheduled += n; h.Buckets[i] >= cpuWait.Seconds() {
+			delayed += n
+		}
+	}
+	short := (delayed-t.delayed)*10 > scheduled-t.scheduled
+	t.scheduled, t.delayed = scheduled, delayed
+	return short
+}

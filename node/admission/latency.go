@@ -1,0 +1,95 @@
+package admission
+
+import (
+	"cmp"
+	"math"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+)
+
+// Report is what one frontend measured for one event in the last second.
+type Report struct {
+	Holds, Checkouts int           // answered requests
+	Hold, Checkout   time.Duration // their 90th percentiles; a checkout includes the call to the payment provider
+	Orders           float64       // per second that the provider's rate limit allows for the event; 0: not known
+}
+
+// Reports has the latest report of each frontend for each event. The zero value is ready. It is not safe for concurrent
+// use. Times are those of a monotonic clock.
+type Reports struct{ latest map[reporter]timedReport }
+
+type reporter struct {
+	event    holdfast.EventID
+	frontend string
+}
+
+type timedReport struct {
+	Report
+	at time.Duration
+}
+
+const (
+	reportLife = 3 * time.Second
+	reportsMax = 4096 // reports of further frontends are ignored
+)
+
+// Add stores a report.
+func (r *Reports) Add(now time.Duration, event holdfast.EventID, frontend string, report Report) {
+	if r.latest == nil {
+		r.latest = map[reporter]timedReport{}
+	}
+	key := reporter{event, frontend}
+	if _, known := r.latest[key]; known || len(r.latest) < reportsMax {
+		r.latest[key] = timedReport{report, now}
+	}
+}
+
+// Merged combines the recent reports for an event, and drops old ones. Latencies are weighted by their requests. The
+// lowest rate limit applies.
+func (r *Reports) Merged(now time.Duration, event holdfast.EventID) (all Report) {
+	var hold, checkout float64
+	for from, one := range r.latest {
+		if now-one.at > reportLife {
+			delete(r.latest, from)
+		} else if from.event == event {
+			all.Holds, hold = all.Holds+one.Holds, hold+float64(one.Hold)*float64(one.Holds)
+			all.Checkouts, checkout = all.Checkouts+one.Checkouts, checkout+float64(one.Checkout)*float64(one.Checkouts)
+			all.Orders = LowerLimit(all.Orders, one.Orders)
+		}
+	}
+	all.Hold, all.Checkout = time.Duration(hold/float64(max(all.Holds, 1))), time.Duration(checkout/float64(max(all.Checkouts, 1)))
+	return all
+}
+
+// LowerLimit returns the lower of two limits, of which 0 means none.
+func LowerLimit(a, b float64) float64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
+
+// Aims for the 90th percentiles, in seconds. That of holds leaves room for a 99th percentile of 50 ms.
+const (
+	holdAim     = 0.025
+	checkoutAim = 1.5
+	baseSeconds = 10. // smoothing of Latency.Base
+)
+
+// Latency follows the latency of one kind of request, in seconds.
+type Latency struct {
+	Recent [3]float64 // the last three reports; their median ignores one bad second, such as an election
+	// Base is the latency with few visitors. A slow network or provider raises it, and fewer visitors would not help.
+	// A new leader has to learn it again.
+	Base float64
+}
+
+// slowness adds a report, which is 0 if there were no requests. It returns the latency divided by its aim, or by twice
+// the base if that is more. early says that the sale has just begun, few that admission is at its minimum.
+func (l *Latency) slowness(report time.Duration, aim float64, early, few bool, dt float64) float64 {
+	a, b, c := l.Recent[1], l.Recent[2], report.Seconds()
+	l.Recent = [3]float64{a, b, c}
+	median := max(min(a, b), min(max(a, b), c))
+	if l.Base == 0 && early {
+		l.Base = median
+	} else if median > 0 && (few || median < l.Base) {
+		l.Base += (median - l.Base) * (1 - math.Exp(-dt/baseSeconds))
+	}
+	return median / max(aim, 2*l.Base)
+}

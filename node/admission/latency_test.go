@@ -1,0 +1,61 @@
+package admission
+
+import (
+	"strconv"
+	"testing"
+	"time"
+)
+
+func TestAdmissionStartsSmallWhateverTheCeiling(t *testing.T) {
+	f := Inputs{Waiting: 1e6, Free: 90_000, Capacity: 90_000, Ceiling: 50_000, Window: 2 * time.Minute}
+	m := Resume(f, Handover{})
+	if first := pace(&m, &f, 3); first > 40 {
+		t.Errorf("%d visitors were called in three seconds", first)
+	}
+	if pace(&m, &f, 90); m.Target < 5000 {
+		t.Errorf("after 90 s without load the target is %.0f", m.Target)
+	}
+}
+
+// The commit path is idle: only the frontends know that buyers wait.
+func TestSlowRequestsLowerAdmissionToAFew(t *testing.T) {
+	for name, slow := range map[string]func(*Inputs){
+		"holds":     func(f *Inputs) { f.HoldLatency = 400 * time.Millisecond },
+		"checkouts": func(f *Inputs) { f.CheckoutLatency = 8 * time.Second },
+	} {
+		f := busyQueue()
+		f.HoldLatency, f.CheckoutLatency = 5*time.Millisecond, 300*time.Millisecond
+		m, f := settled(f)
+		before := m.Target
+		slow(&f)
+		if pace(&m, &f, 1); m.Target < before {
+			t.Errorf("%s: one bad second lowered the target from %.0f to %.0f", name, before, m.Target)
+		}
+		if called := pace(&m, &f, 18); m.Target > 8 || called > 0 {
+			t.Errorf("%s: the target is %.0f, and %d were called", name, m.Target, called)
+		}
+		// If requests stay slow with few visitors, the visitors are not the cause, and the sale goes on.
+		if called := pace(&m, &f, 240); called < 50 {
+			t.Errorf("%s: %d were called in ten seconds, with a target of %.0f", name, called, m.Target)
+		}
+	}
+}
+
+func TestReportsAreMergedAndExpire(t *testing.T) {
+	var r Reports
+	r.Add(0, 1, "a", Report{Holds: 30, Hold: 10, Orders: 25})
+	r.Add(time.Second, 1, "b", Report{Holds: 10, Hold: 50, Checkouts: 1, Checkout: 7})
+	r.Add(0, 2, "a", Report{Holds: 1, Hold: 9000, Orders: 1})
+	if got := r.Merged(time.Second, 1); got != (Report{Holds: 40, Hold: 20, Checkouts: 1, Checkout: 7, Orders: 25}) {
+		t.Errorf("%+v", got)
+	}
+	if got := r.Merged(reportLife+1, 1); got.Hold != 50 || got.Orders != 0 {
+		t.Errorf("%+v", got)
+	}
+	for i := range 2 * reportsMax {
+		r.Add(0, 1, strconv.Itoa(i), Report{})
+	}
+	if len(r.latest) != reportsMax {
+		t.Errorf("%d reports", len(r.latest))
+	}
+}
