@@ -313,7 +313,7 @@ func (c *StateView) Sales(id holdfast.EventID, layout *command.Layout, dayOf fun
 		}
 	}
 	for o := range c.Orders(id) {
-		t.AddOrder(&sales.Order{State: o.State, SoldAtMs: o.SoldAtMs, Seats: o.Seats, Prices: o.Prices,
+		t.AddOrder(&sales.Order{ID: o.ID, State: o.State, SoldAtMs: o.SoldAtMs, Seats: o.Seats, Prices: o.Prices,
 			Refunded: o.Refunded, LineItems: o.LineItems, RemainingMinor: o.Remaining}, dayOf(o.SoldAtMs))
 	}
 	l := s.eventLedger(id)
@@ -326,11 +326,11 @@ func (c *StateView) Sales(id holdfast.EventID, layout *command.Layout, dayOf fun
 
 func (s *state) countProblems(e *event, n *sales.Problems) {
 	const recentMs, slowMs, triesStuck = 30 * 60_000, 2 * 60_000, 4
-	for _, p := range s.payments.All() {
+	for slot, p := range s.payments.All() {
 		switch age := s.wallMs - p.BegunMs; {
 		case p.Event != e.index:
 		case p.Dispute == holdfast.DisputeOpened:
-			n.Disputes++
+			n.Disputes.Add(s.payment(slot).Order)
 		case age > recentMs:
 		case p.Order != 0:
 			n.RecentPaid++
@@ -338,18 +338,18 @@ func (s *state) countProblems(e *event, n *sales.Problems) {
 			n.RecentUnpaid++
 		}
 	}
-	for _, x := range s.effects.All() {
+	for slot, x := range s.effects.All() {
 		atBank := x.isAtBank() // its tries are polls
 		switch stuck := x.State == holdfast.EffectDeadLettered || x.Tries >= triesStuck && !atBank; {
 		case x.Event != e.index || !stuck:
 		case x.Kind == holdfast.EffectRefund:
-			n.StuckRefunds++
+			n.StuckRefunds.Add(s.effect(slot).Order)
 		case x.Kind == holdfast.EffectReceipt:
-			n.StuckMails++
+			n.StuckMails.Add(s.effect(slot).Order)
 		case x.Kind == holdfast.EffectNotify:
-			n.StuckWebhooks++
+			n.StuckWebhooks.Add(s.effect(slot).Order)
 		default:
-			n.StuckPayments++
+			n.StuckPayments.Add(s.effect(slot).Order)
 		}
 	}
 }

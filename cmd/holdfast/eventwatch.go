@@ -51,7 +51,7 @@ type figuresOutput struct {
 func (o figuresOutput) Table(w io.Writer) {
 	fmt.Fprintf(w, "%s: %s (revision %d)\n", show.Title(&o.event.Spec), o.Status, o.Revision)
 	for _, alert := range o.Alerts {
-		fmt.Fprintf(w, "! %s. %s\n", alert.Title, alert.Text)
+		fmt.Fprintf(w, "! %s. %s %s\n", alert.Title, alert.Text, strings.Join(alert.Orders, " "))
 	}
 	fmt.Fprintf(w, "%d of %d tickets sold, %d held, %d free; revenue %s\n\n", o.Total.Sold, o.Capacity(), o.Total.Held,
 		o.Free, minor(o.Total.RevenueMinor, o.Currency))

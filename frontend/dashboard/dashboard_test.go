@@ -149,6 +149,8 @@ func TestStreamShowsSalesAndAlerts(t *testing.T) {
 			Amount: mail.Amount, Result: holdfast.EffectFailed}))
 	}
 	stream.streamUntil("Mails refused: 1")
+	support := s.as(holdfast.RoleSupport)
+	support.get(support.get(gala).find(`href="([^"]+)">Order …`)).want(200, "juergen@example.org")
 }
 
 func TestControls(t *testing.T) {
@@ -212,7 +214,7 @@ func TestNamesAreOnlyInReports(t *testing.T) {
 	s := newSite(t)
 	s.sell(0, 1)
 	b := s.as(holdfast.RoleOwner)
-	file := b.get(gala+"/reports/tickets.csv").want(200, "Jürgen Großmann,juergen@example.org,valid,Stalls,A,2,")
+	file := b.get(gala+"/reports/tickets.csv").want(200, "Jürgen Großmann,juergen@example.org,ticket,valid,Stalls,A,2,")
 	if got := file.Header.Get("Content-Disposition"); got != "attachment; filename=gala-tickets.csv" {
 		t.Error(got)
 	}

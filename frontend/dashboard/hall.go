@@ -59,7 +59,7 @@ func (d drawing) Dots() (paths []string) {
 }
 
 // FontSize returns a size that is legible however large the hall is.
-func (d drawing) FontSize() int { return max(d.Box.Dx(), d.Box.Dy()) / 32 }
+func (d drawing) FontSize() int { return max(d.Box.Dx(), d.Box.Dy()) / 42 }
 
 func (d *drawing) addLabel(text string, in image.Rectangle) {
 	d.Labels, d.Box = append(d.Labels, label{text, in.Min.Add(in.Max).Div(2)}), d.Box.Union(in)
@@ -129,6 +129,7 @@ func drawSeats(s *client.Sales, units []holdfast.SeatIndex, plan, tile *drawing)
 		}
 	}
 	if !box.Empty() {
+		box.Min.Y, box.Max.Y = box.Min.Y-5*seatWidth/4, box.Min.Y // above the first row
 		plan.addLabel(tile.Name, box)
 	}
 }

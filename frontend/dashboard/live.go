@@ -87,18 +87,27 @@ func draw(s *client.Sales) *figures {
 type overview struct {
 	*figures
 	Stream       string // its address
+	OrdersPath   string // for links to orders; empty: the visitor may not read them
 	Staff, Money bool   // what the visitor may see: alerts; amounts
 }
 
 // overviewParts are the templates in overview.html that the stream replaces. Each is inside an element with this id.
 var overviewParts = []string{"status", "alerts", "totals", "sales", "queue", "breakdowns", "hall", "funnel"}
 
+func (q *request) staffOverview() overview {
+	page := overview{Staff: true, Money: true}
+	if q.is(orderReaders) {
+		page.OrdersPath = q.Base() + "/orders"
+	}
+	return page
+}
+
 func (d *Dashboard) overviewPage(q *request) error {
-	return d.showOverview(q, overview{Staff: true, Money: true})
+	return d.showOverview(q, q.staffOverview())
 }
 
 func (d *Dashboard) overviewStream(q *request) error {
-	return d.stream(q, d.staffStreams, overview{Staff: true, Money: true}, func() error { return q.authorize(figureReaders) })
+	return d.stream(q, d.staffStreams, q.staffOverview(), func() error { return q.authorize(figureReaders) })
 }
 
 func (d *Dashboard) showOverview(q *request, page overview) (err error) {

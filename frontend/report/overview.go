@@ -50,8 +50,9 @@ type Count struct {
 
 // Alert is a problem with the next step.
 type Alert struct {
-	Title string `json:"title"`
-	Text  string `json:"text"`
+	Title  string   `json:"title"`
+	Text   string   `json:"text"`
+	Orders []string `json:"orders,omitempty"` // ids of some orders that have the problem
 }
 
 // NewOverview interprets the figures of a sale.
@@ -139,21 +140,22 @@ func freeInPhase(s *client.Sales, phase int) (free int) {
 
 func (o *Overview) addFunnel(s *client.Sales) {
 	d := s.DropOuts
+	checkouts := o.Orders + int(d.Cancelled+d.NotPaid)
+	holds := checkouts + int(d.Released+d.Expired) + s.Event.Holds
 	o.Reasons = []Count{
 		{"gave the seats back before checkout", int(d.Released)}, {"let the hold expire before checkout", int(d.Expired)},
-		{"gave the seats back at payment", int(d.Cancelled)}, {"payment declined or not finished in time", int(d.NotPaid)},
+		{"gave the seats back at payment", int(d.Cancelled)}, {"were declined or did not pay in time", int(d.NotPaid)},
 	}
 	if q := s.Queue; q != nil {
 		o.Funnel = []Count{{"joined the queue", int(q.Joined)}, {"entered the shop", o.Queue.Admitted}}
 		o.Reasons = append(o.Reasons, Count{"left the queue", int(q.Counts[holdfast.EntryLeft])},
 			Count{"did not come when called", int(q.Counts[holdfast.EntryNoShow])},
-			Count{"session ended without a purchase", int(q.Counts[holdfast.EntrySessionExpired])})
+			Count{"left the shop without choosing seats", max(o.Queue.Admitted-int(q.Browsing)-holds, 0)})
 		if o.Status == SoldOut {
-			o.Reasons = append(o.Reasons, Count{"sold out before their turn", int(q.Counts[holdfast.EntryWaiting])})
+			o.Reasons = append(o.Reasons, Count{"still waited when it sold out", int(q.Counts[holdfast.EntryWaiting])})
 		}
 	}
-	checkouts := o.Orders + int(d.Cancelled+d.NotPaid)
-	o.Funnel = append(o.Funnel, Count{"held seats", checkouts + int(d.Released+d.Expired) + s.Event.Holds},
+	o.Funnel = append(o.Funnel, Count{"held seats", holds},
 		Count{"checked out", checkouts + s.HoldsPaying}, Count{"bought", o.Orders})
 	o.Reasons = slices.DeleteFunc(o.Reasons, func(c Count) bool { return c.Count == 0 })
 	slices.SortStableFunc(o.Reasons, func(a, b Count) int { return b.Count - a.Count })
@@ -167,15 +169,16 @@ func alerts(s *client.Sales) []Alert {
 	connected := slices.Contains(s.Event.PaymentAccounts, account) || s.SoldLastMinute > 0
 	if rules.Enabled() && s.Event.Sale == holdfast.SaleOpen && !connected {
 		all = append(all, Alert{"Payments are not connected", "No frontend has lately reported for the payment account " +
-			account.Name + ". If this lasts, buyers cannot pay: tell the operator."})
+			account.Name + ". If this lasts, buyers cannot pay: tell the operator.", nil})
 	}
 	if p.RecentUnpaid >= unpaidAtLeast && p.RecentUnpaid > p.RecentPaid {
 		all = append(all, Alert{"Payments are failing", fmt.Sprintf("%d of %d payments in the last 30 minutes were not "+
-			"completed. Check the payment provider, and consider a pause.", p.RecentUnpaid, p.RecentUnpaid+p.RecentPaid)})
+			"completed. Check the payment provider, and consider a pause.",
+			p.RecentUnpaid, p.RecentUnpaid+p.RecentPaid), nil})
 	}
-	add := func(count int, title, text string) {
-		if count > 0 {
-			all = append(all, Alert{fmt.Sprintf("%s: %d", title, count), text})
+	add := func(p sales.Problem, title, text string) {
+		if p.Count > 0 {
+			all = append(all, Alert{fmt.Sprintf("%s: %d", title, p.Count), text, p.Orders})
 		}
 	}
 	add(p.StuckPayments, "Payments stuck", "The payment provider refuses them or does not answer. Tell the operator.")

@@ -47,7 +47,7 @@ func salesTable(s *client.Sales) sheet.Table {
 	currency := string(s.Event.Spec.Currency)
 	add := func(by string, groups ...sales.Group) {
 		for i, g := range groups {
-			row := []any{by, g.Name, g.Sold - g.Refunded, currency}
+			row := []any{by, g.Name, g.Kept(), currency}
 			if by == "tier" && s.Event.Spec.Tiers[i].Extra {
 				row[0] = "extra"
 			}

@@ -41,6 +41,9 @@ type Group struct {
 	TaxMinor     int64  `json:"tax_minor"`  // part of the revenue, whether it was added or included
 }
 
+// Kept returns the number of sold units that are not refunded.
+func (g Group) Kept() int { return g.Sold - g.Refunded }
+
 func (g *Group) add(other Group) {
 	g.Sold += other.Sold
 	g.Refunded += other.Refunded
@@ -65,14 +68,28 @@ type Balance struct {
 
 // Problems counts what may need the organizer. Work is stuck if it is dead-lettered or has failed several times.
 type Problems struct {
-	RecentPaid    int `json:"recent_paid"`   // payments begun in the last 30 minutes that bought an order
-	RecentUnpaid  int `json:"recent_unpaid"` // those that ended without one, or are open after two minutes
-	StuckPayments int `json:"stuck_payments"`
-	StuckRefunds  int `json:"stuck_refunds"`
-	StuckMails    int `json:"stuck_mails"`
-	StuckWebhooks int `json:"stuck_webhooks"`
-	UnpaidOrders  int `json:"unpaid_orders"`
-	Disputes      int `json:"disputes"` // open ones
+	RecentPaid    int     `json:"recent_paid"`   // payments begun in the last 30 minutes that bought an order
+	RecentUnpaid  int     `json:"recent_unpaid"` // those that ended without one, or are open after two minutes
+	StuckPayments Problem `json:"stuck_payments"`
+	StuckRefunds  Problem `json:"stuck_refunds"`
+	StuckMails    Problem `json:"stuck_mails"`
+	StuckWebhooks Problem `json:"stuck_webhooks"`
+	UnpaidOrders  Problem `json:"unpaid_orders"`
+	Disputes      Problem `json:"disputes"` // open ones
+}
+
+// Problem counts the cases of one problem.
+type Problem struct {
+	Count  int      `json:"count"`
+	Orders []string `json:"orders,omitempty"` // ids of up to five
+}
+
+// Add counts one case. order is zero if the case has none.
+func (p *Problem) Add(order holdfast.OrderID) {
+	const ordersMax = 5
+	if p.Count++; len(p.Orders) < ordersMax && !order.Hold().IsZero() && !slices.Contains(p.Orders, order.String()) {
+		p.Orders = append(p.Orders, order.String())
+	}
 }
 
 // Series is the number of seats sold in consecutive intervals.
@@ -198,7 +215,7 @@ func (t *Tally) AddOrder(o *Order, day string) {
 		t.SoldLastMinute += sold
 	}
 	if o.State == holdfast.OrderUnpaid {
-		t.Problems.UnpaidOrders++
+		t.Problems.UnpaidOrders.Add(o.ID)
 	}
 }
 

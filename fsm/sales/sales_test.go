@@ -1,6 +1,9 @@
 package sales
 
 import (
+	"bytes"
+	"errors"
+	"reflect"
 	"slices"
 	"testing"
 
@@ -8,6 +11,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/frame"
 )
 
 func TestTicketsAddUpToTheirOrder(t *testing.T) {
@@ -80,5 +84,22 @@ func TestHistoryIsBoundedAndEven(t *testing.T) {
 	}
 	if !slices.Equal(copied.Samples(), before) {
 		t.Error("a copy has changed with the original")
+	}
+}
+
+func TestActivitySurvivesASnapshot(t *testing.T) {
+	a, read := Activity{DropOuts: DropOuts{1, 2, 3, 4}, Message: "Türen auf"}, Activity{}
+	a.Record(Sample{1000, 9, 5, 3})
+	a.Record(Sample{2000, 19, 15, 13})
+	var snapshot bytes.Buffer
+	w := frame.NewWriter(&snapshot)
+	w.Begin(1)
+	a.Write(w)
+	_, err := w.Finish()
+	r := frame.NewReader(&snapshot, func(uint8) string { return "activity" })
+	r.Begin(1)
+	read.Read(r)
+	if err := errors.Join(err, r.Finish()); err != nil || !reflect.DeepEqual(a, read) {
+		t.Errorf("%+v, %v", read, err)
 	}
 }

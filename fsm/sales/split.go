@@ -14,6 +14,7 @@ import (
 
 // Order is what the figures need of an order.
 type Order struct {
+	ID             holdfast.OrderID
 	State          holdfast.OrderState
 	SoldAtMs       int64
 	Seats          []holdfast.SeatIndex

@@ -164,7 +164,7 @@ func (v *screen) draw(ctx context.Context, d *demonstration, e client.Event, rat
 	for _, line := range v.messages {
 		fmt.Fprintln(&b, line)
 	}
-	b.WriteString("\npress q to quit\n")
+	fmt.Fprintf(&b, "\nwatch it in a browser: %s\npress q to quit\n", d.dashboard)
 	const clear, home, clearQueue, clearBelow = "\x1b[2J", "\x1b[H", "\x1b[K\n", "\x1b[J"
 	frame := home + strings.ReplaceAll(b.String(), "\n", clearQueue) + clearBelow
 	if !v.drawn {
