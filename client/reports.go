@@ -23,7 +23,7 @@ type Sales struct {
 }
 
 // Sales reads the figures of an event's sale. The member adds up all orders for each call, beside the claims, so
-// callers that repeat it should pause for a multiple of its duration. An unknown event is holdfast.NotFound.
+// callers that repeat it should pause: see report.Pause. An unknown event is holdfast.NotFound.
 func (c *Client) Sales(ctx context.Context, event EventRef, opts ...ReadOption) (s Sales, err error) {
 	const op = "get sales"
 	if event, err = c.resolve(ctx, event); err != nil {

@@ -84,9 +84,11 @@ func (s *Secrets) seal(purpose string, body []byte) []byte {
 }
 
 // DashboardLink returns an address that signs a user in to the dashboard of the frontend at site, until life is over.
-func (s *Secrets) DashboardLink(site, mail string, life time.Duration) string {
-	signer := staff.Service{Config: staff.Config{Seal: s.seal, Now: time.Now}}
-	return strings.TrimSuffix(site, "/") + dashboard.Path + "/signin/" + signer.Link(mail, life)
+// own is the certificate of an operator, or nil in a cluster without certificates.
+func (s *Secrets) DashboardLink(own *identity.Identity, site, mail string, life time.Duration) (string, error) {
+	signer := staff.Service{Config: staff.Config{Identity: own, Seal: s.seal, Now: time.Now}}
+	link, err := signer.Link(mail, life)
+	return strings.TrimSuffix(site, "/") + dashboard.Path + "/signin/" + link, err
 }
 
 // newDashboard returns the organizers' pages; nil on an edge frontend.

@@ -1,6 +1,7 @@
 package identity_test
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -247,6 +248,26 @@ func await(t *testing.T, what string, condition func() bool) {
 	for deadline := time.Now().Add(time.Minute); !condition(); time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("timed out waiting until %s", what)
+		}
+	}
+}
+
+func TestOnlySettlementFrontendsAndOperatorsSignStaffTexts(t *testing.T) {
+	own, other := newSite(t, "tickets"), newSite(t, "tickets")
+	dir, _ := own.issue(identity.Settlement, "verifier", time.Hour)
+	verifier := load(t, dir)
+	for _, s := range []site{own, other} {
+		for _, role := range identity.Roles() {
+			dir, _ := s.issue(role, "signer", time.Hour)
+			signed, err := load(t, dir).SignStaffText([]byte("anna"))
+			text, ok := verifier.VerifyStaffText(signed)
+			want := s == own && (role == identity.Settlement || role == identity.Operator)
+			if err != nil || ok != want || ok && string(text) != "anna" {
+				t.Errorf("%s, own authority %t: %q, %t, %v", role, s == own, text, ok, err)
+			}
+			if _, ok := verifier.VerifyStaffText(bytes.Replace(signed, []byte("anna"), []byte("otto"), 1)); ok {
+				t.Errorf("%s: a changed text is accepted", role)
+			}
 		}
 	}
 }

@@ -34,16 +34,9 @@ func (i *Identity) SignUser(u holdfast.User) (token string, expires time.Time, e
 	if own.name.Role != Settlement {
 		return "", expires, fmt.Errorf("%s may not sign in users: only settlement frontends may", own.name)
 	}
-	var method jwt.SigningMethod
-	switch own.svid.PrivateKey.(type) {
-	case *ecdsa.PrivateKey:
-		method = jwt.SigningMethodES256
-	case ed25519.PrivateKey:
-		method = jwt.SigningMethodEdDSA
-	case *rsa.PrivateKey:
-		method = jwt.SigningMethodRS256
-	default:
-		return "", expires, errors.New("the key of this certificate cannot sign user tokens: use ECDSA P-256, Ed25519 or RSA")
+	method, err := methodOf(own.svid.Certificates[0])
+	if err != nil {
+		return "", expires, err
 	}
 	expires = now.Add(TokenLife)
 	t := jwt.NewWithClaims(method, userClaims{Organization: u.Organization, Role: u.Role, RegisteredClaims: jwt.RegisteredClaims{
@@ -85,9 +78,24 @@ func (i *Identity) VerifyUser(token string) (holdfast.User, error) {
 	return holdfast.User{Organization: claims.Organization, Mail: claims.Subject, Role: claims.Role}, nil
 }
 
+// methodOf returns how the owner of a certificate signs.
+func methodOf(cert *x509.Certificate) (jwt.SigningMethod, error) {
+	switch cert.PublicKey.(type) {
+	case *ecdsa.PublicKey:
+		return jwt.SigningMethodES256, nil
+	case ed25519.PublicKey:
+		return jwt.SigningMethodEdDSA, nil
+	case *rsa.PublicKey:
+		return jwt.SigningMethodRS256, nil
+	}
+	return nil, errors.New("the key of this certificate cannot sign user tokens: use ECDSA P-256, Ed25519 or RSA")
+}
+
+// chainMax limits the certificates that come with a signature.
+const chainMax = 5
+
 // certsOf reads the certificate chain in a token's header.
 func certsOf(t *jwt.Token) (certs []*x509.Certificate, err error) {
-	const chainMax = 5
 	chain, _ := t.Header["x5c"].([]any)
 	if len(chain) == 0 || len(chain) > chainMax {
 		return nil, errors.New("the token has no certificate")

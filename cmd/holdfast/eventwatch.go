@@ -6,7 +6,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
@@ -20,14 +19,12 @@ import (
 func (a *app) watchFigures(ctx context.Context, c *client.Client, event client.EventRef, once bool) error {
 	var printed holdfast.Revision
 	for {
-		began := time.Now()
 		s, err := c.Sales(ctx, event)
 		switch {
 		case ctx.Err() != nil:
 			return nil // interrupting is the normal end of a watch
 		case printed > 0 && holdfast.KindOf(err) == holdfast.Unavailable:
 			a.Progress("The cluster does not answer, and these figures are old. Trying again.")
-			began = time.Now()
 		case err != nil:
 			return err
 		case a.isTerminal() || s.Event.Revision != printed:
@@ -39,7 +36,7 @@ func (a *app) watchFigures(ctx context.Context, c *client.Client, event client.E
 			}
 			printed = s.Event.Revision
 		}
-		timing.Sleep(ctx, report.Pause(time.Since(began)))
+		timing.Sleep(ctx, report.Pause(s.Event.Orders))
 	}
 }
 

@@ -93,8 +93,12 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 		check(s.login(name, name+"@example.org"))
 	}
 
-	link, err := s.person("operator", "user", "link", s.address, "anna@example.org", "--secret-file", secret).Output()
-	check(err)
+	link := func(flags ...string) string {
+		args := append([]string{"user", "link", s.address, "anna@example.org", "--secret-file", secret}, flags...)
+		out, err := s.person("operator", args...).Output()
+		check(err)
+		return strings.TrimSpace(string(out))
+	}
 	public, err := os.ReadFile(s.file("public.crt"))
 	check(err)
 	roots := x509.NewCertPool()
@@ -111,7 +115,12 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 		}
 		return string(regexp.MustCompile(`name="csrf" value="([^"]+)"`).FindSubmatch(page)[1])
 	}
-	form := url.Values{"csrf": {csrfOf(browser.Get(strings.TrimSpace(string(link))))}}
+	forged, err := browser.Get(link())
+	check(err)
+	if forged.Body.Close(); forged.StatusCode != http.StatusForbidden {
+		t.Error("the cluster secret alone, which edge frontends have too, signs a person in:", forged.Status)
+	}
+	form := url.Values{"csrf": {csrfOf(browser.Get(link("--identity", s.file("ca/operator"))))}}
 	csrfOf(browser.PostForm(s.address+"/dashboard/events/fest/pause", form))
 
 	direct := " --identity " + s.file("ca/operator") + " --endpoints " + s.cluster.Endpoints()[0]

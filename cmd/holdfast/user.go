@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/login"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/frontend"
+	"github.com/holdfast-db/holdfast/identity"
 )
 
 func (a *app) userCommand() *cobra.Command {
@@ -84,18 +85,27 @@ func (a *app) userLink() *cobra.Command {
 		Use:   "link URL MAIL",
 		Short: "Print a link that signs a user in to the dashboard",
 		Long: `Print a link that signs a user in to the dashboard of the frontend at URL. Use it on a site that has neither a mail
-server nor a sign-in provider. Until it expires, the link is as good as a password. The user needs a role: see user set.`,
+server nor a sign-in provider. Until it expires, the link is as good as a password. The user needs a role: see user set.
+In a cluster with certificates, --identity must be that of an operator.`,
 		Example: "  holdfast user link https://tickets.example.org anna@example.org --secret-file /etc/holdfast/secret",
 		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if life <= 0 || life > 24*time.Hour {
+			if life <= 0 || life > identity.StaffTextLife {
 				return console.Usage(cmd, "--valid must be above 0 and at most 24h")
 			}
 			secrets, err := frontend.ReadSecrets(secretFile, nil)
 			if err != nil {
 				return err
 			}
-			return a.Print(linkOutput{secrets.DashboardLink(args[0], args[1], life)})
+			own, err := a.openIdentity(nil)
+			if err != nil {
+				return err
+			}
+			link, err := secrets.DashboardLink(own, args[0], args[1], life)
+			if err != nil {
+				return err
+			}
+			return a.Print(linkOutput{link})
 		},
 	}
 	c.Flags().StringVar(&secretFile, "secret-file", "", "the frontends' secret file; without it from "+frontend.SecretEnv)

@@ -42,7 +42,6 @@ type cachedFigures struct {
 
 	mu      sync.Mutex // held while the shard is read
 	until   time.Time
-	took    time.Duration
 	figures *figures
 	err     error
 }
@@ -64,15 +63,12 @@ func (d *Dashboard) figuresOf(q *request) (*figures, error) {
 	c := d.cache.entry(q.Event.ID)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if began := time.Now(); began.After(c.until) {
+	if time.Now().After(c.until) {
 		s, err := d.Client.Sales(context.WithoutCancel(q.Context()), q.Event.EventRef) // others wait for it too
-		took := time.Since(began)
 		if c.err = err; err == nil {
 			c.figures = draw(&s)
-		} else {
-			took = 0
 		}
-		c.until, c.took = time.Now().Add(report.Pause(min(took, c.took))), took // one slow read may be an election
+		c.until = time.Now().Add(report.Pause(s.Event.Orders))
 	}
 	return c.figures, c.err
 }

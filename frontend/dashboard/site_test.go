@@ -137,11 +137,17 @@ func (s *site) as(role holdfast.UserRole) *browser {
 	return s.signIn(holdfast.User{Organization: "acme", Mail: role.String() + "@example.org", Role: role})
 }
 
+func (s *site) link(mail string, life time.Duration) string {
+	link, err := s.secrets.DashboardLink(nil, "", mail, life)
+	s.must(err)
+	return link
+}
+
 func (s *site) signIn(u holdfast.User) *browser {
 	s.Helper()
 	s.must(s.client.PutUser(s.Context(), u))
 	b := s.stranger()
-	b.csrf = b.get(s.secrets.DashboardLink("", u.Mail, time.Hour)).find(`name="csrf" value="([^"]+)"`)
+	b.csrf = b.get(s.link(u.Mail, time.Hour)).find(`name="csrf" value="([^"]+)"`)
 	return b
 }
 

@@ -97,9 +97,9 @@ func Status(e *client.Event) string {
 	return "not on sale"
 }
 
-// Pause returns how long to wait before the figures are read again, after a read that took this long. Large events are
-// read less often, so that a reader takes at most a tenth of a core from the shard's leader.
-func Pause(took time.Duration) time.Duration { return min(max(time.Second, 9*took), time.Minute) }
+// Pause returns how long to wait before the figures are read again. The leader adds up all orders for each read, so
+// large events are read less often.
+func Pause(orders int) time.Duration { return time.Second + time.Duration(orders)*10*time.Microsecond }
 
 func (o *Overview) addBreakdowns(s *client.Sales) {
 	var tiers, extras, types, phases []Row

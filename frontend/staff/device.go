@@ -42,9 +42,9 @@ func (s *Service) BeginDevice(ctx context.Context, _ *struct{}) (DeviceResponse,
 	if err != nil {
 		return DeviceResponse{}, err
 	}
-	life := time.Until(device.Expiry)
-	return DeviceResponse{Device: s.seal(forDevices, life, sealed{Device: saved}), Code: device.UserCode, URL: device.VerificationURI,
-		DirectURL: device.VerificationURIComplete, ExpiresMs: device.Expiry.UnixMilli()}, nil
+	state, err := s.seal(forDevices, time.Until(device.Expiry), sealed{Device: saved})
+	return DeviceResponse{Device: state, Code: device.UserCode, URL: device.VerificationURI,
+		DirectURL: device.VerificationURIComplete, ExpiresMs: device.Expiry.UnixMilli()}, err
 }
 
 // deviceAuth sends the first request of the device flow. RFC 8628 section 3.1 wants the client's credentials in it, which

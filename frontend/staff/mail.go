@@ -39,7 +39,8 @@ func (s *Service) BeginMail(ctx context.Context, q *MailRequest) (MailResponse, 
 			return MailResponse{}, &apierror.Error{Status: http.StatusServiceUnavailable, Code: "mail_unavailable", Message: "the mail could not be sent; try again", Field: "mail"}
 		}
 	}
-	return MailResponse{Ticket: s.seal(purposeOf(code), codeLife, sealed{Mail: mail})}, nil
+	ticket, err := s.seal(purposeOf(code), codeLife, sealed{Mail: mail})
+	return MailResponse{Ticket: ticket}, err
 }
 
 // CodeRequest proves an address with a mailed code.

@@ -80,6 +80,7 @@ func (s *Service) Available() error {
 }
 
 // sealed is the state of a sign-in or a session, which the client keeps. It expires, and a MAC protects it.
+// In a cluster with certificates it is signed too, so that edge frontends cannot make one.
 type sealed struct {
 	Until int64  `json:"until"` // Unix seconds
 	Mail  string `json:"mail,omitempty"`
@@ -87,19 +88,27 @@ type sealed struct {
 	Device json.RawMessage `json:"device,omitempty"`
 }
 
-func (s *Service) seal(purpose string, life time.Duration, t sealed) string {
+func (s *Service) seal(purpose string, life time.Duration, t sealed) (string, error) {
 	t.Until = s.Now().Add(life).Unix()
 	body, err := json.Marshal(t)
 	if err != nil {
 		panic("staff: " + err.Error()) // strings and numbers only
 	}
-	return base64.RawURLEncoding.EncodeToString(s.Seal(purpose, body))
+	if body = s.Seal(purpose, body); s.Identity != nil {
+		body, err = s.Identity.SignStaffText(body)
+	}
+	return base64.RawURLEncoding.EncodeToString(body), err
 }
 
 func (s *Service) open(purpose, text string) (t sealed, ok bool) {
 	raw, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil {
 		return t, false
+	}
+	if s.Identity != nil {
+		if raw, ok = s.Identity.VerifyStaffText(raw); !ok {
+			return t, false
+		}
 	}
 	body, ok := s.Open(purpose, raw)
 	return t, ok && json.Unmarshal(body, &t) == nil && s.Now().Unix() < t.Until
@@ -125,7 +134,8 @@ func (s *Service) NewSession(ctx context.Context, mail string) (Session, error) 
 	if len(roles) == 0 || mail == "" { // an empty address matches all users
 		return Session{}, errNoRole
 	}
-	return Session{Session: s.seal(forSessions, sessionLife, sealed{Mail: mail}), ExpiresMs: s.Now().Add(sessionLife).UnixMilli(), Mail: mail, Roles: roles}, nil
+	session, err := s.seal(forSessions, sessionLife, sealed{Mail: mail})
+	return Session{Session: session, ExpiresMs: s.Now().Add(sessionLife).UnixMilli(), Mail: mail, Roles: roles}, err
 }
 
 // TokenRequest asks for a user token. Organization may be empty if the person works for one only.
@@ -151,8 +161,8 @@ func (s *Service) Roles(ctx context.Context, session string) ([]holdfast.User, e
 	return s.Client.UsersByMail(ctx, t.Mail)
 }
 
-// Link returns a text that proves a mail address to FinishLink for some time. It needs only Seal and Now.
-func (s *Service) Link(mail string, life time.Duration) string {
+// Link returns a text that proves a mail address to FinishLink for some time. It needs only Identity, Seal and Now.
+func (s *Service) Link(mail string, life time.Duration) (string, error) {
 	return s.seal(forLinks, life, sealed{Mail: mail})
 }
 

@@ -22,7 +22,7 @@ func (d *demonstration) openDashboard(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.dashboard = secrets.DashboardLink(d.shop.Addresses[0], owner.Mail, 24*time.Hour)
+	d.dashboard, err = secrets.DashboardLink(nil, d.shop.Addresses[0], owner.Mail, 24*time.Hour)
 	d.screen.log("dashboard: %s", d.dashboard)
-	return nil
+	return err
 }

@@ -1,0 +1,58 @@
+package identity
+
+import (
+	"crypto/x509"
+	"encoding/asn1"
+	"fmt"
+	"time"
+)
+
+// Sessions and sign-in links of staff are signed with a certificate. The cluster secret is not enough, because edge
+// frontends have it too. The format is DER and not a JWT, so that a chain of certificates fits into a cookie.
+type signedText struct {
+	Text, Chain, Signature []byte
+	At                     int64 // Unix seconds
+}
+
+// StaffTextLife is how long VerifyStaffText accepts a signature, also after its certificate has expired.
+const StaffTextLife = 24 * time.Hour
+
+// signed returns what the signature covers. No JWT and no TLS handshake begins like it.
+func (s *signedText) signed() string { return fmt.Sprintf("holdfast staff %d %s", s.At, s.Text) }
+
+// SignStaffText returns the text with this program's signature and certificates. It fails for an unsupported key.
+func (i *Identity) SignStaffText(text []byte) ([]byte, error) {
+	own, s := i.current.Load().svid, signedText{Text: text, At: time.Now().Unix()}
+	for _, c := range own.Certificates {
+		s.Chain = append(s.Chain, c.Raw...)
+	}
+	method, err := methodOf(own.Certificates[0])
+	if err == nil {
+		s.Signature, err = method.Sign(s.signed(), own.PrivateKey)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return asn1.Marshal(s)
+}
+
+// VerifyStaffText returns the text if a settlement frontend or an operator has signed it, with a certificate that was
+// valid then and is not revoked.
+func (i *Identity) VerifyStaffText(signed []byte) (text []byte, ok bool) {
+	var s signedText
+	if _, err := asn1.Unmarshal(signed, &s); err != nil || time.Since(time.Unix(s.At, 0)).Abs() > StaffTextLife {
+		return nil, false
+	}
+	certs, err := x509.ParseCertificates(s.Chain)
+	if err != nil || len(certs) == 0 || len(certs) > chainMax {
+		return nil, false
+	}
+	signer, err := i.current.Load().verify(certs, time.Unix(s.At, 0))
+	if err != nil || signer.Role != Settlement && signer.Role != Operator {
+		return nil, false
+	}
+	if method, err := methodOf(certs[0]); err != nil || method.Verify(s.signed(), s.Signature, certs[0].PublicKey) != nil {
+		return nil, false
+	}
+	return s.Text, true
+}
