@@ -98,7 +98,6 @@ func (s *Server) newDashboard() *dashboard.Dashboard {
 	}
 	return dashboard.New(dashboard.Config{Client: s.cfg.Client, Staff: s.staff, Persons: s.cfg.Persons, Log: s.log,
 		PublicURL: s.cfg.PublicURL, Secure: s.cfg.secure(), LimitMails: s.limitMails, Draining: s.draining.Load,
-		Idle:      func(r *http.Request) func() { return s.gate.Suspend(s.address(r)) },
 		OrderPath: s.cfg.Secret.OrderPath,
 		Explain: func(err error) *apierror.Error {
 			status, body := httpError(err, 0)

@@ -32,7 +32,6 @@ type Config struct {
 
 	Explain    func(error) *apierror.Error              // returns the status and the text of an error
 	LimitMails func(r *http.Request, mail string) error // refuses too many sign-in codes
-	Idle       func(*http.Request) (resume func())      // stops counting a long request as load
 	Draining   func() bool                              // the frontend is stopping
 
 	OrderPath func(holdfast.EventID, holdfast.OrderID) string // of the buyer's page, with its token

@@ -129,7 +129,6 @@ func (d *Dashboard) stream(q *request, limit slots, page overview, check func() 
 		return err
 	}
 	defer free()
-	defer d.Idle(q.Request)()
 	send, sent, checked := q.beginStream(), map[string]string{}, d.Staff.Now()
 	for tick := time.Tick(streamTick); err == nil && !d.Draining(); {
 		if now := d.Staff.Now(); now.Sub(checked) >= checkInterval {

@@ -194,6 +194,7 @@ spec:
             - {name: identity, mountPath: /identity, readOnly: true}
             - {name: secrets, mountPath: /secrets, readOnly: true}
             - {name: settings, mountPath: /settings, readOnly: true}
+            - {name: tmp, mountPath: /tmp} # for XLSX reports
       volumes:
         - name: identity
           secret: {secretName: holdfast-frontend-identity, defaultMode: 288} # 0440
@@ -201,6 +202,7 @@ spec:
           secret: {secretName: holdfast-frontend, defaultMode: 288}
         - name: settings
           configMap: {name: holdfast-frontend}
+        - {name: tmp, emptyDir: {sizeLimit: 8Gi}}
 ---
 # Source: holdfast/templates/node.yaml
 apiVersion: apps/v1

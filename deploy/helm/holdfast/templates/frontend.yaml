@@ -68,6 +68,7 @@ spec:
             - {name: identity, mountPath: /identity, readOnly: true}
             - {name: secrets, mountPath: /secrets, readOnly: true}
             - {name: settings, mountPath: /settings, readOnly: true}
+            - {name: tmp, mountPath: /tmp} # for XLSX reports
       volumes:
         - name: identity
           secret: {secretName: {{ .Release.Name }}-frontend-identity, defaultMode: 288} # 0440
@@ -75,6 +76,7 @@ spec:
           secret: {secretName: {{ .Release.Name }}-frontend, defaultMode: 288}
         - name: settings
           configMap: {name: {{ .Release.Name }}-frontend}
+        - {name: tmp, emptyDir: {sizeLimit: 8Gi}}
 ---
 apiVersion: v1
 kind: ConfigMap
