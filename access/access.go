@@ -285,8 +285,11 @@ func AllCodes(caller Caller) error {
 // ByBuyer reports whether a command is one that frontends send for buyers. For all other commands the log records the
 // author.
 func ByBuyer(cmd []byte) bool {
-	return commands[command.KindOf(cmd)]&edge != 0 && !command.Audited(cmd)
+	return commands[command.KindOf(cmd)]&edge != 0 && command.SaleKindOf(cmd) != command.SoldByInvoice
 }
+
+// IsStaff reports whether the caller is a user or an operator, and not a frontend that acts for buyers.
+func (c Caller) IsStaff() bool { return c.role()&(users|operator) != 0 }
 
 // LocalAuthor is the author that the audit log names in clusters without certificates, which run on one machine.
 const LocalAuthor = "local"

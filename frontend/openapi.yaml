@@ -657,7 +657,7 @@ components:
       properties:
         count: {type: integer}
         tier: {type: integer}
-        section: {type: integer, description: required for general admission}
+        section: {type: integer, description: needed to choose between seats and general admission}
         mail: {type: string, description: the offer is mailed to this address; required without a queue token}
     WaitlistEntry:
       type: object

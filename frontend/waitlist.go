@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/page"
 	"github.com/holdfast-db/holdfast/frontend/person"
 	"github.com/holdfast-db/holdfast/frontend/queue"
+	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
 // joinWaitlistRequest says which seats a visitor wants, if some are returned.
@@ -62,7 +63,8 @@ func (s *Server) joinWaitlist(w http.ResponseWriter, r *http.Request) {
 	s.json(w, http.StatusOK, out)
 }
 
-func (s *Server) addToWaitlist(w http.ResponseWriter, r *http.Request, q *queueEntry, in joinWaitlistRequest) (out waitlistResponse, err error) {
+func (s *Server) addToWaitlist(w http.ResponseWriter, r *http.Request, q *queueEntry,
+	in joinWaitlistRequest) (out waitlistResponse, err error) {
 	ctx, queued := r.Context(), q.text != ""
 	if queued {
 		if err := s.verifyToken(ctx, q); err != nil {
@@ -70,11 +72,15 @@ func (s *Server) addToWaitlist(w http.ResponseWriter, r *http.Request, q *queueE
 		}
 	}
 	best := bestRequest{Count: in.Count, Tier: in.Tier, Section: in.Section}
+	if best.Section == nil {
+		best.Section = standingSection(q.event.Spec(), in.Tier)
+	}
 	want, err := best.selection()
 	if err != nil {
 		return out, err
 	}
-	join := client.JoinWaitlistRequest{QueueEntryRef: q.ref(), WithoutEntry: !queued, Count: int(want.Count), Tier: want.Tier, Section: want.Section}
+	join := client.JoinWaitlistRequest{QueueEntryRef: q.ref(), WithoutEntry: !queued, Count: int(want.Count),
+		Tier: want.Tier, Section: want.Section}
 	if !queued || in.Mail != "" {
 		if err := s.addAddress(r, &join, in.Mail); err != nil {
 			return out, err
@@ -100,6 +106,23 @@ func (s *Server) addToWaitlist(w http.ResponseWriter, r *http.Request, q *queueE
 	}
 	out.Joined, out.Rank = v.Waitlisted, v.WaitlistRank
 	return out, err
+}
+
+// standingSection returns the first general-admission section of a tier, if that tier has no seats. Otherwise an entry
+// for "any section" would wait for seats that do not exist. A nil tier means all tiers.
+func standingSection(spec *command.EventSpec, tier *int) (section *int) {
+	wanted := func(t holdfast.TierIndex) bool { return tier == nil || *tier == int(t) }
+	for i, s := range spec.Sections {
+		for _, row := range s.Rows {
+			if wanted(row.Tier) || row.Tier == holdfast.AnyTier && wanted(s.Tier) {
+				return nil
+			}
+		}
+		if section == nil && s.General() && wanted(s.Tier) && !spec.IsExtra(holdfast.SectionIndex(i)) {
+			section = &i
+		}
+	}
+	return section
 }
 
 // addAddress encrypts the address that gets the offer.
@@ -144,7 +167,8 @@ func (s *Server) leaveList(ctx context.Context, q *queueEntry) error {
 			return err
 		}
 	}
-	err := s.cfg.Client.LeaveWaitlist(ctx, client.BuyerRef{IdempotencyKey: q.idempotencyKey, Event: q.event.Ref, Buyer: q.token.Key.Buyer()})
+	err := s.cfg.Client.LeaveWaitlist(ctx, client.BuyerRef{IdempotencyKey: q.idempotencyKey, Event: q.event.Ref,
+		Buyer: q.token.Key.Buyer()})
 	if errors.Is(err, holdfast.QueueNotOpen) { // the event has no queue, and its waitlist is empty
 		return nil
 	}
@@ -165,7 +189,8 @@ func (s *Server) waitlistPage(w http.ResponseWriter, r *http.Request) {
 	if !ok {
 		return
 	}
-	v := page.WaitlistView{Frame: p.frame, Event: p.head(), Sale: p.sale(), Tiers: p.tiers(), Sections: p.sections(), PerHold: p.seatsPerHold(),
+	v := page.WaitlistView{Frame: p.frame, Event: p.head(), Sale: p.sale(), Tiers: p.tiers(),
+		Sections: p.sections(), PerHold: p.seatsPerHold(),
 		Request: seatRequest(r), NeedsMail: s.cfg.Persons != nil}
 	if p.view.Queue != nil {
 		v.Length = int(p.view.Queue.Waitlisted)
@@ -199,10 +224,8 @@ func (s *Server) waitlistForm(w http.ResponseWriter, r *http.Request) {
 		err = s.leaveList(r.Context(), &q)
 	} else {
 		best := bestForm(r)
-		if general := p.holdFormRequest().General; general != nil {
-			best.Section = &general.Section
-		}
-		_, err = s.addToWaitlist(w, r, &q, joinWaitlistRequest{Count: best.Count, Tier: best.Tier, Section: best.Section, Mail: r.PostFormValue("mail")})
+		_, err = s.addToWaitlist(w, r, &q, joinWaitlistRequest{Count: best.Count, Tier: best.Tier,
+			Section: best.Section, Mail: r.PostFormValue("mail")})
 	}
 	switch {
 	case errors.Is(err, holdfast.SessionRequired):
@@ -228,7 +251,8 @@ func (s *Server) offerPage(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	v := page.ConfirmView{Frame: p.frame, Title: p.locale.Text("Tickets are available for you"), Message: p.head().Title,
-		Button: p.locale.Text("Show my offer"), Action: r.URL.EscapedPath(), Fields: []page.Field{{Name: "t", Value: r.FormValue("t")}}}
+		Button: p.locale.Text("Show my offer"), Action: r.URL.EscapedPath(), Fields: []page.Field{{Name: "t",
+			Value: r.FormValue("t")}}}
 	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Confirm(w, v) })
 }
 

@@ -57,6 +57,7 @@ func (c *claims) submitToNode(ctx context.Context, d *command.Decoder, b *api.Ba
 			return err
 		}
 		author = caller.String()
+		opened.Buyers = opened.Buyers && !(opened.Audited && caller.IsStaff()) // both ask for the mail of an order
 	}
 	if opened.Buyers {
 		author = ""

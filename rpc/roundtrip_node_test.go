@@ -199,7 +199,7 @@ func (p *shop) sale() {
 		return orderOf(p.event, machine(p, order), at)
 	})
 	if found, err := collect(c.OrdersWithCode(ctx, p.event, holdfast.AccessCode{99}), 9); err != nil || len(found) > 0 {
-		p.t.Errorf("orders with an unused code: %v, %v", found, err)
+		p.Errorf("orders with an unused code: %v, %v", found, err)
 	}
 	same(p, func(o ...client.ReadOption) ([]client.Order, error) {
 		return collect(c.OrdersOf(ctx, p.event, contact, o...), 9)

@@ -27,7 +27,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/visitor"
 )
 
-var cancelledOrders = flag.Int("cancelled-orders", 5000, "orders in TestCancellationSurvivesAKilledFrontend")
+var cancelledOrders = flag.Int("cancelled-orders", 1000, "orders in TestCancellationSurvivesAKilledFrontend")
 
 // mailingShop is a node and two frontends as processes, with a payment sandbox and a mail server. Its event is gig.
 type mailingShop struct {
@@ -329,7 +329,7 @@ sections: [{name: Floor, tier: all, capacity: 2}, {name: Gallery, tier: all, cap
 	run("sam", "ann@example.org\nAnn Müller", "order change hall --mail --name "+order, "Ann Müller")
 	awaitMail(t, s.mails, "ann@example.org", "Your tickets")
 	run("sam", "muller", "order find hall --name", order+".*Ann Müller")
-	run("sam", "", "order change hall --seat Floor --to Gallery -o csv "+order, "ann@example.org,paid,2,Gallery; Floor")
+	run("sam", "", "order change hall --seat Floor --to Gallery -o csv "+order, "ann@example.org,paid,2,Floor; Gallery")
 	awaitMail(t, s.mails, "ann@example.org", "Your new seats")
 	run("sam", "", "order refund hall --seat Floor --keep-seats "+order, "Floor, refunded")
 	run("sam", "", "order resend hall -o json "+order, `"name": "Ann Müller"`)

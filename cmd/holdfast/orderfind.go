@@ -54,7 +54,8 @@ Names and addresses are read from standard input, so that the list of processes 
   echo anna muller | holdfast order find harbour-arena-last-night --name`,
 		Args: cobra.RangeArgs(1, 2),
 	}
-	name := c.Flags().Bool("name", false, "by parts of the name or address on standard input; case and accents do not matter")
+	name := c.Flags().Bool("name", false,
+		"by parts of the name or address on standard input; case and accents do not matter")
 	mail := c.Flags().Bool("mail", false, "by the mail address on standard input")
 	contact := c.Flags().String("contact", "", "by the keyed hash of a mail address")
 	payment := c.Flags().String("payment", "", "by the payment provider's reference")
@@ -163,6 +164,7 @@ func (o orderListOutput) Table(w io.Writer) {
 		if len(item.FailedRefunds) > 0 {
 			state += ", refund failed"
 		}
-		console.Row(w, item.Order, state, console.Money(item.Amount), len(item.Seats)-len(item.Refunded), item.SoldAt, item.Payment, item.Name)
+		console.Row(w, item.Order, state, console.Money(item.Amount), len(item.Seats)-len(item.Refunded),
+			item.SoldAt, item.Payment, item.Name)
 	}
 }

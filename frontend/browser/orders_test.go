@@ -12,7 +12,8 @@ import (
 func TestDashboardHelpsPostponesAndCancels(t *testing.T) {
 	s := startDemo(t, "--seats", "600")
 	pages := "/dashboard/events/" + s.Event
-	owner, buyer := visit(t, s.Addresses[0], phone), visit(t, s.Addresses[1], phone)
+	owner, buyer := visit(t, s.Addresses[0], phone), visit(t, s.Addresses[1], desktop)
+	buyer.about(s.Event)
 	buyer.hold()
 	buyer.buy("pm_card_visa", "anna@example.org")
 	tickets := eval[string](buyer, "location.pathname + location.search")

@@ -25,7 +25,8 @@ func (d *Dashboard) datePage(q *request) error {
 		holdfast.Progress
 		Cancelled, Busy, Forms bool
 		Finished               int64
-	}{p, cancelled, busy, q.is(owners) && !cancelled && !busy, max(0, p.Orders-p.Waiting-max(p.RefundsPending, p.MailsPending))})
+	}{p, cancelled, busy, q.is(owners) && !cancelled && !busy, max(0, p.Orders-p.Waiting-max(p.RefundsPending,
+		p.MailsPending))})
 }
 
 func (d *Dashboard) postpone(q *request) error {

@@ -73,7 +73,8 @@ func (d *Dashboard) ordersPage(q *request) error {
 	_ = http.NewResponseController(q.w).SetWriteDeadline(time.Now().Add(reportTimeMax))
 	if format := q.PostFormValue("format"); sheet.ContentTypes[format] != "" {
 		table := q.desk().Table(q.Context(), page.Query, page.State)
-		return d.sendTable(q, strings.ToLower(table.Name), format, func(use func(sheet.Table) error) error { return use(table) })
+		return d.sendTable(q, strings.ToLower(table.Name), format,
+			func(use func(sheet.Table) error) error { return use(table) })
 	}
 	for o, err := range orderdesk.InState(q.desk().Find(q.Context(), page.Query), page.State) {
 		if err != nil {

@@ -75,7 +75,8 @@ func (d Desk) Move(ctx context.Context, id holdfast.OrderID, from []holdfast.Sea
 		return err
 	}
 	q := client.MoveRequest{Event: d.Event.EventRef, Order: id, From: from, Block: block}
-	if q.To, err = d.findSeats(to, func(unit holdfast.SeatIndex) bool { return states.States[unit] == holdfast.Free }); err != nil {
+	if q.To, err = d.findSeats(to,
+		func(unit holdfast.SeatIndex) bool { return states.States[unit] == holdfast.Free }); err != nil {
 		return err
 	}
 	for _, unit := range q.To {

@@ -149,7 +149,8 @@ func (q *query) matches(o *report.Order) bool {
 		return true
 	}
 	buyer := fold(o.Person.Name + " " + o.Person.Mail)
-	return len(q.words) > 0 && !slices.ContainsFunc(q.words, func(word string) bool { return !strings.Contains(buyer, word) })
+	return len(q.words) > 0 && !slices.ContainsFunc(q.words,
+		func(word string) bool { return !strings.Contains(buyer, word) })
 }
 
 // same reports whether two ids are equal and not zero.
@@ -169,7 +170,8 @@ func fold(text string) string {
 }
 
 // States has the texts that InState accepts.
-var States = []string{"capturing", "paid", "unpaid", "refunded", "cancelled", "disputed", "refund_pending", "refund_failed"}
+var States = []string{"capturing", "paid", "unpaid", "refunded", "cancelled", "disputed", "refund_pending",
+	"refund_failed"}
 
 // State returns the most important of the States that an order is in.
 func State(o *client.Order) string {

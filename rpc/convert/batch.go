@@ -14,6 +14,7 @@ type OpenedBatch struct {
 	Count    int  // number of commands
 	Priority bool // all of them have priority: see command.Kind.Priority
 	Buyers   bool // all of them are buyers' commands, which need no author
+	Audited  bool // one of them belongs in the audit log if staff sent it
 }
 
 // OpenBatch checks a batch from a client: all commands must be complete, valid and of a kind that the shard executes.
@@ -30,6 +31,7 @@ func OpenBatch(d *command.Decoder, b *api.Batch) (o OpenedBatch, err error) {
 		kind := command.KindOf(cmd)
 		o.Priority = o.Priority && kind.Priority()
 		o.Buyers = o.Buyers && access.ByBuyer(cmd)
+		o.Audited = o.Audited || command.Audited(cmd)
 		if directory := holdfast.ShardID(b.GetShard()) == holdfast.Directory; kind.Directory() != directory && kind != command.KindHashState {
 			return o, &holdfast.Error{Kind: holdfast.Invalid, Op: "submit", Field: "shard", Shard: holdfast.ShardID(b.GetShard()),
 				Message: fmt.Sprintf("shard %d does not execute %s commands", b.GetShard(), kind)}
