@@ -10,7 +10,7 @@ import (
 
 // The owner finds a buyer's order, corrects the name, postpones the event and cancels it.
 func TestDashboardHelpsPostponesAndCancels(t *testing.T) {
-	s := startDemo(t, "--seats", "600")
+	s := startDemo(t)
 	pages := "/dashboard/events/" + s.Event
 	owner, buyer := visit(t, s.Addresses[0], phone), visit(t, s.Addresses[1], desktop)
 	buyer.about(s.Event)
