@@ -239,6 +239,16 @@ func testLines(t *testing.T, w *wire) {
 	}, func(_ enter, d decided) entered {
 		return entered{d.Result.QueueNumber, d.LogPosition}
 	})
+	type once struct {
+		Event client.EventRef
+		Root  [32]byte
+	}
+	claims(t, w, plain(func(c *client.Client, ctx context.Context, q once) error {
+		_, _, err := c.JoinBatch(ctx, client.JoinBatchRequest{Event: q.Event, Count: 1, Root: q.Root, Once: true})
+		return err
+	}), func(q once) command.Command {
+		return &command.JoinBatch{Header: head(holdfast.CommandID{}, q.Event), Count: 1, Root: q.Root, Once: true}
+	}, nothing)
 	type round struct {
 		Event client.EventRef
 		Round holdfast.BeaconRound

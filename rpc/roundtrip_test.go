@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/audit"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/directory"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -63,6 +64,7 @@ var notSet = []exempt{
 
 // notCarried lists fields that are not sent, with the reason.
 var notCarried = []exempt{
+	field(func(v *directory.Assignment) any { return &v.Moves }, "only leaders and restores need it"),
 	field(func(v *draw.Record) any { return &v.Drawn }, "set in every case, because a record contains its secret only then"),
 	field(func(v *audit.Record) any { return &v.Command }, "the case sets a valid command"),
 	field(func(v *audit.Record) any { return &v.Before }, "the case sets a valid command"),
