@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/capacity"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/eventfile"
 	"github.com/holdfast-db/holdfast/frontend/eventcheck"
@@ -21,7 +22,8 @@ import (
 
 func (a *app) eventCommand() *cobra.Command {
 	c := &cobra.Command{Use: "event", Short: "Create, open and watch events"}
-	c.AddCommand(a.eventPlan(), a.eventApply(), a.eventCheck(), a.eventPublish(), a.eventDelete(), a.eventMove(), a.eventExample(), a.eventSchema(), a.eventList(), a.eventShow(), a.eventWatch(),
+	c.AddCommand(a.eventPlan(), a.eventApply(), a.eventCheck(), capacity.Command(a.Console),
+		a.eventPublish(), a.eventDelete(), a.eventMove(), a.eventExample(), a.eventSchema(), a.eventList(), a.eventShow(), a.eventWatch(),
 		a.eventAllocate(),
 		a.eventBlock("block", "Take free seats off sale: all of them or none", (*client.Client).Block),
 		a.eventBlock("unblock", "Put blocked seats back on sale", (*client.Client).Unblock),

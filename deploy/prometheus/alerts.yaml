@@ -97,7 +97,7 @@ groups:
           summary: "{{ $value | humanizePercentage }} of requests fail"
           runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastrequestsfail
       - alert: HoldfastFrontendOverloaded
-        expr: sum by (job, instance) (rate(holdfast_frontend_shed_total{class!="viewer"}[2m])) > 0
+        expr: sum by (job, instance) (rate(holdfast_frontend_shed_total{class!="arrival"}[2m])) > 0
         for: 3m
         labels: {severity: critical}
         annotations:

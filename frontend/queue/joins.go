@@ -148,6 +148,20 @@ func batchInterval(batches uint32) time.Duration {
 	return batchIntervals[len(batchIntervals)-1].interval
 }
 
+// BatchIntervalAfter predicts how long a join waits for its batch, after each of some frontends has received perSecond
+// joins for the given time. ok is false if the queue has run out of batches by then.
+func BatchIntervalAfter(d time.Duration, frontends int, perSecond float64) (interval time.Duration, ok bool) {
+	seconds, used := d.Seconds(), uint32(0)
+	for _, b := range batchIntervals {
+		interval = max(b.interval, rushInterval)
+		seconds -= float64(b.below-used) / float64(frontends) * max(interval.Seconds(), 1/perSecond)
+		if used = b.below; seconds <= 0 {
+			return interval, true
+		}
+	}
+	return interval, false
+}
+
 // run commits batches until no join waits.
 func (j *Joins) run() {
 	for pause := time.Duration(0); ; {

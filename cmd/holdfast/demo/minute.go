@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/crowd"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/eventfile"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -25,6 +26,7 @@ type minuteFlags struct {
 	demoFlags
 	duration time.Duration
 	noCDN    bool
+	short    bool
 	against  string
 	ratioMax float64
 	profiles string
@@ -78,6 +80,7 @@ Exit code 3: the audit of "holdfast demo" found an error, or a cost exceeds --ma
 	flags.Uint32Var(&f.providerLimit, "provider-limit", localcluster.RaisedLimit, "reads and writes per second that the payment provider allows; an ordinary Stripe account has 100")
 	flags.BoolVar(&f.noCDN, "no-cdn", false, "send every request to the frontends")
 	flags.BoolVar(&f.noKill, "no-kill", false, "do not kill the leader")
+	flags.BoolVar(&f.short, "short", false, "close the queue when the costs are measured, at nine tenths of the seats")
 	flags.Uint64Var(&f.seed, "seed", 1, "seed of the buyers' random decisions")
 	flags.StringVar(&f.against, "against", "", "another holdfast binary, which then serves the same crowd")
 	flags.Float64Var(&f.ratioMax, "max-ratio", 0, "fail if an order or a waiting visitor costs more than this many times the CPU of --against")
@@ -161,7 +164,7 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 		return nil, err
 	}
 	var m measurements
-	if err := d.measureSale(ctx, &m, f.profiles); err != nil {
+	if err := d.measureSale(ctx, &m, &f); err != nil {
 		return nil, err
 	}
 	d.screen.close()
@@ -180,12 +183,12 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 }
 
 // measureSale runs the sale, and reads the meters at its start, at the draw, and when all payments are settled.
-func (d *demonstration) measureSale(ctx context.Context, m *measurements, profiles string) (err error) {
+func (d *demonstration) measureSale(ctx context.Context, m *measurements, f *minuteFlags) (err error) {
 	if m.empty, err = d.readMemory(ctx); err != nil {
 		return err
 	}
 	d.screen.watch(ctx, d)
-	profiled := d.profile(ctx, profiles, "waiting", d.prequeue)
+	profiled := d.profile(ctx, f.profiles, "waiting", d.prequeue)
 	watching, stop := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
 	defer watcher.Wait()
@@ -199,8 +202,14 @@ func (d *demonstration) measureSale(ctx context.Context, m *measurements, profil
 		if m.waiting, err = d.readMemory(ctx); err != nil {
 			return err
 		}
-		m.opened, profiled = d.readMeters(), d.profile(ctx, profiles, "sale", max(d.arrivalWindow, 20*time.Second))
-		watcher.Go(func() { d.watchBusyPart(watching, m) })
+		m.opened, profiled = d.readMeters(), d.profile(ctx, f.profiles, "sale", max(d.arrivalWindow, 20*time.Second))
+		watcher.Go(func() {
+			if d.watchBusyPart(watching, m); f.short && m.busySold > 0 {
+				_ = d.client.SetQueue(watching, d.event.EventRef, command.QueueClose, 0) // else the sale goes on to its end
+				timing.Sleep(watching, 2*time.Second)                                    // until frontends and the CDN know
+				d.crowd.Reload()
+			}
+		})
 		return d.openSale(ctx)
 	}, d.killLeader)
 	if err == nil {

@@ -7,7 +7,7 @@ otlpEndpoint: "" # such as http://collector.monitoring:4318
 node:
   replicas: 3 # after a change, run "holdfast cluster members add" or "remove"
   shards: 1 # of the new cluster; never change it
-  ordersPerSecond: 25
+  ordersPerSecond: 0 # 0: as the frontends' payment limits allow
   storage: 20Gi
   storageClass: ""
   # No CPU limit: a throttled leader misses its heartbeats.

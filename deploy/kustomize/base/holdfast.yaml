@@ -264,7 +264,7 @@ spec:
             - --bootstrap-expect=3
             - --auto-replace
             - --shards=1
-            - --orders-per-second=25
+            - --orders-per-second=0
           ports:
             - {name: raft, containerPort: 7300}
             - {name: client, containerPort: 7400}

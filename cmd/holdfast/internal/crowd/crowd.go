@@ -99,7 +99,7 @@ func (w *Crowd) Arrive(ctx context.Context, buyers int, window time.Duration) {
 
 // Wait waits until all buyers have left. Call it after Arrive has returned, with the same ctx.
 func (w *Crowd) Wait(ctx context.Context) {
-	defer context.AfterFunc(ctx, w.wakeAll)()
+	defer context.AfterFunc(ctx, w.Reload)()
 	w.visits.Wait()
 	w.Disconnect()
 }
@@ -107,7 +107,8 @@ func (w *Crowd) Wait(ctx context.Context) {
 // Disconnect closes the connections that are not in use.
 func (w *Crowd) Disconnect() { w.http.CloseIdleConnections() }
 
-func (w *Crowd) wakeAll() {
+// Reload lets all waiting buyers poll now.
+func (w *Crowd) Reload() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for b := range w.asleep {

@@ -1,0 +1,167 @@
+// Package capacity computes what a sale needs: nodes, frontends, CDN traffic and the payment provider's rate limit.
+// docs/capacity.md explains the formulas.
+package capacity
+
+import (
+	"fmt"
+	"io"
+	"math"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
+	"github.com/holdfast-db/holdfast/frontend/queue"
+	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/payment"
+)
+
+// Costs are CPU times in milliseconds, with the names that "bench minute" prints.
+type Costs struct {
+	Visitor   float64 `json:"product_cpu_ms_per_buyer"` // all of it is planned for the frontends
+	Order     float64 `json:"product_cpu_ms_per_order"`
+	NodeOrder float64 `json:"node_cpu_ms_per_order"` // the part of Order on all three nodes
+	Bare      struct {
+		Request float64 `json:"http_request_cpu_ms"`
+	} `json:"bare"`
+}
+
+// Sale describes a sale and its crowd. All numbers must be positive.
+type Sale struct {
+	Tickets, Dates  int // tickets of each date; the dates are events that go on sale together
+	Visitors        int // of all dates
+	TicketsPerOrder float64
+	ArriveWithin    time.Duration
+	SellWithin      time.Duration // the organizer's wish
+	Shopping        time.Duration // from the call to the order
+	Queue           command.QueueRules
+	ProviderLimit   int // requests per second that the account has now
+	Cores           int // of each machine
+	CDN             bool
+}
+
+// Plan is what a sale needs.
+type Plan struct {
+	JoinsPerS  float64 `json:"joins_per_s"`
+	OrdersPerS float64 `json:"orders_per_s"`
+
+	Nodes     int `json:"nodes"`
+	Shards    int `json:"shards"`
+	Frontends int `json:"frontends"`
+	Cores     int `json:"cores"`
+
+	PollBudget      int `json:"polls_per_second"` // of each queue
+	InFlight        int `json:"in_flight"`
+	Ceiling         int `json:"ceiling"` // of each queue
+	CDNRequestsPerS int `json:"cdn_requests_per_s"`
+
+	ProviderLimit int   `json:"provider_limit"`
+	PaymentWrites int   `json:"payments_writes"`
+	SaleNowMs     int64 `json:"sale_with_current_limits_ms"`
+
+	Warnings []string `json:"warnings"`
+}
+
+const (
+	cpuShare      = 0.5 // of each machine is planned; the rest is for bursts and TLS
+	providerShare = 0.8 // of the provider's limit is given to the frontends
+	orderShare    = 0.8 // of the admitted visitors buy
+	leaderShare   = 0.5 // of the nodes' CPU time for an order is the leader's
+	filesPerVisit = 10  // shared pages, scripts and pictures that a new visitor loads
+	inFlightMin   = 2048
+	inFlightJoins = 0.5 // of the requests in flight may be joins
+	nodesMin      = 3
+)
+
+func ceil(x float64) int { return int(math.Ceil(x - 1e-9)) }
+
+// New plans a sale. It assumes the worst overlap: visitors still arrive while all others wait and buy.
+func New(s Sale, c Costs) Plan {
+	orders, dates := min(float64(s.Tickets*s.Dates)/s.TicketsPerOrder, float64(s.Visitors)*orderShare), float64(s.Dates)
+	p := Plan{JoinsPerS: float64(s.Visitors) / s.ArriveWithin.Seconds(), OrdersPerS: orders / s.SellWithin.Seconds(),
+		Cores: s.Cores, Warnings: []string{}}
+	if !s.Queue.Enabled {
+		p.warn("the event has no waiting room; the plan assumes one: add queue to the event file")
+		s.Queue.Enabled = true
+	}
+	s.Queue = s.Queue.WithDefaults()
+
+	// At the draw, every visitor polls within a quarter of a turn.
+	turn := time.Duration(s.Queue.CallMs) * time.Millisecond
+	p.PollBudget = max(ceil(float64(s.Visitors)/dates/min(turn/4, queue.PollLongest/2).Seconds()), queue.PollBudgetDefault)
+	shared := min(float64(p.PollBudget)*dates, float64(s.Visitors)) + p.JoinsPerS*filesPerVisit
+	frontendMs := p.JoinsPerS*c.Visitor + p.OrdersPerS*(c.Order-c.NodeOrder)
+	if s.CDN {
+		p.CDNRequestsPerS = ceil(shared)
+	} else {
+		frontendMs += shared * c.Bare.Request
+	}
+	machineMs := float64(s.Cores) * 1000 * cpuShare
+	p.Frontends = ceil(frontendMs/machineMs) + 1 // one may fail
+
+	// A shard's leader is planned with one core. Every node has every shard, and after a failure one may lead them all.
+	leaderMs := p.OrdersPerS * c.NodeOrder * leaderShare
+	p.Nodes, p.Shards = nodesMin, min(ceil(leaderMs/1000), s.Dates, holdfast.ShardsMax)
+	if leaderMs > machineMs {
+		p.warn("nodes need %d cores, because every node applies every order", ceil(leaderMs/1000/cpuShare))
+	}
+	p.planJoins(&s)
+	p.planAdmission(&s, orders)
+	return p
+}
+
+// planJoins checks that each queue has enough batches of joins, and that the joins can wait for their batch.
+func (p *Plan) planJoins(s *Sale) {
+	perFrontend := p.JoinsPerS / float64(p.Frontends)
+	wait, ok := queue.BatchIntervalAfter(s.ArriveWithin, p.Frontends, perFrontend/float64(s.Dates))
+	if !ok {
+		p.warn("a queue would be full, with %d batches of joins: open it for a shorter time, or use fewer and larger frontends", holdfast.JoinBatchesMax)
+	}
+	p.InFlight = max(ceil(p.JoinsPerS/float64(p.Frontends-1)*wait.Seconds()/inFlightJoins), inFlightMin)
+}
+
+// planAdmission computes the limits that the wished rate needs, and how long the sale takes with the current ones.
+func (p *Plan) planAdmission(s *Sale, orders float64) {
+	p.PaymentWrites = ceil(p.OrdersPerS * payment.WritesPerOrder)
+	p.ProviderLimit = ceil(float64(p.PaymentWrites) / providerShare)
+	calls := p.OrdersPerS / orderShare / float64(s.Dates)
+	p.Ceiling = ceil(calls * s.Shopping.Seconds()) // Little's law
+	speed := math.Inf(1)
+	for _, limit := range []struct {
+		name       string
+		have, need float64
+	}{
+		{"the provider's rate limit", float64(s.ProviderLimit), p.OrdersPerS * payment.WritesPerOrder / providerShare},
+		{"queue.ceiling", float64(s.Queue.CeilingMax), calls * s.Shopping.Seconds()},
+		{"queue.rate", float64(s.Queue.RateMax), calls},
+	} {
+		if limit.have == 0 { // no limit
+			continue
+		}
+		if speed = min(speed, limit.have/limit.need); limit.have < limit.need {
+			p.warn("%s is %.0f, too low to sell within %v", limit.name, limit.have, s.SellWithin)
+		}
+	}
+	p.SaleNowMs = int64(math.Round(orders / (p.OrdersPerS * speed) * 1000))
+}
+
+func (p *Plan) warn(format string, args ...any) {
+	p.Warnings = append(p.Warnings, fmt.Sprintf(format, args...))
+}
+
+// Table prints the plan with the settings that it asks for.
+func (p Plan) Table(w io.Writer) {
+	row := func(name, format string, args ...any) { console.Row(w, name, fmt.Sprintf(format, args...)) }
+	row("load", "%.0f joins and %.1f orders per second", p.JoinsPerS, p.OrdersPerS)
+	row("nodes", "%d with %d cores each; --shards %d", p.Nodes, p.Cores, p.Shards)
+	row("frontends", "%d with %d cores each, of which one may fail", p.Frontends, p.Cores)
+	row("settings", "limits: {frontends: %d, in_flight: %d, polls_per_second: %d}", p.Frontends, p.InFlight, p.PollBudget)
+	if p.CDNRequestsPerS > 0 {
+		row("CDN", "%d requests per second; obey Cache-Control for JSON and HTML, down to 1 s; combine requests", p.CDNRequestsPerS)
+	}
+	row("provider", "at least %d requests per second; --payments-writes and --payments-reads at least %d", p.ProviderLimit, p.PaymentWrites)
+	row("queue", "a ceiling of at least %d", p.Ceiling)
+	row("current limits", "admit all buyers within %v", (time.Duration(p.SaleNowMs) * time.Millisecond).Round(time.Second))
+	for _, text := range p.Warnings {
+		row("warning", "%s", text)
+	}
+}
