@@ -256,6 +256,9 @@ func (a *accessTest) read(o *seatOwner) (now owned) {
 	if o.paths["{order}"] != "" {
 		now.order, now.errs[3] = c.GetOrder(ctx, event, o.hold.Order())
 	}
+	if now.hold.Quote != nil {
+		now.hold.Quote.LogPosition = holdfast.LogPosition{}
+	}
 	now.place.LogPosition, now.hold.LogPosition, now.order.LogPosition = holdfast.LogPosition{}, holdfast.LogPosition{}, holdfast.LogPosition{}
 	now.place.Remaining, now.hold.Remaining = 0, 0
 	return now

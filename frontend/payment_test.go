@@ -33,6 +33,7 @@ type bank struct {
 
 func newBank(g *testCluster) *bank {
 	g.t.Helper()
+	g.cluster.SetWall(time.Now()) // as the provider's clock: workers find payments by the time at which they began
 	server, err := sandbox.New(sandbox.Config{})
 	if err != nil {
 		g.t.Fatal(err)

@@ -213,6 +213,7 @@ var errNotBegun = apierror.New(http.StatusConflict, "payment_not_begun", "no pay
 
 // Status returns the status of a hold's payment, and when the hold expires.
 func (s *Service) Status(ctx context.Context, event *eventcache.Event, buyer holdfast.BuyerID, id holdfast.HoldID) (PaymentStatus, time.Time, error) {
+	asked := s.Now()
 	// A stale read needs no log entry. It is enough to find a sale, which is final.
 	seen, err := s.Client.GetHold(ctx, event.Ref, id, client.AllowStale())
 	var status PaymentStatus
@@ -225,7 +226,6 @@ func (s *Service) Status(ctx context.Context, event *eventcache.Event, buyer hol
 			return status, time.Time{}, err
 		}
 	}
-	asked := s.Now()
 	h, err := s.OwnHold(ctx, event.Ref, buyer, id)
 	expires := asked.Add(Remaining(h))
 	switch {

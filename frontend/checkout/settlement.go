@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"slices"
 	"sync"
 	"time"
 
@@ -44,8 +43,9 @@ func (s *Settlement) Collectors() []prometheus.Collector { return s.worker.Colle
 // Provider returns what browsers need to know about the provider.
 func (s *Settlement) Provider() Provider { return s.public }
 
-// Begin creates the provider's payment for an attempt, or finds the existing one. The shard learns its reference
-// with the sale. If there is none, a worker finds the payment by repeating its creation.
+// Begin creates the provider's payment for an attempt, or finds the existing one. If this process has just begun the
+// attempt, the shard learns the reference only with the sale. Without a sale, a worker finds the payment by repeating
+// its creation.
 func (s *Settlement) Begin(ctx context.Context, a Attempt) (clientSecret string, err error) {
 	p, _, err := s.create(ctx, a)
 	if err != nil {
@@ -58,7 +58,7 @@ func (s *Settlement) Begin(ctx context.Context, a Attempt) (clientSecret string,
 		}
 		return "", ErrAttemptOver
 	}
-	if !slices.Equal(a.Methods, s.public.Methods) { // a worker would not repeat the same request
+	if a.terms == nil { // the request may be another frontend's: the shard checks that the attempt exists
 		if err := s.client.AttachPayment(ctx, ref); err != nil {
 			return "", err
 		}
