@@ -57,7 +57,8 @@ type OrderPage struct {
 
 // OrderPages is Orders for reports: the caller has 20 minutes to read all pages. Only settlement frontends and
 // operators may ask for persons; package frontend/report decrypts them.
-func (c *Client) OrderPages(ctx context.Context, event EventRef, persons bool, opts ...ReadOption) iter.Seq2[OrderPage, error] {
+func (c *Client) OrderPages(ctx context.Context, event EventRef, persons bool,
+	opts ...ReadOption) iter.Seq2[OrderPage, error] {
 	return func(yield func(OrderPage, error) bool) {
 		if err := c.orderPages(ctx, event, persons, opts, yield); err != nil && !errors.Is(err, io.EOF) {
 			yield(OrderPage{}, withOp("list orders", err))
@@ -96,13 +97,14 @@ func (c *Client) FillPersonKeys(ctx context.Context, keys []holdfast.PersonKey) 
 	for _, k := range keys {
 		q.Keys = append(q.Keys, &api.GetPersonKeyRequest{Hold: k.Hold[:], Salt: k.Salt[:]})
 	}
-	members, err := askMajority(ctx, c, func(ctx context.Context, conn *grpc.ClientConn) ([]*api.PersonKeyResponse, error) {
+	ask := func(ctx context.Context, conn *grpc.ClientConn) ([]*api.PersonKeyResponse, error) {
 		m, err := api.NewReportsClient(conn).Keys(ctx, q)
 		if err == nil && len(m.GetKeys()) != len(q.Keys) {
 			err = &holdfast.Error{Kind: holdfast.Internal, Message: "a member returned the wrong number of keys"}
 		}
 		return m.GetKeys(), err
-	})
+	}
+	members, err := askMajority(ctx, c, ask)
 	if err != nil {
 		return withOp("get person keys", err)
 	}

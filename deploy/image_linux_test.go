@@ -50,6 +50,9 @@ func (m *machines) startPod(name string, number int, pod core.PodSpec, volumes s
 	folders, mounts := map[string]string{"data": m.TempDir(), "settings": volumes + "/settings"}, map[string]string{}
 	must(m.T, os.Chmod(folders["data"], 0o770))
 	for _, v := range pod.Volumes {
+		if v.EmptyDir != nil {
+			folders[v.Name] = m.TempDir()
+		}
 		if v.Secret != nil {
 			folders[v.Name] = volumes + "/" + v.Secret.SecretName
 			run(m.T, "sh", "-ec", fmt.Sprintf("cd %s; chmod 755 .; chmod %o *", folders[v.Name], *v.Secret.DefaultMode))

@@ -17,7 +17,8 @@ import (
 )
 
 func (a *app) reportCommand() *cobra.Command {
-	all := &cobra.Command{Use: "report", Short: "Print the sales, tickets, orders or guests of an event as CSV, XLSX or JSON"}
+	all := &cobra.Command{Use: "report",
+		Short: "Print the sales, tickets, orders or guests of an event as CSV, XLSX or JSON"}
 	for _, kind := range report.Kinds {
 		var keys string
 		c := &cobra.Command{

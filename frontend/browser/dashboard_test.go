@@ -56,8 +56,10 @@ func TestDashboardEqualsTheShard(t *testing.T) {
 	v := visit(t, "", desktop)
 	v.open(link)
 	v.eval("record the figures", recordFigures)
-	v.until("most seats are sold", `Object.values(seen).some(([, sold, , , held, free]) => sold > held + free)`)
-	v.shoot("dashboard")
+	if *shots != "" { // a picture from the middle of the sale
+		v.until("most seats are sold", `Object.values(seen).some(([, sold, , , held, free]) => sold > held + free)`)
+		v.shoot("dashboard")
+	}
 	wait()
 	v.untilText("the page says that it is not live", "[data-stream]", "Reconnecting")
 	v.wellBehaved()

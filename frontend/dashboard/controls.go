@@ -99,7 +99,8 @@ func blockSeats(q *request) (string, error) {
 	}
 	err := q.Client.Block(q.Context(), q.Event.EventRef, seats...)
 	if refusal, ok := errors.AsType[*client.Refusal](err); ok && len(refusal.Unavailable) > 0 {
-		err = apierror.Invalid("seats", "%s is held or sold; nothing was changed", q.Event.Layout.Label(refusal.Unavailable[0]))
+		err = apierror.Invalid("seats", "%s is held or sold; nothing was changed",
+			q.Event.Layout.Label(refusal.Unavailable[0]))
 	}
 	return "Seats blocked: " + count(len(seats)) + ".", err
 }

@@ -234,3 +234,22 @@ func TestNamesAreOnlyInReports(t *testing.T) {
 	}
 	all.want(200, "the frontend is serving", "GET /dashboard/", "sold sold").lacks("mann", "juergen")
 }
+
+// Seat 3 is sold first and seat 1 next. A hall too large for a dot per seat gets tiles with a sample.
+func TestHeatMap(t *testing.T) {
+	for standing, parts := range map[uint32][]string{
+		10:     {`"heat5" d="m50 100h0"`, `"heat7" d="m0 100h0"`, `"heat0" d="m25 100h0"`, ">Stalls</text>"},
+		50_000: {"Stalls: 2 of 3 sold", "Field: 0 of 50,000 sold"},
+	} {
+		s := newSite(t, func(e *command.EventSpec) {
+			e.Sections[0].Rows = []command.Row{{Label: "A", First: 1, Seats: 3, Tier: holdfast.AnyTier,
+				Points: []command.Point{{X: 0, Y: 1000}, {X: 250, Y: 1000}, {X: 500, Y: 1000}}}}
+			e.Sections = append(e.Sections, command.Section{Name: "Field", Capacity: standing})
+		})
+		s.sell(2)
+		s.sell(0)
+		if p := s.as(holdfast.RoleViewer).get(gala).want(200, parts...); len(p.text) > 20<<10 {
+			t.Errorf("the page has %d bytes", len(p.text))
+		}
+	}
+}

@@ -13,8 +13,8 @@ import (
 )
 
 // A read-only link shows the overview of one event without a sign-in. The directory stores it as a viewer with the
-// address NAME.RANDOM@SHOWS.EVENT.invalid, which can receive no mail (RFC 2606). So all frontends know it, the audit log
-// says who made it, and removing the user revokes it. The link is this address with a MAC.
+// address NAME.RANDOM@SHOWS.EVENT.invalid, which can receive no mail (RFC 2606). So all frontends know it, the audit
+// log says who made it, and removing the user revokes it. The link is this address with a MAC.
 
 const (
 	linksMax = 20 // of one event

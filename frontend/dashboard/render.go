@@ -60,7 +60,8 @@ var parsePages = sync.OnceValue(func() map[string]*template.Template {
 	pages := map[string]*template.Template{}
 	entries, _ := files.ReadDir("templates") // embedded
 	for _, file := range entries {
-		page, err := template.New("frame.html").Funcs(functions).ParseFS(files, "templates/frame.html", "templates/"+file.Name())
+		page, err := template.New("frame.html").Funcs(functions).
+			ParseFS(files, "templates/frame.html", "templates/"+file.Name())
 		pages[strings.TrimSuffix(file.Name(), ".html")] = template.Must(page, err)
 	}
 	return pages

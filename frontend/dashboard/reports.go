@@ -30,7 +30,8 @@ func (d *Dashboard) reportsPage(q *request) error {
 		Sales       *client.Sales
 		Adjustments []report.Adjustment
 	}
-	page.Kinds = slices.DeleteFunc(slices.Clone(report.Kinds), func(k report.Kind) bool { return !q.is(reportReaders[k.Name]) })
+	page.Kinds = slices.DeleteFunc(slices.Clone(report.Kinds),
+		func(k report.Kind) bool { return !q.is(reportReaders[k.Name]) })
 	if q.is(figureReaders) {
 		s, err := q.Client.Sales(q.Context(), q.Event.EventRef)
 		if err != nil {

@@ -118,7 +118,8 @@ func (o *Overview) addBreakdowns(s *client.Sales) {
 	for i, g := range s.Phases {
 		phases = append(phases, Row{g, freeInPhase(s, i)})
 	}
-	all := []Breakdown{{"tier", false, tiers}, {"extra", false, extras}, {"price type", true, types}, {"phase", true, phases}}
+	all := []Breakdown{{"tier", false, tiers}, {"extra", false, extras},
+		{"price type", true, types}, {"phase", true, phases}}
 	o.Breakdowns = slices.DeleteFunc(all, func(b Breakdown) bool { return len(b.Rows) == 0 })
 }
 

@@ -26,7 +26,8 @@ var Kinds = []Kind{
 
 // Open begins the report with a name from Kinds; any other is holdfast.NotFound. vault is as for Orders. The rows are
 // read from the cluster while the caller reads the table.
-func Open(ctx context.Context, c *client.Client, vault *person.Vault, e *client.Event, kind string) (sheet.Table, error) {
+func Open(ctx context.Context, c *client.Client, vault *person.Vault, e *client.Event,
+	kind string) (sheet.Table, error) {
 	switch orders := Orders(ctx, c, vault, e.EventRef); kind {
 	case "tickets":
 		return TicketTable(e, orders), nil

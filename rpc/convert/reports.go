@@ -65,7 +65,8 @@ func ReportPages(ctx context.Context, view *fsm.StateView, q *api.ReportOrdersRe
 }
 
 // PersonKeys reads several keys from the store of one member.
-func PersonKeys(ctx context.Context, store api.PersonsServer, q *api.PersonKeysRequest) (*api.PersonKeysResponse, error) {
+func PersonKeys(ctx context.Context, store api.PersonsServer,
+	q *api.PersonKeysRequest) (*api.PersonKeysResponse, error) {
 	if len(q.GetKeys()) > ordersPerPage {
 		return nil, &holdfast.Error{Kind: holdfast.Invalid, Field: "keys", Message: "at most 1,000 keys at once"}
 	}
