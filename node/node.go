@@ -39,6 +39,7 @@ type Node struct {
 	directoryChanged chan struct{}            // capacity 1: wakes openAddedShards
 	snapshotSlot     chan struct{}            // capacity 1: full while a shard takes a snapshot, so that only one does at a time
 	openedAt         time.Duration            // Clock.Monotonic when Open was called
+	openTook         time.Duration
 
 	draining   atomic.Bool // see Drain
 	started    atomic.Bool // see Started
@@ -115,6 +116,7 @@ func (n *Node) Open(ctx context.Context) (err error) {
 	for _, s := range n.shards() {
 		n.running.Go(func() { s.supervise(n.ctx) })
 	}
+	n.openTook = n.cfg.Clock.Monotonic() - n.openedAt
 	n.running.Go(func() { n.runBootstrap(n.ctx) })
 	n.running.Go(func() { n.followVersion(n.ctx) })
 	n.running.Go(func() { n.openAddedShards(n.ctx) })

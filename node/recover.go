@@ -97,7 +97,9 @@ func Restore(ctx context.Context, cfg Config, from Restored) (err error) {
 			return fmt.Errorf("shard %d: %w", s.id, err)
 		}
 	}
-	return n.storage.Save(func(id *storage.Identity) { id.Cluster, id.RestoreEpoch = from.Cluster, n.restoreEpoch })
+	return n.storage.Save(func(id *storage.Identity) {
+		id.Cluster, id.RestoreEpoch, id.Version = from.Cluster, n.restoreEpoch, n.version.Get()
+	})
 }
 
 // openAlone opens storage and transport, and fails if another member of the cluster answers. If cluster is empty, the
@@ -191,6 +193,7 @@ func (n *Node) writeState(s *shard, stores *storage.Shard, state archive.State) 
 	if err != nil {
 		return err
 	}
+	adoptVersion(&n.version, m)
 	term := state.Term + restoredTerms
 	if err := stores.Stable.SetUint64([]byte("CurrentTerm"), term); err != nil {
 		return err

@@ -196,9 +196,7 @@ func (r *applier) Restore(from io.ReadCloser) error {
 			return err
 		}
 	}
-	if sales, ok := m.(salesMachine); ok {
-		r.proposer.version.Raise(sales.Rules())
-	}
+	adoptVersion(r.proposer.version, m)
 	newest := r.newestSnapshot()
 	r.mu.Lock()
 	r.machine, r.term = m, newest.Term

@@ -121,7 +121,7 @@ func (n *Node) Started() bool {
 	}
 	status := n.Status()
 	for _, s := range status.Shards {
-		if s.Leader == "" && status.Uptime < leaderlessStart ||
+		if s.Leader == "" && status.Uptime < n.openTook+leaderlessStart ||
 			s.Leader != "" && (s.CommitIndex == 0 || s.AppliedIndex+caughtUpEntries < s.LastIndex) {
 			return false
 		}

@@ -25,6 +25,13 @@ func (n *Node) loadVersion() error {
 	return nil
 }
 
+// adoptVersion raises the cluster version to that of a restored machine.
+func adoptVersion(v *upgrade.Version, m machine) {
+	if sales, ok := m.(salesMachine); ok {
+		v.Raise(sales.Rules())
+	}
+}
+
 // followVersion is the goroutine that adopts a higher cluster version of a peer, and saves the version.
 func (n *Node) followVersion(ctx context.Context) {
 	for sleep(ctx, n.cfg.Timing.PeerPoll, nil) == nil {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -33,7 +34,7 @@ const faultsEnv = "HOLDFAST_TEST_FAULTS"
 func init() {
 	if os.Getenv(faultsEnv) != "" {
 		installTestHooks = func(c *node.Config) error {
-			folder, err := disk.OpenFolder(c.Dir)
+			folder, err := disk.OpenFolderWith(c.Dir, func() disk.LogStore { return disk.Bolt }) // faultyLog hides optional methods
 			machine := faultyMachine{folder, node.SystemClock(), c.Name}
 			c.Disk, c.Clock = machine, machine
 			return err
@@ -142,7 +143,12 @@ func TestDashboardsHaveDataDuringTheDemo(t *testing.T) {
 	if t.Logf("%d queries", len(empty)); len(empty) < 40 {
 		t.Fatal("too few")
 	}
-	defer func() { t.Log("without data:", empty) }()
+	defer func() {
+		if t.Failed() {
+			log := s.read(s.dir + "/data/f1.log")
+			t.Log("without data:", empty, log[:min(len(log), 3000)])
+		}
+	}()
 	query := s.startPrometheus(`{global: {scrape_interval: 1s}, scrape_configs: [{job_name: holdfast, file_sd_configs: [{files: [targets.json]}]}]}`)
 	demo := s.start(&liveProcess{name: "demo"}, s.self, strings.Fields("demo --exit --buyers 1000 --seats 1500 --arrival-window 40s --data-dir data --targets targets.json")...)
 	s.await("every query has had data", func() bool {
@@ -224,15 +230,7 @@ func TestAlerts(t *testing.T) {
 		}
 	})
 
-	d.await("the upgrade is over", func() bool { return len(d.query("ALERTS")) == 0 })
-	stop, began := d.startBuyers(time.Minute), time.Now()
-	time.Sleep(12 * time.Second) // longer than any alert waits
-	d.awaitPurchases(10)
-	if fired := d.query(fmt.Sprintf(`max_over_time(ALERTS{alertstate="firing"}[%dms])`, time.Since(began).Milliseconds())); len(fired) > 0 {
-		t.Errorf("alerts in a normal sale: %v", fired)
-	}
-	d.must(stop())
-
+	d.normalSale()
 	d.startBuyers(4 * time.Second)
 	d.machineFaults()
 	d.paymentFaults()
@@ -244,24 +242,45 @@ func TestAlerts(t *testing.T) {
 	}
 }
 
+// normalSale needs a sale without alerts. If the buyers themselves saw that this machine was overloaded, it tries again.
+func (d *alertDrill) normalSale() {
+	stop := d.startBuyers(time.Minute)
+	for try := 1; ; try++ {
+		d.await("earlier alerts have ended", func() bool { return len(d.query("ALERTS")) == 0 })
+		d.slow.Store(false)
+		began := time.Now()
+		time.Sleep(12 * time.Second) // longer than any alert waits
+		d.awaitPurchases(10)
+		fired := d.query(fmt.Sprintf(`max_over_time(ALERTS{alertstate="firing"}[%dms])`, time.Since(began).Milliseconds()))
+		if len(fired) == 0 {
+			break
+		}
+		if !d.slow.Load() || try == 4 {
+			d.Fatalf("alerts in a normal sale: %v", fired)
+		}
+	}
+	d.must(stop())
+}
+
 func (d *alertDrill) machineFaults() {
 	d.expect("CertificateExpires FileDescriptorsLow", func() {
 		d.do("ca issue member n1 --days 2")
 		d.must(unix.Prlimit(d.frontends[1].cmd.Process.Pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 1000, Max: 1000}, nil))
 		for range 800 {
-			idle := &http.Client{Transport: &http.Transport{}}
-			_, err := idle.Head("http://" + d.frontends[1].address + "/livez")
+			idle, err := net.Dial("tcp", d.frontends[1].address)
 			d.must(err)
-			d.Cleanup(idle.CloseIdleConnections)
+			fmt.Fprint(idle, "GET /livez HTTP/1.1\r\nHost: shop\r\n\r\n")
+			d.Cleanup(func() { idle.Close() })
 		}
 	})
 	d.expectWhile("DiskSlow ReplicaBehind ClockWrong", "n3.hung", "n3.late")
 	d.expectWhile("HoldsSlow", "n1.slow", "n2.slow", "n3.slow")
 	d.expectWhile("DiskFillingUp CommandsRejected", "n1.full", "n2.full", "n3.full")
 	d.expect("LeaderChangesOften", func() {
+		c := d.connect()
 		d.await("leaders have changed", func() bool {
 			for _, p := range d.nodes {
-				d.try("cluster transfer --shard 0 --to " + p.name)
+				_ = c.Transfer(d.Context(), 0, p.name) // only the number of changes matters
 			}
 			return d.firing("LeaderChangesOften")
 		})

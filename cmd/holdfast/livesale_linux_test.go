@@ -40,12 +40,14 @@ type liveSale struct {
 	*testing.T
 	dir              string
 	self             string // this program
+	cli              string // the program of operators
 	env              []string
 	endpoints        []string
 	nodes, frontends []*liveProcess
 	bank             *sandbox.Server
 	bankURL          string
 	bought           atomic.Int64
+	slow             atomic.Bool // a buyer has waited more than 300 ms for seats
 }
 
 type liveProcess struct {
@@ -86,7 +88,7 @@ func newLiveFolder(t *testing.T) *liveSale {
 		t.Skip("starts processes")
 	}
 	self, err := os.Executable()
-	s := &liveSale{T: t, dir: t.TempDir(), self: self, env: append(os.Environ(), localcluster.ChildEnv+"=1")}
+	s := &liveSale{T: t, dir: t.TempDir(), self: self, cli: self, env: append(os.Environ(), localcluster.ChildEnv+"=1")}
 	s.must(err)
 	return s
 }
@@ -99,6 +101,8 @@ func (s *liveSale) open(program, nodeFlags, frontendFlags string) {
 		stripeKeyEnv+"="+liveKey, stripeWebhookEnv+"="+liveWebhook)
 	s.do("ca init --cluster test")
 	s.do("ca issue operator anna")
+	s.do("ca issue settlement f1")
+	s.do("ca issue settlement f2")
 	for i := range 3 {
 		p := &liveProcess{name: fmt.Sprint("n", i+1), admin: free[6+i]}
 		s.do("ca issue member " + p.name)
@@ -107,6 +111,8 @@ func (s *liveSale) open(program, nodeFlags, frontendFlags string) {
 		s.nodes = append(s.nodes, s.start(p, program))
 	}
 	s.openBank(free[9])
+	s.cli = program
+	defer func() { s.cli = s.self }()
 	s.do("cluster health")
 	for name, queue := range map[string]string{"direct": "", "queued": "queue: {}\n"} {
 		s.write("event.yaml", dated+queue+"name: "+name+"\ntitle: Hall\ncurrency: eur\ntiers: [{name: seat, price: 20}]\n"+
@@ -119,7 +125,6 @@ func (s *liveSale) open(program, nodeFlags, frontendFlags string) {
 	s.write("secret", liveSecret)
 	for i := range 2 {
 		p := &liveProcess{name: fmt.Sprint("f", i+1), address: free[9+i], admin: free[11+i]}
-		s.do("ca issue settlement " + p.name)
 		p.args = strings.Fields(fmt.Sprintf("frontend run --name %[1]s --identity ca/settlement-%[1]s --listen %s --listen-admin %s --secret-file secret "+
 			"--trusted-proxies 127.0.0.0/8 --mail log --payments sandbox --sandbox %s --publishable-key pk_test_1 %s", p.name, p.address, p.admin, s.bankURL, frontendFlags))
 		s.frontends = append(s.frontends, s.start(p, program))
@@ -174,7 +179,7 @@ func (s *liveSale) await(what string, condition func() bool) {
 
 // try runs a command line of an operator.
 func (s *liveSale) try(line string) (out string, code int) {
-	cmd := exec.Command(s.self, strings.Fields(line)...)
+	cmd := exec.Command(s.cli, strings.Fields(line)...)
 	cmd.Dir, cmd.Env = s.dir, s.env
 	text, _ := cmd.CombinedOutput()
 	return string(text), cmd.ProcessState.ExitCode()
@@ -214,9 +219,13 @@ func (s *liveSale) buy(ctx context.Context, event string, n int, web *http.Clien
 		}
 	}
 	v.SwitchFrontend()
+	began := time.Now()
 	h, err := v.Hold(ctx, visitor.NewKey(), visitor.SeatSelection{General: &visitor.General{Count: 2}})
 	if err != nil {
 		return fmt.Errorf("hold: %w", err)
+	}
+	if time.Since(began) > 300*time.Millisecond {
+		s.slow.Store(true)
 	}
 	if n%7 == 6 {
 		return v.Release(ctx, h.ID)

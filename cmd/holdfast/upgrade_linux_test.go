@@ -42,7 +42,9 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 	const newCommand = "event apply -f new.yaml"
 
 	replace(s.self, s.nodes[0])
+	s.cli = *baseline
 	s.do("order refund direct " + regexp.MustCompile(`ord_\w+`).FindString(s.do("order list direct")))
+	s.cli = s.self
 	replace(s.self, s.nodes[1])
 	expect("cluster upgrade status", exitOK, "upgrade n3")
 	expect("cluster upgrade finalize", exitUsage, "n3 runs the earlier build")
