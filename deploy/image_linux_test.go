@@ -62,7 +62,8 @@ func (m *machines) startPod(name string, number int, pod core.PodSpec, volumes s
 		mounts[v.MountPath] = folders[v.Name]
 		run(m.T, "chgrp", "-R", fmt.Sprint(*pod.SecurityContext.FSGroup), folders[v.Name])
 	}
-	args := strings.NewReplacer("$(POD)", name, "$(NAMESPACE)", "tickets").Replace(strings.Join(pod.Containers[0].Args, " "))
+	args := strings.NewReplacer("$(POD)", name, "$(NAMESPACE)",
+		"tickets").Replace(strings.Join(pod.Containers[0].Args, " "))
 	var log strings.Builder
 	cmd := m.command(name, mounts, strings.Fields(args)...)
 	cmd.Stderr = &log
@@ -99,7 +100,8 @@ func TestPodsRunInTheImage(t *testing.T) {
 	if m.user != "65532:65532" {
 		t.Fatalf("the image runs as %q", m.user)
 	}
-	run(t, "ip", "netns", "exec", m.namespace("hub"), "sh", "-ec", "ip link add br0 type bridge; ip addr add 10.0.0.100/24 dev br0; ip link set br0 up")
+	run(t, "ip", "netns", "exec", m.namespace("hub"), "sh", "-ec",
+		"ip link add br0 type bridge; ip addr add 10.0.0.100/24 dev br0; ip link set br0 up")
 	pods, settings := check(t, read(t, "kustomize/base/holdfast.yaml"))
 	volumes := t.TempDir()
 	run(t, "sh", "-ec", `cd "$1"; holdfast ca init --cluster test; mkdir settings holdfast-frontend
@@ -124,10 +126,12 @@ func TestPodsRunInTheImage(t *testing.T) {
 		}
 	}
 	m.await(func() *exec.Cmd {
-		return m.command("hub", map[string]string{"/identity": volumes + "/anna"}, "cluster", "health", "--identity=/identity", "--endpoints=10.0.0.1:7400")
+		return m.command("hub", map[string]string{"/identity": volumes + "/anna"}, "cluster", "health",
+			"--identity=/identity", "--endpoints=10.0.0.1:7400")
 	})
 	// Outside, the binary uses the system's zone data if that is newer than its own.
-	if inside, err := m.command("hub", nil, "version").Output(); err != nil || string(inside) != run(t, "holdfast", "version") {
+	if inside, err := m.command("hub", nil, "version").Output(); err != nil ||
+		string(inside) != run(t, "holdfast", "version") {
 		t.Errorf("the zone data of the image is older than this machine's: run timezone/update.sh: %s, %v", inside, err)
 	}
 }

@@ -23,10 +23,12 @@ var rewrite = flag.Bool("rewrite", false, "write the base of kustomize from the 
 // decode uses the serializer of the API server. UnmarshalStrict of sigs.k8s.io/yaml would accept wrong capitals.
 func decode(text string) (all []runtime.Object, err error) {
 	s := runtime.NewScheme()
-	if err := errors.Join(apps.AddToScheme(s), core.AddToScheme(s), networking.AddToScheme(s), policy.AddToScheme(s)); err != nil {
+	if err := errors.Join(apps.AddToScheme(s), core.AddToScheme(s), networking.AddToScheme(s),
+		policy.AddToScheme(s)); err != nil {
 		return nil, err
 	}
-	strict := json.NewSerializerWithOptions(json.DefaultMetaFactory, s, s, json.SerializerOptions{Yaml: true, Strict: true})
+	strict := json.NewSerializerWithOptions(json.DefaultMetaFactory, s, s,
+		json.SerializerOptions{Yaml: true, Strict: true})
 	for document := range strings.SplitSeq(text, "\n---\n") {
 		object, _, err := strict.Decode([]byte(document), nil, nil)
 		if err != nil {
@@ -75,7 +77,8 @@ func check(t *testing.T, text string) (pods []core.PodTemplateSpec, settings str
 }
 
 func TestWrongCapitalsAreFound(t *testing.T) {
-	if _, err := decode(strings.Replace(read(t, "kustomize/base/holdfast.yaml"), "clusterIP", "clusterIp", 1)); err == nil {
+	if _, err := decode(strings.Replace(read(t, "kustomize/base/holdfast.yaml"), "clusterIP", "clusterIp",
+		1)); err == nil {
 		t.Error("clusterIp was accepted")
 	}
 }

@@ -76,13 +76,15 @@ func writeRecordedSales(t *testing.T) {
 			cmds := []command.Command{r.command(s), r.command(s)}
 			r.after(s, cmds, s.entry([]uint32{0, 3, 500, 500}[r.IntN(4)], cmds...))
 			sale.Entries = append(sale.Entries, s.packed)
-			sale.Results, sale.States = append(sale.Results, crc32.ChecksumIEEE(s.out.Results)), append(sale.States, stateSum(s.m))
+			sale.Results, sale.States = append(sale.Results, crc32.ChecksumIEEE(s.out.Results)),
+				append(sale.States, stateSum(s.m))
 		}
 		sales = append(sales, sale)
 	}
 	var data bytes.Buffer
 	w, file := gzip.NewWriter(&data), fmt.Sprintf("testdata/rules-%d.gob.gz", command.RulesVersion)
-	if err := errors.Join(gob.NewEncoder(w).Encode(sales), w.Close(), os.WriteFile(file, data.Bytes(), 0o644)); err != nil {
+	if err := errors.Join(gob.NewEncoder(w).Encode(sales), w.Close(),
+		os.WriteFile(file, data.Bytes(), 0o644)); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -81,7 +81,8 @@ func (n *Node) FinalizeUpgrade() error {
 				return invalid("members", "%s does not answer; nothing was changed: start it or remove it", server.ID)
 			}
 			if peer.ClusterVersionMax < n.versionMax {
-				return invalid("members", "%s does not know cluster version %d; nothing was changed: upgrade it", server.ID, n.versionMax)
+				return invalid("members", "%s does not know cluster version %d; nothing was changed: upgrade it", server.ID,
+					n.versionMax)
 			}
 		}
 	}

@@ -54,7 +54,8 @@ func TestClusterVersionRisesOnlyWhenAllMembersKnowIt(t *testing.T) {
 		expect(upgrade.Latest)
 
 		c.kill(2)
-		old, err := node.New(node.Config{Name: "n3", RaftAddress: "n3:7000", Network: c.net.Host("n3"), Disk: c.disks[2].Mount()})
+		old, err := node.New(node.Config{Name: "n3", RaftAddress: "n3:7000", Network: c.net.Host("n3"),
+			Disk: c.disks[2].Mount()})
 		must(t, err)
 		old.SetVersionMax(upgrade.Previous)
 		if err := old.Open(t.Context()); err == nil || !strings.Contains(err.Error(), "the data folder has cluster version") {

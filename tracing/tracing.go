@@ -39,7 +39,8 @@ type Tracer struct {
 
 // New returns a tracer. ratio, from 0 to 1, is the share of HTTP requests that Request traces; a client does not use it.
 func New(provider trace.TracerProvider, ratio float64) *Tracer {
-	return &Tracer{provider.Tracer("github.com/holdfast-db/holdfast"), ratio, rate.NewLimiter(requestedPerSecond, requestedPerSecond)}
+	return &Tracer{provider.Tracer("github.com/holdfast-db/holdfast"), ratio,
+		rate.NewLimiter(requestedPerSecond, requestedPerSecond)}
 }
 
 func sampled(ctx context.Context) bool { return trace.SpanContextFromContext(ctx).IsSampled() }
@@ -128,7 +129,8 @@ func (t *Tracer) Invoke(ctx context.Context, method string, request, reply any, 
 }
 
 // Serve is the gRPC interceptor of a node's unary calls.
-func (t *Tracer) Serve(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (_ any, err error) {
+func (t *Tracer) Serve(ctx context.Context, request any, info *grpc.UnaryServerInfo,
+	handle grpc.UnaryHandler) (_ any, err error) {
 	if parents := metadata.ValueFromIncomingContext(ctx, header); len(parents) > 0 {
 		var span trace.Span
 		ctx, span = t.spans.Start(withParent(ctx, parents[0]), info.FullMethod[1:], trace.WithSpanKind(trace.SpanKindServer))
@@ -154,9 +156,11 @@ func (t *Tracer) Committed(parents []string, c Commit) {
 		if !sampled(ctx) {
 			continue
 		}
-		ctx, span := t.spans.Start(ctx, "leader commit", trace.WithSpanKind(trace.SpanKindServer), trace.WithTimestamp(c.Received))
+		ctx, span := t.spans.Start(ctx, "leader commit", trace.WithSpanKind(trace.SpanKindServer),
+			trace.WithTimestamp(c.Received))
 		if c.Err == nil {
-			span.SetAttributes(attribute.Int("holdfast.shard", int(c.At.Shard)), attribute.Int64("holdfast.index", int64(c.At.Index)))
+			span.SetAttributes(attribute.Int("holdfast.shard", int(c.At.Shard)),
+				attribute.Int64("holdfast.index", int64(c.At.Index)))
 			for i, name := range []string{"queue", "replicate", "apply"} {
 				_, step := t.spans.Start(ctx, name, trace.WithTimestamp(steps[i]))
 				step.End(trace.WithTimestamp(steps[i+1]))

@@ -34,7 +34,8 @@ const faultsEnv = "HOLDFAST_TEST_FAULTS"
 func init() {
 	if os.Getenv(faultsEnv) != "" {
 		installTestHooks = func(c *node.Config) error {
-			folder, err := disk.OpenFolderWith(c.Dir, func() disk.LogStore { return disk.Bolt }) // faultyLog hides optional methods
+			folder, err := disk.OpenFolderWith(c.Dir,
+				func() disk.LogStore { return disk.Bolt }) // faultyLog hides optional methods
 			machine := faultyMachine{folder, node.SystemClock(), c.Name}
 			c.Disk, c.Clock = machine, machine
 			return err
@@ -91,7 +92,8 @@ func (l faultyLog) StoreLogs(entries []*raft.Log) error {
 func (s *liveSale) startPrometheus(config string) (query func(string) []string) {
 	address := s.addresses(1)[0]
 	s.write("prometheus.yaml", config)
-	s.start(&liveProcess{name: "prometheus"}, *prometheusProgram, "--config.file=prometheus.yaml", "--storage.tsdb.path=tsdb", "--web.listen-address="+address)
+	s.start(&liveProcess{name: "prometheus"}, *prometheusProgram, "--config.file=prometheus.yaml",
+		"--storage.tsdb.path=tsdb", "--web.listen-address="+address)
 	s.await("Prometheus runs", func() bool { return localcluster.RespondsOK(s.Context(), "http://"+address+"/-/ready") })
 	return func(query string) (results []string) {
 		res, err := http.PostForm("http://"+address+"/api/v1/query", url.Values{"query": {query}})
@@ -137,7 +139,8 @@ func TestDashboardsHaveDataDuringTheDemo(t *testing.T) {
 			}
 		}
 		for _, v := range dashboard.Templating.List[1:] { // the first is the data source
-			empty = append(empty, regexp.MustCompile(`label_values\((.*), (\w+)\)`).ReplaceAllString(v.Query, "group by ($2) ($1)"))
+			empty = append(empty, regexp.MustCompile(`label_values\((.*), (\w+)\)`).ReplaceAllString(v.Query,
+				"group by ($2) ($1)"))
 		}
 	}
 	if t.Logf("%d queries", len(empty)); len(empty) < 40 {
@@ -183,7 +186,8 @@ func (d *alertDrill) expect(alerts string, fault func()) {
 		d.await(name+" fires", func() bool { return d.firing(name) })
 		commands := guideCommands(d.T, "runbook.md", "Holdfast"+name)
 		for _, args := range commands {
-			line := strings.NewReplacer("show EVENT", "show queued", "EVENT", "direct", " N", " 7", "stripe", "sandbox --sandbox "+d.bankURL).Replace(strings.Join(args, " "))
+			line := strings.NewReplacer("show EVENT", "show queued", "EVENT", "direct", " N", " 7", "stripe",
+				"sandbox --sandbox "+d.bankURL).Replace(strings.Join(args, " "))
 			out, code := d.try(line)
 			if code != exitOK && code != exitUnhealthy && (code != exitUnavailable || line != "cluster health") {
 				d.Errorf("%s: %s: exit code %d: %s", name, line, code, out)
@@ -214,7 +218,8 @@ func TestAlerts(t *testing.T) {
 	d := &alertDrill{liveSale: newLiveFolder(t)}
 	d.env = append(d.env, faultsEnv+"=1")
 	d.open(*baseline, "", "")
-	rules, changes := d.read("../../deploy/prometheus/alerts.yaml"), []string{"5s", "500ms", "/identity", "ca/monitor-prometheus"}
+	rules, changes := d.read("../../deploy/prometheus/alerts.yaml"),
+		[]string{"5s", "500ms", "/identity", "ca/monitor-prometheus"}
 	for _, p := range slices.Concat(d.nodes, d.frontends) {
 		changes = append(changes, p.name+":7500", p.admin)
 	}
@@ -295,7 +300,10 @@ func (d *alertDrill) paymentFaults() {
 	})
 	d.expect("ProviderFails", func() {
 		d.must(d.bank.SetFaults(sandbox.Fault{Do: sandbox.Unavailable, Op: "capture"}))
-		d.await("a capture is pending", func() bool { return strings.Contains(d.do("payments effects --kind capture"), "unknown") })
+		d.await("a capture is pending", func() bool {
+			return strings.Contains(d.do("payments effects --kind capture"),
+				"unknown")
+		})
 		d.must(d.bank.SetFaults(sandbox.Fault{Do: sandbox.Unavailable}))
 	})
 	d.expect("EffectsDeadLettered SalesSuspended", func() { // the entry that a restore appends
@@ -311,7 +319,7 @@ func (d *alertDrill) outages() {
 		d.start(d.frontends[1], d.self, "--settings", "tiny.yaml")
 		go func() {
 			for ; d.Context().Err() == nil; time.Sleep(500 * time.Millisecond) {
-				localcluster.RespondsOK(d.Context(), "http://"+d.frontends[1].address+"/e/queued/queue")
+				localcluster.RespondsOK(d.Context(), "http://"+d.frontends[1].address+"/api/v1/events/queued/queue/entry")
 			}
 		}()
 	})

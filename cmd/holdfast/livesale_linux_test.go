@@ -107,7 +107,8 @@ func (s *liveSale) open(program, nodeFlags, frontendFlags string) {
 		p := &liveProcess{name: fmt.Sprint("n", i+1), admin: free[6+i]}
 		s.do("ca issue member " + p.name)
 		p.args = strings.Fields(fmt.Sprintf("node run --name %[1]s --identity ca/member-%[1]s --data-dir %[1]s --listen-raft %s --listen-client %s "+
-			"--listen-admin %s --peers %s --bootstrap-expect 3 %s", p.name, free[i], s.endpoints[i], p.admin, strings.Join(free[:3], ","), nodeFlags))
+			"--listen-admin %s --peers %s --bootstrap-expect 3 %s", p.name, free[i], s.endpoints[i], p.admin,
+			strings.Join(free[:3], ","), nodeFlags))
 		s.nodes = append(s.nodes, s.start(p, program))
 	}
 	s.openBank(free[9])
@@ -126,7 +127,8 @@ func (s *liveSale) open(program, nodeFlags, frontendFlags string) {
 	for i := range 2 {
 		p := &liveProcess{name: fmt.Sprint("f", i+1), address: free[9+i], admin: free[11+i]}
 		p.args = strings.Fields(fmt.Sprintf("frontend run --name %[1]s --identity ca/settlement-%[1]s --listen %s --listen-admin %s --secret-file secret "+
-			"--trusted-proxies 127.0.0.0/8 --mail log --payments sandbox --sandbox %s --publishable-key pk_test_1 %s", p.name, p.address, p.admin, s.bankURL, frontendFlags))
+			"--trusted-proxies 127.0.0.0/8 --mail log --payments sandbox --sandbox %s --publishable-key pk_test_1 %s", p.name,
+			p.address, p.admin, s.bankURL, frontendFlags))
 		s.frontends = append(s.frontends, s.start(p, program))
 	}
 }
@@ -135,7 +137,8 @@ func (s *liveSale) openBank(frontend string) {
 	listener, err := net.Listen("tcp", localcluster.Loopback(0))
 	s.must(err)
 	s.bankURL = "http://" + listener.Addr().String()
-	s.bank, err = sandbox.New(sandbox.Config{SecretKey: payment.Hide(liveKey), PublishableKey: payment.Hide("pk_test_1"), ReadsPerSecond: 1000, WritesPerSecond: 1000,
+	s.bank, err = sandbox.New(sandbox.Config{SecretKey: payment.Hide(liveKey),
+		PublishableKey: payment.Hide("pk_test_1"), ReadsPerSecond: 1000, WritesPerSecond: 1000,
 		Endpoints: []sandbox.Endpoint{{URL: "http://" + frontend + "/webhooks/stripe", Secret: payment.Hide(liveWebhook)}}})
 	s.must(err)
 	var serving sync.WaitGroup

@@ -44,10 +44,12 @@ type monitoring struct {
 
 func (m *monitoring) addFlags(c *cobra.Command) {
 	flags := c.Flags()
-	flags.StringVar(&m.listenAdmin, "listen-admin", "", "address for monitoring: metrics, profiles and probes; beyond loopback it needs --identity")
+	flags.StringVar(&m.listenAdmin, "listen-admin", "",
+		"address for monitoring: metrics, profiles and probes; beyond loopback it needs --identity")
 	flags.StringVar(&m.logFormat, "log-format", "text", "log format on stderr: text or json")
 	flags.TextVar(&m.logLevel, "log-level", slog.LevelInfo, "log level: debug, info, warn or error")
-	flags.StringVar(&m.otlpEndpoint, "otlp-endpoint", "", "OpenTelemetry collector that receives traces over HTTP, such as http://127.0.0.1:4318")
+	flags.StringVar(&m.otlpEndpoint, "otlp-endpoint", "",
+		"OpenTelemetry collector that receives traces over HTTP, such as http://127.0.0.1:4318")
 }
 
 // open creates the log and the tracer. If it succeeds, close must be called.
@@ -82,17 +84,20 @@ func (m *monitoring) open(cmd *cobra.Command, stderr io.Writer, role, name strin
 // register adds the metrics that every process has.
 func (m *monitoring) register(to *prometheus.Registry, own *identity.Identity) {
 	gauge := func(name, help string, labels prometheus.Labels, value func() float64) {
-		to.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "holdfast_" + name, Help: help, ConstLabels: labels}, value))
+		to.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "holdfast_" + name, Help: help,
+			ConstLabels: labels}, value))
 	}
-	gauge("build_info", "Always 1.", prometheus.Labels{"version": buildVersion(), "role": m.role}, func() float64 { return 1 })
+	gauge("build_info", "Always 1.", prometheus.Labels{"version": buildVersion(), "role": m.role},
+		func() float64 { return 1 })
 	gauge("memory_limit_bytes", "Memory of the control group or the machine at the start; 0: not known.", nil,
 		func() float64 { return float64(m.limits.MemoryBytes) })
-	gauge("certificate_expires_seconds", "When the certificate of --identity expires, in Unix time; +Inf without one.", nil, func() float64 {
-		if own == nil {
-			return math.Inf(1)
-		}
-		return float64(own.NotAfter().Unix())
-	})
+	gauge("certificate_expires_seconds", "When the certificate of --identity expires, in Unix time; +Inf without one.",
+		nil, func() float64 {
+			if own == nil {
+				return math.Inf(1)
+			}
+			return float64(own.NotAfter().Unix())
+		})
 }
 
 // serve serves the port for monitoring, if there is one.

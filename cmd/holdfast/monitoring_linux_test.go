@@ -84,7 +84,8 @@ func TestMonitoredSale(t *testing.T) {
 		return regexp.MustCompile(`\n1 +n\d +[1-9]`).MatchString(out)
 	})
 	s.must(stop())
-	for _, path := range []string{`POST /api/v1/events/{event}/holds > client hold > leader commit > replicate`, `.*/checkout > holdfast.v1.\S+ > holdfast.v1`} {
+	for _, path := range []string{`POST /api/v1/events/{event}/holds > client hold > leader commit > replicate`,
+		`.*/checkout > holdfast.v1.\S+ > holdfast.v1`} {
 		s.await("a trace has "+path, func() bool { return regexp.MustCompile(browserTrace + " > " + path).MatchString(spans.paths()) })
 	}
 	if paths := spans.paths(); strings.Count(paths, browserTrace) != strings.Count(paths, "\n") {
@@ -109,8 +110,10 @@ func TestMonitoredSale(t *testing.T) {
 		s.must(err)
 		all = append(all, text...)
 	}
-	for _, want := range []string{`holdfast_shard_commands_total{kind="hold",outcome="ok",shard="1"} [1-9]`, `holdfast_frontend_hold_seconds_count [1-9]`,
-		`holdfast_settlement_effects_total`, `shard=1 index=\d+ event=evt_\d kind=hold outcome=ok hold=\w+`, `goroutine profile`} {
+	for _, want := range []string{`holdfast_shard_commands_total{kind="hold",outcome="ok",shard="1"} [1-9]`,
+		`holdfast_frontend_hold_seconds_count [1-9]`,
+		`holdfast_settlement_effects_total`, `shard=1 index=\d+ event=evt_\d kind=hold outcome=ok hold=\w+`,
+		`goroutine profile`} {
 		if !regexp.MustCompile(want).Match(all) {
 			t.Errorf("the bundle lacks %s", want)
 		}
@@ -128,14 +131,16 @@ func TestTooManyOpenFilesIsNoDiskFault(t *testing.T) {
 	line := fmt.Sprintf("node run --name n1 --data-dir n1 --listen-raft %s --listen-client %s --bootstrap-expect 1 --snapshot-entries 10", free[0], free[1])
 	limited := exec.Command("sh", "-c", `ulimit -n 100; exec "$0" `+line, s.self)
 	limited.Dir, limited.Env = s.dir, s.env
-	if out, _ := limited.CombinedOutput(); limited.ProcessState.ExitCode() != exitUsage || !strings.Contains(string(out), "open files, but the limit is") {
+	if out, _ := limited.CombinedOutput(); limited.ProcessState.ExitCode() != exitUsage ||
+		!strings.Contains(string(out), "open files, but the limit is") {
 		t.Errorf("with 100 files: %s", out)
 	}
 
 	p := s.start(&liveProcess{name: "n1", args: strings.Fields(line)}, s.self)
 	s.do("cluster verify") // the deduplication table now has a timer, so entries and a snapshot follow
 	s.must(unix.Prlimit(p.cmd.Process.Pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 3, Max: 3}, nil))
-	s.await("the node names the cause", func() bool { return strings.Contains(s.read(s.dir+"/n1.log"), "raise the limit of open files") })
+	s.await("the node names the cause",
+		func() bool { return strings.Contains(s.read(s.dir+"/n1.log"), "raise the limit of open files") })
 	if err := p.cmd.Wait(); err == nil || regexp.MustCompile(`\bdisk\b|damaged`).MatchString(s.read(s.dir+"/n1.log")) {
 		t.Errorf("the node blames its disk, or ends without an error: %v", err)
 	}

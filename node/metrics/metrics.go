@@ -179,7 +179,8 @@ func (out scrape) machine(shard string, s node.ShardStatus, n *node.Node) (event
 		}
 		for _, e := range slices.Backward(m.Events()) {
 			q, _ := m.Queue(e.ID)
-			if e.Sale == holdfast.SaleOpen || e.Sale == holdfast.SalePaused || e.Sale != holdfast.SaleClosed && q.State != holdfast.QueueClosed {
+			if e.Sale == holdfast.SaleOpen || e.Sale == holdfast.SalePaused || e.Sale != holdfast.SaleClosed &&
+				q.State != holdfast.QueueClosed {
 				events = append(events, event{e, q})
 			}
 		}

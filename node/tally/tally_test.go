@@ -36,7 +36,8 @@ func TestCountsByKindAndOutcomeWithoutAllocating(t *testing.T) {
 	if got := s.Outcomes(); !slices.Equal(got, want) {
 		t.Errorf("%+v", got)
 	}
-	if c := s.Counts(); c.Refused != 4 || c.CommitMicros.Buckets[10] != 6 || c.CommitMicros.Buckets[11] != 6 || c.BatchSize.Sum != 12 {
+	if c := s.Counts(); c.Refused != 4 || c.CommitMicros.Buckets[10] != 6 || c.CommitMicros.Buckets[11] != 6 ||
+		c.BatchSize.Sum != 12 {
 		t.Errorf("%+v", c)
 	}
 	log := slog.New(slog.DiscardHandler)

@@ -46,12 +46,14 @@ func (f demoFlags) earlyBuyers() int { return f.buyers * earlyPercent / 100 }
 // buyers have left.
 func (d *demonstration) sendBuyers(ctx context.Context, open, faults func(context.Context) error) error {
 	ctx, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
 	try := func(step func(context.Context) error) {
 		if err := step(ctx); err != nil {
 			stop(err)
 		}
 	}
+	var watching sync.WaitGroup
+	defer func() { stop(nil); watching.Wait() }()
+	watching.Go(func() { try(d.shop.WatchFrontends) })
 	d.crowd.Arrive(ctx, d.earlyBuyers(), d.prequeue)
 	try(open)
 	var beside sync.WaitGroup

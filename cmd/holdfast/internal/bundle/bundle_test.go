@@ -30,7 +30,8 @@ func TestBundleHasTheEndOfALogWithoutSecrets(t *testing.T) {
 	defer c.Close()
 	var file bytes.Buffer
 	address := server.Listener.Addr().String()
-	r, err := Write(t.Context(), &file, Config{Client: c, Endpoints: endpoints, Frontends: []string{address, "127.0.0.1:1"}})
+	r, err := Write(t.Context(), &file,
+		Config{Client: c, Endpoints: endpoints, Frontends: []string{address, "127.0.0.1:1"}})
 	if err != nil || !strings.Contains(fmt.Sprint(r.Missing), "frontend-127.0.0.1-1/log.txt") {
 		t.Fatalf("%+v, %v", r, err)
 	}

@@ -167,6 +167,17 @@ func (s *Shop) Ready(ctx context.Context, event string) error {
 	return nil
 }
 
+// WatchFrontends returns an error as soon as a frontend has ended, or nil when ctx ends. Buyers would retry for good.
+func (s *Shop) WatchFrontends(ctx context.Context) error {
+	frontends := &Cluster{Others: s.Frontends}
+	for timing.Sleep(ctx, time.Second) {
+		if err := frontends.CheckRunning(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // RespondsOK reports whether url answers with status 200.
 func RespondsOK(ctx context.Context, url string) bool {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
