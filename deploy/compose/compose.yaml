@@ -11,6 +11,7 @@ x-confined: &confined
 x-holdfast: &holdfast
   <<: *confined
   image: ${HOLDFAST_IMAGE:-holdfast:v0.1.0}
+  tmpfs: [/tmp] # for XLSX reports and backups
   stop_grace_period: 30s
   ulimits: {nofile: 65536}
   environment:
