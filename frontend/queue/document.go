@@ -52,7 +52,7 @@ const (
 	PollBudgetDefault = 5000
 	// PollLongest is the longest interval, whatever the budget. Visitors learn of the end of a sale within it.
 	PollLongest  = 5 * time.Minute
-	pollShortest = time.Second
+	pollShortest = 500 * time.Millisecond // so that short queues show an outage within two seconds
 	// pollStepMin protects the front of a queue whose speed is not known yet.
 	pollStepMin = 200
 )
@@ -68,9 +68,10 @@ func (d *Document) PlanPolls(budget int, turn, untilDraw time.Duration) {
 		longest = min(longest, (untilDraw + turn/4).Seconds())
 	}
 	longest = max(longest, pollShortest.Seconds())
-	// The front gets the other half: the sum of min(1, step/ahead) up to ahead = step·longest is step·(1 + ln longest).
+	// The front gets the other half: the sum of min(1/shortest, step/ahead) up to ahead = step·longest is
+	// step·(1 + ln(longest/shortest)).
 	// But each visitor polls again before half of the people ahead are called.
-	step := max(half/(1+math.Log(longest)), 2*d.CallsMaxPerS, pollStepMin)
+	step := max(half/(1+math.Log(longest/pollShortest.Seconds())), 2*d.CallsMaxPerS, pollStepMin)
 	d.PollMinMs, d.PollMaxMs, d.PollStep = pollShortest.Milliseconds(), int64(longest*1000), int64(step)
 }
 

@@ -163,6 +163,8 @@ func (w *world) everyEnding() {
 		w.t.Fatal(err)
 	}
 	_ = w.bank.Act(first.Ref, sandbox.ActConfirm, sandbox.Arguments{Method: "pm_card_visa"}) // a worker may have cancelled it
+	// The buyer reports it before the webhook does. The error is that of a worker that the test has stopped.
+	_, _ = w.worker.Sync(w.ctx, first.Ref, twice.quote.ClusterIdentity)
 	w.pay(twice, "pm_card_visa")
 	time.Sleep(20 * time.Second)
 	if w.order(paid).State == holdfast.OrderPaid {

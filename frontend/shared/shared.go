@@ -62,7 +62,7 @@ type Response struct {
 }
 
 // maxAge is how long a frontend uses a response. It adds little to the second of a CDN.
-const maxAge = 100 * time.Millisecond
+const maxAge = 50 * time.Millisecond
 
 // Cache keeps responses for maxAge. It never drops a key, so visitors must not choose the keys. The zero value is
 // ready, and safe for concurrent use.

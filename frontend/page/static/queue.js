@@ -97,7 +97,7 @@ async function poll() {
   else show(p);
   const box = $('#sound');
   if (box) box.checked = !!audio;
-  wait(Math.max(1000, p.next_poll_ms));
+  wait(Math.max(500, p.next_poll_ms));
 }
 
 document.addEventListener('joined', async ({ detail: entry }) => {
@@ -140,4 +140,4 @@ setInterval(() => {
 }, 1000);
 addEventListener('visibilitychange', () => { if (!document.hidden && Date.now() - updated > 5000) wait(Math.random() * 500); });
 readEntry();
-wait(Number(root()?.dataset.poll) || 2000);
+wait(me ? 500 : Number(root()?.dataset.poll) || 2000);
