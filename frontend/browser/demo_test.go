@@ -179,7 +179,8 @@ func answer[T any](s *demoCluster, args ...string) (v T) {
 // openQueue creates an event from a file without name, title, currency and checkout, and opens its queue.
 func (s *demoCluster) openQueue(name, file string) {
 	s.t.Helper()
-	text := fmt.Sprintf("name: %s\ntitle: The Small House\ncurrency: eur\ncheckout: {mode: test, account: acct_demo}\n%s", name, file)
+	text := fmt.Sprintf("name: %s\ntitle: The Small House\nvenue: {name: Hall, time_zone: Europe/Berlin}\nstarts: 2099-01-01 20:00\n"+
+		"currency: eur\ncheckout: {mode: test, account: acct_demo}\n%s", name, file)
 	if out, code := s.ask(text, "event", "apply", "-f", "-"); code != 0 {
 		s.t.Fatalf("%s\n%s", out, text)
 	}
