@@ -43,6 +43,7 @@ type Member struct {
 	mu      sync.Mutex
 	process *exec.Cmd
 	ended   chan struct{} // closed when the process has ended
+	killed  bool          // by Kill
 	usedCPU time.Duration // by earlier processes of this member
 }
 
@@ -202,7 +203,7 @@ func (c *Cluster) Start(m *Member) error {
 	}
 	ended := make(chan struct{})
 	m.mu.Lock()
-	m.process, m.ended = cmd, ended
+	m.process, m.ended, m.killed = cmd, ended, false
 	m.mu.Unlock()
 	go func() {
 		_ = cmd.Wait() // the reason is in its log
@@ -221,6 +222,7 @@ const ChildEnv = "HOLDFAST_CHILD"
 func (m *Member) Kill() error {
 	m.mu.Lock()
 	process, ended := m.process, m.ended
+	m.killed = true
 	m.mu.Unlock()
 	if process == nil {
 		return nil
@@ -250,6 +252,17 @@ func (m *Member) CPUTime() time.Duration {
 func (m *Member) Running() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	return m.running()
+}
+
+// crashed reports whether the process has ended without Kill.
+func (m *Member) crashed() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return !m.killed && !m.running()
+}
+
+func (m *Member) running() bool {
 	select {
 	case <-m.ended:
 		return false
@@ -332,7 +345,7 @@ func (c *Cluster) WriteTargets(path string) error {
 // CheckRunning returns an error when a process has ended without being killed.
 func (c *Cluster) CheckRunning() error {
 	for _, m := range c.Processes() {
-		if !m.Running() {
+		if m.crashed() {
 			return fmt.Errorf("%s exited unexpectedly; its log ends with:\n%s", m.Name, m.LogTail())
 		}
 	}
