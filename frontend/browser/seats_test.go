@@ -11,6 +11,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/holdfast-db/holdfast/frontend/frontendtest"
+	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
 // firstSeat is the index of the first seat of the section that these tests open: 5 rows with 14 seats come before it.
@@ -98,4 +99,29 @@ func TestDeclinedCardCanBeReplaced(t *testing.T) {
 	v.do("pay with another card", chromedp.Click(chromedp.CSS(`#pay input[value=pm_card_visa]`)), chromedp.Click(chromedp.CSS(`#pay button.large`)),
 		chromedp.WaitVisible(chromedp.CSS(".ticket")))
 	v.wellBehaved()
+}
+
+func TestSeatMapOfStandingPlacesOnly(t *testing.T) {
+	s := testShop(t, func(s *command.EventSpec) { s.Sections = s.Sections[3:] })
+	v := visit(t, s.URL, desktop)
+	v.joinAndWait()
+	v.wellBehaved()
+}
+
+// An overloaded frontend refuses the map before it refuses holds.
+func TestSeatMapAsksAgainAfterARefusal(t *testing.T) {
+	const refuseOnce = `const send = fetch;
+		window.fetch = async (path, options) => {
+			if (!path.endsWith('/map') || window.refused) return send(path, options);
+			window.refused = true;
+			return Response.json({ error: { retry_after_ms: 10 } }, { status: 503 });
+		}`
+	v, _ := openSeatMap(t)
+	v.do("refuse the first request for the map", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
+		_, err := cdp.Call(ctx, tab, page.AddScriptToEvaluateOnNewDocument,
+			page.AddScriptToEvaluateOnNewDocumentParams{Source: refuseOnce})
+		return err
+	}))
+	v.open("/e/" + *event + "/seats")
+	v.until("the seat map is ready", `window.refused && document.body.dataset.ready === 'seats'`)
 }

@@ -345,13 +345,15 @@ root.addEventListener('keydown', e => {
   next.focus();
 });
 
-const geometry = await api('GET', `${base}/map`);
+let geometry;
+while (!(geometry = await api('GET', `${base}/map`)).ok && geometry.status !== 404) await pause(retryAfter(geometry, 3000));
 if (geometry.ok) {
   map = geometry.body;
   for (const s of map.sections) s.rows ??= (s.runs || []).map(run => ({ first: run.first, seats: run.count, tier: s.tier }));
   await fetchSeats();
   followStream();
-  whole = map.units <= SEATS_AT_ONCE && map.sections.every(s => s.general || s.rows.every(row => row.x));
+  whole = map.units <= SEATS_AT_ONCE && map.sections.some(s => !s.general)
+    && map.sections.every(s => s.general || s.rows.every(row => row.x));
   const section = new URLSearchParams(location.search).get('section');
   if (section && map.sections[section]?.general === false) showSection(Number(section));
   else showHall();
