@@ -121,3 +121,12 @@ func TestPriceTypeThatNeedsACode(t *testing.T) {
 	b.form(s, "/e/family/seats", "/e/family/hold", url.Values{"count": {"3"}, "code": {"school"}}).want(303)
 	wantTexts(t, b.do("GET", s.base+"/e/family/checkout", nil), "Child × 2", "Adult × 1", "€47.00")
 }
+
+// No seat has the tier of an extra, so such an entry would never get an offer.
+func TestWaitlistRefusesExtras(t *testing.T) {
+	g, b, parking := newTestCluster(t, dinnerSpec()), newBrowser(t), len(dinnerSpec().Tiers)-1
+	s := g.serve(func(c *Config) { c.Persons = person.NewVault(person.RandomMasterKeys(), g.client) })
+	b.do("GET", s.base+"/e/family/waitlist", nil).want(200)
+	in := joinWaitlistRequest{Count: 1, Tier: &parking, Mail: "ada@example.org"}
+	wantTexts(t, b.api(s, "POST", "/api/v1/events/family/waitlist", in).want(400), `"tier"`)
+}

@@ -79,6 +79,9 @@ func (s *Server) addToWaitlist(w http.ResponseWriter, r *http.Request, q *queueE
 	if err != nil {
 		return out, err
 	}
+	if tiers := q.event.Spec().Tiers; int(want.Tier) < len(tiers) && tiers[want.Tier].Extra {
+		return out, apierror.Invalid("tier", "the waitlist is for tickets, not for extras")
+	}
 	join := client.JoinWaitlistRequest{QueueEntryRef: q.ref(), WithoutEntry: !queued, Count: int(want.Count),
 		Tier: want.Tier, Section: want.Section}
 	if !queued || in.Mail != "" {
