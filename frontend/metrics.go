@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"net/http"
+	"runtime/debug"
 	"strconv"
 	"time"
 
@@ -103,6 +104,7 @@ func (s *Server) measured(route string, next http.HandlerFunc) http.HandlerFunc 
 		began := time.Now()
 		sw := &statusWriter{ResponseWriter: w}
 		r, endSpan := s.cfg.Tracer.Request(r, route)
+		defer s.reportPanic(route)
 		next(sw, r)
 		if endSpan != nil {
 			endSpan(cmp.Or(sw.status, http.StatusOK))
@@ -118,6 +120,20 @@ func (s *Server) measured(route string, next http.HandlerFunc) http.HandlerFunc 
 		}
 		s.metrics.requests.WithLabelValues(route, strconv.Itoa(sw.status)).Inc()
 	}
+}
+
+// reportPanic logs and counts the panic of a handler, and aborts its response. The HTTP server's own log is at the debug
+// level, because visitors can fill it.
+func (s *Server) reportPanic(route string) {
+	cause := recover()
+	if cause == nil {
+		return
+	}
+	if cause != http.ErrAbortHandler {
+		s.log.Error("a request ended with a panic", "route", route, "panic", cause, "stack", string(debug.Stack()))
+		s.metrics.requests.WithLabelValues(route, "500").Inc()
+	}
+	panic(http.ErrAbortHandler)
 }
 
 // livez says that the process runs.

@@ -3,8 +3,12 @@ package frontend
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -114,4 +118,16 @@ func TestReadyzWithoutTheCluster(t *testing.T) {
 		g.clock.advance(2 * time.Second)
 		return b.do("GET", s.base+"/readyz", nil).status == 200
 	})
+}
+
+func TestPanicOfAHandlerIsLogged(t *testing.T) {
+	var log strings.Builder
+	s := &Server{log: slog.New(slog.NewTextHandler(&log, nil)), metrics: newTestCluster(t, hallSpec("hall")).serve().metrics}
+	defer func() {
+		if cause := recover(); cause != http.ErrAbortHandler || !strings.Contains(log.String(), "route=/bug panic=broken") {
+			t.Errorf("the handler ended with %v, and the log has %q", cause, log.String())
+		}
+	}()
+	handler := s.measured("/bug", func(http.ResponseWriter, *http.Request) { panic("broken") })
+	handler(httptest.NewRecorder(), httptest.NewRequest("GET", "/bug", nil))
 }
