@@ -337,3 +337,24 @@ sections: [{name: Floor, tier: all, capacity: 2}, {name: Gallery, tier: all, cap
 	run("sam", "", "event cancel hall --yes", "may not")
 	run("operator", "", "audit list hall", `(?s)sam@example.org +mail_order.*sam@example.org +move_order`)
 }
+
+// The frontends were started before the second shard existed.
+func TestOrdersAreSoldAndRefundedAfterAMoveToANewShard(t *testing.T) {
+	s := newMailingShop(t, 2)
+	s.ok(s.buy(0, "pm_card_visa"))
+	_, order := awaitMail(t, s.mails, "zorblax0@example.org", "Your tickets")
+	s.must("cluster", "shards", "add")
+	s.must("event", "pause", "gig")
+	s.must("event", "move", "gig", "--shard", "2")
+	s.must("event", "open", "gig")
+	s.ok(s.buy(1, "pm_card_visa"))
+	awaitMail(t, s.mails, "zorblax1@example.org", "Your tickets")
+	s.must("event", "cancel", "gig", "--yes", "--wait")
+	newDevice(t, s.Addresses[1]).open(order, "Your order was refunded")
+	for _, payment := range s.Bank.Books() {
+		if payment.Refunds != 1 || payment.RefundedMinor != 20_00 {
+			t.Errorf("not refunded once: %+v", payment)
+		}
+	}
+	s.checkBooksAndPrivacy()
+}

@@ -54,7 +54,7 @@ const (
 	leaseTimeout    = 10 * time.Second       // for the whole request
 	leaseInterval   = 50 * time.Millisecond  // between two requests while effects are being handled, so that one request covers several acknowledgements
 	gatherInterval  = 250 * time.Millisecond // after a small lease without a backlog, so that the next effects share their log entries
-	shardsInterval  = 30 * time.Second       // between two checks for new shards
+	shardsInterval  = 2 * time.Second        // between two checks for new shards, whose captures and mails wait until then
 	commandTimeout  = 10 * time.Second       // for one command to the shard
 	nameBytesMax    = 128                    // of the process's name
 	accountInterval = 2 * time.Second        // between two requests for the provider's account
