@@ -149,6 +149,7 @@ type demonstration struct {
 	demoFlags
 	console *console.Console
 	dir     string
+	keepDir bool // a process has failed, and its log is needed
 	cluster *localcluster.Cluster
 	shop    *localcluster.Shop
 	client  *client.Client
@@ -236,7 +237,12 @@ func (d *demonstration) createDir() (cleanUp func() error, err error) {
 		return func() error { return nil }, os.MkdirAll(d.dir, 0o755)
 	}
 	d.dir, err = os.MkdirTemp("", "holdfast-demo-")
-	return func() error { return os.RemoveAll(d.dir) }, err
+	return func() error {
+		if d.keepDir {
+			return nil
+		}
+		return os.RemoveAll(d.dir)
+	}, err
 }
 
 // open starts the cluster, creates the event and starts the shop.

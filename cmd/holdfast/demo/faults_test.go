@@ -6,8 +6,11 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"net"
+	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -205,4 +208,30 @@ func (s *faultySale) killing(ctx context.Context, between time.Duration, victims
 		timing.Sleep(ctx, between)
 	}
 	return nil
+}
+
+func TestSaleEndsWhenAFrontendFails(t *testing.T) {
+	s := newFaultySale(t, 100, time.Minute)
+	s.crowd = crowd.New(s.crowdConfig())
+	err := s.sendBuyers(t.Context(), s.openSale, func(context.Context) error {
+		process, err := os.FindProcess(s.shop.Frontends[1].PID())
+		if err != nil {
+			return err
+		}
+		return errors.Join(s.shop.Frontends[0].Kill(), process.Kill()) // only the second is unexpected
+	})
+	if err == nil || !strings.Contains(err.Error(), "f2 exited unexpectedly") || !s.keepDir {
+		t.Errorf("after a crash: %v; the logs are kept: %v", err, s.keepDir)
+	}
+
+	silent, err := net.Listen("tcp", localcluster.Loopback(0))
+	if err = errors.Join(err, s.cluster.Start(s.shop.Frontends[0]), s.shop.Frontends[1].Kill()); err != nil {
+		t.Fatal(err)
+	}
+	defer silent.Close()
+	s.shop.Frontends[0].Admin = silent.Addr().String()
+	err = s.shop.WatchFrontends(t.Context(), time.Millisecond)
+	if !strings.Contains(fmt.Sprint(err), "f1 has not answered") {
+		t.Errorf("with a silent frontend: %v", err)
+	}
 }

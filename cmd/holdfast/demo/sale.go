@@ -53,7 +53,12 @@ func (d *demonstration) sendBuyers(ctx context.Context, open, faults func(contex
 	}
 	var watching sync.WaitGroup
 	defer func() { stop(nil); watching.Wait() }()
-	watching.Go(func() { try(d.shop.WatchFrontends) })
+	watching.Go(func() {
+		if err := d.shop.WatchFrontends(ctx, localcluster.StartTimeout); err != nil {
+			d.keepDir = true
+			stop(fmt.Errorf("%w\nthe logs are in %s", err, d.dir))
+		}
+	})
 	d.crowd.Arrive(ctx, d.earlyBuyers(), d.prequeue)
 	try(open)
 	var beside sync.WaitGroup

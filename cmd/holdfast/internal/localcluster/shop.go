@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/holdfast-db/holdfast"
@@ -168,11 +169,23 @@ func (s *Shop) Ready(ctx context.Context, event string) error {
 }
 
 // WatchFrontends returns an error as soon as a frontend has ended, or nil when ctx ends. Buyers would retry for good.
-func (s *Shop) WatchFrontends(ctx context.Context) error {
+// It also fails if a request for metrics gets no answer for silenceMax. That frontend's log then has its stacks.
+func (s *Shop) WatchFrontends(ctx context.Context, silenceMax time.Duration) error {
 	frontends := &Cluster{Others: s.Frontends}
 	for timing.Sleep(ctx, time.Second) {
 		if err := frontends.CheckRunning(); err != nil {
 			return err
+		}
+		for _, m := range s.Frontends {
+			asking, cancel := context.WithTimeout(ctx, silenceMax)
+			silent := !RespondsOK(asking, "http://"+m.Admin+"/metrics") && asking.Err() != nil
+			if cancel(); silent && ctx.Err() == nil {
+				m.mu.Lock()
+				_ = m.process.Process.Signal(syscall.SIGQUIT) // if this fails, only the stacks are missing
+				m.mu.Unlock()
+				timing.Sleep(ctx, time.Second) // time to write them
+				return fmt.Errorf("%s has not answered for %v", m.Name, silenceMax)
+			}
 		}
 	}
 	return nil
