@@ -12,13 +12,14 @@ import (
 )
 
 // TestMissingSyncsAreDetected cuts the power of real processes whose disks confirm syncs of the log without doing them.
-// Acknowledged sales are lost, and the checks must report that.
+// Acknowledged sales are lost, and the checks must report that. The log is in bbolt, because nodes with the
+// write-ahead log notice the loss themselves and refuse to start.
 func TestMissingSyncsAreDetected(t *testing.T) {
 	if err := crashfs.Missing(); err != nil || testing.Short() {
 		t.Skipf("needs real processes and a crashfs file system: %v", err)
 	}
 	o := runOptions{duration: 5 * time.Second, round: 5 * time.Second, nemeses: "power-cut-all", workloads: "seats", seed: 3, members: 3,
-		network: "loopback", disk: "crashfs-nosync", dir: t.TempDir(), snapshots: 2000, intensity: 0.3}
+		network: "loopback", disk: "crashfs-nosync", dir: t.TempDir(), snapshots: 2000, intensity: 0.3, logStore: "bolt"}
 	r, err := newRunner(o, slog.New(slog.NewTextHandler(io.Discard, nil)))
 	if err != nil {
 		t.Fatal(err)

@@ -22,7 +22,7 @@ const (
 	// powerWriteBack is the age at which unsynced changes are written, as by the Linux kernel and ext4.
 	powerWriteBack     = 5 * time.Second
 	loseSyncsWriteBack = 300 * time.Millisecond
-	loseSyncsFiles     = `/raft\.db$`
+	loseSyncsFiles     = `(/raft\.db|\.wal)$`
 )
 
 // mountCrashFS mounts a file system for every member. If crashfs is not available, CanCutPower reports the reason.

@@ -199,7 +199,7 @@ func (s *faultySale) killing(ctx context.Context, between time.Duration, victims
 			timing.Sleep(ctx, between)
 			return nil
 		}
-		for address := s.shop.Addresses[i%len(victims)]; !localcluster.RespondsOK(ctx, address); {
+		for address := s.shop.Addresses[i%len(victims)]; ctx.Err() == nil && !localcluster.RespondsOK(ctx, address); {
 			if !victim.Running() {
 				return fmt.Errorf("%s stopped by itself: %s", victim.Name, victim.LogTail())
 			}
