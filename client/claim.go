@@ -88,7 +88,7 @@ type SellRequest struct {
 	// CaptureBefore is when the payment's authorisation ends; zero: not known. The payment whose authorisation ends
 	// first is captured first.
 	CaptureBefore time.Time
-	// For free and invoiced sales of events with payment rules.
+	// Promo and Contact apply only to free and invoiced sales, and only if the event has payment rules.
 	Promo   holdfast.PromoCode
 	Contact holdfast.ContactID // for the receipt
 }

@@ -58,7 +58,7 @@ func (m *Machine) exportEvent(e *event, move moves.Move) holdfast.Outcome {
 	}
 
 	m.publishQueueChanges()
-	e.revision++ // the gap makes watchers read the event again, so they learn that it has moved
+	e.revision++ // a skipped revision makes watchers read the event again, so they learn that it has moved
 	m.publishEventChange(e)
 
 	old, others := m.state, slices.DeleteFunc(slices.Clone(m.state.events), func(x *event) bool { return x == e })
@@ -104,7 +104,7 @@ func (m *Machine) receivePart(move moves.Move, c *command.MoveEvent) holdfast.Ou
 		return holdfast.EventChanged
 	case bytes.HasPrefix(move.Data[at:], c.Data):
 		return holdfast.OK
-	case at < len(move.Data): // left from before a restore
+	case at < len(move.Data): // the stored bytes differ: they were received before the cluster was restored
 		move.Data = slices.Clip(move.Data[:at])
 	}
 	move.Data = append(move.Data, c.Data...)
@@ -169,7 +169,7 @@ func (m *Machine) sharesIDs(other *Machine) bool {
 	return false
 }
 
-// HasRoom reports whether the shard can import an event with a picture.
+// HasRoom reports whether the shard has room for one more event and one more picture.
 func (m *Machine) HasRoom() bool {
 	return len(m.state.events) < holdfast.EventsPerShardMax && m.state.pictures.Len() < pictures.Max
 }
@@ -190,8 +190,9 @@ func (m *Machine) MovedTo(id holdfast.EventID) (shard holdfast.ShardID, moved bo
 	}
 }
 
-// refuseMoved refuses a command for an event that has moved, if that is necessary. The deduplication table does not
-// move with an event. So no shard may execute a command that another shard may have executed.
+// refuseMoved refuses a command for a moved event if the event is not here, the command's id was made for another
+// shard, or the command was answered with EventMoved before. The deduplication table does not move with an event, so
+// such a command could otherwise be executed twice.
 func (m *Machine) refuseMoved(cmd []byte) (refused bool) {
 	event, id, fingerprint := command.EventOf(cmd), command.IDOf(cmd), command.Fingerprint(cmd)
 	if m.state.moves.Of(event).Number == 0 || command.KindOf(cmd) == command.KindMoveEvent {
@@ -210,7 +211,7 @@ func (m *Machine) refuseMoved(cmd []byte) (refused bool) {
 	case !found && m.state.outcomes.Full():
 		r.Outcome = holdfast.DedupTableFull
 	default:
-		if r.Outcome, r.Shard = holdfast.EventMoved, to; !moved { // it is back since the first attempt
+		if r.Outcome, r.Shard = holdfast.EventMoved, to; !moved { // the event has come here since the first attempt
 			r.Shard = m.shard
 		}
 		if !found {
@@ -232,7 +233,7 @@ func (s *state) withoutEvents() state {
 type eventCopy struct {
 	from, to *state
 	events   map[uint16]uint16 // new index by old index
-	// New slots by old slots; 0: the record is not copied.
+	// Each slice maps a record's old slot to its new one; 0: the record is not copied.
 	holds, orders, buyers, waitlist, payments, effects []uint32
 }
 
@@ -263,7 +264,7 @@ func (s *state) takeEvents(from *state, events ...*event) {
 	s.requests.CopyEvents(&from.requests, ids, from.clock, s.clock)
 }
 
-// copyRecords gives the records new slots. Their references still have the old slots.
+// copyRecords gives the records new slots. linkHolds and linkPayments then update the remaining references.
 func (c *eventCopy) copyRecords() {
 	from, to := c.from, c.to
 	renumber := func(event *uint16) (copied bool) {

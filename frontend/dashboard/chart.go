@@ -51,7 +51,7 @@ func roundUp(n int) int {
 func (c *chart) time(ms int64) string { return timezone.In(ms, c.zone).Format(c.timeLayout) }
 func (c *chart) y(n int) float64      { return 100 - 100*float64(n)/float64(c.Top) }
 
-// salesCharts draws the whole sale. If its bars are longer than a minute, the last hour comes first.
+// salesCharts draws the whole sale. If each bar covers more than a minute, a chart of the last hour comes first.
 func salesCharts(s *client.Sales) (all []chart) {
 	zone := s.Event.Spec.TimeZone.Name
 	if s.Timeline.StepMs > s.LastHour.StepMs && slices.Max(s.LastHour.Sold) > 0 {

@@ -18,12 +18,12 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/staff"
 )
 
-// Path is the beginning of all addresses of the dashboard.
+// Path is the prefix of all URL paths of the dashboard.
 const Path = "/dashboard"
 
 // Config connects a Dashboard with its frontend. Only Persons and PublicURL may be zero.
 type Config struct {
-	Client    *client.Client // the frontend's own: for names, and for figures that several people share
+	Client    *client.Client // acts as the frontend, not as a user: reads events, personal data and cached figures
 	Staff     *staff.Service
 	Persons   *person.Vault
 	PublicURL string
@@ -34,7 +34,7 @@ type Config struct {
 	LimitMails func(r *http.Request, mail string) error // refuses too many sign-in codes
 	Draining   func() bool                              // the frontend is stopping
 
-	OrderPath func(holdfast.EventID, holdfast.OrderID) string // of the buyer's page, with its token
+	OrderPath func(holdfast.EventID, holdfast.OrderID) string // path of the buyer's order page, with its token
 }
 
 // Dashboard handles all requests below Path. It is safe for concurrent use, and has no goroutines of its own.
@@ -95,7 +95,7 @@ func (d *Dashboard) routes() []route {
 		{"POST /events/{event}/links/revoke", owners, control(d.revokeLink)},
 
 		{"GET /events/{event}/orders", orderReaders, d.ordersPage},
-		{"POST /events/{event}/orders", orderReaders, d.ordersPage}, // a search: names must not be in addresses
+		{"POST /events/{event}/orders", orderReaders, d.ordersPage}, // a search: POST keeps names out of URLs
 		{"GET /events/{event}/orders/{order}", orderReaders, d.orderPage},
 		{"POST /events/{event}/orders/{order}/buyer", helpers, orderForm(changeBuyer)},
 		{"POST /events/{event}/orders/{order}/move", helpers, orderForm(moveSeats)},
@@ -113,7 +113,7 @@ func (d *Dashboard) routes() []route {
 
 // tab is a link in the navigation of an event.
 type tab struct {
-	Text, Path string // Path follows the event's address
+	Text, Path string // Path is relative to request.Base
 	roles      roles
 }
 
@@ -143,7 +143,7 @@ func (d *Dashboard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // slots limits how many long requests of a kind run at a time.
 type slots chan struct{}
 
-// take returns the function that frees the slot.
+// take occupies a slot and returns the function that frees it. If none is free, it fails with status 503.
 func (s slots) take(what string) (free func(), err error) {
 	select {
 	case s <- struct{}{}:

@@ -21,7 +21,7 @@ func (d *Dashboard) eventsPage(q *request) error {
 	}
 	before, _ := strconv.Atoi(q.FormValue("before")) // 0: the first page
 	var page struct {
-		Events []*request // as if each of them were opened
+		Events []*request // one for each event, so that the template can call methods such as Home
 		Before int        // of the next page; 0: there is none
 	}
 	slices.SortFunc(all, func(a, b client.EventSummary) int { return int(b.ID) - int(a.ID) })
@@ -48,7 +48,8 @@ func (d *Dashboard) eventsPage(q *request) error {
 	return q.render("events", page)
 }
 
-// eventsOf returns the events that members list for each of the person's roles: all, without certificates.
+// eventsOf returns the events of each of the person's organizations. A cluster without certificates returns all events,
+// so the caller must filter them.
 func (d *Dashboard) eventsOf(q *request) (all []client.EventSummary, err error) {
 	for _, user := range q.users {
 		if err := d.as(user, func(c *client.Client) error {

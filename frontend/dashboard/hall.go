@@ -36,11 +36,11 @@ type label struct {
 
 const (
 	seatWidth = 25
-	// Of a hall with more than dotsMax seats, and of standing room, a tile shows an even sample of up to sampleMax.
+	// A tile shows at most sampleMax evenly spaced units if it is standing room or the hall has over dotsMax seats.
 	dotsMax   = 30_000
 	sampleMax = 384
 
-	largeTilesMax = 6 // more tiles are small: see overview.html
+	largeTilesMax = 6 // with more tiles than this, all are drawn small: see overview.html
 )
 
 // add adds a dot: a line of no length with round ends. Relative moves repeat, so they compress well.

@@ -15,6 +15,7 @@ import (
 // A read-only link shows the overview of one event without a sign-in. The directory stores it as a viewer with the
 // address NAME.RANDOM@SHOWS.EVENT.invalid, which can receive no mail (RFC 2606). So all frontends know it, the audit
 // log says who made it, and removing the user revokes it. The link is this address with a MAC.
+// SHOWS is "seats" or "revenue", and says whether the page includes amounts of money.
 
 const (
 	linksMax = 20 // of one event

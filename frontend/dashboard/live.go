@@ -21,7 +21,7 @@ import (
 
 // The overview of an event, and the stream of server-sent events that keeps it current.
 
-// figures are those of one revision with their drawings. They are never modified.
+// figures are the sales numbers of an event at one revision, with their charts. They are never modified.
 type figures struct {
 	*report.Overview
 	Event       *client.Event
@@ -33,7 +33,7 @@ type figures struct {
 
 // figureCache lets all people who watch an event share one read of the shard.
 type figureCache struct {
-	mu     sync.Mutex // guards events, and used of each
+	mu     sync.Mutex // guards events and each cachedFigures.used
 	events map[holdfast.EventID]*cachedFigures
 }
 
@@ -82,9 +82,9 @@ func draw(s *client.Sales) *figures {
 // overview is the data of the page and of its parts.
 type overview struct {
 	*figures
-	Stream       string // its address
+	Stream       string // URL of the stream of updates
 	OrdersPath   string // for links to orders; empty: the visitor may not read them
-	Staff, Money bool   // what the visitor may see: alerts; amounts
+	Staff, Money bool   // Staff shows the alerts; Money shows the amounts
 }
 
 // overviewParts are the templates in overview.html that the stream replaces. Each is inside an element with this id.

@@ -35,7 +35,7 @@ func (q *request) desk() orderdesk.Desk {
 type orderView struct {
 	report.Order
 	Statement    statement.Statement
-	Status, Tone string // of the pill
+	Status, Tone string // text and colour of the status badge
 	Sold         string
 }
 

@@ -42,8 +42,8 @@ func (d *Dashboard) reportsPage(q *request) error {
 	return q.render("reports", page)
 }
 
-// withReport calls use with a report. It reads with the frontend's own client, because members give personal data to no
-// user.
+// withReport calls use with a report. It reads with the frontend's own client, because nodes do not return personal
+// data to a client that acts as a user.
 func (d *Dashboard) withReport(q *request, kind string, use func(sheet.Table) error) error {
 	if !q.is(reportReaders[kind]) {
 		return errRole
@@ -69,7 +69,7 @@ func (d *Dashboard) download(q *request) error {
 	return d.sendTable(q, kind, format, func(use func(sheet.Table) error) error { return d.withReport(q, kind, use) })
 }
 
-// sendTable sends the table that with provides as a file.
+// sendTable sends a table as a download. The function "with" opens the table and passes it to its callback.
 func (d *Dashboard) sendTable(q *request, kind, format string, with func(use func(sheet.Table) error) error) error {
 	file := attachment{w: q.w, name: q.Event.Name + "-" + kind + "." + format, contentType: sheet.ContentTypes[format]}
 	err := with(func(t sheet.Table) error { return sheet.Write(&file, format, t) })

@@ -21,9 +21,9 @@ import (
 type request struct {
 	*http.Request
 	User   holdfast.User  // with the role in the event's organization
-	Event  *client.Event  // nil if the address names none
+	Event  *client.Event  // nil if the URL names no event
 	Client *client.Client // acts as User; nil without Event
-	Data   any            // of the page
+	Data   any            // what the handler passed to render
 	Notice notice
 
 	d       *Dashboard
@@ -173,7 +173,7 @@ func (q *request) In(t tab) bool {
 // done ends a form: the browser loads the page at path below Base, which shows the text once.
 func (q *request) done(path, text string) error { return q.redirect(path, notice{Text: text}) }
 
-// refused is done for a form that failed.
+// refused ends a form that failed: the browser loads the page at path below Base, which shows the error once.
 func (q *request) refused(path string, err error) error {
 	return q.redirect(path, notice{Text: sentence(q.explain(err)), Failed: true})
 }
@@ -231,13 +231,13 @@ func (q *request) cookie(name string) string {
 	return c.Value
 }
 
-// setCookie deletes the cookie if life is negative.
+// setCookie sets a cookie, or deletes it if life is negative.
 func (q *request) setCookie(name, value string, life time.Duration) {
 	http.SetCookie(q.w, &http.Cookie{Name: name, Value: value, Path: Path, MaxAge: int(life / time.Second),
 		HttpOnly: true, Secure: q.d.Secure, SameSite: http.SameSiteLaxMode})
 }
 
-// seal returns a text with a MAC, for an address or a cookie. open checks it at any frontend.
+// seal signs body with a MAC and encodes it for a URL or a cookie. Any frontend can verify it with open.
 func (d *Dashboard) seal(purpose string, body []byte) string {
 	return base64.RawURLEncoding.EncodeToString(d.Staff.Seal(purpose, body))
 }

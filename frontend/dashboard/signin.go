@@ -14,7 +14,7 @@ import (
 
 type signInForm struct {
 	ByMail, ByProvider bool
-	Ticket             string // of the code that was mailed; empty: none yet
+	Ticket             string // token that is sent back with the mailed code; empty: no code was mailed yet
 }
 
 func (q *request) signInPage(status int, form signInForm) error {

@@ -58,7 +58,7 @@ type Tier struct {
 	PriceTypes []PriceType `json:"price_types,omitempty"`
 }
 
-// PriceType is the price of a price type, such as child, in the API.
+// PriceType is a named price in the API, such as the price for children.
 type PriceType struct {
 	Name       string `json:"name"`
 	PriceMinor int64  `json:"price_minor"`

@@ -314,10 +314,10 @@ type Pay struct {
 	// ClientSecret identifies the payment attempt in progress, for CheckoutPaying: the page then shows the card form
 	// again. Without JavaScript, the form posts to the sandbox directly. If it is empty, the page polls for the result.
 	ClientSecret string
-	// FormMethods are the payment methods that Stripe's form offers. The payment has the same: Stripe refuses every
-	// payment if the lists differ. AtOnce: the money is taken when the buyer confirms.
+	// FormMethods are the payment methods that Stripe's form offers. They must equal the methods with which the
+	// payment was created, or Stripe refuses it.
 	FormMethods []string
-	AtOnce      bool
+	AtOnce      bool // the money is captured as soon as the buyer confirms
 	// ReturnURL is where the bank's page sends the buyer afterwards; empty: the checkout.
 	ReturnURL string
 }

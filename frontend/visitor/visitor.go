@@ -163,7 +163,7 @@ func (v *Visitor) attempt(ctx context.Context, method, path, key string, body []
 
 // identify adds the headers that say who the visitor is.
 func (v *Visitor) identify(req *http.Request) {
-	// The token proves the queue entry, and the secret says who buys.
+	// Browsers send cookies. API clients send the token to the queue and the waitlist, and the secret elsewhere.
 	switch path := req.URL.EscapedPath(); {
 	case len(v.cookies) > 0:
 		req.Header.Set("Cookie", strings.Join(v.cookies, "; "))

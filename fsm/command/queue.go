@@ -26,8 +26,8 @@ type JoinBatch struct {
 	Once bool
 }
 
-// Draw determines the random order of a queue whose participants are fixed (frozen). If the event has neither a
-// scheduled freeze nor a beacon, the command also fixes the participants.
+// Draw puts the visitors who joined before the queue's cut-off (the freeze) in random order. If the event has neither
+// a scheduled freeze nor a beacon, the cut-off is this command itself.
 type Draw struct {
 	Header
 	Beacon holdfast.BeaconRound // public random value of the event's beacon; zero: none

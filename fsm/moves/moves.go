@@ -17,7 +17,7 @@ const (
 	DataBytesMax = math.MaxInt32
 )
 
-// Move is the latest move of an event in which a shard took part.
+// Move records the latest move of an event to or from this shard.
 type Move struct {
 	Event  holdfast.EventID
 	Number uint16           // the event's first move has number 1
@@ -51,7 +51,8 @@ func (t Table) With(m Move) Table {
 	return slices.Concat(t[:i], Table{m}, t[i:])
 }
 
-// Progress returns a number that grows when a move begins, and when its data is imported or deleted.
+// Progress returns a number that grows when a move begins, and when its data is imported or deleted. Each
+// event counts twice its move number, plus 1 if the shard stores no data of the move.
 func (t Table) Progress() (n uint64) {
 	for _, m := range t {
 		if n += 2 * uint64(m.Number); len(m.Data) == 0 {

@@ -33,8 +33,8 @@ func (v *Inventory) released(c *zone) bool {
 	return house
 }
 
-// mayHave reports whether a request may have a unit of another allocation: buyers who need accessible seats may take other
-// seats, too, and accessible seats may be released.
+// mayHave reports whether a request may take a unit outside its own allocation. A request for accessible seats may
+// take public ones. A public request may take accessible seats once they are released for general sale.
 func (v *Inventory) mayHave(a *Request, u holdfast.SeatIndex) bool {
 	accessible, has := v.geometry.accessible.Allocation, v.geometry.allocation(u)
 	switch {

@@ -149,7 +149,7 @@ func (d *Disk) Sync() error {
 	return err
 }
 
-// Close unmounts the file system. Its content remains in Config.Dir, in the folder tree.
+// Close unmounts the file system. Its content remains in the subfolder "tree" of Config.Dir.
 func (d *Disk) Close() error {
 	_, err := d.ask(request{Do: "close"})
 	return errors.Join(err, d.end())

@@ -77,7 +77,7 @@ func readIdentity(dir disk.Dir) (id Identity, err error) {
 	return id, nil
 }
 
-// randomPart is the format of the random part of an id.
+// randomPart is a placeholder with the length of a node id's random suffix.
 const randomPart = "00000000"
 
 // NodeName returns the name in an id.

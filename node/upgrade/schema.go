@@ -19,8 +19,8 @@ var previous = parseSchema(previousText)
 
 // schema says which commands a version knows. It uses reflection, but only while an upgrade is not finalized.
 type schema struct {
-	members map[string][]string // by the name of the type
-	checks  sync.Map            // reflect.Type to check
+	members map[string][]string // known field names or enumeration values, by type name
+	checks  sync.Map            // cache of compile: the check for each reflect.Type
 }
 
 // check reports whether a version knows a value. nil: it knows all values of the type.

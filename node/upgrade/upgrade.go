@@ -1,6 +1,6 @@
 // Package upgrade lets members of two builds work together, and keeps a rollback possible.
 //
-// A cluster has a version. Its leaders write only what a build of that version can read and decides in the same way:
+// A cluster has a version. Its leaders write only what a build of that version can read and execute identically:
 // they put the version into each entry (command.RulesVersion), and refuse newer commands. An operator raises the
 // version when all members run the new build. See docs/upgrades.md and decision 49.
 package upgrade
@@ -17,7 +17,7 @@ const (
 	Latest = command.RulesVersion
 	// Previous is the version from which this build can upgrade a cluster. previous.txt lists its commands.
 	Previous = 2
-	// Unrecorded is the version of data folders and of members that state none.
+	// Unrecorded is the version assumed for a data folder or a member that does not state its version.
 	Unrecorded = 2
 )
 
@@ -39,8 +39,8 @@ func (v *Version) Raise(to uint8) {
 var placeholder = (&command.HashState{}).Append(nil)
 
 // Withhold replaces each packed command that version Previous does not know by a placeholder, and returns their
-// positions. A batch has the commands of many callers, so the others must still run, in the same slots. The argument
-// is not changed. A malformed command is an error.
+// positions. A batch has the commands of many callers, so the others must still run, at the same positions. The
+// argument is not changed. A malformed command is an error.
 func Withhold(commands []byte) (allowed []byte, withheld []int, err error) {
 	var d command.Decoder
 	allowed = make([]byte, 0, len(commands))
