@@ -13,8 +13,7 @@ import (
 )
 
 func TestPanicInHandlerFailsOnlyItsCall(t *testing.T) {
-	s := &Server{log: slog.New(slog.DiscardHandler),
-		calls: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "calls"}, []string{"method", "code"})}
+	s := bareServer()
 	_, err := s.unary(t.Context(), nil, &grpc.UnaryServerInfo{FullMethod: "/x"}, func(context.Context, any) (any, error) { panic("requested by the test") })
 	if status.Code(err) != codes.Internal {
 		t.Errorf("a panic returned %v", err)
@@ -81,4 +80,10 @@ func TestConnectionLimit(t *testing.T) {
 	if c := <-accepted; c == nil || c.RemoteAddr().String() != third.LocalAddr().String() {
 		t.Error("a free place was not used")
 	}
+}
+
+// bareServer has what the interceptors need.
+func bareServer() *Server {
+	calls := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "calls"}, []string{"method", "code"})
+	return &Server{log: slog.New(slog.DiscardHandler), calls: calls}
 }
