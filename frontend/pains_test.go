@@ -62,6 +62,7 @@ func TestPain06OverloadAtTheOpening(t *testing.T) {
 					t.Errorf("status %d, Retry-After %q", status, again)
 				}
 				mu.Unlock()
+				time.Sleep(10 * time.Millisecond) // without a pause, all attempts end before the first Retry-After
 			}
 			t.Error("a visitor was refused in every attempt")
 		})

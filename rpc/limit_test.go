@@ -25,7 +25,7 @@ func TestPanicInHandlerFailsOnlyItsCall(t *testing.T) {
 }
 
 func TestEveryCallHasADeadline(t *testing.T) {
-	s := &Server{log: slog.New(slog.DiscardHandler)}
+	s := bareServer()
 	_, err := s.unary(context.Background(), nil, &grpc.UnaryServerInfo{}, func(ctx context.Context, _ any) (any, error) {
 		if _, ok := ctx.Deadline(); !ok {
 			t.Error("a handler runs without a deadline")
