@@ -94,21 +94,22 @@ func (r *reading) attempt(ctx context.Context, address string) (context.Context,
 	if r.stale {
 		return ctx, cancel
 	}
-	timer := r.lookUpLeader(ctx, cancel, address, r.wait+retry.AnswerTimeout)
+	timer := r.c.lookUpLeader(ctx, cancel, r.shard, address, r.wait+retry.AnswerTimeout)
 	return ctx, func() { timer.Stop(); cancel() }
 }
 
 // lookUpLeader checks repeatedly, until ctx ends, whether the member at address still leads the shard. If another
 // member leads, it cancels the call. The first check is after the given time.
-func (r *reading) lookUpLeader(ctx context.Context, cancel context.CancelFunc, address string, after time.Duration) *time.Timer {
+func (c *Client) lookUpLeader(ctx context.Context, cancel context.CancelFunc, shard holdfast.ShardID, address string,
+	after time.Duration) *time.Timer {
 	return time.AfterFunc(after, func() {
-		switch leader, _ := r.c.routes.leader(r.shard); {
+		switch leader, _ := c.routes.leader(shard); {
 		case ctx.Err() != nil:
 		case leader != address:
 			cancel()
 		default:
-			r.c.routes.refreshAfter(retry.LookupInterval)
-			r.lookUpLeader(ctx, cancel, address, retry.LookupInterval)
+			c.routes.refreshAfter(retry.LookupInterval)
+			c.lookUpLeader(ctx, cancel, shard, address, retry.LookupInterval)
 		}
 	})
 }
@@ -207,7 +208,7 @@ func openPages[T any](ctx context.Context, r *reading, open func(context.Context
 	waiting, stop := context.WithCancel(ctx)
 	defer stop()
 	if !r.stale {
-		r.lookUpLeader(waiting, s.cancel, address, retry.AnswerTimeout)
+		r.c.lookUpLeader(waiting, s.cancel, r.shard, address, retry.AnswerTimeout)
 	}
 	pages, err := open(ctx, conn)
 	if err != nil {
