@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 )
@@ -44,9 +45,11 @@ func TestDashboardHelpsPostponesAndCancels(t *testing.T) {
 
 	owner.open(pages + "/date")
 	submit("#postpone", "starts", "2098-09-18T20:00", "Done")
+	time.Sleep(7 * time.Second) // frontends read the description every 5 s, and this page does not reload
 	buyer.open(tickets)
 	inspect(buyer, "postponed", "Return my tickets")
 	submit("#cancel", "confirm", s.Event, "The event is cancelled\nDone")
+	time.Sleep(7 * time.Second) // frontends read the description every 5 s, and this page does not reload
 	buyer.open(tickets)
 	inspect(buyer, "cancelled", "Your order was refunded")
 }

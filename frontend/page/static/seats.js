@@ -58,7 +58,7 @@ function renderSeat(g) {
   set('aria-disabled', kind === 'held' || kind === 'sold');
   const label = t('Row {row}, seat {seat}, {tier}, {price}, {state}', { row: seat.row.label, seat: seat.number, tier: map.tiers[seat.tier].name, price: price(seat.tier), state: what });
   set('aria-label', label);
-  g.innerHTML = `<title>${escaped(label)}</title><rect x="-17" y="-17" width="34" height="34" rx="6"/>${inside}`;
+  g.innerHTML = `<rect x="-17" y="-17" width="34" height="34" rx="6"/>${inside}`;
 }
 
 function redraw(u) {
