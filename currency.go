@@ -7,17 +7,18 @@ import (
 
 // CurrencyRule says how amounts in a currency are written, and which amounts the payment provider accepts.
 //
-// An amount in holdfast is a whole number of minor units: units of the last digit that people write, so cents for eur
-// and whole krónur for isk. Stripe counts a few currencies in smaller units; Money.ProviderAmount and MoneyFromProvider
-// convert.
+// An amount in holdfast is a whole number of minor units: the smallest unit in which prices are written, such as cents
+// for eur and whole krónur for isk. Stripe counts a few currencies in smaller units; Money.ProviderAmount and
+// MoneyFromProvider convert.
 type CurrencyRule struct {
 	Decimals   int   // digits after the decimal point: 0, 2 or 3
-	PerMinor   int64 // Stripe's units in one minor unit: 1, or 100
+	PerMinor   int64 // how many of Stripe's units make one minor unit: 1 or 100
 	ChargeStep int64 // minor units: a charge must be a multiple of this
 	ChargeMin  int64 // minor units: the smallest total that can be charged
 	ChargeMax  int64 // minor units: the largest total that can be charged
 
-	// Uncharged: the payment provider does not charge in this currency. It can be used without payment rules.
+	// Uncharged is true if the payment provider does not support this currency. Only events without payment rules can
+	// use it.
 	Uncharged bool
 	// Successor is set for a currency that is no longer in use: the currency that replaced it.
 	Successor Currency
@@ -37,7 +38,7 @@ var currencyRules = map[Currency]CurrencyRule{
 	// These no longer have decimals. Stripe still counts them in hundredths, and accepts multiples of 100 only.
 	"isk": {PerMinor: 100}, "ugx": {PerMinor: 100},
 
-	// Card networks accept thousandths that end in 0 only.
+	// Card networks accept only amounts whose third decimal is 0.
 	"bhd": {Decimals: 3, ChargeStep: 10}, "iqd": {Decimals: 3, ChargeStep: 10}, "jod": {Decimals: 3, ChargeStep: 10},
 	"kwd": {Decimals: 3, ChargeStep: 10}, "lyd": {Decimals: 3, ChargeStep: 10}, "omr": {Decimals: 3, ChargeStep: 10},
 	"tnd": {Decimals: 3, ChargeStep: 10},

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// The table is compared with the lists of docs.stripe.com/currencies: the price of 7 in each currency, as people write
-// it and in Stripe's units.
+// Checks the currency table against docs.stripe.com/currencies, using a price of 7 in each currency, both as displayed
+// and in Stripe's units.
 func TestCurrenciesMatchStripe(t *testing.T) {
 	codes := strings.Fields(twoDecimals)
 	for c := range currencyRules {

@@ -106,7 +106,8 @@ func (e *Error) Is(target error) bool {
 	return ok && k == e.Kind
 }
 
-// MovedError is the answer to a request for an event that has moved or is moving. ask is the shard to ask next.
+// MovedError returns the error for a request about an event that has moved or is moving to another shard. ask is the
+// shard that the client should try next.
 func MovedError(event EventID, ask ShardID) *Error {
 	return &Error{Kind: Unavailable, Field: "shard", Shard: ask, Message: event.String() +
 		" is moving to another shard; nothing was changed. If this lasts, repeat the command holdfast event move"}

@@ -106,7 +106,7 @@ func (id CommandID) ForShard(shard ShardID) CommandID {
 	return id
 }
 
-// Shard returns the number that ForShard has set.
+// Shard returns the shard number that ForShard stored in the id.
 func (id CommandID) Shard() ShardID { return ShardID(id[6]) }
 
 func (id CommandID) String() string { return "cmd_" + hex.EncodeToString(id[:]) }
@@ -147,7 +147,7 @@ func (id BuyerID) String() string { return "buyer_" + hex.EncodeToString(id[:]) 
 func (id EventID) String() string { return "evt_" + strconv.FormatUint(uint64(id), 10) }
 func (id ShardID) String() string { return strconv.FormatUint(uint64(id), 10) }
 
-// ParseEventID parses what EventID.String prints.
+// ParseEventID is the inverse of EventID.String.
 func ParseEventID(s string) (EventID, error) {
 	digits, ok := strings.CutPrefix(s, "evt_")
 	n, err := strconv.ParseUint(digits, 10, 32)
@@ -157,19 +157,19 @@ func ParseEventID(s string) (EventID, error) {
 	return EventID(n), nil
 }
 
-// ParseHoldID parses what HoldID.String prints.
+// ParseHoldID is the inverse of HoldID.String.
 func ParseHoldID(s string) (HoldID, error) { return parse16[HoldID]("hold_", "hold", s) }
 
-// ParseOrderID parses what OrderID.String prints.
+// ParseOrderID is the inverse of OrderID.String.
 func ParseOrderID(s string) (OrderID, error) { return parse16[OrderID]("ord_", "order", s) }
 
-// ParseBuyerID parses what BuyerID.String prints.
+// ParseBuyerID is the inverse of BuyerID.String.
 func ParseBuyerID(s string) (BuyerID, error) { return parse16[BuyerID]("buyer_", "buyer", s) }
 
-// ParseCommandID parses what CommandID.String prints.
+// ParseCommandID is the inverse of CommandID.String.
 func ParseCommandID(s string) (CommandID, error) { return parse16[CommandID]("cmd_", "command", s) }
 
-// parse16 accepts exactly what T prints, so that an id has one spelling.
+// parse16 parses a 16-byte id. It accepts only the exact output of T's String method, so each id has one spelling.
 func parse16[T interface {
 	~[16]byte
 	fmt.Stringer
@@ -235,12 +235,12 @@ func (s HoldState) String() string {
 	return "hold_state_" + strconv.Itoa(int(s))
 }
 
-// SaleState says whether an event sells.
+// SaleState says whether an event is on sale.
 type SaleState uint8
 
 // The states of an event's sale.
 const (
-	SaleDraft  SaleState = 0 // described, not on sale yet
+	SaleDraft  SaleState = 0 // created, but not on sale yet
 	SaleOpen   SaleState = 1
 	SalePaused SaleState = 2 // no new holds; existing holds can still be paid
 	SaleClosed SaleState = 3 // final

@@ -69,5 +69,6 @@ const (
 // Compile-time check: the largest Block command fits CommandBytesMax.
 const _ = uint(CommandBytesMax - (UnitsPerBlockMax*4 + 64))
 
-// TracesPerBatchMax limits the traces that one batch continues. Further ones lack the leader's spans.
+// TracesPerBatchMax limits how many trace contexts one batch carries. Traces beyond the limit get no spans from the
+// leader.
 const TracesPerBatchMax = 64

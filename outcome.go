@@ -23,7 +23,7 @@ const (
 	// CommandIDInFuture: the command's validity reaches further than ValidityMax past the hold clock. The shard does
 	// not remember this outcome: create a new id with the clock in the answer.
 	CommandIDInFuture Outcome = 3
-	// CommandReused: an earlier command with the same id and other contents was executed; this one was not.
+	// CommandReused: an earlier command with the same id and different contents was executed; this one was not.
 	CommandReused Outcome = 4
 	// DedupTableFull: the shard cannot remember more outcomes for now, so it did not execute the command.
 	DedupTableFull Outcome = 5
@@ -73,8 +73,7 @@ const (
 	// BeaconPending: the draw needs a beacon round that the command does not contain, and the deadline for it has not
 	// passed.
 	BeaconPending Outcome = 76
-	// BeaconInvalid: the command contains another beacon round than the one that the queue committed to, or a forged
-	// one.
+	// BeaconInvalid: the command's beacon round is forged, or is not the round that the queue committed to.
 	BeaconInvalid Outcome = 77
 	// QueueProofInvalid: number, key and Merkle path do not belong to an entry of this queue.
 	QueueProofInvalid Outcome = 78
@@ -113,7 +112,7 @@ const (
 	HoldInPayment Outcome = 26
 	// HoldAlreadySold: the hold has become an order.
 	HoldAlreadySold Outcome = 27
-	// HoldNotExtendable: a hold can be extended once, and this one was.
+	// HoldNotExtendable: the hold has already been extended, which is allowed only once.
 	HoldNotExtendable Outcome = 28
 
 	// BuyerHasHold: the buyer already has an open hold for this event. The answer contains its id.
@@ -147,7 +146,7 @@ const (
 
 	// PriceTypeLimit: the order would have more tickets of a price type than the event allows.
 	PriceTypeLimit Outcome = 47
-	// ExtraUnavailable: not enough of an extra, such as parking, is left.
+	// ExtraUnavailable: too few units of an extra, such as parking, are left.
 	ExtraUnavailable Outcome = 140
 
 	// AttemptStale: the payment attempt is not the hold's current one, or none was started.
@@ -195,9 +194,9 @@ const (
 
 	// OrderWithoutMail: the order has no mail address.
 	OrderWithoutMail Outcome = 106
-	// RefundPending: the refund has not failed; workers still try it, or the bank has not answered.
+	// RefundPending: the refund has not failed. It is still being retried, or the bank has not answered yet.
 	RefundPending Outcome = 107
-	// ReturnNotAllowed: buyers cannot return their tickets: the event was not postponed, or the time for it is over.
+	// ReturnNotAllowed: buyers cannot return their tickets: the event was not postponed, or the return period is over.
 	ReturnNotAllowed Outcome = 150
 	// MoveMixesPrices: after the move, tickets of one tier and price type would have different prices within the order.
 	MoveMixesPrices Outcome = 151
@@ -332,8 +331,8 @@ func (o Outcome) Error() string {
 	return "unknown outcome " + strconv.Itoa(int(o)) + ": the server is newer than this program"
 }
 
-// Remembered reports whether the shard keeps the outcome to answer repeats of the command. It does not keep refusals
-// because of the id itself or of the full deduplication table.
+// Remembered reports whether the shard keeps the outcome to answer repeats of the command. Refusals caused by the
+// command id itself, or by a full deduplication table, are not kept.
 func (o Outcome) Remembered() bool {
 	switch o {
 	case CommandExpired, CommandIDInFuture, CommandReused, DedupTableFull:

@@ -105,7 +105,7 @@ func TestOutcomesKeepTheirNumbersNamesAndOrder(t *testing.T) {
 	var got strings.Builder
 	got.WriteString("\n")
 	for _, o := range holdfast.Outcomes() {
-		fmt.Fprintf(&got, "%d %s\n", uint8(o), o.String()) // %s alone would print the sentence of Error
+		fmt.Fprintf(&got, "%d %s\n", uint8(o), o.String()) // %s alone would call Error, not String
 	}
 	if got.String() != pinnedOutcomes {
 		t.Errorf("the outcomes changed:%swant:%s", got.String(), pinnedOutcomes)

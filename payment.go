@@ -12,7 +12,7 @@ type EffectID uint64
 
 func (id EffectID) String() string { return "eff_" + strconv.FormatUint(uint64(id), 10) }
 
-// ParseEffectID parses what EffectID.String prints.
+// ParseEffectID is the inverse of EffectID.String.
 func ParseEffectID(s string) (EffectID, error) {
 	n, err := strconv.ParseUint(strings.TrimPrefix(s, "eff_"), 10, 64)
 	if err != nil || EffectID(n).String() != s {
@@ -38,17 +38,17 @@ func (c PromoCode) String() string  { return "promo_" + hex.EncodeToString(c[:])
 func (c AccessCode) String() string { return "code_" + hex.EncodeToString(c[:]) }
 func (c ContactID) String() string  { return "contact_" + hex.EncodeToString(c[:]) }
 
-// ParsePromoCode parses what PromoCode.String prints.
+// ParsePromoCode is the inverse of PromoCode.String.
 func ParsePromoCode(s string) (PromoCode, error) {
 	return parse16[PromoCode]("promo_", "promotion code", s)
 }
 
-// ParseAccessCode parses what AccessCode.String prints.
+// ParseAccessCode is the inverse of AccessCode.String.
 func ParseAccessCode(s string) (AccessCode, error) {
 	return parse16[AccessCode]("code_", "access code", s)
 }
 
-// ParseContactID parses what ContactID.String prints.
+// ParseContactID is the inverse of ContactID.String.
 func ParseContactID(s string) (ContactID, error) { return parse16[ContactID]("contact_", "contact", s) }
 
 // EffectKind says what a settlement worker has to do, at least once, for an effect.
@@ -68,7 +68,7 @@ var effectKindNames = []string{"", "sync_payment", "capture", "void", "refund", 
 
 func (k EffectKind) String() string { return name(effectKindNames, "effect_kind_", uint8(k)) }
 
-// EffectState says whether workers still try an effect.
+// EffectState says whether an effect is still being retried.
 type EffectState uint8
 
 // The states of an effect. A completed effect is deleted.
@@ -86,7 +86,7 @@ type EffectResult uint8
 
 // The results of an attempt at an effect.
 const (
-	EffectDone   EffectResult = 1 // the provider is in the wanted state, even if another request caused it
+	EffectDone   EffectResult = 1 // the desired state was reached, possibly by another request
 	EffectFailed EffectResult = 2 // the provider refused permanently
 	EffectRetry  EffectResult = 3 // result unknown or temporary failure: try again later
 	// EffectInProgress: the provider has accepted a refund or a debit, and the buyer's bank has not completed it.
@@ -120,7 +120,7 @@ type PaymentState uint8
 // The states of a payment. The numbers are stored in snapshots and sent on the wire.
 const (
 	PaymentBegun       PaymentState = 1 // may exist at the provider; buys the seats if it is the hold's current attempt
-	PaymentVoidPending PaymentState = 2 // buys nothing; its cancellation is pending
+	PaymentVoidPending PaymentState = 2 // will not be used; waiting to be cancelled at the provider
 	PaymentVoided      PaymentState = 3 // cancelled at the provider
 	PaymentFailed      PaymentState = 4 // the provider reported a permanent failure
 	PaymentCapturing   PaymentState = 5 // it paid for an order; its capture is pending
@@ -218,10 +218,10 @@ const (
 	NotificationCancelled NotificationReason = 4 // never paid; the seats were released
 	NotificationDisputed  NotificationReason = 5 // the buyer's bank disputes the payment; the ticket is suspended
 
-	NotificationMoved          NotificationReason = 6 // the order has other seats
+	NotificationMoved          NotificationReason = 6 // the order was moved to different seats
 	NotificationEventCancelled NotificationReason = 7 // the event does not take place; the order is being refunded
 	NotificationPostponed      NotificationReason = 8 // the event has a new date
-	NotificationOffered        NotificationReason = 9 // seats are held for a buyer of the waitlist; there is no order yet
+	NotificationOffered        NotificationReason = 9 // seats are held for a waitlisted buyer; no order yet
 )
 
 var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancelled", "disputed",
@@ -231,11 +231,11 @@ func (t NotificationReason) String() string {
 	return name(notificationReasonNames, "notification_reason_", uint8(t))
 }
 
-// Progress says how far the refunds and mails of an event are, for example after its cancellation.
+// Progress counts an event's completed and outstanding refunds and emails, for example after a cancellation.
 type Progress struct {
 	// Orders: all orders of the event.
 	Orders int64 `json:"orders"`
-	// Waiting: orders that the cancellation or postponement has not reached yet.
+	// Waiting: orders for which the cancellation or postponement has not been processed yet.
 	Waiting int64 `json:"waiting"`
 	// Refunded: orders whose payment was returned.
 	Refunded int64 `json:"refunded"`
@@ -243,7 +243,7 @@ type Progress struct {
 	RefundsPending int64 `json:"refunds_pending"`
 	// RefundsAtBank: orders with a refund that the provider has accepted and the bank has not completed.
 	RefundsAtBank int64 `json:"refunds_at_bank"`
-	// RefundsFailed: orders with a refund that needs the organizer.
+	// RefundsFailed: orders with a failed refund that the organizer must resolve.
 	RefundsFailed int64 `json:"refunds_failed"`
 	// Disputed: orders with a refund that waits for the end of a dispute.
 	Disputed int64 `json:"disputed"`
@@ -257,10 +257,10 @@ type Progress struct {
 	RefundedMinor int64 `json:"refunded_minor"`
 }
 
-// Done reports whether holdfast has no more work. What is left waits for banks or for the organizer.
+// Done reports whether holdfast has finished its part. Some refunds may still be waiting for a bank or the organizer.
 func (p Progress) Done() bool { return p.Waiting+p.RefundsPending+p.MailsPending == 0 }
 
-// name returns names[n], or prefix and n for a number that a newer version added.
+// name returns names[n]. For an unknown n, such as one added by a newer version, it returns prefix followed by n.
 func name(names []string, prefix string, n uint8) string {
 	if n > 0 && int(n) < len(names) {
 		return names[n]

@@ -2,8 +2,8 @@ package holdfast
 
 import "errors"
 
-// PersonKey is the key that encrypts the name and email address behind a hold, itself encrypted with a master key that
-// only frontends have. The order that a hold becomes keeps the hold's id and key. A key never changes. Nodes store keys
+// PersonKey encrypts the name and email address of a hold's buyer. It is itself encrypted with a master key that only
+// frontends have. The order that a hold becomes keeps the hold's id and key. A key never changes. Nodes store keys
 // outside the log, so that destroying the key erases the data: see docs/personal-data.md.
 type PersonKey struct {
 	Event   EventID // the hold's event

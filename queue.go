@@ -69,7 +69,7 @@ const (
 	EntryRequeued       QueueEntryState = 4 // missed a turn, came back and waits at a new position
 	EntrySessionExpired QueueEntryState = 5 // the session ended without a purchase; waits behind everyone who was in the queue then
 	EntryOffered        QueueEntryState = 6 // returned seats are held for the visitor
-	EntryFinished       QueueEntryState = 7 // bought
+	EntryFinished       QueueEntryState = 7 // the visitor has bought tickets
 	EntryLeft           QueueEntryState = 8 // left the queue
 	EntryPurged         QueueEntryState = 9 // deleted one day after the sale closed; only used in counts
 )
@@ -97,7 +97,7 @@ const (
 	LimitedByCeiling   LimitedBy = 3 // the organizer's limit on sessions
 	LimitedByRate      LimitedBy = 4 // the organizer's limit on calls per second
 	LimitedByProvider  LimitedBy = 5 // the payment provider's rate limit
-	LimitedByStock     LimitedBy = 6 // the free seats: more visitors would find none
+	LimitedByStock     LimitedBy = 6 // there are too few free seats for more visitors
 	LimitedByQueue     LimitedBy = 7 // the queue is empty
 	LimitedByPause     LimitedBy = 8 // paused, or not on sale
 	LimitedBySaturated LimitedBy = 9 // the shard is overloaded
@@ -120,7 +120,7 @@ type BeaconKind uint8
 
 // The kinds of beacons.
 const (
-	BeaconNone     BeaconKind = 0 // none: visitors have to trust that the operator does not join last with a chosen key
+	BeaconNone     BeaconKind = 0 // no beacon: visitors must trust the operator not to bias the draw
 	BeaconChain    BeaconKind = 1 // a chain of Ed25519 signatures, for draws of earlier versions
 	BeaconQuicknet BeaconKind = 2 // drand's network quicknet
 )
@@ -146,7 +146,7 @@ func Quicknet() Beacon {
 type BeaconRound struct {
 	Round     uint64
 	Previous  [64]byte // signature of the previous round; zero for quicknet
-	Signature [64]byte // that of quicknet has 48 bytes, and zeros follow
+	Signature [64]byte // a quicknet signature is 48 bytes, padded with zeros
 }
 
 // IsZero reports whether r is the zero BeaconRound, which means no round.
@@ -170,8 +170,8 @@ const (
 	// JoinBatchesMax is the maximum number of JoinBatch commands for one event: each uses 40 bytes of the shard's
 	// memory permanently. Frontends put more visitors into each batch when the number comes close to the limit.
 	JoinBatchesMax = 1 << 16
-	// JoinOnceBatchesMax is the number of batches up to which a join can have a batch of its own, which makes it
-	// idempotent at every frontend. The rest is kept for shared batches, so that such joins cannot fill the queue.
+	// JoinOnceBatchesMax limits single-visitor batches, which make a join idempotent across frontends. Once a queue has
+	// this many batches, the remaining capacity is reserved for shared batches, so that single joins cannot exhaust it.
 	JoinOnceBatchesMax = JoinBatchesMax / 4
 	// JoinBatchEntriesMax is the maximum number of queue entries that one JoinBatch creates.
 	JoinBatchEntriesMax = 4096
@@ -187,8 +187,8 @@ const (
 	_ = uint(JoinBatchEntriesMax - 1<<PathMax)
 )
 
-// NewOfferID returns the id that the hold of a waitlist entry will have when seats are offered. The id exists before
-// the hold, because the buyer's address is encrypted for it. random must be unique within a second.
+// NewOfferID returns the hold id for a future offer to a waitlisted buyer. The id is needed before the hold exists,
+// because the buyer's encrypted email address is bound to it. random must be unique within a second.
 func NewOfferID(now time.Time, random [6]byte) (id HoldID) {
 	copy(id[:], mailedOfferPrefix[:])
 	binary.BigEndian.PutUint32(id[6:], uint32(now.Unix()))
@@ -202,5 +202,5 @@ var mailedOfferPrefix = [6]byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFE}
 // IsMailedOffer reports whether NewOfferID made the id.
 func (id HoldID) IsMailedOffer() bool { return [6]byte(id[:]) == mailedOfferPrefix }
 
-// Waitlisted returns when NewOfferID made the id.
+// Waitlisted returns the creation time of an id from NewOfferID, which is when the buyer joined the waitlist.
 func (id HoldID) Waitlisted() time.Time { return time.Unix(int64(binary.BigEndian.Uint32(id[6:])), 0) }

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// User is a person who works for an organization. Users are no buyers.
+// User is a staff member of an organization, as opposed to a buyer.
 type User struct {
 	Organization string   `json:"organization"` // a-z, 0-9 and -
 	Mail         string   `json:"mail"`         // lower case; it identifies the person

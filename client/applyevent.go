@@ -22,9 +22,9 @@ type Applied struct {
 
 // Plan says what ApplyEvent would do.
 type Plan struct {
-	Current Event             // the event as it is now; without an ID it does not exist yet
-	Next    command.EventSpec // the description that it would get
-	Refusal *Refusal          // why ApplyEvent would refuse the change; nil: it would not
+	Current Event             // the event as it is now; its ID is 0 if it does not exist yet
+	Next    command.EventSpec // the description after the change
+	Refusal *Refusal          // why ApplyEvent would refuse the change, or nil
 	// Reallocated are the held and sold seats that would belong to another allocation. Their buyers keep them.
 	Reallocated []holdfast.SeatIndex
 }
@@ -66,12 +66,12 @@ func (c *Client) PlanEvent(ctx context.Context, spec command.EventSpec) (Plan, e
 	return p, err
 }
 
-// taken reports whether a buyer has a unit.
+// taken reports whether a unit is held by a buyer or sold.
 func (m *SeatMap) taken(u holdfast.SeatIndex) bool {
 	return int(u) < len(m.States) && m.States[u] != holdfast.Free && m.States[u] != holdfast.Blocked
 }
 
-// reallocated returns the seats of buyers whose allocation has another name in the description next.
+// reallocated returns the held and sold seats that next would move to a different allocation, compared by name.
 func (c *Client) reallocated(ctx context.Context, e *Event, next *command.EventSpec) (moved []holdfast.SeatIndex, err error) {
 	seats, err := c.Seats(ctx, e.EventRef)
 	before, after := e.Layout.Allocations(&e.Spec), e.Layout.Allocations(next)
@@ -83,10 +83,10 @@ func (c *Client) reallocated(ctx context.Context, e *Event, next *command.EventS
 	return moved, err
 }
 
-// Allocate moves seats into an allocation, or into holdfast.Public: all of them or none. It changes the event's
-// description, so a later ApplyEvent of the old one moves them back. It first reads the seats, and refuses with
-// holdfast.SeatTaken if buyers have some; ApplyEvent can move those. Wheelchair spaces, companion seats and extras
-// cannot move: that is holdfast.Invalid. If the description changes at the same time, the error is holdfast.EventChanged.
+// Allocate atomically moves seats into an allocation, or into holdfast.Public. It does so by editing the event's
+// description, so applying the old description later moves them back. It fails with holdfast.SeatTaken if a preliminary
+// read finds held or sold seats (ApplyEvent can move those), with holdfast.Invalid for wheelchair spaces, companion
+// seats and extras, and with holdfast.EventChanged if the description is changed concurrently.
 func (c *Client) Allocate(ctx context.Context, event EventRef, to holdfast.AllocationIndex, seats ...holdfast.SeatIndex) error {
 	const op = "allocate"
 	e, err := c.Event(ctx, event)
@@ -146,7 +146,7 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 	put := &command.PutEvent{Header: command.Header{Event: event.ID}, Spec: spec}
 	a, err = c.submitToShard(ctx, op, event, put)
 	if a.Outcome == holdfast.EventChanged {
-		// The event existed before: change the version that the shard has now.
+		// The event already exists, so update its current version.
 		var current Event
 		if current, err = c.Event(ctx, event); err != nil {
 			return Applied{}, err
@@ -159,17 +159,18 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 	return Applied{EventRef: event, Version: a.Version, LogPosition: a.logPosition}, nil
 }
 
-// correctEvent replaces the description that the caller has read.
+// correctEvent replaces the event's description with next, provided that it has not changed since current was read.
 func (c *Client) correctEvent(ctx context.Context, op string, current *Event, next command.EventSpec) (answer, error) {
 	a, err := c.submitToShard(ctx, op, current.EventRef, &command.CorrectEvent{Header: command.Header{Event: current.ID}, Expect: current.Version, Spec: next})
 	if refused := (*Refusal)(nil); errors.As(err, &refused) && refused.Outcome == holdfast.EventConflict {
-		_ = c.explainConflict(ctx, refused, current, &next, true) // without an explanation it is still a refusal
+		_ = c.explainConflict(ctx, refused, current, &next, true) // best effort: only adds details to the refusal
 	}
 	return a, err
 }
 
-// explainConflict adds to a refusal why an event cannot get its next description: the field, the reason, and the seats in
-// the way. It adds nothing if there is no conflict, unless the shard has refused the description.
+// explainConflict adds to r why the event's description cannot be changed to next: the field, the reason and the
+// conflicting seats. It leaves r unchanged if it finds no conflict and refused is false. refused means that the shard
+// has already rejected next.
 func (c *Client) explainConflict(ctx context.Context, r *Refusal, current *Event, next *command.EventSpec, refused bool) error {
 	seats, err := c.Seats(ctx, current.EventRef)
 	if err != nil {
@@ -207,7 +208,7 @@ func (c *Client) explainConflict(ctx context.Context, r *Refusal, current *Event
 	return nil
 }
 
-// inTheWay returns held and sold units, if so many that the others are not enough for a removal.
+// inTheWay returns the held and sold units that block a removal because too few other units can be removed instead.
 func (e *Event) inTheWay(removed []command.Removal, states []holdfast.SeatState) (units []holdfast.SeatIndex) {
 	type part struct {
 		section holdfast.SectionIndex
@@ -231,8 +232,8 @@ func (e *Event) inTheWay(removed []command.Removal, states []holdfast.SeatState)
 	return units[:min(len(units), command.ResultSeatsMax)]
 }
 
-// PublishEvent shows a draft to visitors and starts its schedule. It needs what buyers must know: see
-// command.EventSpec.Missing. For a published event it does nothing.
+// PublishEvent makes a draft visible to visitors and starts its schedule. The description must have all details that
+// buyers need: see command.EventSpec.Missing. Publishing an event again does nothing.
 func (c *Client) PublishEvent(ctx context.Context, event EventRef) error {
 	const op = "publish event"
 	current, err := c.Event(ctx, event)
@@ -266,10 +267,10 @@ func (c *Client) CancelEvent(ctx context.Context, event EventRef) error {
 	return err
 }
 
-// NewDate is when a postponed event takes place. Package timezone makes the times.
+// NewDate is when a postponed event takes place. Use package timezone to construct the times.
 type NewDate struct {
 	Doors, Starts, Ends command.LocalTime // Starts is required
-	// RefundUntil is how long buyers can return their orders themselves; zero: only the organizer refunds.
+	// RefundUntil is the deadline for buyers to return their orders themselves. If zero, only the organizer can refund.
 	RefundUntil command.LocalTime
 }
 
@@ -314,7 +315,7 @@ func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
 		return withOp(op, err)
 	}
 	next := current.Spec.Deleted()
-	if current.Spec.Stage != command.StageDeleted { // else only its name is left to be freed
+	if current.Spec.Stage != command.StageDeleted { // if already deleted, only the name remains to be freed
 		if current.Spec.Stage == command.StagePublished || current.Sale != holdfast.SaleDraft || current.Orders > 0 {
 			return &Refusal{Op: op, Outcome: holdfast.EventConflict, Version: current.Version, Reason: "only drafts can be deleted, and buyers may have seen this event; close its sale instead"}
 		}
@@ -333,7 +334,7 @@ func (e *Event) successor(spec command.EventSpec) command.EventSpec {
 	if !e.isUntouched() {
 		spec = spec.KeepingUnits(&e.Spec)
 	}
-	// Newer zone data that gives the same times is no change.
+	// A newer version of the time zone data does not count as a change if it yields the same times.
 	same := spec
 	same.TimeZone.Release = e.Spec.TimeZone.Release
 	if bytes.Equal(same.Append(nil), e.Spec.Append(nil)) {
@@ -342,13 +343,15 @@ func (e *Event) successor(spec command.EventSpec) command.EventSpec {
 	return spec
 }
 
-// isUntouched reports whether an event that is not on sale can change completely. Blocked seats must stay blocked.
+// isUntouched reports whether an event that is not on sale may be replaced completely. Blocked seats prevent that,
+// because they must stay blocked.
 func (e *Event) isUntouched() bool {
 	return e.Sale == holdfast.SaleDraft && (e.Queue == nil || e.Queue.Commitment == draw.Hash{}) && e.Holds == 0 && e.Orders == 0 && e.Total.Blocked == 0 && len(e.Spec.Removed) == 0
 }
 
-// conflict returns the first rule of the queue or of payments that cannot change, and why. Without a reason there is
-// none. refused says that the shard has refused the description: it also knows of earlier payments.
+// conflict returns the first queue or payment setting that next is not allowed to change, and why. reason is empty if
+// there is no conflict. refused means that the shard has rejected next; unlike the client, the shard knows about
+// earlier payments.
 func (e *Event) conflict(next *command.EventSpec, refused bool) (field, reason string) {
 	before := &e.Spec
 	if before.Stage == command.StageCancelled && next.Stage != before.Stage {

@@ -22,7 +22,7 @@ type AuditRecord struct {
 	// Command was sent by the author. Before is a command of the same kind that would restore the previous state. It is
 	// nil if there was no previous state, or if Command is enough to understand the change.
 	Command, Before command.Command
-	LogPosition     holdfast.LogPosition // of the command
+	LogPosition     holdfast.LogPosition // where the command is in the log
 }
 
 // Audit returns the latest changes of an event by organizers and operators, oldest first. A shard usually keeps 10,000;

@@ -15,8 +15,8 @@ import (
 
 // BackupShard writes a shard's archive to w as a tar file: a saved state, and all log entries after it. The member at
 // this client address sends the archive once it has applied the log entry at index; use the index that HashState
-// returns. If the member still has the entry since, the archive begins there or earlier. If since is 0, the archive
-// begins at the newest saved state. BackupShard does not retry.
+// returns. If the member still has the entry whose index is since, the archive begins there or earlier. If since is 0,
+// the archive begins at the newest saved state. BackupShard does not retry.
 func (c *Client) BackupShard(ctx context.Context, address string, shard holdfast.ShardID, since, index uint64, w io.Writer) error {
 	const op = "backup"
 	conn, err := c.conn(address)
@@ -43,7 +43,7 @@ func (c *Client) BackupShard(ctx context.Context, address string, shard holdfast
 	}
 }
 
-// PersonKeys are the keys to personal data of a cluster, and the holds whose keys were destroyed.
+// PersonKeys lists a cluster's encryption keys for personal data, and the holds whose keys were destroyed.
 type PersonKeys struct {
 	Keys   []holdfast.PersonKey // may contain duplicates
 	Erased []holdfast.HoldID    // without duplicates

@@ -122,10 +122,10 @@ const (
 	_ = uint(holdfast.BatchBytesMax - batchBytesMax)
 )
 
-// call is the commands of one caller and, once the attempt has ended, their results. Calls are pooled: code that
+// call holds the commands of one caller and, once the attempt has ended, their results. Calls are pooled: code that
 // completes a call, or finds it abandoned, must not touch it afterwards.
 type call struct {
-	id       holdfast.CommandID // of the first command
+	id       holdfast.CommandID // id of the first command
 	packed   []byte
 	count    int
 	priority bool
@@ -138,8 +138,8 @@ type call struct {
 
 	// The answer, written before the token is sent to done.
 	err         error                // shared with the other calls of the batch
-	results     []byte               // packed results, count of them
-	logPosition holdfast.LogPosition // of the first command
+	results     []byte               // packed results, one for each command
+	logPosition holdfast.LogPosition // log position of the first command
 
 	decoder  command.Decoder
 	currency holdfast.Currency // currency of the last amount; reused to avoid an allocation
@@ -232,21 +232,21 @@ func newID(validUntil holdfast.Clock) holdfast.CommandID {
 	return holdfast.NewCommandID(validUntil, random)
 }
 
-// observeClock records a time of the shard's hold clock that a member has just sent.
+// observeClock records a reading of the shard's hold clock that was just received from a member.
 func (l *shardConn) observeClock(clock holdfast.Clock) {
 	l.clock.Observe(clock, time.Since(l.clockEpoch))
 }
 
-// correctClock adopts the shard's clock from an answer that refused a generated id as valid for too long. The shard's
-// clock is then earlier than this client thought.
+// correctClock resets the cached shard clock if the shard refused a generated id for expiring too far in the future.
+// That refusal means that the cached clock is ahead of the shard's.
 func (l *shardConn) correctClock(outcome holdfast.Outcome, clock holdfast.Clock) {
 	if outcome == holdfast.CommandIDInFuture {
 		l.clock.Reset(clock, time.Since(l.clockEpoch))
 	}
 }
 
-// validUntil returns the end of the validity for new ids. If the last known time of the shard's clock is too old, it
-// first asks the members for a newer one, until the deadline.
+// validUntil returns the expiry for new command ids. If the cached reading of the shard's clock is too old, it first
+// fetches a new one from the members, giving up at the deadline.
 func (l *shardConn) validUntil(ctx context.Context, deadline time.Time) (holdfast.Clock, error) {
 	for wait := (retry.Backoff{}); ; {
 		if until, fresh := l.clock.ValidUntil(time.Since(l.clockEpoch)); fresh {
@@ -265,7 +265,7 @@ func (l *shardConn) validUntil(ctx context.Context, deadline time.Time) (holdfas
 	}
 }
 
-// random returns a duration from 0 to less than d.
+// random returns a random duration in [0, d).
 func random(d time.Duration) time.Duration { return rand.N(d) }
 
 // awaitRetry waits before the next attempt: the backoff's next delay, or the error's RetryAfter if that is longer. It

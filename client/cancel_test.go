@@ -36,9 +36,9 @@ type quitter struct {
 	when moment
 }
 
-// call tests one call that changes state. do makes the call with the given id, and returns what identifies the answer.
-// again is the expected refusal when the call is repeated without an id after the first was executed; nil: the same
-// answer as before.
+// call tests one call that changes state. do makes the call with the given id, and returns a value that identifies the
+// answer. again is the expected refusal when the call is repeated without an id after the first was executed; nil: the
+// same answer as before.
 func (q *quitter) call(name string, shard holdfast.ShardID, again error, do func(context.Context, holdfast.CommandID) (any, error)) {
 	q.t.Helper()
 	ctx, cancel := context.WithCancel(q.t.Context())

@@ -19,10 +19,10 @@ type HoldRequest struct {
 	// of that error: the shard then executes it at most once. An id is valid for about 30 seconds; a later repeat is
 	// refused with holdfast.CommandExpired, which does not say whether the first request was executed.
 	CommandID holdfast.CommandID
-	// IdempotencyKey is any text that names this request; empty: none. For holdfast.IdempotencyKeyLife, a request of the
-	// same buyer with the same key gets the first outcome, also if that was a refusal, and changes nothing. The
-	// repetition may come from another program and needs no CommandID. With other contents it is refused with
-	// holdfast.CommandReused.
+	// IdempotencyKey is an optional string that identifies this request. Within holdfast.IdempotencyKeyLife, a request
+	// from the same buyer with the same key changes nothing and gets the first outcome, even if that was a refusal. The
+	// retry may come from another program and needs no CommandID. Reusing the key for a different request is refused
+	// with holdfast.CommandReused.
 	IdempotencyKey string
 
 	Event      EventRef
@@ -41,7 +41,7 @@ type SwapRequest struct {
 	Hold           holdfast.HoldID
 	Allocation     holdfast.AllocationIndex
 	Selections     []command.SeatSelection
-	Code           holdfast.AccessCode // replaces the access code that the hold uses; zero: it keeps its code
+	Code           holdfast.AccessCode // new access code for the hold; zero keeps the current one
 }
 
 // HoldRef identifies a buyer's hold.
@@ -51,7 +51,8 @@ type HoldRef struct {
 	Event          EventRef
 	Buyer          holdfast.BuyerID
 	Hold           holdfast.HoldID
-	// CoolDown is for Release: the buyer must wait before the next hold. The later the release, the longer the wait.
+	// CoolDown applies to Release only: if set, the buyer must wait before the next hold. The later the release, the
+	// longer the wait.
 	CoolDown bool
 }
 
@@ -85,12 +86,12 @@ type SellRequest struct {
 	// rules.
 	Mode    holdfast.PaymentMode
 	Account string
-	// CaptureBefore is when the payment's authorisation ends; zero: not known. The payment whose authorisation ends
-	// first is captured first.
+	// CaptureBefore is when the payment's authorisation expires, or zero if unknown. Payments that expire first are
+	// captured first.
 	CaptureBefore time.Time
 	// Promo and Contact apply only to free and invoiced sales, and only if the event has payment rules.
 	Promo   holdfast.PromoCode
-	Contact holdfast.ContactID // for the receipt
+	Contact holdfast.ContactID // identifies the receipt's email address
 }
 
 // Hold is a set of units that is reserved for one buyer until a deadline.
@@ -262,7 +263,7 @@ func (c *Client) holdAnswer(ctx context.Context, a *answer, err error, buyer hol
 		return now, nil
 	case errors.As(err, &refused):
 		return Hold{}, err
-	case errors.Is(err, holdfast.NotFound): // it ended long ago
+	case errors.Is(err, holdfast.NotFound): // the hold ended long ago
 		return Hold{}, &Refusal{Op: "get hold", Outcome: holdfast.HoldUnknown, Hold: a.Hold, LogPosition: a.logPosition}
 	}
 	return Hold{}, &holdfast.Error{Kind: holdfast.Unknown, Op: "get hold", Shard: a.event.Shard, Command: holdfast.CommandID(a.Hold),
@@ -294,7 +295,7 @@ func (c *Client) submit(ctx context.Context, op string, event EventRef, cmd comm
 }
 
 // submitToShard sends one command to event.Shard. A command without an id gets a new one. If the shard refuses that id
-// because of its validity, the command gets another id, once.
+// as expired or too far in the future, the command is retried once with a fresh id.
 func (c *Client) submitToShard(ctx context.Context, op string, event EventRef, cmd command.Command) (answer, error) {
 	l, err := c.shardConn(event.Shard)
 	if err != nil {

@@ -30,7 +30,7 @@ type Client struct {
 	wg     sync.WaitGroup // counts every goroutine of the client
 
 	routes routes
-	calls  sync.Pool // of *call
+	calls  sync.Pool // pool of *call
 
 	// shardConns and events are copied on write under mu, and read without it.
 	shardConns atomic.Pointer[map[holdfast.ShardID]*shardConn]
@@ -38,7 +38,7 @@ type Client struct {
 	moved      atomic.Pointer[map[holdfast.EventID]holdfast.ShardID] // see recordMove
 
 	mu     sync.Mutex
-	conns  map[string]*grpc.ClientConn // by address; stays open until Close
+	conns  map[string]*grpc.ClientConn // keyed by address; stays open until Close
 	closed bool
 }
 
@@ -103,7 +103,7 @@ const (
 	receiveBytesMax = 16 << 20 // the largest answers: an event list, and a seat map of 2 MiB
 	sendBytesMax    = holdfast.BatchBytesMax + 1<<10
 
-	// Fixed windows that hold several batches. They avoid gRPC's bandwidth probes.
+	// Fixed flow-control windows, large enough for several batches. Setting them disables gRPC's bandwidth probes.
 	streamWindowBytes = 4 << 20
 	connWindowBytes   = 8 << 20
 	bufferBytes       = 128 << 10 // most batches fit into one write

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// Routes returns the members and the shards' leaders as one member knows them: the leader of the directory, which knows
-// all shards, or with AllowStale any member. A leader may have changed since.
+// Routes returns the members and each shard's leader. The answer comes from the directory's leader, which knows all
+// shards, or from any member with AllowStale. It may already be out of date.
 func (c *Client) Routes(ctx context.Context, opts ...ReadOption) (*api.RoutesResponse, error) {
 	r := c.reading(ctx, holdfast.Directory, opts)
 	routes, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.RoutesResponse, error) {
@@ -89,7 +89,7 @@ type MemberChange uint8
 const (
 	Promote MemberChange = 1 // a learner that has caught up becomes a voter
 	Demote  MemberChange = 2 // a voter becomes a learner
-	Remove  MemberChange = 3 // it is no longer a member
+	Remove  MemberChange = 3 // the member leaves the cluster
 )
 
 // ChangeMember changes the role of the member with this id in all shards, one after the other. A shard refuses the
@@ -142,8 +142,8 @@ func (c *Client) AddShard(ctx context.Context) (holdfast.ShardID, error) {
 	return add.Shard, c.copyRestoreEpoch(ctx, add.Shard)
 }
 
-// Drain makes the member at this client address lead no shard, so that it can be stopped without a pause. If end is
-// true, the member may lead again.
+// Drain moves all shard leaderships away from the member at this client address, so that it can be stopped without
+// interrupting service. If end is true, Drain instead allows the member to lead again.
 func (c *Client) Drain(ctx context.Context, address string, end bool) error {
 	return c.tellMember(ctx, "drain", address, func(ctx context.Context, member api.ClusterClient) error {
 		_, err := member.Drain(ctx, &api.DrainRequest{End: end})
@@ -168,7 +168,7 @@ func (c *Client) FinalizeUpgrade(ctx context.Context) error {
 			return withOp(op, invalid("members", "%s runs the earlier build %s; nothing was changed: upgrade it", m.GetName(), status.GetVersion()))
 		}
 	}
-	for _, m := range members { // one would be enough, but the others would follow only after a second
+	for _, m := range members { // telling one member is enough, but the others would then lag by a second
 		if err := c.tellMember(ctx, op, m.GetClientAddress(), func(ctx context.Context, member api.ClusterClient) error {
 			_, err := member.FinalizeUpgrade(ctx, &api.FinalizeUpgradeRequest{})
 			return err

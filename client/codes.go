@@ -17,13 +17,13 @@ import (
 type Code struct {
 	Code holdfast.AccessCode // see command.AccessCodeOf
 	command.CodeTerms
-	Uses uint32 // by holds and orders
+	Uses uint32 // number of holds and orders that use the code
 	// Outcome says whether the code could be used now: holdfast.OK, holdfast.CodeInvalid or holdfast.CodeUsedUp.
 	Outcome holdfast.Outcome
 }
 
-// PutCodes creates access codes, or gives existing ones other terms. It sends them in batches: after an error some of them
-// may exist, and the same call can be repeated. The limit is holdfast.CodesPerEventMax for each event.
+// PutCodes creates access codes, or updates the terms of existing ones. It sends them in batches: after an error some
+// of them may exist, and the same call can be repeated. The limit is holdfast.CodesPerEventMax for each event.
 func (c *Client) PutCodes(ctx context.Context, event EventRef, terms command.CodeTerms, codes ...holdfast.AccessCode) error {
 	for len(codes) > 0 {
 		n := min(len(codes), command.CodesPerCommandMax)

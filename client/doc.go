@@ -4,8 +4,8 @@
 //	c, err := client.New([]string{"10.0.0.1:7001", "10.0.0.2:7001"})
 //	hold, err := c.Hold(ctx, client.HoldRequest{Event: client.Named("concert"), Buyer: buyer, Selections: seats})
 //
-// The examples of this package run the whole way from an event's description to an order. Package clienttest runs a
-// cluster in memory for tests of programs that use this package.
+// The examples cover every step from creating an event to placing an order. Package clienttest runs a cluster in memory
+// for tests of programs that use this package.
 //
 // # Errors
 //

@@ -31,7 +31,7 @@ type Refusal struct {
 	RemainingLimit int                  // how many more units the buyer may have
 	RetryAfter     time.Duration        // how long to wait before trying again
 	Version        uint32               // for commands about events: the version of the event's description
-	Field, Reason  string               // for EventConflict: the first field that cannot change if it is one, and why
+	Field, Reason  string               // for EventConflict: the first conflicting field, if any, and why
 	Entry          EntryStatus          // for commands about queue entries
 }
 

@@ -34,12 +34,12 @@ type EventSummary struct {
 type Event struct {
 	EventRef
 	Sale     holdfast.SaleState
-	Version  uint32 // of the description; increases with every change by ApplyEvent
+	Version  uint32 // version of the description; ApplyEvent increments it on each change
 	Revision holdfast.Revision
 	Spec     command.EventSpec
 	Layout   *command.Layout // converts between SeatIndex and the names of sections, rows and seats
-	Total    Counts          // of tickets: without extras, which are only in Sections and Tiers
-	// In the order of the description. Allocations[0] is the public allocation.
+	Total    Counts          // tickets only; extras are counted in Sections and Tiers
+	// These counts are in the same order as in the description. Allocations[0] is the public allocation.
 	Sections, Tiers, Allocations []Counts
 	Prices                       []int64 // for new holds: see command.EventSpec.PriceList
 	Holds, Orders                int
@@ -68,7 +68,7 @@ func (e *Event) PriceStep(tier holdfast.TierIndex) *command.PriceStep {
 	return nil
 }
 
-// SeatPrices returns the prices of a hold's seats. If the hold does not have them, they are the current ones.
+// SeatPrices returns the prices of a hold's seats. If h carries no prices, it returns the event's current prices.
 func (e *Event) SeatPrices(h *Hold) []command.SeatPrice {
 	if len(h.Prices) == len(h.Seats) {
 		return h.Prices
@@ -81,8 +81,8 @@ func (e *Event) SeatPrices(h *Hold) []command.SeatPrice {
 }
 
 // FullPrice returns what an order of one ticket costs: its price with all fees and tax. Every price that visitors see
-// before the checkout is a full price, because several countries require it. For an extra it is what one more
-// adds to an order.
+// before the checkout is a full price, because several countries require it. For an extra, it returns the cost of
+// adding one to an order.
 func (e *Event) FullPrice(tier holdfast.TierIndex, kind holdfast.PriceTypeIndex) holdfast.Money {
 	return holdfast.Money{AmountMinor: e.Spec.FullPrice(tier, e.Price(tier, kind)), Currency: e.Spec.Currency}
 }
@@ -98,8 +98,8 @@ type SeatMap struct {
 	LogPosition holdfast.LogPosition
 }
 
-// SelectExtra returns the selection with which Hold or Swap sets how many of an extra, such as parking, a hold has. The
-// error is holdfast.Invalid if the event has no such extra, or if an order may not have so many.
+// SelectExtra returns a selection for Hold or Swap that sets the quantity of an extra, such as parking. The error is
+// holdfast.Invalid if the event has no such extra, or if count exceeds the limit per order.
 func (e *Event) SelectExtra(name string, count int) (command.SeatSelection, error) {
 	for _, section := range e.Spec.Extras() {
 		if t := e.Spec.Tiers[e.Spec.Sections[section].Tier]; t.Name == name {
@@ -197,7 +197,7 @@ func (c *Client) list(ctx context.Context, opts []ReadOption) ([]EventSummary, e
 	return events, nil
 }
 
-// remember adds events to the cache. It keeps the others, because the list of a stale member may lack them.
+// remember adds events to the cache. It never removes any, because a stale member may return an incomplete list.
 func (c *Client) remember(refs ...EventRef) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -232,7 +232,7 @@ func (c *Client) Event(ctx context.Context, event EventRef, opts ...ReadOption) 
 	return e, err
 }
 
-// event also reads a deleted event.
+// event is like Event, but also returns deleted events.
 func (c *Client) event(ctx context.Context, event EventRef, opts []ReadOption) (Event, error) {
 	const op = "get event"
 	event, err := c.resolve(ctx, event)
@@ -264,7 +264,7 @@ func eventOf(op string, event EventRef, e *api.Event) (Event, error) {
 	}
 	event.Name = spec.Name
 	prices := e.GetPrices()
-	if len(prices) == 0 { // a server of an earlier version
+	if len(prices) == 0 { // older servers do not send prices
 		prices = spec.NormalPrices()
 	}
 	var accounts []holdfast.PaymentAccount
@@ -352,7 +352,7 @@ func (c *Client) Picture(ctx context.Context, event EventRef, opts ...ReadOption
 	return p.GetData(), nil
 }
 
-// PutPicture stores the picture whose hash is in the event's description. If the description has another hash, the
+// PutPicture stores the picture whose hash is in the event's description. If the description has a different hash, the
 // error is holdfast.EventChanged.
 func (c *Client) PutPicture(ctx context.Context, event EventRef, data []byte) error {
 	event, err := c.resolve(ctx, event)

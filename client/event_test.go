@@ -165,7 +165,7 @@ func TestDeletedDraftsFreeTheirNames(t *testing.T) {
 	if err != nil || again.ID == first.ID {
 		t.Errorf("the same name again: %+v, %v", again, err)
 	}
-	// A client that has cached the old number asks again.
+	// A client that has cached the old event number must look the name up again.
 	if _, err := other.Event(t.Context(), client.Named("gala")); !errors.Is(err, holdfast.NotFound) {
 		t.Errorf("the old number returned %v", err)
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// An order gets another seat. Then the event is postponed, and in the end cancelled.
+// This example moves an order to a different seat, postpones the event, and finally cancels it.
 func ExampleClient_CancelEvent() {
 	tb, ctx, spec := &exampleTB{}, context.Background(), concert
 	defer tb.cleanup()

@@ -85,7 +85,6 @@ func Example() {
 	// seats: {6 0 0 2 0}
 }
 
-// A refusal says why, which seats are taken, and which free seats are close.
 // This example prepares an event before it is announced. Visitors do not see the draft.
 func ExampleClient_PlanEvent() {
 	tb := &exampleTB{}
@@ -125,6 +124,7 @@ func ExampleClient_PlanEvent() {
 	// delete event: only drafts can be deleted, and buyers may have seen this event; close its sale instead; nothing was changed
 }
 
+// A refusal gives the reason, the seats that are taken, and free seats nearby.
 func ExampleRefusal() {
 	tb := &exampleTB{}
 	defer tb.cleanup()
@@ -174,7 +174,7 @@ func ExampleClient_Hold_lostAnswer() {
 	// true
 }
 
-// A request with an idempotency key can be repeated for a day, by any program and also after a refusal. The shard
+// A request with an idempotency key can be repeated for a day, by any program and even after a refusal. The shard
 // answers with the first outcome and the hold as it is now.
 func ExampleClient_Hold_idempotencyKey() {
 	tb := &exampleTB{}
@@ -243,8 +243,9 @@ func (tb *exampleTB) cleanup() {
 	}
 }
 
-// From the queue to a hold. A frontend adds all visitors who arrive at about the same time in one JoinBatch, as leaves
-// of a Merkle tree. Each browser keeps its own secret, and proves its queue entry with the path to the tree's root.
+// This example takes visitors from the queue to a hold. A frontend adds all visitors who arrive at about the same time
+// in one JoinBatch, as leaves of a Merkle tree. Each browser keeps its own secret, and proves its queue entry with the
+// path to the tree's root.
 func Example_queue() {
 	tb := &exampleTB{}
 	defer tb.cleanup()
@@ -326,7 +327,7 @@ func ExampleEvent_SelectExtra() {
 	// Output: 2 tickets and parking for 28.00 <nil>
 }
 
-// Seats move into an allocation during the sale.
+// This example moves seats into an allocation during the sale.
 func ExampleClient_Allocate() {
 	tb := &exampleTB{}
 	defer tb.cleanup()
@@ -371,7 +372,7 @@ func ExampleClient_Sales() {
 }
 
 // A shop with its own frontends tells the cluster once a second how long its buyers wait. The waiting room then admits
-// as many as the shop and its payment provider can serve.
+// as many visitors as the shop and its payment provider can serve.
 func ExampleClient_ReportLatency() {
 	tb := &exampleTB{}
 	defer tb.cleanup()

@@ -13,7 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/tracing"
 )
 
-// Calls become part of the OpenTelemetry trace of their context. A leader with --otlp-endpoint adds the commit.
+// Calls become part of the OpenTelemetry trace of their context. A leader with --otlp-endpoint adds spans for the
+// commit.
 func ExampleWithTracer() {
 	tb := &exampleTB{}
 	defer tb.cleanup()

@@ -54,9 +54,9 @@ func TestWatchRevisionsNeverDecrease(t *testing.T) {
 	}
 	s := &script{plays: [][]*api.Changes{
 		{cut(5), changes(6, 0, 1)},
-		{cut(4)},                                // behind
+		{cut(4)},                                // this member lags behind
 		{changes(6, 0, 1), changes(8, 0, 2, 3)}, // repeats revision 6
-		{changes(9, 60_000, 1)},                 // has lost its leader
+		{changes(9, 60_000, 1)},                 // this member has lost its leader
 		{changes(7, 0), changes(9, 0, 1), changes(9, 0), cut(9)}, // heartbeats, an old revision, a full state that the watcher has
 		{cut(12)}, // the changes since 9 are no longer kept
 	}}

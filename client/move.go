@@ -19,7 +19,7 @@ import (
 // during the move, and then go to the new shard. Old references stay valid.
 //
 // If MoveEvent fails half-way, no data is lost, but the event is unavailable until MoveEvent is called again. Any
-// client can do that, also at the same time as another one.
+// client can do that, even concurrently with another client.
 func (c *Client) MoveEvent(ctx context.Context, event EventRef, to holdfast.ShardID) (EventRef, error) {
 	event, err := c.resolve(ctx, event)
 	for done := false; err == nil && !done; {
@@ -83,7 +83,7 @@ func (c *Client) checkMoveTarget(ctx context.Context, source *api.MoveState, to 
 	return nil
 }
 
-// completeMove executes the steps after the export. move is the state of the source.
+// completeMove runs the steps that follow the export. move is the move's state on the source shard.
 func (c *Client) completeMove(ctx context.Context, source EventRef, move *api.MoveState) (err error) {
 	head, number, to := command.Header{Event: source.ID}, uint16(move.GetNumber()), holdfast.ShardID(move.GetTo())
 	send := func(shard holdfast.ShardID, step command.MoveEvent) error {
@@ -117,8 +117,8 @@ func (c *Client) readMove(ctx context.Context, shard holdfast.ShardID, event hol
 	})
 }
 
-// MoveProgress returns a number that grows whenever the shard exports or imports an event, or finishes a move. Copies
-// of several shards fit together if their numbers did not change while they were made.
+// MoveProgress returns a number that grows whenever the shard exports or imports an event, or finishes a move. Backups
+// of several shards are mutually consistent if these numbers did not change while the backups were taken.
 func (c *Client) MoveProgress(ctx context.Context, shard holdfast.ShardID) (uint64, error) {
 	state, err := c.readMove(ctx, shard, 0, 0)
 	if err != nil {
@@ -127,7 +127,7 @@ func (c *Client) MoveProgress(ctx context.Context, shard holdfast.ShardID) (uint
 	return state.GetProgress(), nil
 }
 
-// recordMove notes the shard of an event. It takes precedence over the shard in the references of callers.
+// recordMove caches an event's new shard, which then overrides the shard in any EventRef that callers pass.
 func (c *Client) recordMove(event holdfast.EventID, to holdfast.ShardID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -136,15 +136,15 @@ func (c *Client) recordMove(event holdfast.EventID, to holdfast.ShardID) {
 	c.moved.Store(&moved)
 }
 
-// moveFollower sends the commands of one call after an event that has moved.
+// moveFollower redirects the commands of one call when their event has moved to another shard.
 type moveFollower struct {
 	ownID    bool // the caller has set the command's id, so the client must not replace it
 	backoff  retry.Backoff
 	deadline time.Time
 }
 
-// follow gets the result and the error of an attempt. If the command should be sent again with a new id, follow sets
-// the event's shard and waits a little. Otherwise it returns the final error.
+// follow inspects the result and the error of an attempt. If the command should be sent again with a new id, follow
+// sets the event's shard and waits a little. Otherwise it returns the final error.
 func (f *moveFollower) follow(ctx context.Context, c *Client, op string, event *EventRef, r *command.Result, err error) (again bool, _ error) {
 	if r.Outcome != holdfast.EventMoved {
 		return false, err

@@ -29,16 +29,16 @@ type Order struct {
 	// Sell does not set the fields below. Amounts are in minor units of Amount.Currency.
 	LineItems                                                 []command.LineItem
 	Refunded                                                  []holdfast.SeatIndex // the refunded part of Seats
-	Prices                                                    []command.SeatPrice  // of Seats, without fees and tax
+	Prices                                                    []command.SeatPrice  // per seat, without fees and tax
 	CapturedMinor, OwedMinor, RefundedMinor, ChargedBackMinor int64
-	RemainingMinor                                            int64          // of Amount, after refunds and chargebacks
+	RemainingMinor                                            int64          // Amount minus refunds and chargebacks
 	Disputed                                                  bool           // the buyer's bank disputes the payment, and the tickets are suspended
 	Deadline                                                  holdfast.Clock // for OrderUnpaid: until when the buyer can pay again
 	Promo                                                     holdfast.PromoCode
 	Contact                                                   holdfast.ContactID
-	FailedRefunds                                             []FailedRefund // parts of OwedMinor
-	ManualRefunds                                             []ManualRefund // parts of RefundedMinor, oldest first
-	EventVersion                                              uint32         // of the event's description
+	FailedRefunds                                             []FailedRefund // included in OwedMinor
+	ManualRefunds                                             []ManualRefund // included in RefundedMinor; oldest first
+	EventVersion                                              uint32         // version of the event's description
 	LogPosition                                               holdfast.LogPosition
 }
 
@@ -71,7 +71,7 @@ func (c *Client) GetOrder(ctx context.Context, event EventRef, id holdfast.Order
 	if err != nil {
 		return Order{}, withOp(op, err)
 	}
-	if holdfast.EventID(o.GetEvent()) != event.ID { // the shard has other events too
+	if holdfast.EventID(o.GetEvent()) != event.ID { // the order belongs to another event on the same shard
 		return Order{}, &holdfast.Error{Kind: holdfast.NotFound, Op: op, Field: "order", Message: id.String() + " is not an order of this event"}
 	}
 	return orderOf(event, o, logPositionOf(o.GetLogPosition())), nil
@@ -129,7 +129,7 @@ func orderOf(event EventRef, o *api.Order, logPosition holdfast.LogPosition) Ord
 		CapturedMinor: o.GetCapturedMinor(), OwedMinor: o.GetOwedMinor(), RefundedMinor: o.GetRefundedMinor(), ChargedBackMinor: o.GetChargedBackMinor(),
 		RemainingMinor: o.GetRemainingMinor(),
 		Disputed:       o.GetDisputed(), Deadline: holdfast.Clock(o.GetDeadlineUs()), LogPosition: logPosition}
-	if len(order.Prices) < len(order.Seats) { // a server of an earlier version
+	if len(order.Prices) < len(order.Seats) { // older servers do not send prices
 		order.Prices = make([]command.SeatPrice, len(order.Seats))
 	}
 	copy(order.ID[:], o.GetId())

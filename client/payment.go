@@ -70,7 +70,8 @@ func (c *Client) ReportEffect(ctx context.Context, q EffectReport) error {
 	return err
 }
 
-// shortCode cuts an error code at a character boundary. The shard refuses invalid UTF-8, and the effect would stay open.
+// shortCode truncates an error code at a character boundary. The shard would refuse a report with invalid UTF-8,
+// leaving the effect pending.
 func shortCode(code string) string {
 	return strings.ToValidUTF8(code[:min(len(code), command.CodeBytesMax)], "")
 }
@@ -87,12 +88,12 @@ type RefundReport struct {
 	Event         EventRef
 	Payment       string
 	Refunded      holdfast.Money
-	RecordedMinor int64  // what the shard had recorded when the provider was asked
+	RecordedMinor int64  // the shard's refund total at the time the provider was queried
 	Code          string // the provider's reason for a failure, shown to operators
 }
 
-// ReportRefunds corrects what the shard has recorded as refunded by the provider. Money of refunds that failed has to be
-// returned again, by RetryEffect or MarkRefunded.
+// ReportRefunds updates the shard's record of how much the provider has refunded. If a refund turns out to have failed,
+// the buyer is still owed the money: use RetryEffect or MarkRefunded.
 func (c *Client) ReportRefunds(ctx context.Context, q RefundReport) error {
 	_, err := c.submit(ctx, "report refunds", q.Event, &command.ReportRefunds{Header: command.Header{ID: q.CommandID}, Payment: q.Payment, Refunded: q.Refunded,
 		RecordedMinor: q.RecordedMinor, Code: shortCode(q.Code)})
@@ -122,14 +123,14 @@ type RefundRequest struct {
 	Seats       []holdfast.SeatIndex // empty: all that are not refunded yet
 	ReturnSeats bool                 // put the seats back on sale
 	Reason      holdfast.RefundReason
-	// ByHand is the reference of a transfer or cash payment that has returned the money, so that the provider is not
-	// asked. At most command.ReferenceBytesMax bytes. It is stored in the log and must not name the buyer.
+	// ByHand marks a manual refund, which is not sent to the provider. It is the reference of the bank transfer or cash
+	// payment. At most command.ReferenceBytesMax bytes. It is stored in the log and must not name the buyer.
 	ByHand string
 }
 
 // Refunded is the result of Refund.
 type Refunded struct {
-	State       holdfast.OrderState // of the order after the refund
+	State       holdfast.OrderState // the order's state after the refund
 	Effect      holdfast.EffectID   // the pending refund; 0: it waits until the payment is captured
 	LogPosition holdfast.LogPosition
 }
@@ -144,17 +145,17 @@ func (c *Client) Refund(ctx context.Context, q RefundRequest) (Refunded, error) 
 	return Refunded{State: a.OrderState, Effect: a.Effect, LogPosition: a.logPosition}, nil
 }
 
-// MoveRequest asks for other seats for tickets of an order.
+// MoveRequest asks to move tickets of an order to different seats.
 type MoveRequest struct {
 	CommandID holdfast.CommandID // as in HoldRequest
 	Event     EventRef
 	Order     holdfast.OrderID
-	From, To  []holdfast.SeatIndex // the ticket of From[i] gets To[i]
+	From, To  []holdfast.SeatIndex // the ticket for seat From[i] moves to seat To[i]
 	Block     bool                 // take the old seats off sale
 }
 
-// MoveOrder moves all of the tickets or none, and mails the buyer. Tickets keep their prices, also in another tier. If
-// a new seat is not free, the refusal is holdfast.SeatTaken and names it.
+// MoveOrder moves all of the tickets or none, and mails the buyer. Tickets keep their prices, even in a different tier.
+// If a new seat is not free, the refusal is holdfast.SeatTaken and names it.
 func (c *Client) MoveOrder(ctx context.Context, q MoveRequest) error {
 	const op = "move order"
 	if len(q.From) == 0 || len(q.From) != len(q.To) || len(q.From) > holdfast.UnitsPerHoldMax {

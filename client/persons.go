@@ -56,8 +56,7 @@ func (c *Client) PersonKey(ctx context.Context, hold holdfast.HoldID, salt [hold
 	return k, nil
 }
 
-// mergeKeyAnswers combines the answers of several members. One that has erased the key overrides all that still have
-// it.
+// mergeKeyAnswers combines the answers of several members. If any member has erased the key, it counts as erased.
 func mergeKeyAnswers(answers []*api.PersonKeyResponse) (found *api.PersonKeyResponse, err error) {
 	for _, a := range answers {
 		if a.GetErased() {

@@ -39,7 +39,7 @@ type JoinBatchRequest struct {
 	Event     EventRef
 	Count     int // 1 to holdfast.JoinBatchEntriesMax
 	Root      draw.Hash
-	Once      bool // for Count 1: a key that has such a batch gets its number again; see command.JoinBatch
+	Once      bool // if Count is 1: rejoining returns the same number; see command.JoinBatch
 }
 
 // JoinWaitlistRequest asks for Count adjacent seats if such seats are returned.
@@ -51,8 +51,8 @@ type JoinWaitlistRequest struct {
 
 	// WithoutEntry is for buyers who have no queue entry: Key identifies the buyer, and Offer is required.
 	WithoutEntry bool
-	// If Offer is set, the offer is mailed. It comes from holdfast.NewOfferID and becomes the id of the hold. Person is
-	// the buyer's address, encrypted for that hold as for PutPerson.
+	// If Offer is set, the buyer is emailed when seats are offered. Offer comes from holdfast.NewOfferID and becomes
+	// the id of the hold. Person is the buyer's email address, encrypted for that hold as in PutPerson.
 	Offer  holdfast.HoldID
 	Person []byte
 }
@@ -72,7 +72,7 @@ type EntryStatus struct {
 	CalledUpTo holdfast.QueuePosition // entries before this position have been called
 	// Until is when the session or the turn ends if the visitor does nothing, on the shard's hold clock; 0: never.
 	Until       holdfast.Clock
-	Remaining   time.Duration // time until Until when the shard answered
+	Remaining   time.Duration // time left when the shard answered
 	LogPosition holdfast.LogPosition
 }
 
@@ -84,7 +84,7 @@ func entryStatusOf(r *command.Result, logPosition holdfast.LogPosition) EntrySta
 type QueueSummary struct {
 	State        holdfast.QueueState
 	Paused       bool
-	Message      string                 // of the organizer: see SetQueueMessage
+	Message      string                 // the organizer's message: see SetQueueMessage
 	Joined       uint32                 // number of entries
 	CalledUpTo   holdfast.QueuePosition // entries before this position have been called
 	Tail         holdfast.QueuePosition // the position after the last entry
@@ -101,7 +101,7 @@ type QueueSummary struct {
 	Called     uint32             // visitors who were called and have not come yet
 	Ceiling    uint32             // maximum number of sessions
 	Waitlisted uint32             // entries on the waitlist
-	Units      Counts             // of the public allocation
+	Units      Counts             // unit counts of the public allocation
 	LimitedBy  holdfast.LimitedBy // the limit that currently decides how many visitors are called
 }
 
@@ -116,7 +116,7 @@ type Queue struct {
 	// alone.
 	FallbackAtMs int64
 	Fallback     bool   // the draw used the secret alone
-	Rate         uint32 // maximum number of calls per second; 0: no limit
+	Rate         uint32 // maximum visitors called per second; 0: no limit
 
 	// State of the leader's admission controller.
 	Target            uint32
@@ -153,15 +153,15 @@ type Visitor struct {
 	Number   holdfast.QueueNumber
 	State    holdfast.QueueEntryState
 	Position holdfast.QueuePosition
-	// Session is when the session ends if the visitor does nothing, Latest its final end, both on the shard's hold
-	// clock. Both are 0 without a session, or while a hold keeps the session open. SessionRemaining and LatestRemaining
-	// are the times that were left when the shard answered.
+	// Session is the session's idle deadline and Latest its absolute deadline, both on the shard's hold clock. Both are
+	// 0 without a session, or while a hold keeps the session open. SessionRemaining and LatestRemaining are the times
+	// that were left when the shard answered.
 	Session, Latest                   holdfast.Clock
 	SessionRemaining, LatestRemaining time.Duration
 	Holds                             []holdfast.HoldID // not yet sold, newest first
 	Units                             int               // number of units held, in payment and sold
 	Waitlisted                        bool
-	WaitlistRank                      uint32 // entries before it on the waitlist
+	WaitlistRank                      uint32 // number of waitlist entries ahead
 	LogPosition                       holdfast.LogPosition
 }
 
@@ -172,7 +172,7 @@ func (c *Client) OpenQueue(ctx context.Context, event EventRef) error {
 	cmd := &command.OpenQueue{}
 	rand.Read(cmd.Secret[:])
 	_, err := c.submit(ctx, "open queue", event, cmd)
-	if errors.Is(err, holdfast.QueueConflict) { // there is a queue with another secret
+	if errors.Is(err, holdfast.QueueConflict) { // the queue is already open, with a different secret
 		if now, failed := c.Queue(ctx, event); failed == nil && now.State != holdfast.QueueOver {
 			return nil
 		}
@@ -218,8 +218,9 @@ func (c *Client) SetQueue(ctx context.Context, event EventRef, change command.Qu
 	return err
 }
 
-// SetQueueMessage shows one line of text to all visitors who wait, until the queue's phase ends. An empty text removes
-// it. More than command.MessageBytesMax bytes are holdfast.Invalid; without an open queue it is holdfast.QueueNotOpen.
+// SetQueueMessage shows one line of text to all waiting visitors until the queue's phase ends. An empty text removes
+// it. The error is holdfast.Invalid if text exceeds command.MessageBytesMax, and holdfast.QueueNotOpen if no queue is
+// open.
 func (c *Client) SetQueueMessage(ctx context.Context, event EventRef, text string) error {
 	const op = "set queue message"
 	if len(text) > command.MessageBytesMax {
@@ -343,7 +344,7 @@ func (c *Client) DrawRecord(ctx context.Context, event EventRef, opts ...ReadOpt
 	return record, nil
 }
 
-// readQueue calls a read of the Queue service for an event.
+// readQueue calls one of the Queue service's read methods for an event.
 func readQueue[T any](ctx context.Context, c *Client, op string, event EventRef, opts []ReadOption,
 	ask func(context.Context, api.QueueClient, api.Consistency, EventRef) (T, error)) (answer T, resolved EventRef, err error) {
 	event, err = c.resolve(ctx, event)
@@ -384,15 +385,15 @@ func holdOf(b []byte) (id holdfast.HoldID) {
 // LatencyReport is what one frontend measured for one event in the last second.
 type LatencyReport struct {
 	Event            EventRef
-	Frontend         string        // its name, 1 to 256 bytes
+	Frontend         string        // the frontend's name, 1 to 256 bytes
 	Holds, Checkouts uint32        // answered requests
-	Hold, Checkout   time.Duration // their 90th percentiles, rounded up to milliseconds
-	OrdersPerMinute  uint32        // that the payment provider's rate limit allows for the event; 0: not known
+	Hold, Checkout   time.Duration // 90th percentile latencies, rounded up to milliseconds
+	OrdersPerMinute  uint32        // order rate that the provider's rate limit allows; 0: unknown
 }
 
-// ReportLatency tells the event's leader how long buyers wait, so that it admits fewer or more: see docs/admission.md.
-// Call it once a second during a sale. A report replaces the frontend's last one, counts for three seconds, and writes
-// no log entry.
+// ReportLatency sends a frontend's response times to the event's leader, which uses them to adjust admission: see
+// docs/admission.md. Call it once a second during a sale. A report replaces the frontend's previous one, expires after
+// three seconds, and is not written to the log.
 func (c *Client) ReportLatency(ctx context.Context, r LatencyReport) error {
 	ms := func(d time.Duration) uint32 { return uint32((max(d, 0) + time.Millisecond - 1) / time.Millisecond) }
 	_, _, err := readQueue(ctx, c, "report latency", r.Event, nil, func(ctx context.Context, to api.QueueClient, _ api.Consistency, event EventRef) (*api.LatencyReported, error) {

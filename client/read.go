@@ -25,8 +25,8 @@ func logPositionOf(s *api.LogPosition) holdfast.LogPosition {
 		Stale: time.Duration(s.GetStaleMs()) * time.Millisecond}
 }
 
-// readTimeout is the time limit for the answer of one member. After it, another is asked. A stale read has less time at
-// first, because any member can answer it; the time doubles with each attempt, up to readTimeout.
+// readTimeout is how long a read waits for one member before trying another. Stale reads start with a shorter timeout,
+// because any member can answer them. It doubles with each attempt, up to readTimeout.
 const (
 	readTimeout      = 3 * time.Second
 	staleReadTimeout = 500 * time.Millisecond
@@ -36,11 +36,11 @@ const (
 type reading struct {
 	c        *Client
 	shard    holdfast.ShardID
-	event    *EventRef // its Shard follows a move; nil: the read is not about an event
+	event    *EventRef // event.Shard is updated if the event moves; nil if the read has no event
 	stale    bool
 	deadline time.Time
-	timeout  time.Duration // for the answer of one member
-	wait     time.Duration // how long the leader may wait for something before it answers
+	timeout  time.Duration // how long to wait for one member's answer
+	wait     time.Duration // how long the leader may block before it answers
 	backoff  retry.Backoff
 	hinted   bool
 }
@@ -135,7 +135,7 @@ func (r *reading) awaitRetry(ctx context.Context, err error) error {
 	return r.c.awaitRetry(ctx, &r.backoff, r.deadline, err)
 }
 
-// final reports whether a retry cannot help against this error.
+// final reports whether err is not retryable.
 func final(err error) bool { return retry.PolicyFor(toError(err).Kind) == retry.NoRetry }
 
 // read calls ask with one member after another, until one answers, the error is final, or the deadline passes.

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// Sales is everything that a dashboard shows. All of it is true at Event.Revision and Event.LogPosition.
+// Sales holds all figures for an event's dashboard, consistent as of Event.Revision and Event.LogPosition.
 type Sales struct {
 	sales.Figures
 	Event Event
@@ -22,8 +22,8 @@ type Sales struct {
 	Seats []sales.Heat // indexed by holdfast.SeatIndex
 }
 
-// Sales reads the figures of an event's sale. The member adds up all orders for each call, beside the claims, so
-// callers that repeat it should pause: see report.Pause. An unknown event is holdfast.NotFound.
+// Sales reads the figures of an event's sale. Each call makes the member sum all orders while it is also serving
+// buyers, so pause between calls: see report.Pause. An unknown event is holdfast.NotFound.
 func (c *Client) Sales(ctx context.Context, event EventRef, opts ...ReadOption) (s Sales, err error) {
 	const op = "get sales"
 	if event, err = c.resolve(ctx, event); err != nil {
@@ -55,8 +55,9 @@ type OrderPage struct {
 	Persons [][]byte // if asked for, the encrypted personal data of each order; empty: there is none
 }
 
-// OrderPages is Orders for reports: the caller has 20 minutes to read all pages. Only settlement frontends and
-// operators may ask for persons; package frontend/report decrypts them.
+// OrderPages is like Orders, but returns pages and gives the caller 20 minutes to read them. If persons is true, the
+// pages include encrypted personal data, which package frontend/report decrypts. Only settlement frontends and
+// operators may request it.
 func (c *Client) OrderPages(ctx context.Context, event EventRef, persons bool,
 	opts ...ReadOption) iter.Seq2[OrderPage, error] {
 	return func(yield func(OrderPage, error) bool) {
@@ -90,8 +91,8 @@ func (c *Client) orderPages(ctx context.Context, event EventRef, persons bool, o
 	return err
 }
 
-// FillPersonKeys is PersonKey for up to 1,000 keys that have Hold and Salt. It sets their other fields. Those of erased
-// and unknown keys stay zero.
+// FillPersonKeys is the batch form of PersonKey, for up to 1,000 keys. The caller sets Hold and Salt, and
+// FillPersonKeys fills in the other fields. They stay zero for erased and unknown keys.
 func (c *Client) FillPersonKeys(ctx context.Context, keys []holdfast.PersonKey) error {
 	q := &api.PersonKeysRequest{}
 	for _, k := range keys {

@@ -25,7 +25,7 @@ type routes struct {
 	members   []string // client addresses of the known members, then the endpoints
 	leaders   map[holdfast.ShardID]retry.Leader
 	asking    map[string]bool      // addresses with an unanswered request
-	lastRound *refreshRound        // nil before the first
+	lastRound *refreshRound        // nil before the first refresh
 	next      int                  // index of the next member for stale reads
 	silent    map[string]time.Time // when members last failed to answer in time
 }
@@ -36,7 +36,7 @@ type refreshRound struct {
 	waiting  int           // number of members that have not answered
 	answered chan struct{} // closed by the first answer, or when all have failed
 	err      error         // the latest error, nil after the first answer
-	done     bool          // answered is closed
+	done     bool          // whether the channel answered has been closed
 }
 
 const (
@@ -77,8 +77,8 @@ func (r *routes) shards() (all []holdfast.ShardID) {
 	return all
 }
 
-// nextMember returns the members' addresses in turn, to spread stale reads and watches. It leaves out members that did
-// not answer lately, unless none did.
+// nextMember returns the members' addresses in turn, to spread stale reads and watches. It skips members that timed out
+// recently, unless all of them did.
 func (r *routes) nextMember() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -114,7 +114,7 @@ func (r *routes) hint(shard holdfast.ShardID, address string) {
 // refresh starts a round unless one is running or has just ended, and returns the latest round. It does not block.
 func (r *routes) refresh() *refreshRound { return r.refreshAfter(refreshInterval) }
 
-// refreshAfter is refresh with another minimum time between rounds.
+// refreshAfter is like refresh, with a custom minimum interval between rounds.
 func (r *routes) refreshAfter(interval time.Duration) *refreshRound {
 	r.mu.Lock()
 	defer r.mu.Unlock()

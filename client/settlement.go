@@ -31,8 +31,8 @@ type Effect struct {
 	Total        holdfast.Money
 	Method       holdfast.CaptureMethod
 	Begun        time.Time             // the shard's wall clock
-	RestoreEpoch holdfast.RestoreEpoch // when the attempt started
-	// RefundedMinor is what was refunded of the payment before this effect.
+	RestoreEpoch holdfast.RestoreEpoch // the epoch in which the attempt started
+	// RefundedMinor is how much of the payment had been refunded before this effect.
 	RefundedMinor int64
 
 	NotBefore    holdfast.Clock // earliest time of the next try, on the hold clock
@@ -54,7 +54,7 @@ type ClusterIdentity struct {
 type LeaseRequest struct {
 	Shard  holdfast.ShardID
 	Worker string                // unique name of the worker
-	Number uint64                // of the request; must increase with each request of a worker
+	Number uint64                // sequence number; must increase with each request of a worker
 	Kinds  []holdfast.EffectKind // the kinds that the worker can carry out
 	// The provider account and mode that the worker can access. It gets only the effects of events that use them.
 	Account string
@@ -64,7 +64,8 @@ type LeaseRequest struct {
 	Wait    time.Duration       // how long to wait for an effect if none is due
 }
 
-// Lease is the effects that a worker has to carry out. After For, another worker may get them.
+// Lease lists the effects that a worker must carry out. Once the duration For has passed, they may be leased to another
+// worker.
 type Lease struct {
 	ClusterIdentity
 	Effects     []Effect
@@ -72,7 +73,7 @@ type Lease struct {
 	LogPosition holdfast.LogPosition
 }
 
-// LeaseEffects leases effects that are due to a worker, the most urgent first. Call it again whenever the worker has
+// LeaseEffects gives a worker a lease on effects that are due, most urgent first. Call it again whenever the worker has
 // finished some.
 func (c *Client) LeaseEffects(ctx context.Context, q LeaseRequest) (Lease, error) {
 	const op = "lease effects"
@@ -194,21 +195,21 @@ type Payment struct {
 	ManuallyRefundedMinor                                     int64                 // part of RefundedMinor that the organizer returned by other means
 	Dispute                                                   holdfast.DisputeState // 0: none
 	Begun                                                     time.Time             // the shard's wall clock
-	Ordered                                                   bool                  // it pays for an order
-	UnmatchedPayment                                          bool                  // it belongs to no attempt that the shard knows
-	RestoreEpoch                                              holdfast.RestoreEpoch // when the attempt started
+	Ordered                                                   bool                  // the payment belongs to an order
+	UnmatchedPayment                                          bool                  // the payment belongs to no known attempt
+	RestoreEpoch                                              holdfast.RestoreEpoch // epoch at the attempt's start
 	Effect                                                    holdfast.EffectID     // the pending effect for this payment; 0: none
-	EffectDeadLettered                                        bool                  // the effect is dead-lettered
+	EffectDeadLettered                                        bool
 }
 
-// Ledger is the sums of an event's payments, in minor units: Captured + Capturing + Overdrawn = NetSales + Kept + Owed
-// + Refunded + ChargedBack.
+// Ledger holds the totals of an event's payments, in minor units: Captured + Capturing + Overdrawn = NetSales + Kept +
+// Owed + Refunded + ChargedBack.
 type Ledger struct {
 	Currency    holdfast.Currency
 	Captured    int64
 	Capturing   int64 // for sold orders, capture not confirmed yet
 	NetSales    int64 // line items of paid orders that were not refunded
-	Kept        int64 // fees that refunds did not include
+	Kept        int64 // fees retained when orders were refunded
 	Owed        int64 // refunds that are not completed yet
 	Refunded    int64
 	ChargedBack int64
@@ -300,11 +301,11 @@ type Quote struct {
 	ClusterIdentity
 	LineItems   []command.LineItem
 	Total       holdfast.Money
-	Refused     holdfast.Outcome       // why BeginPayment would be refused; 0: it would not
+	Refused     holdfast.Outcome       // why BeginPayment would be refused, or 0
 	Attempt     holdfast.Attempt       // the hold's current payment attempt; 0: none
-	Mode        holdfast.PaymentMode   // of the event; 0: it has no payment rules
+	Mode        holdfast.PaymentMode   // the event's mode; 0 if it has no payment rules
 	Account     string                 // the provider account that must receive the payment
-	Method      holdfast.CaptureMethod // of the current payment attempt; 0: there is none
+	Method      holdfast.CaptureMethod // capture method of the current attempt, or 0
 	LogPosition holdfast.LogPosition
 }
 

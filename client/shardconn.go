@@ -32,7 +32,7 @@ const (
 type shardConn struct {
 	c           *Client
 	shard       holdfast.ShardID
-	clockEpoch  time.Time // clock counts time from here. It is in the past, because clock takes 0 for 'never'
+	clockEpoch  time.Time // time base for clock; in the past, because clock treats 0 as "never"
 	clock       retry.ShardClock
 	leaderMoved chan struct{} // capacity 1: ends a pause of the sender when the leader changes
 
@@ -40,14 +40,14 @@ type shardConn struct {
 	changed  sync.Cond // signals the sender: work, room for a batch in flight, or close
 	priority callQueue // commands that release seats or complete payments: sent first, in batches of their own
 	normal   callQueue
-	commands int // in both queues
+	commands int // total number of commands in both queues
 	bytes    int
 	stream   *leaderStream // nil: not connected
-	// While the sender connects: the address, and the function that stops it.
+	// Set while the sender is connecting: the address being dialled, and a function that cancels the dial.
 	dialing     string
 	stopDialing context.CancelFunc
 	connectErr  *holdfast.Error // why the last connection attempt failed; part of the error of calls that time out
-	batchNumber uint64          // of the last batch
+	batchNumber uint64          // number of the most recent batch
 	closed      bool
 }
 
@@ -263,7 +263,7 @@ func (l *shardConn) deliver(b *batch, answer *api.BatchResult) {
 		if results, rest = retry.SplitResults(rest, k.count); results == nil {
 			err = &holdfast.Error{Kind: holdfast.Unknown, Shard: l.shard, Message: "the server's answer is too short; the commands may have been executed"}
 		}
-		count := uint32(k.count) // after complete, k belongs to its caller
+		count := uint32(k.count) // read first: once completed, k belongs to its caller
 		l.c.complete(k, sent, err, results, logPosition)
 		logPosition.Slot += count
 	}
@@ -308,7 +308,7 @@ func (l *shardConn) retire(stream *leaderStream) {
 	}
 }
 
-// followLeader retires the stream, or stops connecting, if it leads to another member than the new leader.
+// followLeader retires the current stream, or cancels the dial in progress, unless it goes to the new leader.
 func (l *shardConn) followLeader(leader string) {
 	l.mu.Lock()
 	stream := l.stream

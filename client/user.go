@@ -18,7 +18,7 @@ func (c *Client) PutUser(ctx context.Context, u holdfast.User) error {
 	return err
 }
 
-// Users returns the users of an organization, or of all if it is empty.
+// Users returns the users of an organization, or of all organizations if the name is empty.
 func (c *Client) Users(ctx context.Context, organization string) ([]holdfast.User, error) {
 	return c.users(ctx, &api.UsersRequest{Organization: organization})
 }

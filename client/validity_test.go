@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// A successful and a refused hold are repeated after changes of the leader, while the shard's clock stands still, and
-// up to the last instant of the ids' validity.
+// Retries one successful and one refused hold: after leader changes, while the shard's clock is stopped, and right up
+// to the expiry of the command ids.
 func TestRepeatReturnsFirstOutcomeWhileIDIsValid(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()

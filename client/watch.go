@@ -37,7 +37,7 @@ const watchStaleMax = 1500 * time.Millisecond
 
 // Watch returns the changes of an event, in order of revision and without gaps. from is the first revision wanted; with
 // 0 the sequence starts with the full state. If a member fails, the client continues with another. Watch has no time
-// limit: it ends when ctx ends or with an error that no member can solve, and that error is the last element.
+// limit: it ends when ctx ends or a non-retryable error occurs, and the error is the last element.
 func (c *Client) Watch(ctx context.Context, event EventRef, from holdfast.Revision) iter.Seq2[Changes, error] {
 	const op = "watch"
 	return func(yield func(Changes, error) bool) {

@@ -14,15 +14,15 @@ import (
 // visitor is called while the queue or the sale is paused. While seats are free and no visitor is active, at least one
 // is called.
 
-// callHistory has the recent calls of a queue, and statistics about its visitors. The slice calls is replaced but never
-// modified, so that views can share it.
+// callHistory records which queue positions were called recently, and statistics about the visitors. The calls slice is
+// replaced but never modified, so that views can share it.
 type callHistory struct {
 	calls         []call                 // calls whose turns have not expired, the oldest first
 	expiredBefore holdfast.QueuePosition // the turns of all positions before it have expired
 	rateCredit    uint64                 // calls that the rate limit allows now, in millionths of a call
 	rateCreditAt  holdfast.Clock         // when rateCredit was updated
 
-	// From the last AdvanceQueue command: see its fields.
+	// These fields are copied from the last command.AdvanceQueue, which documents them.
 	target            uint32
 	busyPermille      uint16
 	providerPerMinute uint32
@@ -39,7 +39,7 @@ type QueueTotals struct {
 	Came     uint64 // sessions started
 	ComingMs uint64 // sum of the times from call to session
 	Held     uint64 // holds that began in a session
-	Units    uint64 // units of these holds
+	Units    uint64 // total units in those holds
 	Sold     uint64 // entries whose visitor has bought
 }
 
@@ -62,7 +62,7 @@ const (
 	averageWeight = 16 // a new value counts 1/16
 )
 
-// add updates the average with a new value, given as a fraction: of is the numerator, in the denominator.
+// add updates the average with the sample of/in.
 func (a *average) add(of, in uint32) {
 	next := int64(of) * averageUnit / int64(in)
 	*a = average(int64(*a) + (next-int64(*a))/averageWeight)
@@ -89,7 +89,7 @@ func (l *queueRecord) activeLimits(rules *command.QueueRules) (ceiling, rate uin
 	return ceiling, rate
 }
 
-// turnClock returns the time that counts for turns: it stands still while the queue or the sale is paused.
+// turnClock returns the clock on which turns expire. It stops while the queue or the sale is paused.
 func (l *queueRecord) turnClock(clock holdfast.Clock) holdfast.Clock {
 	if l.stoppedAt != 0 {
 		return l.stoppedAt
@@ -128,8 +128,8 @@ func (p *callHistory) recordArrival(position holdfast.QueuePosition, clock holdf
 	}
 }
 
-// recordCall stores that all positions before this one are called. It first drops expired calls and updates the average
-// of visitors who come.
+// recordCall marks all positions less than before as called. It first drops expired calls and updates the average of
+// visitors who come.
 func (p *callHistory) recordCall(before holdfast.QueuePosition, clock holdfast.Clock, callMs uint32) {
 	p.expireCalls(clock, callMs)
 	slot := fromMs(callMs)/128 + 1
@@ -238,7 +238,7 @@ func (m *Machine) fillAdvanceQueueResult(c *command.AdvanceQueue, o holdfast.Out
 	}
 }
 
-// refillRateCredit adds the calls that the rate allows for the time since the last command, at most for one second.
+// refillRateCredit refills the rate limit's token bucket for the time since the last command, capped at one second.
 func (m *Machine) refillRateCredit(l *queueRecord, rules *command.QueueRules) {
 	_, rate := l.activeLimits(rules)
 	passed := min(uint64(m.state.clock-min(l.history.rateCreditAt, m.state.clock)), 1_000_000)
@@ -246,8 +246,8 @@ func (m *Machine) refillRateCredit(l *queueRecord, rules *command.QueueRules) {
 	l.history.rateCreditAt = m.state.clock
 }
 
-// countCallable returns how many of the proposed calls are allowed now. It expects that as large a share of the called
-// visitors will come as in the recent average.
+// countCallable returns how many of the proposed visitors may be called now. It assumes that they will show up at the
+// recent average rate.
 func (m *Machine) countCallable(e *event, rules *command.QueueRules, asked uint32) uint32 {
 	l := e.queue
 	ceiling, rate := l.activeLimits(rules)
@@ -267,7 +267,7 @@ func (m *Machine) countCallable(e *event, rules *command.QueueRules, asked uint3
 	return min(n, uint32(l.tail-min(l.tail, l.calledUpTo)))
 }
 
-// peopleForStock returns for how many visitors without a hold the free units are enough. It adds 20%, because not all
+// peopleForStock estimates how many visitors without a hold the free units can serve. It adds 20%, because not all
 // visitors buy. When 1% of the units or less is free it adds nothing, so that few visitors find a sold-out event.
 func peopleForStock(c seating.Counts, units average) uint32 {
 	all := uint64(0)

@@ -12,9 +12,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// Moves, refunds by hand, cancelled and postponed events, and the waitlist by mail.
+// Tests of seat changes, manual refunds, cancelled and postponed events, and emailed waitlist offers.
 
-// capturingOrder sells seats to a buyer with an address.
+// capturingOrder sells seats to a buyer with an email address.
 func (s *shard) capturingOrder(ref string, seats ...holdfast.SeatIndex) holdfast.OrderID {
 	r := s.hold(1, seats...)
 	quote, _ := s.m.Quote(theEvent, r.Hold, holdfast.PromoCode{})
@@ -74,7 +74,7 @@ func (s *shard) progress() holdfast.Progress {
 	return view.Progress(theEvent)
 }
 
-// compareWithRestored applies each further entry also to a machine that was restored just before it.
+// compareWithRestored makes every later entry also run on a freshly restored machine, and compares the two.
 func (s *shard) compareWithRestored() {
 	last := snapshot(s, s.m)
 	s.applied = func() {
@@ -243,7 +243,7 @@ func TestWaitlistWithoutAQueue(t *testing.T) {
 	equal(t, "addresses after the sale", s.m.state.persons.Len(), 1)
 }
 
-// Whatever happened before, a cancelled event keeps no money, no hold and no address of the waitlist.
+// After any sequence of commands, cancelling the event must leave no money, holds or waitlist email addresses behind.
 func TestRandomSaleEndsInCancellation(t *testing.T) {
 	for seed := range uint64(10) {
 		r, s := rand.New(rand.NewPCG(seed, 1)), newCheckout(t, twoSeatHall)

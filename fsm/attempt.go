@@ -83,7 +83,7 @@ func (m *Machine) cancelPayment(c *command.CancelPayment) holdfast.Outcome {
 	}
 
 	if payment := m.currentPayment(&h); payment != 0 {
-		// If the payment still succeeds, it is refunded: without a list of seats it cannot buy any.
+		// Drop the payment's seat list, so that a late success is refunded instead of buying the seats.
 		m.state.dropChunks(m.state.payments.At(payment).Seats)
 		m.state.payments.Edit(payment).Seats = 0
 	}
@@ -128,7 +128,7 @@ func (m *Machine) checkAttempt(e *event, h *holdRecord, c *command.BeginPayment,
 	return q, holdfast.OK
 }
 
-// smallestCharge returns the smallest total that can be paid: the event's, or the payment provider's.
+// smallestCharge returns the minimum total of a payment, which is set by the event or by the payment provider.
 func (e *event) smallestCharge(rules uint8) int64 {
 	if rules == 0 {
 		return e.checkout.LeastMinor
@@ -161,7 +161,7 @@ func (m *Machine) repeatAttempt(payment uint32, c *command.BeginPayment) holdfas
 	return holdfast.OK
 }
 
-// countsPromo reports whether the payment counts a use of this promotion code.
+// countsPromo reports whether the payment is counted as a use of this promotion code.
 func (m *Machine) countsPromo(payment uint32, code holdfast.PromoCode) bool {
 	return payment != 0 && m.state.payments.At(payment).CountsPromo && m.state.payments.At(payment).Promo == code
 }
@@ -302,8 +302,8 @@ func (m *Machine) promoUses(event uint16, code holdfast.PromoCode) uint32 {
 	return 0
 }
 
-// canUsePromo reports whether a code may be used once more. mine means that the hold's current attempt counts a use of
-// this code already, which the new attempt replaces.
+// canUsePromo reports whether a code may be used once more. mine means that the hold's current attempt already uses the
+// code; the new attempt then takes over that use.
 func (m *Machine) canUsePromo(e *event, p *command.Promo, mine bool) bool {
 	uses := m.promoUses(e.index, p.Code)
 	if mine {
@@ -331,7 +331,7 @@ func (m *Machine) incrementPromo(event uint16, code holdfast.PromoCode) {
 	m.state.promos.Edit(slot).Uses++
 }
 
-// removePromoUse frees the use of a promotion code that the payment counts, if there is one.
+// removePromoUse releases the payment's use of a promotion code, if any.
 func (m *Machine) removePromoUse(payment uint32) {
 	p := *m.state.payments.At(payment)
 	if !p.CountsPromo {

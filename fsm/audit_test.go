@@ -52,7 +52,7 @@ func TestAuditLogHasAuthorAndStateBefore(t *testing.T) {
 	secret := holdfast.QueueSecret{1, 2, 3}
 	s.authored([]string{"operator/anna", "", "operator/ben", "operator/ben", "operator/anna", "operator/anna"},
 		&command.SetSale{State: holdfast.SalePaused},
-		&command.Release{Buyer: buyerNo(1)}, // the audit log has no commands of buyers
+		&command.Release{Buyer: buyerNo(1)}, // buyers' commands are not audited
 		&command.PutEvent{Expect: 1, Spec: renamed},
 		&command.PutEvent{Expect: 9, Spec: other}, // refused
 		&command.OpenQueue{Secret: secret},

@@ -86,8 +86,8 @@ func (m *Machine) checkChange(h *holdRecord, buyer holdfast.BuyerID) holdfast.Ou
 	return holdfast.OK
 }
 
-// remainingLimit returns how many more units a buyer may have who has this many now. It is 0 if the buyer has more than
-// the limit, because the limit was lowered.
+// remainingLimit returns how many more units a buyer may take, given the number they already have. It returns 0 if the
+// buyer is over the limit, which can happen after the limit is lowered.
 func (e *event) remainingLimit(units uint32) uint32 {
 	if e.rules.SeatsPerBuyer == 0 {
 		return math.MaxUint32
@@ -109,7 +109,7 @@ func (m *Machine) coolDownAfterRelease(e *event, h *holdRecord) {
 		all += uint64(e.rules.ExtensionMs)
 	}
 	left := uint64(max(h.Deadline, m.state.clock)-m.state.clock) / 1000
-	passed := all - min(left, all) // left exceeds all if the rules were changed after the hold began
+	passed := all - min(left, all) // left can exceed the full hold time if the rules have changed
 	seconds := uint64(e.rules.CoolDownMs) * passed / max(all, 1) / 1000
 	m.coolDownUntil(h.Buyer, m.state.clock+holdfast.Clock(seconds)*1_000_000)
 }
@@ -143,14 +143,14 @@ func (m *Machine) fillBuyer(e *event, buyer holdfast.BuyerID, o holdfast.Outcome
 	}
 }
 
-// The sweep checks a few buyer records in each entry and deletes those that are no longer needed: one per command, so
-// that it keeps up with new buyers, and some more, so that it finishes in quiet times.
+// Each log entry sweeps a few buyer records and deletes those that are no longer needed. It checks one record per
+// command, to keep up with new buyers, plus a fixed number, to make progress when traffic is low.
 const (
 	sweepPerEntry   = 16
 	sweepPerCommand = 1
 )
 
-// sweepBuyers checks the next records, after those that it checked in the previous log entry.
+// sweepBuyers continues the sweep from where the previous log entry stopped.
 func (m *Machine) sweepBuyers(commands int) {
 	buyers := &m.state.buyers
 	for range min(sweepPerEntry+sweepPerCommand*commands, buyers.Slots()) {
@@ -203,14 +203,14 @@ func (m *Machine) setPerson(hold holdfast.HoldID, blob []byte) {
 	m.byPerson.Add(container.HashID(m.seed, hold), slot)
 }
 
-// erasePerson deletes personal data. Missing data is no error.
+// erasePerson deletes personal data. It succeeds even if there is none.
 func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
 		return holdfast.EventUnknown
 	}
 	slot, _ := m.findEventHold(e, c.Hold)
-	if c.Hold.IsMailedOffer() { // without its address, an entry would keep seats from the next buyer
+	if c.Hold.IsMailedOffer() { // an offer that cannot be emailed would only keep seats from the next buyer
 		if i := slices.IndexFunc(e.waitlist, func(r uint32) bool { return m.state.waitlist.At(r).Offer == c.Hold }); i >= 0 {
 			m.leaveWaitlistSlot(e, m.state.waitlist.At(e.waitlist[i]).Buyer)
 		}
@@ -262,7 +262,7 @@ func (m *Machine) Person(hold holdfast.HoldID) ([]byte, bool) {
 	return m.state.readChunks(p.First, int(p.Bytes), nil), true
 }
 
-// Service for a buyer with an order: mails, and other seats.
+// Customer service for existing orders: sending emails and changing seats.
 
 // notify enqueues a receipt if the order has an address, and a notification for the organizer if the Checkout rules ask
 // for it.
@@ -314,13 +314,13 @@ func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// mailReasons has the message for each state of an order.
+// mailReasons maps each order state to the email that is sent for it.
 var mailReasons = map[holdfast.OrderState]holdfast.NotificationReason{
 	holdfast.OrderCapturing: holdfast.NotificationPaid, holdfast.OrderPaid: holdfast.NotificationPaid, holdfast.OrderUnpaid: holdfast.NotificationUnpaid,
 	holdfast.OrderRefunded: holdfast.NotificationRefunded, holdfast.OrderCancelled: holdfast.NotificationCancelled,
 }
 
-// moveOrder gives tickets of an order other seats, of any allocation. No money moves.
+// moveOrder moves tickets of an order to different seats, in any allocation. Nothing is charged or refunded.
 func (m *Machine) moveOrder(c *command.MoveOrder) holdfast.Outcome {
 	e, slot, found := m.findOrder(c.Event, c.Order)
 	switch {
@@ -378,15 +378,16 @@ func (e *event) validSeats(seats []holdfast.SeatIndex) bool {
 		!slices.ContainsFunc(seats, e.units.IsExtra)
 }
 
-// takenTargets returns the new seats of a move that are neither free nor become free by it.
+// takenTargets returns the destination seats that are neither free nor vacated by the move itself.
 func (e *event) takenTargets(c *command.MoveOrder) []holdfast.SeatIndex {
 	return slices.DeleteFunc(slices.Clone(c.To), func(unit holdfast.SeatIndex) bool {
 		return e.units.State(unit) == holdfast.Free || slices.Contains(c.From, unit)
 	})
 }
 
-// listWithPrices finds or adds a price list in which the units cost what was paid, so that refunds and reports stay
-// right after a move to another tier. Half of the lists are left for changes of the event's prices.
+// listWithPrices finds or adds a price list that gives the units the prices originally paid, so that refunds and
+// reports stay correct after a move to another tier. It uses at most half of the price list capacity; the rest is
+// reserved for price changes.
 func (e *event) listWithPrices(old uint16, units []holdfast.SeatIndex, paid []command.SeatPrice) ([][]int64, uint16, bool) {
 	list := slices.Clone(e.prices[old])
 	price := func(i int) *int64 { return &list[int(e.units.Tier(units[i]))*e.priceTypes+int(paid[i].Type)] }

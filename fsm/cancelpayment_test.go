@@ -11,8 +11,8 @@ func cancel(r command.Result) *command.CancelPayment {
 	return &command.CancelPayment{Buyer: buyerNo(1), Hold: r.Hold}
 }
 
-// TestCancelledPaymentFreesTheBuyer: after a declined card, or while the bank still decides, the buyer can pay again,
-// change the seats and return them.
+// TestCancelledPaymentFreesTheBuyer: after a declined card, or while the bank is still deciding, the buyer can pay
+// again, change the seats and return them.
 func TestCancelledPaymentFreesTheBuyer(t *testing.T) {
 	for name, before := range map[string]func(s *shard, r command.Result){
 		"under way": func(*shard, command.Result) {},
@@ -62,7 +62,7 @@ func TestMoneyOfACancelledPaymentIsRefunded(t *testing.T) {
 	equalAll(t, "seats", s.states(1), holdfast.Free)
 }
 
-// TestCancellingAfterTheDeadlineEndsTheHold, also while the seats wait for the provider's answer.
+// Cancelling a payment after the deadline ends the hold, even while the hold is waiting for the provider's answer.
 func TestCancellingAfterTheDeadlineEndsTheHold(t *testing.T) {
 	for capture, ms := range map[holdfast.CaptureMethod]uint32{holdfast.CaptureManual: 2000, holdfast.CaptureAtOnce: 2000 + 15_000} {
 		s := newCheckout(t, func(spec *command.EventSpec) {
@@ -105,7 +105,7 @@ func TestPaymentNeverShortensAHold(t *testing.T) {
 	}
 }
 
-// TestTotalsBelowTheProvidersMinimumAreRefused before the payment begins, also if the event's file names no minimum.
+// A total below the provider's minimum is refused before the payment begins, even if the event sets no minimum itself.
 func TestTotalsBelowTheProvidersMinimumAreRefused(t *testing.T) {
 	for _, c := range []struct {
 		off  int64

@@ -18,9 +18,10 @@ type Violation struct {
 
 func (v Violation) String() string { return v.Rule + ": " + v.Detail }
 
-// The rules of Check. Rules with a number are those of docs/invariants.md, as far as the state of one shard shows them.
+// The rules that Check verifies. Numbered rules are the invariants of docs/invariants.md, to the extent that they can
+// be checked within one shard.
 const (
-	RuleOwner        = "I1 one owner"               // a held, paying or sold unit has one hold, whose state fits
+	RuleOwner        = "I1 one owner"               // each taken unit belongs to one hold, in a matching state
 	RuleConservation = "I2 conservation"            // the counters equal a recount
 	RuleOverdue      = "I4 time-boxed"              // no deadline is in the past
 	RuleMemory       = "I7 memory within validity"  // the deduplication table has only outcomes of valid ids
@@ -38,7 +39,7 @@ const (
 	RuleInventory    = "inventory equals its units" // the index of free units equals a recomputed one
 )
 
-// violationsMax limits the result, because one error can violate many rules.
+// violationsMax limits how many violations Check returns, because one bug can cause many.
 const violationsMax = 100
 
 // Check recomputes everything that can be computed from the records, and returns the differences. It takes about 0.1 s
@@ -179,7 +180,7 @@ func (c *checker) checkUnits() {
 	}
 }
 
-// recount has new counts of an event's units.
+// recount holds an event's unit counts, recomputed from scratch.
 type recount struct {
 	total                        seating.Counts
 	sections, tiers, allocations []seating.Counts
@@ -203,7 +204,7 @@ func (t *recount) add(v *seating.Inventory, unit holdfast.SeatIndex, s holdfast.
 
 // checkBuyers recounts the units of each buyer and follows the list of holds.
 func (c *checker) checkBuyers() {
-	units, live, orders := map[uint32]uint32{}, map[uint32]int{}, map[uint32]uint32{} // by the buyer's slot
+	units, live, orders := map[uint32]uint32{}, map[uint32]int{}, map[uint32]uint32{} // keyed by the buyer's slot
 	for _, h := range c.state.holds.All() {
 		if int(h.Event) < len(c.state.events) {
 			units[h.Buyer] += c.state.events[h.Event].tickets(h)
@@ -293,7 +294,7 @@ func (c *checker) checkDedupTable() {
 	}
 }
 
-// The rules of Check about queues.
+// The queue rules that Check verifies.
 const (
 	RuleQueue    = "I9 fair queue"               // the draw can be recomputed, and the numbers of entries add up
 	RuleSession  = "sessions equal records"      // the timing wheel has exactly the sessions without a hold
@@ -342,7 +343,7 @@ func (c *checker) checkQueues() {
 	c.require(c.idleSessions.Len() == int(looking), RuleSession, "%d sessions without a hold, but %d in the wheel", looking, c.idleSessions.Len())
 }
 
-// queueRecount has new counts of one event's queue entries.
+// queueRecount holds an event's queue entry counts, recomputed from scratch.
 type queueRecount struct {
 	counts       [holdfast.QueueEntryStates]uint32
 	idleSessions uint32

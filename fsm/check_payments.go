@@ -38,7 +38,7 @@ func (c *checker) checkPayments() {
 	c.checkPromos()
 }
 
-// checkOutbox checks that the payment's outstanding effect fits its state.
+// checkOutbox checks that the payment's outstanding effect matches its state.
 func (c *checker) checkOutbox(p *paymentRecord) {
 	kind := holdfast.EffectKind(0)
 	if p.Effect != 0 {
@@ -57,7 +57,7 @@ func (c *checker) checkOutbox(p *paymentRecord) {
 			ok = kind == holdfast.EffectSyncPayment || kind == 0
 		case holdfast.HoldCancelling:
 			ok = kind == holdfast.EffectVoid && p.Capture == holdfast.CaptureAtOnce
-		case holdfast.HoldOpen: // its attempts have ended
+		case holdfast.HoldOpen: // all of the hold's payment attempts have ended
 		default:
 			ok = kind == 0 && current
 		}
@@ -134,7 +134,7 @@ func (c *checker) checkEffects() {
 		"%d effects: %d due, %d delayed, %d dead-lettered, but the counter says %d", c.state.effects.Len(), ready, c.delayedEffects.Len(), parked, c.deadLettered)
 }
 
-// checkOrderMoney checks that the amounts and state of each order fit its seats and its payment.
+// checkOrderMoney checks that the amounts and state of each order match its seats and its payment.
 func (c *checker) checkOrderMoney() {
 	for slot, o := range c.state.orders.All() {
 		if !c.state.holds.Has(o.Hold) || int(c.state.holds.At(o.Hold).Event) >= len(c.state.events) {

@@ -61,14 +61,14 @@ var commands = [256]handler{
 }
 
 // handler executes a packed command and returns its outcome. For a retry, decided is the first outcome: then the
-// handler changes nothing and only fills in the result, with the current facts.
+// handler changes nothing and only fills in the result from the current state.
 type handler func(m *Machine, cmd []byte, decided holdfast.Outcome) holdfast.Outcome
 
 // undecided is passed to a handler for a command that has no outcome yet.
 const undecided holdfast.Outcome = 0
 
-// handle builds the handler of one kind. execute refuses the command or applies it. fill adds facts to the result and may be
-// nil; it must not change the state, because replicas call it only if a client waits for the result.
+// handle builds the handler of one kind. execute refuses the command or applies it. fill adds details to the result and
+// may be nil; it must not change the state, because replicas call it only if a client waits for the result.
 func handle[C any](decode func(*command.Decoder, []byte) (*C, error), execute func(*Machine, *C) holdfast.Outcome,
 	fill func(*Machine, *C, holdfast.Outcome)) handler {
 	return func(m *Machine, cmd []byte, outcome holdfast.Outcome) holdfast.Outcome {

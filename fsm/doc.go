@@ -57,15 +57,16 @@
 // # Phases
 //
 // A sale can have phases, which follow the wall clock: phases.go. A phase decides who may buy, which allocations are on
-// sale, and the limits. codes.go counts the uses of access codes. The inventory sells all allocations that are on sale as
-// one, the public one, so the rest of the package need not know about phases.
+// sale, and the limits. Package accesscode counts the uses of access codes. The inventory merges all allocations that
+// are on sale into the public one, so the rest of the package need not know about phases.
 //
 // # The queue
 //
-// An event can have a waiting room, in code called queue; then Hold requires a session. Visitors who only wait need no
-// record. The shard stores one small header for each batch of visitors who joined (draw.Header). A visitor's position
-// follows from the seed of the draw and the visitor's queue key (holdfast.QueueKey), which the visitor presents when
-// called. Read queue.go, session.go, advancequeue.go and waitlist.go in this order; package draw defines the hashes.
+// An event can have a waiting room, called a queue in the code. If it does, Hold requires a session. Visitors who only
+// wait need no record. The shard stores one small header for each batch of visitors who joined (draw.Header). A
+// visitor's position follows from the seed of the draw and the visitor's queue key (holdfast.QueueKey), which the
+// visitor presents when called. Read queue.go, session.go, advancequeue.go and waitlist.go in this order; package draw
+// defines the hashes.
 //
 // # Money
 //

@@ -20,7 +20,7 @@ func (m *Machine) event(id holdfast.EventID) *event {
 	return nil
 }
 
-// Listing returns what a list of events shows of an event: its current title, and whether visitors may see it.
+// Listing returns the details shown in event lists: the event's current title and whether it is published.
 func (m *Machine) Listing(id holdfast.EventID) (title string, published bool) {
 	e := m.event(id)
 	if e == nil {
@@ -114,9 +114,9 @@ func (m *Machine) updateEvent(e *event, expect uint32, spec *command.EventSpec) 
 	return m.setSpec(e, spec, 0)
 }
 
-// correctEvent changes an event's description as far as nothing depends on the old one.
+// correctEvent changes an event's description, provided that no existing state depends on the parts that change.
 func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
-	spec := c.Spec // as in putEvent
+	spec := c.Spec // copied because the decoder reuses c
 	e := m.event(c.Event)
 	switch {
 	case e == nil:
@@ -141,14 +141,15 @@ func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 	return m.setSpec(e, &spec, 1)
 }
 
-// isUntouched reports whether nothing depends on the units of a draft. Only a deletion may lose which seats are blocked.
+// isUntouched reports whether a draft's units can be replaced because nothing depends on them. Blocked seats count as a
+// dependency, unless next deletes the event.
 func isUntouched(e *event, next *command.EventSpec) bool {
 	blocked := e.units.Total()[holdfast.Blocked]
 	return e.sale == holdfast.SaleDraft && e.queue == nil && len(e.waitlist) == 0 &&
 		e.holds == 0 && e.orders == 0 && (blocked == 0 || next.Stage == command.StageDeleted)
 }
 
-// hasPayments reports whether there is or was a payment for the event, or one has begun.
+// hasPayments reports whether any payment was ever started for the event.
 func (m *Machine) hasPayments(e *event) bool {
 	if e.units.Total()[holdfast.Paying] > 0 {
 		return true
@@ -166,8 +167,8 @@ func (m *Machine) hasPayments(e *event) bool {
 	return false
 }
 
-// keepsUnits reports whether a description keeps every unit of the event, and the rules of its draw.
-// With relabel, units that no buyer has may get another label or tier.
+// keepsUnits reports whether a description keeps every unit of the event, and the rules of its draw. If relabel is
+// true, units that are neither held nor sold may change their label or tier.
 func (m *Machine) keepsUnits(e *event, spec *command.EventSpec, relabel bool) bool {
 	if field, _ := e.spec.FixedField(spec); field != "" && !(relabel && e.units.CanBecome(e.spec, spec)) {
 		return false
@@ -224,7 +225,7 @@ func (m *Machine) putPicture(c *command.PutPicture) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// removeUnusedPicture deletes a picture unless an event has it.
+// removeUnusedPicture deletes a picture unless an event still uses it.
 func (m *Machine) removeUnusedPicture(hash [32]byte) {
 	if m.state.pictures.Get(hash) != nil && !slices.ContainsFunc(m.state.events, func(e *event) bool { return e.spec.Details.Picture.Hash == hash }) {
 		m.state.pictures.Remove(hash)
@@ -289,7 +290,7 @@ func (m *Machine) setSaleState(e *event, to holdfast.SaleState) {
 	}
 	e.sale = to
 	if to == holdfast.SaleClosed {
-		m.dropWaitlistEntries(e, true) // deletes their addresses
+		m.dropWaitlistEntries(e, true) // also deletes the entries' email addresses
 	}
 	if e.queue != nil && to == holdfast.SaleClosed {
 		e.queue.closedMs = m.state.wallMs
@@ -299,12 +300,12 @@ func (m *Machine) setSaleState(e *event, to holdfast.SaleState) {
 	m.publishEventChange(e)
 }
 
-// publish makes a draft visible, because a command opens its sale or queue.
+// publish makes a draft visible to visitors. It is called when a command opens the draft's sale or queue.
 func (e *event) publish() {
 	if e.spec.Stage != command.StageDraft {
 		return
 	}
-	spec := *e.spec // views share the old one
+	spec := *e.spec // copy, because views share the old spec
 	spec.Stage = command.StagePublished
 	e.spec = &spec
 	e.version++
@@ -389,7 +390,7 @@ func packed(c command.Command) []byte {
 	return cmd
 }
 
-// before returns the command that would restore what cmd is about to change: see audit.Record.
+// before returns the command that would undo cmd, for audit.Record.Before.
 func (m *Machine) before(cmd []byte) []byte {
 	e := m.event(command.EventOf(cmd))
 	if e == nil {

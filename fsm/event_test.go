@@ -257,7 +257,7 @@ func TestUnneededBuyerRecordsAreDeleted(t *testing.T) {
 	s.hold(30, 38)
 }
 
-// The hall's floor has the units 40 to 59, and row B of the right section 30 to 39.
+// In the test venue, the floor is units 40 to 59, and row B of the right section is units 30 to 39.
 func TestRemovedUnitsStayBlocked(t *testing.T) {
 	s := newSale(t)
 	s.hold(1, 59)

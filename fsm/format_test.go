@@ -110,7 +110,8 @@ func aCrowdMuddle(t testing.TB, seed uint64, entries int) *shard {
 	return s
 }
 
-// A leader that has not heard of an upgrade yet writes the earlier version. Replicas must ignore that, also after a restore.
+// A leader that has not heard of an upgrade yet writes the old rules version. Replicas must keep the newer one, even
+// after a restore.
 func TestRulesNeverGoBack(t *testing.T) {
 	m := New(Config{Shard: newShard(t).m.shard})
 	for i, step := range []struct{ entry, want uint8 }{{2, 2}, {3, 3}, {2, 3}} {

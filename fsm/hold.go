@@ -142,7 +142,7 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	m.passPriceTypes(e)
 	m.applyCodePrice(e, code, m.codeOf(slot))
 	amount := e.price(h.Prices, m.picker.Units)
-	more := e.units.Tickets(m.picker.Units) - e.tickets(h) // may wrap below zero; the addition to Units wraps back
+	more := e.units.Tickets(m.picker.Units) - e.tickets(h) // may underflow; adding it to Units wraps back
 
 	for _, unit := range m.ownUnits {
 		if !slices.Contains(m.picker.Units, unit) {
@@ -168,14 +168,15 @@ func (m *Machine) swapRequest(e *event, h *holdRecord, c *command.Swap, code uin
 	return seating.Request{Allocation: m.allocationFor(e, c.Allocation, code), Selections: c.Selections, NoOrphans: e.rules.NoOrphans, Own: m.ownUnits}
 }
 
-// fillSwapResult shows the hold to its owner only, because some refusals come before the check of the owner.
+// fillSwapResult adds the hold to the result only if the buyer owns it. It must check that itself, because swap can
+// refuse before it checks ownership.
 func (m *Machine) fillSwapResult(c *command.Swap, o holdfast.Outcome) {
 	e := m.event(c.Event)
 	if e == nil {
 		return
 	}
 	slot, outcome := m.findEventHold(e, c.Hold)
-	ended := slot == 0 && outcome != holdfast.HoldUnknown // of an ended hold only the id is shown, so its buyer is not checked
+	ended := slot == 0 && outcome != holdfast.HoldUnknown // an ended hold reveals only its id, so no owner check
 	var h *holdRecord
 	if slot != 0 && m.state.buyers.At(m.state.holds.At(slot).Buyer).ID == c.Buyer {
 		h = m.state.holds.At(slot)
@@ -242,7 +243,7 @@ func (m *Machine) release(c *command.Release) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// isAccessible reports whether an allocation has the wheelchair spaces and the seats beside them.
+// isAccessible reports whether an allocation is the one for wheelchair spaces and companion seats.
 func (e *event) isAccessible(allocation holdfast.AllocationIndex) bool {
 	return allocation != holdfast.Public && allocation == e.spec.Accessible.Allocation
 }
@@ -285,7 +286,7 @@ func isNamed(selections []command.SeatSelection, unit holdfast.SeatIndex) bool {
 	return slices.ContainsFunc(selections, func(w command.SeatSelection) bool { return slices.Contains(w.Seats, unit) })
 }
 
-// tickets returns the number of the hold's units that are no extras. Limits count these.
+// tickets returns the number of units in the hold, excluding extras. Only these count towards limits.
 func (e *event) tickets(h *holdRecord) uint32 { return e.units.TicketsFrom(h.First, h.Count) }
 
 // fillSeats adds the unavailable seats and alternatives to the result.
@@ -326,7 +327,7 @@ func (e *event) price(prices uint16, units []holdfast.SeatIndex) (amount int64) 
 	return amount
 }
 
-// paidUnits returns the number of the hold's tickets that have a price, for the fees.
+// paidUnits returns how many of the hold's tickets have a non-zero price. Per-seat fees apply to these.
 func (e *event) paidUnits(h *holdRecord, rules uint8) (count int) {
 	if rules < 2 {
 		return int(h.Count)
@@ -341,8 +342,8 @@ func (e *event) paidUnits(h *holdRecord, rules uint8) (count int) {
 	return count
 }
 
-// pricesNow returns the price list for a new hold. If the event has as many lists as it can have, a price step without a
-// list does not apply.
+// pricesNow returns the price list for a new hold. Once the event has priceListsMax lists, a price step that would need
+// a new list is ignored.
 func (m *Machine) pricesNow(e *event) uint16 {
 	if len(e.spec.Prices.Steps) == 0 {
 		return e.currentPrices
@@ -369,7 +370,8 @@ func extendPriceLists(e *event, spec *command.EventSpec) (lists [][]int64) {
 	return lists
 }
 
-// addPriceList returns the lists with list, and its index. ok is false if there are too many lists.
+// addPriceList adds list to lists unless it is already there, and returns its index. ok is false if there are too many
+// lists.
 func addPriceList(lists [][]int64, list []int64) (all [][]int64, at uint16, ok bool) {
 	if at := slices.IndexFunc(lists, func(l []int64) bool { return slices.Equal(l, list) }); at >= 0 {
 		return lists, uint16(at), true
@@ -417,7 +419,7 @@ func (m *Machine) setPriceTypes(c *command.SetPriceTypes) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// withinTypeLimits reports whether the hold has no more seats of any price type than an order may have, after the change.
+// withinTypeLimits reports whether the hold would stay within each price type's per-order limit after the change.
 func (e *event) withinTypeLimits(h *holdRecord, change []command.SeatPriceType) bool {
 	var counts [command.PriceTypesMax]uint8
 	unit := h.First
@@ -437,8 +439,8 @@ func (e *event) withinTypeLimits(h *holdRecord, change []command.SeatPriceType) 
 	return true
 }
 
-// passPriceTypes gives the price types of the units that a swap returns to the units that it adds, in their order. If it
-// adds more, the others have the default type.
+// passPriceTypes transfers price types, in order, from the units that a swap releases to the units that it adds. Any
+// additional units get the default type.
 func (m *Machine) passPriceTypes(e *event) {
 	if e.priceTypes == 1 {
 		return

@@ -18,7 +18,7 @@ type Config struct {
 	OutcomesMax int              // size of the deduplication table; 0: OutcomesMaxDefault
 }
 
-// OutcomesMaxDefault is enough for 100,000 commands a second with the longest validity, and a third more.
+// OutcomesMaxDefault is enough for 100,000 commands a second with the longest validity, plus a third as headroom.
 const OutcomesMaxDefault = 8_000_000
 
 // Machine is the state machine of one shard. It is not safe for concurrent use; a StateView of it can be read by
@@ -46,16 +46,16 @@ type Machine struct {
 	dueEffects     container.PriorityQueue     // slots of the effects that are due, the most urgent first
 	delayedEffects container.Wheel             // slots of the effects that are due later
 	deadLettered   int                         // number of dead-lettered effects
-	announcing     bool                        // an event may have a running announcement
+	announcing     bool                        // whether any event may have an announcement in progress
 
 	expiredHolds uint64 // see ExpiredHolds
 
-	seed uint64 // of the hashes: see container.SeedFrom
+	seed uint64 // hash seed: see container.SeedFrom
 
-	rules uint8 // of the current entry: see command.RulesVersion
+	rules uint8 // rules version of the current entry: see command.RulesVersion
 
 	output applyOutput // results of the current entry
-	author string      // of the current command; empty: a buyer
+	author string      // who sent the current command; empty for buyers
 
 	// Scratch memory, reused between commands.
 	reads         prefetchList
@@ -65,23 +65,23 @@ type Machine struct {
 	expired       []uint32             // slots of the holds or buyers that expire
 	changedQueues []*event             // queues to publish at the end of the entry
 	offersDue     []*event             // events with free units to offer to their waitlist
-	unmet         []unmetSelection     // selections of the waitlist for which there are no units
+	unmet         []unmetSelection     // waitlist selections that could not be satisfied
 	repeated      []byte               // the command of a repeated request
 	activated     []uint32             // slots of the effects that became due
 }
 
-// applyOutput has what one call of Apply produces.
+// applyOutput collects the output of one call to Apply.
 type applyOutput struct {
 	changes       []Change
 	hashRequested bool
 	wantResults   bool           // a client waits for the results
-	result        command.Result // of the current command; filled in only if wanted
+	result        command.Result // the current command's result; filled in only if wantResults
 }
 
 // Change is a change of a unit's state or of an event's sale, for watchers.
 type Change struct {
 	Event    holdfast.EventID
-	Revision holdfast.Revision // of the event; it grows by one with each change
+	Revision holdfast.Revision // the event's revision; grows by one with each change
 	Seat     holdfast.SeatIndex
 	State    holdfast.SeatState // new state of the unit
 	Sale     holdfast.SaleState // current state of the event's sale
@@ -232,7 +232,8 @@ func (m *Machine) applyCommands(e command.Entry, out *command.Output) {
 // Rules returns the version of the rules that decided the last entry. After a restore it is 0 for versions below 3.
 func (m *Machine) Rules() uint8 { return m.rules }
 
-// ExpiredHolds returns how many holds have expired since the machine was created or restored. Replicas can differ in it.
+// ExpiredHolds returns how many holds have expired since the machine was created or restored. The count can differ
+// between replicas.
 func (m *Machine) ExpiredHolds() uint64 { return m.expiredHolds }
 
 // fromMs converts milliseconds to the unit of the hold clock.
@@ -326,7 +327,7 @@ func (m *Machine) rememberRequest(cmd []byte, o holdfast.Outcome) bool {
 // each, fits into the L2 cache.
 const prefetchCommands = 32
 
-// prefetchList has the reads for the next commands.
+// prefetchList collects the memory reads to issue ahead of the next commands.
 type prefetchList struct {
 	indexReads []indexRead
 	holds      []uint64 // hashes of hold ids that probably exist
@@ -366,7 +367,7 @@ func (m *Machine) prefetch(cmds [][]byte) {
 	}
 	for _, slot := range a.slots {
 		h := m.state.holds.At(slot)
-		if h.First == NoSeat { // an order whose units were returned
+		if h.First == NoSeat { // an order whose units were all put back on sale
 			continue
 		}
 		a.checksum += m.state.events[h.Event].units.Prefetch(h.First)
@@ -407,7 +408,7 @@ func (m *Machine) planReads(cmd []byte) {
 // leaderTick is the longest time between two entries of an active leader.
 const leaderTick holdfast.Clock = 250_000
 
-// freeOnly removes the named units that are not free, unless none is free.
+// freeOnly drops unavailable seats from the selections, unless that would drop all of them.
 func freeOnly(e *event, selections []command.SeatSelection) []command.SeatSelection {
 	selections = slices.Clone(selections)
 	for i := range selections {

@@ -24,7 +24,7 @@ type shard struct {
 	oldRules bool   // entries have rules version 0, as in old logs
 	applied  func() // called after each entry; may be nil
 
-	idsNameShard bool // as events need that have moved
+	idsNameShard bool // command IDs include the shard, as moved events require
 }
 
 const theEvent = holdfast.EventID(7)

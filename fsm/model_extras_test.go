@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Extras, and price types of access codes, in the model.
+// The model's implementation of extras, and of price types that access codes unlock.
 
 // noAllocation is the allocation of extras.
 const noAllocation holdfast.AllocationIndex = 200
@@ -53,12 +53,13 @@ func (e *modelEvent) pickAll(code holdfast.AccessCode, a modelAsk) modelPick {
 	return got
 }
 
-// locked reports whether a price type needs another code than the hold has.
+// locked reports whether a price type requires an access code that the hold does not have.
 func (h *modelHold) locked(kind holdfast.PriceTypeIndex) bool {
 	return kind != 0 && h.event.spec.Prices.Types[kind].NeedsCode && h.event.codes[h.code].PriceType != kind
 }
 
-// giveCodePrice gives the price type of the hold's code to its seats, except to those that it had with the same code.
+// giveCodePrice applies the price type of the hold's access code to its seats, skipping seats that were already held
+// under the same code.
 func (h *modelHold) giveCodePrice(before modelHold) {
 	e, kind, count := h.event, h.event.codes[h.code].PriceType, uint8(0)
 	for _, u := range h.units {

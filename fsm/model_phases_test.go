@@ -95,7 +95,7 @@ func (e *modelEvent) saleRefusal() holdfast.Outcome {
 	return holdfast.EventNotOpen
 }
 
-// soldFrom returns for each allocation of the description, the public one first, from which one its units are sold now.
+// soldFrom maps each allocation, starting with the public one, to the allocation under which it is currently sold.
 func (m *model) soldFrom(e *modelEvent) (from []holdfast.AllocationIndex) {
 	onSale := []holdfast.AllocationIndex{holdfast.Public}
 	if phase := phaseAt(&e.spec, m.wallMs); phase < len(e.spec.Phases) && len(e.spec.Phases[phase].Allocations) > 0 {
@@ -128,7 +128,7 @@ func (m *model) sellAllocations(e *modelEvent) {
 	}
 }
 
-// changePhase lets phase and allocations follow the wall clock.
+// changePhase updates the phase and allocations to match the wall clock.
 func (m *model) changePhase(e *modelEvent) {
 	next := phaseAt(&e.spec, m.wallMs)
 	changed := next != e.phase || !slices.Equal(m.soldFrom(e), e.soldFrom)
@@ -149,7 +149,7 @@ func (m *model) changePhase(e *modelEvent) {
 	}
 }
 
-// sameNames reports whether all phases and allocations keep their places, because codes refer to them by number.
+// sameNames reports whether all phases and allocations keep their indexes, because codes refer to them by number.
 func sameNames(old, next *command.EventSpec) bool {
 	if len(next.Phases) < len(old.Phases) || len(next.Allocations) < len(old.Allocations) {
 		return false
@@ -231,7 +231,7 @@ func (m *model) codeOf(id holdfast.HoldID) (code holdfast.AccessCode) {
 	return code
 }
 
-// counted returns the code if its uses are counted: not for the hash of a mail address.
+// counted returns the code if its uses are counted. Uses of an email address hash are not.
 func (e *modelEvent) counted(code holdfast.AccessCode) holdfast.AccessCode {
 	if _, known := e.codes[code]; known {
 		return code
@@ -250,7 +250,7 @@ func (e *modelEvent) unlocked(allocation holdfast.AllocationIndex, code holdfast
 	return allocation
 }
 
-// pickWith picks seats for a buyer with a code, which may be good for some seats only.
+// pickWith picks seats for a buyer with a code, which may be restricted to certain seats.
 func (e *modelEvent) pickWith(code holdfast.AccessCode, a modelAsk) modelPick {
 	only := e.codes[code].Seats
 	if len(only) == 0 {
@@ -275,8 +275,9 @@ func (e *modelEvent) pickWith(code holdfast.AccessCode, a modelAsk) modelPick {
 	return e.pick(a)
 }
 
-// Phases and codes in the language of the transcripts. A description can have phases, see story.spec; "codes" and
-// "addresses=ann@example.org" are audiences, and waiting-room has the time from the first join to the opening. Commands:
+// Transcript syntax for phases and codes. A description can have phases: see story.spec. "codes" and
+// "addresses=ann@example.org" set the audience, and waiting-room is how long before the opening visitors may join.
+// Commands:
 //
 //	codes ann-1 ann-2 uses=1 phase=members allocation=sponsor seats=A1,A2      creates or changes codes
 //	codes ann-1 revoked
@@ -299,7 +300,7 @@ func (s *story) phase(spec *command.EventSpec, args []string) command.Phase {
 		case "on":
 			for _, name := range strings.Split(value, ",") {
 				at := slices.IndexFunc(spec.Allocations, func(a command.Allocation) bool { return a.Name == name })
-				p.Allocations = append(p.Allocations, holdfast.AllocationIndex(at+1)) // 0, the public one, for any other name
+				p.Allocations = append(p.Allocations, holdfast.AllocationIndex(at+1)) // unknown names give 0 (public)
 			}
 		case "per-order":
 			p.SeatsPerOrder = uint8(number(s.t, value))

@@ -23,7 +23,7 @@ type modelEvent struct {
 	line      *modelQueue                // nil until the queue is opened
 	cameFree  bool                       // units became free since the last waitlist offers
 	phase     int                        // index of the phase that is open, or else of the next one
-	soldFrom  []holdfast.AllocationIndex // for each described allocation: the one from which its units are sold now
+	soldFrom  []holdfast.AllocationIndex // maps each allocation to the one it is currently sold under
 	codes     map[holdfast.AccessCode]command.CodeTerms
 }
 
@@ -448,7 +448,7 @@ func (e *modelEvent) byRow(units []holdfast.SeatIndex) (rows [][]holdfast.SeatIn
 // row near the named seats, then in the nearest row of the same section and tier, near its middle. In general admission
 // any units of the section will do.
 func (e *modelEvent) near(a modelAsk, missed holdfast.SeatIndex) (units []holdfast.SeatIndex) {
-	a.own = nil // the buyer's own seats are no alternative
+	a.own = nil // do not suggest the buyer's own seats
 	named, at := a.named(), e.units[missed]
 	if e.general(missed) {
 		return e.pickAny(a, command.SeatSelection{Kind: command.SelectGeneral, Section: holdfast.SectionIndex(at.section), Count: uint8(len(named))}, nil)

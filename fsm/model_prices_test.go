@@ -9,7 +9,7 @@ import (
 
 // Prices in the model.
 
-// modelPrice names a price: that of a type in a tier.
+// modelPrice is the key of a price: a tier and a price type.
 type modelPrice struct {
 	tier holdfast.TierIndex
 	kind holdfast.PriceTypeIndex

@@ -69,7 +69,7 @@ type modelHold struct {
 	attempt  holdfast.Attempt
 	extended bool
 	offer    bool                // made for a buyer on the waitlist
-	code     holdfast.AccessCode // that it uses
+	code     holdfast.AccessCode // the access code that the hold uses
 	made     int
 
 	sold int // serial number of the sale, from 1
@@ -414,7 +414,7 @@ func (m *model) putEvent(e *modelEvent, c *command.PutEvent) holdfast.Outcome {
 	e.revision++
 	e.describe(spec)
 	m.sellAllocations(e)
-	for _, h := range m.holds { // a new tier or price type has the same price for existing holds
+	for _, h := range m.holds { // add the prices of new tiers and price types to existing holds
 		if h.event == e {
 			for at, price := range e.normalPrices() {
 				if _, had := h.prices[at]; !had {
@@ -609,7 +609,7 @@ func (m *model) tell(c command.Command, r *command.Result) {
 	}
 }
 
-// tellHold describes a hold. Of an ended hold only the ID is known.
+// tellHold adds a hold's details to the result, or only its ID if the hold has ended.
 func (m *model) tellHold(id holdfast.HoldID, r *command.Result) {
 	r.Hold = id
 	if h := m.holds[id]; h != nil {

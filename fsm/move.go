@@ -17,7 +17,7 @@ import (
 // target gets it, so two shards never sell the same seats. The exported event is a snapshot of a shard that has only
 // this event.
 
-// moveRecordsMax limits the holds and orders of an event that moves, because both shards wait while they are copied.
+// moveRecordsMax is the most holds and orders that a movable event may have. Both shards block while they are copied.
 const moveRecordsMax = 250_000
 
 // moveEvent executes one step of a move. A step that was executed before changes nothing.
@@ -104,7 +104,7 @@ func (m *Machine) receivePart(move moves.Move, c *command.MoveEvent) holdfast.Ou
 		return holdfast.EventChanged
 	case bytes.HasPrefix(move.Data[at:], c.Data):
 		return holdfast.OK
-	case at < len(move.Data): // the stored bytes differ: they were received before the cluster was restored
+	case at < len(move.Data): // the stored bytes differ, so they date from before a cluster restore
 		move.Data = slices.Clip(move.Data[:at])
 	}
 	move.Data = append(move.Data, c.Data...)
@@ -133,7 +133,8 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 			from.state.effects.Edit(slot).ID = m.state.lastEffectID
 		}
 	}
-	// The event must not go back to an earlier phase, nor miss a change that was scheduled for the time of the move.
+	// Catch up with the source's wall clock, so that the event neither returns to an earlier phase nor misses a change
+	// that was scheduled during the move.
 	m.state.wallMs = max(m.state.wallMs, from.state.wallMs)
 	from.state.wallMs = m.state.wallMs
 	for _, machine := range []*Machine{from, m} {
@@ -205,13 +206,13 @@ func (m *Machine) refuseMoved(cmd []byte) (refused bool) {
 	case !moved && id.Shard() == m.shard && before != holdfast.EventMoved:
 		return false
 	case id.Shard() != m.shard, id.ValidUntil() < m.state.clock, found && before != holdfast.EventMoved:
-		r.Outcome = holdfast.CommandExpired // it may have been executed before the move
+		r.Outcome = holdfast.CommandExpired // the command may have run before the move
 	case id.ValidUntil() > m.state.clock.Add(holdfast.ValidityMax):
 		r.Outcome = holdfast.CommandIDInFuture
 	case !found && m.state.outcomes.Full():
 		r.Outcome = holdfast.DedupTableFull
 	default:
-		if r.Outcome, r.Shard = holdfast.EventMoved, to; !moved { // the event has come here since the first attempt
+		if r.Outcome, r.Shard = holdfast.EventMoved, to; !moved { // the event has moved here since the first attempt
 			r.Shard = m.shard
 		}
 		if !found {
@@ -232,13 +233,13 @@ func (s *state) withoutEvents() state {
 // eventCopy copies the records of events from one state to another.
 type eventCopy struct {
 	from, to *state
-	events   map[uint16]uint16 // new index by old index
+	events   map[uint16]uint16 // maps an event's old index to its new one
 	// Each slice maps a record's old slot to its new one; 0: the record is not copied.
 	holds, orders, buyers, waitlist, payments, effects []uint32
 }
 
-// takeEvents adds events of another state, with all their records. The events are modified, so the other state must
-// not use them afterwards. Machine.rebuildIndexes must follow.
+// takeEvents adds events of another state, with all their records. The events are modified, so the other state must not
+// use them afterwards. The caller must then call Machine.rebuildIndexes.
 func (s *state) takeEvents(from *state, events ...*event) {
 	c := eventCopy{from: from, to: s, events: map[uint16]uint16{}}
 	ids := map[holdfast.EventID]bool{}
@@ -361,8 +362,8 @@ func (c *eventCopy) convertQueueTimes(q *queueRecord) {
 	}
 }
 
-// time converts a time from one hold clock to the other, so that a move takes no time from a buyer. 0 means none. Times
-// before the start of the new clock become its first microsecond.
+// time converts a time from one hold clock to the other, so that a move does not shorten a buyer's deadline. 0 means
+// none. Times before the start of the new clock become its first microsecond.
 func (c *eventCopy) time(t holdfast.Clock) holdfast.Clock {
 	if t == 0 {
 		return 0

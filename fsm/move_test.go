@@ -161,7 +161,7 @@ func TestNoCommandIsExecutedTwiceAcrossMoves(t *testing.T) {
 
 	equal(t, "move back", move(to, from), holdfast.OK)
 	from.must(holdfast.EventMoved, late)
-	from.must(holdfast.OK, &command.MoveEvent{Step: command.MoveExport, Number: 1, To: 4}) // delayed
+	from.must(holdfast.OK, &command.MoveEvent{Step: command.MoveExport, Number: 1, To: 4}) // a stale retry
 	equalAll(t, "seats", from.states(0, 5), holdfast.Held, holdfast.Blocked)
 }
 
@@ -172,7 +172,8 @@ func TestMoveRefusesDamagedData(t *testing.T) {
 	s.must(holdfast.EventConflict, &command.MoveEvent{Step: command.MoveImport, Number: 1, To: 3})
 }
 
-// A move drops the fields of the state that it does not know, for all events of the shard.
+// A move silently drops any state field that move.go does not copy, for every event on the shard. This test catches new
+// fields.
 func TestMoveKnowsEveryFieldOfTheState(t *testing.T) {
 	known := strings.Fields(`
 		index clock wallMs restoreEpoch suspended lastEffectID outcomes endedHolds moves sweepBuyer sweepPayment sweepEffect

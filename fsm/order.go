@@ -10,7 +10,7 @@ import (
 
 // What happens to an order after the sale: failed captures, refunds, and the return of seats.
 
-// findOrder finds the order that a command names. slot is that of its hold.
+// findOrder finds the order that a command names. slot is the slot of the order's hold.
 func (m *Machine) findOrder(id holdfast.EventID, order holdfast.OrderID) (e *event, slot uint32, o holdfast.Outcome) {
 	if e = m.event(id); e == nil {
 		return nil, 0, holdfast.EventUnknown
@@ -41,7 +41,7 @@ func (m *Machine) markUnpaid(payment uint32) {
 	m.state.holds.Edit(o.Hold).Deadline = m.state.clock + fromMs(e.checkout.PayAgainMs)
 	m.deadlines.Add(o.Hold, m.state.holds.At(o.Hold).Deadline)
 	if p := m.state.payments.Edit(payment); p.CountsPromo {
-		p.CountsPromo, o.CountsPromo = false, true // the order counts the use until it is cancelled
+		p.CountsPromo, o.CountsPromo = false, true // the order keeps the promo use until it is cancelled
 	}
 	m.notify(order, holdfast.NotificationUnpaid)
 }
@@ -129,8 +129,8 @@ func (m *Machine) fillRefundResult(c *command.Refund, o holdfast.Outcome) {
 	}
 }
 
-// selectRefundUnits returns the units to refund, as bits by their position in the order. A seat that was refunded but
-// not put back on sale may be named again, to put it back on sale.
+// selectRefundUnits returns the units to refund, as a bitmask indexed by position in the order. A seat that was
+// refunded but not put back on sale may be named again, to put it back on sale.
 func (m *Machine) selectRefundUnits(e *event, h *holdRecord, o *orderRecord, c *command.Refund) (chosen uint64, ok bool) {
 	m.ownUnits = e.unitsOf(h, m.ownUnits[:0])
 	refunded := m.state.totalsOf(o).RefundedUnits
@@ -201,7 +201,7 @@ func (m *Machine) refundUnits(e *event, slot uint32, chosen uint64, reason holdf
 	return owed
 }
 
-// roundedShare is proportionalShare rounded to a multiple of step, if amount is one.
+// roundedShare is like proportionalShare, but rounds to a multiple of step if amount is itself a multiple of step.
 func roundedShare(amount, part, whole, step int64) int64 {
 	if amount%step != 0 {
 		step = 1
@@ -283,8 +283,8 @@ type manualRefund struct {
 	Reference   string
 }
 
-// reportRefunds corrects what the provider has refunded. Refunds that failed after their completion are dead-lettered
-// refunds again. Money that was refunded at the provider directly reduces the order's value; its tickets stay valid.
+// reportRefunds reconciles the ledger with the provider's refund total. A completed refund that later failed becomes a
+// dead-lettered refund. A refund made directly at the provider reduces the order's value, but its tickets stay valid.
 func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -318,7 +318,7 @@ func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// reopenRefund handles refunds that failed after their completion.
+// reopenRefund handles a refund that was reported as completed and later failed.
 func (m *Machine) reopenRefund(payment uint32, amount int64, code string) {
 	p := m.state.payments.Edit(payment)
 	reversed := min(amount, p.Overdrawn) // a chargeback has already returned this part to the buyer
@@ -327,7 +327,7 @@ func (m *Machine) reopenRefund(payment uint32, amount int64, code string) {
 	if missing == 0 {
 		return
 	}
-	m.setPaymentState(payment, holdfast.PaymentCaptured) // without an order it was returned
+	m.setPaymentState(payment, holdfast.PaymentCaptured) // undoes PaymentReturned if there is no order
 	m.addFailedRefund(payment, missing, code)
 }
 

@@ -19,18 +19,18 @@ import (
 // after retentionMs.
 type effectRecord struct {
 	ID        holdfast.EffectID
-	NotBefore holdfast.Clock // earliest time of the next try
+	NotBefore holdfast.Clock // earliest time of the next attempt
 	// LatestMs is a time on the wall clock. For a capture it is the latest time to capture; for a refund or debit pending at
 	// the provider, the end of the polling; for a receipt or notification, when it was dead-lettered.
 	LatestMs  int64
-	Amount    int64  // to capture or refund
+	Amount    int64  // amount to capture or refund
 	Payment   uint32 // slot in payments; 0: the effect concerns only an order
 	Order     uint32 // slot in orders; 0: the payment has no order
 	Tries     uint16
 	Event     uint16 // index in state.events
 	Kind      holdfast.EffectKind
 	State     holdfast.EffectState
-	Reason    holdfast.NotificationReason // of a receipt or notification
+	Reason    holdfast.NotificationReason // for receipts and notifications only
 	Urgent    bool                        // until the effect is done, no other buyer can buy the seats
 	CodeBytes uint8
 	_         [3]uint8
@@ -42,18 +42,18 @@ type effectRecord struct {
 const (
 	codeBytesMax = 32
 
-	// captureWithinMs is the time for a capture after the sale if it is not known when the authorisation ends. Most
-	// authorisations last seven days; a seventh of the time is left for manual work.
+	// captureWithinMs is the capture deadline, counted from the sale, if the authorisation's expiry is unknown. Most
+	// authorisations last seven days, which leaves one day for manual intervention.
 	captureWithinMs = 6 * 86_400_000
 
-	// A try without an answer is repeated after 1 s, 2 s, 4 s and so on up to an hour. After effectTriesMax tries,
-	// about two days, the effect is dead-lettered.
+	// An effect with an unknown result is retried after 1 s, 2 s, 4 s and so on up to an hour. After effectTriesMax
+	// tries, about two days, the effect is dead-lettered.
 	backoffMicros    = 1_000_000
 	backoffMicrosMax = 3_600_000_000
 	effectTriesMax   = 60
 
-	// pendingWithinMs is how long a refund is polled that the provider reports as pending: card schemes allow banks up
-	// to 30 days. After that it is dead-lettered.
+	// pendingWithinMs is how long to keep polling a refund that the provider reports as pending: card schemes allow
+	// banks up to 30 days. After that it is dead-lettered.
 	pendingWithinMs = 30 * 86_400_000
 )
 
@@ -78,8 +78,8 @@ func (m *Machine) enqueueEffect(payment uint32, kind holdfast.EffectKind, urgent
 	return p.Effect
 }
 
-// setCaptureDeadline sets the latest time for a payment's capture: when 6/7 of the authorisation's remaining time are
-// over. Authorisations last from days to weeks, and the most urgent captures are done first.
+// setCaptureDeadline sets the latest time for a payment's capture: 6/7 of the way from now to the authorisation's
+// expiry. Authorisations last from days to weeks, and the most urgent captures are done first.
 func (m *Machine) setCaptureDeadline(payment uint32, captureBeforeMs int64) {
 	slot := m.state.payments.At(payment).Effect
 	if captureBeforeMs == 0 || slot == 0 || m.state.effects.At(slot).Kind != holdfast.EffectCapture {
@@ -130,7 +130,7 @@ func (m *Machine) hashEffect(id holdfast.EffectID) uint64 {
 	return container.Hash(m.seed, binary.LittleEndian.AppendUint64(nil, uint64(id)))
 }
 
-// scheduleEffect adds an effect to the due or the delayed ones; a dead-lettered one is only counted.
+// scheduleEffect adds an effect to dueEffects or delayedEffects. A dead-lettered effect is only counted.
 func (m *Machine) scheduleEffect(slot uint32) {
 	x := m.state.effects.At(slot)
 	switch {
@@ -163,7 +163,7 @@ func (m *Machine) unscheduleEffect(slot uint32) {
 	}
 }
 
-// activateDelayedEffects makes the effects due whose time has come.
+// activateDelayedEffects moves effects whose delay has passed to dueEffects.
 func (m *Machine) activateDelayedEffects() {
 	m.activated = m.delayedEffects.Due(m.state.clock, m.activated[:0], func(slot uint32) (id holdfast.HoldID) {
 		binary.BigEndian.PutUint64(id[:], uint64(m.state.effects.At(slot).ID))
@@ -177,8 +177,7 @@ func (m *Machine) activateDelayedEffects() {
 }
 
 // effectPriority orders effects: first queries of a payment's state, because a buyer waits; then other urgent effects,
-// captures by their latest time, voids, refunds, receipts and notifications. Of effects with the same rank the older
-// one is first.
+// captures by their latest time, voids, refunds, receipts and notifications. Ties go to the older effect.
 func effectPriority(x *effectRecord) container.Priority {
 	r := container.Priority{ID: uint64(x.ID)}
 	switch {
@@ -208,9 +207,8 @@ func (m *Machine) retryLater(slot uint32, code string) {
 	m.scheduleEffect(slot)
 }
 
-// pollEffect schedules when the provider is asked again about a pending refund or debit. The interval is the time since
-// it became pending, at most an hour. These tries do not count towards effectTriesMax; only pendingWithinMs ends
-// them.
+// pollEffect schedules the next poll of a refund or debit that is pending at the provider. The delay equals the time it
+// has been pending, capped at an hour. Polls do not count towards effectTriesMax; they stop after pendingWithinMs.
 func (m *Machine) pollEffect(slot uint32, code string) {
 	x := m.state.effects.Edit(slot)
 	if x.Kind != holdfast.EffectRefund && (x.Kind != holdfast.EffectVoid || m.rules < 3) {
@@ -241,7 +239,7 @@ func (m *Machine) recordTry(slot uint32, code string) {
 	x.Tries += min(1, ^x.Tries)
 }
 
-// deadLetter stops the tries until an operator retries the effect.
+// deadLetter stops automatic retries of an effect until an operator requeues it.
 func (m *Machine) deadLetter(slot uint32) {
 	if m.state.effects.At(slot).State == holdfast.EffectDeadLettered {
 		return
@@ -261,7 +259,7 @@ func (m *Machine) requeueEffect(slot uint32) {
 	x := m.state.effects.Edit(slot)
 	x.State, x.Tries, x.NotBefore = holdfast.EffectPending, 0, m.state.clock
 	if x.Kind == holdfast.EffectRefund || x.Kind == holdfast.EffectVoid {
-		x.LatestMs = 0 // polled for another pendingWithinMs
+		x.LatestMs = 0 // restart the pendingWithinMs polling period
 	}
 	m.scheduleEffect(slot)
 }
@@ -282,7 +280,7 @@ func (m *Machine) sweepEffects(commands int) {
 	}
 }
 
-// ackEffect records a worker's result of an effect. A repeated result finds no effect and is refused.
+// ackEffect records the result that a worker reports for an effect. A repeated result finds no effect and is refused.
 func (m *Machine) ackEffect(c *command.AckEffect) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -361,7 +359,7 @@ func (m *Machine) completeEffect(slot uint32) {
 	m.requireBalance(x.Payment)
 }
 
-// closeReturnedPayment ends a payment without an order when all its money was refunded.
+// closeReturnedPayment marks a payment that has no order as returned once it is fully refunded.
 func (m *Machine) closeReturnedPayment(payment uint32) {
 	if p := m.state.payments.At(payment); p.Order == 0 && p.Owed == 0 && p.State == holdfast.PaymentCaptured {
 		m.setPaymentState(payment, holdfast.PaymentReturned)

@@ -126,9 +126,9 @@ func TestPain08_ATwiceJoinedKeyHasOneSession(t *testing.T) {
 	equal(t, "sessions", q.line().Sessions, 1)
 }
 
-// TestPain08_OneKeyIsOneVisitor: people join again at frontends that do not know their first entry, before and after the
-// draw. Whichever of their entries they show, their turn does not come before that of the first entry, and they have one
-// session. Who leaves with one entry has left with all.
+// TestPain08_OneKeyIsOneVisitor: visitors rejoin, before and after the draw, through frontends that do not know their
+// first entry. Extra entries must give them neither an earlier turn nor a second session, and leaving with one entry
+// ends all of them.
 func TestPain08_OneKeyIsOneVisitor(t *testing.T) {
 	for seed := range uint64(50) {
 		r := rand.New(rand.NewPCG(seed, 7))
@@ -137,8 +137,8 @@ func TestPain08_OneKeyIsOneVisitor(t *testing.T) {
 		spec.Queue = command.QueueRules{Enabled: true, CallMs: 3_600_000, IdleMs: 3_600_000, SessionMs: 7_200_000, CeilingMax: 1000}
 		q.must(holdfast.OK, &command.PutEvent{Expect: 1, Spec: spec})
 		q.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{byte(seed + 1)}})
-		var people []int       // by entry
-		first := map[int]int{} // by person: the first entry
+		var people []int       // the person who owns each entry
+		first := map[int]int{} // each person's first entry
 		admitted := map[int]bool{}
 		join := func(n int) {
 			for range n {
@@ -161,7 +161,7 @@ func TestPain08_OneKeyIsOneVisitor(t *testing.T) {
 		join(12)
 		q.must(holdfast.OK, &command.Draw{})
 		join(12)
-		turns := map[int]holdfast.QueuePosition{} // by person, with the first entry alone
+		turns := map[int]holdfast.QueuePosition{} // each person's position, based on the first entry only
 		for person, entry := range first {
 			turns[person] = position(entry)
 		}

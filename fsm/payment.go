@@ -19,34 +19,34 @@ import (
 type paymentRecord struct {
 	Hold    holdfast.HoldID
 	Buyer   holdfast.BuyerID
-	Promo   holdfast.PromoCode // a use is counted while CountsPromo is set
+	Promo   holdfast.PromoCode // the promotion code; counts as used while CountsPromo is set
 	Contact holdfast.ContactID
 
 	Quote command.Quote // fixed at the start; an unmatched payment has only the total
 
 	// The ledger, in minor units: see ledgerBalanced.
 	Captured    int64
-	Kept        int64 // fees that refunds did not include
+	Kept        int64 // fees retained on refunds
 	Owed        int64 // refunds that are not completed
 	Refunded    int64
 	ChargedBack int64
-	Overdrawn   int64 // loss: what a bank reversed beyond what was left of the payment
+	Overdrawn   int64 // loss: chargebacks in excess of the payment's remaining value
 
-	// EarlierRefunds is the part of Owed in refunds that were requested before the one in Effect: the bank keeps them
-	// pending, or they failed. See enqueueRefund. Computed from the effects; not in snapshots.
+	// EarlierRefunds is the part of Owed that belongs to refunds requested before the current one (Effect). They are
+	// still pending at the bank, or have failed: see enqueueRefund. Derived from the effects; not stored in snapshots.
 	EarlierRefunds int64
 
 	FailedRefunds    int64 // part of Owed in dead-lettered refunds. Computed; not in snapshots.
 	ManuallyRefunded int64 // part of Refunded that the organizer returned by other means. Computed; not in snapshots.
 
 	BegunMs int64 // wall clock at the start of the payment
-	EndedMs int64 // wall clock of the end; 0: not ended
+	EndedMs int64 // wall-clock time at which the payment ended, or 0
 
 	Order        uint32 // slot in orders; 0: the payment has no order
 	Effect       uint32 // slot in effects of the outstanding effect; 0: none, except for EarlierRefunds
 	Seats        uint32 // slot of the first chunk with the units; only if the method captures at once
 	Attempt      holdfast.Attempt
-	RestoreEpoch holdfast.RestoreEpoch // epoch in which it began
+	RestoreEpoch holdfast.RestoreEpoch // epoch in which the payment began
 
 	Event       uint16 // index in state.events
 	Prices      uint16 // index in the event's price lists
@@ -54,8 +54,8 @@ type paymentRecord struct {
 	State       holdfast.PaymentState
 	Capture     holdfast.CaptureMethod
 	Dispute     holdfast.DisputeState // 0: none
-	Unmatched   bool                  // no attempt of this shard began it: only the reference identifies it
-	CountsPromo bool                  // it counts a use of Promo
+	Unmatched   bool                  // not started by this shard; known only by its reference
+	CountsPromo bool                  // the payment counts as one use of Promo
 	RefBytes    uint8
 	_           [5]uint8
 	Ref         [holdfast.PaymentRefBytesMax]byte
@@ -147,8 +147,8 @@ func (m *Machine) dropPayment(slot uint32) {
 	m.state.payments.Remove(slot)
 }
 
-// attachRef stores the payment's reference. It returns false if the payment has another reference, or another payment
-// has this one.
+// attachRef stores the payment's reference. It returns false if the payment already has a different reference, or
+// another payment has this one.
 func (m *Machine) attachRef(slot uint32, ref string) bool {
 	p := m.state.payments.At(slot)
 	switch {
@@ -179,7 +179,7 @@ func (m *Machine) setPaymentState(slot uint32, state holdfast.PaymentState) {
 	}
 }
 
-// voidAttempt ends an attempt that has bought nothing, and enqueues the void at the provider.
+// voidAttempt ends an attempt that did not lead to an order, and enqueues the void at the provider.
 func (m *Machine) voidAttempt(slot uint32) {
 	p := m.state.payments.At(slot)
 	invariant.Require(p.isOpen(), "an ended payment attempt cannot be voided")

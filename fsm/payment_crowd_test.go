@@ -17,7 +17,7 @@ import (
 type crowdMuddle struct {
 	moneyMuddle
 	entered int            // number of people who tried to join the queue
-	people  []int          // by queue number
+	people  []int          // indexed by queue number
 	pending []int          // people whose JoinBatch has no result yet
 	offers  uint64         // number of waitlist offers that were added to holds
 	was     map[string]int // counts what happened, by description
@@ -69,7 +69,7 @@ func (r *crowdMuddle) command(s *shard) command.Command {
 			return &command.LeaveQueue{Proof: r.proof()}
 		}
 	case 10, 11:
-		if s.index%600 > 350 { // at times the waitlist must empty, so that late payments can get their seats
+		if s.index%600 > 350 { // let the waitlist drain periodically, so late payments can get seats
 			return &command.LeaveWaitlist{Buyer: r.proof().Key.Buyer()}
 		}
 		return &command.JoinWaitlist{Proof: r.proof(), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: uint8(1 + r.IntN(3))}
@@ -168,7 +168,7 @@ func (r *crowdMuddle) after(s *shard, cmds []command.Command, results []command.
 	r.before = now
 }
 
-// nobodyIsPassedOver checks that no seats are free that a visitor on the waitlist wants and may hold.
+// nobodyIsPassedOver checks that no seat stays free while an eligible visitor on the waitlist wants it.
 func nobodyIsPassedOver(s *shard) {
 	e := s.m.event(theEvent)
 	if e.sale != holdfast.SaleOpen || s.m.state.suspended {

@@ -68,7 +68,7 @@ func (r *moneyMuddle) command(s *shard) command.Command {
 		if len(v.Seats) > 0 && r.IntN(2) == 0 {
 			c.Seats = v.Seats[:1+r.IntN(len(v.Seats))]
 		} else if r.IntN(8) == 0 {
-			c.Seats = []holdfast.SeatIndex{0} // probably of another order
+			c.Seats = []holdfast.SeatIndex{0} // probably a seat of another order
 		}
 		return c
 	case 14, 15:
@@ -103,7 +103,7 @@ func (r *moneyMuddle) reportRefunds(s *shard, ref string) command.Command {
 	return c
 }
 
-// markRefunded completes a random refund by other means, which the machine refuses unless it has failed.
+// markRefunded marks a random refund as paid manually. The machine accepts that only for a failed refund.
 func (r *moneyMuddle) markRefunded(s *shard) command.Command {
 	c := &command.MarkRefunded{Effect: 1, Reference: "transfer"}
 	for _, x := range s.m.Effects(1, 1000) {
@@ -135,7 +135,7 @@ func (r *moneyMuddle) ack(s *shard) command.Command {
 // machine's ledger, so that each can be checked against the other.
 type bank struct {
 	owed                           map[holdfast.EffectID]EffectView // effects, as the machine listed them
-	counted                        map[string]bool                  // texts that the method once has seen
+	counted                        map[string]bool                  // keys already passed to once
 	captured, refunded, chargeback int64
 }
 

@@ -425,7 +425,7 @@ func TestPersonalDataIsDeletedWithTheHold(t *testing.T) {
 	}
 }
 
-// TestPaymentAccountCannotChange after the sale was opened.
+// PutEvent cannot change the payment account once the sale has opened.
 func TestPaymentAccountCannotChange(t *testing.T) {
 	s := newCheckout(t)
 	spec := hall()

@@ -31,7 +31,7 @@ type intent struct {
 	atOnce   bool
 	refunded int64
 	lost     int64 // lost in a dispute, in minor units
-	byHand   int64 // returned by the organizer by other means
+	byHand   int64 // refunded manually by the organizer
 }
 
 // job is an effect that a worker has fetched from the outbox.
@@ -47,7 +47,7 @@ type job struct {
 // scene is one state of the whole system: the machine, the provider and the workers.
 type scene struct {
 	snapshot []byte
-	intents  [4]intent // by attempt number
+	intents  [4]intent // indexed by attempt number
 	jobs     []job
 	owes     map[holdfast.EffectID]bool // the jobs whose effects are still in the outbox
 	rival    bool                       // the second buyer has made a hold
@@ -84,7 +84,7 @@ type explorer struct {
 	hold   holdfast.HoldID
 	scenes []scene
 	index  map[string]int
-	back   [][]int // by state: the states from which a step of a worker or the clock leads here
+	back   [][]int // each state's predecessors via worker or clock steps
 	ends   []int
 	faults []string
 	seen   map[string]int // counts the states of orders, holds and payments that were reached, by name
@@ -227,8 +227,8 @@ func (x *explorer) buyers(from scene, try func(free bool, name string, step func
 	}
 }
 
-// returnedRefunds tries the steps after the bank has returned a refund whose success was reported: a worker reports it,
-// with correct or outdated amounts, and the organizer returns the money by other means.
+// returnedRefunds tries the steps that follow when the bank bounces a refund already reported as successful: a worker
+// reports it, with correct or outdated amounts, and the organizer returns the money by other means.
 func (x *explorer) returnedRefunds(from scene, try func(free bool, name string, step func() bool)) {
 	if !x.returns {
 		return
@@ -254,7 +254,7 @@ func (x *explorer) returnedRefunds(from scene, try func(free bool, name string, 
 			if j.kind != holdfast.EffectRefund || j.made || x.ask(&command.MarkRefunded{Effect: j.id, Reference: "transfer"}) != holdfast.OK {
 				return false
 			}
-			x.s.jobs = slices.Delete(x.s.jobs, i, i+1) // no worker has a dead-lettered refund
+			x.s.jobs = slices.Delete(x.s.jobs, i, i+1) // workers do not get dead-lettered refunds
 			x.s.intents[1].byHand += j.amount
 			return true
 		})

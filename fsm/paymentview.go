@@ -17,19 +17,19 @@ type EffectView struct {
 	Event        holdfast.EventID
 	Kind         holdfast.EffectKind
 	State        holdfast.EffectState
-	Reason       holdfast.NotificationReason // of a receipt or a notification
+	Reason       holdfast.NotificationReason // for receipts and notifications only
 	Hold         holdfast.HoldID
 	Order        holdfast.OrderID // zero if the payment has no order
-	Attempt      holdfast.Attempt // with Hold, RestoreEpoch and Event the input of the provider's idempotency keys
+	Attempt      holdfast.Attempt // part of the provider's idempotency key, with Hold, RestoreEpoch and Event
 	RestoreEpoch holdfast.RestoreEpoch
 	Payment      string // the provider's reference; empty while it is unknown
 	Capture      holdfast.CaptureMethod
 	BegunMs      int64          // wall clock at the start of the attempt
 	Refunded     int64          // total of the payment's other refunds, in minor units
-	Amount       holdfast.Money // to capture or refund; for a sync or void the payment's total
+	Amount       holdfast.Money // amount to capture or refund; the payment's total for a sync or void
 	Contact      holdfast.ContactID
 	NotBefore    holdfast.Clock
-	LatestMs     int64 // of a capture: latest time, on the wall clock
+	LatestMs     int64 // for captures: the wall-clock deadline
 	Tries        int
 	Urgent       bool // until the effect is done, no other buyer can buy the seats
 	Mode         holdfast.PaymentMode
@@ -49,25 +49,26 @@ type PaymentView struct {
 	Amount       holdfast.Money // fixed at the start; for an unmatched payment the reported amount
 	Order        holdfast.OrderID
 	BegunMs      int64 // wall clock
-	Unmatched    bool  // no attempt began it
+	Unmatched    bool  // the payment belongs to no known attempt
 	Dispute      holdfast.DisputeState
 	Effect       holdfast.EffectID // the outstanding effect; 0: none
-	DeadLettered bool              // this effect is dead-lettered
+	DeadLettered bool              // Effect is dead-lettered
 	Ledger       Ledger
 }
 
-// Ledger says where money is, in minor units. For each payment, and for the sum of an event, this is always true (I8):
+// Ledger breaks payments down by status, in minor units. This equation holds for each payment and for an event's totals
+// (invariant I8):
 //
 //	Captured + Capturing + Overdrawn = NetSales + Kept + Owed + Refunded + ChargedBack
 type Ledger struct {
 	Captured    int64
 	Capturing   int64 // sold, but the capture is not acknowledged
 	NetSales    int64 // value of paid orders that is not refunded
-	Kept        int64 // fees that refunds did not include
+	Kept        int64 // fees retained on refunds
 	Owed        int64 // refunds that are not completed
 	Refunded    int64
 	ChargedBack int64
-	Overdrawn   int64 // reversed by banks beyond what was left
+	Overdrawn   int64 // chargebacks in excess of the payment's remaining value
 	Unpaid      int64 // value of orders whose capture failed; not part of a payment
 	Outside     int64 // value of orders that were sold by invoice or without Checkout rules
 
@@ -81,7 +82,7 @@ type QuoteView struct {
 	Mode      holdfast.PaymentMode // 0: the event has no Checkout rules
 	Account   string
 	TooSmall  bool                   // below the provider's minimum
-	Capture   holdfast.CaptureMethod // of the current payment attempt; 0: there is none
+	Capture   holdfast.CaptureMethod // capture method of the current attempt, or 0
 }
 
 // Quote returns the price of a hold, or of an order that is paid again, with a promotion code (zero: none). The outcome
@@ -298,7 +299,8 @@ func (s *state) amountOf(h *holdRecord, payment uint32) int64 {
 	return h.Amount
 }
 
-// Sales adds up the holds, orders and payments of an event that exists. dayOf names the day of a wall clock time.
+// Sales adds up the holds, orders and payments of an event, which must exist. dayOf returns the date of a wall-clock
+// time.
 func (c *StateView) Sales(id holdfast.EventID, layout *command.Layout, dayOf func(ms int64) string) *sales.Tally {
 	s := &c.state
 	e := s.events[slices.IndexFunc(s.events, func(e *event) bool { return e.id == id })]
@@ -339,7 +341,7 @@ func (s *state) countProblems(e *event, n *sales.Problems) {
 		}
 	}
 	for slot, x := range s.effects.All() {
-		atBank := x.isAtBank() // its tries are polls
+		atBank := x.isAtBank() // if so, the tries are status polls, not failures
 		switch stuck := x.State == holdfast.EffectDeadLettered || x.Tries >= triesStuck && !atBank; {
 		case x.Event != e.index || !stuck:
 		case x.Kind == holdfast.EffectRefund:
@@ -378,7 +380,8 @@ type FailedRefundView struct {
 	Code        string // error code of the last try
 }
 
-// failedRefundsOf returns the failed refunds of a payment. While a dispute is open there are none: refunds wait.
+// failedRefundsOf returns the failed refunds of a payment. It returns none while a dispute is open, because refunds are
+// then on hold.
 func (s *state) failedRefundsOf(payment uint32) (views []FailedRefundView) {
 	p := s.payments.At(payment)
 	left := p.FailedRefunds
@@ -404,7 +407,7 @@ func (s *state) failedRefundsOf(payment uint32) (views []FailedRefundView) {
 	return views
 }
 
-// ManualRefundView is money of an order that the organizer returned by other means.
+// ManualRefundView is a refund that the organizer paid outside the payment provider.
 type ManualRefundView struct {
 	AtMs        int64 // wall clock
 	AmountMinor int64

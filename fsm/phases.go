@@ -15,7 +15,7 @@ import (
 // before has ended; its waiting room opens first, then the phase itself. Until then the sale is a draft again, so that
 // nothing can be held. Each phase with a waiting room has a queue of its own.
 
-// applyPhase lets the event's phase and allocations follow the wall clock.
+// applyPhase updates the event's phase and allocations to match the wall clock.
 func (m *Machine) applyPhase(e *event) {
 	phase, soldAs := e.spec.PhaseAt(m.state.wallMs), e.spec.AllocationsAt(m.state.wallMs)
 	changed := phase != e.phase || !slices.Equal(soldAs, e.units.SoldAs())
@@ -38,7 +38,7 @@ func (m *Machine) applyPhase(e *event) {
 	}
 }
 
-// phaseOpen reports whether the time allows the sale to be open: always, if the event has no phases.
+// phaseOpen reports whether a phase is open at wallMs. It is always true for an event without phases.
 func (e *event) phaseOpen(wallMs int64) bool {
 	return len(e.spec.Phases) == 0 || e.phase < len(e.spec.Phases) && e.spec.Phases[e.phase].Opens.UnixMs <= wallMs
 }
@@ -85,23 +85,23 @@ func (m *Machine) endPhaseQueue(e *event) {
 	e.activity.EndQueue()
 }
 
-// An event is cancelled or postponed by a change of its description. The shard then goes through the orders by itself, a
-// few in each log entry, so the work survives every process that started or watches it: see decision 43.
+// An event is cancelled or postponed by a change of its description. The shard then goes through the orders by itself,
+// a few in each log entry, so the work does not depend on the process that requested it: see decision 43.
 
-// announcement has the slots of the orders that still have to learn of a cancellation or postponement.
+// announcement is the range of order slots that a cancellation or postponement has yet to process.
 type announcement struct{ next, end uint32 }
 
 func (a announcement) running() bool { return a.next < a.end }
 
 const (
-	announceOrdersMax = 256    // orders that one log entry changes
-	announceVisitsMax = 16_384 // orders that it reads, including those of other events
+	announceOrdersMax = 256    // orders changed per log entry
+	announceVisitsMax = 16_384 // orders scanned per log entry, including those of other events
 	// announceBacklogMax pauses an announcement while the event has this many due effects. The refunds and mails of the
 	// shard's other events then wait for seconds, not hours.
 	announceBacklogMax = 1024
 )
 
-// announce acts on a new description that cancels or postpones the event.
+// announce starts an announcement if the new description cancels or postpones the event.
 func (m *Machine) announce(e *event, old *command.EventSpec) {
 	switch {
 	case old.Stage == command.StageCancelled:
@@ -122,18 +122,19 @@ func (m *Machine) announce(e *event, old *command.EventSpec) {
 	}
 }
 
-// hasNews reports whether the event was cancelled or postponed. Only then does a snapshot have its announcement.
+// hasNews reports whether the event was cancelled or postponed. Snapshots store an announcement only for such events.
 func (e *event) hasNews() bool {
 	return e.spec.Stage == command.StageCancelled || e.spec.Postponed.FromMs != 0
 }
 
 // canAnnounce reports whether the next log entry would continue the event's announcement. An event without Checkout
-// rules may have no worker, so it does not wait for one.
+// rules may have no worker, so its backlog of effects never pauses the announcement.
 func (e *event) canAnnounce() bool {
 	return e.announcement.running() && (e.dueEffects < announceBacklogMax || !e.checkout.Enabled())
 }
 
-// continueAnnouncements informs, and for cancelled events refunds, the next orders.
+// continueAnnouncements processes the next orders: it notifies their buyers and, if the event is cancelled, refunds
+// them.
 func (m *Machine) continueAnnouncements() {
 	if !m.announcing {
 		return
@@ -169,8 +170,8 @@ func (m *Machine) announceTo(e *event, order uint32) bool {
 	return true
 }
 
-// returnOrder refunds an order whose buyer cannot come on the new date. Money that the provider does not have, such as
-// that of an invoice, is left to the organizer.
+// returnOrder refunds an order whose buyer cannot come on the new date. Orders paid outside the provider, such as by
+// invoice, must be refunded by the organizer.
 func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
 	e, slot, found := m.findOrder(c.Event, c.Order)
 	if found != holdfast.OK {
@@ -185,15 +186,15 @@ func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
 	}
 	refund := command.Refund{Header: c.Header, Order: c.Order, Reason: holdfast.RefundOrganizer, ReturnSeats: true}
 	for place, unit := range e.unitsOf(m.state.holds.At(slot), nil) {
-		if m.state.totalsOf(o).RefundedUnits>>place&1 == 0 { // the organizer keeps the others off sale
+		if m.state.totalsOf(o).RefundedUnits>>place&1 == 0 { // seats refunded earlier stay off sale
 			refund.Seats = append(refund.Seats, unit)
 		}
 	}
 	return m.refund(&refund)
 }
 
-// Access codes: see package accesscode. The Hold command that names a code counts its use. When the hold ends, the code can
-// be used again; an order keeps the use, also after a refund.
+// Access codes: see package accesscode. The Hold command that names a code counts its use. When the hold ends, the code
+// can be used again; an order keeps the use, even after a refund.
 
 // putCodes creates, changes or revokes codes: all of them or none.
 func (m *Machine) putCodes(c *command.PutCodes) holdfast.Outcome {
@@ -268,8 +269,8 @@ func (m *Machine) allocationFor(e *event, allocation holdfast.AllocationIndex, c
 
 func compareCodes(a, b holdfast.AccessCode) int { return slices.Compare(a[:], b[:]) }
 
-// selectCodeSeats restricts a request to the seats of a code, if it has some. Named seats must be among them; a number of
-// seats gets the first free ones. It returns false if that is not possible.
+// selectCodeSeats restricts a request to an access code's seats, if the code lists any. Explicitly selected seats must
+// be on the list; a request by quantity gets the first free ones. It returns false if the request cannot be met.
 func (m *Machine) selectCodeSeats(e *event, code uint32, r *seating.Request) bool {
 	if code == 0 || len(m.state.codes.At(code).Seats) == 0 || seating.SelectedTickets(r.Selections) == 0 {
 		return true
@@ -314,9 +315,9 @@ func (m *Machine) codePrice(code uint32) holdfast.PriceTypeIndex {
 	return m.state.codes.At(code).PriceType
 }
 
-// applyCodePrice gives the price type of a hold's code to the picked seats that have the default type, as many as an
-// order may have. before is the code that the hold used so far. If that is the same, only new seats change. Otherwise
-// seats lose the type that it had unlocked.
+// applyCodePrice applies the price type of a hold's access code to picked seats that have the default type, up to the
+// per-order limit. before is the hold's previous code. If the code is unchanged, only new seats are affected. Otherwise
+// seats lose the price type that the previous code unlocked.
 func (m *Machine) applyCodePrice(e *event, code, before uint32) {
 	if code == 0 || e.priceTypes == 1 {
 		return
@@ -346,7 +347,7 @@ func (m *Machine) codeOf(hold uint32) uint32 {
 	return m.state.codes.UsedBy(m.state.holds.At(hold).ID)
 }
 
-// useCode counts the use of a code by a hold, instead of the code that it has used before.
+// useCode records that a hold uses a code, and releases the hold's previous code.
 func (m *Machine) useCode(code, hold uint32) {
 	h := m.state.holds.Edit(hold)
 	h.UsesCode = true

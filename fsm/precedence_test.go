@@ -351,7 +351,7 @@ func TestPrecedenceOfEveryOutcome(t *testing.T) {
 	})
 	reached[holdfast.KeysFull]++ // KeysFull and UsersFull are outcomes of the directory, whose own tests cover them
 	reached[holdfast.UsersFull]++
-	reached[holdfast.UpgradePending]++ // the leader decides it: see package node/upgrade
+	reached[holdfast.UpgradePending]++ // returned by the leader, not the machine: see package node/upgrade
 	reached[holdfast.PicturesFull]++   // see TestPicturesAreLimited
 	reached[holdfast.EventMoved]++     // see TestNoCommandIsExecutedTwiceAcrossMoves
 	reached[holdfast.EventNotMovable]++

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// newFamilySale has the price types adult and child: 50.00 and 20.00 in gold, 30.00 and nothing in silver.
+// newFamilySale creates a sale with adult and child prices: 50.00 and 20.00 in gold, 30.00 and free in silver.
 func newFamilySale(t testing.TB, checkout command.Checkout) *shard {
 	return newCheckout(t, func(spec *command.EventSpec) {
 		spec.Prices.Types = []command.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{2000, 0, 0}}}
@@ -25,7 +25,8 @@ func (s *shard) setChildren(h command.Result, seats ...holdfast.SeatIndex) comma
 	return s.must(holdfast.OK, c)
 }
 
-// TestFeesOfOrdersWithFreeSeats: an adult and a free child cost as much as the adult alone. Old log entries count both.
+// TestFeesOfOrdersWithFreeSeats: an adult and a free child cost as much as the adult alone. Under the old rules, both
+// seats incur a fee.
 func TestFeesOfOrdersWithFreeSeats(t *testing.T) {
 	s := newFamilySale(t, command.Checkout{FeePerUnitMinor: 100, FeePerOrderMinor: 50})
 	h := s.hold(1, 10, 11) // row B, silver
@@ -77,7 +78,8 @@ func TestLatePaymentsKeepThePriceTypes(t *testing.T) {
 	equalAll(t, "prices", order.Prices, command.SeatPrice{AmountMinor: 5000}, command.SeatPrice{Type: 1, AmountMinor: 2000})
 }
 
-// TestMoneyOfExtras: an extra has no fee per seat, a late payment gets another one of its kind, and a refund returns it.
+// TestMoneyOfExtras: an extra has no fee per seat, a late payment gets an equivalent unit, and a refund puts the extra
+// back on sale.
 func TestMoneyOfExtras(t *testing.T) {
 	var parking command.SeatSelection
 	s := newCheckout(t, func(spec *command.EventSpec) {

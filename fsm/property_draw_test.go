@@ -67,7 +67,7 @@ func drawSpec(t *rapid.T) command.EventSpec {
 }
 
 // drawPhases adds phases to one in three events, and release dates to their allocations. The wall clock of the tests
-// passes through two seconds.
+// spans two seconds.
 func drawPhases(t *rapid.T, s *command.EventSpec) {
 	if s.Phases = nil; !often(t, "phases", 1, 3) {
 		return
@@ -235,7 +235,7 @@ func drawAllocations(t *rapid.T, s *command.EventSpec) (allocations []command.Al
 			continue
 		}
 		if last.Spans = last.Spans[:len(last.Spans)-1]; len(last.Spans) == 0 {
-			last.Spans = nil // as the decoder returns it
+			last.Spans = nil // the decoder returns nil, not an empty slice
 		}
 	}
 	return allocations

@@ -189,7 +189,7 @@ func (d *driver) checkNear(t *rapid.T, c command.Command, r command.Result) {
 	}
 	e := d.model.events[hold.Event]
 	if len(e.codes[hold.Code].Seats) > 0 {
-		return // the alternatives are for everyone
+		return // alternatives ignore an access code's seat restriction
 	}
 	pick := e.pick(e.ask(e.unlocked(hold.Allocation, hold.Code), []command.SeatSelection{{Kind: command.SelectSeats, Seats: r.Alternatives}}, nil))
 	if pick.outcome != holdfast.OK || len(r.Alternatives) != countOf(hold.Selections) {

@@ -18,7 +18,7 @@ import (
 // entry's position follows from the draw's seed and the visitor's key; a visitor who is called proves the entry with a
 // Merkle path to the root in its header.
 
-// queueRecord is the queue of one event, from the OpenQueue command that committed to its secret. Its slices are
+// queueRecord is the queue of one event. It is created by OpenQueue, which commits to the draw's secret. Its slices are
 // replaced but never modified, so that views can share them.
 type queueRecord struct {
 	state  holdfast.QueueState
@@ -26,7 +26,7 @@ type queueRecord struct {
 	drawn  bool // the entries have their random positions; it stays true when the queue ends
 	paused bool
 
-	secret     holdfast.QueueSecret // no read returns it before the draw
+	secret     holdfast.QueueSecret // never exposed to reads before the draw
 	commitment draw.Hash            // public hash of the secret
 	openedMs   int64                // wall clock of the OpenQueue command
 	frozenMs   int64                // wall clock when the participants were fixed; 0: not yet
@@ -40,8 +40,8 @@ type queueRecord struct {
 	joined  uint32                       // number of entries
 	headers container.Array[draw.Header] // one for each JoinBatch command
 
-	calledUpTo holdfast.QueuePosition // all positions before it have been called
-	tail       holdfast.QueuePosition // end of the queue: all positions are below
+	calledUpTo holdfast.QueuePosition // all lower positions have been called
+	tail       holdfast.QueuePosition // one past the last position
 	history    callHistory
 
 	ceiling, rate uint32         // limits of sessions and of calls per second, set by an operator; 0: as in the rules
@@ -143,8 +143,8 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// findSingle returns the number that the visitor of a batch with Once has already. It builds its index when it needs it,
-// so that queues without such batches have none.
+// findSingle returns the queue number that the visitor of a JoinBatch with Once already has, if any. The index is built
+// lazily, so queues without such batches do not pay for it.
 func (l *queueRecord) findSingle(c *command.JoinBatch) (number holdfast.QueueNumber, found bool) {
 	if !c.Once {
 		return 0, false

@@ -93,8 +93,8 @@ func aMuddledQueue(t testing.TB) (*queue, []uint32) {
 	return q, []uint32{q.m.findBuyer(e, queueKey(0).Buyer()), q.m.findBuyer(e, queueKey(1).Buyer()), q.m.findBuyer(e, queueKey(3).Buyer())}
 }
 
-// TestBuyerRecordFitsACacheLine also checks that waiting visitors need no record. Only a visitor's first own command
-// creates one.
+// TestBuyerRecordFitsACacheLine also checks that waiting visitors need no record. A record is created only when the
+// visitor first sends a command.
 func TestBuyerRecordFitsACacheLine(t *testing.T) {
 	equal(t, "bytes of a visitor", unsafe.Sizeof(buyerRecord{}), 64)
 	equal(t, "bytes of a header", unsafe.Sizeof(draw.Header{}), 40)
@@ -330,7 +330,7 @@ func TestInconsistentQueueSnapshotIsRefused(t *testing.T) {
 	}
 }
 
-// Joins with batches of their own cannot fill a queue, and those that it has stay idempotent.
+// Single-visitor join batches cannot fill a queue, and those already accepted stay idempotent at the limit.
 func TestJoinsWithOwnBatchesAreLimited(t *testing.T) {
 	s := newCheckout(t, func(spec *command.EventSpec) { spec.Queue.Enabled = true })
 	s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})

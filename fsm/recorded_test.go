@@ -17,14 +17,15 @@ import (
 
 var recordSales = flag.Bool("record", false, "record random sales of this build: see docs/upgrades.md")
 
-// recordedSale is a snapshot, the entries after it, and checksums of what each entry led to.
+// recordedSale is a snapshot, the entries after it, and checksums of each entry's outcome.
 type recordedSale struct {
 	Start           []byte
 	Entries         [][]byte
 	Results, States []uint32
 }
 
-// Members of two builds apply the same log during an upgrade. Their results and states must have the same bytes.
+// During an upgrade, members running different builds apply the same log. Their results and states must be
+// byte-identical.
 func TestEntriesOfEarlierBuildsAreDecidedTheSame(t *testing.T) {
 	if *recordSales {
 		writeRecordedSales(t)

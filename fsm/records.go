@@ -263,7 +263,7 @@ func (m *Machine) expireHold(slot uint32) {
 // state is everything that a machine must store: the content of a snapshot, of a StateView and of the state hash. All
 // other fields of Machine are computed from it.
 type state struct {
-	index  uint64         // of the last entry applied; 0: none
+	index  uint64         // index of the last applied entry; 0: none
 	clock  holdfast.Clock // hold clock: the sum of all clock deltas
 	wallMs int64          // wall clock: the latest time in an entry, in Unix milliseconds
 	rules  uint8          // the highest rules version of an entry; 0 while that is below firstStoredRules
@@ -273,7 +273,7 @@ type state struct {
 	events     []*event    // in the order of creation; the field Event of a record is an index into this list
 	holds      container.Slab[holdRecord]
 	orders     container.Slab[orderRecord]
-	totals     container.Slab[orderTotals] // of orders whose totals differ from the default: see totalsOf
+	totals     container.Slab[orderTotals] // only for orders whose totals differ from the default: see totalsOf
 	buyers     container.Slab[buyerRecord]
 	waitlist   container.Slab[waitlistEntry]
 	sweepBuyer uint32 // the last slot that the sweep has checked: see sweepBuyers
@@ -286,16 +286,16 @@ type state struct {
 	promos       container.Slab[promoRecord] // promotion codes in use
 	codes        accesscode.Table
 	persons      container.Slab[personRecord]
-	// manualRefunds has the refunds by other means, oldest first. Staff enter each of them, so there are few.
+	// manualRefunds lists refunds paid outside the provider, oldest first. Staff enter each of them, so there are few.
 	manualRefunds []manualRefund
 	chunks        container.Slab[chunkRecord] // data of variable length, such as personal data
 	lastEffectID  holdfast.EffectID
 	sweepPayment  uint32 // the last slot that the sweep has checked: see sweepPayments
-	sweepEffect   uint32 // the same for sweepEffects
+	sweepEffect   uint32 // the last slot that sweepEffects has checked
 
 	outcomes   dedup.Table      // outcomes of commands whose ids are still valid
 	requests   dedup.Requests   // first outcomes of requests with an idempotency key
-	endedHolds dedup.EndedHolds // how the latest holds ended that did not become orders
+	endedHolds dedup.EndedHolds // whether each recently ended hold expired or was released
 	audit      audit.Log        // what organizers and operators changed
 }
 
@@ -334,9 +334,9 @@ type holdRecord struct {
 	Amount   int64 // price of its units, in minor units of the event's currency
 
 	Buyer   uint32             // slot in buyers
-	First   holdfast.SeatIndex // first of Count units, which the inventory links; NoSeat if there are none
+	First   holdfast.SeatIndex // head of the hold's linked list of units; NoSeat if empty
 	Order   uint32             // slot in orders; 0 until the hold is sold
-	Newer   uint32             // slot of the same buyer's next newer hold that is not sold
+	Newer   uint32             // slot of the buyer's next newer unsold hold
 	Older   uint32             // slot of the next older one; buyerRecord.NewestHold starts the list
 	Attempt holdfast.Attempt   // the current payment attempt, or the last one of an open hold; 0: none
 
@@ -345,11 +345,11 @@ type holdRecord struct {
 	Count    uint8  // number of units, 1 to UnitsPerHoldMax; 0 if an order has returned all
 	State    holdfast.HoldState
 	Extended bool
-	UsesCode bool // it uses an access code; computed
+	UsesCode bool // the hold uses an access code; derived
 }
 
-// orderRecord is the part of an order that its hold does not have. Orders are never deleted, and slots are in the order
-// of sale. 88 bytes: orders take most of the memory of a long sale, so rarely used fields are in orderTotals.
+// orderRecord holds the fields of an order that are not in its holdRecord. Orders are never deleted, and slots are in
+// the order of sale. 88 bytes: orders take most of the memory of a long sale, so rarely used fields are in orderTotals.
 type orderRecord struct {
 	SoldAtMs int64  // wall clock
 	Hold     uint32 // slot in holds
@@ -358,14 +358,14 @@ type orderRecord struct {
 	Kind     command.SaleKind
 	RefBytes uint8 // used bytes of Ref
 	State    holdfast.OrderState
-	// CountsPromo means that the order counts a use of its promotion code. If the order has a payment, the payment
-	// counts the use.
+	// CountsPromo is true if the use of the promotion code is attributed to the order. For an order with a payment, it
+	// is attributed to the payment instead.
 	CountsPromo bool
 
 	Ref [holdfast.PaymentRefBytesMax]byte
 }
 
-// orderTotals has the amounts of an order. They are never deleted.
+// orderTotals stores the amounts of an order. These records are never deleted.
 type orderTotals struct {
 	Quote         command.Quote // as of the sale
 	Remaining     int64         // value that is not refunded; for an unpaid order the amount to pay
@@ -387,7 +387,7 @@ type buyerRecord struct {
 	NewestHold    uint32         // slot of the newest hold that is not sold
 
 	// The buyer's queue entry: see session.go.
-	SessionEnds holdfast.Clock         // latest end of the session, extended only by a hold; 0: no session
+	SessionEnds holdfast.Clock         // absolute session deadline, extended only by a hold; 0: no session
 	IdleEnds    holdfast.Clock         // end of the session if the buyer does nothing
 	Number      holdfast.QueueNumber   // number of the queue entry
 	Position    holdfast.QueuePosition // current position in the queue
@@ -395,7 +395,7 @@ type buyerRecord struct {
 
 	Event       uint16 // index in state.events
 	EntryState  uint8  // holdfast.QueueEntryState plus one, or notInQueue
-	MissedTurns uint8  // missed turns
+	MissedTurns uint8
 }
 
 // event is one event of the shard. spec and prices are replaced but never modified, so that views can share them.
@@ -409,23 +409,24 @@ type event struct {
 	rules        command.Rules      // from spec, with defaults
 	checkout     command.Checkout   // from spec, with defaults
 	priceTypes   int                // from spec: number of prices that each tier has
-	phase        int                // index of the current or next phase; after the last, and without phases, their number
+	phase        int                // index of the current or next phase; len(Phases) if there is none
 	queueSpec    command.QueueRules // from spec: the queue rules of the phase
 	audience     command.Audience   // from spec: who may buy in the phase
 	needsSession bool               // from spec: Hold requires a session
 	queue        *queueRecord       // nil until OpenQueue
 
-	// prices has all price lists of the event, as command.EventSpec.PriceList returns them. Holds and orders keep the list
-	// of their creation. currentPrices has the normal prices of the description; price steps have their own lists.
+	// prices has all price lists of the event, as command.EventSpec.PriceList returns them. Holds and orders keep the
+	// list that applied when they were created. currentPrices has the normal prices of the description; price steps
+	// have their own lists.
 	prices        [][]int64
 	currentPrices uint16
 
 	units seating.Inventory // states, owners and counters of all units
 
-	activity sales.Activity // for the dashboard; recorded from rules 3 on
+	activity sales.Activity // for the dashboard; recorded since rules version 3
 
-	holds, orders uint32 // current numbers; computed
-	dueEffects    int    // computed
+	holds, orders uint32 // current counts; derived from the records
+	dueEffects    int    // derived from the records
 
 	announcement announcement
 	waitlist     []uint32 // slots in state.waitlist, in order; computed. A view may use only its length.

@@ -46,7 +46,7 @@ func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// paysUnpaidOrder reports whether the command pays an order again whose capture failed.
+// paysUnpaidOrder reports whether the command is a new payment for an order whose capture failed.
 func (m *Machine) paysUnpaidOrder(h *holdRecord, c *command.Sell) bool {
 	return m.state.orders.At(h.Order).State == holdfast.OrderUnpaid && c.SaleKind == command.SoldByPayment
 }
@@ -54,7 +54,8 @@ func (m *Machine) paysUnpaidOrder(h *holdRecord, c *command.Sell) bool {
 // checkSale returns OK if the hold may be sold in this way.
 func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment uint32) holdfast.Outcome {
 	paid, rules := c.SaleKind == command.SoldByPayment, e.checkout.Enabled()
-	// The provider does not know an attempt with the total 0. If money was reported for it all the same, it is refunded.
+	// An attempt with a zero total never reaches the provider. If money is reported for it anyway, the money is
+	// refunded.
 	free := payment != 0 && m.state.payments.At(payment).isFree() && m.state.payments.At(payment).Captured == 0
 	promo := e.checkout.Promo(c.Promo)
 	known := promo != nil || c.Promo == (holdfast.PromoCode{})
@@ -203,7 +204,7 @@ func (m *Machine) makeOrder(e *event, slot uint32, o orderRecord, totals orderTo
 	return order
 }
 
-// repeatSale answers the sale of a sold hold: OK if the contents are the same.
+// repeatSale handles a Sell for a hold that is already sold. It returns OK if the command matches the original sale.
 func (m *Machine) repeatSale(e *event, h *holdRecord, c *command.Sell) holdfast.Outcome {
 	order := m.state.orders.At(h.Order)
 	attempt := h.Attempt
@@ -282,7 +283,7 @@ func (m *Machine) reportUnmatchedPayment(c *command.ReportUnmatchedPayment) hold
 	return holdfast.OK
 }
 
-// unmatchedPayment returns the record of a payment that no attempt began.
+// unmatchedPayment builds the record for a payment that belongs to no known attempt.
 func (m *Machine) unmatchedPayment(e *event, c *command.ReportUnmatchedPayment) paymentRecord {
 	return paymentRecord{Hold: c.Hold, Attempt: c.Attempt, Event: e.index, Unmatched: true, State: holdfast.PaymentVoided, Capture: holdfast.CaptureManual,
 		Quote: command.Quote{TotalMinor: c.Amount.AmountMinor}}
@@ -344,14 +345,14 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 		return false
 	}
 	seats, types := m.state.attemptSeats(&p)
-	if slices.ContainsFunc(types, e.needsCode) { // the use of the code ended with the hold
+	if slices.ContainsFunc(types, e.needsCode) { // the access code was released when the hold ended
 		return false
 	}
 	price := int64(0)
 	for i, unit := range seats {
 		price += e.prices[p.Prices][int(e.units.Tier(unit))*e.priceTypes+int(types[i])]
 	}
-	if m.rules >= 3 && price != p.Quote.SeatsMinor { // the seats have another tier by now
+	if m.rules >= 3 && price != p.Quote.SeatsMinor { // the seats have since moved to a different tier
 		return false
 	}
 	selections, tickets := e.units.Reselect(seats), e.units.Tickets(seats)
@@ -370,7 +371,7 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 		return false
 	}
 
-	copy(seats, m.picker.Units) // extras may be other units of the same kind
+	copy(seats, m.picker.Units) // extras may have been replaced by equivalent units
 	for i, unit := range seats {
 		e.units.SetPriceType(unit, types[i])
 	}
@@ -446,8 +447,8 @@ func (m *Machine) recordChargeback(payment uint32, amount int64) {
 	m.deductFromPayment(payment, amount)
 }
 
-// deductFromPayment subtracts money that the buyer got back without a decision of the shard: from the order's value, then
-// from kept fees, then from refunds that are not requested yet. The rest is overdrawn.
+// deductFromPayment subtracts money that the buyer got back without the shard initiating it: from the order's value,
+// then from kept fees, then from refunds that are not requested yet. The rest is overdrawn.
 func (m *Machine) deductFromPayment(payment uint32, amount int64) {
 	p := m.state.payments.Edit(payment)
 	take := func(from *int64, most int64) {

@@ -12,8 +12,8 @@ import (
 // A visitor who is called starts a session, which Hold requires. The buyer record has the visitor's queue entry. An
 // entry has a record once its visitor has responded to a call, left, or joined the waitlist.
 //
-// While the visitor has no hold, the session ends after an idle time or at its latest end. While there is a hold, the
-// hold's deadline applies instead. A session ends when its hold is sold or expires.
+// While the visitor has no hold, the session ends after an idle time or at its absolute deadline. While there is a
+// hold, the hold's deadline applies instead. A session ends when its hold is sold or expires.
 
 // A visitor who misses a turn gets a new position, a little behind those that were called last. After earlyRequeuesMax
 // missed turns the new position is the end of the queue. The distance varies, so that many late visitors are not called
@@ -61,7 +61,7 @@ func (e *event) validProof(p *command.Proof) bool {
 	}
 	headers := &e.queue.headers
 	low, high := uint32(0), uint32(headers.Len())
-	for high-low > 1 { // finds the last header that does not begin after the number
+	for high-low > 1 { // binary search for the batch that contains the number
 		if mid := (low + high) / 2; headers.At(mid).Base > p.Number {
 			high = mid
 		} else {
@@ -113,14 +113,14 @@ func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 	case l.counts[holdfast.EntryAdmitted] >= ceiling:
 		return holdfast.SessionsFull
 	case !known && slot != 0 && m.state.buyers.At(slot).NewestHold != 0 && len(e.spec.Phases) > 0:
-		return holdfast.BuyerHasHold // from an earlier phase; when it ends, it must not end this session
+		return holdfast.BuyerHasHold // a hold from an earlier phase; its end would wrongly end the new session
 	}
 
 	m.openSession(e, m.ensureQueueEntry(e, &c.Proof), position)
 	return holdfast.OK
 }
 
-// queueRefusal refuses commands that need a drawn queue.
+// queueRefusal returns the reason, if any, to refuse a command that requires a drawn queue.
 func queueRefusal(e *event) holdfast.Outcome {
 	switch {
 	case e == nil:
@@ -389,7 +389,7 @@ func (m *Machine) fillLeaveQueueResult(c *command.LeaveQueue, o holdfast.Outcome
 	m.fillQueueEntry(m.event(c.Event), &c.Proof)
 }
 
-// hasTurns reports whether the turn of a called visitor is running.
+// hasTurns reports whether any called visitor's turn is still running.
 func (m *Machine) hasTurns(e *event) bool {
 	if e.queue == nil || e.queue.stoppedAt != 0 || len(e.queue.history.calls) == 0 {
 		return false
@@ -398,8 +398,8 @@ func (m *Machine) hasTurns(e *event) bool {
 	return latest.calledAt+fromMs(e.queueRules().CallMs) > m.state.clock
 }
 
-// Visitor returns the state of a buyer who has a queue entry with a record, who uses the waitlist, or who has
-// holds in an event without a queue.
+// Visitor returns the state of a buyer. The buyer must have a stored queue entry, be using the waitlist, or have holds
+// in an event without a queue.
 func (m *Machine) Visitor(id holdfast.EventID, buyer holdfast.BuyerID) (VisitorView, bool) {
 	e := m.event(id)
 	if e == nil {

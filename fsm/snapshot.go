@@ -29,7 +29,7 @@ const (
 	snapshotMagic  = "holdfast snapshot\n"
 	snapshotFormat = 2
 
-	// formatWithoutQueues has no queues and no payments.
+	// formatWithoutQueues is the first snapshot format, which predates queues and payments.
 	formatWithoutQueues = 1
 	// firstStoredRules is the first version of the rules that snapshots contain.
 	firstStoredRules = 3
@@ -45,14 +45,14 @@ const (
 	partOutcomes uint8 = 6  // the deduplication table
 	partEnded    uint8 = 7  // how the latest holds ended
 	partRequests uint8 = 8  // only if there are requests with an idempotency key
-	partAudit    uint8 = 9  // only if there are records
+	partAudit    uint8 = 9  // only if the audit log has records
 	partPictures uint8 = 10 // only if there are pictures
 	partQueue    uint8 = 16 // one for each event with a queue
 	partWaitlist uint8 = 17
 	partCodes    uint8 = 18 // only if there have been access codes
 	partMoves    uint8 = 61 // only if an event has moved
 
-	partActivity uint8 = 50 // before an event, if it has any
+	partActivity uint8 = 50 // precedes the part of each event that has recorded activity
 
 	partOutbox   uint8 = 32
 	partPayments uint8 = 33
@@ -61,7 +61,7 @@ const (
 	partPersons  uint8 = 36
 	partChunks   uint8 = 37
 
-	partManualRefunds uint8 = 38 // only if there are any
+	partManualRefunds uint8 = 38 // only if there are manual refunds
 )
 
 var partNames = map[uint8]string{
@@ -237,8 +237,8 @@ func (b *buyerRecord) write(f *frame.Writer) {
 // Restore creates a machine from a snapshot, which must be the whole content of r. The size of the deduplication table
 // comes from the snapshot and not from cfg, because all replicas must use the same.
 //
-// A snapshot that is damaged, of another shard, or of a newer format is an error. Reading it never needs more memory
-// than it has bytes. Restore checks that all references between records are valid; Machine.Check verifies the rest.
+// A snapshot that is damaged, of another shard, or of a newer format is an error. Memory use is bounded by the size of
+// the input. Restore checks that all references between records are valid; Machine.Check verifies the rest.
 func Restore(cfg Config, r io.Reader) (*Machine, error) {
 	format, err := readHead(r)
 	if err != nil {
@@ -280,7 +280,7 @@ func readHead(r io.Reader) (format uint32, err error) {
 	return format, nil
 }
 
-// read reads what write wrote. It returns the seed for the machine's hashes.
+// read is the inverse of write. It returns the seed for the machine's hashes.
 func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 	f.Begin(partMachine)
 	seed = container.SeedFrom(f.Payload())

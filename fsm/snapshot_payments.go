@@ -224,11 +224,11 @@ func (s *state) readOrder(o *orderRecord, f *frame.Reader) {
 	}
 }
 
-// rebuildPaymentIndexes computes what a snapshot does not store about payments.
+// rebuildPaymentIndexes recomputes the payment indexes and derived fields, which snapshots do not store.
 func (m *Machine) rebuildPaymentIndexes() {
 	m.byRef, m.byAttempt = container.Index{}, container.NewIndex(m.state.payments.Len(), nil)
 	for slot, p := range m.state.payments.All() {
-		if p.EarlierRefunds|p.FailedRefunds|p.ManuallyRefunded != 0 { // after a move; they are counted again below
+		if p.EarlierRefunds|p.FailedRefunds|p.ManuallyRefunded != 0 { // left over from an event move; recomputed below
 			p = m.state.payments.Edit(slot)
 			p.EarlierRefunds, p.FailedRefunds, p.ManuallyRefunded = 0, 0, 0
 		}
@@ -317,7 +317,7 @@ func (s *state) validChunks(first uint32) (n int, ok bool) {
 	return n, true
 }
 
-// haveUnits reports whether the event has the units of a payment.
+// haveUnits reports whether all units of a payment exist in its event.
 func (s *state) haveUnits(p *paymentRecord) bool {
 	e := s.events[p.Event]
 	units, types := s.attemptSeats(p)

@@ -31,7 +31,7 @@ func (m *Machine) purgeQueueEntry(b *buyerRecord) bool {
 	return true
 }
 
-// rebuildQueueIndexes computes what a snapshot does not store about queues.
+// rebuildQueueIndexes recomputes the queue indexes and counters, which snapshots do not store.
 func (m *Machine) rebuildQueueIndexes() {
 	m.idleSessions = container.NewWheel(m.state.clock)
 	for _, e := range m.state.events {
@@ -144,10 +144,10 @@ func (r *waitlistEntry) write(f *frame.Writer) {
 	f.Bytes(r.Offer[:])
 }
 
-// offerFollows is a bit in the stored count of a waitlist entry.
+// offerFollows is a flag in the stored seat count of a waitlist entry. It means that an offer id follows.
 const offerFollows = 0x80
 
-// readQueues reads what writeQueues wrote.
+// readQueues is the inverse of writeQueues.
 func (s *state) readQueues(f *frame.Reader) {
 	last := -1 // index of the last event with a queue
 	for f.BeginEither(partQueue, partWaitlist) == partQueue {
@@ -168,7 +168,8 @@ func (s *state) readQueues(f *frame.Reader) {
 		return
 	}
 	for slot, r := range s.waitlist.All() {
-		if s.buyers.Has(r.Buyer) && s.buyers.At(r.Buyer).EntryState == notInQueue { // stored without this field
+		// Snapshots omit the waitlist slot of a buyer without a queue entry, so restore it here.
+		if s.buyers.Has(r.Buyer) && s.buyers.At(r.Buyer).EntryState == notInQueue {
 			s.buyers.Edit(r.Buyer).Waitlist = slot
 		}
 	}

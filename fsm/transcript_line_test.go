@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// The queue in the language of the transcripts. Among the rules of a description:
+// Transcript syntax for the queue. A description sets the queue rules like this:
 //
 //	queue opens=10s draw=20s sale=30s ceiling=5 rate=2 session=60s idle=20s call=10s offer=30s fallback=5s beacon=1s who=2
 //
@@ -29,14 +29,14 @@ import (
 //	advance 3
 //	join-waitlist ann 2 in stalls of vip, leave-waitlist ann
 //
-// These are alone in their block:
+// Each of these must be the only line in its block:
 //
 //	at 12s       an entry without commands at this time of the wall clock
 //	queue        the state of the queue
 //	entry ann    the state of her entry
 //	record       the record of the draw: whether it is valid, and the positions
 
-// ticket has what is needed to prove that a visitor owns a queue entry.
+// ticket contains the data that proves that a visitor owns a queue entry.
 type ticket struct {
 	key  holdfast.QueueKey
 	tree []holdfast.QueueKey

@@ -253,7 +253,7 @@ func (s *story) spec(lines []string) command.EventSpec {
 				}
 				spec.Prices.Types = append(spec.Prices.Types, t)
 			}
-		case "needs-code": // the last price type
+		case "needs-code": // applies to the last price type
 			spec.Prices.Types[len(spec.Prices.Types)-1].NeedsCode = true
 		case "extra": // name, price, stock, limit per order
 			spec.AddExtra(args[0], int64(number(s.t, args[1])), uint32(number(s.t, args[2])), uint8(number(s.t, args[3])))

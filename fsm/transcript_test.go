@@ -36,10 +36,10 @@ import (
 //	sell h1 paid #1 5000eur pi_1, sell h1 free 0eur, sell h1 invoiced 5000eur ref
 //	put 0                                the description follows, indented; 0 is the expected version
 //	open, pause, close, block A1, unblock A1, hash-state
-//	evt_2 hold ann A1                    any command for another event than evt_1
+//	evt_2 hold ann A1                    any command for an event other than evt_1
 //	step 100ms                           on the first line: how far the entry advances the clock; default 0
 //
-// These are alone in their block:
+// Each of these must be the only line in its block:
 //
 //	wait 5s                              entries without commands, half a second each
 //	show                                 draws the seats: . free, h held, p paying, S sold, # blocked

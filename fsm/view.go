@@ -15,7 +15,7 @@ import (
 // Reads of a machine's current state. The caller may keep the results. Spec and Grown of an EventView are shared and
 // must not be modified.
 
-// Stats has the numbers of a machine's records.
+// Stats counts a machine's records.
 type Stats struct {
 	Events        int
 	Holds         int // open, in payment or closing
@@ -31,7 +31,7 @@ type Stats struct {
 type EventView struct {
 	ID          holdfast.EventID
 	Sale        holdfast.SaleState
-	Version     uint32 // of the description
+	Version     uint32 // version of the description
 	Revision    holdfast.Revision
 	Spec        *command.EventSpec // read only
 	Grown       []command.Growth   // how the units of Spec are numbered: see command.NewLayout; read only
@@ -52,7 +52,7 @@ type HoldView struct {
 	Buyer    holdfast.BuyerID
 	State    holdfast.HoldState
 	Seats    []holdfast.SeatIndex
-	Prices   []command.SeatPrice // of the seats, in their order
+	Prices   []command.SeatPrice // one for each seat, in the same order
 	Amount   holdfast.Money
 	Deadline holdfast.Clock   // 0 if it is sold
 	Attempt  holdfast.Attempt // the current payment attempt; 0: none
@@ -65,7 +65,7 @@ type OrderView struct {
 	Event    holdfast.EventID
 	Buyer    holdfast.BuyerID
 	Seats    []holdfast.SeatIndex
-	Prices   []command.SeatPrice // of the seats, in their order
+	Prices   []command.SeatPrice // one for each seat, in the same order
 	Amount   holdfast.Money
 	SaleKind command.SaleKind
 	Payment  string
@@ -77,16 +77,16 @@ type OrderView struct {
 	Refunded      []holdfast.SeatIndex // refunded seats among Seats
 	Promo         holdfast.PromoCode
 	Contact       holdfast.ContactID
-	Deadline      holdfast.Clock // of an unpaid order: end of the time to pay again
+	Deadline      holdfast.Clock // for an unpaid order: the deadline to pay again
 	Disputed      bool           // the ticket is suspended because of an open or lost dispute
-	Ledger        Ledger         // of the order's payment; zero if there is none
+	Ledger        Ledger         // ledger of the order's payment; zero if there is none
 	Remaining     int64          // the part of Amount that is neither refunded nor charged back
 	FailedRefunds []FailedRefundView
 	ManualRefunds []ManualRefundView
-	EventVersion  uint32 // of the event's description
+	EventVersion  uint32 // version of the event's description
 }
 
-// Valid reports whether the order's tickets give admission.
+// Valid reports whether the order's tickets are valid for admission.
 func (v *OrderView) Valid() bool { return v.State == holdfast.OrderPaid && !v.Disputed }
 
 // Index returns the log index of the last entry applied.
@@ -114,13 +114,13 @@ func (m *Machine) HashRequested() bool { return m.output.hashRequested }
 
 // HasTimers reports whether something depends on the hold clock: a deadline, a delayed effect, a stored outcome, the
 // cool-down of a buyer, or the turn of a called visitor. While it does, the leader must write an entry regularly.
-// Otherwise the clock may stand still, also while a sale is open.
+// Otherwise the clock may stand still, even while a sale is open.
 func (m *Machine) HasTimers() bool {
 	return m.deadlines.Len() > 0 || m.idleSessions.Len() > 0 || m.delayedEffects.Len() > 0 || m.state.outcomes.Len() > 0 ||
 		m.coolDownsUntil > m.state.clock || slices.ContainsFunc(m.state.events, func(e *event) bool { return m.hasTurns(e) || e.canAnnounce() })
 }
 
-// Stats returns the numbers of the machine's records.
+// Stats counts the machine's records.
 func (m *Machine) Stats() Stats {
 	return Stats{
 		Events: len(m.state.events), Holds: m.liveHolds(), Orders: m.state.orders.Len(),
@@ -271,7 +271,7 @@ func (c *StateView) Currency(id holdfast.EventID) (holdfast.Currency, bool) {
 type QueueView struct {
 	State   holdfast.QueueState
 	Paused  bool
-	Message string // of the organizer
+	Message string // the organizer's message to waiting visitors
 
 	Commitment [32]byte // public hash of the draw's secret
 	OpenedMs   int64    // wall clock of the OpenQueue command; 0: not yet
@@ -279,15 +279,15 @@ type QueueView struct {
 	DrawnMs    int64    // wall clock of the draw; 0: not yet
 	Cohort     uint32   // number of participants; 0 until they are fixed
 	Chain      [32]byte // hash chain over the participants: see package draw
-	Round      uint64   // of the beacon, expected or used for the draw; 0: none
+	Round      uint64   // the beacon round expected or used for the draw; 0: none
 	FallbackAt int64    // wall clock from which the draw can proceed without this round; 0: never
 	Fallback   bool     // the round was missing at the draw
 	Seed       [32]byte // zero before the draw
 
 	Issued      uint32                            // number of entries
 	JoinBatches uint32                            // JoinBatch commands, at most JoinBatchesMax
-	CalledUpTo  holdfast.QueuePosition            // all positions before it have been called
-	Tail        holdfast.QueuePosition            // end of the queue: all positions are below
+	CalledUpTo  holdfast.QueuePosition            // all lower positions have been called
+	Tail        holdfast.QueuePosition            // one past the last position
 	Counts      [holdfast.QueueEntryStates]uint32 // entries by state; the sum is Issued
 
 	Sessions uint32 // number of live sessions
@@ -296,7 +296,7 @@ type QueueView struct {
 	Ceiling  uint32 // limit of sessions
 	Rate     uint32 // calls per second; 0: no limit
 
-	Units    seating.Counts // of the public allocation
+	Units    seating.Counts // unit counts of the public allocation
 	Waitlist uint32         // entries on the waitlist
 
 	Totals         QueueTotals
@@ -317,7 +317,7 @@ type QueueView struct {
 type QueuedEvent struct {
 	ID    holdfast.EventID
 	Sale  holdfast.SaleState
-	Rules command.QueueRules // with defaults
+	Rules command.QueueRules // with defaults applied
 	Queue QueueView
 }
 
@@ -337,12 +337,12 @@ type QueueEntryView struct {
 	State       holdfast.QueueEntryState
 	Drawn       bool                   // Position and Ahead are valid
 	Position    holdfast.QueuePosition // current position
-	CalledUpTo  holdfast.QueuePosition // all positions before it have been called
+	CalledUpTo  holdfast.QueuePosition // all lower positions have been called
 	Ahead       uint32                 // number of positions that will be called before this one
 	Until       holdfast.Clock         // end of the turn, session or offer; 0: none
-	MissedTurns uint8                  // missed turns
-	Waitlist    bool                   // it is on the waitlist
-	Rank        uint32                 // entries before it on the waitlist
+	MissedTurns uint8
+	Waitlist    bool   // the entry is on the waitlist
+	Rank        uint32 // number of waitlist entries ahead
 }
 
 // VisitorView is the current state of a buyer in the queue.
@@ -352,11 +352,11 @@ type VisitorView struct {
 	State    holdfast.QueueEntryState
 	Position holdfast.QueuePosition
 	Session  holdfast.Clock    // end of the session if the buyer does nothing; 0: there is none, or a hold extends it
-	Latest   holdfast.Clock    // latest end of the session, unless a hold extends it
+	Latest   holdfast.Clock    // absolute session deadline, unless a hold extends it
 	Holds    []holdfast.HoldID // holds that are not sold, the newest first
 	Units    uint32            // held, in payment and sold
 	Waitlist bool
-	Rank     uint32 // entries before it on the waitlist
+	Rank     uint32 // number of waitlist entries ahead
 }
 
 // Queue returns an event's queue. Its state is QueueClosed until it opens. ok is false if the event has no queue.
@@ -415,7 +415,7 @@ func (l *queueRecord) countEntries(called uint32) (counts [holdfast.QueueEntrySt
 	return counts
 }
 
-// QueueEntry returns the state of an entry. The caller must prove it with the key and the Merkle path.
+// QueueEntry returns the state of an entry. The caller must prove ownership with the key and the Merkle path.
 func (m *Machine) QueueEntry(id holdfast.EventID, number holdfast.QueueNumber, key holdfast.QueueKey, path [][32]byte) (QueueEntryView, bool) {
 	e := m.event(id)
 	if e == nil || !e.validProof(&command.Proof{Number: number, Key: key, Path: path}) {

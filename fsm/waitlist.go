@@ -19,7 +19,7 @@ import (
 type waitlistEntry struct {
 	Buyer    uint32 // slot in buyers
 	Position holdfast.QueuePosition
-	Arrival  uint32 // order of entries with the same position
+	Arrival  uint32 // breaks ties between entries with the same position
 	Event    uint16 // index in state.events
 	Section  holdfast.SectionIndex
 	Tier     holdfast.TierIndex
@@ -49,7 +49,7 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	if state, known := m.queueStateOf(slot); known && isFinal(state) {
 		return holdfast.QueueEntryUsed
 	}
-	if e.audience != command.ForEveryone { // an offer needs no code, so it could reach other buyers
+	if e.audience != command.ForEveryone { // offers need no access code, so they would bypass the restriction
 		return holdfast.CodeRequired
 	}
 	entry := waitlistEntry{Event: e.index, Section: c.Section, Tier: c.Tier, Count: c.Count, Offer: c.Offer}
@@ -89,8 +89,8 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// waitlistRefusal decides whether the sale and the queue allow joining. e may be nil. While visitors wait in a queue
-// for seats that are not sold, a buyer needs a queue entry too: the waitlist is no way around the queue's challenge.
+// waitlistRefusal decides whether the sale and the queue allow joining. e may be nil. While visitors are queueing for
+// unsold seats, joining requires a queue entry, so that the waitlist cannot be used to bypass the queue's challenge.
 func (e *event) waitlistRefusal(c *command.JoinWaitlist) holdfast.Outcome {
 	switch {
 	case e != nil && e.sale != holdfast.SaleOpen:
@@ -112,7 +112,7 @@ func (e *event) waitlistRefusal(c *command.JoinWaitlist) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// putWaitlistEntry adds an entry, or changes the one of its buyer, which keeps its rank.
+// putWaitlistEntry adds an entry, or updates the buyer's existing entry without changing its rank.
 func (m *Machine) putWaitlistEntry(e *event, entry waitlistEntry) {
 	b := m.state.buyers.At(entry.Buyer)
 	if len(e.waitlist) > 0 {
@@ -129,7 +129,7 @@ func (m *Machine) putWaitlistEntry(e *event, entry waitlistEntry) {
 		return
 	case e.queue != nil:
 		if e.queue.waitlistArrivals == 0 {
-			e.queue.waitlistArrivals = entry.Arrival // behind the entries from before this queue
+			e.queue.waitlistArrivals = entry.Arrival // keep new entries behind those that predate this queue
 		}
 		entry.Position, entry.Arrival = b.Position, e.queue.waitlistArrivals
 		if b.EntryState == notInQueue {
@@ -182,7 +182,7 @@ func (m *Machine) leaveWaitlistSlot(e *event, buyer uint32) {
 	m.markQueueChanged(e)
 }
 
-// dropWaitlistEntries removes the entries with an address, or those without one.
+// dropWaitlistEntries removes the entries that have an email address if mailed is true, and all others if it is false.
 func (m *Machine) dropWaitlistEntries(e *event, mailed bool) {
 	var buyers []uint32
 	e.waitlist = slices.DeleteFunc(e.waitlist, func(slot uint32) bool {
@@ -328,8 +328,8 @@ func (e *event) mailedOfferMs(wallMs int64) uint32 {
 	return uint32(ms)
 }
 
-// claimOffer makes another buyer the owner of a mailed offer, within that buyer's limits. After the first attempt to
-// pay the owner is fixed, so that the link cannot take away what another person has paid for.
+// claimOffer makes another buyer the owner of a mailed offer, within that buyer's limits. Once a payment has been
+// attempted, the owner is fixed, so that the emailed link cannot be used to take seats that someone else has paid for.
 func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {

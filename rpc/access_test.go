@@ -153,7 +153,7 @@ func TestEveryRoleCallsEveryRPC(t *testing.T) {
 	})
 }
 
-// A frontend that was taken over cannot change an event, refund or read names, and what it tries changes nothing.
+// A compromised edge frontend cannot change an event, issue refunds or read names, and its attempts have no effect.
 func TestEdgeFrontendCannotActAsOperator(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		g, ctx := guard(t, s), t.Context()
@@ -206,7 +206,7 @@ func TestEdgeFrontendCannotActAsOperator(t *testing.T) {
 	})
 }
 
-// A user acts through a settlement frontend, and only for the own organization.
+// A user acts through a settlement frontend, and only for their own organization.
 func TestUserTokens(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		g, ctx := guard(t, s), t.Context()

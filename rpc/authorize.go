@@ -16,8 +16,8 @@ import (
 // callerKey is the context key of the access.Caller of a call.
 type callerKey struct{}
 
-// callerOf returns who sends a call. It returns false without certificates: then the sender is on this machine, and may
-// do everything.
+// callerOf returns the authenticated caller. It returns false if the cluster has no certificates, in which case the
+// caller is local and has full access.
 func callerOf(ctx context.Context) (access.Caller, bool) {
 	c, ok := ctx.Value(callerKey{}).(access.Caller)
 	return c, ok
@@ -72,7 +72,8 @@ func (s *Server) organizationOf(ctx context.Context, event holdfast.EventID) (st
 	return "", &holdfast.Error{Kind: holdfast.NotFound, Field: "event", Message: event.String() + " does not exist"}
 }
 
-// checkedStream is a stream with the caller in its context. It checks the events of requests.
+// checkedStream is a stream whose context carries the caller. It checks that the caller may access the event of each
+// request.
 type checkedStream struct {
 	grpc.ServerStream
 	ctx    context.Context
@@ -85,7 +86,8 @@ func (s *checkedStream) RecvMsg(m any) error {
 	if err := s.ServerStream.RecvMsg(m); err != nil {
 		return err
 	}
-	if ctx := forEventOf(s.ctx, m); ctx != s.ctx { // streams of batches have no event, and read s.ctx in two goroutines
+	// Write s.ctx only if it changes. Batch streams, which have no event, read it from two goroutines.
+	if ctx := forEventOf(s.ctx, m); ctx != s.ctx {
 		s.ctx = ctx
 	}
 	return s.server.checkEvent(s.ctx, m)

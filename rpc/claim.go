@@ -57,7 +57,8 @@ func (c *claims) submitToNode(ctx context.Context, d *command.Decoder, b *api.Ba
 			return err
 		}
 		author = caller.String()
-		opened.Buyers = opened.Buyers && !(opened.Audited && caller.IsStaff()) // both ask for the mail of an order
+		// Both buyers and staff can send MailOrder. Record an author if staff sent it.
+		opened.Buyers = opened.Buyers && !(opened.Audited && caller.IsStaff())
 	}
 	if opened.Buyers {
 		author = ""

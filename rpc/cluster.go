@@ -144,7 +144,8 @@ func memberList(members []node.MemberStatus) []*api.Member {
 	return all
 }
 
-// contactMs converts the time since the last contact with the leader to milliseconds. Never is -1.
+// contactMs converts the time since the last contact with the leader to milliseconds. It returns -1 if there has been
+// no contact.
 func contactMs(d time.Duration) int64 {
 	if d < 0 {
 		return -1

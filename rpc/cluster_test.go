@@ -30,7 +30,7 @@ type served struct {
 	silent  sync.Map // client addresses of the members that are cut off from the network
 	nodes   []*node.Node
 	servers []*rpc.Server
-	pipes   map[string]*bufconn.Listener // by client address
+	pipes   map[string]*bufconn.Listener // keyed by client address
 }
 
 // inCluster starts a cluster, waits until it is ready, and runs a test in a synctest bubble.
@@ -88,7 +88,7 @@ func (s *served) close() {
 	}
 }
 
-// stop ends one member, as the end of its process would.
+// stop stops one member as if its process had exited.
 func (s *served) stop(i int) {
 	if err := s.servers[i].Close(); err != nil {
 		s.t.Error(err)
@@ -119,7 +119,7 @@ func (s *served) dialer() grpc.DialOption {
 }
 
 // pipeConn is a connection that loses everything while its member is silent, as when a machine freezes or its cable is
-// cut. The end of a process is different: it closes the connections.
+// cut. A process exit, by contrast, closes its connections.
 type pipeConn struct {
 	net.Conn
 	address string

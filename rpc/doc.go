@@ -4,7 +4,7 @@
 //     belongs to its shard. The node writes commands to its log unchanged, so nothing is checked after this.
 //   - Connections, streams, batches in flight and the duration of calls are limited.
 //   - Errors keep their holdfast.Kind and details: see convert.Status. A refusal by the shard is a result, not an error.
-//   - Long lists are read from a state view: a copy-on-write view of a shard's state, beside which the shard continues.
+//   - Long lists are read from a state view: a copy-on-write view of a shard's state, so the shard is not blocked.
 //   - Close answers accepted batches before it ends a stream, for up to a few seconds.
 //
 // Each stream of commands uses two goroutines: one receives batches, one sends results.

@@ -9,8 +9,9 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 )
 
-// How long calls of package client take while a shard's leader is silent, in virtual time. Its connections stay open, so
-// only missing answers show that it is gone. Another member leads after 300 to 600 ms; the rest is the client's.
+// Measures, in virtual time, how long client calls take when a shard's leader goes silent. Its connections stay open,
+// so the client can detect the failure only by timeouts. Electing a new leader takes 300 to 600 ms; any further delay
+// is due to the client.
 func TestCallsAreQuickWhileTheLeaderIsSilent(t *testing.T) {
 	const most = 900 * time.Millisecond
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {

@@ -17,7 +17,7 @@ import (
 )
 
 // filler fills a value: every exported field, nested ones included, gets a different value. So a conversion that loses
-// or swaps fields is noticed. In each round another boolean is true, and enums have another of their values.
+// or swaps fields is noticed. Each round sets a different boolean to true and gives enums different values.
 type filler struct {
 	round int
 	last  uint64 // the last number used
@@ -27,7 +27,7 @@ type filler struct {
 // roundsMin is the number of values of the longest enum in a view.
 const roundsMin = holdfast.QueueEntryStates
 
-// limited creates values of types that do not accept every value.
+// limited holds generators for types in which only some values are valid.
 var limited map[reflect.Type]func(*filler) any
 
 func init() {
@@ -51,8 +51,7 @@ func init() {
 		reflect.TypeFor[holdfast.BeaconKind](): oneOf(holdfast.BeaconChain),
 		reflect.TypeFor[holdfast.Kind]():       oneOf(holdfast.Kinds()...),
 		reflect.TypeFor[error]():               func(f *filler) any { return fmt.Errorf("cause %d", f.next()) },
-		// Each value is before the previous one, so that the clock of an answer, which comes last, is before all
-		// deadlines.
+		// Clock values decrease, so that an answer's clock, which is filled last, is earlier than all its deadlines.
 		reflect.TypeFor[holdfast.Clock]():      func(f *filler) any { return holdfast.Clock(1e12 - 1_234_567*f.next()) },
 		reflect.TypeFor[holdfast.ShardID]():    func(f *filler) any { return holdfast.ShardID(1 + f.next()%shardsMax) },
 		reflect.TypeFor[command.SaleKind]():    oneOf(command.SoldByPayment, command.SoldFree, command.SoldByInvoice),
@@ -176,7 +175,7 @@ func (c coverage) add(typ reflect.Type, field int, had bool) {
 	c[typ][field] = c[typ][field] || had
 }
 
-// note records the fields that are set in v and below.
+// note records the fields that are set in v, recursively.
 func (c coverage) note(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Invalid:
@@ -245,7 +244,7 @@ type exempt struct {
 	offset uintptr // identifies the field even if it is renamed
 }
 
-// field returns the exemption of one struct field: the one to which of returns a pointer. why is only documentation.
+// field exempts the struct field whose address the callback returns. The why argument serves only as documentation.
 func field[T any](of func(*T) any, why string) exempt {
 	v := new(T)
 	return exempt{reflect.TypeFor[T](), reflect.ValueOf(of(v)).Pointer() - reflect.ValueOf(v).Pointer()}

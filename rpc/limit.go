@@ -19,7 +19,7 @@ import (
 // messages of 2 GiB, and two minutes for a handshake.
 const (
 	ConnsMaxDefault  = 1024                           // connections; more are closed at once
-	connsPeerShare   = 4                              // one address may have 1/4 of them, so that no program takes all
+	connsPeerShare   = 4                              // one address may use 1/4 of the connections
 	streamsMax       = 256                            // calls on one connection; more wait in the client
 	receiveBytesMax  = holdfast.BatchBytesMax + 1<<10 // a larger message fails the call
 	sendBytesMax     = 16 << 20                       // the largest answers: an event list, and a seat map of 2 MiB
@@ -98,7 +98,7 @@ func (s *Server) recoverPanic(method string, err *error) {
 	}
 }
 
-// limitConns closes new connections above the maximum, and above what one address may have.
+// limitConns returns a listener that closes new connections beyond the total limit or the limit per address.
 func limitConns(l net.Listener, most, perPeer int) net.Listener {
 	return &limitedListener{Listener: l, most: most, perPeer: perPeer, open: map[string]int{}}
 }
@@ -109,7 +109,7 @@ type limitedListener struct {
 
 	mu    sync.Mutex
 	total int
-	open  map[string]int // by address, without the port
+	open  map[string]int // keyed by address, without the port
 }
 
 func (l *limitedListener) Accept() (net.Conn, error) {

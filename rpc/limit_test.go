@@ -74,7 +74,7 @@ func TestConnectionLimit(t *testing.T) {
 	if err := one.Close(); err != nil {
 		t.Fatal(err)
 	}
-	_ = one.Close() // closing twice must free only one place
+	_ = one.Close() // closing twice must free only one connection slot
 	third := dial()
 	defer third.Close()
 	if c := <-accepted; c == nil || c.RemoteAddr().String() != third.LocalAddr().String() {
@@ -82,7 +82,7 @@ func TestConnectionLimit(t *testing.T) {
 	}
 }
 
-// bareServer has what the interceptors need.
+// bareServer returns a Server with only the fields that the interceptors need.
 func bareServer() *Server {
 	calls := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "calls"}, []string{"method", "code"})
 	return &Server{log: slog.New(slog.DiscardHandler), calls: calls}

@@ -27,7 +27,7 @@ func (s *moves) Get(ctx context.Context, q *api.MoveRequest) (state *api.MoveSta
 	return state, err
 }
 
-// forEventOf makes reads fail if the event of a request has moved to another shard.
+// forEventOf returns a context that makes reads fail if the request's event has moved to another shard.
 func forEventOf(ctx context.Context, request any) context.Context {
 	if about, ok := request.(interface{ GetEvent() uint32 }); ok {
 		return node.ForEvent(ctx, holdfast.EventID(about.GetEvent()))

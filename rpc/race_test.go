@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// For the race detector: a fixed amount of work. Each submitter owns one seat, so the outcome of each command is known
-// although most of its streams are cancelled.
+// This test runs a fixed amount of concurrent work for the race detector. Each submitter owns one seat, so the outcome
+// of each command is known although most of its streams are cancelled.
 func TestStreamsAreCancelledAndReconnected(t *testing.T) {
 	const submitters, rounds, watchers = 16, 6, 6
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
@@ -89,7 +89,7 @@ func (s *served) watchBriefly(c *client.Client, event client.EventRef, times int
 type submitter struct {
 	*served
 	event client.EventRef
-	conns map[string]*grpc.ClientConn // by client address
+	conns map[string]*grpc.ClientConn // keyed by client address
 	seat  holdfast.SeatIndex
 	made  byte // number of commands so far
 }

@@ -19,7 +19,8 @@ type reports struct {
 	*Server
 }
 
-// reportMax is how long a report may keep its view. Its reader decrypts names and writes to a download.
+// reportMax is how long a report may keep its state view. It is long because the client decrypts names and streams a
+// download as it reads.
 const reportMax = 20 * time.Minute
 
 func (s *reports) Sales(ctx context.Context, q *api.GetEventRequest) (*api.SalesFigures, error) {

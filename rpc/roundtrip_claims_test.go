@@ -70,7 +70,8 @@ func testHolds(t *testing.T, w *wire) {
 		}
 		return heldBy(q.Event, q.Buyer, holdfast.HoldPaying, d)
 	})
-	fit := func(q client.SellRequest) client.SellRequest { // only a paid sale has an attempt, only others a code and an address
+	// Only paid sales have an attempt, and only other sales have a promotion code and a contact.
+	fit := func(q client.SellRequest) client.SellRequest {
 		if q.SaleKind == command.SoldByPayment {
 			q.Promo, q.Contact = holdfast.PromoCode{}, holdfast.ContactID{}
 		} else {

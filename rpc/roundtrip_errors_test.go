@@ -54,7 +54,7 @@ func testFailures(t *testing.T, w *wire) {
 	for f, in := range rounds[failed] {
 		e := in.Failure
 		e.RetryAfter += time.Hour // longer than the call may last, so that the client does not retry
-		// The id is the one that the client generated, and the operation the one that the caller used.
+		// The error must carry the command id that the client generated and the operation that the caller invoked.
 		want := holdfast.Error{Kind: e.Kind, Message: e.Op + ": " + e.Message + ": " + e.Err.Error(), Field: e.Field,
 			Shard: e.Shard, Leader: e.Leader, RetryAfter: e.RetryAfter}
 

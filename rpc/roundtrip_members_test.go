@@ -34,7 +34,7 @@ func testMembers(t *testing.T, w *wire) {
 		func(ctx context.Context, c *client.Client, _ []holdfast.User) ([]holdfast.User, error) {
 			return c.UsersByMail(ctx, "a@b")
 		}, func(all []holdfast.User) []holdfast.User { return all })
-	own := newWire(t) // a separate client, because these routes lead nowhere
+	own := newWire(t) // a separate client, because these routes have fake addresses
 	own.routes, own.seen, own.traced = true, w.seen, w.traced
 	reads(t, own, func(r node.Routes) []proto.Message { return single(rpc.RoutesMessage(r)) },
 		func(ctx context.Context, c *client.Client, _ node.Routes) (r node.Routes, err error) {

@@ -245,7 +245,7 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 		func(at holdfast.LogPosition) client.EventPayments {
 			b := client.EventPayments{ClusterIdentity: who, Event: p.event, Suspended: suspended,
 				Ledger: ledgerOf("eur", cut.Ledger(p.event.ID)), LogPosition: logPositionOf(at)}
-			again, _, err := p.s.nodes[0].StateView(ctx, p.event.Shard, false) // the wall clock continues
+			again, _, err := p.s.nodes[0].StateView(ctx, p.event.Shard, false) // the wall clock keeps advancing
 			p.must(err)
 			defer again.Release()
 			b.Wall = time.UnixMilli(again.WallMs())

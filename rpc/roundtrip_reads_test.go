@@ -160,7 +160,7 @@ func linesOf(lines []*api.LineItem) (all []command.LineItem) {
 	return all
 }
 
-// collect returns at most the first elements of a sequence.
+// collect returns the first elements of a sequence, up to the given limit.
 func collect[T any](all iter.Seq2[T, error], most int) (taken []T, err error) {
 	for one, err := range all {
 		if err != nil {
@@ -279,7 +279,7 @@ func testReads(t *testing.T, w *wire) {
 		Changes node.Changes
 	}
 	reads(t, w, func(f changes) []proto.Message {
-		f.Changes.Position.Stale = 0 // otherwise the client changes to another member
+		f.Changes.Position.Stale = 0 // otherwise the client would switch to another member
 		return single(rpc.ChangesMessage(f.Changes))
 	}, func(ctx context.Context, c *client.Client, f changes) ([]client.Changes, error) {
 		return collect(c.Watch(ctx, f.Event, 0), 1)
@@ -413,7 +413,7 @@ func testPaymentReads(t *testing.T, w *wire) {
 		Hold   holdfast.HoldID
 		Promo  holdfast.PromoCode
 		At     holdfast.LogPosition
-		Answer *api.QuoteResponse // with invented values, as Page in book
+		Answer *api.QuoteResponse // filled with made-up values
 	}
 	reads(t, w, func(f quote) []proto.Message {
 		f.Answer.LogPosition = convert.LogPosition(f.At)

@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// Filled values pass through all conversions between a node and package client, in both directions. The test fails for
-// a field that is lost, changed or swapped with another, and for fields that no case has used.
+// Fully populated values pass through all conversions between a node and package client, in both directions. The test
+// fails for a field that is lost, changed or swapped with another, and for fields that no case has used.
 func TestEveryFieldCrossesTheWire(t *testing.T) {
 	w := newWire(t)
 	for name, test := range map[string]func(*testing.T, *wire){

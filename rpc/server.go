@@ -94,7 +94,7 @@ func New(cfg Config) (*Server, error) {
 	return s, nil
 }
 
-// Metrics returns the server's numbers for Prometheus.
+// Metrics returns the server's Prometheus collector.
 func (s *Server) Metrics() prometheus.Collector { return s.calls }
 
 func (s *Server) count(method string, err *error) {

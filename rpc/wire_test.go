@@ -199,8 +199,8 @@ type decided struct {
 	LogPosition holdfast.LogPosition
 }
 
-// claims checks one command: for the request Q the client must send the command that sent returns, and must return what
-// want returns for the shard's answer.
+// claims checks one client method. Given a request Q, the client must send the command built by sent, and turn the
+// shard's answer into the value built by want.
 func claims[Q, A any](t *testing.T, w *wire, ask func(*client.Client, context.Context, Q) (A, error),
 	sent func(Q) command.Command, want func(Q, decided) A) {
 	t.Helper()
@@ -210,7 +210,7 @@ func claims[Q, A any](t *testing.T, w *wire, ask func(*client.Client, context.Co
 	}
 	for f, in := range rounds[exchange] {
 		in.Decided.Result.Outcome = holdfast.OK
-		if in.Decided.Result.Repeated { // the client reads the hold of a repeated command unless it is open
+		if in.Decided.Result.Repeated { // make the hold look open, or the client would send an extra read
 			in.Decided.Result.Attempt = 0
 		}
 		in.Decided.LogPosition.Shard, in.Decided.LogPosition.Stale = shardOf(reflect.ValueOf(in.Q)), 0 // the leader answers

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// forms that people may write. Those with an offset name an instant by themselves.
+// The accepted time formats. Formats that include a UTC offset need no time zone.
 var (
 	offsetForms = []string{time.RFC3339, "2006-01-02T15:04Z07:00", "2006-01-02 15:04:05Z07:00", "2006-01-02 15:04Z07:00"}
 	localForms  = []string{"2006-01-02 15:04", "2006-01-02 15:04:05", "2006-01-02T15:04", "2006-01-02T15:04:05"}
@@ -53,9 +53,9 @@ func Parse(text, zone string) (command.LocalTime, error) {
 	return command.LocalTime{}, fmt.Errorf("%q is not a time like 2026-12-15 10:00, or 2026-12-15T10:00:00-07:00", text)
 }
 
-// Recompute converts the local times of a description again, if this process has newer zone data than that which converted
-// them. Only times move that are after now both by the old and by the new rules. It returns a changed copy and the names of
-// the fields that moved; without fields there is nothing to change.
+// Recompute converts a description's local times again if this process has newer zone data than was used before. A time
+// changes only if it is in the future under both the old and the new rules. Recompute returns an updated copy and the
+// names of the changed fields. If moved is empty, there is nothing to update.
 func Recompute(spec *command.EventSpec, now time.Time) (next command.EventSpec, moved []string) {
 	if spec.TimeZone.Name == "" || !IsNewerThan(spec.TimeZone.Release) {
 		return next, nil
@@ -64,7 +64,8 @@ func Recompute(spec *command.EventSpec, now time.Time) (next command.EventSpec, 
 	next.Phases, next.Allocations = slices.Clone(spec.Phases), slices.Clone(spec.Allocations)
 	next.Prices.Steps, next.TimeZone.Release = slices.Clone(spec.Prices.Steps), Release()
 	for _, f := range next.TimeFields() {
-		// A time that no longer exists, or occurs twice, stays: "event check" asks the organizer to decide.
+		// Leave a time unchanged if it no longer exists or has become ambiguous. "event check" asks the organizer to
+		// fix it.
 		t, err := Parse(*f.Local, spec.TimeZone.Name)
 		if err == nil && t.UnixMs != *f.UnixMs && min(t.UnixMs, *f.UnixMs) > now.UnixMilli() {
 			*f.UnixMs, moved = t.UnixMs, append(moved, f.Field)
@@ -73,14 +74,14 @@ func Recompute(spec *command.EventSpec, now time.Time) (next command.EventSpec, 
 	return next, moved
 }
 
-// instant returns when the zone's clocks show the time of day that wall has in UTC.
+// instant reads wall's UTC date and time as a local time in zone, and returns that instant.
 func instant(wall time.Time, zone string) (time.Time, error) {
 	loc, err := Load(zone)
 	if err != nil {
 		return time.Time{}, err
 	}
 	var found []time.Time
-	// The offset is the one before or the one after a change of clocks that is near.
+	// Try the UTC offsets of a day earlier and a day later, to cover both sides of a nearby clock change.
 	for _, near := range []time.Duration{-24 * time.Hour, 24 * time.Hour} {
 		_, offset := wall.Add(near).In(loc).Zone()
 		t := wall.Add(-time.Duration(offset) * time.Second).In(loc)
@@ -93,7 +94,7 @@ func instant(wall time.Time, zone string) (time.Time, error) {
 	case 1:
 		return found[0], nil
 	case 0:
-		_, change := wall.Add(-24 * time.Hour).In(loc).ZoneBounds() // the clocks are set forward over this time
+		_, change := wall.Add(-24 * time.Hour).In(loc).ZoneBounds() // a clock change skips this time
 		_, before := change.Add(-time.Second).In(loc).Zone()
 		return time.Time{}, fmt.Errorf("%s does not exist in %s: the clocks go forward from %s to %s", wall.Format(clock), zone,
 			change.UTC().Add(time.Duration(before)*time.Second).Format("15:04"), change.In(loc).Format("15:04"))
@@ -102,7 +103,7 @@ func instant(wall time.Time, zone string) (time.Time, error) {
 		found[0].Format(withOffset), found[1].Format(withOffset))
 }
 
-// In returns an instant as the clocks of a zone show it, for printing. Without a zone it is in UTC.
+// In converts an instant to a zone's local time, for display. An empty zone means UTC.
 func In(unixMs int64, zone string) time.Time {
 	loc, err := Load(zone)
 	if zone == "" || err != nil {

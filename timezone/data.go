@@ -29,7 +29,7 @@ type data struct {
 	read    func(name string) ([]byte, error)
 }
 
-// current is what this process uses, chosen at the first use.
+// current returns the zone data that this process uses. It is chosen on the first call.
 var current = sync.OnceValue(func() *data {
 	newest := embedded()
 	for _, folder := range systemFolders {
@@ -73,7 +73,7 @@ func unpack(compressed []byte) (map[string][]byte, error) {
 			if files[name], err = io.ReadAll(r); err != nil {
 				return nil, err
 			}
-		case tar.TypeLink: // another name of a zone
+		case tar.TypeLink: // an alias of another zone
 			files[name] = files[path.Clean(h.Linkname)]
 		}
 	}
@@ -92,7 +92,7 @@ func system(folder fs.FS) *data {
 	return d
 }
 
-// isNewer compares releases: 2026a to 2026z, then 2026za.
+// isNewer reports whether release a is newer than b. Releases run from 2026a to 2026z, then 2026za.
 func isNewer(a, b string) bool {
 	const year = 4
 	if len(a) <= year || len(b) <= year {
@@ -120,7 +120,7 @@ func Load(name string) (*time.Location, error) {
 	if loc := locations.byName[name]; loc != nil {
 		return loc, nil
 	}
-	// The folder also has files and folders that are no zones, like tzdata.zi.
+	// The zone directory also contains entries that are not zones, such as tzdata.zi.
 	if !fs.ValidPath(name) || !('A' <= name[0] && name[0] <= 'Z') {
 		return nil, unknownZone(name)
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// The zones whose rules changed in 2026, and others that did not.
+// Covers the zones whose rules changed in 2026, and some whose rules did not.
 func TestTenInTheMorningOnTheFifteenthOfDecember(t *testing.T) {
 	for zone, want := range map[string]string{
 		"America/Vancouver": "17:00", "America/Edmonton": "16:00", "America/Winnipeg": "15:00", "Africa/Casablanca": "10:00", "America/Havana": "14:00",
@@ -63,7 +63,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-// Every zone can be read, and every local time of the coming years is found again or ambiguous.
+// Every zone must load, and every local time in the coming years must either round-trip or be reported as ambiguous.
 func TestAllZonesConvertBackAndForth(t *testing.T) {
 	names := Names()
 	if len(names) < 400 || !slices.Contains(names, "Europe/Berlin") {

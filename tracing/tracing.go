@@ -45,7 +45,7 @@ func New(provider trace.TracerProvider, ratio float64) *Tracer {
 
 func sampled(ctx context.Context) bool { return trace.SpanContextFromContext(ctx).IsSampled() }
 
-// Parent returns the header traceparent for a call that belongs to the trace of ctx; empty if ctx has none.
+// Parent returns the traceparent header for a call that belongs to the trace of ctx; empty if ctx has none.
 func Parent(ctx context.Context) string {
 	if !sampled(ctx) {
 		return ""
@@ -70,8 +70,8 @@ func withParent(ctx context.Context, parent string) context.Context {
 	return propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{header: parent})
 }
 
-// Request starts the span of an HTTP request if it is chosen at random, or if its header traceparent is sampled.
-// Otherwise, and on a nil Tracer, end is nil.
+// Request starts a span for an HTTP request that is sampled at random or has a sampled traceparent header. For other
+// requests, and on a nil Tracer, end is nil.
 func (t *Tracer) Request(r *http.Request, route string) (_ *http.Request, end func(status int)) {
 	if t == nil {
 		return r, nil
@@ -81,7 +81,7 @@ func (t *Tracer) Request(r *http.Request, route string) (_ *http.Request, end fu
 		return r, nil
 	}
 	if !sampled(ctx) {
-		ctx = r.Context() // the caller does not record its span
+		ctx = r.Context() // start a new trace: the caller's span is not recorded
 	}
 	ctx, span := t.spans.Start(ctx, route, trace.WithSpanKind(trace.SpanKindServer))
 	return r.WithContext(ctx), func(status int) {
@@ -139,7 +139,7 @@ func (t *Tracer) Serve(ctx context.Context, request any, info *grpc.UnaryServerI
 	return handle(ctx, request)
 }
 
-// Commit is what a leader did with a batch that it has answered just now.
+// Commit describes how a leader committed the batch that it has just answered.
 type Commit struct {
 	Received         time.Time
 	Replicate, Apply time.Duration // see node.Reply

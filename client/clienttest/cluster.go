@@ -24,8 +24,8 @@ import (
 
 // Config describes the cluster. The zero value is one shard and three members, connected in memory.
 type Config struct {
-	Shards  int // 0: 1
-	Members int // 0: 3
+	Shards  int // default: 1
+	Members int // default: 3
 	// Loopback makes the members listen on TCP ports of 127.0.0.1, for benchmarks and for clients in other processes.
 	Loopback bool
 }
@@ -39,7 +39,7 @@ type Cluster struct {
 	mu        sync.Mutex // guards the fields below and the state machines
 	directory *directory.Machine
 	shards    []*shard // shard 1 has index 0
-	index     uint64   // of the directory's last log entry
+	index     uint64   // index of the directory's last log entry
 	leads     int      // index of the member that leads every shard
 	term      uint64
 	failures  []*holdfast.Error // errors to return for the next batches, instead of executing them

@@ -19,7 +19,7 @@ type persons struct {
 
 	mu        sync.Mutex
 	away      bool
-	keys      map[string]*api.PutPersonKeyRequest // by hold and salt
+	keys      map[string]*api.PutPersonKeyRequest // keyed by hold and salt
 	forgotten map[string]bool
 }
 

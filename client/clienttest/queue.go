@@ -62,7 +62,7 @@ func (s *queueService) DrawRecord(q *api.DrawRecordRequest, stream grpc.ServerSt
 	return convert.Status(convert.DrawRecord(cut, holdfast.EventID(q.GetEvent()), stream.Send))
 }
 
-// Users answers for the Cluster service.
+// Users implements the Users method of the Cluster service.
 func (m *member) Users(_ context.Context, q *api.UsersRequest) (*api.UsersResponse, error) {
 	m.cluster.mu.Lock()
 	defer m.cluster.mu.Unlock()

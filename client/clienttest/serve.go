@@ -356,7 +356,7 @@ func (m *member) Status(context.Context, *api.StatusRequest) (*api.StatusRespons
 	return answer, nil
 }
 
-// Digest returns the state hash. Only that of the last log entry is known.
+// Digest returns the state hash. It is available only for the last log entry.
 func (m *member) Digest(_ context.Context, q *api.DigestRequest) (*api.DigestResponse, error) {
 	return read(m, q.GetShard(), api.Consistency_STALE, func(machine *fsm.Machine, _ *api.LogPosition) (*api.DigestResponse, error) {
 		if !machine.HashRequested() || machine.Index() != q.GetIndex() {

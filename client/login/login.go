@@ -25,13 +25,13 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 )
 
-// Site is a settlement frontend, by its public address such as https://tickets.example.org.
+// Site identifies a settlement frontend by its public URL, such as https://tickets.example.org.
 type Site struct {
 	URL string
 	TLS *tls.Config // nil: the system's certificate authorities
 }
 
-// Session is a person who has signed in. It is valid for 12 hours.
+// Session is the login session of a signed-in user. It is valid for 12 hours.
 type Session struct {
 	Site      string          `json:"site"`
 	Session   string          `json:"session"` // secret
@@ -111,7 +111,8 @@ func (s Site) Report(ctx context.Context, session Session, event, file string) (
 	return s.do("report", q)
 }
 
-// Device is a sign-in at the site's sign-in provider. The person opens DirectURL, or enters Code at URL.
+// Device is a pending device-code sign-in at the site's identity provider. The user opens DirectURL, or enters Code at
+// URL.
 type Device struct {
 	Device    string `json:"device"`
 	Code      string `json:"code"`
@@ -138,8 +139,8 @@ func (s Site) FinishDevice(ctx context.Context, d Device) (Session, error) {
 	}
 }
 
-// BeginMail asks for a code by mail. Only addresses that work for an organization get one. Pass the returned ticket to
-// FinishMail.
+// BeginMail requests a sign-in code by email. The code is sent only if the address belongs to a user of an
+// organization. Pass the returned ticket to FinishMail.
 func (s Site) BeginMail(ctx context.Context, mail string) (ticket string, err error) {
 	var out struct{ Ticket string }
 	err = s.call(ctx, "/mail", struct {
@@ -198,7 +199,7 @@ func (s Site) Options(session Session, organization string) (endpoints []string,
 // anyMember is the endpoint of a client that does not know the members yet.
 const anyMember = "any"
 
-// toMember tells the site for which member a call is.
+// toMember adds metadata that tells the site which cluster member to forward the call to.
 func toMember(ctx context.Context, conn *grpc.ClientConn) context.Context {
 	member := strings.TrimPrefix(conn.Target(), "passthrough:///")
 	if member == anyMember {
@@ -217,7 +218,7 @@ type tokens struct {
 	expires time.Time
 }
 
-// renewBefore is the time left when a token is renewed.
+// renewBefore is how long before its expiry a token is renewed.
 const renewBefore = time.Minute
 
 func (t *tokens) get(ctx context.Context) (string, error) {
@@ -241,9 +242,9 @@ func (t *tokens) get(ctx context.Context) (string, error) {
 	return t.token, nil
 }
 
-// Orders sends a form of the dashboard's order pages, for work that needs the buyers' names. path follows
-// /dashboard/events/EVENT/orders: see routes in package dashboard.
-// A refusal is an *Error. The caller closes the result.
+// Orders submits a form to the dashboard's order pages, for operations that need buyers' names. path is relative to
+// /dashboard/events/EVENT/orders: see routes in package dashboard. A refusal is an *Error. The caller closes the
+// result.
 func (s Site) Orders(ctx context.Context, session Session, event, path string, form url.Values) (io.ReadCloser, error) {
 	address := strings.TrimSuffix(s.URL, "/") + "/dashboard/events/" + url.PathEscape(event) + "/orders" + path
 	q, err := http.NewRequestWithContext(ctx, http.MethodPost, address, strings.NewReader(form.Encode()))

@@ -14,7 +14,7 @@ type Policy uint8
 // The retry policies.
 const (
 	NoRetry       Policy = iota // return the error
-	RetryAtLeader               // retry at once with the leader that the error names; after a delay if it names none, or the second time
+	RetryAtLeader               // retry at the named leader; wait first if none is named or if redirected before
 	RetryLater                  // retry after a delay, with the leader looked up again
 	RetrySameID                 // as RetryLater, but the commands may have been executed: see FinalError
 )
@@ -36,14 +36,15 @@ var policies = map[holdfast.Kind]Policy{
 // PolicyFor returns the retry policy for a kind of error.
 func PolicyFor(kind holdfast.Kind) Policy { return policies[kind] }
 
-// A failed leader does not report its failure. After AnswerTimeout without an answer, which is when the other members
-// notice it too, the client looks up the leader, and then again every LookupInterval.
+// A failed leader cannot report its own failure, so the client looks up the leader after AnswerTimeout without an
+// answer, and every LookupInterval after that. The other members take about as long to detect the failure.
 const (
 	AnswerTimeout  = 300 * time.Millisecond
 	LookupInterval = 100 * time.Millisecond
 )
 
-// Delays double from the first to the longest. An election takes about 600 ms; longer delays would add to it.
+// Retry delays double up to a maximum. The maximum is short so that it adds little to an election, which takes about
+// 600 ms.
 const (
 	delayFirst = 10 * time.Millisecond
 	delayMax   = 160 * time.Millisecond
@@ -52,7 +53,7 @@ const (
 // Backoff computes exponential delays with jitter. The zero value is ready to use.
 type Backoff struct{ delay time.Duration }
 
-// Next returns the next delay. random(d) returns a duration from 0 to less than d.
+// Next returns the next delay. random(d) returns a duration in [0, d).
 func (b *Backoff) Next(random func(time.Duration) time.Duration) time.Duration {
 	b.delay = min(max(2*b.delay, delayFirst), delayMax)
 	return b.delay/2 + random(b.delay/2)
@@ -62,14 +63,14 @@ func (b *Backoff) Next(random func(time.Duration) time.Duration) time.Duration {
 // with the same ids.
 type Call struct {
 	Shard holdfast.ShardID
-	ID    holdfast.CommandID // of the first command
+	ID    holdfast.CommandID // id of the first command
 
 	maybeExecuted bool // an attempt may have been executed
 	usedHint      bool
 	backoff       Backoff
 }
 
-// AttemptResult is the end of one attempt.
+// AttemptResult describes how one attempt ended.
 type AttemptResult struct {
 	Err       *holdfast.Error // nil: the shard answered
 	Results   []byte          // the packed results of the answer
@@ -94,8 +95,8 @@ const (
 	ActionRetryLater                   // look up the leader, wait for Delay, send again; if there is no time for it, return FinalError
 )
 
-// NextAction decides what follows from the end of an attempt. timeLeft returns the time until the call's deadline.
-// random(d) returns a duration from 0 to less than d.
+// NextAction decides what the client does after an attempt. timeLeft returns the time until the call's deadline.
+// random(d) returns a duration in [0, d).
 func (c *Call) NextAction(result AttemptResult, timeLeft func() time.Duration, random func(time.Duration) time.Duration) Action {
 	err, expired := result.Err, false
 	if err == nil && c.maybeExecuted {

@@ -11,8 +11,8 @@ import (
 // much, so that an id is also accepted if the shard's clock is behind that time.
 const Validity = 30 * time.Second
 
-// clockAgeMax is the maximum age of the latest known clock when an id is created. At least Validity − clockAgeMax of
-// the command's validity is then left.
+// clockAgeMax is the maximum age of the clock reading from which an id is created. A new id is therefore valid for at
+// least Validity − clockAgeMax.
 const clockAgeMax = 5 * time.Second
 
 const (
@@ -20,15 +20,15 @@ const (
 	_ = uint64(Validity - 2*clockAgeMax)
 )
 
-// ShardClock is the latest known time of a shard's hold clock, and when it was observed, on any monotonic clock with
-// values above 0. Safe for concurrent use: a reader between the two stores sees the old time as newly observed, which
-// only shortens a validity.
+// ShardClock caches the latest reading of a shard's hold clock and the local time at which it was observed. Local times
+// may come from any monotonic clock with positive values. It is safe for concurrent use: a reader that races with an
+// update may take the old reading for a fresh one, which only makes an id expire sooner.
 type ShardClock struct {
 	clock  atomic.Uint64 // holdfast.Clock
 	seenNs atomic.Int64  // 0: never
 }
 
-// Observe records a time of the shard's clock that was just received.
+// Observe records a reading of the shard's clock that was just received.
 func (s *ShardClock) Observe(clock holdfast.Clock, now time.Duration) {
 	s.seenNs.Store(int64(now))
 	for {
@@ -39,8 +39,8 @@ func (s *ShardClock) Observe(clock holdfast.Clock, now time.Duration) {
 	}
 }
 
-// Reset records the clock of an answer with CommandIDInFuture, even if it is earlier than the latest known time: the
-// shard was restored from a backup, with the clock of that backup.
+// Reset records the clock from a CommandIDInFuture answer, even if it is earlier than the cached reading. A shard's
+// clock moves backward when the shard is restored from a backup.
 func (s *ShardClock) Reset(clock holdfast.Clock, now time.Duration) {
 	s.seenNs.Store(int64(now))
 	s.clock.Store(uint64(clock))

@@ -49,13 +49,13 @@ const termsMax = 1 << 20
 type Code struct {
 	Hash holdfast.AccessCode
 	command.CodeTerms
-	Uses uint32 // by holds and orders
+	Uses uint32 // number of holds and orders that use the code
 }
 
 // UsedUp reports whether the code has reached its maximum number of uses.
 func (c *Code) UsedUp() bool { return c.UsesMax != 0 && c.Uses >= c.UsesMax }
 
-// SetSeed sets the seed of the table's hashes. The table must be empty, or Rebuild must follow.
+// SetSeed sets the seed of the table's hashes. The table must be empty, or the caller must call Rebuild afterwards.
 func (t *Table) SetSeed(seed uint64) { t.seed = seed }
 
 func (t *Table) hash(event uint16, code holdfast.AccessCode) uint64 {
@@ -89,7 +89,8 @@ func (t *Table) Len(event uint16) int {
 	return int(t.counts[event])
 }
 
-// Put creates codes, or gives existing ones other terms. It returns false, and changes nothing, if there are too many.
+// Put creates codes, or updates the terms of existing ones. It returns false, and changes nothing, if there are too
+// many.
 func (t *Table) Put(event uint16, terms command.CodeTerms, codes []holdfast.AccessCode) bool {
 	added := 0
 	for _, code := range codes {
@@ -97,7 +98,7 @@ func (t *Table) Put(event uint16, terms command.CodeTerms, codes []holdfast.Acce
 			added++
 		}
 	}
-	same := false // as the terms of the last command
+	same := false // whether terms equals the most recently stored terms
 	if n := len(t.terms); n > 0 {
 		last := &t.terms[n-1]
 		same = last.UsesMax == terms.UsesMax && last.Phase == terms.Phase && last.Allocation == terms.Allocation &&
@@ -136,8 +137,9 @@ func (t *Table) Revoke(event uint16, codes []holdfast.AccessCode) bool {
 	return true
 }
 
-// Restart prepares the codes of a draft for a description that replaces its old one completely. It returns false, and
-// changes nothing, if a valid code would get another meaning. Revoked codes lose their terms. A deletion revokes all.
+// Restart prepares a draft's codes for a complete replacement of its description. It returns false, and changes
+// nothing, if that would change the meaning of a valid code. Revoked codes lose their terms. Deleting the event revokes
+// all its codes.
 func (t *Table) Restart(event uint16, old, next *command.EventSpec) bool {
 	var revoked []holdfast.AccessCode
 	for c := range t.Event(event) {
@@ -165,7 +167,7 @@ func (t *Table) findUse(hold holdfast.HoldID) uint32 {
 	return t.byHold.Find(container.HashID(t.seed, hold), func(slot uint32) bool { return t.uses.At(slot).Hold == hold })
 }
 
-// Use counts the use of the code in a slot by a hold, instead of the code that the hold has used before.
+// Use records that a hold uses the code in slot, and releases the hold's previous code.
 func (t *Table) Use(slot uint32, hold holdfast.HoldID) {
 	t.Return(hold)
 	t.codes.Edit(slot).Uses++
@@ -210,10 +212,10 @@ func (t *Table) Freeze(l *container.Lease) Table {
 	return Table{codes: t.codes.Freeze(l), uses: t.uses.Freeze(l), terms: t.terms[:len(t.terms):len(t.terms)]}
 }
 
-// CopyEvents adds codes of another table with their uses. events has the new index for the old index of each event to
-// copy. Rebuild must follow.
+// CopyEvents copies codes and their uses from another table. events maps the old index of each event to copy to its new
+// index. The caller must call Rebuild afterwards.
 func (t *Table) CopyEvents(from *Table, events map[uint16]uint16) {
-	terms := map[uint32]uint32{} // new index by old index
+	terms := map[uint32]uint32{} // maps old indexes to new ones
 	slots := t.codes.CopyFrom(&from.codes, func(r *record) (copied bool) {
 		if r.Event, copied = events[r.Event]; !copied {
 			return false
@@ -237,7 +239,7 @@ func (t *Table) HasRoomFor(other *Table) bool { return len(t.terms)+len(other.te
 // IsEmpty reports whether there has never been a code.
 func (t *Table) IsEmpty() bool { return t.codes.Slots() == 0 }
 
-// Write writes everything that Read needs.
+// Write writes the table to a snapshot.
 func (t *Table) Write(f *frame.Writer) {
 	f.U32(uint32(len(t.terms)))
 	for i := range t.terms {
@@ -247,7 +249,7 @@ func (t *Table) Write(f *frame.Writer) {
 		f.U8(terms.Phase)
 		f.U8(uint8(terms.Allocation))
 		f.U16(uint16(len(terms.Seats)))
-		f.U16(uint16(terms.PriceType)) // earlier versions wrote the number of seats with 32 bits
+		f.U16(uint16(terms.PriceType)) // older versions used these 16 bits as part of the seat count
 		for _, u := range terms.Seats {
 			f.U32(uint32(u))
 		}
@@ -309,7 +311,7 @@ func (t *Table) Validate(units func(event uint16) int) error {
 	return nil
 }
 
-// Rebuild computes what Write does not store.
+// Rebuild recomputes the indexes and counts, which Write does not store.
 func (t *Table) Rebuild() {
 	t.byCode, t.byHold, t.counts = container.NewIndex(t.codes.Len(), nil), container.NewIndex(t.uses.Len(), nil), nil
 	for slot := range t.codes.All() {
@@ -332,7 +334,7 @@ func (t *Table) index(slot uint32) {
 // Check recounts the uses of each code and returns a message for each difference. exists reports whether there is a hold
 // or order.
 func (t *Table) Check(exists func(holdfast.HoldID) bool) (wrong []string) {
-	uses := make(map[uint32]uint32, t.uses.Len()) // by the code's slot
+	uses := make(map[uint32]uint32, t.uses.Len()) // keyed by the code's slot
 	for slot, u := range t.uses.All() {
 		uses[u.Code]++
 		if !exists(u.Hold) || t.findUse(u.Hold) != slot {

@@ -24,10 +24,10 @@ func TestUsesAreCounted(t *testing.T) {
 		t.Fatalf("codes in slots %d and %d, %d of event 7", first, second, table.Len(7))
 	}
 	table.Use(first, holdNo(1))
-	table.Use(second, holdNo(1)) // instead of the first
+	table.Use(second, holdNo(1)) // replaces the hold's first code
 	table.Use(first, holdNo(2))
 	table.Return(holdNo(2))
-	table.Return(holdNo(3)) // uses none
+	table.Return(holdNo(3)) // this hold uses no code
 	if a, b := table.At(first), table.At(second); a.Uses != 0 || b.Uses != 1 || !b.UsedUp() || table.UsedBy(holdNo(1)) != second || table.UsedBy(holdNo(2)) != 0 {
 		t.Errorf("got %+v and %+v", a, b)
 	}

@@ -9,7 +9,7 @@ import (
 
 // Record is one command with its author. It does not change once it is in a log.
 type Record struct {
-	Index   uint64 // of the log entry
+	Index   uint64 // index of the log entry
 	WallMs  int64  // time of the entry
 	Author  string // see command.Authored
 	Outcome holdfast.Outcome

@@ -10,7 +10,7 @@ import (
 // This file refuses prices that the payment provider cannot charge, because buyers could not pay for their seats.
 
 // ValidateNew checks a description that an organizer submits now. It is stricter than Validate, which also accepts old
-// descriptions in logs and snapshots: these stay valid when a currency ends or the provider's limits change.
+// descriptions in logs and snapshots: these stay valid when a currency is withdrawn or the provider's limits change.
 func (s *EventSpec) ValidateNew() error {
 	if err := s.Validate(); err != nil {
 		return err

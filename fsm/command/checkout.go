@@ -17,12 +17,12 @@ type Checkout struct {
 	Mode    holdfast.PaymentMode // 0: no Checkout rules
 	Account string               // label of the provider's account; payments of other accounts are refused
 
-	FeeName          string // what the fees are for; empty: not said
+	FeeName          string // optional label for the fees
 	FeePerUnitMinor  int64
 	FeePerOrderMinor int64
-	FeeBps           uint16 // of the seats after the discount, in 1/100 percent
+	FeeBps           uint16 // basis points of the seat total after the discount
 	KeepFees         bool   // refunds at the buyer's request do not include fees
-	TaxBps           uint16 // in 1/100 percent
+	TaxBps           uint16 // tax rate in basis points
 	TaxIncluded      bool   // prices and fees include the tax
 
 	LeastMinor int64  // smallest total that the provider charges
@@ -37,7 +37,7 @@ type Checkout struct {
 // Promo is a promotion code: a discount on the seats by percentage or amount.
 type Promo struct {
 	Code        holdfast.PromoCode
-	Bps         uint16 // 1/100 percent; 0: AmountMinor applies
+	Bps         uint16 // discount in basis points; 0: AmountMinor applies
 	AmountMinor int64  // at most the price of the seats; 0: Bps applies
 	UsesMax     uint32 // number of holds and orders that may use it; 0: no limit
 }
@@ -53,7 +53,7 @@ const (
 // Enabled reports whether there are Checkout rules.
 func (c *Checkout) Enabled() bool { return c.Mode != 0 }
 
-// WithDefaults returns the rules with all defaults.
+// WithDefaults returns the rules with defaults filled in.
 func (c Checkout) WithDefaults() Checkout {
 	if c.PayAgainMs == 0 {
 		c.PayAgainMs = PayAgainMsDefault
@@ -75,12 +75,12 @@ func (c *Checkout) Promo(code holdfast.PromoCode) *Promo {
 }
 
 // Quote is the price of an order by line items, in minor units. Each computed amount is rounded once, half up. Free
-// seats have no fee, also if the discount makes them free.
+// seats have no fee, including when the discount makes them free.
 type Quote struct {
 	SeatsMinor       int64 // sum of the tier prices
 	DiscountMinor    int64 // subtracted from the seats
 	FeeMinor         int64
-	TaxMinor         int64 // added to seats after discount and fees
+	TaxMinor         int64 // added on top of the discounted seats and the fees
 	TaxIncludedMinor int64 // included in the prices; not added
 	TotalMinor       int64
 }
@@ -196,7 +196,7 @@ func (c *Checkout) appendBlock(b []byte) []byte {
 	return b
 }
 
-// blockBytes returns the length of what appendBlock appends.
+// blockBytes returns how many bytes appendBlock writes.
 func (c *Checkout) blockBytes() int {
 	if !c.Enabled() {
 		return 0
@@ -234,7 +234,7 @@ func (c *Checkout) appendBody(b []byte) []byte {
 		b = binary.LittleEndian.AppendUint64(b, uint64(p.AmountMinor))
 		b = binary.LittleEndian.AppendUint32(b, p.UsesMax)
 	}
-	if c.FeeName != "" { // earlier versions have no name
+	if c.FeeName != "" { // optional: earlier versions did not write the name
 		b = appendString(b, c.FeeName)
 	}
 	return b

@@ -341,7 +341,7 @@ func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
 	c.Mode, c.Account, c.CaptureBeforeMs, c.Promo, c.Contact = 0, "", 0, holdfast.PromoCode{}, holdfast.ContactID{}
 	if r.err == nil && len(r.b) > 0 {
 		c.Mode, c.Account = holdfast.PaymentMode(r.u8()), r.view("account", holdfast.NameBytesMax)
-		more := r.err == nil && len(r.b) > 0 // the end of the authorisation, or Promo and Contact of a sale without payment
+		more := r.err == nil && len(r.b) > 0 // optional fields follow: CaptureBeforeMs, or Promo and Contact
 		if c.Mode > holdfast.ModeLive || c.Mode == 0 && c.Account == "" && !more {
 			r.fail("mode", "mode %d", c.Mode)
 		}

@@ -9,37 +9,38 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// PutCodes creates access codes, or gives existing ones other terms. An existing code keeps its uses. With Revoked it
-// only revokes the codes, and all of them must exist.
+// PutCodes creates access codes, or updates the terms of existing ones. An existing code keeps its uses. With Revoked
+// it only revokes the codes, and all of them must exist.
 type PutCodes struct {
 	Header
 	CodeTerms
 	Codes []holdfast.AccessCode // 1 to CodesPerCommandMax
 }
 
-// CodeTerms say what an access code is good for.
+// CodeTerms defines what an access code unlocks, and its limits.
 type CodeTerms struct {
-	// UsesMax limits the holds and orders that use the code; 0: no limit. The use of a hold that ends without an order can
-	// be used again.
+	// UsesMax limits the holds and orders that use the code; 0: no limit. A hold that ends without an order no longer
+	// counts.
 	UsesMax uint32
-	// Phase is the number of the only phase in which the code is valid, from 1; 0: any.
+	// Phase restricts the code to one phase, numbered from 1. Zero means any phase.
 	Phase uint8
-	// Allocation is the allocation whose units the code unlocks; Public: none, the code buys what the phase offers.
+	// Allocation is the allocation that the code unlocks. With Public, the code buys only what is on sale in the phase.
 	Allocation holdfast.AllocationIndex
 	// PriceType is the price type that the code unlocks and gives to the seats of its hold; 0: none.
 	PriceType holdfast.PriceTypeIndex
-	// Seats are the only units that the code can buy; none: any.
+	// Seats, if not empty, lists the only units that the code can buy.
 	Seats   []holdfast.SeatIndex // at most UnitsPerHoldMax
 	Revoked bool
 }
 
-// Conflict says why an event with a code of these terms cannot start anew with the description next, as a draft
-// otherwise can. Codes refer to phases, allocations, price types and seats by number. Without a field it can.
+// Conflict explains why a code with these terms prevents replacing the draft description s with next: codes refer to
+// phases, allocations, price types and seats by index, so these must keep their meaning. field is empty if there is no
+// conflict.
 func (t *CodeTerms) Conflict(s, next *EventSpec) (field, reason string) {
 	const advice = " must keep its place and its name, because there are access codes for it: revoke them first"
 	p, a, k := int(t.Phase)-1, int(t.Allocation)-1, int(t.PriceType)
 	switch {
-	case t.Revoked, p >= len(s.Phases), a >= len(s.Allocations), k >= s.PriceTypes(): // or newer than s
+	case t.Revoked, p >= len(s.Phases), a >= len(s.Allocations), k >= s.PriceTypes(): // no conflict possible
 	case p >= 0 && (p >= len(next.Phases) || next.Phases[p].Name != s.Phases[p].Name):
 		return "phases", strconv.Quote(s.Phases[p].Name) + advice
 	case a >= 0 && (a >= len(next.Allocations) || next.Allocations[a].Name != s.Allocations[a].Name):
@@ -52,7 +53,7 @@ func (t *CodeTerms) Conflict(s, next *EventSpec) (field, reason string) {
 	return "", ""
 }
 
-// CodesPerCommandMax is as many codes as fit into a command.
+// CodesPerCommandMax is the number of codes that fit in one command.
 const CodesPerCommandMax = 1000
 
 // Compile-time check: the largest PutCodes is short enough.

@@ -79,14 +79,14 @@ type Hold struct {
 }
 
 // Swap replaces the units of a hold by the selected ones, or changes nothing. The deadline stays. The selection may
-// include units of the hold. Extras that no selection names stay. If all selections are extras, the seats stay.
+// include units of the hold. Extras that are not mentioned are kept. If only extras are selected, the seats are kept.
 type Swap struct {
 	Header
 	Buyer      holdfast.BuyerID
 	Hold       holdfast.HoldID
 	Allocation holdfast.AllocationIndex
 	Selections []SeatSelection
-	Code       holdfast.AccessCode // replaces the code that the hold uses; zero: it keeps its code
+	Code       holdfast.AccessCode // new access code for the hold; zero keeps the current one
 }
 
 // Extend moves the deadline of an open hold once, by the event's extension time.
@@ -136,21 +136,21 @@ type SaleKind uint8
 
 // The kinds of sales.
 const (
-	SoldByPayment SaleKind = 1 // by a payment attempt from BeginPayment
+	SoldByPayment SaleKind = 1 // paid through an attempt started by BeginPayment
 	SoldFree      SaleKind = 2 // the total is 0: no payment
 	SoldByInvoice SaleKind = 3 // outside the system: box office or invoice
 )
 
-// Sell turns the hold into an order. For SoldByPayment the hold must be in payment, and Attempt and Amount must equal those
-// of BeginPayment; a payment reference can buy only one order. For the other kinds Attempt is 0, and the hold must be
-// open. The same sale again returns OK, even with another command id.
+// Sell turns the hold into an order. For SoldByPayment the hold must be in payment, and Attempt and Amount must equal
+// those of BeginPayment; a payment reference can buy only one order. For the other kinds Attempt is 0, and the hold
+// must be open. Repeating the same sale returns OK, even with another command id.
 type Sell struct {
 	Header
 	Hold     holdfast.HoldID
 	SaleKind SaleKind
 	Attempt  holdfast.Attempt
 	Amount   holdfast.Money
-	Payment  string // the provider's reference; for SoldByInvoice the organizer's, optional
+	Payment  string // the provider's reference, or an optional invoice reference
 
 	// Mode and Account identify the payment account. Paid sales of events with Checkout rules need them.
 	Mode    holdfast.PaymentMode
@@ -171,10 +171,9 @@ type PutEvent struct {
 	Spec   EventSpec
 }
 
-// CorrectEvent changes the event's description like PutEvent, and also accepts changes that PutEvent refuses: another
-// payment account, until the first payment; other labels and tiers of units that no buyer has;
-// and any change except of the name, while the event is a draft without
-// holds, orders, blocked units and queue.
+// CorrectEvent is like PutEvent, but allows more changes. The payment account may change until the first payment.
+// Labels and tiers may change for units that are neither held nor sold. Everything but the name may change while the
+// event is a draft with no holds, orders, blocked units or queue.
 type CorrectEvent PutEvent
 
 // SetSale opens, pauses or closes the event's sale.
@@ -193,8 +192,8 @@ type Block struct {
 // HashState makes every replica compute its state hash at this entry.
 type HashState struct{ Header }
 
-// AssignEvent assigns a number and a shard to the event's name, once. The same name and description again get the same
-// result.
+// AssignEvent assigns a number and a shard to the event's name, once. Repeating it with the same name and description
+// gives the same result.
 type AssignEvent struct {
 	Header
 	Spec EventSpec
@@ -275,7 +274,7 @@ func end(b []byte, at int) []byte {
 	return b
 }
 
-// malformed returns the error of all decoders in this package.
+// malformed builds the error that this package's decoders return for invalid input.
 func malformed(field, format string, args ...any) error {
 	return &holdfast.Error{Kind: holdfast.Invalid, Op: "decode", Field: field, Message: fmt.Sprintf(format, args...)}
 }

@@ -9,14 +9,14 @@ import (
 
 // Details describe the show to buyers. The state machine only stores them.
 type Details struct {
-	Show        string // events with the same show are its dates
+	Show        string // groups events that are different dates of the same show
 	Description string // Markdown
 	Picture     Picture
 	Venue       Venue
 	// Doors, Starts and Ends are in the venue's time zone.
 	Doors, Starts, Ends LocalTime
 	Performers          []string
-	Contact             Contact // of the organizer
+	Contact             Contact // the organizer's contact details
 }
 
 // Picture identifies the event's picture. PutPicture stores its content, so that reading an event does not send it.
@@ -28,13 +28,13 @@ type Picture struct {
 // Venue is where the event takes place. EventSpec.TimeZone has its time zone.
 type Venue struct{ Name, Address string }
 
-// Contact is whom buyers can ask.
+// Contact is the point of contact for buyers' questions.
 type Contact struct{ Name, Mail string }
 
 // Limits of Details.
 const (
 	DescriptionBytesMax = 16 << 10
-	DetailBytesMax      = 200 // of every other text
+	DetailBytesMax      = 200 // limit for all other text fields
 	PerformersMax       = 64
 )
 

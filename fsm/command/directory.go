@@ -122,7 +122,7 @@ func (r *reader) user() (u holdfast.User) {
 // AddShard adds a shard to the cluster. The result has the number of shards afterwards.
 type AddShard struct {
 	Header
-	Shard   holdfast.ShardID // the number of shards so far, plus 1; otherwise nothing is changed
+	Shard   holdfast.ShardID // must be the current shard count plus 1, or the command does nothing
 	Members []ShardMember    // the first voters of the shard, at most holdfast.MembersMax
 }
 
@@ -188,7 +188,7 @@ type MoveEvent struct {
 	Header
 	Step   MoveStep
 	Number uint16           // the event's first move has number 1
-	To     holdfast.ShardID // the target
+	To     holdfast.ShardID // the destination shard
 	Offset uint32           // for MoveReceive: position of Data in the exported event
 	Data   []byte           // for MoveReceive: 1 to MovePartBytesMax bytes
 }

@@ -20,14 +20,14 @@ import (
 // EntryFormat is the version of the format. A replica stops at an unknown version.
 const EntryFormat = 1
 
-// RulesVersion is the version of the state machine's rules that new entries ask for. An entry is always replayed by the
-// rules of its own version, so a changed decision does not change what old logs lead to. A replica stops at an unknown
-// version. The versions:
+// RulesVersion is the version of the state machine's rules that is recorded in new entries. An entry is always replayed
+// under its own version, so changing a rule does not change the result of replaying old logs. A replica stops at an
+// unknown version. The versions:
 //
 //	0  the first rules
 //	1  BeginPayment never shortens a hold; totals below the provider's minimum are refused for every event; a refund
 //	   does not wait for an earlier one that the bank keeps pending
-//	2  free seats have no fee, also if other seats of the order have a price
+//	2  free seats have no fee, even if other seats of the order have a price
 //	3  a shard stores the version, and never goes back to an earlier one
 //
 // It is also the newest cluster version that this build knows: see package node/upgrade.
@@ -75,7 +75,7 @@ type Authored struct {
 	Author string // at most AuthorBytesMax
 }
 
-// AuthorBytesMax limits an author. Longer ones are cut.
+// AuthorBytesMax is the maximum length of an author's name. Longer names are truncated.
 const AuthorBytesMax = 255
 
 // AppendAuthors adds authors to an entry, after its last command and before FinishEntry.
@@ -122,7 +122,7 @@ type Entry struct {
 	WallMs           int64
 	Count            int
 	Commands         []byte
-	Authors          []Authored // by slot; nil: all commands are buyers'
+	Authors          []Authored // ordered by slot; nil if all commands come from buyers
 }
 
 // OpenEntry checks an entry's format and checksum. It does not check the commands.

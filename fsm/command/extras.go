@@ -10,14 +10,15 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// What an order has besides tickets: extras, and answers to the organizer's questions.
+// This file defines the parts of an order other than tickets: extras, and answers to the organizer's questions.
 //
 // An extra, such as parking or a programme, is a general-admission section with a tier of its own that has Tier.Extra.
-// Its units are held, paid and refunded like seats, but they are no tickets: they belong to no allocation, count
-// against no limit of seats, have no fee per seat, and only SelectExtra takes them.
+// Its units are held, paid and refunded like seats, but they are not tickets: they belong to no allocation, do not
+// count towards seat limits, have no fee per seat, and only SelectExtra takes them.
 
-// AddExtra appends the tier and the section of an extra. priceMinor is without fees and tax. stock is the number for
-// all orders together, perOrderMax that for one order. Call it after the other tiers and the price types are complete.
+// AddExtra appends the tier and the section of an extra. priceMinor is without fees and tax. stock is the total
+// quantity available, and perOrderMax the limit per order. Call it after the other tiers and the price types are
+// complete.
 func (s *EventSpec) AddExtra(name string, priceMinor int64, stock uint32, perOrderMax uint8) {
 	s.Sections = append(s.Sections, Section{Name: name, Tier: holdfast.TierIndex(len(s.Tiers)), Capacity: stock})
 	s.Tiers = append(s.Tiers, Tier{Name: name, PriceMinor: priceMinor, Extra: true, PerOrderMax: perOrderMax})
@@ -51,7 +52,8 @@ func (s *EventSpec) Capacity() int {
 	return n
 }
 
-// FullPrice adds fees and tax to a price in a tier, in minor units: all for a ticket, the percentages for an extra.
+// FullPrice adds fees and tax to a tier's price, in minor units. Tickets incur all fees, extras only the percentage
+// fees.
 func (s *EventSpec) FullPrice(tier holdfast.TierIndex, priceMinor int64) int64 {
 	c := s.Checkout
 	if s.Tiers[tier].Extra {
@@ -66,12 +68,12 @@ func (l *Layout) IsExtra(unit holdfast.SeatIndex) bool {
 	return ok && l.spec.IsExtra(at.Section)
 }
 
-// Tickets returns the units that are no extras, in a new slice.
+// Tickets returns the units that are not extras, in a new slice.
 func (l *Layout) Tickets(units []holdfast.SeatIndex) []holdfast.SeatIndex {
 	return slices.DeleteFunc(slices.Clone(units), l.IsExtra)
 }
 
-// validateExtras needs valid sections and allocations.
+// validateExtras assumes that sections and allocations have already been validated.
 func (s *EventSpec) validateExtras() error {
 	for i, t := range s.Tiers {
 		if t.Extra != (t.PerOrderMax > 0) || t.PerOrderMax >= holdfast.UnitsPerHoldMax {
@@ -124,15 +126,15 @@ func (r *reader) extras(tiers []Tier) {
 // and the shard cannot read them.
 type Question struct {
 	Name      string // identifies the answers in the API and in reports: lower-case letters, digits and dashes
-	Label     string // what buyers read
+	Label     string // the text shown to buyers
 	Kind      QuestionKind
 	PerTicket bool     // asked for each ticket; otherwise once for the order
-	Required  bool     // the order needs an answer; a consent must be given
-	Choices   []string // of AskChoice
-	URL       string   // of a page with more, such as the terms; optional
+	Required  bool     // an answer is mandatory; for AskConsent, the box must be ticked
+	Choices   []string // the options for AskChoice
+	URL       string   // optional link to more information, such as the terms
 }
 
-// QuestionKind says what an answer is.
+// QuestionKind is the type of answer that a question expects.
 type QuestionKind uint8
 
 // The kinds of questions.
@@ -151,7 +153,7 @@ func (k QuestionKind) String() string {
 const (
 	QuestionsMax     = 16
 	ChoicesMax       = 32
-	questionBytesMax = 255 // of a label or URL
+	questionBytesMax = 255 // maximum length of a label or URL
 )
 
 // Compile-time check: the largest block fits into the field for its length.

@@ -7,9 +7,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// FixedField returns the first field of the description that next changes although units depend on it, and why that is
-// impossible. Both are empty if next keeps every unit of s at its place and in its tier: tiers, sections and rows may be
-// appended and general admission may grow; title, prices, rules and allocations may change freely.
+// FixedField returns the first field that next must not change because existing units depend on it, and the reason.
+// Both are empty if every unit of s keeps its position and tier: tiers, sections and rows may be appended and general
+// admission may grow; title, prices, rules and allocations may change freely.
 func (s *EventSpec) FixedField(next *EventSpec) (field, reason string) {
 	switch {
 	case next.Name != s.Name:
@@ -76,8 +76,9 @@ func (s *Section) fixedField(next *Section) (field, reason string) {
 	return "", ""
 }
 
-// Conflict is FixedField for an event of which it is known which units buyers have. Other units may get another label or
-// tier, and a tier without buyers another name. inTheWay has up to ResultSeatsMax taken units that next would change.
+// Conflict is like FixedField, but takes into account which units are held or sold. Other units may change their label
+// or tier, and a tier without buyers may be renamed. inTheWay lists up to ResultSeatsMax taken units that next would
+// change.
 func (l *Layout) Conflict(next *EventSpec, taken func(holdfast.SeatIndex) bool) (field, reason string, inTheWay []holdfast.SeatIndex) {
 	s := l.spec
 	if field, reason = s.FixedField(next); field == "" {
@@ -100,7 +101,7 @@ func (l *Layout) Conflict(next *EventSpec, taken func(holdfast.SeatIndex) bool) 
 	return field, "buyers have seats whose label or tier would change: move or refund them first, or keep these seats as they are", inTheWay
 }
 
-// relabelled returns the description with the names of tiers, and the labels and tiers of seats, that next has.
+// relabelled returns a copy of the description with tier names, seat labels and seat tiers taken from next.
 func (s EventSpec) relabelled(next *EventSpec) *EventSpec {
 	s.Tiers, s.Sections = slices.Clone(s.Tiers), slices.Clone(s.Sections)
 	for i := range min(len(s.Tiers), len(next.Tiers)) {
@@ -137,7 +138,7 @@ func (l *Layout) Allocations(spec *EventSpec) []holdfast.AllocationIndex {
 	return of
 }
 
-// WithAllocations is the inverse of Allocations: it returns the description in which each unit has this allocation.
+// WithAllocations is the inverse of Allocations: it returns a description in which unit i belongs to allocation of[i].
 // Allocations whose units are the same keep their spans.
 func (l *Layout) WithAllocations(of []holdfast.AllocationIndex) EventSpec {
 	next, before := *l.spec, l.Allocations(l.spec)

@@ -7,9 +7,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// NewIdempotencyKey derives the key of a request from the text that the caller chose, and from what the request is
-// about: the same text does not connect requests of different buyers, of different kinds or about different holds. An
-// empty text gives no key.
+// NewIdempotencyKey derives a request's key from the caller's text and the request's kind, buyer and hold. Requests
+// that differ in any of these get different keys. An empty text gives the zero key.
 //
 // Never change this computation: a request that is repeated after an upgrade must have the same key.
 func NewIdempotencyKey(text string, kind Kind, buyer holdfast.BuyerID, hold holdfast.HoldID) (key holdfast.IdempotencyKey) {
@@ -35,7 +34,7 @@ func KeyOf(cmd []byte) holdfast.IdempotencyKey { return holdfast.IdempotencyKey(
 // FingerprintWithoutID is like Fingerprint, but without the command's id and event, because each repetition of a
 // request has a new id.
 func FingerprintWithoutID(cmd []byte) uint32 {
-	if KindOf(cmd) == KindJoinWaitlist { // each repetition also encrypts the address anew
+	if KindOf(cmd) == KindJoinWaitlist { // each retry re-encrypts the email address, so leave that out too
 		if c, err := new(Decoder).JoinWaitlist(cmd); err == nil && c.Person != nil {
 			cmd = cmd[:len(cmd)-len(c.Offer)-2-len(c.Person)]
 		}

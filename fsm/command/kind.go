@@ -63,11 +63,11 @@ const (
 var kinds = [256]struct {
 	name      string
 	check     func(d *Decoder, cmd []byte) (Command, error) // decodes a command
-	priority  bool                                          // it frees seats or completes a payment: see Priority
-	keyed     bool                                          // it can have an idempotency key: see Keyed
+	priority  bool                                          // frees seats or completes a payment: see Priority
+	keyed     bool                                          // can have an idempotency key: see Keyed
 	directory bool                                          // only the directory executes it, not a shard
-	long      bool                                          // it may be longer than holdfast.CommandBytesMax
-	audited   bool                                          // the audit log has it: see Audited
+	long      bool                                          // may exceed holdfast.CommandBytesMax
+	audited   bool                                          // recorded in the audit log: see Audited
 }{
 	KindHold:                   {name: "hold", check: checked((*Decoder).Hold), keyed: true},
 	KindSwap:                   {name: "swap", check: checked((*Decoder).Swap), keyed: true},
@@ -148,8 +148,7 @@ func (k Kind) Directory() bool { return kinds[k].directory }
 // Long reports whether commands of this kind may be longer than holdfast.CommandBytesMax.
 func (k Kind) Long() bool { return kinds[k].long }
 
-// Audited reports whether the audit log has a command. These are the commands with which organizers and operators change
-// something.
+// Audited reports whether a command is recorded in the audit log, as changes by organizers and operators are.
 func Audited(cmd []byte) bool {
 	return kinds[KindOf(cmd)].audited || KindOf(cmd) == KindSell && SaleKindOf(cmd) == SoldByInvoice ||
 		KindOf(cmd) == KindMoveEvent && MoveStep(cmd[bodyAt(cmd)]) == MoveImport

@@ -134,7 +134,7 @@ func (l *Layout) PriceType(t holdfast.PriceTypeIndex) string {
 	return l.spec.Prices.Types[t].Name
 }
 
-// Label returns the name of a unit for people, like "Lower 101, row C, seat 12", or "Floor" for general admission.
+// Label returns a human-readable name for a unit, like "Lower 101, row C, seat 12", or "Floor" for general admission.
 func (l *Layout) Label(unit holdfast.SeatIndex) string {
 	p, ok := l.SeatLocation(unit)
 	if !ok {

@@ -16,7 +16,7 @@ func seal(b []byte) []byte {
 	return binary.LittleEndian.AppendUint32(b[:len(b):len(b)], crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli)))
 }
 
-// TestSplitRefuses input that does not start with a complete command of a valid length. The error names the field
+// Split must refuse input that does not start with a complete command of a valid length. The error names the field
 // "length".
 func TestSplitRefuses(t *testing.T) {
 	sized := func(kind command.Kind, n int) []byte {
@@ -91,7 +91,7 @@ func resized(c command.Command, n int) []byte {
 	return b
 }
 
-// TestDecodersRefuse commands that are invalid for every event. The error names the field.
+// Decoders must refuse commands that are invalid for every event. The error names the field.
 func TestDecodersRefuse(t *testing.T) {
 	eur := holdfast.Money{AmountMinor: 1, Currency: "eur"}
 	best := func(count uint8) command.SeatSelection {
@@ -207,7 +207,7 @@ func TestBatchesAreBounded(t *testing.T) {
 	}
 }
 
-// TestTheLargestDescriptionFitsABatch, in both commands that contain a description: a shard must accept every
+// The largest description must fit in a batch with either command that carries it, because a shard must accept every
 // description that the directory accepted.
 func TestTheLargestDescriptionFitsABatch(t *testing.T) {
 	s := wide(command.SpansMax, command.RowsMax)

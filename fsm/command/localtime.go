@@ -52,7 +52,7 @@ func isLocalTime(s string) bool {
 	return true
 }
 
-// bytes returns the length of what append appends.
+// bytes returns how many bytes append writes.
 func (t LocalTime) bytes() int { return 8 + 1 + len(t.Local) }
 
 func (t LocalTime) append(b []byte) []byte {
@@ -63,7 +63,7 @@ func (r *reader) localTime(field string) LocalTime {
 	return LocalTime{UnixMs: int64(r.u64()), Local: r.text(field, len(localTimeForm))}
 }
 
-// TimeZone is the time zone of an event's venue, and how the event's local times became instants.
+// TimeZone is the time zone of an event's venue, with the details needed to convert its local times again.
 type TimeZone struct {
 	Name string // IANA name, like America/Vancouver; empty: the event has no local times
 	// Release of the zone data that converted the local times, like 2026f. Programs with newer data convert them again.
@@ -74,14 +74,14 @@ type TimeZone struct {
 
 const zoneReleaseBytesMax = 16
 
-// TimeField is the place of a time in a description.
+// TimeField points to one time value in a description.
 type TimeField struct {
 	Field  string // name in the event file
 	UnixMs *int64
 	Local  *string // as in LocalTime
 }
 
-// TimeFields returns the places of all times of the schedule, so that newer zone data can be applied to them.
+// TimeFields returns pointers to all times in the schedule, so that newer zone data can be applied to them.
 func (s *EventSpec) TimeFields() []TimeField {
 	q, z, d := &s.Queue, &s.TimeZone, &s.Details
 	fields := []TimeField{

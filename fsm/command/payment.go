@@ -36,7 +36,7 @@ type AckEffect struct {
 	Result  holdfast.EffectResult
 	Payment string         // the reference, if it is not attached yet; optional
 	Amount  holdfast.Money // the amount captured or refunded
-	Code    string         // error code, for people; at most CodeBytesMax
+	Code    string         // human-readable error code; at most CodeBytesMax
 }
 
 // CodeBytesMax limits a provider's error code.
@@ -49,8 +49,8 @@ type Refund struct {
 	Reason      holdfast.RefundReason
 	ReturnSeats bool                 // put the seats back on sale now, without waiting for the bank
 	Seats       []holdfast.SeatIndex // empty: all that are not refunded
-	// ByHand is the reference of a transfer or cash payment that has returned the money, at most ReferenceBytesMax.
-	// Empty: the payment provider returns it.
+	// ByHand marks a manual refund. It is the reference of the bank transfer or cash payment, at most ReferenceBytesMax
+	// bytes. If it is empty, the refund goes through the payment provider.
 	ByHand string
 }
 
@@ -88,21 +88,21 @@ type RetryEffect struct {
 type ReportRefunds struct {
 	Header
 	Payment  string
-	Refunded holdfast.Money // pending refunds included, failed ones not
+	Refunded holdfast.Money // includes pending refunds, excludes failed ones
 	// RecordedMinor is what the shard had recorded as refunded by the provider when the provider was asked. If the record
 	// has changed since, the command is refused, so that a difference is never corrected twice.
 	RecordedMinor int64
-	Code          string // the provider's reason for a failure, for people; at most CodeBytesMax
+	Code          string // the provider's failure reason, for display; at most CodeBytesMax
 }
 
 // MarkRefunded records that the organizer returned the money of a failed refund by other means, such as a bank transfer.
 type MarkRefunded struct {
 	Header
 	Effect    holdfast.EffectID // the refund
-	Reference string            // of the transfer, for people; 1 to ReferenceBytesMax
+	Reference string            // the transfer's reference, for display; 1 to ReferenceBytesMax
 }
 
-// ReferenceBytesMax limits the reference of a refund by other means.
+// ReferenceBytesMax is the maximum length of a manual refund's reference.
 const ReferenceBytesMax = 64
 
 // SetRestoreEpoch starts a new epoch after a restore: all effects are dead-lettered, and holds and payments are
@@ -127,7 +127,7 @@ type ErasePerson struct {
 }
 
 // MailOrder sends the buyer a message about the order's current state, with the link to the tickets. Contact identifies
-// the mail address; zero: as before.
+// the mail address; zero keeps the current one.
 type MailOrder struct {
 	Header
 	Order   holdfast.OrderID
@@ -138,7 +138,7 @@ type MailOrder struct {
 type MoveOrder struct {
 	Header
 	Order    holdfast.OrderID
-	From, To []holdfast.SeatIndex // the ticket of From[i] gets To[i]
+	From, To []holdfast.SeatIndex // the ticket for seat From[i] moves to seat To[i]
 	Block    bool                 // take the old seats off sale
 }
 

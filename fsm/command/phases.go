@@ -9,7 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// The block with the phases of a sale, and the block with the owners and release dates of allocations: see queuerules.go.
+// Tags of the blocks that encode a sale's phases, and the owners and release dates of allocations. queuerules.go
+// describes the block format.
 const (
 	tagPhases      uint8 = 7
 	tagAllocations uint8 = 8
@@ -21,15 +22,15 @@ const (
 type Phase struct {
 	Name     string
 	Opens    LocalTime
-	Closes   LocalTime // not set: when the next phase or its waiting room opens; the last phase then has no end
+	Closes   LocalTime // if unset: when the next phase or its waiting room opens, or never for the last phase
 	Audience Audience
 	// Addresses has the mail addresses that may buy, if the audience is ForAddresses: hashes by AddressCodeOf, in
 	// ascending order.
 	Addresses []holdfast.AccessCode
-	// Allocations are on sale, in ascending order. None: the public one.
+	// Allocations lists the allocations on sale, in ascending order. Empty means the public allocation.
 	Allocations []holdfast.AllocationIndex
-	// SeatsPerOrder and SeatsPerPerson replace the limits in Rules; 0: they apply. The limit per person counts all seats
-	// of the event, also those from earlier phases.
+	// SeatsPerOrder and SeatsPerPerson, if not 0, override the limits in Rules. The limit per person counts all of a
+	// buyer's seats for the event, including those from earlier phases.
 	SeatsPerOrder  uint8
 	SeatsPerPerson uint16
 	// WaitingRoom: visitors queue by the rules in EventSpec.Queue. They may join JoinMs before the phase opens. The draw
@@ -51,7 +52,7 @@ const (
 // Limits and defaults of phases.
 const (
 	PhasesMax         = 16
-	PhaseAddressesMax = 3_000 // of all phases together; longer lists need access codes
+	PhaseAddressesMax = 3_000 // total over all phases; use access codes for longer lists
 	JoinMsDefault     = 1_800_000
 )
 
@@ -118,10 +119,10 @@ func (s *EventSpec) AllocationName(a holdfast.AllocationIndex) string {
 	return s.Allocations[a-1].Name
 }
 
-// AllocationsAt says from which allocation the units of each described allocation are sold at a time; the first is
-// Public. What is on sale in the current phase is sold as Public. A released allocation is sold like the public one. If
-// a phase does not sell the public allocation, that has the index after all others, which no buyer can name. nil means
-// that every allocation is sold as itself.
+// AllocationsAt maps each allocation, starting with Public, to the allocation under which its units are sold at time
+// ms. Allocations on sale in the current phase map to Public, and released allocations are treated like the public one.
+// If the phase does not sell the public allocation, it maps to an index past the last one, which no buyer can request.
+// nil means that each allocation maps to itself.
 func (s *EventSpec) AllocationsAt(ms int64) []holdfast.AllocationIndex {
 	offered := []holdfast.AllocationIndex{holdfast.Public}
 	if phase := s.PhaseAt(ms); phase < len(s.Phases) && len(s.Phases[phase].Allocations) > 0 {
@@ -243,7 +244,7 @@ func (s *EventSpec) validatePhase(field string, i int) error {
 	return nil
 }
 
-// appendPhases appends the blocks with the phases and the terms of the allocations, as far as there are any.
+// appendPhases appends the blocks with the phases and the terms of the allocations, if there are any.
 func (s *EventSpec) appendPhases(b []byte) []byte {
 	if len(s.Phases) > 0 {
 		at := len(b)

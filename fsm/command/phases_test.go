@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// phases adds phases, and terms of the allocations, or leaves them out.
+// phases randomly adds phases, and owners and release dates of allocations.
 func phases(t *rapid.T, s *command.EventSpec) {
 	at := rapid.Int64Range(1, 1<<40)
 	for i := range s.Allocations {

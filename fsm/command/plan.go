@@ -10,49 +10,50 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// The seating plan: seats with any labels, aisles, wheelchair spaces, and where everything is in the hall. Most rows are
-// plain: adjacent seats whose numbers count up from Row.First. All else is in the block tagPlan of a description.
+// The seating plan: seats with any labels, aisles, wheelchair spaces, and where everything is in the hall. Most rows
+// are plain: adjacent seats whose numbers count up from Row.First. Everything else is encoded in the description's
+// tagPlan block.
 
 // SeatRun is a part of a row whose labels count in steps: 1 to 11, 2 to 20 in steps of 2, or 12A alone.
 type SeatRun struct {
 	Seats  uint16
-	Prefix string // of each label; numbers follow it
+	Prefix string // text before the number in each label
 	First  uint16 // number of the first seat
-	Step   int8   // from number to number; 0: a single seat with the label Prefix
+	Step   int8   // increment between seat numbers; 0: one seat labelled Prefix
 	Aisle  bool   // an aisle separates the first seat from the one before it
 	Access SeatAccess
-	Tier   holdfast.TierIndex // AnyTier: that of the row
+	Tier   holdfast.TierIndex // AnyTier: inherit the row's tier
 }
 
-// SeatAccess says whom a seat is for.
+// SeatAccess is a seat's accessibility category.
 type SeatAccess uint8
 
 // The kinds of seats.
 const (
 	OrdinarySeat    SeatAccess = 0
 	WheelchairSpace SeatAccess = 1
-	CompanionSeat   SeatAccess = 2 // beside a wheelchair space, for the people who come along
+	CompanionSeat   SeatAccess = 2 // beside a wheelchair space, for a companion
 )
 
-// Point is a position in the drawing of the hall: X to the right and Y away from the top, in tenths of a unit.
-// Neighbouring seats are about 25 units apart, as in plans of other programs.
+// Point is a position in the drawing of the hall: X to the right and Y downward, in tenths of a unit. Neighbouring
+// seats are about 25 units apart, as in plans of other programs.
 type Point struct{ X, Y int32 }
 
-// Shape is an area of the hall's drawing that is no seat, such as the stage. If its text is the name of a
+// Shape is an area of the hall's drawing that is not a seat, such as the stage. If its text is the name of a
 // general-admission section, it shows where that section is.
 type Shape struct {
 	Text   string
-	Points []Point // of its outline
+	Points []Point // the outline
 }
 
-// Accessible says how wheelchair spaces and companion seats are sold. Buyers who need them ask for Allocation, without a
-// code or proof. Other buyers get these seats only after all other seats of Release are sold.
+// Accessible says how wheelchair spaces and companion seats are sold. Buyers who need them ask for Allocation, without
+// a code or proof. Other buyers get these seats only after all other seats in the scope given by Release are sold.
 type Accessible struct {
-	Allocation holdfast.AllocationIndex // has all these seats; 0: the event has none
+	Allocation holdfast.AllocationIndex // the allocation of all accessible seats; 0: the event has none
 	Release    ReleaseScope
 }
 
-// ReleaseScope is the part of the house that must be sold out before anyone can buy its accessible seats.
+// ReleaseScope is the part of the venue that must sell out before its accessible seats go on general sale.
 type ReleaseScope uint8
 
 // The scopes.
@@ -76,7 +77,7 @@ type Seat struct {
 	Label  string
 	Aisle  bool // an aisle separates it from the seat before
 	Access SeatAccess
-	Tier   holdfast.TierIndex // AnyTier: that of the row
+	Tier   holdfast.TierIndex // AnyTier: inherit the row's tier
 }
 
 // NewRow describes a row of 1 to RowSeatsMax seats in the shortest form.
@@ -229,7 +230,7 @@ func (row *Row) validateRuns(field string, tiers int) error {
 		return invalid(field, "the parts of the row have %d seats, the row has %d", seats, row.Seats)
 	}
 	if len(row.Runs) == 1 {
-		return nil // one run counts, so its labels differ
+		return nil // the labels within a single run are always distinct
 	}
 	seen := make(map[string]bool, seats)
 	for _, s := range row.SeatList() {
@@ -248,7 +249,7 @@ func (p Point) validate(field string) error {
 	return nil
 }
 
-// validatePlan checks what does not belong to a single row.
+// validatePlan checks the parts of the plan that are not specific to one row.
 func (s *EventSpec) validatePlan() error {
 	if len(s.Shapes) > ShapesMax {
 		return invalid("shapes", "%d shapes, at most %d", len(s.Shapes), ShapesMax)
@@ -274,9 +275,9 @@ func (s *EventSpec) validatePlan() error {
 	return s.validateAccessible()
 }
 
-// validateAccessible refuses accessible seats that everybody could buy.
+// validateAccessible rejects accessible seats that are outside the accessible allocation, where anyone could buy them.
 func (s *EventSpec) validateAccessible() error {
-	inside := map[[2]int][]Span{} // by section and row
+	inside := map[[2]int][]Span{} // keyed by section and row
 	if a := s.Accessible.Allocation; a != 0 {
 		for _, span := range s.Allocations[a-1].Spans {
 			at := [2]int{int(span.Section), int(span.Row)}
@@ -338,7 +339,7 @@ func (s *EventSpec) appendPlan(b []byte) []byte {
 	return b
 }
 
-// appendPoints appends how much each distance differs from the one before: two zeros for each seat of an even row.
+// appendPoints encodes points as deltas of deltas, so each seat of an evenly spaced row becomes two zeros.
 func appendPoints(b []byte, points []Point) []byte {
 	var last, step Point
 	for _, p := range points {

@@ -23,7 +23,7 @@ func seatsOf(labels string) (seats []Seat) {
 }
 
 func TestRowsHaveAnyLabels(t *testing.T) {
-	for labels, runs := range map[string]int{ // runs: in the shortest form; 0: a plain row
+	for labels, runs := range map[string]int{ // expected number of seat runs; 0 for a plain row
 		"5 6 7":                               0,
 		"7":                                   0,
 		"1 2 3 4 5 6 7 8 9 10 11 13 15 17 19": 2, // a real arena's row with wheelchair spaces

@@ -10,10 +10,10 @@ import (
 // Prices are the price types and price steps of an event. The zero value means that each tier has one price.
 type Prices struct {
 	// Types are prices for different people, such as adult and child. Buyers choose one for each seat. The first is the
-	// default and has the prices of the tiers. Types can be added, but they keep their place.
+	// default and has the prices of the tiers. Types can be added, but not reordered.
 	Types []PriceType
-	// Steps are earlier prices of tiers. Of the steps of a tier, the first that has not ended applies. After the last
-	// one, the tier and its types have their normal prices.
+	// Steps are early-bird prices. For each tier, the first step that has not ended applies. After the last one, the
+	// normal prices apply.
 	Steps []PriceStep
 }
 
@@ -21,7 +21,7 @@ type Prices struct {
 type PriceType struct {
 	Name        string
 	PerOrderMax uint8   // how many tickets of this type an order may have; 0: no limit. The default has none.
-	TierMinor   []int64 // its price in each tier; nil for the default
+	TierMinor   []int64 // the price in each tier; nil for the default type
 	NeedsCode   bool    // only for holds whose access code has this type: see CodeTerms.PriceType
 }
 
@@ -30,7 +30,7 @@ type PriceStep struct {
 	Name      string
 	Tier      holdfast.TierIndex
 	Until     LocalTime
-	Seats     uint32  // number of seats of the tier that are held, in payment or sold when it ends; 0: no number
+	Seats     uint32  // the step ends once this many seats of the tier are taken; 0: no limit
 	TypeMinor []int64 // price of each type; one price if there are no types
 }
 

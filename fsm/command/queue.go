@@ -9,7 +9,7 @@ import (
 // Commands of the waiting room, with their packed form.
 
 // OpenQueue opens the queue, at the time in the event's rules or at once. It contains the secret of the draw, whose
-// hash is published before visitors can join. The same secret again changes nothing.
+// hash is published before visitors can join. Repeating it with the same secret changes nothing.
 type OpenQueue struct {
 	Header
 	Secret holdfast.QueueSecret
@@ -21,8 +21,8 @@ type JoinBatch struct {
 	Header
 	Count uint16 // 1 to JoinBatchEntriesMax
 	Root  [32]byte
-	// Once makes a batch of one entry idempotent for the life of the queue: if there is a batch with this root, the result
-	// is its number. Otherwise it is refused with QueueFull if the queue has JoinOnceBatchesMax batches.
+	// Once makes a batch of one entry idempotent for the life of the queue: if a batch with this root exists, the
+	// result is that entry's number. A new batch is refused with QueueFull if the queue has JoinOnceBatchesMax batches.
 	Once bool
 }
 
@@ -53,7 +53,7 @@ type StartSession struct {
 type AdvanceQueue struct {
 	Header
 	Count             uint32
-	Target            uint32             // visitors without a hold that the controller aims at
+	Target            uint32             // the controller's target number of visitors without a hold
 	BusyPermille      uint16             // share of time that the leader spends on commands, in 1/1000
 	ProviderPerMinute uint32             // payments that the provider accepts; 0: unknown
 	LimitedBy         holdfast.LimitedBy // the limit that determined Count
@@ -70,7 +70,7 @@ const (
 	QueueRate    QueueChange = 4 // at most Value calls per second; 0: the limit of the event's rules
 	QueueFreeze  QueueChange = 5 // fixes the participants of the draw, if no time is scheduled
 	QueueClose   QueueChange = 6 // ends the queue for good
-	QueueMessage QueueChange = 7 // shows Message to the visitors who wait
+	QueueMessage QueueChange = 7 // shows Message to waiting visitors
 )
 
 // MessageBytesMax limits the message to a waiting room.
@@ -102,13 +102,14 @@ type JoinWaitlist struct {
 
 	// WithoutEntry is for buyers who have no queue entry. Only the Key of the Proof is used, and Offer is required.
 	WithoutEntry bool
-	// If Offer is set, the offer is mailed. It comes from holdfast.NewOfferID, and Person is the address, encrypted for it.
+	// If Offer is set, the buyer is emailed when seats are offered. Offer comes from holdfast.NewOfferID, and Person is
+	// the email address, encrypted for that id.
 	Offer  holdfast.HoldID
 	Person []byte
 }
 
-// ClaimOffer gives a mailed offer of the waitlist to the buyer who has opened the mail's link. On another device the
-// same person is another buyer. The deadline stays.
+// ClaimOffer transfers an emailed waitlist offer to the buyer who opened the email's link. This is needed because the
+// same person has a different buyer id on another device. The deadline does not change.
 type ClaimOffer struct {
 	Header
 	Hold  holdfast.HoldID
@@ -384,7 +385,7 @@ func (r *reader) id32() [32]byte { return [32]byte(r.take(32)) }
 func (r *reader) proof(p *Proof) {
 	p.Number, p.Key, p.Path = holdfast.QueueNumber(r.u32()), r.id32(), p.Path[:0]
 	if p.Path == nil {
-		p.Path = [][32]byte{} // never nil, so that new and reused decoders return the same
+		p.Path = [][32]byte{} // never nil, so that new and reused decoders give equal results
 	}
 	n := int(r.u8())
 	if r.err == nil && n > holdfast.PathMax {

@@ -349,7 +349,8 @@ func TestASecretDoesNotPrint(t *testing.T) {
 	}
 }
 
-// Quicknet's times are fixed: with others, an event could name a round that is known already.
+// Quicknet's genesis time and period cannot be changed. Otherwise an event could choose a round that is already
+// published.
 func TestQuicknetHasFixedTimes(t *testing.T) {
 	spec := command.EventSpec{Name: "evening", Currency: "eur", Tiers: []command.Tier{{Name: "seat", PriceMinor: 100}},
 		Sections: []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 3, Tier: holdfast.AnyTier}}}}}

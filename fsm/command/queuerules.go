@@ -94,7 +94,7 @@ const (
 	PeriodMsMin = 100
 )
 
-// WithDefaults returns the rules with all defaults.
+// WithDefaults returns the rules with defaults filled in.
 func (l QueueRules) WithDefaults() QueueRules {
 	if !l.Enabled {
 		return QueueRules{}
@@ -187,7 +187,7 @@ func (l *QueueRules) validateBeacon() error {
 	return nil
 }
 
-// SameDraw reports whether both rules agree on everything to which the opening of a queue commits: the time of the
+// SameDraw reports whether two sets of rules agree on everything that is fixed when the queue opens: the time of the
 // freeze, the source of randomness, and who may take part. These rules cannot change afterwards.
 func (l *QueueRules) SameDraw(other *QueueRules) bool {
 	return l.Enabled == other.Enabled && l.OpensMs == other.OpensMs && l.DrawMs == other.DrawMs && l.Beacon == other.Beacon &&
@@ -220,7 +220,7 @@ func (s *EventSpec) appendBlocks(b []byte) []byte {
 	return s.appendRemoved(s.appendPlan(s.appendAfterSale(s.Stage.appendBlock(b))))
 }
 
-// blocksBytes returns the length of what appendBlocks appends.
+// blocksBytes returns how many bytes appendBlocks writes.
 func (s *EventSpec) blocksBytes() (n int) {
 	if s.Queue.Enabled {
 		n += 3 + s.Queue.bodyBytes()

@@ -57,8 +57,9 @@ func (r *reader) removed() (all []Removal) {
 	return all
 }
 
-// KeepingUnits returns the description s for an event that has the description old. Sections and rows that s lacks, and
-// places by which a section is smaller, are marked as removed. Tiers, sections and rows get their old places.
+// KeepingUnits adapts s as an update to old, so that all existing units keep their numbers. Sections, rows and
+// general-admission places that s drops are kept but marked as removed. Tiers, sections and rows keep their old
+// indexes.
 func (s EventSpec) KeepingUnits(old *EventSpec) EventSpec {
 	if field, _ := old.FixedField(&s); field == "" && len(old.Removed) == 0 {
 		return s
@@ -66,7 +67,7 @@ func (s EventSpec) KeepingUnits(old *EventSpec) EventSpec {
 	s.keepTiers(old)
 	out := s
 	out.Sections, out.Removed = nil, nil
-	sections, rows := make([]holdfast.SectionIndex, len(s.Sections)), make([][]uint16, len(s.Sections)) // new places
+	sections, rows := make([]holdfast.SectionIndex, len(s.Sections)), make([][]uint16, len(s.Sections)) // new indexes
 	for i := range old.Sections {
 		before := &old.Sections[i]
 		at := slices.IndexFunc(s.Sections, func(n Section) bool { return n.Name == before.Name })
@@ -109,8 +110,9 @@ func (s EventSpec) KeepingUnits(old *EventSpec) EventSpec {
 	return out
 }
 
-// keepTiers gives the tiers their old places, and restores those of extras that s lacks. If s lacks another tier, it
-// does nothing: FixedField refuses that. It copies what it changes, because s shares its slices with the caller.
+// keepTiers puts the tiers back at their old indexes, and restores the tiers of extras that s has dropped. If s has
+// dropped any other tier, it does nothing: FixedField refuses that. It copies what it changes, because s shares its
+// slices with the caller.
 func (s *EventSpec) keepTiers(old *EventSpec) {
 	find := func(tiers []Tier, name string) int {
 		return slices.IndexFunc(tiers, func(t Tier) bool { return t.Name == name })
@@ -161,8 +163,8 @@ func (s *EventSpec) removeRows(section int, gone func(*Row) bool) {
 	}
 }
 
-// mergeRows returns the old rows, as far as possible in their new form, and then the added ones. places has the new place
-// of each row in after.
+// mergeRows returns the rows of before, each replaced by its version in after if there is one, followed by the new
+// rows. places[i] is the index of after[i] in the result.
 func mergeRows(before, after []Row) (merged []Row, places []uint16) {
 	merged, places = slices.Clone(before), make([]uint16, len(after))
 	for i := range after {
@@ -176,7 +178,7 @@ func mergeRows(before, after []Row) (merged []Row, places []uint16) {
 	return merged, places
 }
 
-// moveSpans sets the allocations to others whose spans are moved or dropped.
+// moveSpans sets s.Allocations to a copy of allocations in which move has rewritten or dropped each span.
 func (s *EventSpec) moveSpans(allocations []Allocation, move func(Span) (Span, bool)) {
 	s.Allocations = slices.Clone(allocations)
 	for i := range s.Allocations {
@@ -205,7 +207,7 @@ func (s *EventSpec) WithoutRemoved() EventSpec {
 		}
 		return 0
 	}
-	sections, rows := make([]int, len(s.Sections)), make([][]int, len(s.Sections)) // new places; -1: removed
+	sections, rows := make([]int, len(s.Sections)), make([][]int, len(s.Sections)) // new indexes; -1: removed
 	for i := range s.Sections {
 		sec := s.Sections[i]
 		if sec.General() {

@@ -27,7 +27,8 @@ func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 		t.Errorf("an unchanged event: %+v", same)
 	}
 
-	// Row B of the left and the whole right section are gone; row D and a box are new; the floor has 30 places less.
+	// Remove row B of the left section and the whole right section, add row D and a box, and shrink the floor by 30
+	// places.
 	next := house()
 	rows := next.Sections[0].Rows
 	rows[1] = rows[2]
@@ -49,7 +50,7 @@ func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 		t.Errorf("the allocation has %+v, want %+v", merged.Allocations[0].Spans[0], want)
 	}
 
-	// What the organizer reads, and applies again, changes nothing.
+	// Reapplying the description that the organizer sees must change nothing.
 	visible := merged.WithoutRemoved()
 	if visible.Units() != next.Units() || len(visible.Sections) != 3 || visible.Sections[1].Capacity != 70 {
 		t.Errorf("without the removed units: %+v", visible.Sections)
@@ -61,7 +62,7 @@ func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 		t.Errorf("the file applied again: %+v\nwant %+v", again, merged)
 	}
 
-	// Everything comes back.
+	// Applying the original description restores the removed units.
 	back := house().KeepingUnits(&merged)
 	if want := []command.Removal{{Section: 0, Row: 3, Units: 10}, {Section: 3, Units: 4}}; !reflect.DeepEqual(back.Removed, want) {
 		t.Errorf("back to the old file: removed %+v, want %+v", back.Removed, want)

@@ -32,8 +32,8 @@ type Result struct {
 	Shard   holdfast.ShardID
 	Version uint32
 	// QueueNumber, Position and CalledUpTo belong to queue commands: the number of the entry, or of the first one of a
-	// JoinBatch; its position; and the position up to which visitors have been called. Command and outcome tell which
-	// are set, since 0 is valid.
+	// JoinBatch; its position; and the position up to which visitors have been called. Zero is a valid value, so use
+	// the command and outcome to tell which are set.
 	QueueNumber holdfast.QueueNumber
 	Position    holdfast.QueuePosition
 	CalledUpTo  holdfast.QueuePosition
@@ -50,8 +50,7 @@ func (r *Result) Reset() {
 	*r = Result{Seats: r.Seats[:0], Unavailable: r.Unavailable[:0], Alternatives: r.Alternatives[:0]}
 }
 
-// Presence bits, in the order of the fields. hasUnavailable is for Unavailable, hasAlternatives for Alternatives, hasRemainingLimit for
-// RemainingLimit, and hasQueueNumber for QueueNumber.
+// Presence bits, in the order of Result's fields.
 const (
 	hasRepeated = 1 << iota
 	hasHold

@@ -24,7 +24,7 @@ type EventSpec struct {
 	Sections []Section // 1 to SectionsMax
 	// Allocations are sets of units that are not on public sale. The first has AllocationIndex 1.
 	Allocations []Allocation
-	Queue       QueueRules // of the waiting room; zero: the event has none
+	Queue       QueueRules // waiting room rules; zero: no waiting room
 	Phases      []Phase    // parts of the sale, in order; none: one sale for everyone
 	Checkout    Checkout   // how the event takes money; zero: not through the shard
 	Prices      Prices     // price types and steps; zero: one price for each tier
@@ -34,11 +34,11 @@ type EventSpec struct {
 	Shapes     []Shape
 	// Organization owns the event: its users may see and change it. Empty: only operators may. It cannot be changed.
 	Organization string
-	TimeZone     TimeZone // of the venue
+	TimeZone     TimeZone // the venue's time zone
 	Details      Details  // what buyers read about the show
 	Stage        Stage
 	Removed      []Removal // in the order of sections and rows
-	// WaitlistOfferMs is how long a mailed offer of the waitlist lasts; 0: WaitlistOfferMsDefault.
+	// WaitlistOfferMs is how long an emailed waitlist offer lasts; 0: WaitlistOfferMsDefault.
 	WaitlistOfferMs uint32
 	Postponed       Postponement
 }
@@ -51,9 +51,9 @@ type Rules struct {
 	CoolDownMs    uint32 // wait after an expired hold, shorter after a released one; default 30,000
 	SeatsPerHold  uint8  // largest hold; default 8
 	SeatsPerBuyer uint16 // held and sold units per buyer; 0: no limit
-	NoOrphans     bool   // refuse a choice that leaves a single free seat, if another would not
+	NoOrphans     bool   // refuse a selection that needlessly strands a single free seat
 	ManyOpenHolds bool   // allow several open holds per buyer
-	SkipCoolDown  bool   // no cool-down
+	SkipCoolDown  bool
 }
 
 // Defaults of Rules.
@@ -95,8 +95,8 @@ type Row struct {
 	Label  string
 	First  uint16 // number of the first seat; 0 if there are Runs
 	Seats  uint16
-	Tier   holdfast.TierIndex // AnyTier: that of the section
-	Runs   []SeatRun          // other labels, and aisles; empty: a plain row
+	Tier   holdfast.TierIndex // AnyTier: inherit the section's tier
+	Runs   []SeatRun          // custom labels and aisles; empty for a plain row
 	Points []Point            // position of each seat in the drawing of the hall; empty: not known
 }
 
@@ -121,9 +121,9 @@ type Span struct {
 const (
 	TiersMax       = 64
 	SectionsMax    = 4096
-	RowsMax        = 1 << 16 // of all sections together
+	RowsMax        = 1 << 16 // total over all sections
 	AllocationsMax = 32
-	SpansMax       = 1 << 16 // of all allocations together
+	SpansMax       = 1 << 16 // total over all allocations
 	RowSeatsMax    = 4096
 	PriceMinorMax  = 1_000_000_000_00
 )
@@ -151,7 +151,7 @@ func (s *EventSpec) Published(sale holdfast.SaleState, queue holdfast.QueueState
 	return sale != holdfast.SaleDraft || queue != holdfast.QueueClosed || len(s.Phases) > 0 || s.Queue.OpensMs != 0 || s.Queue.DrawMs != 0 || s.Queue.SaleMs != 0
 }
 
-// WithDefaults returns the rules with all defaults.
+// WithDefaults returns the rules with defaults filled in.
 func (r Rules) WithDefaults() Rules {
 	def := func(v *uint32, d uint32) {
 		if *v == 0 {
@@ -257,7 +257,7 @@ func (s *EventSpec) validateSections() error {
 		}
 		labels := make(map[string]bool, len(sec.Rows))
 		for j := range sec.Rows {
-			// Formatting the path of every row would take longer than checking it.
+			// Build the row's field path only on error: formatting it costs more than validating the row.
 			err := cmp.Or(validUnique(".label", sec.Rows[j].Label, labels), sec.Rows[j].validate("", len(s.Tiers)))
 			if e, failed := errors.AsType[*holdfast.Error](err); failed {
 				e.Field = fmt.Sprintf("%s.rows[%d]%s", field, j, e.Field)
@@ -423,7 +423,7 @@ func (s *EventSpec) Append(b []byte) []byte {
 	return s.appendBlocks(b)
 }
 
-// packedBytes returns the length of what Append appends.
+// packedBytes returns how many bytes Append writes.
 func (s *EventSpec) packedBytes() int {
 	n := 3 + len(s.Name) + len(s.Title) + len(s.Currency) + 4*4 + 1 + 2 + 3 + 3*2
 	for i := range s.Tiers {

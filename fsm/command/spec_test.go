@@ -31,7 +31,7 @@ func TestDescriptionsSurviveTheRoundTrip(t *testing.T) {
 			t.Fatal("encoding it again gives other bytes")
 		}
 		cut := rapid.IntRange(0, len(packed)-1).Draw(t, "cut")
-		shorter, whole := want, false // the blocks at the end are optional, so a cut between them is valid
+		shorter, whole := want, false // trailing blocks are optional, so truncating between them is valid
 		for _, drop := range []func(){
 			func() { shorter.Removed = nil },
 			func() { shorter = withoutPlan(t, packed) },
@@ -65,7 +65,7 @@ func TestDescriptionsSurviveTheRoundTrip(t *testing.T) {
 	})
 }
 
-// withoutPlan decodes a description and removes what is in the block of its seating plan.
+// withoutPlan decodes a description and removes its seating plan.
 func withoutPlan(t *rapid.T, packed []byte) command.EventSpec {
 	s, err := command.DecodeSpec(packed)
 	if err != nil {
@@ -105,7 +105,7 @@ func TestDefaultsFillWhatIsZero(t *testing.T) {
 	}
 }
 
-// TestValidateNamesTheField for each invalid value. The decoder must return the same error.
+// Validate must name the field of each invalid value. The decoder must return the same error.
 func TestValidateNamesTheField(t *testing.T) {
 	long := strings.Repeat("x", holdfast.NameBytesMax+1)
 	for _, c := range []struct {

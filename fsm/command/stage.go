@@ -2,19 +2,19 @@ package command
 
 import "encoding/binary"
 
-// Stage says how far an event is prepared.
+// Stage is where an event is in its lifecycle.
 type Stage uint8
 
 // The stages.
 const (
-	// StageUnset: visitors see the event as soon as its sale or queue opens or has a time. Descriptions from before there
-	// were stages have it.
+	// StageUnset is the stage of descriptions that predate stages. Visitors see the event as soon as its sale or queue
+	// is open or scheduled.
 	StageUnset Stage = 0
 	// StageDraft: visitors do not see the event, and its schedule does not start.
 	StageDraft Stage = 1
 	// StagePublished: visitors see the event.
 	StagePublished Stage = 2
-	// StageDeleted: the event was a draft. Only its number remains, because numbers are never used again.
+	// StageDeleted: the event is a deleted draft. Only its number remains, because numbers are never reused.
 	StageDeleted Stage = 3
 	// StageCancelled: the event does not take place. Its sale is closed, and the shard refunds all orders. It is final.
 	StageCancelled Stage = 4
@@ -24,7 +24,7 @@ var stageNames = [...]string{"unset", "draft", "published", "deleted", "cancelle
 
 func (s Stage) String() string { return stageNames[s] }
 
-// Deleted returns the description that remains of a deleted draft.
+// Deleted returns the tombstone description for a deleted draft.
 func (s *EventSpec) Deleted() EventSpec {
 	return EventSpec{Name: s.Name, Organization: s.Organization, Currency: s.Currency, Stage: StageDeleted,
 		Tiers: []Tier{{Name: "deleted"}}, Sections: []Section{{Name: "deleted", Capacity: 1}}}

@@ -26,7 +26,7 @@ import (
 type Index struct {
 	current hashTable
 	old     hashTable // during growth: the cells that are not moved yet
-	moved   uint32    // during growth: the first home of old whose cells are not moved
+	moved   uint32    // during growth: the first home position in old that has not been migrated
 	count   int
 	pool    *Pool[uint64] // source and destination of pages; nil: the garbage collector
 }
@@ -34,7 +34,7 @@ type Index struct {
 // hashTable has cells of 8 bytes: the upper 32 bits of the hash and the slot, or 0 for an empty cell.
 type hashTable struct {
 	pages [][]uint64 // nil: all cells are empty
-	size  uint32     // number of homes, without the extra cells at the end; 0: there is no table
+	size  uint32     // number of home positions, excluding overflow cells; 0: no table
 }
 
 const (
@@ -125,7 +125,7 @@ func (x *Index) tableFor(hash uint64) *hashTable {
 	return &x.current
 }
 
-// moveCells moves the next cells to the new table. It stops only before a cell that is at its home.
+// moveCells moves the next cells to the new table. It stops only at a cell that is in its home position.
 func (x *Index) moveCells() {
 	for n := 0; ; n++ {
 		cell := x.old.at(x.moved)
@@ -166,7 +166,7 @@ func (t *hashTable) at(i uint32) uint64 {
 	return 0
 }
 
-// home returns the position at which a search for the hash begins. The order of homes is the order of cells.
+// home returns the position at which a search for the hash begins. A larger hash never has a lower home position.
 func (t *hashTable) home(hash uint64) uint32 {
 	return uint32(hash >> 32 * uint64(t.size) >> 32)
 }
@@ -271,7 +271,7 @@ func mix(a, b uint64) uint64 {
 	return high ^ low
 }
 
-// Odd constants without a pattern: the fractional parts of the square roots of 2, 3 and 5, the first made odd.
+// Arbitrary odd constants: the fractional parts of the square roots of 2, 3 and 5, the first made odd.
 const (
 	hashOdd1 = 0x6A09E667F3BCC909
 	hashOdd2 = 0xBB67AE8584CAA73B

@@ -9,9 +9,9 @@ import (
 // of a snapshot. The zero value is empty and ready.
 type PriorityQueue struct {
 	root  uint32
-	nodes Array[rankNode] // by slot
+	nodes Array[rankNode] // indexed by slot
 	count int
-	Steps uint64 // nodes visited so far; a test uses it to limit the work
+	Steps uint64 // nodes visited so far; a test asserts an upper bound
 }
 
 // Priority orders slots: by Class, then by At, then by ID, which is unique.

@@ -13,9 +13,10 @@ import (
 // goroutines and the validity of what At and Edit return.
 type Slab[T any] struct {
 	records Array[T] // starts with slot 1
-	// next has slotInUse for a slot with a record. Free slots form a stack: next has the slot below, or 0 for the last.
+	// next is slotInUse for occupied slots. For a free slot it links to the next one in the stack of free slots, or is
+	// 0 at the bottom.
 	next  Array[uint32]
-	free  uint32 // top of this stack
+	free  uint32 // top of the stack of free slots
 	inUse int
 }
 
@@ -63,7 +64,7 @@ func (s *Slab[T]) Remove(slot uint32) {
 
 // Has reports whether the slot has a record.
 func (s *Slab[T]) Has(slot uint32) bool {
-	return slot-1 < uint32(s.next.Len()) && *s.next.At(slot - 1) == slotInUse // slot 0 wraps to a number that never exists
+	return slot-1 < uint32(s.next.Len()) && *s.next.At(slot - 1) == slotInUse // slot 0 wraps around and is out of range
 }
 
 // Len returns the number of records.
@@ -112,7 +113,7 @@ func (s *Slab[T]) Freeze(l *Lease) Slab[T] {
 	return Slab[T]{records: s.records.Freeze(l), next: s.next.Freeze(l), free: s.free, inUse: s.inUse}
 }
 
-// Write writes each slot: its entry of next, and the record if there is one.
+// Write writes each slot's value in next, followed by its record if the slot is in use.
 func (s *Slab[T]) Write(f *frame.Writer, write func(*T, *frame.Writer)) {
 	f.U32(uint32(s.Slots()))
 	f.U32(s.free)
@@ -125,7 +126,7 @@ func (s *Slab[T]) Write(f *frame.Writer, write func(*T, *frame.Writer)) {
 	}
 }
 
-// Read reads what Write wrote. It checks that the free slots form one stack.
+// Read decodes the snapshot data produced by Write. It checks that the free slots form one stack.
 func (s *Slab[T]) Read(f *frame.Reader, read func(*T, *frame.Reader)) {
 	slots := uint32(f.Count("slots", slotsMax))
 	s.free = f.U32()

@@ -19,7 +19,7 @@ import (
 // The zero value is empty and starts at time 0 of the hold clock.
 type Wheel struct {
 	buckets []uint32         // first slot of each bucket; allocated at the first Add
-	links   Array[wheelLink] // by slot
+	links   Array[wheelLink] // indexed by slot
 	now     holdfast.Clock   // all earlier deadlines have been returned
 	count   int
 	due     []dueEntry // scratch memory of Due

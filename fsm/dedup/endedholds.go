@@ -6,8 +6,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/frame"
 )
 
-// EndedHolds remembers how the latest holds ended that did not become orders: expired or released. A later command for
-// such a hold gets this reason. It keeps the last EndedHoldsMax holds in a ring.
+// EndedHolds remembers whether each recently ended hold expired or was released. A later command for such a hold gets
+// this reason. It keeps the last EndedHoldsMax holds in a ring.
 //
 // The ring has eight parts with an index each, computed from the ring. When a part is overwritten, its old index stays
 // in use until the next part begins, and is then discarded as a whole. So no search is needed to remove old entries,
@@ -16,9 +16,9 @@ import (
 type EndedHolds struct {
 	ring     container.Array[endedHold]
 	next     uint32                      // position in the ring that is written next
-	seed     uint64                      // of the hashes; set before the first Add
+	seed     uint64                      // hash seed; set before the first Add
 	indexes  [indexesMax]container.Index // one for each part of the ring: positions plus one, by hold id
-	oldIndex container.Index             // of the part that is being overwritten
+	oldIndex container.Index             // index of the part that is being overwritten
 	pool     *container.Pool[uint64]
 }
 

@@ -19,8 +19,8 @@ import (
 // The requests form a list in the order of arrival, which is also the order in which they expire. A request takes 56
 // bytes and its share of the index, about 12.
 type Requests struct {
-	Max         int // requests at a time; the same on all replicas
-	PerBuyerMax int // of these from one buyer
+	Max         int // capacity; must be the same on all replicas
+	PerBuyerMax int // maximum number of requests stored for one buyer
 
 	records        container.Slab[Request]
 	oldest, newest uint32 // slots; 0: there are none
@@ -37,7 +37,7 @@ type Request struct {
 	Key         holdfast.IdempotencyKey
 	Event       holdfast.EventID
 	Command     holdfast.CommandID // the first command of the request
-	Fingerprint uint32             // of its contents: see command.FingerprintWithoutID
+	Fingerprint uint32             // checksum of the contents: see command.FingerprintWithoutID
 	Outcome     holdfast.Outcome
 	seconds     uint32 // hold clock at which the request arrived, rounded up
 	newer       uint32 // slot of the next request; 0 for the newest
@@ -82,7 +82,7 @@ func (q *Requests) Find(key holdfast.IdempotencyKey, event holdfast.EventID) *Re
 	return nil
 }
 
-// Full reports whether no request of this buyer can be added.
+// Full reports whether the table, or this buyer's share of it, is full.
 func (q *Requests) Full(buyer uint64) bool {
 	return q.Len() >= q.Max || q.byBuyer[buyer] >= q.PerBuyerMax
 }
@@ -116,7 +116,7 @@ func (q *Requests) link(r Request) {
 }
 
 // CopyEvents adds the requests of some events from another table. The clocks are the current hold clocks of the two
-// tables. If they differ, or if this table has requests, the added ones count as new: their time starts again.
+// tables. If they differ, or if this table has requests, the added ones count as new: their retention period restarts.
 func (q *Requests) CopyEvents(from *Requests, events map[holdfast.EventID]bool, fromClock, clock holdfast.Clock) {
 	asNew := fromClock != clock || q.Len() > 0
 	for slot := from.oldest; slot != 0; slot = from.records.At(slot).newer {
@@ -133,7 +133,7 @@ func (q *Requests) CopyEvents(from *Requests, events map[holdfast.EventID]bool, 
 // wholeSeconds rounds a time up to seconds.
 func wholeSeconds(clock holdfast.Clock) uint32 { return uint32((clock + 999_999) / 1_000_000) }
 
-// Expire forgets the requests whose time is over.
+// Expire drops the requests whose retention period has passed.
 func (q *Requests) Expire(clock holdfast.Clock) {
 	now := uint32(clock / 1_000_000)
 	for q.oldest != 0 {
@@ -178,7 +178,7 @@ func (q *Requests) Write(f *frame.Writer) {
 	}
 }
 
-// Read reads what Write wrote.
+// Read decodes the snapshot data produced by Write.
 func (q *Requests) Read(f *frame.Reader) {
 	last := uint32(0)
 	for range f.Count("requests", q.Max) {
@@ -194,8 +194,8 @@ func (q *Requests) Read(f *frame.Reader) {
 	}
 }
 
-// Check returns what is wrong with the table: requests that should have been forgotten, and differences between the
-// requests and what is computed from them.
+// Check verifies the table. It reports requests that should have expired, and mismatches between the requests and the
+// index and counters derived from them.
 func (q *Requests) Check(clock holdfast.Clock) (stale, lost []string) {
 	count, refused, buyers := 0, 0, map[uint64]int{}
 	for slot := q.oldest; slot != 0; slot = q.records.At(slot).newer {

@@ -29,9 +29,9 @@ import (
 // Clients choose the ids, so an attacker could try to choose ids with equal hashes; the secret seed prevents this (see
 // container.SeedFrom). Many ids with the same validity only make one window larger, up to the limit of the table.
 type Table struct {
-	Max   int    // outcomes at a time; the same on all replicas
+	Max   int    // capacity; must be the same on all replicas
 	count int    // outcomes in all windows
-	seed  uint64 // of the hashes; set before the first Add
+	seed  uint64 // hash seed; set before the first Add
 
 	// windows is a ring: the window of a span is at span % windowsMax. Spans before oldest are over.
 	windows []window
@@ -94,7 +94,7 @@ func (m *Table) Full() bool { return m.count >= m.Max }
 // contents.
 func (m *Table) Find(id holdfast.CommandID, fingerprint uint32) (outcome holdfast.Outcome, found, same bool) {
 	span := spanOf(id)
-	if span-m.oldest >= windowsMax { // unsigned: true as well if the span is over
+	if span-m.oldest >= windowsMax { // unsigned underflow makes this true for expired spans too
 		return 0, false, false
 	}
 	g := &m.windows[span%windowsMax]
@@ -206,7 +206,7 @@ func (m *Table) Read(f *frame.Reader, clock holdfast.Clock) {
 			return
 		}
 		from = span + 1
-		m.lastWindowLen = min(n, 1<<20) // sizes the next index, but not by a damaged number
+		m.lastWindowLen = min(n, 1<<20) // size hint for the next index; capped in case n is corrupt
 		for range n {
 			e := entry{rest: [idRestBytes]byte(f.Take(idRestBytes)), outcome: holdfast.Outcome(f.U8()), fingerprint: f.U32()}
 			if e.outcome == 0 {
@@ -220,8 +220,8 @@ func (m *Table) Read(f *frame.Reader, clock holdfast.Clock) {
 	}
 }
 
-// Check compares the counters and the index with the lists. stale has a message for each wrong counter and for each
-// window whose ids are not valid at clock, lost one for each outcome that Find does not find.
+// Check compares the counters and the index with the lists. stale lists wrong counters, and windows whose ids are not
+// valid at clock. lost lists outcomes that Find cannot find.
 func (m *Table) Check(clock holdfast.Clock) (stale, lost []string) {
 	count, first, last := 0, spanAt(clock), spanAt(clock.Add(holdfast.ValidityMax))
 	for i := range m.windows {

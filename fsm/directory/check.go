@@ -17,10 +17,10 @@ type Violation struct {
 
 func (v Violation) String() string { return v.Rule + ": " + v.Detail }
 
-// The rules of Check.
+// The rules that Check verifies.
 const (
 	ruleNumbers      = "numbers"      // event numbers count from 1 without gaps
-	ruleNames        = "names"        // each event has its own name, and the name leads to it
+	ruleNames        = "names"        // names are unique, and each resolves to its event
 	ruleOwners       = "owners"       // each event belongs to an existing shard
 	ruleDescriptions = "descriptions" // the descriptions are valid
 	ruleCounters     = "counters"     // the counters equal a recount

@@ -4,8 +4,8 @@
 // Rules:
 //
 //   - A name gets a number and a shard once. Numbers count from 1 without gaps. ReassignEvent changes the shard.
-//   - A new event goes to the shard with the fewest events; of several, to the one with the lowest number.
-//   - The same name and description again get the same result, whatever the command's id. So the directory needs no
+//   - A new event goes to the shard with the fewest events; ties go to the lowest shard number.
+//   - Repeating a name and description gives the same result, whatever the command's id. So the directory needs no
 //     deduplication table, and nothing in it depends on the clock.
 //   - The same name with another description is refused with EventConflict and the existing event's numbers.
 //   - A cluster is created with a number of shards; AddShard adds the next one.

@@ -96,7 +96,7 @@ func TestOldSnapshotsAreRead(t *testing.T) {
 	if _, err := d.m.StateView().WriteTo(&b); err != nil {
 		t.Fatal(err)
 	}
-	// The old formats lack the numbers of keys, users and audit records, which have 4 bytes each.
+	// The old formats lack the 4-byte counts of keys, users and audit records.
 	for format, missing := range map[uint32]int{1: 12, 2: 8} {
 		old := bytes.Clone(b.Bytes()[:b.Len()-4-missing]) // without the checksum
 		binary.LittleEndian.PutUint32(old[4:], format)

@@ -17,9 +17,9 @@ const SpecsBytesMax = 256 << 20
 // Compile-time check: the largest description fits.
 const _ = uint(SpecsBytesMax - holdfast.SpecBytesMax)
 
-// Config has the number of shards.
+// Config configures a directory Machine.
 type Config struct {
-	Shards int // with which the cluster was created, without the directory; at least 1
+	Shards int // initial number of shards, excluding the directory; at least 1
 }
 
 // Assignment says which shard owns an event. It changes only when the event is moved or deleted.
@@ -34,7 +34,7 @@ type Assignment struct {
 type Machine struct {
 	shards int
 
-	index  uint64         // of the last entry applied; 0: none
+	index  uint64         // index of the last applied entry; 0: none
 	clock  holdfast.Clock // sum of all clock deltas
 	wallMs int64          // latest time in an entry
 
@@ -42,12 +42,12 @@ type Machine struct {
 	keys     []holdfast.FrontendKey  // ordered by public key; replaced, never modified
 	users    []holdfast.User         // ordered by organization and mail address; replaced, never modified
 	added    [][]command.ShardMember // first members of the shards that were added later; elements are never modified
-	audit    audit.Log               // who changed users
+	audit    audit.Log               // audit log of changes to users
 
 	// Computed from assigned:
 	byName    map[string]holdfast.EventID
 	events    []int // number of events of each shard; shard 1 is at index 0
-	specBytes int   // of all packed descriptions
+	specBytes int   // total size of all packed descriptions
 
 	marked  bool // the last entry had a HashState command
 	decoder command.Decoder
@@ -159,7 +159,7 @@ func (m *Machine) freeName(deleted *command.EventSpec) command.Result {
 	}
 	m.specBytes += len(deleted.Append(nil)) - len(a.Spec.Append(nil))
 	a.Spec = deleted
-	m.assigned = slices.Clone(m.assigned) // views share the old one
+	m.assigned = slices.Clone(m.assigned) // copy, because views share the old slice
 	m.assigned[a.Event-1] = a
 	delete(m.byName, deleted.Name)
 	return command.Result{Outcome: holdfast.OK, Event: a.Event, Shard: a.Shard}
@@ -177,13 +177,13 @@ func (m *Machine) reassign(c *command.ReassignEvent) holdfast.Outcome {
 		m.events[a.Shard-1]--
 		m.events[c.To-1]++
 		a.Shard, a.Moves = c.To, c.Number
-		m.assigned = slices.Clone(m.assigned) // views share the old one
+		m.assigned = slices.Clone(m.assigned) // copy, because views share the old slice
 		m.assigned[a.Event-1] = a
 	}
 	return holdfast.OK
 }
 
-// emptiest returns the shard with the fewest events; of several, the one with the lowest number.
+// emptiest returns the shard with the fewest events. Ties go to the lowest shard number.
 func (m *Machine) emptiest() holdfast.ShardID {
 	best := 0
 	for i, n := range m.events {

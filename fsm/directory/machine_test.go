@@ -98,7 +98,8 @@ func TestNewEventsGoToAnAddedShard(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}
 	d.assign(spec("a", 1))
 	d.assign(spec("b", 1))
-	for _, c := range []struct{ shard, want int }{{3, 1}, {2, 2}, {2, 2}} { // not the next one, the next one, and a repetition
+	// Add a shard out of sequence, then the next one, then the same one again.
+	for _, c := range []struct{ shard, want int }{{3, 1}, {2, 2}, {2, 2}} {
 		if got := d.apply(addShard(c.shard))[0]; got.Outcome != holdfast.OK || int(got.Shard) != c.want {
 			t.Errorf("adding shard %d: %s, %s shards", c.shard, got.Outcome, got.Shard)
 		}

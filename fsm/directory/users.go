@@ -30,7 +30,7 @@ func (m *Machine) putUser(u holdfast.User) command.Result {
 	return command.Result{Outcome: holdfast.OK}
 }
 
-// before returns the command that would restore the user whom cmd changes; nil: there was none.
+// before returns the command that would undo cmd's change to a user, or nil if the user did not exist.
 func (m *Machine) before(cmd []byte) []byte {
 	c, err := m.decoder.PutUser(cmd)
 	if err != nil {

@@ -19,7 +19,7 @@
 // The Merkle tree is that of RFC 6962, section 2.1: the left subtree has the largest power of two of leaves that is
 // less than their number.
 //
-// The signature of drand's quicknet has 48 bytes; zeros follow.
+// A signature from drand's quicknet is 48 bytes long and is padded with zeros to 64.
 //
 // The package has no state and no clock. It depends on the root package, the standard library, and circl for the
 // signatures of quicknet.
@@ -39,7 +39,7 @@ import (
 // Hash is a SHA-256 hash.
 type Hash = [32]byte
 
-// First byte of each hash input, so that no hash can be used in place of another.
+// Domain separation tags: the first byte of each hash input, so that one kind of hash cannot pass for another.
 const (
 	ofLeaf       = 0
 	ofNode       = 1
@@ -109,7 +109,7 @@ func Includes(root Hash, count, index uint32, leaf Hash, path []Hash) bool {
 	return last == 0 && is == root
 }
 
-// Header is what the shard stores of one JoinBatch command.
+// Header is the shard's record of one JoinBatch command.
 type Header struct {
 	Base  holdfast.QueueNumber // number of its first entry
 	Count uint32
@@ -136,7 +136,7 @@ func Commitment(event holdfast.EventID, secret holdfast.QueueSecret) Hash {
 	return sha256.Sum256(append(b, secret[:]...))
 }
 
-// Seed returns the seed of the order. It depends on the secret, the participants, whose number is cohort, and a beacon
+// Seed returns the seed of the order. It depends on the secret, the participants (cohort is their count), and a beacon
 // round that was unknown when the participants were fixed. round is nil if none was used.
 func Seed(secret holdfast.QueueSecret, chain Hash, cohort uint32, round *holdfast.BeaconRound) Hash {
 	h := hmac.New(sha256.New, secret[:])

@@ -82,7 +82,7 @@ func TestHashesAreWhatTheDocumentationSays(t *testing.T) {
 	}
 }
 
-// TestEveryPathLeadsToTheRoot, and to no other root, for trees of every size up to 70 and of the maximum size.
+// Every Merkle path must lead to its own root and no other, for trees of every size up to 70 and of the maximum size.
 func TestEveryPathLeadsToTheRoot(t *testing.T) {
 	sizes := []int{holdfast.JoinBatchEntriesMax - 1, holdfast.JoinBatchEntriesMax}
 	for n := 1; n <= 70; n++ {
@@ -416,7 +416,7 @@ func TestARecordBeforeTheDrawTellsNoSecret(t *testing.T) {
 	}
 }
 
-// TestTheJSONFormIsPinned, because web pages that verify a draw read it.
+// The JSON form must not change, because web pages read it to verify a draw.
 func TestTheJSONFormIsPinned(t *testing.T) {
 	r, people, paths := drawn(t, []int{3, 2}, true)
 	type vector struct {

@@ -13,7 +13,7 @@ import (
 // The drand network quicknet signs the number of each round with BLS on the curve BLS12-381 (scheme
 // bls-unchained-g1-rfc9380). A round has exactly one valid signature, so nobody can choose between several.
 
-// QuicknetChain is the hash of quicknet's description. It is part of the addresses of its rounds.
+// QuicknetChain is quicknet's chain hash, which appears in the URLs of its rounds.
 const QuicknetChain = "52db9ba70e0cc0f6eaf7803dd07447a1f5477735fd3f661792ba94600c84e971"
 
 // quicknetKey is the network's public key, a compressed point of G2.
@@ -26,7 +26,7 @@ const SignatureBytes = 48
 
 func validQuicknetRound(r *holdfast.BeaconRound) bool {
 	if r.Previous != [64]byte{} || [64 - SignatureBytes]byte(r.Signature[SignatureBytes:]) != [64 - SignatureBytes]byte{} {
-		return false // the seed depends on all bytes, so none may be free to choose
+		return false // the seed depends on every byte, so unused bytes must be zero
 	}
 	raw, err := hex.DecodeString(quicknetKey)
 	var key bls.PublicKey[bls.KeyG2SigG1]

@@ -41,8 +41,8 @@ func TestRecordedRoundsOfQuicknetAreValid(t *testing.T) {
 	}
 }
 
-// Whoever submits a round must not be able to change the seed: every other signature of the round is refused, also
-// another encoding of the same point.
+// The submitter of a round must not be able to influence the seed. Any other signature is refused, including a
+// different encoding of the same point.
 func TestForgedRoundsOfQuicknetAreRefused(t *testing.T) {
 	b, right := holdfast.Quicknet(), quicknetRounds[1000]
 	for name, change := range map[string]func(*holdfast.BeaconRound){
@@ -72,7 +72,7 @@ func TestPointsHaveOneEncoding(t *testing.T) {
 		text[0] &= 0x1f
 		x := new(big.Int).SetBytes(text)
 		if x.Add(x, order).BitLen() > 381 {
-			continue // it does not fit
+			continue // too large to encode
 		}
 		x.FillBytes(text)
 		text[0] |= flags

@@ -193,7 +193,7 @@ type recordJSON struct {
 
 type beaconJSON struct {
 	Kind       string `json:"kind"`                 // quicknet or chain
-	PublicKey  string `json:"public_key,omitempty"` // of a chain
+	PublicKey  string `json:"public_key,omitempty"` // only for kind "chain"
 	GenesisMs  int64  `json:"genesis_ms"`
 	PeriodMs   uint32 `json:"period_ms"`
 	Round      uint64 `json:"round"`
@@ -210,7 +210,7 @@ type headerJSON struct {
 
 type roundJSON struct {
 	Round     uint64 `json:"round"`
-	Previous  string `json:"previous,omitempty"` // of a chain
+	Previous  string `json:"previous,omitempty"` // only for kind "chain"
 	Signature string `json:"signature"`
 }
 

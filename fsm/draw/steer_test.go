@@ -86,7 +86,7 @@ func TestWithABeaconTheSameGainsNothing(t *testing.T) {
 		}
 		sum += int(draw.Position(draw.Seed(secret, lastJoiner(best), 1000, signed(200+round)), 1000, 999, best))
 	}
-	// The mean of 60 uniform positions has a standard deviation of 37. The limits are five of them away.
+	// The mean of 60 uniform positions has a standard deviation of 37. Allow five standard deviations.
 	if mean := sum / rounds; mean < 310 || mean > 690 {
 		t.Errorf("keys chosen in advance have position %d of 1,000 on average", mean)
 	}
@@ -144,7 +144,7 @@ func TestADroppedVisitorHasTheProof(t *testing.T) {
 	}
 }
 
-// TestOneKeyHasOnePosition: who joins again with the same key gets the same position.
+// TestOneKeyHasOnePosition: a visitor who joins again with the same key gets the same position.
 func TestOneKeyHasOnePosition(t *testing.T) {
 	for s := range 50 {
 		seed := sha256.Sum256(fmt.Appendf(nil, "seed %d", s))

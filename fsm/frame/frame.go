@@ -45,7 +45,7 @@ type Writer struct {
 	frame   []byte // the current frame with its header; empty: none
 	part    uint8
 	written int64
-	sum     uint32 // of all bytes written
+	sum     uint32 // checksum of all bytes written
 	err     error
 }
 
@@ -133,7 +133,7 @@ type Reader struct {
 	rest        []byte // unread payload of the current frame
 	part        uint8  // the part being read
 	Format      uint32 // format number of the snapshot; the caller sets it
-	alternative uint8  // part that may come instead; 0: none
+	alternative uint8  // a second part that BeginEither accepts; 0: none
 	partName    func(part uint8) string
 	read        int64  // bytes of complete frames
 	sum         uint32 // checksum of these bytes

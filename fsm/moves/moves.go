@@ -21,7 +21,7 @@ const (
 type Move struct {
 	Event  holdfast.EventID
 	Number uint16           // the event's first move has number 1
-	To     holdfast.ShardID // the target
+	To     holdfast.ShardID // the destination shard
 	// Data is the exported event. The source has it until the move is finished. The target has the parts that it has
 	// received, until it imports them. Read only.
 	Data []byte
@@ -42,7 +42,7 @@ func (t Table) Of(event holdfast.EventID) Move {
 	return Move{Event: event}
 }
 
-// With returns a table in which m is the move of its event.
+// With returns a copy of the table with m as the latest move of its event.
 func (t Table) With(m Move) Table {
 	i, found := t.search(m.Event)
 	if found {
@@ -75,7 +75,7 @@ func (t Table) Write(f *frame.Writer) {
 	}
 }
 
-// Read reads what Write wrote.
+// Read decodes the snapshot data produced by Write.
 func Read(f *frame.Reader) (t Table) {
 	for range f.Count("moves", Max) {
 		m := Move{Event: holdfast.EventID(f.U32()), Number: f.U16(), To: holdfast.ShardID(f.U32())}

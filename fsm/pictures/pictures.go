@@ -12,10 +12,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/frame"
 )
 
-// Max is how many different pictures a shard stores: 64 MiB.
+// Max is how many distinct pictures a shard can store. Together they take at most 64 MiB.
 const Max = 128
 
-// Store has pictures by the SHA-256 of their content. A copy of a Store does not change with the original.
+// Store holds pictures keyed by the SHA-256 of their content. Changes to a Store do not affect copies of it.
 type Store struct {
 	byHash map[[32]byte][]byte // replaced at each change, never modified
 }
@@ -62,7 +62,7 @@ func (s *Store) Write(f *frame.Writer) {
 	}
 }
 
-// Read reads what Write wrote.
+// Read decodes the snapshot data produced by Write.
 func (s *Store) Read(f *frame.Reader) {
 	for range f.Count("pictures", Max) {
 		data := f.Long(f.Count("bytes of a picture", command.PictureBytesMax))

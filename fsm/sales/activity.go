@@ -7,10 +7,10 @@ import (
 )
 
 // Activity is the part of an event's history that cannot be computed from its orders, and the message to its waiting
-// room. No decision of the state machine depends on it. A copy does not change with the original.
+// room. No decision of the state machine depends on it. Changes to an Activity do not affect copies of it.
 type Activity struct {
 	DropOuts DropOuts
-	Message  string // of the organizer to the waiting room
+	Message  string // the organizer's message to the waiting room
 
 	earlier []Sample // oldest first; replaced at each change, never modified
 	latest  Sample   // zero: none
@@ -18,8 +18,8 @@ type Activity struct {
 
 // DropOuts counts the holds that ended without an order.
 type DropOuts struct {
-	Released  uint64 `json:"released"`  // by the buyer, before a payment
-	Expired   uint64 `json:"expired"`   // before a payment
+	Released  uint64 `json:"released"`  // released by the buyer before any payment
+	Expired   uint64 `json:"expired"`   // expired before any payment
 	Cancelled uint64 `json:"cancelled"` // released after a payment had begun
 	NotPaid   uint64 `json:"not_paid"`  // expired after a payment had begun
 }
@@ -49,7 +49,8 @@ type Sample struct {
 // Waiting returns the length of the queue.
 func (s Sample) Waiting() int { return int(s.Tail - min(s.Called, s.Tail)) }
 
-// There is one sample for each of the latest samplesRecent seconds with a change. Older ones are thinned out evenly.
+// The newest samplesRecent samples are kept at full resolution, at most one per second. Older samples are thinned out
+// evenly.
 const (
 	samplesMax    = 192
 	samplesRecent = 64
@@ -74,7 +75,7 @@ func (a *Activity) Record(s Sample) {
 	a.latest = s
 }
 
-// EndQueue drops what belongs to the queue of a phase that has ended.
+// EndQueue clears the queue's samples and message when its phase ends.
 func (a *Activity) EndQueue() { *a = Activity{DropOuts: a.DropOuts} }
 
 // Samples returns the history of the queue, oldest first.
@@ -109,7 +110,7 @@ func (a *Activity) Write(f *frame.Writer) {
 	f.Long([]byte(a.Message))
 }
 
-// Read reads what Write wrote.
+// Read decodes the snapshot data produced by Write.
 func (a *Activity) Read(f *frame.Reader) {
 	a.DropOuts = DropOuts{Released: f.U64(), Expired: f.U64(), Cancelled: f.U64(), NotPaid: f.U64()}
 	for i := range f.Count("samples of the queue", samplesMax) {

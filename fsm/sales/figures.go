@@ -11,13 +11,13 @@ import (
 type Figures struct {
 	AtMs int64 `json:"at_ms"` // the shard's wall clock
 
-	// Each list that is not empty adds up to Total. Days have no held seats. Extras are no tickets: only their
-	// own tiers count their units, and their amounts are in a last price type named "extras".
+	// Each non-empty breakdown adds up to Total, except that Days omits held seats. Extras are not tickets: their units
+	// are counted only in their own tiers, and their amounts appear under a final price type named "extras".
 	Total      Group   `json:"total"`
 	Tiers      []Group `json:"tiers"`
 	PriceTypes []Group `json:"price_types,omitempty"`
 	Phases     []Group `json:"phases,omitempty"`
-	Days       []Group `json:"days,omitempty"` // with a sale, in the venue's zone; named like 2027-03-12
+	Days       []Group `json:"days,omitempty"` // days with sales, in the venue's zone; named like 2027-03-12
 
 	Timeline       Series `json:"timeline"` // from the first order to the last
 	LastHour       Series `json:"last_hour"`
@@ -30,12 +30,12 @@ type Figures struct {
 	QueueHistory []Sample `json:"queue_history,omitempty"`
 }
 
-// Group has the sums of some seats.
+// Group holds the totals for a set of seats, such as a section or tier.
 type Group struct {
 	Name         string `json:"name,omitempty"`
 	Sold         int    `json:"sold"`
 	Refunded     int    `json:"refunded"` // part of Sold: refunded, and not put back on sale
-	Held         int    `json:"held"`     // also in payment
+	Held         int    `json:"held"`     // includes seats in payment
 	RevenueMinor int64  `json:"revenue_minor"`
 	FeesMinor    int64  `json:"fees_minor"` // part of the revenue
 	TaxMinor     int64  `json:"tax_minor"`  // part of the revenue, whether it was added or included
@@ -53,11 +53,11 @@ func (g *Group) add(other Group) {
 	g.TaxMinor += other.TaxMinor
 }
 
-// Balance leads from the revenue to the money at the payment provider, before the provider's own fees:
+// Balance reconciles the revenue with the money at the payment provider, before the provider's own fees:
 //
 //	revenue + Kept + Pending + ByHand − Outside − Capturing − Overdrawn = Provider
 type Balance struct {
-	KeptMinor      int64 `json:"kept_minor"`      // fees that refunds did not include
+	KeptMinor      int64 `json:"kept_minor"`      // fees retained on refunds
 	PendingMinor   int64 `json:"pending_minor"`   // refunds that are not completed
 	ByHandMinor    int64 `json:"by_hand_minor"`   // refunds that the organizer made by other means
 	OutsideMinor   int64 `json:"outside_minor"`   // sold by invoice, or without payment rules
@@ -66,22 +66,23 @@ type Balance struct {
 	ProviderMinor  int64 `json:"provider_minor"`  // captures less the provider's refunds and chargebacks
 }
 
-// Problems counts what may need the organizer. Work is stuck if it is dead-lettered or has failed several times.
+// Problems counts issues that may need the organizer's attention. Work is stuck if it is dead-lettered or has failed
+// several times.
 type Problems struct {
 	RecentPaid    int     `json:"recent_paid"`   // payments begun in the last 30 minutes that bought an order
-	RecentUnpaid  int     `json:"recent_unpaid"` // those that ended without one, or are open after two minutes
+	RecentUnpaid  int     `json:"recent_unpaid"` // recent payments that ended unpaid or are open after two minutes
 	StuckPayments Problem `json:"stuck_payments"`
 	StuckRefunds  Problem `json:"stuck_refunds"`
 	StuckMails    Problem `json:"stuck_mails"`
 	StuckWebhooks Problem `json:"stuck_webhooks"`
 	UnpaidOrders  Problem `json:"unpaid_orders"`
-	Disputes      Problem `json:"disputes"` // open ones
+	Disputes      Problem `json:"disputes"` // open disputes
 }
 
 // Problem counts the cases of one problem.
 type Problem struct {
 	Count  int      `json:"count"`
-	Orders []string `json:"orders,omitempty"` // ids of up to five
+	Orders []string `json:"orders,omitempty"` // ids of up to five affected orders
 }
 
 // Add counts one case. order is zero if the case has none.
@@ -104,7 +105,8 @@ const (
 	intervalsMax = 72
 )
 
-// widen has the factors from one step to the next: 1, 5, 15, 30 s; 1, 5, 15, 30 min; 1, 3 h. All others double.
+// widen maps an interval length to the factor by which it grows next, giving 1, 5, 15, 30 s; 1, 5, 15, 30 min; 1, 3 h.
+// Lengths that are not listed double.
 var widen = map[int64]int{1000: 5, 5000: 3, minuteMs: 5, 5 * minuteMs: 3, 60 * minuteMs: 3}
 
 // add counts seats at a time, and merges intervals if there would be too many.
@@ -127,7 +129,8 @@ func (s *Series) add(ms int64, seats int) {
 	s.Sold[at] += seats
 }
 
-// Heat is a unit's holdfast.SeatState or, if it is sold, FirstSold plus the fifth of the sold units in which it went.
+// Heat is a unit's value in the sales heat map. For an unsold unit it is the holdfast.SeatState. For a sold unit it is
+// FirstSold plus the unit's quintile (0 to 4) in order of sale.
 type Heat = byte
 
 // FirstSold is the Heat of the units that sold first. Heats is the number of values.
@@ -136,7 +139,7 @@ const (
 	Heats          = FirstSold + 5
 )
 
-// PhaseOf returns the phase to which a sale at this time counts: the last one that had opened, or else the first.
+// PhaseOf returns the phase that a sale at this time is attributed to: the last one that had opened, or else the first.
 func PhaseOf(spec *command.EventSpec, ms int64) (phase int) {
 	for i := range spec.Phases {
 		if spec.Phases[i].Opens.UnixMs <= ms {
@@ -149,7 +152,7 @@ func PhaseOf(spec *command.EventSpec, ms int64) (phase int) {
 // Tally adds up the holds and orders of an event. It is not safe for concurrent use.
 type Tally struct {
 	Figures
-	Seats []Heat // by unit
+	Seats []Heat // indexed by unit
 
 	spec    *command.EventSpec
 	layout  *command.Layout
@@ -188,7 +191,7 @@ func (t *Tally) AddHold(seats []holdfast.SeatIndex, prices []command.SeatPrice) 
 	}
 }
 
-// AddOrder counts an order of a day. Orders must come in the order of sale.
+// AddOrder counts an order that was sold on the given day. Orders must come in the order of sale.
 func (t *Tally) AddOrder(o *Order, day string) {
 	if len(t.Days) == 0 || t.Days[len(t.Days)-1].Name != day {
 		t.Days = append(t.Days, Group{Name: day})
@@ -219,7 +222,7 @@ func (t *Tally) AddOrder(o *Order, day string) {
 	}
 }
 
-// addSeat returns what it has added to the total.
+// addSeat counts one seat and returns the amounts that it added to the total.
 func (t *Tally) addSeat(seat holdfast.SeatIndex, kind holdfast.PriceTypeIndex, ms int64, g Group) Group {
 	tier := t.layout.Tier(seat)
 	t.Tiers[tier].add(g)

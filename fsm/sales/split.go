@@ -1,7 +1,7 @@
 // Package sales computes the figures of a sale for dashboards and reports. It is pure, like the state machine.
 //
-// Split divides an order's amounts among its tickets. A Tally adds orders up to Figures. Activity is the only stored
-// part: it records what leaves no order behind, such as abandoned holds. All amounts are in minor units.
+// Split divides an order's amounts among its tickets. A Tally aggregates orders into Figures. Activity is the only
+// stored part: it records what cannot be derived from orders, such as abandoned holds. All amounts are in minor units.
 package sales
 
 import (
@@ -12,20 +12,20 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Order is what the figures need of an order.
+// Order holds the fields of an order that the figures are computed from.
 type Order struct {
 	ID             holdfast.OrderID
 	State          holdfast.OrderState
 	SoldAtMs       int64
 	Seats          []holdfast.SeatIndex
-	Prices         []command.SeatPrice  // of Seats
-	Refunded       []holdfast.SeatIndex // part of Seats
+	Prices         []command.SeatPrice  // one for each element of Seats
+	Refunded       []holdfast.SeatIndex // a subset of Seats
 	LineItems      []command.LineItem
 	RemainingMinor int64 // the part of the total that is neither refunded nor charged back
 }
 
-// Amounts are those of an order or a ticket. All but Revenue are as of the sale:
-// Price + Discount + Fees + Tax = Total.
+// Amounts is the price breakdown of an order or a ticket. All but Revenue are as of the sale: Price + Discount + Fees +
+// Tax = Total.
 type Amounts struct {
 	Price       int64
 	Discount    int64 // negative
@@ -59,9 +59,9 @@ func (o *Order) Amounts() (a Amounts) {
 	return a
 }
 
-// Split returns the amounts of each seat, in the memory of buffer. Like refunds, it divides in proportion to the
-// prices. The revenues add up to the order's. So do the other amounts, unless seats were put back on sale: these are no
-// longer part of the order.
+// Split returns each seat's amounts, reusing buffer. Like refunds, it divides in proportion to the seat prices. The
+// revenues always add up to the order's revenue. The other amounts add up too, unless some seats have left the order by
+// being put back on sale.
 func (o *Order) Split(buffer []Amounts) []Amounts {
 	order, tickets := o.Amounts(), buffer[:0]
 	var prices, done int64

@@ -5,17 +5,19 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Accessible seats are wheelchair spaces and the companion seats beside them. They have an allocation of their own, which
-// everyone may name who needs them. Other buyers get them only while all other seats of the house, or of their section or
-// tier, are sold: a held seat may come back. If a sold seat comes back, the accessible seats are set aside again.
+// Accessible seats are wheelchair spaces and the companion seats beside them. They have their own allocation, which any
+// buyer who needs them may request. Other buyers get them only while all other seats in the venue, section or tier are
+// sold; held seats do not count, because they may be released. If a sold seat is returned, the accessible seats are
+// reserved again.
 
-// released reports whether buyers who did not ask for accessible seats may have those of a zone.
+// released reports whether a zone's accessible seats are currently on general sale.
 func (v *Inventory) released(c *zone) bool {
 	scope := v.geometry.accessible.Release
 	if scope == command.ReleaseNever {
 		return false
 	}
-	house, part, others := true, true, false // sold out; and whether the part has other seats at all
+	// house: the venue is sold out. part: the section or tier is sold out. others: it has non-accessible seats.
+	house, part, others := true, true, false
 	for i := range v.geometry.zones {
 		z := &v.geometry.zones[i]
 		if z.allocation == c.allocation || z.allocation == Extras {
@@ -46,8 +48,8 @@ func (v *Inventory) mayHave(a *Request, u holdfast.SeatIndex) bool {
 	return a.Allocation == holdfast.Public && has == accessible && v.released(&v.geometry.zones[v.geometry.zoneOf(u)])
 }
 
-// pickWheelchair picks a free wheelchair space and companion seats beside it, count in all, front row first; or nothing.
-// It prefers seats that leave the other wheelchair spaces free.
+// pickWheelchair picks count seats, front row first: a free wheelchair space and adjacent companion seats. It picks all
+// or none, and prefers seats that leave other wheelchair spaces free.
 func (v *Inventory) pickWheelchair(units []holdfast.SeatIndex, a *Request, w *command.SeatSelection) []holdfast.SeatIndex {
 	g, count := v.geometry, uint32(w.Count)
 	best, least, section := uint32(0), count+1, holdfast.AnySection
@@ -55,7 +57,7 @@ func (v *Inventory) pickWheelchair(units []holdfast.SeatIndex, a *Request, w *co
 	for c := from; c < to; c++ {
 		z := &g.zones[c]
 		if least <= count && z.section != section {
-			break // the sections before are better
+			break // prefer a match in an earlier section
 		}
 		if !z.matches(w) {
 			continue

@@ -51,7 +51,7 @@ func setState(v *Inventory, u holdfast.SeatIndex, to holdfast.SeatState) {
 	for from := v.State(u); from != to; from = v.State(u) {
 		next := to
 		if allowedMoves[from]>>to&1 == 0 {
-			next = holdfast.Held // the way to payment and sale
+			next = holdfast.Held // a seat must be held before it is paid for or sold
 		}
 		v.Move(u, from, next, ownerIn(from, next))
 	}
@@ -109,8 +109,8 @@ func TestAccessibleSeatsAreReleasedWhenTheScopeIsSold(t *testing.T) {
 	}
 }
 
-// TestNobodyElseGetsAccessibleSeats is the rule of 28 CFR 36.302(f): buyers who did not ask for accessible seats get one
-// only while every other seat in the scope is sold; and companions sit beside the wheelchair space.
+// TestNobodyElseGetsAccessibleSeats checks the rule of 28 CFR 36.302(f): buyers who did not ask for accessible seats
+// get one only while every other seat in the scope is sold; and companions sit beside the wheelchair space.
 func TestNobodyElseGetsAccessibleSeats(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		release := command.ReleaseScope(rapid.IntRange(0, 3).Draw(t, "release"))

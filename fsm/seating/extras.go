@@ -11,12 +11,12 @@ import (
 // out. So a search for seats never finds an extra, and an event with programmes left can be sold out.
 const Extras holdfast.AllocationIndex = 0xFF
 
-// IsExtra reports whether a unit is an extra and no ticket.
+// IsExtra reports whether a unit is an extra rather than a ticket.
 func (v *Inventory) IsExtra(u holdfast.SeatIndex) bool {
 	return v.geometry.hasExtras && v.geometry.allocation(u) == Extras
 }
 
-// Tickets returns how many of the units are no extras.
+// Tickets returns how many of the units are not extras.
 func (v *Inventory) Tickets(units []holdfast.SeatIndex) (count uint32) {
 	for _, u := range units {
 		if !v.IsExtra(u) {
@@ -26,7 +26,7 @@ func (v *Inventory) Tickets(units []holdfast.SeatIndex) (count uint32) {
 	return count
 }
 
-// TicketsFrom is Tickets for the count linked units of a hold, which begin with first.
+// TicketsFrom is like Tickets, for a hold's linked list of count units starting at first.
 func (v *Inventory) TicketsFrom(first holdfast.SeatIndex, count uint8) uint32 {
 	tickets := uint32(count)
 	for u := first; v.geometry.hasExtras && count > 0 && int(u) < v.Len(); u, count = v.Next(u), count-1 {
@@ -54,7 +54,7 @@ func SelectsExtra(selections []command.SeatSelection, extra holdfast.SectionInde
 	})
 }
 
-// Reselect returns the selections for the same seats as units, and as many of each extra.
+// Reselect returns selections that request the same seats as units, and the same quantity of each extra.
 func (v *Inventory) Reselect(units []holdfast.SeatIndex) []command.SeatSelection {
 	all := []command.SeatSelection{{Kind: command.SelectSeats}}
 	for _, u := range units {

@@ -7,13 +7,13 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// freeIndex finds runs of free units without a visit to taken ones. The package comment explains the bits and the
-// bounds. It is computed from the units and is not part of a snapshot.
+// freeIndex finds runs of free units without visiting taken ones. The package comment explains the bits and the bounds.
+// It is computed from the units and is not part of a snapshot.
 type freeIndex struct {
 	bits       []uint64
-	segmentMax []uint8 // by position in geometry.order
-	groupMax   []uint8 // by segment group
-	zoneMax    []uint8 // by zone
+	segmentMax []uint8 // indexed by position in geometry.order
+	groupMax   []uint8 // indexed by segment group
+	zoneMax    []uint8 // indexed by zone
 }
 
 const (
@@ -77,7 +77,7 @@ func (f *freeIndex) runStart(u, from uint32) uint32 {
 	return from
 }
 
-// longestRun returns the length of the longest run of free units in [from, to), or enough if a run is at least as long.
+// longestRun returns the length of the longest run of free units in [from, to), capped at enough.
 func (f *freeIndex) longestRun(from, to, enough uint32) (length uint32) {
 	for u := f.nextFree(from, to); u < to; {
 		end := f.nextTaken(u+1, to)
@@ -125,8 +125,8 @@ func (v *Inventory) resyncFreeBit(u holdfast.SeatIndex) {
 	}
 }
 
-// longestRunAt returns the longest run of free units in the segment at a position of geometry.order, or lengthMax if a
-// run is at least as long. A result below lengthMax becomes the segment's new bound.
+// longestRunAt returns the longest run of free units in the segment at a position of geometry.order, capped at
+// lengthMax. A result below lengthMax becomes the segment's new bound.
 func (v *Inventory) longestRunAt(position, lengthMax uint32) uint32 {
 	s := v.geometry.order[position]
 	n := v.free.longestRun(v.geometry.segments[s].first, v.geometry.segmentEnd(s), lengthMax)

@@ -25,15 +25,15 @@ type geometry struct {
 	segmentNear    []uint32  // the segment of every stride-th unit
 	units          uint32
 	tiers          int
-	generalSection []bool // by section: general admission
+	generalSection []bool // whether each section is general admission
 	allocations    int    // number of allocations, including Public
 	hasExtras      bool
 	accessible     command.Accessible
 	afterAisle     unitSet // seats with an aisle between them and the seat before
 	wheelchairs    unitSet // wheelchair spaces
 
-	// soldAs says from which allocation the units of each described allocation are sold; nil: each from its own. Only if it
-	// is not nil, described has the described allocation of each unit.
+	// soldAs maps each allocation in the description to the allocation under which it is sold; nil maps each to itself.
+	// If soldAs is set, described holds each unit's allocation according to the description.
 	soldAs, described []holdfast.AllocationIndex
 }
 
@@ -70,7 +70,7 @@ type zone struct {
 	tier       holdfast.TierIndex
 	allocation holdfast.AllocationIndex
 	general    bool
-	from, to   uint32 // its segments are order[from:to]
+	from, to   uint32 // the zone's segments are order[from:to]
 	firstGroup uint32 // number of its first segment group: see freeindex.go
 	units      uint32
 }
@@ -233,7 +233,7 @@ func (g *geometry) splitRows(spec *command.EventSpec, allocation []holdfast.Allo
 	for r := range g.rows {
 		row := &g.rows[r]
 		row.firstSegment = uint32(len(g.segments))
-		var runs []command.SeatRun // that have not begun yet
+		var runs []command.SeatRun // seat runs that have not started yet
 		if !g.generalSection[row.section] {
 			runs = spec.Sections[row.section].Rows[row.ordinal].Runs
 		}
@@ -257,8 +257,8 @@ func (g *geometry) splitRows(spec *command.EventSpec, allocation []holdfast.Allo
 	g.segments = append(g.segments, segment{first: g.units, row: uint32(len(g.rows))})
 }
 
-// beginRun records the properties of a run that begins at unit u, and reports whether a segment must begin there. tier is
-// the tier of the seats before and becomes that of the run.
+// beginRun records the properties of a run that begins at unit u, and reports whether a segment must begin there. *tier
+// is the tier of the preceding seats on entry, and the run's tier on return.
 func (g *geometry) beginRun(row *row, run *command.SeatRun, u uint32, tier *holdfast.TierIndex) (cut bool) {
 	if run.Aisle {
 		g.afterAisle.add(u, g.units)
@@ -289,7 +289,7 @@ func (g *geometry) groupByZone() {
 	for i := range segments {
 		c, _ := slices.BinarySearch(g.zoneKeys, segments[i].zone)
 		segments[i].zone = uint32(c)
-		g.zones[c].to++ // counts the zone's segments for now
+		g.zones[c].to++ // temporarily used as the zone's segment count
 	}
 	position, groups := uint32(0), uint32(0)
 	for c, key := range g.zoneKeys {

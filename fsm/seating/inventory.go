@@ -22,7 +22,7 @@ type Inventory struct {
 	geometry *geometry
 
 	// Computed by Recompute. A frozen copy does not have these fields.
-	zoneCounts []Counts // by zone; all other counts are sums of these
+	zoneCounts []Counts // indexed by zone; all other counts are sums of these
 	free       freeIndex
 }
 
@@ -46,7 +46,7 @@ const (
 	linkMask = 1<<linkBits - 1
 )
 
-// Compile-time checks: every unit fits into linkBits, and every price type above them.
+// Compile-time checks: every unit number fits in linkBits, and every price type in the remaining bits.
 const (
 	_ = uint(linkMask - holdfast.UnitsPerEventMax)
 	_ = uint(1<<(32-linkBits) - command.PriceTypesMax)
@@ -72,13 +72,13 @@ var allowedMoves = [holdfast.SeatStates]uint8{
 	holdfast.Blocked: 1 << holdfast.Free,
 }
 
-// SetSpec applies a new or changed event description. Its new units are free. soldAs says from which allocation the units
-// of each described allocation are sold, as EventSpec.AllocationsAt returns it.
+// SetSpec applies a new or changed event description. Its new units are free. soldAs maps each allocation to the one
+// under which it is currently sold: see EventSpec.AllocationsAt.
 func (v *Inventory) SetSpec(spec *command.EventSpec, soldAs []holdfast.AllocationIndex) {
 	v.setGeometry(newGeometry(spec, v.geometry, soldAs))
 }
 
-// SoldAs returns what SetSpec was given.
+// SoldAs returns the soldAs mapping that was last passed to SetSpec.
 func (v *Inventory) SoldAs() []holdfast.AllocationIndex { return v.geometry.soldAs }
 
 func (v *Inventory) setGeometry(g *geometry) {
@@ -87,8 +87,7 @@ func (v *Inventory) setGeometry(g *geometry) {
 	v.recomputeFor(g)
 }
 
-// recomputeFor computes the counters and the index of free units. It visits every unit: some milliseconds for a
-// million.
+// recomputeFor computes the counters and the index of free units. It visits every unit: a few milliseconds per million.
 func (v *Inventory) recomputeFor(g *geometry) {
 	invariant.Require(v.Len() == g.len(), "the inventory and the geometry have different numbers of units")
 	v.geometry = g
@@ -213,7 +212,8 @@ func (v *Inventory) Allocation(u holdfast.SeatIndex) holdfast.AllocationIndex {
 	return v.geometry.allocation(u)
 }
 
-// Grown lists which rows and places were added to the event, in this order. Unit numbers follow it: see command.NewLayout.
+// Grown lists the rows and places of the event in the order they were added, which determines the unit numbers: see
+// command.NewLayout.
 func (v *Inventory) Grown() []command.Growth { return v.geometry.grown }
 
 // Next returns the next unit of the same hold, or fsm.NoSeat after the last one.
@@ -284,8 +284,8 @@ func (v *Inventory) ByAllocation() []Counts {
 	return sums
 }
 
-// ByDescribedAllocation returns the counts of each allocation as in the description, wherever its units are sold now. If
-// that differs, it visits every unit.
+// ByDescribedAllocation returns counts by the allocation that the description assigns, ignoring phases and releases. It
+// scans every unit if any allocation is currently sold under another one.
 func (v *Inventory) ByDescribedAllocation() []Counts {
 	if v.geometry.soldAs == nil {
 		return v.ByAllocation()
@@ -345,7 +345,7 @@ func (v *Inventory) Check() (wrong []string) {
 	return wrong
 }
 
-// Write writes which rows and places were added, in this order, and the state of all units.
+// Write writes the event's growth history (see Grown) and the state of all units to a snapshot.
 func (v *Inventory) Write(f *frame.Writer) {
 	f.Record()
 	f.U32(uint32(len(v.geometry.grown)))

@@ -13,19 +13,18 @@ import "github.com/holdfast-db/holdfast"
 // orphan, all are allowed. Selections of the best seats are never refused: they avoid orphans where their row allows
 // it. The rule considers the named seats only, not the seats of other selections in the same request.
 
-// leavesOrphan reports whether a single free seat would remain beside the free seats from first to end if they are
-// taken.
+// leavesOrphan reports whether taking the seats from first to end would leave a single free seat beside them.
 func (v *Inventory) leavesOrphan(r *row, first, end uint32) bool {
 	return v.leftAlone(r, int64(first)-1, -1) || v.leftAlone(r, int64(end), 1)
 }
 
-// leftAlone reports whether unit u of a row is free, beside the seat on the one side of it, and has no free neighbour on
-// the given other side.
+// leftAlone reports whether unit u would become an orphan: it is free, no aisle separates it from the seats being
+// taken, and it has no free neighbour in the direction side.
 func (v *Inventory) leftAlone(r *row, u, side int64) bool {
 	if !v.freeInRow(r, u) {
 		return false
 	}
-	taken, other := uint32(u+1), uint32(u) // an aisle lies before these units
+	taken, other := uint32(u+1), uint32(u) // units to check for a preceding aisle
 	if side > 0 {
 		taken, other = other, taken
 	}
@@ -64,8 +63,8 @@ func (c *Picker) breaksOrphanRule(v *Inventory, a *Request) (broken bool) {
 	return broken
 }
 
-// findWithoutOrphan returns seats of the row in place of the chosen ones, if the chosen ones create an orphan and
-// others would not.
+// findWithoutOrphan returns alternative seats in the same row if the chosen seats create an orphan that could be
+// avoided.
 func (v *Inventory) findWithoutOrphan(a *Request, r *row, chosen []holdfast.SeatIndex) (instead seatRun) {
 	if v.geometry.generalSection[r.section] || len(chosen) > holdfast.UnitsPerHoldMax || !v.haveOrphaned(r, chosen) {
 		return seatRun{}

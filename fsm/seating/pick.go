@@ -21,8 +21,7 @@ import (
 //     with enough adjacent free seats wins.
 //  2. Within the row, if the event has the rule against orphans, a run that leaves no single free seat is better than one
 //     that does (see orphan.go).
-//  3. Then the run whose middle is nearest to the row's middle is better; of two with equal distance the one with the
-//     lower numbers.
+//  3. Then the run whose middle is nearest to the row's middle is better; ties go to the lower numbers.
 //  4. If no row has enough adjacent free seats and the buyer accepts separate seats, the longest run of all is taken, by
 //     rules 1 to 3, and the search continues for the remaining seats.
 //
@@ -35,7 +34,7 @@ type Request struct {
 	Selections []command.SeatSelection // validated: they name existing units, sections and tiers, and no unit twice
 	NoOrphans  bool
 	Own        []holdfast.SeatIndex // units of the requesting hold, which count as free (Swap)
-	released   bool                 // only accessible seats that are released
+	released   bool                 // search only accessible seats that are on general sale
 }
 
 // Picker has the result of the last request. It reuses its slices, so that a pick allocates nothing.
@@ -138,8 +137,8 @@ func (v *Inventory) availability(u holdfast.SeatIndex, a *Request) holdfast.Outc
 	return 0
 }
 
-// pickNamed picks the units that the selections name. Of several refusals the first in the order of holdfast.Outcomes
-// wins.
+// pickNamed picks the units that the selections name. If several refusals apply, it returns the first in the order of
+// holdfast.Outcomes.
 func (c *Picker) pickNamed(v *Inventory, a *Request) holdfast.Outcome {
 	refusal := holdfast.OK
 	for i := range a.Selections {
@@ -257,14 +256,13 @@ func (v *Inventory) pickBest(units []holdfast.SeatIndex, a *Request, w *command.
 	return units
 }
 
-// bestRow returns the first row with the longest run of free seats for a selection. Runs shorter than least do not
-// count, and longer ones count as most.
+// bestRow returns the first row with the longest run of free seats for a selection. The parameters bound the run
+// length: runs below least are ignored, and lengths are capped at most.
 func (v *Inventory) bestRow(a *Request, w *command.SeatSelection, least, most uint32) (length, row uint32) {
 	zones, segments := v.geometry.zones, v.geometry.segments
 	from, to := v.geometry.zonesFor(a.Allocation, w.Section)
 	for best := least - 1; from < to && best < most; {
-		// Zones of one section with different tiers are rows of the same section, so the front row can be in any of
-		// them.
+		// A section has one zone per tier, and any of them may contain the frontmost row.
 		before := best
 		for section := zones[from].section; from < to && zones[from].section == section; from++ {
 			if uint32(v.free.zoneMax[from]) <= before || !zones[from].matches(w) || a.released && !v.released(&zones[from]) {
@@ -295,7 +293,7 @@ type runTarget struct {
 type seatRun struct {
 	found     bool
 	first     uint32
-	orphans   bool   // it leaves a single free seat
+	orphans   bool   // the run leaves a single free seat
 	offCenter uint32 // twice the distance between its middle and the wanted middle
 }
 
@@ -318,7 +316,7 @@ func (v *Inventory) bestRunInRow(r *row, w runTarget) (best seatRun) {
 	return best
 }
 
-// betterRun returns the better of two runs. b was found, and has the higher unit numbers.
+// betterRun returns the better of two runs. b must be a valid run with higher unit numbers than a.
 func betterRun(a, b seatRun) seatRun {
 	if !a.found || a.orphans && !b.orphans || a.orphans == b.orphans && b.offCenter < a.offCenter {
 		return b
@@ -388,8 +386,8 @@ func (c *Picker) twiceNamedMiddle(r *row) uint32 {
 	return uint32(c.sortedNamed[from] + c.sortedNamed[to-1])
 }
 
-// nearestRow returns the nearest row to r in the same section that has a run of count free seats of the allocation and the
-// tier; of two at equal distance the front one. It returns nil if there is none.
+// nearestRow returns the nearest row to r in the same section that has a run of count free seats of the allocation and
+// the tier. Ties go to the front row. It returns nil if there is none.
 func (v *Inventory) nearestRow(r *row, a holdfast.AllocationIndex, t holdfast.TierIndex, count uint32) *row {
 	g := v.geometry
 	zoneNo, ok := slices.BinarySearch(g.zoneKeys, zoneKey(a, r.section, t))

@@ -15,7 +15,7 @@ import (
 // plainUnit is the location of one unit.
 type plainUnit struct {
 	section, row, position int  // in general admission the row is 0
-	general, aisle         bool // aisle: one separates the unit from the one before
+	general, aisle         bool // aisle: an aisle precedes the unit
 	tier                   holdfast.TierIndex
 	allocation             holdfast.AllocationIndex
 }
@@ -23,7 +23,7 @@ type plainUnit struct {
 // plainHouse has all units by seat index, and the units of each row in order.
 type plainHouse struct {
 	units []plainUnit
-	rows  [][][]int // by section, row and position: the seat index
+	rows  [][][]int // seat indexes, by section, row and position
 	state []holdfast.SeatState
 	mine  []bool // units of the buyer's own hold, which count as free
 	gone  []bool // units that are already chosen, which do not count as free

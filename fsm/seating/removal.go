@@ -18,7 +18,7 @@ func (v *Inventory) layout(spec *command.EventSpec) *command.Layout {
 	return layout
 }
 
-// CanBecome reports whether the description next keeps every unit of spec, and label and tier of those that buyers have.
+// CanBecome reports whether next keeps every unit of spec, and the label and tier of every held or sold unit.
 func (v *Inventory) CanBecome(spec, next *command.EventSpec) bool {
 	field, _, _ := v.layout(spec).Conflict(next, func(u holdfast.SeatIndex) bool { return v.Owner(u) != 0 })
 	return field == ""
@@ -33,8 +33,8 @@ func (v *Inventory) parts(spec *command.EventSpec) func(holdfast.SeatIndex) part
 	}
 }
 
-// PlanRemoval returns the free units to block, and the blocked ones to free, when an event with the description spec gets
-// other removed units. ok is false if buyers have too many of them.
+// PlanRemoval returns the units to block and to unblock when the event's removals change from spec.Removed to next. ok
+// is false if held or sold units prevent a removal.
 func (v *Inventory) PlanRemoval(spec *command.EventSpec, next []command.Removal) (block, free []holdfast.SeatIndex, ok bool) {
 	if v.Len() == 0 || len(spec.Removed) == 0 && len(next) == 0 {
 		return nil, nil, true
@@ -48,7 +48,7 @@ func (v *Inventory) PlanRemoval(spec *command.EventSpec, next []command.Removal)
 		blocked[part{r.Section, int(r.Row)}] -= int(r.Units)
 	}
 	partOf := v.parts(spec)
-	for unit := holdfast.SeatIndex(v.Len()); unit > 0; { // the last places first
+	for unit := holdfast.SeatIndex(v.Len()); unit > 0; { // highest-numbered units first
 		unit--
 		switch p := partOf(unit); v.State(unit) {
 		case holdfast.Free:
@@ -71,7 +71,7 @@ func (v *Inventory) PlanRemoval(spec *command.EventSpec, next []command.Removal)
 	return block, free, true
 }
 
-// CanUnblock reports whether units can be unblocked although others are removed.
+// CanUnblock reports whether unblocking these units leaves enough blocked units to cover the event's removals.
 func (v *Inventory) CanUnblock(spec *command.EventSpec, units []holdfast.SeatIndex) bool {
 	if len(spec.Removed) == 0 {
 		return true

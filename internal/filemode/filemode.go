@@ -6,8 +6,8 @@ import (
 	"os"
 )
 
-// Exposed reports whether other users can read or change a regular file. As in PostgreSQL, the group may read a file of
-// root if the program is not root: Kubernetes and systemd pass secrets in this way.
+// Exposed reports whether other users can read or change a regular file. As in PostgreSQL, a root-owned file may be
+// group-readable if the process is not running as root, because Kubernetes and systemd pass secrets in this way.
 func Exposed(info fs.FileInfo) bool {
 	return info.Mode().IsRegular() && exposed(info.Mode().Perm(), ownedByRoot(info) && os.Geteuid() != 0)
 }

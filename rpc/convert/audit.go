@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// auditPageBytes is the size from which a page is sent. The largest record is four times as long.
+// auditPageBytes is the size at which a page is flushed. A single record can be up to four times as large.
 const auditPageBytes = 512 << 10
 
 // Audit sends the records of an event, or of all events if event is 0, in pages.

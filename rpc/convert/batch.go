@@ -12,9 +12,9 @@ import (
 // OpenedBatch is what a server needs to know about a batch.
 type OpenedBatch struct {
 	Count    int  // number of commands
-	Priority bool // all of them have priority: see command.Kind.Priority
-	Buyers   bool // all of them are buyers' commands, which need no author
-	Audited  bool // one of them belongs in the audit log if staff sent it
+	Priority bool // every command has priority: see command.Kind.Priority
+	Buyers   bool // every command is a buyer's command, which needs no author
+	Audited  bool // at least one command is audited when sent by staff
 }
 
 // OpenBatch checks a batch from a client: all commands must be complete, valid and of a kind that the shard executes.

@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// codesPerPage is the number of access codes in a page of at least 60 KB.
+// codesPerPage is the number of access codes per page. A full page is at least 60 KB.
 const codesPerPage = 2000
 
 // Codes sends all access codes of an event in pages.

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
-// Sales computes the figures of an event. e and view must be of the same log index.
+// Sales computes the figures of an event. e and view must come from the same log index.
 func Sales(e EventView, view *fsm.StateView, at *api.LogPosition) (*api.SalesFigures, error) {
 	layout, err := command.NewLayout(e.Spec, e.Grown)
 	if err != nil {
@@ -48,7 +48,7 @@ func ReportPages(ctx context.Context, view *fsm.StateView, q *api.ReportOrdersRe
 		if personOf == nil {
 			return send(&api.ReportPage{Page: orders})
 		}
-		const personBytesPerPage = 1 << 20 // a person with many answers has 16 KiB
+		const personBytesPerPage = 1 << 20 // one buyer's data can take up to 16 KiB
 		for rest := orders.GetOrders(); len(rest) > 0; {
 			page, n := &api.ReportPage{}, 0
 			for size := 0; n < len(rest) && size < personBytesPerPage; n++ {

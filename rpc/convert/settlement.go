@@ -32,7 +32,7 @@ func Effects(views []fsm.EffectView) []*api.Effect {
 	return all
 }
 
-// effectsMax is the maximum number of effects in one answer, at some hundred bytes each.
+// effectsMax is the maximum number of effects in one answer, at a few hundred bytes each.
 const effectsMax = 4096
 
 // EffectPage returns one page of a shard's effects, ordered by number.
@@ -177,7 +177,7 @@ func FindProgress(view *fsm.StateView, id holdfast.EventID) (*api.EventProgress,
 	return Progress(view.Progress(id)), nil
 }
 
-// Progress converts the counts.
+// Progress converts an event's refund and email counts to the API message.
 func Progress(p holdfast.Progress) *api.EventProgress {
 	return &api.EventProgress{Orders: p.Orders, Waiting: p.Waiting, Refunded: p.Refunded,
 		RefundsPending: p.RefundsPending, RefundsAtBank: p.RefundsAtBank, RefundsFailed: p.RefundsFailed,

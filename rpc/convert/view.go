@@ -46,8 +46,8 @@ func Event(e EventView, logPosition *api.LogPosition) *api.Event {
 		Holds: uint32(e.Holds), Orders: uint32(e.Orders), Waitlist: uint32(e.Waitlist), Queue: QueueSummary(e.Queue), Prices: e.Prices}
 }
 
-// FindHold reads and converts a hold. Of a hold that was released or has expired it returns only this outcome. The
-// caller sets the log position.
+// FindHold reads and converts a hold. For a released or expired hold, it returns only how the hold ended. The caller
+// sets the log position.
 func FindHold(m *fsm.Machine, id holdfast.HoldID, cluster string) (*api.Hold, error) {
 	h, ok := m.Hold(id)
 	if !ok {
@@ -106,7 +106,7 @@ func Order(o fsm.OrderView) *api.Order {
 	return m
 }
 
-// ordersPerPage is the number of orders in a page, at some hundred bytes each, so that a page is well below a stream's
+// ordersPerPage is the number of orders in a page, at a few hundred bytes each, so that a page is well below a stream's
 // window.
 const ordersPerPage = 1000
 
