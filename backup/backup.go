@@ -1,10 +1,11 @@
 // Package backup copies a running cluster to a folder or to S3, and restores it.
 //
-// Each backup has the archive of each shard: a state and the log after it, so that a cluster can be restored to any point
-// in time since the previous backup. The files are encrypted with age (https://age-encryption.org) for a recipient; the
-// program that makes backups cannot read them. Personal data is encrypted with a key for each hold, and is erased by
-// destroying the key. These keys are in files of their own, for another recipient, and are deleted after a short time. The
-// list of erased holds is outside the backups, so that an old backup does not bring their data back.
+// A backup contains each shard's archive (a checkpoint and the log after it), so the cluster can be restored to any
+// point in time since the previous backup. The files are encrypted to an age public key (https://age-encryption.org),
+// so the program that makes backups cannot read them. Personal data is encrypted with one key per hold and is erased by
+// destroying that key. These keys are backed up in separate files, encrypted to a different recipient, and deleted
+// after a short time. The list of erased holds is stored outside the backups, so that restoring an old backup does not
+// bring erased data back.
 //
 //	backups/TIME/manifest.json   written last: without it the backup is not complete
 //	backups/TIME/shard-N.age     tar of the archive of a shard; shard 0 is the event directory
@@ -35,7 +36,7 @@ type Manifest struct {
 	Cluster string    `json:"cluster"`
 	Since   time.Time `json:"since"` // a restore can go back to any time from Since to Time
 	Time    time.Time `json:"time"`  // the backup contains everything that was acknowledged before this time
-	Files   []File    `json:"files"` // one for each shard, by number
+	Files   []File    `json:"files"` // one per shard, in shard order
 }
 
 // File is the archive of one shard.
@@ -43,7 +44,7 @@ type File struct {
 	Shard  holdfast.ShardID `json:"shard"`
 	Index  uint64           `json:"index"` // the file contains the log at least up to this entry
 	Bytes  int64            `json:"bytes"`
-	SHA256 string           `json:"sha256"` // of the encrypted file
+	SHA256 string           `json:"sha256"` // checksum of the encrypted file
 }
 
 const (
@@ -53,7 +54,7 @@ const (
 	personalDir = "personal/"
 	ageSuffix   = ".age"
 	erasedName  = "erased"
-	// manifestBytesMax limits the size of a manifest. With 64 shards it has less than a tenth of this.
+	// manifestBytesMax limits the size of a manifest. A manifest for 64 shards needs less than a tenth of this.
 	manifestBytesMax = 1 << 20
 )
 
@@ -104,8 +105,8 @@ func List(ctx context.Context, from Location) (all []Manifest, err error) {
 	return all, nil
 }
 
-// Find returns the backup with a name. If name is empty, it returns the first backup that covers the time at. If at is zero
-// too, it returns the latest.
+// Find returns the backup with the given name. If name is empty, it returns the first backup that covers the time at.
+// If at is zero too, it returns the latest.
 func Find(ctx context.Context, from Location, name string, at time.Time) (Manifest, error) {
 	all, err := List(ctx, from)
 	if err != nil {
@@ -156,7 +157,7 @@ func checksum(ctx context.Context, from Location, name string) (bytes int64, sum
 	return bytes, hex.EncodeToString(h.Sum(nil)), err
 }
 
-// timeOf returns the time in the name of a backup or of a file with keys.
+// timeOf parses the timestamp in the name of a backup or key file.
 func timeOf(name string) (time.Time, error) {
 	return time.Parse(nameFormat, strings.TrimSuffix(path.Base(name), ageSuffix))
 }

@@ -41,7 +41,7 @@ func nodeConfig(t testing.TB, dir string) node.Config {
 	return node.Config{Name: "n1", Dir: dir, RaftAddress: free.Addr().String()}
 }
 
-// start starts the node. A new one creates a cluster.
+// start starts the node. On its first start, the node bootstraps a cluster.
 func start(t testing.TB, cfg node.Config) server {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -107,7 +107,7 @@ func (s server) sold(t testing.TB) (seats []holdfast.SeatIndex) {
 	return seats
 }
 
-// storage is an S3 server in memory. broken changes how it answers downloads and uploads.
+// storage is an in-memory S3 server. Tests set its broken field to inject faults into downloads and uploads.
 type storage struct {
 	http.Handler
 	broken func(http.ResponseWriter, *http.Request) http.ResponseWriter
@@ -142,7 +142,8 @@ func newKey(t testing.TB) *age.X25519Identity {
 	return key
 }
 
-// Everything is lost after a backup in S3. The cluster is restored from it, to its end and to an earlier moment.
+// The cluster loses all its data and is restored from a backup in S3, both to the end of the backup and to an earlier
+// point in time.
 func TestClusterIsRestoredFromS3(t *testing.T) {
 	server, address := newBucket(t)
 	to, err := backup.Open(address)
@@ -201,7 +202,8 @@ func TestClusterIsRestoredFromS3(t *testing.T) {
 	}
 }
 
-// A restore has the shards that were added. If it goes back to a moment before, they exist and are empty.
+// A restored cluster includes shards that were added at runtime. If the restore point is before they were added, they
+// exist but are empty.
 func TestAddedShardIsRestored(t *testing.T) {
 	dir, key := t.TempDir(), newKey(t)
 	to, err := backup.Open(filepath.Join(dir, "backups"))
@@ -216,7 +218,7 @@ func TestAddedShardIsRestored(t *testing.T) {
 	}
 	time.Sleep(20 * time.Millisecond)
 	before := time.Now()
-	time.Sleep(2100 * time.Millisecond) // the state of the directory is up to two seconds later
+	time.Sleep(2100 * time.Millisecond) // the directory is restored to a point up to two seconds later
 	if shard, err := s.AddShard(t.Context()); err != nil || shard != 2 {
 		t.Fatalf("shard %s, %v", shard, err)
 	}
@@ -247,8 +249,8 @@ func TestAddedShardIsRestored(t *testing.T) {
 	}
 }
 
-// A restore finds a moved event on its new shard, where it can move again. It refuses the moment just before the move,
-// at which the directory has the new shard already.
+// After a restore, a moved event is on its new shard and can be moved again. A restore to just before the move is
+// refused, because the restored directory would already point to the new shard.
 func TestMovedEventIsRestored(t *testing.T) {
 	must := func(_ any, err error) {
 		t.Helper()
@@ -307,7 +309,8 @@ func (s server) openHall(t testing.TB) {
 	}
 }
 
-// checkRestored checks the sold seats, that payments must be reconciled before the sale continues, and the keys.
+// checkRestored checks the sold seats and the personal-data keys, and that sales are suspended until payments are
+// reconciled.
 func checkRestored(t *testing.T, s server, want []holdfast.SeatIndex, kept, erased holdfast.HoldID) {
 	t.Helper()
 	defer s.stop()
@@ -334,7 +337,7 @@ func checkRestored(t *testing.T, s server, want []holdfast.SeatIndex, kept, eras
 	}
 }
 
-// breakDownloads ends the first attempt to read each file after some bytes.
+// breakDownloads cuts off the first download of each file after a few bytes.
 func breakDownloads() func(http.ResponseWriter, *http.Request) http.ResponseWriter {
 	return func(w http.ResponseWriter, r *http.Request) http.ResponseWriter {
 		if r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, ".age") && strings.Contains(r.URL.Path, "shard") && r.Header.Get("Range") == "" {

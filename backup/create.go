@@ -23,12 +23,12 @@ import (
 
 // Options configure Create.
 type Options struct {
-	Recipient age.Recipient // who can read the backup
-	// Personal can read the keys to personal data; nil: they are not in the backup, and after a restore no name and address
-	// can be read.
+	Recipient age.Recipient // public key to which the backup is encrypted
+	// Personal is the public key to which the personal-data keys are encrypted. If it is nil, those keys are not backed
+	// up, and names and addresses are unreadable after a restore.
 	Personal     age.Recipient
-	PersonalKeep time.Duration // after which the keys are deleted; 0: 7 days
-	Keep         int           // number of backups; 0: all
+	PersonalKeep time.Duration // how long personal-data keys are kept; 0: 7 days
+	Keep         int           // number of backups to keep; 0: all
 }
 
 // PersonalKeepDefault is how long keys to personal data are kept.
@@ -82,14 +82,15 @@ func Create(ctx context.Context, c *client.Client, to Location, o Options) (m Ma
 	return m, deleteOld(ctx, to, now, o)
 }
 
-// copyShards stores the archives of all shards. since has the indexes at which the previous backup ends.
+// copyShards stores the archives of all shards. since holds the log index at which the previous backup of each shard
+// ends.
 func copyShards(ctx context.Context, c *client.Client, to Location, name string, routes *api.RoutesResponse,
 	since map[holdfast.ShardID]uint64, r age.Recipient) (files []File, err error) {
 	before, err := moveProgress(ctx, c, len(routes.GetShards()))
 	if err != nil {
 		return nil, err
 	}
-	// Copy the event directory last, so that its copy has every event that the copies of the other shards have.
+	// Copy the directory last, so that it lists every event found in the copies of the other shards.
 	shards := slices.SortedFunc(slices.Values(routes.GetShards()), func(a, b *api.Route) int {
 		return cmp.Or(cmp.Compare(min(b.GetShard(), 1), min(a.GetShard(), 1)), cmp.Compare(a.GetShard(), b.GetShard()))
 	})
@@ -132,7 +133,8 @@ func copyShard(ctx context.Context, c *client.Client, to Location, name string, 
 	return f, fmt.Errorf("shard %d: %w", f.Shard, err)
 }
 
-// encrypt encrypts what write writes and stores it. Then it reads the file back and compares the checksum.
+// encrypt encrypts the output of the write callback and stores it. Then it reads the file back and compares the
+// checksum.
 func encrypt(ctx context.Context, to Location, name string, r age.Recipient, write func(io.Writer) error) (size int64, sum string, err error) {
 	content, pipe := io.Pipe()
 	defer content.Close()
@@ -199,7 +201,7 @@ func UpdateErased(ctx context.Context, c *client.Client, to Location) error {
 	return nil
 }
 
-// deleteOld deletes the backups and the keys to personal data that Options does not keep, and incomplete backups.
+// deleteOld deletes incomplete backups, and backups and personal-data keys that exceed the retention set in Options.
 func deleteOld(ctx context.Context, to Location, now time.Time, o Options) error {
 	complete, err := List(ctx, to)
 	if err != nil {

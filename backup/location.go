@@ -18,12 +18,12 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Location is where backups are: a folder or a bucket. Names have the form of relative paths with slashes. A location is
-// safe for concurrent use.
+// Location stores backups in a folder or a bucket. File names are slash-separated relative paths. A Location is safe
+// for concurrent use.
 type Location interface {
-	// Put stores a file, which replaces one with the same name. A file that could not be read to its end is not stored.
+	// Put stores a file, replacing any file with the same name. If reading content fails, nothing is stored.
 	Put(ctx context.Context, name string, content io.Reader) error
-	// Get reads a file from an offset on. If the file does not exist, the error is fs.ErrNotExist.
+	// Get reads a file starting at offset. If the file does not exist, the error is fs.ErrNotExist.
 	Get(ctx context.Context, name string, offset int64) (io.ReadCloser, error)
 	// List returns the names that begin with prefix, sorted.
 	List(ctx context.Context, prefix string) ([]string, error)
@@ -75,7 +75,7 @@ func invalid(field, format string, args ...any) error {
 // folder is a Location in a file system.
 type folder string
 
-const partSuffix = ".part" // of files that are not complete
+const partSuffix = ".part" // marks incomplete files
 
 func (f folder) path(name string) string { return filepath.Join(string(f), filepath.FromSlash(name)) }
 
@@ -145,7 +145,7 @@ type bucket struct {
 // uploads of unknown length. S3 allows 10,000 parts, so a file can have 160 GB.
 const partBytes = 16 << 20
 
-// key returns the name in the bucket.
+// key returns the S3 object key for a file name.
 func (b *bucket) key(name string) string { return strings.TrimPrefix(b.prefix+"/"+name, "/") }
 
 func (b *bucket) Put(ctx context.Context, name string, content io.Reader) error {
@@ -167,8 +167,8 @@ func (b *bucket) Get(ctx context.Context, name string, offset int64) (io.ReadClo
 	return content, err
 }
 
-// List lists one folder after the other. The library's recursive list sends an empty delimiter, and some servers answer
-// without any object: see findings/s3-list-with-empty-delimiter.sh.
+// List walks the folders one by one. The library's recursive listing sends an empty delimiter, for which some servers
+// return no objects: see findings/s3-list-with-empty-delimiter.sh.
 func (b *bucket) List(ctx context.Context, prefix string) (names []string, err error) {
 	for object := range b.Client.ListObjects(ctx, b.name, minio.ListObjectsOptions{Prefix: b.key(prefix)}) {
 		if object.Err != nil {

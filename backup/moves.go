@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/archive"
 )
 
-// The shards of a backup are of slightly different moments. An event that moves in between could be on two of them, or
-// on none. Create and Restore refuse such a state.
+// Each shard is copied at a slightly different time, so an event that moves during a backup could end up on two shards
+// or on none. Create and Restore detect this and fail.
 
 // moveProgress returns a number that changes when an event moves. shards includes the directory.
 func moveProgress(ctx context.Context, c *client.Client, shards int) (sum uint64, err error) {
@@ -27,7 +27,7 @@ func moveProgress(ctx context.Context, c *client.Client, shards int) (sum uint64
 	return sum, nil
 }
 
-// checkMoves returns an error if the states disagree about the shard of an event. They are ordered by shard.
+// checkMoves returns an error if the states disagree about which shard owns an event. states is ordered by shard.
 func checkMoves(states []archive.State) error {
 	dir, err := directory.Restore(directory.Config{Shards: states[0].Shards}, bytes.NewReader(states[0].Snapshot))
 	if err != nil {
@@ -51,7 +51,8 @@ func checkMoves(states []archive.State) error {
 	return nil
 }
 
-// isInOnePlace follows an event from the directory's shard to the one that has it or its exported data.
+// isInOnePlace follows an event's moves, starting at the shard that the directory lists, and reports whether they lead
+// to a shard that holds the event or its exported data.
 func isInOnePlace(a directory.Assignment, shards []*fsm.Machine) bool {
 	for at, number := a.Shard, a.Moves; ; {
 		move := shards[at].Moves().Of(a.Event)

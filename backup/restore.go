@@ -45,14 +45,14 @@ func Verify(ctx context.Context, from Location, m Manifest, key age.Identity) (r
 	return reports, nil
 }
 
-// When the cluster is restored to an earlier moment, the event directory gets a state that is directoryLead later than
-// the other shards. So it has every event that they have, even if the clocks of the members differed a little.
+// In a point-in-time restore, the directory is restored to a point directoryLead later than the other shards. This
+// ensures that it lists all their events, even if the members' clocks were slightly skewed.
 const directoryLead = 2 * time.Second
 
-// Restore creates the data of a node, which must have an empty folder, from a backup. at is the moment to which the
-// state goes back; zero: the end of the backup. personal decrypts the keys to personal data; if it is nil, names and
-// addresses cannot be read. Erased people stay erased. The node continues the cluster as its only member; others join
-// with empty folders. Holds and payments are suspended until payments are reconciled: see node.Restore.
+// Restore fills a node's empty data folder from a backup. at is the point in time to restore to; zero means the end of
+// the backup. personal decrypts the keys to personal data; if it is nil, names and addresses cannot be read. Erased
+// people stay erased. The node continues the cluster as its only member; others join with empty folders. Holds and
+// payments are suspended until payments are reconciled: see node.Restore.
 func Restore(ctx context.Context, from Location, m Manifest, at time.Time, key, personal age.Identity, cfg node.Config) error {
 	out := node.Restored{Cluster: m.Cluster}
 	var err error
@@ -108,7 +108,7 @@ func readKeys(ctx context.Context, from Location, name string, personal age.Iden
 	}
 }
 
-// extracted calls use with a temporary folder that has the archive of a shard.
+// extracted unpacks a shard's archive into a temporary folder and calls use with that folder.
 func extracted(ctx context.Context, from Location, m Manifest, f File, key age.Identity, in string, use func(dir string) error) (err error) {
 	dir, err := os.MkdirTemp(in, "holdfast-backup-")
 	if err != nil {
@@ -159,12 +159,12 @@ type download struct {
 	hash     hash.Hash
 	offset   int64
 	content  io.ReadCloser // nil: not connected
-	failures int           // since the last byte
+	failures int           // failed attempts since the last byte was received
 }
 
 const (
 	downloadAttempts = 5
-	downloadPause    = time.Second // before the second attempt; then twice as long each time
+	downloadPause    = time.Second // delay before the first retry; doubles with each retry
 )
 
 func newDownload(ctx context.Context, from Location, m Manifest, f File) *download {

@@ -14,12 +14,12 @@ import (
 
 var image = flag.String("image", "", "the image that buildah has built; the test needs root")
 
-// machines runs containers without a container runtime: the image's files read-only, its user, and a network namespace
-// for each.
+// machines emulates containers without a container runtime. Each one sees the image's files read-only, runs as the
+// image's user and has its own network namespace.
 type machines struct {
 	*testing.T
 	root, user string
-	prefix     string // of the namespaces
+	prefix     string // prefix of the namespace names
 	hosts      string // the file /etc/hosts
 }
 
@@ -29,7 +29,7 @@ func (m *machines) namespace(name string) string {
 	return m.prefix + name
 }
 
-// command returns a command in a container. mounts has the folders of this machine by their path in the container.
+// command returns a command that runs in a container. mounts maps container paths to host folders.
 func (m *machines) command(name string, mounts map[string]string, args ...string) *exec.Cmd {
 	script := fmt.Sprintf("mount --bind %[1]s %[1]s; mount -o remount,bind,ro %[1]s;", m.root)
 	for to, from := range mounts {
@@ -69,7 +69,7 @@ func (m *machines) startPod(name string, number int, pod core.PodSpec, volumes s
 	cmd.Stderr = &log
 	must(m.T, cmd.Start())
 	m.Cleanup(func() {
-		_ = cmd.Process.Signal(os.Interrupt) // Wait says if it has ended before
+		_ = cmd.Process.Signal(os.Interrupt) // Wait reports an earlier exit
 		if err := cmd.Wait(); err != nil || m.Failed() {
 			m.Errorf("%s: %v\n%s", name, err, &log)
 		}
@@ -129,7 +129,7 @@ func TestPodsRunInTheImage(t *testing.T) {
 		return m.command("hub", map[string]string{"/identity": volumes + "/anna"}, "cluster", "health",
 			"--identity=/identity", "--endpoints=10.0.0.1:7400")
 	})
-	// Outside, the binary uses the system's zone data if that is newer than its own.
+	// Outside the container, the binary uses the system's time zone data if it is newer than the embedded data.
 	if inside, err := m.command("hub", nil, "version").Output(); err != nil ||
 		string(inside) != run(t, "holdfast", "version") {
 		t.Errorf("the zone data of the image is older than this machine's: run timezone/update.sh: %s, %v", inside, err)

@@ -20,7 +20,8 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write the base of kustomize from the chart")
 
-// decode uses the serializer of the API server. UnmarshalStrict of sigs.k8s.io/yaml would accept wrong capitals.
+// decode uses the serializer of the API server. UnmarshalStrict of sigs.k8s.io/yaml would accept field names in the
+// wrong case.
 func decode(text string) (all []runtime.Object, err error) {
 	s := runtime.NewScheme()
 	if err := errors.Join(apps.AddToScheme(s), core.AddToScheme(s), networking.AddToScheme(s),

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// checkResult is the output of check for one file.
+// checkResult is the output of the check command for one file.
 type checkResult struct {
 	File       string            `json:"file"`
 	Workload   string            `json:"workload"`
@@ -83,7 +83,8 @@ func (c checkResult) print(to io.Writer, form string) error {
 	return err
 }
 
-// drawSmallestFailure saves the page of check.SmallestFailure, if the history has answers that contradict each other.
+// drawSmallestFailure saves the HTML page from check.SmallestFailure, if the history has answers that contradict each
+// other.
 func drawSmallestFailure(h *history.History, path string) error {
 	page, ok := check.SmallestFailure(h)
 	if !ok {

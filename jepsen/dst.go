@@ -15,11 +15,11 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/dst"
 )
 
-// dstResult is the output of dst.
+// dstResult is the output of the dst command.
 type dstResult struct {
 	FirstSeed      uint64       `json:"first_seed"`
 	Seeds          int          `json:"seeds"`
-	Steps          int          `json:"steps"` // of all plans
+	Steps          int          `json:"steps"` // total over all plans
 	VirtualHours   float64      `json:"virtual_hours"`
 	Faults         int          `json:"faults"`
 	Entries        int          `json:"entries"`
@@ -37,12 +37,12 @@ type dstResult struct {
 type dstFailure struct {
 	Seed     uint64        `json:"seed"`
 	Violated dst.Violation `json:"violated"`
-	Steps    int           `json:"steps"` // in the minimised plan
+	Steps    int           `json:"steps"` // steps in the minimised plan
 	Story    []string      `json:"story"`
 	Plan     dst.Plan      `json:"plan"`
 }
 
-// Every replayEvery-th seed is played twice, to check that both traces are equal.
+// One in every replayEvery seeds is run twice, to check that both runs produce the same trace.
 const replayEvery = 16
 
 // minimisedMax bounds the number of failures that are minimised and printed.

@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
 )
 
-// faultInjectOptions are the flags of faultinject.
+// faultInjectOptions are the flags of the faultinject command.
 type faultInjectOptions struct {
 	faults  string
 	levels  string
@@ -91,14 +91,14 @@ func levelNames() (names []string) {
 	return names
 }
 
-// faultInjectResult is the output of faultinject.
+// faultInjectResult is the output of the faultinject command.
 type faultInjectResult struct {
 	Injected   int                 `json:"injected"`
 	Detected   int                 `json:"detected"`
 	Undetected []faultinject.Fault `json:"undetected"`
 	Seconds    float64             `json:"seconds"`
 	Controls   []controlRun        `json:"controls"`
-	NotRun     []notRun            `json:"not_run"` // levels that cannot run on this computer
+	NotRun     []notRun            `json:"not_run"` // test levels that cannot run on this machine
 	Faults     []faultResult       `json:"faults"`
 }
 
@@ -194,7 +194,7 @@ var errControlFailed = errors.New("the level fails or times out without any faul
 
 var errFalsePositive = errors.New("the level reports a violation without any fault, so its detections prove nothing")
 
-// runControl runs everything that a level will run for all faults, once, without a fault.
+// runControl runs all of a level's tests once with no fault injected.
 func (b *faultInjector) runControl(ctx context.Context, l testLevel) error {
 	if b.controlDone[l.name] {
 		return nil
@@ -226,7 +226,7 @@ func (b *faultInjector) runControl(ctx context.Context, l testLevel) error {
 	return nil
 }
 
-// runLevel runs a level with one fault (empty: none), as the given cases say, and measures the time.
+// runLevel runs and times a test level for the given cases, with fault f injected. An empty f injects nothing.
 func (b *faultInjector) runLevel(ctx context.Context, l testLevel, rows []faultCase, f faultinject.Fault) (s attempt, err error) {
 	began := time.Now()
 	s, err = l.run(ctx, b, rows, f)

@@ -13,12 +13,12 @@ import (
 // cannot reach the faulty code are left out.
 type faultCase struct {
 	fault     faultinject.Fault
-	checks    []string // one of them must report the fault, except at level "tests"; others do not count
+	checks    []string // only these checks count as detecting the fault; ignored at level "tests"
 	tests     []testSuite
 	dst       bool // jepsen dst must detect the fault
 	sim       *simTarget
 	processes *processTarget
-	crashfs   *processTarget // on a file system that simulates power failures
+	crashfs   *processTarget // a run on a file system that simulates power failures
 }
 
 // testSuite names tests of one package.
@@ -27,21 +27,21 @@ type testSuite struct {
 	names []string
 }
 
-// simTarget selects the plans of sim that reach the fault.
+// simTarget selects the "jepsen sim" plans that exercise the faulty code.
 type simTarget struct {
 	plan   string        // kind of plan; empty: each seed decides
-	length time.Duration // of a plan's load; 0: simLengthDefault
+	length time.Duration // duration of a plan's load; 0: simLengthDefault
 }
 
 const simLengthDefault = 20 * time.Second
 
 func (a simTarget) duration() time.Duration { return cmp.Or(a.length, simLengthDefault) }
 
-// processTarget selects the workloads and faults of run that reach the fault.
+// processTarget selects the "jepsen run" workloads and faults that exercise the faulty code.
 type processTarget struct {
 	workloads []string
 	nemeses   []string
-	snapshots int // entries between two snapshots; 0: the default of run
+	snapshots int // entries between two snapshots; 0: the default of "jepsen run"
 }
 
 // testFlags are extra flags for a package's tests. They turn off minimising and saving of failures, which take time.

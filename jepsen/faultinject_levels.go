@@ -32,9 +32,10 @@ type testLevel struct {
 	name string
 	// covers reports whether the level can detect the case's fault.
 	covers func(r *faultCase) bool
-	// run searches for a fault; an empty one means the control run. An error means that the level could not run.
+	// run tries to detect fault f; an empty f selects the control run. An error means that the level could not run.
 	run func(ctx context.Context, b *faultInjector, rows []faultCase, f faultinject.Fault) (attempt, error)
-	// unavailable says why the level cannot run on this computer. Nil, or a nil error: it can.
+	// unavailable returns an error if the level cannot run on this machine. If the field is nil, the level can always
+	// run.
 	unavailable func() error
 }
 
@@ -85,7 +86,7 @@ func (b *faultInjector) testBinary(pkg string) string {
 	return filepath.Join(b.options.dir, strings.ReplaceAll(pkg, "/", "-")+".test")
 }
 
-// environment is this process's environment with another fault.
+// environment returns this process's environment, modified to inject fault f.
 func environment(f faultinject.Fault) []string {
 	env := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, faultinject.Variable+"=") })
 	return append(env, faultinject.Variable+"="+string(f))
@@ -127,7 +128,7 @@ func testsByPackage(rows []faultCase) map[string][]string {
 
 var failedTest = regexp.MustCompile(`(?m)^\s*--- FAIL: (\w+)`)
 
-// runTests runs the product's own tests. One of those that the cases name must fail.
+// runTests runs the product's own tests. The fault counts as detected only if a test named in the cases fails.
 func runTests(ctx context.Context, b *faultInjector, rows []faultCase, f faultinject.Fault) (s attempt, err error) {
 	root, err := cluster.Sources()
 	if err != nil {
@@ -155,7 +156,7 @@ func runTests(ctx context.Context, b *faultInjector, rows []faultCase, f faultin
 	return s, nil
 }
 
-// failureMessage gives the first line of a failed test's output that says something. A panic is printed to stderr.
+// failureMessage returns the first informative line of a failed test's output. A panic is printed to stderr.
 func failureMessage(out, stderr string) string {
 	if _, panicked, ok := strings.Cut(stderr, "panic: "); ok {
 		out = "\npanic: " + panicked
@@ -186,7 +187,7 @@ func evaluate(rows []faultCase, f faultinject.Fault, code int, stderr string, fo
 	return s
 }
 
-// detectingCheck gives the case's check that a violation names, if any. Violations are printed as "WHERE CHECK:
+// detectingCheck returns the case's check that a violation names, if any. Violations are printed as "WHERE CHECK:
 // MESSAGE".
 func (r *faultCase) detectingCheck(says string) string {
 	head, _, _ := strings.Cut(says, ":")
@@ -243,7 +244,7 @@ func runSim(ctx context.Context, b *faultInjector, rows []faultCase, f faultinje
 	return s, nil
 }
 
-// simTargets gives the distinct plans of some cases.
+// simTargets returns the distinct plans of some cases.
 func simTargets(rows []faultCase) (targets []simTarget) {
 	for _, r := range rows {
 		if r.sim != nil && !slices.Contains(targets, *r.sim) {

@@ -6,7 +6,7 @@
 //   - testhooks: clock and routing hooks in binaries that are built for this harness.
 //   - crashfs: a FUSE file system that loses unsynced writes when its power is cut.
 //   - nemesis: the faults, and a schedule that a seed determines.
-//   - workload: the clients. They record what they were answered, for package check.
+//   - workload: the clients. They record the answers they receive, for package check.
 //   - history: recorded operations, in memory and as a file.
 //   - model: reference models of a seat, a hold, a counter and a whole event. They share no code with fsm.
 //   - check: checks a history against the models, the log and real time.
@@ -42,7 +42,7 @@ func commands() []command {
 	}
 }
 
-// errViolations: the run completed, and a guarantee was violated.
+// errViolations means that the run completed and found a violated guarantee.
 var errViolations = errors.New("guarantees were violated")
 
 // Exit codes.

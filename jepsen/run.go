@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/workload"
 )
 
-// runOptions are the flags of run.
+// runOptions are the flags of the run command.
 type runOptions struct {
 	duration  time.Duration
 	round     time.Duration
@@ -104,7 +104,7 @@ func workloadNames() (names []string) {
 	return names
 }
 
-// selectByName gives the items that a comma-separated flag names.
+// selectByName returns the items that a comma-separated flag names.
 func selectByName[T any](flag, value string, all []T, name func(T) string) (some []T, err error) {
 	switch value {
 	case "all":
@@ -142,10 +142,10 @@ func namespaces(value string, log *slog.Logger) (bool, error) {
 	return why == nil, nil
 }
 
-// result is the output of run.
+// result is the output of the run command.
 type result struct {
 	Seed       uint64       `json:"seed"`
-	Seconds    float64      `json:"seconds"` // under load
+	Seconds    float64      `json:"seconds"` // time under load
 	Network    string       `json:"network"`
 	Members    int          `json:"members"`
 	Operations int          `json:"operations"`
@@ -160,11 +160,11 @@ type result struct {
 	LongestGapMs int64 `json:"longest_write_gap_ms"`
 	// LongestAnyGapMs is the same after any fault, or several at once.
 	LongestAnyGapMs int64 `json:"longest_write_gap_any_fault_ms"`
-	// StallMs is the longest time for which this process was not scheduled. Times without answers up to that length may
-	// be the computer's fault, not the cluster's.
+	// StallMs is the longest time for which this process was not scheduled. Write gaps up to that length may be caused
+	// by the machine rather than the cluster.
 	StallMs int64    `json:"longest_stall_ms"`
 	Found   []string `json:"found,omitempty"` // the first violations
-	Command string   `json:"command"`         // repeats the run
+	Command string   `json:"command"`         // command line that repeats the run
 }
 
 type faultStats struct {

@@ -81,7 +81,7 @@ func (r *runner) runCluster(ctx context.Context, done time.Duration) (_ time.Dur
 }
 
 // shutDown checks the workloads that used the shop in the last round, verifies all archives and stops the cluster. If a
-// backup was made, it also restores the cluster from a new one.
+// backup was made, it also restores the cluster from a fresh backup.
 func (l *clusterRun) shutDown(ctx context.Context, healthy bool) error {
 	if healthy && ctx.Err() == nil {
 		l.checkShops(ctx, l.pendingShops)
@@ -227,7 +227,7 @@ func (l *clusterRun) checkShops(ctx context.Context, tasks []task) {
 	}
 }
 
-// finishTask gives a workload's history. If the workload reports an error, that is a violation.
+// finishTask returns a workload's history. If the workload reports an error, that is a violation.
 func (l *clusterRun) finishTask(ctx context.Context, t task) *history.History {
 	h, err := t.job.Finish(ctx)
 	if err != nil {
@@ -237,7 +237,7 @@ func (l *clusterRun) finishTask(ctx context.Context, t task) *history.History {
 	return h
 }
 
-// workloadShop adapts the shop to what workloads use.
+// workloadShop adapts the shop to the interface that workloads use.
 func (l *clusterRun) workloadShop() *workload.Shop {
 	if l.shop == nil {
 		return nil
@@ -293,8 +293,8 @@ func (l *clusterRun) reportExits() {
 	}
 }
 
-// backUp makes a backup. restore, called when all members are stopped, restores it and compares the sold tickets of every
-// event.
+// backUp makes a backup. Call the returned function once all members are stopped: it restores the backup and compares
+// the sold tickets of every event.
 func (l *clusterRun) backUp(ctx context.Context) (restore func() error) {
 	err := l.cluster.Backup()
 	var before map[string]int

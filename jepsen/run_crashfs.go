@@ -13,7 +13,7 @@ import (
 // crashfsCommand is the hidden subcommand that serves a crashfs file system.
 const crashfsCommand = "serve-crashfs"
 
-// runCrashfsProcess serves a file system and exits, if this process was started for that.
+// runCrashfsProcess serves a file system and exits, if this process was started as a crashfs server.
 func runCrashfsProcess(args []string) {
 	if len(args) != 2 || args[1] != crashfsCommand {
 		return

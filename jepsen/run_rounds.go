@@ -19,19 +19,18 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/workload"
 )
 
-// runner uses one cluster after the other. On each it runs rounds, in which clients send requests while faults are
-// injected. The answers of a round are checked while the next round runs, and a cluster is verified while the next
-// cluster runs.
+// runner runs a sequence of clusters. On each it runs rounds, in which clients send requests while faults are injected.
+// The answers of a round are checked while the next round runs, and a cluster is verified while the next cluster runs.
 type runner struct {
 	options      runOptions
 	log          *slog.Logger
 	workloads    []workload.Workload
-	faults       []nemesis.Fault // that can be injected on this computer
+	faults       []nemesis.Fault // faults that can be injected on this machine
 	schedule     *nemesis.Schedule
 	stall        stallMonitor
 	binary       string // used by all clusters
 	crashfs      cluster.CrashFS
-	clusters     int // started so far
+	clusters     int // number of clusters started so far
 	rounds       int
 	checking     backgroundJob
 	shuttingDown backgroundJob
@@ -39,7 +38,7 @@ type runner struct {
 	mu       sync.Mutex // guards the fields below; violations are reported by several goroutines
 	result   result
 	violated map[string]bool // the checks that found violations
-	// gaps has one value for each time that a fault was injected, by the fault's name: how long no command was
+	// gaps maps a fault's name to its write gaps, one per injection. A write gap is a period in which no command was
 	// answered. The value is 0 if another fault was injected at the same time.
 	gaps map[string][]time.Duration
 }
@@ -74,7 +73,7 @@ func newRunner(o runOptions, log *slog.Logger) (*runner, error) {
 	return r, err
 }
 
-// run uses one cluster after the other until the time is over.
+// run starts one cluster after another until the time is up.
 func (r *runner) run(ctx context.Context) (_ *result, err error) {
 	if r.binary = r.options.binary; r.binary == "" {
 		r.binary = filepath.Join(r.options.dir, "holdfast")
@@ -103,7 +102,7 @@ func (r *runner) stopEarly() bool {
 }
 
 // prepareFaults directs the faults at a new cluster. The first call also removes those that cannot be injected on this
-// computer.
+// machine.
 func (r *runner) prepareFaults(field *nemesis.Target) {
 	if r.schedule != nil {
 		r.schedule.Target = field
@@ -123,14 +122,14 @@ func (r *runner) prepareFaults(field *nemesis.Target) {
 	r.schedule.Begin()
 }
 
-// panicOnStuckFaults ends the run with the stacks of all goroutines. Child processes end with this one; the next run
+// panicOnStuckFaults aborts the run and dumps all goroutine stacks. Child processes end with this one; the next run
 // removes the network namespaces.
 func panicOnStuckFaults(names []string) {
 	debug.SetTraceback("all")
 	panic(fmt.Sprintf("the faults %v did not end; the stacks below show why", names))
 }
 
-// faultScale gives the factor by which faults are shortened, so that each of them fits into the run once.
+// faultScale returns the factor by which faults are shortened, so that each of them fits into the run once.
 func (r *runner) faultScale() float64 {
 	need := time.Duration(0)
 	for _, f := range r.faults {

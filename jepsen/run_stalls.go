@@ -9,7 +9,7 @@ import (
 )
 
 // stallMonitor measures how late this process wakes up. If the computer is busy or suspended, the members are delayed
-// too, so a time without answers that is no longer than such a delay says nothing about the members.
+// too, so a write gap no longer than such a delay cannot be blamed on them.
 type stallMonitor struct{ longest atomic.Int64 }
 
 func (s *stallMonitor) watch(ctx context.Context) {

@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/sim"
 )
 
-// simOptions are the flags of sim.
+// simOptions are the flags of the sim command.
 type simOptions struct {
 	duration  time.Duration
 	seeds     uint64
@@ -92,12 +92,12 @@ func simCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 	return nil
 }
 
-// simResult is the output of sim.
+// simResult is the output of the sim command.
 type simResult struct {
 	FirstSeed    uint64           `json:"first_seed"`
 	Seeds        int              `json:"seeds"`
 	Seconds      float64          `json:"seconds"`
-	VirtualHours float64          `json:"virtual_hours"` // under load, without setup and final reads
+	VirtualHours float64          `json:"virtual_hours"` // time under load, without setup and final reads
 	Faults       int              `json:"faults"`
 	FaultKinds   map[sim.Kind]int `json:"faults_by_kind"`
 	// Some faults take effect only when a node reaches a certain disk step, or notices the fault. Triggered counts
@@ -112,8 +112,8 @@ type simResult struct {
 	Commits     uint64         `json:"commits"` // entries with commands
 	CommitsRate float64        `json:"commits_per_virtual_second"`
 	Speed       float64        `json:"virtual_seconds_per_second"`
-	// LongestGapMs is the longest time without an answer to any command after a fault of a single member, in plans in
-	// which one client sends commands all the time; GapsMs is the same by kind of fault.
+	// LongestGapMs is the longest time in which no command was answered after a single-member fault. It covers only
+	// plans in which a client sends commands continuously. GapsMs breaks it down by kind of fault.
 	LongestGapMs int64              `json:"longest_write_gap_ms"`
 	GapsMs       map[sim.Kind]int64 `json:"longest_write_gap_ms_by_kind"`
 	Violations   int                `json:"violations"`
@@ -128,12 +128,12 @@ type simFailure struct {
 	Seed        uint64   `json:"seed"`
 	Plan        string   `json:"plan"`
 	Violations  int      `json:"violations"`
-	Violation   string   `json:"violation"` // the first
-	All         []string `json:"all"`       // the first of each check
+	Violation   string   `json:"violation"` // the first violation
+	All         []string `json:"all"`       // the first violation of each check
 	History     string   `json:"history"`   // file for jepsen check
 	FailedAgain int      `json:"failed_again"`
 	Of          int      `json:"replays"`
-	Command     string   `json:"command"` // repeats the plan
+	Command     string   `json:"command"` // command line that repeats the plan
 }
 
 const failuresMax = 50
@@ -188,7 +188,7 @@ func (s *simulation) fail(err error) {
 	s.stop()
 }
 
-// nextSeed gives the next seed; ok is false if there is none or the time is over.
+// nextSeed returns the next seed; ok is false if there is none or the time is up.
 func (s *simulation) nextSeed() (seed uint64, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -199,7 +199,7 @@ func (s *simulation) nextSeed() (seed uint64, ok bool) {
 	return s.options.seed + s.next - 1, true
 }
 
-// play feeds one worker process.
+// play sends plans to one worker process.
 func (s *simulation) play(ctx context.Context, p *sim.Player) (err error) {
 	defer func() {
 		if closed := p.Close(); err == nil {
@@ -335,7 +335,7 @@ func (r *simResult) print(to io.Writer, form string) error {
 	return nil
 }
 
-// runSimWorkerProcess plays plans and exits, if this process was started for that.
+// runSimWorkerProcess plays plans and exits, if this process was started as a simulation worker.
 func runSimWorkerProcess(args []string) {
 	if len(args) == 2 && args[1] == simWorkerCommand {
 		sim.RunWorker(os.Stdin, os.NewFile(3, "answers"))

@@ -29,7 +29,7 @@ type machine interface {
 	WakeMs() int64
 	HashRequested() bool
 
-	changes() []fsm.Change // of the last Apply
+	changes() []fsm.Change // changes made by the last Apply
 	stateView() stateView
 	dedupUsage() usage
 }
@@ -111,12 +111,12 @@ type applier struct {
 
 	mu      sync.RWMutex // guards machine and term: locked for one entry at a time, and briefly by readers
 	machine machine
-	term    uint64 // of the last entry
+	term    uint64 // term of the last entry
 
 	progress applyProgress // signals each change of the machine's index
 
 	halted atomic.Pointer[holdfast.Error] // why the shard was halted; nil: it was not
-	opened atomic.Bool                    // false while Raft is being opened: then another goroutine calls Restore
+	opened atomic.Bool                    // false while Raft starts up and calls Restore from another goroutine
 
 	output    command.Output // used by the applying goroutine only
 	noResults []any          // the results for Raft: all nil, because answerEntry answers the callers
@@ -151,7 +151,7 @@ func (r *applier) ApplyBatch(logs []*raft.Log) []any {
 
 func (r *applier) apply(l *raft.Log) {
 	e := r.proposer.takeInFlight(l.Data)
-	// Results are only needed on the node whose callers wait for them.
+	// Only the proposing node has waiting callers, so other nodes skip the results.
 	r.output.Answer = e != nil && e.commands > 0
 	var queuedAt time.Duration
 	if e != nil {
@@ -185,7 +185,7 @@ func (r *applier) applyToMachine(l *raft.Log) (at holdfast.LogPosition, halt *ha
 	defer func() {
 		if cause := recover(); cause != nil {
 			halt = &haltCause{index: l.Index, term: l.Term, entry: l.Data, cause: cause, stack: debug.Stack()}
-			r.halted.Store(halt.toError(r.shard)) // before any reader can see the broken machine
+			r.halted.Store(halt.toError(r.shard)) // set before any reader can see the broken machine
 		}
 	}()
 	r.output.Reset()
@@ -222,7 +222,7 @@ func (r *applier) view(read func(machine)) (holdfast.LogPosition, error) {
 	return r.logPosition(), nil
 }
 
-// viewExclusive is view without other readers, as creating a StateView requires.
+// viewExclusive is like view but excludes other readers, which creating a StateView requires.
 func (r *applier) viewExclusive(do func(machine)) (holdfast.LogPosition, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Batch is encoded commands of one shard that go into the same log entry, in order.
+// Batch is a sequence of encoded commands for one shard. They go into the same log entry, in order.
 type Batch struct {
 	Shard    holdfast.ShardID
 	Commands []byte // encoded, and checked by the caller with command.Decoder.CheckBatch; must not change until Done is called
@@ -14,7 +14,7 @@ type Batch struct {
 	// Priority says that every command releases seats or completes a payment. A share of the queue is reserved for these
 	// batches, and a node with a nearly full disk still accepts them. See command.Kind.Priority.
 	Priority bool
-	// Author is who sent the commands. The log entry records it. Empty: a buyer.
+	// Author identifies the sender of the commands and is recorded in the log entry. It is empty for buyers.
 	Author string
 	// Deadline is when the caller stops waiting. A batch that is still queued then is not executed. Zero: none.
 	Deadline time.Time
@@ -28,7 +28,7 @@ type Reply struct {
 	LogPosition holdfast.LogPosition
 	// Results are encoded, one for each command, in order. The receiver owns them.
 	Results []byte
-	// Replicate is how long the entry took until a majority had it on disk, and Apply how long from then to this reply.
+	// Replicate is the time until a majority had the entry on disk. Apply is the time from then until this reply.
 	Replicate, Apply time.Duration
 	// Err is nil or a *holdfast.Error. With an error there are no results. Kind Unknown means that the commands may
 	// have been executed, or may still be; every other kind means that they were not executed.

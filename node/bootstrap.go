@@ -18,8 +18,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/transport"
 )
 
-// How a cluster is created. A node starts the groups of all shards at once. A group without a configuration follows any
-// leader that addresses it by its id. While the node has no cluster, it calls decide regularly:
+// This file bootstraps a cluster. A node starts the groups of all shards at once. A group without a configuration
+// follows any leader that addresses it by its id. While the node has no cluster, it calls decide regularly:
 //
 //   - If a peer has a cluster, the node belongs to that cluster. Either it is one of the founders, or the leader of each
 //     group adds it as a learner.
@@ -32,15 +32,15 @@ import (
 
 // decision is the next step of a node without a cluster.
 type decision struct {
-	Cluster      string                // if not empty: the cluster of the node, to be saved
-	RestoreEpoch holdfast.RestoreEpoch // of that cluster
-	Version      uint8                 // of that cluster; of a new one, the newest that all founders know
+	Cluster      string                // if not empty: the id of the node's cluster, to be saved
+	RestoreEpoch holdfast.RestoreEpoch // the cluster's restore epoch
+	Version      uint8                 // cluster version; for a new cluster, the newest that all founders support
 	Founders     []storage.Member      // if not empty: the first configuration, to be saved and written into every group
-	Waiting      string                // otherwise: what the node waits for
+	Waiting      string                // if Cluster is empty: what the node is waiting for
 }
 
-// decide decides by the answers of all members, with this node first. It is a pure function, so that tests can check
-// that all members agree.
+// decide picks the node's next bootstrap step from the members' answers; all[0] is this node. It is a pure function, so
+// that tests can check that all members agree.
 func decide(all []transport.Peer, timing Timing) decision {
 	self := all[0].PeerInfo
 	if d, found := findCluster(self, all[1:]); found {
@@ -101,8 +101,8 @@ func findCluster(self transport.PeerInfo, others []transport.Peer) (d decision, 
 	return d, d.Cluster != ""
 }
 
-// bootstrapGroups writes the first configuration into the groups with which the cluster begins, if this member created it.
-// After a crash it continues where it stopped.
+// bootstrapGroups writes the first Raft configuration into the initial groups, if this member created the cluster.
+// After a crash it resumes where it stopped.
 func (n *Node) bootstrapGroups(ctx context.Context) {
 	var founders []command.ShardMember
 	for _, m := range n.storage.Identity().Founders {
@@ -118,7 +118,7 @@ func (n *Node) bootstrapGroups(ctx context.Context) {
 
 // openAddedShards is the goroutine that opens the shards that were added to the running cluster.
 func (n *Node) openAddedShards(ctx context.Context) {
-	ticker := time.NewTicker(n.cfg.Timing.PeerPoll) // a snapshot of the directory gives no signal
+	ticker := time.NewTicker(n.cfg.Timing.PeerPoll) // poll too: installing a directory snapshot sends no signal
 	defer ticker.Stop()
 	for {
 		select {
@@ -134,9 +134,10 @@ func (n *Node) openAddedShards(ctx context.Context) {
 	}
 }
 
-// openAdded opens every shard that the directory has and this node has not. The directory's log also names the first
-// members of the shard's group. Each of them writes this configuration. They agree on it, unlike the founders of a cluster,
-// and a member that has lost its disk since has another id. The group's leader adds all other members.
+// openAdded opens every shard that the directory lists but this node has not opened yet. The directory also lists the
+// shard's initial members, and each of them writes that Raft configuration. This is safe, unlike at cluster bootstrap:
+// they all read the same list, and a member that has since lost its disk has a new id. The group's leader adds the
+// remaining members.
 func (n *Node) openAdded(ctx context.Context) error {
 	dir, first := n.shards()[holdfast.Directory].currentGroup(), [][]command.ShardMember(nil) // by shard
 	if dir == nil {

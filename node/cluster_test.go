@@ -26,8 +26,8 @@ type cluster struct {
 	nodes  []*node.Node // nil: not running
 	config node.Config  // shared by all nodes
 	tune   func(*node.Node)
-	zones  []string // by member
-	random uint64   // for ids
+	zones  []string // zone of each member
+	random uint64   // used to generate ids
 }
 
 // inCluster runs a test in a synctest bubble with a cluster that is ready.
@@ -87,7 +87,7 @@ func (c *cluster) openAll() {
 	}
 }
 
-// kill ends a node like a power failure, as seen from outside: network and disk are gone at once.
+// kill simulates a power failure: the node loses its network and its disk at the same instant.
 func (c *cluster) kill(i int) {
 	c.net.Crash(fmt.Sprintf("n%d", i+1))
 	c.disks[i] = c.disks[i].PowerOff() // Raft panics when its disk fails, so the old process keeps the old disk

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/node/holdclock"
 )
 
-// How batches are answered after their entry was proposed.
+// This file answers batches after their entry has been proposed.
 
 // takeInFlight returns the entry in flight with this data, or nil. The caller must answer it. It compares the address
 // of the data, not the content: no caller waits for an entry that was read back from the log.
@@ -176,8 +176,7 @@ func (p *proposer) transferStuckFor() time.Duration {
 	return p.clock.Monotonic() - p.transferSince
 }
 
-// refuseAll refuses everything in the queue with err. Everything that comes later is refused with the err of the first
-// call.
+// refuseAll fails all queued batches with err. Later batches are refused with the error passed to the first call.
 func (p *proposer) refuseAll(err error) {
 	p.mu.Lock()
 	if p.endErr == nil {
@@ -275,7 +274,7 @@ func (p *proposer) checkTerm(l *raft.Log) {
 type commitLoad struct {
 	queuedSince  time.Duration // Clock.Monotonic when a batch was added to the empty queue
 	commands     int           // number of applied commands; an entry without commands counts as one
-	totalLatency time.Duration // sum over the commands, from the queue to the answer
+	totalLatency time.Duration // time from enqueueing to the reply, summed over all commands
 }
 
 // entryPacked estimates when the commands of an entry were queued: the average command has waited half as long as the

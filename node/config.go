@@ -22,17 +22,17 @@ type Config struct {
 	Dir           string   // folder for all data; ignored if Disk is set
 	RaftAddress   string   // where the node listens for other members, and the address that they use
 	ClientAddress string   // where clients reach the node; members pass it on to clients
-	AdminAddress  string   // of the port for monitoring; only shown to operators
+	AdminAddress  string   // monitoring address; only shown to operators
 	Peers         []string // Raft addresses of all members; may contain RaftAddress
 
 	// BootstrapExpect is the number of members that create a new cluster. They create it when all of them have answered
 	// and none belongs to a cluster. 0: the node only joins an existing cluster.
 	BootstrapExpect int
-	// Shards is the number of shards with which the cluster is created, not counting the directory. All members must have
-	// the same, also if shards were added later. 0 means 1.
+	// Shards is the number of shards with which the cluster is created, not counting the directory. It must be the same
+	// on all members and does not change when shards are added. 0 means 1.
 	Shards int
 
-	// Zone names what fails together with this node, such as a data centre. Leaders are spread over zones. Empty: none.
+	// Zone is the node's failure domain, such as a data centre. Leaders are spread over zones. Empty: none.
 	Zone string
 
 	// AutoReplace makes a member that returns with an empty disk a voter again as soon as it has caught up. If it is
@@ -48,7 +48,8 @@ type Config struct {
 	// SnapshotEntries is the maximum number of entries between two snapshots of a shard. After a snapshot, at most
 	// half as many older entries stay in the log. 0 means 200,000.
 	SnapshotEntries int
-	// LogStore has the Raft logs in Dir. Empty: disk.WAL, unless an upgrade can still be rolled back.
+	// LogStore selects the storage engine for the Raft logs in Dir. The default is disk.WAL, except while an upgrade
+	// can still be rolled back.
 	LogStore disk.LogStore
 
 	Logger  *slog.Logger // nil: no log
@@ -59,7 +60,7 @@ type Config struct {
 	Version string            // shown to operators
 }
 
-// withDefaults sets defaults, and sorts the peers with this node among them.
+// withDefaults fills in defaults, adds this node to the peers and sorts them.
 func (c Config) withDefaults() Config {
 	if c.Shards == 0 {
 		c.Shards = 1
@@ -116,7 +117,7 @@ func (c Config) check() error {
 	case len(c.Peers) > holdfast.MembersMax:
 		return refuse("peers", "%d members, at most %d", len(c.Peers), holdfast.MembersMax)
 	case c.BootstrapExpect < 0 || c.BootstrapExpect != 0 && c.BootstrapExpect != len(c.Peers):
-		// Requires all peers, so that two halves of the members can never create a cluster each.
+		// Require all peers, so that two disjoint groups of members can never each create a cluster.
 		return refuse("bootstrap-expect", "%d, but %d peers are given: a new cluster needs all of its members as peers", c.BootstrapExpect, len(c.Peers))
 	case c.LogStore != "" && c.LogStore != disk.WAL && c.LogStore != disk.Bolt:
 		return refuse("log-store", "%q is neither wal nor bolt", c.LogStore)

@@ -78,7 +78,8 @@ func crashes(asItIs bool) []int {
 	return []int{60} // by then two snapshots were taken
 }
 
-// acknowledge is the traced process: it does everything that a node's storage does, and prints what was acknowledged.
+// acknowledge is the body of the traced process. It performs every kind of write that a node does, and prints each one
+// once it is acknowledged.
 func acknowledge(t *testing.T, dir, plant string) {
 	store := map[bool]disk.LogStore{true: disk.WAL, false: disk.Bolt}[plant == ""]
 	disk, err := disk.OpenFolderWith(dir, func() disk.LogStore { return store })
@@ -176,7 +177,8 @@ func listen(out io.Reader, acks int, tr *tracer) (said told, fault error) {
 		case strings.HasPrefix(lines.Text(), "syncs "):
 			var counted int
 			fmt.Sscan(lines.Text()[len("syncs "):], &counted)
-			// The kernel has also seen the syncs when the file was created, and those after the last acknowledgement.
+			// The tracer's count also includes the syncs that created the files and those after the last
+			// acknowledgement.
 			real := tr.synced("shard-1/raft.db") + tr.synced("shard-1/votes.db") + tr.synced("shard-1/wal/00000000000000000001-0000000000000000.wal")
 			if counted > real {
 				fault = fmt.Errorf("%d syncs of the log are counted, the kernel has seen %d", counted, real)
@@ -195,7 +197,7 @@ func listen(out io.Reader, acks int, tr *tracer) (said told, fault error) {
 	return said, fault
 }
 
-// whatIsLost opens the folder after the crash like a node, and compares it with the acknowledgements.
+// whatIsLost opens the crashed folder as a node would, and returns an error if an acknowledged write is missing.
 func whatIsLost(t *testing.T, dir string, said told) error {
 	disk, err := disk.OpenFolder(dir)
 	must(t, err)
@@ -256,9 +258,9 @@ type inode struct{ dev, ino uint64 }
 
 // image is the synced state of a file or folder.
 type image struct {
-	data  []byte           // of a file, up to a hole at its end
-	size  int64            // of a file
-	names map[string]inode // of a folder
+	data  []byte           // file content, without any trailing hole
+	size  int64            // file size
+	names map[string]inode // folder entries
 	isDir bool
 }
 

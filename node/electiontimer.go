@@ -28,7 +28,7 @@ func (g *group) runElectionTimer(ctx context.Context) {
 	}
 }
 
-// leaderSilence returns for how long a follower has not heard from its leader; 0 if this node is no follower. Unlike
+// leaderSilence returns for how long a follower has not heard from its leader; 0 if this node is not a follower. Unlike
 // sinceLeaderContact, it counts from the zero time if the node never had a leader.
 func (g *group) leaderSilence() time.Duration {
 	if g.raft.State() != raft.Follower {

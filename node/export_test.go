@@ -13,7 +13,7 @@ import (
 // node.
 var Decide = decide
 
-// Limits limit the size of entries. Zero values leave the defaults.
+// Limits overrides the limits on entries. Zero values keep the defaults.
 type Limits struct{ Depth, Bytes, Commands int }
 
 // SetLimits must be called before Open.
@@ -57,7 +57,7 @@ func (n *Node) TakeSnapshotKeeping(shard holdfast.ShardID, entries uint64) error
 	return g.raft.Snapshot().Error()
 }
 
-// GroupOf returns a value that identifies one opening of a shard's group; nil while the group is being opened.
+// GroupOf returns a value that identifies the current instance of a shard's group; nil while the group is being opened.
 func (n *Node) GroupOf(shard holdfast.ShardID) any {
 	if g := n.shards()[shard].currentGroup(); g != nil {
 		return g

@@ -450,7 +450,7 @@ func TestLeaderWithSlowDiskTransfersLeadership(t *testing.T) {
 func TestLeaderWithFullDiskTransfersLeadership(t *testing.T) {
 	inCluster(t, 3, node.Config{Timing: node.Timing{RebalanceInterval: time.Hour}}, func(t *testing.T, c *cluster) {
 		hold, shard := c.holder()
-		for range 2 { // two members in turn, until one with free space is left
+		for range 2 { // fill two leaders' disks in turn, leaving one member with free space
 			old := c.awaitLeader(shard)
 			c.disks[old].Fill(disk.HeadroomDefault / 2)
 			began, refused := time.Now(), time.Duration(0)

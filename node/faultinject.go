@@ -11,7 +11,7 @@ import (
 // Injected faults that need more than one line. Only a build with the tag faultinject calls these functions: see package
 // fsm/faultinject.
 
-// wallClock is the injected fault that the hold clock follows the wall clock, which can jump.
+// wallClock is an injected fault that makes the hold clock follow the wall clock, which can jump.
 type wallClock struct{ Clock }
 
 func (c wallClock) Monotonic() time.Duration { return time.Duration(c.Now().UnixNano()) }

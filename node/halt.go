@@ -9,12 +9,12 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// A state machine panics when an invariant is violated. Then its shard stops on this node only: the entry and the
-// circumstances are saved, the shard is disconnected from its peers, and requests are refused with the reason. No later
-// entry is applied and no snapshot is taken, so after a restart the entry is applied again. It succeeds if the program
-// was fixed. docs/operations.md describes what an operator should do.
+// A state machine panics when an invariant is violated. Then its shard stops on this node only: the entry and a
+// diagnostic report are saved, the shard is disconnected from its peers, and requests are refused with the reason. No
+// later entry is applied and no snapshot is taken, so after a restart the entry is applied again. It succeeds if the
+// program was fixed. docs/operations.md describes what an operator should do.
 //
-// The Raft library cannot stop applying. Its applying goroutine continues without applying anything, because some
+// The Raft library has no way to stop applying entries. Its apply goroutine keeps running and skips them, because some
 // futures would otherwise never be answered. Raft is shut down when all futures are answered.
 
 // haltCause is why a shard was halted.
@@ -25,7 +25,7 @@ type haltCause struct {
 	stack       []byte
 }
 
-// haltReportDir is the folder of the reports.
+// haltReportDir is the folder in which halt reports are saved.
 const haltReportDir = "halted"
 
 // haltReport is saved as JSON beside the entry.

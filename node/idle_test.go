@@ -34,7 +34,7 @@ func TestIdleSaleWritesNothing(t *testing.T) {
 			if lived := time.Since(began); lived < ttl-50*time.Millisecond || lived > ttl+500*time.Millisecond {
 				t.Errorf("a hold of %v ended after %v", ttl, lived)
 			}
-			time.Sleep(time.Minute) // the cool-down ends, and the outcome is forgotten
+			time.Sleep(time.Minute) // let the cool-down end and the deduplication entry expire
 			before := index()
 			time.Sleep(3 * time.Minute)
 			if entries := index() - before; entries > 0 {

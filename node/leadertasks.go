@@ -26,7 +26,7 @@ import (
 
 // leaderTasks is the state of the goroutine that runs the leader tasks.
 type leaderTasks struct {
-	assignmentsDone int           // number of the directory's first assignments that need no further check
+	assignmentsDone int           // the directory's assignments before this index are known to be done
 	servingSince    time.Duration // Clock.Monotonic when this node began to serve; 0: it does not serve
 	lastTransfer    time.Duration // Clock.Monotonic at the last attempt to transfer leadership; 0: none
 	queues          queueTasks
@@ -157,9 +157,8 @@ func (g *group) createEvent(ctx context.Context, a directory.Assignment, clock h
 	}
 }
 
-// applyZoneData moves scheduled times whose time zone has other rules in this node's data than in the data with which they
-// were converted, so that a sale still opens at the announced local time. It looks once a minute, and so also repeats a
-// change that was lost.
+// applyZoneData recomputes scheduled times whose time zone rules have changed since they were converted, so that a sale
+// still opens at the announced local time. It runs once a minute, which also retries any update that was lost.
 func (g *group) applyZoneData(now time.Duration) {
 	if g.shard == holdfast.Directory || now < g.tasks.nextZoneCheck {
 		return
@@ -182,9 +181,9 @@ func (g *group) applyZoneData(now time.Duration) {
 	}
 }
 
-// addLearners adds a node that belongs to the cluster but not to the group as a learner. It is a new node, or one that
-// lost its data; Raft treats the latter as a new node, because it no longer has the entries that it acknowledged. An
-// operator, or Config.AutoReplace, makes it a voter and removes the old one.
+// addLearners finds a node that is in the cluster but not in this group, and adds it as a learner. It is either a new
+// node, or one that lost its data; Raft treats the latter as a new node, because it no longer has the entries that it
+// acknowledged. An operator, or Config.AutoReplace, makes it a voter and removes the old one.
 func (g *group) addLearners(ctx context.Context) {
 	servers, own := g.servers(), g.storage.Identity()
 	for _, peer := range g.peers.All()[1:] {
@@ -264,11 +263,11 @@ func (g *group) preferredLeader() (s raft.Server, ok bool) {
 		return s, false
 	}
 	slices.SortFunc(voters, func(a, b raft.Server) int { return strings.Compare(string(a.ID), string(b.ID)) })
-	inZone, turn := map[string]int{}, map[raft.ServerID]int{} // the first voters of all zones have turn 0, the second ones 1
+	inZone, turn := map[string]int{}, map[raft.ServerID]int{} // turn is a voter's rank within its zone, from 0
 	for _, v := range voters {
 		peer, known := g.peers.ByID(v.ID)
 		if !known && g.peers.All()[0].Zone != "" {
-			return s, false // other leaders may know its zone, and prefer another member
+			return s, false // this voter's zone is unknown here, so other leaders might choose differently
 		}
 		turn[v.ID] = inZone[peer.Zone]
 		inZone[peer.Zone]++

@@ -60,7 +60,7 @@ func (g *group) transferError(message string, err error) error {
 	return &holdfast.Error{Kind: holdfast.Unavailable, Shard: g.shard, RetryAfter: retryAfterElection, Message: message, Err: err}
 }
 
-// findVoter returns the voter with this name that answered lately. It may be this node.
+// findVoter returns the voter with the given name that responded recently. It may be this node.
 func (g *group) findVoter(name string) (raft.Server, error) {
 	refuse := func(kind holdfast.Kind, format string, args ...any) (raft.Server, error) {
 		return raft.Server{}, &holdfast.Error{Kind: kind, Shard: g.shard, Message: fmt.Sprintf(format, args...)}
@@ -85,7 +85,7 @@ func (g *group) findVoter(name string) (raft.Server, error) {
 		}
 		return servers[at], nil
 	}
-	// A leader that was started recently may not have met every member of the group.
+	// A leader that was started recently may not have heard from every member of the group.
 	if slices.ContainsFunc(servers, func(s raft.Server) bool { return storage.NodeName(string(s.ID)) == name }) {
 		return refuse(holdfast.Unavailable, "%s does not answer; leadership was not transferred", name)
 	}
@@ -150,8 +150,8 @@ const caughtUpEntries = 500
 
 // ChangeMember changes the role of the member with this id in a shard, and waits until the change is committed. This
 // node must lead the shard; a leader that is to be demoted or removed transfers its leadership first, and the caller
-// repeats the call at the next leader. A change after which the shard could not commit is refused. Repeating a change
-// is no error.
+// repeats the call at the next leader. A change after which the shard could not commit is refused. The call is
+// idempotent.
 func (n *Node) ChangeMember(ctx context.Context, shard holdfast.ShardID, change MemberChange, id string) error {
 	g, err := n.group(shard)
 	if err != nil {
@@ -225,7 +225,7 @@ func (g *group) awaitChange(ctx context.Context, f raft.Future) error {
 	return nil
 }
 
-// checkChange refuses a change after which too few voters would be left that answer and have caught up.
+// checkChange refuses a change that would leave too few reachable, caught-up voters.
 func (g *group) checkChange(servers []raft.Server, member raft.Server, change MemberChange) error {
 	refuse := func(format string, args ...any) error {
 		return &holdfast.Error{Kind: holdfast.Invalid, Shard: g.shard, Message: fmt.Sprintf(format, args...) + "; nothing was changed"}
@@ -256,7 +256,7 @@ func (g *group) checkChange(servers []raft.Server, member raft.Server, change Me
 	return nil
 }
 
-// hasCaughtUp reports whether a member receives this leader's log and lacks few entries.
+// hasCaughtUp reports whether a member receives this leader's log and is at most caughtUpEntries behind.
 func (g *group) hasCaughtUp(id raft.ServerID) bool {
 	return string(id) == g.id || g.isFollowing(id) && g.transport.Acks.LastLog(id)+caughtUpEntries >= g.raft.LastIndex()
 }
@@ -290,8 +290,8 @@ func (g *group) replaceWipedVoters(ctx context.Context) {
 	}
 }
 
-// Drain transfers the leadership of all shards away and keeps it away, until it is called with false or the node is
-// restarted.
+// Drain(true) transfers leadership of all shards to other members and keeps this node from leading, until Drain(false)
+// is called or the node restarts.
 func (n *Node) Drain(on bool) {
 	n.draining.Store(on)
 	if on {

@@ -56,8 +56,8 @@ func TestTransferLosesNoRequest(t *testing.T) {
 	})
 }
 
-// A leader that has just started may not have met all members. It must answer "unavailable", not "not found" (jepsen
-// run, seed 24).
+// A leader that has just started may not have heard from all members. It must answer "unavailable", not "not found"
+// (jepsen run, seed 24).
 func TestTransferToUnknownMemberIsRefused(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		const shard = holdfast.ShardID(1)
@@ -123,7 +123,7 @@ func TestInvalidTransfersAreRefused(t *testing.T) {
 
 // After a follower has failed, the Raft library sends it nothing for up to ten seconds, even if the follower is back.
 // In that time the follower cannot take over leadership, and claims would wait until the transfer's timeout. A second
-// request could cause hashicorp/raft#696: goroutines that never end, at which the synctest bubble panics.
+// request could cause hashicorp/raft#696: goroutines that never end, which make the synctest bubble panic.
 func TestRestartedMemberIsNotAskedToLead(t *testing.T) {
 	inCluster(t, 3, node.Config{Timing: node.Timing{RebalanceInterval: time.Hour}}, func(t *testing.T, c *cluster) {
 		const shard = holdfast.ShardID(1)

@@ -66,7 +66,7 @@ func (c *cluster) addShard(shard holdfast.ShardID) {
 	c.awaitLeader(shard)
 }
 
-// change asks the leaders of all shards until the change is made.
+// change applies a membership change to every shard, retrying until it succeeds.
 func (c *cluster) change(change node.MemberChange, id string) {
 	c.t.Helper()
 	for _, shard := range c.shards() {
@@ -176,7 +176,7 @@ func TestClusterGrowsAndShrinks(t *testing.T) {
 				t.Fatal(err)
 			}
 			c.change(node.Remove, id)
-			time.Sleep(5 * time.Second) // the leaders do not add it again
+			time.Sleep(5 * time.Second) // the leaders must not add the removed member again
 			if got := c.voters(shard); slices.Contains(got, id) {
 				t.Errorf("the voters are %v", got)
 			}
@@ -215,7 +215,7 @@ func TestChangesThatWouldStopSalesAreRefused(t *testing.T) {
 func TestShardIsAddedToARunningCluster(t *testing.T) {
 	inCluster(t, 3, node.Config{SnapshotEntries: 20}, func(t *testing.T, c *cluster) {
 		c.event("one", 100, command.Rules{ManyOpenHolds: true})
-		c.kill(2) // it learns of the new shard when it returns
+		c.kill(2) // this member learns of the new shard when it returns
 		c.addShard(2)
 		event, shard := c.event("two", 100, command.Rules{ManyOpenHolds: true})
 		if shard != 2 {
@@ -235,7 +235,7 @@ func TestShardIsAddedToARunningCluster(t *testing.T) {
 		c.open(0)
 		c.awaitReady()
 
-		for i := range 40 { // snapshots of the directory have the shard, and the log before them is truncated
+		for i := range 40 { // enough entries to snapshot the directory, new shard included, and truncate its log
 			c.event(fmt.Sprint("more-", i), 1, command.Rules{})
 		}
 		old := c.nodes[1].Status().ID

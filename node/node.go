@@ -25,7 +25,7 @@ import (
 // Node is one member of a cluster, with a replica of each shard. Its methods are safe for concurrent use between Open
 // and Close.
 type Node struct {
-	restoreEpoch holdfast.RestoreEpoch // that Recover and Restore give to all shards
+	restoreEpoch holdfast.RestoreEpoch // the epoch that Recover and Restore assign to all shards
 
 	cfg    Config
 	log    *slog.Logger
@@ -47,7 +47,7 @@ type Node struct {
 	versionMax uint8 // upgrade.Latest, except in tests
 
 	failed    chan error      // capacity 1
-	ctx       context.Context // ends when Close begins to stop the node
+	ctx       context.Context // cancelled when Close begins to stop the node
 	cancel    context.CancelFunc
 	running   sync.WaitGroup
 	closeOnce sync.Once
@@ -75,7 +75,7 @@ func New(cfg Config) (*Node, error) {
 // shards returns the shards on this node by id; the first is the directory. More can be added later.
 func (n *Node) shards() []*shard { return *n.opened.Load() }
 
-// addShards adds shards up to the given one, which are still to be opened, and returns them.
+// addShards creates the missing shards up to and including last, and returns them unopened.
 func (n *Node) addShards(last int) (added []*shard) {
 	var all []*shard
 	if opened := n.opened.Load(); opened != nil {
@@ -125,7 +125,7 @@ func (n *Node) Open(ctx context.Context) (err error) {
 	return nil
 }
 
-// openStorageAndTransport opens what all groups share.
+// openStorageAndTransport opens the resources shared by all Raft groups.
 func (n *Node) openStorageAndTransport() (err error) {
 	store := n.cfg.Disk
 	if store == nil {
@@ -145,7 +145,7 @@ func (n *Node) openStorageAndTransport() (err error) {
 	}
 	id := n.storage.Identity().ID
 	n.log = n.log.With("id", id)
-	n.addShards(len(n.storage.Identity().Stores) - 1) // those that were added before this start
+	n.addShards(len(n.storage.Identity().Stores) - 1) // shards added during earlier runs
 	keys, err := personkeys.Open(personkeys.Config{Disk: n.storage.Disk(), FailStop: n.storage.FailStop(), Low: n.storage.Low, Log: n.log})
 	if err != nil {
 		return err
@@ -172,7 +172,7 @@ func (n *Node) machineKind(id holdfast.ShardID) machineKind {
 	return salesKind(id)
 }
 
-// snapshotOffset returns by how many percent this node delays its first snapshots. It differs between members, so
+// snapshotOffset returns the percentage by which this node delays its first snapshots. It differs between members, so
 // that the replicas do not take snapshots at the same time.
 func (n *Node) snapshotOffset() int {
 	return slices.Index(n.cfg.Peers, n.cfg.RaftAddress) * 100 / len(n.cfg.Peers)
@@ -190,7 +190,7 @@ func (n *Node) peerInfo() transport.PeerInfo {
 	}
 }
 
-// announce is peerInfo with the other members, so that all members find each other.
+// announce returns peerInfo plus the addresses of the other members, so that all members discover each other.
 func (n *Node) announce() transport.PeerInfo {
 	info := n.peerInfo()
 	if p := n.peerTable(); p != nil {
@@ -246,7 +246,8 @@ func (n *Node) runBootstrap(ctx context.Context) {
 	for n.storage.Identity().Cluster == "" {
 		d := decide(n.configuredPeers(), n.cfg.Timing)
 		if skew := n.peers.ClockSkewError(); skew != nil && d.Founders != nil {
-			// With a wrong clock this node could not lead, and no other member would have the first configuration.
+			// Do not bootstrap with a skewed clock: this node could not lead, and no other member would have the first
+			// configuration.
 			d = decision{Waiting: skew.Error()}
 		}
 		n.mu.Lock()

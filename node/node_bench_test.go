@@ -35,7 +35,7 @@ func BenchmarkDepth(b *testing.B) {
 	}
 }
 
-// flight is one batch until it is decided.
+// flight tracks one batch until its outcome is known.
 type flight struct {
 	commands []byte
 	count    int
@@ -54,7 +54,7 @@ func benchHolds(b *testing.B, size, flying int, limits node.Limits) {
 	used = cpuTime(b) - used
 	b.StopTimer()
 	b.ReportMetric(float64(b.N)/elapsed.Seconds(), "op/s")
-	b.ReportMetric(float64(used.Nanoseconds())/float64(b.N), "cpu-ns/op") // of all three nodes, and of packing the holds
+	b.ReportMetric(float64(used.Nanoseconds())/float64(b.N), "cpu-ns/op") // all three nodes plus encoding the holds
 	b.ReportMetric(float64(waits[len(waits)/2].Microseconds()), "p50-µs")
 	b.ReportMetric(float64(waits[len(waits)*99/100].Microseconds()), "p99-µs")
 	b.ReportMetric(float64(l.again), "repeats")
@@ -122,8 +122,8 @@ func newLoad(b *testing.B, c *cluster) *commitLoad {
 	return l
 }
 
-// run submits holds in batches of size, with flying batches in flight, until all are decided. It returns the sorted
-// latencies.
+// run submits holds in batches until all have an outcome. size is the batch size and flying the number of concurrent
+// batches. It returns the sorted latencies.
 func (l *commitLoad) run(holds, size, flying int) (waits []time.Duration) {
 	done := make(chan *flight, flying)
 	submit := func(f *flight) {

@@ -21,7 +21,7 @@ type workerGrants struct {
 	leaderEpoch uint64
 	leases      outbox.Leases
 	budgets     outbox.Budgets    // used by the directory's leader only
-	reports     admission.Reports // of frontends; like grants, they end with the leader epoch
+	reports     admission.Reports // frontends' latency reports; discarded when the leader epoch ends
 }
 
 // lockGrants returns the grants of the current leader epoch. The caller must unlock mu. It fails if this node does not
@@ -99,8 +99,8 @@ func (g *group) leaseEffects(q outbox.Query) (given Leased, err error) {
 	return given, err
 }
 
-// PaymentAccounts returns the accounts for which settlement workers have lately asked this member for effects of a shard.
-// It is empty unless the member leads the shard.
+// PaymentAccounts returns the accounts for which settlement workers have recently asked this member for effects of a
+// shard. It is empty unless the member leads the shard.
 func (n *Node) PaymentAccounts(shard holdfast.ShardID) []holdfast.PaymentAccount {
 	g, err := n.group(shard)
 	if err != nil {

@@ -38,7 +38,7 @@ func theatre(tuesday time.Time) command.EventSpec {
 	return s
 }
 
-// TestPhasesOpenByThemselves lets a week pass for a cluster that nobody operates.
+// TestPhasesOpenByThemselves runs a cluster for a simulated week without any operator action.
 func TestPhasesOpenByThemselves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		clock := skewed{node.SystemClock(), new(atomic.Int64)}
@@ -79,7 +79,7 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 		state("before the members' waiting room", holdfast.QueueClosed, holdfast.SaleDraft, 1180)
 		until(0, 9, 30)
 		state("in the members' waiting room", holdfast.QueueOpen, holdfast.SaleDraft, 1180)
-		cr.join(21) // the last one has no code, as if a frontend had not checked it
+		cr.join(21) // the last visitor has no code, as if a frontend had skipped the check
 		until(0, 10, 0)
 		state("the presale", holdfast.QueueDrawn, holdfast.SaleOpen, 1180)
 		for range 60 { // each second, those who were called try to buy two seats
@@ -113,7 +113,7 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 	})
 }
 
-// Release 2025c has 10:00 in Vancouver on 2026-12-15 at 18:00 UTC. By the rules of 2026 it is at 17:00.
+// In tzdata 2025c, 10:00 in Vancouver on 2026-12-15 is 18:00 UTC. Under the 2026 rules it is 17:00 UTC.
 func TestNewerZoneDataMovesTheOpening(t *testing.T) {
 	for release, want := range map[string]holdfast.SaleState{"2025c": holdfast.SaleOpen, "2999a": holdfast.SaleDraft} {
 		synctest.Test(t, func(t *testing.T) {
@@ -151,8 +151,8 @@ func best(count uint8) []command.SeatSelection {
 	return []command.SeatSelection{{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: count, Adjacent: true}}
 }
 
-// buy lets the visitors who were called start a session and buy two seats. Each has one of the codes, as far as there are
-// any.
+// buy lets the visitors who were called start a session and buy two seats. Each uses one of the access codes, until
+// they run out.
 func (c *crowd) buy(codes []holdfast.AccessCode) {
 	v, _ := c.line()
 	for i := range c.people {

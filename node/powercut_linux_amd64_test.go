@@ -132,7 +132,7 @@ func TestDataFoundAtStartIsDurable(t *testing.T) {
 		for kind, n := range told {
 			now[kind] = n
 		}
-		if seed%2 == 0 { // and the process continues
+		if seed%2 == 0 { // for even seeds, the process also keeps writing
 			last := p.one.Archive.Last() + 1
 			must(t, p.one.Archive.Append(last, 1, entry(last, 1).Data))
 			must(t, p.one.Archive.Sync())
@@ -148,8 +148,8 @@ func TestDataFoundAtStartIsDurable(t *testing.T) {
 	}
 }
 
-// copyUnsynced copies a folder as a killed process leaves it: only files that get their name after their content was
-// written are synced.
+// copyUnsynced copies a folder into the state that a killed process leaves behind. It syncs only the files that a node
+// writes under a temporary name and then renames.
 func copyUnsynced(to, from string) error {
 	return filepath.WalkDir(from, func(path string, e fs.DirEntry, err error) error {
 		name, rel := "", err
@@ -199,15 +199,15 @@ func (p promises) String() (text string) {
 	return text
 }
 
-// underPowerCuts runs a process that does everything that a node does to its disk, kills it and cuts the power at any
-// moment. It returns the first confirmed write that was lost.
+// underPowerCuts runs a process that performs all of a node's disk operations, and kills it or cuts the power at random
+// points. It returns the first confirmed write that was lost.
 func underPowerCuts(t *testing.T, forget string, cuts int, seed uint64) error {
 	t.Helper()
 	d, r := powerDisk(t, forget), rand.New(rand.NewPCG(seed, 7))
 	var counts crashfs.Counts
 	told, id, kills, dir := promises{}, "", 0, ""
 	for i := range cuts {
-		if i%12 == 0 { // a new disk, so that power failures also come while it is created
+		if i%12 == 0 { // use a fresh disk, so that power failures also hit the initial setup
 			told, id, dir = promises{}, "", filepath.Join(d.Path(), fmt.Sprint("node", i))
 		}
 		for range r.IntN(3) {
@@ -287,11 +287,12 @@ type powerStores struct {
 	storage *storage.Store
 	one     *storage.Shard
 	persons *personkeys.Store
-	running sync.WaitGroup // of persons
+	running sync.WaitGroup // the goroutine of the key store
 	cancel  context.CancelFunc
 }
 
-// powerLogStore is changed by every third working process, so that the power also fails during conversions.
+// powerLogStore is the log store in use. Every third worker process switches it, so that power failures also hit
+// conversions.
 var powerLogStore = disk.WAL
 
 func openPowerStores(dir string) (p *powerStores, err error) {
@@ -337,8 +338,8 @@ func (p *powerStores) reached() (last, snapshot uint64, err error) {
 	return max(last, snapshot), snapshot, err
 }
 
-// workUnderPowerCuts is the process. It continues from the data that it finds, like a node, and prints what was
-// confirmed.
+// workUnderPowerCuts is the body of the child process. It continues from the data that it finds, like a node, and
+// prints what was confirmed.
 func workUnderPowerCuts(t *testing.T, dir string) {
 	var seed uint64
 	fmt.Sscan(os.Getenv(powerSeed), &seed)
@@ -435,7 +436,8 @@ func powerState(at uint64) []byte {
 	return bytes.Repeat(fmt.Append(nil, "state at ", at, "\n"), 1+int(at)%3000)
 }
 
-// brokenPromise opens the folder after a power failure like a node, and compares it with the confirmations.
+// brokenPromise opens the folder after a power failure as a node would, and returns an error if a confirmed write is
+// missing.
 func brokenPromise(t *testing.T, dir string, told promises, id *string) error {
 	t.Helper()
 	if *id == "" {

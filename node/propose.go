@@ -20,9 +20,9 @@ type entryLimits struct {
 	commands int
 }
 
-// defaultLimits: two entries keep the disks of the leader and the followers busy at the same time; more would only add
-// latency. Half a MiB is 9,500 holds of one seat, which take 7 ms to apply. Smaller entries reduce the throughput,
-// larger ones only increase the latency. BenchmarkDepth compares other values.
+// defaultLimits allows two entries in flight, which keeps the disks of the leader and the followers busy at the same
+// time; more would only add latency. Half a MiB is 9,500 holds of one seat, which take 7 ms to apply. Smaller entries
+// reduce the throughput, larger ones only increase the latency. BenchmarkDepth compares other values.
 var defaultLimits = entryLimits{depth: 2, bytes: 512 << 10, commands: 16 << 10}
 
 const (
@@ -41,9 +41,9 @@ const (
 
 const _ = uint(messageBytesMax - maxAppendEntries*packedBytesMax) // does not compile if a message can be larger
 
-// proposer packs queued batches into entries, adds the time, and proposes them to Raft. One goroutine does all three,
-// so that the clock deltas are in log order; no other code calls raft.Apply. It packs an entry whenever fewer than
-// depth entries are in flight, so that entries grow with the load.
+// proposer packs queued batches into entries, sets their clock deltas, and proposes them to Raft. One goroutine does
+// all three, so that the clock deltas are in log order; no other code calls raft.Apply. It packs an entry whenever
+// fewer than depth entries are in flight, so that entries grow with the load.
 //
 // Every batch is answered exactly once:
 //
@@ -74,7 +74,7 @@ type proposer struct {
 	leading         bool
 	barrierProposed bool   // the barrier is packed: the empty entry with which a leader epoch begins
 	serving         bool   // the barrier is applied: this leader accepts reads and proposes commands
-	term            uint64 // of the barrier entry
+	term            uint64 // term of the barrier entry
 	paused          bool   // nothing is packed during a leadership transfer
 	diskStalled     bool   // the disk of the log does not respond
 	steppedDown     bool   // this leader gave up because of its disk, and accepts nothing until resumeLeadership
@@ -82,15 +82,15 @@ type proposer struct {
 	holdClock       holdclock.Clock
 	hasTimers       bool  // a timer of the state machine waits for the hold clock
 	wakeMs          int64 // wall clock in Unix ms at which an entry is due; 0: none
-	dedup           usage // of the deduplication table
+	dedup           usage // usage of the deduplication table
 	load            commitLoad
 
 	transferSince time.Duration // Clock.Monotonic when a leadership transfer made Raft refuse entries; 0: it accepts them
-	retryAt       time.Duration // on Clock.Monotonic: nothing is packed before, because Raft refused the last entry
+	retryAt       time.Duration // Clock.Monotonic until which packing backs off after Raft refused an entry
 	drained       chan struct{} // if not nil: closed when nothing is in flight
 
 	wake        chan struct{} // capacity 1: wakes the packing goroutine, because it may be able to pack an entry now
-	proposed    chan *entry   // to awaitCommits; closed when packing ends
+	proposed    chan *entry   // passes entries to awaitCommits; closed when packing ends
 	stop        chan struct{} // closed by close
 	commitsDone chan struct{} // closed when awaitCommits has ended
 }
@@ -125,7 +125,7 @@ func newProposer(shard holdfast.ShardID, limits entryLimits, tick time.Duration,
 	}
 }
 
-// run starts both goroutines.
+// run starts the pack and awaitCommits goroutines.
 func (p *proposer) run(r *raft.Raft) {
 	p.raft = r
 	go p.pack()
@@ -288,7 +288,7 @@ func (p *proposer) untilNextEntry() time.Duration {
 // wallClockDue reports whether the wall clock has reached wakeMs.
 func (p *proposer) wallClockDue() bool { return p.wakeMs != 0 && p.clock.Now().UnixMilli() >= p.wakeMs }
 
-// nextEntry removes the content of the next entry from the queue and adds the time. It returns nil if no entry is due,
+// nextEntry builds the next entry from the queued batches and sets its clock delta. It returns nil if no entry is due,
 // or if none may be packed now.
 func (p *proposer) nextEntry() (e *entry, late []Batch) {
 	p.mu.Lock()

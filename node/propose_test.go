@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// setClock is a clock that a test moves.
+// setClock is a fake clock that the test advances by hand.
 type setClock struct{ now time.Duration }
 
 func (c *setClock) Now() time.Time           { return time.UnixMilli(1_000_000).Add(c.now) }
@@ -268,7 +268,7 @@ func TestEntryOfAnEarlierLeaderEpochIsNotProposed(t *testing.T) {
 	if err := b.submit(b.batch(1)); err != nil {
 		t.Fatal(err)
 	}
-	e, _ := b.nextEntry() // the leader epoch changes before the entry is proposed:
+	e, _ := b.nextEntry() // the leader epoch will change before this entry is proposed
 	b.setLeading(false)
 	b.setLeading(true)
 	b.propose(e)

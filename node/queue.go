@@ -96,7 +96,7 @@ func (g *group) nextQueueCommand(e *fsm.QueuedEvent, elapsed time.Duration, busy
 		delete(g.tasks.queues.controllers, e.ID)
 		return nil
 	case queue.Commitment == [32]byte{}:
-		delete(g.tasks.queues.controllers, e.ID) // of an earlier phase
+		delete(g.tasks.queues.controllers, e.ID) // drop the controller of an earlier phase
 		if e.Rules.OpensMs == 0 || wallMs < e.Rules.OpensMs-commitSecretBefore.Milliseconds() {
 			return nil
 		}
@@ -152,8 +152,8 @@ func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, busy flo
 		ProviderPerMinute: uint32(math.Round(60 * inputs.Orders)), LimitedBy: why}
 }
 
-// ReportLatency gives the admission controller what a frontend has measured. This node must lead the event's shard.
-// Reports stay in its memory for a few seconds.
+// ReportLatency passes a frontend's latency measurements to the admission controller. This node must lead the event's
+// shard. Reports stay in its memory for a few seconds.
 func (n *Node) ReportLatency(shard holdfast.ShardID, event holdfast.EventID, frontend string, r admission.Report) error {
 	if frontend == "" || len(frontend) > frontendNameMax {
 		return invalid("frontend", "the name must have 1 to 256 bytes")

@@ -61,7 +61,7 @@ func newCrowd(t *testing.T, c *cluster, places uint32, rules command.QueueRules,
 	return cr
 }
 
-// line returns the queue as the leader has it.
+// line returns the leader's view of the queue.
 func (c *crowd) line() (v fsm.QueueView, ok bool) {
 	if i := c.leader(c.shard); i >= 0 {
 		_, _ = c.nodes[i].Read(c.t.Context(), c.shard, true, func(m *fsm.Machine) { v, ok = m.Queue(c.event) })
@@ -109,7 +109,7 @@ func (p *person) proof() command.Proof {
 
 func (p *person) buyer() holdfast.BuyerID { return p.key.Buyer() }
 
-// live lets the given number of seconds pass, or less if all seats are sold before.
+// live runs the crowd for the given number of seconds, or until all seats are sold.
 func (c *crowd) live(seconds int) (v fsm.QueueView) {
 	c.t.Helper()
 	for range seconds {
@@ -277,7 +277,7 @@ func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		cr.join(200)
 		cr.live(10)
-		for range 10 { // in some seconds all admitted visitors have left
+		for range 10 { // retry, because at times all admitted visitors have already left
 			if slices.ContainsFunc(cr.people, func(p person) bool { return p.step == 1 }) {
 				break
 			}

@@ -14,10 +14,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
 )
 
-// A linearizable read waits until an entry has been applied that was packed after the read arrived. Raft's VerifyLeader is
-// not sufficient: a leader that had been paused was seen to answer from a state that a newer leader had already
-// changed. The entry belongs to the term of this leader, so the read also includes all earlier terms. All waiting reads
-// share one entry, with or without commands.
+// A linearizable read waits until an entry packed after the read arrived has been applied. Raft's VerifyLeader is not
+// sufficient: a leader that had been paused was seen to answer from a state that a newer leader had already changed.
+// The entry belongs to the term of this leader, so the read also includes all earlier terms. All waiting reads share
+// one entry, with or without commands.
 
 // Read calls read with the state machine of a shard. read must be quick, because the shard waits for it, and must not
 // keep the machine. Unless stale is set, only the leader answers, and the answer includes everything that was
@@ -32,7 +32,7 @@ func (n *Node) Read(ctx context.Context, shard holdfast.ShardID, stale bool, rea
 	})
 }
 
-// ReadDirectory is Read for the directory.
+// ReadDirectory is like Read, but reads the directory.
 func (n *Node) ReadDirectory(ctx context.Context, stale bool, read func(*directory.Machine)) (holdfast.LogPosition, error) {
 	return n.read(ctx, holdfast.Directory, stale, (*applier).view, func(m machine) bool {
 		read(m.(directoryMachine).Machine)
@@ -45,7 +45,7 @@ func (n *Node) StateView(ctx context.Context, shard holdfast.ShardID, stale bool
 	return n.ReadWithView(ctx, shard, stale, func(*fsm.Machine) {})
 }
 
-// ReadWithView is Read and StateView at the same index.
+// ReadWithView combines Read and StateView; both see the same log index.
 func (n *Node) ReadWithView(ctx context.Context, shard holdfast.ShardID, stale bool,
 	read func(*fsm.Machine)) (*fsm.StateView, holdfast.LogPosition, error) {
 	var c *fsm.StateView
@@ -92,7 +92,8 @@ func (n *Node) read(ctx context.Context, shard holdfast.ShardID, stale bool,
 	return g.withAge(at), nil
 }
 
-// ForEvent returns a context for reads of one event. They fail with a holdfast.MovedError if it has left the shard.
+// ForEvent returns a context for reads of one event. Such reads fail with a holdfast.MovedError if the event has left
+// the shard.
 func ForEvent(ctx context.Context, event holdfast.EventID) context.Context {
 	return context.WithValue(ctx, eventKey{}, event)
 }
@@ -128,7 +129,7 @@ func (g *group) readBarrier(ctx context.Context) error {
 	}
 }
 
-// withAge adds how old the data of this replica may be.
+// withAge adds the staleness of this replica's data to a log position.
 func (g *group) withAge(at holdfast.LogPosition) holdfast.LogPosition {
 	at.Stale = g.sinceLeaderContact()
 	return at

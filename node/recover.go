@@ -27,7 +27,7 @@ import (
 // Recovered describes the data of one shard that Recover found on this node.
 type Recovered struct {
 	Shard holdfast.ShardID
-	Index uint64    // of the last log entry that this node has
+	Index uint64    // index of the last log entry that this node has
 	Wall  time.Time // when that entry was written
 }
 
@@ -60,7 +60,7 @@ func Recover(ctx context.Context, cfg Config, acceptLoss bool) (shards []Recover
 // Restored is the content of a backup.
 type Restored struct {
 	Cluster string
-	Shards  []archive.State // by id, with the directory; an added shard may be missing or have no snapshot: then it is empty
+	Shards  []archive.State // indexed by shard id, directory first; an added shard without a snapshot is restored empty
 	Keys    []holdfast.PersonKey
 	Erased  []holdfast.HoldID
 }
@@ -102,8 +102,8 @@ func Restore(ctx context.Context, cfg Config, from Restored) (err error) {
 	})
 }
 
-// openAlone opens storage and transport, and fails if another member of the cluster answers. If cluster is empty, the
-// node's own cluster is meant.
+// openAlone opens storage and transport, and fails if another member of the cluster answers. If cluster is empty, it
+// defaults to the node's own cluster.
 func openAlone(ctx context.Context, cfg Config, cluster string) (*Node, error) {
 	n, err := New(cfg)
 	if err != nil {
@@ -132,8 +132,8 @@ func (n *Node) onlyMember() raft.Configuration {
 	return raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(n.storage.Identity().ID), Address: raft.ServerAddress(n.cfg.RaftAddress)}}}
 }
 
-// recoverShard writes a snapshot of everything in a shard's log, with this node as the only member. Without write it
-// changes nothing.
+// recoverShard writes a snapshot of everything in a shard's log, with this node as the only member. If write is false,
+// it changes nothing.
 func (n *Node) recoverShard(s *shard, write bool) (one Recovered, err error) {
 	stores, err := n.storage.OpenShard(s.id)
 	if err != nil {

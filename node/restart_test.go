@@ -160,8 +160,8 @@ func TestGroupRestartLosesNothing(t *testing.T) {
 	})
 }
 
-// A simulation reported that the replicas had no common state, because one member had reopened its shard while it was
-// asked for its state hash (jepsen sim, seed 389).
+// Regression test: a simulation reported that the replicas had no common state, because one member had reopened its
+// shard while it was asked for its state hash (jepsen sim, seed 389).
 func TestDigestFailsWhenTheGroupRestarts(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		const shard, never = 1, 1 << 40

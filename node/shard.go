@@ -83,7 +83,7 @@ func (s *shard) currentGroup() *group {
 // group is a running Raft group with its state machine, proposer and leader tasks.
 type group struct {
 	shard           holdfast.ShardID
-	id              string // of this node in the Raft configuration
+	id              string // id of this node in the Raft configuration
 	version         string
 	tally           *tally.Shard
 	clusterVersion  *upgrade.Version
@@ -93,7 +93,7 @@ type group struct {
 	storage         *storage.Store
 	peers           *transport.Peers
 	autoReplace     bool                // see Config.AutoReplace
-	ordersPerSecond float64             // that the payment provider accepts; 0: no limit
+	ordersPerSecond float64             // the payment provider's rate limit; 0: no limit
 	snapshotSlot    chan struct{}       // see Node.snapshotSlot
 	directoryGroup  func() *group       // returns the group of the directory
 	onApplied       func()              // called after each batch of entries
@@ -323,10 +323,10 @@ func (g *group) leaderAddress() string {
 	return peer.ClientAddress
 }
 
-// stop stops the proposer and then Raft, and returns the future of Raft's shutdown. The order matters, because Raft
-// may never answer futures that are open when it shuts down. So stop first waits, with a timeout, until the entries
-// in flight are committed or have failed. A leader without followers steps down after its lease, and then its entries
-// fail.
+// stop stops the proposer and then Raft, and returns the future of Raft's shutdown. The order matters, because Raft may
+// never answer futures that are still pending when it shuts down. So stop first waits, with a timeout, until the
+// entries in flight are committed or have failed. A leader without followers steps down after its lease, and then its
+// entries fail.
 func (g *group) stop(timeout time.Duration) raft.Future {
 	if g.stopping.CompareAndSwap(false, true) {
 		g.proposer.close(timeout)

@@ -46,7 +46,7 @@ func (g *group) appendTimeout() time.Duration {
 	return max(stallElections*g.timing.ElectionTimeout, fasterBy*g.transport.Acks.Fastest())
 }
 
-// slowAppend returns the duration of an append that counts as slow. A member whose last append took this long should
+// slowAppend returns the threshold at which an append counts as slow. A member whose last append took this long should
 // not lead.
 func (g *group) slowAppend() time.Duration { return g.timing.ElectionTimeout }
 

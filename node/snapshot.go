@@ -22,7 +22,7 @@ import (
 // cost more than the log itself. Limits keep a restart short.
 const (
 	snapshotBytesMin    = 64 << 20
-	snapshotCommandsMax = 1_000_000 // replayed after a restart: about a second of one processor
+	snapshotCommandsMax = 1_000_000 // replaying this many after a restart takes about one CPU second
 	snapshotEntriesMax  = 200_000   // reading empty entries takes time too
 
 	// trailingBytes is the size of the older entries that stay in the log after a snapshot, for followers that are
@@ -35,8 +35,8 @@ const (
 	// transfer.
 	snapshotRetry = 2 * time.Second
 
-	// reinstallWindow: if the same snapshot is installed twice within this time, Raft is in the loop of
-	// hashicorp/raft#697.
+	// reinstallWindow detects the loop of hashicorp/raft#697: Raft is considered stuck if it installs the same snapshot
+	// twice within this time.
 	reinstallWindow = time.Minute
 )
 
@@ -46,7 +46,7 @@ type snapshotSchedule struct {
 	total         entryCounts // since the node was started
 	inSnapshot    entryCounts // part of total that the last snapshot contains
 	snapshotBytes int64       // size of the last snapshot
-	offset        int         // percent by which the time to the first snapshot is longer; differs between members
+	offset        int         // delays the first snapshot by this percentage; differs between members
 	entriesMax    uint64      // Config.SnapshotEntries
 	snapshotIndex uint64      // index of the last snapshot
 	due           chan struct{}
@@ -71,7 +71,7 @@ func (t *snapshotSchedule) count(commands, bytes int) {
 	}
 }
 
-// since returns what was applied since the last snapshot.
+// since returns the counts accumulated since the last snapshot.
 func (t *snapshotSchedule) since() entryCounts {
 	return entryCounts{t.total.entries - t.inSnapshot.entries, t.total.commands - t.inSnapshot.commands, t.total.bytes - t.inSnapshot.bytes}
 }
@@ -85,7 +85,7 @@ func (t *snapshotSchedule) isDue() bool {
 	return since.bytes >= bytesMax || since.commands >= snapshotCommandsMax*more/100 || since.entries >= t.entriesMax*more/100
 }
 
-// trailing returns how many entries take trailingBytes, at their current average size.
+// trailing returns how many entries fit in trailingBytes, at their current average size.
 func (t *snapshotSchedule) trailing() uint64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -137,7 +137,7 @@ type snapshot struct {
 	counts  entryCounts
 }
 
-// Persist writes the snapshot. Raft then truncates its log, so the entries must be in the archive before.
+// Persist writes the snapshot. Raft then truncates its log, so the entries must be archived first.
 func (s *snapshot) Persist(sink raft.SnapshotSink) error {
 	a := s.applier.archive
 	if err := a.Sync(); err != nil {
@@ -222,7 +222,8 @@ func (r *applier) restoreMachine(from io.Reader) (m machine, err error) {
 	return r.kind.restore(from)
 }
 
-// newestSnapshot describes the snapshot that is being restored, unless that one is damaged and Raft uses an older one.
+// newestSnapshot returns the metadata of the newest snapshot. That is the one being restored, unless it is damaged and
+// Raft fell back to an older one.
 func (r *applier) newestSnapshot() raft.SnapshotMeta {
 	if metas, err := r.snapshots.List(); err == nil && len(metas) > 0 {
 		return *metas[0]

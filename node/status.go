@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/tally"
 )
 
-// Status is what a node knows about itself and the cluster. It needs neither a leader nor an answer of another node.
+// Status is what a node knows about itself and the cluster. Computing it needs neither a leader nor a call to another
+// node.
 type Status struct {
 	Cluster  string // empty: none yet
 	Waiting  string // why there is no cluster yet
@@ -24,7 +25,7 @@ type Status struct {
 	Members  []MemberStatus
 
 	ClusterVersion    uint8  // see package upgrade
-	ClusterVersionMax uint8  // the newest that this build knows
+	ClusterVersionMax uint8  // newest cluster version that this build supports
 	AdminAddress      string // see Config.AdminAddress
 
 	DiskFreeBytes uint64
@@ -39,27 +40,27 @@ type ShardStatus struct {
 	Leader string // member id; empty: none known
 	Term   uint64
 
-	LastIndex     uint64 // of the log
+	LastIndex     uint64 // last index in the Raft log
 	CommitIndex   uint64
-	AppliedIndex  uint64 // of the machine
+	AppliedIndex  uint64 // last index applied to the state machine
 	SnapshotIndex uint64
 	Snapshotting  bool          // a snapshot is being written, or the log is being truncated after it
-	LastContact   time.Duration // since this node heard from the leader; 0 on the leader, negative: never
+	LastContact   time.Duration // time since this node heard from the leader; 0 on the leader, negative: never
 	Clock         holdfast.Clock
 
 	Voters, Learners []string // member ids
-	HealthyVoters    []string // on the leader only: those that receive its log and have caught up
-	Holds            int      // active, in payment, or closing
+	HealthyVoters    []string // leader only: voters that receive its log and have caught up
+	Holds            int      // holds that are active, in payment, or closing
 	Remembered       int      // entries of the deduplication table
 	Halted           string   // why the shard was halted on this node
 	QueuedCommands   int
-	Syncs            uint64 // of the log, since the node was started
+	Syncs            uint64 // log syncs since the node started
 	Entries          uint64 // applied since the node was started
 	Commands         uint64 // applied since the node was started
 
 	// Totals of the commands that this node has answered as the leader.
 	Answered, Refused uint64
-	CommitTime        time.Duration // from the queue to the answer
+	CommitTime        time.Duration // time from enqueueing to the reply
 }
 
 // MemberStatus is what a node knows about a member, itself included.
@@ -68,7 +69,7 @@ type MemberStatus struct {
 	RaftAddress   string
 	ClientAddress string
 	Reachable     bool
-	WallOffset    time.Duration // its wall clock minus this node's
+	WallOffset    time.Duration // the member's wall clock minus this node's
 	Draining      bool          // an operator drains this member, so it should not lead
 	Zone          string        // see Config.Zone
 }
@@ -113,8 +114,8 @@ func (n *Node) Ready() bool {
 // leaderlessStart is how long a node waits for a leader after its start, before Started reports true without one.
 const leaderlessStart = 15 * time.Second
 
-// Started reports whether the node has caught up once since its start, in every shard that has a leader. A rolling
-// restart may then stop the next member. Unlike Ready, it stays true when a leader is lost.
+// Started reports whether, at some point since startup, the node has caught up on every shard that has a leader. A
+// rolling restart may then stop the next member. Unlike Ready, it stays true when a leader is lost.
 func (n *Node) Started() bool {
 	if n.started.Load() {
 		return true
@@ -133,7 +134,7 @@ func (n *Node) Started() bool {
 // ClockSkew returns how far this node's wall clock is ahead of the members' median; 0 if fewer than three answer.
 func (n *Node) ClockSkew() time.Duration { return n.peers.Skew() }
 
-// Tally returns the counts of a shard that Status lists.
+// Tally returns a shard's counters. The shard must be one that Status lists.
 func (n *Node) Tally(shard holdfast.ShardID) *tally.Shard { return &n.shards()[shard].tally }
 
 // Leads reports whether this node leads a shard and serves it.
@@ -142,7 +143,6 @@ func (n *Node) Leads(shard holdfast.ShardID) bool {
 	return err == nil && g.proposer.isServing()
 }
 
-// Status returns the status of this node.
 func (n *Node) Status() Status {
 	id := n.storage.Identity()
 	s := Status{

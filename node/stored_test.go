@@ -54,7 +54,7 @@ func startStoredMember(t *testing.T, file string) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(24 * time.Hour)
 		c := newNodes(t, 1, node.Config{Headroom: 1 << 20})
-		c.random = 1 << 32 // the folder contains commands with the first ids
+		c.random = 1 << 32 // avoid the command ids already used in the fixture
 		c.openFolder(dir)
 		defer c.closeAll()
 		c.awaitReady()

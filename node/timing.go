@@ -16,8 +16,8 @@ type Timing struct {
 	HeartbeatTimeout time.Duration
 	// ElectionTimeout is how long a candidate waits for votes, and how long a leadership transfer waits for its target.
 	ElectionTimeout time.Duration
-	// Lease is how long a leader without contact to a majority keeps its leadership. Reads do not depend on it, because
-	// they go through the log. At most HeartbeatTimeout.
+	// Lease is how long a leader without contact with a majority keeps its leadership. Reads do not depend on it,
+	// because they go through the log. At most HeartbeatTimeout.
 	Lease time.Duration
 	// Commit is how long an idle leader waits before it sends the commit index to its followers.
 	Commit time.Duration
@@ -40,7 +40,7 @@ func DefaultTiming() Timing {
 	return Timing{
 		HeartbeatTimeout:  300 * time.Millisecond,
 		ElectionTimeout:   300 * time.Millisecond,
-		Lease:             300 * time.Millisecond, // with half of it, leaders on busy machines stepped down needlessly: see decision 13
+		Lease:             300 * time.Millisecond, // half this made busy leaders step down needlessly (decision 13)
 		Commit:            100 * time.Millisecond,
 		Tick:              250 * time.Millisecond,
 		PeerPoll:          time.Second,

@@ -57,7 +57,7 @@ const (
 	callDatasync = 75
 )
 
-// run starts the process and traces it until it ends. It closes out as soon as the process has it.
+// run starts the process and traces it until it ends. It closes out as soon as the process has inherited it.
 func (tr *tracer) run(cmd *exec.Cmd, out io.Closer) error {
 	runtime.LockOSThread() // only the thread that started a process may trace it
 	defer runtime.UnlockOSThread()
@@ -149,7 +149,7 @@ func (tr *tracer) call(tid int, pending map[int]func()) error {
 	return err
 }
 
-// begins reads what a sync of path will make durable.
+// begins is called when a sync of path starts. It captures the content that the sync will make durable.
 func (tr *tracer) begins(path string) (done func(), err error) {
 	rel, err := filepath.Rel(tr.dir, path)
 	if err != nil || strings.HasPrefix(rel, "..") {

@@ -62,12 +62,12 @@ func (n *Node) saveVersion(v uint8) error {
 
 // FinalizeUpgrade raises the cluster version to the newest that this build knows; the other members follow within a
 // second. It cannot be undone. It fails with holdfast.Invalid unless every voter and learner of every shard answers and
-// knows that version. Repeating it is no error.
+// knows that version. The call is idempotent.
 func (n *Node) FinalizeUpgrade() error {
 	if n.version.Get() == n.versionMax {
 		return nil
 	}
-	if !n.Ready() { // its lists of members may be outdated
+	if !n.Ready() { // this node's member lists may be out of date
 		return &holdfast.Error{Kind: holdfast.Unavailable, Message: "a shard has no leader; nothing was changed"}
 	}
 	for _, s := range n.shards() {
@@ -100,7 +100,8 @@ func (g *group) withholdNewCommands(b *Batch) error {
 	b.Commands, b.Done = allowed, func(r Reply) {
 		if r.Err == nil {
 			var err error
-			// This leader may have learned of the upgrade late. Then an earlier leader may have executed the commands.
+			// This leader may have learned of the upgrade late. In that case an earlier leader may already have
+			// executed the commands.
 			if r.Results, err = upgrade.Refuse(r.Results, withheld); err != nil || g.clusterVersion.Get() == upgrade.Latest {
 				r = Reply{Err: &holdfast.Error{Kind: holdfast.Unknown, Shard: g.shard, Err: err,
 					Message: "the cluster version changed during the request; repeat the request with the same ids"}}

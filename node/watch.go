@@ -15,7 +15,7 @@ import (
 // Changes is a message to a watcher: the changes since the last one, or the full state.
 type Changes struct {
 	Position holdfast.LogPosition
-	Revision holdfast.Revision // of the event, including these changes
+	Revision holdfast.Revision // revision of the event, including these changes
 	// If Full is set, States contains the state of every unit at Revision, one byte each. It replaces everything that
 	// the watcher had.
 	Full   bool
@@ -161,7 +161,7 @@ type watcher struct {
 
 	next        uint64            // number of the next change to read
 	revision    holdfast.Revision // last revision that the watcher has
-	minRevision holdfast.Revision // of the event when the watch began; if the feed ends before it, changes are missing
+	minRevision holdfast.Revision // event's revision when the watch began; the feed must reach it
 	sale        holdfast.SaleState
 	changes     Changes                    // collected for the next message
 	slots       map[holdfast.SeatIndex]int // position of each unit in changes

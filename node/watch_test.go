@@ -66,7 +66,7 @@ func (e *watchedEvent) change(times int) {
 		if states[seat] = holdfast.Held; held != nil {
 			states[seat] = holdfast.Free
 		}
-		e.states = append(e.states, states) // before the watchers can see it
+		e.states = append(e.states, states) // record the state before any watcher can see the change
 		e.mu.Unlock()
 		if held == nil {
 			e.holds[seat] = e.hold(e.shard, e.event, 1, seat)
@@ -94,7 +94,7 @@ func (e *watchedEvent) at(revision holdfast.Revision) []holdfast.SeatState {
 	return e.states[revision-e.first]
 }
 
-// clientOf serves one node and returns a client that reaches no other.
+// clientOf starts a gRPC server for one node and returns a client that can reach only that node.
 func (c *cluster) clientOf(i int) (cl *client.Client, stop func()) {
 	c.t.Helper()
 	pipe, address := bufconn.Listen(1<<20), fmt.Sprintf("n%d:8000", i+1)

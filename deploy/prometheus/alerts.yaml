@@ -1,4 +1,4 @@
-# Alerts for holdfast. Use one job for each cluster, whose name begins with "holdfast", and scrape at least every 30 s.
+# Alerts for holdfast. Use one job per cluster, start its name with "holdfast", and scrape at least every 30 s.
 # Write durations in minutes: TestAlerts runs these rules with seconds in their place.
 groups:
   - name: holdfast

@@ -1,5 +1,5 @@
-// Package check checks recorded histories (see package history) for violated guarantees. Of the product it uses only
-// the types, none of the logic.
+// Package check checks recorded histories (see package history) for violated guarantees. It uses the product's types
+// but none of its logic.
 package check
 
 import (
@@ -31,7 +31,7 @@ const searchMax = 60 * time.Second
 // Undecided is the Violation.Check of searches that took longer than searchMax.
 const Undecided = "undecided"
 
-// Rules gives the rules of a history's event.
+// Rules returns the rules of a history's event.
 func Rules(h *history.Head) model.Rules {
 	return model.Rules{HoldTTL: h.HoldTTL, PayWindow: h.PayWindow, Grace: holdfast.GraceMax, CoolDown: h.CoolDown,
 		SeatsPerBuyer: h.SeatsPerBuyer, ManyHolds: h.ManyHolds, Extension: h.Extension, Price: h.Price}
@@ -46,7 +46,7 @@ func Check(h *history.History) []Violation {
 		_, owners := ordersAndOwners(h.Final)
 		return slices.Concat(owners, Money(h), QueueFairness(h))
 	}
-	if len(h.WebHolds) > 0 { // the requests of these visitors are not recorded as operations
+	if len(h.WebHolds) > 0 { // requests made over HTTP are not recorded as operations
 		return Responsive(h)
 	}
 	rules, seen := Rules(&h.Head), slices.Clone(h.Operations)
@@ -114,9 +114,9 @@ func Order(operations []history.Operation) (found []Violation) {
 	return found
 }
 
-// Clock checks the hold clock's times in answers: they increase with the log index, and the clock never runs faster
-// than real time, so that no hold ends early. Between two entries at most the time from the call of the first to the
-// return of the second can have passed.
+// Clock checks the hold clock values in answers. They must increase with the log index and never run faster than real
+// time, or a hold could expire early. Between two entries, the clock may advance by at most the time from the first
+// operation's call to the second operation's return.
 func Clock(operations []history.Operation) (found []Violation) {
 	var told []*history.Operation
 	for i := range operations {
@@ -146,7 +146,7 @@ const clockResolution = time.Millisecond
 
 func driftMost(d time.Duration) time.Duration { return d + d/2000 }
 
-// Linearizable searches, for each seat and each hold, an order of its operations that explains all answers.
+// Linearizable checks that the operations on each seat and on each hold have a linearization.
 func Linearizable(rules model.Rules, operations []history.Operation) (found []Violation) {
 	for _, one := range searchParts(rules, operations) {
 		found = append(found, findOrder(one.name, one.model, one.operations)...)
@@ -154,7 +154,7 @@ func Linearizable(rules model.Rules, operations []history.Operation) (found []Vi
 	return found
 }
 
-// searchParts gives the operations of each seat and each hold, with their models.
+// searchParts returns the operations of each seat and each hold, with their models.
 func searchParts(rules model.Rules, operations []history.Operation) (parts []searchPart) {
 	seat, life := model.SeatModel(rules.HoldTTL > 0), model.HoldModel(rules.HoldTTL > 0)
 	for s, ops := range bySeat(operations) {
@@ -170,7 +170,7 @@ func searchParts(rules model.Rules, operations []history.Operation) (parts []sea
 	return parts
 }
 
-// findOrder searches an order of operations that explains all answers.
+// findOrder searches for a linearization of the operations.
 func findOrder(what string, m porcupine.Model, ops []porcupine.Operation) []Violation {
 	switch porcupine.CheckOperationsTimeout(m, ops, searchMax) {
 	case porcupine.Illegal:
@@ -194,7 +194,7 @@ func bySeat(operations []history.Operation) map[holdfast.SeatIndex][]porcupine.O
 		}
 		for j, s := range about {
 			out := model.SeatOutput{Outcome: o.Outcome, Denied: slices.Contains(o.Unavailable, s)}
-			if o.Repeated { // the unavailable seats are those at the time of the repetition, not of the decision
+			if o.Repeated { // a retry lists the seats unavailable at retry time, not at the original decision
 				out.Denied = len(o.Seats) == 1 && j == 0
 			}
 			if o.Kind == history.Read {
@@ -260,7 +260,7 @@ func Durable(operations []history.Operation, final history.Final) (found []Viola
 	return found
 }
 
-// ordersAndOwners gives the orders by id. It checks that no seat is in two orders and that orders and seats agree.
+// ordersAndOwners returns the orders by id. It checks that no seat is in two orders and that orders and seats agree.
 func ordersAndOwners(final history.Final) (orders map[holdfast.OrderID]*history.Order, found []Violation) {
 	orders = map[holdfast.OrderID]*history.Order{}
 	owner := map[holdfast.SeatIndex]holdfast.OrderID{}

@@ -20,7 +20,7 @@ var rules = model.Rules{HoldTTL: 10 * time.Second, PayWindow: 15 * time.Second, 
 
 const ms = time.Millisecond
 
-// op is an operation that was called at an instant, decided 1 ms later and answered 3 ms later.
+// op returns an operation that is called at the given time, decided after 1 ms and answered after 3 ms.
 func op(client int, kind history.Kind, hold byte, by byte, on seats, at time.Duration, index uint64, outcome holdfast.Outcome) history.Operation {
 	logPosition := holdfast.LogPosition{Shard: 1, Index: index, Clock: holdfast.Clock((at + ms) / time.Microsecond)}
 	return history.Operation{Client: client, Kind: kind, Hold: id(hold), Buyer: buyer(by), Seats: on, Command: holdfast.NewCommandID(logPosition.Clock.Add(time.Minute), [10]byte{}),
@@ -151,8 +151,8 @@ func TestWithoutLapsesTheSearchIsStrict(t *testing.T) {
 	}
 }
 
-// rich has everything that clean lacks: best available seats, a limit, general admission, watchers, and reads of all
-// seats.
+// rich returns a history with everything that clean lacks: best available seats, a limit, general admission, watchers,
+// and reads of all seats.
 func rich() *history.History {
 	h := &history.History{Head: history.Head{
 		Layout:  history.Layout{{First: 0, Count: 4}, {First: 4, Count: 2, Section: 1, General: true}},

@@ -11,9 +11,9 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/model"
 )
 
-// Counters checks the limit of each buyer and the capacity of each general admission section. It searches an order of
-// the operations that explains all answers, and needs neither the log nor seat numbers. If holds can expire, counters
-// change by themselves; then only Replay checks them.
+// Counters checks the limit of each buyer and the capacity of each general admission section. It searches for an order
+// of the operations that explains all answers, and needs neither the log nor seat numbers. If holds can expire,
+// counters change by themselves; then only Replay checks them.
 func Counters(h *history.History) (found []Violation) {
 	if h.HoldTTL < expiringTTLMax {
 		return nil
@@ -47,7 +47,7 @@ func counters(h *history.History) (parts []searchPart) {
 	return append(parts, places(h)...)
 }
 
-// places gives the counters of general admission sections whose capacity does not change.
+// places returns one counter check for each general admission section with a fixed capacity.
 func places(h *history.History) (parts []searchPart) {
 	general := map[holdfast.SectionIndex]*searchPart{}
 	for _, b := range h.Layout {
@@ -94,7 +94,8 @@ func places(h *history.History) (parts []searchPart) {
 	return parts
 }
 
-// unitsTaken is how much an operation uses of its buyer's limit; negative: it frees units.
+// unitsTaken returns how many units an operation counts against its buyer's limit. It is negative if the operation
+// frees units.
 func unitsTaken(o *history.Operation) int {
 	switch o.Kind {
 	case history.Hold, history.Swap:
@@ -105,7 +106,7 @@ func unitsTaken(o *history.Operation) int {
 	return 0
 }
 
-// inSections gives the units that an operation takes from each section, by its seats or, if they are unknown, by its
+// inSections returns the units that an operation takes from each section, by its seats or, if they are unknown, by its
 // request.
 func inSections(o *history.Operation, sectionOf func(holdfast.SeatIndex) holdfast.SectionIndex) map[holdfast.SectionIndex]int {
 	units := map[holdfast.SectionIndex]int{}

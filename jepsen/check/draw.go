@@ -55,7 +55,7 @@ func mac(key, message []byte) []byte {
 	return m.Sum(nil)
 }
 
-// unhex decodes hex; the result of wrong hex is empty, which fails the checks.
+// unhex decodes a hex string. Invalid input yields an empty result, which makes the checks fail.
 func unhex(s string) []byte {
 	b, _ := hex.DecodeString(s)
 	return b

@@ -36,10 +36,10 @@ type feedChecker struct {
 	stateHashes map[holdfast.Revision]uint64 // hash of the seats' states at a revision
 	watchers    map[int]*watcherState
 	found       []Violation
-	// grows: units are added during the run. Watchers are not told of a new unit before it changes; until then it
-	// counts as free.
+	// grows is true if units are added during the run. Watchers are not told of a new unit before it changes; until
+	// then it counts as free.
 	grows bool
-	units int // in the final state
+	units int // number of units in the final state
 }
 
 // watcherState is the state that a watcher has received.
@@ -89,7 +89,7 @@ func (f *feedChecker) apply(c *history.Change) {
 	f.compare(who, c.Revision, w.states)
 }
 
-// compare compares states with those that others saw at the same revision.
+// compare checks seat states against those that other watchers and reads saw at the same revision.
 func (f *feedChecker) compare(who string, at holdfast.Revision, states []holdfast.SeatState) {
 	if at == 0 {
 		return // nothing was read

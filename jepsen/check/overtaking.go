@@ -15,7 +15,7 @@ const feedDelayMax = 15 * time.Second
 // checkOvertaking finds visitors who were told to wait long after a visitor behind them was admitted. It ignores exempt
 // visitors, who missed a turn: their position may have changed.
 func checkOvertaking(polls []history.Poll, exempt map[int]bool) (found []Violation) {
-	var in []history.Poll // admitted, ordered by the time of the answer
+	var in []history.Poll // polls that reported admission, in order of response time
 	for _, p := range polls {
 		if p.State == admitted && p.Position >= 0 && !exempt[p.Visit] {
 			in = append(in, p)

@@ -13,10 +13,10 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/model"
 )
 
-// PersonalData checks keys to personal data, which every member stores, and the data in the shard. A key that a
-// majority has stored is found until its erasure is requested. After a majority has confirmed the erasure, clients
-// neither get nor store the key, unless a member loses its disk before all have confirmed. A member that has confirmed
-// never returns the key. The data in the shard is checked as a register: a read returns the last write.
+// PersonalData checks the personal-data keys on the members and the encrypted data in the shard. Once a majority has
+// stored a key, reads must find it until its erasure is requested. Once a majority has confirmed the erasure, clients
+// must be unable to read or store the key, unless a member loses its disk before all have confirmed. A member that has
+// confirmed must never return the key. The data in the shard is checked as a register: a read returns the last write.
 func PersonalData(h *history.History) (found []Violation) {
 	ps := personalDataChecker{erasures: map[holdfast.HoldID][]*history.PersonalDataOp{}, puts: map[personKey][]*history.PersonalDataOp{}, firstDataLoss: math.MaxInt64}
 	for _, f := range h.Faults {
@@ -67,12 +67,12 @@ type personalDataChecker struct {
 	firstDataLoss time.Duration // when a member first lost its data
 }
 
-// checkKey gives the reason why an answer about a key is wrong; empty: it is possible.
+// checkKey returns why an answer about a key is wrong, or "" if the answer is valid.
 func (ps *personalDataChecker) checkKey(p *history.PersonalDataOp) string {
 	if p.Return == 0 {
 		return ""
 	}
-	// Whether the erasure was requested, was confirmed by enough members, and was confirmed by p.Member.
+	// wanted: the erasure was requested. gone: enough members confirmed it. own: p.Member confirmed it.
 	wanted, gone, own := false, false, false
 	for _, f := range ps.erasures[p.Hold] {
 		wanted = wanted || f.Call <= p.Return

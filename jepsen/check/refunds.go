@@ -51,8 +51,8 @@ func (r refunds) explains(o *history.Order, sold []holdfast.SeatIndex) bool {
 	return !slices.ContainsFunc(o.Seats, func(s holdfast.SeatIndex) bool { return !slices.Contains(sold, s) })
 }
 
-// check gives the reason why a settled order does not match the requested refunds; empty: it does. All seats of an
-// order have the same price.
+// check returns why a settled order does not match the requested refunds, or "" if it matches. All seats of an order
+// have the same price.
 func (r refunds) check(o *history.Order) string {
 	one := r[o.ID]
 	if one == nil {

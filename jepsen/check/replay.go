@@ -13,12 +13,12 @@ import (
 
 // Replay applies the commands to the event model, in the order and at the times of the log, and compares all answers:
 // outcome, seats, deadline and amount. It takes linear time. Unlike Linearizable it checks that holds are complete and
-// expire exactly at their deadline. It also compares the answered log positions with the log.
+// expire exactly at their deadline. It also compares the log positions in the answers with the log.
 func Replay(rules model.Rules, operations []history.Operation, final history.Final) (found []Violation) {
 	return replay(rules, nil, operations, nil, final)
 }
 
-// replay is Replay with a seat layout and with reads of all seats.
+// replay is like Replay, but also takes a seat layout and full seat-map reads to check.
 func replay(rules model.Rules, blocks []history.UnitBlock, operations []history.Operation, sights []history.FullRead, final history.Final) (found []Violation) {
 	var run []*history.Operation
 	for i := range operations {
@@ -122,7 +122,7 @@ func replayCommand(house *model.EventModel, o *history.Operation) (found []Viola
 	if o.Outcome != want.Outcome {
 		differs("outcome", o.Outcome, want.Outcome)
 	}
-	if o.Repeated { // the answer's other fields describe the time of the repetition
+	if o.Repeated { // the answer's other fields reflect the state at retry time
 		return found
 	}
 	if o.LogPosition != o.Committed {

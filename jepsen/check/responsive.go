@@ -16,8 +16,8 @@ const holdTimeMax = time.Second
 // aftermath is how long other faults may still delay visitors after those faults were healed.
 const aftermath = 10 * time.Second
 
-// Responsive checks that visitors hold seats at once while hostile clients attack the frontends. Requests during other
-// faults or soon after them do not count, since such faults may delay everybody.
+// Responsive checks that visitors can hold seats promptly while hostile clients attack the frontends. Requests during
+// other faults or soon after them do not count, since such faults may delay everybody.
 func Responsive(h *history.History) (found []Violation) {
 	limit := holdTimeMax
 	for _, one := range h.WebHolds {
@@ -35,8 +35,8 @@ func Responsive(h *history.History) (found []Violation) {
 	return found
 }
 
-// attackDuring gives the names of the attack that went on for the whole time in which a visitor's request should have
-// been answered. It returns nil if there was none, or if another fault may have delayed the request.
+// attackDuring returns the names of the attack that was active during the whole time allowed for a visitor's request.
+// It returns nil if there was none, or if another fault may have delayed the request.
 func attackDuring(faults []history.Fault, one *history.WebHold, limit time.Duration) (names []string) {
 	for _, f := range faults {
 		other := slices.ContainsFunc(f.Names, func(name string) bool { return !strings.HasPrefix(name, history.HostileFault) })

@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/model"
 )
 
-// Sale searches an order of the changes of the sale's state and of the buyers' requests that explains which requests
-// found the sale open. It needs no log.
+// Sale checks that changes of the sale state and buyers' requests are linearizable: some order must explain which
+// requests found the sale open. It does not need the log.
 func Sale(h *history.History) []Violation {
 	if p, ok := sale(h); ok {
 		return findOrder(p.name, p.model, p.operations)
@@ -64,7 +64,7 @@ func withoutImplied(asked []porcupine.Operation) (some []porcupine.Operation) {
 	slices.SortFunc(asked, func(a, b porcupine.Operation) int {
 		return cmp.Or(cmp.Compare(b.Call, a.Call), cmp.Compare(a.Return, b.Return))
 	})
-	first := int64(math.MaxInt64) // first return among later calls
+	first := int64(math.MaxInt64) // earliest return time among the later calls
 	for _, one := range asked {
 		if one.Return < first {
 			first, some = one.Return, append(some, one)

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/model"
 )
 
-// SmallestFailure finds the seat, hold or counter for which the fewest operations show a violation. It draws the
+// SmallestFailure finds the seat, hold or counter for which the fewest operations show a violation. It renders the
 // operations that began before the first impossible answer as an HTML page.
 func SmallestFailure(h *history.History) (page []byte, ok bool) {
 	rules := Rules(&h.Head)
@@ -79,7 +79,7 @@ func prefix(m porcupine.Model, ops []porcupine.Operation) []porcupine.Operation 
 	return until(n + 1)
 }
 
-// unknown gives the output of an operation without an answer.
+// unknown returns the output of an operation without an answer.
 func unknown(output any) any {
 	switch output.(type) {
 	case model.CounterOutput:

@@ -38,8 +38,8 @@ func (c *Cluster) Await(timeout time.Duration) error {
 	}
 }
 
-// Recover is Await, but restarts members that were allowed to exit. A member whose disk failed may exit some time after
-// the fault was healed.
+// Recover is like Await, but also restarts members that were allowed to exit. A member whose disk failed may exit some
+// time after the fault was healed.
 func (c *Cluster) Recover(timeout time.Duration) error {
 	for deadline := time.Now().Add(timeout); ; {
 		err := errors.Join(c.restartExited(), c.Await(time.Second))
@@ -53,7 +53,7 @@ func (c *Cluster) Recover(timeout time.Duration) error {
 // another member would leave only one that is up to date.
 const lagMax = 200
 
-// unready gives the reason why the cluster is not healthy, or nil.
+// unready returns an error describing why the cluster is unhealthy, or nil if it is healthy.
 func (c *Cluster) unready() error {
 	committed, voters, applied := uint64(0), 0, make([]uint64, c.Members())
 	for i := range c.Members() {
@@ -89,7 +89,7 @@ func (c *Cluster) unready() error {
 	return nil
 }
 
-// learners gives the members that have no vote in some shard, because they have lost their disk.
+// learners returns the members that have no vote in some shard, because they have lost their disk.
 func (c *Cluster) learners() (learners []int, err error) {
 	ids, voters := make([]string, c.Members()), [][]string{}
 	for i := range ids {
@@ -120,7 +120,8 @@ func (c *Cluster) AllVoters() bool {
 	return err == nil && len(learners) == 0
 }
 
-// Leader gives the member that leads the shard; -1: none. It waits for an election if a majority runs.
+// Leader returns the member that leads the shard, or -1 if there is none. If a majority is running, it waits for an
+// election.
 func (c *Cluster) Leader() int {
 	for deadline := time.Now().Add(3 * time.Second); time.Now().Before(deadline); time.Sleep(askEvery) {
 		able := 0
@@ -145,7 +146,7 @@ func (c *Cluster) Leader() int {
 	return -1
 }
 
-// Digests gives the state hashes of all members at one entry of a shard. The cluster must be healthy.
+// Digests returns the state hashes of all members at one entry of a shard. The cluster must be healthy.
 func (c *Cluster) Digests(ctx context.Context, shard holdfast.ShardID) (at holdfast.LogPosition, sums [][32]byte, err error) {
 	for {
 		if at, err = c.client.HashState(ctx, shard); err != nil {

@@ -28,8 +28,8 @@ import (
 )
 
 type Config struct {
-	Dir     string // for all files; they are not removed
-	Members int    // 0: 3
+	Dir     string // folder for all files; not cleaned up
+	Members int    // number of members; defaults to 3
 	// Namespaces gives each member a network namespace and a file system of DiskBytes. See Privileged.
 	Namespaces bool
 	DiskBytes  int64 // 0: 8 GiB, in a sparse file
@@ -38,7 +38,7 @@ type Config struct {
 	SnapshotEntries int
 	// LogStore is the value of --log-store; empty: the default of the product.
 	LogStore string
-	Binary   string       // empty: build it
+	Binary   string       // path of the holdfast binary; built if empty
 	Logger   *slog.Logger // nil discards
 }
 
@@ -49,7 +49,7 @@ type Cluster struct {
 	ca        *authority.Authority
 	own       *identity.Identity // the certificate of the harness, which connects as an operator
 	client    *client.Client
-	recipient string // of backups; empty: there is no key yet
+	recipient string // public key for backups; empty until one is generated
 	network   *network
 	disks     *disks
 	members   []*member // the last one is the spare machine
@@ -123,7 +123,7 @@ func Start(cfg Config) (_ *Cluster, err error) {
 	return c, c.Await(30 * time.Second)
 }
 
-// Sources gives the folder of the module.
+// Sources returns the module's root folder.
 func Sources() (string, error) {
 	root, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/holdfast-db/holdfast").Output()
 	if err != nil {
@@ -228,7 +228,7 @@ func Name(i int) string { return "n" + strconv.Itoa(i+1) }
 // Members is the number of members, without the spare machine.
 func (c *Cluster) Members() int { return c.cfg.Members }
 
-// machines is the number of machines. One of them is spare: see operate.go.
+// machines returns the number of members plus one spare machine: see operate.go.
 func (cfg Config) machines() int { return cfg.Members + 1 }
 
 func (c *Cluster) Namespaces() bool { return c.cfg.Namespaces }
@@ -257,7 +257,7 @@ func (c *Cluster) Dir() string { return c.cfg.Dir }
 func (c *Cluster) hooksFolder(i int) string { return filepath.Join(c.cfg.Dir, Name(i)+".hooks") }
 func (c *Cluster) logFile(i int) string     { return filepath.Join(c.cfg.Dir, Name(i)+".log") }
 
-// Start starts a member with its data directory, unless it runs.
+// Start starts a member with its data directory, unless it is already running.
 func (c *Cluster) Start(i int) error {
 	c.ops.Lock()
 	defer c.ops.Unlock()
@@ -271,7 +271,7 @@ func (c *Cluster) Start(i int) error {
 	}
 	expect := len(peers)
 	if i == c.spare() {
-		expect = 0 // it joins the others
+		expect = 0 // join the existing cluster instead of bootstrapping
 	}
 	args := append(c.network.enter(i), c.cfg.Binary, "node", "run", "--name", Name(i), "--data-dir", c.Folder(i), "--listen-raft", m.raft,
 		"--listen-client", m.listen, "--peers", strings.Join(peers, ","), "--bootstrap-expect", strconv.Itoa(expect), "--log-level", "warn")
@@ -311,7 +311,7 @@ func (c *Cluster) awaitExit(m *member, p *process) {
 	}
 }
 
-// Exits gives the processes that exited by themselves without permission by AllowExit.
+// Exits returns the unexpected process exits, that is, those not permitted by AllowExit.
 func (c *Cluster) Exits() []Exit {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -325,7 +325,7 @@ func (c *Cluster) AllowExit(i int) {
 	c.mayExit[i] = true
 }
 
-// ForbidExits withdraws all permissions.
+// ForbidExits undoes all calls to AllowExit.
 func (c *Cluster) ForbidExits() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -371,7 +371,7 @@ func (c *Cluster) expectExit(i int) *process {
 	return p
 }
 
-// Pause and Resume stop and continue a member's process. They do nothing if it does not run.
+// Pause and Resume stop and continue a member's process. They do nothing if it is not running.
 func (c *Cluster) Pause(i int)  { c.signal(i, syscall.SIGSTOP, true) }
 func (c *Cluster) Resume(i int) { c.signal(i, syscall.SIGCONT, false) }
 
@@ -392,7 +392,7 @@ func (c *Cluster) Running(i int) bool {
 	return p != nil && p.running()
 }
 
-// answers reports whether a member runs and is not paused.
+// answers reports whether a member is running and not paused.
 func (c *Cluster) answers(i int) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -418,7 +418,7 @@ func (c *Cluster) HealLinks() error { return c.network.heal() }
 // Reset breaks all connections from one member to another, or from Clients to a member.
 func (c *Cluster) Reset(from, to int) { c.network.reset(from, to) }
 
-// Skew changes the clocks of a member, whether it runs or not.
+// Skew changes the clocks of a member, whether or not it is running.
 func (c *Cluster) Skew(i int, s testhooks.Skew) error { return testhooks.SetSkew(c.hooksFolder(i), s) }
 
 // Wipe deletes the data directory of a stopped member.
@@ -430,7 +430,7 @@ func (c *Cluster) Wipe(i int) error {
 	return err
 }
 
-// LogTail gives the end of a member's log.
+// LogTail returns the end of a member's log.
 func (c *Cluster) LogTail(i int) string { return tail(c.logFile(i), 12) }
 
 func tail(file string, lines int) string {

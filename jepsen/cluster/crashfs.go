@@ -45,7 +45,7 @@ func (d *disks) mountCrashFS(cfg Config) error {
 	return nil
 }
 
-// CanCutPower gives the reason why the members' power cannot be cut, or nil.
+// CanCutPower returns nil if power failures can be simulated, or an error explaining why not.
 func (c *Cluster) CanCutPower() error {
 	switch {
 	case len(c.disks.crashfs) > 0:
@@ -56,7 +56,7 @@ func (c *Cluster) CanCutPower() error {
 	return errors.New("needs --disk crashfs")
 }
 
-// powerCutTimeout bounds the wait for the change at which the power fails.
+// powerCutTimeout bounds the wait for the disk operation that triggers the power failure.
 const powerCutTimeout = 200 * time.Millisecond
 
 // CutPower simulates a power failure of some members, at the nth change that the first of them makes to its disk. The
@@ -68,11 +68,11 @@ func (c *Cluster) CutPower(members []int, nth int, seed uint64) (lost crashfs.Co
 	for _, i := range members[1:] {
 		err = errors.Join(err, c.disks.crashfs[i].Freeze())
 	}
-	// A process that waits for its disk ends only when the disk has answered.
+	// A process that is blocked on disk I/O cannot exit until the I/O completes.
 	var ending []*process
 	for _, i := range members {
 		if p := c.expectExit(i); p != nil {
-			_ = p.signal(syscall.SIGKILL) // fails if it has ended
+			_ = p.signal(syscall.SIGKILL) // fails if the process has already exited
 			ending = append(ending, p)
 		}
 	}

@@ -127,7 +127,7 @@ func (c *Cluster) Unfill(i int) error {
 	return err
 }
 
-// Files gives a member's files whose path matches a regular expression.
+// Files returns a member's files whose path matches a regular expression.
 func (c *Cluster) Files(i int, with string) (paths []string, err error) {
 	err = filepath.WalkDir(c.Folder(i), func(path string, d fs.DirEntry, err error) error {
 		if err == nil && d.Type().IsRegular() && regexp.MustCompile(with).MatchString(path) {
@@ -159,7 +159,7 @@ func FlipBit(path string, at int64, bit int) error {
 // Tracer injects errors into the system calls of a running member, with strace.
 type Tracer struct{ process *process }
 
-// CanTrace gives the reason why strace cannot be used, or nil.
+// CanTrace returns nil if strace can be used, or an error explaining why not.
 func CanTrace() error {
 	if _, err := exec.LookPath("strace"); err != nil {
 		return errors.New("strace is not installed")

@@ -61,7 +61,7 @@ func (l *LogReader) collect(until uint64) (entries map[uint64]archivedEntry, mis
 			}
 			return nil
 		})
-		if err != nil { // the archive is damaged; its rest is missing
+		if err != nil { // the archive is damaged; treat the remainder as missing
 			l.cluster.cfg.Logger.Warn("an archive cannot be read", "member", Name(i), "error", err)
 			own = append(own, archive.Gap{After: reached, From: math.MaxUint64})
 		}
@@ -77,7 +77,7 @@ func (l *LogReader) collect(until uint64) (entries map[uint64]archivedEntry, mis
 	return entries, missing, last, nil
 }
 
-// intersect gives the gaps that are in both lists.
+// intersect returns the gaps that are in both lists.
 func intersect(a, b []archive.Gap) (common []archive.Gap) {
 	for _, x := range a {
 		for _, y := range b {

@@ -18,8 +18,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// namespaces is a network namespace for each member, connected by a bridge. For each member the bridge has a second
-// address, at which proxies listen and from which they dial. The other members know the member by that address.
+// namespaces manages a network namespace for each member, connected by a bridge. For each member the bridge has a
+// second address, at which proxies listen and from which they dial. The other members know the member by that address.
 type namespaces struct {
 	run    string          // prefix of all names
 	net    string          // first three bytes of all addresses
@@ -27,7 +27,7 @@ type namespaces struct {
 	links  map[[2]int]Link // packet filters, by sender and receiver
 }
 
-// Privileged gives the reason why namespaces cannot be used, or nil.
+// Privileged returns nil if network namespaces can be used, or an error explaining why not.
 func Privileged() error {
 	if os.Geteuid() != 0 {
 		return errors.New("not root")

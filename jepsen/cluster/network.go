@@ -19,7 +19,7 @@ type network struct {
 	directions map[[2]int]*direction
 	peers      map[[2]int]*proxy // by sender and receiver
 	clients    []*proxy          // by member
-	raft       []string          // members' addresses for their peers
+	raft       []string          // the address at which each member's peers reach it
 	spaces     *namespaces       // nil: loopback
 	mu         sync.Mutex        // held while packet filters change
 }
@@ -118,7 +118,7 @@ func (n *network) dialClients(member int, address string) func(context.Context) 
 	}
 }
 
-// routes gives the proxies through which a member reaches its peers, and clients reach it.
+// routes returns the proxies through which a member reaches its peers, and clients reach it.
 func (n *network) routes(member int) testhooks.Routes {
 	r := testhooks.Routes{Peers: map[string]string{}, Clients: n.clients[member].address()}
 	for pair, p := range n.peers {
@@ -129,7 +129,7 @@ func (n *network) routes(member int) testhooks.Routes {
 	return r
 }
 
-// enter gives the command prefix that runs a program in a member's namespace.
+// enter returns the command prefix that runs a program in a member's namespace.
 func (n *network) enter(member int) []string {
 	if n.spaces == nil {
 		return nil

@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/identity"
 )
 
-// What an operator does with the product's commands: change the members, make backups, and restore them. A cluster has a
-// spare machine for that, which is no member at first.
+// This file runs operator tasks through the CLI: membership changes, backups and restores. For these, a cluster has a
+// spare machine that is not initially a member.
 
 // spare is the number of the spare machine.
 func (c *Cluster) spare() int { return c.Members() }
@@ -44,7 +44,7 @@ func (c *Cluster) operate(env, command []string) ([]byte, error) {
 	return out, nil
 }
 
-// changeMembers runs a command below "holdfast cluster members".
+// changeMembers runs a subcommand of "holdfast cluster members".
 func (c *Cluster) changeMembers(args ...string) error {
 	_, err := c.Operate(append([]string{"cluster", "members"}, args...)...)
 	return err
@@ -55,26 +55,26 @@ func (c *Cluster) AddSpare() error {
 	return errors.Join(c.Start(c.spare()), c.changeMembers("add", Name(c.spare())))
 }
 
-// RemoveSpare removes the spare machine from the cluster, and its data.
+// RemoveSpare removes the spare machine from the cluster and deletes its data.
 func (c *Cluster) RemoveSpare() error {
 	err := c.changeMembers("remove", Name(c.spare()))
 	c.Kill(c.spare())
 	return errors.Join(err, c.Wipe(c.spare()))
 }
 
-// ReplaceBySpare puts the spare machine in the place of a dead member.
+// ReplaceBySpare replaces a dead member with the spare machine.
 func (c *Cluster) ReplaceBySpare(i int) error {
 	return errors.Join(c.Start(c.spare()), c.changeMembers("replace", Name(i), Name(c.spare())))
 }
 
-// ReplaceSpare puts a member with an empty disk in the place of the spare machine.
+// ReplaceSpare replaces the spare machine with member i, which starts with an empty disk.
 func (c *Cluster) ReplaceSpare(i int) error {
 	err := errors.Join(c.Wipe(i), c.Start(i), c.changeMembers("replace", Name(c.spare()), Name(i)))
 	c.Kill(c.spare())
 	return errors.Join(err, c.Wipe(c.spare()))
 }
 
-// ReplaceLost gives members a vote again that have lost their disks. The cluster must be healthy otherwise.
+// ReplaceLost promotes members that lost their disks back to voters. The cluster must otherwise be healthy.
 func (c *Cluster) ReplaceLost() error {
 	learners, err := c.learners()
 	for _, i := range learners {

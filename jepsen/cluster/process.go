@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// starter starts child processes that are killed when this process ends. Linux does that when the thread ends that has
-// started them, so one thread starts all of them and never ends.
+// starter starts child processes that are killed when this process ends. Linux ties this to the thread that started the
+// child, so a single thread that never exits starts all of them.
 type starter struct{ work chan func() }
 
 func newStarter() *starter {
@@ -71,9 +71,9 @@ func (p *process) pid() int { return p.cmd.Process.Pid }
 
 func (p *process) signal(s syscall.Signal) error { return p.cmd.Process.Signal(s) }
 
-// kill kills the process and waits for its end.
+// kill kills the process and waits for it to exit.
 func (p *process) kill() {
-	_ = p.cmd.Process.Kill() // fails if it has ended
+	_ = p.cmd.Process.Kill() // fails if the process has already exited
 	<-p.ended
 }
 

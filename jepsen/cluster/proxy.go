@@ -24,7 +24,7 @@ const retransmissionDelay = 200 * time.Millisecond
 
 const (
 	chunkBytes = 16 << 10
-	chunkQueue = 256 // in flight for one connection; then the sender is blocked
+	chunkQueue = 256 // chunks in flight per connection before the sender blocks
 )
 
 // direction has the current faults of one direction. All connections between the two sides share it.
@@ -72,7 +72,7 @@ type proxy struct {
 	there    *direction // towards the target
 	back     *direction
 	running  sync.WaitGroup
-	ctx      context.Context // ends with Close
+	ctx      context.Context // cancelled by Close
 	end      context.CancelFunc
 	mu       sync.Mutex
 	pairs    map[*pair]struct{}
@@ -194,7 +194,7 @@ func (p *proxy) forward(ctx context.Context, from io.Reader, to io.Writer, w *di
 	}
 }
 
-// delay draws the delay of a chunk.
+// delay picks a random delay for a chunk.
 func (p *proxy) delay(l Link) time.Duration {
 	if l.Jitter == 0 && l.LossPercent == 0 {
 		return l.Delay

@@ -24,13 +24,13 @@ import (
 	"time"
 )
 
-// Shop is two frontends and a payment provider, as processes. It is safe for concurrent use.
+// Shop runs two frontends and a payment provider as child processes. It is safe for concurrent use.
 type Shop struct {
 	cluster   *Cluster
 	dir       string
 	keys      struct{ secret, publishable, webhook string }
 	files     []string // command-line flags that name the files with secrets
-	addresses []string // of the frontends
+	addresses []string // addresses of the frontends
 	provider  string
 
 	mu              sync.Mutex
@@ -45,8 +45,8 @@ const (
 	ShopAccount = "acct_sandbox"
 )
 
-// shopSettings lets visitors act quickly. A frontend accepts so few connections and requests that hostile clients would
-// fill it if it did not also limit each address.
+// shopSettings lets visitors act quickly. The connection and request limits are low enough that hostile clients would
+// exhaust them without the per-address limits.
 const shopSettings = `limits: {frontends: 2, connections: 600, in_flight: 300, session_per_second: 100, session_burst: 200}
 `
 
@@ -91,14 +91,14 @@ func randomHex(n int) string {
 	return hex.EncodeToString(b)
 }
 
-// Addresses and Provider give the base URLs of frontends and provider.
+// Addresses and Provider return the base URLs of frontends and provider.
 func (s *Shop) Addresses() []string { return s.addresses }
 func (s *Shop) Provider() string    { return s.provider }
 
 func (s *Shop) Frontends() int { return shopFrontends }
 
-// StartProvider starts the provider unless it runs. The provider reloads its payments from its journal. Its webhooks
-// may be late, duplicated or lost.
+// StartProvider starts the provider unless it is already running. The provider reloads its payments from its journal.
+// Its webhooks may be late, duplicated or lost.
 func (s *Shop) StartProvider() (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -121,7 +121,7 @@ func (s *Shop) KillProvider() {
 	s.providerProcess.kill()
 }
 
-// StartFrontend starts a frontend unless it runs.
+// StartFrontend starts a frontend unless it is already running.
 func (s *Shop) StartFrontend(i int) (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -157,7 +157,7 @@ func (s *Shop) PauseFrontend(i int, paused bool) {
 	if paused {
 		signal = syscall.SIGSTOP
 	}
-	_ = s.frontends[i].signal(signal) // fails if it has ended
+	_ = s.frontends[i].signal(signal) // fails if the process has already exited
 }
 
 func (s *Shop) close() {
@@ -171,7 +171,7 @@ func (s *Shop) close() {
 }
 
 // Await waits until all frontends and the provider are ready. A frontend that has exited by itself is recorded and
-// restarted, as by a supervisor.
+// restarted, as a supervisor would do.
 func (s *Shop) Await(timeout time.Duration) error {
 	for deadline := time.Now().Add(timeout); ; time.Sleep(askEvery) {
 		err := s.get(s.provider+"/sandbox/methods", nil)
@@ -258,7 +258,7 @@ type Charge struct {
 	Refunded int64  `json:"refunded"`
 }
 
-// Charges gives all payments of the provider.
+// Charges returns all payments of the provider.
 func (s *Shop) Charges() (charges []Charge, err error) {
 	var books struct {
 		Payments []Charge `json:"payments"`
@@ -267,7 +267,7 @@ func (s *Shop) Charges() (charges []Charge, err error) {
 	return books.Payments, err
 }
 
-// Act changes a payment at the provider, as a bank or a buyer does; see docs/reference/sandbox.md. A refusal is no
+// Act changes a payment at the provider, as a bank or a buyer does; see docs/reference/sandbox.md. A refusal is not an
 // error: an earlier call, whose answer was lost, has already made the change.
 func (s *Shop) Act(payment, act string) error {
 	err := s.call(http.MethodPost, s.provider+"/sandbox/payments/"+payment+"/"+act, strings.NewReader("{}"), nil)

@@ -28,7 +28,7 @@ var (
 	boltLast   = []byte("last") // number of the last transaction
 )
 
-// boltOptions are those of holdfast's logs.
+// boltOptions returns the options that holdfast uses for its Raft logs.
 func boltOptions() *bbolt.Options {
 	return &bbolt.Options{NoFreelistSync: true, FreelistType: bbolt.FreelistMapType}
 }
@@ -108,7 +108,7 @@ type boltModel struct {
 func (m *boltModel) goOn(until uint64) {
 	for m.last < until {
 		m.last++
-		_ = boltPut(m.last, func(key, value []byte) error { // the function returns no errors
+		_ = boltPut(m.last, func(key, value []byte) error { // this callback never fails
 			if value == nil {
 				delete(m.values, string(key))
 			} else {
@@ -121,7 +121,7 @@ func (m *boltModel) goOn(until uint64) {
 
 // check opens the file and checks that it is sound and has every confirmed transaction, and at most one more.
 func (m *boltModel) check(path string, confirmed uint64) (err error) {
-	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true)) // reading a damaged page can leave the mapped memory
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true)) // a damaged page can point outside the mapped memory
 	defer func() {
 		if r := recover(); r != nil {
 			err = fmt.Errorf("damaged: %v", r)
@@ -199,8 +199,8 @@ func boltUnderCuts(t *testing.T, forget, plant string, cuts int) error {
 	half, all := 0, uint64(0)
 	for i := range cuts {
 		var confirmed uint64
-		nth := 1 + r.IntN(200) // a transaction has about five changes
-		if i%4 == 0 {          // while the file is created
+		nth := 1 + r.IntN(200) // a transaction takes about five disk operations
+		if i%4 == 0 {          // cut the power while the file is being created
 			nth = 1 + r.IntN(12)
 			_ = os.Remove(path) // it may not exist
 			must(t, d.Sync())

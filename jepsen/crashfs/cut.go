@@ -19,7 +19,7 @@ func (s *Store) Freeze() {
 	}
 }
 
-// FreezeAt freezes the store before its nth change from now (a write, a truncation, a sync, a change of names), or
+// FreezeAt freezes the store before its nth change from now (a write, a truncation, a sync, a directory operation), or
 // after the timeout. It returns when the store is frozen.
 func (s *Store) FreezeAt(nth int, patience time.Duration) {
 	timer := time.AfterFunc(patience, s.Freeze)
@@ -40,8 +40,8 @@ func (s *Store) Resume() {
 	s.changed.Broadcast()
 }
 
-// Deny is for a process that is killed without a power failure: blocked operations fail, and so do all others until
-// Resume. No data is lost.
+// Deny supports killing a process without a power failure: blocked operations fail, and so do all others until Resume.
+// No data is lost.
 func (s *Store) Deny() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -77,8 +77,8 @@ func (s *Store) Cut(seed uint64) error {
 const (
 	nothingKept = iota
 	allKept
-	firstKept // the first changes, the last of them in part
-	someKept  // each sector as of a random time
+	firstKept // a prefix of the changes survives, the last one only partly
+	someKept  // each sector survives as it was at a random point in time
 	waysToKeep
 )
 
@@ -92,8 +92,8 @@ func (s *Store) settleFile(in *Inode, sector int64, r *rand.Rand) error {
 	if in.forgotten {
 		way = nothingKept
 	}
-	// moment draws how many of the changes survive. It is called once for the size of the file and once for each
-	// sector.
+	// moment randomly picks how many of the changes survive. It is called once for the size of the file and once for
+	// each sector.
 	moment := func() int {
 		switch way {
 		case nothingKept:
@@ -137,8 +137,8 @@ func (s *Store) settleFile(in *Inode, sector int64, r *rand.Rand) error {
 	return nil
 }
 
-// settleNames decides which changes of names survive: in each folder the first ones. A change that affects two folders
-// survives in both or in none.
+// settleNames decides which directory operations survive: a prefix of those in each folder. An operation that affects
+// two folders survives in both or in neither.
 func (s *Store) settleNames(r *rand.Rand) {
 	total, kept, left := map[*Inode]int{}, map[*Inode]int{}, map[*Inode]int{}
 	for _, c := range s.names {
@@ -172,7 +172,7 @@ func (s *Store) settleNames(r *rand.Rand) {
 	s.names = nil
 }
 
-// dirs gives the distinct folders of a change.
+// dirs returns the distinct folders that a change affects.
 func (c nameChange) dirs() (dirs []*Inode) {
 	for _, set := range c.sets {
 		if !slices.Contains(dirs, set.dir) {

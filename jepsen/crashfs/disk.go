@@ -19,7 +19,7 @@ import (
 
 // Config configures a Disk. Dir and Command are required.
 type Config struct {
-	Dir     string   // for durable data; created if necessary; must not be on a crashfs file system
+	Dir     string   // holds the durable data; created if necessary; must not itself be on crashfs
 	Mount   string   // mount point, created if necessary; empty: a folder in Dir
 	Command []string // a program that calls Serve with its standard input and output
 	Env     []string // additional environment of that program
@@ -29,10 +29,10 @@ type Config struct {
 	Forget      string // regular expression; see Options
 }
 
-// ErrNotHere: this computer does not permit mounting a FUSE file system.
+// ErrNotHere means that this machine does not permit mounting a FUSE file system.
 var ErrNotHere = errors.New("FUSE is not available")
 
-// Missing gives the reason why no Disk can be used here, or nil.
+// Missing returns nil if a Disk can be mounted on this machine, or an error explaining why not.
 func Missing() error {
 	f, err := os.OpenFile("/dev/fuse", os.O_RDWR, 0)
 	if err != nil {
@@ -135,7 +135,7 @@ func (d *Disk) Deny() error {
 	return err
 }
 
-// Cut also returns the counts so far.
+// Cut calls Store.Cut and returns the current counters.
 func (d *Disk) Cut(seed uint64) (Counts, error) { return d.ask(request{Do: "cut", Seed: seed}) }
 
 func (d *Disk) Resume() error {
@@ -168,7 +168,7 @@ func (d *Disk) end() error {
 	return err
 }
 
-// sweep unmounts file systems whose process has ended without doing so.
+// sweep unmounts file systems left behind by processes that have exited.
 func sweep() {
 	mounts, err := os.ReadFile("/proc/self/mounts")
 	if err != nil {

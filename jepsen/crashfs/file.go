@@ -83,7 +83,7 @@ func (s *Store) Truncate(in *Inode, size int64) error {
 	return s.note(in, change{when: time.Now(), at: size})
 }
 
-// note adds a change. If there is too much unsynced data, the file with most of it is written.
+// note records an unsynced change. If there is too much unsynced data, it flushes the file that has the most.
 func (s *Store) note(in *Inode, c change) error {
 	in.changes = append(in.changes, c)
 	s.unsynced += changeBytes + int64(len(c.data))

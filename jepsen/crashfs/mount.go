@@ -84,7 +84,7 @@ func fill(out *fuse.Attr, st Stat) {
 	out.SetTimes(&st.Born, &st.Born, &st.Born)
 }
 
-// child gives the library's inode for one of ours. It is the same in every call with the same inode number.
+// child returns the FUSE library's inode for an Inode. The same inode number always yields the same result.
 func (n *node) child(ctx context.Context, in *Inode, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
 	st, err := n.store.Stat(in)
 	if err != nil {

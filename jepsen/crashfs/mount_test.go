@@ -240,7 +240,7 @@ func TestNoMountIsLeftBehind(t *testing.T) {
 	f.Close() // the file system is gone
 }
 
-// The content remains for analysis.
+// Close leaves the files in place for debugging.
 func TestACloseLeavesTheFiles(t *testing.T) {
 	d := startDisk(t, "")
 	must(t, os.MkdirAll(filepath.Join(d.Path(), "a"), 0o755))

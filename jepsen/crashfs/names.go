@@ -69,7 +69,7 @@ func (s *Store) remove(dir *Inode, name string, folder bool) error {
 	return nil
 }
 
-// replaceable gives the reason why an inode cannot be removed, or nil. folder says whether the caller expects a folder.
+// replaceable returns an error if an inode cannot be removed. folder says whether the caller expects a folder.
 func replaceable(in *Inode, folder bool) error {
 	switch {
 	case in == nil:
@@ -160,7 +160,7 @@ func (s *Store) writeNames(dir *Inode) {
 	s.collect()
 }
 
-// writeFirstNames makes the first n changes of names durable.
+// writeFirstNames makes the first n directory operations durable.
 func (s *Store) writeFirstNames(n int) {
 	if n == 0 {
 		return

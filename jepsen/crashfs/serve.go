@@ -15,15 +15,15 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 )
 
-// The protocol between a Disk and the process that serves it: a request and its answer are a line of JSON each. The
-// first request, and no other, has Serve.
+// The protocol between a Disk and the process that serves it: a request and its answer are a line of JSON each. Only
+// the first request sets Serve.
 type (
 	request struct {
 		Serve    *served       `json:"serve,omitempty"`
 		Do       string        `json:"do,omitempty"`       // freeze, deny, cut, resume, sync, close
-		Seed     uint64        `json:"seed,omitempty"`     // of cut
-		Nth      int           `json:"nth,omitempty"`      // of freeze: freeze at the nth change from now; 0: now
-		Patience time.Duration `json:"patience,omitempty"` // of freeze: the longest wait for that change
+		Seed     uint64        `json:"seed,omitempty"`     // for cut: the random seed
+		Nth      int           `json:"nth,omitempty"`      // for freeze: freeze at the nth change from now; 0: now
+		Patience time.Duration `json:"patience,omitempty"` // for freeze: how long to wait for that change
 	}
 	served struct {
 		Dir         string        `json:"dir"`

@@ -21,7 +21,7 @@ type Options struct {
 	// UnsyncedMax bounds the unsynced bytes in memory. 0: 64 MiB
 	UnsyncedMax int64
 	// Forget simulates lost syncs for matching paths ("a/b" for a file, "a/" for a folder, "/" for the root): such
-	// syncs are confirmed and not done. A power failure loses all unsynced data of such a file.
+	// syncs are acknowledged but skipped. A power failure loses all unsynced data of such a file.
 	Forget *regexp.Regexp
 }
 
@@ -29,10 +29,10 @@ const (
 	unsyncedDefault = 64 << 20
 	// inodesMax bounds files and folders. Each file needs a file descriptor.
 	inodesMax = 10_000
-	// unsyncedNamesMax bounds the unsynced changes of names; after that all of them are written.
+	// unsyncedNamesMax bounds the unsynced directory operations; after that all of them are written.
 	unsyncedNamesMax = 10_000
 	nameBytesMax     = 255
-	// changeBytes is the memory for a change without its data.
+	// changeBytes is the memory overhead of one change, excluding its data.
 	changeBytes = 128
 )
 
@@ -52,7 +52,7 @@ type Store struct {
 	counts   Counts
 }
 
-// power says how operations are handled.
+// power is the simulated power state, which determines whether operations run, block or fail.
 type power int
 
 const (
@@ -63,11 +63,11 @@ const (
 
 type Counts struct {
 	Syncs      int `json:"syncs"`
-	Forgotten  int `json:"forgotten"` // syncs that were confirmed and not done
+	Forgotten  int `json:"forgotten"` // syncs that were acknowledged but skipped
 	WrittenOut int `json:"written_out"`
 	Cuts       int `json:"cuts"`
-	// Of the unsynced changes at power failures:
-	Writes     int `json:"writes"`      // sectors
+	// The fields below count the changes that were unsynced when the power failed.
+	Writes     int `json:"writes"`      // sectors with unsynced writes
 	WritesLost int `json:"writes_lost"` // sectors that lack at least one write
 	Names      int `json:"names"`       // creations, removals and renamings
 	NamesLost  int `json:"names_lost"`
@@ -85,13 +85,13 @@ type Inode struct {
 	name   string
 	opens  int
 
-	now, disk map[string]*Inode // of a folder: the current names, and the durable ones
+	now, disk map[string]*Inode // folders only: the current entries and the durable ones
 
-	file       *os.File // of a file: its durable data
+	file       *os.File // files only: the durable data
 	size       int64
 	sizeOnDisk int64
 	changes    []change // unsynced, in order
-	forgotten  bool     // a sync was confirmed and not done
+	forgotten  bool     // a sync was acknowledged but skipped
 }
 
 // Stat describes an inode.
@@ -127,13 +127,13 @@ func New(o Options) (*Store, error) {
 // Root is the root folder. It stays valid after a power failure.
 func (s *Store) Root() *Inode { return s.root }
 
-// enter locks the store for an operation on valid inodes. After an error it is not locked.
+// enter locks the store and checks that the inodes are valid. On error, the store is left unlocked.
 func (s *Store) enter(inodes ...*Inode) error {
 	s.mu.Lock()
 	return s.admit(inodes...)
 }
 
-// enterChange is enter for operations that change something or make changes durable.
+// enterChange is the variant of enter for operations that change something or make changes durable.
 func (s *Store) enterChange(inodes ...*Inode) error {
 	s.mu.Lock()
 	if s.nth > 0 && s.power == powered {
@@ -180,7 +180,7 @@ func (s *Store) Lookup(dir *Inode, name string) (*Inode, error) {
 	return nil, syscall.ENOENT
 }
 
-// List gives the entries of a folder, by name.
+// List returns the entries of a folder, by name.
 func (s *Store) List(dir *Inode) (all []Entry, err error) {
 	if err := s.enter(dir); err != nil {
 		return nil, err
@@ -215,7 +215,7 @@ func (s *Store) SetMode(in *Inode, mode uint32) error {
 	return nil
 }
 
-// Open keeps an inode valid until Release was called once for each Open.
+// Open keeps an inode valid until Release has been called once for each Open.
 func (s *Store) Open(in *Inode) error {
 	if err := s.enter(in); err != nil {
 		return err
@@ -234,7 +234,7 @@ func (s *Store) Release(in *Inode) {
 	}
 }
 
-// path gives an inode's path for Options.Forget; empty: unlinked.
+// path returns an inode's path for matching against Options.Forget, or "" if it is unlinked.
 func (s *Store) path(in *Inode) string {
 	end := ""
 	if in.folder {
@@ -274,7 +274,7 @@ func (s *Store) add(folder bool, mode uint32) (*Inode, error) {
 	return in, nil
 }
 
-// collect removes inodes that are not open and have no name, neither now nor after a power failure.
+// collect removes inodes that are not open and have no name, and that a power failure could not bring back.
 func (s *Store) collect() {
 	reached := map[*Inode]bool{}
 	var reach func(in *Inode)
@@ -318,7 +318,7 @@ func (s *Store) drop(in *Inode) {
 	in.changes = nil
 }
 
-// sorted gives all inodes by number, so that a seed always has the same effect.
+// sorted returns all inodes by number, so that a seed always has the same effect.
 func (s *Store) sorted() []*Inode {
 	all := make([]*Inode, 0, len(s.inodes))
 	for _, in := range s.inodes {

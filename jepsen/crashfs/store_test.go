@@ -67,7 +67,7 @@ func cut(t testing.TB, s *Store, seed uint64) {
 	s.Resume()
 }
 
-// image gives all files with their content, and all folders.
+// image returns all files with their content, and all folders.
 func image(t testing.TB, s *Store) map[string]string {
 	t.Helper()
 	all := map[string]string{}
@@ -366,7 +366,7 @@ func TestNotMoreThanTheLimitWaitsInMemory(t *testing.T) {
 		if len(s.inodes) > inodesMax {
 			t.Fatal("there is no end of files")
 		}
-		if i > 200 && err == nil { // each is an open file, so the others are only counted
+		if i > 200 && err == nil { // real inodes each need a descriptor, so fake the rest
 			for j := len(s.inodes); j < inodesMax; j++ {
 				s.inodes[uint64(1_000_000+j)] = &Inode{}
 			}

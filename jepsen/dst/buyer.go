@@ -19,13 +19,13 @@ type buyer struct {
 	random   *rand.Rand
 	id       holdfast.BuyerID
 	hold     holdfast.HoldID
-	refs     []payment.Ref // of all attempts
+	refs     []payment.Ref // the payments of all attempts
 }
 
 // startVisit starts a buyer.
 func (w *simulation) startVisit(number int, s Step) {
 	b := &buyer{w: w, step: s, random: newRandom(s.Seed, 3), frontend: w.frontends[number%len(w.frontends)]}
-	b.id = holdfast.BuyerID{byte(number%5 + 1)} // some buyers come again
+	b.id = holdfast.BuyerID{byte(number%5 + 1)} // reuse ids, so that some buyers visit repeatedly
 	w.activeVisits++
 	f := w.spawn("buyer", newRandom(s.Seed, 5), func(f *coroutine) {
 		b.f = f
@@ -86,7 +86,7 @@ func (b *buyer) run() {
 	b.afterSale()
 }
 
-// drawSelections draws general admission, best available or named seats.
+// drawSelections picks a random request: general admission, best available or named seats.
 func (b *buyer) drawSelections() []command.SeatSelection {
 	n := min(b.step.Size, b.w.plan.Seats)
 	switch b.random.IntN(3) {
@@ -179,7 +179,7 @@ func (b *buyer) attempt(number, last holdfast.Attempt) bool {
 	return true
 }
 
-// returnToShop has the frontend check the payment when the buyer returns, and perhaps again.
+// returnToShop has the frontend check the payment when the buyer returns, and sometimes a second time.
 func (b *buyer) returnToShop(ref payment.Ref) {
 	w := b.w
 	if b.random.IntN(3) == 0 {

@@ -25,7 +25,7 @@ const (
 	CheckBounds   = "I11 bounds"  // all state is bounded
 )
 
-// checker compares the entries of the log, the state of the machine, and what callers were answered.
+// checker compares the entries of the log, the state of the machine, and the answers that callers received.
 type checker struct {
 	decided            map[holdfast.CommandID]firstOutcome
 	reportedNotDone    map[holdfast.CommandID]bool // reported to the caller as not attempted or refused
@@ -37,11 +37,10 @@ type checker struct {
 	permits            int
 	leaderChanges      int
 	entries            int
-	snapshot           []byte // an older one, for the bug StaleSnapshot
+	snapshot           []byte // an outdated snapshot, for the StaleSnapshot bug
 	result             command.Result
 }
 
-// firstOutcome is the first outcome of a command.
 type firstOutcome struct {
 	outcome  holdfast.Outcome
 	contents uint32
@@ -52,7 +51,7 @@ type heldPromise struct {
 	id       holdfast.HoldID
 	buyer    holdfast.BuyerID
 	units    int
-	amount   holdfast.Money // of its payment attempt
+	amount   holdfast.Money // amount of the hold's payment attempt
 	deadline holdfast.Clock
 	failed   bool // the payment failed, which may end the hold early
 }
@@ -229,7 +228,7 @@ func (b *checker) recordHold(w *simulation, cmd []byte, r *command.Result) {
 	b.openHolds = append(b.openHolds, heldPromise{id: r.Hold, buyer: c.Buyer, units: asked, deadline: r.Deadline})
 }
 
-// parseHoldAndBuyer gives the hold that a command is about, and its sender.
+// parseHoldAndBuyer returns the hold that a command is about, and its sender.
 func parseHoldAndBuyer(cmd []byte) (holdfast.HoldID, holdfast.BuyerID) {
 	var d command.Decoder
 	switch command.KindOf(cmd) {

@@ -24,7 +24,7 @@ type clusterClient struct {
 	routeWaiters  []func()      // called when the leader is known
 	dead          bool
 
-	visits []*coroutine // of a frontend: visits in progress
+	visits []*coroutine // frontends only: visits in progress
 }
 
 const (
@@ -170,7 +170,7 @@ func (c *clusterClient) refresh() {
 	}
 }
 
-// validUntil gives the expiry of new command ids. It asks for the shard's clock if none was seen lately.
+// validUntil returns the expiry of new command ids. It asks for the shard's clock if none was seen recently.
 func (c *clusterClient) validUntil(f *coroutine, deadline time.Duration) (holdfast.Clock, *holdfast.Error) {
 	for wait := (retry.Backoff{}); ; {
 		if until, ok := c.clock.ValidUntil(c.w.now + time.Second); ok {
@@ -199,7 +199,8 @@ type request struct {
 	ids  []holdfast.CommandID
 }
 
-// submit sends a command until there is an outcome, as client.Client does. A command that has an id is a repetition.
+// submit sends a command until there is an outcome, as client.Client does. If the command already has an id, the call
+// is a retry.
 func (c *clusterClient) submit(f *coroutine, r *request, cmd command.Command) (result command.Result, failure *holdfast.Error) {
 	deadline := c.w.now + callTimeoutDefault
 	if f.deadline != 0 {

@@ -12,12 +12,12 @@ import (
 type coroutine struct {
 	w        *simulation
 	name     string
-	random   *rand.Rand    // for everything random that it does
-	deadline time.Duration // for its requests; 0: none
+	random   *rand.Rand    // source of all the coroutine's randomness
+	deadline time.Duration // deadline for its requests; 0: none
 	resume   func() (struct{}, bool)
 	stop     func()
 	yield    func(struct{}) bool
-	parked   uint64 // how often it was resumed; each waker works for one value
+	parked   uint64 // resume count; a waker is valid only until this changes
 	running  bool
 	finished bool
 	ended    func() // called when the function has ended for any reason
@@ -49,7 +49,7 @@ func (w *simulation) spawn(who string, random *rand.Rand, body func(f *coroutine
 	return f
 }
 
-// waker gives a function that resumes the coroutine from its next park, once.
+// waker returns a function that resumes the coroutine from its next park, once.
 func (f *coroutine) waker() func() {
 	token := f.parked
 	return func() {

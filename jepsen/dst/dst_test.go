@@ -121,7 +121,7 @@ func TestBugsAreDetectedAndMinimised(t *testing.T) {
 	}
 }
 
-// firstFailing gives the first plan that fails with a bug. only changes each step of a plan.
+// firstFailing returns the first plan that fails with a bug. only changes each step of a plan.
 func firstFailing(bug Bug, only func(*Step)) (plan Plan, o Result) {
 	for seed := range uint64(300) {
 		plan = NewPlan(seed, testSteps, testSpan)

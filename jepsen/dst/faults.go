@@ -38,7 +38,7 @@ func (w *simulation) injectFault(s Step) {
 	}
 }
 
-// faultOf gives the provider's fault of a kind.
+// faultOf returns the provider's fault window for the given kind.
 func (b *paymentProvider) faultOf(k Kind) *faultWindow {
 	switch k {
 	case ProviderDown:
@@ -75,7 +75,7 @@ func (s *shard) isolateLeader(lasts time.Duration) {
 	})
 }
 
-// killWorker ends a payment worker after some steps, or at the latest when it is restarted.
+// killWorker makes a payment worker die after a few steps, or at its scheduled restart if that comes first.
 func (w *simulation) killWorker(place int, s Step) {
 	k := w.workers[place]
 	k.dieIn = s.Size

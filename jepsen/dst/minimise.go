@@ -82,7 +82,7 @@ func (m *minimiser) simplifySteps() (smaller bool) {
 	return smaller
 }
 
-// simplerSteps gives variants of a step that are simpler in one respect.
+// simplerSteps returns variants of a step that are simpler in one respect.
 func simplerSteps(s Step) (all []Step) {
 	add := func(change func(*Step)) {
 		simpler := s
@@ -102,7 +102,7 @@ func simplerSteps(s Step) (all []Step) {
 		add(func(s *Step) { s.For = (s.For / 2).Truncate(time.Millisecond) })
 	}
 	if s.Kind == LostAnswers || s.Kind == LostRequests || s.Kind == DuplicatedCommands {
-		add(func(s *Step) { s.Size = 100 }) // always is simpler than sometimes
+		add(func(s *Step) { s.Size = 100 }) // a fault that always hits is simpler than a random one
 	} else if s.Size > 1 {
 		add(func(s *Step) { s.Size = 1 })
 		add(func(s *Step) { s.Size = s.Size / 2 })

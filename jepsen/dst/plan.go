@@ -10,8 +10,8 @@ import (
 
 // Plan is the input of a simulation. The same plan always gives the same trace.
 type Plan struct {
-	Seed          uint64 `json:"seed"`                      // of the plan and of all other randomness
-	Seats         int    `json:"seats"`                     // in one row; and half as many places of general admission
+	Seed          uint64 `json:"seed"`                      // seeds the plan and all other randomness
+	Seats         int    `json:"seats"`                     // seats in one row; general admission gets half as many
 	SeatsPerBuyer int    `json:"seats_per_buyer,omitempty"` // 0: no limit
 	// The event's rules.
 	HoldTTL        time.Duration `json:"hold_ttl"`
@@ -26,14 +26,13 @@ type Plan struct {
 type Step struct {
 	At               time.Duration `json:"at"`
 	Kind             Kind          `json:"kind"`
-	Scenario         Scenario      `json:"scenario,omitempty"`          // of a buyer
+	Scenario         Scenario      `json:"scenario,omitempty"`          // buyers only
 	ImmediateCapture bool          `json:"immediate_capture,omitempty"` // the payment method captures at once
-	Size             int           `json:"size,omitempty"`              // units of a buyer; the extent of a fault
-	For              time.Duration `json:"for,omitempty"`               // of a fault
-	Seed             uint64        `json:"seed"`                        // of the step's own randomness, so that removing other steps does not change it
+	Size             int           `json:"size,omitempty"`              // a buyer's units, or a fault's severity
+	For              time.Duration `json:"for,omitempty"`               // duration of a fault
+	Seed             uint64        `json:"seed"`                        // per-step seed, so that removing other steps does not affect this one
 }
 
-// Kind is the kind of a step.
 type Kind uint8
 
 const (

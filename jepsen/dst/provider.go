@@ -28,8 +28,8 @@ type storedPayment struct {
 	declinesCapture bool // the capture will be declined
 	captureDeclined bool // the capture was declined
 	refunds         []payment.Refund
-	random          *rand.Rand // for its webhooks
-	lostMinor       int64      // taken back by a dispute
+	random          *rand.Rand // randomness for this payment's webhooks
+	lostMinor       int64      // amount lost in a dispute, in minor units
 }
 
 func newPaymentProvider(w *simulation) *paymentProvider {
@@ -137,7 +137,7 @@ func (b *paymentProvider) refund(act payment.Operation) (payment.Refund, error) 
 	return r, nil
 }
 
-// confirm is what a buyer does on the provider's page. The authorisation may take a while.
+// confirm simulates a buyer confirming a payment on the provider's page. The authorisation may take a while.
 func (b *paymentProvider) confirm(ref payment.Ref, declined, captureFails bool, after time.Duration) {
 	i := b.byRef[ref]
 	if i == nil || i.Status != payment.StatusOpen && i.Status != payment.StatusAction {

@@ -10,15 +10,15 @@ import (
 
 // Result is the result of a plan.
 type Result struct {
-	Hash      uint64        // of the trace
+	Hash      uint64        // hash of the trace
 	Duration  time.Duration // virtual time
 	Counts    Counts
 	Violation *Violation // nil: none
-	Trace     []string   // if requested
+	Trace     []string   // set if Options.Trace is true
 }
 
 type Options struct {
-	Bug   Bug  // to inject
+	Bug   Bug  // the bug to inject
 	Trace bool // return the trace
 }
 

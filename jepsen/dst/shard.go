@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/outbox"
 )
 
-// shard is a replicated log with its members, and the product's state machine. Only committed entries are in the log.
-// When a leader is lost, chance decides which of its entries are committed.
+// shard simulates a replicated log with its members, and the product's state machine. Only committed entries are in the
+// log. When a leader is lost, chance decides which of its entries are committed.
 type shard struct {
 	w         *simulation
 	random    *rand.Rand
@@ -31,7 +31,7 @@ type shard struct {
 	isolated    bool // the leader has lost its followers and has not noticed yet
 	queue       []*attempt
 	inFlight    []*entry
-	lateEntries []*entry // of earlier leaders; Raft may still commit them
+	lateEntries []*entry // entries of earlier leaders that Raft may still commit
 	committedAt time.Duration
 	slow        faultWindow
 	buffer      []byte
@@ -46,7 +46,7 @@ type member struct {
 	steps     holdclock.Clock
 	leases    outbox.Leases
 	budgets   outbox.Budgets
-	leader    string // as far as the member knows
+	leader    string // the leader, as far as this member knows
 	term      uint64
 	clock     holdfast.Clock // the latest hold clock that it knows
 }
@@ -67,7 +67,7 @@ type entry struct {
 	leaderLost  bool // its callers were told that the leader was lost
 }
 
-// Parameters of package node.
+// These constants mirror those of package node.
 const (
 	inFlightMax       = 2
 	tickInterval      = 250 * time.Millisecond

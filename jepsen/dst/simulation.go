@@ -35,7 +35,7 @@ type simulation struct {
 
 	randomUses map[uint64]uint64 // number of calls of randomFor, by argument
 
-	hash       uint64 // of the trace
+	hash       uint64 // hash of the trace
 	traceLines []string
 	keepTrace  bool // keep the trace as text
 	counts     Counts
@@ -43,10 +43,10 @@ type simulation struct {
 }
 
 type Counts struct {
-	Events   int // of the event queue
+	Events   int // simulation events executed
 	Entries  int
 	Commands int
-	Calls    int // to the provider
+	Calls    int // calls to the provider
 	Faults   int // steps that are not buyers
 	Orders   int
 }
@@ -163,14 +163,14 @@ func (w *simulation) trace(what, who string, a, b uint64) {
 	}
 }
 
-// newRandom gives an independent source of randomness for each pair of numbers.
+// newRandom returns an independent source of randomness for each pair of numbers.
 func newRandom(seed, a uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, a)) }
 
-// randomPart gives the random part of a hold's id. It does not change when other steps are removed from the plan.
+// randomPart returns the random part of a hold's id. It does not change when other steps are removed from the plan.
 func randomPart(id holdfast.HoldID) uint64 { return binary.LittleEndian.Uint64(id[6:]) }
 
-// randomFor gives a new source of randomness in every call. about identifies its purpose, so that other purposes do not
-// affect it.
+// randomFor returns a new random source on every call. The about argument names an independent stream, so calls with
+// other values do not affect the result.
 func (w *simulation) randomFor(about uint64) *rand.Rand {
 	w.randomUses[about]++
 	return newRandom(w.plan.Seed+w.randomUses[about], about)
@@ -194,7 +194,7 @@ func (v faultWindow) hits(now time.Duration, r *rand.Rand) bool {
 	return v.open(now) && r.IntN(100) < v.size
 }
 
-// networkDelay draws how long a message takes.
+// networkDelay randomly picks how long a message takes.
 func (w *simulation) networkDelay(r *rand.Rand) time.Duration {
 	d := 200*time.Microsecond + time.Duration(r.IntN(1800))*time.Microsecond
 	if w.net.slow.open(w.now) {

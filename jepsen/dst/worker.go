@@ -34,7 +34,7 @@ type worker struct {
 	spareBudgetAt   time.Duration
 }
 
-// Parameters of package settle.
+// These constants mirror those of package settle.
 const (
 	pollEvery          = 200 * time.Millisecond
 	inFlightEffectsMax = 16
@@ -47,7 +47,8 @@ const (
 // providerLimits are low, so that the workers reach them.
 var providerLimits = payment.Limits{ReadsPerSecond: 8, WritesPerSecond: 8, Burst: time.Second}
 
-// startWorker starts a worker process. A restarted worker keeps its name; another life gives it other random numbers.
+// startWorker starts a worker process. A restarted worker keeps its name; life distinguishes its incarnations, so that
+// each gets different random numbers.
 func (w *simulation) startWorker(place int, life uint64) {
 	k := &worker{w: w, name: "settle" + string(rune('a'+place)), random: newRandom(w.plan.Seed, 1<<33+uint64(place)<<16+life),
 		spareBudget: payment.NewRateBudget(payment.Limits{ReadsPerSecond: 1, WritesPerSecond: 1}), spareBudgetAt: w.now}
@@ -138,7 +139,7 @@ func (k *worker) onWebhook(i *storedPayment, h payment.WebhookEvent, answer func
 	})
 }
 
-// executor gives the product's payment code, connected to the simulated cluster and provider.
+// executor returns the product's payment code, connected to the simulated cluster and provider.
 func (k *worker) executor(f *coroutine) *settle.Executor {
 	w := k.w
 	return &settle.Executor{
@@ -171,8 +172,8 @@ var (
 	clusterIdentity = client.ClusterIdentity{Cluster: clusterName}
 )
 
-// awaitPermit waits for a permit from the leader's rate budget. If there is no leader for long, it uses the spare
-// budget.
+// awaitPermit waits for a permit from the leader's rate budget. If there is no leader for a long time, it uses the
+// spare budget.
 func (k *worker) awaitPermit(f *coroutine, class payment.Class) error {
 	w := k.w
 	began := w.now

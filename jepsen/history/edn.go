@@ -36,7 +36,7 @@ type ednEvent struct {
 	process, kind, f, value string
 }
 
-// ednEvents gives the two events of an operation. In Jepsen a process cannot continue after an operation with an
+// ednEvents returns the two events of an operation. In Jepsen a process cannot continue after an operation with an
 // unknown outcome, so every operation has its own process.
 func ednEvents(number int, o *Operation) []ednEvent {
 	process, f := fmt.Sprint(number), ":"+o.Kind.String()
@@ -62,7 +62,7 @@ func ednEvents(number int, o *Operation) []ednEvent {
 	return []ednEvent{invoke, {o.Return, process, kind, f, value(more)}}
 }
 
-// ednRequest gives the fields that only some kinds of operations have.
+// ednRequest returns the fields that only some kinds of operations have.
 func ednRequest(o *Operation) (asked string) {
 	if o.Selection != nil {
 		var wants []string

@@ -38,7 +38,7 @@ import (
 // are the numbers of holdfast.SeatState and holdfast.Outcome.
 const formatVersion = 2
 
-// Suffix ends the names of history files.
+// Suffix is the file name suffix of history files.
 const Suffix = ".history.jsonl.gz"
 
 // line is a line of the file.
@@ -66,7 +66,7 @@ type headLine struct {
 	Head
 }
 
-// opLine is an Operation in a short form, since there are millions.
+// opLine is the compact encoding of an Operation; a history can contain millions.
 type opLine struct {
 	Client      int                   `json:"client"`
 	Kind        string                `json:"kind"`
@@ -83,7 +83,7 @@ type opLine struct {
 	Call        time.Duration         `json:"call"`
 	Return      time.Duration         `json:"return,omitempty"`
 	Outcome     holdfast.Outcome      `json:"outcome,omitempty"`
-	Name        string                `json:"name,omitempty"` // of the outcome, for readers
+	Name        string                `json:"name,omitempty"` // name of the outcome, for human readers
 	Repeated    bool                  `json:"repeated,omitempty"`
 	Taken       []holdfast.SeatIndex  `json:"taken,omitempty"`
 	States      states                `json:"states,omitempty"`
@@ -111,7 +111,7 @@ type orderLine struct {
 	Refunded int64                `json:"refunded,omitempty"`
 }
 
-// id is 16 bytes in hex; empty: all zero.
+// id is 16 bytes in hex. The empty string stands for the zero id.
 type id string
 
 func newID(b [16]byte) id {
@@ -131,7 +131,7 @@ func (s id) bytes() (b [16]byte, err error) {
 	return b, nil
 }
 
-// states are written as numbers. Without this type they would be base64.
+// states marshals seat states as JSON numbers. A plain byte slice would be encoded as base64.
 type states []holdfast.SeatState
 
 func (s states) MarshalJSON() ([]byte, error) {

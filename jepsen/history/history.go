@@ -1,5 +1,5 @@
-// Package history records what clients were answered: every operation with the times of call and return, its result,
-// and its log position.
+// Package history records the answers that clients received: every operation with the times of call and return, its
+// result, and its log position.
 package history
 
 import (
@@ -9,7 +9,6 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Kind is the kind of an operation.
 type Kind uint8
 
 const (
@@ -32,7 +31,7 @@ var kindNames = [kindEnd]string{"?", "hold", "sell", "release", "read", "pay", "
 
 func (k Kind) String() string { return kindNames[k] }
 
-// Operation is a call of a client.
+// Operation is one client call and its result.
 type Operation struct {
 	Client  int
 	Kind    Kind
@@ -44,7 +43,7 @@ type Operation struct {
 	// known. MoreSelections are further parts of the request.
 	Selection      *Selection
 	MoreSelections []Selection
-	PreviousSeats  []holdfast.SeatIndex // of a swap: the hold's seats before, as its client knows
+	PreviousSeats  []holdfast.SeatIndex // for a swap: the hold's previous seats, as known to the client
 	// Sale is the state that SetSale requests, EventChange the change that PutEvent requests.
 	Sale        holdfast.SaleState
 	EventChange *EventChange
@@ -55,14 +54,16 @@ type Operation struct {
 	Call, Return time.Duration
 	// Outcome is the shard's decision; 0: unknown. Answered reads have OK.
 	Outcome holdfast.Outcome
-	// Repeated: the answer is a repetition, so LogPosition is that of the repetition.
+	// Repeated is true if the answer is the remembered result of a retried command. LogPosition is then that of the
+	// retry.
 	Repeated    bool
-	Unavailable []holdfast.SeatIndex // of a refused request: the seats that were not available
-	States      []holdfast.SeatState // of a read: the states of Seats
-	Deadline    holdfast.Clock       // of a hold or a payment attempt; 0: unknown
+	Unavailable []holdfast.SeatIndex // for a refused request: the seats that were not available
+	States      []holdfast.SeatState // for a read: the states of Seats
+	Deadline    holdfast.Clock       // deadline of a hold or a payment attempt; 0: unknown
 	Amount      int64                // price of a hold in minor units; 0: unknown
 	LogPosition holdfast.LogPosition
-	// Committed is the first position of the command in the log, if the log was read; zero: it is not in the log.
+	// Committed is the command's first position in the log, or zero if it is not in the log. It is valid only if
+	// Final.Logged is set.
 	Committed holdfast.LogPosition
 }
 
@@ -133,7 +134,7 @@ type History struct {
 	Draw         *Draw // nil: none
 	Faults       []Fault
 	Final        Final
-	// Differences are those that the product's reconciliation found at the end.
+	// Differences are the mismatches that the product's reconciliation found at the end.
 	Differences []string
 }
 
@@ -142,15 +143,15 @@ type Head struct {
 	Workload string
 	Seed     uint64
 	Began    time.Time     // all instants count from here
-	Length   time.Duration // of the load
+	Length   time.Duration // duration of the load
 	Layout   Layout
 	// The event's rules.
-	HoldTTL, PayWindow, CoolDown time.Duration // of a hold, of a payment attempt, and of the pause after an expired hold
-	Extension                    time.Duration `json:",omitempty"` // of a hold, once
-	Price                        int64         `json:",omitempty"` // of each unit; 0: not checked
+	HoldTTL, PayWindow, CoolDown time.Duration // CoolDown is the wait after an expired hold
+	Extension                    time.Duration `json:",omitempty"` // length of a hold's single extension
+	Price                        int64         `json:",omitempty"` // price of each unit; 0: not checked
 	SeatsPerBuyer                int           // 0: no limit
 	ManyHolds                    bool          // a buyer may have several open holds
-	AwaitedSettlement            bool          // the final state was read after the time within which payments must be settled
+	AwaitedSettlement            bool          // payments had their full time to settle before the final state was read
 }
 
 // Layout is the arrangement of units: rows of adjacent seats, and general admission sections.
@@ -179,7 +180,7 @@ type Change struct {
 	At       time.Duration
 	First    bool              // the first message of a watch without earlier state
 	Revision holdfast.Revision // after the change
-	// Full: States are those of all units and replace the watcher's state. Otherwise States are the new states of
+	// If Full is set, States covers all units and replaces the watcher's state. Otherwise States are the new states of
 	// Seats.
 	Full   bool
 	Seats  []holdfast.SeatIndex
@@ -202,7 +203,7 @@ type Visit struct {
 	Place      int64  // number of the queue entry; -1: none
 	Key        string // key of the queue entry, in hex
 	Hold       holdfast.HoldID
-	Seats      []holdfast.SeatIndex // held
+	Seats      []holdfast.SeatIndex // the seats that the visitor held
 	Sold       bool                 // the sale was confirmed
 	Amount     int64                // price that was shown
 	Paid       bool                 // the payment was authorised
@@ -216,7 +217,7 @@ type Visit struct {
 type Draw struct {
 	Event               holdfast.EventID
 	PublishedCommitment string // read before the first visitor joined
-	Commitment          string // in the record
+	Commitment          string // as stated in the draw's record
 	Secret              string
 	Chain               string // hash over all participants
 	Seed                string
@@ -224,7 +225,7 @@ type Draw struct {
 	Beacon              string `json:",omitempty"` // signature of the beacon's round; empty: no beacon
 }
 
-// Poll is a poll of a queue entry.
+// Poll records one status request for a queue entry.
 type Poll struct {
 	Visit        int
 	Call, Return time.Duration
@@ -259,15 +260,15 @@ type Fault struct {
 	From   time.Duration
 	Healed time.Duration
 	Until  time.Duration // start of the next fault, or end of the load
-	Single bool          // it affected one member
-	// Destroys: a member may have lost its data.
+	Single bool          // the fault affected only one member
+	// Destroys is true if a member may have lost its data.
 	Destroys bool `json:",omitempty"`
 }
 
 // Refund is a refund that an organizer requested.
 type Refund struct {
 	Order        holdfast.OrderID
-	Seats        []holdfast.SeatIndex // of the refunded tickets
+	Seats        []holdfast.SeatIndex // seats of the refunded tickets
 	ReturnSeats  bool                 // the seats are sold again
 	Call, Return time.Duration
 	Answer       string // ok or refused; empty: unknown
@@ -279,13 +280,13 @@ type PersonalDataOp struct {
 	Kind      string // one of the constants below
 	Hold      holdfast.HoldID
 	Key       string // which of the hold's keys, in hex
-	Value     string // stored or read; empty: none
+	Value     string // the value written or read; empty: none
 	Call      time.Duration
 	Return    time.Duration // 0: there was no answer
 	Answer    string        // one of the constants below
 	Member    string        // the member that AskKey asked
 	Confirmed []string      // members that have confirmed the erasure
-	Members   int           // number of all members
+	Members   int           // total number of members
 }
 
 // Values of PersonalDataOp.Kind and of answers.
@@ -298,13 +299,13 @@ const (
 
 // Final is the final state, read after all faults were healed.
 type Final struct {
-	Clock    holdfast.Clock       // when it was read
+	Clock    holdfast.Clock       // hold clock at the time of the read
 	Position holdfast.LogPosition // log position of the read
 	Seats    []holdfast.SeatState
 	Orders   []Order
-	Revision holdfast.Revision // of the event
+	Revision holdfast.Revision // revision of the event
 	Settled  bool              // no hold, payment or effect was pending
-	// Logged: the log was read, so that Committed is valid for all operations.
+	// Logged is true if the log was read, in which case Operation.Committed is valid for all operations.
 	Logged bool
 }
 

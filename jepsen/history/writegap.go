@@ -8,7 +8,7 @@ import (
 // AnswerTimes are the instants at which commands were answered, in order.
 type AnswerTimes []time.Duration
 
-// AnswerTimesOf gives the answers to all commands, without reads.
+// AnswerTimesOf returns the times at which commands were answered. Reads are ignored.
 func AnswerTimesOf(operations []Operation) (a AnswerTimes) {
 	for i := range operations {
 		if o := &operations[i]; o.Kind != Read && !o.Unknown() {
@@ -19,7 +19,7 @@ func AnswerTimesOf(operations []Operation) (a AnswerTimes) {
 	return a
 }
 
-// Gap gives the longest time without an answer between two instants.
+// Gap returns the longest time without an answer between two instants.
 func (a AnswerTimes) Gap(from, until time.Duration) (longest time.Duration) {
 	at, _ := slices.BinarySearch(a, from)
 	before := from

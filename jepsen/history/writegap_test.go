@@ -9,7 +9,7 @@ import (
 
 func TestTheLongestTimeWithoutAnAnswer(t *testing.T) {
 	var operations []Operation
-	for _, at := range []time.Duration{50, 10, 30, 11} { // in no order
+	for _, at := range []time.Duration{50, 10, 30, 11} { // deliberately unsorted
 		operations = append(operations, Operation{Kind: Sell, Outcome: holdfast.OK, Return: at})
 	}
 	operations = append(operations, Operation{Kind: Read, Outcome: holdfast.OK, Return: 20}, Operation{Kind: Hold, Call: 25})
@@ -17,7 +17,7 @@ func TestTheLongestTimeWithoutAnAnswer(t *testing.T) {
 	for _, c := range []struct{ from, until, want time.Duration }{
 		{0, 60, 20},  // from 30 to 50
 		{10, 30, 19}, // from 11 to 30
-		{12, 20, 8},  // none within
+		{12, 20, 8},  // no answer in this range
 		{32, 100, 50},
 		{31, 40, 9},
 	} {

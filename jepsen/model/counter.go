@@ -6,7 +6,7 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// CounterInput takes units from a counter; negative: it returns them.
+// CounterInput takes units from a counter, or returns them if Take is negative.
 type CounterInput struct{ Take int }
 
 type CounterOutput struct {

@@ -14,13 +14,13 @@ type EventModel struct {
 	rules         Rules
 	seats         []seat
 	blocks        []history.UnitBlock       // set by SetLayout
-	unitsOf       map[holdfast.BuyerID]int  // held and bought
-	holds         map[holdfast.HoldID]*hold // that have not ended
+	unitsOf       map[holdfast.BuyerID]int  // units that each buyer holds or has bought
+	holds         map[holdfast.HoldID]*hold // holds that have not ended
 	deadlines     deadlineHeap              // may contain outdated entries
 	ended         map[holdfast.HoldID]holdfast.Outcome
 	coolDownUntil map[holdfast.BuyerID]holdfast.Clock
 	openHoldOf    map[holdfast.BuyerID]holdfast.HoldID
-	// Changed by organizers.
+	// Organizers can change the fields below.
 	sale    holdfast.SaleState
 	version uint32
 }
@@ -34,16 +34,16 @@ type hold struct {
 	deadline holdfast.Clock
 	attempt  holdfast.Attempt
 	extended bool
-	price    int64 // for each unit, at the time of the hold
+	price    int64 // unit price when the hold was created
 }
 
 // Answer is the expected answer.
 type Answer struct {
 	Outcome     holdfast.Outcome
 	Unavailable []holdfast.SeatIndex // all unavailable seats of a refused request
-	// Wrong says why the seats that the shard has chosen are wrong; empty: they are possible.
+	// Wrong says why the seats that the shard has chosen are wrong. It is empty if they are valid.
 	Wrong    string
-	Deadline holdfast.Clock // of a hold or a payment attempt
+	Deadline holdfast.Clock // deadline of a hold or a payment attempt
 	Amount   int64          // price of the hold; 0: not checked
 }
 
@@ -55,7 +55,7 @@ func NewEventModel(rules Rules, seats int) *EventModel {
 	}
 }
 
-// States gives the states of all seats at a time.
+// States returns the states of all seats at a time.
 func (h *EventModel) States(at holdfast.Clock) []holdfast.SeatState {
 	h.expire(at)
 	states := make([]holdfast.SeatState, len(h.seats))
@@ -65,7 +65,7 @@ func (h *EventModel) States(at holdfast.Clock) []holdfast.SeatState {
 	return states
 }
 
-// SeatStates gives the states of some seats at a time.
+// SeatStates returns the states of some seats at a time.
 func (h *EventModel) SeatStates(at holdfast.Clock, seats []holdfast.SeatIndex) []holdfast.SeatState {
 	h.expire(at)
 	states := make([]holdfast.SeatState, len(seats))
@@ -185,7 +185,7 @@ func (h *EventModel) extend(on *hold) Answer {
 	return h.successAnswer(on, "")
 }
 
-// stateOf gives a seat's state; seats that do not exist count as blocked.
+// stateOf returns a seat's state; seats that do not exist count as blocked.
 func (h *EventModel) stateOf(s holdfast.SeatIndex) holdfast.SeatState {
 	if int(s) >= len(h.seats) {
 		return holdfast.Blocked
@@ -193,7 +193,7 @@ func (h *EventModel) stateOf(s holdfast.SeatIndex) holdfast.SeatState {
 	return h.seats[s].state
 }
 
-// unavailable gives the seats that a buyer cannot have, and the outcome for the one that is least likely to become
+// unavailable returns the seats that a buyer cannot have, and the outcome for the one that is least likely to become
 // free.
 func (h *EventModel) unavailable(seats, own []holdfast.SeatIndex) (refusal Answer) {
 	worst := holdfast.Free
@@ -254,7 +254,7 @@ func (h *EventModel) expire(at holdfast.Clock) {
 		next := heap.Pop(&h.deadlines).(deadlineEntry)
 		on := next.hold
 		switch {
-		case h.holds[on.id] != on || on.state == holdfast.HoldSold || on.deadline != next.at: // outdated
+		case h.holds[on.id] != on || on.state == holdfast.HoldSold || on.deadline != next.at: // stale heap entry
 		case on.state == holdfast.HoldPaying:
 			on.state = holdfast.HoldClosing
 			h.setDeadline(on, on.deadline.Add(h.rules.Grace))

@@ -12,7 +12,7 @@ import (
 // HoldInput is an operation on a hold.
 type HoldInput struct {
 	Kind    history.Kind
-	Buyer   holdfast.BuyerID // who sent it
+	Buyer   holdfast.BuyerID // sender of the command
 	Attempt holdfast.Attempt
 }
 
@@ -27,7 +27,7 @@ type holdState struct {
 	buyer    holdfast.BuyerID
 	attempt  holdfast.Attempt
 	extended bool
-	ended    holdfast.Outcome // outcome of later operations; 0: it has not ended
+	ended    holdfast.Outcome // once the hold has ended, the outcome of any further operation; 0 before that
 }
 
 func (l holdState) none() bool { return l == holdState{} }
@@ -61,7 +61,7 @@ func HoldModel(lapses bool) porcupine.Model {
 	return m.ToModel()
 }
 
-// withExpiry gives the state, and those that it may have reached by expiry.
+// withExpiry returns the given state plus any states that expiry could have led to.
 func withExpiry(l holdState, lapses bool) []holdState {
 	all := []holdState{l}
 	if !lapses || l.none() || l.ended != 0 {
@@ -79,11 +79,11 @@ func withExpiry(l holdState, lapses bool) []holdState {
 	return all
 }
 
-// step gives every possible state after the operation; none: the answer is impossible.
+// step returns every possible state after the operation. An empty result means that the answer is impossible.
 func (l holdState) step(in HoldInput, out HoldOutput) []any {
 	after, says := l.do(in)
 	switch {
-	case out.Outcome == 0 && after != l: // it may have taken effect or not
+	case out.Outcome == 0 && after != l: // the operation may or may not have taken effect
 		return []any{l, after}
 	case out.Outcome == 0, out.Outcome == holdfast.CommandExpired:
 		return []any{l}
@@ -102,7 +102,7 @@ var unrelatedToHold = map[holdfast.Outcome]bool{
 	holdfast.BuyerHasHold: true, holdfast.BuyerCoolingDown: true, holdfast.BuyerOverLimit: true, holdfast.EventPaused: true, holdfast.EventClosed: true,
 }
 
-// do gives the next state and the expected outcome.
+// do returns the next state and the expected outcome.
 func (l holdState) do(in HoldInput) (after holdState, says holdfast.Outcome) {
 	switch {
 	case in.Kind == history.Hold && l.none():

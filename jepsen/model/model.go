@@ -17,13 +17,13 @@ import (
 type Rules struct {
 	HoldTTL   time.Duration // 0: holds do not expire; EventModel does not support that
 	PayWindow time.Duration
-	Grace     time.Duration // after the pay window
-	CoolDown  time.Duration // after a hold has expired
+	Grace     time.Duration // extra time after the pay window
+	CoolDown  time.Duration // a buyer's wait after a hold has expired
 
-	SeatsPerBuyer int           // held and sold; 0: no limit. EventModel only
-	ManyHolds     bool          // of one buyer at a time. EventModel only
+	SeatsPerBuyer int           // limit on held plus sold seats; 0: no limit. EventModel only
+	ManyHolds     bool          // a buyer may have several holds at once. EventModel only
 	Extension     time.Duration // EventModel only
-	Price         int64         // of each unit; 0: not checked. EventModel only
+	Price         int64         // price of each unit; 0: not checked. EventModel only
 }
 
 // SeatInput is an operation on one seat.
@@ -31,16 +31,16 @@ type SeatInput struct {
 	Kind history.Kind
 	Hold holdfast.HoldID
 	Paid bool // a sale with a payment attempt
-	// Leaves: a swap does not include this seat, so the hold releases it.
+	// Leaves is true if a swap does not include this seat, so the hold releases it.
 	Leaves bool
 }
 
 // SeatOutput is the answer for one seat.
 type SeatOutput struct {
 	Outcome holdfast.Outcome // 0: unknown
-	// Denied: this seat was reported as unavailable. A refusal says nothing about the other seats.
+	// Denied is true if this seat was reported as unavailable. A refusal says nothing about the other seats.
 	Denied bool
-	State  holdfast.SeatState // of a read
+	State  holdfast.SeatState // result of a read
 }
 
 // seat is the state of a seat and the hold that has it.
@@ -94,7 +94,7 @@ func describe(in SeatInput, out SeatOutput) string {
 	return what + " " + short(in.Hold) + " → " + answer
 }
 
-// short gives the last digits of an id, which are random.
+// short returns the last digits of an id, which are random.
 func short(id holdfast.HoldID) string {
 	if id == (holdfast.HoldID{}) {
 		return ""
@@ -102,9 +102,9 @@ func short(id holdfast.HoldID) string {
 	return fmt.Sprintf("…%x", id[len(id)-3:])
 }
 
-// step gives every possible state after the operation; none: the answer is impossible.
+// step returns every possible state after the operation. An empty result means that the answer is impossible.
 func step(s seat, in SeatInput, out SeatOutput) []any {
-	if out.Outcome == 0 { // it may have taken effect or not
+	if out.Outcome == 0 { // the operation may or may not have taken effect
 		if after, ok := applyToSeat(s, in); ok && after != s {
 			return []any{s, after}
 		}
@@ -125,11 +125,12 @@ func refusalPossible(s seat, in SeatInput, out SeatOutput) bool {
 	wants, about := in.Kind == history.Hold || in.Kind == history.Swap, in.Kind != history.Hold && in.Kind != history.Block && in.Kind != history.Unblock
 	switch out.Outcome {
 	case holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld, holdfast.SeatRestricted:
-		// The outcome describes the worst seat, so this one is unavailable for the same or a less severe reason.
+		// The outcome reflects the requested seat with the highest severity, so this seat's severity must be the same
+		// or lower.
 		return wants && (!out.Denied || s.state != holdfast.Free && !(in.Kind == history.Swap && ours) && severity(s.state) <= severity(stateOf[out.Outcome]))
 	case holdfast.SeatTaken:
 		return !wants && !about && (!out.Denied || s.state != holdfast.Free && s.state != holdfast.Blocked)
-	case holdfast.NotEnough, holdfast.SoldOut, holdfast.EventPaused, holdfast.EventClosed: // for another reason than this seat
+	case holdfast.NotEnough, holdfast.SoldOut, holdfast.EventPaused, holdfast.EventClosed: // unrelated to this seat
 		return wants
 	case holdfast.BuyerOverLimit:
 		return wants
@@ -151,7 +152,7 @@ func refusalPossible(s seat, in SeatInput, out SeatOutput) bool {
 	return false // impossible with these workloads
 }
 
-// stateOf gives the seat state for each outcome of a refusal.
+// stateOf returns the seat state for each outcome of a refusal.
 var stateOf = map[holdfast.Outcome]holdfast.SeatState{
 	holdfast.SeatSold: holdfast.Sold, holdfast.SeatInPayment: holdfast.Paying, holdfast.SeatHeld: holdfast.Held, holdfast.SeatRestricted: holdfast.Blocked,
 }
@@ -161,7 +162,7 @@ func severity(s holdfast.SeatState) int {
 	return map[holdfast.SeatState]int{holdfast.Held: 1, holdfast.Paying: 2, holdfast.Sold: 3, holdfast.Blocked: 4}[s]
 }
 
-// applyToSeat gives the seat's state after a successful operation, and whether it can succeed.
+// applyToSeat returns the seat's state after a successful operation, and whether it can succeed.
 func applyToSeat(s seat, in SeatInput) (after seat, ok bool) {
 	ours := s.owner == in.Hold && s.state != holdfast.Free && s.state != holdfast.Blocked
 	nobodys := s.state == holdfast.Free || s.state == holdfast.Blocked

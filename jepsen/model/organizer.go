@@ -9,7 +9,7 @@ import (
 
 // Operations of organizers.
 
-// saleRefusal gives the outcome of holds while the sale is not open; 0: it is open.
+// saleRefusal returns the outcome with which holds are refused while the sale is not open, or 0 if it is open.
 func (h *EventModel) saleRefusal() holdfast.Outcome {
 	switch h.sale {
 	case holdfast.SalePaused:

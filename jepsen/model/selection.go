@@ -52,7 +52,7 @@ func (h *EventModel) selectionsOverlap(wants []history.Selection) bool {
 	})
 }
 
-// checkGivenSeats gives the reason why given seats are wrong; empty: they match the selections, in their order.
+// checkGivenSeats returns why the assigned seats are wrong, or "" if they match the selections in order.
 func (h *EventModel) checkGivenSeats(given []holdfast.SeatIndex, wants []history.Selection, named, own []holdfast.SeatIndex) string {
 	sum := 0
 	for i := range wants {
@@ -98,8 +98,8 @@ func (h *EventModel) checkSeatsOfSelection(given []holdfast.SeatIndex, w *histor
 	return ""
 }
 
-// refusal gives the outcome of the first selection that cannot be fulfilled; 0: all can. It is NotEnough if enough
-// units could become free again.
+// refusal returns the outcome of the first selection that cannot be fulfilled, or 0 if all can. It is NotEnough if
+// enough units could become free again.
 func (h *EventModel) refusal(wants []history.Selection, named, own []holdfast.SeatIndex) holdfast.Outcome {
 	for i := range wants {
 		w := &wants[i]
@@ -118,7 +118,7 @@ func (h *EventModel) refusal(wants []history.Selection, named, own []holdfast.Se
 	return 0
 }
 
-// countUnits gives the free units for a selection, those held by others, and whether the selection can be fulfilled.
+// countUnits returns the free units for a selection, those held by others, and whether the selection can be fulfilled.
 func (h *EventModel) countUnits(w *history.Selection, named, own []holdfast.SeatIndex) (free, others int, could bool) {
 	for _, b := range h.blocks {
 		if !matches(&b, w) {

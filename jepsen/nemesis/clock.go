@@ -52,7 +52,7 @@ func skew(f *Target, members []int, s testhooks.Skew) (func() error, error) {
 	return func() error { return set(testhooks.Skew{}) }, set(s)
 }
 
-// all combines functions that heal.
+// all combines several heal functions into one.
 func all(heals []func() error) func() error {
 	return func() (err error) {
 		for _, heal := range heals {

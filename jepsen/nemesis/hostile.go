@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// hostiles are clients that try to keep a frontend from serving others. All of them have the same IP address, and no
-// visitor of the workloads has it. Meanwhile visitors must still be able to hold seats: see check.Responsive.
+// hostiles are clients that try to keep a frontend from serving others. They share one IP address that no regular
+// visitor uses. Meanwhile visitors must still be able to hold seats: see check.Responsive.
 var hostiles = []Fault{
 	{Name: history.HostileFault + "connections", Description: "one address opens as many connections as it can, and sends nothing", Unavailable: needsShop,
 		Strike: attack("")},
@@ -28,8 +28,8 @@ var hostiles = []Fault{
 		Unavailable: needsShop, Strike: silence},
 }
 
-// silence makes the payment provider leave all requests unanswered. It also sends webhooks, for which frontends must
-// ask the provider.
+// silence makes the payment provider leave all requests unanswered. It also sends webhooks, which make the frontends
+// call the provider.
 func silence(f *Target, _ *rand.Rand) (heal func() error, err error) {
 	err = f.Shop.SetProviderFaults(cluster.ProviderFault{Do: "silent"})
 	ctx, cancel := context.WithCancel(context.Background())

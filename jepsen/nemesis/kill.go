@@ -7,7 +7,7 @@ import (
 	"math/rand/v2"
 )
 
-// kills kill processes. Everything that was acknowledged must survive.
+// kills are faults that kill processes. Everything that was acknowledged must survive.
 var kills = []Fault{
 	{Name: "kill-leader", Description: "the leader's process is killed and restarted", Single: true, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
 		return kill(f, f.leader(r))

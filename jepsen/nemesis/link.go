@@ -46,7 +46,7 @@ var links = []Fault{
 	}},
 }
 
-// between gives all directed links between members.
+// between returns all directed links between members.
 func (f *Target) between() (ways [][2]int) {
 	for i := range f.Cluster.Members() {
 		ways = append(ways, from(i, f.others(i))...)

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/cluster"
 )
 
-// operations are what an operator does during a sale, with the product's commands.
+// operations are operator tasks, run through the CLI during a sale.
 var operations = []Fault{
 	{Name: "member-added", Description: "another member is added, and removed again", Single: true, Alone: true, Strike: func(f *Target, _ *rand.Rand) (func() error, error) {
 		return f.Cluster.RemoveSpare, f.Cluster.AddSpare()

@@ -16,25 +16,25 @@ import (
 type Fault struct {
 	Name        string
 	Description string // a short sentence for reports
-	// Unavailable gives the reason why the fault cannot be injected on this computer, or nil. A fault without this
-	// function can always be injected.
+	// Unavailable returns an error if the fault cannot be injected on this machine. If the field is nil, the fault can
+	// always be injected.
 	Unavailable func(*Target) error
 	// Strike starts the fault. heal ends it completely; after that the cluster must recover by itself.
 	Strike func(f *Target, r *rand.Rand) (heal func() error, err error)
-	// Lasts is the longest duration; the shortest is half of it. 0: DurationDefault.
+	// Lasts is the fault's maximum duration; the minimum is half of that. It defaults to DurationDefault.
 	Lasts time.Duration
-	// Single: the fault affects one member, and the others must continue.
+	// Single is true if the fault affects only one member, so the others must keep serving.
 	Single bool
-	// Destroys: a member may lose its data, and come back as a learner. The schedule then runs the command that replaces
-	// it. Until it has a vote again, another loss could cost the majority.
+	// Destroys is true if a member may lose its data, and come back as a learner. The schedule then runs the command
+	// that replaces it. Until it has a vote again, another loss could cost the majority.
 	Destroys bool
-	// Alone: the fault needs an otherwise healthy cluster, so no other fault is injected with it.
+	// Alone is true if the fault needs an otherwise healthy cluster, so no other fault is injected with it.
 	Alone bool
 }
 
 const DurationDefault = 2 * time.Second
 
-// All gives all faults.
+// All returns all faults.
 func All() []Fault {
 	return slices.Concat(kills, pauses, partitions, links, clocks, disks, syncs, corruptions, voters, powers, restarts, transfers, operations, snapshots, shops, hostiles)
 }
@@ -56,7 +56,7 @@ func (f *Target) others(i int) (others []int) {
 	return others
 }
 
-// leader gives the leader, or any member if there is none.
+// leader returns the leader, or any member if there is none.
 func (f *Target) leader(r *rand.Rand) int {
 	if i := f.Cluster.Leader(); i >= 0 {
 		return i
@@ -78,7 +78,7 @@ func (f *Target) everybody() (all []int) {
 	return all
 }
 
-// shuffled gives all members in random order.
+// shuffled returns all members in random order.
 func (f *Target) shuffled(r *rand.Rand) []int { return r.Perm(f.Cluster.Members()) }
 
 func nothing() error { return nil }

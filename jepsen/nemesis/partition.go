@@ -33,7 +33,7 @@ var partitions = []Fault{
 		return cut(f, ways)
 	}},
 	{Name: "bridge", Description: "two members are connected only through a third", Strike: func(f *Target, r *rand.Rand) (func() error, error) {
-		all := f.shuffled(r) // the first connects the others
+		all := f.shuffled(r) // the first member is the bridge between the others
 		half := (len(all) + 1) / 2
 		return cut(f, apart(all[1:half], all[half:]))
 	}},
@@ -80,7 +80,7 @@ func to(i int, others []int) (ways [][2]int) {
 	return ways
 }
 
-// apart gives all directed links between two groups.
+// apart returns all directed links between two groups.
 func apart(a, b []int) (ways [][2]int) {
 	for _, i := range a {
 		ways = append(append(ways, from(i, b)...), to(i, b)...)

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// pauses stop processes and continue them later. A leader that continues does not know that it was replaced.
+// pauses are faults that suspend processes and resume them later. A resumed leader does not know that it was replaced.
 var pauses = []Fault{
 	{Name: "pause-leader", Description: "the leader's process is stopped and continued", Single: true, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
 		return pause(f, f.leader(r))

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// powers cut the power of members. Processes end, and the seed decides which unsynced data survives. After a plain kill
-// all data survives, since the kernel still writes it.
+// powers are faults that cut the power of members. Processes end, and the seed decides which unsynced data survives.
+// After a plain kill all data survives, since the kernel still writes it.
 var powers = []Fault{
 	{Name: "power-cut-one", Description: "a member loses power, and unsynced data", Unavailable: needsCrashFS, Single: true,
 		Strike: func(f *Target, r *rand.Rand) (func() error, error) { return cutPower(f, r, f.any(r)) }},
@@ -23,15 +23,14 @@ var powers = []Fault{
 			if err := f.Cluster.Start(i); err != nil {
 				return nothing, err
 			}
-			time.Sleep(time.Duration(r.IntN(300)) * time.Millisecond) // at any point of its start
+			time.Sleep(time.Duration(r.IntN(300)) * time.Millisecond) // hit a random point of its startup
 			return cutPower(f, r, i)
 		}},
 }
 
 func needsCrashFS(f *Target) error { return f.Cluster.CanCutPower() }
 
-// changesMax bounds how many changes the disk still makes before the power fails. A transaction of the log has about
-// five.
+// changesMax bounds the number of disk operations before the power fails. One log transaction takes about five.
 const changesMax = 12
 
 func cutPower(f *Target, r *rand.Rand, members ...int) (func() error, error) {

@@ -13,15 +13,15 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// Schedule decides by a seed which faults are injected when: first each of them once, in random order; then one or two
-// random ones at a time.
+// Schedule uses a seed to decide which faults are injected and when. It first injects each fault once, in random order,
+// and then one or two random faults at a time.
 type Schedule struct {
 	Target *Target
-	Faults []Fault // that can be injected here
+	Faults []Fault // the faults that can be injected on this machine
 	Seed   uint64
 	Log    *slog.Logger
 
-	// Scale multiplies the duration of faults; 0: 1.
+	// Scale multiplies the duration of faults. It defaults to 1.
 	Scale float64
 	// RecoveryTimeout bounds the time until the cluster is healthy after a fault.
 	RecoveryTimeout time.Duration
@@ -32,7 +32,7 @@ type Schedule struct {
 	next   []Fault // faults of the first pass that are still to come
 }
 
-// Begin draws the order of the first pass, in which each fault is injected once.
+// Begin randomly picks the order of the first pass, in which each fault is injected once.
 func (s *Schedule) Begin() {
 	s.random = rand.New(rand.NewPCG(s.Seed, 11))
 	for _, i := range s.random.Perm(len(s.Faults)) {
@@ -51,7 +51,7 @@ const (
 	stuckMax = 5 * time.Minute
 )
 
-// Run injects faults until the time is over. now gives the time since the run began. An error means that a fault could
+// Run injects faults until the time is up. now gives the time since the run began. An error means that a fault could
 // not be injected or healed, or that the cluster did not recover; then the run cannot continue.
 func (s *Schedule) Run(ctx context.Context, now func() time.Duration, until time.Duration) (struck []history.Fault, err error) {
 	if len(s.Faults) == 0 {
@@ -79,7 +79,7 @@ func (s *Schedule) Run(ctx context.Context, now func() time.Duration, until time
 	}
 }
 
-// draw draws the next faults.
+// draw picks the next faults to inject.
 func (s *Schedule) draw() []Fault {
 	if len(s.next) > 0 {
 		one := s.next[0]

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// snapshots interrupt snapshots. A member is stopped until the others have truncated their logs, so that it needs a
-// snapshot, and it or the sender is killed during the transfer. The harness has members make snapshots every 2,000
-// entries, which is often.
+// snapshots are faults that interrupt a snapshot transfer. A member is stopped until the others have truncated their
+// logs, so that it needs a snapshot, and it or the sender is killed during the transfer. The harness has members make
+// snapshots every 2,000 entries, which is often.
 var snapshots = []Fault{
 	{Name: "lag", Description: "a member is stopped until it needs a snapshot", Single: true, Lasts: 6 * time.Second, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
 		return kill(f, f.follower(r))
@@ -25,7 +25,7 @@ var snapshots = []Fault{
 			if err := f.Cluster.Start(i); err != nil {
 				return err
 			}
-			time.Sleep(wait) // at any point of its start
+			time.Sleep(wait) // hit a random point of its startup
 			f.Cluster.Kill(i)
 			return f.Cluster.Start(i)
 		}, nil

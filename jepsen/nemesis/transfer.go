@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/cluster"
 )
 
-// transfers are leadership transfers by command, as by an operator.
+// transfers are leadership transfers requested by an operator.
 var transfers = []Fault{
 	{Name: "transfer", Description: "leadership is transferred by command", Single: true, Lasts: time.Second, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
 		return nothing, transfer(f, cluster.Shard, f.follower(r))

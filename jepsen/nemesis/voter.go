@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// voters are losses of a member that had acknowledged entries which other members lack.
+// voters are faults that wipe a voter after it has acknowledged entries that other members lack.
 var voters = []Fault{
 	{Name: "wiped-voter", Description: "the only follower with all entries loses its disk while the leader is stopped", Destroys: true, Alone: true, Lasts: 4 * time.Second,
 		Unavailable: func(f *Target) error {

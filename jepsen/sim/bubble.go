@@ -16,9 +16,9 @@ func RunInBubble(t *testing.T, p Plan, sabotage Sabotage, logger *slog.Logger) (
 	return r
 }
 
-// runBubble is synctest.Test, except that it tolerates two goroutines that never end: those of a failed leadership
-// transfer in the Raft library (hashicorp/raft#696), and ours that waits for its result. Any other leaked goroutine is
-// an error.
+// runBubble is synctest.Test, except that it tolerates two goroutines that never end: the Raft library's goroutine for
+// a failed leadership transfer (hashicorp/raft#696), and our goroutine that waits for its result. Any other leaked
+// goroutine is an error.
 func runBubble(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
 	bubble := ""
@@ -41,7 +41,7 @@ var bubbleNumber = regexp.MustCompile(`synctest bubble \d+\]`)
 // knownLeaks matches the two goroutines that runBubble tolerates.
 var knownLeaks = regexp.MustCompile(`raft\.\(\*Raft\)\.(leadershipTransfer|leaderLoop\.func2)\(|node\.\(\*group\)\.awaitFuture\.func`)
 
-// leakedGoroutines gives the stacks of a bubble's goroutines that are not in knownLeaks.
+// leakedGoroutines returns the stacks of a bubble's goroutines that are not in knownLeaks.
 func leakedGoroutines(bubble string) (left []string) {
 	stacks := make([]byte, 64<<20)
 	for _, stack := range strings.Split(string(stacks[:runtime.Stack(stacks, true)]), "\n\n") {

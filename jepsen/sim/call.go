@@ -12,12 +12,12 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
-// How raw clients reach a node: calls take a short time, and break when the node dies.
+// This file simulates calls from raw clients to a node. Calls have a short delay and fail when the node dies.
 
 var (
-	// errRefused: the node was not reached.
+	// errRefused means that the node was not reached.
 	errRefused = errors.New("sim: connection refused")
-	// errLost: there was no answer. The node may have carried out the request.
+	// errLost means that there was no answer. The node may have carried out the request.
 	errLost = errors.New("sim: the connection was lost, or it took too long")
 )
 
@@ -98,7 +98,7 @@ func (c *Cluster) Submit(i int, b node.Batch) node.Reply {
 	return r
 }
 
-// submitFromClient is Submit, unless a test replaces it by a broken one: see Sabotage.
+// submitFromClient calls Submit, or the broken replacement that a test has set in Sabotage.
 func (c *Cluster) submitFromClient(i int, b node.Batch) node.Reply {
 	if c.sabotage.Submit != nil {
 		return c.sabotage.Submit(c, i, b)

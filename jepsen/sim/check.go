@@ -18,8 +18,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/archive"
 )
 
-// How a simulation begins and ends. First the sale is opened. When the load and all faults are over, commands with
-// unknown outcomes are repeated, the final state is read, and all checks run.
+// This file sets up and finishes a simulation. First the sale is opened. When the load and all faults are over,
+// commands with unknown outcomes are repeated, the final state is read, and all checks run.
 
 // readyTimeout bounds the time until every node is ready when there are no faults. It is enough for several elections.
 func (p *Plan) readyTimeout() time.Duration { return max(30*time.Second, 20*p.Timing.HeartbeatTimeout) }
@@ -139,7 +139,7 @@ func (w *simulation) check(r *Report) {
 			w.recorder.Add(c.Operation)
 		}
 	}
-	w.duplicates.Wait() // repeated commands are duplicated, too
+	w.duplicates.Wait() // the retries above can also send duplicates
 	if err := w.readFinalState(r); err != nil {
 		r.violation("liveness", "the final state cannot be read: %v", err)
 	}

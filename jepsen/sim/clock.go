@@ -12,7 +12,7 @@ type clock struct {
 	drift int // parts per million
 
 	mu     sync.Mutex
-	offset time.Duration // of the wall clock
+	offset time.Duration // offset of the wall clock
 }
 
 func newClock(drift int) *clock { return &clock{start: time.Now(), drift: drift} }

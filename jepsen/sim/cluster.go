@@ -16,7 +16,7 @@ import (
 	memory "github.com/holdfast-db/holdfast/node/sim"
 )
 
-// Shard is the shard that sells.
+// Shard is the shard that holds the events.
 const Shard holdfast.ShardID = 1
 
 // Cluster is three nodes with a network and disks in memory.
@@ -34,7 +34,7 @@ type Cluster struct {
 	ended      sync.WaitGroup // processes that are ending
 	watching   sync.WaitGroup // goroutines that wait for processes to fail
 	errors     []string       // violations that clients do not see
-	lostDisks  int            // so far
+	lostDisks  int            // number of disks lost so far
 	triggered  map[Kind]int   // see Report
 }
 
@@ -44,7 +44,7 @@ type member struct {
 	clock       *clock
 	disk        *memory.Disk
 	process     *nodeProcess // nil: stopped
-	lastProcess *nodeProcess // process, or the previous one
+	lastProcess *nodeProcess // the current process, or the previous one if stopped
 	stops       int          // number of faults that keep it stopped
 
 	crashes  int
@@ -61,7 +61,7 @@ type nodeProcess struct {
 	server  *server       // nil: it never served clients
 	ending  chan struct{} // closed when it crashes or is stopped
 	ended   chan struct{} // closed when all its goroutines have ended
-	crashed atomic.Bool   // errors at its end are expected
+	crashed atomic.Bool   // if set, errors during shutdown are expected
 	paused  chan struct{} // closed when it resumes; nil: not paused
 }
 
@@ -161,7 +161,7 @@ func (c *Cluster) watchNode(i int, l *nodeProcess) {
 // config is the configuration of a node; the caller holds the lock.
 func (c *Cluster) config(i int) node.Config {
 	m := c.members[i]
-	crashes := m.crashes // before this process
+	crashes := m.crashes // the crash count identifies this process
 	cfg := node.Config{
 		Name: m.name, RaftAddress: m.name + ":7000", ClientAddress: clientAddress(i), BootstrapExpect: Members, Shards: int(Shard),
 		AutoReplace: c.plan.AutoReplace, SnapshotEntries: c.plan.Snapshot, Version: "sim", Logger: c.logger, Clock: m.clock, Network: c.network.Host(m.name), Timing: c.plan.Timing,
@@ -187,7 +187,7 @@ func (c *Cluster) crash(i int) {
 	c.crashLocked(i)
 }
 
-// crashLocked is crash; the caller holds the lock, so that others see the crash only when it is complete.
+// crashLocked is like crash, but the caller holds the lock, so that others see the crash only when it is complete.
 func (c *Cluster) crashLocked(i int) {
 	m := c.members[i]
 	m.stops++
@@ -201,7 +201,7 @@ func (c *Cluster) crashLocked(i int) {
 	m.process = nil
 }
 
-// stop shuts a node down in order.
+// stop shuts a node down gracefully.
 func (c *Cluster) stop(i int) {
 	m := c.members[i]
 	c.mu.Lock()
@@ -242,14 +242,15 @@ func (c *Cluster) addError(format string, args ...any) {
 	c.errors = append(c.errors, fmt.Sprintf(format, args...))
 }
 
-// process gives the running process of a member; nil: none.
+// process returns the running process of a member, or nil if there is none.
 func (c *Cluster) process(i int) *nodeProcess {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.members[i].process
 }
 
-// leader gives the node that leads the shard; -1: none. If two nodes claim it, the one with the higher term counts.
+// leader returns the node that leads the shard, or -1 if there is none. If two nodes claim it, the one with the higher
+// term counts.
 func (c *Cluster) leader() int {
 	leader, term := -1, uint64(0)
 	for i := range c.members {
@@ -279,7 +280,7 @@ func (c *Cluster) relink(change func()) {
 	change()
 	for from := range hostCount {
 		for to := range hostCount {
-			sum := memory.Link{Delay: 50 * time.Microsecond, Jitter: 200 * time.Microsecond} // as within one building
+			sum := memory.Link{Delay: 50 * time.Microsecond, Jitter: 200 * time.Microsecond} // typical LAN latency
 			for _, l := range c.linkFaults {
 				if from != to && l.affects(from, to) {
 					sum.Cut = sum.Cut || l.link.Cut

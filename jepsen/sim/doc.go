@@ -1,7 +1,7 @@
 // Package sim runs whole clusters in virtual time: three nodes with the real Raft library on a simulated network and
 // simulated disks, clients that buy seats, the product's frontends with a sandbox payment provider, and a plan of
-// faults that a seed determines. At the end all faults are healed, the final state is read, and package check judges
-// what the clients were answered.
+// faults that a seed determines. At the end all faults are healed, the final state is read, and package check verifies
+// the answers that the clients received.
 //
 // A run happens in a testing/synctest bubble, so that minutes pass within a second. The seed determines the plan, not
 // the scheduling of goroutines: a seed that failed may pass the next time.
@@ -13,8 +13,8 @@
 //   - A pause blocks everything that enters or leaves a node. Its goroutines continue, so a paused leader notices and
 //     steps down, unlike a stopped process. Sluggish members, whose leadership timeouts are seconds long, cover that
 //     case.
-//   - A crash can be tied to a certain step of what the node does to its disk, and come just before or after it.
-//   - When a disk fails, its node must end by itself. A node that ends without such a reason is a violation.
+//   - A crash can be triggered just before or after a specific disk operation.
+//   - When a disk fails, its node must exit on its own. A node that ends without such a reason is a violation.
 //   - A disk can be damaged while its node is down. A node that notices gets an empty disk and becomes a new member.
 //   - Wall clocks jump; monotonic clocks only drift.
 //

@@ -129,7 +129,7 @@ func (c *Cluster) startEnvironmentFault(f Fault) (end func()) {
 	panic("no such fault: " + string(f.Kind))
 }
 
-// almostFullBytes is below the limit at which a node refuses new holds, and enough for what it still writes.
+// almostFullBytes is free space low enough that a node refuses new holds, but sufficient for its other writes.
 const almostFullBytes = 128 << 20
 
 // pause blocks everything that enters or leaves a node. If the node crashes meanwhile, its next process is not paused,
@@ -158,7 +158,7 @@ func (c *Cluster) isPaused(i int) bool {
 	return c.members[i].process != nil && c.members[i].process.paused != nil
 }
 
-// impairDisk changes the faults of a disk, also after a crash of its machine.
+// impairDisk changes the faults of a disk. The change persists when its machine crashes.
 func (c *Cluster) impairDisk(i int, change func(*memory.Faults)) (end func()) {
 	set := func(change func(*memory.Faults)) {
 		c.mu.Lock()

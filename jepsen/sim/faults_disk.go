@@ -12,7 +12,7 @@ import (
 	memory "github.com/holdfast-db/holdfast/node/sim"
 )
 
-// Faults that wait for a certain step of what a node does to its disk, and damage that a node must notice.
+// This file injects faults that trigger at a specific disk operation, and corruption that a node must detect.
 
 // crashPoint crashes a node at the nth matching disk step.
 type crashPoint struct {
@@ -59,7 +59,7 @@ func isSnapshotStep(s memory.Step) bool {
 	return strings.Contains(s.Name, "/snapshots") || s.Do == memory.Truncate
 }
 
-// failDisk makes syncs fail. A node that notices must end by itself; it is restarted when the fault ends.
+// failDisk makes syncs fail. A node that notices must exit on its own; it is restarted when the fault ends.
 func (c *Cluster) failDisk(i int) (end func()) {
 	c.mu.Lock()
 	c.members[i].failing++
@@ -79,7 +79,7 @@ func (c *Cluster) failDisk(i int) (end func()) {
 	}
 }
 
-// handleExit is called when a node ends by itself.
+// handleExit is called when a node exits on its own.
 func (c *Cluster) handleExit(i int, l *nodeProcess, err error) {
 	m := c.members[i]
 	c.mu.Lock()
@@ -123,7 +123,7 @@ func (c *Cluster) handleDamagedEntry(i, crashes int) {
 	})
 }
 
-// exitDelayMax bounds the time for which the process of a failed node continues.
+// exitDelayMax bounds how long a failed node's process keeps running.
 const exitDelayMax = 100 * time.Millisecond
 
 // corruptDisk crashes a node and flips a bit of a log entry or a snapshot on its disk.
@@ -156,8 +156,8 @@ func (c *Cluster) corruptDisk(f Fault) (end func()) {
 	return func() { c.startNode(f.Node) }
 }
 
-// mayLoseDisk reports whether a member may lose its disk: never while another one that did has no vote again, because the
-// majority could be lost.
+// mayLoseDisk reports whether a member may lose its disk now. It may not while an earlier wiped member has yet to
+// become a voter again, because the majority could be lost.
 func (c *Cluster) mayLoseDisk() bool {
 	allowed := c.allVote()
 	c.mu.Lock()
@@ -169,7 +169,7 @@ func (c *Cluster) mayLoseDisk() bool {
 	return true
 }
 
-// allVote reports whether the voters of each shard are the members with their present disks.
+// allVote reports whether each shard's voters are the current members, with no ids left over from wiped disks.
 func (c *Cluster) allVote() bool {
 	ids, leaders := []string{}, map[holdfast.ShardID]node.ShardStatus{}
 	for _, m := range c.members {

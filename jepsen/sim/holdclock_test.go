@@ -182,8 +182,8 @@ func TestHoldExpiresAfterPausedLeader(t *testing.T) {
 	})
 }
 
-// When all processes are stopped for 4 s, the hold is extended by that time, except for one clock step and what was
-// being committed.
+// When all processes are stopped for 4 s, the hold is extended by that time, except for one clock step and any entries
+// that were in flight.
 func TestHoldClockStopsWhileAllNodesAreStopped(t *testing.T) {
 	const stopped, lostMost = 4 * time.Second, 500*time.Millisecond + 2*250*time.Millisecond
 	runScenario(t, 10*time.Second, [Members]bool{true, true, true}, func(s *scenario) {
@@ -229,7 +229,7 @@ func TestHoldExpiresDespiteWallClockJumps(t *testing.T) {
 	}
 }
 
-// Half an hour without commands, before and during the hold.
+// The shard gets no commands for half an hour, before and during the hold.
 func TestHoldExpiresAfterIdleTime(t *testing.T) {
 	if testing.Short() {
 		t.Skip("half an hour of virtual time takes seconds")

@@ -18,7 +18,7 @@ import (
 
 type planKind struct {
 	name         string
-	weight       int // share of the plans that seeds choose; 0: only on request
+	weight       int // relative probability that a seed picks this kind; 0: only on request
 	lengthFactor int // multiplies the requested length
 	make         func(d *planBuilder)
 }
@@ -31,7 +31,7 @@ func planKinds() []planKind {
 	}, targetedKinds()...)
 }
 
-// NewPlan makes a seed's plan of a kind. If kind is empty, the seed chooses one.
+// NewPlan generates a plan of the given kind from a seed. If kind is empty, the seed chooses one.
 func NewPlan(kind string, seed uint64, length time.Duration) (Plan, error) {
 	kinds := planKinds()
 	if kind == "" {
@@ -74,7 +74,7 @@ func (d *planBuilder) between(least, most time.Duration) time.Duration {
 	return (least + time.Duration(d.random.Int64N(int64(most-least)))).Truncate(time.Millisecond)
 }
 
-// lan: members within one building, many clients, two faults at a time.
+// lan builds a plan with LAN timing, many clients and two faults at a time.
 func lan(d *planBuilder) {
 	r := d.random
 	d.Load = Load{
@@ -95,8 +95,8 @@ func lan(d *planBuilder) {
 	d.drawWorkloads()
 }
 
-// singleFault: one fault of one member at a time, with long pauses, while a client sends commands all the time. This
-// measures how long no command is answered after a fault.
+// singleFault builds a plan with one single-member fault at a time, with long pauses, while a client sends commands all
+// the time. This measures how long no command is answered after a fault.
 func singleFault(d *planBuilder) {
 	r := d.random
 	d.Load = Load{Clients: 1 + r.IntN(4), BatchMax: 1 + r.IntN(3), Seats: d.seats(5), Think: d.between(50*time.Millisecond, 300*time.Millisecond), Pulse: 40 * time.Millisecond}
@@ -122,7 +122,7 @@ var wanTiming = node.Timing{
 // wanFactor is how many times longer holds and faults last than in a LAN plan.
 const wanFactor = 8
 
-// wan: members far apart, so that elections take seconds and faults up to a minute; few clients, for a long time.
+// wan builds a long plan with few clients and distant members. Elections take seconds, and faults last up to a minute.
 func wan(d *planBuilder) {
 	r := d.random
 	d.Timing = wanTiming
@@ -137,10 +137,10 @@ func wan(d *planBuilder) {
 	d.addDataLoss(wanFactor)
 }
 
-// seats gives a number of seats that is enough for the given sales a second.
+// seats returns enough seats for the given number of sales per second.
 func (d *planBuilder) seats(aSecond int) int { return 100 + int(d.Length.Seconds()*float64(aSecond)) }
 
-// rules draws the event's rules. times multiplies the durations of a LAN plan.
+// rules picks random event rules. The times argument scales the durations used in a LAN plan.
 func (d *planBuilder) rules(times time.Duration) {
 	d.Rules = model.Rules{
 		HoldTTL: times * d.between(time.Second, 8*time.Second), PayWindow: times * d.between(time.Second, 6*time.Second),
@@ -148,15 +148,15 @@ func (d *planBuilder) rules(times time.Duration) {
 	}
 }
 
-// drift draws how fast the monotonic clocks run.
+// drift picks a random drift for each monotonic clock.
 func (d *planBuilder) drift() {
 	for i := range d.Drift {
 		d.Drift[i] = d.random.IntN(401) - 200
 	}
 }
 
-// addFaults fills two parallel tracks with faults, so that faults of different kinds overlap. times multiplies their
-// duration, rest the pauses between them.
+// addFaults fills two parallel tracks with faults, so that faults of different kinds overlap. The times argument scales
+// their duration, and rest scales the pauses between them.
 func (d *planBuilder) addFaults(times, rest time.Duration) {
 	for _, kinds := range [][]Kind{processFaults, otherFaults} {
 		for at := d.between(time.Second, 8*time.Second); at < d.Length-time.Second; {
@@ -167,8 +167,8 @@ func (d *planBuilder) addFaults(times, rest time.Duration) {
 	}
 }
 
-// addDataLoss lets members lose their data in two of five plans. In half of these, members vote again by themselves, and
-// more losses follow: see mayLoseDisk.
+// addDataLoss adds data loss to 40% of the plans. In half of those, wiped members become voters again automatically and
+// further losses follow: see mayLoseDisk.
 func (d *planBuilder) addDataLoss(times time.Duration) {
 	kind := map[int]Kind{0: Wipe, 1: Corrupt}[d.random.IntN(5)]
 	if kind == "" || d.Length <= 10*time.Second {
@@ -183,7 +183,7 @@ func (d *planBuilder) addDataLoss(times time.Duration) {
 	}
 }
 
-// fault draws a fault of one of the given kinds.
+// fault randomly picks a fault of one of the given kinds.
 func (d *planBuilder) fault(kinds []Kind, at, times time.Duration) Fault {
 	r := d.random
 	f := Fault{At: at, For: times * d.between(100*time.Millisecond, 6*time.Second), Kind: kinds[r.IntN(len(kinds))], Node: r.IntN(Members+2) - 2}

@@ -35,7 +35,7 @@ func TestPlanIsDeterminedBySeed(t *testing.T) {
 	}
 }
 
-// Faults that wait for a disk step must meet it; otherwise they would be counted without having any effect.
+// Faults that wait for a disk step must actually trigger; otherwise they would be counted without having any effect.
 func TestTriggeredFaultsTrigger(t *testing.T) {
 	for _, kind := range []Kind{CrashSync, CrashSnapshot, FailDisk, Corrupt} {
 		t.Run(string(kind), func(t *testing.T) {
@@ -48,7 +48,7 @@ func TestTriggeredFaultsTrigger(t *testing.T) {
 			for at := 3 * time.Second; at < p.Length-5*time.Second; at += 6 * time.Second {
 				p.Faults = append(p.Faults, Fault{At: at, For: 4 * time.Second, Kind: kind, Node: Leader, Nth: 3})
 				if kind == Corrupt {
-					break // a second one would cost the majority
+					break // a second lost disk would cost the majority
 				}
 			}
 			r := play(t, p)
@@ -85,8 +85,8 @@ func TestCrashPointsAreIndependent(t *testing.T) {
 	})
 }
 
-// A process that has met damage continues for a while, and may report it again when its machine already has another
-// disk.
+// A process that has detected corruption keeps running for a while, and may report it again after the disk has been
+// replaced.
 func TestCrashedProcessReportsNoDamage(t *testing.T) {
 	runScenario(t, 10*time.Second, [Members]bool{}, func(s *scenario) {
 		end := s.cluster.corruptDisk(Fault{Node: preferred})
@@ -107,7 +107,7 @@ func TestCrashedProcessReportsNoDamage(t *testing.T) {
 	})
 }
 
-// A member that ends by itself without a disk failure is a violation.
+// A member that exits on its own without a disk failure is a violation.
 func TestUnexpectedExitIsAnError(t *testing.T) {
 	runScenario(t, 10*time.Second, [Members]bool{}, func(s *scenario) {
 		follower := (preferred + 1) % Members

@@ -52,12 +52,12 @@ func (t *logRecorder) store(shard holdfast.ShardID, before uint64, logs []*raft.
 	}
 }
 
-// log gives the committed entries of a shard, up to an index.
+// log returns the committed entries of a shard, up to an index.
 func (t *logRecorder) log(shard holdfast.ShardID, until uint64) ([]*raft.Log, error) {
 	entries, term := make([]*raft.Log, until), uint64(math.MaxUint64)
 	for index := until; index > 0; index-- {
 		var at recordedEntry
-		for _, one := range t.entries[shard][index] { // the term that the next entry names; if it names none, the highest
+		for _, one := range t.entries[shard][index] { // pick the next entry's previous term, or else the highest
 			if one.Term <= term && (at.Log == nil || at.Term < one.Term) {
 				at = one
 			}
@@ -77,7 +77,7 @@ func (t *logRecorder) log(shard holdfast.ShardID, until uint64) ([]*raft.Log, er
 type recordingDisk struct {
 	disk.Disk
 	tape  *logRecorder
-	name  string // of the node
+	name  string // name of the node
 	alter func(name string, l *raft.Log)
 	// damaged is called when an entry with a wrong checksum is read.
 	damaged func()
@@ -129,7 +129,7 @@ func (s recordingStore) GetLog(index uint64, l *raft.Log) error {
 	return nil
 }
 
-// original gives an entry as it was first stored.
+// original returns an entry as it was first stored.
 func (t *logRecorder) original(shard holdfast.ShardID, l *raft.Log) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -142,7 +142,7 @@ func (t *logRecorder) original(shard holdfast.ShardID, l *raft.Log) error {
 	return raft.ErrLogNotFound
 }
 
-// count gives the number of the shard's entries with commands, and the number of leader changes in all groups. Each
+// count returns the number of the shard's entries with commands, and the number of leader changes in all groups. Each
 // leader's first entry has a new term.
 func (t *logRecorder) count(until uint64) (commits, leaders uint64) {
 	t.mu.Lock()
@@ -154,7 +154,7 @@ func (t *logRecorder) count(until uint64) (commits, leaders uint64) {
 		}
 		entries, err := t.log(shard, last)
 		if err != nil {
-			continue // positions reports the error
+			continue // the positions method reports this error
 		}
 		term := uint64(0)
 		for _, l := range entries {
@@ -173,7 +173,7 @@ func (t *logRecorder) count(until uint64) (commits, leaders uint64) {
 	return commits, leaders
 }
 
-// positions gives the first position of each command in the log, up to an index.
+// positions returns the first position of each command in the log, up to an index.
 func (t *logRecorder) positions(shard holdfast.ShardID, until uint64) (at map[holdfast.CommandID]holdfast.LogPosition, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

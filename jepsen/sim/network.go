@@ -40,7 +40,7 @@ func hostName(i int) string {
 // server is the RPC server of a node.
 type server struct {
 	rpc    *rpc.Server
-	served chan error // one value when it has ended
+	served chan error // receives one value when the server has stopped
 }
 
 // serve starts a node's RPC server. It fails if the machine has crashed meanwhile.
@@ -94,10 +94,10 @@ func clientAddress(i int) string { return nodeName(i) + ":8000" }
 
 const (
 	dialMax = time.Second
-	callMax = 5 * time.Second // for calls without a deadline
+	callMax = 5 * time.Second // timeout for calls without a deadline
 )
 
-// impairHosts is impair for all links, including those of frontends and clients.
+// impairHosts is like impair but covers all links, including those of frontends and clients.
 func (c *Cluster) impairHosts(link memory.Link, concerns func(from, to int) bool) (undo func()) {
 	l := &linkFault{concerns, link}
 	c.relink(func() { c.linkFaults = append(c.linkFaults, l) })

@@ -11,33 +11,33 @@ import (
 
 const Members = 3
 
-// Plan is everything that a seed determines.
+// Plan describes one simulation run: timing, load and faults. It is generated from a seed.
 type Plan struct {
 	Name   string // the kind of plan
 	Seed   uint64
-	Length time.Duration // of the load
+	Length time.Duration // duration of the load
 	Load   Load
 	Rules  model.Rules
-	Timing node.Timing // of all members
+	Timing node.Timing // shared by all members
 	// Sluggish members keep their leadership for seconds after they were isolated.
 	Sluggish    [Members]bool
 	Drift       [Members]int // how fast each monotonic clock runs, in parts per million
 	Snapshot    int          // entries between two snapshots; 0: as in production
-	AutoReplace bool         // members that have lost their disk vote again by themselves
+	AutoReplace bool         // members that have lost their disk become voters again automatically
 	Faults      []Fault      // ordered by At
 	Workloads   []WorkloadPlan
-	FrontFaults []Fault // of frontends and the payment provider; ordered by At
+	FrontFaults []Fault // faults of frontends and the payment provider; ordered by At
 }
 
 // Load describes the raw clients.
 type Load struct {
 	Clients    int
-	BatchMax   int // most buyers whose commands are in one batch
+	BatchMax   int // maximum number of buyers per batch
 	Seats      int
 	Think      time.Duration // mean pause between two steps of a client
 	Loss       float64       // fraction of answers that are lost
 	Duplicates float64       // fraction of batches that arrive twice, the second time up to seconds later
-	Pulse      time.Duration // pause of an extra client that measures times without answers; 0: none
+	Pulse      time.Duration // command interval of an extra client that measures write gaps; 0: no such client
 }
 
 // Kind is a kind of fault.
@@ -49,24 +49,24 @@ const (
 	CrashSync     Kind = "crash-sync"     // crash at the Nth sync
 	CrashSnapshot Kind = "crash-snapshot" // crash at the Nth step of writing or installing a snapshot
 	CrashAll      Kind = "crash-all"      // all nodes crash at once
-	Restart       Kind = "restart"        // orderly
+	Restart       Kind = "restart"        // graceful restart
 	Pause         Kind = "pause"          // nothing enters or leaves the node
 	Wipe          Kind = "wipe"           // the node restarts with an empty disk, as a new member
 	Corrupt       Kind = "corrupt"        // the node crashes, and a bit of its log or of a snapshot flips; if it notices, it gets an empty disk
 
 	Isolate           Kind = "isolate"            // no links to other members; clients still reach the node
-	Deaf              Kind = "deaf"               // it receives nothing from other members
-	Mute              Kind = "mute"               // it sends nothing to other members
+	Deaf              Kind = "deaf"               // the node receives nothing from other members
+	Mute              Kind = "mute"               // the node sends nothing to other members
 	Bridge            Kind = "bridge"             // the other members reach only this one
 	SlowLinks         Kind = "slow-links"         // delay of up to Size
 	NarrowLinks       Kind = "narrow-links"       // each KiB takes Size
 	LossLinks         Kind = "loss-links"         // a tenth of the packets is lost and sent again
-	Reset             Kind = "reset"              // all its connections break
+	Reset             Kind = "reset"              // all the node's connections break
 	SlowDisk          Kind = "slow-disk"          // every sync takes up to Size
-	StuckDisk         Kind = "stuck-disk"         // the same, but up to several seconds
+	StuckDisk         Kind = "stuck-disk"         // like SlowDisk, but up to several seconds
 	FailDisk          Kind = "fail-disk"          // syncs fail and data is lost; the node must end, and restarts afterwards
-	FullDisk          Kind = "full-disk"          // almost full
-	WallClockJump     Kind = "wall-clock-jump"    // its wall clock jumps by Size
+	FullDisk          Kind = "full-disk"          // the disk is almost full
+	WallClockJump     Kind = "wall-clock-jump"    // the node's wall clock jumps by Size
 	AllWallClocksJump Kind = "wall-clocks-jump"   // all wall clocks jump by Size
 	Transfers         Kind = "transfers"          // a leadership transfer every Size
 	LeaderClockJumps  Kind = "leader-clock-jumps" // every Size the leader's wall clock jumps, so that it transfers leadership
@@ -78,13 +78,13 @@ var otherFaults = []Kind{
 	Isolate, Isolate, Deaf, Mute, Bridge, SlowLinks, NarrowLinks, LossLinks, Reset, SlowDisk, StuckDisk, FailDisk, FullDisk, WallClockJump, AllWallClocksJump, Transfers, LeaderClockJumps,
 }
 
-// Leader as a fault's node means the node that leads when the fault starts.
+// Leader, as the value of Fault.Node, targets the node that leads when the fault starts.
 const Leader = -1
 
 type Fault struct {
 	At, For time.Duration
 	Kind    Kind
-	Node    int // or Leader
+	Node    int // index of the target node, or Leader
 	Size    time.Duration
 	Nth     int
 }

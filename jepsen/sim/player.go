@@ -40,7 +40,7 @@ const (
 	stackDumpTimeout = 10 * time.Second
 )
 
-// Play plays a plan. A crash or a timeout of the worker is a violation of the plan.
+// Play plays a plan. A crash or a timeout of the worker counts as a violation.
 func (p *Player) Play(ctx context.Context, j Job) (Summary, error) {
 	if p.worker != nil && p.worker.plans >= plansMax {
 		if err := p.Close(); err != nil {
@@ -89,7 +89,7 @@ func (p *Player) Close() error {
 	return nil
 }
 
-// failureLine gives the line with the cause of a crash, or the last line.
+// failureLine returns the line with the cause of a crash, or the last line.
 func failureLine(words []byte) string {
 	lines := strings.Split(strings.TrimSpace(string(words)), "\n")
 	for _, l := range lines {
@@ -144,7 +144,7 @@ func startWorker(command []string, n int) (*worker, error) {
 	return w, nil
 }
 
-// runtimeSettings gives the Go runtime settings of the n-th worker. One core is enough for a bubble; every fourth
+// runtimeSettings returns the Go runtime settings of the n-th worker. One core is enough for a bubble; every fourth
 // worker has two, to get other schedules.
 func runtimeSettings(n int) (env []string) {
 	cores := 1

@@ -21,7 +21,7 @@ type rawClient struct {
 	world       *simulation
 	number      int
 	random      *rand.Rand
-	leader      int            // the node that it believes to lead
+	leader      int            // the node that the client believes is the leader
 	clock       holdfast.Clock // the latest hold clock that it was told
 	count       uint64         // number of ids made
 	buyers      uint64
@@ -60,7 +60,7 @@ func (cl *rawClient) header() command.Header {
 	return command.Header{ID: cl.id(), Event: cl.world.event}
 }
 
-// buyer gives a new buyer, or one of the last five.
+// buyer returns a new buyer, or one of the last five.
 func (cl *rawClient) buyer() (id holdfast.BuyerID) {
 	n := cl.buyers
 	if n == 0 || cl.random.IntN(8) != 0 {
@@ -135,7 +135,7 @@ func (cl *rawClient) do(claims ...*pendingCommand) {
 	}
 }
 
-// send is do without the recording.
+// send is like do, but does not record the outcomes.
 func (cl *rawClient) send(claims []*pendingCommand) {
 	b := node.Batch{Shard: Shard, Count: len(claims), Priority: true}
 	for _, c := range claims {
@@ -219,7 +219,7 @@ func (cl *rawClient) replaceIDs(packed []byte) {
 	}
 }
 
-// switchNode pauses after a failure and selects the leader that it names, or another node.
+// switchNode pauses after a failure and selects the leader named in the error, or another node.
 func (cl *rawClient) switchNode(failure *holdfast.Error) {
 	next, wait := (cl.leader+1)%Members, time.Duration(cl.random.Int64N(int64(50*time.Millisecond)))
 	if failure != nil {
@@ -252,8 +252,8 @@ func (cl *rawClient) applyResults(claims []*pendingCommand, r node.Reply) {
 	}
 }
 
-// applyResult records the outcome of a command. An expired id says nothing if an earlier attempt may have been
-// committed.
+// applyResult records the outcome of a command. A refusal for an expired id is inconclusive if an earlier attempt may
+// have been committed.
 func (cl *rawClient) applyResult(c *pendingCommand, result *command.Result, at holdfast.LogPosition) {
 	cl.clock = max(cl.clock, at.Clock)
 	if result.Outcome == holdfast.CommandExpired && c.maybeCommitted {

@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// What raw clients do. All of them want seats in the same small part of the event, which moves on as time passes, so
-// that they contend for seats as long as the load lasts.
+// This file generates the raw clients' load. All of them want seats in the same small part of the event, which moves on
+// as time passes, so that they contend for seats as long as the load lasts.
 
 // work runs a client.
 func (cl *rawClient) work(until time.Duration) {
@@ -45,9 +45,9 @@ func (cl *rawClient) think() {
 	time.Sleep(time.Duration(cl.random.ExpFloat64() * float64(cl.thinkTime)))
 }
 
-// drawSeats draws at most the given number of seats, adjacent or not.
+// drawSeats randomly picks at most the given number of seats, adjacent or not.
 func (cl *rawClient) drawSeats(most int) []holdfast.SeatIndex {
-	const width = 40 // seats that are wanted at a time
+	const width = 40 // size of the contended range of seats
 	load := cl.world.plan.Load
 	first := int(float64(cl.world.now()) / float64(cl.world.plan.Length) * float64(load.Seats-width))
 	from := min(max(first, 0), load.Seats-width)

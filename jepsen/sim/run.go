@@ -25,11 +25,11 @@ type Report struct {
 	Changes           []history.Change
 	FullReads         []history.FullRead
 	Faults            []FaultRecord
-	Triggered         map[Kind]int // faults that take effect only at a certain disk step or when noticed, and did
+	Triggered         map[Kind]int // how often each conditional fault, such as a crash at a disk step, took effect
 	WorkloadHistories []*history.History
 	Counters          map[string]int // operations by workload
 	Began             time.Time      // on the bubble's clock; all other instants count from here
-	Entries           uint64         // in the shard's log
+	Entries           uint64         // entries in the shard's log
 	Commits           uint64         // entries with commands
 	Leaders           uint64         // leader changes of the shard and of the directory
 	Terms             uint64
@@ -38,7 +38,7 @@ type Report struct {
 
 // FaultRecord is a fault that was played.
 type FaultRecord struct {
-	Fault               // with the actual node
+	Fault               // with Leader resolved to the actual node
 	Began time.Duration // since Report.Began
 	Gap   time.Duration // longest time without an answer to any command, until gapWindow after the fault
 	Alone bool          // it affected one member, and no other fault was near
@@ -71,7 +71,7 @@ func (r *Report) String() string {
 	return b.String()
 }
 
-// gapWindow is how long after its end a fault counts as the reason why commands are not answered.
+// gapWindow is how long after a fault has ended a write gap is still attributed to it.
 const gapWindow = 5 * time.Second
 
 // simulation is one run of a plan.
@@ -83,10 +83,10 @@ type simulation struct {
 	began        time.Time
 	clients      []*rawClient
 	opened       holdfast.Clock // when the sale opened
-	hashCommands uint16         // sent so far
+	hashCommands uint16         // HashState commands sent so far
 	duplicates   sync.WaitGroup // duplicated batches under way
 	workloads    []workloadRun
-	client       *client.Client // of the workloads; nil: the plan has none
+	client       *client.Client // used by the workloads; nil: the plan has none
 	shop         *shop          // nil: no workload needs one
 	frontFaults  []FaultRecord
 }

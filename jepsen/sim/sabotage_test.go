@@ -22,7 +22,7 @@ func TestSabotageIsDetected(t *testing.T) {
 	const seedsMax = 40 // most cases need only a few
 	for _, c := range []struct {
 		name   string
-		by     string // the check
+		by     string // the check that must detect the sabotage
 		broken Sabotage
 		faults func(p *Plan) // faults that make the violation likely
 	}{

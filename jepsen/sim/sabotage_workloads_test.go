@@ -14,12 +14,12 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// As TestSabotageIsDetected, with one workload in each case.
+// Like TestSabotageIsDetected, with one workload in each case.
 func TestSabotageIsDetectedByWorkloads(t *testing.T) {
 	const seedsMax = 200
 	for _, c := range []struct {
 		name     string
-		by       string // the check
+		by       string // the check that must detect the sabotage
 		workload string
 		broken   Sabotage
 		faults   func(p *Plan) // faults that make the violation likely; nil: those of the seed

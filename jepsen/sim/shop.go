@@ -35,10 +35,10 @@ import (
 type shop struct {
 	world     *simulation
 	provider  *sandbox.Server
-	secret    payment.Secret     // of webhooks
+	secret    payment.Secret     // signs webhooks
 	webhooks  *http.Transport    // from the provider to frontends
 	visitors  *http.Transport    // from visitors to frontends
-	masters   *person.MasterKeys // of personal data
+	masters   *person.MasterKeys // master keys for personal data
 	frontends [frontendCount]*frontendHost
 	ended     sync.WaitGroup // frontend processes
 
@@ -124,7 +124,7 @@ func (s *shop) forWorkloads() *workload.Shop {
 	}
 }
 
-// charges gives the provider's payments.
+// charges returns the provider's payments.
 func (s *shop) charges() (all []history.Charge, err error) {
 	for _, e := range s.provider.Books() {
 		key, err := payment.ParseKey(e.Key)
@@ -155,7 +155,7 @@ func (s *shop) reconcile(ctx context.Context, event string) (differences []strin
 	return nil, ctx.Err()
 }
 
-// sendReceipt handles the effects by which buyers are sent a receipt.
+// sendReceipt executes a receipt effect.
 func (s *shop) sendReceipt(_ context.Context, e client.Effect) error {
 	if s.world.cluster.sabotage.SkipReceipts {
 		return nil
@@ -184,7 +184,7 @@ func (s *shop) fail(f Fault) (end func()) {
 }
 
 const (
-	// inFlightMax is lower than in production, so that few hostile clients could fill a frontend.
+	// inFlightMax is lower than in production, so that a few hostile clients could saturate a frontend.
 	inFlightMax  = 300
 	hostileConns = 2 * inFlightMax
 )
@@ -248,7 +248,7 @@ func (f *frontendHost) worker() *settle.Worker {
 	return f.payments
 }
 
-// start starts the process, unless other faults keep it down. It is restarted when it fails, as by a supervisor.
+// start starts the process, unless other faults keep it down. It is restarted when it fails, as a supervisor would do.
 func (f *frontendHost) start() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -346,7 +346,7 @@ var (
 	bubbleStart = time.Date(2000, time.January, 1, 0, 0, 0, 0, time.UTC)
 )
 
-// signRound signs a round. The signature of the previous round is zero in all of them.
+// signRound signs a beacon round, always using zero as the previous round's signature.
 func signRound(round uint64) []byte {
 	var previous [64]byte
 	message := draw.Signed(round, &previous)

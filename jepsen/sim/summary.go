@@ -10,11 +10,11 @@ import (
 // Summary is what a worker reports about a plan.
 type Summary struct {
 	Seed       uint64         `json:"seed"`
-	Kind       string         `json:"kind"`    // of plan
+	Kind       string         `json:"kind"`    // kind of plan
 	LoadTime   time.Duration  `json:"load"`    // virtual time under load
 	Virtual    time.Duration  `json:"virtual"` // virtual time in total
 	Operations int            `json:"operations"`
-	Entries    uint64         `json:"entries"` // committed by the shard
+	Entries    uint64         `json:"entries"` // entries committed by the shard
 	Commits    uint64         `json:"commits"` // entries with commands
 	Leaders    uint64         `json:"leaders"` // leader changes of the shard and of the directory
 	Faults     map[Kind]int   `json:"faults"`
@@ -24,7 +24,7 @@ type Summary struct {
 	// They are measured only if a client sends commands all the time.
 	Gaps       map[Kind]time.Duration `json:"gaps,omitempty"`
 	Violations []check.Violation      `json:"violations,omitempty"`
-	History    string                 `json:"history,omitempty"` // file
+	History    string                 `json:"history,omitempty"` // path of the history file
 }
 
 func (r *Report) Summary() Summary {

@@ -25,9 +25,9 @@ import (
 type Job struct {
 	Seed      uint64        `json:"seed"`
 	Length    time.Duration `json:"load"`
-	Kind      string        `json:"kind,omitempty"` // of plan; empty: the seed chooses
+	Kind      string        `json:"kind,omitempty"` // kind of plan; empty: the seed chooses
 	Plan      *Plan         `json:"plan,omitempty"` // nil: generated from the seed
-	OutputDir string        `json:"keep,omitempty"` // for failures; empty: nothing is saved
+	OutputDir string        `json:"keep,omitempty"` // where failures are saved; empty: nothing is saved
 }
 
 func (j *Job) plan() (Plan, error) {
@@ -83,10 +83,11 @@ func playJobs(t *testing.T, sabotage Sabotage, in io.Reader, out io.Writer) erro
 	}
 }
 
-// planSuffix ends the names of plan files.
+// planSuffix is the file name suffix of plan files.
 const planSuffix = ".plan.json"
 
-// SavedPlan is a plan in a file. The plan of a seed changes with the program; a saved plan does not.
+// SavedPlan is a plan in a file. The plan generated from a seed changes as the generator evolves; a saved plan does
+// not.
 type SavedPlan struct {
 	Found string // the violation or bug that it found
 	Plan  Plan

@@ -25,8 +25,8 @@ type WorkloadPlan struct {
 	Intensity float64 // see workload.Env
 }
 
-// workloadOdds says in how many of a hundred plans a workload runs, and its highest intensity. Workload seats is
-// missing, since raw clients do the same.
+// workloadOdds lists, for each workload, the percentage of plans that run it and its maximum intensity. The "seats"
+// workload is omitted because raw clients cover it.
 var workloadOdds = []struct {
 	name      string
 	percent   int
@@ -40,13 +40,14 @@ var workloadOdds = []struct {
 // Faults of frontends and of the payment provider. Node is the host.
 const (
 	FrontCrash Kind = "front-crash" // the frontend loses its memory and restarts
-	FrontCut   Kind = "front-cut"   // it reaches no member
-	FrontSlow  Kind = "front-slow"  // its links to members are slower by up to Size
-	FrontReset Kind = "front-reset" // its connections to members break
+	FrontCut   Kind = "front-cut"   // the frontend cannot reach any member
+	FrontSlow  Kind = "front-slow"  // the frontend's links to members are slower by up to Size
+	FrontReset Kind = "front-reset" // the frontend's connections to members break
 
 	HostileBodies Kind = history.HostileFault + "bodies" // clients send requests whose bodies do not end
 
-	// HostileSilence: the payment provider accepts requests and never answers, and hundreds of webhooks need it.
+	// HostileSilence makes the payment provider accept requests but never answer, while hundreds of webhooks make the
+	// frontends call it.
 	HostileSilence Kind = history.HostileFault + "silent-provider"
 
 	ProviderDown  Kind = "provider-down"  // no answer
@@ -62,7 +63,7 @@ var frontFaults = []Kind{FrontCrash, FrontCrash, FrontCut, FrontSlow, FrontReset
 var providerFaults = map[Kind]sandbox.Do{ProviderDown: sandbox.Down, ProviderLost: sandbox.DropAfter, ProviderError: sandbox.ErrorAfter,
 	ProviderSlow: sandbox.Slow, ProviderLimit: sandbox.RateLimit, ProviderBusy: sandbox.Busy, HostileSilence: sandbox.Silent}
 
-// drawWorkloads draws the workloads of a plan.
+// drawWorkloads randomly picks the workloads of a plan.
 func (p *Plan) drawWorkloads() {
 	r := rand.New(rand.NewPCG(p.Seed, 13))
 	for _, o := range workloadOdds {
@@ -74,7 +75,7 @@ func (p *Plan) drawWorkloads() {
 	p.drawFrontFaults()
 }
 
-// drawFrontFaults draws the faults of frontends and provider.
+// drawFrontFaults randomly picks the faults of frontends and provider.
 func (p *Plan) drawFrontFaults() {
 	r := rand.New(rand.NewPCG(p.Seed, 14))
 	p.FrontFaults = nil
@@ -102,7 +103,7 @@ func (p *Plan) drawFrontFaults() {
 	slices.SortStableFunc(p.FrontFaults, func(a, b Fault) int { return int(a.At - b.At) })
 }
 
-// drawAttacks draws attacks on the frontends, for the workload that measures them.
+// drawAttacks randomly picks attacks on the frontends, for the workload that measures them.
 func (p *Plan) drawAttacks() {
 	if !slices.ContainsFunc(p.Workloads, func(w WorkloadPlan) bool { return w.Name == "direct-sale" }) {
 		return

@@ -10,14 +10,14 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/model"
 )
 
-// How long no command is answered after a fault that hits the leader. Time is virtual, so the load of the machine does
-// not matter: the result depends on timeouts, elections, and how soon clients switch nodes.
+// This test measures how long no command is answered after a fault that hits the leader. Time is virtual, so the load
+// of the machine does not matter: the result depends on timeouts, elections, and how soon clients switch nodes.
 func TestWriteGapAfterFault(t *testing.T) {
 	const every, lasts = 15 * time.Second, 4 * time.Second
 	for _, c := range []struct {
 		kind Kind
 		most time.Duration
-		size time.Duration // of the fault; 0: 100 ms
+		size time.Duration // Fault.Size; defaults to 100 ms
 	}{
 		{Crash, 2 * time.Second, 0},
 		{Restart, 300 * time.Millisecond, 0}, // leadership is transferred first
@@ -44,7 +44,7 @@ func TestWriteGapAfterFault(t *testing.T) {
 			for at := every; at < p.Length-every; at += every {
 				p.Faults = append(p.Faults, Fault{At: at, For: lasts, Kind: c.kind, Node: Leader, Size: size})
 				if c.kind == Wipe {
-					break // a second one would cost the majority
+					break // a second lost disk would cost the majority
 				}
 			}
 			r := play(t, p)

@@ -32,11 +32,11 @@ const (
 	clockEvery = 5 * time.Millisecond
 )
 
-// Skew is the difference of a process's clocks from the computer's.
+// Skew describes how a process's clocks differ from the machine's.
 type Skew struct {
-	OffsetMs int64 `json:"offset_ms"` // of the wall clock
-	// RatePPM is how much faster both clocks run, in parts per million. The accumulated difference remains when it
-	// changes.
+	OffsetMs int64 `json:"offset_ms"` // offset of the wall clock
+	// RatePPM is how much faster both clocks run, in parts per million. Changing the rate keeps the drift accumulated
+	// so far.
 	RatePPM int64 `json:"rate_ppm"`
 }
 
@@ -67,10 +67,10 @@ func Install(c *node.Config) error {
 	return nil
 }
 
-// SetSkew changes the clocks of the process with this folder.
+// SetSkew changes the clocks of the process whose hooks folder is dir.
 func SetSkew(dir string, s Skew) error { return write(filepath.Join(dir, clockFile), s) }
 
-// SetRoutes sets the proxies of the process with this folder. It must be called before the process starts.
+// SetRoutes sets the proxies of the process whose hooks folder is dir. It must be called before the process starts.
 func SetRoutes(dir string, r Routes) error { return write(filepath.Join(dir, routesFile), r) }
 
 func read(path string, into any) error {
@@ -139,7 +139,7 @@ func (c *clock) Monotonic() time.Duration {
 	return now.Sub(c.start) + gained
 }
 
-// read gives the computer's time and the current differences. If the file cannot be read, the skew stays the same.
+// read returns the computer's time and the current differences. If the file cannot be read, the skew stays the same.
 func (c *clock) read() (now time.Time, gained time.Duration, skew Skew) {
 	now = time.Now()
 	c.mu.Lock()

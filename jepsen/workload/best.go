@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// best: buyers ask for the best available seats, adjacent or not, in an event that sells out and has seats again as
-// holds are released.
+// best is a workload in which buyers ask for the best available seats, adjacent or not. The event sells out, and seats
+// come back as holds are released.
 var best = Workload{
 	Name: "best", Description: "best available seats, adjacent or not, in an event that is nearly full",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -36,7 +36,8 @@ var best = Workload{
 	},
 }
 
-// generalAdmission: buyers ask for places without seat numbers. The free places of a section are checked as a counter.
+// generalAdmission is a workload in which buyers ask for places without seat numbers. The free places of a section are
+// checked as a counter.
 var generalAdmission = Workload{
 	Name: "general-admission", Description: "general admission: sections that sell out, checked as counters",
 	Start: func(ctx context.Context, e *Env) (Job, error) {

@@ -13,8 +13,9 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// boxOffice: an event that sells out while an operator refunds tickets, whose seats go on sale again, handles disputes,
-// pauses and throttles the queue, and retries dead-lettered effects. Visitors who find no seats join the waitlist.
+// boxOffice is a workload in which an event sells out while an operator works on it. The operator refunds tickets
+// (their seats go back on sale), handles disputes, pauses and throttles the queue, and retries dead-lettered effects.
+// Visitors who find no seats join the waitlist.
 var boxOffice = Workload{
 	Name: "box-office", Description: "refunds, disputes, the waitlist and changes of the queue, while an event sells out", NeedsShop: true,
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -79,7 +80,7 @@ func (j *visitLoad) setQueue(change command.QueueChange, value uint32) {
 	_ = j.Client.SetQueue(ctx, j.event, change, value) // after an error the queue may stay paused until all faults are healed: see admitLatecomer
 }
 
-// pickSold draws a visitor who has bought and whose order fulfils a condition.
+// pickSold randomly picks a visitor who has bought and whose order fulfils a condition.
 func (j *visitLoad) pickSold(random *rand.Rand, will func(holdfast.OrderID) bool) (v history.Visit, ok bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -146,7 +147,7 @@ func (j *visitLoad) runDispute(ctx context.Context, q *disputeScript) error {
 		}
 		err := j.Client.ReportDispute(ctx, client.DisputeRequest{Event: j.event, Payment: q.payment, State: step.state, Amount: q.amount})
 		var no *client.Refusal
-		if err != nil && !errors.As(err, &no) { // a refusal is no error: a webhook may have reported the step first
+		if err != nil && !errors.As(err, &no) { // a refusal is fine: a webhook may have reported the step first
 			return err
 		}
 	}
@@ -165,7 +166,7 @@ func (j *visitLoad) refund(random *rand.Rand) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), boxOfficeTimeout)
 	defer cancel()
-	_ = j.Client.MailOrder(ctx, j.event, one.Order, holdfast.ContactID{}) // also refused, for orders without an address
+	_ = j.Client.MailOrder(ctx, j.event, one.Order, holdfast.ContactID{}) // refused if the order has no address
 	_, err := j.Client.Refund(ctx, client.RefundRequest{Event: j.event, Order: one.Order, Seats: one.Seats, ReturnSeats: one.ReturnSeats, Reason: holdfast.RefundOrganizer})
 	var no *client.Refusal
 	switch {

@@ -13,7 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/visitor"
 )
 
-// checkout: complete visits over HTTP: queue, seats, payment, order. Some visitors abandon the visit at every step.
+// checkout is a workload of complete HTTP visits: queue, seats, payment, order. At each step, some visitors abandon the
+// visit.
 var checkout = Workload{
 	Name: "checkout", Description: "complete visits over HTTP through two frontends: queue, draw, seats, payment, order", NeedsShop: true,
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -71,7 +72,7 @@ func (v *visit) repeatHold(key string, want visitor.SeatSelection, hold string, 
 // undecided is the code of a request that got no definite answer.
 const undecided = "undecided"
 
-// codeOf returns the code with which a frontend refused a request; empty: it did not.
+// codeOf returns the code with which a frontend refused a request, or "" if it was not refused.
 func codeOf(err error) string {
 	var refused *visitor.APIError
 	switch {

@@ -21,7 +21,7 @@ var SentBy = map[command.Kind]string{
 	command.KindJoinBatch:     "queue",
 	command.KindDraw:          "queue",
 	command.KindStartSession:  "queue",
-	command.KindAdvanceQueue:  "queue", // by the shard's leader
+	command.KindAdvanceQueue:  "queue", // sent by the shard's leader
 	command.KindLeaveQueue:    "queue",
 	command.KindSetQueue:      "box-office",
 	command.KindJoinWaitlist:  "box-office",
@@ -29,7 +29,7 @@ var SentBy = map[command.Kind]string{
 
 	command.KindCancelPayment:          "checkout", // by frontends, for buyers who give up after a declined card
 	command.KindSetPriceTypes:          "checkout",
-	command.KindAttachPayment:          "checkout", // by frontends and payment workers, as the next three
+	command.KindAttachPayment:          "checkout", // this and the next three: sent by frontends and payment workers
 	command.KindFailPayment:            "checkout",
 	command.KindAckEffect:              "checkout",
 	command.KindReportUnmatchedPayment: "checkout",
@@ -49,8 +49,8 @@ var SentBy = map[command.Kind]string{
 	command.KindReportRefunds:   "", // the simulated bank returns no refunds; frontend/settle tests them
 	command.KindMarkRefunded:    "",
 	command.KindAddShard:        "", // the workloads use one shard
-	command.KindMoveEvent:       "", // the same
-	command.KindReassignEvent:   "", // the same
+	command.KindMoveEvent:       "", // the workloads use one shard
+	command.KindReassignEvent:   "", // the workloads use one shard
 	command.KindPutCodes:        "", // the events of the workloads have no codes and no picture; the tests of fsm and node send these
 	command.KindPutPicture:      "",
 	command.KindMoveOrder:       "", // the checkers expect that holds keep their buyers and orders their seats; fsm tests these

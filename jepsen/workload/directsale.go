@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// directSale: visitors of an event without a waiting room hold seats over HTTP, and return them.
+// directSale is a workload in which visitors hold and release seats over HTTP, for an event without a waiting room.
 var directSale = Workload{
 	Name: "direct-sale", Description: "visitors hold and return seats over HTTP, without a waiting room, each from an address of their own", NeedsShop: true,
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -42,7 +42,7 @@ type directSaleLoad struct {
 	holds []history.WebHold
 }
 
-// visit is one visitor, who holds a seat and returns it.
+// visit simulates one visitor, who holds a seat and releases it.
 func (j *directSaleLoad) visit(w *loadClient) {
 	w.buyers++
 	frontends := j.Shop.Frontends
@@ -62,7 +62,7 @@ func (j *directSaleLoad) visit(w *loadClient) {
 	j.holds = append(j.holds, one)
 	j.mu.Unlock()
 	if err == nil {
-		_ = v.Release(ctx, h.ID) // otherwise the hold expires
+		_ = v.Release(ctx, h.ID) // if this fails, the hold expires
 	}
 	w.pause(50 * time.Millisecond)
 }

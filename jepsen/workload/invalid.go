@@ -15,7 +15,7 @@ import (
 type invalidCommand struct {
 	description string
 	cmd         command.Command
-	allowed     []holdfast.Outcome // outcomes; none: all except OK
+	allowed     []holdfast.Outcome // acceptable outcomes; if empty, any except OK
 }
 
 // sendInvalid misuses a hold: another buyer releases it or pays for it, it is sold for a wrong amount, or its command

@@ -12,11 +12,11 @@ import (
 
 const (
 	limitSeats  = 6
-	limitBuyers = 40 // at a time, each used by all clients at once
+	limitBuyers = 40 // buyers active at a time, each shared by all clients
 )
 
-// limits: buyers, each used by several clients at once, try to exceed the limit for one buyer. The number of seats that
-// a buyer may still take is checked as a counter.
+// limits is a workload in which several clients act as the same buyer at once and try to exceed the per-buyer limit.
+// The number of seats that a buyer may still take is checked as a counter.
 var limits = Workload{
 	Name: "limits", Description: "buyers who try to exceed their limit from several clients at once",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -32,7 +32,7 @@ var limits = Workload{
 	},
 }
 
-// exceedLimit acts for one of the current buyers.
+// exceedLimit tries to exceed the limit as one of the currently active buyers.
 func (w *loadClient) exceedLimit() {
 	var buyer holdfast.BuyerID
 	binary.BigEndian.PutUint64(buyer[:], 1)

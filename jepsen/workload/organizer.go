@@ -11,9 +11,9 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// organizer: two organizers change an event while it sells. They block and unblock seats, pause, resume and close the
-// sale, and change prices, rules, rows and capacities. Buyers hold and swap named seats and best available seats.
-// Watchers follow the changes.
+// organizer is a workload in which two organizers change an event while it sells. They block and unblock seats, pause,
+// resume and close the sale, and change prices, rules, rows and capacities. Buyers hold and swap named seats and best
+// available seats. Watchers follow the changes.
 var organizer = Workload{
 	Name: "organizer", Description: "organizers who block seats, pause the sale, and change prices and sections while buyers buy",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -54,7 +54,7 @@ const (
 
 type organizerLoad struct{ seatLoad }
 
-// drawHold draws a request for named seats, best available seats, general admission, or a combination.
+// drawHold randomly picks a request for named seats, best available seats, general admission, or a combination.
 func (c *organizerLoad) drawHold(w *loadClient) (history.Operation, command.Command) {
 	buyer, seats := w.sharedBuyer(4), c.drawSeats(w)
 	named := history.Selection{Count: len(seats), Seats: seats}
@@ -83,7 +83,7 @@ func (c *organizerLoad) drawHold(w *loadClient) (history.Operation, command.Comm
 	return history.Operation{Kind: history.Hold, Buyer: buyer, Selection: &wants[0], MoreSelections: wants[1:]}, cmd
 }
 
-// drawOther draws what a hold is swapped for.
+// drawOther picks the random target of a swap.
 func (c *organizerLoad) drawOther(w *loadClient) ([]holdfast.SeatIndex, *history.Selection) {
 	if w.random.IntN(3) > 0 {
 		return c.drawSeats(w), nil
@@ -116,7 +116,7 @@ func (w *loadClient) setSale(to holdfast.SaleState) {
 	w.do([]history.Operation{{Kind: history.SetSale, Sale: to}}, []command.Command{&command.SetSale{State: to}})
 }
 
-// block blocks seats that buyers want now, or places, and mostly unblocks them later.
+// block blocks currently contended seats or general admission places, and usually unblocks them later.
 func (c *organizerLoad) block(w *loadClient) {
 	units := c.drawSeats(w)
 	if w.random.IntN(3) == 0 {
@@ -133,7 +133,7 @@ func (c *organizerLoad) block(w *loadClient) {
 	}
 }
 
-// prices are few, so that holds with each of them exist at the same time.
+// prices is a short list, so that holds at every price exist at the same time.
 var prices = []int64{price, price + 500, price + 1000}
 
 // putEvent changes prices, rules and sections of the version that it has read. If two organizers do so at once, one is

@@ -19,8 +19,9 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// personalData: keys to personal data are stored, read through the client and from single members, and erased; some are
-// stored again afterwards. In the end all erased keys must be gone from every member, and no others.
+// personalData is a workload in which keys to personal data are stored, read through the client and from single
+// members, and erased; some are stored again afterwards. In the end all erased keys must be gone from every member, and
+// no others.
 var personalData = Workload{
 	Name: "personal-data", Description: "keys to personal data: stored, read, erased, and read from every member",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -71,7 +72,7 @@ func (j *personalDataJob) step(w *loadClient) {
 	case n < 5:
 		j.erase(w, p)
 	case n < 6:
-		j.put(w, p) // again, perhaps after its erasure
+		j.put(w, p) // store the key again, possibly after its erasure
 	case n < 8:
 		j.write(w, p)
 	case n < 11:
@@ -84,7 +85,7 @@ func (j *personalDataJob) step(w *loadClient) {
 	w.pause(personalDataPause)
 }
 
-// pick gives one of the latest persons; nil: there is none.
+// pick returns one of the most recently added people, or nil if there are none.
 func (j *personalDataJob) pick(w *loadClient) *person {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -145,7 +146,7 @@ func (j *personalDataJob) record(client int, p *person, one history.PersonalData
 // keyPrefix identifies a wrapped key.
 func keyPrefix(wrapped []byte) string { return hex.EncodeToString(wrapped[:min(len(wrapped), 8)]) }
 
-// applyKeyResult records what a client was answered about a key.
+// applyKeyResult records the result of a client's key request.
 func applyKeyResult(one *history.PersonalDataOp, key holdfast.PersonKey, err error) error {
 	switch {
 	case err == nil:

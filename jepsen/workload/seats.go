@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// seats: buyers contend for named seats, all in the same part of the event at a time, and buy or release them. Holds do
-// not expire, so that each seat can be checked as a register.
+// seats is a workload in which buyers contend for named seats, all in the same part of the event at a time, and buy or
+// release them. Holds do not expire, so that each seat can be checked as a register.
 var seats = Workload{
 	Name: "seats", Description: "named seats: held, paid, sold, released and read by contending buyers",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -19,8 +19,8 @@ var seats = Workload{
 	},
 }
 
-// expiry: as workload seats, but holds last 1.5 s and many of them are abandoned. Seats become free at the deadline on
-// the hold clock, and not before.
+// expiry is like the seats workload, but holds last 1.5 s and many of them are abandoned. Seats become free at the
+// deadline on the hold clock, and not before.
 var expiry = Workload{
 	Name: "expiry", Description: "holds and payments that expire on the hold clock",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -37,7 +37,7 @@ type seatLoadOptions struct {
 	expiry    bool
 }
 
-const contendedSeats = 300 // wanted at a time
+const contendedSeats = 300 // size of the contended range of seats
 
 // seatLoad is an event whose buyers contend for the same seats.
 type seatLoad struct {
@@ -66,7 +66,7 @@ func (s *seatLoad) step(w *loadClient) {
 	w.pause(s.options.rest)
 }
 
-// drawSeats draws adjacent seats in the part that is wanted now.
+// drawSeats picks random adjacent seats from the currently contended range.
 func (s *seatLoad) drawSeats(w *loadClient) (wanted []holdfast.SeatIndex) {
 	room := s.units - contendedSeats
 	at := min(int(float64(w.now())/float64(w.Length)*float64(room)), room) + w.random.IntN(contendedSeats-4)

@@ -10,7 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// swaps: buyers swap contended seats for other contended seats, and extend their holds once; all holds expire soon.
+// swaps is a workload in which buyers swap contended seats for other contended seats, and extend their holds once; all
+// holds expire soon.
 var swaps = Workload{
 	Name: "swaps", Description: "holds that are swapped and extended, among contended seats",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -29,14 +30,15 @@ var swaps = Workload{
 	},
 }
 
-// drawHold draws a hold of named seats. One in four buyers acts in several clients at once.
+// drawHold randomly picks a hold of named seats. One in four buyers acts in several clients at once.
 func (s *seatLoad) drawHold(w *loadClient) (history.Operation, command.Command) {
 	buyer, seats := w.sharedBuyer(4), s.drawSeats(w)
 	return history.Operation{Kind: history.Hold, Buyer: buyer, Seats: seats},
 		&command.Hold{Buyer: buyer, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}}}
 }
 
-// sharedBuyer gives a new buyer or, one time in oneIn, one that all clients use in this second.
+// sharedBuyer usually returns a new buyer. With probability 1/oneIn, it returns the buyer that all clients share during
+// the current second.
 func (w *loadClient) sharedBuyer(oneIn int) (buyer holdfast.BuyerID) {
 	if w.random.IntN(oneIn) > 0 {
 		return w.buyer()
@@ -45,10 +47,10 @@ func (w *loadClient) sharedBuyer(oneIn int) (buyer holdfast.BuyerID) {
 	return buyer
 }
 
-// drawOther draws what a hold is swapped for: named seats, or a request for the shard to choose.
+// drawOther picks the random target of a swap: named seats, or a request for the shard to choose.
 type drawOther func(*loadClient) (seats []holdfast.SeatIndex, best *history.Selection)
 
-// holdAndChange holds seats for several buyers, swaps or extends the holds, and buys what they have then. Holds with an
+// holdAndChange holds seats for several buyers, swaps or extends the holds, and buys the resulting seats. Holds with an
 // unknown outcome are not used any more.
 func (w *loadClient) holdAndChange(buyers int, hold func(*loadClient) (history.Operation, command.Command), other drawOther) {
 	var operations []history.Operation
@@ -118,7 +120,7 @@ func (w *loadClient) swapOrExtend(held []history.Operation, other drawOther) (st
 	for _, h := range held {
 		o, answered := answers[h.Hold]
 		switch {
-		case !asked[h.Hold] || !answered: // already in still, or the outcome is unknown
+		case !asked[h.Hold] || !answered: // already added to the result, or the outcome is unknown
 		case o.Outcome == holdfast.HoldExpired || o.Outcome == holdfast.HoldUnknown:
 		case o.Outcome == holdfast.OK && o.Kind == history.Swap:
 			h.Seats, h.Amount = o.Seats, o.Amount

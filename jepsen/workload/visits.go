@@ -23,13 +23,13 @@ type Shop struct {
 	Frontends []string          // base URLs
 	Provider  string            // base URL
 	Account   string            // the provider's account
-	Transport http.RoundTripper // nil: a transport of the workload's own
+	Transport http.RoundTripper // if nil, the workload creates its own
 	Beacon    *Beacon           // nil: draws use no beacon and are started by a command
 	// Act changes a payment at the provider, as a bank does.
 	Act func(payment, act string) error
-	// Books gives the provider's payments.
+	// Books returns the provider's payments.
 	Books func() ([]history.Charge, error)
-	// Reconcile gives the differences that the product finds between the provider's payments and an event's orders.
+	// Reconcile returns the differences that the product finds between the provider's payments and an event's orders.
 	Reconcile func(ctx context.Context, event string) ([]string, error)
 }
 
@@ -39,7 +39,7 @@ type Beacon struct {
 	Signature func(round uint64) string // in hex
 }
 
-// queue: visitors join, poll until they are admitted, and leave.
+// queue is a workload in which visitors join, poll until they are admitted, and leave.
 var queue = Workload{
 	Name: "queue", Description: "joining, polling, being admitted and leaving, through two frontends", NeedsShop: true,
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -63,7 +63,7 @@ const (
 type visitLoad struct {
 	*eventLoad
 	http       *http.Client
-	commitment string // to the draw's secret, read before the first visitor joined
+	commitment string // commitment to the draw's secret, read before the first visitor joined
 	beacon     *Beacon
 
 	mu           sync.Mutex // guards the fields below
@@ -75,7 +75,8 @@ type visitLoad struct {
 	openDisputes []*disputeScript
 }
 
-// startVisits puts an event with a queue on sale and starts its visitors. Each that is admitted runs the function inside.
+// startVisits puts an event with a queue on sale and starts its visitors. Each admitted visitor runs the inside
+// callback.
 func startVisits(ctx context.Context, e *Env, name string, house []command.Row, inside func(*visit)) (*visitLoad, error) {
 	ms := func(d time.Duration) uint32 { return uint32(d / time.Millisecond) }
 	rules := command.QueueRules{Enabled: true, CeilingMax: 40, SessionMs: 20_000, IdleMs: 5000, CallMs: 4000, OfferMs: 3000}

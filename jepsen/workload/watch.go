@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// watch: seats change all the time while watchers start and stop. At every revision watchers and reads, strict or
-// stale, must agree.
+// watch is a workload in which seats change all the time while watchers start and stop. At every revision watchers and
+// reads, strict or stale, must agree.
 var watch = Workload{
 	Name: "watch", Description: "change feeds, compared with strict and stale reads",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -63,8 +63,7 @@ func (j *watchLoad) Finish(ctx context.Context) (*history.History, error) {
 	return h, err
 }
 
-// await waits until every watcher has seen the final revision. A watcher that does not is reported by the check of
-// feeds.
+// await waits until every watcher has seen the final revision. A watcher that does not is reported by check.Feeds.
 func (j *watchLoad) await(ctx context.Context, h *history.History) error {
 	patience, cancel := context.WithTimeout(ctx, 15*time.Second)
 	defer cancel()
@@ -76,7 +75,7 @@ func (j *watchLoad) await(ctx context.Context, h *history.History) error {
 	return ctx.Err()
 }
 
-// watcher follows the event with one watch after the other.
+// watcher follows the event with a series of watches.
 type watcher struct {
 	job    *watchLoad
 	number int
@@ -119,7 +118,7 @@ func (w *watcher) run() {
 	}
 }
 
-// churn holds and mostly releases some seats.
+// churn holds a few seats and usually releases them again.
 func (w *loadClient) churn() {
 	first, buyer := w.random.IntN(400-4), w.buyer()
 	var some []holdfast.SeatIndex
@@ -136,7 +135,7 @@ func (w *loadClient) churn() {
 	w.pause(15 * time.Millisecond)
 }
 
-// sometimesReadAll reads all seats in one of three calls, strictly or not.
+// sometimesReadAll reads all seats on one call in three, using either a strict or a stale read.
 func (w *loadClient) sometimesReadAll() {
 	switch w.random.IntN(6) {
 	case 0:

@@ -27,7 +27,7 @@ import (
 type Workload struct {
 	Name        string
 	Description string // a short phrase
-	// Start creates the event and starts the clients. They run for the length of e, or until e.Over is closed.
+	// Start creates the event and starts the clients. They run for e.Length, or until e.Over is closed.
 	Start     func(ctx context.Context, e *Env) (Job, error)
 	NeedsShop bool
 }
@@ -51,14 +51,14 @@ type Env struct {
 	Seed        uint64
 	Round       int           // part of the events' names
 	Began       time.Time     // all instants in the history count from here
-	Length      time.Duration // of the load
+	Length      time.Duration // duration of the load
 	Intensity   float64       // rate of requests; 1: the workload's default
 	AnswerTimes *AnswerTimes  // nil: not recorded
 	Shop        *Shop         // nil: no workload needs one
 	// Members are the client addresses of single members, by name.
 	Members     map[string]string
 	DialOptions []grpc.DialOption // for connections to Members
-	// Over ends the load early; nil: never.
+	// Over ends the load early when it is closed. It may be nil.
 	Over <-chan struct{}
 }
 
@@ -139,7 +139,7 @@ func open(ctx context.Context, e *Env, name string, spec command.EventSpec) (*ev
 
 func milliseconds(n uint32) time.Duration { return time.Duration(n) * time.Millisecond }
 
-// layoutOf gives the blocks of adjacent units of an event.
+// layoutOf returns the blocks of adjacent units of an event.
 func layoutOf(spec command.EventSpec) (house history.Layout) {
 	first := holdfast.SeatIndex(0)
 	add := func(count int, section int, tier holdfast.TierIndex, general bool) {
@@ -161,7 +161,7 @@ func layoutOf(spec command.EventSpec) (house history.Layout) {
 	return house
 }
 
-// rows gives rows of a hundred seats.
+// rows returns rows of a hundred seats.
 func rows(n int) (all []command.Row) {
 	for i := range n {
 		all = append(all, command.Row{Label: fmt.Sprint(i + 1), First: 1, Seats: 100, Tier: holdfast.AnyTier})
@@ -215,7 +215,6 @@ func (w *loadClient) pause(mean time.Duration) {
 	}
 }
 
-// buyer makes a new buyer.
 func (w *loadClient) buyer() (id holdfast.BuyerID) {
 	w.buyers++
 	binary.BigEndian.PutUint64(id[:], uint64(w.number))
@@ -348,7 +347,7 @@ func (w *loadClient) read(seats []holdfast.SeatIndex) {
 	w.recorder.Add(o)
 }
 
-// readAll reads all seats, strictly or from a member that may be behind.
+// readAll reads all seats. If stale is set, a member that is behind may answer.
 func (w *loadClient) readAll(stale bool) {
 	s := history.FullRead{Client: w.number, Call: w.now(), Stale: stale}
 	var opts []client.ReadOption
@@ -389,8 +388,8 @@ func (c *eventLoad) Finish(ctx context.Context) (*history.History, error) {
 	return h, c.resolveSeats(ctx, h)
 }
 
-// resolveSeats reads the seats of holds with an unknown outcome whose seats the shard has chosen. After an unknown swap
-// the client does not use the hold again: if the hold has its old seats, the swap was refused.
+// resolveSeats looks up which seats the shard chose for holds whose outcome is unknown. After a swap with an unknown
+// outcome, the client does not use the hold again: if the hold has its old seats, the swap was refused.
 func (c *eventLoad) resolveSeats(ctx context.Context, h *history.History) error {
 	for i := range h.Operations {
 		o := &h.Operations[i]
@@ -417,7 +416,7 @@ func sameSeats(a, b []holdfast.SeatIndex) bool {
 	return slices.Equal(a, b)
 }
 
-// Answers gives the instants so far, in order.
+// Answers returns the answer times recorded so far, in order.
 func (l *AnswerTimes) Answers() history.AnswerTimes {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 type Inputs struct {
 	Waiting  int // visitors in the queue who have not been called
 	Called   int // C: called, not arrived, and still within their call window
-	Recent   int // those of Called who were called in the last 1/RecentPart of the window
+	Recent   int // subset of Called: called in the last 1/RecentPart of the window
 	Active   int // A: open sessions
 	Browsing int // A₀: open sessions without a hold
 
@@ -21,57 +21,57 @@ type Inputs struct {
 
 	CalledTotal uint64 // called visitors
 	CameTotal   uint64 // sessions opened
-	ComingMs    uint64 // time from the call to the session, summed over all sessions
+	ComingMs    uint64 // call-to-arrival time, summed over all sessions
 	HeldTotal   uint64 // sessions that got a hold
 	UnitsTotal  uint64 // units of these holds
 	SoldTotal   uint64 // sessions that ended with an order
 
-	Busy    float64       // u: busy share of the commit path since the last step, 0 to 1: see Gauge
+	Busy    float64       // u: utilization of the commit path since the last step, 0 to 1: see Gauge
 	Ceiling int           // the organizer's limit of open sessions
 	RateMax float64       // the organizer's limit of admitted visitors per second; 0: none
 	Orders  float64       // R: orders per second that the payment provider accepts; 0: no limit
 	Window  time.Duration // how long a called visitor has to arrive
 
-	// The 90th percentiles at the frontends in the last second; 0: there was no such request.
+	// 90th-percentile latencies at the frontends over the last second; 0 if there were no such requests.
 	HoldLatency, CheckoutLatency time.Duration
 
-	Paused bool // by the organizer, or because the event is not on sale
+	Paused bool // the organizer paused the queue, or the event is not on sale
 }
 
-// RecentPart is the divisor of the call window for Inputs.Recent.
+// RecentPart defines Inputs.Recent, which covers the last 1/RecentPart of the call window.
 const RecentPart = 8
 
 // Constants of the controller. docs/admission.md shows the effect of other values.
 const (
-	busyAim        = 0.5  // aim for the busy share of the commit path
-	busySaturated  = 0.95 // from this busy share on, no visitor is called
-	growMax        = 1.15 // the target grows by at most the square root of this per second
-	shrinkMax      = 0.7  // and shrinks by at most the square root of this; by this if requests are slow
+	busyAim        = 0.5  // desired utilization of the commit path
+	busySaturated  = 0.95 // at or above this utilization, no visitor is called
+	growMax        = 1.15 // the target grows by at most a factor of √growMax per second
+	shrinkMax      = 0.7  // the target shrinks by at most √shrinkMax per second (shrinkMax if requests are slow)
 	usedShare      = 0.8  // the target grows only while this share of it is in use
 	pendingLoadMax = 2    // the predicted load is at most this multiple of the current one
-	slewShare      = 0.1  // at most this share of the target is admitted per second, besides one visitor for each who left
+	slewShare      = 0.1  // share of the target that may be admitted per second, on top of replacing departures
 
-	overcommit     = 1.2  // φ: visitors who may look for seats, per hold that the stock allows
+	overcommit     = 1.2  // φ: browsing visitors allowed per hold that the free stock can satisfy
 	overcommitLast = 1.0  // φ for the last hundredth of the stock
-	lastShare      = 0.01 // share of the units: when no more than this are free, overcommitLast applies
+	lastShare      = 0.01 // overcommitLast applies when at most this share of the units is free
 
-	startTarget = 100     // the first target, if startShare of the ceiling is not less
-	startShare  = 0.25    // up to this share of the ceiling, each fast hold raises the target
-	startGain   = 8       // by up to this many visitors
-	startLead   = 4       // and to at most 1 + this times the visitors who look
-	floorTarget = 4       // slow requests lower the target down to this
-	floorShare  = 1. / 32 // a busy commit path alone lowers it down to this share of the ceiling
+	startTarget = 100     // initial target, capped at startShare of the ceiling
+	startShare  = 0.25    // slow start: fast holds raise the target up to this share of the ceiling
+	startGain   = 8       // slow start: largest increase of the target per fast hold
+	startLead   = 4       // slow start: the target is at most (1 + startLead) times the browsing visitors
+	floorTarget = 4       // lowest target when requests are slow
+	floorShare  = 1. / 32 // lowest target, as a share of the ceiling, when only the commit path is busy
 
 	fillSeconds    = 4.  // time to close a gap to the target
 	roomSeconds    = 30. // time to close a gap to the ceiling; longer, because visitors who are admitted together also leave together
-	rateSeconds    = 10. // smoothing of rates
-	busySeconds    = 4.  // smoothing of the busy share
-	ratioSeconds   = 90. // smoothing of the estimates
-	stepSecondsMax = 2.  // longer steps count as this long
+	rateSeconds    = 10. // smoothing time constant for rates
+	busySeconds    = 4.  // smoothing time constant for utilization
+	ratioSeconds   = 90. // smoothing time constant for the estimates
+	stepSecondsMax = 2.  // cap on the elapsed time of one step
 )
 
-// Priors: the estimates before the first visitor. Each weight is the number of observed visitors that a prior counts
-// for.
+// Priors are the estimates used before any visitor is observed. Each weight says how many observations its prior is
+// worth.
 const (
 	showUpPrior, showUpWeight = 0.9, 5
 	unitsPrior, unitsWeight   = 2.0, 5
@@ -84,17 +84,17 @@ const (
 // was never opened.
 type Controller struct {
 	Target  float64 // B*: visitors who should be looking for seats; 0: not started
-	Pending float64 // called visitors, weighted with the probability that they are still to arrive
+	Pending float64 // called visitors, weighted by the probability that they will still arrive
 	Carry   float64 // fraction of a visitor, carried over from the last step
 
-	Busy    float64 // u, smoothed
+	Busy    float64 // u: utilization of the commit path, smoothed
 	Inflow  float64 // opened sessions per second, smoothed
 	Leaving float64 // sessions per second that stopped looking for seats, smoothed
 	Ending  float64 // ended sessions per second, smoothed
 	Work    float64 // commands per second, divided by the commands that one session causes; smoothed
 
 	Hold, Checkout Latency
-	Slowness       float64 // s: the higher of both latencies, divided by its aim
+	Slowness       float64 // s: latency divided by its goal, for holds or checkouts, whichever is worse
 
 	Came, Due      float64 // decaying sums: arrived visitors, and visitors whose time to arrive has passed
 	Coming         float64 // seconds until arrival, summed over Came
@@ -102,7 +102,7 @@ type Controller struct {
 	Held, Opened   float64 // holds, and the sessions that could have got one
 	Orders, Closed float64 // orders, and the sessions that ended or have a hold
 
-	Last   Inputs // of the last step, to compute the growth of totals
+	Last   Inputs // previous step's inputs, used to compute the growth of the totals
 	Primed bool   // Last is set
 }
 
@@ -137,7 +137,7 @@ func ratio(part, whole, prior, weight, low, high float64) float64 {
 // Handover is the part of the replicated state from which the next leader resumes.
 type Handover struct {
 	Target  float64       // 0: no controller has run yet
-	Busy    float64       // u
+	Busy    float64       // u: utilization of the commit path
 	Session time.Duration // mean duration of a session; 0: none has ended
 }
 
@@ -147,7 +147,7 @@ func Resume(f Inputs, left Handover) Controller {
 	if f.CalledTotal == 0 {
 		return m
 	}
-	// All earlier visitors count, but at most like resumeWeight recent ones.
+	// Use the history of all earlier visitors, but cap its weight at resumeWeight visitors.
 	gone, came := float64(f.CalledTotal)-float64(f.Recent), float64(f.CameTotal)
 	scale := min(1, resumeWeight/max(gone, came, 1))
 	m.Came, m.Due, m.Coming = came*scale, max(gone, came)*scale, float64(f.ComingMs)/1000*scale
@@ -168,8 +168,7 @@ func Resume(f Inputs, left Handover) Controller {
 	return m
 }
 
-// resumeWeight limits how much earlier visitors count in the estimates of a new leader: at most like this many
-// visitors.
+// resumeWeight caps the weight, in visitors, of past observations in a new leader's estimates.
 const resumeWeight = 500
 
 // Step runs the controller for the time since the last step. It returns how many visitors to call now, and which limit
@@ -190,7 +189,6 @@ func (m *Controller) Step(f Inputs, elapsed time.Duration) (count int, why holdf
 	return count, why
 }
 
-// updateEstimates updates the rates and estimates.
 func (m *Controller) updateEstimates(f *Inputs, dt float64) {
 	if !m.Primed {
 		m.Last = *f
@@ -236,8 +234,7 @@ func growth(now, before uint64) float64 {
 	return float64(now - before)
 }
 
-// Load predicts the busy share of the commit path when all current visitors have finished. Those who have just arrived
-// have caused little load so far.
+// Load predicts the utilization of the commit path, including the load that newly arrived visitors have yet to cause.
 func (m *Controller) Load() float64 {
 	if m.Busy <= 0 || m.Work <= 0 {
 		return m.Busy
@@ -252,8 +249,8 @@ func (m *Controller) adjustTarget(f *Inputs, e Estimates, dt float64) {
 	if m.Target > floorShare*ceiling {
 		busy = m.Load() / busyAim
 	}
-	// As in TCP's slow start, each fast answer allows more. Latency rises steeply near the limit, so the steps get small
-	// early.
+	// As in TCP slow start, each fast response raises the target. Latency rises steeply near the limit, so the
+	// increments shrink well before it.
 	room := math.Pow(max(1-max(m.Slowness, busy), 0), 2)
 	started := m.Target + startGain*room*growth(f.HeldTotal, m.Last.HeldTotal)
 	m.Target = max(m.Target, min(started, startShare*ceiling, looking*(1+startLead*room)))
@@ -294,7 +291,7 @@ func (m *Controller) limitCalls(f *Inputs, e Estimates, dt float64) (int, holdfa
 	}
 	replaced := m.Leaving / max(m.Slowness, 1) // while requests are slow, not every visitor who is done is replaced
 	bound((replaced+(m.Target-looking)/fillSeconds)*dt/e.ShowUp, holdfast.LimitedByTarget)
-	slew := max(slewShare, m.Leaving/float64(f.Browsing+1)) // visitors who decide quickly show their load quickly
+	slew := max(slewShare, m.Leaving/float64(f.Browsing+1)) // quick visitors allow a faster ramp-up
 	bound((replaced+slew*m.Target)*dt/e.ShowUp, holdfast.LimitedBySlew)
 	room := float64(f.Ceiling) - float64(f.Active) - e.Coming
 	bound(min(room, (m.Ending+room/roomSeconds)*dt)/e.ShowUp, holdfast.LimitedByCeiling)
@@ -306,7 +303,7 @@ func (m *Controller) limitCalls(f *Inputs, e Estimates, dt float64) (int, holdfa
 		bound(f.RateMax*dt, holdfast.LimitedByRate)
 	}
 	if looking < 0.5 && f.Active < f.Ceiling {
-		allowed = max(allowed, 1/e.ShowUp) // units are free and no visitor looks: admit one
+		allowed = max(allowed, 1/e.ShowUp) // units are free but no visitor is browsing: admit one
 	}
 	m.Carry += max(allowed, 0)
 	count := int(m.Carry)

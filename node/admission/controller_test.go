@@ -17,9 +17,9 @@ func busyQueue() Inputs {
 	}
 }
 
-// pace runs the controller for some seconds. Nine of ten called visitors arrive in the next second, a thirtieth of
-// those who look find a seat or give up, and a sixtieth of those with a hold pay. It returns the calls of the last ten
-// seconds.
+// pace runs the controller for the given number of seconds. Each second, 90% of the called visitors arrive, 1/30 of the
+// browsing visitors find a seat or give up, and 1/60 of those with a hold pay. It returns the number of visitors called
+// in the last ten seconds.
 func pace(m *Controller, f *Inputs, seconds int) (called int) {
 	for i := range seconds {
 		count, _ := m.Step(*f, time.Second)
@@ -42,8 +42,8 @@ func settled(f Inputs) (Controller, Inputs) {
 	return m, f
 }
 
-// One visitor per step is admitted while no visitor looks, however small the target is, and although seven of ten do
-// not arrive.
+// While no visitor is browsing, each step admits one, even if the target is tiny and 70% of called visitors never
+// arrive.
 func TestSomebodyIsLookingWhileSomethingIsFree(t *testing.T) {
 	f := Inputs{Waiting: 10000, Free: 1000, Capacity: 1000, Busy: 0.9, Ceiling: 40, Window: 4 * time.Second}
 	m := Resume(f, Handover{Target: 1, Busy: 0.9})

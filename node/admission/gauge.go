@@ -5,18 +5,18 @@ import (
 	"time"
 )
 
-// Gauge measures how busy a commit path is. A shard commits its commands in groups. Under load it is never idle, and
-// yet far from its limit, so the share of time with an entry in flight is no measure. Instead, Gauge estimates which
-// part of an entry's latency is caused by its commands. An entry of k commands takes T = a + b·k. At λ commands per
-// second, k is λ·T. So the load λ·b, the share of time spent on commands, is 1 - a/T.
+// Gauge measures how busy a commit path is. With group commit, a shard can have an entry in flight at all times and
+// still be far from its limit, so idle time says little about load. Instead, Gauge estimates which part of an entry's
+// latency is caused by its commands. An entry of k commands takes T = a + b·k. At λ commands per second, k is λ·T. So
+// the load λ·b, the share of time spent on commands, is 1 - a/T.
 //
-// The result is the larger of two values. The number of commands times their known cost shows load early. The latency
-// shows a path that is slower than expected.
+// The result is the larger of two estimates. One is the number of commands times their known cost, which detects load
+// early. The other is based on latency, which detects a path that is slower than expected.
 type Gauge struct {
-	// Command is b: the known cost of one more command in an entry.
+	// Command is the known cost of one more command in an entry (b in the formula above).
 	Command time.Duration
-	// Base is a: the latency without load. It is the shortest mean latency, and rises by a hundredth in ten seconds, so
-	// that it adapts when the path becomes slower.
+	// Base is the latency without load (a in the formula above). It tracks the lowest mean latency seen, and drifts up
+	// by 1% every ten seconds so that it adapts when the path gets slower.
 	Base time.Duration
 }
 
@@ -28,8 +28,8 @@ const (
 	baseRise = 0.001 // per second
 )
 
-// Read returns the busy share, 0 to 1, of a period in which this number of commands was completed. turnaround is their
-// mean latency, including the time in the queue.
+// Read returns the utilization, from 0 to 1, over a period in which the given number of commands completed. turnaround
+// is their mean latency, including the time in the queue.
 func (g *Gauge) Read(elapsed time.Duration, commands int, turnaround time.Duration) float64 {
 	if elapsed <= 0 {
 		return 0

@@ -12,11 +12,11 @@ import (
 type Report struct {
 	Holds, Checkouts int           // answered requests
 	Hold, Checkout   time.Duration // their 90th percentiles; a checkout includes the call to the payment provider
-	Orders           float64       // per second that the provider's rate limit allows for the event; 0: not known
+	Orders           float64       // orders per second allowed by the provider's rate limit; 0: unknown
 }
 
-// Reports has the latest report of each frontend for each event. The zero value is ready. It is not safe for concurrent
-// use. Times are those of a monotonic clock.
+// Reports has the latest report of each frontend for each event. The zero value is ready to use. It is not safe for
+// concurrent use. Times are those of a monotonic clock.
 type Reports struct{ latest map[reporter]timedReport }
 
 type reporter struct {
@@ -62,26 +62,26 @@ func (r *Reports) Merged(now time.Duration, event holdfast.EventID) (all Report)
 	return all
 }
 
-// LowerLimit returns the lower of two limits, of which 0 means none.
+// LowerLimit returns the lower of two limits, where 0 means unlimited.
 func LowerLimit(a, b float64) float64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 
-// Aims for the 90th percentiles, in seconds. That of holds leaves room for a 99th percentile of 50 ms.
+// Goals for the 90th-percentile latencies, in seconds. The goal for holds leaves room for a 99th percentile of 50 ms.
 const (
 	holdAim     = 0.025
 	checkoutAim = 1.5
-	baseSeconds = 10. // smoothing of Latency.Base
+	baseSeconds = 10. // smoothing time constant for Latency.Base
 )
 
-// Latency follows the latency of one kind of request, in seconds.
+// Latency tracks the latency of one kind of request, in seconds.
 type Latency struct {
 	Recent [3]float64 // the last three reports; their median ignores one bad second, such as an election
-	// Base is the latency with few visitors. A slow network or provider raises it, and fewer visitors would not help.
-	// A new leader has to learn it again.
+	// Base is the latency under light load. It reflects delays that admitting fewer visitors cannot fix, such as a slow
+	// network or provider. A new leader has to measure it again.
 	Base float64
 }
 
-// slowness adds a report, which is 0 if there were no requests. It returns the latency divided by its aim, or by twice
-// the base if that is more. early says that the sale has just begun, few that admission is at its minimum.
+// slowness records a reported latency (0 if there were no requests). It returns the latency divided by the larger of
+// aim and twice the base. early means that the sale has just begun; few means that admission is at its minimum.
 func (l *Latency) slowness(report time.Duration, aim float64, early, few bool, dt float64) float64 {
 	a, b, c := l.Recent[1], l.Recent[2], report.Seconds()
 	l.Recent = [3]float64{a, b, c}

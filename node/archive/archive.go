@@ -24,19 +24,20 @@ type Archive struct {
 	files *segmentStore
 
 	mu            sync.Mutex
-	changed       sync.Cond   // signals every change of the fields of this group
-	pending       recordBatch // not written yet. last and chain (index and running checksum of the newest record) are valid even if there are none
+	changed       sync.Cond   // signalled whenever a field in this block changes
+	pending       recordBatch // unwritten records; its last and chain fields stay valid even when it is empty
 	flushDue      bool        // the pending records should be written now
 	syncRequested uint64      // a Sync waits for the records up to this index
 	durable       uint64      // the records up to this index are on disk
 	closing       bool
-	err           error // of the writing goroutine; final
+	err           error // first error of the writer goroutine; never cleared
 
 	flush      *time.Timer
 	writerDone chan struct{} // closed when the writing goroutine has ended
 }
 
-// DirName is the folder of an archive, below the folder of its shard. Stored: the name must not change.
+// DirName is the folder of an archive, below the folder of its shard. The name is part of the on-disk format and must
+// not change.
 const DirName = "archive"
 
 const (

@@ -25,7 +25,7 @@ import (
 	"github.com/holdfast-db/holdfast/node/sim"
 )
 
-// sale is a shard's history: entries at indexes that have gaps, as Raft's own entries make them.
+// sale is a shard's history. Its indexes have gaps, like those left by Raft's internal entries.
 type sale struct {
 	indexes []uint64
 	entries [][]byte
@@ -33,8 +33,7 @@ type sale struct {
 
 const saleEvent = holdfast.EventID(7)
 
-// newSale makes the history of an event that goes on sale and whose units are held, sold and released, or whose holds
-// expire.
+// newSale generates the history of an event: the sale opens, and holds are created, sold, released or left to expire.
 func newSale(seed uint64, entries int) *sale {
 	s, random := &sale{}, rand.New(rand.NewPCG(seed, 3))
 	index, ids, clock := uint64(2), uint64(0), holdfast.Clock(0)
@@ -90,7 +89,7 @@ func (s *sale) machine(n int) *fsm.Machine {
 	return m
 }
 
-// append archives entries from to n.
+// append archives the entries in the range [from, to).
 func (s *sale) append(t require, a *archive.Archive, from, to int) {
 	for i := from; i < to; i++ {
 		if err := a.Append(s.indexes[i], 1, s.entries[i]); err != nil {
@@ -108,7 +107,7 @@ func (s *sale) base(t require, a *archive.Archive, n int) {
 	}
 }
 
-// require is what testing.T and rapid.T share.
+// require is the interface common to testing.T and rapid.T.
 type require interface{ Fatal(args ...any) }
 
 func openArchive(t require, disk disk.Disk, limits archive.Limits) (*archive.Archive, disk.Dir) {
@@ -229,7 +228,7 @@ func TestArchiveSurvivesCrashes(t *testing.T) {
 				if durable > 0 && a.Last() < s.indexes[durable-1] {
 					t.Fatalf("the archive ends at %d, and was synced up to %d", a.Last(), s.indexes[durable-1])
 				}
-				done = durable // Raft applies again from its last snapshot on
+				done = durable // Raft reapplies the entries after its last snapshot
 			}
 		}
 		s.append(t, a, done, len(s.entries))
@@ -267,7 +266,7 @@ func TestArchiveKeepsSizeLimit(t *testing.T) {
 				state = max(state, size)
 			}
 		}
-		if most := int(limits.TotalBytes) + 2*state; total > most { // a state is usually small beside the limit
+		if most := int(limits.TotalBytes) + 2*state; total > most { // allow for two checkpoints
 			t.Fatalf("after %d entries the archive has %d bytes, more than %d", n, total, most)
 		}
 	}
@@ -396,7 +395,7 @@ func TestVerifyNamesTheFailedCommand(t *testing.T) {
 	head := command.Header{ID: holdfast.NewCommandID(s.machine(50).Clock()+1_000_000, [10]byte{1}), Event: saleEvent}
 	release := command.Release{Header: head}
 	head.ID[15]++
-	assign := command.AssignEvent{Header: head} // the directory's
+	assign := command.AssignEvent{Header: head} // a directory command
 	b := release.Append(release.Append(command.BeginEntry(nil)))
 	b = release.Append(assign.Append(b))
 	bad := s.indexes[49] + 5
@@ -414,7 +413,7 @@ func TestVerifyComparesCheckpoints(t *testing.T) {
 	a, dir := openArchive(t, disk.Mount(), archive.Limits{})
 	s := newSale(7, 50)
 	s.append(t, a, 0, 50)
-	other := newSale(8, 50).machine(50) // of another history
+	other := newSale(8, 50).machine(50) // a state from a different history
 	disktest.Must(t, a.WriteCheckpoint(s.indexes[30], other.StateView()))
 	disktest.Must(t, a.Close())
 	_, err := archive.VerifyDir(dir, "", nil)

@@ -46,7 +46,7 @@ func (s *segmentStore) export(since, last uint64) (*Export, error) {
 			e.files = append(e.files, exportedFile{name, size, f})
 		}
 	}
-	segmentStarts := map[uint64]bool{last: true} // a checkpoint after a gap has the index at which a segment begins, or the last one
+	segmentStarts := map[uint64]bool{last: true} // indexes at which a checkpoint can follow a gap
 	for i, segment := range s.segments {
 		segmentStarts[segment.index] = true
 		if i+1 == len(s.segments) || s.segments[i+1].index > from {
@@ -65,7 +65,7 @@ func (s *segmentStore) export(since, last uint64) (*Export, error) {
 	return e, nil
 }
 
-// WriteTar writes the files in the format of tar. Verify and Replay accept the extracted folder.
+// WriteTar writes the files as a tar stream. Verify and Replay accept the extracted folder.
 func (e *Export) WriteTar(w io.Writer) error {
 	out := tar.NewWriter(w)
 	for _, f := range e.files {
@@ -79,7 +79,6 @@ func (e *Export) WriteTar(w io.Writer) error {
 	return out.Close()
 }
 
-// Close closes the files.
 func (e *Export) Close() error {
 	var errs []error
 	for _, f := range e.files {

@@ -13,7 +13,7 @@ import (
 // State is the state of a shard after one entry.
 type State struct {
 	Shard       holdfast.ShardID
-	Shards      int // with which the cluster was created, without the directory
+	Shards      int // initial number of shards, not counting the directory
 	Index, Term uint64
 	Snapshot    []byte
 }
@@ -39,7 +39,7 @@ func Replay(path string, until time.Time) (State, error) {
 	return State{Shard: v.report.Shard, Shards: v.shards, Index: v.machine.Index(), Term: v.term, Snapshot: v.machine.snapshot()}, nil
 }
 
-// checkTime returns errUntil before the first entry that is too late.
+// checkTime returns errUntil if the entry was written after the requested point in time.
 func (v *verifier) checkTime(entry command.Entry) error {
 	at := time.UnixMilli(entry.WallMs)
 	switch {

@@ -30,7 +30,7 @@ const (
 	segmentMagic     = "HFSEGM01"
 	segmentSuffix    = ".seg" // the name begins with 20 digits: the index before the segment
 	checkpointMagic  = "HFBASE01"
-	checkpointSuffix = ".base" // after its index, in 20 digits
+	checkpointSuffix = ".base" // the name begins with the checkpoint's index, in 20 digits
 
 	segmentHeadBytes    = 8 + 4 + 4 + 8 + 4 + 4
 	recordHeadBytes     = 4 + 8 + 8 + 4
@@ -83,10 +83,10 @@ func (r Record) append(b []byte, chain uint32) ([]byte, uint32) {
 type segmentReader struct {
 	r     *bufio.Reader
 	head  segmentHead
-	chain uint32 // of the last record
+	chain uint32 // running checksum up to the last record
 	last  uint64 // index of the last record; head.Before if there is none
 	end   int64  // offset of the end of the last record
-	entry []byte // reused
+	entry []byte // buffer reused for each record
 }
 
 func newSegmentReader(r io.Reader) (*segmentReader, error) {

@@ -13,15 +13,15 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// segmentStore is the files of an archive: consecutive segments, and checkpoints.
+// segmentStore manages the files of an archive: consecutive segments, and checkpoints.
 type segmentStore struct {
 	dir    disk.Dir
 	shard  holdfast.ShardID
-	shards uint32 // without the directory
+	shards uint32 // number of shards, not counting the directory
 	limits Limits
 
 	mu              sync.Mutex
-	segments        []archiveFile // ordered by the index before them; the last one is being written
+	segments        []archiveFile // in log order; the last one is being written
 	checkpoints     []archiveFile // ordered by index
 	sinceCheckpoint int64         // bytes of records since the newest checkpoint
 
@@ -30,12 +30,12 @@ type segmentStore struct {
 	size     int64
 	unsynced int64
 	last     uint64 // index of the last record in file
-	chain    uint32 // of the last record in file
+	chain    uint32 // running checksum up to the last record in file
 }
 
 // archiveFile is a segment or a checkpoint.
 type archiveFile struct {
-	index uint64 // of a segment: the index before it; of a checkpoint: its own
+	index uint64 // for a segment, the last index before it; for a checkpoint, the index of its state
 	bytes int64
 }
 
@@ -143,12 +143,12 @@ func (s *segmentStore) reopenLast() error {
 	return nil
 }
 
-// recordBatch is records that are written to a segment together.
+// recordBatch is a group of records that are written to a segment together.
 type recordBatch struct {
 	head    segmentHead // links the first record to the one before
 	records []byte
 	last    uint64 // index of the last record
-	chain   uint32 // chain of the last record
+	chain   uint32 // running checksum up to the last record
 }
 
 // write appends records. They are durable after sync.
@@ -225,7 +225,7 @@ func (s *segmentStore) needsCheckpoint() bool {
 	return s.sinceCheckpoint > s.limits.TotalBytes/4
 }
 
-// writeCheckpoint writes the state at index. Records may be written at the same time, another checkpoint may not.
+// writeCheckpoint writes the state at index. It may run concurrently with record writes, but not with itself.
 func (s *segmentStore) writeCheckpoint(index uint64, state io.WriterTo) error {
 	f, err := disk.CreateChecksummed(s.dir, checkpointName(index))
 	if err != nil {

@@ -44,7 +44,7 @@ type Gap struct{ After, From uint64 }
 // VerifyError reports that an archive violates the rules of the state machine, or that it is damaged. Other errors of
 // Verify mean that the archive could not be checked.
 type VerifyError struct {
-	Index uint64 // of the entry; of the last entry before damage
+	Index uint64 // index of the offending entry, or of the last entry before the damage
 	// Slot is the position of the command in the entry; -1 if the clock or the entry itself is wrong.
 	Slot   int
 	Broken []string // the violated invariants, as text
@@ -118,10 +118,10 @@ type verifier struct {
 	newMachine func(snapshot []byte) (replayMachine, error) // returns an empty machine for nil
 	machine    replayMachine
 	last       uint64 // index of the last record that was read
-	term       uint64 // of the last replayed record
+	term       uint64 // term of the last replayed record
 	chain      uint32
 
-	until        time.Time // ends the replay; zero: at the last entry
+	until        time.Time // time at which the replay stops; zero: replay everything
 	atCheckpoint bool      // nothing was replayed since the last checkpoint was loaded
 
 	// State at the last successful check, and what was replayed since.
@@ -130,7 +130,7 @@ type verifier struct {
 	unchecked     int // commands since the check; an entry without commands counts as one
 }
 
-// archiveFiles are the numbers in the names of an archive's files, ascending.
+// archiveFiles holds the indexes parsed from an archive's file names, in ascending order.
 type archiveFiles struct{ segments, checkpoints []uint64 }
 
 func listArchive(dir disk.Dir) (files archiveFiles, err error) {

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// counter is a machine whose state breaks at a certain command, without an error at that command.
+// counter is a state machine that silently corrupts its state at a chosen command.
 type counter struct {
 	index, commands, breaksAt uint64
 }
@@ -91,7 +91,7 @@ func TestVerifyFindsTheFirstBrokenSlot(t *testing.T) {
 	})
 }
 
-// A shard on which nothing happens writes an empty entry a few times a second, for months.
+// An idle shard can write a few empty entries per second for months. Verify must not keep them all in memory.
 func TestVerifyKeepsNoMoreThanWhatIsBetweenTwoChecks(t *testing.T) {
 	v := &verifier{newMachine: func([]byte) (replayMachine, error) { return &counter{breaksAt: 1}, nil }}
 	if err := v.startMachine(nil); err != nil {

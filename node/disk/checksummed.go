@@ -30,7 +30,7 @@ var ErrDamaged = errors.New("the file is damaged")
 
 var CRC32C = crc32.MakeTable(crc32.Castagnoli)
 
-// TempSuffix ends the names of unfinished files. They are removed when their folder is opened.
+// TempSuffix is the suffix of unfinished files. They are removed when their folder is opened.
 const TempSuffix = ".tmp"
 
 // ChecksummedWriter writes a checksummed file. Every writer must end with Commit or Discard.
@@ -122,7 +122,7 @@ func VerifyChecksum(dir Dir, name string) error {
 type ChecksummedFile struct {
 	io.Reader
 	file File
-	Size int64 // of the content, without the checksum
+	Size int64 // size of the content, without the checksum
 }
 
 // OpenChecksummed opens a checksummed file. It does not compare the checksum: call VerifyChecksum first.

@@ -61,5 +61,5 @@ type File interface {
 	Sync() error
 }
 
-// ShardDir returns the name of a shard's folder. Stored: the name must not change.
+// ShardDir returns the name of a shard's folder. The name is part of the on-disk format and must not change.
 func ShardDir(shard holdfast.ShardID) string { return fmt.Sprintf("shard-%d", shard) }

@@ -45,7 +45,7 @@ func (l *FailStop) Run(f func() error) error {
 	return nil
 }
 
-// Guard returns dir, with every failed write stopping the member.
+// Guard wraps dir so that any failed write stops the member.
 func (l *FailStop) Guard(dir Dir) Dir { return failStopDir{dir, l} }
 
 // failStopDir stops the member when a change fails. Read errors are only returned: the caller knows whether a missing

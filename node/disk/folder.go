@@ -35,7 +35,8 @@ func OpenFolder(path string) (Disk, error) {
 	return OpenFolderWith(path, func() LogStore { return WAL })
 }
 
-// OpenFolderWith is OpenFolder with a choice of the store for Raft logs. logStore is called whenever a log is opened.
+// OpenFolderWith is like OpenFolder but lets the caller choose the store for Raft logs. logStore is called whenever a
+// log is opened.
 func OpenFolderWith(path string, logStore func() LogStore) (Disk, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
@@ -76,7 +77,7 @@ func (d *folder) Dir(name string) (Dir, error) {
 	return OSDir(path), makeDir(path)
 }
 
-// openBolt opens a raft-boltdb file. With create it creates a missing one.
+// openBolt opens a raft-boltdb file. If create is set, a missing file is created.
 func openBolt(path string, create bool) (boltStore, error) {
 	dir := filepath.Dir(path)
 	err := checkPages(path)
@@ -93,8 +94,8 @@ func openBolt(path string, create bool) (boltStore, error) {
 	}
 	opened, err := raftboltdb.New(raftboltdb.Options{Path: path, NoSync: faultinject.Active(faultinject.MissingSync), BoltOptions: &bbolt.Options{
 		Timeout: lockTimeout,
-		// With the free list in every commit, appends became slow after a large truncation. Without it, bbolt rebuilds
-		// the list by a scan when it opens the file.
+		// Writing the freelist on every commit made appends slow after a large truncation. With this option, bbolt
+		// instead rebuilds the list by scanning the file on open.
 		NoFreelistSync:  true,
 		FreelistType:    bbolt.FreelistMapType,
 		InitialMmapSize: mmapBytes,
@@ -126,8 +127,8 @@ func createRaftFile(path string) error {
 	return os.Rename(temp, path)
 }
 
-// checkPages reads every page of a bbolt file that leads to a key. bbolt does the same when it opens a file for
-// writing, but in a goroutine of its own, where a damaged page ends the process without naming the file.
+// checkPages reads every page of a bbolt file that is in use. bbolt does the same when it opens a file for writing, but
+// in a goroutine of its own, where a damaged page ends the process without naming the file.
 func checkPages(path string) (err error) {
 	if _, err := os.Stat(path); err != nil {
 		return err

@@ -12,7 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk/wal"
 )
 
-// LogStore says how a folder stores its Raft logs. A log that is in the other store is converted when it is opened.
+// LogStore selects the storage engine for a folder's Raft logs. A log written by the other engine is converted when it
+// is opened.
 type LogStore string
 
 // The log stores. Both keep the votes in a bbolt file, whose name says which store has the log. Renaming the file
@@ -45,7 +46,7 @@ func (d *folder) Raft(name string, create bool) (RaftStore, error) {
 	return store, nil
 }
 
-// openLog opens the log in the wanted store, and removes what is left in the other one.
+// openLog opens the log in the requested store, converting it if needed, and removes leftovers of the other store.
 func openLog(dir string, bolt boltStore, has, want LogStore) (RaftStore, error) {
 	segments := filepath.Join(dir, walDir)
 	if has == Bolt {
@@ -120,7 +121,7 @@ func clearLog(log raft.LogStore) error {
 	return log.DeleteRange(0, last)
 }
 
-// walStore has the log in raft-wal and the votes in raft-boltdb.
+// walStore keeps the log in raft-wal and the votes in raft-boltdb.
 type walStore struct {
 	*wal.Log
 	raft.StableStore

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// A full disk must refuse new holds before it stops Raft, because a node that cannot save its term has to end. Below
-// the headroom the node refuses new holds but still accepts payments and releases, which write little. If the free
-// space shrinks further, the node deletes its ballast file, so that an operator has time to react.
+// A node must refuse new holds before its disk fills up, because it has to exit if Raft cannot save its term. Below the
+// headroom the node refuses new holds but still accepts payments and releases, which write little. If the free space
+// shrinks further, the node deletes its ballast file, so that an operator has time to react.
 const (
 	// HeadroomDefault is the free space below which new holds are refused.
 	HeadroomDefault = 256 << 20
@@ -65,8 +65,8 @@ func (h *SpaceMonitor) run() {
 	}
 }
 
-// checkFreeSpace reads the free space, and creates or deletes the ballast. The low state ends a quarter above the
-// threshold at which it begins, so that it does not flap.
+// checkFreeSpace reads the free space, and creates or deletes the ballast. To avoid flapping, the low-space state ends
+// only when free space is 25% above the headroom.
 func (h *SpaceMonitor) checkFreeSpace() error {
 	free, err := h.disk.Free()
 	if err != nil {
@@ -90,7 +90,8 @@ func (h *SpaceMonitor) checkFreeSpace() error {
 	return err
 }
 
-// ballastThreshold is the free space above which the ballast is created: creating it must not make the disk low.
+// ballastThreshold is the free space above which the ballast is created. It is high enough that creating the file
+// cannot trigger the low-space state.
 func (h *SpaceMonitor) ballastThreshold() uint64 { return h.headroom + 2*(h.headroom/ballastShare) }
 
 func (h *SpaceMonitor) IsLow() bool       { return h.low.Load() }

@@ -5,19 +5,19 @@ import (
 	"time"
 )
 
-// throttle limits background work, such as writing a snapshot or truncating the log behind it, to a part of the
-// processor and of the disk. After each chunk it sleeps for a multiple of the chunk's duration, so it also slows down
-// on a slow disk.
+// throttle limits background work, such as writing a snapshot or truncating the log behind it, to a fraction of the CPU
+// and disk time. After each chunk it sleeps for a multiple of the chunk's duration, so it also slows down on a slow
+// disk.
 type throttle struct {
 	enabled func() bool // false while a caller waits for the work
 	resumed time.Time
 }
 
 const (
-	pauseFactor = 3 // a pause takes this many times as long as the chunk before it: others get 3/4 of the time
+	pauseFactor = 3 // pause length as a multiple of the chunk's duration; leaves 3/4 of the time for other work
 	pauseMax    = 50 * time.Millisecond
 
-	// throttleBytes is the size of a chunk: some hundred µs of encoding and writing.
+	// throttleBytes is the size of a chunk: a few hundred µs of encoding and writing.
 	throttleBytes = 256 << 10
 )
 

@@ -1,5 +1,5 @@
-// Package metrics exports the state and the counts of a node to Prometheus. It works only during a scrape. The names
-// are stable: docs/reference/metrics.md lists them.
+// Package metrics exports a node's state and counters to Prometheus. It does no work between scrapes. The names are
+// stable: docs/reference/metrics.md lists them.
 package metrics
 
 import (
@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/node/tally"
 )
 
-// metric is a counter if its name ends with _total.
+// metric describes one metric. It is exported as a counter if its name ends in _total.
 type metric struct {
 	desc *prometheus.Desc
 	kind prometheus.ValueType
@@ -77,7 +77,8 @@ var (
 	limited  = define("holdfast_queue_limited_by", "event reason", "1 for what limits admission now. Leader only.")
 )
 
-// eventsMax limits the events of a shard that have series: those with the most holds, and of these the newest.
+// eventsMax limits how many events per shard get their own time series. Events with the most holds come first; ties go
+// to the newest.
 const eventsMax = 50
 
 // Collector is the prometheus.Collector of a node. The node must be open when Collect is called.
@@ -172,7 +173,7 @@ func (out scrape) machine(shard string, s node.ShardStatus, n *node.Node) (event
 	var stats fsm.Stats
 	var expiredHolds uint64
 	var isSuspended bool
-	if _, err := n.Read(ctx, s.Shard, true, func(m *fsm.Machine) { // only copies, because claims wait meanwhile
+	if _, err := n.Read(ctx, s.Shard, true, func(m *fsm.Machine) { // keep this short: it blocks claims
 		stats, expiredHolds = m.Stats(), m.ExpiredHolds()
 		if _, isSuspended = m.RestoreEpoch(); s.Role != "leader" {
 			return

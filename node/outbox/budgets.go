@@ -12,7 +12,7 @@ import (
 // is shard 0, the Raft group that knows which shard has which event. A new leader starts with empty budgets, so that
 // no permit is granted twice.
 //
-// The zero value is ready. It is not safe for concurrent use.
+// The zero value is ready to use. It is not safe for concurrent use.
 type Budgets struct{ accounts map[string]*account }
 
 // Limits of budgets.
@@ -23,10 +23,11 @@ const (
 	GrantFor = 2 * time.Second
 	// grantRetry is the retry delay if nothing was granted.
 	grantRetry = 50 * time.Millisecond
-	// limitsValidFor: callers report the limits of their account. If they disagree, the lowest limits apply, until no
-	// caller has reported them for this time. An account without requests for this time may be removed.
+	// limitsValidFor is how long an account's reported rate limits stay valid. If callers report different limits, the
+	// lowest limits apply, until no caller has reported them for this time. An account without requests for this time
+	// may be removed.
 	limitsValidFor = 30 * time.Second
-	// rateDefault replaces limits that are not set, as in payment.Limits.
+	// rateDefault is the rate used when no limit is set, as in payment.Limits.
 	rateDefault = 80
 )
 
@@ -39,8 +40,8 @@ type account struct {
 
 // PermitRequest requests permits for calls to a payment provider.
 type PermitRequest struct {
-	Account string         // at the provider
-	Limits  payment.Limits // of the account
+	Account string         // account at the provider
+	Limits  payment.Limits // rate limits of the account
 	Want    payment.Permits
 	Back    payment.Permits // permits of earlier grants that were not used
 	Limited bool            // the provider has refused a call because of its rate limit
@@ -49,8 +50,8 @@ type PermitRequest struct {
 // Granted is the answer to a PermitRequest.
 type Granted struct {
 	Permits    payment.Permits
-	For        time.Duration // how long they are valid
-	RetryAfter time.Duration // if there are no permits
+	For        time.Duration // how long the permits are valid
+	RetryAfter time.Duration // retry delay if no permits were granted
 }
 
 // Grant grants permits, the most urgent payment.Class first.

@@ -14,7 +14,7 @@ import (
 // than once: the provider recognizes the repeated idempotency key, and the log accepts only one result. Leases only
 // avoid duplicate work.
 //
-// The zero value is ready. It is not safe for concurrent use.
+// The zero value is ready to use. It is not safe for concurrent use.
 type Leases struct {
 	held    map[holdfast.EffectID]lease
 	workers map[string]latestQuery
@@ -26,7 +26,6 @@ type lease struct {
 	until  time.Duration
 }
 
-// latestQuery is the latest query of a worker.
 type latestQuery struct {
 	number  uint64
 	at      time.Duration
@@ -53,7 +52,7 @@ const (
 	// LeasesPerCallMax limits the effects of one answer.
 	LeasesPerCallMax = 256
 	// LeaseFor is the duration of a lease: longer than the longest call to a provider with one retry, and short enough
-	// that a buyer still waits after a worker died.
+	// that another worker can take over from a dead one while the buyer is still waiting.
 	LeaseFor = 30 * time.Second
 
 	// workersMax limits the known workers. Further workers get no effects.
@@ -99,7 +98,7 @@ func (l *Leases) latest(now time.Duration, q Query) bool {
 	return true
 }
 
-// Accounts returns the payment accounts of the workers that asked for effects lately, each once.
+// Accounts returns the distinct payment accounts of the workers that recently asked for effects.
 func (l *Leases) Accounts(now time.Duration) (all []holdfast.PaymentAccount) {
 	for _, last := range l.workers {
 		if now-last.at < LeaseFor && last.account.Name != "" && !slices.Contains(all, last.account) {
@@ -137,8 +136,8 @@ func (l *Leases) sweep(now time.Duration) {
 }
 
 // searchMax limits how many due effects one search visits, including leased ones and those for other workers, because
-// the shard waits for the search: some hundred microseconds. A disadvantage: if one account has no workers and more
-// due effects than this, the effects of the shard's other accounts may have to wait.
+// the shard is blocked during the search (a few hundred microseconds). The drawback: if one account has no workers and
+// more due effects than this, the effects of the shard's other accounts may have to wait.
 const searchMax = 4 * LeasesMax
 
 // Due ends the worker's leases on effects that it no longer has, and leases the most urgent due effects that it can
@@ -154,7 +153,7 @@ func (l *Leases) Due(m *fsm.Machine, now time.Duration, q Query) (given []fsm.Ef
 		return nil
 	}
 	m.DueEffects(searchMax, func(e fsm.EffectView) bool {
-		mine := e.Account == q.Account && e.Mode == q.Mode || e.Mode == 0 // mails of events without payments
+		mine := e.Account == q.Account && e.Mode == q.Mode || e.Mode == 0 // mode 0: mail for an event without payments
 		if q.Kinds&(1<<e.Kind) != 0 && mine && l.Take(now, e.ID, q.Worker) {
 			given = append(given, e)
 		}

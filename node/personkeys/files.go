@@ -32,7 +32,7 @@ type keyFiles struct {
 	erasedCount int       // records in erased
 	active      disk.File // the last segment
 	number      uint32    // number of the last segment, from 1
-	records     int       // in the last segment
+	records     int       // records in the last segment
 }
 
 const (
@@ -283,7 +283,7 @@ func (f *keyFiles) addErased(holds []holdfast.HoldID) error {
 }
 
 // rewriteSegment replaces a segment by a copy without the keys of erased holds. The file is replaced as a whole, so
-// each record gets the checksum of a write of its own.
+// each record gets the checksum that it would have as a separate write.
 func (f *keyFiles) rewriteSegment(number uint32, index *keyIndex) error {
 	name, kept := segmentFileName(number), []byte(keyMagic)
 	err := readSegment(f.dir, name, func(record []byte) {

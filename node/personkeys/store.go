@@ -1,6 +1,6 @@
 // Package personkeys keeps the keys to buyers' personal data. The data itself is encrypted in the Raft log; to erase a
-// buyer means to destroy the keys on every member. The keys are outside the log, because a log cannot forget. keyIndex
-// explains why they need no consensus, keyFiles describes the files, and sync.go the exchange between members.
+// buyer means to destroy the keys on every member. The keys are outside the log, because data cannot be erased from it.
+// keyIndex explains why they need no consensus, keyFiles describes the files, and sync.go the exchange between members.
 // holdfast.PersonKey describes a key.
 package personkeys
 
@@ -20,7 +20,7 @@ import (
 type Store struct {
 	Config
 	index *keyIndex
-	files *keyFiles // used by the changing goroutine only
+	files *keyFiles // used only by the Run goroutine
 
 	synced atomic.Bool // see Synced
 
@@ -28,7 +28,7 @@ type Store struct {
 	stopped  chan struct{} // closed when no more changes are made
 }
 
-// changeRequest is one change. It is answered once, on a channel with room for the answer.
+// changeRequest is one change to the store. It is answered exactly once, on a buffered channel.
 type changeRequest struct {
 	key    *holdfast.PersonKey // a new key, from Put
 	erase  []holdfast.HoldID
@@ -38,7 +38,7 @@ type changeRequest struct {
 
 const (
 	requestsMax = 256 // pending changes; callers wait while it is full
-	// EraseMax limits the holds of one call.
+	// EraseMax is the maximum number of holds in one call to Erase.
 	EraseMax = 1024
 )
 
@@ -63,7 +63,7 @@ func Open(cfg Config) (*Store, error) {
 	return s, nil
 }
 
-// Run makes the changes until life ends. It must run while the store is used.
+// Run applies change requests until life is cancelled. It must be running while the store is in use.
 func (s *Store) Run(life context.Context) {
 	defer close(s.stopped)
 	for {
@@ -113,8 +113,8 @@ func (s *Store) applyBatch(batch []changeRequest) {
 			pending[w.key.Hold]++
 		}
 		for j := range w.synced {
-			// Keys that another member acknowledged are kept above the limit per hold. Otherwise the members would
-			// never agree.
+			// Keys that another member acknowledged are kept even if they exceed the limit per hold. Otherwise the
+			// members would never agree.
 			if f := s.index.status(&w.synced[j]); f == keyUnknown || f == holdFull {
 				fresh = append(fresh, w.synced[j])
 			}

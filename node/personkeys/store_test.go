@@ -22,12 +22,12 @@ func personKey(n int) holdfast.PersonKey {
 	return k
 }
 
-// A file whose synced part was damaged must not be taken for one with an incomplete last write. A power failure may
-// leave a hole in the last write; this must not be taken for damage.
+// Corruption in the synced part of a file must not be mistaken for an incomplete last write. Conversely, a hole that a
+// power failure left in the last write must not be mistaken for corruption.
 func TestDamagedKeyFileIsRefused(t *testing.T) {
 	const record = 96
 	for name, c := range map[string]struct {
-		at      int  // offset of the flipped byte after the file's first eight
+		at      int  // offset of the flipped byte, not counting the 8-byte magic
 		rewrite bool // the segment was rewritten, because personal data was erased
 		keys    int  // keys that are read; 0: the file is refused
 	}{

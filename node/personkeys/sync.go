@@ -19,9 +19,9 @@ import (
 //	request:  from uint16 | digests [1024] uint64
 //	answer:   next uint16 | more uint8 | erased uint32 | keys uint32 | holds | keys
 const (
-	syncPause      = 100 * time.Millisecond // between two syncs while the members differ
-	firstSyncPause = time.Second            // between two attempts to copy everything after a start
-	syncTimeout    = 10 * time.Second       // for one request and its answer
+	syncPause      = 100 * time.Millisecond // pause between two syncs while the members differ
+	firstSyncPause = time.Second            // pause between attempts at the initial full sync
+	syncTimeout    = 10 * time.Second       // timeout for one request and its answer
 
 	syncRequestBytes   = 2 + buckets*8
 	syncReplyHeadBytes = 2 + 1 + 4 + 4
@@ -36,10 +36,10 @@ type Member struct {
 	Dial func() (net.Conn, error)
 }
 
-// RunSync syncs with the other members until life ends. interval is the time between two syncs while all members
-// agree.
+// RunSync syncs with the other members until life is cancelled. interval is the time between two syncs while all
+// members agree.
 func (s *Store) RunSync(life context.Context, interval time.Duration, members func() []Member) {
-	from := map[string]uint16{} // by id: the bucket with which the next request begins
+	from := map[string]uint16{} // by member id: the bucket at which the next request starts
 	for pause := syncPause; ; {
 		select {
 		case <-life.Done():

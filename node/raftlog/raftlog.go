@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// logger writes the Raft library's Trace messages as Debug.
+// logger adapts slog to hclog.Logger. It logs Trace messages at Debug level.
 type logger struct {
 	*slog.Logger
 	name string
@@ -55,7 +55,7 @@ func (l logger) ResetNamed(name string) hclog.Logger {
 	return logger{l.Logger, name}
 }
 
-// SetLevel does nothing: the handler decides.
+// SetLevel does nothing, because the slog handler controls the level.
 func (l logger) SetLevel(hclog.Level) {}
 
 func (l logger) GetLevel() hclog.Level {

@@ -16,8 +16,8 @@ type conn struct {
 	peer    *conn
 
 	arriving []segment // sent by the other end, and not read yet
-	bytes    int       // in arriving
-	closed   bool      // by this end
+	bytes    int       // total size of the arriving segments
+	closed   bool      // closed by this end
 	reset    bool
 	changed  chan struct{} // closed at the next change; nil: no goroutine waits
 	arrival  *time.Timer   // fires when a reader should check again; nil: there was no reader yet
@@ -25,7 +25,7 @@ type conn struct {
 	readBy, writeBy time.Time // deadlines
 }
 
-// segment is the data of one Write. Without data it is the end of the stream.
+// segment is the data of one Write. A segment without data marks the end of the stream.
 type segment struct {
 	data []byte
 	at   time.Time // time of arrival, unless the link is cut
@@ -89,7 +89,7 @@ func (c *conn) Read(b []byte) (n int, err error) {
 	return n, err
 }
 
-// read reads available data. If there is none, it returns what to wait for.
+// read reads available data. If there is none, it returns channels to wait on.
 func (c *conn) read(b []byte) (n int, changed <-chan struct{}, arrival <-chan time.Time, err error) {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()
@@ -165,7 +165,7 @@ func (c *conn) Write(b []byte) (n int, err error) {
 	return n, err
 }
 
-// write sends as much as there is room for. If there is none, it returns what to wait for.
+// write sends as much as there is room for. If there is none, it returns a channel to wait on and the deadline.
 func (c *conn) write(b []byte) (n int, changed <-chan struct{}, by time.Time, err error) {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()

@@ -43,7 +43,7 @@ type Faults struct {
 
 // Step is an operation on the disk. A crash can happen just before or after it.
 type Step struct {
-	Name string // of the folder, the file, or the folder of the Raft log
+	Name string // name of the folder, the file, or the folder of the Raft log
 	Do   Do
 	Done bool // the operation has finished
 }
@@ -55,9 +55,9 @@ const (
 	SyncFile Do = iota + 1
 	SyncNames
 	Rename
-	Append   // to a Raft log
-	SetValue // a stable value of a Raft log
-	Truncate // a Raft log
+	Append   // append to a Raft log
+	SetValue // set a stable value of a Raft log
+	Truncate // truncate a Raft log
 )
 
 // Hook sets a function that is called at every step, in the process that executes it. The function can simulate a crash
@@ -100,7 +100,7 @@ func (d *Disk) Crash() {
 }
 
 // PowerOff returns the disk as it would be after a crash now. The current process keeps the old disk, which works
-// without faults from now on, so that it can be stopped in order. (A process that sees disk errors ends itself, which
+// without faults from now on, so that it can be stopped cleanly. (A process that sees disk errors ends itself, which
 // would end the test.)
 func (d *Disk) PowerOff() *Disk {
 	d.mu.Lock()
@@ -201,7 +201,6 @@ func (d *Disk) Entries(name string) (indexes []uint64) {
 	return indexes
 }
 
-// used returns the used bytes.
 func (d *Disk) used() uint64 {
 	used := d.reserved
 	for _, folder := range d.dirs {

@@ -68,7 +68,7 @@ func TestACrashLosesWhatWasNotSynced(t *testing.T) {
 	}
 }
 
-// A change of names survives a crash only if all earlier ones do.
+// A directory operation survives a crash only if all earlier ones do.
 func TestNamesAreLostFromTheLastOn(t *testing.T) {
 	seen := map[string]bool{}
 	for seed := range uint64(50) {
@@ -173,7 +173,7 @@ func TestARaftLogIsDurableWhenItAnswers(t *testing.T) {
 	})
 }
 
-// Simulations inject this fault and must find it.
+// Simulations inject ForgetSyncs and rely on it causing visible data loss.
 func TestAForgottenSyncIsSeen(t *testing.T) {
 	d := sim.NewDisk(1, 1<<20)
 	d.SetFaults(sim.Faults{ForgetSyncs: true})

@@ -16,7 +16,7 @@ type dir struct {
 	journal       []func(names map[string]*file) // changes to names since the last sync
 }
 
-// change changes the names.
+// change applies a directory operation and records it in the journal.
 func (f *dir) change(do func(names map[string]*file)) {
 	do(f.seen)
 	f.journal = append(f.journal, do)

@@ -23,7 +23,7 @@ type Network struct {
 	links     map[[2]string]Link
 	busy      map[[2]string]time.Time // until when a link with limited bandwidth is in use
 	conns     map[*conn]struct{}
-	crashes   map[string]int // of each host
+	crashes   map[string]int // number of crashes, by host
 }
 
 // Link is one direction between two hosts. The zero value has no delay and no loss.
@@ -37,9 +37,9 @@ type Link struct {
 
 const (
 	retransmissionTime = 200 * time.Millisecond
-	windowBytes        = 1 << 20 // in transit in one direction of a connection; further writes wait
-	backlog            = 64      // of a listener
-	handshakeBytes     = 64      // each way
+	windowBytes        = 1 << 20 // maximum bytes in transit per direction of a connection; further writes block
+	backlog            = 64      // accept backlog of a listener
+	handshakeBytes     = 64      // size of the handshake in each direction
 )
 
 // NewNetwork returns a network without hosts.

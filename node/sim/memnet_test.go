@@ -155,7 +155,7 @@ func TestAWriterWaitsForASlowReader(t *testing.T) {
 	})
 }
 
-// Data waits for earlier data on the same link, also that of other connections.
+// Data queues behind earlier data on the same link, including data from other connections.
 func TestANarrowLinkTakesItsTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := sim.NewNetwork(1)

@@ -13,8 +13,8 @@ import (
 type raftLog struct {
 	seen, durable *raftState
 	pending       func(*raftState) // the change that is being written; nil: none
-	// writing contains one token, which the writer takes, as in bbolt. It is no mutex, because virtual time stops while
-	// a goroutine waits for a mutex, and the writer may sleep.
+	// writing is a semaphore that allows one writer at a time, as in bbolt. It is not a mutex, because virtual time
+	// stops while a goroutine waits for a mutex, and the writer may sleep.
 	writing chan struct{}
 }
 
@@ -22,7 +22,7 @@ type raftLog struct {
 type raftState struct {
 	entries map[uint64]raft.Log
 	values  map[string][]byte
-	bytes   uint64 // of the entries
+	bytes   uint64 // total size of the entries
 }
 
 func emptyRaft() *raftState {
@@ -69,7 +69,7 @@ func entryBytes(e raft.Log) uint64 { return uint64(len(e.Data)) + 64 }
 // raftHandle is a raftLog opened by a process: a disk.RaftStore.
 type raftHandle struct {
 	mount *mount
-	name  string // of the log's folder
+	name  string // name of the log's folder
 	log   *raftLog
 }
 

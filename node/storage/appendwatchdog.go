@@ -12,10 +12,9 @@ type AppendWatchdog struct {
 	OnDone  func(took time.Duration) // called after each append
 }
 
-// Interval is the time that an append took.
+// Interval is the start and end time of an append.
 type Interval struct{ Began, Ended time.Time }
 
-// Took returns the duration.
 func (s Interval) Took() time.Duration { return s.Ended.Sub(s.Began) }
 
 // watchdog times the appends to one log, which run one at a time.
@@ -23,7 +22,7 @@ type watchdog struct {
 	AppendWatchdog
 
 	mu    sync.Mutex
-	began time.Time // of the running append; zero: there is none
+	began time.Time // start of the append in progress; zero if there is none
 	last  Interval  // the last finished append
 }
 

@@ -16,8 +16,8 @@ import (
 
 // Identity is the content of node.json, in the node's folder.
 type Identity struct {
-	// ID is the name and a random part that is created with the folder. A new folder makes a new node: a voter that
-	// lost its log must not vote, because it no longer knows which entries it acknowledged.
+	// ID is the node's name plus a random suffix, generated when the folder is created. A new folder makes a new node:
+	// a voter that lost its log must not vote, because it no longer knows which entries it acknowledged.
 	ID string `json:"id"`
 	// Cluster is the cluster of the node; empty until it has created or found one.
 	Cluster string `json:"cluster"`
@@ -29,7 +29,7 @@ type Identity struct {
 	RestoreEpoch holdfast.RestoreEpoch `json:"restore_epoch,omitempty"`
 	// Version is the cluster version: see package upgrade. 0: upgrade.Unrecorded.
 	Version uint8 `json:"version,omitempty"`
-	// Left: an operator has removed the node from the cluster.
+	// Left is true if an operator has removed the node from the cluster.
 	Left bool `json:"left,omitempty"`
 	// Stores lists the shards with a store on this node. If one of them is missing later, that is an error.
 	Stores []holdfast.ShardID `json:"stores,omitempty"`
@@ -80,7 +80,7 @@ func readIdentity(dir disk.Dir) (id Identity, err error) {
 // randomPart is a placeholder with the length of a node id's random suffix.
 const randomPart = "00000000"
 
-// NodeName returns the name in an id.
+// NodeName returns the name part of a node id.
 func NodeName(id string) string { return id[:max(0, len(id)-len(randomPart)-1)] }
 
 func createIdentity(dir disk.Dir, name string, shards int) (Identity, error) {

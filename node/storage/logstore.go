@@ -23,8 +23,8 @@ type logStore struct {
 	watchdog  watchdog
 }
 
-// deleteBatch is the number of entries that one transaction removes. bbolt has a single writer: removing some thousand
-// entries at once delayed appends by 14 to 49 ms, removing 64 takes well under one.
+// deleteBatch is the number of entries that one transaction removes. bbolt has a single writer: removing a few thousand
+// entries at once delayed appends by 14 to 49 ms, whereas removing 64 takes well under 1 ms.
 const deleteBatch = 64
 
 func (s *logStore) FirstIndex() (uint64, error) { return s.index(s.under.FirstIndex) }

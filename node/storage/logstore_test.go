@@ -25,7 +25,7 @@ func leave[C io.Closer](t interface{ Cleanup(func()) }, c C) C {
 	return c
 }
 
-// doubt opens a storage on a disk that is expected to fail. The error that stops the storage is sent to stopped.
+// doubt opens a Store on a disk that is expected to fail. The error that stops the storage is sent to stopped.
 func doubt(t testing.TB, disk disk.Disk) (s *storage.Store, stopped chan error) {
 	t.Helper()
 	stopped = make(chan error, 2)
@@ -115,7 +115,7 @@ func TestVoteIsSavedAtomically(t *testing.T) {
 	}
 }
 
-// breakable fails all changes to its Raft logs after a given number.
+// breakable is a disk whose Raft logs start failing after a given number of writes.
 type breakable struct {
 	disk.Disk
 	left int

@@ -16,7 +16,7 @@ func TestRepairRemovesEntriesThatTheSnapshotInvalidates(t *testing.T) {
 	for _, test := range []struct {
 		what        string
 		have        []uint64 // entries of term 1
-		term        uint64   // of the snapshot at 5
+		term        uint64   // term of the snapshot at index 5
 		first, last uint64   // remaining entries
 	}{
 		{"the snapshot is of the log", []uint64{1, 2, 3, 4, 5, 6, 7}, 1, 1, 7},

@@ -33,7 +33,7 @@ const (
 	snapshotSuffix    = ".snap"
 	snapshotHeaderMax = 64 << 10
 
-	// snapshotsKept: the previous snapshot is used if the newest is damaged.
+	// snapshotsKept is 2 so that Raft can fall back to the previous snapshot if the newest is damaged.
 	snapshotsKept = 2
 )
 
@@ -103,7 +103,7 @@ func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 	return s.open(id + snapshotSuffix)
 }
 
-// open reads the header of a snapshot and returns the file at the beginning of the state.
+// open reads the header of a snapshot and returns the file, positioned at the beginning of the state.
 func (s *snapshotStore) open(name string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	body, err := disk.OpenChecksummed(s.dir, name)
 	if err != nil {

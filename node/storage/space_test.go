@@ -13,7 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/storage"
 )
 
-// While the disk fills up, the node first reports low space, then releases the ballast file, and only then writes fail.
+// While the disk fills up, the node first reports low space, then releases the ballast file, and only then do writes
+// fail.
 func TestFullDiskRefusesHoldsBeforeRaftStops(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const headroom = 40 << 20

@@ -89,7 +89,7 @@ func (s *stableStore) vote() (term uint64, candidate []byte, err error) {
 	return binary.BigEndian.Uint64(value), value[8:], nil
 }
 
-// read stops the node at every error except that the key was never set.
+// read runs f and stops the node on any error other than "key not found".
 func (s *stableStore) read(f func() error) error {
 	if err := s.log.failStop.Failed(); err != nil {
 		return err

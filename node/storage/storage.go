@@ -1,5 +1,5 @@
-// Package storage is what a cluster member keeps on its disk: its identity, and for each shard the Raft log, the votes, the
-// snapshots and the archive. The first write error stops all stores of the member.
+// Package storage manages a cluster member's persistent data: its identity, and for each shard the Raft log, the votes,
+// the snapshots and the archive. The first write error stops all stores of the member.
 package storage
 
 import (
@@ -27,13 +27,13 @@ type Store struct {
 	failStop *disk.FailStop
 	space    *disk.SpaceMonitor
 
-	saving chan struct{} // contains one token, which is taken while the identity is saved
+	saving chan struct{} // semaphore held while the identity is being saved
 
 	mu       sync.Mutex
 	identity Identity // as last saved
 }
 
-// Config configures a storage.
+// Config configures a Store.
 type Config struct {
 	Disk     disk.Disk
 	Name     string
@@ -103,13 +103,13 @@ func (s *Store) Free() uint64 { return s.space.FreeBytes() }
 // Failed returns the error that stopped the stores of this node, or nil.
 func (s *Store) Failed() error { return s.failStop.Failed() }
 
-// Close closes the disk. The stores of all shards must be closed before.
+// Close closes the disk. The stores of all shards must be closed first.
 func (s *Store) Close() error {
 	s.space.Close()
 	return s.disk.Close()
 }
 
-// Shard are the stores of one shard.
+// Shard holds the stores of one shard.
 type Shard struct {
 	Log       raft.LogStore // includes a cache: do not wrap it in raft.LogCache
 	Stable    raft.StableStore
@@ -120,7 +120,7 @@ type Shard struct {
 	raft disk.RaftStore
 }
 
-// ownerKey is the key in the Raft store for the id of the node that it belongs to.
+// ownerKey is the key under which a Raft store records the id of the node that owns it.
 var ownerKey = []byte("Owner")
 
 // OpenShard opens the stores of one shard, and creates them the first time.
@@ -215,7 +215,7 @@ func checkOwner(under disk.RaftStore, owner string, known bool) error {
 // Syncs returns the number of disk syncs for the log since it was opened. Failed changes are not counted.
 func (s *Shard) Syncs() uint64 { return s.log.commits.Load() * uint64(s.raft.SyncsPerChange()) }
 
-// Close closes the stores. Raft must have been shut down before.
+// Close closes the stores. Raft must have been shut down first.
 func (s *Shard) Close() error { return errors.Join(s.Archive.Close(), s.raft.Close()) }
 
 func (id Identity) clone() Identity {
@@ -226,11 +226,11 @@ func (id Identity) clone() Identity {
 // Disk returns the disk of the node.
 func (s *Store) Disk() disk.Disk { return s.disk }
 
-// FailStop returns what stops the node at the first write error.
+// FailStop returns the guard that stops the node at the first write error.
 func (s *Store) FailStop() *disk.FailStop { return s.failStop }
 
-// Watch installs a watchdog for the appends to the log, and throttled, which reports whether truncating its head may be
-// slowed down. Call it before Raft starts.
+// Watch installs a watchdog for log appends. throttled reports whether head truncation may be slowed down. Call it
+// before Raft starts.
 func (s *Shard) Watch(w AppendWatchdog, throttled func() bool) {
 	s.log.watchdog.AppendWatchdog, s.log.throttled = w, throttled
 }

@@ -25,7 +25,7 @@ func TestTruncatingTheHeadIsThrottled(t *testing.T) {
 	for _, c := range []struct {
 		name      string
 		unhurried bool
-		last      uint64 // of the log
+		last      uint64 // last index of the log
 		took      time.Duration
 	}{
 		{"head, without a time limit", true, 10_000, steps * (1 + 3) * time.Millisecond},

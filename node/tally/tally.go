@@ -1,5 +1,5 @@
 // Package tally counts what a replica of a shard does. It takes a lock once for each log entry and then uses plain
-// additions, because a claim has no time for an atomic operation or a lookup by labels. Package node/metrics exports
+// additions, because an atomic operation or a label lookup per claim would be too slow. Package node/metrics exports
 // the counts.
 package tally
 
@@ -30,15 +30,15 @@ func (h *Histogram) add(value int64, times int) {
 
 // Counts are the totals of one replica since the node was started.
 type Counts struct {
-	CommitMicros Histogram                // for each command that this node answered: from the queue to the answer
-	BatchSize    Histogram                // commands of each entry that this node answered
-	SyncMicros   Histogram                // for each append to the log
-	Refused      uint64                   // commands with another outcome than OK
+	CommitMicros Histogram                // time from enqueueing to the reply, per command answered here
+	BatchSize    Histogram                // commands per entry that this node answered
+	SyncMicros   Histogram                // duration of each log append
+	Refused      uint64                   // commands with an outcome other than OK
 	Leaderships  uint64                   // times that this node became the leader
 	Rejected     map[holdfast.Kind]uint64 // commands that were not queued, by the kind of error
 }
 
-// Shard has the counts of one replica. The zero value is ready. It is safe for concurrent use.
+// Shard has the counts of one replica. The zero value is ready to use. It is safe for concurrent use.
 type Shard struct {
 	mu       sync.Mutex
 	counts   Counts
@@ -69,7 +69,7 @@ func (s *Shard) Answered(entry []byte, out *command.Output, took time.Duration) 
 	}
 }
 
-// Log writes one line at the level debug for each command of a valid entry.
+// Log writes one debug-level line for each command of a valid entry.
 func Log(log *slog.Logger, at holdfast.LogPosition, entry []byte, out *command.Output) {
 	if !log.Enabled(context.Background(), slog.LevelDebug) {
 		return
@@ -95,7 +95,7 @@ func (s *Shard) Synced(took time.Duration) {
 	s.counts.SyncMicros.add(took.Microseconds(), 1)
 }
 
-// Elected counts that this node became the leader.
+// Elected records that this node became the leader.
 func (s *Shard) Elected() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -121,14 +121,14 @@ func (s *Shard) Counts() Counts {
 	return c
 }
 
-// Outcome is how often the commands of a kind had an outcome.
+// Outcome counts how often one kind of command had one outcome.
 type Outcome struct {
 	Kind    command.Kind
 	Outcome holdfast.Outcome
 	Count   uint64
 }
 
-// Outcomes returns the combinations that have occurred.
+// Outcomes returns a count for each pair of command kind and outcome that has occurred.
 func (s *Shard) Outcomes() (all []Outcome) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/node/tally"
 )
 
-// entry has n times a hold that succeeds, one that fails, and a release.
+// entry returns an entry with n repetitions of a successful hold, a refused hold and a release.
 func entry(n int) ([]byte, *command.Output) {
 	b, out := command.BeginEntry(nil), &command.Output{}
 	for range n {

@@ -38,8 +38,8 @@ func (c *ownedConn) Close() error {
 	return c.Conn.Close()
 }
 
-// add adds a connection. If the set is closed or has max connections, or perPeer of the same address, it closes
-// the connection instead.
+// add adds a connection. It closes the connection instead if the set is closed, already has max connections, or has
+// perPeer connections from the same address.
 func (s *connSet) add(conn net.Conn, max, perPeer int) (net.Conn, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

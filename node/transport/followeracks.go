@@ -7,7 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// FollowerAcks records how fast followers acknowledge appends. The zero value is ready; it is safe for concurrent use.
+// FollowerAcks records how fast followers acknowledge appends. The zero value is ready to use; it is safe for
+// concurrent use.
 type FollowerAcks struct {
 	mu   sync.Mutex
 	last map[raft.ServerID]followerAck
@@ -15,9 +16,9 @@ type FollowerAcks struct {
 
 type followerAck struct {
 	sent     time.Time     // when the last append with entries was sent
-	took     time.Duration // until its acknowledgement
+	took     time.Duration // time until that append was acknowledged
 	lastFlow time.Time     // when the last append was acknowledged, with or without entries
-	lastLog  uint64        // index of the follower's last log entry then
+	lastLog  uint64        // the follower's last log index as of lastFlow
 }
 
 // record notes the answer to an append. It ignores heartbeats, which neither wait for entries nor reach the disk.

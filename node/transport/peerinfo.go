@@ -22,23 +22,23 @@ type PeerInfo struct {
 	Shards        int                   `json:"shards"`
 	Expect        int                   `json:"expect"` // Config.BootstrapExpect
 	Peers         []string              `json:"peers"`
-	Members       []string              `json:"members,omitempty"` // addresses of the nodes that answered it lately
+	Members       []string              `json:"members,omitempty"` // addresses of the peers that recently responded
 	WallMicros    int64                 `json:"wall_us"`           // the node's wall clock when it answered
 	DiskLow       bool                  `json:"disk_low,omitempty"`
-	Draining      bool                  `json:"draining,omitempty"` // it should not lead, because an operator is about to stop it
-	Left          bool                  `json:"left,omitempty"`     // an operator has removed it from the cluster
+	Draining      bool                  `json:"draining,omitempty"` // about to be stopped by an operator, so it should not lead
+	Left          bool                  `json:"left,omitempty"`     // an operator has removed the node from the cluster
 	RestoreEpoch  holdfast.RestoreEpoch `json:"restore_epoch,omitempty"`
-	KeysMissing   bool                  `json:"keys_missing,omitempty"` // it has not copied all keys to personal data since it was started
+	KeysMissing   bool                  `json:"keys_missing,omitempty"` // the initial sync of personal-data keys is incomplete
 
 	ClusterVersion    uint8 `json:"cluster_version,omitempty"`     // see package upgrade
-	ClusterVersionMax uint8 `json:"cluster_version_max,omitempty"` // the newest that its build knows
+	ClusterVersionMax uint8 `json:"cluster_version_max,omitempty"` // newest version that the node's build supports
 }
 
 // peerInfoBytesMax limits the answer. 64 addresses with long names take about half of it.
 const peerInfoBytesMax = 16 << 10
 
-// requestPeerInfo tells a peer about this node and asks for its info, on a connection after the handshake. So a member
-// learns of nodes that its own configuration does not name.
+// requestPeerInfo tells a peer about this node and asks for its info, on a connection after the handshake. This is how
+// a member learns of nodes that its own configuration does not name.
 func requestPeerInfo(conn io.ReadWriter, own PeerInfo) (h PeerInfo, err error) {
 	if err := writePeerInfo(conn, own); err != nil {
 		return PeerInfo{}, err

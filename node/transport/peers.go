@@ -44,7 +44,7 @@ type Peers struct {
 // peerEntry is a Peer with the time of its last answer.
 type peerEntry struct {
 	Peer
-	answeredAt time.Duration // Monotonic
+	answeredAt time.Duration // on Clock.Monotonic
 	learned    bool          // found by Learn: the configuration of this node does not name it
 }
 
@@ -99,7 +99,7 @@ func (p *Peers) Close() error {
 
 // poll is the goroutine of one address.
 func (p *Peers) poll(address string) {
-	pause := p.timing.PeerPoll / 4 // until the first answer
+	pause := p.timing.PeerPoll / 4 // poll faster until the peer first responds
 	for {
 		h, sent, rtt, err := p.mux.FetchPeerInfo(address, p.clock)
 		if err == nil && h.Address != address {
@@ -124,7 +124,7 @@ func (p *Peers) poll(address string) {
 	}
 }
 
-// forget removes a learned peer that was silent for long, and reports whether it did.
+// forget removes a learned peer that has been silent for forgetAfter, and reports whether it did.
 func (p *Peers) forget(address string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -145,13 +145,13 @@ func (p *Peers) update(address string, h PeerInfo, sent time.Time, rtt time.Dura
 	}
 	p.table[address] = &peerEntry{answeredAt: p.clock.Monotonic(), learned: was.learned, Peer: Peer{PeerInfo: h, Known: true, RTT: rtt, Offset: h.wall().Sub(sent.Add(rtt / 2))}}
 	if h.Cluster != "" && h.Cluster == p.self().Cluster {
-		for _, other := range h.Members { // two members that joined later know each other only in this way
+		for _, other := range h.Members { // this is how members that joined later discover each other
 			p.add(other, true)
 		}
 	}
 }
 
-// Answering returns the addresses of the peers that answered lately.
+// Answering returns the addresses of the peers that responded recently.
 func (p *Peers) Answering() (addresses []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -216,8 +216,8 @@ func (p *Peers) ByID(id raft.ServerID) (Peer, bool) {
 	return Peer{}, false
 }
 
-// findOther returns the peer with this id; of several, the one that answered last, because a node can move to another
-// address. Entries of the table are replaced, never changed.
+// findOther returns the peer with this id. If the node has changed its address and has several entries, it returns the
+// one that responded last. Entries of the table are replaced, never changed.
 func (p *Peers) findOther(id raft.ServerID) (found *peerEntry) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -229,7 +229,7 @@ func (p *Peers) findOther(id raft.ServerID) (found *peerEntry) {
 	return found
 }
 
-// Skew returns how far the local wall clock is ahead of the median of all members that answered lately, this node
+// Skew returns how far the local wall clock is ahead of the median of all members that responded recently, this node
 // included. It is 0 with fewer than three members, because then it is unknown which clock is wrong.
 func (p *Peers) Skew() time.Duration {
 	var offsets []time.Duration

@@ -12,7 +12,7 @@ import (
 // closed (hashicorp/raft#612 describes the symptom).
 type pipeline struct {
 	raft.AppendPipeline
-	muted   func() bool             // of the transport
+	muted   func() bool             // reports whether the transport is muted
 	onAck   func(raft.AppendFuture) // called for every successful answer
 	answers chan raft.AppendFuture  // never closed
 	closed  chan struct{}           // closed by Close

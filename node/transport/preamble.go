@@ -78,7 +78,7 @@ const (
 )
 
 var (
-	// ErrOtherNode: the intended server no longer exists at this address, and its data is gone.
+	// ErrOtherNode means that the intended server no longer exists at this address, and its data is gone.
 	ErrOtherNode = errors.New("another node runs at this address now")
 	ErrNoShard   = errors.New("the node does not serve this shard: it is starting, or the shard has halted")
 )

@@ -18,33 +18,33 @@ import (
 
 // Limits of connections. Two members have about four connections for each shard.
 const (
-	muxConnsMax      = 4096 // opened by other nodes, for all shards
-	muxConnsPerPeer  = 1024 // of them from one address, so that one peer cannot take all
-	streamConnsMax   = 128  // of one shard, in both directions
-	streamBacklog    = 16   // of one shard, accepted and not yet taken by the Raft library
+	muxConnsMax      = 4096 // incoming connections, across all shards
+	muxConnsPerPeer  = 1024 // incoming connections from one address, so that one peer cannot use them all
+	streamConnsMax   = 128  // connections per shard, incoming and outgoing
+	streamBacklog    = 16   // accepted connections per shard that the Raft library has not picked up yet
 	raftPoolMax      = 3    // idle connections per shard and peer
 	handshakeTimeout = 5 * time.Second
 )
 
 // Timing is the part of the cluster's timing that concerns connections. All durations must be positive.
 type Timing struct {
-	PeerPoll time.Duration // between two requests for a peer's info; also the timeout of a request
+	PeerPoll time.Duration // interval between requests for a peer's info; also their timeout
 	RPC      time.Duration // timeout of an exchange between nodes
 	Election time.Duration // how long a candidate waits for votes
 	SkewMax  time.Duration // how far the local wall clock may be from the median of the members
 }
 
-// Clock is the clock that peers are measured with.
+// Clock is the local clock, used to measure the peers' clock offsets and response times.
 type Clock interface {
 	Now() time.Time           // the wall clock
-	Monotonic() time.Duration // since a fixed instant
+	Monotonic() time.Duration // time since a fixed instant
 }
 
 // Config configures a Mux.
 type Config struct {
 	Network      Network
-	Address      string // to listen on; also the address that peers are told
-	ID           string // of this node: connections for another id are refused
+	Address      string // listen address; also advertised to peers
+	ID           string // this node's id; connections for another id are refused
 	Timing       Timing
 	Log          *slog.Logger
 	Self         func() PeerInfo               // returns what peers are told about this node
@@ -59,7 +59,7 @@ type Config struct {
 type Mux struct {
 	cfg      Config
 	listener net.Listener
-	conns    connSet // opened by other nodes
+	conns    connSet // connections opened by other nodes
 
 	mu     sync.Mutex
 	layers map[holdfast.ShardID]*streamLayer
@@ -79,7 +79,7 @@ func Listen(cfg Config) (*Mux, error) {
 	return m, nil
 }
 
-// Close stops listening, closes every connection and waits. The transports of the shards must be closed before.
+// Close stops listening, closes every connection and waits. The transports of the shards must be closed first.
 func (m *Mux) Close() error {
 	m.mu.Lock()
 	was := m.closed
@@ -94,7 +94,7 @@ func (m *Mux) Close() error {
 	return err
 }
 
-// accept is the accepting goroutine.
+// accept is the listener's accept loop.
 func (m *Mux) accept() {
 	const pause = 50 * time.Millisecond // after a failure, usually because there are no free file descriptors
 	for {
@@ -152,7 +152,8 @@ func (m *Mux) handshake(conn net.Conn) {
 	}
 }
 
-// route decides about a connection. An accepted connection without a layer asks for peer info or for a key sync.
+// route decides whether to accept a connection, and which shard's stream layer gets it. The layer is nil for peer info
+// and key sync requests.
 func (m *Mux) route(p preamble) (handshakeReply, *streamLayer) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -211,7 +212,7 @@ func (m *Mux) DialKeySync(id, address string) (net.Conn, error) {
 	return m.dial(address, preamble{purpose: purposePersonKeys, target: id, source: m.cfg.ID}, m.cfg.Timing.RPC)
 }
 
-// nodeAddr is the address that a node tells its peers.
+// nodeAddr is the address that a node advertises to its peers.
 type nodeAddr string
 
 func (nodeAddr) Network() string  { return "node" }
@@ -362,9 +363,9 @@ func (t *RaftTransport) RequestPreVote(id raft.ServerID, at raft.ServerAddress, 
 	return t.retryVote(func() error { return t.NetworkTransport.RequestPreVote(id, t.dialAddress(id, at), args, resp) })
 }
 
-// retryVote repeats a vote request until a connection carries it. The library keeps up to raftPoolMax idle connections,
-// does not notice when they break, and asks only once per election, so that a broken connection would lose the vote. A
-// voter that is asked twice gives the same answer. After the election timeout the answer has no use.
+// retryVote retries a vote request until it is sent over a working connection. The library keeps up to raftPoolMax idle
+// connections, does not notice when they break, and asks only once per election, so that a broken connection would lose
+// the vote. A voter that is asked twice gives the same answer. After the election timeout the answer has no use.
 func (t *RaftTransport) retryVote(ask func() error) (err error) {
 	began := time.Now()
 	for range raftPoolMax + 1 {

@@ -31,7 +31,7 @@ type member struct {
 	disk    *sim.Disk
 	network *sim.Network
 	log     *logBook
-	doubt   atomic.Bool // prevents its candidacy
+	doubt   atomic.Bool // when set, the member cannot stand for election
 
 	storage *storage.Store
 	mux     *transport.Mux
@@ -342,7 +342,7 @@ func TestNodeWithWrongClockIsNotElected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network, members := newCluster(t, 1)
 		l := leader(t, members, 1)
-		time.Sleep(time.Second) // all have the leader's first entry: a member without an entry that a voter has cannot be elected
+		time.Sleep(time.Second) // let the leader's first entry reach all members, so that any of them can be elected
 		doubtful := members[0]
 		if doubtful == l {
 			doubtful = members[1]
@@ -354,7 +354,7 @@ func TestNodeWithWrongClockIsNotElected(t *testing.T) {
 				sound = m
 			}
 		}
-		// The leader's first entry is on a majority: a member without it cannot be elected by the other.
+		// Wait until this member has the leader's first entry. Without it, the member could not win an election.
 		for sound.groups[1].LastIndex() < l.groups[1].LastIndex() {
 			time.Sleep(10 * time.Millisecond)
 		}
@@ -371,7 +371,7 @@ func TestNodeWithWrongClockIsNotElected(t *testing.T) {
 	})
 }
 
-// Kept connections may have broken meanwhile. A candidate sends one vote request per election, and a lost vote may be
+// Pooled connections may have broken meanwhile. A candidate sends one vote request per election, and a lost vote may be
 // the only one available.
 func TestVoteRequestsRetryBrokenConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -402,7 +402,7 @@ func TestVoteRequestsRetryBrokenConnections(t *testing.T) {
 			return here.RequestPreVote("n2-1", "n2:7000", &raft.RequestPreVoteRequest{}, &raft.RequestPreVoteResponse{})
 		}
 		var asking sync.WaitGroup
-		for range 4 { // one more connection than is kept
+		for range 4 { // one more than the pool size
 			asking.Go(func() {
 				if err := ask(); err != nil {
 					t.Error(err)

@@ -23,7 +23,7 @@ type schema struct {
 	checks  sync.Map            // cache of compile: the check for each reflect.Type
 }
 
-// check reports whether a version knows a value. nil: it knows all values of the type.
+// check reports whether a version supports a value. A nil check means that it supports every value of the type.
 type check func(reflect.Value) bool
 
 func parseSchema(text string) *schema {
@@ -96,5 +96,5 @@ func (s *schema) compileStruct(t reflect.Type) check {
 	}
 }
 
-// isEmpty also accepts slices without elements, because decoders reuse them.
+// isEmpty reports whether v is zero or an empty slice. Decoders reuse slices, so an empty one may be non-nil.
 func isEmpty(v reflect.Value) bool { return v.IsZero() || v.Kind() == reflect.Slice && v.Len() == 0 }

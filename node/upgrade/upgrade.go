@@ -25,7 +25,6 @@ const (
 // for concurrent use.
 type Version struct{ v atomic.Uint32 }
 
-// Get returns the version.
 func (v *Version) Get() uint8 { return max(uint8(v.v.Load()), Previous) }
 
 // Raise sets the version, unless it is higher already.

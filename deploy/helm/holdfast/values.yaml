@@ -6,8 +6,8 @@ otlpEndpoint: "" # such as http://collector.monitoring:4318
 
 node:
   replicas: 3 # after a change, run "holdfast cluster members add" or "remove"
-  shards: 1 # of the new cluster; never change it
-  ordersPerSecond: 0 # 0: as the frontends' payment limits allow
+  shards: 1 # initial number of shards; never change it afterwards
+  ordersPerSecond: 0 # 0: derived from the frontends' payment rate limits
   storage: 20Gi
   storageClass: ""
   # No CPU limit: a throttled leader misses its heartbeats.
@@ -21,8 +21,8 @@ frontend:
   trustedProxies: [10.0.0.0/8] # the pods of the ingress controller
   payments: none # or stripe
   publishableKey: ""
-  connections: 0 # of each frontend; 0: 20,000, or as many as its limits allow
-  settings: {} # more of the settings file: see docs/frontend.md
+  connections: 0 # connection limit per frontend; 0: 20,000, or as many as its limits allow
+  settings: {} # extra entries for the settings file: see docs/frontend.md
   resources: {requests: {cpu: "1", memory: 1Gi}, limits: {memory: 1Gi}}
   extraArgs: [] # such as --mail-config=/secrets/mail.yaml
 

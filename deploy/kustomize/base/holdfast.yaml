@@ -8,7 +8,7 @@ metadata:
 spec:
   podSelector:
     matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-frontend}
-  policyTypes: [Ingress] # frontends call the payment provider, the mail server and organizers' webhooks
+  policyTypes: [Ingress] # egress is open: frontends call the payment provider, the mail server and organizers' webhooks
   ingress:
     - ports: [{port: http}]
       from:
@@ -182,13 +182,13 @@ spec:
             httpGet: {path: /startedz, port: admin, scheme: HTTPS}
             periodSeconds: 5
             timeoutSeconds: 5
-          startupProbe: # any member must answer once, so that a wrong certificate stops a rollout
+          startupProbe: # needs one answer from any member, so that a wrong certificate stops a rollout
             httpGet: {path: /readyz, port: admin, scheme: HTTPS}
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 150
           lifecycle:
-            preStop: # until the load balancer has noticed; after SIGTERM the frontend finishes its requests
+            preStop: # wait for the load balancer to drop the pod; SIGTERM then drains open requests
               sleep: {seconds: 10}
           volumeMounts:
             - {name: identity, mountPath: /identity, readOnly: true}

@@ -1,4 +1,4 @@
-# A site with its own namespace, image, address and Stripe. Of two flags with one value each, the last counts.
+# A site with its own namespace, image, address and Stripe. If a single-value flag is repeated, the last one wins.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: tickets

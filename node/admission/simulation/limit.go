@@ -1,8 +1,8 @@
 package simulation
 
-// The limits of the state machine, as in fsm/admit.go. Whatever the leader asks for, no more visitors are called than
-// the sessions and the stock allow, and at least one while units are free and no visitor looks. The limits depend only
-// on the state, and their averages change by a sixteenth per observation.
+// This file models the state machine's admission limits (fsm/admit.go). Regardless of the leader's request, calls are
+// capped by the session limit and the free stock, and at least one visitor is called while units are free and none is
+// browsing. The limits depend only on the state. Their moving averages give each observation a weight of 1/16.
 
 type machineLimit struct {
 	show, units float64 // averages: share of called visitors who arrive, and units per sale
@@ -39,7 +39,7 @@ func (r *run) limitCalls(asked int) int {
 	return n
 }
 
-// addTurn records the calls of a second.
+// addTurn records how many visitors were called in one second.
 func (c *machineLimit) addTurn(at float64, called int) {
 	if called > 0 {
 		c.openTurns = append(c.openTurns, turn{at: at, called: called})
@@ -55,5 +55,4 @@ func (c *machineLimit) addArrival(called float64) {
 	}
 }
 
-// addSale records a sale.
 func (c *machineLimit) addSale(units int) { c.units += (float64(units) - c.units) / 16 }

@@ -25,19 +25,19 @@ type Figures struct {
 	StillWaiting int     `json:"still_waiting"`
 	Units        int     `json:"units"`
 	Sold         int     `json:"sold"`
-	SoldHalfS    int     `json:"sold_half_s"` // seconds until half, and until 99 % of the units were sold
+	SoldHalfS    int     `json:"sold_half_s"` // seconds to sell 50% (next field: 99%)
 	Sold99S      int     `json:"sold_99_s"`
-	HoldP50      float64 `json:"hold_p50_ms"` // without faults and the minute after them
+	HoldP50      float64 `json:"hold_p50_ms"` // excludes faults and the next minute
 	HoldP99      float64 `json:"hold_p99_ms"`
 	HoldMax      float64 `json:"hold_max_ms"`
 	ActiveMax    int     `json:"active_max"`
-	OverRule     float64 `json:"over_stock_rule_max"` // most visitors without a hold above what the stock allows
+	OverRule     float64 `json:"over_stock_rule_max"` // peak excess of browsing visitors over the stock limit
 	OrdersMax    float64 `json:"orders_per_s_max"`    // averaged over ten seconds
 	Swing        float64 `json:"swing"`               // see swing
-	IdleS        int     `json:"idle_s"`              // longest time with free units and waiting visitors, but none who looks or was called
+	IdleS        int     `json:"idle_s"`              // see idle
 	RecoveryS    int     `json:"recovery_s"`          // see recovery
 	CalledMax    int     `json:"called_max_in_second"`
-	Burst        float64 `json:"burst"` // most calls in a second of the minute after the last fault, relative to the minute before
+	Burst        float64 `json:"burst"` // see burst
 	OutOfOrder   int     `json:"out_of_order"`
 }
 
@@ -127,8 +127,8 @@ func (r *run) idle() (longest int) {
 	return longest
 }
 
-// recovery returns the seconds from the end of the last fault until as many visitors arrive as before it, within a
-// tenth; -1 if that never happens, 0 if there was no fault.
+// recovery returns the seconds from the end of the last fault until the arrival rate is back within 10% of its earlier
+// level. It returns -1 if that never happens, and 0 if there was no fault.
 func (r *run) recovery() int {
 	if len(r.Faults) == 0 {
 		return 0

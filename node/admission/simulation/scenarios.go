@@ -55,7 +55,7 @@ func Scenarios() []Scenario {
 		}),
 		named("returns", "a herd; every second hold is let go or lapses, so that most of the stock comes back at least once", func(w *Scenario) {
 			w.PayShare, w.ReleaseShare, w.Units = 0.5, 0.3, 12000
-			w.SecondsMax *= 2 // by chance, the last unit can be held for eight minutes many times
+			w.SecondsMax *= 2 // the last unit may go through many unpaid eight-minute holds
 		}),
 	}
 }

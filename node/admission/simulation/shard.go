@@ -58,7 +58,7 @@ func (s *shard) next() {
 	})
 }
 
-// busy returns the busy share since the last reading, measured as the leader does.
+// busy returns the utilization since the last reading, measured the same way as on a real leader.
 func (s *shard) busy() float64 {
 	elapsed := s.run.now - s.since
 	if elapsed <= 0 {

@@ -18,32 +18,32 @@ type Scenario struct {
 	Title string // description in one line
 	Seed  uint64
 
-	Units    int     // for sale
+	Units    int     // units for sale
 	Ceiling  int     // maximum number of sessions
-	Orders   float64 // per second that the payment provider accepts; 0: no limit
+	Orders   float64 // orders per second that the payment provider accepts; 0: no limit
 	Early    int     // visitors who wait when the sale opens, at second 0
 	Arrivals []Flow  // visitors who arrive later
 
 	ShowUp       float64       // share of called visitors who arrive within the window
-	Return       float64       // share of the others who come back later and are requeued
+	Return       float64       // share of no-shows who come back later and are requeued
 	ShowDelay    time.Duration // mean time from the call to the arrival
 	Window       time.Duration // call window
 	Look         time.Duration // mean time from the start of the session to the hold
 	Pay          time.Duration // mean time from the hold to the payment
-	PayShare     float64       // of holds that are paid
+	PayShare     float64       // share of holds that are paid
 	ReleaseShare float64       // share of the unpaid holds that are released early; the others expire
-	TTL          time.Duration // of a hold
+	TTL          time.Duration // lifetime of a hold
 	Entry        time.Duration // latency of an entry
 	Command      time.Duration // additional latency per command
 	Known        time.Duration // latency per command that the leader assumes
-	Frontends    int           // visitors who look for seats and use up the frontends' CPU; 0: no limit
+	Frontends    int           // number of browsing visitors that saturates the frontends' CPU; 0: no limit
 	Faults       []Fault
-	SecondsMax   int // end of the simulation at the latest
+	SecondsMax   int // maximum simulated time
 
 	step func(*admission.Controller, admission.Inputs) (int, holdfast.LimitedBy) // nil: the real controller; tests try worse ones
 }
 
-// Flow is visitors who join at a rate that changes linearly.
+// Flow is a stream of visitors whose join rate changes linearly.
 type Flow struct {
 	From, To           float64 // seconds
 	Rate, RateAtTheEnd float64 // visitors per second
@@ -52,8 +52,8 @@ type Flow struct {
 // Fault is a period with a fault.
 type Fault struct {
 	From, To float64 // seconds
-	Slower   float64 // factor of the commit latency; 0: the shard has no leader
-	// Forgets: the next leader resumes from the replicated state, without the controller of the last one.
+	Slower   float64 // multiplier for the commit latency; 0: the shard has no leader
+	// Forgets discards the controller's state, so the next leader resumes from the replicated state alone.
 	Forgets bool
 }
 
@@ -71,7 +71,7 @@ type Sample struct {
 	Free     int     `json:"free"`
 	Held     int     `json:"held"`
 	Sold     int     `json:"sold"`
-	Orders   int     `json:"orders"` // in this second
+	Orders   int     `json:"orders"` // orders in this second
 	HoldP99  float64 `json:"hold_p99_ms"`
 	Why      string  `json:"why"`
 	Faulty   bool    `json:"faulty"`
@@ -120,7 +120,7 @@ type run struct {
 	calls    []int      // queue numbers in the order of the first call
 
 	called, active, looking              int
-	outstanding                          []int // by the second of the call: visitors who have not arrived and are still within their window
+	outstanding                          []int // called visitors who may still arrive, indexed by the second of their call
 	comingMs                             uint64
 	target                               float64
 	sessionS                             float64 // mean duration of a session, computed as in the state machine
@@ -136,7 +136,7 @@ type run struct {
 	samples []Sample
 }
 
-// requeued is a visitor who missed a call, and is called again when run.served has reached served.
+// requeued is a visitor who missed a call. The visitor is called again once run.served reaches the served field.
 type requeued struct{ number, served int }
 
 type timedHold struct{ at, ms float64 }

@@ -13,14 +13,14 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// The limits in docs/admission.md. Every scenario must keep them with every seed.
+// The limits documented in docs/admission.md. Every scenario must stay within them for every seed.
 const (
-	swingMax    = 0.35 // of the visitors who look for seats, relative to their mean
+	swingMax    = 0.35 // oscillation of the number of browsing visitors, relative to its mean
 	holdMsMax   = 50.  // p99 of holds, without faults
-	idleMax     = 16   // seconds with free units and waiting visitors, but none who looks: an eighth of a call window, plus one
+	idleMax     = 16   // limit on Figures.IdleS: an eighth of a call window, plus one second
 	overRuleMax = 1.5  // visitors above the stock limit: fractions are carried over, and one is always admitted
 	recoveryMax = 60   // seconds until the earlier flow is reached after a fault
-	burstMax    = 1.5  // calls in a second, after a fault relative to before it
+	burstMax    = 1.5  // calls per second after a fault, relative to the rate before it
 	ordersOver  = 1.15 // orders per second, averaged over ten seconds, relative to the provider's limit
 )
 
@@ -96,7 +96,7 @@ func TestNothingIsLeftUnused(t *testing.T) {
 	}
 }
 
-// Simple controllers violate the limits, although the state machine prevents the worst.
+// Simpler controllers violate the limits, even though the state machine caps their admissions.
 func TestWorseControllersViolateTheLimits(t *testing.T) {
 	world := func(name string) Scenario {
 		for _, w := range Scenarios() {

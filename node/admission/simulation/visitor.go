@@ -1,8 +1,8 @@
 package simulation
 
-// What a called visitor does. Each step that causes a command goes through the simulated shard.
+// This file simulates a visitor after being called. Each step that causes a command goes through the simulated shard.
 
-// callVisitor calls a visitor, who arrives or not.
+// callVisitor calls a visitor, who may or may not arrive.
 func (r *run) callVisitor(number int) {
 	window := r.Window.Seconds()
 	delay := r.exponential(r.ShowDelay)
@@ -24,7 +24,6 @@ func (r *run) callVisitor(number int) {
 	})
 }
 
-// startSession opens the session.
 func (r *run) startSession(called float64) {
 	if r.active >= r.Ceiling { // the shard asks the visitor to wait a moment
 		r.after(1, func() { r.startSession(called) })
@@ -59,7 +58,7 @@ func (r *run) units() int {
 // requestHold requests a hold, and repeats the request a few times.
 func (r *run) requestHold(begun float64, units, tries int) {
 	r.shard.submit(func(ms float64) {
-		if r.Frontends > 0 { // a queue with 4 ms of work for each request
+		if r.Frontends > 0 { // model the frontends as a queue with 4 ms of work per request
 			ms += 4 / max(1-float64(r.looking)/float64(r.Frontends), 0.002)
 		}
 		r.second = append(r.second, ms)
@@ -80,7 +79,7 @@ func (r *run) requestHold(begun float64, units, tries int) {
 	})
 }
 
-// hold is called when the visitor has a hold, and either pays or not.
+// hold simulates a visitor who has a hold and may or may not pay for it.
 func (r *run) hold(begun float64, units int) {
 	r.free -= units
 	r.held += units

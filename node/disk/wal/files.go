@@ -14,7 +14,7 @@ import (
 // files is raft-wal's file system, with files that only their owner can read and that are cheaper to sync.
 type files struct{ *walfs.FS }
 
-// Create creates an empty file and makes its name durable. It replaces one that an interrupted Open has left.
+// Create creates an empty file and makes its name durable. It replaces any file left behind by an interrupted Open.
 func (files) Create(dir, name string, _ uint64) (types.WritableFile, error) {
 	folder, err := os.Open(dir)
 	if err != nil {
@@ -42,7 +42,7 @@ func (files) OpenWriter(dir, name string) (types.WritableFile, error) {
 // file is a segment. raft-wal only appends to it.
 type file struct {
 	*os.File
-	zeroed int64 // end of the zeros after the data
+	zeroed int64 // offset up to which the file has been pre-filled with zeros
 }
 
 // zeros are written ahead of small appends. The next appends then overwrite existing blocks, and their syncs need not

@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// segmentList stores which files make up the log. It implements raft-wal's MetaStore in the store of the votes.
+// segmentList stores which files make up the log. It implements raft-wal's MetaStore on top of Raft's stable store.
 type segmentList struct {
 	store   raft.StableStore
 	filer   *segment.Filer
@@ -22,7 +22,8 @@ type segmentList struct {
 
 var segmentsKey = []byte("Segments")
 
-// Reset removes the list of files from meta, so that Open creates an empty log. Its folder must be empty then.
+// Reset removes the list of files from meta, so that Open creates an empty log. The log's folder must be empty when
+// Open is called.
 func Reset(meta raft.StableStore) error {
 	return (&segmentList{store: meta}).CommitState(types.PersistentState{})
 }
@@ -39,9 +40,9 @@ func (s *segmentList) GetStable(key []byte) ([]byte, error) { return s.store.Get
 func (s *segmentList) SetStable(key, value []byte) error    { return s.store.Set(key, value) }
 func (s *segmentList) Close() error                         { return nil }
 
-// Load returns the list, after it has replaced the last segment by a synced copy of its entries. The old file may have
-// unsynced data or the rest of a torn append. It may also be full, if the process ended before raft-wal had begun the
-// next one; raft-wal would then refuse every append.
+// Load replaces the last segment with a synced copy of its entries and returns the segment list. The copy is needed
+// because the old file may contain unsynced data or a torn append. It may also be full, if the process ended before
+// raft-wal had begun the next one; raft-wal would then refuse every append.
 func (s *segmentList) Load(string) (state types.PersistentState, err error) {
 	value, err := s.store.Get(segmentsKey)
 	if err == nil {

@@ -1,5 +1,5 @@
-// Package wal is a Raft log in hashicorp/raft-wal, with one disk sync for each append. It adds what a voter needs beyond
-// that library: see docs/decisions/0057-write-ahead-log.md.
+// Package wal implements a Raft log on hashicorp/raft-wal, with one disk sync per append. It adds the guarantees that a
+// Raft voter needs and the library lacks: see docs/decisions/0057-write-ahead-log.md.
 package wal
 
 import (
@@ -26,8 +26,8 @@ type Log struct {
 	wal *raftwal.WAL
 
 	mu sync.Mutex // held during changes
-	// mark is a file with an index that the log has durably reached. raft-wal takes damage in its last file for an
-	// unfinished append, and drops the entries from there on. The mark shows that they were acknowledged. It is
+	// mark is a file that records an index known to be durable. raft-wal mistakes corruption in its last file for an
+	// unfinished append and silently drops the entries from there on; the mark lets Open detect that loss. It is
 	// written after each append without a sync, so after a power failure it may be too low, but never too high.
 	mark *os.File
 }

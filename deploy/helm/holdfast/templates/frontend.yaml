@@ -56,13 +56,13 @@ spec:
           ports: [{name: http, containerPort: 8080}, {name: admin, containerPort: 7500}]
           resources: {{ toJson $f.resources }}
           {{- include "holdfast.container" . | nindent 10 }}
-          startupProbe: # any member must answer once, so that a wrong certificate stops a rollout
+          startupProbe: # needs one answer from any member, so that a wrong certificate stops a rollout
             httpGet: {path: /readyz, port: admin, scheme: HTTPS}
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 150
           lifecycle:
-            preStop: # until the load balancer has noticed; after SIGTERM the frontend finishes its requests
+            preStop: # wait for the load balancer to drop the pod; SIGTERM then drains open requests
               sleep: {seconds: 10}
           volumeMounts:
             - {name: identity, mountPath: /identity, readOnly: true}
@@ -113,7 +113,7 @@ metadata:
 spec:
   podSelector:
     matchLabels: {{ $labels }}
-  policyTypes: [Ingress] # frontends call the payment provider, the mail server and organizers' webhooks
+  policyTypes: [Ingress] # egress is open: frontends call the payment provider, the mail server and organizers' webhooks
   ingress:
     - ports: [{port: http}]
       from:
