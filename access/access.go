@@ -1,4 +1,4 @@
-// Package access is the table of who may do what: one row for each RPC and for each kind of command in a batch. Nodes
+// Package access holds the permission table, with one row for each RPC and for each kind of command in a batch. Nodes
 // enforce it for every connection with TLS. Without TLS a node serves only its own machine, and refuses nothing.
 package access
 
@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/identity"
 )
 
-// roles is a set of roles, of programs and of users.
+// roles is a bit set of program roles and user roles.
 type roles uint16
 
 const (
@@ -20,7 +20,7 @@ const (
 	edge
 	settlement
 	operator
-	leader // of the shard: it proposes the command itself, and no client may send it
+	leader // the shard leader proposes the command itself; no client may send it
 
 	owner
 	boxOffice
@@ -45,10 +45,10 @@ type namedRole struct {
 	name string
 }
 
-// Caller is who sends a call or a command: a program, or the user for whom it acts.
+// Caller is the sender of an RPC or command: a program, possibly acting on behalf of a user.
 type Caller struct {
 	Program identity.Name
-	User    holdfast.User // Role NoRole: the program acts for itself
+	User    holdfast.User // has the role NoRole if the program acts for itself
 }
 
 // roleName returns the name of the user's role or, if the program acts for itself, of the program's role.
@@ -72,7 +72,7 @@ func (c Caller) role() roles {
 	return 0
 }
 
-// String returns how logs name the caller: operator/anna, or acme/anna@example.org.
+// String returns the caller's name for logs, such as operator/anna or acme/anna@example.org.
 func (c Caller) String() string {
 	if c.User.Role != holdfast.NoRole {
 		return c.User.Organization + "/" + c.User.Mail
@@ -82,7 +82,7 @@ func (c Caller) String() string {
 
 // methods has the roles that may call each RPC.
 var methods = map[string]roles{
-	"/holdfast.v1.Claims/Submit":           frontends | users, // the table commands says who may send which command
+	"/holdfast.v1.Claims/Submit":           frontends | users, // each command is checked against the commands table
 	"/holdfast.v1.Claims/Stream":           frontends | users,
 	"/holdfast.v1.Events/List":             frontends | users,
 	"/holdfast.v1.Events/Get":              frontends | users,
@@ -90,8 +90,8 @@ var methods = map[string]roles{
 	"/holdfast.v1.Events/Seats":            frontends | users,
 	"/holdfast.v1.Events/GetHold":          frontends | users,
 	"/holdfast.v1.Events/GetOrder":         frontends | users,
-	"/holdfast.v1.Events/Orders":           frontends | users&^checkIn,  // edge frontends only those of one buyer: see AllOrders
-	"/holdfast.v1.Events/Codes":            frontends | owner | auditor, // edge frontends only one code at a time: see AllCodes
+	"/holdfast.v1.Events/Orders":           frontends | users&^checkIn,  // AllOrders limits edge frontends to one buyer
+	"/holdfast.v1.Events/Codes":            frontends | owner | auditor, // AllCodes limits edge frontends to one code
 	"/holdfast.v1.Events/Watch":            frontends | users,
 	"/holdfast.v1.Events/Audit":            operator | owner | auditor,
 	"/holdfast.v1.Queue/Get":               frontends | users,
@@ -119,7 +119,7 @@ var methods = map[string]roles{
 	"/holdfast.v1.Persons/Find":            settlements,
 	"/holdfast.v1.Persons/Summary":         settlements,
 	"/holdfast.v1.Reports/Sales":           settlements | users&^checkIn,
-	"/holdfast.v1.Reports/Orders":          settlements | users&^checkIn, // personal data only as for Persons/Find
+	"/holdfast.v1.Reports/Orders":          settlements | users&^checkIn, // personal data also needs Persons/Find
 	"/holdfast.v1.Reports/Keys":            settlements,
 	"/holdfast.v1.Settlement/Lease":        settlements,
 	"/holdfast.v1.Settlement/Grant":        settlements,
@@ -132,7 +132,7 @@ var methods = map[string]roles{
 	"/grpc.health.v1.Health/Watch":         member | frontends,
 }
 
-// commands has the roles that may send each kind of command. An edge frontend may sell only free holds: see sale.
+// commands lists the roles that may send each kind of command. Sales are restricted further by the function sale.
 var commands = [256]roles{
 	command.KindHold:                   frontends | owner | boxOffice,
 	command.KindSwap:                   frontends | owner | boxOffice,
@@ -190,8 +190,8 @@ func Method(caller Caller, method string) error {
 	return denied(caller, "call "+method)
 }
 
-// Event returns an error if the caller is a user of another organization than the event's, which may be empty. Programs
-// may see all events.
+// Event returns an error if the caller is a user outside the organization that owns the event. organization is empty if
+// the event has none. Programs may see all events.
 func Event(caller Caller, organization string) error {
 	if caller.User.Role != holdfast.NoRole && caller.User.Organization != organization {
 		return denied(caller, "see or change events of other organizations")
@@ -282,7 +282,7 @@ func AllCodes(caller Caller) error {
 	return nil
 }
 
-// ByBuyer reports whether a command is one that frontends send for buyers. For all other commands the log records the
+// ByBuyer reports whether frontends send this command on behalf of buyers. All other commands are logged with their
 // author.
 func ByBuyer(cmd []byte) bool {
 	return commands[command.KindOf(cmd)]&edge != 0 && command.SaleKindOf(cmd) != command.SoldByInvoice
@@ -301,7 +301,7 @@ func denied(caller Caller, what string) error {
 // Row is one row of the table, for documentation and tests.
 type Row struct {
 	Name     string   // an RPC, or a kind of command
-	Programs []string // roles
+	Programs []string // names of the allowed program roles
 	People   []string
 }
 

@@ -1,4 +1,4 @@
-// Package admin serves what operators and monitoring need from a process, on a port of its own:
+// Package admin serves a process's health checks, metrics and debug endpoints on a separate port:
 //
 //	/livez          the process runs
 //	/readyz         it can serve clients; otherwise 503 and the reason
@@ -31,11 +31,11 @@ import (
 // Config configures a server.
 type Config struct {
 	Address  string             // must be on loopback if Identity is nil
-	Identity *identity.Identity // nil: no TLS
+	Identity *identity.Identity // nil means no TLS
 	Metrics  *prometheus.Registry
 	Ready    func() error // returns why the process cannot serve clients. If Ready itself is nil, /readyz always answers ok
-	Started  func() error // the same for /startedz
-	Recent   *RecentLog   // nil: no /debug/log
+	Started  func() error // like Ready, but for /startedz
+	Recent   *RecentLog   // nil means no /debug/log
 	Log      *slog.Logger
 }
 
@@ -48,7 +48,7 @@ type Server struct {
 	served chan struct{}
 }
 
-// Serve listens and answers until Close.
+// Serve starts the admin server, which runs until Close is called.
 func Serve(cfg Config) (*Server, error) {
 	listener, err := net.Listen("tcp", cfg.Address)
 	if err != nil {
@@ -77,7 +77,7 @@ func Serve(cfg Config) (*Server, error) {
 	return s, nil
 }
 
-// Close ends the server. Requests under way get a second.
+// Close shuts down the server, giving in-flight requests one second to finish.
 func (s *Server) Close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
@@ -92,8 +92,8 @@ func (s *Server) Close() error {
 func handler(cfg Config) http.Handler {
 	mux := http.NewServeMux()
 	free := make(chan struct{}, connsMax)
-	// operators serves a page to operators only, and /metrics also to monitors. TLS has already refused certificates of
-	// other roles. Without TLS the port is on loopback.
+	// operators restricts a handler to operators; monitors may also read /metrics. TLS has already refused certificates
+	// of other roles. Without TLS the port is on loopback.
 	operators := func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if cfg.Identity != nil && (len(r.TLS.PeerCertificates) == 0 ||

@@ -10,7 +10,8 @@ import (
 
 const recentLines, lineBytesMax = 2000, 4 << 10
 
-// RecentLog keeps the last 2,000 lines of a log, each cut at 4 KiB. The zero value is ready. It is safe for concurrent use.
+// RecentLog keeps the last 2,000 lines of a log, each cut at 4 KiB. The zero value is ready to use. It is safe for
+// concurrent use.
 type RecentLog struct {
 	mu    sync.Mutex
 	lines [recentLines]string
@@ -32,5 +33,5 @@ func (l *RecentLog) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	lines := slices.Concat(l.lines[l.next:], l.lines[:l.next])
 	l.mu.Unlock()
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	_, _ = io.WriteString(w, strings.Join(lines, "")) // it fails when the caller has gone
+	_, _ = io.WriteString(w, strings.Join(lines, "")) // fails only if the client has disconnected
 }

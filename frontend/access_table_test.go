@@ -9,16 +9,16 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/page"
 )
 
-// access has the expected answers of one route to people who try to reach another person's (the owner's) data.
+// access lists a route's expected responses to each kind of visitor who tries to reach a seatOwner's data.
 type access struct {
-	stranger expected // without any cookie or token
-	other    expected // with an identity and a queue entry of their own in the same event
-	token    expected // a program that has only the queue token of such an entry; zero: same as other
-	signedIn expected // with an identity of their own and no queue entry, in a browser that an owner used before
-	newcomer expected // a stranger, if the event requires no sign-in; zero: same as stranger
+	stranger expected // a visitor without any cookie or token
+	other    expected // a visitor with their own identity and queue entry in the same event
+	token    expected // an API client with only its own queue token; zero means the same as other
+	signedIn expected // a signed-in visitor without a queue entry, in a browser that an owner used before
+	newcomer expected // a stranger, if the event requires no sign-in; zero means same as stranger
 
-	body any        // of a request to the API, or a function that makes it for an owner
-	form url.Values // of a page's form; nil: the route takes none
+	body any        // the API request body, or a function that builds it for an owner
+	form url.Values // the form fields to post; nil if the route takes no form
 
 	shows string // a kind of secret that this route shows to everybody, such as rowOfSeats
 }
@@ -28,7 +28,7 @@ func (x access) forOther() expected    { return x.other }
 func (x access) forToken() expected    { return cmp.Or(x.token, x.other) }
 func (x access) forSignedIn() expected { return x.signedIn }
 
-// expected is a class of answers, with its status.
+// expected is the class and HTTP status that a response must have.
 type expected struct {
 	class  answerClass
 	status int
@@ -91,7 +91,7 @@ var accessTable = map[string]access{
 	"GET /api/v1/keys":                  everybody(public(200)),
 	"GET /api/v1/events":                everybody(public(200)),
 	"GET /api/v1/events/{event}":        everybody(public(200)),
-	"GET /api/v1/events/{event}/map":    {stranger: public(200), other: public(200), signedIn: public(200), shows: rowOfSeats}, // all rows
+	"GET /api/v1/events/{event}/map":    {stranger: public(200), other: public(200), signedIn: public(200), shows: rowOfSeats}, // names every row
 	"GET /api/v1/events/{event}/seats":  everybody(public(200)),
 	"GET /api/v1/events/{event}/stream": everybody(public(200)),
 	"GET /api/v1/events/{event}/draw":   everybody(public(200)),
@@ -116,7 +116,7 @@ var accessTable = map[string]access{
 	"POST /api/v1/orders/{order}/pay":       {stranger: refused(401), token: refused(401), other: refused(404), signedIn: refused(404)},
 	"POST /api/v1/orders/{order}/confirm":   {stranger: refused(401), token: refused(401), other: refused(404), signedIn: refused(404)},
 
-	// For people who work for organizations. This frontend has no certificate, so they cannot sign in: see package staff.
+	// Staff sign-in routes. They are disabled here because this frontend has no certificate; see package staff.
 	"POST /api/v1/login/device":         everybody(refused(404)),
 	"POST /api/v1/login/device/session": everybody(refused(404)),
 	"POST /api/v1/login/mail":           everybody(refused(404)),

@@ -20,9 +20,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// TestAccess sends every request of the route table for people who must not see or change what others own. accessTable
-// has the expected answers. After each request the owners' data must be unchanged, and the answer must not contain any of
-// the owners' secrets.
+// TestAccess calls every route as visitors who must not see or change other people's data. accessTable has the expected
+// answers. After each request the owners' data must be unchanged, and the answer must not contain any of the owners'
+// secrets.
 func TestAccess(t *testing.T) {
 	for _, identity := range []command.Identity{command.ByLink, command.Anonymous} {
 		t.Run(identityNames[identity], func(t *testing.T) {
@@ -57,12 +57,12 @@ type seatOwner struct {
 	what    string // what the person has, such as "paid order"; for messages
 	browser *browser
 	place   client.QueueEntryRef
-	hold    holdfast.HoldID   // zero: none
+	hold    holdfast.HoldID   // zero means none
 	paths   map[string]string // the values of wildcards in route patterns
-	secrets map[string]string // by kind, such as mailOfOwner
+	secrets map[string]string // keyed by kind, such as mailOfOwner
 }
 
-// The kinds of secrets that are named more than once.
+// Keys of seatOwner.secrets that are used in several places.
 const (
 	mailOfOwner = "mail address"
 	nameOfOwner = "name"
@@ -77,7 +77,7 @@ type accessTest struct {
 	money    *bank
 	persons  *person.Vault
 	owners   []*seatOwner
-	others   int // number of people so far who try to reach the owners' data
+	others   int // number of unauthorized visitors created so far
 }
 
 // newAccessTest sells all seats of an event: one owner has an open hold, one a payment under way, one a paid order, and
@@ -124,7 +124,7 @@ func (a *accessTest) enter(count int) {
 	}
 }
 
-// noCard as the card of buy begins a payment, but does not pay it.
+// noCard tells buy to begin a payment without completing it.
 const noCard = "none"
 
 // addOwner signs a new owner in and adds a queue entry.
@@ -140,7 +140,7 @@ func (a *accessTest) addOwner(what string) *seatOwner {
 	return o
 }
 
-// signIn opens a link that proves a mail address, if the event asks for one.
+// signIn signs the browser in with a mailed link, if the event requires a verified mail address.
 func (a *accessTest) signIn(b *browser, address string) {
 	a.Helper()
 	if a.identity == command.Anonymous {
@@ -184,7 +184,7 @@ func (a *accessTest) buy(o *seatOwner, seats []holdfast.SeatIndex, card string) 
 	}
 }
 
-// path fills in a pattern's wildcards. ok is false if the owner has nothing of the kind that the pattern names.
+// path fills in a pattern's wildcards. ok is false if the owner has no value for one of them.
 func (o *seatOwner) path(pattern string) (method, path string, ok bool) {
 	method, path, _ = strings.Cut(strings.TrimSuffix(pattern, "{$}"), " ")
 	for name, value := range o.paths {
@@ -193,7 +193,7 @@ func (o *seatOwner) path(pattern string) (method, path string, ok bool) {
 	return method, path, !strings.Contains(path, "{")
 }
 
-// sameKey is the Idempotency-Key of all requests: a key of an owner must be of no use to others.
+// sameKey is the Idempotency-Key of all requests, to check that reusing an owner's key reveals nothing.
 const sameKey = "the-same-for-all"
 
 // call sends a request of the API about an owner's data.
@@ -203,8 +203,8 @@ func (a *accessTest) call(b *browser, pattern string, o *seatOwner, body any) an
 	return b.do(method, a.s.base+path, body, "Idempotency-Key", sameKey)
 }
 
-// ownersSeeTheirSecrets checks that the search for secrets finds each kind where it belongs. Names and mail addresses are
-// on no page: only mails have them.
+// ownersSeeTheirSecrets checks that the leak detection works: it must find each secret in the owner's own responses.
+// Names and mail addresses are skipped because they appear only in mails.
 func (a *accessTest) ownersSeeTheirSecrets() {
 	a.Helper()
 	seen := map[string]bool{nameOfOwner: true, mailOfOwner: true}
@@ -240,7 +240,7 @@ type owned struct {
 	order    client.Order
 	place    client.QueueEntry
 	person   person.Person
-	payments int // of all owners
+	payments int // total across all owners
 	errs     [4]error
 }
 
@@ -311,7 +311,7 @@ func (a *accessTest) takeOver(o *seatOwner) *browser {
 	return b
 }
 
-// try sends the requests of one route.
+// try tests one route with each kind of visitor.
 func (a *accessTest) try(pattern string, row access) {
 	tried := map[string]bool{}
 	for _, o := range a.owners {
@@ -367,8 +367,8 @@ func (a *accessTest) tryAs(v visitorKind, o *seatOwner, pattern string, row acce
 	}
 }
 
-// findSecrets looks for the owners' secrets in an answer, except those that the request itself contained, and the kind
-// that is shown to everybody.
+// findSecrets fails the test if a response leaks an owner's secret. It ignores secrets that were sent in the request,
+// and the kind named by shown, which is public on this route.
 func (a *accessTest) findSecrets(about, sent, shown string, got answer) {
 	a.Helper()
 	text := a.text(got)

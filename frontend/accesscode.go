@@ -17,14 +17,14 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Access codes. In a phase of the sale whose audience is codes, visitors enter their code once, on the event page or
-// when they join the waiting room. The browser keeps it in a cookie, and each request for seats contains it. The shard
-// counts its use.
+// Access codes. If a sale phase requires an access code, visitors enter their code once, on the event page or when they
+// join the waiting room. The browser keeps it in a cookie, and each request for seats contains it. The shard counts its
+// use.
 
-// cookieCode is followed by the event's number: the access code that the browser has entered.
+// cookieCode plus the event's number names the cookie that stores the visitor's access code.
 const cookieCode = "hf_code_"
 
-// codeCharsMax bounds what a visitor can enter.
+// codeCharsMax is the maximum length of an entered access code.
 const codeCharsMax = 128
 
 func codeCookie(event holdfast.EventID) string {
@@ -39,7 +39,7 @@ func audience(event *eventcache.Event) command.Audience {
 	return command.ForEveryone
 }
 
-// storedCode returns the access code that the browser has entered for the event; empty: none, or none is needed now.
+// storedCode returns the event's access code from the cookie, or "" if there is none or no code is currently required.
 func storedCode(r *http.Request, event *eventcache.Event) string {
 	if audience(event) != command.ForCodes {
 		return ""
@@ -51,8 +51,8 @@ func storedCode(r *http.Request, event *eventcache.Event) string {
 	return c.Value
 }
 
-// accessCode returns what proves to the shard that the visitor may buy: the code in the request or in the browser, or the
-// confirmed mail address. Zero: nothing.
+// accessCode returns the credential that lets the visitor buy. It is derived from the code in the request or cookie, or
+// from the verified mail address. It is zero if the visitor has none.
 func (s *Server) accessCode(r *http.Request, v *visitor, event *eventcache.Event, code string) holdfast.AccessCode {
 	if code == "" {
 		code = storedCode(r, event)
@@ -73,8 +73,8 @@ func (s *Server) accessCode(r *http.Request, v *visitor, event *eventcache.Event
 // wrongCode reports whether an error means that an access code was guessed wrong.
 func wrongCode(err error) bool { return errors.Is(err, holdfast.CodeInvalid) }
 
-// checkAudience refuses visitors who may not buy in the current phase. code is what the visitor has entered; without it,
-// the one in the browser counts.
+// checkAudience refuses visitors who may not buy in the current phase. code is what the visitor has entered; if it is
+// empty, the code in the cookie is used.
 func (s *Server) checkAudience(ctx context.Context, r *http.Request, v *visitor, event *eventcache.Event, code string) error {
 	refused := func(o holdfast.Outcome) error { return &client.Refusal{Op: "check code", Outcome: o} }
 	phase := event.Phase()
@@ -84,7 +84,7 @@ func (s *Server) checkAudience(ctx context.Context, r *http.Request, v *visitor,
 	if len(code) > codeCharsMax {
 		return apierror.Invalid("code", "%d characters, at most %d", len(code), codeCharsMax)
 	}
-	code = cmp.Or(code, storedCode(r, event)) // guesses in the cookie count, too
+	code = cmp.Or(code, storedCode(r, event)) // codes from the cookie also count as guesses
 	proof := s.accessCode(r, v, event, code)
 	switch {
 	case proof == holdfast.AccessCode{}:

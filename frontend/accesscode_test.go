@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// presaleSpec has a presale for codes that is open, and a general sale that opens in an hour.
+// presaleSpec returns an event with an open access-code presale and a general sale that opens in an hour.
 func presaleSpec(now time.Time) command.EventSpec {
 	spec := hallSpec("evening")
 	spec.Phases = []command.Phase{{Name: "Members first", Audience: command.ForCodes, SeatsPerOrder: 2, Allocations: []holdfast.AllocationIndex{0, 1}}, {Name: "Everybody"}}
@@ -28,7 +28,7 @@ func TestPresaleNeedsACode(t *testing.T) {
 	if text := string(ann.do("GET", s.base+"/e/evening", nil).want(200).body); !strings.Contains(text, "Members first") || !strings.Contains(text, "Everybody") || !strings.Contains(text, `name="code"`) {
 		t.Errorf("the event page does not show the phases and a field for the code:\n%s", text)
 	}
-	hold := createHoldRequest{Seats: []holdfast.SeatIndex{17, 18}} // a public seat and one of friends: both are on sale
+	hold := createHoldRequest{Seats: []holdfast.SeatIndex{17, 18}} // a public seat and one allocated to friends
 	if a := ann.api(s, "POST", "/api/v1/events/evening/holds", hold).want(403); a.code() != "code_required" {
 		t.Errorf("without a code: %s", a.body)
 	}

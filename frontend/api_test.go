@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Every route of the API is described, and nothing else.
+// openapi.yaml must describe exactly the routes that the API serves.
 func TestOpenAPIDescribesAllRoutes(t *testing.T) {
 	described := map[string]bool{}
 	for path, item := range describedAPI().doc["paths"].(map[string]any) {

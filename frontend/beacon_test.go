@@ -22,9 +22,9 @@ const (
 	lateSignature = "88e58caf24879ebe0263177e9c01b6b94b2265d2a5306e1d4b8206ba20ee7f3c759c39f3b8cb86b4aa396f5772738fed"
 )
 
-// relay answers like a relay of drand that knows one round.
+// relay is a fake drand relay that serves a single round.
 type relay struct {
-	signature atomic.Pointer[string] // nil: the round is not published yet
+	signature atomic.Pointer[string] // nil means the round is not published yet
 	asked     atomic.Uint64
 }
 
@@ -59,7 +59,7 @@ func TestFrontendFetchesRandomness(t *testing.T) {
 		t.Fatal(err)
 	}
 	until(t, "the relay was asked", func() bool { return r.asked.Load() > 2 })
-	forged := strings.Replace(lateSignature, "88", "a8", 1) // the negative point
+	forged := strings.Replace(lateSignature, "88", "a8", 1) // flips the sign bit of the curve point
 	r.signature.Store(&forged)
 	failed := s.beacons.Failed() + 2
 	until(t, "the forged round is noticed", func() bool { return s.beacons.Failed() > failed })

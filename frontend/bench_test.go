@@ -55,7 +55,7 @@ func BenchmarkPoll(b *testing.B) {
 	b.ReportMetric(float64(runtime.GOMAXPROCS(0)), "cores")
 }
 
-// pollFor sends one request after the other on one connection while any are left.
+// pollFor sends requests sequentially on one connection until the counter left reaches zero.
 func pollFor(base string, request []byte, left *atomic.Int64) error {
 	c, err := net.Dial("tcp", strings.TrimPrefix(base, "http://"))
 	if err != nil {
@@ -119,7 +119,7 @@ func BenchmarkPollHandler(b *testing.B) {
 	}
 }
 
-// nothing discards a response.
+// nothing is an http.ResponseWriter that discards the response.
 type nothing struct{}
 
 func (nothing) Header() http.Header         { return http.Header{} }

@@ -21,11 +21,11 @@ type checkoutRequest struct {
 	Name   string `json:"name"`
 	Method string `json:"method"` // "card" or empty; there is no other method yet
 	Promo  string `json:"promo"`
-	// Answers to the event's questions: see checkout.AnswerKey.
+	// Answers holds the buyer's answers to the event's questions, keyed by checkout.AnswerKey.
 	Answers map[string]string `json:"answers,omitempty"`
 }
 
-// checkoutResponse is a payment that has begun, or the order if nothing is to be paid.
+// checkoutResponse describes the started payment or, if the total is zero, the completed order.
 type checkoutResponse struct {
 	Quote          checkout.Quote `json:"quote"`
 	Attempt        uint32         `json:"attempt,omitempty"`
@@ -39,7 +39,6 @@ type checkoutResponse struct {
 	URL            string         `json:"url,omitempty"`
 }
 
-// paymentStatusResponse is the status of a payment.
 type paymentStatusResponse struct {
 	State       string `json:"state"` // pending, sold, failed, declined
 	Message     string `json:"message,omitempty"`
@@ -225,7 +224,7 @@ func (s *Server) webhook(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// settle serves the frontends that do not have the payment provider's secret key.
+// settle handles payment requests from frontends that do not have the payment provider's secret key.
 func (s *Server) settle(w http.ResponseWriter, r *http.Request) {
 	out, err := checkout.Answer(r, s.cfg.Payments, s.cfg.Secret.SettlementKeys(), s.now(), func(id holdfast.EventID) (client.EventRef, error) {
 		event, err := s.events.Get(r.Context(), id.String())

@@ -66,7 +66,7 @@ func (p *pageRequest) showPaymentStatus(h client.Hold) (redirected bool) {
 	return false
 }
 
-// lastOrder returns the path of the order that the browser's last hold became; empty if it was not sold.
+// lastOrder returns the path of the order created from the browser's last hold, or "" if that hold was not sold.
 func (p *pageRequest) lastOrder() string {
 	id, ok := p.lastHold()
 	if !ok {
@@ -115,7 +115,7 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h client.Hold) {
 	if v.Total.AmountMinor > 0 && s.cfg.Payments != nil {
 		v.Pay = s.pagePay(s.cfg.PublicURL+"/e/"+p.event.Ref.Name+"/checkout", v.Total.Currency)
 		if v.State == page.CheckoutPaying {
-			// This returns the existing payment of the attempt.
+			// The attempt already has a payment, so Begin returns it instead of creating one.
 			v.Pay.ClientSecret, err = s.cfg.Payments.Begin(ctx, s.checkout.Attempt(p.event, h))
 			if errors.Is(err, checkout.ErrAttemptOver) {
 				v.State, v.Total, v.LineItems = page.CheckoutDetails, quote.Total, p.lineItems(quote.LineItems) // the form begins another attempt
@@ -150,7 +150,7 @@ func (s *Server) checkoutForm(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		p.frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: errorText(p.locale, err)}
 	}
-	// A buyer who changes prices and pays at once, without JavaScript, has not seen the new total.
+	// Without JavaScript, a buyer can change prices and press Pay in one submission. Show the new total first.
 	if action := r.PostFormValue("action"); action == "promo" || action == "prices" || changed || err != nil || h.State != holdfast.HoldOpen && h.State != holdfast.HoldPaying {
 		p.writeCheckout(v, h)
 		return
@@ -172,7 +172,7 @@ func (s *Server) checkoutForm(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// extras returns the extras that are on offer, and how many of each are among the units of a hold.
+// extras returns the extras on offer, each with its quantity among the given units of a hold.
 func (p *pageRequest) extras(units []holdfast.SeatIndex) (all []page.Extra) {
 	e := p.view.Event
 	for _, section := range e.Spec.Extras() {
@@ -185,14 +185,14 @@ func (p *pageRequest) extras(units []holdfast.SeatIndex) (all []page.Extra) {
 		}
 		n := p.view.Tiers[tier]
 		x.Max = max(x.Count, min(int(e.Spec.Tiers[tier].PerOrderMax), x.Count+n.Free))
-		if n.Blocked < total(n) { // else it was removed
+		if n.Blocked < total(n) { // a fully blocked extra has been removed from the event
 			all = append(all, x)
 		}
 	}
 	return all
 }
 
-// changedExtras returns the numbers of extras in a submitted checkout form that differ from those of the hold.
+// changedExtras returns the extras whose quantity in the submitted checkout form differs from the hold.
 func (p *pageRequest) changedExtras(units []holdfast.SeatIndex) map[string]int {
 	changed := map[string]int{}
 	for _, x := range p.extras(units) {
@@ -243,8 +243,8 @@ func (p *pageRequest) questions(v *page.CheckoutView, units []holdfast.SeatIndex
 	return groups
 }
 
-// ticketAnswers returns the texts and choices that the buyer gave, by seat. If they cannot be read, there are none, so
-// that the tickets can still be shown.
+// ticketAnswers returns the buyer's answers to the event's questions, by seat. On a read error it returns no answers,
+// so that the tickets can still be shown.
 func (p *pageRequest) ticketAnswers(order *client.Order) map[holdfast.SeatIndex][]page.Question {
 	questions, bySeat := p.view.Event.Spec.Questions, map[holdfast.SeatIndex][]page.Question{}
 	if len(questions) == 0 || p.s.cfg.Persons == nil {

@@ -25,46 +25,48 @@ type Config struct {
 	Name     string         // this frontend's name in logs and in the list of signing keys; required
 	Client   *client.Client // required; Server.Close does not close it
 	Listener net.Listener   // required; Server.Close closes it
-	TLS      *tls.Config    // nil: plain HTTP, for loopback and behind a proxy
+	TLS      *tls.Config    // nil means plain HTTP, for loopback and behind a proxy
 	Secret   *Secrets       // the cluster secrets; required
 
 	// PublicURL is the address of the site, like https://tickets.example.org; required for mailed links and sign-in.
 	PublicURL string
-	// TrustedProxies are the proxies whose X-Forwarded-For is believed.
+	// TrustedProxies are the proxies whose X-Forwarded-For header is trusted.
 	TrustedProxies []netip.Prefix
 	// Origins are other sites whose pages may use the API, like https://shop.example.org.
 	Origins []string
 	// ReturnTo are the origins of other sites to which pages may link or redirect visitors, such as the shop's site.
 	ReturnTo []string
 
-	// Identity is this frontend's certificate in the cluster; nil: none. Staff of organizations can sign in only at
-	// frontends whose certificate has the role settlement.
+	// Identity is this frontend's certificate in the cluster; nil means none. Staff of organizations can sign in only
+	// at frontends whose certificate has the role settlement.
 	Identity *identity.Identity
 
 	OIDC    *OIDCConfig
 	Shops   []ShopConfig
 	Captcha *queue.Captcha
 	Mail    Mailer
-	// Persons stores names and mail addresses, encrypted; nil: they are not stored, and orders cannot be found by mail address.
+	// Persons stores names and mail addresses, encrypted; nil means they are not stored, and orders cannot be found by
+	// mail address.
 	Persons *person.Vault
-	// Payments makes payments; nil: only free orders can be made.
+	// Payments processes payments. If nil, only free orders are possible.
 	Payments checkout.Payments
-	// DrandRelays are the HTTP relays from which the public randomness of draws is fetched; nil: queue.DrandRelays.
+	// DrandRelays are the HTTP relays from which the public randomness of draws is fetched; nil means
+	// queue.DrandRelays.
 	DrandRelays []string
-	// FetchRound replaces the relays in a simulation; nil: the relays.
+	// FetchRound, if set, fetches drand rounds instead of DrandRelays. Simulations use it.
 	FetchRound queue.Fetch
 
 	Theme page.Theme
-	// Locale is the language of pages for visitors whose browser accepts none of ours; nil: English.
+	// Locale is the language of pages for visitors whose browser accepts none of ours; nil means English.
 	Locale *locale.Locale
 	Limits Limits
 	Logger *slog.Logger
-	Tracer *tracing.Tracer // nil: no traces
+	Tracer *tracing.Tracer // nil means no traces
 
-	// LeaderTimeout: if no member has heard from an event's leader for this long, visitors are told that the sale is
-	// interrupted. 0 means 1.2 s. Members report every half second.
+	// LeaderTimeout is how long an event's leader may be silent before visitors are told that the sale is interrupted.
+	// 0 means 1.2 s. Members report every half second.
 	LeaderTimeout time.Duration
-	// Now is the clock; nil: the system's.
+	// Now returns the current time. If nil, the system clock is used.
 	Now func() time.Time
 
 	// Set by tests.

@@ -122,7 +122,7 @@ func TestPriceTypeThatNeedsACode(t *testing.T) {
 	wantTexts(t, b.do("GET", s.base+"/e/family/checkout", nil), "Child × 2", "Adult × 1", "€47.00")
 }
 
-// No seat has the tier of an extra, so such an entry would never get an offer.
+// The waitlist offers only seats, so an entry for an extra's tier would never get an offer.
 func TestWaitlistRefusesExtras(t *testing.T) {
 	g, b, parking := newTestCluster(t, dinnerSpec()), newBrowser(t), len(dinnerSpec().Tiers)-1
 	s := g.serve(func(c *Config) { c.Persons = person.NewVault(person.RandomMasterKeys(), g.client) })

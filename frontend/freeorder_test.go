@@ -67,7 +67,7 @@ func TestEveryWayToPayLittle(t *testing.T) {
 	}
 }
 
-// TestFreeTicketsWithoutJavaScript: the form with a code for the full price leads to the order.
+// Submitting the checkout form with a 100% promotion code leads straight to the order.
 func TestFreeTicketsWithoutJavaScript(t *testing.T) {
 	spec := pricedSpec()
 	spec.Checkout.Promos = []command.Promo{{Code: command.PromoOf("PRESS"), Bps: 10_000}}

@@ -16,7 +16,7 @@ import (
 )
 
 // TestNoPriceIsBelowTheTotal visits every page and API answer that shows prices before the checkout, for events with
-// random fees and taxes. None may show less than an order of one ticket costs in the end.
+// random fees and taxes. None may show less than the final total for one ticket.
 func TestNoPriceIsBelowTheTotal(t *testing.T) {
 	const events = 12
 	random := rand.New(rand.NewPCG(16, 1))
@@ -106,7 +106,7 @@ func prices(path string, body []byte) (found []string) {
 	return found
 }
 
-// TestWaitingVisitorsSeeThatATierIsSoldOut: the answer to the next poll says so.
+// When a tier sells out, waiting visitors see it in their next poll response.
 func TestWaitingVisitorsSeeThatATierIsSoldOut(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	g.draw()

@@ -165,14 +165,14 @@ func newBrowser(t testing.TB) *browser {
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}}
 }
 
-// move moves the browser to another frontend. Its cookies stay, as behind a load balancer.
+// move points the browser at another frontend and keeps its cookies, as if both were behind one load balancer.
 func (b *browser) move(from, to *testFrontend) {
 	u, _ := url.Parse(from.base)
 	v, _ := url.Parse(to.base)
 	b.http.Jar.SetCookies(v, b.http.Jar.Cookies(u))
 }
 
-// answer is a response.
+// answer is a recorded HTTP response.
 type answer struct {
 	t      testing.TB
 	status int
@@ -180,7 +180,7 @@ type answer struct {
 	body   []byte
 }
 
-// newRequest makes a request with a JSON body; nil: none.
+// newRequest builds a request with body encoded as JSON. body may be nil.
 func newRequest(t testing.TB, method, address string, body any) *http.Request {
 	t.Helper()
 	var reader io.Reader
@@ -220,7 +220,7 @@ func (b *browser) send(r *http.Request) answer {
 		b.t.Fatal(err)
 	}
 	defer resp.Body.Close()
-	if resp.Header.Get("Content-Type") == "text/event-stream" { // the stream does not end: its first events are the answer
+	if resp.Header.Get("Content-Type") == "text/event-stream" { // streams never end, so read only the first events
 		first := make([]byte, 64<<10)
 		n, _ := resp.Body.Read(first)
 		return answer{b.t, resp.StatusCode, resp.Header, first[:n]}

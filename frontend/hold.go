@@ -21,13 +21,13 @@ import (
 )
 
 // createHoldRequest asks for seats by one or more of Best, Seats and General. Either all of these seats are held, or
-// none. Extras has numbers of extras by name; a change of a hold may have only these.
+// none. Extras maps the names of extras to quantities. A request to change a hold may contain Extras alone.
 type createHoldRequest struct {
 	Best       *bestRequest         `json:"best"`
 	Seats      []holdfast.SeatIndex `json:"seats"`
 	General    *generalRequest      `json:"general"`
 	Extras     map[string]int       `json:"extras,omitempty"`
-	Accessible bool                 `json:"accessible"` // the buyers need wheelchair spaces; Best then has one, and seats beside it
+	Accessible bool                 `json:"accessible"` // Best picks a wheelchair space and adjacent seats
 	Code       string               `json:"code"`       // access code
 
 	proof holdfast.AccessCode // see Server.accessCode
@@ -37,7 +37,7 @@ type bestRequest struct {
 	Count      int  `json:"count"`
 	Tier       *int `json:"tier"`
 	Section    *int `json:"section"`
-	AllowSplit bool `json:"allow_split"` // also seats that are not side by side
+	AllowSplit bool `json:"allow_split"` // accept seats that are not adjacent
 }
 
 type generalRequest struct {
@@ -56,7 +56,7 @@ type holdResponse struct {
 	RemainingMs    int64          `json:"remaining_ms"`
 	Attempt        uint32         `json:"attempt,omitempty"`
 	RemainingLimit *int           `json:"remaining_limit,omitempty"` // how many more seats the buyer may take
-	LogIndex       uint64         `json:"log_index"`                 // the shard's log position at which this was true
+	LogIndex       uint64         `json:"log_index"`                 // shard log index of this state
 }
 
 type seatResponse struct {
@@ -80,8 +80,8 @@ func holdName(event holdfast.EventID, hold holdfast.HoldID) string {
 // not name its event. Do not rename it: browsers would lose their holds.
 const cookieHold = "hf_hold"
 
-// parseName reads the name of a hold or an order: prefix, id, and the event's number. Without the number the event is the one
-// that the request names, or that of the browser's last hold.
+// parseName parses a hold or order name: prefix, id and event number. If the number is missing, the event is taken from
+// the request, or else from the browser's last hold.
 func parseName(r *http.Request, prefix, text string) (id [16]byte, event string, err error) {
 	name, number, numbered := strings.Cut(text, ".")
 	digits, ok := strings.CutPrefix(name, prefix)
@@ -156,7 +156,7 @@ func (s *Server) claim(ctx context.Context, b *buyer, hold holdfast.HoldID, in *
 		h, err = s.checkout.Swap(ctx, client.SwapRequest{IdempotencyKey: b.idempotencyKey, Event: b.event.Ref, Buyer: b.id, Hold: hold,
 			Allocation: allocation, Selections: selections, Code: in.proof})
 	}
-	if p := &b.event.Spec().Prices; err == nil && len(p.Types)+len(p.Steps) > 0 { // the hold may have other prices than a new one
+	if p := &b.event.Spec().Prices; err == nil && len(p.Types)+len(p.Steps) > 0 { // prices can vary per hold
 		if now, err := s.cfg.Client.GetHold(ctx, b.event.Ref, h.ID); err == nil {
 			h.Prices = now.Prices
 		}
@@ -214,7 +214,8 @@ func (b *bestRequest) selection() (command.SeatSelection, error) {
 	return out, nil
 }
 
-// allocation is the one that a request asks for. All others than these two are unlocked by the access code.
+// allocation returns the public or the wheelchair allocation, as requested. Other allocations are unlocked by access
+// codes.
 func (in *createHoldRequest) allocation(event *eventcache.Event) (holdfast.AllocationIndex, error) {
 	if !in.Accessible {
 		return holdfast.Public, nil
@@ -321,7 +322,7 @@ func (s *Server) releaseHold(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// release releases the seats of a hold. A hold that has ended is no error.
+// release releases the seats of a hold. It succeeds if the hold has already ended.
 func (s *Server) release(ctx context.Context, b *buyer, id holdfast.HoldID) error {
 	err := s.checkout.Release(ctx, client.HoldRef{IdempotencyKey: b.idempotencyKey, Event: b.event.Ref, Buyer: b.id, Hold: id, CoolDown: true})
 	if errors.Is(err, holdfast.HoldReleased) || errors.Is(err, holdfast.HoldExpired) {
@@ -367,7 +368,7 @@ func (s *Server) setPriceTypes(w http.ResponseWriter, r *http.Request) {
 	s.json(w, http.StatusOK, s.holdResponse(b.event, h, false))
 }
 
-// seats finds the price types by name.
+// seats resolves the price type name requested for each seat.
 func (in *priceTypesRequest) seats(types []command.PriceType) (seats []command.SeatPriceType, err error) {
 	if len(in.Seats) == 0 || len(in.Seats) > holdfast.UnitsPerHoldMax {
 		return nil, apierror.Invalid("seats", "%d, 1 to %d", len(in.Seats), holdfast.UnitsPerHoldMax)

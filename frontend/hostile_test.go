@@ -48,7 +48,7 @@ func TestOneNetworkCannotHoldAnEvent(t *testing.T) {
 		return b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{General: &generalRequest{Count: 8}}, "X-Forwarded-For", from)
 	}
 	for _, c := range []struct {
-		network string // an address; %x is replaced, so that each request has another one
+		network string // address template; %x gives each request a different address
 		most    int
 	}{{"192.0.2.7", 1040 / 4}, {"2001:db8:7:%x::1", 1040 / 4}, {"2001:db8:8:7::%x", 1040 / 16}} {
 		held := 0
@@ -85,8 +85,7 @@ func TestOneNetworkCannotHoldAnEvent(t *testing.T) {
 	}
 }
 
-// An address may have a limited number of declined cards, but any number of buyers. Each successful payment allows more
-// declined cards.
+// Declined cards are limited per IP address, but buyers are not. Each successful payment raises the allowance.
 func TestDeclinedCardsAreLimited(t *testing.T) {
 	g := newTestCluster(t, floorSpec(500))
 	money := newBank(g)
@@ -148,7 +147,7 @@ func TestAccessCodesCannotBeGuessed(t *testing.T) {
 	newBrowser(t).api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}}).want(201)
 }
 
-// Sign-in links to strangers, who do not open them, are limited by network, and those to one mailbox by time.
+// Unopened sign-in links are limited per network, and links to the same mailbox are rate-limited.
 func TestMailsToStrangersAreLimited(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	box := &mailbox{}
@@ -237,7 +236,7 @@ func TestUnfinishedRequestsDoNotBlockOthers(t *testing.T) {
 	}
 }
 
-// A browser that lost the answer to its request for seats finds them on the next page, also without a waiting room.
+// If the response to a hold request is lost, the next page still finds the hold, even without a waiting room.
 func TestHoldIsFoundAfterItsAnswerWasLost(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	s := g.serve()
@@ -256,7 +255,7 @@ func TestHoldIsFoundAfterItsAnswerWasLost(t *testing.T) {
 	}
 }
 
-// Buyers who return their seats just before the hold expires wait before the next hold, as those do whose hold expires.
+// Releasing a hold just before it expires triggers the same cool-down as letting it expire.
 func TestLateReleaseIsFollowedByTheCoolDown(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	s := g.serve()
@@ -323,7 +322,7 @@ func TestManyEntriesOfOneNetworkCostMoreWork(t *testing.T) {
 	refused := 0
 	for i, b := range bots {
 		work := ""
-		for n := 0; work == ""; n++ { // an answer with exactly the 4 bits of the challenge
+		for n := 0; work == ""; n++ { // find a solution that meets the 4-bit difficulty but no higher
 			if text := fmt.Sprint(n); queue.WorkDone(early[i].Value, text, 4) && !queue.WorkDone(early[i].Value, text, 5) {
 				work = text
 			}

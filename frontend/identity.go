@@ -29,7 +29,7 @@ import (
 
 var identityNames = map[command.Identity]string{command.Anonymous: "anonymous", command.ByLink: "link", command.ByAccount: "oidc", command.ByAssertion: "assertion"}
 
-// identityStrength says how reliable a limit per person is. It is shown beside the limit.
+// identityStrength describes how well each identity kind enforces the per-person limit. It is shown next to the limit.
 var identityStrength = map[command.Identity]string{
 	command.Anonymous:   "counts browsers: one person with several browsers or devices counts several times",
 	command.ByLink:      "counts mail addresses: one person with several addresses counts several times",
@@ -43,8 +43,8 @@ const (
 	cookieVisitor = "hf_visitor" // the browser's secret
 	cookieAccount = "hf_account" // a verified identity
 	cookieLink    = "hf_link"    // the browser has asked for a sign-in link
-	cookieToken   = "hf_place_"  // followed by the event's number: the queue token
-	cookieRejoins = "hf_again_"  // followed by the event's number: how often the browser has left that event's queue
+	cookieToken   = "hf_place_"  // name prefix of the per-event cookie with the queue token
+	cookieRejoins = "hf_again_"  // name prefix of the per-event cookie that counts how often the browser left the queue
 )
 
 const (
@@ -96,17 +96,17 @@ func (s *Server) setAccount(w http.ResponseWriter, a account) {
 	s.setCookie(w, cookieAccount, s.encodeAccount(a, s.now().Add(accountLife)), accountLife)
 }
 
-// visitor is what a request says about its sender.
+// visitor holds the credentials parsed from a request.
 type visitor struct {
-	secret    [32]byte // of the browser
+	secret    [32]byte // identifies the browser
 	hasSecret bool
 	ownSecret bool                       // the secret was chosen by an API client, and is used unchanged for every event
 	rejoins   map[holdfast.EventID]uint8 // how often the browser has left the queue, by event
-	account   account                    // none if its kind is command.Anonymous
+	account   account                    // has the kind command.Anonymous if not signed in
 	token     string                     // a queue token from the header Authorization
 }
 
-// visitor reads cookies and Authorization.
+// visitor parses the request's cookies and Authorization header.
 func (s *Server) visitor(r *http.Request) (v visitor) {
 	scheme, credential, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	switch {
@@ -213,15 +213,15 @@ func tokenText(r *http.Request, v *visitor, event holdfast.EventID) string {
 func (s *Server) openToken(text string, event *eventcache.Event) (queue.Token, error) {
 	t, err := queue.OpenToken(text, s.cfg.Secret.keys(forPolls, event.Ref.ID), event.Ref.ID)
 	if spec := event.Spec(); err == nil && len(spec.Phases) > 0 && t.Issued.Add(time.Second).UnixMilli() <= spec.Queue.OpensMs {
-		return queue.Token{}, queue.ErrTokenInvalid // it belongs to the queue of an earlier phase
+		return queue.Token{}, queue.ErrTokenInvalid // the token is for an earlier phase's queue
 	}
 	return t, err
 }
 
-// ownsToken reports whether the visitor may wait with a queue token. An API client may use any token. A browser's token
-// may belong to another person, who sent a link with it or used the browser before. Therefore its key must be the
-// visitor's. There is one exception: if the event requires an identity, a visitor who is not signed in may wait with any
-// token, so that mailed links work on any device. To buy, they must sign in.
+// ownsToken reports whether the visitor may use a queue token to wait in the queue. API clients may use any token. In a
+// browser, the token's key must match the visitor's, because the token could come from someone else's link or from a
+// previous user. As an exception, if the event requires sign-in, a signed-out visitor may wait with any token, so that
+// mailed links work on any device. They must still sign in to buy.
 func (s *Server) ownsToken(v *visitor, event *eventcache.Event, t *queue.Token) bool {
 	if v.token != "" || event.Spec().Queue.Who != command.Anonymous && v.account.kind == command.Anonymous {
 		return true
@@ -275,10 +275,10 @@ func anonymousKey(v *visitor, event holdfast.EventID) holdfast.QueueKey {
 type buyer struct {
 	event *eventcache.Event
 	id    holdfast.BuyerID
-	// byToken: the buyer is identified only by a queue token. This gives no access to orders, since others may have the
-	// token too.
+	// byToken is true if the buyer is identified only by a queue token. This gives no access to orders, since others
+	// may have the token too.
 	byToken bool
-	// idempotencyKey is the request's Idempotency-Key; empty: none.
+	// idempotencyKey is the request's Idempotency-Key; empty means none.
 	idempotencyKey string
 }
 
@@ -367,7 +367,8 @@ func (s *Server) checkCSRF(v *visitor, given string) error {
 	return nil
 }
 
-// readEntry reads an entry from any member. A member that is behind may not know it; then the leader is asked.
+// readEntry reads a queue entry from any cluster member. If that member lags and does not have the entry yet, it asks
+// the leader.
 func (s *Server) readEntry(ctx context.Context, q *queueEntry) (client.QueueEntry, error) {
 	entry, err := s.cfg.Client.QueueEntry(ctx, q.ref(), client.AllowStale())
 	if errors.Is(err, holdfast.NotFound) {

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// admitAll draws the queue and calls everybody.
+// admitAll draws the queue and gives every visitor a turn.
 func (g *testCluster) admitAll(s *testFrontend, count int) {
 	g.t.Helper()
 	g.draw()
@@ -42,7 +42,7 @@ func TestLinkDoesNotDecideWhoBuys(t *testing.T) {
 			mallory.poll(s)
 			link := s.base + "/e/evening/queue?" + url.Values{"token": {hers.Token}}.Encode()
 			victim.do("GET", link, nil).want(303)
-			// An earlier version may have left the token in the browser.
+			// Plant the token in a cookie, as an earlier holdfast version could have done.
 			u, _ := url.Parse(s.base)
 			victim.http.Jar.SetCookies(u, []*http.Cookie{{Name: "hf_place_1", Value: hers.Token}})
 			hold := createHoldRequest{Best: &bestRequest{Count: 1}}
@@ -116,7 +116,7 @@ func TestOldTokenDoesNotCountForAnotherIdentity(t *testing.T) {
 	}
 }
 
-// A queue token identifies a buyer only with its signature, and opens no order.
+// A queue token must be signed to identify a buyer, and never grants access to an order.
 func TestQueueTokenOpensNoOrder(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve()
@@ -186,8 +186,7 @@ func TestSignInLinkWorksOnceInItsBrowser(t *testing.T) {
 	other.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).want(401)
 }
 
-// The link with which a shop sends its customers works for anyone. Unless the browser comes from the shop, the visitor is
-// asked.
+// A shop's sign-in link works in any browser, so visitors who did not arrive from the shop must confirm the sign-in.
 func TestShopLinkFromElsewhereIsAQuestion(t *testing.T) {
 	key := []byte(strings.Repeat("k", 32))
 	spec := queuedSpec("evening")
@@ -210,7 +209,7 @@ func TestShopLinkFromElsewhereIsAQuestion(t *testing.T) {
 	newBrowser(t).do("GET", s.base+path, nil, "Referer", "https://shop.test/").want(303)
 }
 
-// TestCookiesNeedTLSIfTheShopHasIt: browsers send the cookies of a shop with TLS only over TLS.
+// If the shop uses TLS, its cookies must have the Secure attribute.
 func TestCookiesNeedTLSIfTheShopHasIt(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	for address, secure := range map[string]bool{"https://shop.test": true, "http://shop.test": false} {

@@ -31,8 +31,9 @@ const joinTimeout = 10 * time.Second
 
 var errEntryLeft = apierror.New(http.StatusConflict, "queue_entry_left", "you left this queue; each identity has one entry here, and yours was given up")
 
-// identifyJoiner finds out who joins and which queue entry they have. A browser without a secret gets one. known reports
-// whether the visitor has a queue token for this event that belongs to them. The token may have expired.
+// identifyJoiner identifies the joining visitor and their existing queue entry, if any. A browser without a secret gets
+// one. known reports whether the visitor has a queue token for this event that belongs to them. The token may have
+// expired.
 func (s *Server) identifyJoiner(w http.ResponseWriter, r *http.Request, in *joinQueueRequest) (q queueEntry, known bool, err error) {
 	if q.event, err = s.events.Get(r.Context(), r.PathValue("event")); err != nil {
 		return q, false, err
@@ -98,16 +99,16 @@ func (s *Server) join(ctx context.Context, r *http.Request, q *queueEntry, known
 	}
 	q.token = queue.Token{Event: q.event.Ref.ID, Number: entry.Number, Index: entry.Index, Position: queue.AsDrawn, State: queue.TokenWaiting, Key: q.token.Key, Proof: entry.Proof}
 	if earlier.State != holdfast.EntryWaiting {
-		// The visitor missed their turn, or their session expired. They keep the position that the shard knows. The new
-		// entry only proves that the key is theirs.
+		// The visitor missed their turn, or their session expired. They keep the position recorded in the shard. The
+		// new entry only proves that the key is theirs.
 		q.token.State, q.token.Position = queue.TokenRequeued, earlier.Position
 	}
 	q.joined = true
 	return nil
 }
 
-// addEntry adds the visitor to the queue. Visitors share batches, of which the shard knows only a hash. A request with an
-// Idempotency-Key gets a batch of its own, so that the shard recognises a repetition from any frontend.
+// addEntry adds the visitor to the queue. Joins are batched, and the shard stores only a hash of each batch. A request
+// with an Idempotency-Key gets a batch of its own, so that the shard recognises a retry from any frontend.
 func (s *Server) addEntry(ctx context.Context, r *http.Request, q *queueEntry) (queue.Entry, error) {
 	key, err := idempotencyKey(r)
 	if err != nil {
@@ -124,7 +125,7 @@ func (s *Server) addEntry(ctx context.Context, r *http.Request, q *queueEntry) (
 }
 
 // earlierVisit asks the shard about a visitor who is identified by an account and has lost the token. The shard knows
-// only visitors who were called. For all others, the result has the state holdfast.EntryWaiting.
+// only visitors who have had a turn. For all others, the result has the state holdfast.EntryWaiting.
 func (s *Server) earlierVisit(ctx context.Context, q *queueEntry) (client.Visitor, error) {
 	if q.event.Spec().Queue.Who == command.Anonymous {
 		return client.Visitor{}, nil // a browser that lost its cookie has a new key, which the shard cannot know
@@ -139,7 +140,7 @@ func (s *Server) earlierVisit(ctx context.Context, q *queueEntry) (client.Visito
 
 const tooManyFromAddress = "too many people are joining from your address; you are not in the queue yet. Before the draw, joining earlier gives no advantage"
 
-// mayJoin checks the limits and the challenge.
+// mayJoin checks the join rate limits and the proof-of-work challenge.
 func (s *Server) mayJoin(ctx context.Context, r *http.Request, q *queueEntry, in *joinQueueRequest) error {
 	if s.draining.Load() {
 		return errDraining

@@ -26,37 +26,37 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Limits are the limits of one frontend. If a field is zero, its default applies, which is the number in its comment.
-// docs/frontend.md says what happens at each limit.
+// Limits are the limits of one frontend. Zero fields use their defaults. docs/frontend.md says what happens at each
+// limit.
 type Limits struct {
-	// ConnsMax bounds open connections; 20,000. Further connections are answered with 503 and closed.
+	// ConnsMax bounds open connections, 20,000 by default. Further connections are answered with 503 and closed.
 	ConnsMax int
-	// InFlightMax bounds the requests that are being answered; 2,048. Package overload says which are refused first.
+	// InFlightMax bounds concurrent requests (default 2,048). Package overload says which are refused first.
 	InFlightMax int
-	// StreamsMax bounds open streams of changes; 4,096.
+	// StreamsMax bounds open server-sent event streams (default 4,096).
 	StreamsMax int
-	// JoinsPerSecond bounds the new queue entries of all visitors; 20,000.
+	// JoinsPerSecond bounds the total rate of new queue entries (default 20,000).
 	JoinsPerSecond int
-	// PollsPerSecond is the budget for the polls of one queue, at all frontends and CDNs together; 5,000.
+	// PollsPerSecond is the poll budget of one queue across all frontends and CDNs (default 5,000).
 	PollsPerSecond int
-	// The limits per address. Many people can share one address, for example on a campus or in a mobile network. The
-	// defaults are far above what these need. For IPv6, the limit applies to each /64; the /56 and the /48 around it have
+	// Per-IP limits. Many people can share one address, for example on a campus or in a mobile network. The defaults
+	// are far above what such groups need. For IPv6, the limit applies to each /64; the /56 and the /48 around it have
 	// two and four times the limit. Each frontend counts separately, so it uses the limit divided by Frontends.
 	//
-	// AddressPerSecond and AddressBurst bound the requests of one address; 1,000 and 4,000.
+	// AddressPerSecond and AddressBurst bound the requests of one address (defaults 1,000 and 4,000).
 	AddressPerSecond float64
 	AddressBurst     int
-	// AddressJoinsPerMinute bounds the new queue entries of one address; 1,200.
+	// AddressJoinsPerMinute bounds the new queue entries of one IP address (default 1,200).
 	AddressJoinsPerMinute float64
-	// SessionPerSecond and SessionBurst bound the requests of one buyer; 5 and 20.
+	// SessionPerSecond and SessionBurst bound the requests of one buyer (defaults 5 and 20).
 	SessionPerSecond float64
 	SessionBurst     int
-	// AddressFailedPaymentsPerHour bounds the failed payments of one address, to stop tests of stolen cards; 100. Each
-	// successful payment allows three more failures.
+	// AddressFailedPaymentsPerHour bounds the failed payments of one IP address (default 100), to stop card-testing
+	// fraud. Each successful payment allows three more failures.
 	AddressFailedPaymentsPerHour float64
-	// Frontends is how many frontends share the load; 1.
+	// Frontends is how many frontends share the load (default 1).
 	Frontends int
-	// BodyBytesMax bounds a request's body; 16 KiB. HeaderBytesMax bounds its headers; 16 KiB.
+	// BodyBytesMax and HeaderBytesMax bound a request's body and headers (default 16 KiB each).
 	BodyBytesMax   int64
 	HeaderBytesMax int
 }
@@ -118,7 +118,7 @@ func (o *outsideServices) all() []*overload.Service {
 	return slices.DeleteFunc([]*overload.Service{o.payments, o.webhooks, o.signIn, o.captcha, o.mailer}, func(s *overload.Service) bool { return s == nil })
 }
 
-// address is the address of the visitor: the peer, or, if the peer is a trusted proxy, the right-most address in
+// address returns the visitor's IP address: the peer, or, if the peer is a trusted proxy, the right-most address in
 // X-Forwarded-For that is not a trusted proxy. Without trusted proxies the header is ignored: otherwise visitors could
 // choose any address and avoid the limits.
 func (s *Server) address(r *http.Request) netip.Addr {
@@ -136,7 +136,7 @@ func (s *Server) address(r *http.Request) netip.Addr {
 	for i := len(hops) - 1; i >= 0; i-- {
 		hop, err := parseHop(strings.TrimSpace(hops[i]))
 		if err != nil {
-			return addr // no trusted proxy wrote the entries to the left
+			return addr // entries further left could be forged
 		}
 		if addr = hop; !s.trusted(addr) {
 			return addr
@@ -166,12 +166,12 @@ func (s *Server) trusted(addr netip.Addr) bool {
 const (
 	// wrongCodesPerHour bounds the wrong access and promotion codes of one address. Each correct code allows three more.
 	wrongCodesPerHour = 60
-	// unusedLinksPerHour bounds the unused sign-in links of an address. Each one that is used allows three
-	// more, so a crowd can sign in at once, and a program cannot fill the mailboxes of strangers.
+	// unusedLinksPerHour bounds the unused sign-in links per IP address. Each used link allows three more, so many real
+	// visitors can sign in at once, but a bot cannot flood other people's mailboxes.
 	unusedLinksPerHour = 300
 	creditTokens       = 3 // how many more failures each success allows
-	// delayedJoinsPerMinute bounds the visitors of one address who wait for a delay instead of solving the challenge,
-	// since a program can wait for any number of visitors at the same time.
+	// delayedJoinsPerMinute bounds, per IP address, the joins that wait out a delay instead of solving the challenge.
+	// Without it, a bot could wait out any number of delays in parallel.
 	delayedJoinsPerMinute = 10
 	// mailInterval is the time between two mails to one mailbox, after the first three.
 	mailInterval = 10 * time.Minute
@@ -190,9 +190,9 @@ func (s *Server) limitMails(r *http.Request, address string) error {
 	return nil
 }
 
-// challengeRules returns the queue's rules for a visitor of this network. The more entries the network made in the last
-// minute, the harder the proof of work: at a sixth of the limit it needs one more bit, and another one at each doubling.
-// By default, this starts at 200 entries. It makes many entries from one network expensive.
+// challengeRules returns the queue rules with the proof-of-work difficulty adjusted for the visitor's network, to make
+// mass joining expensive. The difficulty rises by one bit when the network's joins in the last minute reach a sixth of
+// the limit (200 by default), and by another bit each time they double.
 func (s *Server) challengeRules(r *http.Request, event *eventcache.Event) command.QueueRules {
 	rules := event.Spec().Queue
 	if rules.Challenge == command.ChallengeWork {
@@ -262,7 +262,7 @@ func (s *Server) claimSeats(r *http.Request, b *buyer, hold holdfast.HoldID, in 
 const (
 	// heldAtLeast is how many seats each network may always hold, even if few are free.
 	heldAtLeast = 20
-	// holdsRetry is about how long others take to pay for some seats.
+	// holdsRetry is the retry delay for a network that holds too many seats: roughly the time until some are paid for.
 	holdsRetry = 5 * time.Second
 )
 
@@ -323,9 +323,8 @@ func (s *Server) limited(wait time.Duration, message string) error {
 	return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: wait, Message: message}
 }
 
-// guard runs a handler if the address is within its limit, and the gate (overload.Gate), which limits concurrent
-// requests, admits the request's class. It reads the body before it enters the gate, so that slow uploads do not count
-// against InFlightMax.
+// guard wraps a handler with the per-IP rate limit and the concurrency limit (overload.Gate). It reads the body before
+// it enters the gate, so that slow uploads do not count against InFlightMax.
 func (s *Server) guard(c overload.Class, next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if c != overload.Internal && r.ContentLength != 0 { // bodies of webhooks are larger, and read by their handlers
@@ -355,8 +354,8 @@ func (s *Server) guard(c overload.Class, next http.HandlerFunc) http.HandlerFunc
 	}
 }
 
-// shed answers a request that the gate has refused. Its page is made once for all visitors and sets no cookie, because
-// refusing must cost less than serving.
+// shed responds to a request that was rejected because of overload. The page is rendered once for all visitors and sets
+// no cookie, because rejecting must be cheaper than serving.
 func (s *Server) shed(w http.ResponseWriter, r *http.Request, c overload.Class, refusal error) {
 	if !isPage(r) || r.Method != http.MethodGet {
 		s.fail(w, r, refusal)

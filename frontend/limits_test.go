@@ -16,8 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/overload"
 )
 
-// Only configured proxies may set a visitor's address. Behind them, the right-most address that is not a proxy's
-// counts.
+// Only trusted proxies may set a visitor's address. The right-most untrusted address in X-Forwarded-For is used.
 func TestTrustedProxies(t *testing.T) {
 	s := &Server{log: slog.New(slog.DiscardHandler), cfg: Config{TrustedProxies: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("2001:db8::/32")}}}
 	for _, c := range []struct {

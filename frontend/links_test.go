@@ -46,7 +46,7 @@ func (f *form) key() string {
 	return f.action + " " + strings.Join(names, ",") + " " + f.fields.Get("action")
 }
 
-// check fails the test for an answer that a link or button must never get.
+// check fails the test if the response shows that a link or button is broken.
 func (c *crawler) check(what, from string, a answer) {
 	c.t.Helper()
 	if a.status == http.StatusNotFound || a.status == http.StatusMethodNotAllowed || a.status >= 500 {
@@ -143,7 +143,7 @@ func attribute(n *html.Node, name string) string {
 	return ""
 }
 
-// submit submits every form that was found, and follows where it leads. Forms that end something come last.
+// submit submits every form that was found, and follows where it leads. Destructive forms come last.
 func (c *crawler) submit() {
 	ends := func(f form) int {
 		for i, word := range []string{"/release", "/leave"} {
@@ -162,7 +162,7 @@ func (c *crawler) submit() {
 		f := c.forms[at]
 		done[f.key()] = true
 		if strings.HasPrefix(f.action, "http") && !strings.HasPrefix(f.action, c.s.base) {
-			continue // the payment provider's
+			continue // this form posts to the payment provider
 		}
 		if !f.post {
 			c.follow(f.action+"?"+f.fields.Encode(), f.from)
@@ -325,7 +325,7 @@ func TestEveryLinkLeadsSomewhere(t *testing.T) {
 	}
 }
 
-// Visitors do not see a draft: neither in lists nor under its name or number. Its sale, or a schedule, makes it public.
+// A draft event is not listed and cannot be opened by name or number. Opening or scheduling its sale makes it public.
 func TestDraftsAreNotPublic(t *testing.T) {
 	spec := hallSpec("secret-reunion")
 	spec.Title = "The Reunion Tour"

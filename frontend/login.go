@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/identity"
 )
 
-// newStaff returns the service that signs in people who work for organizations; nil: they cannot sign in here.
+// newStaff returns the staff sign-in service, or nil if this frontend does not support staff sign-in.
 func (s *Server) newStaff() *staff.Service {
 	if s.cfg.Identity != nil && s.cfg.Identity.Name().Role != identity.Settlement {
 		return nil
@@ -45,7 +45,7 @@ func (s *Server) newStaff() *staff.Service {
 	return staff.New(cfg)
 }
 
-// login makes the handler for one step of the sign-in of people who work for organizations.
+// login returns the handler for one step of the staff sign-in.
 func login[In, Out any](s *Server, step func(*staff.Service, context.Context, *In) (Out, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		var in In
@@ -68,7 +68,7 @@ func login[In, Out any](s *Server, step func(*staff.Service, context.Context, *I
 	}
 }
 
-// forwardToCluster forwards a gRPC call of a person who has signed in.
+// forwardToCluster proxies a signed-in staff member's gRPC call to the cluster.
 func (s *Server) forwardToCluster(w http.ResponseWriter, r *http.Request) {
 	err := s.staff.Available()
 	if err == nil {
@@ -83,8 +83,8 @@ func (s *Secrets) seal(purpose string, body []byte) []byte {
 	return s.keys(forCookies, 0).Append(body, []byte(purpose), body)
 }
 
-// DashboardLink returns an address that signs a user in to the dashboard of the frontend at site, until life is over.
-// own is the certificate of an operator, or nil in a cluster without certificates.
+// DashboardLink returns a URL that signs a user in to the dashboard of the frontend at site. The link is valid for the
+// duration life. own is the certificate of an operator, or nil in a cluster without certificates.
 func (s *Secrets) DashboardLink(own *identity.Identity, site, mail string, life time.Duration) (string, error) {
 	signer := staff.Service{Config: staff.Config{Identity: own, Seal: s.seal, Now: time.Now}}
 	link, err := signer.Link(mail, life)
@@ -113,5 +113,5 @@ func (s *Server) serveDashboard(w http.ResponseWriter, r *http.Request) {
 	s.dashboard.ServeHTTP(w, r)
 }
 
-// isStaffSignIn reports whether a sign-in at the provider that returns to this address is for the dashboard.
+// isStaffSignIn reports whether a sign-in is for the dashboard, judging by its return URL.
 func (s *Server) isStaffSignIn(to string) bool { return s.dashboard != nil && to == dashboard.Path+"/" }

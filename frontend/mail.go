@@ -84,7 +84,7 @@ func (s *Server) mailRecoveryLink(r *http.Request, q *queueEntry, token string) 
 	}
 	address, ok := s.decryptAddress(q.visitor.account, c.Value)
 	if !ok {
-		return // the cookie belongs to an account that signed in before
+		return // the cookie is left over from a different account
 	}
 	if _, ok := s.perMail.Take(s.cfg.Secret.contactHash(address)); !ok {
 		return // a mail was just sent: the same person joined from another device
@@ -170,7 +170,7 @@ type orderFinder struct {
 	requests chan findRequest
 }
 
-// findRequest asks for the orders of an address, in the language of the page.
+// findRequest asks for the order links of a mail address. The mail uses the language of the requesting page.
 type findRequest struct {
 	address string
 	locale  *locale.Locale
@@ -179,7 +179,7 @@ type findRequest struct {
 const (
 	findQueueMax  = 256
 	findTimeout   = 2 * time.Minute
-	foundLinksMax = 50 // in one mail
+	foundLinksMax = 50 // maximum number of order links in one mail
 	// foundLinkLife is how long the links in the mail work. It is short, since anybody can request the mail, and a mail
 	// may stay in a mailbox for years. The page that requests the mail states the same time.
 	foundLinkLife = time.Hour

@@ -30,8 +30,8 @@ func (m *mailbox) all() []string {
 	return append([]string(nil), m.sent...)
 }
 
-// A link goes to the address, and the response does not say whether there are orders. The cluster stores neither
-// address nor name in plain text.
+// The order link is mailed, and the response does not reveal whether orders exist. The cluster stores neither address
+// nor name in plain text.
 func TestFindOrdersByMailAddress(t *testing.T) {
 	g := newTestCluster(t, pricedSpec())
 	money := newBank(g)

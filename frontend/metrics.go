@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/queue"
 )
 
-// metrics are a frontend's numbers for Prometheus. Their names begin with holdfast_frontend_.
+// metrics are a frontend's Prometheus metrics. Their names begin with holdfast_frontend_.
 type metrics struct {
 	registry *prometheus.Registry
 	requests *prometheus.CounterVec
@@ -23,7 +23,7 @@ type metrics struct {
 	holds    prometheus.Histogram
 }
 
-// Metrics returns this frontend's numbers for Prometheus.
+// Metrics returns this frontend's Prometheus registry.
 func (s *Server) Metrics() *prometheus.Registry { return s.metrics.registry }
 
 func newMetrics(s *Server) *metrics {
@@ -122,8 +122,8 @@ func (s *Server) measured(route string, next http.HandlerFunc) http.HandlerFunc 
 	}
 }
 
-// reportPanic logs and counts the panic of a handler, and aborts its response. The HTTP server's own log is at the debug
-// level, because visitors can fill it.
+// reportPanic logs and counts the panic of a handler, and aborts its response. It is needed because net/http's own
+// error log goes to the debug level, where visitors cannot flood the normal log.
 func (s *Server) reportPanic(route string) {
 	cause := recover()
 	if cause == nil {
@@ -136,12 +136,12 @@ func (s *Server) reportPanic(route string) {
 	panic(http.ErrAbortHandler)
 }
 
-// livez says that the process runs.
+// livez is the liveness probe.
 func (s *Server) livez(w http.ResponseWriter, _ *http.Request) {
 	s.bytes(w, http.StatusOK, "text/plain; charset=utf-8", []byte("ok\n"))
 }
 
-// clusterTimeout: if no member of the cluster has answered for this long, /readyz fails, so that load balancers send
+// clusterTimeout is how long the whole cluster may be unreachable before /readyz fails, so that load balancers send
 // visitors to another frontend. It is longer than an election, since pages keep working without a leader.
 const clusterTimeout = 10 * time.Second
 

@@ -35,7 +35,7 @@ func TestQueuePositionsAndWaits(t *testing.T) {
 	event.Wait.Observe(late, called, queue.WaitNormal)
 
 	for i, b := range crowd {
-		// Loading the page does not start a called visitor's session. The poll does.
+		// An admitted visitor's session starts with the poll, not with the page load.
 		page := string(b.do("GET", s.base+"/e/evening/queue", nil).want(200).body)
 		p := b.poll(s)
 		if i < called {
@@ -47,7 +47,7 @@ func TestQueuePositionsAndWaits(t *testing.T) {
 		if p.Position == nil || *p.Position != uint32(i) {
 			t.Fatalf("position %d: %+v", i, p)
 		}
-		// Positions count from 0, and those below 5 are called: visitors 5 and 6 are ahead of position 7.
+		// Positions 0 to 4 have been admitted, so position 7, for example, has only 5 and 6 ahead of it.
 		ahead := [people]int64{5: 0, 6: 1, 7: 2, 8: 3}[i]
 		wait := [people]int64{5: 4_000, 6: 8_000, 7: 12_000, 8: 16_000}[i]
 		if p.Page != "waiting" || p.Ahead != ahead || p.WaitMinMs != wait || p.WaitMaxMs != wait || p.CalledUpTo != called || p.Joined != people {
@@ -62,8 +62,8 @@ func TestQueuePositionsAndWaits(t *testing.T) {
 	}
 }
 
-// The event has 46 seats, 20 of them at 50.00, of which 2 are restricted. Three are held for 5 minutes, the default, of
-// which 61 seconds pass.
+// The event has 46 seats. 20 cost 50.00, and 2 of those are restricted. The test holds three seats for the default 5
+// minutes and then advances the clock by 61 seconds.
 func TestHoldTimeAndSeatCounts(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	s := g.serve()

@@ -29,7 +29,7 @@ type orderResponse struct {
 	Seats         []seatResponse `json:"seats"`
 	Amount        holdfast.Money `json:"amount"`
 	RefundedMinor int64          `json:"refunded_minor,omitempty"`
-	// FailedRefundMinor could not be refunded: the organizer returns it in another way.
+	// FailedRefundMinor is the amount whose refund failed. The organizer must repay it some other way.
 	FailedRefundMinor int64  `json:"failed_refund_minor,omitempty"`
 	SoldAtMs          int64  `json:"sold_at_ms"`
 	URL               string `json:"url"`
@@ -45,7 +45,7 @@ type ticketsResponse struct {
 type ticketResponse struct {
 	Seat   seatResponse `json:"seat"`
 	Valid  bool         `json:"valid"`
-	Reason string       `json:"reason,omitempty"` // why it is not valid
+	Reason string       `json:"reason,omitempty"` // why the ticket is invalid
 	Code   string       `json:"code,omitempty"`
 	QR     string       `json:"qr,omitempty"` // an SVG document
 }
@@ -156,7 +156,7 @@ func (s *Server) orderRequest(r *http.Request) (*eventcache.Event, client.Order,
 		return nil, client.Order{}, err
 	}
 	if !linked && order.Buyer != buyer {
-		return nil, client.Order{}, apierror.NotFound("order") // do not tell others that it exists
+		return nil, client.Order{}, apierror.NotFound("order") // do not reveal that the order exists
 	}
 	return event, order, nil
 }
@@ -243,7 +243,7 @@ func (s *Server) ticketsOf(v *eventcache.View, o client.Order) ([]ticketResponse
 	return tickets, nil
 }
 
-// orderForm is orderRequest for a form of the order's page.
+// orderForm is like orderRequest, but for a form submitted from the order page.
 func (s *Server) orderForm(r *http.Request) (*eventcache.Event, client.Order, error) {
 	event, order, err := s.orderRequest(r)
 	if err == nil {

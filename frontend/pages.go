@@ -32,7 +32,7 @@ type pageRequest struct {
 	r       *http.Request
 	visitor visitor
 	locale  *locale.Locale
-	event   *eventcache.Event // nil: the page is about no event
+	event   *eventcache.Event // nil if the page does not belong to an event
 	view    eventcache.View
 	frame   page.Frame
 	needs   page.PolicyOptions
@@ -42,7 +42,7 @@ type pageRequest struct {
 // pageRequest prepares a page. It gives each browser a secret, from which the CSRF tokens of its forms are derived.
 func (s *Server) pageRequest(w http.ResponseWriter, r *http.Request, event *eventcache.Event) *pageRequest {
 	p := &pageRequest{s: s, w: w, r: r, visitor: s.visitor(r), locale: s.locale(r), event: event}
-	p.visitor.token = "" // pages are for browsers
+	p.visitor.token = "" // pages ignore tokens in the Authorization header
 	if event != nil {
 		p.view = event.View(s.now())
 	}
@@ -60,7 +60,7 @@ func (s *Server) pageRequest(w http.ResponseWriter, r *http.Request, event *even
 	return p
 }
 
-// The visitor's choice of a language: the links in the header have it in the address, and a cookie keeps it.
+// The language links in the page header set a query parameter, and a cookie remembers the choice.
 const (
 	languageField  = "lang"
 	cookieLanguage = "hf_lang"
@@ -82,7 +82,7 @@ func (s *Server) locale(r *http.Request) *locale.Locale {
 	return cmp.Or(locale.Accepted(r.Header.Get("Accept-Language")), other)
 }
 
-// languages returns the addresses of a page in all languages; none for the answer to a form, which has no address.
+// languages returns links to this page in each language. A response to a form has no URL to link to, so it gets none.
 func (s *Server) languages(r *http.Request) []page.LanguageLink {
 	if r.Method != http.MethodGet {
 		return nil
@@ -119,7 +119,6 @@ func (s *Server) beginEventForm(w http.ResponseWriter, r *http.Request) (p *page
 	return p, true
 }
 
-// write writes the page.
 func (p *pageRequest) write(status int, write func(io.Writer) error) {
 	var b bytes.Buffer
 	if err := write(&b); err != nil {
@@ -152,7 +151,8 @@ func (s *Server) setErrorNotice(w http.ResponseWriter, r *http.Request, err erro
 	s.setNotice(w, kind, errorText(s.locale(r), err))
 }
 
-// errorText is an error as a sentence for people. Messages with values are for programs and have no translation.
+// errorText returns an error message for display. Messages with interpolated values are meant for API clients and are
+// not translated.
 func errorText(l *locale.Locale, err error) string {
 	status, body := httpError(err, 0)
 	return errorSentence(l, status, body.Message)
@@ -314,7 +314,7 @@ func (p *pageRequest) sections() []page.Section {
 	return slices.DeleteFunc(sections, func(s page.Section) bool { return spec.IsExtra(s.Index) })
 }
 
-// drawn converts positions in the drawing of the hall.
+// drawn converts seating plan coordinates to the page's point type.
 func drawn(points []command.Point) []page.Point {
 	out := make([]page.Point, len(points))
 	for i, p := range points {
@@ -389,7 +389,7 @@ func (p *pageRequest) lastHold() (holdfast.HoldID, bool) {
 	return id, err == nil && event == p.event.Ref.ID.String()
 }
 
-// join is the form with which the visitor joins the queue.
+// join returns the form with which the visitor joins the queue.
 func (p *pageRequest) join() page.JoinForm {
 	rules, now := p.s.challengeRules(p.r, p.event), p.s.now()
 	j := page.JoinForm{OpensMs: rules.OpensMs, Zone: p.head().Zone, NeedsCode: p.needsCode()}

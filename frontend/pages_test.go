@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Buyers see on every page which evening it is and where, and can put it into their calendar.
+// Every page shows the event's date and venue, and buyers can add the event to their calendar.
 func TestPagesShowDateVenueAndPicture(t *testing.T) {
 	picture := []byte("\xFF\xD8\xFF picture")
 	spec := hallSpec("evening")
@@ -196,7 +196,7 @@ func TestErrorsAreShownAsPages(t *testing.T) {
 	b.do("GET", s.base+"/nothing", nil).want(404)
 	b.do("GET", s.base+"/o/ord_00000000000000000000000000000000.1?t=AAAA", nil).want(404)
 	b.do("GET", s.base+"/readyz", nil).want(200)
-	b.do("GET", s.base+"/metrics", nil).want(404) // on the port for monitoring only
+	b.do("GET", s.base+"/metrics", nil).want(404) // metrics are served only on the admin port
 	metrics := httptest.NewRecorder()
 	promhttp.HandlerFor(s.Metrics(), promhttp.HandlerOpts{}).ServeHTTP(metrics, httptest.NewRequest("GET", "/metrics", nil))
 	if a := metrics.Body.String(); !strings.Contains(a, `holdfast_frontend_requests_total{route="GET /e/{event}",status="404"} 1`) {
@@ -206,7 +206,7 @@ func TestErrorsAreShownAsPages(t *testing.T) {
 	b.do("GET", s.base+"/readyz", nil).want(503)
 }
 
-// A visitor reads the language of their browser until they choose another one. The choice also applies to errors of the API.
+// Pages use the browser's language until the visitor chooses another. The choice also applies to API errors.
 func TestLanguageOfPages(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve()
@@ -235,7 +235,7 @@ func TestLanguageOfPages(t *testing.T) {
 	}
 }
 
-// Pages show times as the clocks of the venue do, with current rules: British Columbia has had one time all year since 2026.
+// Pages show times in the venue's time zone, using current rules: British Columbia stopped changing its clocks in 2026.
 func TestPagesShowTimesOfVenue(t *testing.T) {
 	spec := queuedSpec("evening")
 	spec.TimeZone.Name = "America/Vancouver"

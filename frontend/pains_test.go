@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 )
 
-// Known failures of ticket sales, each as a test that it does not happen here.
+// Each test checks that holdfast avoids one well-known failure of ticket sales.
 
 // TestPain06OverloadAtTheOpening sends more visitors at once than the frontend can take. Every request is answered at
 // once, with a queue entry or with a time to retry. After retries every visitor has exactly one entry, and no seat is
@@ -84,7 +84,7 @@ func TestPain06OverloadAtTheOpening(t *testing.T) {
 	t.Logf("%d visitors, %d commands, %d requests to retry", herd, line.JoinBatches, sentAway)
 }
 
-// Visitors who join first are not called first, and a request for several kinds of seats holds all of them or none.
+// Joining earlier does not give an earlier turn, and a request for several kinds of seats holds all of them or none.
 func TestPain07NoAdvantageForFastClicks(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve()

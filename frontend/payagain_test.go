@@ -30,8 +30,8 @@ func unpaidOrder(t *testing.T, s *testFrontend, money *bank, b *browser) (name, 
 	return k.Order, "/o/" + link
 }
 
-// The link of an unpaid order works in any browser, also without JavaScript. Opening it begins no payment attempt, and the
-// tickets are valid after the payment.
+// The link of an unpaid order works in any browser, even without JavaScript. Opening it begins no payment attempt, and
+// the tickets are valid after the payment.
 func TestUnpaidOrderIsPaidByItsLink(t *testing.T) {
 	g := newTestCluster(t, pricedSpec())
 	money := newBank(g)

@@ -33,7 +33,7 @@ type bank struct {
 
 func newBank(g *testCluster) *bank {
 	g.t.Helper()
-	g.cluster.SetWall(time.Now()) // as the provider's clock: workers find payments by the time at which they began
+	g.cluster.SetWall(time.Now()) // match the provider's clock: workers look up payments by start time
 	server, err := sandbox.New(sandbox.Config{})
 	if err != nil {
 		g.t.Fatal(err)
@@ -129,7 +129,7 @@ func TestSeatsArePaidFor(t *testing.T) {
 	if k.State != "sold" || k.Order == "" || k.URL == "" {
 		t.Fatalf("paid: %+v", k)
 	}
-	b.api(two, "POST", confirm, nil).want(200) // repeated
+	b.api(two, "POST", confirm, nil).want(200) // confirming again is harmless
 	var o orderResponse
 	until(t, "the payment is captured", func() bool {
 		b.api(two, "GET", "/api/v1/orders/"+k.Order, nil).want(200).into(&o)
@@ -183,7 +183,7 @@ func TestMethodsThatCaptureAtOnce(t *testing.T) {
 	}
 }
 
-// A live publishable key with a test secret key: the buyer's card would be charged for a payment that does not exist.
+// A live publishable key must not be combined with a test secret key: buyers would enter real cards for test payments.
 func TestKeysOfTwoModesAreRefused(t *testing.T) {
 	g := newTestCluster(t, pricedSpec())
 	money := newBank(g)
@@ -205,7 +205,7 @@ func TestKeysOfTwoModesAreRefused(t *testing.T) {
 	}
 }
 
-// With test keys no card is requested for an event that sells for real money, nor for an event of another account.
+// A frontend with test keys refuses checkout for a live event, and for an event of another provider account.
 func TestEventOfAnotherPaymentModeIsNotPaid(t *testing.T) {
 	for what, change := range map[string]func(*command.Checkout){
 		"live":            func(c *command.Checkout) { c.Mode = holdfast.ModeLive },
@@ -228,8 +228,8 @@ func TestEventOfAnotherPaymentModeIsNotPaid(t *testing.T) {
 	}
 }
 
-// Each poll of a buyer reads the payment once, and does not create it again: that would have priority over captures in
-// the rate budget.
+// Each status poll reads the payment once. It must not repeat the create call, which outranks captures in the
+// provider's rate budget.
 func TestPaymentPollsCreateNoPayments(t *testing.T) {
 	g := newTestCluster(t, pricedSpec())
 	money := newBank(g)
@@ -300,7 +300,8 @@ func TestCheckoutRetriesWhileTheProviderIsDown(t *testing.T) {
 	}
 }
 
-// The form begins the payment, the sandbox's own form pays, and the checkout page finds out.
+// The checkout form begins the payment, the buyer pays on the sandbox's page, and the checkout page picks up the
+// result.
 func TestPayingWithoutJavaScript(t *testing.T) {
 	g := newTestCluster(t, pricedSpec())
 	money := newBank(g)
@@ -359,7 +360,7 @@ func (s slow) Check(ctx context.Context, a checkout.Attempt) (checkout.PaymentSt
 	return s.Payments.Check(ctx, a)
 }
 
-// The countdown on the page does not include the time in which the provider was asked.
+// Time spent waiting for the provider is subtracted from the countdown on the page.
 func TestRemainingTimeExcludesTheProvidersResponseTime(t *testing.T) {
 	spec := pricedSpec()
 	spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs = 10_000, 10_000

@@ -19,8 +19,7 @@ func familySpec() command.EventSpec {
 		Checkout: command.Checkout{Mode: holdfast.ModeTest, Account: "main", FeeName: "Booking fee", FeePerUnitMinor: 100}}
 }
 
-// TestAdultsAndChildrenSideBySide: see the two prices, reserve three seats, and choose a price for each in the checkout,
-// without scripts.
+// Without JavaScript, a buyer sees both prices, reserves three seats, and chooses a price for each at the checkout.
 func TestAdultsAndChildrenSideBySide(t *testing.T) {
 	g := newTestCluster(t, familySpec())
 	s, b := g.serve(), newBrowser(t)
@@ -58,7 +57,7 @@ func TestAdultsAndChildrenSideBySide(t *testing.T) {
 	children.Set(fields[0], "1")
 	checkout(b.form(s, "/e/family/checkout", "/e/family/checkout", children), "More tickets at this price than an order may have", "Total €47.00")
 
-	// A buyer who changes a price and pays at once sees the new total first.
+	// A buyer who changes a price and presses Pay in the same submission sees the new total first.
 	checkout(b.form(s, "/e/family/checkout", "/e/family/checkout", url.Values{"action": {"pay"}, "mail": {"ada@example.org"}, "name": {"Ada"}, fields[1]: {"0"}}), "Total €55.00")
 }
 
@@ -80,7 +79,7 @@ func TestPriceTypesInTheAPI(t *testing.T) {
 	if a := b.api(s, "POST", path+"/price-types", child("Senior")).want(400); !strings.Contains(string(a.body), "seats[0].price_type") {
 		t.Errorf("an unknown type: %s", a.body)
 	}
-	// The seat that replaces the child's is a child's, too.
+	// A replacement seat inherits the child price type of the seat it replaces.
 	h = b.api(s, "PATCH", path, createHoldRequest{Seats: []holdfast.SeatIndex{h.Seats[0].Index, 9}}).want(200).hold()
 	if h.Amount.AmountMinor != 3400 || h.Seats[1].PriceType != "Child" {
 		t.Errorf("after a change of seats: %+v", h)

@@ -40,7 +40,7 @@ func (s *testFrontend) sees(what string, ok func(*client.QueueSummary) bool) {
 	})
 }
 
-// TestQueueToTickets joins, is drawn and called, holds, pays, and reads the order and its tickets, over HTTP.
+// TestQueueToTickets runs a whole purchase over HTTP: join, draw, turn, hold, payment, order and tickets.
 func TestQueueToTickets(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve()
@@ -118,8 +118,7 @@ func mustOrder(t *testing.T, name string) holdfast.OrderID {
 	return id
 }
 
-// TestFrontendDiesDuringTheSale: its visitors continue at the other frontend with their queue entries, sessions and
-// holds.
+// If a frontend dies, its visitors continue at the other frontend with their queue entries, sessions and holds.
 func TestFrontendDiesDuringTheSale(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	one, two := g.serve(), g.serve()
@@ -132,7 +131,7 @@ func TestFrontendDiesDuringTheSale(t *testing.T) {
 	one.sees("the queue is drawn", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 })
 	first, second := crowd[0], crowd[0]
 	a, w := first.poll(one), first.poll(one)
-	for _, b := range crowd { // the first and the last of them in the order of the draw
+	for _, b := range crowd { // find the first and last visitors in draw order
 		if p := b.poll(one); *p.Position < *a.Position {
 			first, a = b, p
 		} else if *p.Position > *w.Position {
@@ -211,7 +210,7 @@ func TestInvalidTokensAreRefused(t *testing.T) {
 	bare.api(s, "DELETE", path, nil, "Authorization", "Queue "+again.Token).want(204)
 }
 
-// A browser that has only its visitor secret left gets the same queue entry again.
+// A browser that has lost its queue token but still has its visitor secret gets the same queue entry back.
 func TestSameSecretHasTheSameEntry(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve()
@@ -267,7 +266,7 @@ func TestMailedLinkRestoresTheQueueEntry(t *testing.T) {
 	b.signInByMail(one, "ann@example.org")
 	p := b.join(one)
 	until(t, "the link is mailed", func() bool { return len(box.all()) == 1 })
-	b.join(one) // the same entry, and no second mail
+	b.join(one) // joining again returns the same entry and sends no second mail
 	g.draw()
 	two.sees("the queue is drawn", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 })
 	g.clock.advance(2 * time.Hour)
@@ -317,8 +316,8 @@ func TestJoiningNeedsTheChallenge(t *testing.T) {
 	slow.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Delay: c.Delay}}).want(200)
 }
 
-// TestFinalStateOfEveryEntry: until a day after the sale, every frontend reports the state that the shard has, also for
-// an expired token.
+// For a day after the sale, every frontend reports an entry's final state from the shard, even if its token has
+// expired.
 func TestFinalStateOfEveryEntry(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	one, two := g.serve(), g.serve()
@@ -352,7 +351,7 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 		}
 		one.sees("visitors are called", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 && l.CalledUpTo >= line.CalledUpTo })
 	}
-	// The first visitor is called and buys. The others who are called do not come, and the rest are not called.
+	// The first visitor gets a turn and buys. Some others miss their turn, and the rest never get one.
 	call(func() bool { return truth(0) == holdfast.EntryCalled })
 	buyer := people[0]
 	if p := buyer.poll(one); p.State != "admitted" {
@@ -404,8 +403,7 @@ func (g *testCluster) proof(t *testing.T, p queueEntryResponse) client.QueueEntr
 	return ref
 }
 
-// A visitor who missed a call gets a new position a little further back. The answer says so at once, and the token
-// keeps it.
+// A visitor who misses their turn is requeued a little further back. The response and its token carry the new position.
 func TestMissedCallIsRequeued(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve()

@@ -29,7 +29,7 @@ type queueResponse struct {
 	OpensMs      int64  `json:"opens_ms,omitempty"`
 	DrawMs       int64  `json:"draw_ms,omitempty"`
 	Commitment   string `json:"commitment,omitempty"`
-	JoinLogHash  string `json:"join_log_hash,omitempty"` // a change after the queue was frozen proves manipulation
+	JoinLogHash  string `json:"join_log_hash,omitempty"` // must not change once the queue is frozen
 	Seed         string `json:"seed,omitempty"`
 }
 
@@ -46,7 +46,7 @@ func newQueueResponse(v *eventcache.View) queueResponse {
 	return out
 }
 
-// hexHash writes a hash in hex; a zero hash is empty.
+// hexHash returns the hash in hex, or "" if it is zero.
 func hexHash(hash [32]byte) string {
 	if hash == [32]byte{} {
 		return ""
@@ -61,19 +61,19 @@ type queueEntryResponse struct {
 	State        string   `json:"state"`
 	Page         string   `json:"page"`
 	Position     *uint32  `json:"position"` // null before the draw
-	Ahead        int64    `json:"ahead"`    // -1: not known before the draw
+	Ahead        int64    `json:"ahead"`    // -1 before the draw
 	CalledUpTo   uint32   `json:"called_up_to"`
 	Joined       uint32   `json:"joined"`
 	Token        string   `json:"token,omitempty"`       // only if there is a new one
-	Key          string   `json:"key,omitempty"`         // only in the response to joining: the key in the draw
-	BatchIndex   *uint16  `json:"batch_index,omitempty"` // in its batch of joins
+	Key          string   `json:"key,omitempty"`         // the entry's draw key; sent only on joining
+	BatchIndex   *uint16  `json:"batch_index,omitempty"` // index within the join batch
 	Proof        []string `json:"proof,omitempty"`
 	NextPollMs   int64    `json:"next_poll_ms"`
 	Availability string   `json:"availability"`
-	WaitMinMs    int64    `json:"wait_min_ms"` // with WaitMaxMs the range of the expected wait; both 0: unknown
+	WaitMinMs    int64    `json:"wait_min_ms"` // estimated wait range; both 0 if unknown
 	WaitMaxMs    int64    `json:"wait_max_ms"`
 	WaitReason   string   `json:"wait_reason,omitempty"` // why the wait grew
-	Message      string   `json:"message,omitempty"`     // of the organizer
+	Message      string   `json:"message,omitempty"`     // from the organizer
 	Paused       bool     `json:"paused"`
 	Leaderless   bool     `json:"leaderless"`
 	Sale         string   `json:"sale"`
@@ -126,7 +126,7 @@ type queueEntry struct {
 	text    string // the token as it was in the request
 	joined  bool   // this request made the entry
 
-	idempotencyKey string // the request's Idempotency-Key; empty: none
+	idempotencyKey string // the request's Idempotency-Key; empty means none
 }
 
 func (q *queueEntry) ref() client.QueueEntryRef {
@@ -157,8 +157,8 @@ func (s *Server) queueEntry(r *http.Request) (q queueEntry, err error) {
 	return q, err
 }
 
-// getQueueEntry answers a poll. For visitors who only wait, it does not ask the cluster. If the visitor has been called,
-// it starts their session.
+// getQueueEntry answers a poll. It does not contact the cluster while the visitor is still waiting. When their turn has
+// come, it starts their session.
 func (s *Server) getQueueEntry(w http.ResponseWriter, r *http.Request) {
 	q, err := s.queueEntry(r)
 	if err != nil {
@@ -177,7 +177,7 @@ func (s *Server) getQueueEntry(w http.ResponseWriter, r *http.Request) {
 	s.json(w, http.StatusOK, out)
 }
 
-// issueToken gives the visitor a new token for the entry as it is now.
+// issueToken gives the visitor a new token with the entry's current state.
 func (s *Server) issueToken(w http.ResponseWriter, r *http.Request, q *queueEntry) string {
 	text := q.token.Issue(s.cfg.Secret.keys(forPolls, q.event.Ref.ID), s.keys.Signer(), s.now())
 	if q.visitor.token == "" {
@@ -186,7 +186,7 @@ func (s *Server) issueToken(w http.ResponseWriter, r *http.Request, q *queueEntr
 	return text
 }
 
-// advance finds out the entry's current status. If the visitor has been called, it starts their session. changed reports
+// advance determines the entry's current status. If it is the visitor's turn, it starts their session. changed reports
 // whether q.token has changed, so that the visitor needs a new one.
 func (s *Server) advance(ctx context.Context, q *queueEntry) (status queue.Status, changed bool, err error) {
 	view, before := q.event.Summary(s.now()), q.token
@@ -200,13 +200,13 @@ func (s *Server) advance(ctx context.Context, q *queueEntry) (status queue.Statu
 			return status, false, err
 		}
 		if status.State == holdfast.EntryCalled {
-			// The session has ended, and the visitor is called again.
+			// The session has ended, and the visitor has been given another turn.
 			q.token.State, q.token.Position = queue.TokenRequeued, status.Position
 		}
 	}
 	switch status.State {
 	case holdfast.EntryCalled:
-		// From here on the token must prove the entry: check its signature. The shard checks the proof.
+		// The remaining steps rely on the token, so verify its signature. The shard verifies its inclusion proof.
 		if err := s.verifyToken(ctx, q); err != nil {
 			return status, false, err
 		}
@@ -228,8 +228,7 @@ func (s *Server) advance(ctx context.Context, q *queueEntry) (status queue.Statu
 	return status, before.State != q.token.State || before.Position != q.token.Position, err
 }
 
-// finalStatus asks the shard what became of an entry after the end of the queue, since the cached event does not contain
-// this.
+// finalStatus reads an entry's final state from the shard after the queue has closed. The event cache does not have it.
 func (s *Server) finalStatus(ctx context.Context, q *queueEntry, status queue.Status) (queue.Status, error) {
 	entry, err := s.readEntry(ctx, q)
 	if errors.Is(err, holdfast.NotFound) {
@@ -241,7 +240,7 @@ func (s *Server) finalStatus(ctx context.Context, q *queueEntry, status queue.St
 	return status, nil
 }
 
-// startSession asks the shard to admit a called visitor.
+// startSession asks the shard to admit a visitor whose turn has come.
 func (s *Server) startSession(ctx context.Context, q *queueEntry, status queue.Status) (queue.Status, error) {
 	turn, err := s.cfg.Client.StartSession(ctx, q.ref())
 	var refused *client.Refusal
@@ -277,11 +276,12 @@ func (s *Server) startSession(ctx context.Context, q *queueEntry, status queue.S
 	return status, nil
 }
 
-// sessionStatus asks a member about an admitted visitor. Each poll can do this, since the number of sessions is limited.
+// sessionStatus reads an admitted visitor's state from a cluster member. Doing so on every poll is affordable because
+// the number of sessions is limited.
 func (s *Server) sessionStatus(ctx context.Context, q *queueEntry, status queue.Status) (queue.Status, error) {
 	v, err := s.cfg.Client.Visitor(ctx, q.event.Ref, q.token.Key.Buyer(), client.AllowStale())
 	if errors.Is(err, holdfast.NotFound) || err == nil && (v.State == holdfast.EntryWaiting || v.State == holdfast.EntryCalled) {
-		// The token says that the visitor was admitted. This member may be behind; the leader is not.
+		// The token says that the visitor was admitted. The member that answered may be lagging, so ask the leader.
 		v, err = s.cfg.Client.Visitor(ctx, q.event.Ref, q.token.Key.Buyer())
 	}
 	if err != nil {
@@ -383,13 +383,14 @@ func (s *Server) getQueue(w http.ResponseWriter, r *http.Request) {
 	s.bytes(w, http.StatusOK, "application/json", doc.Body)
 }
 
-// onlyWaits reports whether the entry has not been called and is not on the waitlist. The shard then has no record of it.
+// onlyWaits reports whether the entry has not had its turn and is not on the waitlist. The shard then has no record of
+// it.
 func (q *queueEntry) onlyWaits() bool {
 	return q.token.State == queue.TokenWaiting && q.token.Status(q.event.Queue()).State == holdfast.EntryWaiting
 }
 
-// leave gives up the visitor's entry. For one that only waits, the shard is not told: its position is called anyway,
-// and admission allows for visitors who do not come.
+// leave removes the visitor from the queue. If the entry is still waiting, the shard is not told: the position gets its
+// turn anyway, and admission control accounts for no-shows.
 func (s *Server) leave(ctx context.Context, q *queueEntry) error {
 	recorded := !q.onlyWaits() // before verifyToken, which may reset the token's state
 	err := s.verifyToken(ctx, q)

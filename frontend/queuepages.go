@@ -51,7 +51,7 @@ func (p *pageRequest) currentEntry() (queueEntry, bool) {
 func (p *pageRequest) status(ctx context.Context, q *queueEntry) (queue.Status, error) {
 	status := q.token.Status(p.view.Queue)
 	if status.State == holdfast.EntryAdmitted {
-		// The session may have ended, and the visitor may be called again.
+		// The session may have ended, and the visitor may have another turn.
 		var err error
 		if status, err = p.s.sessionStatus(ctx, q, status); err != nil || status.State != holdfast.EntryCalled {
 			return status, err
@@ -115,8 +115,8 @@ func (p *pageRequest) waitingRoom() page.WaitingRoomView {
 	return v
 }
 
-// sharedQueuePage is the waiting room of all visitors who only wait. The script adds their numbers. With it, the draw,
-// a pause or the last sale do not make a frontend render a page for each of them.
+// sharedQueuePage serves one cacheable waiting-room page to all waiting visitors; a script fills in each visitor's
+// numbers. This avoids rendering a page per visitor when the draw, a pause or a sell-out makes them all reload.
 func (s *Server) sharedQueuePage(w http.ResponseWriter, r *http.Request) {
 	event, err := s.events.Get(r.Context(), r.PathValue("event"))
 	if err != nil {
@@ -132,7 +132,7 @@ func (s *Server) sharedQueuePage(w http.ResponseWriter, r *http.Request) {
 }
 
 // sharedPage serves a page of an event that a CDN may store. render sees a request without headers and without a
-// visitor, so nothing of one visitor can reach the others.
+// visitor, so no visitor's data can leak to others.
 func (s *Server) sharedPage(w http.ResponseWriter, r *http.Request, event *eventcache.Event, below string, l *locale.Locale, render func(*pageRequest, io.Writer) error) {
 	out, err := event.Pages.Get(l.Tag+below, func() (shared.Response, error) {
 		blank := (&http.Request{Method: http.MethodGet, URL: &url.URL{Path: "/e/" + event.Ref.Name + below}}).WithContext(r.Context())
@@ -151,8 +151,8 @@ func (s *Server) sharedPage(w http.ResponseWriter, r *http.Request, event *event
 	s.bytes(w, http.StatusOK, "text/html; charset=utf-8", out.Body)
 }
 
-// earlierQueuePage serves the old address of the queue page. Mails of earlier versions contain it, in links to a queue
-// entry and in sign-in links.
+// earlierQueuePage serves the queue page's legacy URL, which still appears in recovery and sign-in links mailed by
+// earlier versions.
 func (s *Server) earlierQueuePage(w http.ResponseWriter, r *http.Request) {
 	p, ok := s.beginEventPage(w, r)
 	if !ok {
@@ -206,7 +206,7 @@ func pageEntry(out *queueEntryResponse) page.QueueEntry {
 	return p
 }
 
-// draw is the public part of the draw; nil: the event has none.
+// draw returns the public data of the draw, or nil if the event has no draw.
 func (p *pageRequest) draw() *page.Draw {
 	q, rules := p.view.Queue, &p.view.Event.Spec.Queue
 	if q == nil || hexHash(q.Commitment) == "" {
@@ -231,9 +231,9 @@ func (p *pageRequest) draw() *page.Draw {
 	return d
 }
 
-// joinForm joins the queue, or admits a called visitor.
+// joinForm joins the queue, or admits a visitor whose turn has come.
 func (s *Server) joinForm(w http.ResponseWriter, r *http.Request) {
-	if r.PostFormValue("csrf") == page.SharedCSRF { // without JavaScript: the visitor needs a form of their own
+	if r.PostFormValue("csrf") == page.SharedCSRF { // no JavaScript, so send the visitor to a personal form
 		http.Redirect(w, r, r.URL.EscapedPath(), http.StatusSeeOther)
 		return
 	}
@@ -353,7 +353,7 @@ func (s *Server) delayPage(w http.ResponseWriter, r *http.Request) {
 	p.redirect("/queue")
 }
 
-// drawLimits say what the record of a draw does not prove.
+// drawLimits lists the caveats shown with a draw: the things that its record does not prove.
 var drawLimits = []string{
 	locale.Message("One person with many devices can have many entries, if the event requires no sign-in: the draw is fair between entries."),
 	locale.Message("Without public randomness, the organizer is trusted not to have joined last with a chosen key."),

@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// withoutLimits allows one address any number of requests, and lets the frontend evict events all the time.
+// withoutLimits lifts the per-IP rate limits and makes the frontend evict cached events constantly.
 func withoutLimits(c *Config) {
 	c.eventsMax = 6
 	c.Limits = Limits{AddressPerSecond: 1e6, AddressBurst: 1e6, AddressJoinsPerMinute: 1e6, SessionPerSecond: 1e6, SessionBurst: 1e6, AddressFailedPaymentsPerHour: 1e6}
@@ -101,7 +101,7 @@ func (g *testCluster) organize(spec command.EventSpec, sites []*testFrontend, vi
 	go func() { crowd.Wait(); close(done) }()
 	for bought := false; !bought; {
 		if spec.Queue.Enabled {
-			g.cluster.AdvanceQueue(event, visitors) // for those who joined after the changes
+			g.cluster.AdvanceQueue(event, visitors) // admit the visitors who joined after the changes
 		}
 		select {
 		case <-done:
@@ -136,7 +136,7 @@ func TestCloseWhileVisitorsArrive(t *testing.T) {
 						return // the frontend is closed
 					}
 					resp.Body.Close()
-					b.http.Jar, _ = cookiejar.New(nil) // the next visitor
+					b.http.Jar, _ = cookiejar.New(nil) // start over as a new visitor
 				}
 			})
 		}
@@ -162,7 +162,7 @@ type shopper struct {
 	seat  holdfast.SeatIndex
 }
 
-// ask sends a request. It reports failures of the frontend; callers handle refusals.
+// ask sends a request. Server errors fail the test; refusals are left to the caller.
 func (v *shopper) ask(method, path string, body any) answer {
 	a := v.do(method, v.site.base+path, body)
 	if a.status == http.StatusInternalServerError {
@@ -207,7 +207,7 @@ func (v *shopper) visit(queued bool) (order string) {
 func (v *shopper) wait(queue string) bool {
 	a := v.ask("POST", queue, map[string]any{})
 	for range 500 {
-		// Status 429: the frontend already watches as many events as it may, and all of them have visitors.
+		// Status 429 is expected when the event cache is full and every cached event has visitors.
 		if a.status != http.StatusTooManyRequests {
 			break
 		}
@@ -232,7 +232,7 @@ func (v *shopper) wait(queue string) bool {
 	return false
 }
 
-// stream reads the first events of a stream and leaves it.
+// stream reads the first events of a stream and disconnects.
 func (v *shopper) stream(path string) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()

@@ -26,7 +26,7 @@ type sentRequest struct {
 	first        answer
 }
 
-// repeatWorld is two frontends, a few buyers, and everything that they have sent.
+// repeatWorld is the property test's state: two frontends, a few buyers, and the requests sent so far.
 type repeatWorld struct {
 	*testCluster
 	frontends []*testFrontend
@@ -71,7 +71,7 @@ func TestARepeatedRequestChangesNothing(t *testing.T) {
 // request sends a new request.
 func (w *repeatWorld) request(t *rapid.T) {
 	r := sentRequest{buyer: rapid.IntRange(0, len(w.buyers)-1).Draw(t, "buyer"), key: fmt.Sprint("request ", len(w.sent))}
-	// Two seats with a price, and two without, which can be bought here.
+	// Choose among two priced seats and two free ones. Only the free ones can be bought in this test.
 	seats := createHoldRequest{Seats: rapid.SliceOfNDistinct(rapid.SampledFrom([]holdfast.SeatIndex{0, 1, 20, 21}), 1, 2, rapid.ID).Draw(t, "seats")}
 	kind := "hold"
 	if len(w.holds) > 0 {
@@ -114,7 +114,7 @@ func (w *repeatWorld) repeat(t *rapid.T) {
 		t.Fatalf("repeating %s %s of buyer %d changed\n%v to\n%v", r.method, r.path, r.buyer, before, after)
 	}
 	if again.status == 429 || again.status == 503 {
-		return // not decided: the caller repeats it once more
+		return // the outcome is unknown, so a client would retry again
 	}
 	var first, now struct{ ID, Order string }
 	_, _ = json.Unmarshal(r.first.body, &first), json.Unmarshal(again.body, &now)
@@ -142,7 +142,7 @@ func (w *repeatWorld) state() (all []any) {
 	return all
 }
 
-// The visitor gets no answer, and so has no token: the repetition has only the same secret and key.
+// The response to the first join is lost, so the retry has no queue token, only the same secret and idempotency key.
 func TestARepeatedJoinAddsNoEntry(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	var s *testFrontend

@@ -60,10 +60,10 @@ var outcomeStatus = map[holdfast.Outcome]int{
 	holdfast.PromoUnknown:      http.StatusBadRequest,
 }
 
-// retryDefault is the time after which to retry when no better one is known.
+// retryDefault is the Retry-After delay for errors that do not specify one.
 const retryDefault = time.Second
 
-// Refusals that this server decides itself.
+// Errors that originate in the frontend rather than in the cluster.
 var (
 	errTokenMissing = apierror.New(http.StatusUnauthorized, "token_missing", "you are not in this event's queue yet; join it first")
 	errTokenExpired = apierror.New(http.StatusUnauthorized, "token_expired", "the queue token has expired; you keep your position: join again with this token to get a new one for the same entry")
@@ -82,7 +82,7 @@ type errorBody struct {
 	Message          string               `json:"message"`
 	Field            string               `json:"field,omitempty"`
 	RetryAfterMs     int64                `json:"retry_after_ms,omitempty"`
-	Hold             string               `json:"hold,omitempty"`              // the buyer's hold that prevents another one
+	Hold             string               `json:"hold,omitempty"`              // the buyer's existing, conflicting hold
 	UnavailableSeats []holdfast.SeatIndex `json:"unavailable_seats,omitempty"` // requested seats that are not free
 	Alternatives     []holdfast.SeatIndex `json:"alternatives,omitempty"`      // the nearest free seats
 	RemainingLimit   *int                 `json:"remaining_limit,omitempty"`   // how many more seats the buyer may take
@@ -91,7 +91,7 @@ type errorBody struct {
 var internalMessage = locale.Message("an internal error occurred and was logged; it is not known whether anything was changed")
 
 // httpError translates an error to an HTTP status and a body. It leaves out the cause of the error, which does not help
-// visitors and may contain addresses of the cluster. event is the event that the request is about; 0: none.
+// visitors and may contain addresses of the cluster. event is the event that the request is about; 0 means none.
 func httpError(err error, event holdfast.EventID) (status int, body errorBody) {
 	var (
 		own     *apierror.Error
@@ -146,12 +146,12 @@ func retryAfter(h http.Header, ms int64) {
 	}
 }
 
-// fail answers with an error: as JSON to the API, as a page to people.
+// fail writes an error response: JSON for API requests, an HTML page otherwise.
 func (s *Server) fail(w http.ResponseWriter, r *http.Request, err error) {
 	s.failEvent(w, r, err, 0)
 }
 
-// failEvent is fail for a request about an event.
+// failEvent is like fail, but for a request about an event.
 func (s *Server) failEvent(w http.ResponseWriter, r *http.Request, err error, event holdfast.EventID) {
 	status, body := httpError(err, event)
 	if status >= http.StatusInternalServerError {
@@ -181,7 +181,7 @@ func loggedHold(r *http.Request) string {
 	return id
 }
 
-// json answers with a document. Caches may not keep it unless the handler set Cache-Control.
+// json writes v as a JSON response. Caches may not keep it unless the handler set Cache-Control.
 func (s *Server) json(w http.ResponseWriter, status int, v any) {
 	body, err := json.Marshal(v)
 	if err != nil {
@@ -230,7 +230,7 @@ func readJSON(r *http.Request, v any) error {
 	return nil
 }
 
-// isPage reports whether the response is for a browser's window, not for a program.
+// isPage reports whether the request expects an HTML page rather than an API response.
 func isPage(r *http.Request) bool {
 	for _, prefix := range []string{"/api/", "/webhooks/", checkout.SettlementPath, "/livez", "/readyz", clusterPath} {
 		if strings.HasPrefix(r.URL.Path, prefix) {

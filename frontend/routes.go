@@ -118,7 +118,7 @@ func (s *Server) pageRoutes() []route {
 	}
 }
 
-// handler makes the handler of all requests.
+// handler builds the server's root HTTP handler.
 func (s *Server) handler() http.Handler {
 	mux, known := http.NewServeMux(), http.NewServeMux()
 	for _, r := range s.routes() {
@@ -143,7 +143,7 @@ func (s *Server) handler() http.Handler {
 		defer s.handlers.leave()
 		limit := s.cfg.Limits.BodyBytesMax
 		if strings.HasPrefix(r.URL.Path, clusterPath) {
-			mux.ServeHTTP(w, r) // no limit here: the body is a stream of commands, and members limit each of them
+			mux.ServeHTTP(w, r) // no body limit: this is a stream, and nodes limit each command in it
 			return
 		}
 		if strings.HasPrefix(r.URL.Path, "/webhooks/") || strings.HasPrefix(r.URL.Path, checkout.SettlementPath) {
@@ -157,7 +157,7 @@ func (s *Server) handler() http.Handler {
 
 var errMethod = apierror.New(http.StatusMethodNotAllowed, "method_not_allowed", "this address does not take that method; the header Allow lists those that it takes")
 
-// allowedMethods lists the methods that an address takes; empty: the address does not exist.
+// allowedMethods lists the HTTP methods that the request's path accepts, or returns "" if the path is unknown.
 func allowedMethods(known *http.ServeMux, r *http.Request) string {
 	var allowed []string
 	for _, method := range []string{http.MethodGet, http.MethodPost, http.MethodPatch, http.MethodDelete} {
@@ -189,7 +189,7 @@ func (s *Server) setHeaders(w http.ResponseWriter, r *http.Request) {
 	h.Set("Permissions-Policy", "camera=(), microphone=(), geolocation=()")
 }
 
-// nonce makes the nonce of one page's security policy.
+// nonce returns a fresh Content-Security-Policy nonce.
 func nonce() string { return rand.Text() }
 
 // allowOrigin lets pages of the configured origins use the API. They send their token in Authorization; browsers do not send
@@ -215,9 +215,9 @@ func (s *Server) preflight(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// forbidCrossOrigin refuses requests that a page of another site made the browser send. Browsers state where a request
-// comes from. Other clients do not, but no other site can make them send requests. Requests from Config.Origins are
-// accepted if they have no cookies.
+// forbidCrossOrigin refuses requests that another site triggers in the visitor's browser (CSRF). It relies on the
+// origin headers that browsers send; other clients omit them, but are not vulnerable to CSRF. Requests from
+// Config.Origins are accepted if they have no cookies.
 func (s *Server) forbidCrossOrigin(next http.HandlerFunc) http.HandlerFunc {
 	protection := http.NewCrossOriginProtection()
 	return func(w http.ResponseWriter, r *http.Request) {

@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/clienttest"
 )
 
-// An existing address with a wrong method is answered 405 with the allowed methods, not 404.
+// A known path with the wrong method returns 405 and an Allow header, not 404.
 func TestWrongMethodIsAnsweredWithAllow(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve()
@@ -81,8 +81,8 @@ func (w *cuttableConn) set(cut bool) {
 	}
 }
 
-// A frontend without a connection to the cluster is not ready, but only after longer than an election. It still serves
-// what it knows, and requests do not wait for the same timeout one after the other.
+// A frontend that loses the cluster becomes unready, but only once the outage has lasted longer than an election. It
+// keeps serving cached data, and requests do not queue up behind each other's timeouts.
 func TestReadyzWithoutTheCluster(t *testing.T) {
 	g := &testCluster{t: t, cluster: clienttest.New(t, clienttest.Config{Loopback: true}), clock: &testClock{}}
 	g.event, g.client = g.cluster.LoadEvent(hallSpec("evening")), g.cluster.Client()

@@ -50,7 +50,7 @@ func TestRealHallsSellWithTheirSeatLabels(t *testing.T) {
 	for _, c := range []struct {
 		what string
 		in   createHoldRequest
-		want []string // nil: refused
+		want []string // nil if the request must be refused
 	}{
 		{"a wheelchair space without asking for it", createHoldRequest{Seats: []holdfast.SeatIndex{12}}, nil},
 		{"a wheelchair space", createHoldRequest{Seats: []holdfast.SeatIndex{12}, Accessible: true}, []string{"Block D, row 6, seat 15"}},

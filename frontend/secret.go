@@ -20,7 +20,7 @@ import (
 type Secrets struct {
 	set func() *secretfile.Set
 
-	mu      sync.RWMutex // guards what follows
+	mu      sync.RWMutex // guards the fields below
 	from    *secretfile.Set
 	derived map[keyID]derivedKeys
 }
@@ -70,7 +70,7 @@ const (
 	forMailLinks   purpose = "mail link"   // MACs of mailed sign-in links
 )
 
-// keys returns the keys for a purpose and an event. event is 0 if the keys are not for a single event.
+// keys returns the keys for a purpose and an event. event is 0 if the keys are not event-specific.
 func (s *Secrets) keys(p purpose, event holdfast.EventID) mac.Keys {
 	set, keys := s.derivedKeys(keyID{p, event})
 	if set.Newest(time.Now()) < len(set.Secrets)-1 {

@@ -56,7 +56,7 @@ func TestSecretIsReplacedDuringTheSale(t *testing.T) {
 			}
 			b.form(s, "/e/evening/seats", "/e/evening/hold", map[string][]string{"count": {"1"}}).want(303)
 			b.api(s, "GET", "/api/v1/holds/"+h.ID, nil).want(200)
-			// The link is valid: it fails only since nothing was sold.
+			// The link's token is accepted; the 404 is only because the order does not exist.
 			newBrowser(t).do("GET", s.base+path, nil).want(404)
 		}
 		if signs := one.cfg.Secret.OrderPath(g.event.ID, mustOrder(t, "ord_"+h.ID[len("hold_"):])) != path; signs != step.newSigner {

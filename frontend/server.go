@@ -61,20 +61,20 @@ type Server struct {
 
 	tickets *ticket.Signer
 	signIn  signIn
-	staff   *staff.Service // nil: people who work for organizations cannot sign in here
+	staff   *staff.Service // nil if staff sign-in is disabled
 	finder  orderFinder
 	mails   chan email
 
-	dashboard *dashboard.Dashboard // nil as staff
+	dashboard *dashboard.Dashboard // nil on edge frontends
 
 	http         *http.Server
 	listener     *overload.Listener
 	gate         overload.Gate
-	refusals     shared.Cache // the pages of shed requests
+	refusals     shared.Cache // cached error pages for load shedding
 	outside      outsideServices
 	unfinished   atomic.Int64 // requests whose body is being read
 	streams      atomic.Int64
-	overLimit    atomic.Uint64 // requests over a limit of an address or a buyer
+	overLimit    atomic.Uint64 // requests refused by a per-IP or per-buyer limit
 	proxyWarning sync.Once
 	metrics      *metrics
 
@@ -102,7 +102,7 @@ type Server struct {
 const (
 	readHeaderTimeout = 5 * time.Second
 	readTimeout       = 15 * time.Second
-	writeTimeout      = 30 * time.Second // streams extend their own
+	writeTimeout      = 30 * time.Second // streams extend their own write deadline
 	idleTimeout       = 75 * time.Second
 )
 
@@ -163,7 +163,7 @@ func (s *Server) limit() {
 	s.listener = &overload.Listener{Listener: s.cfg.Listener, Max: int64(l.ConnsMax), Plain: s.cfg.TLS == nil, Trusted: s.trusted}
 }
 
-// prepareEvent sets the fields of a new event that serve visitors who join its queue.
+// prepareEvent initializes the fields of a newly cached event that are needed for joining its queue.
 func (s *Server) prepareEvent(e *eventcache.Event) {
 	e.Joins = queue.NewJoins(s.ctx, &s.wg, s.cfg.Client, e.Ref)
 	e.Challenger = queue.Challenger{Event: e.Ref.ID, Keys: func() mac.Keys { return s.cfg.Secret.keys(forWork, e.Ref.ID) }, Captcha: s.cfg.Captcha}
@@ -203,7 +203,8 @@ func (s *Server) Open(ctx context.Context) error {
 	return nil
 }
 
-// Failed sends the error with which serving ended, or nil after Drain or Close. It can be received once.
+// Failed returns a channel that receives the error that stopped the server, or nil after Drain or Close. Only one value
+// is sent.
 func (s *Server) Failed() <-chan error { return s.served }
 
 // Drain refuses new connections, tells load balancers that this frontend is not ready, ends the streams so that their browsers
@@ -216,7 +217,7 @@ func (s *Server) Drain(ctx context.Context) error {
 
 // handlers counts the running HTTP handlers. Close waits for them first, since they can start background work.
 type handlers struct {
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	running int
 	ended   chan struct{} // nil until Close; closed when the last handler has ended
 }
@@ -239,7 +240,7 @@ func (h *handlers) leave() {
 	}
 }
 
-// close lets no further handler begin, and waits until the running ones have ended, but at most for longest.
+// close rejects new handlers and waits for the running ones to finish. longest is the timeout.
 func (h *handlers) close(longest time.Duration) error {
 	h.mu.Lock()
 	if h.ended == nil {
@@ -259,7 +260,7 @@ func (h *handlers) close(longest time.Duration) error {
 // closeTimeout is how long Close waits for handlers. Their context has ended, so they return at once.
 const closeTimeout = 10 * time.Second
 
-// Close ends everything and waits for it. Visitors who are joining are told to retry.
+// Close stops the server and waits for its goroutines. Visitors who are joining are told to retry.
 func (s *Server) Close() error {
 	s.draining.Store(true)
 	s.cancel()

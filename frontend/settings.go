@@ -18,7 +18,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// settings is the settings file: everything that concerns other services, and the limits. Secrets are in files of their own.
+// settings is the schema of the settings file, which configures external services and limits. Secrets are kept in
+// separate files.
 type settings struct {
 	OIDC *struct {
 		Issuer     string `yaml:"issuer"`
@@ -64,7 +65,7 @@ type settings struct {
 	} `yaml:"limits"`
 }
 
-// settingsBytesMax bounds the file.
+// settingsBytesMax bounds the size of the settings file.
 const settingsBytesMax = 1 << 20
 
 // ReadSettings reads a settings file into the configuration. Unknown fields are errors.

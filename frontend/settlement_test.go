@@ -60,8 +60,8 @@ func TestFrontendSellsWithoutTheProvidersKey(t *testing.T) {
 	}
 }
 
-// A settlement frontend refuses requests that are signed with another secret or at another time. A frontend without the
-// provider's key does not forward the requests of other frontends.
+// A settlement frontend refuses requests that are signed with another secret or have a stale timestamp. A frontend
+// without the provider's key does not forward the requests of other frontends.
 func TestOnlyFrontendsOfTheClusterAreSettledFor(t *testing.T) {
 	g := newTestCluster(t, pricedSpec())
 	settlement := newBank(g).settlement()

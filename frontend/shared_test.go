@@ -27,7 +27,7 @@ func wantShared(t *testing.T, a answer) {
 	}
 }
 
-// The document tells each visitor what a frontend would, and is the same at every frontend.
+// The shared queue document gives each visitor the same status as a personal poll, and is identical on all frontends.
 func TestVisitorsComputeTheirEntryFromTheDocument(t *testing.T) {
 	const path = "/api/v1/events/evening/queue"
 	g := newTestCluster(t, queuedSpec("evening"))
@@ -100,7 +100,7 @@ func TestPagesAreSharedInARushAndHaveNothingPersonal(t *testing.T) {
 	if wantShared(t, a); bytes.Contains(a.body, []byte("private")) || !strings.Contains(a.header.Get("Vary"), "Cookie") {
 		t.Errorf("%v\n%s", a.header, a.body)
 	}
-	// Without JavaScript, the shared form only leads to the visitor's own.
+	// Without JavaScript, submitting the shared form only redirects to a personal form.
 	b.form(s, "/e/evening", "/e/evening/queue", url.Values{})
 	b.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).want(401)
 	b.form(s, "/e/evening/queue", "/e/evening/queue", url.Values{})

@@ -34,7 +34,7 @@ func (s *Server) listPage(w http.ResponseWriter, r *http.Request) {
 	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.List(w, page.ListView{Frame: p.frame, Shows: shows}) })
 }
 
-// shows returns all published events that are not over, by show.
+// shows returns all published events that are not over, grouped by show.
 func (p *pageRequest) shows() ([]page.ListedShow, error) {
 	list, err := p.s.events.List(p.r.Context())
 	if err != nil {
@@ -47,7 +47,7 @@ func (p *pageRequest) shows() ([]page.ListedShow, error) {
 		}
 		event, err := p.s.events.Get(p.r.Context(), e.Name)
 		if err != nil {
-			continue // it is being created, or too many events are open: show the others
+			continue // skip events that are being created or do not fit in the cache
 		}
 		if view := event.Summary(p.s.now()); !show.IsOver(&view.Event.Spec, p.s.now()) {
 			events = append(events, &view)
@@ -77,7 +77,7 @@ func (p *pageRequest) otherDates() (dates []page.ListedEvent) {
 	if p.view.Event.Spec.Details.Show == "" {
 		return nil
 	}
-	shows, _ := p.shows() // without them the page is still useful
+	shows, _ := p.shows() // on error, render the page without the other dates
 	isThis := func(e page.ListedEvent) bool { return e.Name == p.event.Ref.Name }
 	for _, s := range shows {
 		if slices.ContainsFunc(s.Dates, isThis) {
@@ -101,7 +101,8 @@ func (s *Server) eventPage(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// isNewcomer reports whether the event's page has nothing personal for this visitor, and no field to fill in.
+// isNewcomer reports whether this visitor can be served the shared event page, which has no personal data or input
+// fields.
 func isNewcomer(r *http.Request, event *eventcache.Event) bool {
 	rules, query := &event.Spec().Queue, r.URL.Query()
 	return rules.Enabled && rules.Who != command.ByLink && audience(event) != command.ForCodes &&
@@ -132,7 +133,7 @@ func (p *pageRequest) writeEvent(w io.Writer) error {
 	return p.s.pages.Event(w, v)
 }
 
-// structured is the event for search engines.
+// structured returns the event's structured data for search engines.
 func (p *pageRequest) structured() map[string]any {
 	spec, site, picture := &p.view.Event.Spec, p.s.cfg.PublicURL, ""
 	if spec.Details.Picture.Width > 0 {
@@ -149,7 +150,7 @@ func calendarPath(spec *command.EventSpec) string {
 	return "/e/" + url.PathEscape(spec.Name) + "/calendar.ics"
 }
 
-// calendarFile serves the event as an entry for calendars.
+// calendarFile serves the event as an iCalendar file.
 func (s *Server) calendarFile(w http.ResponseWriter, r *http.Request) {
 	event, err := s.events.Get(r.Context(), r.PathValue("event"))
 	if err != nil {
@@ -165,7 +166,7 @@ func (s *Server) calendarFile(w http.ResponseWriter, r *http.Request) {
 	s.bytes(w, http.StatusOK, show.CalendarType, file)
 }
 
-// picturePath has the hash of the picture, so that browsers may keep it forever.
+// picturePath returns the path of the event's picture. It includes the content hash, so browsers can cache it forever.
 func picturePath(spec *command.EventSpec) string {
 	return fmt.Sprintf("/e/%s/picture?v=%x", url.PathEscape(spec.Name), spec.Details.Picture.Hash[:12])
 }
@@ -215,7 +216,7 @@ func (s *Server) seatsPage(w http.ResponseWriter, r *http.Request) {
 	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Seats(w, v) })
 }
 
-// seatRequest reads the initial values of the form for the best available seats from the address.
+// seatRequest reads the initial values of the best-available form from the query string.
 func seatRequest(r *http.Request) page.SeatRequest {
 	v := page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection}
 	if n, err := strconv.ParseUint(r.FormValue("section"), 10, 16); err == nil {
@@ -242,8 +243,8 @@ func bestForm(r *http.Request) bestRequest {
 	return in
 }
 
-// holdFormRequest is what the form asks for: the best available seats, or general admission if the section, or every section of
-// the event, has no numbered seats.
+// holdFormRequest converts the form to a hold request for the best available seats, or general admission if the
+// section, or every section of the event, has no numbered seats.
 func (p *pageRequest) holdFormRequest() *createHoldRequest {
 	best, code := bestForm(p.r), p.r.PostFormValue("code")
 	sections := p.view.Event.Spec.Sections
@@ -366,7 +367,7 @@ func (s *Server) findPage(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// findForm mails links to the orders of an address. The answer does not depend on whether there are any.
+// findForm mails order links to the given address. The response does not reveal whether any orders exist.
 func (s *Server) findForm(w http.ResponseWriter, r *http.Request) {
 	p := s.pageRequest(w, r, nil)
 	if err := s.checkCSRF(&p.visitor, r.PostFormValue("csrf")); err != nil {

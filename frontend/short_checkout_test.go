@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
-// TestCheckoutIsShort counts what a purchase asks of the cluster and of the provider, from Pay to the order.
+// TestCheckoutIsShort counts the cluster and provider calls between pressing Pay and receiving the order.
 func TestCheckoutIsShort(t *testing.T) {
 	g := newTestCluster(t, pricedSpec())
 	var mu sync.Mutex
@@ -41,7 +41,7 @@ func TestCheckoutIsShort(t *testing.T) {
 		cfg.Client, cfg.Persons = c, person.NewVault(person.NewMasterKeys(testSecrets.Set), c)
 		cfg.Payments = checkout.NewSettlement(c, money.provider, worker, checkout.Provider{Name: "sandbox", PublishableKey: "pk_test_x"})
 	})
-	// The webhooks arrive after the buyer.
+	// Delay the webhooks until the buyer's own requests have completed the sale.
 	sold := make(chan struct{})
 	late := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		select {

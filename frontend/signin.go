@@ -27,7 +27,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// OIDCConfig is a sign-in provider.
+// OIDCConfig configures an OpenID Connect provider.
 type OIDCConfig struct {
 	Issuer, ClientID string
 	ClientSecret     string // from a file; never printed
@@ -35,7 +35,7 @@ type OIDCConfig struct {
 
 // ShopConfig is a shop that embeds this site and identifies its customers by signed assertions. One of the keys is set.
 type ShopConfig struct {
-	Issuer  string            // the assertions' iss
+	Issuer  string            // the required iss claim
 	Ed25519 ed25519.PublicKey // EdDSA
 	HMAC    []byte            // HS256, at least 32 bytes
 }
@@ -65,7 +65,7 @@ func (c *failureCounter) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer, err
 }
 
-// provider reads the sign-in provider's addresses and keys at the first use, so that a frontend starts without the provider.
+// provider runs OIDC discovery on first use, so that a frontend can start while the provider is down.
 func (i *signIn) provider(ctx context.Context) (*oidcProvider, error) {
 	c := i.s.cfg.OIDC
 	if c == nil {
@@ -217,8 +217,8 @@ func (i *signIn) finish(r *http.Request) (a account, address, to string, err err
 	return i.s.newAccount(command.ByAccount, id.Issuer+"\x00"+id.Subject), address, parts[4], nil
 }
 
-// refusal says what an error of the provider means for the visitor: another sign-in can succeed, or the provider has a
-// fault, or the operator has to correct the settings.
+// refusal translates a provider error for the visitor. It distinguishes a failed sign-in that can be retried, a
+// provider outage, and a configuration error.
 func (i *signIn) refusal(err error) error {
 	var answer *oauth2.RetrieveError
 	switch {
@@ -256,7 +256,7 @@ func (s *Server) checkAssertion(text, event string) (account, error) {
 	return account{}, errAssertion
 }
 
-// assertionLifeMax bounds the validity of an assertion: it passes through the browser, and identifies anyone who has it.
+// assertionLifeMax bounds an assertion's lifetime, because it is a bearer token that passes through the browser.
 const assertionLifeMax = 10 * time.Minute
 
 var errAssertion = &apierror.Error{Status: http.StatusUnauthorized, Code: "assertion_invalid", Field: "assertion",
@@ -293,7 +293,7 @@ func (i *signIn) byAssertion(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, to, http.StatusSeeOther)
 }
 
-// comesFromShop reports whether a link on a page of a configured shop was followed.
+// comesFromShop reports whether the visitor arrived by a link on a configured shop's site.
 func (s *Server) comesFromShop(r *http.Request) bool {
 	u, err := url.Parse(r.Referer())
 	if err != nil || u.Host == "" || r.Method != http.MethodGet {
@@ -316,7 +316,7 @@ func (s *Server) ask(w http.ResponseWriter, r *http.Request, v page.ConfirmView)
 	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Confirm(w, v) })
 }
 
-// normalAddress is the form in which mail addresses are compared.
+// normalAddress normalizes a mail address for comparison.
 func normalAddress(address string) string { return strings.ToLower(strings.TrimSpace(address)) }
 
 const mailLinkLife = 30 * time.Minute
@@ -343,7 +343,7 @@ func linkSecret(r *http.Request) []byte {
 	return secret[:]
 }
 
-// mailLink mails a sign-in link. The answer does not depend on the address, so it reveals nothing about it.
+// mailLink mails a sign-in link. The response is the same for every address, so it leaks nothing.
 func (i *signIn) mailLink(w http.ResponseWriter, r *http.Request) {
 	v := i.s.visitor(r)
 	if err := i.s.checkCSRF(&v, r.PostFormValue("csrf")); err != nil {
@@ -372,7 +372,7 @@ func (i *signIn) mailLink(w http.ResponseWriter, r *http.Request) {
 		i.s.fail(w, r, err)
 		return
 	}
-	secret := linkSecret(r) // links that were asked for before stay valid until one is used
+	secret := linkSecret(r) // reuse the secret so that earlier links stay valid until one is used
 	if secret == nil {
 		secret = make([]byte, 32)
 		_, _ = rand.Read(secret) // crypto/rand does not fail

@@ -30,10 +30,10 @@ type issuer struct {
 	key     *rsa.PrivateKey
 	subject string
 	nonce   string // used instead of the requested nonce
-	mail    string // of the account
+	mail    string // the account's mail address
 	checked bool   // the provider has verified the address
 	codes   map[string]url.Values
-	fault   atomic.Pointer[http.HandlerFunc] // answers requests for tokens and keys; nil: none
+	fault   atomic.Pointer[http.HandlerFunc] // if set, handles token and key requests
 }
 
 func newIssuer(t *testing.T) *issuer {
@@ -91,7 +91,7 @@ func (i *issuer) signIn(b *browser, from, back *testFrontend) answer {
 	return b.do("GET", back.base+"/signin/oidc/callback?"+url.Values{"code": {"c1"}, "state": {to.Query().Get("state")}}.Encode(), nil)
 }
 
-// The sign-in begins at one frontend and ends at the other, on two devices: both have the same queue entry.
+// A sign-in can begin at one frontend and end at another. Two devices signed in to one account share a queue entry.
 func TestAccountHasOneQueueEntry(t *testing.T) {
 	provider := newIssuer(t)
 	spec := queuedSpec("evening")
@@ -193,8 +193,8 @@ func TestAccountReturnsWithoutCookies(t *testing.T) {
 	}
 }
 
-// After leaving, a browser joins with a new entry, which is called. An account gets the answer that its entry was given
-// up.
+// An anonymous visitor who leaves and rejoins gets a new, working entry. A signed-in visitor who leaves after their
+// turn is told that the entry was given up.
 func TestJoiningAfterLeaving(t *testing.T) {
 	for _, leave := range []func(b *browser, s *testFrontend){
 		func(b *browser, s *testFrontend) {
@@ -231,7 +231,7 @@ func TestJoiningAfterLeaving(t *testing.T) {
 	b.join(s)
 	b.api(s, "DELETE", "/api/v1/events/evening/queue/entry", nil).want(204)
 	g.draw()
-	if p := b.join(s); p.Number != 1 { // an account that only waited starts again at the end
+	if p := b.join(s); p.Number != 1 { // an account that left before its turn rejoins at the back
 		t.Errorf("%+v", p)
 	}
 	g.cluster.AdvanceQueue(g.event, 2)
@@ -283,7 +283,7 @@ func TestSignInSaysWhoseFaultItIs(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]struct {
-		query  string // of the provider's redirect
+		query  string // query string of the provider's redirect
 		fault  http.HandlerFunc
 		status int
 	}{

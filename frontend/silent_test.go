@@ -28,13 +28,13 @@ func silentServer(t *testing.T) string {
 	return s.URL
 }
 
-// silentMailbox never accepts a mail.
+// silentMailbox is a Mailer that hangs on every mail.
 type silentMailbox struct{}
 
 func (silentMailbox) Send(ctx context.Context, _, _, _ string) error { <-ctx.Done(); return ctx.Err() }
 
-// While an outside service is silent, and more visitors need it than a frontend can answer at a time, another visitor
-// still holds a seat within a second.
+// A hanging external service must not block other visitors. Even if more requests need it than the frontend can handle
+// at once, a hold still succeeds within a second.
 func TestSilentServicesDelayOnlyWhoNeedsThem(t *testing.T) {
 	type request func(i int) (*browser, *http.Request)
 	for service, c := range map[string]struct {
@@ -93,7 +93,7 @@ func TestSilentServicesDelayOnlyWhoNeedsThem(t *testing.T) {
 			ctx, stop := context.WithCancel(t.Context())
 			var waiting sync.WaitGroup
 			t.Cleanup(func() { stop(); waiting.Wait() })
-			var requests []func() // made first: their forms are in pages, which are refused under load
+			var requests []func() // prepare the requests now: their form pages are refused under load
 			for i := range 60 {
 				b, r := need(i)
 				requests = append(requests, func() {

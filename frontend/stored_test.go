@@ -23,12 +23,12 @@ import (
 )
 
 // stored is the fixture: requests with links, cookies and tokens that an earlier build gave to browsers, and the state
-// of the cluster that they need. Every request must have the same answer as then.
+// of the cluster that they need. Every request must still get the recorded response.
 type stored struct {
 	At       time.Time       `json:"at"` // the frontend's clock
 	Signer   []byte          `json:"signer"`
 	PlaceKey []byte          `json:"place_key"`
-	Buyers   []string        `json:"buyers"` // of the orders storedOrder(0) to storedOrder(2)
+	Buyers   []string        `json:"buyers"` // the buyers of storedOrder(0) to storedOrder(2)
 	Requests []storedRequest `json:"requests"`
 }
 
@@ -40,7 +40,7 @@ type storedRequest struct {
 	Header map[string]string `json:"header,omitempty"`
 	Body   string            `json:"body,omitempty"`
 	Status int               `json:"status"`
-	Answer string            `json:"answer,omitempty"` // a part of the answer's cookies and body
+	Answer string            `json:"answer,omitempty"` // expected substring of the response's cookies and body
 }
 
 var storedFile = filepath.Join("testdata", "stored.json")
@@ -48,9 +48,8 @@ var storedFile = filepath.Join("testdata", "stored.json")
 // TestStoredLinksAndCookiesAreRead sends links, cookies and tokens that an earlier build gave to browsers, mailboxes
 // and other frontends. A change of a name or label on which they depend would invalidate them during a sale.
 //
-// When the API gets other addresses on purpose, change them in the fixture by hand; mailed links must keep theirs. To
-// create the whole fixture again, without the values of earlier builds: go test ./frontend -run TestStoredLinks
-// -rewrite
+// If API paths change on purpose, edit the fixture by hand. The paths of mailed links must never change. To create the
+// whole fixture again, without the values of earlier builds: go test ./frontend -run TestStoredLinks -rewrite
 func TestStoredLinksAndCookiesAreRead(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	who := command.QueueRules{Enabled: true, Who: command.ByLink, Challenge: command.ChallengeWork, WorkBits: 8}
@@ -161,7 +160,7 @@ func storedBrowser(b byte) string {
 	return "hf_visitor=" + b64.EncodeToString(secret[:])
 }
 
-// ordersStored are requests that open orders.
+// ordersStored returns requests that open orders.
 func ordersStored(s *testFrontend) []storedRequest {
 	link := s.cfg.Secret.OrderPath(1, storedOrder(0))
 	_, token, _ := strings.Cut(link, "?")
@@ -177,7 +176,7 @@ func ordersStored(s *testFrontend) []storedRequest {
 	}
 }
 
-// placesStored are requests with queue tokens: in a cookie, in a mailed link that is opened a day later, and with a
+// placesStored returns requests with queue tokens: in a cookie, in a mailed link that is opened a day later, and with a
 // signature.
 func (f *stored) placesStored(s *testFrontend, by *queue.Signer) []storedRequest {
 	place := func(event holdfast.EventID, issued time.Time) string {
@@ -194,7 +193,7 @@ func (f *stored) placesStored(s *testFrontend, by *queue.Signer) []storedRequest
 	}
 }
 
-// formsStored are a form, and a notice for the next page.
+// formsStored returns a form submission and a request with a notice cookie.
 func formsStored(s *testFrontend) []storedRequest {
 	v := visitor{secret: [32]byte{7}, hasSecret: true}
 	form := url.Values{"csrf": {s.csrf(&v)}, "mail": {"none"}}.Encode()
@@ -209,7 +208,7 @@ func formsStored(s *testFrontend) []storedRequest {
 	}
 }
 
-// signInsStored are requests with proved identities, answers to challenges, and a signature between frontends.
+// signInsStored returns requests with verified identities, answers to challenges, and a signature between frontends.
 func signInsStored(t *testing.T, s *testFrontend, at time.Time) []storedRequest {
 	account := func(address string) (cookie string, key holdfast.QueueKey) {
 		a := s.newAccount(command.ByLink, address)

@@ -24,9 +24,10 @@ const (
 	streamCheck = time.Second
 	// streamKeepAlive is how often an idle stream writes something, so that proxies keep it open.
 	streamKeepAlive = 15 * time.Second
-	// streamWriteTimeout is how long a browser may take to read.
+	// streamWriteTimeout is how long a write to a slow browser may block.
 	streamWriteTimeout = 10 * time.Second
-	// streamLife is the longest life of a stream. Browsers connect again by themselves, and so spread over the frontends.
+	// streamLife is the maximum lifetime of a stream. Browsers reconnect automatically, which rebalances them across
+	// frontends.
 	streamLife = 15 * time.Minute
 )
 
@@ -99,8 +100,8 @@ type stream struct {
 	control *http.ResponseController
 	at      holdfast.Revision // the last revision that was sent
 	seats   bool              // the browser wants the states of seats
-	sale    string            // as sent last
-	queue   queueResponse     // as sent last
+	sale    string            // the last sale state sent
+	queue   queueResponse     // the last queue state sent
 	buf     []byte
 }
 

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 )
 
-// The session of a visitor has ended, and the visitor is called again. The token still says that they are admitted;
-// page and API show the new call, and both can open the session.
+// A visitor gets another turn after their session has ended. Although the token still says admitted, both the page and
+// the API must show the new turn and be able to start the session.
 func TestVisitorIsAdmittedAgainAfterAnExpiredHold(t *testing.T) {
 	spec := queuedSpec("evening")
 	spec.Rules.HoldTTLMs, spec.Queue.IdleMs = 2000, 60_000

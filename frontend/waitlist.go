@@ -22,7 +22,7 @@ type joinWaitlistRequest struct {
 	Count   int  `json:"count"`
 	Tier    *int `json:"tier"`
 	Section *int `json:"section"`
-	// Mail gets the offer. It is required for visitors without a queue entry.
+	// Mail is the address to which offers are sent. It is required for visitors without a queue entry.
 	Mail string `json:"mail"`
 }
 
@@ -32,11 +32,11 @@ type waitlistResponse struct {
 	Token  string `json:"token,omitempty"` // a new queue token; polls with it report an offer
 }
 
-// waitlistJoinsPerMinute bounds the mail addresses that one network address puts on waitlists.
+// waitlistJoinsPerMinute bounds how many mail addresses one IP address can add to waitlists.
 const waitlistJoinsPerMinute = 10
 
-// waitlistVisitor identifies the sender of an API request: by a queue token if there is one, otherwise like a buyer.
-// In the second case the entry has only a key, and no text.
+// waitlistVisitor identifies the sender of an API request: by a queue token if there is one, otherwise like a buyer. In
+// the second case the entry has only a key, and no token.
 func (s *Server) waitlistVisitor(r *http.Request) (queueEntry, error) {
 	q, err := s.queueEntry(r)
 	if errors.Is(err, errTokenMissing) && q.text == "" {
@@ -178,7 +178,7 @@ func (s *Server) leaveList(ctx context.Context, q *queueEntry) error {
 	return err
 }
 
-// waitlistVisitor is Server.waitlistVisitor for pages.
+// waitlistVisitor is like Server.waitlistVisitor, but for page requests.
 func (p *pageRequest) waitlistVisitor() (queueEntry, error) {
 	if q, ok := p.currentEntry(); ok {
 		return q, nil
@@ -220,7 +220,7 @@ func (s *Server) waitlistForm(w http.ResponseWriter, r *http.Request) {
 	}
 	q, err := p.waitlistVisitor()
 	if err != nil {
-		p.redirectError(err, "/queue") // that page has the ways to sign in
+		p.redirectError(err, "/queue") // the queue page shows the sign-in options
 		return
 	}
 	if r.PostFormValue("action") == "leave" {
@@ -240,14 +240,14 @@ func (s *Server) waitlistForm(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// OfferPath returns the path in the mail about an offer. Everyone who has it can buy the offered seats. event needs its
-// name and its id.
+// OfferPath returns the link path for a waitlist offer mail. Anyone with the link can buy the offered seats. event must
+// have both its name and its id set.
 func (s *Secrets) OfferPath(event client.EventRef, offer holdfast.HoldID) string {
 	token := s.keys(forTickets, event.ID).Append(offer[:], []byte("offer link"), offer[:])
 	return "/e/" + url.PathEscape(event.Name) + "/offer?t=" + b64.EncodeToString(token)
 }
 
-// offerPage only asks for a click, because programs that check mails open their links.
+// offerPage shows a confirmation button instead of accepting the offer, because mail scanners follow links.
 func (s *Server) offerPage(w http.ResponseWriter, r *http.Request) {
 	p, ok := s.beginEventPage(w, r)
 	if !ok {
@@ -259,8 +259,8 @@ func (s *Server) offerPage(w http.ResponseWriter, r *http.Request) {
 	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Confirm(w, v) })
 }
 
-// offerForm gives the offer to this browser's buyer. The link does not sign anyone in: its sender would otherwise see
-// the order that the receiver has paid for.
+// offerForm gives the offer to this browser's buyer. The link does not sign anyone in: otherwise someone who forwards
+// it could see the order that the recipient pays for.
 func (s *Server) offerForm(w http.ResponseWriter, r *http.Request) {
 	p, ok := s.beginEventForm(w, r)
 	if !ok {

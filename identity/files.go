@@ -31,7 +31,7 @@ const fileBytesMax = 1 << 20
 
 // files is the content of an identity's folder at one time. A changed folder is read into a new value.
 type files struct {
-	raw     [4][]byte // of the four files, to notice changes
+	raw     [4][]byte // raw contents of the four files, to detect changes
 	name    Name
 	svid    *x509svid.SVID     // the program's certificate and key
 	bundle  *x509bundle.Bundle // the trusted authorities
@@ -106,7 +106,7 @@ func (f *files) verify(certs []*x509.Certificate, at time.Time) (Name, error) {
 	return nameOf(certs[0])
 }
 
-// isRevoked reports whether a list signed by the issuer of one of the chain's certificates contains that certificate.
+// isRevoked reports whether any certificate in the chain is on a revocation list signed by its issuer.
 func (f *files) isRevoked(chain []*x509.Certificate) bool {
 	for i, cert := range chain[:len(chain)-1] {
 		for _, list := range f.revoked {

@@ -31,14 +31,14 @@ func PeerOf(ctx context.Context) (Name, bool) {
 // ServerCredentials accepts clients with any role. PeerOf returns their names.
 func (i *Identity) ServerCredentials() credentials.TransportCredentials { return creds{i, Roles()} }
 
-// ClientCredentials connects to members, and to nothing else.
+// ClientCredentials returns gRPC credentials that accept only cluster members as servers.
 func (i *Identity) ClientCredentials() credentials.TransportCredentials {
 	return creds{i, []Role{Member}}
 }
 
 type creds struct {
 	identity *Identity
-	roles    []Role // of the peer
+	roles    []Role // roles that the peer may have
 }
 
 func (c creds) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {

@@ -106,7 +106,7 @@ func (i *Identity) closeUntrusted(now *files) {
 	}
 }
 
-// conn is a connection below TLS that can be closed when its peer is no longer trusted.
+// conn is the raw connection underneath TLS. It is tracked so that it can be closed if its peer is no longer trusted.
 type conn struct {
 	net.Conn
 	identity *Identity
@@ -153,7 +153,7 @@ func (i *Identity) config(c *conn, roles []Role) *tls.Config {
 	}
 }
 
-// AdminConfig returns the TLS configuration of a port for monitoring. Clients need no certificate, but if they have one it
+// AdminConfig returns the TLS configuration of the admin port. Clients need no certificate, but if they have one it
 // must be an operator's or a monitor's.
 func (i *Identity) AdminConfig() *tls.Config {
 	return &tls.Config{

@@ -139,7 +139,7 @@ func TestRenewAndRevoke(t *testing.T) {
 		t.Errorf("after the renewal: %v", err)
 	}
 
-	// Revoking the new certificate does not concern the connection, which was made with the first.
+	// Revoking the new certificate does not affect the connection, which was made with the old one.
 	revoke := func(serial string) {
 		if err := site.Revoke(serial); err != nil {
 			t.Fatal(err)
@@ -164,7 +164,7 @@ func TestRenewAndRevoke(t *testing.T) {
 	}
 }
 
-// Programs get their new files one after the other, so every two must connect after each single change.
+// Programs receive their new files one at a time, so every pair must still be able to connect after each step.
 func TestRotateAuthority(t *testing.T) {
 	site := newSite(t, "tickets.example.org")
 	var dirs []string
@@ -182,7 +182,7 @@ func TestRotateAuthority(t *testing.T) {
 		}
 	}
 	for _, want := range []authority.Step{authority.Trusted, authority.Signs, authority.Finished} {
-		a, err := authority.Open(site.dir) // as the command does
+		a, err := authority.Open(site.dir) // reopen it, as the CLI does
 		if err != nil {
 			t.Fatal(err)
 		}

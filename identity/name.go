@@ -21,7 +21,8 @@ const (
 	Monitor    Role = "monitor"    // Prometheus: reads metrics, and cannot connect to the cluster
 )
 
-// ServerName is a host name in all certificates of package authority, so that one job of Prometheus can verify them.
+// ServerName is a host name that package authority adds to every certificate, so that a single Prometheus job can
+// verify them all.
 const ServerName = "holdfast"
 
 // Roles lists the roles that can connect to a member.

@@ -10,7 +10,7 @@ import (
 // transport.Network.
 type Network struct {
 	Identity *Identity
-	Bind     string // IP address to listen on; empty: the host of the member's address
+	Bind     string // IP address to listen on; empty means the host of the member's address
 }
 
 func (n Network) Listen(address string) (net.Listener, error) {
@@ -36,7 +36,7 @@ func (i *Identity) DialMember(ctx context.Context, address string) (net.Conn, er
 	return i.dial(ctx, address, Member)
 }
 
-// DialAdmin connects to the port for monitoring of a node or a frontend, and verifies it. The connection uses HTTP/2.
+// DialAdmin connects to the admin port of a node or a frontend, and verifies it. The connection uses HTTP/2.
 func (i *Identity) DialAdmin(ctx context.Context, address string) (net.Conn, error) {
 	return i.dial(ctx, address, Member, Edge, Settlement)
 }

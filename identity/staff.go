@@ -14,10 +14,10 @@ type signedText struct {
 	At                     int64 // Unix seconds
 }
 
-// StaffTextLife is how long VerifyStaffText accepts a signature, also after its certificate has expired.
+// StaffTextLife is how long VerifyStaffText accepts a signature, even after its certificate has expired.
 const StaffTextLife = 24 * time.Hour
 
-// signed returns what the signature covers. No JWT and no TLS handshake begins like it.
+// signed returns the bytes to sign. The prefix keeps them from being mistaken for a JWT or a TLS handshake message.
 func (s *signedText) signed() string { return fmt.Sprintf("holdfast staff %d %s", s.At, s.Text) }
 
 // SignStaffText returns the text with this program's signature and certificates. It fails for an unsupported key.

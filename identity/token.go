@@ -15,8 +15,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// A user token says who a person is: a JWT, signed with the certificate of a settlement frontend, which is in the
-// header x5c (RFC 7515). So nodes need no further keys to verify it, and revoking the certificate revokes its tokens.
+// A user token identifies a staff member. It is a JWT signed with the certificate of a settlement frontend, which is in
+// the header x5c (RFC 7515). So nodes need no further keys to verify it, and revoking the certificate revokes its
+// tokens.
 
 // TokenLife is how long a user token is valid. A user who was removed keeps the role for this time at most.
 const TokenLife = 15 * time.Minute
@@ -78,7 +79,7 @@ func (i *Identity) VerifyUser(token string) (holdfast.User, error) {
 	return holdfast.User{Organization: claims.Organization, Mail: claims.Subject, Role: claims.Role}, nil
 }
 
-// methodOf returns how the owner of a certificate signs.
+// methodOf returns the JWT signing method for a certificate's key type.
 func methodOf(cert *x509.Certificate) (jwt.SigningMethod, error) {
 	switch cert.PublicKey.(type) {
 	case *ecdsa.PublicKey:

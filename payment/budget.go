@@ -36,8 +36,8 @@ type Limits struct {
 	Burst                           time.Duration // unused requests are saved for up to this time; default 1 s
 }
 
-// Requests for one order, with those of buyers who give up or whose card is declined. The writes are the creation, the
-// browser's confirmation and the capture.
+// Average provider requests per order, including those of buyers who give up or whose card is declined. The writes are
+// the creation, the browser's confirmation and the capture.
 const (
 	WritesPerOrder = 3.5
 	ReadsPerOrder  = 2.5
@@ -70,9 +70,9 @@ type RateBudget struct {
 // pool counts unused reads or writes, in millionths of a request.
 type pool struct {
 	rate   uint64          // requests per second
-	max    uint64          // maximum of common
-	ownMax uint64          // maximum of each element of own
-	common uint64          // for all classes
+	max    uint64          // cap on the shared balance
+	ownMax uint64          // cap on each class's reserved balance
+	common uint64          // balance shared by all classes
 	own    [Classes]uint64 // reserved for each class
 	uses   [Classes]bool   // classes with a reserved share in this pool
 }
@@ -105,14 +105,15 @@ func NewRateBudget(l Limits) *RateBudget {
 	return b
 }
 
-// Refill adds the requests that the rate allows for d. More than a minute counts as a minute.
+// Refill credits the budget for the elapsed time d, which is capped at one minute.
 func (b *RateBudget) Refill(d time.Duration) {
 	us := uint64(max(0, min(d, refillMax)) / time.Microsecond)
 	b.reads.flow(us)
 	b.writes.flow(us)
 }
 
-// flow adds rate × us millionths of a request: first to each class's reserve, and the rest to the common part.
+// flow credits the pool for us elapsed microseconds. It fills each class's reserve first; the rest goes to the shared
+// balance.
 func (p *pool) flow(us uint64) {
 	flow := p.rate * us
 	share := flow / reservedDivisor

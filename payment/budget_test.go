@@ -33,7 +33,7 @@ func TestUrgentClassesGetPermitsFirst(t *testing.T) {
 		t.Errorf("creates got %d of 1,000 writes", got[payment.Creating])
 	}
 	for _, c := range []payment.Class{payment.VoidingUrgent, payment.Capturing, payment.Voiding, payment.Refunding} {
-		if got[c] < 15 || got[c] > 40 { // a class can also get the fraction of a request that creates leave over
+		if got[c] < 15 || got[c] > 40 { // allow for fractions of a request that the Creating class leaves unused
 			t.Errorf("%v got %d, want about its floor of 20", c, got[c])
 		}
 	}

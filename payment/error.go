@@ -57,7 +57,7 @@ func (k Kind) String() string {
 // Error makes a Kind usable as a target of errors.Is: errors.Is(err, payment.Declined).
 func (k Kind) Error() string { return k.String() }
 
-// Again reports whether the same call should be repeated.
+// Again reports whether the same call should be retried.
 func (k Kind) Again() bool { return k == Unknown || k == Limited || k == Busy }
 
 // Error is the error type of all providers. It never contains an API key, a client secret or the buyer's input.
@@ -67,7 +67,7 @@ type Error struct {
 	Message    string
 	Code       string        // the provider's error code, such as "card_declined"; for logs and operators only
 	Decline    string        // the issuer's reason for a decline
-	Request    string        // the provider's id of the request, for its support
+	Request    string        // the provider's request id, for support cases
 	RetryAfter time.Duration // for Limited: how long to wait
 	Payment    *Payment      // for WrongState: the payment's current state
 	Err        error         // the cause

@@ -32,7 +32,7 @@ func (k Key) String() string {
 	return fmt.Sprintf("%s:%d:%s:%s:%d", k.Cluster, k.RestoreEpoch, k.Event, k.Hold, k.Attempt)
 }
 
-// Check returns an error if String and ParseKey would not return the same key.
+// Check validates the key: it must survive a round trip through String and ParseKey.
 func (k Key) Check() error {
 	_, err := ParseKey(k.String())
 	return err

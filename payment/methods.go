@@ -20,7 +20,7 @@ const methodCard = "card"
 type methodRule struct {
 	atOnce     bool   // the money is taken when the buyer confirms; others are authorised first
 	slow       bool   // the payment is confirmed after days
-	currencies string // the currencies that it supports; empty: all
+	currencies string // the currencies that it supports; empty means all
 }
 
 // methodRules lists methods whose form can be shown before the payment exists.
@@ -44,10 +44,12 @@ var methodRules = map[string]methodRule{
 	"us_bank_account": slowMethod,
 }
 
-// slowMethod is never offered: the buyer may still have to act days later, and could block seats by doing nothing.
+// slowMethod is the rule for methods that are never offered, because the buyer may still have to act days later, and
+// could block seats by doing nothing.
 var slowMethod = methodRule{atOnce: true, slow: true}
 
-// debit is a direct debit: the buyer has done everything at the checkout, and the bank answers after days.
+// debit returns the rule for a direct debit. The buyer has nothing to do after checkout, but the bank answers after
+// days.
 func debit(currency string) methodRule {
 	return methodRule{atOnce: true, slow: true, currencies: currency}
 }

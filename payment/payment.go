@@ -79,8 +79,8 @@ type Ref string
 type Intent struct {
 	Key     Key
 	Amount  holdfast.Money
-	Capture holdfast.CaptureMethod // 0: CaptureManual
-	Methods Methods                // the payment methods in the buyer's form; empty: those of the provider's configuration
+	Capture holdfast.CaptureMethod // 0 means CaptureManual
+	Methods Methods                // the payment methods in the buyer's form; empty means those of the provider's configuration
 	Since   time.Time              // when the shard began the payment; required
 }
 
@@ -89,7 +89,7 @@ type Operation struct {
 	Payment Ref
 	Key     Key
 	Amount  holdfast.Money    // the payment's amount; for Refund: the amount to refund
-	Effect  holdfast.EffectID // for Refund: the entry in the shard's outbox that requires it; each effect refunds once
+	Effect  holdfast.EffectID // for Refund, the outbox effect that requested it; each refunds once
 	// EarliestTry is the earliest time at which the operation may have been sent. If it is zero (unknown), the payment's
 	// state is read first.
 	EarliestTry time.Time
@@ -129,8 +129,8 @@ type Payment struct {
 	RefundedMinor int64          // the amount refunded, including pending refunds
 	CaptureBefore time.Time      // when the authorisation expires; zero if unknown
 	Created       time.Time      // by the provider's clock, in whole seconds
-	Failure       Failure        // why the buyer's last attempt failed; zero: none did
-	Dispute       Dispute        // zero: none; List reports every dispute as open
+	Failure       Failure        // why the buyer's last attempt failed; zero means none did
+	Dispute       Dispute        // zero means none; List reports every dispute as open
 	ClientSecret  Secret         // lets a browser pay this payment, and nothing else
 }
 
@@ -142,7 +142,7 @@ type Failure struct {
 
 // Dispute is a chargeback that the buyer's bank opened.
 type Dispute struct {
-	State       holdfast.DisputeState // 0: no dispute
+	State       holdfast.DisputeState // 0 means no dispute
 	AmountMinor int64
 }
 
@@ -202,6 +202,6 @@ type WebhookEvent struct {
 	Key     Key
 	Created time.Time
 	// Undecided events, such as a declined card, leave the payment open. Paid events say that it was authorised or
-	// captured. Both only tell whether a Fetch is worth its cost.
+	// captured. Both are only hints for deciding whether to call Fetch.
 	Undecided, Paid bool
 }

@@ -54,7 +54,7 @@ func ReadSecret(file, variable string) (Secret, error) {
 	return all[0], nil
 }
 
-// ReadSecrets is ReadSecret for several secrets, one on each line: while a secret is replaced, two are valid.
+// ReadSecrets is like ReadSecret, but reads one secret per line, because two are valid during a rotation.
 func ReadSecrets(file, variable string) ([]Secret, error) {
 	fail := func(message string, err error) ([]Secret, error) {
 		return nil, &Error{Kind: Invalid, Op: "read secret", Message: message, Err: err}

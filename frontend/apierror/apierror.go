@@ -30,7 +30,7 @@ func Invalid(field, format string, args ...any) error {
 	return &holdfast.Error{Kind: holdfast.Invalid, Field: field, Message: fmt.Sprintf(format, args...)}
 }
 
-// NotFound returns the error for something that does not exist. what says what it is, such as "event".
+// NotFound returns the error for something that does not exist. The argument names the resource, such as "event".
 func NotFound(what string) error {
 	return &holdfast.Error{Kind: holdfast.NotFound, Message: "there is no such " + what}
 }

@@ -227,7 +227,7 @@ func (v *tab) eval(what, expression string) {
 	v.do(what, chromedp.Evaluate[chromedp.Void](expression))
 }
 
-// until waits until a JavaScript expression is true, also across page loads.
+// until waits until a JavaScript expression is true, even across page loads.
 func (v *tab) until(what, expression string) {
 	v.t.Helper()
 	ctx, cancel := context.WithTimeout(v.ctx, *stepTimeout)
@@ -246,7 +246,7 @@ func (v *tab) until(what, expression string) {
 	}
 }
 
-// wellBehaved reports exceptions of the page's scripts, and pages that are wider than the screen.
+// wellBehaved fails the test if a script threw an exception or the page is wider than the screen.
 func (v *tab) wellBehaved() {
 	v.t.Helper()
 	v.mu.Lock()

@@ -40,7 +40,8 @@ func TestBuyTicket(t *testing.T) {
 	}
 }
 
-// TestBuyWithAnExtraAndAnswers: the page shows the new total at once, keeps what the buyer typed, and sends the answers.
+// When the buyer adds an extra, the page shows the new total at once, keeps what the buyer typed, and sends the
+// answers.
 func TestBuyWithAnExtraAndAnswers(t *testing.T) {
 	v := visit(t, testShop(t, func(s *command.EventSpec) {
 		s.AddExtra("Parking", 800, 5, 1)

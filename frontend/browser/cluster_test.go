@@ -153,7 +153,7 @@ func TestCards(t *testing.T) {
 		v.payWith("pm_card_authenticationRequired", "ada@example.org")
 		v.until("the bank's page", `location.origin === '`+s.Sandbox+`'`)
 		v.do("say yes", chromedp.WaitVisible(chromedp.CSS("button[value=yes]")))
-		v.shoot("cluster-bank") // a page of the sandbox
+		v.shoot("cluster-bank") // this page is served by the payment sandbox
 		v.do("say yes", chromedp.Click(chromedp.CSS("button[value=yes]")), chromedp.WaitVisible(chromedp.CSS(".ticket")))
 		v.wellBehaved()
 	})

@@ -23,7 +23,8 @@ import (
 
 var crowd = flag.String("crowd", "--buyers 100 --seats 150", "flags of the demo whose dashboard is tested")
 
-// recordFigures notes what the page shows after each change: the log index, and the numbers that figuresOf computes.
+// recordFigures is a script that records the log index and the displayed figures after each page update, for comparison
+// with figuresOf.
 const recordFigures = `window.seen = {};
 new MutationObserver(() => {
   const all = selector => [...document.querySelectorAll(selector)];
@@ -49,14 +50,14 @@ func figuresOf(m *fsm.Machine) []int64 {
 }
 
 // A browser watches while the demo's buyers buy and its leader is killed. Then the shard's log is replayed, and
-// everything that the page has shown is compared with the state at the position that it named.
+// everything that the page has shown is compared with the state at the log position shown with it.
 func TestDashboardEqualsTheShard(t *testing.T) {
 	dir := t.TempDir()
 	link, wait := startCrowd(t, dir)
 	v := visit(t, "", desktop)
 	v.open(link)
 	v.eval("record the figures", recordFigures)
-	if *shots != "" { // a picture from the middle of the sale
+	if *shots != "" { // take a screenshot in the middle of the sale
 		v.until("most seats are sold", `Object.values(seen).some(([, sold, , , held, free]) => sold > held + free)`)
 		v.shoot("dashboard")
 	}
@@ -65,7 +66,7 @@ func TestDashboardEqualsTheShard(t *testing.T) {
 	v.wellBehaved()
 
 	seen, compared, sold := eval[map[string][]int64](v, "seen"), map[uint64]bool{}, map[int64]bool{}
-	for _, node := range []string{"n1", "n2", "n3"} { // the one that stopped last has all entries
+	for _, node := range []string{"n1", "n2", "n3"} { // the node that stopped last has the full log
 		archives, err := archive.Find(filepath.Join(dir, node))
 		if err != nil || len(archives) != 2 {
 			t.Fatal(archives, err)
@@ -90,7 +91,8 @@ func TestDashboardEqualsTheShard(t *testing.T) {
 	}
 }
 
-// startCrowd starts the demo with its buyers. It returns the link to the dashboard, and waits for the end in wait.
+// startCrowd starts the demo with its buyers. It returns the link to the dashboard, and a function that waits for the
+// demo to exit.
 func startCrowd(t *testing.T, dir string) (link string, wait func()) {
 	if *binary == "" {
 		t.Skip("needs -binary, the path of the holdfast binary; .ci/browser sets it")
@@ -117,7 +119,8 @@ func startCrowd(t *testing.T, dir string) (link string, wait func()) {
 	}
 }
 
-// The owner pauses admission and writes to a visitor who waits. After the purchase, all pages are checked on each screen.
+// The owner pauses admission and posts a message to a waiting visitor. After the purchase, every page is checked at
+// each screen size.
 func TestDashboardControlsTheSale(t *testing.T) {
 	s := startDemo(t)
 	link, pages := strings.TrimPrefix(s.Dashboard, s.Addresses[0]), "/dashboard/events/"+s.Event

@@ -41,7 +41,7 @@ type process struct {
 	PID                 int
 }
 
-// startDemo starts a cluster until the end of the test.
+// startDemo starts a cluster that runs until the test ends.
 func startDemo(t testing.TB, flags ...string) *demoCluster {
 	t.Helper()
 	if *binary == "" {
@@ -108,7 +108,7 @@ func (s *demoCluster) process(name string) process {
 	return s.running[name]
 }
 
-// kill sends SIGKILL. back waits until the demo has restarted the process.
+// kill sends SIGKILL to a process. The returned function waits until the demo has restarted it.
 func (s *demoCluster) kill(name string) (back func()) {
 	s.t.Helper()
 	before := s.process(name)
@@ -121,7 +121,7 @@ func (s *demoCluster) kill(name string) (back func()) {
 	}
 }
 
-// stall stops a process with SIGSTOP. resume continues it.
+// stall stops a process with SIGSTOP. The returned function resumes it.
 func (s *demoCluster) stall(name string) (resume func()) {
 	s.t.Helper()
 	send := func(signal syscall.Signal) {
@@ -176,7 +176,7 @@ func answer[T any](s *demoCluster, args ...string) (v T) {
 	return v
 }
 
-// openQueue creates an event from a file without name, title, currency and checkout, and opens its queue.
+// openQueue creates an event and opens its queue. It adds name, title, currency and checkout to the given event file.
 func (s *demoCluster) openQueue(name, file string) {
 	s.t.Helper()
 	text := fmt.Sprintf("name: %s\ntitle: The Small House\nvenue: {name: Hall, time_zone: Europe/Berlin}\nstarts: 2099-01-01 20:00\n"+

@@ -95,7 +95,7 @@ func TestHallIsDrawnAsItIs(t *testing.T) {
 	}
 }
 
-// TestSmallHallShowsAllSeatsAtOnce: without a click, and without moving the rest of the page.
+// A small hall shows all its seats without a click and without a layout shift.
 func TestSmallHallShowsAllSeatsAtOnce(t *testing.T) {
 	s := testShop(t, func(s *command.EventSpec) {
 		theatre(s)

@@ -39,7 +39,7 @@ func TestPauseOfQueueIsShownLive(t *testing.T) {
 	v.wellBehaved()
 }
 
-// rush sends newcomers to the event's page until the frontend lets a CDN store it.
+// rush requests the event page as new visitors until the frontend switches to the CDN-cacheable version.
 func rush(t *testing.T, site string) {
 	for range 10_000 {
 		page, err := visitor.New(visitor.Config{Frontends: []string{site}}).Get(t.Context(), "/e/"+*event)
@@ -53,12 +53,12 @@ func rush(t *testing.T, site string) {
 	t.Fatal("the page is not shared")
 }
 
-// requests counts what the page has fetched from addresses that end with a text.
+// requests returns a JavaScript expression that counts the page's requests to URLs ending in suffix.
 func requests(suffix string) string {
 	return fmt.Sprintf(`performance.getEntriesByType('resource').filter(r => r.name.endsWith(%q)).length`, suffix)
 }
 
-// In a rush, a visitor sends nothing personal between joining and being called.
+// During a traffic spike, a visitor fetches only shared responses between joining and getting a turn.
 func TestWaitingNeedsOnlySharedResponses(t *testing.T) {
 	s := testShop(t, func(e *command.EventSpec) { e.Queue.Challenge, e.Queue.WorkBits = command.ChallengeWork, 8 })
 	s.PauseQueue()

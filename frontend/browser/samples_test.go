@@ -85,7 +85,7 @@ func quicknetRound1000() []byte {
 	return signature
 }
 
-// drawRecord returns the record of the draw, with one field forged if forged names one, and the visitor's audit path.
+// drawRecord returns the draw record and the visitor's audit path. forged optionally names a field to tamper with.
 func drawRecord(forged string) (r *draw.Record, path []draw.Hash) {
 	secret := holdfast.QueueSecret(sha256.Sum256([]byte("a secret for tests")))
 	signer := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
@@ -118,7 +118,7 @@ func drawRecord(forged string) (r *draw.Record, path []draw.Hash) {
 	return r, path
 }
 
-// useQuicknet makes a record consistent with a round that has the signature of round 1000, after a change.
+// useQuicknet rebuilds the record for the given beacon round, using the signature of round 1000 as modified by change.
 func useQuicknet(r *draw.Record, round uint64, change func(signature []byte)) {
 	r.Beacon, r.Round = holdfast.Quicknet(), &holdfast.BeaconRound{Round: round}
 	copy(r.Round.Signature[:], quicknetRound1000())

@@ -42,7 +42,7 @@ func TestSeatMapShowsOtherBuyersReservation(t *testing.T) {
 	v.wellBehaved()
 }
 
-// TestTakenSeatOffersAlternative presses a seat that another buyer has just reserved, before the page knows.
+// TestTakenSeatOffersAlternative presses a seat that another buyer has just reserved, before the page has been updated.
 func TestTakenSeatOffersAlternative(t *testing.T) {
 	v, s := openSeatMap(t)
 	v.do("load the page without its event stream", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
@@ -108,7 +108,7 @@ func TestSeatMapOfStandingPlacesOnly(t *testing.T) {
 	v.wellBehaved()
 }
 
-// An overloaded frontend refuses the map before it refuses holds.
+// An overloaded frontend sheds seat map requests before hold requests, so the page must retry loading the map.
 func TestSeatMapAsksAgainAfterARefusal(t *testing.T) {
 	const refuseOnce = `const send = fetch;
 		window.fetch = async (path, options) => {

@@ -29,7 +29,7 @@ const stripeStub = `window.Stripe = key => ({
 func TestStripeFormMatchesPayment(t *testing.T) {
 	for _, c := range []struct {
 		methods payment.Methods
-		offered []string // in euro
+		offered []string // the methods offered for payments in euros
 		capture string
 	}{
 		{nil, []string{"card"}, "manual"},

@@ -23,7 +23,7 @@ const (
 	webhookTimeout = 4 * time.Second  // short, since the provider repeats failed webhooks
 )
 
-// Bound limits payments to max waiting requests of buyers, and a quarter of that for webhooks.
+// Bound wraps p to allow at most max concurrent buyer requests and max/4 concurrent webhooks.
 func Bound(p Payments, max int64) *Bounded {
 	busy := &apierror.Error{Status: http.StatusServiceUnavailable, Code: "payment_busy", RetryAfter: 3 * time.Second,
 		Message: "the payment provider is slow, and many people are waiting for it; nothing was charged, and your seats stay held: try again"}

@@ -17,15 +17,15 @@ import (
 // Service sells holds. It is safe for concurrent use.
 type Service struct {
 	Client   *client.Client
-	Payments Payments      // nil: only free orders can be sold
-	Persons  *person.Vault // nil: names and mail addresses are not stored
+	Payments Payments      // nil means only free orders can be sold
+	Persons  *person.Vault // nil means names and mail addresses are not stored
 	Now      func() time.Time
 }
 
 // Buyer is what a buyer enters at the checkout.
 type Buyer struct {
 	Mail, Name, Promo, Language string
-	Answers                     map[string]string // by AnswerKey
+	Answers                     map[string]string // keyed by AnswerKey
 }
 
 // Payment is a payment that has begun, or an order for which nothing is left to pay.
@@ -60,7 +60,7 @@ func (s *Service) Release(ctx context.Context, q client.HoldRef) error {
 	err := s.Client.Release(ctx, q)
 	if errors.Is(err, holdfast.HoldInPayment) {
 		if _, err = s.Client.CancelPayment(ctx, client.HoldRef{Event: q.Event, Buyer: q.Buyer, Hold: q.Hold}); err == nil {
-			if q.IdempotencyKey != "" { // the shard remembers the refusal under the first key
+			if q.IdempotencyKey != "" { // the original key would replay the refusal
 				q.IdempotencyKey += " after the payment"
 			}
 			err = s.Client.Release(ctx, q)
@@ -94,7 +94,7 @@ func (s *Service) SetPriceTypes(ctx context.Context, q client.PriceTypesRequest)
 	_, err := s.Client.SetPriceTypes(ctx, q)
 	if errors.Is(err, holdfast.HoldInPayment) {
 		if _, err = s.Client.CancelPayment(ctx, client.HoldRef{Event: q.Event, Buyer: q.Buyer, Hold: q.Hold}); err == nil {
-			if q.IdempotencyKey != "" { // the shard remembers the refusal under the first key
+			if q.IdempotencyKey != "" { // the original key would replay the refusal
 				q.IdempotencyKey += " after the payment"
 			}
 			_, err = s.Client.SetPriceTypes(ctx, q)
@@ -106,10 +106,10 @@ func (s *Service) SetPriceTypes(ctx context.Context, q client.PriceTypesRequest)
 	return s.Client.GetHold(ctx, q.Event, q.Hold)
 }
 
-// Begin records in the shard what is to be paid, and then makes the provider's payment. If an attempt is under way, it
-// continues that one: its amount is fixed, and the provider's payment is the same. Only a promotion code that changes the
-// total begins another attempt. If nothing is to be paid, the seats are sold at once. A request that is repeated with its
-// idempotency key begins no second attempt: if the first has failed, the error is ErrAttemptOver.
+// Begin records the amount due in the shard, and then creates the provider's payment. If an attempt is under way, it
+// continues that one: its amount is fixed, and the provider's payment is the same. Only a promotion code that changes
+// the total begins another attempt. If nothing is to be paid, the seats are sold at once. A request that is repeated
+// with its idempotency key begins no second attempt: if the first has failed, the error is ErrAttemptOver.
 func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer holdfast.BuyerID, id holdfast.HoldID, details Buyer, key string) (Payment, error) {
 	asked, began := s.Now(), time.Now()
 	h, err := s.OwnHold(ctx, event.Ref, buyer, id)
@@ -178,7 +178,8 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 	return p, err
 }
 
-// repeatedAttempt translates the error for an idempotency key that was already used to begin the failed attempt.
+// repeatedAttempt converts an idempotency key conflict to ErrAttemptOver: the key already began an attempt, which
+// failed.
 func repeatedAttempt(err error) error {
 	if errors.Is(err, holdfast.CommandReused) {
 		return ErrAttemptOver
@@ -214,7 +215,7 @@ var errNotBegun = apierror.New(http.StatusConflict, "payment_not_begun", "no pay
 // Status returns the status of a hold's payment, and when the hold expires.
 func (s *Service) Status(ctx context.Context, event *eventcache.Event, buyer holdfast.BuyerID, id holdfast.HoldID) (PaymentStatus, time.Time, error) {
 	asked := s.Now()
-	// A stale read needs no log entry. It is enough to find a sale, which is final.
+	// Try a cheap stale read first. If it shows a sale, it can be trusted, because sales are final.
 	seen, err := s.Client.GetHold(ctx, event.Ref, id, client.AllowStale())
 	var status PaymentStatus
 	switch {

@@ -38,8 +38,8 @@ type Provider struct {
 	TestMode        bool
 	SandboxURL      string
 	TestCards       []TestCard      // only for the sandbox
-	Methods         payment.Methods // what buyers can pay with; empty: cards
-	OrdersPerSecond float64         // that the account's rate limits allow; 0: not known here
+	Methods         payment.Methods // what buyers can pay with; empty means cards
+	OrdersPerSecond float64         // order rate that the account's rate limits allow; 0 if unknown
 }
 
 // Mode returns the mode of the publishable key, live or test; 0 if there is no key.
@@ -65,10 +65,10 @@ type Attempt struct {
 	Since  time.Time // the attempt began at this time or later
 	// Methods are the payment methods in the buyer's payment form. The provider's payment must allow the same ones.
 	Methods payment.Methods
-	Mode    holdfast.PaymentMode // of the publishable key that the form uses
+	Mode    holdfast.PaymentMode // mode of the form's publishable key
 
-	// terms has the account, the cluster and the capture method, if this process has just read them. Other frontends
-	// read them again.
+	// terms caches the account, cluster and capture method if this process has just read them. It is not sent to other
+	// frontends, which read them again.
 	terms *client.Quote
 }
 
@@ -93,7 +93,7 @@ type PaymentState uint8
 
 // The states. Frontends send each other these numbers, so do not change them.
 const (
-	PaymentPending PaymentState = 1 // not decided: ask again
+	PaymentPending PaymentState = 1 // no result yet; poll again
 	PaymentSold    PaymentState = 2 // the order exists
 	PaymentFailed  PaymentState = 3 // the attempt has failed; the buyer can begin another one while the hold lasts
 )

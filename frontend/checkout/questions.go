@@ -15,7 +15,7 @@ import (
 
 // The organizer's questions. The frontend checks the answers, because the shard cannot read them.
 
-// AnswerField is followed by an AnswerKey in the names of form fields, and in the fields of errors.
+// AnswerField is the prefix of an AnswerKey in form field names and validation errors.
 const AnswerField = "answers."
 
 // AnswerKey names an answer in requests: "terms" for the order, "guest.17" for the ticket of seat 17.
@@ -26,8 +26,8 @@ func AnswerKey(question string, seat holdfast.SeatIndex) string {
 	return fmt.Sprintf("%s.%d", question, seat)
 }
 
-// Questions returns the questions for an order of these units, each with its seat: ticket by ticket, then those for
-// person.WholeOrder.
+// Questions yields the questions for an order of these units, each with its seat. Per-ticket questions come first, then
+// per-order questions, whose seat is person.WholeOrder.
 func Questions(event *client.Event, units []holdfast.SeatIndex) iter.Seq2[command.Question, holdfast.SeatIndex] {
 	return func(yield func(command.Question, holdfast.SeatIndex) bool) {
 		for _, seat := range append(event.Layout.Tickets(units), person.WholeOrder) {
@@ -40,8 +40,8 @@ func Questions(event *client.Event, units []holdfast.SeatIndex) iter.Seq2[comman
 	}
 }
 
-// CheckAnswers checks the values, by AnswerKey, that a buyer of these units gave. The error is holdfast.Invalid. It names
-// the field, and does not contain the value.
+// CheckAnswers validates a buyer's answers for these units. values is keyed by AnswerKey. The error is
+// holdfast.Invalid. It names the field, and does not contain the value.
 func CheckAnswers(event *client.Event, units []holdfast.SeatIndex, values map[string]string) (person.Answers, error) {
 	var list []person.Answer
 	known := 0

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Quote is what is to be paid.
+// Quote is the amount due for a hold, with its line items.
 type Quote struct {
 	LineItems []LineItem     `json:"line_items"`
 	Total     holdfast.Money `json:"total"`
@@ -26,7 +26,8 @@ type LineItem struct {
 	AmountMinor int64  `json:"amount_minor"`
 }
 
-// LineItems translates the line items of an order into texts for buyers. If there are no items, the seats cost amount.
+// LineItems translates the line items of an order into texts for buyers. If there are no items, amount is used as the
+// price of the seats.
 func LineItems(event *client.Event, items []command.LineItem, seats []holdfast.SeatIndex, prices []command.SeatPrice, amount holdfast.Money) (out []LineItem) {
 	if len(items) == 0 {
 		items = []command.LineItem{{Kind: holdfast.LineItemSeats, AmountMinor: amount.AmountMinor}}
@@ -47,8 +48,8 @@ func LineItems(event *client.Event, items []command.LineItem, seats []holdfast.S
 	return out
 }
 
-// Quote says what a hold costs: by the event's rules for payments, or the price of the seats if it has none. If the
-// provider does not charge so little, the error is holdfast.AmountTooSmall, and the quote is complete.
+// Quote prices a hold using the event's payment rules, or the plain seat prices if there are none. If the total is
+// below the provider's minimum charge, it returns the full quote together with holdfast.AmountTooSmall.
 func (s *Service) Quote(ctx context.Context, event *eventcache.Event, h client.Hold, promo string) (Quote, error) {
 	if !event.Spec().Checkout.Enabled() {
 		if promo != "" {
@@ -86,7 +87,7 @@ func Total(event *client.Event, h *client.Hold) holdfast.Money {
 	return total
 }
 
-// FixedQuote is the amount of a payment under way, or what is left to pay of an unpaid order.
+// FixedQuote returns the amount of a payment in progress, or the balance of an unpaid order.
 func FixedQuote(h client.Hold) Quote {
 	return Quote{LineItems: []LineItem{{Text: "Your order", Count: len(h.Seats), AmountMinor: h.Amount.AmountMinor}}, Total: h.Amount}
 }
@@ -121,7 +122,7 @@ func (s *Service) storePerson(ctx context.Context, e *client.Event, h *client.Ho
 	case err != nil:
 		return err
 	case s.Persons == nil && answers != (person.Answers{}):
-		return ErrUnavailable // an order must not lose a consent
+		return ErrUnavailable // refuse the order rather than drop the buyer's consent
 	case s.Persons == nil:
 		return nil
 	}

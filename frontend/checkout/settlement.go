@@ -44,8 +44,8 @@ func (s *Settlement) Collectors() []prometheus.Collector { return s.worker.Colle
 func (s *Settlement) Provider() Provider { return s.public }
 
 // Begin creates the provider's payment for an attempt, or finds the existing one. If this process has just begun the
-// attempt, the shard learns the reference only with the sale. Without a sale, a worker finds the payment by repeating
-// its creation.
+// attempt, the payment reference is not recorded in the shard until the sale. If no sale follows, a worker finds the
+// payment by repeating the idempotent create call.
 func (s *Settlement) Begin(ctx context.Context, a Attempt) (clientSecret string, err error) {
 	p, _, err := s.create(ctx, a)
 	if err != nil {
@@ -58,7 +58,7 @@ func (s *Settlement) Begin(ctx context.Context, a Attempt) (clientSecret string,
 		}
 		return "", ErrAttemptOver
 	}
-	if a.terms == nil { // the request may be another frontend's: the shard checks that the attempt exists
+	if a.terms == nil { // possibly from another frontend, so have the shard check that the attempt exists
 		if err := s.client.AttachPayment(ctx, ref); err != nil {
 			return "", err
 		}
@@ -159,7 +159,7 @@ type attemptKey struct {
 	attempt holdfast.Attempt
 }
 
-const refsMax = 1 << 15 // in each of the two maps
+const refsMax = 1 << 15 // size limit of each of refCache's two maps
 
 func (r *refCache) put(key attemptKey, ref payment.Ref) {
 	r.mu.Lock()

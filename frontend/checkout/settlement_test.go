@@ -24,7 +24,8 @@ func TestRefCacheIsBounded(t *testing.T) {
 	}
 }
 
-// docs/providers.md has a row for each kind of error: the status, whether a later try can succeed, and the text.
+// The cases match the table in docs/providers.md: for each kind of error, the status, whether to retry, and the
+// message.
 func TestProviderErrorsAreTranslatedForBuyers(t *testing.T) {
 	raw, err := os.ReadFile("../../docs/providers.md")
 	if err != nil {

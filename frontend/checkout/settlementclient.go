@@ -28,7 +28,7 @@ type SettlementClient struct {
 	keys      func() mac.Keys
 	provider  Provider
 	http      *http.Client
-	Now       func() time.Time // the clock of the signatures
+	Now       func() time.Time // the clock for signature timestamps
 }
 
 const (
@@ -40,8 +40,8 @@ const (
 	MessageBytesMax = WebhookBytesMax * 2
 	// WebhookBytesMax bounds a webhook of the provider.
 	WebhookBytesMax = 256 << 10
-	// SettlementPath is the path at which settlement frontends serve other frontends. One of the actions follows it.
-	// Frontends of different versions talk to each other, so do not change the values of these constants.
+	// SettlementPath is the path at which settlement frontends serve other frontends. The action name is appended to
+	// it. Frontends of different versions talk to each other, so do not change the values of these constants.
 	SettlementPath  = "/internal/payments/"
 	signatureHeader = "Holdfast-Fleet"
 	actionBegin     = "begin"
@@ -131,7 +131,7 @@ func (c *SettlementClient) call(ctx context.Context, action string, in any, out 
 		return err
 	}
 	for i, address := range c.addresses {
-		// A frontend that does not respond may use only its share of the remaining time.
+		// Split the remaining time among the frontends, so that one that hangs cannot use all of it.
 		end, _ := ctx.Deadline()
 		turn, cancel := context.WithTimeout(ctx, time.Until(end)/time.Duration(len(c.addresses)-i))
 		answered, failed := c.callOne(turn, address+SettlementPath+action, body, out)

@@ -19,7 +19,7 @@ type chart struct {
 	Top, Half  int // labels of the vertical axis
 	From, To   string
 	Bars       []bar
-	Area, Line string // paths
+	Area, Line string // SVG path data
 
 	zone, timeLayout string
 }
@@ -37,7 +37,7 @@ func newChart(title string, most int, fromMs, toMs int64, zone string) chart {
 	return c
 }
 
-// roundUp returns the next number from n on that looks round on an axis.
+// roundUp rounds n up to a number that makes a neat axis label.
 func roundUp(n int) int {
 	for power := 1; ; power *= 10 {
 		for _, tenths := range []int{10, 15, 20, 25, 30, 40, 50, 60, 80} {
@@ -64,7 +64,7 @@ func salesCharts(s *client.Sales) (all []chart) {
 }
 
 func barChart(s sales.Series, zone string) chart {
-	const barsAtLeast = 20 // the room on the right fills as the sale goes on
+	const barsAtLeast = 20 // early in a sale, leave empty space on the right
 	bars, per := max(len(s.Sold), barsAtLeast), strings.TrimPrefix(locale.English.Duration(s.StepMs), "1 ")
 	c := newChart("Tickets per "+per, slices.Max(s.Sold), s.FromMs, s.FromMs+int64(bars)*s.StepMs, zone)
 	width := 100 / float64(bars)

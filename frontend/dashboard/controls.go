@@ -15,7 +15,7 @@ import (
 func (d *Dashboard) controlsPage(q *request) (err error) {
 	page := struct {
 		Owner bool
-		Queue *client.Queue // nil: none is open
+		Queue *client.Queue // nil if the event has no open queue
 		Links []link
 	}{Owner: q.is(owners)}
 	if queue := q.Event.Queue; queue != nil && queue.State != holdfast.QueueClosed && queue.State != holdfast.QueueOver {
@@ -33,7 +33,7 @@ func (d *Dashboard) controlsPage(q *request) (err error) {
 	return q.render("controls", page)
 }
 
-// control returns the handler of a form on the page of controls. change returns the text for its success.
+// control returns the handler for a form on the controls page. change applies the form and returns the success message.
 func control(change func(*request) (done string, err error)) func(*request) error {
 	return func(q *request) error {
 		done, err := change(q)

@@ -1,8 +1,9 @@
-// Package dashboard serves the pages of organizers: the live figures of a sale, its controls, orders and reports.
+// Package dashboard serves the organizer dashboard: the live figures of a sale, its controls, orders and reports.
 //
-// People sign in through package staff. Each request reads the person's current role, and routes says which roles may
-// use it. Commands go to the cluster with the person's token, so members check them again and the audit log names the
-// person. Pages are rendered here and work without scripts; one small script replaces the parts that change.
+// People sign in through package staff. Each request reads the person's current role, and the route table lists the
+// roles allowed on each route. Commands go to the cluster with the person's token, so members check them again and the
+// audit log names the person. Pages are rendered here and work without scripts; one small script replaces the parts
+// that change.
 package dashboard
 
 import (
@@ -31,7 +32,7 @@ type Config struct {
 	Log       *slog.Logger
 
 	Explain    func(error) *apierror.Error              // returns the status and the text of an error
-	LimitMails func(r *http.Request, mail string) error // refuses too many sign-in codes
+	LimitMails func(r *http.Request, mail string) error // rate-limits mailed sign-in codes
 	Draining   func() bool                              // the frontend is stopping
 
 	OrderPath func(holdfast.EventID, holdfast.OrderID) string // path of the buyer's order page, with its token
@@ -47,7 +48,7 @@ type Dashboard struct {
 	reports, searches, staffStreams, sharedStreams slots
 }
 
-// roles are the users who may use a route; nil: it needs no sign-in.
+// roles lists the user roles allowed on a route. nil means that the route needs no sign-in.
 type roles []holdfast.UserRole
 
 func (r roles) and(more ...holdfast.UserRole) roles { return slices.Concat(r, more) }
@@ -56,7 +57,7 @@ var (
 	owners        = roles{holdfast.RoleOwner}
 	sellers       = owners.and(holdfast.RoleBoxOffice)
 	helpers       = sellers.and(holdfast.RoleSupport)
-	orderReaders  = helpers.and(holdfast.RoleAuditor) // they see names and addresses
+	orderReaders  = helpers.and(holdfast.RoleAuditor) // these roles see buyers' names and addresses
 	guestReaders  = orderReaders.and(holdfast.RoleCheckIn)
 	figureReaders = orderReaders.and(holdfast.RoleViewer)
 	allStaff      = figureReaders.and(holdfast.RoleCheckIn)
@@ -125,7 +126,6 @@ var tabs = []tab{
 	{"Postpone or cancel", "/date", owners},
 }
 
-// New returns a dashboard.
 func New(c Config) *Dashboard {
 	d := &Dashboard{Config: c, mux: http.NewServeMux(), pages: parsePages(), reports: make(slots, reportsMax),
 		searches: make(slots, searchesMax), staffStreams: make(slots, streamsMax), sharedStreams: make(slots, streamsMax)}

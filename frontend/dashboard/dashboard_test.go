@@ -22,7 +22,7 @@ const (
 	anyRole     = readFigures + " check-in"
 )
 
-// allowed has the roles of each route of an event, after /events/{event}.
+// allowed lists the roles that may use each event route. Paths are relative to /events/{event}.
 var allowed = map[string]string{
 	"GET ":                     readFigures,
 	"GET /stream":              readFigures,
@@ -37,7 +37,7 @@ var allowed = map[string]string{
 	"POST /links":              "owner",
 	"POST /links/revoke":       "owner",
 	"GET /reports":             anyRole,
-	"GET /reports/{file}":      readOrders, // tickets.csv
+	"GET /reports/{file}":      readOrders, // tested with tickets.csv
 	"GET /reports/orders.json": readOrders,
 	"GET /reports/sales.xlsx":  readFigures,
 	"GET /reports/guests.csv":  readGuests,
@@ -115,7 +115,7 @@ func TestSignInByMail(t *testing.T) {
 	}
 	ticket := b.post("/dashboard/signin", "mail", "Anna@example.org").find(`name="ticket" value="([^"]+)"`)
 	b.post("/dashboard/signin/code", "ticket", ticket, "code", "AAAAA-BBBBB").want(403, "code is wrong", ticket)
-	b.get("/dashboard/signin/" + ticket).want(403) // a ticket is no link
+	b.get("/dashboard/signin/" + ticket).want(403) // a sign-in ticket must not work as a sign-in link
 	b.get(gala).want(401)
 	code := regexp.MustCompile(`\w{5}-\w{5}`).FindString(s.mails.String())
 	b.csrf = b.post("/dashboard/signin/code", "ticket", ticket, "code", strings.ToLower(code)).
@@ -235,7 +235,8 @@ func TestNamesAreOnlyInReports(t *testing.T) {
 	all.want(200, "the frontend is serving", "GET /dashboard/", "sold sold").lacks("mann", "juergen")
 }
 
-// Seat 3 is sold first and seat 1 next. A hall too large for a dot per seat gets tiles with a sample.
+// Seat 3 is sold first and seat 1 next. A hall too large for a dot per seat is drawn as tiles that show a sample of the
+// seats.
 func TestHeatMap(t *testing.T) {
 	for standing, parts := range map[uint32][]string{
 		10:     {`"heat5" d="m50 100h0"`, `"heat7" d="m0 100h0"`, `"heat0" d="m25 100h0"`, ">Stalls</text>"},

@@ -9,14 +9,14 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// datePage has the forms that postpone and cancel an event, and the progress of the mails and refunds.
+// datePage shows the forms that postpone and cancel an event, and the progress of the mails and refunds.
 func (d *Dashboard) datePage(q *request) error {
 	p, err := q.Client.Progress(q.Context(), q.Event.EventRef)
 	if err != nil {
 		return err
 	}
 	cancelled := q.Event.Spec.Stage == command.StageCancelled
-	// The page reloads itself only while it has no forms, which would lose their input.
+	// Auto-refresh only when the page shows no forms, because a reload would discard their input.
 	busy := !p.Done() && (cancelled || q.Event.Spec.Postponed.FromMs != 0 && q.URL.Query().Has("watch"))
 	if busy {
 		q.w.Header().Set("Refresh", "2")

@@ -19,10 +19,10 @@ func (d *Dashboard) eventsPage(q *request) error {
 	if err != nil {
 		return err
 	}
-	before, _ := strconv.Atoi(q.FormValue("before")) // 0: the first page
+	before, _ := strconv.Atoi(q.FormValue("before")) // 0 means the first page
 	var page struct {
 		Events []*request // one for each event, so that the template can call methods such as Home
-		Before int        // of the next page; 0: there is none
+		Before int        // cursor for the next page; 0 on the last page
 	}
 	slices.SortFunc(all, func(a, b client.EventSummary) int { return int(b.ID) - int(a.ID) })
 	for _, listed := range slices.Compact(all) {

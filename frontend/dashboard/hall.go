@@ -13,8 +13,8 @@ import (
 
 // hall is the heat map: one dot for each seat, whose colour says how early it was sold.
 type hall struct {
-	Plan  *drawing  // the sections whose seats have positions; nil: none
-	Tiles []drawing // each other section
+	Plan  *drawing  // the sections whose seats have positions; nil means none
+	Tiles []drawing // one drawing for each remaining section
 }
 
 // drawing is one SVG. Neighbouring seats are seatWidth apart.
@@ -22,7 +22,7 @@ type drawing struct {
 	Name           string
 	Sold, Capacity int
 	Box            image.Rectangle
-	Outlines       []string // of the stage and other shapes
+	Outlines       []string // outlines of the stage and other shapes
 	Labels         []label
 
 	dots [sales.Heats][]byte
@@ -43,14 +43,14 @@ const (
 	largeTilesMax = 6 // with more tiles than this, all are drawn small: see overview.html
 )
 
-// add adds a dot: a line of no length with round ends. Relative moves repeat, so they compress well.
+// add draws a dot as a zero-length line with round caps. It uses relative coordinates because they compress well.
 func (d *drawing) add(at image.Point, heat sales.Heat) {
 	move := at.Sub(d.last[heat])
 	d.dots[heat], d.last[heat] = fmt.Appendf(d.dots[heat], "m%d %dh0", move.X, move.Y), at
 	d.Box = d.Box.Union(around(at))
 }
 
-// Dots returns the path of the seats with each sales.Heat.
+// Dots returns one SVG path per sales.Heat level, each containing the seats at that level.
 func (d drawing) Dots() (paths []string) {
 	for _, path := range d.dots {
 		paths = append(paths, string(path))
@@ -81,7 +81,7 @@ func drawHall(s *client.Sales) (h hall) {
 		section := &e.Spec.Sections[i]
 		tile := drawing{Name: section.Name, Sold: n.Sold, Capacity: n.Sold + n.Held + n.Paying + n.Free}
 		switch {
-		case tile.Capacity+n.Blocked == 0, e.Spec.IsExtra(holdfast.SectionIndex(i)): // removed, or no part of the hall
+		case tile.Capacity+n.Blocked == 0, e.Spec.IsExtra(holdfast.SectionIndex(i)): // skip removed sections and extras
 		case section.General() || len(s.Seats) > dotsMax || len(units) > largeTilesMax && isStrip(section):
 			dots := min(len(units[i]), sampleMax, dotsMax/len(units))
 			columns := int(math.Ceil(math.Sqrt(1.5 * float64(dots))))

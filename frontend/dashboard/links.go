@@ -13,12 +13,12 @@ import (
 )
 
 // A read-only link shows the overview of one event without a sign-in. The directory stores it as a viewer with the
-// address NAME.RANDOM@SHOWS.EVENT.invalid, which can receive no mail (RFC 2606). So all frontends know it, the audit
-// log says who made it, and removing the user revokes it. The link is this address with a MAC.
-// SHOWS is "seats" or "revenue", and says whether the page includes amounts of money.
+// address NAME.RANDOM@SHOWS.EVENT.invalid, which can receive no mail (RFC 2606). That way every frontend can check it,
+// the audit log says who made it, and removing the user revokes it. The link is this address with a MAC. SHOWS is
+// "seats" or "revenue", and says whether the page includes amounts of money.
 
 const (
-	linksMax = 20 // of one event
+	linksMax = 20 // per event
 	forLinks = "read-only link"
 )
 
@@ -31,7 +31,7 @@ var (
 type link struct {
 	Name, Address, URL string
 	Revenue            bool
-	event              holdfast.EventID // 0: the address is that of a person
+	event              holdfast.EventID // 0 if the address belongs to a real user rather than a link
 }
 
 func (d *Dashboard) linkOf(address string) link {

@@ -64,7 +64,7 @@ func (d *Dashboard) figuresOf(q *request) (*figures, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if time.Now().After(c.until) {
-		s, err := d.Client.Sales(context.WithoutCancel(q.Context()), q.Event.EventRef) // others wait for it too
+		s, err := d.Client.Sales(context.WithoutCancel(q.Context()), q.Event.EventRef) // shared with other requests
 		if c.err = err; err == nil {
 			c.figures = draw(&s)
 		}
@@ -83,11 +83,12 @@ func draw(s *client.Sales) *figures {
 type overview struct {
 	*figures
 	Stream       string // URL of the stream of updates
-	OrdersPath   string // for links to orders; empty: the visitor may not read them
+	OrdersPath   string // base of order links; empty if the viewer may not read orders
 	Staff, Money bool   // Staff shows the alerts; Money shows the amounts
 }
 
-// overviewParts are the templates in overview.html that the stream replaces. Each is inside an element with this id.
+// overviewParts are the templates in overview.html that the stream replaces. Each is inside an element whose id is the
+// template's name.
 var overviewParts = []string{"status", "alerts", "totals", "sales", "queue", "breakdowns", "hall", "funnel"}
 
 func (q *request) staffOverview() overview {
@@ -115,14 +116,14 @@ func (d *Dashboard) showOverview(q *request, page overview) (err error) {
 }
 
 const (
-	streamsMax = 200 // of staff on one frontend, and as many of read-only links
+	streamsMax = 200 // per frontend, counted separately for staff and for read-only links
 	streamTick = 250 * time.Millisecond
 	// checkInterval is how often a stream checks that its visitor still has access, and sends at least a heartbeat.
 	checkInterval = 5 * time.Second
 )
 
-// stream sends the parts of the overview as they change, until check fails. After any other error it ends too, and the
-// browser shows that its figures are old until it has reconnected.
+// stream sends the parts of the overview as they change, until check fails or another error occurs. The browser then
+// marks its figures as stale until it reconnects.
 func (d *Dashboard) stream(q *request, limit slots, page overview, check func() error) error {
 	free, err := limit.take("live pages")
 	if err != nil {
@@ -156,7 +157,7 @@ func (d *Dashboard) stream(q *request, limit slots, page overview, check func() 
 	return nil
 }
 
-// changedParts renders the parts, and returns those that differ from sent, which it updates.
+// changedParts renders all parts and returns those that differ from the versions in sent. It updates sent.
 func (d *Dashboard) changedParts(page overview, sent map[string]string) (map[string]string, error) {
 	changed := map[string]string{}
 	for _, part := range overviewParts {
@@ -171,7 +172,8 @@ func (d *Dashboard) changedParts(page overview, sent map[string]string) (map[str
 	return changed, nil
 }
 
-// beginStream returns the function that sends one event. It compresses, because the map of a hall is long and regular.
+// beginStream returns the function that sends one event. The stream is compressed because the seat map is large and
+// repetitive.
 func (q *request) beginStream() (send func(event string, parts map[string]string) error) {
 	q.w.Header().Set("Content-Type", "text/event-stream")
 	q.w.Header().Set("X-Accel-Buffering", "no")

@@ -18,11 +18,11 @@ import (
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
-// The pages with which staff help a buyer: the search, and one order with its forms.
+// Customer support pages: order search, and order details with forms to change the order.
 
 const (
-	searchesMax     = 8   // at a time on one frontend
-	listedOrdersMax = 100 // on a page; downloads have all
+	searchesMax     = 8   // concurrent searches per frontend
+	listedOrdersMax = 100 // orders shown on the page; downloads are not limited
 )
 
 var refundRepairers = owners.and(holdfast.RoleSupport)
@@ -47,10 +47,10 @@ func (q *request) orderView(o report.Order) orderView {
 		Status: q.StateText(state), Tone: orderTones[state], Sold: q.Local(o.SoldAt.UnixMilli())}
 }
 
-// StateText returns one of orderdesk.States in words.
+// StateText returns the display label for one of orderdesk.States.
 func (q *request) StateText(state string) string { return capital(strings.ReplaceAll(state, "_", " ")) }
 
-// Local writes an instant as the venue's clocks show it.
+// Local formats a time in the venue's time zone.
 func (q *request) Local(unixMs int64) string {
 	return locale.English.Time(timezone.In(unixMs, q.Event.Spec.TimeZone.Name))
 }
@@ -114,8 +114,8 @@ func (d *Dashboard) orderPage(q *request) error {
 	return q.render("order", page)
 }
 
-// orderForm returns the handler of a form on an order's page. change returns what the page says if it succeeds. A
-// program gets only the status.
+// orderForm returns the handler of a form on an order's page. change returns the success message. API clients get only
+// the HTTP status.
 func orderForm(change func(*request, holdfast.OrderID) (done string, err error)) func(*request) error {
 	return func(q *request) error {
 		id, err := holdfast.ParseOrderID(q.PathValue("order"))
@@ -138,7 +138,7 @@ func changeBuyer(q *request, id holdfast.OrderID) (string, error) {
 	return "The mail is on its way.", err
 }
 
-// formSeats reads the form's fields with the name seat.
+// formSeats parses the form's "seat" fields.
 func (q *request) formSeats() (seats []holdfast.SeatIndex, err error) {
 	for _, text := range q.PostForm["seat"] {
 		unit, err := strconv.ParseUint(text, 10, 32)

@@ -35,7 +35,7 @@ var functions = template.FuncMap{
 	"status":  report.Status,
 	"tone":    func(status string) string { return tones[status] },
 	"wait":    report.Wait,
-	"percent": func(n, all int) int { return 100 * n / max(all, 1) }, // rounded down: 100 means all
+	"percent": func(n, all int) int { return 100 * n / max(all, 1) }, // rounds down, so 99.9% is not shown as 100%
 	"meter":   func(sold, held, free int) meter { return meter{sold, held, max(sold+held+free, 1)} },
 	"part":    func(n, all int) meter { return meter{Done: n, All: max(all, 1)} },
 }
@@ -55,10 +55,10 @@ func capital(text string) string {
 	return string(unicode.ToUpper(first)) + text[size:]
 }
 
-// parsePages returns each file of the folder templates inside frame.html, by its name without the extension.
+// parsePages parses each page template together with frame.html. The map is keyed by file name without the extension.
 var parsePages = sync.OnceValue(func() map[string]*template.Template {
 	pages := map[string]*template.Template{}
-	entries, _ := files.ReadDir("templates") // embedded
+	entries, _ := files.ReadDir("templates") // embedded files, so this cannot fail
 	for _, file := range entries {
 		page, err := template.New("frame.html").Funcs(functions).
 			ParseFS(files, "templates/frame.html", "templates/"+file.Name())
@@ -83,7 +83,7 @@ func (q *request) renderStatus(status int, page string, data any) error {
 	}
 	q.w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	q.w.WriteHeader(status)
-	_, _ = html.WriteTo(q.w) // fails only if the browser has gone
+	_, _ = html.WriteTo(q.w) // fails only if the browser has disconnected
 	return nil
 }
 

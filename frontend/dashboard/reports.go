@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	reportsMax    = 4                // at a time on one frontend
-	reportTimeMax = 30 * time.Minute // for making and sending one
+	reportsMax    = 4                // concurrent reports per frontend
+	reportTimeMax = 30 * time.Minute // time limit for generating and sending a report
 )
 
 var reportReaders = map[string]roles{
@@ -42,8 +42,8 @@ func (d *Dashboard) reportsPage(q *request) error {
 	return q.render("reports", page)
 }
 
-// withReport calls use with a report. It reads with the frontend's own client, because nodes do not return personal
-// data to a client that acts as a user.
+// withReport opens a report and passes it to the callback. It reads with the frontend's own client, because nodes do
+// not return personal data to a client that acts as a user.
 func (d *Dashboard) withReport(q *request, kind string, use func(sheet.Table) error) error {
 	if !q.is(reportReaders[kind]) {
 		return errRole
@@ -75,15 +75,15 @@ func (d *Dashboard) sendTable(q *request, kind, format string, with func(use fun
 	err := with(func(t sheet.Table) error { return sheet.Write(&file, format, t) })
 	switch {
 	case err == nil:
-		file.begin() // JSON without rows has no bytes
+		file.begin() // an empty JSON report writes nothing, but still needs its headers
 	case file.begun:
 		d.Log.Warn("a report broke off", "event", q.Event.ID, "report", kind, "err", err)
-		panic(http.ErrAbortHandler) // otherwise the browser would take the file for complete
+		panic(http.ErrAbortHandler) // abort so that the browser does not treat the partial file as complete
 	}
 	return err
 }
 
-// attachment sets the headers of a download only with its first bytes, so that an early error can still be a page.
+// attachment delays the download headers until the first write, so that an early error can still be shown as a page.
 type attachment struct {
 	w                 http.ResponseWriter
 	name, contentType string
@@ -103,7 +103,7 @@ func (a *attachment) Write(b []byte) (int, error) {
 	return a.w.Write(b)
 }
 
-// guestsPage is the guest list for printing.
+// guestsPage serves the printable guest list.
 func (d *Dashboard) guestsPage(q *request) error {
 	return d.withReport(q, "guests", func(t sheet.Table) error {
 		page := struct {

@@ -17,10 +17,10 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 )
 
-// request is one request with its person and event. Templates get it as their data.
+// request is an HTTP request with its signed-in user and its event. Templates get it as their data.
 type request struct {
 	*http.Request
-	User   holdfast.User  // with the role in the event's organization
+	User   holdfast.User  // the user and their role in the event's organization
 	Event  *client.Event  // nil if the URL names no event
 	Client *client.Client // acts as User; nil without Event
 	Data   any            // what the handler passed to render
@@ -32,7 +32,7 @@ type request struct {
 	users   []holdfast.User // the person's roles in all organizations
 }
 
-// notice says on the next page how a form ended.
+// notice is a flash message that shows a form's result on the next page.
 type notice struct {
 	Text   string
 	Failed bool
@@ -83,7 +83,7 @@ func (q *request) serve(route route) error {
 	})
 }
 
-// as calls use with a client that acts as a user. The client connects only if it is used.
+// as runs the callback with a client that acts as the given user. The client connects lazily.
 func (d *Dashboard) as(user holdfast.User, use func(*client.Client) error) error {
 	if d.Staff.Identity == nil { // members without certificates cannot verify tokens
 		return use(d.Client)
@@ -130,12 +130,12 @@ func (q *request) authorize(allowed roles) (err error) {
 	return nil
 }
 
-// bearer returns the session that a program has sent instead of a cookie.
+// bearer returns the session token from the Authorization header, which API clients use instead of a cookie.
 func (q *request) bearer() (session string, ok bool) {
 	return strings.CutPrefix(q.Header.Get("Authorization"), "Bearer ")
 }
 
-// userFor returns the person as a user of an event's organization.
+// userFor returns the signed-in person's user record in the organization that owns the event.
 func (q *request) userFor(e *client.Event) (holdfast.User, bool) {
 	for _, u := range q.users {
 		if u.Organization == e.Spec.Organization {
@@ -153,7 +153,7 @@ func (q *request) CSRF() string {
 	return base64.RawURLEncoding.EncodeToString(sum[:])
 }
 
-// Base returns the address of the event's pages.
+// Base returns the path prefix of the event's dashboard pages.
 func (q *request) Base() string { return Path + "/events/" + url.PathEscape(q.Event.Name) }
 
 // Tabs returns the pages of the event that the person may open.
@@ -161,19 +161,19 @@ func (q *request) Tabs() []tab {
 	return slices.DeleteFunc(slices.Clone(tabs), func(t tab) bool { return !q.is(t.roles) })
 }
 
-// Home returns the address of the first tab.
+// Home returns the path of the first tab.
 func (q *request) Home() string { return q.Base() + q.Tabs()[0].Path }
 
-// In reports whether the request is for a page of a tab.
+// In reports whether the requested page belongs to tab t.
 func (q *request) In(t tab) bool {
 	rest := strings.TrimPrefix(q.URL.Path, "/events/"+q.Event.Name)
 	return rest == t.Path || t.Path != "" && strings.HasPrefix(rest, t.Path+"/")
 }
 
-// done ends a form: the browser loads the page at path below Base, which shows the text once.
+// done redirects to path, relative to Base, after a successful form. That page shows text once.
 func (q *request) done(path, text string) error { return q.redirect(path, notice{Text: text}) }
 
-// refused ends a form that failed: the browser loads the page at path below Base, which shows the error once.
+// refused redirects to path, relative to Base, after a failed form. That page shows the error once.
 func (q *request) refused(path string, err error) error {
 	return q.redirect(path, notice{Text: sentence(q.explain(err)), Failed: true})
 }
@@ -187,7 +187,7 @@ func (q *request) redirect(path string, n notice) error {
 	return nil
 }
 
-// explain logs an error if it is a bug, and returns what the person is told.
+// explain returns the user-facing form of an error, and logs the error if it indicates a bug.
 func (q *request) explain(err error) *apierror.Error {
 	e := q.d.Explain(err)
 	if e.Status == http.StatusInternalServerError && q.Context().Err() == nil {

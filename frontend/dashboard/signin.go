@@ -10,11 +10,11 @@ import (
 )
 
 // A person signs in with a mailed code, at the sign-in provider, or with the link of "holdfast user link". These forms
-// have no session yet, so the frontend's check of the origin is their protection against other sites.
+// have no session yet, so they rely on the frontend's origin check for CSRF protection.
 
 type signInForm struct {
 	ByMail, ByProvider bool
-	Ticket             string // token that is sent back with the mailed code; empty: no code was mailed yet
+	Ticket             string // token that is sent back with the mailed code; empty means no code was mailed yet
 }
 
 func (q *request) signInPage(status int, form signInForm) error {
@@ -56,7 +56,7 @@ func (d *Dashboard) checkLink(q *request) error {
 var errUnverified = apierror.New(http.StatusForbidden, "mail_unverified",
 	"the sign-in provider has not verified your mail address")
 
-// SignIn answers the return from the sign-in provider. mail is the address that the provider has verified, or empty.
+// SignIn handles the callback from the sign-in provider. mail is the address that the provider has verified, or empty.
 func (d *Dashboard) SignIn(w http.ResponseWriter, r *http.Request, mail string) {
 	d.handler(route{handler: func(q *request) error {
 		if mail == "" {
@@ -66,7 +66,7 @@ func (d *Dashboard) SignIn(w http.ResponseWriter, r *http.Request, mail string) 
 	}})(w, r)
 }
 
-// startSession sets the cookie and leads to the events.
+// startSession sets the session cookie and redirects to the event list.
 func (q *request) startSession(s staff.Session, err error) error {
 	if err != nil {
 		return q.signInFailed(err)

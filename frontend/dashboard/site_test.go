@@ -25,7 +25,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// site is a frontend over a cluster in memory. The organization acme has the event gala.
+// site is a frontend backed by an in-memory cluster, in which the organization "acme" owns the event "gala".
 type site struct {
 	*testing.T
 	url     string
@@ -35,14 +35,14 @@ type site struct {
 	vault   *person.Vault
 	secrets *frontend.Secrets
 	event   client.EventRef
-	ahead   atomic.Int64 // of the frontend's clock, in nanoseconds
+	ahead   atomic.Int64 // offset of the frontend's clock, in nanoseconds
 	log     record
 	mails   record
 }
 
 const gala = "/dashboard/events/gala"
 
-// record collects a log or mails.
+// record captures log output or sent mails.
 type record struct {
 	mu   sync.Mutex
 	text strings.Builder
@@ -132,7 +132,7 @@ func (s *site) stranger() *browser {
 	return &browser{site: s, http: http.Client{Jar: jar, Timeout: time.Minute}}
 }
 
-// as signs in ROLE@example.org of acme.
+// as returns a browser signed in as ROLE@example.org, a user of acme.
 func (s *site) as(role holdfast.UserRole) *browser {
 	return s.signIn(holdfast.User{Organization: "acme", Mail: role.String() + "@example.org", Role: role})
 }
@@ -151,7 +151,7 @@ func (s *site) signIn(u holdfast.User) *browser {
 	return b
 }
 
-// page is an answer. The text of a stream is not read.
+// page is an HTTP response. For streams, the body is left unread.
 type page struct {
 	*site
 	*http.Response
@@ -200,7 +200,7 @@ func (p page) lacks(parts ...string) page {
 	return p
 }
 
-// find returns the first group of a regular expression.
+// find returns the first capture group of a regular expression matched against the page.
 func (p page) find(expression string) string {
 	p.Helper()
 	found := regexp.MustCompile(expression).FindStringSubmatch(p.text)
@@ -210,7 +210,7 @@ func (p page) find(expression string) string {
 	return found[1]
 }
 
-// streamUntil reads a stream until it has sent a text. The result has all that was read.
+// streamUntil reads the stream until it contains part, and returns everything read so far.
 func (p page) streamUntil(part string) page {
 	p.Helper()
 	for buffer := make([]byte, 32<<10); !strings.Contains(p.text, part); {

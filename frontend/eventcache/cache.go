@@ -18,16 +18,16 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 )
 
-// Config is what a cache is made from.
+// Config configures a Cache.
 type Config struct {
 	Client *client.Client   // required
 	Now    func() time.Time // required
-	// LeaderTimeout: an event counts as leaderless if no member has heard from its leader for this long; 0: 1.2 s.
+	// LeaderTimeout is how long an event's leader may be silent before the event counts as leaderless (default 1.2 s).
 	LeaderTimeout time.Duration
 	// Prepare sets the fields of a new Event that do not come from the cluster, such as Joins.
 	Prepare func(*Event)
-	// EventsMax bounds the events that are watched at once; 0: 512. Above that, the least recently used event without
-	// open streams is evicted.
+	// EventsMax bounds the events that are watched at once (default 512). Above that, the least recently used event
+	// without open streams is evicted.
 	EventsMax int
 }
 
@@ -49,7 +49,7 @@ type Cache struct {
 	ctx context.Context // cancelled when the server closes
 	wg  *sync.WaitGroup
 
-	mu      sync.RWMutex // guards what follows
+	mu      sync.RWMutex // guards the fields below
 	byName  map[string]*Event
 	byID    map[holdfast.EventID]*Event
 	loading map[string]*load
@@ -62,15 +62,14 @@ type load struct {
 	err   error
 }
 
-// New makes a cache. Its watches run in goroutines of wg until ctx ends.
+// New returns a Cache. Its watch goroutines are tracked by wg and run until ctx is cancelled.
 func New(ctx context.Context, wg *sync.WaitGroup, cfg Config) *Cache {
 	cfg.LeaderTimeout, cfg.EventsMax = cmp.Or(cfg.LeaderTimeout, leaderTimeout), cmp.Or(cfg.EventsMax, eventsMax)
 	return &Cache{Directory: newDirectory(ctx, cfg.Client, cfg.Now), cfg: cfg, ctx: ctx, wg: wg,
 		byName: map[string]*Event{}, byID: map[holdfast.EventID]*Event{}, loading: map[string]*load{}}
 }
 
-// Get returns an event by its name or its id. For a draft, which visitors may not see, the error is that there is no such
-// event.
+// Get returns an event by its name or its id. Drafts are hidden from visitors, so they are reported as not found.
 func (c *Cache) Get(ctx context.Context, name string) (*Event, error) {
 	event, err := c.get(ctx, name)
 	if err == nil && !event.published() {
@@ -160,7 +159,7 @@ func (c *Cache) finish(l *load, ref client.EventRef) {
 	c.byName[description.Name], c.byID[description.ID] = l.event, l.event
 }
 
-// watch makes an event and keeps it up to date in the background.
+// watch creates the cache entry for an event and keeps it up to date in the background.
 func (c *Cache) watch(description client.Event) *Event {
 	ctx, cancel := context.WithCancel(c.ctx)
 	e := newEvent(description, c.cfg.LeaderTimeout, c.cfg.Now())
@@ -175,7 +174,7 @@ func (c *Cache) watch(description client.Event) *Event {
 	return e
 }
 
-// evictOldest evicts the least recently used event without open streams. c.mu is held.
+// evictOldest evicts the least recently used event without open streams. The caller must hold c.mu.
 func (c *Cache) evictOldest() error {
 	var oldest *Event
 	for _, e := range c.byName {
@@ -190,7 +189,7 @@ func (c *Cache) evictOldest() error {
 	return nil
 }
 
-// evict ends an event's watch. c.mu is held.
+// evict ends an event's watch. The caller must hold c.mu.
 func (c *Cache) evict(e *Event) {
 	e.cancel()
 	if c.byName[e.Ref.Name] == e {

@@ -22,16 +22,16 @@ type Directory struct {
 
 	reading    chan struct{}         // a lock for reading the list from the cluster; taken before mu
 	lastRead   time.Time             // guarded by reading
-	mu         sync.RWMutex          // guards what follows
+	mu         sync.RWMutex          // guards the fields below
 	list       []client.EventSummary // ordered by id
 	listAt     time.Time             // when list was read
 	failedAt   time.Time             // when a read last failed at all members
-	failure    error                 // the error of that read; nil: a later read succeeded
+	failure    error                 // the error of that read; nil means a later read succeeded
 	reads      uint64                // how many reads were begun
-	leaderRead uint64                // the number of the last read that the directory's leader answered
+	leaderRead uint64                // sequence number of the last read answered by the leader
 	noLeaderAt time.Time             // when the leader last failed to answer
-	noLeader   error                 // the error of that read; nil: the leader answered the last read
-	absent     map[string]time.Time  // names that do not exist, and until when they are not looked up again
+	noLeader   error                 // the error of that read; nil means the leader answered the last read
+	absent     map[string]time.Time  // negative cache: unknown names and when each entry expires
 }
 
 const (
@@ -42,9 +42,9 @@ const (
 	// missInterval is the minimum time between two reads for missing names, so that requests with wrong names cannot
 	// overload the cluster.
 	missInterval = 200 * time.Millisecond
-	// absentLife is how long a missing name is not looked up again.
+	// absentLife is how long a not-found result is cached.
 	absentLife = time.Second
-	// absentMax bounds the remembered names. When the limit is reached, all of them are forgotten.
+	// absentMax bounds the cached not-found names. At the limit, all of them are dropped.
 	absentMax = 4096
 )
 
@@ -189,8 +189,9 @@ func (d *Directory) Find(ctx context.Context, name string) (event client.EventSu
 	return event, err
 }
 
-// findSince finds an event in the list. If it is missing, the error is holdfast.NotFound only if the leader has answered
-// a read whose number is greater than reads. If found is false and err is nil, the list must be read again.
+// findSince looks up an event in the cached list. reads is the read counter from when the lookup began:
+// holdfast.NotFound is returned only if the leader has answered a later read. If found is false and err is nil, the
+// caller must refresh the list.
 func (d *Directory) findSince(reads uint64, name string) (event client.EventSummary, found bool, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -72,7 +72,7 @@ func inDirectory(t *testing.T, f func(t *testing.T, c *catalogue, k *Directory))
 
 func TestNewEventIsFoundAtTheFirstRequest(t *testing.T) {
 	inDirectory(t, func(t *testing.T, c *catalogue, k *Directory) {
-		for i := range 5 { // every new name must be found, also one right after the other
+		for i := range 5 { // new events must be found even when created in quick succession
 			name := fmt.Sprint("new-", i)
 			c.add(name)
 			if e, err := k.Find(t.Context(), name); err != nil || e.Name != name {

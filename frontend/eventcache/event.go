@@ -25,23 +25,25 @@ type Event struct {
 	Wait    queue.WaitEstimator
 	picture pictureCache
 
-	// Holds and Checkouts steer admission. They do not include the time of uploads, which visitors control.
+	// Holds and Checkouts record request latencies for admission control. They exclude upload time, which visitors
+	// control.
 	Holds, Checkouts Latencies
 
-	// Pages and Documents are those that visitors share. Arrivals counts the new visitors of the event's page.
+	// Pages and Documents cache the responses that all visitors share. Arrivals counts the new visitors of the event's
+	// page.
 	Pages, Documents shared.Cache
 	Arrivals         shared.Rush
 
 	description atomic.Pointer[description]
-	summary     atomic.Pointer[client.QueueSummary] // nil: not known yet
+	summary     atomic.Pointer[client.QueueSummary] // nil means not known yet
 
-	mu       sync.RWMutex // guards what follows
+	mu       sync.RWMutex // guards the fields below
 	states   []holdfast.SeatState
 	revision holdfast.Revision
 	sale     holdfast.SaleState
 	sections []client.Counts
 	tiers    []client.Counts
-	// Accessible seats that are not sold. In the counts above they are blocked.
+	// Counts of unsold accessible seats. The counts above treat these seats as blocked.
 	accessibleBySection, accessibleByTier []client.Counts
 	clock                                 holdfast.Clock   // the shard's hold clock in its last message
 	clockShard                            holdfast.ShardID // the shard that sent it
@@ -64,7 +66,7 @@ type description struct {
 	geometry *Geometry
 	read     client.Event // the event as it was read, for all phases
 	phase    int          // see command.EventSpec.PhaseAt
-	until    time.Time    // when the next phase begins, or something else changes by itself; zero: never
+	until    time.Time    // time of the next phase or other scheduled change; zero if there is none
 }
 
 func newDescription(event client.Event, now time.Time) *description {
@@ -86,7 +88,7 @@ const (
 	leaderCheckInterval = 100 * time.Millisecond
 	// watchRetryPause is the pause before a new watch, after a watch has failed at all members.
 	watchRetryPause = time.Second
-	// staleMax: if a member has not heard from its leader for this long, its reports count as outdated.
+	// staleMax is how long a member may go without hearing from its leader before its reports count as stale.
 	staleMax = 1200 * time.Millisecond
 )
 
@@ -99,13 +101,13 @@ func newEvent(event client.Event, leaderTimeout time.Duration, now time.Time) *E
 	return e
 }
 
-// Description is the event as it was read last; read only.
+// Description returns the most recently read event. Callers must not modify it.
 func (e *Event) Description() *client.Event { return &e.description.Load().Event }
 
-// Spec is the event's description as it was read last, with the limits and the queue of the current phase.
+// Spec returns the most recently read event description, with the limits and the queue of the current phase.
 func (e *Event) Spec() *command.EventSpec { return &e.description.Load().Spec }
 
-// Phase is the phase of the sale that is open or, between phases, the next one; nil: there is none.
+// Phase returns the open sale phase or, between phases, the next one. It returns nil if there is neither.
 func (e *Event) Phase() *command.Phase {
 	d := e.description.Load()
 	if d.phase >= len(d.Spec.Phases) {
@@ -175,8 +177,8 @@ func (e *Event) watchLeader(ctx context.Context, now func() time.Time) {
 	}
 }
 
-// refresh reads the description and the number of join batches again, until ctx ends. It also applies what changes at a
-// time in the description.
+// refresh periodically rereads the description and the number of join batches until ctx ends. It also applies the
+// description's scheduled changes.
 func (e *Event) refresh(ctx context.Context, c *client.Client, now func() time.Time) {
 	tick := time.NewTicker(refreshInterval)
 	defer tick.Stop()
@@ -207,14 +209,14 @@ func (e *Event) refresh(ctx context.Context, c *client.Client, now func() time.T
 	}
 }
 
-// describe stores an event's description and prices if they are newer than the current ones, or if the time has changed
-// them.
+// describe stores an event's description and prices if they are newer than the current ones, or if a scheduled change
+// has taken effect.
 func (e *Event) describe(event client.Event, now time.Time) {
 	before := e.description.Load()
 	due := !before.until.IsZero() && !now.Before(before.until)
 	behind := event.LogPosition.Shard == before.LogPosition.Shard && event.LogPosition.Index < before.LogPosition.Index
 	if behind || event.Version == before.Version && slices.Equal(event.Prices, before.Prices) && !due {
-		return // from a member that is behind, or the same
+		return // unchanged, or an older version from a lagging member
 	}
 	d := newDescription(event, now)
 	if d.phase != before.phase && e.Joins != nil {
@@ -271,7 +273,7 @@ func (e *Event) apply(c client.Changes, now time.Time) {
 	}
 }
 
-// applyQueue stores the state of the queue, and reports whether it has changed. e.mu is held.
+// applyQueue stores the state of the queue, and reports whether it has changed. The caller must hold e.mu.
 func (e *Event) applyQueue(c client.Changes, now time.Time) bool {
 	if c.Queue == nil {
 		return false
@@ -283,7 +285,7 @@ func (e *Event) applyQueue(c client.Changes, now time.Time) bool {
 	return old == nil || *old != *c.Queue
 }
 
-// waitReason says why no visitor is called at the moment, if there is a known reason. e.mu is held.
+// waitReason returns why the queue is not moving, if there is a known reason. The caller must hold e.mu.
 func (e *Event) waitReason(c client.Changes) queue.WaitReason {
 	switch {
 	case c.LogPosition.Stale > staleMax:
@@ -296,7 +298,7 @@ func (e *Event) waitReason(c client.Changes) queue.WaitReason {
 	return queue.WaitNormal
 }
 
-// wake tells the streams that something changed. e.mu is held.
+// wake tells the streams that something changed. The caller must hold e.mu.
 func (e *Event) wake() {
 	close(e.changed)
 	e.changed = make(chan struct{})
@@ -321,7 +323,7 @@ func (e *Event) count(g *Geometry, seat holdfast.SeatIndex, state holdfast.SeatS
 	}
 	state = g.publicState(seat, state)
 	if g.isAccessible(seat) && state != holdfast.Sold {
-		// Not for everybody: released adds these counts when it is.
+		// Accessible seats are counted separately. withReleased adds them in once they go on general sale.
 		addTo(&e.accessibleBySection[section], state, by)
 		addTo(&e.accessibleByTier[tier], state, by)
 		state = holdfast.Blocked
@@ -345,12 +347,13 @@ func addTo(n *client.Counts, state holdfast.SeatState, by int) {
 	}
 }
 
-// released reports whether everybody may have the accessible seats, because all others are sold. e.mu is held.
+// released reports whether the accessible seats are on general sale, because all others are sold. The caller must hold
+// e.mu.
 func (e *Event) released() bool {
 	return e.tickets(e.tiers).SoldOut() && e.description.Load().Spec.Accessible.Release != command.ReleaseNever
 }
 
-// withReleased adds the counts of accessible seats, which count as blocked until then.
+// withReleased returns the counts with the accessible seats included, instead of counted as blocked.
 func withReleased(counts, accessible []client.Counts) []client.Counts {
 	for i, n := range accessible {
 		counts[i].Free += n.Free

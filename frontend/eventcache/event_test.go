@@ -75,7 +75,7 @@ func TestViewCountsPublicSeats(t *testing.T) {
 	}
 }
 
-// A stream that is too far behind reads all seats again. Changes from before that must not follow.
+// A stream that is too far behind reads all seats again. It must not receive older changes after that.
 func TestNoChangesAfterAGap(t *testing.T) {
 	e := &Event{states: []holdfast.SeatState{holdfast.Free}, revision: 12, changed: make(chan struct{})}
 	e.recent = recentChanges{after: 10, list: []Changes{{Revision: 11}, {Revision: 12}}}

@@ -24,8 +24,8 @@ type Geometry struct {
 
 	section    []uint16 // the section of each seat
 	tier       []uint8  // the tier of each seat
-	restricted []bool   // seats of allocations that are not public; nil: none
-	accessible []bool   // wheelchair spaces and companion seats; nil: none
+	restricted []bool   // seats of allocations that are not public; nil means none
+	accessible []bool   // wheelchair spaces and companion seats; nil means none
 }
 
 // mapDocument is the JSON document of an event's seat map. The seats of a row have consecutive indexes, so a row is its
@@ -40,7 +40,7 @@ type mapDocument struct {
 	Shapes   []Shape   `json:"shapes,omitempty"`
 }
 
-// Shape is an area in the drawing of the hall that is no seat.
+// Shape is a non-seating area of the seating plan, such as the stage.
 type Shape struct {
 	Text   string     `json:"text"`
 	Points [][2]int32 `json:"points"`
@@ -53,7 +53,7 @@ type Tier struct {
 	PriceMinor int64  `json:"price_minor"`         // the full price: see client.Event.FullPrice
 	Free       *int   `json:"free,omitempty"`      // not in the seat map, which does not change during the sale
 	Extra      bool   `json:"extra,omitempty"`     // the tier of an extra, such as parking
-	PerOrder   uint8  `json:"per_order,omitempty"` // limit of an extra
+	PerOrder   uint8  `json:"per_order,omitempty"` // per-order limit; extras only
 	// PriceTypes are the full prices of all price types, if the event has any.
 	PriceTypes []PriceType `json:"price_types,omitempty"`
 }
@@ -89,19 +89,19 @@ type Section struct {
 	Free    *int      `json:"free,omitempty"`
 	Total   int       `json:"total"`
 	Rows    []Row     `json:"rows,omitempty"`
-	Runs    []SeatRun `json:"runs,omitempty"` // of a general-admission section
+	Runs    []SeatRun `json:"runs,omitempty"` // general-admission sections only
 }
 
-// Row is a row of seats: indexes First to First+Seats-1. Lists by seat are in the order of the seats.
+// Row is a row of seats: indexes First to First+Seats-1. Its per-seat slices are in seat order.
 type Row struct {
 	Label  string             `json:"label"`
 	First  holdfast.SeatIndex `json:"first"`
 	Seats  int                `json:"seats"`
-	Number int                `json:"number"` // the labels are the numbers from here, unless there are Labels
+	Number int                `json:"number"` // first seat number; ignored if Labels is set
 	Tier   int                `json:"tier"`
 
-	Labels      []string `json:"labels,omitempty"`      // by seat
-	Tiers       []int    `json:"tiers,omitempty"`       // by seat, if they differ
+	Labels      []string `json:"labels,omitempty"`      // one label per seat
+	Tiers       []int    `json:"tiers,omitempty"`       // one tier per seat, if the row mixes tiers
 	Aisles      []int    `json:"aisles,omitempty"`      // positions of the seats after an aisle, from 0
 	Wheelchairs []int    `json:"wheelchairs,omitempty"` // positions of the wheelchair spaces
 	Companions  []int    `json:"companions,omitempty"`  // positions of the seats for companions
@@ -198,7 +198,7 @@ func newGeometry(event client.Event, ms int64) *Geometry {
 
 // outline returns the outline of a section: its first row, the ends of the other rows, and its last row.
 func outline(rows []command.Row) (all []command.Point) {
-	var back []command.Point // the other way, from the last row to the first
+	var back []command.Point // the outline's return path, from the last row to the first
 	for i := range rows {
 		points := rows[i].Points
 		if len(points) == 0 {
@@ -221,15 +221,16 @@ func outline(rows []command.Row) (all []command.Point) {
 	return append(all, back...)
 }
 
-// priceHash distinguishes the prices of one version of a description, because price steps change them.
+// priceHash hashes the current prices. The description's version is not enough to identify them, because price steps
+// change prices within a version.
 func priceHash(prices []int64) uint32 {
 	h := fnv.New32a()
-	_ = binary.Write(h, binary.LittleEndian, prices) // a hash accepts all data
+	_ = binary.Write(h, binary.LittleEndian, prices) // writing to a hash cannot fail
 	return h.Sum32()
 }
 
-// setRestricted marks the seats that are not on sale at a time: those of allocations that are neither in the current phase
-// nor released. Accessible seats are on sale at all times.
+// setRestricted marks the seats that are not on sale at the time ms: those of allocations that are neither in the
+// current phase nor released. Accessible seats are on sale at all times.
 func (g *Geometry) setRestricted(event client.Event, ms int64) {
 	soldAs := event.Spec.AllocationsAt(ms)
 	restricted := func(i int) bool { return soldAs == nil && i > 0 || soldAs != nil && soldAs[i] != holdfast.Public }
@@ -289,7 +290,7 @@ func (g *Geometry) Zone(unit holdfast.SeatIndex) (section holdfast.SectionIndex,
 	return holdfast.SectionIndex(g.section[unit]), holdfast.TierIndex(g.tier[unit]), true
 }
 
-// stateChars has the character of each seat state: the digit of its number.
+// stateChars maps each seat state to its digit in the seats document.
 const stateChars = "01234"
 
 // appendSeats writes the document with the public states of all seats: one character for each seat.

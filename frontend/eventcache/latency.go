@@ -11,16 +11,16 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 )
 
-// Latencies collects how long one kind of request took. The zero value is ready, and safe for concurrent use.
+// Latencies collects how long one kind of request took. The zero value is ready to use and safe for concurrent use.
 type Latencies struct {
 	mu   sync.Mutex
 	took []time.Duration
 }
 
-// latenciesMax is how many requests of a second count.
+// latenciesMax is the maximum number of samples kept per second.
 const latenciesMax = 4096
 
-// Since adds a request that is answered now.
+// Since records the latency of a request that has just finished, given its start time.
 func (l *Latencies) Since(began time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -42,9 +42,9 @@ func (l *Latencies) take() (count uint32, p90 time.Duration) {
 	return uint32(len(took)), took[(len(took)-1)*9/10]
 }
 
-// ReportLatencies tells the leaders of all selling events with a queue what their buyers experience here, once a second
-// until the server closes. Events with waiting visitors share ordersPerSecond, the payment provider's limit; 0: not
-// known. Each second, slowest gets the highest 90th percentile of holds.
+// ReportLatencies sends this frontend's request latencies to the leader of each on-sale event that has a queue, once a
+// second until the server closes. ordersPerSecond is the payment provider's limit (0 if unknown), which is divided
+// among the events with waiting visitors. The callback slowest receives the highest p90 hold latency of each second.
 func (c *Cache) ReportLatencies(frontend string, ordersPerSecond float64, slowest func(time.Duration)) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -67,7 +67,8 @@ func (c *Cache) ReportLatencies(frontend string, ordersPerSecond float64, slowes
 	}
 }
 
-// takeLatencies also returns the number of events whose visitors wait for free seats.
+// takeLatencies collects and resets the latencies of the events. waiting is the number of events with visitors queuing
+// for available seats.
 func (c *Cache) takeLatencies() (reports []client.LatencyReport, waiting int, slowest time.Duration) {
 	for _, e := range c.Open() {
 		r, v := client.LatencyReport{Event: e.Ref}, e.Summary(c.cfg.Now())

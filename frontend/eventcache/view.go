@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/shared"
 )
 
-// View is an event at one moment, for a page or a document.
+// View is a snapshot of an event, used to render a page or JSON document.
 type View struct {
 	Event      *client.Event // the description; read only
 	Sale       holdfast.SaleState
@@ -18,7 +18,7 @@ type View struct {
 	Sections   []client.Counts // counts by section; Summary leaves it nil
 	Tiers      []client.Counts // counts by tier
 	Stock      Stock
-	Queue      *client.QueueSummary // nil: not known yet
+	Queue      *client.QueueSummary // nil means not known yet
 	Leaderless bool                 // the event's shard has no leader: nothing can be held or sold right now
 	SeatsKnown bool                 // the states of the seats have been read
 }
@@ -70,7 +70,7 @@ func (e *Event) viewSummary(now time.Time) View {
 	return v
 }
 
-// tickets adds up counts by tier, without extras. e.mu is held.
+// tickets adds up counts by tier, without extras. The caller must hold e.mu.
 func (e *Event) tickets(byTier []client.Counts) (s Stock) {
 	for i, tier := range e.Spec().Tiers {
 		if !tier.Extra {
@@ -91,7 +91,7 @@ func (e *Event) Sold(seat holdfast.SeatIndex) bool {
 	return int(seat) < len(e.states) && e.states[seat] == holdfast.Sold
 }
 
-// Over reports whether no visitor will be called any more.
+// Over reports whether admission has ended for good.
 func (v *View) Over() bool {
 	return v.Sale == holdfast.SaleClosed || v.Queue != nil && v.Queue.State == holdfast.QueueOver
 }
@@ -117,7 +117,7 @@ type Changes struct {
 // recentChanges has the changes of the last seconds, so that an interrupted stream can continue where it was. Streams
 // that are further behind read all seats again.
 type recentChanges struct {
-	list  []Changes         // by revision
+	list  []Changes         // sorted by revision
 	after holdfast.Revision // every later change is in list
 	seats int               // the number of changed seats in list
 }
@@ -161,7 +161,7 @@ func (e *Event) ChangesSince(revision holdfast.Revision) (changes []Changes, cur
 		}
 		return 0
 	})
-	// A stream that saw a later revision at another frontend waits until this frontend has it too.
+	// A stream that resumes from another frontend may be ahead of this one. It then waits until this one catches up.
 	return slices.Clone(e.recent.list[at:]), e.revision, e.changed, true
 }
 

@@ -1,6 +1,6 @@
-// Package eventcheck tests whether buyers of an event will get what they need: a payment they can make, a mail with their
-// tickets, an opening at the announced time. Organizers run it with `holdfast event check`, and settlement frontends
-// before each opening: see Watcher.
+// Package eventcheck checks that an event is ready for sale: buyers can pay, tickets can be mailed, and the sale opens
+// at the announced time. Organizers run it with `holdfast event check`, and settlement frontends run it before each
+// opening: see Watcher.
 package eventcheck
 
 import (
@@ -20,8 +20,8 @@ import (
 // Result is the result of one check.
 type Result struct {
 	Check   string `json:"check"`
-	Problem string `json:"problem,omitempty"` // what is wrong and what to do; empty: nothing
-	Advice  string `json:"advice,omitempty"`  // what should be better, although buyers can buy
+	Problem string `json:"problem,omitempty"` // what is wrong and how to fix it; empty if the check passed
+	Advice  string `json:"advice,omitempty"`  // a recommendation that does not block the sale
 }
 
 // Run checks an event. It reads the status of the cluster from endpoints, the client addresses of members.
@@ -64,8 +64,8 @@ func description(s *command.EventSpec) string {
 	return ""
 }
 
-// Payable returns an error if buyers could not pay, because no running frontend takes money for the event's account.
-// Before the first frontend runs nothing is known: that is an error only with mustRun.
+// Payable returns an error if buyers could not pay, because no running frontend takes money for the event's account. If
+// no frontend is running yet, it returns an error only if mustRun is set.
 func Payable(s *command.EventSpec, accounts []holdfast.PaymentAccount, mustRun bool) error {
 	priced := slices.Max(s.NormalPrices()) > 0
 	wanted := holdfast.PaymentAccount{Name: s.Checkout.Account, Mode: s.Checkout.Mode}
@@ -88,7 +88,7 @@ func Payable(s *command.EventSpec, accounts []holdfast.PaymentAccount, mustRun b
 		Message: fmt.Sprintf("%s, but %s, so buyers could not pay: correct the event's file and apply it", is, served)}
 }
 
-// codes looks for a phase that will open for holders of a code, although no code is good for it.
+// codes reports a phase that requires an access code but has no valid codes.
 func codes(ctx context.Context, c *client.Client, e *client.Event, now time.Time) string {
 phases:
 	for i, p := range e.Spec.Phases {
@@ -137,7 +137,7 @@ func mails(ctx context.Context, c *client.Client, e *client.Event) string {
 	failed, code := 0, ""
 	for effect, err := range c.Effects(ctx, e.Shard) {
 		if errors.Is(err, holdfast.Denied) {
-			return "" // only operators see the work of all events
+			return "" // only operators may read the outbox, which covers all events
 		}
 		if err != nil {
 			return fmt.Sprintf("it is not known whether mails are sent: %v", err)
@@ -170,7 +170,7 @@ func times(s *command.EventSpec) string {
 	return ""
 }
 
-// cluster asks the members for full disks and failures.
+// cluster checks the members for full disks and failures.
 func cluster(ctx context.Context, c *client.Client, endpoints []string) string {
 	var problems []string
 	for _, address := range endpoints {

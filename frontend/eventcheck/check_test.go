@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
-// gala has no problem if a frontend takes money for the account main.
+// gala returns an event that passes all checks, provided that a frontend takes payments for the account "main".
 func gala(t *testing.T) command.EventSpec {
 	t.Helper()
 	sale, err := timezone.Parse("2027-03-01 10:00", "Europe/Berlin")
@@ -61,7 +61,7 @@ func TestEachProblemIsFound(t *testing.T) {
 	if got := problems(); got != "" {
 		t.Errorf("problems with a frontend: %s", got)
 	}
-	spec.Queue.SaleMs += 3_600_000 // as computed by old time zone rules
+	spec.Queue.SaleMs += 3_600_000 // simulate an instant computed with outdated time zone rules
 	if got := problems(); got != "times" {
 		t.Errorf("problems with an old instant: %s", got)
 	}
@@ -109,7 +109,7 @@ func TestOrganizerIsToldADayAndAnHourBefore(t *testing.T) {
 	}
 	now, sent := time.UnixMilli(spec.Queue.SaleMs).Add(-25*time.Hour), mailbox{}
 	w := eventcheck.Watcher{Client: c, Endpoints: cluster.Endpoints(), Sender: &sent, Logger: slog.New(slog.DiscardHandler), Now: func() time.Time { return now }}
-	for _, want := range []int{0, 1, 1, 1, 2, 2, 2} { // 25, 23, 21 … hours before
+	for _, want := range []int{0, 1, 1, 1, 2, 2, 2} { // 25, 23, 21 … hours before the opening
 		if want == 2 && len(sent) == 1 {
 			now = time.UnixMilli(spec.Queue.SaleMs).Add(-time.Hour)
 		}

@@ -19,16 +19,16 @@ import (
 type Watcher struct {
 	Client    *client.Client
 	Endpoints []string
-	Sender    mail.Sender // nil: problems are only logged
+	Sender    mail.Sender // nil means problems are only logged
 	Logger    *slog.Logger
 	Now       func() time.Time // default: time.Now
 
-	checked map[string]time.Time // when each check was done, by event, opening and time before it
+	checked map[string]time.Time // when each check ran, keyed by event, opening and lead time
 }
 
 const watchInterval = time.Minute
 
-// before says when events are checked.
+// before lists how long before an opening the checks run.
 var before = []time.Duration{24 * time.Hour, time.Hour}
 
 // Run checks events until ctx ends.
@@ -85,7 +85,7 @@ func (w *Watcher) Tick(ctx context.Context) error {
 	return nil
 }
 
-// opening is a time at which buyers come.
+// opening is a time at which a waiting room or a sale opens.
 type opening struct {
 	what string
 	at   time.Time

@@ -41,8 +41,8 @@ type Shop struct {
 	paused bool
 }
 
-// New opens a shop until the end of the test. Visitors join the event's queue and are admitted after the next tick.
-// change may alter what browsers are told of the payment provider.
+// New starts a shop that runs until the test ends. Visitors join the event's queue and are admitted after the next
+// tick. change may alter the provider settings sent to browsers.
 func New(tb testing.TB, spec command.EventSpec, change ...func(*checkout.Provider)) *Shop {
 	tb.Helper()
 	s := &Shop{tb: tb, cluster: clienttest.New(tb, clienttest.Config{})}
@@ -100,7 +100,7 @@ func (s *Shop) payments(change []func(*checkout.Provider)) checkout.Payments {
 	return checkout.NewSettlement(s.client, provider, worker, public)
 }
 
-// run does the periodic work of a leader: it advances the clock and calls the next visitors.
+// run does the periodic work of a leader: it advances the clock and admits the next visitors.
 func (s *Shop) run(ctx context.Context) {
 	ticker := time.NewTicker(tick)
 	defer ticker.Stop()

@@ -24,10 +24,10 @@ import (
 
 var update = flag.Bool("update", false, "add new texts to the catalogues, without a translation, and remove those that are no longer used")
 
-// message is a text of the sources: one text, or a noun in its singular and plural.
+// message is a translatable string from the source code, with its plural form if it has one.
 type message struct{ text, plural string }
 
-// sources collects the messages of everything that buyers read, with the files that have them.
+// sources extracts all buyer-facing messages and the files in which each appears.
 func sources(t *testing.T) map[message][]string {
 	found := map[message][]string{}
 	err := filepath.WalkDir("..", func(file string, d fs.DirEntry, err error) error {
@@ -65,10 +65,11 @@ func sources(t *testing.T) map[message][]string {
 	return found
 }
 
-// errorPackages are the folders whose errors buyers see. A message with a value is for programs and is not translated.
+// errorPackages are the folders whose errors buyers see. Messages with interpolated values are meant for API clients
+// and are not translated.
 var errorPackages = []string{"..", "../queue", "../checkout", "../eventcache"}
 
-// staffOutcomes are refusals that only staff and programs get. Everybody else reads a general text.
+// staffOutcomes are refusals that only staff and programs get. Buyers see a generic message instead.
 var staffOutcomes = []holdfast.Outcome{holdfast.OK, holdfast.CommandExpired, holdfast.CommandIDInFuture, holdfast.CommandReused, holdfast.EventChanged,
 	holdfast.UpgradePending, holdfast.EventMoved, holdfast.EventNotMovable,
 	holdfast.EventConflict, holdfast.EventsFull, holdfast.PicturesFull, holdfast.UsersFull, holdfast.KeysFull, holdfast.CodesFull, holdfast.AmountMismatch, holdfast.PaymentReused, holdfast.QueueConflict,
@@ -118,7 +119,7 @@ func goMessages(t *testing.T, file string, add func(text, plural string)) {
 
 func source(e ast.Expr) string { return types.ExprString(e) }
 
-// constant returns the value of a text in quotes, or of several that are added; empty: it is another expression.
+// constant returns the value of a string literal or a concatenation of literals, or "" for any other expression.
 func constant(e ast.Expr) string {
 	switch e := e.(type) {
 	case *ast.BasicLit:
@@ -141,7 +142,7 @@ func read(t *testing.T, file string) string {
 	return string(raw)
 }
 
-// placeholder matches what a translation must keep.
+// placeholder matches the {name} placeholders, which a translation must preserve.
 var placeholder = regexp.MustCompile(`\{\w+\}`)
 
 func placeholders(text string) []string {

@@ -64,20 +64,20 @@ func (l *Locale) Time(t time.Time) string {
 		"year", strconv.Itoa(t.Year()), "time", t.Format("15:04"), "zone", l.Text(t.Format("MST")))
 }
 
-// Date formats the day and the time of an event, as the clocks of the venue show it: Friday, 12 March 2027, 19:30.
+// Date formats the day and the time of an event, in the venue's local time: Friday, 12 March 2027, 19:30.
 func (l *Locale) Date(t time.Time) string {
 	return l.Text("{weekday}, {day} {month} {year}, {time}", "weekday", l.Text(t.Weekday().String()), "day", strconv.Itoa(t.Day()), "month", l.Text(t.Month().String()),
 		"year", strconv.Itoa(t.Year()), "time", t.Format("15:04"))
 }
 
-// The texts that Date translates.
+// Marks the weekday names that Date uses for translation.
 var _ = []string{Message("Monday"), Message("Tuesday"), Message("Wednesday"), Message("Thursday"), Message("Friday"), Message("Saturday"), Message("Sunday")}
 
-// The texts that Time translates.
+// Marks the month names that Time uses for translation.
 var _ = []string{Message("January"), Message("February"), Message("March"), Message("April"), Message("May"), Message("June"), Message("July"),
 	Message("August"), Message("September"), Message("October"), Message("November"), Message("December"), Message("CET"), Message("CEST")}
 
-// Duration formats a time in words with one or two units: 3 days, 2 hours 5 minutes, 40 seconds.
+// Duration formats a duration in words with one or two units: 3 days, 2 hours 5 minutes, 40 seconds.
 func (l *Locale) Duration(ms int64) string {
 	s := max(0, ms/1000)
 	switch {

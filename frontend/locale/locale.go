@@ -19,13 +19,13 @@ var files embed.FS
 // Locale is a language with its formats. Its methods may be called concurrently.
 type Locale struct {
 	Tag  string // BCP 47, such as de
-	Name string // in the language itself
-	// decimal is before the fraction of a number, group between groups of three digits.
+	Name string // the language's native name, such as Deutsch
+	// The decimal separator and the thousands separator.
 	decimal, group string
-	// currencyLast: the currency is after the amount, as in 49,00 €.
+	// currencyLast puts the currency after the amount, as in 49,00 €.
 	currencyLast bool
 	catalogue    *gotext.Po                     // empty for English
-	texts        map[string]*gotext.Translation // of the catalogue, by the English text
+	texts        map[string]*gotext.Translation // the catalogue's entries, keyed by English text
 }
 
 // English is the language of the sources.
@@ -53,7 +53,7 @@ func init() {
 	matcher = language.NewMatcher(tags)
 }
 
-// Find returns the language with a tag, or nil if the pages do not have it.
+// Find returns the language with the given tag, or nil if it is not supported.
 func Find(tag string) *Locale {
 	for _, l := range All {
 		if l.Tag == tag {
@@ -75,7 +75,7 @@ func Accepted(header string) *Locale {
 	return nil
 }
 
-// Text translates an English text. Values are pairs of a name and a text, which replaces {name}.
+// Text translates an English text. values holds name/value pairs; each value replaces {name} in the text.
 func (l *Locale) Text(english string, values ...string) string {
 	text := english
 	if t := l.texts[english]; t != nil {
@@ -105,5 +105,5 @@ func (l *Locale) Plural(n int64, one, many string) string {
 	return l.Count(n) + " " + noun
 }
 
-// Message marks an English text that is translated later by Text, so that it is in the catalogues.
+// Message marks an English text for extraction into the catalogues. Text translates it later.
 func Message(english string) string { return english }

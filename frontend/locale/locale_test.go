@@ -38,7 +38,7 @@ func TestFormats(t *testing.T) {
 	}
 }
 
-// TestTranslateSources checks what is a message in a template and in a script, and that the rest is unchanged.
+// TestTranslateSources checks which parts of templates and scripts are translated, and that the rest is unchanged.
 func TestTranslateSources(t *testing.T) {
 	upper := translator{text: func(text string) string { return "[" + text + "]" }, plural: func(one, many string) []string { return []string{one + "1", many + "2", many + "3"} }}
 	for source, want := range map[string]string{

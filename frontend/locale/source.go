@@ -8,13 +8,14 @@ import (
 	"unicode"
 )
 
-// Templates and scripts are translated as a whole when the program starts: each language has its own. Templates contain
-// plain English. Every text between two tags is a message by itself, so that none can be forgotten.
+// Templates and scripts are translated at startup, which produces one copy per language. Templates contain plain
+// English. Every text between two tags is a message by itself, so that none can be forgotten.
 
-// translator is what a source needs from a catalogue. The tests use it to collect the messages of a source.
+// translator holds the lookup functions for translating a template or script. The tests use it to collect the messages
+// of a source.
 type translator struct {
 	text   func(english string) string
-	plural func(one, many string) []string // all forms
+	plural func(one, many string) []string // returns all plural forms
 }
 
 func (l *Locale) translator() translator {
@@ -36,9 +37,9 @@ func (l *Locale) forms(one, many string) []string {
 var (
 	// boundary matches what can end a message: an action, a tag, which may contain actions, and the end of a line.
 	boundary = regexp.MustCompile(`\{\{.*?\}\}|<(?:\{\{.*?\}\}|[^>{])*>|\n`)
-	// control matches the actions that end a message. Other actions are values inside it.
+	// control matches the template actions that end a message. Other actions become placeholders within the message.
 	control = regexp.MustCompile(`^\{\{-? *(/\*|(if|else|end|range|with|define|block|break|continue)\b|\$\w+ *:?=)`)
-	// attribute matches the attributes that people see or hear.
+	// attribute matches the HTML attributes that are displayed or read out by screen readers.
 	attribute  = regexp.MustCompile(`( (?:aria-label|alt|title|placeholder)=")((?:\{\{.*?\}\}|[^"{])*)"`)
 	pluralCall = regexp.MustCompile(`\bplural [^"]*"([^"]*)" "([^"]*)"`)
 	literal    = regexp.MustCompile(`"[^"]*"`)
@@ -102,7 +103,7 @@ func (t translator) action(action string) string {
 	}
 	return literal.ReplaceAllStringFunc(action, func(found string) string {
 		if !strings.Contains(found, " ") {
-			return found // a name
+			return found // a single word is an identifier, not a message
 		}
 		return `"` + t.text(found[1:len(found)-1]) + `"`
 	})

@@ -8,11 +8,11 @@ import (
 	"encoding/binary"
 )
 
-// Size is the length of a code in bytes: 128 bits, which cannot be guessed at any rate of requests.
+// Size is the length of a MAC in bytes. 128 bits are too many to brute-force.
 const Size = 16
 
-// Append appends the code of the parts to b: HMAC-SHA256 cut to Size. The length of each part is included, so that
-// different lists of parts have different codes. Do not change the computation: it would invalidate all existing tokens,
+// Append appends the MAC of the parts to b: HMAC-SHA256 truncated to Size. The length of each part is included, so that
+// different lists of parts have different MACs. Do not change the computation: it would invalidate all existing tokens,
 // cookies and links.
 func Append(b, key []byte, parts ...[]byte) []byte {
 	h := hmac.New(sha256.New, key)
@@ -26,14 +26,14 @@ func Append(b, key []byte, parts ...[]byte) []byte {
 	return append(b, h.Sum(sum[:0])[:Size]...)
 }
 
-// Keys are the keys for one purpose. New codes use the first key; codes of any key are valid. This keeps existing tokens,
-// cookies and links valid while the cluster secret is replaced.
+// Keys are the keys for one purpose. The first key signs, and all keys verify. This keeps existing tokens, cookies and
+// links valid while the cluster secret is replaced.
 type Keys [][]byte
 
-// Append appends the code of the parts to b.
+// Append appends the MAC of the parts to b.
 func (k Keys) Append(b []byte, parts ...[]byte) []byte { return Append(b, k[0], parts...) }
 
-// Valid reports whether one of the keys made the code of the parts.
+// Valid reports whether code is the MAC of parts under any of the keys.
 func (k Keys) Valid(code []byte, parts ...[]byte) (valid bool) {
 	var want [Size]byte
 	for _, key := range k {
@@ -42,7 +42,7 @@ func (k Keys) Valid(code []byte, parts ...[]byte) (valid bool) {
 	return valid
 }
 
-// Cut splits b into the body and its code, and verifies the code, which covers the purpose and the body.
+// Cut splits b into the body and its MAC, and verifies the MAC, which covers the purpose and the body.
 func (k Keys) Cut(b []byte, purpose string) (body []byte, ok bool) {
 	if len(b) < Size {
 		return nil, false

@@ -24,7 +24,7 @@ import (
 // Message is one email.
 type Message struct {
 	To      person.Person
-	ID      string // Message-ID without brackets and domain, equal for repetitions; empty: a random one
+	ID      string // Message-ID without brackets and domain, stable across retries; random if empty
 	Subject string
 	Text    string
 	HTML    string // may be empty
@@ -32,14 +32,14 @@ type Message struct {
 	Calendar []byte
 }
 
-// Format hides the message, since its links give access to tickets.
+// Format redacts the message, since its links give access to tickets.
 func (l Message) Format(s fmt.State, _ rune) { _, _ = io.WriteString(s, "(email)") }
 
-// LogValue hides the message.
+// LogValue redacts the message in logs.
 func (l Message) LogValue() slog.Value { return slog.StringValue("(email)") }
 
-// Sender sends messages. An error that a repetition cannot solve, such as an unknown mailbox, is a payment.Error of
-// kind Invalid: package settle then does not retry.
+// Sender sends messages. A permanent failure, such as an unknown mailbox, is a payment.Error of kind Invalid: package
+// settle then does not retry.
 type Sender interface {
 	Deliver(ctx context.Context, l Message) error
 }
@@ -79,12 +79,12 @@ func oneLine(s string) string {
 
 func notInID(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') && r != '.' }
 
-// permanentError is an error that a repetition cannot solve.
+// permanentError returns an error that is not retried.
 func permanentError(code, message string) error {
 	return &payment.Error{Kind: payment.Invalid, Op: "mail", Code: code, Message: message}
 }
 
-// temporaryError is an error after which the message is sent again.
+// temporaryError returns an error that causes the message to be retried.
 func temporaryError(code, message string) error {
 	return &payment.Error{Kind: payment.Unknown, Op: "mail", Code: code, Message: message}
 }
@@ -104,7 +104,7 @@ func (o Log) Deliver(_ context.Context, l Message) error {
 // Discard is a Sender that does nothing.
 type Discard struct{}
 
-// Deliver checks the message.
+// Deliver validates the message and drops it.
 func (Discard) Deliver(_ context.Context, l Message) error { return l.check() }
 
 // The values of the flag --mail.

@@ -98,7 +98,8 @@ func TestSMTPDeliversMessage(t *testing.T) {
 	}
 }
 
-// Letters outside of ASCII arrive, whatever the server supports: names and subjects encoded, domains as xn--.
+// Non-ASCII text is delivered regardless of server support: names and subjects are MIME-encoded, and domains use
+// Punycode.
 func TestEveryValidCharacterIsSent(t *testing.T) {
 	server := mailtest.New(t)
 	o := outbox(t, server, func(c *mail.Config) { c.From = "Büro <karten@büro.example>"; c.ReplyTo = "hilfe@büro.example" })
@@ -245,7 +246,7 @@ func TestConfigErrorsNameField(t *testing.T) {
 	for field, change := range map[string]func(*mail.Config){
 		"from":          func(c *mail.Config) { c.From = "nobody" },
 		"reply_to":      func(c *mail.Config) { c.ReplyTo = "nobody" },
-		"tls":           func(c *mail.Config) { c.TLS = "none" }, // without TLS to another machine
+		"tls":           func(c *mail.Config) { c.TLS = "none" }, // plaintext to a remote host is refused
 		"host":          func(c *mail.Config) { c.Host = "" },
 		"ca_file":       func(c *mail.Config) { c.CAFile = "missing.pem" },
 		"password_file": func(c *mail.Config) { c.Username = "shop" },

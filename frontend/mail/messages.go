@@ -52,7 +52,7 @@ type messageView struct {
 	Locale     *locale.Locale
 	Greeting   string
 	Paragraphs []string
-	Title      string // of the event
+	Title      string // the event's title
 	When       string // may be empty, like Doors and Where
 	Doors      string
 	Where      string
@@ -62,7 +62,7 @@ type messageView struct {
 	Seats      []string
 	LineItems  []lineItemView
 	Total      string
-	Refunded   string // empty: nothing was refunded
+	Refunded   string // empty means nothing was refunded
 	Link       string
 	LinkText   string
 	Footnote   string
@@ -130,7 +130,7 @@ func (t templates) compose(s *subject, reason holdfast.NotificationReason, name 
 		return l, true, err
 	}
 	if site, err := url.Parse(link); err == nil && (reason == holdfast.NotificationPaid || reason == holdfast.NotificationPostponed) {
-		// The link to the order gives access to the tickets, so it is not in the entry, which people share.
+		// People share calendar entries, so link to the event page: the order link would give access to the tickets.
 		site.Path, site.RawQuery = "/e/"+s.EventName, ""
 		l.Calendar = show.Calendar(s.Spec, site.String(), s.Version, s.SoldAt)
 	}

@@ -22,10 +22,10 @@ type ReceiptsConfig struct {
 	Sender       Sender
 	// OrderLink returns the link to an order. The link gives access to the tickets.
 	OrderLink func(event string, order holdfast.OrderID) string
-	// OfferLink returns the link with which a buyer takes an offer of the waitlist; nil: offers are not mailed.
+	// OfferLink returns the link with which a buyer takes an offer of the waitlist; nil means offers are not mailed.
 	OfferLink func(event client.EventRef, offer holdfast.HoldID) string
-	Locale    *locale.Locale // language of buyers who chose none; nil: English
-	Logger    *slog.Logger   // nil: no logs
+	Locale    *locale.Locale // language of buyers who chose none; nil means English
+	Logger    *slog.Logger   // nil means no logs
 }
 
 // Receipts sends messages about orders (EffectReceipt). It is safe for concurrent use.
@@ -83,7 +83,7 @@ func (r *Receipts) Send(ctx context.Context, o statement.Notification) error {
 	return nil
 }
 
-// subject is what a message is about.
+// subject is the order or waitlist offer that a message describes.
 type subject struct {
 	statement.Statement
 	link      string
@@ -107,7 +107,7 @@ func (r *Receipts) subject(ctx context.Context, o statement.Notification) (*subj
 	return &subject{Statement: s, link: r.cfg.OrderLink(s.EventName, o.Order)}, nil
 }
 
-// messageID is equal for all repetitions of a receipt, also after an upgrade.
+// messageID returns an id that is stable across retries of a receipt, even after an upgrade.
 func messageID(n statement.Notification) string {
 	return "receipt." + n.Hash("holdfast receipt v1", 12)
 }

@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// shop is a cluster with one order, and Receipts.
+// shop is a test fixture: a cluster with one order and a Receipts sender.
 type shop struct {
 	client   *client.Client
 	vault    *person.Vault
@@ -101,7 +101,7 @@ func TestReceiptIsIdempotent(t *testing.T) {
 	}
 }
 
-// The mail says when and where, and has an entry for the buyer's calendar without the secret link to the order.
+// The mail shows date and venue, and attaches a calendar entry that omits the secret order link.
 func TestReceiptHasDateVenueAndCalendarEntry(t *testing.T) {
 	s := newShop(t, anna)
 	event, err := s.client.Event(t.Context(), s.cause.Event)

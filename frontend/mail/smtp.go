@@ -26,20 +26,20 @@ import (
 // Config is the configuration of the mail server. ReadConfig reads it from a file.
 type Config struct {
 	Host string `yaml:"host"`
-	Port int    `yaml:"port"` // default 587, with tls: implicit 465
+	Port int    `yaml:"port"` // default 587, or 465 with implicit TLS
 
 	// TLS is starttls, implicit or none. With starttls, the default, nothing is sent if the server does not support it.
 	// none is allowed only for a server on this machine.
 	TLS    string `yaml:"tls"`
 	CAFile string `yaml:"ca_file"` // certificates to trust in addition to the system's
 
-	Username     string         `yaml:"username"` // empty: no authentication
+	Username     string         `yaml:"username"` // empty means no authentication
 	PasswordFile string         `yaml:"password_file"`
 	Password     payment.Secret `yaml:"-"` // instead of PasswordFile; see PasswordEnv
 
 	From    string        `yaml:"from"` // such as Tickets <tickets@example.org>
 	ReplyTo string        `yaml:"reply_to"`
-	Timeout time.Duration `yaml:"timeout"` // for one message; default 10 s
+	Timeout time.Duration `yaml:"timeout"` // per message; default 10 s
 }
 
 // PasswordEnv is the environment variable with the password, used if there is no PasswordFile.
@@ -62,8 +62,8 @@ func ReadConfig(path string) (c Config, err error) {
 type SMTP struct {
 	client  *gomail.Client
 	from    *mail.Address
-	replyTo *mail.Address // nil: none
-	domain  string        // of Message-IDs
+	replyTo *mail.Address // nil means none
+	domain  string        // domain part of Message-IDs
 	timeout time.Duration
 }
 
@@ -219,7 +219,8 @@ func isFinal(code int, enhanced string) bool {
 	return false
 }
 
-// classifyError returns an error with the response's code. The response's text may contain the address.
+// classifyError returns an error with only the SMTP status code, because the response text may contain the recipient's
+// address.
 func classifyError(err error) error {
 	var failure *gomail.SendError
 	var network net.Error

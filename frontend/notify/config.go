@@ -24,8 +24,8 @@ type Config struct {
 // to the first endpoint without a list.
 type Endpoint struct {
 	URL    string   `yaml:"url"`
-	Events []string `yaml:"events"` // names; empty: all events that no other endpoint lists
-	Topics []string `yaml:"topics"` // paid, refunded, unpaid, cancelled, disputed; empty: all
+	Events []string `yaml:"events"` // names; empty means all events that no other endpoint lists
+	Topics []string `yaml:"topics"` // paid, refunded, unpaid, cancelled, disputed; empty means all
 	// SecretFiles hold one secret each: whsec_ and 24 to 64 bytes in base64. Every notification has a signature for
 	// each secret. To replace a secret, add the new one here, then change the receiver, then remove the old one.
 	SecretFiles []string `yaml:"secret_files"`

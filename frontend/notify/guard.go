@@ -10,7 +10,7 @@ import (
 // dialGuard checks an address before a connection to it is opened.
 type dialGuard = func(ctx context.Context, network, address string, c syscall.RawConn) error
 
-// errPrivate: an organizer's endpoint must not give access to the frontend's own network.
+// errPrivate rejects non-public addresses, so that a webhook URL cannot reach the frontend's internal network (SSRF).
 var errPrivate = errors.New("not a public address")
 
 // publicOnly refuses addresses that are not in the public internet.
@@ -24,7 +24,7 @@ func publicOnly(_ context.Context, _, address string, _ syscall.RawConn) error {
 
 // nonPublicNetworks lists further networks that are not public; netip does not treat them as private.
 var nonPublicNetworks = []netip.Prefix{
-	netip.MustParsePrefix("0.0.0.0/8"),       // this network
+	netip.MustParsePrefix("0.0.0.0/8"),       // "this network", RFC 1122
 	netip.MustParsePrefix("100.64.0.0/10"),   // carrier-grade NAT, RFC 6598
 	netip.MustParsePrefix("192.0.0.0/24"),    // protocol assignments
 	netip.MustParsePrefix("192.0.2.0/24"),    // documentation

@@ -1,9 +1,9 @@
 // Package notify informs organizers' systems about orders with signed webhooks.
 //
-// A notification is an effect of the shard (holdfast.EffectNotify). Webhooks sends it at least once: a worker repeats
-// it until the organizer's server responds with 2xx, or the effect is dead-lettered. All repetitions have the same id.
-// The content is the order at the time of sending, with the index of the shard's log, so that a repetition never
-// reports an old state as new.
+// A notification is an effect of the shard (holdfast.EffectNotify). Webhooks sends it at least once: a worker retries
+// it until the organizer's server responds with 2xx, or the effect is dead-lettered. All attempts have the same id. The
+// content is the order at the time of sending, with the index of the shard's log, so that a retry never reports an old
+// state as new.
 //
 // Headers and signatures follow Standard Webhooks (webhook-id, webhook-timestamp, webhook-signature: v1 and the
 // HMAC-SHA256 of id, timestamp and body), for which most languages have a library. Notifications contain personal data
@@ -36,9 +36,9 @@ type Options struct {
 	Orders       *statement.OrderReader
 	PersonalData person.Ciphertexts // required if an endpoint gets personal data
 	Vault        *person.Vault      // required if an endpoint gets personal data
-	Logger       *slog.Logger       // nil: no logs
+	Logger       *slog.Logger       // nil means no logs
 
-	// Now is the clock for timestamps; nil: the system's clock.
+	// Now is the clock for timestamps; nil means the system's clock.
 	Now func() time.Time
 }
 
@@ -52,8 +52,8 @@ type Webhooks struct {
 
 const (
 	timeoutDefault   = 10 * time.Second // for one notification, including the DNS lookup
-	responseBytesMax = 4 << 10          // read from a response, so that its connection can be reused
-	headerBytesMax   = 16 << 10         // headers of a response
+	responseBytesMax = 4 << 10          // how much of a response is drained to reuse its connection
+	headerBytesMax   = 16 << 10         // size limit for response headers
 	idlePerHost      = 4
 	idleMax          = 64
 )
@@ -86,7 +86,7 @@ func New(o Options) (*Webhooks, error) {
 }
 
 // newClient returns a client without redirects, proxy and cookies. guard checks the address after the DNS lookup, so
-// that a name whose address changes cannot bypass it.
+// that DNS rebinding cannot bypass it.
 func newClient(timeout time.Duration, guard dialGuard) *http.Client {
 	dialer := &net.Dialer{Timeout: timeout, ControlContext: guard}
 	return &http.Client{
@@ -195,7 +195,7 @@ func sendError(kind payment.Kind, code, message string) error {
 	return &payment.Error{Kind: kind, Op: "notify", Code: code, Message: message}
 }
 
-// messageID is equal for all repetitions of a notification, also after an upgrade.
+// messageID returns an id that is stable across retries of a notification, even after an upgrade.
 func messageID(n statement.Notification) string {
 	return "msg_" + n.Hash("holdfast notification v1", 16)
 }

@@ -66,7 +66,7 @@ type buyerOut struct {
 
 type answerOut struct {
 	Question string `json:"question"`
-	Seat     string `json:"seat,omitempty"` // its label; empty: the answer is for the whole order
+	Seat     string `json:"seat,omitempty"` // seat label; empty for a per-order answer
 	Value    string `json:"value"`
 }
 

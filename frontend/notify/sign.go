@@ -38,8 +38,8 @@ func signature(secret []byte, id, timestamp string, body []byte) []byte {
 // Tolerance is the largest accepted difference between a notification's timestamp and the receiver's clock.
 const Tolerance = 5 * time.Minute
 
-// Verify is the receiver's part: it checks the signature with the secret (whsec_…) and the timestamp. It returns the
-// id, by which the receiver recognises repetitions.
+// Verify is for webhook receivers. It checks the timestamp, and the signature against the secret (whsec_…). It returns
+// the message id, for detecting duplicates.
 func Verify(secret string, header http.Header, body []byte, now time.Time) (id string, err error) {
 	key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(secret, secretPrefix))
 	if err != nil {

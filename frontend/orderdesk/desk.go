@@ -1,5 +1,5 @@
-// Package orderdesk has the work of staff who help buyers: finding an order, correcting its buyer, moving it to other
-// seats, and reading a new date for the event. The dashboard and the command line both use it.
+// Package orderdesk implements customer support operations: finding an order, correcting its buyer, moving it to other
+// seats, and parsing a new date for the event. The dashboard and the command line both use it.
 package orderdesk
 
 import (
@@ -18,12 +18,12 @@ import (
 // Desk works on the orders of one event. It is safe for concurrent use. Its errors contain no name or address.
 type Desk struct {
 	Event *client.Event
-	// Client sends the commands, so members check its role and the audit log names it.
+	// Client sends the commands. Its identity is used for permission checks and in the audit log.
 	Client *client.Client
 	// Reader reads orders, and reads and stores personal data. With a Vault it must be the client of a settlement
 	// frontend or an operator. The caller checks that the person may see and change this data.
 	Reader *client.Client
-	Vault  *person.Vault // nil: names and addresses are not available
+	Vault  *person.Vault // nil means names and addresses are not available
 }
 
 func invalid(field, format string, args ...any) error {
@@ -40,8 +40,8 @@ func (d Desk) Order(ctx context.Context, id holdfast.OrderID) (o report.Order, e
 	return o, err
 }
 
-// ChangeBuyer corrects the name or the address of an order, and mails the order to the buyer. An empty text keeps the
-// present one. After an error it is safe to repeat.
+// ChangeBuyer corrects the name or the address of an order, and mails the order to the buyer. An empty name or address
+// is left unchanged. It is safe to retry after an error.
 func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail string) error {
 	if d.Vault == nil {
 		return errNoVault
@@ -52,7 +52,7 @@ func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail s
 	}
 	buyer := o.Person
 	buyer.Name, buyer.Mail = cmp.Or(name, buyer.Name), cmp.Or(mail, buyer.Mail)
-	if buyer != o.Person { // an order can have only a few data keys
+	if buyer != o.Person { // skip unchanged data: each write uses one of the order's few encryption keys
 		if err := d.store(ctx, id, buyer); err != nil {
 			return err
 		}
@@ -60,8 +60,8 @@ func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail s
 	return d.Client.MailOrder(ctx, d.Event.EventRef, id, d.Vault.ContactID(d.Event.ID, buyer.Mail))
 }
 
-// Move moves tickets as client.MoveOrder does. to has the names of the new seats: see Seats. The buyer's
-// answers for these tickets move with them.
+// Move moves tickets as client.MoveOrder does. The argument to names the new seats: see Seats. The buyer's answers for
+// these tickets move with them.
 func (d Desk) Move(ctx context.Context, id holdfast.OrderID, from []holdfast.SeatIndex, to []string, block bool) error {
 	if d.Vault == nil && len(d.Event.Spec.Questions) > 0 {
 		return errNoVault
@@ -104,7 +104,7 @@ func (d Desk) moveAnswers(ctx context.Context, o *report.Order, q client.MoveReq
 	if !moved {
 		return nil
 	}
-	o.Person.Answers, _ = person.NewAnswers(answers) // their size is as before
+	o.Person.Answers, _ = person.NewAnswers(answers) // cannot fail: the total size is unchanged
 	return d.store(ctx, o.ID, o.Person)
 }
 
@@ -124,7 +124,8 @@ func (d Desk) Seats(o *client.Order, names []string) ([]holdfast.SeatIndex, erro
 	})
 }
 
-// findSeats returns one unit for each name. Of a general-admission section it takes the first one that fits.
+// findSeats returns one unit for each name. For a general-admission section, it picks the first unit for which fits
+// returns true.
 func (d Desk) findSeats(names []string, fits func(holdfast.SeatIndex) bool) (units []holdfast.SeatIndex, err error) {
 	if len(names) > holdfast.UnitsPerHoldMax {
 		return nil, invalid("seat", "%d seats, at most %d", len(names), holdfast.UnitsPerHoldMax)

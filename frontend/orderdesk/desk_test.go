@@ -99,7 +99,7 @@ func TestChangesKeepTheRest(t *testing.T) {
 			t.Errorf("bad input: %v", err)
 		}
 	}
-	for range 10 { // more often than an order can have keys
+	for range 10 { // more than the limit on encryption keys per order
 		must(0, d.ChangeBuyer(ctx, orders[0], "", "jg@example.org"))
 	}
 	must(0, d.Move(ctx, orders[0], first, []string{"Stalls/A/5"}, false))

@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// queryBytesMax is enough for the link to an order.
+// queryBytesMax limits the search text. It is large enough for a pasted order link.
 const queryBytesMax = 512
 
 // Find returns the orders that match a text, in the order of sale; all orders if it is empty. The text can be:
@@ -57,7 +57,7 @@ func (d Desk) Find(ctx context.Context, text string) iter.Seq2[report.Order, err
 }
 
 var (
-	// An order has the digits of its hold, and these are the digits of the command that made the hold.
+	// An order, its hold and the command that created the hold share the same hex id; only the prefix differs.
 	orderID     = regexp.MustCompile(`(?i)\b(?:ord|hold|cmd)_([0-9a-f]{32})\b`)
 	orderDigits = regexp.MustCompile(`^(ord_)?[0-9a-f]{6,32}$`)
 	seatLabel   = strings.NewReplacer(", row ", "/", ", seat ", "/")
@@ -72,10 +72,10 @@ func namedOrder(text string) (id holdfast.OrderID, ok bool) {
 	return id, err == nil
 }
 
-// query has every meaning of a text. Fields are zero for meanings that it cannot have.
+// query holds each possible interpretation of a search text. Fields that do not apply are zero.
 type query struct {
 	text    string
-	words   []string // folded
+	words   []string // without case and accents; see fold
 	digits  string
 	seats   []holdfast.SeatIndex
 	buyer   holdfast.BuyerID
@@ -111,7 +111,7 @@ func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) 
 		}
 		q.orders[o.ID] = true
 	}
-	if err := d.findPaymentWork(ctx, &q); !errors.Is(err, holdfast.Denied) { // some roles search without it
+	if err := d.findPaymentWork(ctx, &q); !errors.Is(err, holdfast.Denied) { // roles without access skip this lookup
 		return q, err
 	}
 	return q, nil
@@ -169,7 +169,7 @@ func fold(text string) string {
 	}, norm.NFKD.String(text)))
 }
 
-// States has the texts that InState accepts.
+// States lists the state names that InState accepts.
 var States = []string{"capturing", "paid", "unpaid", "refunded", "cancelled", "disputed", "refund_pending",
 	"refund_failed"}
 
@@ -186,7 +186,7 @@ func State(o *client.Order) string {
 	return o.State.String()
 }
 
-// InState leaves out the orders that are not in a state, unless it is empty.
+// InState filters orders by state. An empty state matches all orders.
 func InState(orders iter.Seq2[report.Order, error], state string) iter.Seq2[report.Order, error] {
 	return func(yield func(report.Order, error) bool) {
 		for o, err := range orders {
@@ -197,8 +197,8 @@ func InState(orders iter.Seq2[report.Order, error], state string) iter.Seq2[repo
 	}
 }
 
-// Table returns the orders with a text and a state for a spreadsheet. If both are empty it has one row for each
-// ticket. Otherwise it has one row for each order, because a refunded order may have no tickets left.
+// Table returns the orders that match a search text and a state, as a spreadsheet. If both are empty it has one row for
+// each ticket. Otherwise it has one row for each order, because a refunded order may have no tickets left.
 func (d Desk) Table(ctx context.Context, text, state string) sheet.Table {
 	if text == "" && state == "" {
 		return report.TicketTable(d.Event, d.Find(ctx, ""))

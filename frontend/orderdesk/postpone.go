@@ -8,14 +8,15 @@ import (
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
-// NewDate has the times of a postponement as people write them: see timezone.Parse. Only Starts is required.
+// NewDate holds a postponed event's new times as entered by staff, in the formats of timezone.Parse. Only Starts is
+// required.
 type NewDate struct {
 	Starts      string
-	Doors, Ends string // empty: as long before and after the start as until now
-	RefundUntil string // empty: a day before the start; NoReturns: buyers cannot return tickets themselves
+	Doors, Ends string // if empty, they keep their current offset from the start
+	RefundUntil string // defaults to one day before the start; see also NoReturns
 }
 
-// NoReturns is a value of NewDate.RefundUntil.
+// NoReturns, as NewDate.RefundUntil, means that buyers cannot return tickets themselves.
 const NoReturns = "none"
 
 // Parse reads the times in the venue's time zone. An error names the field.
@@ -51,7 +52,8 @@ func (n NewDate) Parse(spec *command.EventSpec, now time.Time) (to client.NewDat
 	return to, nil
 }
 
-// shifted moves a time that is set. The result is a local time, unless the venue's clocks show it twice.
+// shifted moves t by ms, unless t is unset. The result is written as a local time, unless a clock change makes that
+// ambiguous.
 func shifted(t command.LocalTime, ms int64, zone string) command.LocalTime {
 	if !t.IsSet() {
 		return t

@@ -16,14 +16,14 @@ type Buckets[K comparable] struct {
 	max   int
 	now   func() time.Time
 
-	mu           sync.Mutex          // guards what follows
+	mu           sync.Mutex          // guards the fields below
 	current, old map[K]time.Duration // when each bucket is full, counted from origin
 	origin       time.Time
 	swept        time.Duration
 }
 
 const (
-	bucketsMax   = 1 << 18 // of one kind: about 60 bytes each
+	bucketsMax   = 1 << 18 // per Buckets instance; each takes about 60 bytes
 	dropInterval = time.Second
 )
 
@@ -40,7 +40,7 @@ func (b *Buckets[K]) Take(key K) (wait time.Duration, ok bool) { return b.wait(b
 // Check reports whether Take would succeed now, and takes nothing.
 func (b *Buckets[K]) Check(key K) (wait time.Duration, ok bool) { return b.wait(b.take(key, 0)) }
 
-// Used is the part of the burst that is used up: 0 to 1.
+// Used returns the fraction of the burst that is used up, from 0 to 1.
 func (b *Buckets[K]) Used(key K) float64 { return float64(b.take(key, 0)) / float64(b.fill) }
 
 // Give puts tokens into the key's bucket, up to its burst.
@@ -53,7 +53,8 @@ func (b *Buckets[K]) wait(missing time.Duration) (time.Duration, bool) {
 	return 0, true
 }
 
-// take takes tokens if the bucket has them. It returns how long the bucket needed to fill before that.
+// take takes tokens if the bucket has them. It returns the bucket's deficit before the call, expressed as the time
+// needed to refill it.
 func (b *Buckets[K]) take(key K, tokens int) (missing time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

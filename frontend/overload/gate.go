@@ -15,7 +15,7 @@ import (
 // Class says how important a request is. Lower classes are shed first.
 type Class uint8
 
-// The classes.
+// The request classes, from least to most important.
 const (
 	Arrival  Class = iota // opens an event's page, signs in or joins the queue
 	Waiter                // polls in the queue
@@ -54,7 +54,7 @@ const requestsAtLeast = 8
 // Enter admits or refuses a request. When an admitted request ends, call Leave. One network may use at most a quarter of
 // the free capacity, so that it cannot block others by reading its responses slowly.
 func (g *Gate) Enter(c Class, from netip.Addr) error {
-	if c >= Staff { // they do not count either, so that slow ones cannot lock buyers out
+	if c >= Staff { // not counted as in flight, so slow ones cannot lock out buyers
 		return nil
 	}
 	if !g.throttle.allow(c, time.Now()) {

@@ -13,7 +13,7 @@ import (
 type Holds struct {
 	failures *NetworkBuckets // payments that did not succeed
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	open   map[holdfast.HoldID]*openHold
 	events map[holdfast.EventID]*Usage
 	swept  time.Time
@@ -35,7 +35,8 @@ const (
 	sweepInterval = 5 * time.Second
 )
 
-// NewHolds returns an empty Holds. Each network may have failuresMax failed payments at once, and then failuresPerSecond.
+// NewHolds returns an empty Holds. Failed payments are rate-limited per network to failuresPerSecond, with a burst of
+// failuresMax.
 func NewHolds(failuresPerSecond float64, failuresMax int) *Holds {
 	return &Holds{failures: NewNetworkBuckets(failuresPerSecond, failuresMax), open: map[holdfast.HoldID]*openHold{}, events: map[holdfast.EventID]*Usage{}}
 }
@@ -94,13 +95,13 @@ func (h *Holds) End(hold holdfast.HoldID) {
 // MayPay reports whether an address may begin another payment. If not, it returns how long until it may.
 func (h *Holds) MayPay(addr netip.Addr) (wait time.Duration, ok bool) { return h.failures.Check(addr) }
 
-// Pays records that the payment of a hold has begun. After until, sold is called to find out whether it succeeded, since
-// the buyer may have finished at another frontend.
+// Pays records that the payment of a hold has begun. Once the deadline until has passed, sold is called to find out
+// whether it succeeded, since the buyer may have finished at another frontend.
 func (h *Holds) Pays(event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, until, now time.Time, sold func() bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.sweepAt(now)
-	if h.open[hold] == nil { // made at another frontend, or without Take, which events with a queue do not need
+	if h.open[hold] == nil { // untracked: created at another frontend, or in a queued event, which skips Take
 		h.open[hold] = &openHold{event: event, addr: addr}
 	}
 	h.open[hold].sold, h.open[hold].until = sold, until

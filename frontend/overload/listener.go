@@ -17,7 +17,7 @@ type Listener struct {
 	Max   int64
 	Plain bool // plain HTTP, so that the response can be written without TLS
 	// Trusted reports whether an address is a trusted proxy. These have no limit per network, since they forward the
-	// requests of many visitors. nil: there are no trusted proxies.
+	// requests of many visitors. nil means there are no trusted proxies.
 	Trusted func(netip.Addr) bool
 
 	open      atomic.Int64

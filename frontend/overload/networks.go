@@ -30,19 +30,19 @@ func networks(addr netip.Addr) (list [levels]netip.Prefix, count int) {
 }
 
 // Usage counts how much of a shared resource each network uses, such as connections, streams or seats, so that no
-// network can use up all of it. The zero value is ready, and safe for concurrent use.
+// network can use up all of it. The zero value is ready to use and safe for concurrent use.
 type Usage struct {
-	mu   sync.Mutex // guards what follows
+	mu   sync.Mutex // guards the fields below
 	used map[netip.Prefix]int64
 }
 
-// networkPart: one network may use at most a quarter of what is free. Even if ten networks use as much as they can, about
+// networkPart limits one network to a quarter of the free capacity. Even if ten networks use as much as they can, about
 // a tenth of the total is left for others.
 const networkPart = 4
 
-// Take adds n to the use of an address's networks. It refuses this if a network would use more than its part of free: a
-// quarter for an IPv4 address or a /48, an eighth for a /56, and a sixteenth for a /64. Each network may always use
-// atLeast.
+// Take adds n to the usage of an address's networks. It refuses this if a network would use more than its share of the
+// free capacity: a quarter for an IPv4 address or a /48, an eighth for a /56, and a sixteenth for a /64. Each network
+// may always use atLeast.
 func (s *Usage) Take(addr netip.Addr, n, free, atLeast int64) bool {
 	list, count := networks(addr)
 	s.mu.Lock()
@@ -61,7 +61,7 @@ func (s *Usage) Take(addr netip.Addr, n, free, atLeast int64) bool {
 	return true
 }
 
-// Give subtracts n, which Take added.
+// Give releases n units that were acquired with Take.
 func (s *Usage) Give(addr netip.Addr, n int64) {
 	list, count := networks(addr)
 	s.mu.Lock()
@@ -103,7 +103,7 @@ func (n *NetworkBuckets) Take(addr netip.Addr) (wait time.Duration, ok bool) {
 	return n.each(addr, (*Buckets[netip.Prefix]).Take)
 }
 
-// Used is the part of the burst that is used up, in the network of the address that has used most: 0 to 1.
+// Used returns the highest fraction of the burst (0 to 1) that any of the address's networks has used up.
 func (n *NetworkBuckets) Used(addr netip.Addr) (most float64) {
 	n.each(addr, func(b *Buckets[netip.Prefix], network netip.Prefix) (time.Duration, bool) {
 		most = max(most, b.Used(network))

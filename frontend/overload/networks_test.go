@@ -101,7 +101,7 @@ func TestPaymentsAreDecidedWhenTheirTimeIsOver(t *testing.T) {
 			t.Error("the seats do not count while they are paid for")
 		}
 		now = now.Add(2 * time.Minute)
-		// Pays also decides earlier payments whose time is over.
+		// As a side effect, Pays resolves earlier payments whose deadline has passed.
 		h.Pays(1, addr, holdfast.HoldID{9}, now, now, func() bool { return false })
 		if _, ok := h.MayPay(addr); ok != sold {
 			t.Errorf("sold %t: another payment is allowed: %t", sold, ok)

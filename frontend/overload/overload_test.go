@@ -70,7 +70,8 @@ func TestGateShedsClassesInOrder(t *testing.T) {
 	}
 }
 
-// Each class sends 1,000 requests a second. Buyers suffer while more are served than the CPU allows.
+// Each class sends 1,000 requests a second. Holds are slow whenever the gate admits more requests than the CPU can
+// handle.
 func TestThrottleShedsLowerClassesUntilBuyersAreFast(t *testing.T) {
 	var th throttle
 	now := time.Now()

@@ -7,13 +7,13 @@ import (
 )
 
 // Service bounds the requests that wait for one outside service, such as the payment provider. A service that accepts
-// requests and never answers then delays only those who need it: at most Max requests, each for at most Timeout. It is
-// safe for concurrent use.
+// requests and never answers then delays only the requests that depend on it: at most Max requests, each for at most
+// Timeout. It is safe for concurrent use.
 type Service struct {
 	Name    string // for metrics
 	Max     int64
 	Timeout time.Duration
-	Busy    error // the answer to a request over Max; nothing was sent to the service
+	Busy    error // returned when Max is exceeded; the service is not called
 
 	waiting atomic.Int64
 	refused atomic.Uint64
@@ -34,5 +34,5 @@ func (s *Service) Do(ctx context.Context, call func(context.Context) error) erro
 // Waiting is the number of requests that wait for the service.
 func (s *Service) Waiting() int64 { return s.waiting.Load() }
 
-// Refused is the number of requests over Max.
+// Refused returns the number of requests rejected because Max was reached.
 func (s *Service) Refused() uint64 { return s.refused.Load() }

@@ -9,23 +9,24 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// Requests that wait for the CPU have not reached the gate yet, so the number in flight does not show that the CPU is
-// short. The throttle limits the rate of the classes below Buyer instead.
+// Requests that wait for the CPU have not reached the gate yet, so the number in flight does not reveal CPU saturation.
+// The throttle limits the rate of the classes below Buyer instead.
 
 const (
 	slowHold = 50 * time.Millisecond // 90th percentile
-	// The CPU is short if a tenth of the goroutines that are ready to run wait for longer than cpuWait.
+	// The CPU counts as saturated if 10% of runnable goroutines wait longer than cpuWait to be scheduled.
 	cpuWait = 2 * time.Millisecond
-	// rateFloor is in requests per second. Refusing more of a class would free little CPU time.
+	// rateFloor is the lowest rate to which a class is throttled, in requests per second. Going lower would save little
+	// CPU.
 	rateFloor        = 200
-	rateDown, rateUp = 0.7, 1.2 // factors for each second
+	rateDown, rateUp = 0.7, 1.2 // multipliers applied to the limit each second
 )
 
 type throttle struct {
-	limits  [Buyer]atomic.Pointer[rate.Limiter] // nil: no limit
+	limits  [Buyer]atomic.Pointer[rate.Limiter] // nil means no limit
 	offered [Buyer]atomic.Int64                 // requests since the last adjustment
 
-	scheduled, delayed uint64 // totals of goroutines at the last reading
+	scheduled, delayed uint64 // cumulative scheduler counts at the last reading
 }
 
 func (t *throttle) allow(c Class, now time.Time) bool {
@@ -37,9 +38,9 @@ func (t *throttle) allow(c Class, now time.Time) bool {
 	return l == nil || l.AllowN(now, 1)
 }
 
-// Observe takes the 90th percentile of holds in the last second. Call it once a second, from one goroutine. While holds
-// are slow and this process is short of CPU time, the gate admits fewer arrivals each second, then fewer polls, and then
-// fewer viewers. They return in the opposite order.
+// Observe adjusts the throttle, given the p90 hold latency of the last second. Call it once a second, from one
+// goroutine. While holds are slow and this process is short of CPU time, the gate admits fewer arrivals each second,
+// then fewer polls, and then fewer viewers. The limits are lifted in the opposite order.
 func (g *Gate) Observe(hold time.Duration) {
 	g.throttle.adjust(g.throttle.cpuIsShort() && hold > slowHold)
 }
@@ -73,7 +74,7 @@ func (t *throttle) adjust(overloaded bool) {
 	}
 }
 
-// cpuIsShort reads how long goroutines have waited for the Go scheduler since the last call.
+// cpuIsShort reports whether the CPU is saturated, based on Go scheduler latency since the last call.
 func (t *throttle) cpuIsShort() bool {
 	sample := []metrics.Sample{{Name: "/sched/latencies:seconds"}}
 	metrics.Read(sample)

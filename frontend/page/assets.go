@@ -24,8 +24,8 @@ var staticFiles embed.FS
 type assets struct {
 	prefix string
 	locale *locale.Locale
-	urls   map[string]string // by plain name
-	served map[string]asset  // by hashed name, for all languages
+	urls   map[string]string // hashed URL of each file, keyed by its plain name
+	served map[string]asset  // keyed by hashed name, for all languages
 }
 
 type asset struct {
@@ -38,7 +38,8 @@ var imports = regexp.MustCompile(`(from|import) '\./([a-z]+\.js)'`)
 
 var commentsAndIndents = regexp.MustCompile(`(?m)^ *(//.*\n)?`)
 
-// shrink removes indents and lines of comment from a script. Our scripts have no strings of several lines.
+// shrink strips indentation and comment lines from a script. This is safe because our scripts have no multi-line
+// strings.
 func shrink(script []byte) []byte { return commentsAndIndents.ReplaceAll(script, nil) }
 
 func newAssets(prefix, themeCSS string, l *locale.Locale, served map[string]asset) (*assets, error) {

@@ -7,11 +7,11 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/locale"
 )
 
-// Frame holds what every page has around its content.
+// Frame holds the layout data that all pages have in common.
 type Frame struct {
-	// Locale is the language of the page; nil: that of the configuration. Texts in a view are already in this language.
+	// Locale is the language of the page, or nil for Config.Locale. Texts in a view are already in this language.
 	Locale *locale.Locale
-	// Languages are the addresses of this page in all its languages; empty: no choice.
+	// Languages links to this page in each language. If it is empty, no language switcher is shown.
 	Languages []LanguageLink
 	// Nonce is the nonce of this response's Content-Security-Policy. Every script element carries it.
 	Nonce string
@@ -22,7 +22,7 @@ type Frame struct {
 	Notice *Notice
 	// Back links to the shop that sent the buyer here; may be nil.
 	Back *Link
-	// Refresh is the number of seconds after which the page reloads in browsers without JavaScript; 0: never.
+	// Refresh is the number of seconds after which the page reloads in browsers without JavaScript; 0 means never.
 	Refresh int
 }
 
@@ -32,7 +32,7 @@ type LanguageLink struct {
 	URL    string
 }
 
-// Link is a text with an address. html/template removes addresses with a scheme other than http, https and mailto.
+// Link is a hyperlink. html/template filters out URLs with a scheme other than http, https or mailto.
 type Link struct{ Text, URL string }
 
 // NoticeKind selects the look of a notice: a word, a symbol and a colour.
@@ -43,7 +43,7 @@ const (
 	NoticeInfo    NoticeKind = 0
 	NoticeSuccess NoticeKind = 1
 	NoticeRefusal NoticeKind = 2 // the shard refused the request; the text names the outcome
-	NoticeFailure NoticeKind = 3 // the request was not decided, for example because the cluster was unavailable
+	NoticeFailure NoticeKind = 3 // the request failed without a result, for example in a cluster outage
 )
 
 // Notice is the result of a request. The text says what it means for the seats and the money.
@@ -58,20 +58,20 @@ type EventHead struct {
 	// Name is the event's name in URLs: /e/NAME.
 	Name  string
 	Title string
-	// When is the start, as the clocks of the venue show it: Friday, 12 March 2027, 19:30. Doors is a time of day. Where is the
+	// When is the start in the venue's local time: Friday, 12 March 2027, 19:30. Doors is a time of day. Where is the
 	// venue with its address. All may be empty.
 	When, Doors, Where string
 	Picture            *Picture       // may be nil
-	Zone               *time.Location // of the venue; nil: UTC
+	Zone               *time.Location // the venue's time zone; nil means UTC
 	Cancelled          bool
-	PostponedFrom      string // the previous start, like When; empty: the event was not postponed
+	PostponedFrom      string // the original start, formatted like When; empty unless postponed
 
-	// For tickets; all may be empty.
+	// Optional details that are printed on tickets.
 	Performers               []string
 	ContactName, ContactMail string
 }
 
-// Picture is a picture of the organizer. The browser reserves its place before it has loaded it.
+// Picture is an image supplied by the organizer. Its dimensions let the browser reserve space before it loads.
 type Picture struct {
 	URL           string
 	Width, Height int
@@ -80,14 +80,14 @@ type Picture struct {
 // Sale is the state of an event's sale when the page was rendered.
 type Sale struct {
 	State holdfast.SaleState
-	// Cancelled: the sale is closed because the event does not take place.
+	// Cancelled is true if the sale is closed because the event was called off.
 	Cancelled bool
-	// OpensInMs is the time until the sale opens; 0: it is open, or no time is set.
+	// OpensInMs is the time until the sale opens; 0 means it is open, or no time is set.
 	OpensInMs int64
-	OpensMs   int64 // the same as Unix time in milliseconds; 0: no time is set
+	OpensMs   int64 // opening time in Unix milliseconds; 0 if not set
 	// Reason is the organizer's reason for a pause; may be empty.
 	Reason string
-	// Leaderless: the shard has no leader, so no request can be decided until a new one is elected.
+	// Leaderless is true if the shard has no leader, so no request can be decided until a new one is elected.
 	Leaderless bool
 	// Free, Held, Paying and Total count seats. Total includes seats that are sold or blocked.
 	Free, Held, Paying, Total int
@@ -106,14 +106,15 @@ type Tier struct {
 	Price       holdfast.Money
 	Others      []PriceType // the other price types
 	Free, Total int
-	// Step is the name of an early price that applies now; empty: none. It ends at StepUntilMs, in Unix milliseconds; 0: it
-	// has no time.
+	// Step names the early-bird price that currently applies, if any. StepUntilMs is its end in Unix milliseconds, or 0
+	// if it has no end time.
 	Step        string
 	StepUntilMs int64
-	Zone        *time.Location // of the venue; nil: UTC
+	Zone        *time.Location // the venue's time zone; nil means UTC
 }
 
-// PriceType is a price for some people, such as children. Price includes all fees and tax of an order of one ticket.
+// PriceType is a price for a group of buyers, such as children. Price includes all fees and tax of an order of one
+// ticket.
 type PriceType struct {
 	Index holdfast.PriceTypeIndex
 	Name  string
@@ -125,16 +126,16 @@ type Seat struct {
 	Index                holdfast.SeatIndex
 	Section, Row, Number string
 	Tier                 string
-	Extra                bool           // no seat but an extra, whose name is Section
-	PriceType            string         // empty: the event has no price types
+	Extra                bool           // true for an extra such as parking; Section then holds its name
+	PriceType            string         // empty means the event has no price types
 	Price                holdfast.Money // without fees and tax
-	// Choices are the price types that the buyer can choose, for the checkout; empty: none.
+	// Choices are the price types that the buyer can choose, for the checkout; empty means none.
 	Choices []PriceType
 }
 
 // Hold is the buyer's open hold.
 type Hold struct {
-	ID    string // as in the API
+	ID    string // the hold's id in the HTTP API
 	State holdfast.HoldState
 	Seats []Seat
 	Total holdfast.Money
@@ -145,27 +146,28 @@ type Hold struct {
 // LineItem is one line of an order or a quote.
 type LineItem struct {
 	Text   string
-	Count  int // 0: not countable, such as a fee
+	Count  int // 0 for items without a quantity, such as fees
 	Amount holdfast.Money
 	// Note is an additional remark, such as "included in the total" for a tax.
 	Note string
 }
 
-// Extra is something without a seat that buyers can add to their tickets.
+// Extra is an add-on, such as parking, that buyers can order with their tickets.
 type Extra struct {
 	Field, Name string
-	Price       holdfast.Money // the full price of one
-	Count, Max  int            // how many the hold has, and may have
+	Price       holdfast.Money // unit price including fees and tax
+	Count, Max  int            // current and maximum quantity in the hold
 }
 
 // QuestionGroup has the organizer's questions for one ticket, or for the whole order.
 type QuestionGroup struct {
-	Ticket    int // from 1; 0: the whole order
+	Ticket    int // 1-based ticket number; 0 for the whole order
 	Seat      Seat
 	Questions []Question
 }
 
-// Question is a field of the checkout: a box to tick if Consent, a list if there are Choices, and otherwise a text.
+// Question is a checkout form field: a checkbox if Consent is set, a drop-down if it has Choices, otherwise a text
+// input.
 type Question struct {
 	Field, Label, URL string
 	Choices           []string

@@ -19,7 +19,7 @@ var templateFiles embed.FS
 type Config struct {
 	// Theme is the organizer's design; the zero value is the default design.
 	Theme Theme
-	// Locale is the language of views that name none; nil: English.
+	// Locale is the default language for views that do not set one. nil means English.
 	Locale *locale.Locale
 	// Prefix is the path below which Static is mounted; default /static/.
 	Prefix string
@@ -126,7 +126,7 @@ func (p *Pages) Find(w io.Writer, v FindView) error { return p.write(w, "find", 
 // Draw writes the page that verifies a draw.
 func (p *Pages) Draw(w io.Writer, v DrawView) error { return p.write(w, "draw", &v.Frame, v) }
 
-// Confirm writes a question that comes before a change.
+// Confirm writes a page that asks the visitor to confirm an action.
 func (p *Pages) Confirm(w io.Writer, v ConfirmView) error { return p.write(w, "confirm", &v.Frame, v) }
 
 // Error writes a page for a failed request.

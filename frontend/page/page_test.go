@@ -24,7 +24,7 @@ func newPages(t testing.TB, c Config) *Pages {
 	return p
 }
 
-// evil tries to break out of a text, an attribute and an address.
+// evil is an XSS payload that tries to escape from text, attribute and URL contexts.
 const evil = `"><script>alert(1)</script><img src=x onerror=alert(1)>'`
 
 func TestUserInputIsEscaped(t *testing.T) {
@@ -316,7 +316,7 @@ func TestVenueMap(t *testing.T) {
 	}
 }
 
-// TestVenueMapOfDrawnHall: the stage above two sections, of which one has no numbered seats.
+// The hall in this test has a stage above two sections, one of them general admission.
 func TestVenueMapOfDrawnHall(t *testing.T) {
 	square := func(x, y int32) []Point { return []Point{{x, y}, {x + 4000, y}, {x + 4000, y + 1000}, {x, y + 1000}} }
 	sections := []Section{{Name: "Stalls", Outline: square(0, 2000)}, {Name: "Floor", General: true}}

@@ -7,10 +7,10 @@ import (
 
 // PolicyOptions lists what a page's Content-Security-Policy must allow.
 type PolicyOptions struct {
-	Nonce   string   // the same as Frame.Nonce; empty for shared pages, whose nonce would be no secret
+	Nonce   string   // same as Frame.Nonce; empty on shared pages, where a nonce would be public
 	Pay     Pay      // for a checkout; zero elsewhere
 	Captcha []string // origins of the captcha provider, for scripts, frames and requests
-	// Ancestors are the origins that may embed the page in a frame; empty: none.
+	// Ancestors are the origins that may embed the page in a frame; empty means none.
 	Ancestors []string
 }
 

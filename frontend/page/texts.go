@@ -62,7 +62,7 @@ func formatClock(ms int64) string {
 // formatRFC3339 is the machine-readable value of a time element.
 func formatRFC3339(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
 
-// dataURL makes an address for an SVG document. Scripts in an SVG document do not run in an img element.
+// dataURL returns a data: URL for an SVG document. Scripts in an SVG document do not run in an img element.
 func dataURL(svg []byte) template.URL {
 	return template.URL("data:image/svg+xml;base64," + base64.StdEncoding.EncodeToString(svg))
 }

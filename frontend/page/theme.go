@@ -74,7 +74,7 @@ func (t Theme) withDefaults() Theme {
 }
 
 type paletteField struct {
-	name  string // of the CSS variable
+	name  string // CSS variable name
 	value *string
 }
 

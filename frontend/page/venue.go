@@ -8,11 +8,11 @@ import (
 	"unicode/utf8"
 )
 
-// The overview of a venue. If the seats have positions, it shows the hall as it is. Otherwise the sections are blocks on
-// arcs around a stage, in the order of the event's description (best first).
+// The overview of a venue. If the seats have positions, it shows the actual layout. Otherwise the sections are blocks
+// on arcs around a stage, in the order of the event's description (best first).
 const (
 	venueWidth     = 900.0
-	arcRadius      = 1000.0 // of the first arc; large, so that the blocks are nearly upright
+	arcRadius      = 1000.0 // radius of the first arc; large, so that the blocks are nearly upright
 	arcHalfWidth   = 430.0  // half the width of an arc
 	blockDepth     = 128.0
 	blockGap       = 14.0
@@ -20,7 +20,7 @@ const (
 	stageNear      = 34.0 // distance from the near edge of the stage to the first arc
 	stageHalf      = 0.2  // half the angle of the stage, in radians
 	shapesMax      = 60   // with more sections the page shows the list only
-	blockNameRunes = 44   // characters for all names of one arc
+	blockNameRunes = 44   // character budget shared by the section names on one arc
 )
 
 // Venue is the overview of a venue's sections.
@@ -31,12 +31,12 @@ type Venue struct {
 	Shapes         []VenueShape
 	// Areas has the stage and other shapes of a hall whose seats have positions.
 	Areas []VenueArea
-	// Edge and Inside are the widths of the lines around its sections. They make the outline of the outer seats' middles
-	// as large as the section. 0: the sections are on arcs.
+	// Edge and Inside are the stroke widths of section outlines. An outline runs through the centres of the outer
+	// seats, so the stroke widens it to cover them. Both are 0 in the schematic arc layout.
 	Edge, Inside int
 }
 
-// VenueArea is a shape that is no section.
+// VenueArea is a shape other than a section, such as the stage.
 type VenueArea struct {
 	Text, Path string
 	X, Y       int
@@ -90,8 +90,8 @@ func venueMap(sections []Section, shapes []Shape) *Venue {
 	return v
 }
 
-// drawnVenue returns the hall as it is; nil if the positions of some seats are not known. A shape with the name of a
-// section without numbered seats shows where that section is; others are only in the list.
+// drawnVenue returns the hall's actual layout, or nil if some seats have no position. A general-admission section is
+// drawn only if a shape has the same name; otherwise it appears only in the list.
 func drawnVenue(sections []Section, shapes []Shape) *Venue {
 	var outlines [][]Point
 	var names []Section
@@ -140,7 +140,7 @@ func drawnVenue(sections []Section, shapes []Shape) *Venue {
 		v.Areas = append(v.Areas, VenueArea{Text: a.Text, Path: path(a.Points), X: x, Y: y + 9})
 	}
 	if len(areas) == 0 {
-		v.Areas = []VenueArea{{}} // no stage where there is none
+		v.Areas = []VenueArea{{}} // an empty area suppresses the default stage
 	}
 	for i, outline := range outlines {
 		x, y, width := middle(outline)

@@ -26,29 +26,29 @@ type Challenge struct {
 
 // JoinForm is the form that adds a visitor to the queue.
 type JoinForm struct {
-	// Open: visitors can join now.
+	// Open is true if visitors can join now.
 	Open bool
-	// OpensInMs is the time until they can; 0: they can, or no time is set.
+	// OpensInMs is the time until the queue opens, or 0 if it is already open or no time is set.
 	OpensInMs int64
-	OpensMs   int64 // the same as Unix time in milliseconds
+	OpensMs   int64 // opening time in Unix milliseconds
 	Zone      *time.Location
-	// NeedsMail: the queue entry belongs to an email address, to which a link is sent. NeedsAccount: the visitor must
-	// sign in first, at SignIn.
+	// NeedsMail is true if joining requires an email address, to which a link is sent. NeedsAccount is true if the
+	// visitor must first sign in at SignIn.
 	NeedsMail, NeedsAccount bool
 	SignIn                  string
-	// NeedsCode: visitors need an access code.
+	// NeedsCode is true if visitors need an access code.
 	NeedsCode bool
 	Challenge Challenge
 }
 
-// ListView is the list of events: /.
+// ListView is the event list on the home page.
 type ListView struct {
 	Frame
 	Shows []ListedShow
 }
 
-// ListedShow has all dates of one show, in order. The head is that of the first one, without Where if the others have other
-// venues.
+// ListedShow has all dates of one show, in order. Its EventHead is that of the first date, with Where left empty if the
+// venues differ.
 type ListedShow struct {
 	EventHead
 	Dates []ListedEvent
@@ -72,21 +72,21 @@ type EventView struct {
 	Performers  []string
 	ContactName string
 	ContactMail string
-	Calendar    string         // address of the calendar entry
-	OtherDates  []ListedEvent  // of the same show
-	Structured  map[string]any // the event for search engines, as schema.org describes it
+	Calendar    string         // URL of the iCalendar file
+	OtherDates  []ListedEvent  // other dates of the same show
+	Structured  map[string]any // schema.org data for search engines
 	Sale        Sale
 	Tiers       []Tier
-	// HasQueue: the event has a waiting room. InQueue: this visitor is in the queue. Admitted: the visitor may choose
-	// seats.
+	// Whether the event has a waiting room, whether this visitor is in it, and whether they may choose seats.
 	HasQueue, InQueue, Admitted bool
-	// Phases are the current and the next phases of the sale. NeedsCode: in the current one, visitors need an access code.
+	// Phases are the current and the next phases of the sale. NeedsCode is true if the current phase requires an access
+	// code.
 	Phases    []Phase
 	NeedsCode bool
 	Join      JoinForm
 	Draw      *Draw
 	Hold      *Hold // the visitor's open hold; may be nil
-	// PerBuyer and PerHold are the highest numbers of seats per person and per hold; 0: no limit.
+	// PerBuyer and PerHold are the highest numbers of seats per person and per hold; 0 means no limit.
 	PerBuyer, PerHold int
 }
 
@@ -95,8 +95,8 @@ type Phase struct {
 	Name              string
 	OpensMs, ClosesMs int64 // Unix time in milliseconds; ClosesMs is 0 if there is no end
 	Open              bool
-	Zone              *time.Location // of the venue; nil: UTC
-	// ForCodes: only people with an access code can buy. ForInvited: only people whose mail address was invited.
+	Zone              *time.Location // the venue's time zone; nil means UTC
+	// ForCodes restricts the phase to holders of an access code, and ForInvited to invited mail addresses.
 	ForCodes, ForInvited bool
 }
 
@@ -108,7 +108,7 @@ const (
 	ScreenJoin        Screen = 0  // not in the queue: the form to join
 	ScreenBeforeDraw  Screen = 1  // in the queue; the draw or the sale has not started
 	ScreenWaiting     Screen = 2  // has a position
-	ScreenTurn        Screen = 3  // called: may start within CallRemainingMs
+	ScreenTurn        Screen = 3  // the visitor's turn has come; they must start within CallRemainingMs
 	ScreenAdmitted    Screen = 4  // may choose seats
 	ScreenRequeued    Screen = 5  // missed the turn; moved back a little
 	ScreenBackOfQueue Screen = 6  // moved to the end: missed several turns, or a hold expired
@@ -136,15 +136,15 @@ type WaitingRoomView struct {
 	Screen Screen
 	Sale   Sale
 	Tiers  []Tier
-	// Paused: the organizer has paused the queue, for PauseReason.
+	// Paused is true if the organizer has paused the queue. PauseReason says why.
 	Paused      bool
 	PauseReason string
-	Join        JoinForm // for ScreenJoin and ScreenLeft, and with SignIn
-	// SignIn: the entry was opened by a link, and the visitor must sign in with Join to buy.
+	Join        JoinForm // shown on ScreenJoin and ScreenLeft, or if SignIn is set
+	// SignIn is true if the entry was opened by a link, and the visitor must sign in with Join to buy.
 	SignIn bool
 	Entry  QueueEntry
 	Draw   *Draw
-	// Message is a text of the organizer for waiting visitors; may be empty.
+	// Message is the organizer's announcement to waiting visitors; may be empty.
 	Message string
 }
 
@@ -175,23 +175,23 @@ func (a Availability) String() string {
 // QueueEntry is a visitor's entry in the queue.
 type QueueEntry struct {
 	Number uint32 // in order of arrival, from 0
-	// Drawn: Position is known. Before the draw there is none.
+	// Drawn is true once the draw has taken place. Position is valid only then.
 	Drawn    bool
 	Position uint32
-	// Ahead is the number of people ahead; -1: unknown.
+	// Ahead is the number of people ahead; -1 means unknown.
 	Ahead int64
-	// CalledUpTo is the number of positions that have been called, Joined the number of entries.
+	// CalledUpTo is the number of positions that have had their turn. Joined is the number of entries.
 	CalledUpTo, Joined uint32
-	// WaitMinMs and WaitMaxMs are the estimated waiting time; both 0: unknown.
+	// WaitMinMs and WaitMaxMs are the estimated waiting time; both 0 means unknown.
 	WaitMinMs, WaitMaxMs int64
 	Availability         Availability
 	// DelayReason says why the waiting time has grown; may be empty.
 	DelayReason string
-	DelayCode   string // the same as wait_reason in the queue's document
+	DelayCode   string // the wait_reason value of the queue document
 	// Key is the key in the draw, in hex. It is set if the script can compute the entry from the queue's document.
 	Key string
-	// CallRemainingMs is the time left to start for ScreenTurn, SessionRemainingMs the time left to choose seats and
-	// pay.
+	// CallRemainingMs is the time left to enter the shop on ScreenTurn. SessionRemainingMs is the time left to choose
+	// seats and pay.
 	CallRemainingMs, SessionRemainingMs int64
 	// NextPollMs is the time until the script polls again.
 	NextPollMs int64
@@ -201,16 +201,17 @@ type QueueEntry struct {
 type Draw struct {
 	// Commit is the commitment to the secret, in hex.
 	Commit string
-	// AtInMs is the time until the draw, AtMs its Unix time in milliseconds; 0: the organizer starts it.
+	// AtInMs is the time until the draw, and AtMs its Unix time in milliseconds. Both are 0 if the organizer starts it
+	// manually.
 	AtInMs, AtMs int64
 	Zone         *time.Location
-	// Frozen: the participants are fixed. Drawn: their order is known.
+	// Frozen is true once the participants are fixed, and Drawn once their order is known.
 	Frozen, Drawn bool
 	// Entries is the number of participants, once they are fixed. Root is the hash of the batches of joins, Seed the
 	// seed of the draw, both in hex.
 	Entries    uint32
 	Root, Seed string
-	// Beacon names the source of public randomness, such as "drand quicknet, round 12345"; empty: none.
+	// Beacon names the source of public randomness, such as "drand quicknet, round 12345"; empty means none.
 	Beacon string
 }
 
@@ -221,21 +222,21 @@ type SeatsView struct {
 	Sale     Sale
 	Tiers    []Tier
 	Sections []Section
-	Shapes   []Shape // of the drawing of the hall
+	Shapes   []Shape // non-seating areas of the plan, such as the stage
 	Revision holdfast.Revision
 	Hold     *Hold // the visitor's open hold; may be nil
-	// PerHold is the highest number of seats in a hold. RemainingLimit is what the limit per person still allows; -1:
-	// no limit.
+	// PerHold is the highest number of seats in a hold. RemainingLimit is what the limit per person still allows; -1
+	// means no limit.
 	PerHold, RemainingLimit int
-	// SessionRemainingMs is the time left to choose seats and pay; 0: no limit.
+	// SessionRemainingMs is the time left to choose seats and pay; 0 means no limit.
 	SessionRemainingMs int64
 	// Request has the initial values of the form for the best available seats.
 	Request SeatRequest
-	// AcceptsCode: some seats need an access code, so the page has a field for it.
+	// AcceptsCode is true if some seats need an access code, so the page has a field for it.
 	AcceptsCode bool
-	// Accessible: the event has wheelchair spaces, so the page asks who needs one.
+	// Accessible is true if the event has wheelchair spaces. The page then asks whether the buyer needs one.
 	Accessible bool
-	// ReadOnly: it is not the visitor's turn, so they cannot choose seats.
+	// ReadOnly is true if it is not the visitor's turn, so they cannot choose seats.
 	ReadOnly bool
 }
 
@@ -250,7 +251,7 @@ type SeatRequest struct {
 // Point is a position in the drawing of the hall: X to the right and Y down, with 250 between neighbouring seats.
 type Point struct{ X, Y int32 }
 
-// Shape is an area of the hall that is no seat, such as the stage.
+// Shape is a non-seating area of the hall, such as the stage.
 type Shape struct {
 	Text   string
 	Points []Point
@@ -264,7 +265,7 @@ type Section struct {
 	From, To    holdfast.Money // lowest and highest price
 	Tier        holdfast.TierIndex
 	Free, Total int
-	// Outline is where its seats are; empty: not known.
+	// Outline is the polygon around the section's seats. It is empty if their positions are unknown.
 	Outline []Point
 }
 
@@ -294,7 +295,7 @@ type CheckoutView struct {
 	PromoOK           bool // the promo code is valid and included in LineItems
 	Errors            map[string]string
 	Pay               Pay
-	// Confirm is the URL that the page polls for the result of the payment; empty: that of the hold.
+	// Confirm is the URL that the page polls for the result of the payment, or empty to use the hold's URL.
 	Confirm string
 }
 
@@ -302,9 +303,9 @@ type CheckoutView struct {
 type Pay struct {
 	// Provider is "stripe", "sandbox", or "" if nothing is to be paid.
 	Provider string
-	// PublishableKey is the public key at the provider.
+	// PublishableKey is the payment provider's public API key, for use in browsers.
 	PublishableKey string
-	// Slow: one of the methods confirms a payment only after days.
+	// Slow is true if one of the payment methods takes days to confirm.
 	Slow bool
 	// TestMode: no money is charged, and the page says so.
 	TestMode bool
@@ -318,7 +319,7 @@ type Pay struct {
 	// payment was created, or Stripe refuses it.
 	FormMethods []string
 	AtOnce      bool // the money is captured as soon as the buyer confirms
-	// ReturnURL is where the bank's page sends the buyer afterwards; empty: the checkout.
+	// ReturnURL is where the bank's page sends the buyer afterwards; empty means the checkout.
 	ReturnURL string
 }
 
@@ -347,14 +348,15 @@ type OrderView struct {
 	LineItems []LineItem
 	Total     holdfast.Money
 	Refunded  holdfast.Money
-	// FailedRefund could not be refunded; the organizer returns it in another way.
+	// FailedRefund is the amount whose refund failed. The organizer must repay it some other way.
 	FailedRefund holdfast.Money
 	Mail         string // masked, such as a…@example.org; may be empty
-	MailAgain    string // form action that sends the tickets again, also to another address; empty: none
-	// Return is the form action that returns the tickets of a postponed event, until ReturnUntil; empty: none.
+	MailAgain    string // form action to resend the tickets; empty if unavailable
+	// Return is the form action that returns the tickets of a postponed event, until ReturnUntil; empty means none.
 	Return, ReturnUntil string
 	Tickets             []Ticket
-	// PayAgain is the form action that starts a new payment, for OrderUnpaid, available for PayAgainRemainingMs.
+	// PayAgain is the form action that starts a new payment for an unpaid order. It is available for
+	// PayAgainRemainingMs.
 	PayAgain            *Link
 	PayAgainRemainingMs int64
 	BoughtMs            int64 // time of the sale, Unix milliseconds
@@ -363,11 +365,11 @@ type OrderView struct {
 // Ticket is one seat of an order.
 type Ticket struct {
 	Seat
-	Answers []Question // with Label and Value
+	Answers []Question // only Label and Value are set
 	Code    string     // the text of the QR code
 	// QR is an SVG document. The page shows it in an img element, in which scripts do not run.
 	QR []byte
-	// InvalidReason says why the ticket is not valid; empty: it is valid.
+	// InvalidReason says why the ticket is not valid; empty means it is valid.
 	InvalidReason string
 }
 
@@ -376,14 +378,15 @@ type WaitlistView struct {
 	Frame
 	Event EventHead
 	Sale  Sale
-	// ReservedUntilMs is the latest time, in Unix milliseconds, at which current holds are sold or expire; 0: unknown.
+	// ReservedUntilMs is the latest time, in Unix milliseconds, at which current holds are sold or expire; 0 means
+	// unknown.
 	ReservedUntilMs int64
 	Tiers           []Tier
 	Sections        []Section
-	// Joinable: visitors can join the waitlist. Length is the number of people on it.
+	// Joinable is true if visitors can join the waitlist. Length is the number of people on it.
 	Joinable bool
 	Length   int
-	// Joined: this visitor is on the waitlist. Ahead is the number of people ahead, if AheadKnown.
+	// Joined is true if this visitor is on the waitlist. Ahead is the number of people ahead, if AheadKnown.
 	Joined, AheadKnown bool
 	Ahead              int
 	Request            SeatRequest
@@ -397,10 +400,11 @@ type WaitlistView struct {
 type FindView struct {
 	Frame
 	Mail string
-	// Sent: if there are orders for Mail, a link was sent. The page does not reveal whether there are any.
+	// Sent is true after the form was submitted. A link is mailed only if Mail has orders, but the page does not reveal
+	// that.
 	Sent   bool
 	Errors map[string]string
-	// NoMail: the shop sends no mail, so there is no form.
+	// NoMail is true if the shop sends no mail, so there is no form.
 	NoMail bool
 }
 
@@ -424,7 +428,7 @@ type OwnEntry struct {
 	Path   []string // audit path in hex, from the leaf to the root
 }
 
-// ConfirmView is a question that comes before a change. The button sends the fields to Action.
+// ConfirmView asks the visitor to confirm an action. The button sends the fields to Action.
 type ConfirmView struct {
 	Frame
 	Title, Message string
@@ -444,7 +448,7 @@ type ErrorView struct {
 	Message string
 	// Code is the error's name in the API, for support requests.
 	Code string
-	// RetryAfterMs is the time after which the page reloads; 0: never.
+	// RetryAfterMs is the time after which the page reloads; 0 means never.
 	RetryAfterMs int64
 	Next         *Link
 }

@@ -13,18 +13,18 @@ import (
 // Answers are a buyer's answers to the questions of an event. They are encrypted and erased with the buyer's name.
 // Printing them does not reveal them. The zero value has none; values are immutable and can be compared with ==.
 type Answers struct {
-	packed string // for each answer: seat uint32, then question and value, each after its length as uint8
+	packed string // per answer: seat uint32, then question and value, each prefixed by a uint8 length
 }
 
 // Answer is one answer.
 type Answer struct {
 	Question string             // command.Question.Name
-	Seat     holdfast.SeatIndex // of the ticket, or WholeOrder
+	Seat     holdfast.SeatIndex // the ticket's seat, or WholeOrder
 	Value    string             // the text, the choice, or Yes
 }
 
 const (
-	// WholeOrder is the seat of an answer that belongs to no ticket.
+	// WholeOrder is the Seat value of an answer that applies to the whole order.
 	WholeOrder holdfast.SeatIndex = 0xFFFF_FFFF
 	// Yes is the value of a consent that was given.
 	Yes = "yes"
@@ -55,7 +55,7 @@ func NewAnswers(list []Answer) (_ Answers, ok bool) {
 	return Answers{string(b)}, true
 }
 
-// List returns the answers for an order that has these seats now: ticket by ticket, then those for the whole order.
+// List returns the answers for an order, given its current seats: ticket by ticket, then those for the whole order.
 // Answers for seats that the order no longer has are left out.
 func (a Answers) List(seats []holdfast.SeatIndex) (list []Answer) {
 	for rest := a.packed; len(rest) > 4; {

@@ -92,8 +92,8 @@ func AbandonedHolds(ctx context.Context, c *client.Client, event client.EventRef
 	return withoutPayments(ctx, c, event, abandoned)
 }
 
-// onWaitlist reports whether a key belongs to an entry of the waitlist or to its offer. A key is stored before its
-// entry, so a new one counts too.
+// onWaitlist reports whether a hold's data key belongs to a waitlist entry or offer. Recently created keys also count,
+// because the key is stored before the entry is.
 func onWaitlist(ctx context.Context, c *client.Client, event client.EventRef, hold holdfast.HoldID) (bool, error) {
 	if !hold.IsMailedOffer() {
 		return false, nil
@@ -122,14 +122,14 @@ func withoutPayments(ctx context.Context, c *client.Client, event client.EventRe
 
 const (
 	sweepEvery = 10 * time.Minute
-	sweepMax   = 1000 // holds of an event in one sweep
+	sweepMax   = 1000 // holds checked per event in one sweep
 )
 
 // Sweeper erases the personal data of buyers who did not complete their purchase, some minutes after their hold has
 // ended. Several sweepers in a cluster do no harm.
 type Sweeper struct {
 	Client *client.Client
-	Logger *slog.Logger  // nil: no logs
+	Logger *slog.Logger  // nil means no logs
 	Every  time.Duration // default 10 minutes
 }
 

@@ -52,7 +52,7 @@ func (b *safeBuffer) text() string {
 // world is a cluster of three members with real folders, and everything that it logs.
 type world struct {
 	dir     string
-	said    safeBuffer // logs of members, servers, client and frontend, and what the test adds
+	said    safeBuffer // all log output, plus text that the test appends
 	client  *client.Client
 	nodes   []*node.Node
 	servers []*rpc.Server
@@ -109,7 +109,7 @@ func (w *world) disks(t *testing.T) string {
 		if err == nil && d.Type().IsRegular() && d.Name() != "ballast" {
 			var data []byte
 			if data, err = os.ReadFile(path); errors.Is(err, fs.ErrNotExist) {
-				return nil // a removed snapshot
+				return nil // an old snapshot was deleted during the walk
 			}
 			all.Write(data)
 		}
@@ -249,7 +249,7 @@ func buy(t *testing.T, w *world, vault *person.Vault, buyer person.Person) (even
 	return event, blob, h.ID.Order()
 }
 
-// tellAll sends the receipt and the notification, also to servers that repeat the address in their refusal.
+// tellAll sends the receipt and the notification, including to servers that repeat the address in their refusal.
 func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, receipt, note client.Effect) {
 	t.Helper()
 	server, book := mailtest.New(t), statement.NewOrderReader(w.client)

@@ -20,7 +20,7 @@ import (
 // have. Printing them reveals nothing.
 type MasterKeys struct {
 	secrets func() *secretfile.Set
-	derived atomic.Pointer[derivedKeys] // from the newest result of secrets
+	derived atomic.Pointer[derivedKeys] // cached keys for the latest secrets
 }
 
 // derivedKeys are derived from the secrets in the file. The newest secret's key encrypts, and all keys can decrypt.
@@ -98,7 +98,7 @@ func deriveKey(secret secretfile.Secret, info string) []byte {
 	return key
 }
 
-// encrypting is the key for new data.
+// encrypting returns the master key that encrypts new data.
 func (d *derivedKeys) encrypting() *masterKey { return &d.keys[d.from.Newest(time.Now())] }
 
 func newGCM(key []byte) (cipher.AEAD, error) {

@@ -67,7 +67,7 @@ func Clean(p Person) (Person, error) {
 	return p, nil
 }
 
-// plausibleName accepts one printable line. Joiners are part of names.
+// plausibleName accepts one printable line. Zero-width joiners are allowed because some scripts need them in names.
 func plausibleName(s string) bool {
 	return len(s) <= nameBytesMax && printable(strings.NewReplacer("\u200c", "", "\u200d", "").Replace(s))
 }
@@ -85,8 +85,8 @@ func cleanMail(s string) string {
 	return strings.TrimSpace(strings.NewReplacer("\u200b", "", "\u2060", "", "\ufeff", "", "\u00ad", "").Replace(s))
 }
 
-// plausibleMail refuses addresses that no server accepts, and those that could inject a header or a recipient. Only a
-// message proves that an address exists.
+// plausibleMail refuses addresses that no server accepts, and those that could inject a header or a recipient. It
+// cannot tell whether the address exists.
 func plausibleMail(s string) bool {
 	local, domain, ok := strings.Cut(s, "@")
 	if !ok || len(s) > mailBytesMax || local == "" || domain == "" || len(local) > 64 || !printable(s) {
@@ -107,16 +107,16 @@ func printable(s string) bool {
 	return utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) })
 }
 
-// normalMail is the form in which addresses are compared.
+// normalMail normalizes an address for comparison.
 func normalMail(mail string) string { return strings.ToLower(cleanMail(mail)) }
 
 func refuse(field, format string, args ...any) error {
 	return &holdfast.Error{Kind: holdfast.Invalid, Op: "person", Field: field, Message: fmt.Sprintf(format, args...)}
 }
 
-// The plaintext: version uint8, then mail, name, language and answers, each after its length as uint16, then zeros
-// up to a multiple of padBytes. The padding hides the length of the address. Earlier programs can read only
-// persons without the fields that they do not know.
+// The plaintext: version uint8, then mail, name, language and answers, each prefixed by its length as uint16, then
+// zeros up to a multiple of padBytes. The padding hides the length of the address. Older builds can read a record only
+// if it omits the fields that were added later.
 const (
 	plainVersion = 1
 	padBytes     = 128
@@ -138,7 +138,7 @@ func unpack(b []byte) (p Person, err error) {
 	b = b[1:]
 	for _, text := range []*string{&p.Mail, &p.Name, &p.Language, &p.Answers.packed} {
 		if (text == &p.Language || text == &p.Answers.packed) && len(b) < 2 {
-			break // stored by a program that knew no language or no answers
+			break // older records have no language or answers
 		}
 		if len(b) < 2 {
 			return Person{}, broken

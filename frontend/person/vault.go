@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 )
 
-// KeyStore stores the encrypted data keys. *client.Client is one.
+// KeyStore stores the encrypted data keys. *client.Client implements it.
 type KeyStore interface {
 	PutPersonKey(ctx context.Context, k holdfast.PersonKey) error
 	PersonKey(ctx context.Context, hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte) (holdfast.PersonKey, error)
@@ -91,7 +91,7 @@ func (v *Vault) Decrypt(ctx context.Context, event holdfast.EventID, hold holdfa
 // the key is gone: erased, or lost with a restore.
 func (v *Vault) DecryptPage(ctx context.Context, c *client.Client, page client.OrderPage) ([]Person, error) {
 	var keys []holdfast.PersonKey
-	var orders []int // of keys
+	var orders []int // for each key, the index of its order
 	for i, blob := range page.Persons {
 		if len(blob) == 0 {
 			continue
@@ -169,8 +169,8 @@ func (v *Vault) Lookup(ctx context.Context, from Ciphertexts, event client.Event
 	return p, err == nil, err
 }
 
-// ChangeMail replaces the mail address of an order's buyer and returns its hash for Client.MailOrder. Name and language stay, if
-// this program may read it.
+// ChangeMail replaces the mail address of an order's buyer and returns its hash for Client.MailOrder. The name and
+// language are kept if the caller has permission to read them.
 func (v *Vault) ChangeMail(ctx context.Context, c *client.Client, event client.EventRef, order holdfast.OrderID, mail string) (contact holdfast.ContactID, err error) {
 	p, err := Clean(Person{Mail: mail})
 	if err != nil {

@@ -24,7 +24,7 @@ import (
 // DrandRelays are the public HTTP relays of drand, run by several organizations.
 var DrandRelays = []string{"https://api.drand.sh", "https://api2.drand.sh", "https://api3.drand.sh", "https://drand.cloudflare.com"}
 
-// CheckRelay returns what is wrong with the address of a relay.
+// CheckRelay validates the URL of a drand relay.
 func CheckRelay(address string) error {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.RawQuery != "" || u.Fragment != "" {
@@ -106,16 +106,16 @@ type Fetch func(ctx context.Context, beacon *holdfast.Beacon, round uint64) (hol
 // Beacons fetches the rounds that draws wait for, and submits them. Members of the cluster connect to no outside
 // service, so the frontends do this. The shard verifies the round and uses it once, however many frontends submit it.
 type Beacons struct {
-	Relays   []string // of drand; empty: this frontend submits no rounds
-	Fetch    Fetch    // nil: from the relays
+	Relays   []string // drand relay URLs; if empty, this frontend submits no rounds
+	Fetch    Fetch    // if nil, rounds are fetched from Relays
 	Client   *client.Client
 	Events   func(context.Context) ([]client.EventSummary, error)
 	Log      *slog.Logger
-	Interval time.Duration // 0: one second
+	Interval time.Duration // 0 means one second
 
 	queues map[holdfast.EventID]*beaconQueue // used by Run alone
 	drawn  atomic.Uint64                     // draws that were made with a round that this frontend submitted
-	failed atomic.Uint64                     // failed attempts, without those for unpublished rounds
+	failed atomic.Uint64                     // failed attempts, excluding rounds that were not yet published
 }
 
 // beaconQueue is an event whose draw may need a round.

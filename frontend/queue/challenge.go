@@ -26,8 +26,8 @@ import (
 // says when the same visitor may join.
 type Challenger struct {
 	Event   holdfast.EventID
-	Keys    func() mac.Keys // for the MACs of this event
-	Captcha *Captcha        // nil: not configured
+	Keys    func() mac.Keys // returns this event's MAC keys
+	Captcha *Captcha        // nil means not configured
 }
 
 // Challenge is what a visitor has to do before joining.
@@ -38,7 +38,7 @@ type Challenge struct {
 	Value     string `json:"value,omitempty"`
 	Bits      int    `json:"bits,omitempty"`
 	ExpiresMs int64  `json:"expires_ms,omitempty"`
-	// Delay is a wait token that is accepted instead, after DelayMs.
+	// Delay is a wait token that can replace the proof of work once DelayMs has passed.
 	Delay   string `json:"delay,omitempty"`
 	DelayMs int64  `json:"delay_ms,omitempty"`
 	SiteKey string `json:"site_key,omitempty"`
@@ -93,7 +93,7 @@ func (c *Challenger) New(rules *command.QueueRules, key holdfast.QueueKey, now t
 		delay := delayFor(int(rules.WorkBits))
 		out.Delay, out.DelayMs = c.waitToken(key, now.Add(delay)), delay.Milliseconds()
 	case c.Captcha != nil:
-		out.SiteKey, out.Script = c.Captcha.SiteKey, c.Captcha.Script // no wait token: programs could just wait
+		out.SiteKey, out.Script = c.Captcha.SiteKey, c.Captcha.Script // no wait token: bots could just wait
 	}
 	return out
 }
@@ -146,7 +146,7 @@ func (c *Challenger) workMessage(key holdfast.QueueKey, epoch int64) []byte {
 	return append(msg, key[:]...)
 }
 
-// WorkDone reports whether SHA-256(value ":" answer) begins with so many zero bits.
+// WorkDone reports whether SHA-256(value ":" answer) begins with the given number of zero bits.
 func WorkDone(value, answer string, zeros int) bool {
 	if answer == "" || len(answer) > 20 || strings.Trim(answer, "0123456789") != "" {
 		return false
@@ -174,8 +174,7 @@ func delayFor(zeros int) time.Duration {
 	return max(delayMin, time.Duration(zeros-delayFreeBits)*delayPerBit)
 }
 
-// waitToken returns a token with which the visitor may join at the time from, or later. The token contains this time
-// and a MAC.
+// waitToken returns a token that lets the visitor join from the given time on. The token contains this time and a MAC.
 func (c *Challenger) waitToken(key holdfast.QueueKey, from time.Time) string {
 	at := binary.LittleEndian.AppendUint64(nil, uint64(from.UnixMilli()))
 	return b64.EncodeToString(c.Keys().Append(at, c.delayMessage(), at, key[:]))
@@ -206,7 +205,7 @@ type Captcha struct {
 	Secret    string // from a file; never printed
 	SiteKey   string
 	Script    string // the widget's script; the page's security policy allows its origin
-	Class     string // of the element that the widget fills, as "h-captcha"
+	Class     string // CSS class of the widget's container, such as "h-captcha"
 }
 
 const (
@@ -252,7 +251,7 @@ func (c *Captcha) verify(ctx context.Context, response, address string) (bool, e
 	return result.Success, nil
 }
 
-// visitorErrors are the providers' codes for a wrong, old or used answer of the visitor. All others, such as
+// visitorErrors are the providers' codes for a wrong, expired or reused captcha response. All others, such as
 // invalid-input-secret, are about the shop's settings or the provider.
 var visitorErrors = map[string]bool{
 	"missing-input-response": true, "invalid-input-response": true, "timeout-or-duplicate": true, "expired-input-response": true,

@@ -1,4 +1,4 @@
-// Package queue is what a frontend does for the waiting room of an event, apart from HTTP:
+// Package queue implements the frontend's side of an event's waiting room, except for the HTTP handlers:
 //
 //	joins.go        joins that arrive together become one command: one number and one proof for each visitor
 //	token.go        the token that a visitor carries: a queue entry with its proof, a MAC and a signature
@@ -14,5 +14,5 @@
 // second one, which gives no advantage. The shard stores only the root of a Merkle tree for each batch of joins. An entry's
 // proof is its path in this tree: it shows that the entry belongs to the key.
 //
-// Nothing here is kept when a frontend stops. Any other frontend with the same cluster secret continues.
+// Nothing here is kept when a frontend stops. Any other frontend with the same cluster secret can take over.
 package queue

@@ -13,20 +13,20 @@ import (
 )
 
 // Joins adds visitors to the queue of one event, in batches. Visitors who arrive while a command is in progress go into
-// the next one together. A thousand visitors therefore cost the shard one command. Batches are delayed in a rush, and
-// if the queue already has many: see batchIntervals. Each visitor gets the answer after the commit, with a number and the
-// Merkle path that proves it, or with an error that says when to retry.
+// the next one together. A thousand visitors therefore cost the shard one command. Batches are delayed during a traffic
+// spike, and as the queue nears its batch limit; see batchIntervals. Each visitor gets the answer after the commit,
+// with a number and the Merkle path that proves it, or with an error that says when to retry.
 type Joins struct {
 	event holdfast.EventID
 	// joinBatch commits one batch. If id is not zero, it repeats the command with this id, whose outcome is unknown.
 	joinBatch func(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error)
 	ctx       context.Context // cancelled when the server closes
-	wg        *sync.WaitGroup // of the server
+	wg        *sync.WaitGroup // the server's WaitGroup
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	waiting []*joiner
-	byKey   map[holdfast.QueueKey]*joiner // joins that wait or are being committed: a second tab waits for the same one
-	running bool                          // run is active
+	byKey   map[holdfast.QueueKey]*joiner // pending joins, so that a second tab shares the first one's result
+	running bool                          // the run goroutine is active
 	recent  recentEntries
 	stats   JoinStats
 
@@ -37,18 +37,18 @@ type Joins struct {
 // JoinStats counts what one frontend did for one queue.
 type JoinStats struct {
 	Waiting int    // joins that wait for their batch
-	Batches uint64 // committed
+	Batches uint64 // batches committed
 	Entries uint64 // queue entries in these batches
 }
 
 // Entry is a queue entry as the shard committed it.
 type Entry struct {
 	Number holdfast.QueueNumber
-	Index  uint16     // in its batch
+	Index  uint16     // index within the join batch
 	Proof  [][32]byte // the Merkle path from the entry to the batch's root
 }
 
-// joiner is a key that is joining. All requests for the same key wait for one joiner.
+// joiner is a pending join. All requests for the same key wait for one joiner.
 type joiner struct {
 	key   holdfast.QueueKey
 	done  chan struct{}
@@ -57,25 +57,24 @@ type joiner struct {
 }
 
 const (
-	// A batch has up to batchEntries joins: in a larger batch, the proof in each token is longer. If more than
-	// batchEntriesMax joins wait, as at the opening, a batch has that many, because a queue has a limited number of
-	// batches.
+	// A batch normally has at most batchEntries joins, which keeps the Merkle proofs in tokens short. Under a large
+	// backlog, as at the opening, it grows to batchEntriesMax, because the number of batches per queue is limited.
 	batchEntries    = 1000
 	batchEntriesMax = holdfast.JoinBatchEntriesMax
 	// waitingMax bounds the joins that wait for their batch. Further joins are told to retry after JoinRetry.
 	waitingMax = 8 * batchEntriesMax
-	// JoinRetry is after how long a refused visitor should try again: about the duration of two batches.
+	// JoinRetry is the retry delay for a refused join: about the duration of two batches.
 	JoinRetry = time.Second
 	// joinTimeout is how long a command with an unknown outcome is repeated; the shard remembers its id a little longer.
 	joinTimeout        = 25 * time.Second
 	joinAttemptTimeout = 5 * time.Second
-	// rushInterval is the time between two batches while visitors arrive together. A log entry costs the cluster as much
-	// CPU time as ten joins cost a frontend.
+	// rushInterval is the time between batches during a traffic spike. Waiting pays off because one log entry costs the
+	// cluster as much CPU time as ten joins cost a frontend.
 	rushInterval   = 100 * time.Millisecond
 	joinRetryPause = 100 * time.Millisecond
 )
 
-// NewJoins makes the joins of an event. They run in goroutines of wg until ctx ends.
+// NewJoins returns the join batcher of an event. Its goroutines are tracked by wg and stop when ctx ends.
 func NewJoins(ctx context.Context, wg *sync.WaitGroup, c *client.Client, event client.EventRef) *Joins {
 	return &Joins{event: event.ID, ctx: ctx, wg: wg, byKey: map[holdfast.QueueKey]*joiner{},
 		joinBatch: func(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error) {
@@ -110,7 +109,7 @@ func (j *Joins) Join(ctx context.Context, key holdfast.QueueKey) (Entry, error) 
 	case <-one.done:
 		return one.entry, one.err
 	case <-ctx.Done():
-		// The batch continues; the next request of this visitor finds the entry.
+		// The batch is not cancelled, so the visitor's next request will find the entry.
 		return Entry{}, &holdfast.Error{Kind: holdfast.Unavailable, RetryAfter: JoinRetry, Message: "you are not in the queue yet", Err: ctx.Err()}
 	}
 }
@@ -118,10 +117,9 @@ func (j *Joins) Join(ctx context.Context, key holdfast.QueueKey) (Entry, error) 
 // TooManyJoins is the message of a join that is refused because of load.
 const TooManyJoins = "too many people are joining right now; you are not in the queue yet. Before the draw, joining earlier gives no advantage"
 
-// SetBatches tells how many batches the queue has so far, from all frontends.
+// SetBatches records how many batches the queue has so far, from all frontends.
 func (j *Joins) SetBatches(n uint32) { j.batches.Store(n) }
 
-// Stats counts the joins.
 func (j *Joins) Stats() JoinStats {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -148,8 +146,8 @@ func batchInterval(batches uint32) time.Duration {
 	return batchIntervals[len(batchIntervals)-1].interval
 }
 
-// BatchIntervalAfter predicts how long a join waits for its batch, after each of some frontends has received perSecond
-// joins for the given time. ok is false if the queue has run out of batches by then.
+// BatchIntervalAfter predicts how long a join waits for its batch, after each frontend has received perSecond joins per
+// second for the duration d. ok is false if the queue has run out of batches by then.
 func BatchIntervalAfter(d time.Duration, frontends int, perSecond float64) (interval time.Duration, ok bool) {
 	seconds, used := d.Seconds(), uint32(0)
 	for _, b := range batchIntervals {

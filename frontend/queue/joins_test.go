@@ -155,7 +155,7 @@ func TestJoiningTwiceMakesOneEntry(t *testing.T) {
 	})
 }
 
-// All joins of a batch get its refusal or failure, and joins over the limit get a time to retry.
+// If a batch is refused or fails, all of its joins get the error. Joins over the limit get a retry delay.
 func TestEveryJoinIsAnswered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		refused := errors.New("refused")

@@ -13,9 +13,9 @@ type Status struct {
 	State      holdfast.QueueEntryState
 	Drawn      bool // Position is known
 	Position   holdfast.QueuePosition
-	Remaining  time.Duration // time left of the turn or the session; 0: no end, or unknown
+	Remaining  time.Duration // time left of the turn or the session; 0 means no end, or unknown
 	Hold       holdfast.HoldID
-	RetryAfter time.Duration // when to poll again, if the cluster says so; 0: not said
+	RetryAfter time.Duration // poll delay requested by the cluster; 0 if none
 }
 
 // Status computes where an entry stands from its token and the queue's summary, without asking the cluster. This makes

@@ -20,15 +20,15 @@ import (
 // key is published before it signs, and stays in the directory until the last token that it signed has expired.
 type SigningKeys struct {
 	client *client.Client
-	name   string // of this frontend
+	name   string // this frontend's name
 	log    *slog.Logger
 	now    func() time.Time
 
-	mu        sync.RWMutex // guards what follows
+	mu        sync.RWMutex // guards the fields below
 	own       *Signer
 	public    map[holdfast.KeyID]holdfast.FrontendKey
 	readAt    time.Time // when public was read
-	published bool      // the own key is in the directory
+	published bool      // this frontend's key is in the directory
 
 	reading chan struct{} // a lock, held while the directory is read because of an unknown key
 }
@@ -38,7 +38,7 @@ type Signer struct {
 	ID      holdfast.KeyID
 	Public  ed25519.PublicKey
 	private ed25519.PrivateKey
-	until   time.Time // it signs nothing after this
+	until   time.Time // the key must not sign after this time
 }
 
 const (
@@ -51,14 +51,14 @@ const (
 	// keyTimeout bounds one call to the directory. A frontend that starts while the directory does not answer waits this
 	// long.
 	keyTimeout = 3 * time.Second
-	// UnknownKeyReadInterval is the minimum time between two reads of the directory that unknown keys cause.
+	// UnknownKeyReadInterval rate-limits the directory reads triggered by tokens with an unknown signing key.
 	UnknownKeyReadInterval = 2 * time.Second
 )
 
 // ErrSignerUnknown says that a token's signing key is not in the directory.
 var ErrSignerUnknown = apierror.New(http.StatusUnauthorized, "token_invalid", "the key that signed this token is not in the directory")
 
-// NewSigner makes a key.
+// NewSigner generates a new signing key.
 func NewSigner(now time.Time) (*Signer, error) {
 	public, private, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
@@ -68,8 +68,8 @@ func NewSigner(now time.Time) (*Signer, error) {
 	return &Signer{ID: key.ID(), Public: public, private: private, until: now.Add(signerLife)}, nil
 }
 
-// OpenSigningKeys makes the first key of a frontend. Without a directory the frontend still starts: polls and holds need
-// no published key, and Run publishes it later.
+// OpenSigningKeys makes the first key of a frontend. If the directory is unreachable, the frontend still starts: polls
+// and holds need no published key, and Run publishes it later.
 func OpenSigningKeys(ctx context.Context, c *client.Client, name string, log *slog.Logger, now func() time.Time) (*SigningKeys, error) {
 	signer, err := NewSigner(now())
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/mac"
 )
 
-// Token is what a visitor carries: the queue entry with its proof, a MAC that every frontend can check in a microsecond,
-// and an Ed25519 signature that anyone with the frontends' public keys can check. As text it is
+// Token is a visitor's queue credential. It holds the queue entry with its proof, a MAC that every frontend can check
+// in a microsecond, and an Ed25519 signature that anyone with the frontends' public keys can check. As text it is
 //
 //	hf1.<payload>.<MAC>.<signature>          each part in unpadded base64url
 //
@@ -25,19 +25,19 @@ import (
 type Token struct {
 	Event    holdfast.EventID // the token is refused for any other event
 	Number   holdfast.QueueNumber
-	Position holdfast.QueuePosition // where the shard moved the entry; AsDrawn: not moved
-	Index    uint16                 // in its batch of joins
+	Position holdfast.QueuePosition // position after a requeue; AsDrawn if never moved
+	Index    uint16                 // index within the join batch
 	State    TokenState
 	Key      holdfast.QueueKey
 	Session  holdfast.Clock // always 0; unused, but existing tokens contain the field
-	Issued   time.Time      // to the second
+	Issued   time.Time      // truncated to seconds
 	Expires  time.Time
 	Signer   holdfast.KeyID
 	Proof    [][32]byte // the Merkle path from the entry to its batch's root
 }
 
-// TokenState is the state of the entry when the token was issued. A poll uses it to decide what to ask the shard. It
-// proves nothing.
+// TokenState is the state of the entry when the token was issued. A poll uses it to decide what to ask the shard. It is
+// only a hint.
 type TokenState uint8
 
 // The states. Do not change the numbers, since visitors have tokens that contain them.
@@ -53,8 +53,8 @@ const AsDrawn = ^holdfast.QueuePosition(0)
 
 const (
 	tokenPrefix = "hf1."
-	// TokenLife is how long a token is accepted. Polls renew it in the second half, so it expires only for visitors who do
-	// not poll.
+	// TokenLife is how long a token is accepted. Polls renew it once half of this time has passed, so it expires only
+	// for visitors who do not poll.
 	TokenLife = 10 * time.Minute
 	// proofMax bounds the path in a token: batches have at most 4,096 = 2¹² entries.
 	proofMax = 12

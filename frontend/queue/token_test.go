@@ -56,7 +56,8 @@ func TestForgedTokensAreRefused(t *testing.T) {
 			b[i] = 'x'
 		}
 		if _, err := OpenToken(string(b), key, 7); err == nil {
-			// The last character of a part has unused bits. If only these differ, the token must read the same.
+			// The last base64 character of each part has unused bits. If only those differ, the token must decode
+			// unchanged.
 			if got, _ := OpenToken(string(b), key, 7); got.Number != 41 || got.Key != tk.Key {
 				t.Errorf("a token with a changed byte %d is accepted", i)
 			}
@@ -79,7 +80,7 @@ func TestForgedTokensAreRefused(t *testing.T) {
 	}
 }
 
-// The token decides neither the algorithm nor the key of its signature.
+// A token must not be able to choose the algorithm or key with which it is verified.
 func TestTokenCannotChooseItsKey(t *testing.T) {
 	tk, by, key := someToken(t)
 	text := tk.Issue(key, by, noon)
@@ -102,5 +103,4 @@ func TestTokenCannotChooseItsKey(t *testing.T) {
 	}
 }
 
-// eventKey is the key of an event.
 func eventKey(event byte) mac.Keys { return mac.Keys{{9, event}} }

@@ -7,13 +7,13 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/locale"
 )
 
-// WaitEstimator measures how fast visitors are called and estimates waits as a range. The zero value is ready. It gives
-// no estimate until it has enough measurements. The more the measured rates vary, the wider the range. If an estimate
-// grows, it gives the reason.
+// WaitEstimator measures how fast the queue moves and estimates waits as a range. The zero value is ready to use. It
+// gives no estimate until it has enough measurements. The more the measured rates vary, the wider the range. If an
+// estimate grows, it gives the reason.
 type WaitEstimator struct {
 	mu       sync.Mutex
-	samples  []waitSample // by time, at most one a second, none older than the longest window
-	lastRate float64      // the slow rate of the last estimate, entries a second; 0: none
+	samples  []waitSample // sorted by time, at most one a second, none older than the longest window
+	lastRate float64      // lower rate bound of the last estimate, in entries per second; 0 if none
 	reason   WaitReason
 	since    time.Time // when the reason was noticed
 }
@@ -26,7 +26,7 @@ type waitSample struct {
 // WaitReason says why visitors must wait longer than was estimated before.
 type WaitReason string
 
-// The reasons.
+// Values of WaitReason.
 const (
 	WaitNormal       WaitReason = ""
 	WaitPaused       WaitReason = "paused"         // the organizer stopped admission
@@ -35,7 +35,7 @@ const (
 	WaitForFreeSeats WaitReason = "few_free_seats" // people are admitted as seats become free
 )
 
-// Text is the reason as visitors read it.
+// Text returns the reason in words, for display to visitors.
 func (r WaitReason) Text() string {
 	return map[WaitReason]string{
 		WaitPaused:       locale.Message("The organizer has paused the queue. You keep your position."),
@@ -51,20 +51,20 @@ var rateWindows = []time.Duration{20 * time.Second, time.Minute, 5 * time.Minute
 
 const (
 	sampleInterval = time.Second
-	// There is no estimate until this much time has passed and this many entries were called.
+	// There is no estimate until this much time has passed and this many entries have had their turn.
 	observedTimeMin   = 10 * time.Second
 	observedCalledMin = 5
 	// reasonLife is how long a reason is shown after the wait grew.
 	reasonLife = time.Minute
-	// rateTolerance: the queue counts as slower when the measured rate falls below this part of the last one. Smaller
-	// changes are normal.
+	// rateTolerance is the fraction of the previous rate below which the queue counts as slower. Smaller changes are
+	// noise.
 	rateTolerance = 0.85
-	// waitMax is the longest estimate. It also stands for all longer waits.
+	// waitMax caps the wait estimate.
 	waitMax = 24 * time.Hour
 )
 
-// Observe records how many entries have been called so far. stopped is the reason why no one can be called at the moment,
-// or else WaitNormal.
+// Observe records how many entries have had their turn so far. stopped is why the queue is not moving, or WaitNormal if
+// it is.
 func (e *WaitEstimator) Observe(now time.Time, called uint64, stopped WaitReason) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -75,7 +75,7 @@ func (e *WaitEstimator) Observe(now time.Time, called uint64, stopped WaitReason
 		e.samples = e.samples[:0] // the number fell, so this is a new queue
 	}
 	if stopped != WaitNormal {
-		// A stop says nothing about the rate: measure again after it.
+		// Samples that span a stop would distort the rate, so start measuring again afterwards.
 		e.samples = e.samples[:0]
 		e.reason, e.since = stopped, now
 		return
@@ -126,7 +126,7 @@ func (e *WaitEstimator) rates(now time.Time) (slow, fast float64, ok bool) {
 	return slow, fast, ok
 }
 
-// Rates returns a range for the number of entries that are called per second. Both ends are 0 if it is unknown.
+// Rates returns a range for the number of turns given per second. Both ends are 0 if it is unknown.
 func (e *WaitEstimator) Rates(now time.Time) (slow, fast float64, reason WaitReason) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -142,7 +142,7 @@ func (e *WaitEstimator) Rates(now time.Time) (slow, fast float64, reason WaitRea
 	return max(min(slow, e.lastRate), fast/20), fast, reason
 }
 
-// Spread changes an interval by up to a fifth in either direction.
+// Spread adds up to ±20% jitter to an interval.
 func Spread(d time.Duration, spread uint32) time.Duration {
 	return d*4/5 + time.Duration(uint64(d)*2/5*uint64(spread&0xFFFF)>>16)
 }
@@ -150,7 +150,7 @@ func Spread(d time.Duration, spread uint32) time.Duration {
 // Availability says how likely it is that a visitor finds a free seat.
 type Availability string
 
-// The values.
+// Values of Availability.
 const (
 	AvailabilityUnknown  Availability = "unknown"
 	AvailabilityLikely   Availability = "likely"
@@ -159,7 +159,7 @@ const (
 	AvailabilityNone     Availability = "none"
 )
 
-// seatsPerBuyer is how many seats one buyer is expected to take, in hundredths: two, as in most orders.
+// seatsPerBuyer is the expected number of seats per buyer, times 100. Most orders are for two seats.
 const seatsPerBuyer = 200
 
 // EstimateAvailability compares the seats that are left with those that the people ahead will take. It counts all free

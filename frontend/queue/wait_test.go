@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// drain calls visitors at a constant rate, and lets the estimator observe the queue once a second.
+// drain advances the queue at a constant rate, and lets the estimator observe the queue once a second.
 func drain(o *WaitEstimator, from time.Time, served, rate float64, seconds int) (time.Time, float64) {
 	for range seconds {
 		from, served = from.Add(time.Second), served+rate
@@ -32,7 +32,7 @@ func TestWaitIsUnknownAtFirst(t *testing.T) {
 	}
 }
 
-// If the estimated end of the wait moves back noticeably, the estimate also names a cause, such as WaitSlower.
+// If the estimated end of the wait becomes noticeably later, the estimate also names a cause, such as WaitSlower.
 func TestWaitGrowsOnlyWithAReason(t *testing.T) {
 	var o WaitEstimator
 	at, served := noon, 0.0
@@ -116,7 +116,7 @@ func TestPollsStayWithinTheBudget(t *testing.T) {
 	}
 }
 
-// However small the budget is, no visitor sleeps through their turn.
+// Even with a tiny poll budget, every visitor polls in time for their turn.
 func TestPollsComeBeforeTheTurn(t *testing.T) {
 	const turn = 2 * time.Minute
 	d := Document{Joined: 5_000_000}

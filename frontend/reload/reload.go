@@ -18,7 +18,7 @@ type Value[T any] struct {
 	log   *slog.Logger
 
 	current atomic.Pointer[T]
-	checkAt atomic.Int64 // time of the next check, in Unix nanoseconds; the call of Get that changes it makes the check
+	checkAt atomic.Int64 // next check in Unix nanoseconds; the Get call that advances it runs the check
 	seen    []os.FileInfo
 }
 
@@ -28,7 +28,7 @@ const checkInterval = time.Second
 // New reads the value for the first time. read gets the last value, or nil; it must not modify that value.
 func New[T any](log *slog.Logger, read func(last *T) (*T, error), files ...string) (*Value[T], error) {
 	v := &Value[T]{read: read, files: files, log: log}
-	v.seen, _ = v.state() // read reports a file that does not exist
+	v.seen, _ = v.state() // a missing file is reported by the call to read
 	first, err := read(nil)
 	if err != nil {
 		return nil, err
@@ -47,7 +47,7 @@ func (v *Value[T]) Get() *T {
 	return v.current.Load()
 }
 
-// Check reads the files now if they changed. Only Get calls it outside of tests, and never twice at a time.
+// Check reads the files now if they changed. Outside of tests, only Get calls it, and never concurrently.
 func (v *Value[T]) Check() {
 	state, err := v.state()
 	if err == nil && !v.changed(state) {

@@ -25,11 +25,11 @@ import (
 // Order is an order with its buyer.
 type Order struct {
 	client.Order
-	Person person.Person // zero: not asked for, never given, or erased
+	Person person.Person // zero if not requested, never provided, or erased
 }
 
-// Orders returns all orders of an event in the order of sale. With a vault they have their buyers; then c must be that
-// of a settlement frontend or an operator. An error ends the sequence; the orders before it are then incomplete.
+// Orders returns all orders of an event in the order of sale. If vault is set, the buyers' personal data is included,
+// and c must have the settlement or operator role. An error ends the sequence early.
 func Orders(ctx context.Context, c *client.Client, vault *person.Vault, event client.EventRef) iter.Seq2[Order, error] {
 	return func(yield func(Order, error) bool) {
 		for page, err := range c.OrderPages(ctx, event, vault != nil) {
@@ -55,7 +55,7 @@ func (o *Order) figures() *sales.Order {
 		RemainingMinor: o.RemainingMinor}
 }
 
-// ticketState is "valid" if the ticket of a seat gives admission, and otherwise the reason why it does not.
+// ticketState returns "valid" if the seat's ticket admits entry, and otherwise the reason why it does not.
 func (o *Order) ticketState(seat holdfast.SeatIndex) string {
 	switch {
 	case slices.Contains(o.Refunded, seat):
@@ -204,7 +204,7 @@ func (o *Order) keptSeats() []holdfast.SeatIndex {
 	return slices.DeleteFunc(slices.Clone(o.Seats), refunded)
 }
 
-// seatNames names each row only once: "Stalls, row C, seat 11, 12; 2 × Parking".
+// seatNames lists seats grouped by row: "Stalls, row C, seat 11, 12; 2 × Parking".
 func seatNames(e *client.Event, seats []holdfast.SeatIndex) string {
 	var names []string
 	last, count := command.SeatLocation{}, 0
@@ -229,8 +229,8 @@ const guestsMax = 100_000
 var errGuests = &holdfast.Error{Kind: holdfast.Invalid, Op: "report",
 	Message: "a guest list has at most 100,000 orders: use the report of tickets"}
 
-// GuestTable is the list for the entrance: the orders with valid tickets, sorted by name, without addresses and
-// amounts. Orders without a name come last, except that those by invoice are listed under their reference.
+// GuestTable is the door list: the orders with valid tickets, sorted by name, without addresses and amounts. Orders
+// without a name come last, except that invoiced orders are listed under their reference.
 func GuestTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	unsorted := rowsOf(e, orders, func(o *Order) [][]any {
 		seats, name := o.keptSeats(), o.Person.Name

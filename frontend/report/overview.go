@@ -11,10 +11,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/sales"
 )
 
-// Overview is what the dashboard and "event watch" show: the figures of one revision, and what follows from them.
+// Overview is what the dashboard and "event watch" show: the figures of one revision, and the values derived from them.
 type Overview struct {
 	Revision holdfast.Revision `json:"revision"`
-	Index    uint64            `json:"index"` // of the shard's log
+	Index    uint64            `json:"index"` // shard log index of these figures
 	Status   string            `json:"status"`
 	Currency holdfast.Currency `json:"currency"`
 	Orders   int               `json:"orders"`
@@ -42,20 +42,20 @@ type Row struct {
 	Free int
 }
 
-// Count is a number with its meaning.
+// Count is a labelled number.
 type Count struct {
 	Text  string `json:"text"`
 	Count int    `json:"count"`
 }
 
-// Alert is a problem with the next step.
+// Alert describes a problem and what to do about it.
 type Alert struct {
 	Title  string   `json:"title"`
 	Text   string   `json:"text"`
 	Orders []string `json:"orders,omitempty"` // ids of some orders that have the problem
 }
 
-// NewOverview interprets the figures of a sale.
+// NewOverview builds the overview from an event's sales figures.
 func NewOverview(s *client.Sales) *Overview {
 	e := &s.Event
 	o := &Overview{Revision: e.Revision, Index: e.LogPosition.Index, Status: Status(e), Currency: e.Spec.Currency,
@@ -71,14 +71,14 @@ func NewOverview(s *client.Sales) *Overview {
 // Capacity returns the number of seats that are not blocked.
 func (o *Overview) Capacity() int { return o.Total.Sold + o.Total.Held + o.Free }
 
-// The results of Status that pages mark.
+// Status texts that the pages highlight.
 const (
 	OnSale  = "on sale"
 	Paused  = "paused"
 	SoldOut = "sold out"
 )
 
-// Status says in a few words whether an event sells.
+// Status returns a short label for the state of an event's sale.
 func Status(e *client.Event) string {
 	switch {
 	case e.Spec.Stage == command.StageCancelled:
@@ -105,7 +105,7 @@ func (o *Overview) addBreakdowns(s *client.Sales) {
 	var tiers, extras, types, phases []Row
 	for i, g := range s.Tiers {
 		switch row := (Row{g, s.Event.Tiers[i].Free}); {
-		case s.Event.Tiers[i] == client.Counts{}: // it has no seats
+		case s.Event.Tiers[i] == client.Counts{}: // skip tiers without seats
 		case s.Event.Spec.Tiers[i].Extra:
 			extras = append(extras, row)
 		default:
@@ -163,10 +163,10 @@ func (o *Overview) addFunnel(s *client.Sales) {
 }
 
 func alerts(s *client.Sales) []Alert {
-	const unpaidAtLeast = 5 // fewer are chance
+	const unpaidAtLeast = 5 // fewer unpaid orders could be coincidence
 	all, p, rules := []Alert{}, s.Problems, s.Event.Spec.Checkout
 	account := holdfast.PaymentAccount{Name: rules.Account, Mode: rules.Mode}
-	// A new leader knows no accounts at first, so recent sales count as proof too.
+	// A new leader does not yet know which payment accounts are connected, so recent sales also count as evidence.
 	connected := slices.Contains(s.Event.PaymentAccounts, account) || s.SoldLastMinute > 0
 	if rules.Enabled() && s.Event.Sale == holdfast.SaleOpen && !connected {
 		all = append(all, Alert{"Payments are not connected", "No frontend has lately reported for the payment account " +

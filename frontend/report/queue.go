@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/sales"
 )
 
-// Queue describes the waiting room. The shard stores nothing about a single visitor who waits, so rates and times are
-// interpolated from the queue's history. A wait counts from joining, but not from before the draw.
+// Queue describes the waiting room. The shard stores nothing about individual waiting visitors, so rates and times are
+// interpolated from the queue's history. A wait is measured from joining or from the draw, whichever is later.
 type Queue struct {
 	Waiting            int    `json:"waiting"`
 	Shopping           int    `json:"shopping"`
@@ -17,8 +17,8 @@ type Queue struct {
 	AdmittedLastMinute int    `json:"admitted_last_minute"`
 	Pace               string `json:"pace"` // what limits admission now
 
-	// 0: not known.
-	WaitMeanMs     int64 `json:"wait_mean_ms"` // of the visitors who have been called
+	// Waiting times are 0 if unknown.
+	WaitMeanMs     int64 `json:"wait_mean_ms"` // among visitors who have had their turn
 	WaitLongestMs  int64 `json:"wait_longest_ms"`
 	WaitExpectedMs int64 `json:"wait_expected_ms"` // for a visitor who joins now, at the pace of the last minute
 }
@@ -52,7 +52,7 @@ func newQueue(s *client.Sales) *Queue {
 	if calls := int64(now.Called - before.Called); calls > 0 && Status(&s.Event) == OnSale && !state.Paused {
 		q.WaitExpectedMs = int64(q.Waiting) * min(60_000, s.AtMs-state.DrawnMs) / calls
 	}
-	probes := min(int64(now.Called), 100) // positions at equal distances
+	probes := min(int64(now.Called), 100) // sample evenly spaced positions
 	for i := range probes {
 		position := uint32((i + 1) * int64(now.Called) / probes)
 		joined := max(h.reached(position, func(s sales.Sample) uint32 { return s.Tail }), state.DrawnMs)
@@ -65,7 +65,7 @@ func newQueue(s *client.Sales) *Queue {
 
 type history []sales.Sample
 
-// at returns the last sample up to a time.
+// at returns the last sample taken at or before ms.
 func (h history) at(ms int64) (last sales.Sample) {
 	for _, s := range h {
 		if s.AtMs <= ms {

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
-// theatre has fees of 10 %, tax of 20 % on top, child prices, parking, a question and two phases.
+// theatre is a test event with fees of 10 %, tax of 20 % on top, child prices, parking, a question and two phases.
 type theatre struct {
 	*testing.T
 	cluster *clienttest.Cluster
@@ -88,7 +88,7 @@ func (s *theatre) invoice(h client.HoldRef) {
 		Amount: s.total(h), Payment: "press"}))
 }
 
-// shows compares the columns of a report that the first line of want names.
+// shows checks a report against want, comparing only the columns named in want's first line.
 func (s *theatre) shows(kind, want string) {
 	s.Helper()
 	table := must(Open(s.Context(), s.client, s.vault, new(must(s.client.Event(s.Context(), s.event))), kind))
@@ -161,7 +161,8 @@ adjustment|refunds not completed||||120.00
 payout|before the provider's fees||||336.60`)
 }
 
-// Names stay with their orders across pages, also where long answers shorten a page. Claims go on, and change nothing.
+// Buyer names must match their orders across pages, even when long answers shorten a page. Claims made while the report
+// is being read must not affect it.
 func TestOrdersAreFromOneState(t *testing.T) {
 	const orders = 1100
 	s, long := newTheatre(t), slices.Repeat([]person.Answer{{Question: "diet", Value: strings.Repeat("x", 200)}}, 70)
@@ -202,7 +203,7 @@ func TestDropOutsAndAlerts(t *testing.T) {
 	refund := must(s.client.Refund(ctx, client.RefundRequest{Event: s.event, Order: order, Reason: holdfast.RefundOrganizer}))
 	must(0, s.client.ReportEffect(ctx, client.EffectReport{Event: s.event, Effect: refund.Effect, Result: holdfast.EffectFailed,
 		Amount: holdfast.Money{AmountMinor: 26_40, Currency: "eur"}}))
-	for i := range 10 { // 4 expire in payment, 1 is released there, 3 expire before, 2 are released before
+	for i := range 10 { // during payment, 4 holds expire and 1 is released; before payment, 3 and 2
 		h := s.hold(pit)
 		if i < 5 {
 			s.beginPayment(h, holdfast.CaptureManual)
@@ -230,7 +231,8 @@ func TestDropOutsAndAlerts(t *testing.T) {
 	}
 }
 
-// 3,000 visitors join before the draw. Then ten are called each second, for 100 seconds, and nine of them come.
+// 3,000 visitors join before the draw. Then, for 100 seconds, ten get their turn each second, and nine of those show
+// up.
 func TestWaitingTimes(t *testing.T) {
 	const drawMs = 600_000
 	s := client.Sales{Queue: &client.Queue{QueueSummary: client.QueueSummary{DrawnMs: drawMs, Tail: 3000, CalledUpTo: 1000}}}

@@ -10,10 +10,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/sales"
 )
 
-// Kind is one of the reports.
+// Kind describes a type of report.
 type Kind struct {
 	Name, Summary string
-	Personal      bool // it has the names of buyers
+	Personal      bool // the report contains buyers' names
 }
 
 // Kinds lists the reports that Open makes.
@@ -24,8 +24,8 @@ var Kinds = []Kind{
 	{"guests", "Names and seats of all valid tickets, in alphabetical order, for the entrance", true},
 }
 
-// Open begins the report with a name from Kinds; any other is holdfast.NotFound. vault is as for Orders. The rows are
-// read from the cluster while the caller reads the table.
+// Open returns the named report, or holdfast.NotFound if the name is not in Kinds. See Orders for the meaning of vault.
+// The rows are read from the cluster while the caller reads the table.
 func Open(ctx context.Context, c *client.Client, vault *person.Vault, e *client.Event,
 	kind string) (sheet.Table, error) {
 	switch orders := Orders(ctx, c, vault, e.EventRef); kind {
@@ -42,7 +42,7 @@ func Open(ctx context.Context, c *client.Client, vault *person.Vault, e *client.
 	return sheet.Table{}, &holdfast.Error{Kind: holdfast.NotFound, Field: "report", Message: "there is no such report"}
 }
 
-// salesTable has the sums as values, because most readers of XLSX do not compute formulas.
+// salesTable writes totals as plain values, because most XLSX readers do not evaluate formulas.
 func salesTable(s *client.Sales) sheet.Table {
 	var rows [][]any
 	currency := string(s.Event.Spec.Currency)
@@ -68,13 +68,13 @@ func salesTable(s *client.Sales) sheet.Table {
 		Rows: listed(append(rows, appendMoney(payout, &s.Event, s.Balance.ProviderMinor)))}
 }
 
-// Adjustment is one reason why the payment provider has more or less money than the revenue.
+// Adjustment explains part of the difference between the revenue and the balance at the payment provider.
 type Adjustment struct {
 	Name  string
 	Minor int64
 }
 
-// Adjustments returns the amounts other than 0 that lead from the revenue to the provider's payout.
+// Adjustments returns the non-zero amounts that reconcile the revenue with the provider's payout.
 func Adjustments(b sales.Balance) (all []Adjustment) {
 	for _, a := range []Adjustment{
 		{"sold by invoice or outside the shop", -b.OutsideMinor}, {"not captured yet", -b.CapturingMinor},

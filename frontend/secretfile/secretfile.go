@@ -21,7 +21,7 @@ const SecretBytes = 32
 
 const (
 	secretsMax   = 16       // limits how often a secret can be replaced
-	fileBytesMax = 64 << 10 // with comments
+	fileBytesMax = 64 << 10 // leaves room for comments in the file
 	// SpreadTime is the time between adding a secret to the file and its first use to sign and encrypt. Within this time,
 	// all frontends must get the new file: a frontend without the new secret would refuse what others sign with it.
 	SpreadTime = 5 * time.Minute
@@ -33,16 +33,16 @@ type Secret [SecretBytes]byte
 // String keeps the secret out of logs of the configuration.
 func (Secret) String() string { return "(secret)" }
 
-// GoString does the same for %#v.
+// GoString redacts the secret for %#v.
 func (Secret) GoString() string { return "(secret)" }
 
-// Format does the same for every other verb.
+// Format redacts the secret for every fmt verb.
 func (Secret) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte("(secret)")) }
 
 // Set is the secrets of a file, oldest first. The newest one signs and encrypts, and all of them verify and decrypt.
 type Set struct {
 	Secrets []Secret
-	Changed time.Time // when the file was changed; zero: the newest secret is in use at once
+	Changed time.Time // when the file was changed; zero means the newest secret is in use at once
 }
 
 // Newest is the index of the secret that signs and encrypts at the time now. For SpreadTime after a change, it is the
@@ -103,8 +103,8 @@ func (s *Set) has(secret Secret) bool {
 	return false
 }
 
-// Open reads the secrets of a file, which only its owner may be able to read, and reads them again when the file changes.
-// Without a file they come from an environment variable. field is the setting that names the file, for errors.
+// Open reads the secrets of a file, which must be readable only by its owner, and reads them again when the file
+// changes. Without a file they come from an environment variable. field is the setting that names the file, for errors.
 func Open(path, variable, field string, log *slog.Logger) (get func() *Set, err error) {
 	fail := func(message string, err error) error {
 		return &holdfast.Error{Kind: holdfast.Invalid, Op: "read secrets", Field: field, Message: message, Err: err}

@@ -74,7 +74,7 @@ func TestBacklogDrainsAtRateLimit(t *testing.T) {
 			cluster.Machine(event.Shard, func(m *fsm.Machine) { left = m.Stats().Effects })
 		}
 		took := time.Since(began)
-		// Advance adds one log entry per second, which does not count.
+		// Exclude the log entries that Advance itself adds, one per second.
 		entries = indexOf(cluster, event) - entries - uint64(took/time.Second)
 		cancel()
 		running.Wait()

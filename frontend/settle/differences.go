@@ -6,7 +6,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// How the provider and a shard can differ on a payment, and what ends each difference. docs/actions.md lists all kinds.
+// The ways in which the provider and a shard can disagree about a payment, and how each is resolved. docs/actions.md
+// lists all kinds.
 
 // DifferenceKind says how the provider and the shard differ.
 type DifferenceKind string
@@ -18,11 +19,11 @@ const (
 	ChargedAfterEnd     DifferenceKind = "charged_after_end"     // money was captured by an attempt that has ended
 	AuthorisedAfterEnd  DifferenceKind = "authorised_after_end"  // money is authorised by an attempt that has ended
 	SoldUnpaid          DifferenceKind = "sold_unpaid"           // an order counts as paid, but the money was not captured
-	AmountDiffers       DifferenceKind = "amount_differs"        // the payment has another amount than the attempt
-	CapturedDiffers     DifferenceKind = "captured_differs"      // another amount was captured
+	AmountDiffers       DifferenceKind = "amount_differs"        // the payment and attempt amounts differ
+	CapturedDiffers     DifferenceKind = "captured_differs"      // the captured amounts differ
 	RefundedOutside     DifferenceKind = "refunded_outside"      // more was refunded than the shard knows
 	RefundMissing       DifferenceKind = "refund_missing"        // less was refunded than the shard knows
-	DisputeDiffers      DifferenceKind = "dispute_differs"       // the dispute has another state
+	DisputeDiffers      DifferenceKind = "dispute_differs"       // the dispute states differ
 	MissingAtProvider   DifferenceKind = "missing_at_provider"   // the provider does not know the payment of an order
 	EffectDeadLettered  DifferenceKind = "effect_dead_lettered"  // payment work was given up after many attempts
 	OrderWithoutPayment DifferenceKind = "order_without_payment" // a paid order has no payment
@@ -53,16 +54,16 @@ type Difference struct {
 	Payment       payment.Ref
 	Hold          holdfast.HoldID // equals the order's id
 	Attempt       holdfast.Attempt
-	Shard         holdfast.PaymentState // 0: the shard does not know the payment
-	Provider      payment.Status        // 0: the provider does not know the payment
+	Shard         holdfast.PaymentState // 0 means the shard does not know the payment
+	Provider      payment.Status        // 0 means the provider does not know the payment
 	ShardMinor    int64                 // expected by the shard
 	ProviderMinor int64                 // captured and not refunded at the provider
 	Currency      holdfast.Currency
 	Effect        holdfast.EffectID
-	Repair        string // what to do
+	Repair        string // suggested fix
 	Repaired      bool   // the payment was synced
 
-	captured int64 // recorded by the shard
+	captured int64 // captured amount according to the shard
 }
 
 func newDifference(kind DifferenceKind, known *client.Payment, p *payment.Payment) Difference {
@@ -78,8 +79,8 @@ func newDifference(kind DifferenceKind, known *client.Payment, p *payment.Paymen
 	return d
 }
 
-// compareStates returns how both sides differ on a payment, or "" if they agree or work is in progress. Either side may
-// be nil.
+// compareStates returns how the shard and the provider differ on a payment, or "" if they agree or work is in progress.
+// Either side may be nil.
 func compareStates(known *client.Payment, p *payment.Payment) DifferenceKind {
 	switch {
 	case known == nil:
@@ -108,7 +109,8 @@ func compareStates(known *client.Payment, p *payment.Payment) DifferenceKind {
 	return "" // started, void pending or capturing: work is in progress
 }
 
-// unexpectedMoney returns charged or authorised if there is money at the provider, else "".
+// unexpectedMoney returns the kind charged if the payment holds captured money, authorised if it holds an
+// authorisation, and "" otherwise.
 func unexpectedMoney(p *payment.Payment, charged, authorised DifferenceKind) DifferenceKind {
 	switch {
 	case p.Status == payment.StatusAuthorised:
@@ -119,13 +121,14 @@ func unexpectedMoney(p *payment.Payment, charged, authorised DifferenceKind) Dif
 	return ""
 }
 
-// refundedByProvider returns the refunds that the shard has recorded, without those by other means.
+// refundedByProvider returns the amount that the shard has recorded as refunded through the provider, excluding manual
+// refunds.
 func refundedByProvider(known *client.Payment) int64 {
 	return known.RefundedMinor - known.ManuallyRefundedMinor
 }
 
-// isReturned reports whether the buyer has all the money back, at the provider or by other means. Then other differences
-// of the payment need no work any more.
+// isReturned reports whether the buyer has all the money back, at the provider or by other means. If so, the payment's
+// other differences need no repair.
 func isReturned(known *client.Payment, p *payment.Payment) bool {
 	left := int64(0)
 	if p != nil {

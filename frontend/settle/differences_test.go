@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// TestRefundsEndDifferences: differences that cannot be repaired at the provider end when the order is refunded. The
-// provider refuses that refund, and the organizer returns the money by other means.
+// TestRefundsEndDifferences: differences that cannot be repaired at the provider are resolved when the order is
+// refunded. The provider refuses that refund, and the organizer returns the money by other means.
 func TestRefundsEndDifferences(t *testing.T) {
 	eur := func(minor int64) holdfast.Money { return holdfast.Money{AmountMinor: minor, Currency: "eur"} }
 	at := func(status payment.Status, amount, captured, refunded int64) *payment.Payment {
@@ -38,7 +38,7 @@ func TestRefundsEndDifferences(t *testing.T) {
 		}
 	}
 
-	// A payment that was partly refunded before the shard learned of it counts with the rest.
+	// If a payment was partly refunded before the shard learned of it, only the remainder counts.
 	unmatched := client.Payment{Ref: "pi_1", State: holdfast.PaymentReturned, Amount: eur(60), CapturedMinor: 60, RefundedMinor: 60, UnmatchedPayment: true}
 	if got := compareStates(&unmatched, at(payment.StatusCaptured, 100, 100, 100)); got != "" {
 		t.Errorf("an unmatched payment has the difference %q", got)

@@ -19,7 +19,7 @@ func paymentKey(id client.ClusterIdentity, event holdfast.EventID, hold holdfast
 	return payment.Key{Cluster: id.Cluster, RestoreEpoch: id.RestoreEpoch, Event: event, Hold: hold, Attempt: attempt}
 }
 
-// Handle handles one effect. It returns nil if the log has the result, or does not need it any more.
+// Handle handles one effect. It returns nil once the result is committed, or if the effect is obsolete.
 func (c *Executor) Handle(ctx context.Context, e client.Effect, id client.ClusterIdentity) error {
 	id.RestoreEpoch = cmp.Or(e.RestoreEpoch, id.RestoreEpoch) // the key must stay the same after a restore
 	a := attempt{Event: e.Event, Key: paymentKey(id, e.Event.ID, e.Hold, e.Attempt), Ref: payment.Ref(e.Payment), Total: e.Total, Capture: e.Method, Begun: e.Begun}
@@ -58,7 +58,7 @@ func (c *Executor) syncPayment(ctx context.Context, e client.Effect, a attempt) 
 		return err
 	case result.Pending && result.Payment.Status == payment.StatusOpen:
 		// The buyer has not paid in time. The payment is not cancelled here, because the buyer may be paying right now:
-		// the shard acts on what reaches it first, the sale or this report.
+		// the shard acts on whichever reaches it first, the sale or this report.
 		return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectFailed, Payment: string(result.Payment.Ref), Code: result.Payment.Status.String()})
 	case result.Pending:
 		return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectRetry, Payment: string(result.Payment.Ref), Code: result.Payment.Status.String()})
@@ -179,9 +179,9 @@ func (c *Executor) refund(ctx context.Context, e client.Effect, a attempt) error
 	return c.ackRetry(ctx, e, err)
 }
 
-// isFinal reports whether the provider refuses the request as invalid, so that repeating it does not help. A void or
-// refund is then dead-lettered at once, so that an operator learns of it soon. A capture is repeated all the same:
-// giving up would take the buyer's seats.
+// isFinal reports whether the provider refuses the request as invalid, so that retrying it does not help. A void or
+// refund is then dead-lettered at once, so that an operator learns of it soon. A capture is still retried, because
+// giving up would cost the buyer their seats.
 func isFinal(kind payment.Kind) bool { return kind == payment.Invalid || kind == payment.Reused }
 
 // findRefund returns the refund that was made for the effect, or zero. byHand reports that the organizer refunded the
@@ -224,7 +224,8 @@ func (c *Executor) ackRetry(ctx context.Context, e client.Effect, err error) err
 	return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectRetry, Code: errorCode(err)})
 }
 
-// ack acknowledges through the log. If the log does not know the effect any more, it was completed or replaced.
+// ack commits an effect's result to the log. If the shard no longer knows the effect, it was already completed or
+// replaced.
 func (c *Executor) ack(ctx context.Context, e client.Effect, a client.EffectReport) error {
 	a.Effect, a.Event = e.ID, e.Event
 	a.Amount.Currency = e.Total.Currency
@@ -233,8 +234,8 @@ func (c *Executor) ack(ctx context.Context, e client.Effect, a client.EffectRepo
 	case errors.Is(err, holdfast.EffectUnknown):
 		return nil
 	case a.Result != holdfast.EffectRetry && (errors.Is(err, holdfast.AmountMismatch) || errors.Is(err, holdfast.PaymentReused)):
-		// The provider did something else than requested, and the shard refuses the result. The effect is repeated
-		// until it is dead-lettered.
+		// The shard refuses a result that does not match what the effect requested. The effect is then retried until it
+		// is dead-lettered.
 		var refused *client.Refusal
 		errors.As(err, &refused)
 		c.Log.Error("the provider did something else than requested", "event", e.Event.ID.String(), "shard", uint32(e.Event.Shard),

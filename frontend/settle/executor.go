@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Executor does the work on single payments: it handles effects, syncs payments and follows webhooks. It runs in the
+// Executor processes individual payments: it handles effects, syncs payments and handles webhooks. It runs in the
 // caller's goroutine and keeps no state between calls, so it may be stopped between any two steps. A Worker uses it
 // with a real cluster and provider, simulations with simulated ones.
 type Executor struct {
@@ -27,8 +27,8 @@ type Executor struct {
 	Identity func(context.Context, holdfast.ShardID) (client.ClusterIdentity, error)
 	Now      func() time.Time // wall clock
 
-	// Sold returns the order that a payment has paid for, if that is known. It only saves work: with nil, or if Sold
-	// itself is nil, the shard answers a repeated sale.
+	// Sold returns the order that a payment has paid for, if that is known. It is an optional shortcut: if Sold is nil
+	// or returns nil, the sale is sent again and the shard deduplicates it.
 	Sold func(context.Context, client.EventRef, payment.Key, payment.Ref) *client.Order
 
 	Stats *Stats

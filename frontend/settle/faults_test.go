@@ -140,7 +140,7 @@ func TestCrashAfterEveryStep(t *testing.T) {
 	}
 }
 
-// everyEnding runs buyers with every possible result.
+// everyEnding runs one buyer for each possible payment outcome.
 func (w *world) everyEnding() {
 	w.t.Helper()
 	paid := w.must(w.begin(1, 2, manual))
@@ -163,7 +163,7 @@ func (w *world) everyEnding() {
 		w.t.Fatal(err)
 	}
 	_ = w.bank.Act(first.Ref, sandbox.ActConfirm, sandbox.Arguments{Method: "pm_card_visa"}) // a worker may have cancelled it
-	// The buyer reports it before the webhook does. The error is that of a worker that the test has stopped.
+	// Sync before the webhook arrives, as a returning buyer would. It can fail if the test has crashed the worker.
 	_, _ = w.worker.Sync(w.ctx, first.Ref, twice.quote.ClusterIdentity)
 	w.pay(twice, "pm_card_visa")
 	time.Sleep(20 * time.Second)
@@ -225,14 +225,14 @@ func (w *world) schedule(r *rand.Rand) {
 	}
 }
 
-// plan is what a buyer does.
+// plan scripts the behaviour of one simulated buyer.
 type plan struct {
 	buyer    byte
 	places   uint8
 	capture  holdfast.CaptureMethod
 	comes    time.Duration
-	thinks   time.Duration // before paying; may exceed the time to pay
-	method   string        // empty: leaves without paying
+	thinks   time.Duration // delay before paying; may exceed the payment window
+	method   string        // if empty, the buyer leaves without paying
 	attempts int
 	returns  bool // returns to the shop after paying
 	refunds  bool
@@ -291,7 +291,7 @@ func (w *world) buyer(p plan) {
 	}
 }
 
-// trouble causes one fault after the other.
+// trouble injects random faults, one at a time.
 func (w *world) trouble(ctx context.Context, r *rand.Rand) {
 	ops := []string{"", "create", "fetch", "list", "confirm", "capture", "cancel", "refund", "refunds"}
 	for ctx.Err() == nil {

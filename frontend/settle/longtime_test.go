@@ -112,7 +112,8 @@ func TestLostResponseIsNotRepeated(t *testing.T) {
 	}
 }
 
-// A direct debit takes longer than all tries of an effect. Its seats wait for the bank, without an alarm.
+// A direct debit takes longer than an effect's whole retry schedule. Its seats must stay reserved, without raising an
+// alarm.
 func TestDirectDebitKeepsItsSeatsForDays(t *testing.T) {
 	const takes = 3 * 24 * time.Hour
 	for method, sold := range map[string]int{"pm_sandbox_debit": 2, "pm_sandbox_debitFail": 0} {

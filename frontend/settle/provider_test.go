@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
-// The provider has a fault while buyers pay. All who paid must get their orders.
+// The provider has a fault while buyers pay. Every buyer who paid must still get their order.
 func TestBuyersGetOrdersDespiteProviderFaults(t *testing.T) {
 	for name, fault := range map[string]sandbox.Fault{
 		"down for a minute":                {Do: sandbox.Down, ForMs: 60_000},
@@ -66,7 +66,7 @@ func TestWebhookResponses(t *testing.T) {
 		w.await("the order is paid", 5*time.Second, func() bool { return w.order(paid).State == holdfast.OrderPaid })
 		w.await("both webhooks are handled", time.Minute, func() bool { return stats.WebhooksHandled.Load() >= 2 })
 
-		// Without a leader, the provider is quickly asked to send the webhook again, and does.
+		// Without a leader, the webhook fails fast, and the provider redelivers it.
 		w.cluster.FailNext(&holdfast.Error{Kind: holdfast.Unavailable, Message: "no leader"}, 1000)
 		b := w.must(begunBefore(w, 2))
 		began := time.Now()
@@ -109,7 +109,7 @@ func TestWebhookResponses(t *testing.T) {
 	})
 }
 
-// begunBefore ends the cluster's failures, starts an attempt, and lets requests fail again.
+// begunBefore suspends the injected cluster failures just long enough to begin a payment attempt.
 func begunBefore(w *world, buyer byte) (begun, error) {
 	w.cluster.FailNext(nil, 0)
 	b, err := w.begin(buyer, 1, manual)
@@ -149,7 +149,7 @@ func TestFindPaymentWithoutReference(t *testing.T) {
 				w.settled(20 * time.Minute)
 				want := holdfast.OrderPaid
 				if late > 0 {
-					want = 0 // its time to pay was over
+					want = 0 // the payment window had expired
 				}
 				if o := w.order(begun{hold: h}); o.State != want {
 					t.Errorf("the order is %v, want %v", o.State, want)
@@ -269,8 +269,8 @@ func TestReconcileFindsEveryDifference(t *testing.T) {
 	}
 }
 
-// TestRefundThatFailsLater: the provider reports the success of a refund, and half a minute later the bank returns the
-// money. The order says so after the webhook. The organizer pays the buyer by bank transfer, and no alarm is left.
+// TestRefundThatFailsLater: the provider reports the success of a refund, and half a minute later the bank rejects it.
+// The order shows the failure after the webhook. The organizer pays the buyer by bank transfer, and no alarm is left.
 func TestRefundThatFailsLater(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
 		b := w.must(w.begin(1, 2, manual))
@@ -283,7 +283,7 @@ func TestRefundThatFailsLater(t *testing.T) {
 		if o := w.order(b); o.RefundedMinor != 0 || o.OwedMinor != 5150 || failed.AmountMinor != 5150 || failed.Code != "lost_or_stolen_card" {
 			t.Errorf("the order is %+v", o)
 		}
-		// A later refund of the other ticket is tried all the same. This one the bank returns, too.
+		// A later refund of the other ticket is still attempted, and the bank rejects it too.
 		if _, err := w.client.Refund(t.Context(), client.RefundRequest{Event: w.event, Order: b.hold.ID.Order(), ReturnSeats: true, Reason: holdfast.RefundOrganizer}); err != nil {
 			t.Fatal(err)
 		}
@@ -328,8 +328,8 @@ func TestRunReconcilesPeriodically(t *testing.T) {
 	})
 }
 
-// TestWaitingPaymentsAreMeasured: the provider neither captures nor cancels a payment. The seats stay reserved, which
-// is not a difference, but the metric shows the age.
+// TestWaitingPaymentsAreMeasured: the provider neither captures nor cancels a payment. The seats stay reserved, and
+// reconciliation finds no difference, but a metric shows how long the payment has been waiting.
 func TestWaitingPaymentsAreMeasured(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
 		w.reconcileEvery = 10 * time.Minute

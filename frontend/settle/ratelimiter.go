@@ -16,25 +16,25 @@ import (
 // account's limits, so that payments continue.
 type RateLimiter struct {
 	client     *client.Client
-	account    func() string // empty: not known yet
+	account    func() string // empty means not known yet
 	limits     payment.Limits
-	ctx        context.Context // ends with Close
+	ctx        context.Context // cancelled by Close
 	cancel     context.CancelFunc
 	goroutines sync.WaitGroup
 
 	mu             sync.Mutex
 	waiting        [payment.Classes][]chan struct{} // each channel is closed when its call is permitted
-	spare          payment.Permits                  // requested ahead of their callers
+	spare          payment.Permits                  // prefetched permits
 	spareUntil     [payment.Classes]time.Time
-	running        bool                // run is active
+	running        bool                // the run goroutine is active
 	limited        bool                // ReportLimited was called; the next request for permits says so
 	reserve        *payment.RateBudget // used while the directory is unavailable
-	reserveUpdated time.Time           // when time was last added to reserve
+	reserveUpdated time.Time           // when reserve was last refilled
 }
 
 const (
-	// reserveDivisor: without the directory, each process uses a tenth of the limits, so that ten processes stay within
-	// them.
+	// reserveDivisor sizes the fallback budget. While the directory is unavailable, each process uses a tenth of the
+	// limits, so that ten processes stay within them.
 	reserveDivisor = 10
 	// grantTimeout is how long the directory may take before the reserve is used.
 	grantTimeout = time.Second
@@ -151,8 +151,8 @@ func (g *RateLimiter) run() {
 	}
 }
 
-// spareMax is how many permits of a class are requested ahead, so that most calls need not ask the directory. Unused
-// ones are lost, so there are none with an ordinary account's limit.
+// spareMax returns how many permits per class are prefetched, so that most calls need not ask the directory. Unused
+// permits are wasted, so it returns 0 for accounts with ordinary rate limits.
 func (g *RateLimiter) spareMax() uint32 {
 	return min(g.limits.ReadsPerSecond/200, g.limits.WritesPerSecond/200, 16)
 }
@@ -175,7 +175,7 @@ func (g *RateLimiter) countWaiting() (want payment.Permits, limited, ok bool) {
 	return want, limited, true
 }
 
-// takeFromReserve returns permits from the reserve.
+// takeFromReserve returns permits from the local fallback budget.
 func (g *RateLimiter) takeFromReserve(want payment.Permits, limited bool) payment.Permits {
 	now := time.Now()
 	g.reserve.Refill(now.Sub(g.reserveUpdated))
@@ -186,7 +186,7 @@ func (g *RateLimiter) takeFromReserve(want payment.Permits, limited bool) paymen
 	return g.reserve.Grant(want)
 }
 
-// distribute permits the waiting callers, keeps spare permits for the time valid, and returns the rest.
+// distribute hands permits to waiting callers, keeps some as spares for the duration valid, and returns the rest.
 func (g *RateLimiter) distribute(permits payment.Permits, valid time.Duration) (unused payment.Permits) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -21,13 +21,13 @@ import (
 // Report is the result of a reconciliation of one event.
 type Report struct {
 	Event         client.EventRef
-	From, To      time.Time // range of the provider's list
-	Index         uint64    // of the shard's log when its payments were read
+	From, To      time.Time // time range of the payments listed at the provider
+	Index         uint64    // shard log index at which the payments were read
 	RestoreEpoch  holdfast.RestoreEpoch
 	Known         int       // payments of the event in the shard
 	Listed        int       // payments of the event at the provider
 	InProgress    int       // payments with work in progress
-	OldestWaiting time.Time // start of the oldest attempt whose seats or money wait for the provider; zero: none
+	OldestWaiting time.Time // start of the oldest attempt whose seats or money wait for the provider; zero means none
 	Ledger        client.Ledger
 	Captured      int64 // at the provider, minor units
 	Refunded      int64
@@ -37,8 +37,8 @@ type Report struct {
 
 // ReconcileOptions selects the payments to compare.
 type ReconcileOptions struct {
-	// Since is the age of the oldest payments in the provider's list; default one week. It is extended to the oldest
-	// payment in the shard.
+	// Since is how far back to list the provider's payments (default one week). The range is extended to cover the
+	// oldest payment in the shard.
 	Since  time.Duration
 	Repair bool // report payments with repairable differences to the shard
 	// AcceptRefunds records refunds that were made at the provider directly. They reduce the value of their orders, whose
@@ -48,9 +48,9 @@ type ReconcileOptions struct {
 
 const (
 	sinceDefault = 7 * 24 * time.Hour
-	recheckDelay = 3 * time.Second // before the second check
-	listedMax    = 8 << 20         // payments in one list
-	rechecksMax  = 10_000          // payments in a second check; for further ones the first check counts
+	recheckDelay = 3 * time.Second // wait before a difference is checked again
+	listedMax    = 8 << 20         // limit on payments listed from the provider
+	rechecksMax  = 10_000          // limit on rechecks; further differences are reported as first found
 )
 
 // Reconcile compares the payments of one event.
@@ -128,7 +128,8 @@ func (w *Worker) books(ctx context.Context, event client.EventRef) (*books, erro
 	return b, nil
 }
 
-// from returns the start of the provider's list: since, or the oldest payment in the shard.
+// from returns where to start listing the provider's payments: at since or at the shard's oldest payment, whichever is
+// earlier.
 func (b *books) from(since time.Time) time.Time {
 	for i := range b.Payments {
 		if begun := b.Payments[i].Begun.Add(-clockSlack); !b.Payments[i].Begun.IsZero() && begun.Before(since) {

@@ -60,7 +60,7 @@ func (w *world) refuse(kind payment.Kind) *refusingProvider {
 	return p
 }
 
-// A bank that does not answer the provider has not declined: the buyer keeps the seats, and the next try captures.
+// A bank timeout is not a decline: the buyer keeps the seats, and the capture succeeds on retry.
 func TestCaptureIsRepeatedWhenTheBankDoesNotAnswer(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
 		if err := w.bank.SetFaults(sandbox.Fault{Do: sandbox.BankAway, Op: "capture", Count: 3}); err != nil {
@@ -75,7 +75,7 @@ func TestCaptureIsRepeatedWhenTheBankDoesNotAnswer(t *testing.T) {
 	})
 }
 
-// Wrong keys are the operator's fault: captures wait for valid ones, and the counter for alerts increases.
+// Invalid API keys are a configuration error: captures wait until the keys are fixed, and the alert counter increases.
 func TestCaptureWaitsForValidKeys(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
 		p := w.refuse(payment.WrongAccount)

@@ -65,8 +65,8 @@ func TestAbandonedPaymentReleasesSeats(t *testing.T) {
 			e, err := w.client.Event(w.ctx, w.event)
 			return err == nil && e.Total.Free == w.capacity
 		})
-		// The time to pay, a tick or two, and the provider's response time. There is no grace period, since the buyer
-		// did not try to pay.
+		// Expect the payment window, a tick or two, and the provider's response time. There is no grace period, since
+		// the buyer did not try to pay.
 		if took := time.Since(began); took < 180*time.Second || took > 180*time.Second+2*time.Second {
 			t.Errorf("the seats were released after %v", took)
 		}
@@ -142,7 +142,7 @@ func TestBankDecisions(t *testing.T) {
 	for _, c := range []struct {
 		method  string
 		capture holdfast.CaptureMethod
-		state   holdfast.OrderState // at the end; 0: no order
+		state   holdfast.OrderState // expected final state; 0 means no order
 	}{
 		{"pm_card_visa", manual, holdfast.OrderPaid},
 		{"pm_card_visa_chargeDeclined", manual, 0},
@@ -314,7 +314,7 @@ func TestWonDisputeIsNotReopened(t *testing.T) {
 	})
 }
 
-// An earlier attempt takes the money after another one has bought the seats: the buyer gets that money back.
+// If an earlier attempt is charged after a later one has bought the seats, the extra charge is refunded.
 func TestSecondPaymentForSoldSeatsIsRefunded(t *testing.T) {
 	inWorld(t, sandbox.Config{LateAfter: time.Minute}, func(t *testing.T, w *world) {
 		first := w.must(w.begin(1, 2, atOnce))

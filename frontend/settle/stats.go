@@ -12,16 +12,16 @@ import (
 type Stats struct {
 	Leases, LeaseFailures atomic.Uint64 // requests for effects, and those that failed
 
-	Effects [holdfast.EffectNotify + 1]EffectStats // by kind
-	Calls   [payment.Classes]CallStats             // to the provider, by class
+	Effects [holdfast.EffectNotify + 1]EffectStats // indexed by effect kind
+	Calls   [payment.Classes]CallStats             // provider calls, indexed by class
 
 	Done, Failed, Retried, Unacknowledged atomic.Uint64 // acknowledgements by result; Unacknowledged: did not reach the log
 
 	UnmatchedPayments  atomic.Uint64 // captured or authorised money without an order, reported to the shard
-	UnreportedPayments atomic.Uint64 // the same, but the shard refused the report: needs an operator
+	UnreportedPayments atomic.Uint64 // unmatched payments whose report the shard refused; an operator must act
 
-	// Webhooks by result. Handled: caused a sync. Foreign: belongs to another cluster. Forged: had a wrong signature.
-	// Deferred: was answered with 503. Ignored: is not about a payment.
+	// Webhook counts by result. Handled ones caused a sync, foreign ones belong to another cluster, forged ones had a
+	// bad signature, deferred ones got status 503, and ignored ones were not about a payment.
 	WebhooksHandled, WebhooksForeign, WebhooksForged, WebhooksDeferred, WebhooksIgnored atomic.Uint64
 
 	Reconciled        atomic.Int64 // time of the last complete reconciliation, Unix milliseconds
@@ -30,7 +30,7 @@ type Stats struct {
 	ReconcileFailures atomic.Uint64
 }
 
-// EffectStats counts one kind of effects.
+// EffectStats holds the counters for one kind of effect.
 type EffectStats struct {
 	Acknowledged, Abandoned atomic.Uint64 // Abandoned: ended without an acknowledgement, and is repeated
 	Nanos                   atomic.Uint64 // total duration

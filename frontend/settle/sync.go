@@ -20,17 +20,18 @@ import (
 type attempt struct {
 	Event   client.EventRef
 	Key     payment.Key
-	Ref     payment.Ref    // empty: not known
+	Ref     payment.Ref    // empty means not known
 	Total   holdfast.Money // fixed when the attempt began
 	Capture holdfast.CaptureMethod
-	Begun   time.Time // the shard's wall clock; zero: not known
+	Begun   time.Time // the shard's wall clock; zero means not known
 }
 
 func (a attempt) operation(e client.Effect) payment.Operation {
 	if faultinject.Active(faultinject.EffectTwice) {
 		e.ID += holdfast.EffectID(e.Tries) << 32
 	}
-	// The provider may have forgotten the idempotency key of an older try. No try is older than the payment.
+	// The provider may have forgotten the idempotency key of an earlier try. The payment's age is an upper bound on the
+	// age of any try.
 	return payment.Operation{Payment: a.Ref, Key: a.Key, Amount: e.Amount, Effect: e.ID, EarliestTry: a.Begun}
 }
 
@@ -41,9 +42,9 @@ func (a attempt) ref() client.AttemptRef {
 // SyncResult is the result of a sync.
 type SyncResult struct {
 	Payment   payment.Payment
-	Order     *client.Order    // the payment has sold these seats, now or earlier
+	Order     *client.Order    // the order that the payment bought, in this sync or an earlier one
 	Pending   bool             // the provider has not decided yet
-	Failed    bool             // the attempt has failed: there is no money
+	Failed    bool             // the attempt failed and nothing was charged
 	Unmatched bool             // there is money but no order: the shard refunds it, or still sells the seats
 	Refused   holdfast.Outcome // why the shard refused to sell
 }
@@ -140,7 +141,7 @@ func (c *Executor) applyPayment(ctx context.Context, a attempt, p payment.Paymen
 
 // sell sells the seats, or reports the payment as unmatched.
 func (c *Executor) sell(ctx context.Context, a attempt, available holdfast.Money, p payment.Payment, result SyncResult) (SyncResult, error) {
-	if result.Order = c.sold(ctx, a); result.Order != nil { // the buyer and the webhook come at the same time
+	if result.Order = c.sold(ctx, a); result.Order != nil { // the browser and the webhook race to report the payment
 		return result, nil
 	}
 	account, err := c.Account(ctx)
@@ -229,7 +230,7 @@ func (c *Executor) reportDispute(ctx context.Context, a attempt, p payment.Payme
 		case errors.As(err, &refused) && !temporaryRefusals[refused.Outcome] && refused.Outcome != holdfast.OrderNotPaid:
 			c.Log.Warn("the shard refused the state of a dispute", "payment", string(a.Ref), "refused", refused.Outcome.String())
 			return nil
-		case err != nil, p.Dispute.State == holdfast.DisputeLost: // final
+		case err != nil, p.Dispute.State == holdfast.DisputeLost: // a lost dispute cannot change again
 			return err
 		}
 		reported := p.Dispute
@@ -250,7 +251,7 @@ func (c *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEve
 	}
 	p, err := c.fetchPayment(ctx, attempt{Ref: webhook.Payment})
 	if payment.KindOf(err) == payment.Missing {
-		return ErrForeignPayment // of another account or mode
+		return ErrForeignPayment // the webhook is for another account or mode
 	} else if err != nil {
 		return err
 	}
@@ -287,8 +288,8 @@ func (c *Executor) checkRefunds(ctx context.Context, a attempt, p payment.Paymen
 	return c.reportRefunds(ctx, a.Event, p, order.CapturedMinor, recorded)
 }
 
-// refundedOf returns the refunds of a payment, without those that were made before the shard learned of the payment. The
-// shard has recorded only the rest as captured.
+// refundedOf returns a payment's refunded amount, excluding refunds made before the shard learned of the payment. Those
+// were already deducted from recordedCaptured.
 func refundedOf(p payment.Payment, recordedCaptured int64) int64 {
 	return p.RefundedMinor - max(p.CapturedMinor-recordedCaptured, 0)
 }

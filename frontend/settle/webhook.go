@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// A webhook is only a reason to read the payment from the provider: webhooks may be late, duplicate or in any order.
-// The response is 200 only after the shard has committed the result, so that the provider repeats webhooks that were
+// A webhook is only a trigger to read the payment from the provider: webhooks may be late, duplicate or in any order.
+// The response is 200 only after the shard has committed the result, so that the provider redelivers webhooks that were
 // lost.
 
 const (
@@ -58,7 +58,7 @@ func (w *Worker) Webhook(ctx context.Context, body []byte, signature string) err
 	case kind == payment.Forged:
 		w.stats.WebhooksForged.Add(1)
 		return err
-	case kind == payment.WrongAccount: // another mode, live or test
+	case kind == payment.WrongAccount: // live/test mode mismatch
 		w.stats.WebhooksForeign.Add(1)
 		return nil
 	case err != nil: // wrong configuration
@@ -87,7 +87,7 @@ func (w *Worker) Webhook(ctx context.Context, body []byte, signature string) err
 // soldTimeout keeps a member that does not answer from delaying a sale.
 const soldTimeout = 500 * time.Millisecond
 
-// sold is Executor.Sold. A stale read is enough, because a payment buys only once.
+// sold implements Executor.Sold. A stale read is enough, because a payment never pays for more than one order.
 func (w *Worker) sold(ctx context.Context, event client.EventRef, key payment.Key, ref payment.Ref) *client.Order {
 	ctx, cancel := context.WithTimeout(ctx, soldTimeout)
 	defer cancel()

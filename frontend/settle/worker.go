@@ -22,7 +22,7 @@ import (
 type Config struct {
 	Client   *client.Client
 	Provider payment.Provider
-	Name     string         // of the process, for logs; New appends a random suffix
+	Name     string         // process name, for logs; New appends a random suffix
 	Limits   payment.Limits // the account's rate limits; default 80 reads and 80 writes per second
 
 	EffectsAtOnce int           // effects handled at the same time for each outside service; default CallsDefault
@@ -30,9 +30,9 @@ type Config struct {
 	// Handlers send receipts and notifications. Effects of kinds without a handler are left to other workers.
 	Handlers map[holdfast.EffectKind]EffectHandler
 	// ReconcileEvery is the interval at which Run reconciles all events of the account; default ReconcileEveryDefault;
-	// negative: never.
+	// negative means never.
 	ReconcileEvery time.Duration
-	Logger         *slog.Logger // nil: no logs
+	Logger         *slog.Logger // nil means no logs
 
 	// Step is for tests. It is called before and after each step. If it returns an error, the work on the effect stops
 	// there, as if the process had crashed.
@@ -47,19 +47,19 @@ type EffectHandler func(ctx context.Context, e client.Effect) error
 const (
 	CallsDefault       = 64
 	CallTimeoutDefault = 10 * time.Second
-	// Each reconciliation reads the provider's payments of a week, at the lowest priority.
+	// Each reconciliation reads a week of payments from the provider, at the lowest priority.
 	ReconcileEveryDefault = 10 * time.Minute
 
-	leaseWait       = 5 * time.Second        // how long the shard may wait for effects before it answers
-	leaseTimeout    = 10 * time.Second       // for the whole request
-	leaseInterval   = 50 * time.Millisecond  // between two requests while effects are being handled, so that one request covers several acknowledgements
-	gatherInterval  = 250 * time.Millisecond // after a small lease without a backlog, so that the next effects share their log entries
-	shardsInterval  = 2 * time.Second        // between two checks for new shards, whose captures and mails wait until then
-	commandTimeout  = 10 * time.Second       // for one command to the shard
-	nameBytesMax    = 128                    // of the process's name
-	accountInterval = 2 * time.Second        // between two requests for the provider's account
-	startTimeout    = 2 * time.Second        // for the first such request, for which New waits
-	errorPause      = time.Second            // before the cluster is asked again after an error
+	leaseWait       = 5 * time.Second        // long-poll time of a lease request
+	leaseTimeout    = 10 * time.Second       // timeout of a whole lease request
+	leaseInterval   = 50 * time.Millisecond  // pause between lease requests while busy, so that one covers several acknowledgements
+	gatherInterval  = 250 * time.Millisecond // pause after a small lease, to batch the next effects into fewer log entries
+	shardsInterval  = 2 * time.Second        // how often to check for new shards
+	commandTimeout  = 10 * time.Second       // timeout of one command to the shard
+	nameBytesMax    = 128                    // length limit of Config.Name
+	accountInterval = 2 * time.Second        // retry interval for looking up the provider's account
+	startTimeout    = 2 * time.Second        // how long New waits for the first account lookup
+	errorPause      = time.Second            // backoff after a cluster error
 )
 
 // Worker handles effects. It is safe for concurrent use.
@@ -68,7 +68,7 @@ type Worker struct {
 	log      *slog.Logger
 	limiter  *RateLimiter
 	executor *Executor
-	name     string // unique
+	name     string // Config.Name plus a random suffix
 	mode     holdfast.PaymentMode
 	services []service
 	stats    Stats
@@ -76,14 +76,14 @@ type Worker struct {
 	deniedLogged atomic.Int64 // when logDenied last logged an error, in Unix seconds
 
 	accountLock chan struct{}          // a lock for asking the provider for the account
-	account     atomic.Pointer[string] // the provider's account, whose payments are handled; nil: not known yet
+	account     atomic.Pointer[string] // the provider's account, whose payments are handled; nil means not known yet
 
 	identities sync.Map // client.ClusterIdentity by holdfast.ShardID, from the last lease
 }
 
-// New returns a worker. It asks the provider for the account of the keys, so that payments of other accounts are never
-// touched. If the provider does not respond in time, New succeeds all the same, since queues and holds work without it;
-// Run asks again.
+// New returns a worker. It asks the provider which account the API keys belong to, so that payments of other accounts
+// are never touched. If the provider does not respond in time, New still succeeds, since queues and holds work without
+// it; Run asks again.
 func New(ctx context.Context, cfg Config) (*Worker, error) {
 	refuse := func(field, message string) error {
 		return &holdfast.Error{Kind: holdfast.Invalid, Op: "settlement", Field: field, Message: message}
@@ -192,9 +192,9 @@ func (w *Worker) RateLimiter() *RateLimiter { return w.limiter }
 func (w *Worker) Close() { w.limiter.Close() }
 
 // service is an outside service with the effects that need it. Each has its own leases and its own limit, so that a
-// silent mail server does not hold up captures, nor a silent payment provider the mails.
+// hanging mail server cannot delay captures, and a hanging payment provider cannot delay mails.
 type service struct {
-	worker string // the name by which the leader knows its leases
+	worker string // worker name sent in this service's lease requests
 	kinds  []holdfast.EffectKind
 	slots  chan struct{} // one token for each effect being handled
 }
@@ -248,7 +248,7 @@ type inFlightEffects struct {
 	mu          sync.Mutex
 	effects     map[holdfast.EffectID]bool
 	lastRequest uint64        // number of the last request for effects
-	removed     chan struct{} // capacity 1: an effect was removed
+	removed     chan struct{} // signals that an effect was removed; capacity 1
 }
 
 func (h *inFlightEffects) ids() []holdfast.EffectID {
@@ -344,7 +344,7 @@ func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, s service, h
 	ctx, cancel := context.WithTimeout(ctx, leaseTimeout)
 	defer cancel()
 	select {
-	case <-h.removed: // included in this request
+	case <-h.removed: // clear the signal: this request already reflects the removal
 	default:
 	}
 	answered := make(chan struct{})
@@ -378,8 +378,8 @@ func (w *Worker) releaseLeases(shard holdfast.ShardID, s service, h *inFlightEff
 	_, _ = w.client().LeaseEffects(ctx, client.LeaseRequest{Shard: shard, Worker: s.worker, Number: h.nextRequest(), Account: w.knownAccount(), Mode: w.mode, Have: h.ids()})
 }
 
-// handleEffect handles one effect. If it was not acknowledged, it stays in flight for a moment, since the shard would
-// return it at once.
+// handleEffect handles one effect. If it was not acknowledged, it stays in flight for a moment, because the shard would
+// otherwise lease it out again immediately.
 func (w *Worker) handleEffect(ctx context.Context, s service, h *inFlightEffects, e client.Effect, lease client.Lease) {
 	defer h.remove(e.ID)
 	if err := w.handleWithinLease(ctx, s, e, lease); err != nil {
@@ -413,8 +413,7 @@ func (w *Worker) Call(ctx context.Context, class payment.Class, step string, cal
 	return w.call(ctx, class, step, call)
 }
 
-// logDenied tells the operator, at most once a minute, that the provider refuses requests for a reason that neither
-// buyers nor workers can change.
+// logDenied logs, at most once a minute, that the provider refuses requests for a reason that only an operator can fix.
 func (w *Worker) logDenied(err error) {
 	switch payment.KindOf(err) {
 	case payment.WrongAccount, payment.Invalid, payment.Reused:

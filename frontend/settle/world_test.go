@@ -26,7 +26,7 @@ import (
 
 // world is a cluster, a payment sandbox, and a settlement worker, in a synctest bubble.
 type world struct {
-	methods  payment.Methods // of new payments; nil: the provider's
+	methods  payment.Methods // methods for new payments; nil uses the provider's default
 	t        *testing.T
 	ctx      context.Context
 	cluster  *clienttest.Cluster
@@ -37,7 +37,7 @@ type world struct {
 	capacity int
 
 	mu     sync.Mutex
-	worker *settle.Worker // nil: none runs
+	worker *settle.Worker // nil while no worker is running
 	stop   func()         // stops the worker and waits until it has ended
 	step   func(ctx context.Context, step string) error
 	hints  map[int]int // number of webhooks by response status

@@ -1,5 +1,5 @@
-// Package shared has the responses that are the same for many visitors. A frontend makes and compresses each of them
-// once, and lets CDNs and proxies store it.
+// Package shared caches responses that are identical for many visitors. A frontend renders and compresses each one
+// once, and lets CDNs and proxies cache it.
 package shared
 
 import (
@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// ForOneSecond is the Cache-Control of documents that change during a sale. Browsers ask each time, and a shared cache
-// asks once a second.
+// ForOneSecond is the Cache-Control of documents that change during a sale. Browsers revalidate every time, and shared
+// caches once a second.
 const ForOneSecond = "public, max-age=0, s-maxage=1"
 
 // Body is the content of a response. It does not change, and is safe for concurrent use.
@@ -22,12 +22,12 @@ type Body struct {
 	gzipped func() []byte
 }
 
-// NewBody returns a body that is compressed when the first browser asks for that.
+// NewBody returns a body that is compressed lazily, on the first request that accepts gzip.
 func NewBody(plain []byte) *Body {
 	return &Body{Plain: plain, gzipped: sync.OnceValue(func() []byte {
 		var b bytes.Buffer
 		w := gzip.NewWriter(&b)
-		_, _ = w.Write(plain) // a buffer accepts all data
+		_, _ = w.Write(plain) // writing to a buffer cannot fail
 		_ = w.Close()
 		return b.Bytes()
 	})}
@@ -61,11 +61,11 @@ type Response struct {
 	Policy string // the Content-Security-Policy of a page
 }
 
-// maxAge is how long a frontend uses a response. It adds little to the second of a CDN.
+// maxAge is how long a frontend reuses a response. It is small compared with the second for which a CDN caches it.
 const maxAge = 50 * time.Millisecond
 
-// Cache keeps responses for maxAge. It never drops a key, so visitors must not choose the keys. The zero value is
-// ready, and safe for concurrent use.
+// Cache keeps responses for maxAge. It never drops a key, so visitors must not choose the keys. The zero value is ready
+// to use and safe for concurrent use.
 type Cache struct {
 	mu      sync.Mutex
 	entries map[string]entry
@@ -94,20 +94,21 @@ func (c *Cache) Get(key string, build func() (Response, error)) (Response, error
 }
 
 const (
-	// RushPerSecond is the number of requests in one second above which there is a rush.
+	// RushPerSecond is the request rate above which traffic counts as a rush.
 	RushPerSecond = 20
-	// rushLasts is long, because a CDN hides the rush as soon as it may store the response.
+	// rushLasts is how long a rush stays in effect. It is long because, once a CDN caches the response, the frontend no
+	// longer sees the traffic.
 	rushLasts = time.Minute
 )
 
-// Rush detects that many visitors ask for the same page. The zero value is ready, and safe for concurrent use.
+// Rush detects that many visitors ask for the same page. The zero value is ready to use and safe for concurrent use.
 type Rush struct {
 	mu           sync.Mutex
 	count        int
 	since, until time.Time
 }
 
-// Count counts a request and reports whether there is a rush.
+// Count records a request and reports whether a rush is in effect.
 func (r *Rush) Count(now time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

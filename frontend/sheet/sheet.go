@@ -1,5 +1,6 @@
 // Package sheet writes tables as CSV, XLSX and JSON lines. It reads one row at a time, so a table can have millions.
-// Text stays text: no spreadsheet takes a seat for a number, or a buyer's name for a formula.
+// Text cells are protected so that spreadsheets do not interpret a seat label as a number or a buyer's name as a
+// formula.
 package sheet
 
 import (
@@ -16,11 +17,11 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// The formats.
+// The supported output formats.
 const (
 	CSV  = "csv"  // RFC 4180 in UTF-8 with a byte order mark, for spreadsheets
 	XLSX = "xlsx" // needs a writable temporary folder
-	JSON = "json" // one object a line, for programs: the names of amounts end in _minor, and texts are unchanged
+	JSON = "json" // JSON Lines; amount fields end in _minor, and text is written unchanged
 )
 
 // ContentTypes has the media type of each format.
@@ -32,13 +33,13 @@ var ContentTypes = map[string]string{
 
 // Table is a list of rows that is read once.
 type Table struct {
-	Name    string   // of the worksheet; at most 28 characters
+	Name    string   // worksheet name; at most 28 characters
 	Columns []string // in snake_case
 	// Rows have one cell for each column: a string, int, holdfast.Money, time.Time in the zone to show, or nil.
 	Rows iter.Seq2[[]any, error]
 }
 
-// Write writes a table. After an error of the rows or of w, the output is incomplete. An unknown format is
+// Write writes a table. If reading a row or writing to w fails, the output is incomplete. An unknown format is
 // holdfast.Invalid.
 func Write(w io.Writer, format string, t Table) error {
 	write := map[string]func(io.Writer, Table) error{CSV: writeCSV, XLSX: writeXLSX, JSON: writeJSON}[format]
@@ -94,20 +95,21 @@ func writeCSV(w io.Writer, t Table) error {
 	return out.Error()
 }
 
-// converted matches the texts that spreadsheets read as a number, date, time or truth value. None contains a quote.
+// converted matches the texts that spreadsheets read as a number, date, time or boolean. None contains a quote.
 var converted = regexp.MustCompile(`(?i)^(true|false|[ (.$€£]*\d[-+\d .,:/%e)]*( [ap]|[ap]m)?|` +
 	`\d+[-. /]*` + month + `[-\d. /]*|` + month + `[-. /]*\d+)$`)
 
 const month = `(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]{0,6}`
 
-// keepText protects a text in CSV, which has no types. Quotes alone do not stop a spreadsheet from converting it.
+// keepText escapes a CSV cell so that spreadsheets treat it as text. Quotes alone do not stop a spreadsheet from
+// converting it.
 func keepText(text string) string {
 	const digitsShown = 11 // longer numbers are shown with an exponent
 	switch trimmed := strings.TrimLeft(text, " "); {
 	case trimmed == "":
 	case strings.ContainsAny(trimmed[:1], "=+-@\t\r\n"): // see OWASP, "CSV Injection"
 		return "'" + text
-	case text[0] != '0' && len(text) <= digitsShown && strings.Trim(text, "0123456789") == "": // looks the same
+	case text[0] != '0' && len(text) <= digitsShown && strings.Trim(text, "0123456789") == "": // safe as a number
 	case !strings.ContainsAny(text, "_@") && converted.MatchString(text): // ids and addresses skip the slow match
 		return `="` + text + `"`
 	}

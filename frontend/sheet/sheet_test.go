@@ -18,7 +18,7 @@ import (
 
 var readers = flag.Bool("readers", false, "also read the files with Debian's python3-openpyxl and gnumeric")
 
-// tableOf makes a table. A row that is nil is an error.
+// tableOf builds a table. A nil row makes the iterator yield an error.
 func tableOf(columns string, rows ...[]any) Table {
 	return Table{Name: "Tickets", Columns: strings.Fields(columns), Rows: func(yield func([]any, error) bool) {
 		for _, row := range rows {
@@ -132,7 +132,7 @@ func TestReadersOfOtherMakers(t *testing.T) {
 None '12' None -1.25 None
 `)
 
-	// Gnumeric is a real spreadsheet: it converts and computes what it opens.
+	// Check with Gnumeric, a real spreadsheet program that converts values and evaluates formulas on load.
 	rows, want := [][]any{}, "text|n\n"
 	for _, text := range []string{"1E5", "0012", "12", "12A", "3-4", "1/2", "1.10", "MAR1", "1 May", "true", "(5)", "7:30",
 		"50%", "12345678901234567890", "=1+1", "+49 40 123", "-5", "@A1", `1"&A1&"`, "Jürgen Groß", "山田"} {

@@ -28,7 +28,7 @@ var rowsPerSheet = excelize.TotalRows - 1
 type value struct {
 	Text   string
 	Number float64
-	Format string // Excel's number format; empty: an empty cell
+	Format string // Excel number format; empty for a blank cell
 }
 
 const textFormat = "@"
@@ -42,7 +42,7 @@ func valueOf(cell any) value {
 		format := strings.TrimSuffix("#,##0."+strings.Repeat("0", decimals), ".")
 		return value{Number: float64(v.AmountMinor) / math.Pow10(decimals), Format: format}
 	case time.Time:
-		const unixEpochDay = 25569 // spreadsheets count days from 1899-12-30, and know no zones
+		const unixEpochDay = 25569 // spreadsheets count days from 1899-12-30 and have no time zones
 		_, offset := v.Zone()
 		return value{Number: unixEpochDay + float64(v.Unix()+int64(offset))/86400, Format: "yyyy-mm-dd hh:mm:ss"}
 	case string:
@@ -58,7 +58,7 @@ type workbook struct {
 	file    *excelize.File
 	columns []string
 	widths  []int          // in characters
-	styles  map[string]int // by number format
+	styles  map[string]int // style ids, keyed by number format
 }
 
 func writeXLSX(w io.Writer, t Table) (err error) {
@@ -68,7 +68,7 @@ func writeXLSX(w io.Writer, t Table) (err error) {
 		return &holdfast.Error{Kind: holdfast.Invalid, Field: "format", Err: err,
 			Message: "xlsx needs a writable temporary folder: set TMPDIR to one, or use csv or json"}
 	}
-	if os.Remove(spool.Name()) != nil { // at once where possible, so that a crash leaves nothing behind
+	if os.Remove(spool.Name()) != nil { // unlink it now if the OS allows, so that a crash leaves no file behind
 		defer os.Remove(spool.Name())
 	}
 	b := workbook{file: excelize.NewFile(), columns: t.Columns, styles: map[string]int{}}

@@ -14,12 +14,12 @@ import (
 // CalendarType is the media type of a calendar entry.
 const CalendarType = "text/calendar; charset=utf-8"
 
-// durationDefault is the length of an event that has no end.
+// durationDefault is the assumed length of an event without an end time.
 const durationDefault = 2 * time.Hour
 
-// Calendar returns the event as an iCalendar file (RFC 5545), or nil if it has no start. address leads to the event or the
-// order, and changed is when the event was read. version is that of the description: calendars
-// replace an entry by one with a higher version.
+// Calendar returns the event as an iCalendar file (RFC 5545), or nil if it has no start. address is the URL of the
+// event or the order, and changed is when the event was read. version is the event description's version; calendars use
+// it to replace outdated entries.
 //
 // Times are in UTC, so that every calendar shows the right instant without knowing the rules of the venue's time zone.
 func Calendar(spec *command.EventSpec, address string, version uint32, changed time.Time) []byte {

@@ -11,11 +11,10 @@ import (
 	"github.com/yuin/goldmark/util"
 )
 
-// markdown renders without HTML of the author, without scripts in addresses, and without pictures, which would come from
-// other servers.
+// markdown is a safe renderer: it drops raw HTML, script URLs, and images, which would load from other servers.
 var markdown = goldmark.New(goldmark.WithRendererOptions(renderer.WithNodeRenderers(util.Prioritized(subset{}, 100))))
 
-// HTML renders a description in Markdown.
+// HTML converts a Markdown description to HTML.
 func HTML(description string) template.HTML {
 	var b bytes.Buffer
 	if markdown.Convert([]byte(description), &b) != nil {
@@ -24,15 +23,15 @@ func HTML(description string) template.HTML {
 	return template.HTML(b.String())
 }
 
-// subset renders the parts of Markdown that differ on our pages.
+// subset overrides the default rendering of some Markdown elements.
 type subset struct{}
 
-// headingsBelow is the level of the heading above a description.
+// headingsBelow is the level of the page heading under which a description's headings are nested.
 const headingsBelow = 2
 
 func (subset) RegisterFuncs(r renderer.NodeRendererFuncRegisterer) {
 	r.Register(ast.KindImage, func(util.BufWriter, []byte, ast.Node, bool) (ast.WalkStatus, error) {
-		return ast.WalkContinue, nil // only its text
+		return ast.WalkContinue, nil // render only the image's alt text
 	})
 	omit := func(util.BufWriter, []byte, ast.Node, bool) (ast.WalkStatus, error) { return ast.WalkSkipChildren, nil }
 	r.Register(ast.KindRawHTML, omit)

@@ -22,8 +22,8 @@ func Title(spec *command.EventSpec) string {
 	return spec.Title
 }
 
-// Wall returns what the venue's clocks show at a time of the schedule. It prefers the organizer's own words to the
-// instant: after a change of the zone's rules, the words are still right.
+// Wall returns a scheduled time in the venue's local time. It prefers the local time that the organizer entered to the
+// stored instant, because the former stays correct if the zone's rules change.
 func Wall(t command.LocalTime, zone string) time.Time {
 	at := timezone.In(t.UnixMs, zone)
 	for _, form := range []string{"2006-01-02 15:04", "2006-01-02 15:04:05"} {
@@ -56,8 +56,8 @@ func Where(spec *command.EventSpec) string {
 	return strings.Trim(v.Name+", "+v.Address, ", ")
 }
 
-// IsOver reports whether the event has ended. An event without an end is over a day after its start, one without a start
-// never.
+// IsOver reports whether the event has ended. Without an end time, it is over a day after its start. Without a start
+// time, it is never over.
 func IsOver(spec *command.EventSpec, now time.Time) bool {
 	d := &spec.Details
 	ends := d.Ends.UnixMs
@@ -86,7 +86,7 @@ func Group[E any](events []E, specOf func(E) *command.EventSpec) (shows [][]E) {
 	return shows
 }
 
-// Date writes an instant like When, as the clocks of the venue show it. It is empty for 0.
+// Date formats an instant like When, in the venue's local time. It returns "" for 0.
 func Date(unixMs int64, spec *command.EventSpec, l *locale.Locale) string {
 	if unixMs == 0 {
 		return ""

@@ -24,7 +24,7 @@ func TestDatesAreLocalTimesOfTheVenue(t *testing.T) {
 			t.Errorf("%s: %q, want %q", l.Tag, got, want)
 		}
 	}
-	spec.Details.Starts.Local = "" // the organizer wrote the instant
+	spec.Details.Starts.Local = "" // as if the organizer had given an absolute time
 	if got := When(spec, locale.English); got != "Friday, 12 March 2027, 19:30" {
 		t.Errorf("an instant is shown as %q", got)
 	}

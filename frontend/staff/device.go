@@ -13,12 +13,12 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 )
 
-// DeviceResponse says where a person confirms the sign-in of a program.
+// DeviceResponse tells the user where to confirm an OAuth device-flow sign-in.
 type DeviceResponse struct {
 	Device    string `json:"device"`     // to send in a DeviceRequest
 	Code      string `json:"code"`       // for the person to enter or compare
-	URL       string `json:"url"`        // where to enter it
-	DirectURL string `json:"direct_url"` // the same with the code; may be empty
+	URL       string `json:"url"`        // page on which the user enters Code
+	DirectURL string `json:"direct_url"` // URL with Code filled in; may be empty
 	ExpiresMs int64  `json:"expires_ms"`
 }
 
@@ -71,7 +71,7 @@ func (b basicAuth) RoundTrip(r *http.Request) (*http.Response, error) {
 	return http.DefaultTransport.RoundTrip(r)
 }
 
-// DeviceRequest waits for the person's confirmation.
+// DeviceRequest polls for the user's confirmation of a device-flow sign-in.
 type DeviceRequest struct {
 	Device string `json:"device"`
 }

@@ -31,7 +31,7 @@ type provider struct {
 	*httptest.Server
 	key       *ecdsa.PrivateKey
 	inHeader  bool        // wants the credentials in the header, else in the body
-	confirmed atomic.Bool // by the person
+	confirmed atomic.Bool // the user has confirmed the sign-in
 	claims    map[string]any
 }
 

@@ -13,11 +13,11 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 )
 
-// MemberHeader is the header with the address of the member that a call is for; empty: any member.
+// MemberHeader is the header with the address of the member that a call is for; empty means any member.
 const MemberHeader = "Holdfast-Member"
 
-// newForwarder returns the proxy that forwards gRPC calls of people to members. Calls carry the user's token, and members
-// decide by it what is allowed.
+// newForwarder returns the proxy that forwards staff gRPC calls to cluster members. Members authorize each call by the
+// user token that it carries.
 func (s *Service) newForwarder() http.Handler {
 	return &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
@@ -33,7 +33,7 @@ func (s *Service) newForwarder() http.Handler {
 				return s.Identity.DialMember(ctx, address)
 			},
 		},
-		FlushInterval:  -1, // streams of commands and changes
+		FlushInterval:  -1, // flush immediately, because some calls are streams
 		ModifyResponse: statusAsTrailer,
 		ErrorHandler: func(w http.ResponseWriter, r *http.Request, err error) {
 			w.WriteHeader(http.StatusBadGateway) // gRPC clients take this as Unavailable
@@ -41,8 +41,8 @@ func (s *Service) newForwarder() http.Handler {
 	}
 }
 
-// statusAsTrailer moves the status of a call without an answer, such as a refused one, from the header to the trailer. The
-// proxy may flush the header before it ends the stream, and gRPC clients ignore a status in such a header.
+// statusAsTrailer moves the status of a call without a response message, such as a refused one, from the header to the
+// trailer. The proxy may flush the header before it ends the stream, and gRPC clients ignore a status in such a header.
 func statusAsTrailer(r *http.Response) error {
 	for name, values := range r.Header {
 		if strings.HasPrefix(name, "Grpc-") {
@@ -56,8 +56,8 @@ func statusAsTrailer(r *http.Response) error {
 	return nil
 }
 
-// Forward forwards one gRPC call. Without a valid token it forwards nothing: the cluster would take the call for one of
-// this frontend's own.
+// Forward forwards one gRPC call. Without a valid token it forwards nothing: the cluster would otherwise run the call
+// with this frontend's own permissions.
 func (s *Service) Forward(w http.ResponseWriter, r *http.Request) error {
 	token, bearer := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	if _, err := s.Identity.VerifyUser(token); !bearer || err != nil || len(r.Header.Values("Authorization")) != 1 {

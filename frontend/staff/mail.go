@@ -10,12 +10,12 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 )
 
-// MailRequest asks for a code by mail.
+// MailRequest asks for a sign-in code by mail.
 type MailRequest struct {
 	Mail string `json:"mail"`
 }
 
-// MailResponse has the ticket to send back with the code.
+// MailResponse holds an opaque sign-in ticket, which the client must send back with the mailed code.
 type MailResponse struct {
 	Ticket string `json:"ticket"`
 }
@@ -43,7 +43,7 @@ func (s *Service) BeginMail(ctx context.Context, q *MailRequest) (MailResponse, 
 	return MailResponse{Ticket: ticket}, err
 }
 
-// CodeRequest proves an address with a mailed code.
+// CodeRequest completes a sign-in with the mailed code.
 type CodeRequest struct {
 	Ticket string `json:"ticket"`
 	Code   string `json:"code"`
@@ -51,7 +51,7 @@ type CodeRequest struct {
 
 var errCode = apierror.New(http.StatusForbidden, "code_wrong", "this code is wrong or too old; check it, or ask for a new one")
 
-// FinishMail returns the session of the person who has the code.
+// FinishMail verifies a mailed code and returns a session.
 func (s *Service) FinishMail(ctx context.Context, q *CodeRequest) (Session, error) {
 	t, ok := s.open(purposeOf(q.Code), q.Ticket)
 	if !ok {
@@ -60,7 +60,8 @@ func (s *Service) FinishMail(ctx context.Context, q *CodeRequest) (Session, erro
 	return s.NewSession(ctx, t.Mail)
 }
 
-// purposeOf makes the code part of its ticket's MAC. With a plain hash in the ticket, codes could be tried offline.
+// purposeOf makes the code part of its ticket's MAC. With a plain hash in the ticket, codes could be brute-forced
+// offline.
 func purposeOf(code string) string {
 	return forCodes + " " + strings.ToUpper(strings.ReplaceAll(strings.TrimSpace(code), "-", ""))
 }

@@ -1,9 +1,9 @@
 // Package staff signs in the people who work for organizations, and forwards their commands to the cluster.
 //
-// A person proves a mail address: at the sign-in provider, with the OAuth device flow (RFC 8628), or with a code by mail.
-// The directory says for which organizations the address works. The person gets a session for a working day, and
-// exchanges it for user tokens that last 15 minutes (see identity.SignUser), so that a changed role takes effect soon.
-// Frontends store nothing: the client keeps the state of its sign-in, in texts with a message authentication code.
+// A person proves ownership of a mail address: at the sign-in provider, with the OAuth device flow (RFC 8628), or with
+// a code by mail. The directory says which organizations the person belongs to. The person gets a session for a working
+// day, and exchanges it for user tokens that last 15 minutes (see identity.SignUser), so that a changed role takes
+// effect soon. Frontends store nothing: the client keeps its own sign-in state, in MAC-protected tokens.
 package staff
 
 import (
@@ -27,15 +27,14 @@ import (
 // Config configures a Service. Provider and Mail may be nil.
 type Config struct {
 	Client   *client.Client
-	Identity *identity.Identity // of this frontend, which must be a settlement frontend; nil: no certificates
-	// Seal adds a message authentication code for a purpose to a text. Open checks and removes it, at any frontend.
+	Identity *identity.Identity // this settlement frontend's certificate; nil in a cluster without TLS
+	// Seal adds a MAC, bound to purpose, to body. Open verifies and removes it, and works on any frontend.
 	Seal func(purpose string, body []byte) []byte
 	Open func(purpose string, sealed []byte) (body []byte, ok bool)
 	// Provider returns the sign-in provider.
 	Provider func() (*oauth2.Config, *oidc.IDTokenVerifier, error)
-	// Mail sends a mail.
-	Mail func(ctx context.Context, to, subject, text string) error
-	Now  func() time.Time
+	Mail     func(ctx context.Context, to, subject, text string) error
+	Now      func() time.Time
 }
 
 // Service signs in people. It is safe for concurrent use.
@@ -45,7 +44,7 @@ type Service struct {
 }
 
 const (
-	// sessionLife is a working day.
+	// sessionLife is how long a staff session lasts: one working day.
 	sessionLife = 12 * time.Hour
 	// codeLife is how long a mailed code is valid.
 	codeLife = 15 * time.Minute
@@ -53,7 +52,7 @@ const (
 	pollTime = 20 * time.Second
 )
 
-// The purposes of sealed texts.
+// The purposes passed to Seal, which keep one kind of token from being used as another.
 const (
 	forSessions = "staff session"
 	forCodes    = "staff code"
@@ -61,7 +60,6 @@ const (
 	forDevices  = "staff device"
 )
 
-// New returns a service.
 func New(c Config) *Service {
 	s := &Service{Config: c}
 	s.forwarder = s.newForwarder()
@@ -79,8 +77,8 @@ func (s *Service) Available() error {
 	return nil
 }
 
-// sealed is the state of a sign-in or a session, which the client keeps. It expires, and a MAC protects it.
-// In a cluster with certificates it is signed too, so that edge frontends cannot make one.
+// sealed is the state of a sign-in or a session, which the client keeps. It expires, and a MAC protects it. In a
+// cluster with certificates it is signed too, so that edge frontends cannot forge one.
 type sealed struct {
 	Until int64  `json:"until"` // Unix seconds
 	Mail  string `json:"mail,omitempty"`
@@ -92,7 +90,7 @@ func (s *Service) seal(purpose string, life time.Duration, t sealed) (string, er
 	t.Until = s.Now().Add(life).Unix()
 	body, err := json.Marshal(t)
 	if err != nil {
-		panic("staff: " + err.Error()) // strings and numbers only
+		panic("staff: " + err.Error()) // cannot happen: only strings and numbers are encoded
 	}
 	if body = s.Seal(purpose, body); s.Identity != nil {
 		body, err = s.Identity.SignStaffText(body)
@@ -114,7 +112,7 @@ func (s *Service) open(purpose, text string) (t sealed, ok bool) {
 	return t, ok && json.Unmarshal(body, &t) == nil && s.Now().Unix() < t.Until
 }
 
-// Session is what a person gets for proving a mail address.
+// Session is the result of a successful staff sign-in.
 type Session struct {
 	Session   string          `json:"session"`
 	ExpiresMs int64           `json:"expires_ms"`
@@ -152,7 +150,7 @@ type TokenResponse struct {
 
 var errSession = apierror.New(http.StatusUnauthorized, "session_expired", "you are not signed in any more: sign in again")
 
-// Roles returns the roles that the person of a session has now, one for each organization.
+// Roles returns the current roles of a session's user, one per organization.
 func (s *Service) Roles(ctx context.Context, session string) ([]holdfast.User, error) {
 	t, ok := s.open(forSessions, session)
 	if !ok {
@@ -161,14 +159,15 @@ func (s *Service) Roles(ctx context.Context, session string) ([]holdfast.User, e
 	return s.Client.UsersByMail(ctx, t.Mail)
 }
 
-// Link returns a text that proves a mail address to FinishLink for some time. It needs only Identity, Seal and Now.
+// Link returns a sign-in token for a mail address, which FinishLink accepts for the duration life. It uses only
+// Identity, Seal and Now from the Config.
 func (s *Service) Link(mail string, life time.Duration) (string, error) {
 	return s.seal(forLinks, life, sealed{Mail: mail})
 }
 
 var errLink = apierror.New(http.StatusForbidden, "sign_in_failed", "this link is wrong or too old; ask for a new one")
 
-// FinishLink returns the session of the person who has a text of Link.
+// FinishLink exchanges a token from Link for a session.
 func (s *Service) FinishLink(ctx context.Context, link string) (Session, error) {
 	t, ok := s.open(forLinks, link)
 	if !ok {

@@ -1,5 +1,5 @@
-// Package statement describes an order for people: the names of its seats, its line items and amounts. Emails, webhooks
-// and tickets use it. A statement contains no personal data.
+// Package statement builds a human-readable summary of an order: the names of its seats, its line items and amounts.
+// Emails, webhooks and tickets use it. A statement contains no personal data.
 package statement
 
 import (
@@ -22,21 +22,21 @@ import (
 type Statement struct {
 	Event     holdfast.EventID
 	EventName string // name in the API
-	Title     string // title for people
+	Title     string // display title
 	// Spec and Version describe the event. Spec is read only.
 	Spec      *command.EventSpec
 	Version   uint32
 	Order     holdfast.OrderID
 	State     holdfast.OrderState
 	Disputed  bool
-	Outside   bool // it costs money that the payment provider did not collect, for example by invoice
+	Outside   bool // paid outside the payment provider, for example by invoice
 	SoldAt    time.Time
 	Seats     []Seat
 	LineItems []LineItem
 	Total     holdfast.Money
-	// Captured was charged, Owed is a refund in progress, Refunded was refunded.
+	// The amounts charged, being refunded, and already refunded.
 	Captured, Owed, Refunded holdfast.Money
-	Index                    uint64 // of the shard's log at which the order was read
+	Index                    uint64 // shard log index at which the order was read
 }
 
 // Seat is one seat of an order.
@@ -44,7 +44,7 @@ type Seat struct {
 	Unit  holdfast.SeatIndex
 	Label string // such as "Stalls, row C, seat 12", with the price type in parentheses if the event has any
 	Live  bool   // not refunded
-	Extra bool   // an extra, such as parking, and no ticket
+	Extra bool   // an extra, such as parking, rather than a ticket
 
 	// Parts of the Label of a numbered seat. Suffix has the price type.
 	Section, Row, Number, Suffix string
@@ -76,7 +76,7 @@ func (s Statement) TicketsValid() bool {
 	return s.State == holdfast.OrderPaid && !s.Disputed && !s.EventCancelled()
 }
 
-// EventCancelled reports whether the event does not take place. The order may still wait for its refund.
+// EventCancelled reports whether the event was called off. The order may still be waiting for its refund.
 func (s Statement) EventCancelled() bool {
 	return s.Spec != nil && s.Spec.Stage == command.StageCancelled
 }
@@ -98,7 +98,7 @@ type cachedEvent struct {
 }
 
 const (
-	eventsMax  = 64          // beyond, the oldest entry is evicted
+	eventsMax  = 64          // cache size; the oldest entry is evicted first
 	eventFresh = time.Minute // how long a cached event is used
 )
 
@@ -115,7 +115,7 @@ func (b *OrderReader) Statement(ctx context.Context, ref client.EventRef, id hol
 	}
 	event, err := b.event(ctx, ref, false)
 	if err == nil && event.Version < order.EventVersion {
-		event, err = b.event(ctx, ref, true) // it may have more seats, or another date
+		event, err = b.event(ctx, ref, true) // the cached event may lack new seats or a new date
 	}
 	if err != nil {
 		return Statement{}, err
@@ -125,8 +125,8 @@ func (b *OrderReader) Statement(ctx context.Context, ref client.EventRef, id hol
 	return s, nil
 }
 
-// Offer describes an offer of the waitlist like an order, and returns when it ends. That time is zero if the offer has
-// ended or its buyer has begun to pay.
+// Offer returns the statement for a waitlist offer, and the time at which the offer expires. That time is zero if the
+// offer has ended or its buyer has begun to pay.
 func (b *OrderReader) Offer(ctx context.Context, ref client.EventRef, id holdfast.HoldID) (s Statement, ends time.Time, err error) {
 	hold, err := b.client.GetHold(ctx, ref, id)
 	if errors.Is(err, holdfast.NotFound) || errors.Is(err, holdfast.HoldExpired) || errors.Is(err, holdfast.HoldReleased) {
@@ -174,7 +174,7 @@ func (b *OrderReader) event(ctx context.Context, ref client.EventRef, anew bool)
 	return event, nil
 }
 
-// New describes an order.
+// New builds the statement of an order.
 func New(o client.Order, spec command.EventSpec, layout *command.Layout) Statement {
 	money := func(minor int64) holdfast.Money {
 		return holdfast.Money{AmountMinor: minor, Currency: o.Amount.Currency}
@@ -206,7 +206,7 @@ func New(o client.Order, spec command.EventSpec, layout *command.Layout) Stateme
 // Notification identifies an order and the reason why its buyer or organizer is notified.
 type Notification struct {
 	Effect holdfast.EffectID
-	Event  client.EventRef // with id and shard
+	Event  client.EventRef // its id and shard must be set
 	Order  holdfast.OrderID
 	Reason holdfast.NotificationReason
 }
@@ -216,9 +216,9 @@ func NotificationFor(e client.Effect) Notification {
 	return Notification{Effect: e.ID, Event: e.Event, Order: e.Hold.Order(), Reason: e.Reason}
 }
 
-// Hash returns the first size bytes of a hash of the notification in hex. It is equal for all repetitions of an effect.
-// The order makes it unique among clusters. Do not change the computation: receivers recognise repetitions by the hash,
-// also after an upgrade.
+// Hash returns the first size bytes of a hash of the notification in hex. It is stable across retries of an effect. The
+// order id makes it unique among clusters. Do not change the computation: receivers use the hash to detect duplicates,
+// even after an upgrade.
 func (n Notification) Hash(purpose string, size int) string {
 	b := binary.LittleEndian.AppendUint64([]byte(purpose), uint64(n.Effect))
 	b = append(append(b, n.Order[:]...), byte(n.Reason))

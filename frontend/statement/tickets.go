@@ -5,15 +5,15 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// TicketItem is the part of a line item for seats that has one price category and one price type.
+// TicketItem groups an order's tickets that have the same price category and price type.
 type TicketItem struct {
 	Text        string
 	Count       int
 	AmountMinor int64
 }
 
-// TicketItems divides the price of seats by price category and price type. If the prices do not add up to it, because
-// some seats of the order were returned, there is one item for all.
+// TicketItems breaks the seat total down by price category and price type. If the prices do not add up to the total,
+// because some seats were returned, it returns a single combined item.
 func TicketItems(spec *command.EventSpec, layout *command.Layout, seats []holdfast.SeatIndex, prices []command.SeatPrice, totalMinor int64) (items []TicketItem) {
 	type group struct {
 		tier holdfast.TierIndex
@@ -37,7 +37,7 @@ func TicketItems(spec *command.EventSpec, layout *command.Layout, seats []holdfa
 	return items
 }
 
-// ticketText names tickets by what distinguishes them from the others of the event.
+// ticketText labels tickets with their tier and price type, where needed to tell them from the event's other tickets.
 func ticketText(spec *command.EventSpec, tier holdfast.TierIndex, kind string) string {
 	switch {
 	case spec.Tiers[tier].Extra:

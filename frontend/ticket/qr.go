@@ -13,7 +13,7 @@ import (
 // quietZone is the empty border around a QR code, in modules. ISO/IEC 18004 requires 4.
 const quietZone = 4
 
-// svgCodeMax limits the characters of a code. Tickets have 155.
+// svgCodeMax limits the length of the encoded text. Ticket codes have 155 characters.
 const svgCodeMax = 512
 
 // WriteSVG writes a QR code in black on white, which scanners need whatever the page's colours are. It stays readable

@@ -26,7 +26,7 @@ type Ticket struct {
 	Event  holdfast.EventID
 	Order  holdfast.OrderID
 	Seat   holdfast.SeatIndex
-	Serial uint16 // from 0
+	Serial uint16 // 0 at first; increases when the ticket is reissued
 	Extra  bool   // a voucher for an extra, such as parking: see ErrVoucher
 }
 
@@ -76,7 +76,7 @@ func NewSigner(seed []byte) (*Signer, error) {
 // Public returns the key that scanners need.
 func (s *Signer) Public() ed25519.PublicKey { return s.key.Public().(ed25519.PublicKey) }
 
-// Format prints no key.
+// Format redacts the private key.
 func (s *Signer) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte("(ticket signer)")) }
 
 // Code returns the code of a ticket. The same ticket always has the same code.
@@ -144,7 +144,8 @@ var (
 	ErrNoTicket   = errors.New("this is not a ticket")
 	ErrUnknownKey = errors.New("the ticket is from another shop, or was signed with a newer key than this scanner has")
 	ErrForged     = errors.New("the ticket is forged")
-	// ErrVoucher comes with the content of the code, so that the car park can accept what the door refuses.
+	// ErrVoucher means that the code is valid but is for an extra. It is returned with the decoded Ticket, so that a
+	// car park scanner can accept the code while a door scanner refuses it.
 	ErrVoucher = errors.New("this is a voucher for an extra, and no ticket")
 )
 
@@ -176,7 +177,7 @@ func decode(code string) ([]byte, error) {
 		return nil, ErrNoTicket
 	}
 	b, err := encoding.DecodeString(rest)
-	if err != nil || len(b) != codeBytes || b[0] != version && b[0] != versionVoucher || encoding.EncodeToString(b) != rest { // each ticket has exactly one code
+	if err != nil || len(b) != codeBytes || b[0] != version && b[0] != versionVoucher || encoding.EncodeToString(b) != rest { // reject non-canonical encodings
 		return nil, ErrNoTicket
 	}
 	return b, nil

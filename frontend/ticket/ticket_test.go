@@ -146,7 +146,7 @@ func TestCodesNeedPaidOrder(t *testing.T) {
 	}
 }
 
-// The test draws the image from its path and compares it with the code.
+// The test rebuilds the QR modules from the SVG path and compares them with the expected code.
 func TestQRCodeContainsCode(t *testing.T) {
 	code := signer(t, 1).Code(example)
 	var out bytes.Buffer

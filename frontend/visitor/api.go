@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// The requests of the API in the order of a purchase. The types have the fields that programs need.
+// The API calls, in the order of a purchase. The types include only the fields that callers of this package need.
 
 // QueueEntry is the visitor's entry in the queue.
 type QueueEntry struct {
@@ -52,7 +52,6 @@ func (v *Visitor) storeToken(p *QueueEntry) {
 	}
 }
 
-// Leave leaves the queue.
 func (v *Visitor) Leave(ctx context.Context) error {
 	return v.call(ctx, http.MethodDelete, v.event("/queue/entry"), "", nil, nil)
 }
@@ -62,7 +61,6 @@ func (v *Visitor) JoinWaitlist(ctx context.Context, count int) error {
 	return v.call(ctx, http.MethodPost, v.event("/waitlist"), "", map[string]int{"count": count}, nil)
 }
 
-// LeaveWaitlist leaves the waitlist.
 func (v *Visitor) LeaveWaitlist(ctx context.Context) error {
 	return v.call(ctx, http.MethodDelete, v.event("/waitlist"), "", nil, nil)
 }
@@ -197,7 +195,7 @@ func (v *Visitor) Confirm(ctx context.Context, id string) (Confirmation, error) 
 	return c, v.call(ctx, http.MethodPost, "/api/v1/holds/"+url.PathEscape(id)+"/confirm", "", struct{}{}, &c)
 }
 
-// Order is an order.
+// Order is a completed purchase, as the API returns it.
 type Order struct {
 	ID     string `json:"id"`
 	State  string `json:"state"`

@@ -15,8 +15,8 @@ import (
 
 // Resource is a page, a file or a document.
 type Resource struct {
-	Body      []byte        // as it was sent: files and seat maps are compressed with gzip
-	SharedFor time.Duration // how long a CDN may give it to other visitors; 0: not at all
+	Body      []byte        // not decompressed; files and seat maps arrive gzipped
+	SharedFor time.Duration // how long a CDN may cache it; 0 if not cacheable
 }
 
 // Get loads a path, such as /e/concert.

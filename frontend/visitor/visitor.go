@@ -26,8 +26,8 @@ import (
 type Config struct {
 	Frontends []string     // base URLs, such as http://127.0.0.1:8080; the first one is used first
 	Event     string       // name of the event
-	HTTP      *http.Client // may be shared by many visitors; nil: http.DefaultClient
-	// Address is sent as X-Forwarded-For, as if a proxy were in front of the frontends; empty: no header.
+	HTTP      *http.Client // may be shared by many visitors; nil means http.DefaultClient
+	// Address is sent as X-Forwarded-For, as if a proxy were in front of the frontends; empty means no header.
 	Address string
 	// Browser identifies the visitor by cookies, which pages need, instead of the header Authorization.
 	Browser bool
@@ -64,14 +64,14 @@ type APIError struct {
 	Message      string
 	Field        string
 	RetryAfter   time.Duration
-	Hold         string   // hold that prevents the request
+	Hold         string   // the buyer's existing, conflicting hold
 	Unavailable  []uint32 // requested seats that are not available
 	Alternatives []uint32 // nearest available seats
 }
 
 func (p *APIError) Error() string { return fmt.Sprintf("%d %s: %s", p.Status, p.Code, p.Message) }
 
-// retryable reports whether the request was not decided, so that a repetition may succeed.
+// retryable reports whether the failure is temporary, so that a retry may succeed.
 func (p *APIError) retryable() bool {
 	return p.Status == http.StatusServiceUnavailable || p.Status == http.StatusTooManyRequests && p.Code == "overloaded"
 }
@@ -79,7 +79,7 @@ func (p *APIError) retryable() bool {
 const (
 	retryLeast  = 50 * time.Millisecond
 	bodyMax     = 4 << 20
-	attemptTime = 5 * time.Second // then the next frontend is used
+	attemptTime = 5 * time.Second // timeout before failing over to the next frontend
 )
 
 // call repeats a request until a frontend answers or ctx ends. key is the Idempotency-Key; may be empty.
@@ -193,7 +193,7 @@ func parseAPIError(res *http.Response, text []byte) error {
 	p := &APIError{Status: res.StatusCode}
 	if err := json.Unmarshal(text, &told); err != nil {
 		p.Message = "the response is not JSON"
-		if seconds, err := strconv.Atoi(res.Header.Get("Retry-After")); err == nil { // a page
+		if seconds, err := strconv.Atoi(res.Header.Get("Retry-After")); err == nil { // error pages have no JSON body
 			p.Code, p.RetryAfter = "overloaded", time.Duration(seconds)*time.Second
 		}
 		return p

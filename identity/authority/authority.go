@@ -37,7 +37,7 @@ const (
 
 	// validFor is how long the authority itself is valid.
 	validFor = 10 * 365 * 24 * time.Hour
-	// backdate tolerates clocks that are behind.
+	// backdate is subtracted from NotBefore, to tolerate clocks that are behind.
 	backdate = 5 * time.Minute
 	// crlValidFor only tells readers when to expect a new list. holdfast uses a list until it is replaced.
 	crlValidFor = 10 * 365 * 24 * time.Hour
@@ -54,7 +54,7 @@ type signer struct {
 	key  crypto.Signer
 }
 
-// Create makes a new authority for a cluster. The folder must not have one.
+// Create makes a new authority for a cluster. The folder must not already contain one.
 func Create(dir, cluster string) (*Authority, error) {
 	if _, err := identity.NewName(cluster, identity.Member, "n1"); err != nil {
 		return nil, err
@@ -73,8 +73,8 @@ func Create(dir, cluster string) (*Authority, error) {
 	return a, a.write(nil)
 }
 
-// newSigner makes the key and the certificate of an authority. The certificate begins after the one that it replaces, so
-// that Rotate can tell them apart.
+// newSigner makes the key and the certificate of an authority. Its NotBefore is later than that of the certificate that
+// it replaces, so that Rotate can tell them apart.
 func newSigner(cluster string, after time.Time) (s signer, err error) {
 	if s.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
 		return s, err
@@ -245,7 +245,7 @@ type Issued struct {
 	Revoked bool
 }
 
-// List returns all issued certificates, those that expire first at the beginning.
+// List returns all issued certificates, sorted by expiry, earliest first.
 func (a *Authority) List() ([]Issued, error) {
 	revoked, err := a.revoked()
 	if err != nil {

@@ -61,7 +61,7 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 	act.EarliestTry = now
 	_, _ = client.Refund(ctx, act)
 
-	// The control: stripe-mock refuses an invalid request.
+	// Negative control: stripe-mock must refuse an invalid request.
 	wrong, err := http.NewRequestWithContext(ctx, http.MethodPost, mock+"/v1/payment_intents", strings.NewReader("amount=1000&currency=eur&capture_method=seashells"))
 	if err != nil {
 		t.Fatal(err)
@@ -153,13 +153,13 @@ func startMock(t *testing.T) string {
 	}
 	t.Cleanup(func() {
 		stop()
-		_ = mock.Wait() // killed by us
+		_ = mock.Wait() // an error is expected, since we killed it
 	})
 	said := regexp.MustCompile(`Listening for HTTP at address: (127\.0\.0\.1:\d+)`)
 	lines := bufio.NewScanner(out)
 	for lines.Scan() {
 		if m := said.FindStringSubmatch(lines.Text()); m != nil {
-			go func() { _, _ = io.Copy(io.Discard, out) }() // until the process ends
+			go func() { _, _ = io.Copy(io.Discard, out) }() // drain the output until the process exits
 			return "http://" + m[1]
 		}
 	}

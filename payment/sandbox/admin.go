@@ -109,7 +109,7 @@ const (
 	ActAbandon      Act = "abandon"      // the buyer fails to authenticate
 	ActCancel       Act = "cancel"
 	ActCapture      Act = "capture"
-	ActRefund       Act = "refund"       // refund AmountMinor; 0: the rest
+	ActRefund       Act = "refund"       // refund AmountMinor; 0 means the rest
 	ActFailRefunds  Act = "fail_refunds" // fail all refunds of the payment
 	ActDispute      Act = "dispute"
 	ActWinDispute   Act = "win_dispute"
@@ -258,14 +258,14 @@ func (s *Server) bankAnswer(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, to.String(), http.StatusSeeOther)
 }
 
-// IntentTerms are what a payment form has to match.
+// IntentTerms are the settings of a payment that the payment form must match.
 type IntentTerms struct {
 	Amount                  int64
 	Currency, CaptureMethod string
 	Methods                 []string
 }
 
-// Intent returns the terms of a payment.
+// Intent returns the settings with which a payment was created.
 func (s *Server) Intent(ref payment.Ref) (terms IntentTerms, ok bool) {
 	s.locked(func() {
 		if in := s.books.intents[string(ref)]; in != nil {

@@ -29,7 +29,7 @@ func TestAdminAPI(t *testing.T) {
 		t.Fatal(err)
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	ended := make(chan error, 1) // one value
+	ended := make(chan error, 1) // buffered so that the sender never blocks
 	go func() { ended <- s.Serve(ctx, listener) }()
 	defer func() {
 		stop()

@@ -43,7 +43,7 @@ type Config struct {
 	LateAfter, RefundAfter, DisputeAfter, HangFor, AuthorisedFor, ShortFor time.Duration
 	// PaymentsMax is the maximum number of payments; more are refused with status 503. Default one million.
 	PaymentsMax int
-	// Transport sends the webhooks. Default: an own http.Transport.
+	// Transport sends the webhooks. Default: a private http.Transport.
 	Transport http.RoundTripper
 }
 

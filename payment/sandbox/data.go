@@ -115,13 +115,13 @@ const (
 type data struct {
 	serial    uint64
 	intents   map[string]*intent
-	order     []*intent      // by creation
+	order     []*intent      // in creation order
 	places    map[string]int // index in order, by the intent's id
 	charges   map[string]*charge
 	refunds   map[string]*refund
-	refundsOf map[string][]*refund // by intent, in order of creation
+	refundsOf map[string][]*refund // keyed by intent id, in order of creation
 	disputes  map[string]*dispute
-	disputeOf map[string]*dispute // by intent
+	disputeOf map[string]*dispute // keyed by intent id
 	random    *rand.Rand
 }
 

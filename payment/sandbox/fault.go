@@ -33,7 +33,7 @@ func Dos() []Do { return slices.Clone(dos) }
 // first. With neither it stays until SetFaults replaces it.
 type Fault struct {
 	Do      Do     `json:"do"`
-	Op      string `json:"op,omitempty"` // create, fetch, list, confirm, capture, cancel, refund, refunds, disputes or account; empty: all
+	Op      string `json:"op,omitempty"` // create, fetch, list, confirm, capture, cancel, refund, refunds, disputes or account; empty means all
 	Count   int    `json:"count,omitempty"`
 	ForMs   int64  `json:"for_ms,omitempty"`   // by the sandbox's clock
 	AfterMs int64  `json:"after_ms,omitempty"` // for Slow; default 30 s

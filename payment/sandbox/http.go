@@ -51,7 +51,7 @@ var (
 // request is one authenticated API request.
 type request struct {
 	form   *form
-	id     string // from the path
+	id     string // object id from the URL path
 	public bool   // made with the publishable key, from the buyer's browser
 	base   string // the sandbox's URL, as the caller wrote it
 }
@@ -177,7 +177,7 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request, e endpoint, req *
 // requestFault is the fault and latency of one request.
 type requestFault struct {
 	do      Do
-	slow    time.Duration // for Slow
+	slow    time.Duration // response delay of the Slow fault
 	latency time.Duration
 }
 

@@ -11,8 +11,8 @@ import (
 )
 
 // journal is the file that keeps the data across restarts. It has one JSON line for every change of an object; the last
-// line of an object counts. All changes of a request, and its stored answer, are written in one call, so that a crash
-// of the process cannot separate them. Pending webhooks are not stored, because shops must not rely on them.
+// line for an object wins. All changes of a request, and its stored answer, are written in one call, so that a crash of
+// the process cannot separate them. Pending webhooks are not stored, because shops must not rely on them.
 //
 // A nil journal writes nothing.
 type journal struct {
@@ -27,10 +27,10 @@ type journalLine struct {
 	Inner   *intentState  `json:"inner,omitempty"`
 	Charge  *charge       `json:"charge,omitempty"`
 	Refund  *refund       `json:"refund,omitempty"`
-	DueMs   int64         `json:"due_ms,omitempty"` // of the refund
+	DueMs   int64         `json:"due_ms,omitempty"` // when the refund next changes state
 	Dispute *dispute      `json:"dispute,omitempty"`
 	Key     *storedAnswer `json:"key,omitempty"`
-	Serial  uint64        `json:"serial,omitempty"`   // of the last id
+	Serial  uint64        `json:"serial,omitempty"`   // counter of the last generated id
 	AheadMs int64         `json:"ahead_ms,omitempty"` // how far the sandbox's clock is ahead, rounded up so that it never goes back
 }
 
@@ -127,7 +127,7 @@ func (s *Server) restore(l journalLine) {
 	}
 }
 
-// save stores changed objects, also in the journal. The server's lock is held.
+// save stores changed objects in memory and in the journal. The caller must hold the server's lock.
 func (s *Server) save(objects ...any) {
 	for _, o := range objects {
 		l := journalLine{Serial: s.books.serial}

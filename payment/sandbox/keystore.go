@@ -10,7 +10,7 @@ import (
 // stores successes, declines and server errors, but not requests that were refused before execution.
 type keyStore struct {
 	answers map[string]*storedAnswer
-	order   []*storedAnswer // by start time
+	order   []*storedAnswer // sorted by start time
 }
 
 type storedAnswer struct {

@@ -7,20 +7,20 @@ type Method struct {
 	ID          string // value of payment_method
 	Number      string // card number for the payment form; empty for other types
 	Type        string // card, ideal or sepa_debit; only cards can be authorised without being captured
-	Description string // description of the behaviour
+	Description string
 
 	code, decline string // not empty: confirm is declined with these codes
 	action        bool   // the buyer has to authenticate
 	late          bool   // processing until the bank answers after LateAfter
 	lateDecline   bool   // with late: the bank's answer is a decline
 	captureFails  bool
-	disputed      bool // a dispute opens DisputeAfter the capture
+	disputed      bool // a dispute opens once DisputeAfter has passed since the capture
 	refund        refundBehaviour
 	hangs         bool // confirm is executed at once and answered after HangFor
 	short         bool // the authorisation expires after ShortFor
 }
 
-// refundBehaviour is the behaviour of refunds.
+// refundBehaviour selects how a test method's refunds turn out.
 type refundBehaviour uint8
 
 const (

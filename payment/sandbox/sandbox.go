@@ -79,7 +79,7 @@ func (s *Server) Handler() http.Handler { return s.handler }
 // finish.
 func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	web := &http.Server{Handler: s.handler, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute}
-	failed := make(chan error, 1) // one value, from the goroutine below
+	failed := make(chan error, 1) // buffered so that the goroutine below never blocks
 	go func() { failed <- web.Serve(l) }()
 	select {
 	case err := <-failed:
@@ -279,7 +279,7 @@ func (h *queueHeap[T]) Pop() any {
 	return last
 }
 
-// rateLimiter is a rate limiter that allows a burst of one second.
+// rateLimiter allows bursts of up to one second's worth of requests.
 type rateLimiter struct {
 	rate   int64 // requests per second
 	debtUs int64 // each allowed request adds 1 s / rate; at 1 s or more, requests are refused

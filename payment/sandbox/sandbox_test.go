@@ -362,7 +362,7 @@ func TestInvalidConfigurations(t *testing.T) {
 	}
 }
 
-// The clock runs, and the bank answers without another request.
+// The bank's delayed answer arrives as time passes, without a request to trigger it.
 func TestScheduledChangesHappenWithoutRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := open(t, sandbox.Config{})

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// The state changes of payments, refunds and disputes. Callers hold the server's lock. save stores a change, also in the
-// journal, and emit sends webhooks about it.
+// The state changes of payments, refunds and disputes. Callers hold the server's lock. save stores a change and
+// journals it, and emit sends webhooks about it.
 
 // confirm pays an intent with a method. If the buyer has to authenticate, base is the start of the bank page's URL, and
 // that page redirects to returnURL.
@@ -93,7 +93,6 @@ func (s *Server) applyBankAnswer(in *intent, m Method) *apiError {
 	return nil
 }
 
-// captureCharge captures a charge.
 func (s *Server) captureCharge(in *intent, c *charge, m Method) {
 	c.Captured, c.AmountCaptured = true, in.Amount
 	in.Status, in.AmountReceived, in.AmountCapturable, in.inner.DueMs = succeeded, in.Amount, 0, 0

@@ -7,7 +7,7 @@ import (
 	"net/http"
 )
 
-// errBroken is the error of a request whose connection a fault breaks.
+// errBroken is returned when an injected fault breaks the connection.
 var errBroken = errors.New("the connection broke")
 
 // Transport sends requests to the server without a network, whatever host they name. Tests with virtual time need it,
@@ -21,7 +21,7 @@ func (t inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 		answer *http.Response
 		err    error
 	}
-	done := make(chan result, 1) // has room, so the handler never blocks if the caller has left
+	done := make(chan result, 1) // buffered so that the handler never blocks if the caller has left
 	in := r.Clone(r.Context())
 	in.RequestURI = r.URL.RequestURI()
 	if in.Body == nil {

@@ -38,10 +38,10 @@ type Config struct {
 	Key payment.Secret
 	// WebhookSecrets verify webhooks. During the rotation of a secret there are two.
 	WebhookSecrets []payment.Secret
-	// Keys returns the key and the webhook secrets that are valid now, if they are replaced while the client is in use. They
-	// must be of the same account and mode. nil: Key and WebhookSecrets.
+	// Keys, if set, overrides Key and WebhookSecrets, so that they can be rotated while the client is in use. The new
+	// values must be for the same account and mode.
 	Keys func() (payment.Secret, []payment.Secret)
-	// Backend is the URL of the API; empty: Stripe. Keys for real money are only sent to Stripe.
+	// Backend is the URL of the API; empty means Stripe. Keys for real money are only sent to Stripe.
 	Backend string
 	// Timeout is the time limit of one request. Default 20 s.
 	Timeout time.Duration
@@ -49,13 +49,13 @@ type Config struct {
 	Methods payment.Methods
 	// Tolerance is how old, or how far in the future, a webhook's signature may be. Default 300 s.
 	Tolerance time.Duration
-	// Transport sends the requests. Default: an own copy of http.DefaultTransport.
+	// Transport sends the requests. Default: a private copy of http.DefaultTransport.
 	Transport http.RoundTripper
 	// Now returns the wall clock. Default time.Now.
 	Now func() time.Time
 }
 
-// Client is the access to one Stripe account. It is safe for concurrent use.
+// Client is the API client for one Stripe account. It is safe for concurrent use.
 type Client struct {
 	cfg      Config
 	mode     holdfast.PaymentMode
@@ -98,7 +98,8 @@ func New(cfg Config) (*Client, error) {
 	if cfg.Transport == nil {
 		own := http.DefaultTransport.(*http.Transport).Clone()
 		own.MaxIdleConnsPerHost = 64 // all requests go to one host, with as much concurrency as the account's limits allow
-		// All requests share one HTTP/2 connection. Pings detect a dead one within seconds, the system only after minutes.
+		// All requests share one HTTP/2 connection. Pings detect a dead one within seconds, whereas TCP would take
+		// minutes.
 		own.HTTP2 = &http.HTTP2Config{SendPingTimeout: 5 * time.Second, PingTimeout: 5 * time.Second}
 		cfg.Transport = own
 	}

@@ -49,7 +49,7 @@ func TestLiveKeyIsSentToStripeOnly(t *testing.T) {
 	}
 }
 
-// answers is a transport that gives one answer.
+// answers is an http.RoundTripper that returns a fixed response.
 type answers struct {
 	status int
 	body   string

@@ -67,7 +67,7 @@ func cause(ctx context.Context, err error) error {
 	return sent.Err
 }
 
-// kindOf maps Stripe's errors to payment.Kind. docs/providers.md has the same table for people.
+// kindOf maps Stripe's errors to payment.Kind. docs/providers.md documents the same mapping.
 func kindOf(e *api.Error) payment.Kind {
 	if kind := kindOfCode[e.Code]; kind != 0 {
 		return kind
@@ -93,12 +93,12 @@ func kindOf(e *api.Error) payment.Kind {
 	return payment.Invalid
 }
 
-// kindOfCode has the error codes that say more than the status and the type of an error.
+// kindOfCode maps the error codes that are more specific than an error's HTTP status and type.
 var kindOfCode = map[api.ErrorCode]payment.Kind{
 	api.ErrorCodeLockTimeout: payment.Busy, api.ErrorCodeIdempotencyKeyInUse: payment.Busy,
 	api.ErrorCodeRateLimit: payment.Limited, api.ErrorCodeResourceMissing: payment.Missing,
 
-	// The bank or the organizer's balance does not allow it now: a later try can succeed.
+	// Temporary problems with the bank or the organizer's balance. A retry can succeed.
 	api.ErrorCodeProcessingError: payment.Busy, api.ErrorCodePaymentMethodProviderTimeout: payment.Busy,
 	api.ErrorCodeBalanceInsufficient: payment.Busy,
 
@@ -117,7 +117,7 @@ var kindOfCode = map[api.ErrorCode]payment.Kind{
 	api.ErrorCodeRefundDisputedPayment: payment.WrongState, api.ErrorCodeChargeNotRefundable: payment.WrongState,
 }
 
-// passingDeclines are the decline codes after which Stripe recommends to try again.
+// passingDeclines are the decline codes after which Stripe recommends retrying.
 var passingDeclines = map[api.DeclineCode]bool{
 	api.DeclineCodeIssuerNotAvailable: true, api.DeclineCodeProcessingError: true, api.DeclineCodeReenterTransaction: true,
 	api.DeclineCodeTryAgainLater: true, api.DeclineCodeApproveWithID: true,

@@ -14,7 +14,7 @@ import (
 
 const (
 	pageMax    = 100    // Stripe's maximum page size
-	pagesMax   = 10_000 // for one Find: a million payments
+	pagesMax   = 10_000 // limits one Find to a million payments
 	refundsMax = 1_000  // for one payment; Stripe's own limit is far lower
 )
 
@@ -56,7 +56,7 @@ func (c *Client) dispute(ctx context.Context, op string, ref payment.Ref) (payme
 	d := list.Dispute()
 	state := disputeStates[d.Status]
 	if state == 0 {
-		state = holdfast.DisputeOpened // an unknown state does not count as decided
+		state = holdfast.DisputeOpened // treat an unknown status as still open
 	}
 	return payment.Dispute{State: state, AmountMinor: fromStripe(d.Amount, d.Currency).AmountMinor}, nil
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// ParseWebhook must reject any correctly signed input, or return a usable event.
+// For any correctly signed input, ParseWebhook must return either an error or a usable event.
 func FuzzParseWebhook(f *testing.F) {
 	files, err := filepath.Glob("testdata/webhooks/*.json")
 	if err != nil || len(files) == 0 {

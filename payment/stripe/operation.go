@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// keysMax is how many idempotency keys one operation can use up with stored errors, within the day for which Stripe
-// stores them.
+// keysMax limits the idempotency keys that one operation can try. Each error that Stripe stores blocks one key for a
+// day.
 const keysMax = 8
 
 // operation is an operation that changes a payment, with the steps that make it repeatable by any worker at any time.
@@ -32,12 +32,12 @@ type operation[T any] struct {
 //
 // Stripe stores the first answer for an idempotency key for a day, even if it is an error. So each operation has a
 // fixed sequence of keys. If the answer to one key is a stored error, the request for that key has ended: runOnce then
-// reads whether it changed anything, and only if not it continues with the next key. Workers that run the same
+// checks whether it changed anything, and moves on to the next key only if it did not. Workers that run the same
 // operation concurrently use the same keys, and Stripe executes one request for each. If no answer arrives, the outcome
 // is unknown, and the next attempt reaches the same key.
 //
-// After a day Stripe forgets the keys. Callers therefore set lookFirst, which reads the state before the first call, unless
-// all earlier attempts are younger.
+// After a day Stripe forgets the keys. Callers therefore set lookFirst, which reads the state before the first call,
+// unless all earlier attempts are more recent than that.
 func runOnce[T any](ctx context.Context, c *Client, lookFirst bool, l operation[T]) (T, error) {
 	var none T
 	if lookFirst {
@@ -165,8 +165,8 @@ func (c *Client) Void(ctx context.Context, act payment.Operation) (payment.Payme
 	})
 }
 
-// finish brings a payment to the final state to. from is the state in which that is possible; 0: any that is neither
-// final nor processing.
+// finish moves a payment from the state "from" to the final state "to". If from is 0, any state that is neither final
+// nor processing is accepted.
 func (c *Client) finish(ctx context.Context, op string, act payment.Operation, to, from payment.Status, call func(key string) (*api.PaymentIntent, error)) (payment.Payment, error) {
 	if err := checkRef(op, act.Payment); err != nil {
 		return payment.Payment{}, err
@@ -196,7 +196,8 @@ func (c *Client) finish(ctx context.Context, op string, act payment.Operation, t
 	})
 	var e *payment.Error
 	if errors.As(err, &e) && e.Kind == payment.WrongState && e.Payment == nil {
-		// Stripe refused the call because of the payment's state, but the state read afterwards allows it: it is changing.
+		// Stripe refused the call because of the payment's state, but the state read afterwards allows it. The payment
+		// must be changing, so retry.
 		e.Kind = payment.Busy
 	}
 	return moved, err

@@ -27,14 +27,15 @@ type webhookEvent struct {
 	Data     struct {
 		Object json.RawMessage `json:"object"`
 	} `json:"data"`
-	Related struct { // in events without an object
+	Related struct { // set only in events that do not embed their object
 		ID   string `json:"id"`
 		Type string `json:"type"`
 	} `json:"related_object"`
 }
 
-// ParseWebhook verifies a webhook by its Stripe-Signature header, and says which payment it is about. A signed event
-// that it does not understand is no error but of kind WebhookOther: after an error, Stripe would resend it for days.
+// ParseWebhook verifies a webhook by its Stripe-Signature header, and says which payment it is about. An unrecognised
+// but correctly signed event returns WebhookOther rather than an error, because Stripe would otherwise resend it for
+// days.
 func (c *Client) ParseWebhook(body []byte, signature string) (payment.WebhookEvent, error) {
 	const op = "parse webhook"
 	forged := func(message string) (payment.WebhookEvent, error) {

@@ -1,4 +1,5 @@
-// Replaces the parts of a page that the server sends as they change. One message has all parts of one revision.
+// Updates the page with the fragments that the server streams. Each message holds all changed fragments of one
+// revision.
 const status = document.querySelector("[data-stream]");
 const silenceMaxMs = 15000; // the server sends something at least every five seconds
 

@@ -28,7 +28,8 @@ type Server struct {
 	Host   string
 	Port   int
 	CAFile string // certificate that clients must trust
-	// Username and Password are required from clients; empty: no authentication. Set them before the first connection.
+	// Username and Password are required from clients; empty means no authentication. Set them before the first
+	// connection.
 	Username, Password string
 
 	listener net.Listener
@@ -60,7 +61,7 @@ func (m Mail) Message(tb testing.TB) *mail.Message {
 	return parsed
 }
 
-// New starts a server until the end of the test.
+// New starts a server that runs until the test ends.
 func New(tb testing.TB) *Server {
 	tb.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")

@@ -119,7 +119,7 @@ func rest() []State {
 	}
 }
 
-// Limits is what a draw does not prove.
+// Limits returns sample caveats for the draw page.
 func Limits() []string {
 	return []string{
 		"One person can join with several devices.",

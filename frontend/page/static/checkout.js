@@ -27,7 +27,8 @@ function setBusy(is) {
   if (is) $('#payment-error').hidden = true;
 }
 
-// start fixes the amount. After a declined card, Pay continues with the same payment attempt.
+// start begins a payment attempt, which locks in the amount. After a declined card, Pay continues with the same payment
+// attempt.
 async function start() {
   if (started) return started;
   const f = form.elements;
@@ -61,7 +62,7 @@ async function confirmSandbox(secret, method) {
     if (next) location.assign(next);
     return r.status === 402 || r.status === 400 ? result.error.message : '';
   } catch {
-    return ''; // no response does not mean declined: the server finds out
+    return ''; // a missing response is not a decline; the server checks the result
   }
 }
 

@@ -12,7 +12,7 @@ async function solve(challenge, bits) {
   }
 }
 
-// insist repeats a request while the shop is busy or cannot be reached.
+// insist retries a request while the shop is busy or cannot be reached.
 async function insist(...request) {
   for (;;) {
     const r = await api(...request);
@@ -21,7 +21,7 @@ async function insist(...request) {
   }
 }
 
-// joinShared joins from a page that a CDN may have served, with one request to a frontend. queue.js continues.
+// joinShared joins from a page that a CDN may have served, with one request to a frontend. queue.js then takes over.
 async function joinShared(form) {
   const event = form.getAttribute('action').split('/')[2], path = `/api/v1/events/${event}/queue`;
   const body = { captcha: $('[name$=-response]', form)?.value };
@@ -30,7 +30,7 @@ async function joinShared(form) {
     if (value) Object.assign(body, { challenge: value, work: String(await solve(value, bits)) });
   }
   const r = await insist('POST', path, body);
-  if (!r.ok) return form.submit(); // leads to the visitor's own page
+  if (!r.ok) return form.submit(); // fall back to the personal page
   history.pushState(null, '', form.action);
   addEventListener('popstate', () => location.href.startsWith(form.action) || location.reload());
   document.dispatchEvent(new CustomEvent('joined', { detail: { ...r.body, event } }));

@@ -5,7 +5,7 @@ export const $$ = (selector, root = document) => [...root.querySelectorAll(selec
 const lang = document.documentElement.lang;
 export const count = n => Number(n).toLocaleString(lang);
 
-// t and plural mark texts. The server has already replaced them by those of the page's language.
+// t and plural mark translatable texts. The server translates them before it serves the script.
 export const t = (text, values = {}) => text.replace(/{(\w+)}/g, (_, name) => values[name]);
 export const plural = (n, ...nouns) => `${count(n)} ${nouns[Number(n !== 1)]}`;
 
@@ -48,7 +48,7 @@ export const errorMessage = r => r.body.error?.message
   || (r.status ? t('Something went wrong. Please try again.') : t('We can\'t reach the server. Your reserved seats stay reserved. Please try again.'));
 export const retryAfter = (r, otherwise) => r.body.error?.retry_after_ms || r.body.next_poll_ms || otherwise;
 
-// The number of decimals comes from the server: browsers differ from it for HUF.
+// The number of decimals comes from the server, because browsers disagree with it for currencies such as HUF.
 export const money = (minor, { prefix, suffix, decimals: d }) =>
   prefix + (minor / 10 ** d).toLocaleString(lang, { minimumFractionDigits: d }) + suffix;
 
@@ -97,7 +97,7 @@ export async function refresh(url = location.href) {
     $('main').replaceWith(document.adoptNode(main));
     document.title = page.title;
     document.body.className = page.body.className;
-    // A shared page has no CSRF token: its forms get the one that this page had.
+    // A shared page has no CSRF token, so copy the current page's token into the new forms.
     const csrf = $('meta[name=csrf]'), fresh = $('meta[name=csrf]', page).content;
     if (fresh !== 'shared') csrf.content = fresh;
     for (const input of $$('input[name=csrf]')) input.value = csrf.content;

@@ -1,12 +1,12 @@
-// The waiting room: polls the queue's document, which is the same for all visitors, and computes the visitor's position and
-// waiting time from it. It asks a frontend only when the position is called.
+// The waiting room: polls the queue's document, which is the same for all visitors, and computes the visitor's position
+// and waiting time from it. It asks a frontend only when the visitor's turn has come.
 import { $, $$, api, count, el, jitter, money, plural, refresh, retryAfter, t } from './live.js';
 import { computePosition, outlook } from './outlook.js';
 import './join.js';
 
 const finalScreens = ['outside', 'finished', 'left', 'sale_over', 'admitted'];
 let updated = Date.now(), timer, audio;
-// me is the entry of a visitor who only waits. Without it, each poll asks a frontend.
+// me holds the visitor's queue entry while they are still waiting. If it is unset, each poll asks a frontend.
 let me;
 const root = () => $('#queue');
 
@@ -60,7 +60,7 @@ function readEntry() {
 async function fromDocument() {
   const r = await api('GET', `/api/v1/events/${me.event}/queue`), d = r.body;
   if (!r.ok) return r.status === 405 ? null : r; // 405: an older frontend
-  if (d.commitment !== (me.commitment ??= d.commitment)) return me = null; // the queue of the next phase
+  if (d.commitment !== (me.commitment ??= d.commitment)) return me = null; // a new phase has a new queue
   if (d.seed && crypto.subtle) me.position ??= await computePosition({ seed: d.seed, cohort: d.drawn_entries }, me.number, me.key);
   if (d.seed && !(me.position >= d.called_up_to)) return null;
   return { ok: true, shared: true, body: { ...d, ...me, ...outlook(d, me.position) } };

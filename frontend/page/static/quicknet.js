@@ -97,8 +97,8 @@ function miller(p, [x0, x1, y0, y1]) {
   return end ? [0n] : value;
 }
 
-// verifyRound reports whether a signature, in hex, is that of a round. message is the SHA-256 of the round's number, and
-// sha hashes lists of bytes. Each round has one valid signature, and that has one encoding.
+// verifyRound reports whether a signature, in hex, is that of a round. message is the SHA-256 of the round's number,
+// and sha hashes lists of bytes. Each round has one valid signature, with a unique encoding.
 export async function verifyRound(message, signature, sha) {
   if (!/^[89ab][0-9a-f]{95}$/.test(signature)) return false;
   const n = BigInt('0x' + signature), x = n % 2n ** 381n, p = x < P && point(x, 0n, 4n);

@@ -91,7 +91,7 @@ function hallSVG(sections, shapes) {
   });
   const rows = sections.map((s, k) => `<g role="group" aria-label="${t('Seats of {section}', { section: escaped(s.name) })}" data-of="${s.index}">${s.rows.map((row, i) => {
     const at = placed[k][i], last = at.length - 1, id = drawnRows++;
-    const beyond = (end, next) => { // where the row's label is: a little farther than its last seat
+    const beyond = (end, next) => { // places the row label just past the last seat
       const [dx, dy] = next ? [end[0] - next[0], end[1] - next[1]] : [end === at[0] ? -1 : 1, 0], far = 27 / (Math.hypot(dx, dy) || 1);
       return [end[0] + dx * far, end[1] + dy * far];
     };
@@ -103,7 +103,7 @@ function hallSVG(sections, shapes) {
   return `<svg viewBox="0 0 ${right - left + 2 * MARGIN} ${bottom - top + MARGIN}" role="group" aria-labelledby="plan-h">${areas.join('')}${rows.join('')}</svg>`;
 }
 
-// setZoom keeps the middle of the visible part.
+// setZoom zooms around the centre of the visible area.
 function setZoom(factor) {
   const scroller = $('.plan'), hall = $('svg', scroller), box = hall.viewBox.baseVal, before = zoom;
   const middle = [scroller.scrollLeft + scroller.clientWidth / 2, scroller.scrollTop + scroller.clientHeight / 2];
@@ -113,7 +113,7 @@ function setZoom(factor) {
   scroller.scrollTo(middle[0] * zoom / before - scroller.clientWidth / 2, middle[1] * zoom / before - scroller.clientHeight / 2);
 }
 
-// drawHall shows the seats instead of the overview: of the whole hall if that is possible, otherwise of one section.
+// drawHall replaces the overview with individual seats: the whole hall if possible, otherwise one section.
 function drawHall(s) {
   const scroller = $('.plan'), venue = $('svg.venue');
   $('#section').hidden = false;
@@ -125,7 +125,7 @@ function drawHall(s) {
   ($('.mine', scroller) || $('.free', scroller) || seats[0])?.setAttribute('tabindex', '0');
 }
 
-// showHall shows all seats, if they are large enough then.
+// showHall shows the whole hall, provided that its seats would be large enough.
 function showHall() {
   if (!whole) return false;
   const xs = [...map.sections.flatMap(s => s.general ? [] : s.rows.flatMap(row => row.x)), ...(map.shapes || []).flatMap(shape => shape.points.map(p => p[0]))];
@@ -133,7 +133,7 @@ function showHall() {
   if (PITCH * $('.sections').clientWidth / width < 20) return false;
   const height = $('svg.venue')?.getBoundingClientRect().height;
   drawHall();
-  if (height) $('.plan').style.height = `${height}px`; // the page does not move
+  if (height) $('.plan').style.height = `${height}px`; // avoids a layout shift
   zoom = 1;
   const low = height ? Math.max((height - 60) / $('.plan svg').viewBox.baseVal.height, 20 / PITCH) : fit;
   setZoom(Math.min(1.25, fit, low));
@@ -169,7 +169,7 @@ let countTimer;
 function updateCounts() {
   clearTimeout(countTimer);
   countTimer = setTimeout(() => {
-    const free = map.sections.map(() => [0, 0]); // seats for everybody, and accessible ones
+    const free = map.sections.map(() => [0, 0]); // per section: [regular, accessible]
     let left = 0;
     map.sections.forEach((s, i) => {
       for (const row of s.rows) for (let n = 0; n < row.seats; n++) {
@@ -179,7 +179,7 @@ function updateCounts() {
       }
     });
     free.forEach(([all, accessible], i) => {
-      const n = left ? all : accessible; // others can have the accessible seats when the rest is sold
+      const n = left ? all : accessible; // accessible seats go on general sale once the rest is sold
       for (const e of $$(`[data-free="${i}"]`)) e.textContent = n ? t('{Free} available', { Free: count(n) }) : t('× none');
     });
   }, 300);
@@ -187,9 +187,9 @@ function updateCounts() {
 
 // Changes by other buyers.
 
-const fetches = new Set(); // each has the changes that came since it began: its response may be older
+const fetches = new Set(); // per pending fetch, the changes received meanwhile, which its response may lack
 
-// fetchSeats reads all seats, at least as new as a revision.
+// fetchSeats reads the states of all seats at the given revision or later.
 async function fetchSeats(least = 0) {
   const later = [];
   fetches.add(later);
