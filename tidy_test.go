@@ -111,6 +111,7 @@ var allowedImports = map[string][]string{
 	"cmd/holdfast/internal/timing":        {},
 	"cmd/holdfast/internal/eventfile":     {"timezone", "cmd/holdfast/internal/suggest"},
 	"cmd/holdfast/internal/console":       {"client"},
+	"cmd/holdfast/internal/cli":           {"client/login", "identity", "tracing", "frontend/sheet", "cmd/holdfast/internal/console", "cmd/holdfast/internal/suggest"},
 	"cmd/holdfast/internal/clusterstatus": {"node/upgrade", "cmd/holdfast/internal/console"},
 }
 
@@ -262,13 +263,8 @@ func checkSizes(name string, fset *token.FileSet, f *ast.File) (violations []str
 	return violations
 }
 
-// largeFolders may have more files, for the reason given.
-var largeFolders = map[string]string{
-	"cmd/holdfast": "one file for each noun of the command line",
-}
-
 func checkFolderSize(dir string, files int) (violations []string) {
-	if files > folderFilesMax && largeFolders[dir] == "" {
+	if files > folderFilesMax {
 		violations = append(violations, fmt.Sprintf("%s has %d Go files, the limit is %d: split it into packages", dir, files, folderFilesMax))
 	}
 	return violations

@@ -22,6 +22,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
 	"github.com/holdfast-db/holdfast/frontend/mail/mailtest"
 	"github.com/holdfast-db/holdfast/frontend/visitor"
@@ -69,7 +70,7 @@ sections: [{name: Floor, tier: all, capacity: %d}]`, dated, localcluster.ShopAcc
 	s.Shop, err = localcluster.StartShop(t.Context(), s.dir, s.local, "gig", localcluster.SandboxConfig(1, 1000), mail)
 	s.ok(err)
 	t.Cleanup(func() { _ = s.Shop.Close() })
-	t.Setenv(masterKeysEnv, filepath.Join(s.dir, "shop", "fleet"))
+	t.Setenv(cli.MasterKeysEnv, filepath.Join(s.dir, "shop", "fleet"))
 	return s
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/command"
@@ -113,13 +114,13 @@ func (a *app) auditExport() *cobra.Command {
 // audit calls each for every change of the event in args, oldest first. Without args, it does so for the changes to
 // users' roles.
 func (a *app) audit(cmd *cobra.Command, args []string, each func(auditOutput) error) error {
-	c, err := a.connect()
+	c, err := a.Connect()
 	if err != nil {
 		return err
 	}
 	var event client.EventRef
 	if len(args) > 0 {
-		event = parseEventRef(args[0])
+		event = cli.ParseEventRef(args[0])
 	}
 	for r, err := range c.Audit(cmd.Context(), event) {
 		if err != nil {

@@ -96,7 +96,7 @@ their erasure.`,
 			if err != nil {
 				return err
 			}
-			cluster, err := a.connect()
+			cluster, err := a.Connect()
 			if err != nil {
 				return err
 			}

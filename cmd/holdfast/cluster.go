@@ -28,11 +28,11 @@ func (a *app) clusterStatus() *cobra.Command {
   holdfast cluster status -o json`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			out := clusterstatus.New(clusterstatus.Survey(cmd.Context(), c, a.endpoints))
+			out := clusterstatus.New(clusterstatus.Survey(cmd.Context(), c, a.Endpoints))
 			if err := a.Print(out); err != nil {
 				return err
 			}
@@ -50,11 +50,11 @@ sells, but has problems; 6: a shard has no leader, so it does not sell.`,
 		Example: `  holdfast cluster health -o json`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			status := clusterstatus.New(clusterstatus.Survey(cmd.Context(), c, a.endpoints))
+			status := clusterstatus.New(clusterstatus.Survey(cmd.Context(), c, a.Endpoints))
 			out := clusterstatus.NewHealth(status)
 			if err := a.Print(out); err != nil {
 				return err
@@ -76,15 +76,15 @@ hashes differ, or a node did not answer.`,
 		Example: `  holdfast cluster verify -o json`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			status := clusterstatus.New(clusterstatus.Survey(cmd.Context(), c, a.endpoints))
+			status := clusterstatus.New(clusterstatus.Survey(cmd.Context(), c, a.Endpoints))
 			if err := status.CheckReachable(); err != nil {
 				return err
 			}
-			out, err := clusterstatus.CompareStates(cmd.Context(), c, status, a.timeout)
+			out, err := clusterstatus.CompareStates(cmd.Context(), c, status, a.Timeout)
 			if err != nil {
 				return err
 			}
@@ -117,7 +117,7 @@ leading, stop it. Shard 0 is the event directory.`,
 					return console.Usage(cmd, "--%s must be given", flag)
 				}
 			}
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
@@ -154,7 +154,7 @@ removed. All members must run the same version.`,
 		Example: `  holdfast cluster shards add -o json`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
@@ -173,44 +173,6 @@ type shardOutput struct {
 }
 
 func (o shardOutput) Table(w io.Writer) { fmt.Fprintf(w, "shard %s accepts new events\n", o.Shard) }
-
-func (a *app) eventMove() *cobra.Command {
-	var shard uint32
-	c := &cobra.Command{
-		Use:   "move EVENT --shard N",
-		Short: "Move an event to another shard, before its sale or while it is paused",
-		Long: `Move an event to another shard, before its sale or while it is paused. Holds, orders, payments, the queue and
-access codes move with it. Requests for the event wait during the move, and frontends need no restart.
-
-If the command is interrupted, repeat it: the event is unavailable until the move is complete.`,
-		Example: `  holdfast event move harbour-arena-last-night --shard 2`,
-		Args:    cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if shard == 0 {
-				return console.Usage(cmd, "--shard is missing: cluster status lists the shards")
-			}
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
-			e, err := c.MoveEvent(cmd.Context(), parseEventRef(args[0]), holdfast.ShardID(shard))
-			if err != nil {
-				return err
-			}
-			return a.Print(movedOutput{Event: e.ID.String(), Name: e.Name, Shard: e.Shard})
-		},
-	}
-	c.Flags().Uint32Var(&shard, "shard", 0, "the shard that gets the event")
-	return c
-}
-
-type movedOutput struct {
-	Event string           `json:"event"`
-	Name  string           `json:"name"`
-	Shard holdfast.ShardID `json:"shard"`
-}
-
-func (o movedOutput) Table(w io.Writer) { fmt.Fprintf(w, "%s is on shard %s\n", o.Name, o.Shard) }
 
 func (a *app) clusterMembers() *cobra.Command {
 	c := &cobra.Command{
@@ -232,11 +194,11 @@ func (a *app) membersList() *cobra.Command {
 		Short: "List the members, with their part in the shards",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			return a.Print(clusterstatus.MembersOf(clusterstatus.New(clusterstatus.Survey(cmd.Context(), c, a.endpoints))))
+			return a.Print(clusterstatus.MembersOf(clusterstatus.New(clusterstatus.Survey(cmd.Context(), c, a.Endpoints))))
 		},
 	}
 }
@@ -264,12 +226,12 @@ func (a *app) findMember(cmd *cobra.Command, name string, voter bool) (clusterst
 // surveyLeaders returns the status of a cluster in which each shard has a leader, because only the leaders know which
 // members are voters. It waits for elections until the timeout of one call.
 func (a *app) surveyLeaders(cmd *cobra.Command) (status clusterstatus.Status, err error) {
-	c, err := a.connect()
+	c, err := a.Connect()
 	if err != nil {
 		return status, err
 	}
-	for deadline := time.Now().Add(a.timeout); ; time.Sleep(200 * time.Millisecond) {
-		status, err = clusterstatus.New(clusterstatus.Survey(cmd.Context(), c, a.endpoints)), nil
+	for deadline := time.Now().Add(a.Timeout); ; time.Sleep(200 * time.Millisecond) {
+		status, err = clusterstatus.New(clusterstatus.Survey(cmd.Context(), c, a.Endpoints)), nil
 		for _, shard := range status.Shards {
 			if shard.Leader == "" {
 				err = &holdfast.Error{Kind: holdfast.Unavailable, Op: "cluster members", Shard: shard.Shard, Message: "the shard has no leader now; nothing was changed: try again"}
@@ -282,7 +244,7 @@ func (a *app) surveyLeaders(cmd *cobra.Command) (status clusterstatus.Status, er
 }
 
 func (a *app) changeMember(cmd *cobra.Command, change client.MemberChange, m clusterstatus.Member) error {
-	c, err := a.connect()
+	c, err := a.Connect()
 	if err != nil {
 		return err
 	}
@@ -373,7 +335,7 @@ its data folder, or it is a learner again.`,
 }
 
 func (a *app) removeMember(cmd *cobra.Command, m clusterstatus.Member) error {
-	c, err := a.connect()
+	c, err := a.Connect()
 	if err != nil {
 		return err
 	}
@@ -414,5 +376,43 @@ empty data folder. The command waits until the new node has caught up, makes it 
 		},
 	}
 	c.Flags().DurationVar(&patience, "wait", 10*time.Minute, "how long to wait for the new node")
+	return c
+}
+
+func (a *app) clusterUpgrade() *cobra.Command {
+	show := func(cmd *cobra.Command, _ []string) error {
+		c, err := a.Connect()
+		if err != nil {
+			return err
+		}
+		members := clusterstatus.Survey(cmd.Context(), c, a.Endpoints)
+		if err := clusterstatus.New(members).CheckReachable(); err != nil {
+			return err
+		}
+		return a.Print(clusterstatus.NewUpgrade(members))
+	}
+	c := &cobra.Command{Use: "upgrade", Short: "Follow and finish an upgrade to a new build"}
+	c.AddCommand(&cobra.Command{
+		Use:   "status",
+		Short: "Show the members' builds, the cluster version, and the next step",
+		Args:  cobra.NoArgs,
+		RunE:  show,
+	}, &cobra.Command{
+		Use:   "finalize",
+		Short: "Turn on what the new build adds; afterwards there is no rollback",
+		Long: `Turn on what the new build adds, by raising the cluster version. It is refused unless all members answer and run the new
+build. Upgrade the frontends first. Afterwards earlier builds cannot use the data; see docs/upgrades.md.`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			if err := c.FinalizeUpgrade(cmd.Context()); err != nil {
+				return err
+			}
+			return show(cmd, nil)
+		},
+	})
 	return c
 }

@@ -11,15 +11,14 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/timezone"
 )
 
 func (a *app) codeCommand() *cobra.Command {
@@ -52,27 +51,27 @@ func (f *codeFlags) add(c *cobra.Command) {
 func (f *codeFlags) terms(cmd *cobra.Command, e *client.Event) (t command.CodeTerms, err error) {
 	t.UsesMax = f.uses
 	if f.phase != "" {
-		i, err := findName(cmd, "phase", f.phase, len(e.Spec.Phases), func(i int) string { return e.Spec.Phases[i].Name })
+		i, err := cli.FindName(cmd, "phase", f.phase, len(e.Spec.Phases), func(i int) string { return e.Spec.Phases[i].Name })
 		if err != nil {
 			return t, err
 		}
 		t.Phase = uint8(i + 1)
 	}
 	if f.allocation != "" {
-		i, err := findName(cmd, "allocation", f.allocation, len(e.Spec.Allocations), func(i int) string { return e.Spec.Allocations[i].Name })
+		i, err := cli.FindName(cmd, "allocation", f.allocation, len(e.Spec.Allocations), func(i int) string { return e.Spec.Allocations[i].Name })
 		if err != nil {
 			return t, err
 		}
 		t.Allocation = holdfast.AllocationIndex(i + 1)
 	}
 	if types := e.Spec.Prices.Types; f.priceType != "" {
-		i, err := findName(cmd, "price type", f.priceType, len(types), func(i int) string { return types[i].Name })
+		i, err := cli.FindName(cmd, "price type", f.priceType, len(types), func(i int) string { return types[i].Name })
 		if err != nil {
 			return t, err
 		}
 		t.PriceType = holdfast.PriceTypeIndex(i)
 	}
-	t.Seats, err = parseSeats(cmd, e, f.seats)
+	t.Seats, err = cli.ParseSeats(cmd, e, f.seats)
 	return t, err
 }
 
@@ -147,11 +146,11 @@ func (o codeCountOutput) Table(w io.Writer) {
 
 // putCodes creates codes with the terms of the flags.
 func (a *app) putCodes(cmd *cobra.Command, event string, f *codeFlags, codes []string) error {
-	c, err := a.connect()
+	c, err := a.Connect()
 	if err != nil {
 		return err
 	}
-	e, err := c.Event(cmd.Context(), parseEventRef(event))
+	e, err := c.Event(cmd.Context(), cli.ParseEventRef(event))
 	if err != nil {
 		return err
 	}
@@ -259,7 +258,7 @@ func (a *app) codeRevoke() *cobra.Command {
 				}
 				codes = append(codes, more...)
 			}
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
@@ -269,7 +268,7 @@ func (a *app) codeRevoke() *cobra.Command {
 					hashes[i] = command.AccessCodeOf(code)
 				}
 			}
-			if err := c.PutCodes(cmd.Context(), parseEventRef(args[0]), command.CodeTerms{Revoked: true}, hashes...); err != nil {
+			if err := c.PutCodes(cmd.Context(), cli.ParseEventRef(args[0]), command.CodeTerms{Revoked: true}, hashes...); err != nil {
 				return err
 			}
 			return a.Print(codeCountOutput{Event: args[0], Codes: len(codes)})
@@ -318,11 +317,11 @@ func describeCode(e *client.Event, code client.Code) codeOutput {
 
 // eachCode calls f for every code of an event, in the order of creation.
 func (a *app) eachCode(ctx context.Context, event string, f func(codeOutput) error) error {
-	c, err := a.connect()
+	c, err := a.Connect()
 	if err != nil {
 		return err
 	}
-	e, err := c.Event(ctx, parseEventRef(event))
+	e, err := c.Event(ctx, cli.ParseEventRef(event))
 	if err != nil {
 		return err
 	}
@@ -435,48 +434,3 @@ codes in the file that --codes names, for example the one from "code create --fi
 }
 
 // Phases of a sale in "event show".
-
-// phaseOutput is a phase of the sale. Times are in UTC.
-type phaseOutput struct {
-	Name     string     `json:"name"`
-	OpensAt  time.Time  `json:"opens_at"`
-	ClosesAt *time.Time `json:"closes_at"` // null: it has no end
-	Audience string     `json:"audience"`
-	Open     bool       `json:"open"`
-}
-
-// audienceNames are the words for the audiences of phases.
-var audienceNames = map[command.Audience]string{command.ForEveryone: "everyone", command.ForCodes: "codes", command.ForAddresses: "mail addresses"}
-
-func phaseOutputs(spec *command.EventSpec, now time.Time) []phaseOutput {
-	phases, current := []phaseOutput{}, spec.PhaseAt(now.UnixMilli())
-	for i := range spec.Phases {
-		p := &spec.Phases[i]
-		out := phaseOutput{Name: p.Name, OpensAt: time.UnixMilli(p.Opens.UnixMs).UTC(), Audience: audienceNames[p.Audience], Open: i == current && p.Opens.UnixMs <= now.UnixMilli()}
-		if end := spec.PhaseEndMs(i); end != 0 {
-			at := time.UnixMilli(end).UTC()
-			out.ClosesAt = &at
-		}
-		phases = append(phases, out)
-	}
-	return phases
-}
-
-func printPhases(w io.Writer, phases []phaseOutput, zone string) {
-	local := func(t time.Time) string { return timezone.In(t.UnixMilli(), zone).Format("Mon 2006-01-02 15:04 MST") }
-	if len(phases) == 0 {
-		return
-	}
-	console.Row(w)
-	console.Row(w, "PHASE", "OPENS", "CLOSES", "FOR", "")
-	for _, p := range phases {
-		closes, open := "", ""
-		if p.ClosesAt != nil {
-			closes = local(*p.ClosesAt)
-		}
-		if p.Open {
-			open = "open"
-		}
-		console.Row(w, p.Name, local(p.OpensAt), closes, p.Audience, open)
-	}
-}

@@ -31,10 +31,10 @@ no buyers' names; it has host names and the ids of events, holds and payments.`,
 			if cfg.CPUSeconds < 0 || cfg.CPUSeconds > 60 {
 				return console.Usage(cmd, "--cpu-seconds is between 0 and 60, not %d", cfg.CPUSeconds)
 			}
-			if cfg.Client, err = a.connect(); err != nil {
+			if cfg.Client, err = a.Connect(); err != nil {
 				return err
 			}
-			cfg.Endpoints, cfg.Identity = a.endpoints, a.identity
+			cfg.Endpoints, cfg.Identity = a.Endpoints, a.Identity
 			file, err := os.OpenFile(args[0], os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 			if err != nil {
 				return console.Usage(cmd, "%v", err)
@@ -65,17 +65,17 @@ func (a *app) clusterTop() *cobra.Command {
 			if interval < 100*time.Millisecond {
 				return console.Usage(cmd, "--interval is at least 100ms, not %v", interval)
 			}
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			before := clusterstatus.Survey(cmd.Context(), c, a.endpoints)
+			before := clusterstatus.Survey(cmd.Context(), c, a.Endpoints)
 			if err := clusterstatus.New(before).CheckReachable(); err != nil {
 				return err
 			}
 			screen, _ := a.Out.(*os.File)
 			for shown := uint(0); (count == 0 || shown < count) && timing.Sleep(cmd.Context(), interval); shown++ {
-				now := clusterstatus.Survey(cmd.Context(), c, a.endpoints)
+				now := clusterstatus.Survey(cmd.Context(), c, a.Endpoints)
 				if count == 0 && a.Format == console.FormatTable && term.IsTerminal(int(screen.Fd())) {
 					fmt.Fprint(screen, "\x1b[H\x1b[J")
 				}

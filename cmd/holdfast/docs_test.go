@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 )
 
@@ -60,7 +61,7 @@ var (
 // documentedCommands returns the arguments of each holdfast command line of a page.
 func documentedCommands(page string) (lines [][]string) {
 	verbs := map[string]bool{} // such as "order show"
-	for _, noun := range (&app{Console: &console.Console{}}).rootCommand(nil).Commands() {
+	for _, noun := range (&app{&cli.App{Console: &console.Console{}}}).rootCommand(nil).Commands() {
 		for _, verb := range noun.Commands() {
 			verbs[noun.Name()+" "+verb.Name()] = true
 		}
@@ -106,7 +107,7 @@ var commandStart = regexp.MustCompile(`^(\S+=\S+ )*(go run |(\./)?holdfast |.*[|
 
 // checkCommandLine finds the command and parses its flags and arguments.
 func checkCommandLine(line []string) error {
-	root := (&app{Console: &console.Console{}}).rootCommand(nil)
+	root := (&app{&cli.App{Console: &console.Console{}}}).rootCommand(nil)
 	line = slices.DeleteFunc(slices.Clone(line), func(w string) bool { return strings.HasPrefix(w, "[") || strings.HasSuffix(w, "]") || w == "…" })
 	for i := range line {
 		if line[i] == "N" { // a placeholder for a number

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -140,7 +139,7 @@ func (a *app) describe(err error) errorOutput {
 		e.Code = "check_failed"
 	case errors.As(err, &refused):
 		e.Code, e.Command = refused.Outcome.String(), refused.Command.String()
-		e.Unavailable, e.Alternatives, e.RemainingLimit = console.SeatsOf(a.layout, refused.Unavailable), console.SeatsOf(a.layout, refused.Alternatives), refused.RemainingLimit
+		e.Unavailable, e.Alternatives, e.RemainingLimit = console.SeatsOf(a.Layout, refused.Unavailable), console.SeatsOf(a.Layout, refused.Alternatives), refused.RemainingLimit
 		e.Field, e.RetryAfter = refused.Field, refused.RetryAfter.Milliseconds()
 		e.Retryable = refused.RetryAfter > 0 || retryableOutcomes[refused.Outcome]
 		if !refused.Hold.IsZero() {
@@ -177,10 +176,10 @@ func (a *app) printError(err error) {
 	}
 	fmt.Fprintf(a.Err, "holdfast: %s\n", e.Message)
 	if len(e.Unavailable) > 0 {
-		fmt.Fprintf(a.Err, "  unavailable:  %s\n", seatList(e.Unavailable))
+		fmt.Fprintf(a.Err, "  unavailable:  %s\n", console.SeatList(e.Unavailable))
 	}
 	if len(e.Alternatives) > 0 {
-		fmt.Fprintf(a.Err, "  alternatives: %s\n", seatList(e.Alternatives))
+		fmt.Fprintf(a.Err, "  alternatives: %s\n", console.SeatList(e.Alternatives))
 	}
 	if e.Hold != "" {
 		fmt.Fprintf(a.Err, "  concerns: %s\n", e.Hold)
@@ -191,12 +190,4 @@ func (a *app) printError(err error) {
 	if e.Hint != "" {
 		fmt.Fprintf(a.Err, "  %s\n", e.Hint)
 	}
-}
-
-func seatList(seats []console.Seat) string {
-	labels := make([]string, len(seats))
-	for i, s := range seats {
-		labels[i] = s.String()
-	}
-	return strings.Join(labels, "; ")
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/payments"
 	"github.com/holdfast-db/holdfast/fsm"
 )
 
@@ -145,7 +146,7 @@ func TestFrontendFinishesPaymentWorkAfterProviderOutage(t *testing.T) {
 		s.bank.Handler().ServeHTTP(w, r)
 	}))
 	defer web.Close()
-	t.Setenv(stripeWebhookEnv, "whsec_0123456789abcdef")
+	t.Setenv(payments.StripeWebhookEnv, "whsec_0123456789abcdef")
 	ports, err := localcluster.FreePorts(1)
 	if err != nil {
 		t.Fatal(err)
@@ -175,8 +176,8 @@ func TestFrontendFinishesPaymentWorkAfterProviderOutage(t *testing.T) {
 }
 
 func TestFrontendRunRefusesWrongFlags(t *testing.T) {
-	t.Setenv(stripeKeyEnv, "sk_test_0123456789")
-	t.Setenv(stripeWebhookEnv, "whsec_0123456789abcdef")
+	t.Setenv(payments.StripeKeyEnv, "sk_test_0123456789")
+	t.Setenv(payments.StripeWebhookEnv, "whsec_0123456789abcdef")
 	for what, c := range map[string]struct {
 		args []string
 		code int

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"crypto/rand"
-	"crypto/sha256"
 	"io"
 	"maps"
 	"slices"
@@ -12,8 +10,8 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/suggest"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -21,21 +19,6 @@ func (a *app) holdCommand() *cobra.Command {
 	c := &cobra.Command{Use: "hold", Short: "Hold seats for a buyer, show and release holds"}
 	c.AddCommand(a.holdCreate(), a.holdShow(), a.holdPrice(), a.holdRelease())
 	return c
-}
-
-// parseBuyer reads a buyer: buyer_ and 32 hex digits, or any other text, which is hashed. An empty text gives a random
-// buyer.
-func parseBuyer(text string) (id holdfast.BuyerID) {
-	if text == "" {
-		_, _ = rand.Read(id[:]) // crypto/rand never fails
-		return id
-	}
-	if id, err := holdfast.ParseBuyerID(text); err == nil {
-		return id
-	}
-	sum := sha256.Sum256([]byte(text))
-	copy(id[:], sum[:])
-	return id
 }
 
 // selectionFlags say which seats to hold.
@@ -68,21 +51,21 @@ func (f *selectionFlags) add(c *cobra.Command) {
 func (f *selectionFlags) selections(cmd *cobra.Command, e *client.Event) (wants []command.SeatSelection, allocation holdfast.AllocationIndex, err error) {
 	section, tier := holdfast.AnySection, holdfast.AnyTier
 	if f.section != "" {
-		i, err := findName(cmd, "section", f.section, len(e.Spec.Sections), func(i int) string { return e.Spec.Sections[i].Name })
+		i, err := cli.FindName(cmd, "section", f.section, len(e.Spec.Sections), func(i int) string { return e.Spec.Sections[i].Name })
 		if err != nil {
 			return nil, 0, err
 		}
 		section = holdfast.SectionIndex(i)
 	}
 	if f.tier != "" {
-		i, err := findName(cmd, "tier", f.tier, len(e.Spec.Tiers), func(i int) string { return e.Spec.Tiers[i].Name })
+		i, err := cli.FindName(cmd, "tier", f.tier, len(e.Spec.Tiers), func(i int) string { return e.Spec.Tiers[i].Name })
 		if err != nil {
 			return nil, 0, err
 		}
 		tier = holdfast.TierIndex(i)
 	}
 	if f.allocation != "" {
-		i, err := findName(cmd, "allocation", f.allocation, len(e.Spec.Allocations), func(i int) string { return e.Spec.Allocations[i].Name })
+		i, err := cli.FindName(cmd, "allocation", f.allocation, len(e.Spec.Allocations), func(i int) string { return e.Spec.Allocations[i].Name })
 		if err != nil {
 			return nil, 0, err
 		}
@@ -127,31 +110,6 @@ func (f *selectionFlags) selections(cmd *cobra.Command, e *client.Event) (wants 
 	return wants, allocation, nil
 }
 
-// findName returns the index of a name, or an error that suggests a similar one.
-func findName(cmd *cobra.Command, noun, name string, n int, at func(int) string) (int, error) {
-	names := make([]string, n)
-	for i := range names {
-		if names[i] = at(i); names[i] == name {
-			return i, nil
-		}
-	}
-	return 0, console.Usage(cmd, "the event has no %s %q%s", noun, name, suggest.DidYouMean(name, names))
-}
-
-// commandFlag adds --command-id, which repeats a command whose outcome is unknown.
-func commandFlag(c *cobra.Command, to *string) {
-	c.Flags().StringVar(to, "command-id", "", "repeat the command with this id after an unknown outcome")
-}
-
-func parseCommandFlag(cmd *cobra.Command, text string) (id holdfast.CommandID, err error) {
-	if text != "" {
-		if id, err = holdfast.ParseCommandID(text); err != nil {
-			return id, console.Usage(cmd, "--command-id: %v", err)
-		}
-	}
-	return id, nil
-}
-
 func (a *app) holdCreate() *cobra.Command {
 	var buyer, id string
 	var want selectionFlags
@@ -163,24 +121,24 @@ func (a *app) holdCreate() *cobra.Command {
   holdfast hold create evt_1 --buyer ada --general 2 --section Floor`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			commandID, err := parseCommandFlag(cmd, id)
+			commandID, err := cli.ParseCommandFlag(cmd, id)
 			if err != nil {
 				return err
 			}
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			e, err := c.Event(cmd.Context(), parseEventRef(args[0]))
+			e, err := c.Event(cmd.Context(), cli.ParseEventRef(args[0]))
 			if err != nil {
 				return err
 			}
-			a.layout = e.Layout
+			a.Layout = e.Layout
 			wants, allocation, err := want.selections(cmd, &e)
 			if err != nil {
 				return err
 			}
-			h, err := c.Hold(cmd.Context(), client.HoldRequest{CommandID: commandID, Event: e.EventRef, Buyer: parseBuyer(buyer), Allocation: allocation, Selections: wants})
+			h, err := c.Hold(cmd.Context(), client.HoldRequest{CommandID: commandID, Event: e.EventRef, Buyer: cli.ParseBuyer(buyer), Allocation: allocation, Selections: wants})
 			if err != nil {
 				return err
 			}
@@ -189,7 +147,7 @@ func (a *app) holdCreate() *cobra.Command {
 	}
 	c.Flags().StringVar(&buyer, "buyer", "", "the buyer: buyer_… or any text, which is hashed; random when not given")
 	want.add(c)
-	commandFlag(c, &id)
+	cli.CommandFlag(c, &id)
 	return c
 }
 
@@ -204,15 +162,15 @@ func (a *app) holdShow() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			h, err := c.GetHold(cmd.Context(), parseEventRef(args[0]), id)
+			h, err := c.GetHold(cmd.Context(), cli.ParseEventRef(args[0]), id)
 			if err != nil {
 				return err
 			}
-			return a.Print(newHoldOutput(h, fetchLayout(cmd.Context(), c, h.Event)))
+			return a.Print(newHoldOutput(h, cli.FetchLayout(cmd.Context(), c, h.Event)))
 		},
 	}
 }
@@ -235,24 +193,24 @@ the hold change.`,
 			if err != nil {
 				return err
 			}
-			commandID, err := parseCommandFlag(cmd, id)
+			commandID, err := cli.ParseCommandFlag(cmd, id)
 			if err != nil {
 				return err
 			}
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			e, err := c.Event(cmd.Context(), parseEventRef(args[0]))
+			e, err := c.Event(cmd.Context(), cli.ParseEventRef(args[0]))
 			if err != nil {
 				return err
 			}
 			types := e.Spec.Prices.Types
-			kind, err := findName(cmd, "price type", args[2], len(types), func(i int) string { return types[i].Name })
+			kind, err := cli.FindName(cmd, "price type", args[2], len(types), func(i int) string { return types[i].Name })
 			if err != nil {
 				return err
 			}
-			q := client.PriceTypesRequest{CommandID: commandID, Event: e.EventRef, Buyer: parseBuyer(buyer), Hold: hold}
+			q := client.PriceTypesRequest{CommandID: commandID, Event: e.EventRef, Buyer: cli.ParseBuyer(buyer), Hold: hold}
 			for _, text := range seats {
 				seat, err := e.Layout.FindSeat(text)
 				if err != nil {
@@ -281,7 +239,7 @@ the hold change.`,
 	}
 	c.Flags().StringVar(&buyer, "buyer", "", "the buyer, as given to hold create")
 	c.Flags().StringArrayVar(&seats, "seat", nil, "a seat as SECTION/ROW/NUMBER; can be repeated")
-	commandFlag(c, &id)
+	cli.CommandFlag(c, &id)
 	return c
 }
 
@@ -304,15 +262,15 @@ func (a *app) holdRelease() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			commandID, err := parseCommandFlag(cmd, id)
+			commandID, err := cli.ParseCommandFlag(cmd, id)
 			if err != nil {
 				return err
 			}
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			ref := client.HoldRef{Event: parseEventRef(args[0]), Buyer: parseBuyer(buyer), Hold: hold}
+			ref := client.HoldRef{Event: cli.ParseEventRef(args[0]), Buyer: cli.ParseBuyer(buyer), Hold: hold}
 			if cancel {
 				if _, err := c.CancelPayment(cmd.Context(), ref); err != nil {
 					return err
@@ -327,7 +285,7 @@ func (a *app) holdRelease() *cobra.Command {
 	}
 	c.Flags().StringVar(&buyer, "buyer", "", "the buyer, as given to hold create")
 	c.Flags().BoolVar(&cancel, "cancel-payment", false, "also if the buyer is paying")
-	commandFlag(c, &id)
+	cli.CommandFlag(c, &id)
 	return c
 }
 

@@ -18,6 +18,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/payments"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/frontend/visitor"
 	"github.com/holdfast-db/holdfast/identity"
@@ -98,7 +99,7 @@ func (s *liveSale) open(program, nodeFlags, frontendFlags string) {
 	free := s.addresses(13)
 	s.endpoints = free[3:6]
 	s.env = append(s.env, "HOLDFAST_ENDPOINTS="+strings.Join(s.endpoints, ","), identityEnv+"=ca/operator-anna",
-		stripeKeyEnv+"="+liveKey, stripeWebhookEnv+"="+liveWebhook)
+		payments.StripeKeyEnv+"="+liveKey, payments.StripeWebhookEnv+"="+liveWebhook)
 	s.do("ca init --cluster test")
 	s.do("ca issue operator anna")
 	s.do("ca issue settlement f1")

@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
 	"github.com/holdfast-db/holdfast/frontend/mail/mailtest"
 	"github.com/holdfast-db/holdfast/identity"
@@ -144,7 +145,7 @@ func (s *site) person(name string, args ...string) *exec.Cmd {
 		s.t.Fatal(err)
 	}
 	cmd := exec.Command(program, args...)
-	cmd.Env = append(os.Environ(), localcluster.ChildEnv+"=1", "SSL_CERT_FILE="+s.file("public.crt"), sessionFileEnv+"="+s.file(name+".json"))
+	cmd.Env = append(os.Environ(), localcluster.ChildEnv+"=1", "SSL_CERT_FILE="+s.file("public.crt"), cli.SessionFileEnv+"="+s.file(name+".json"))
 	return cmd
 }
 

@@ -1,9 +1,9 @@
 // Command holdfast is the only binary of holdfast. It runs nodes and frontends, and it has the tools of organizers and
 // operators. The work is done by the packages client, rpc, node and frontend.
 //
-// Each noun of the command line (event, hold, order, …) has its own file. root.go has what all commands share,
-// errors.go the error messages and exit codes. The demo and the benchmarks are packages below this one;
-// internal/localcluster runs the processes for both.
+// Each noun of the command line (hold, queue, node, …) has one file here, or a package below this one if it needs
+// several: event, order, payments, venue, demo and bench. root.go lists the nouns, errors.go has the error messages and
+// exit codes, and internal/cli has what all commands share.
 package main
 
 import (

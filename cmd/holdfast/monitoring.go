@@ -122,3 +122,14 @@ func (m *monitoring) close() {
 		_ = m.provider.Shutdown(ctx) // a collector that is down must not delay a restart
 	}
 }
+
+func newLogger(cmd *cobra.Command, w io.Writer, format string, level slog.Level) (*slog.Logger, error) {
+	options := &slog.HandlerOptions{Level: level}
+	switch format {
+	case "text":
+		return slog.New(slog.NewTextHandler(w, options)), nil
+	case "json":
+		return slog.New(slog.NewJSONHandler(w, options)), nil
+	}
+	return nil, console.Usage(cmd, "--log-format is text or json, not %q", format)
+}

@@ -58,7 +58,7 @@ Without --identity all addresses must be on loopback, because nothing is encrypt
 			}
 			defer f.monitoring.close()
 			f.Logger, f.Version = f.monitoring.log, buildVersion()
-			own, err := a.openIdentity(f.Logger)
+			own, err := a.OpenIdentity(f.Logger)
 			if err != nil {
 				return err
 			}
@@ -95,7 +95,7 @@ func (a *app) nodeDrain() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
@@ -158,7 +158,7 @@ func (a *app) offlineConfig(cmd *cobra.Command, f *node.Config) (err error) {
 	if f.Logger, err = newLogger(cmd, a.Err, "text", slog.LevelError); err != nil {
 		return err
 	}
-	own, err := a.openIdentity(f.Logger)
+	own, err := a.OpenIdentity(f.Logger)
 	if own != nil {
 		f.Network = identity.Network{Identity: own}
 	}
@@ -175,17 +175,6 @@ func (o recoveredOutput) Table(w io.Writer) {
 	for _, s := range o.Shards {
 		console.Row(w, s.Shard, s.Index, s.Wall.UTC().Format(time.DateTime))
 	}
-}
-
-func newLogger(cmd *cobra.Command, w io.Writer, format string, level slog.Level) (*slog.Logger, error) {
-	options := &slog.HandlerOptions{Level: level}
-	switch format {
-	case "text":
-		return slog.New(slog.NewTextHandler(w, options)), nil
-	case "json":
-		return slog.New(slog.NewJSONHandler(w, options)), nil
-	}
-	return nil, console.Usage(cmd, "--log-format is text or json, not %q", format)
 }
 
 // listenForClients opens the port for clients, and sets the network and the addresses that the node announces.

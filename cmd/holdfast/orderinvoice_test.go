@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/frontend/person"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
@@ -125,7 +126,7 @@ func TestOrderFindReadsMailFromStdin(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = s.client.BeginPayment(t.Context(), client.PaymentRequest{Event: s.event, Buyer: parseBuyer("ann"), Hold: hold, Attempt: 1, Amount: q.Total,
+	_, err = s.client.BeginPayment(t.Context(), client.PaymentRequest{Event: s.event, Buyer: cli.ParseBuyer("ann"), Hold: hold, Attempt: 1, Amount: q.Total,
 		Contact: person.NewVault(masters, s.client).ContactID(s.event.ID, "ann@example.org")})
 	if err == nil {
 		_, err = s.client.Sell(t.Context(), client.SellRequest{Event: s.event, Hold: hold, SaleKind: command.SoldByPayment, Attempt: 1, Amount: q.Total, Payment: "pi_1",

@@ -14,6 +14,8 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/payments"
 	"github.com/holdfast-db/holdfast/frontend/settle"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/command"
@@ -46,7 +48,7 @@ func newPaidShell(t *testing.T) *paidShell {
 	web := httptest.NewServer(bank.Handler())
 	t.Cleanup(web.Close)
 	secret, _ := bank.Keys()
-	t.Setenv(stripeKeyEnv, secret.Reveal())
+	t.Setenv(payments.StripeKeyEnv, secret.Reveal())
 	s.bank, s.url = bank, web.URL
 	if s.pay, err = stripe.New(stripe.Config{Key: secret, Backend: web.URL}); err != nil {
 		t.Fatal(err)
@@ -77,7 +79,7 @@ func (s *paidShell) buy(buyer string, seats ...string) holdfast.OrderID {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	if _, err := s.client.BeginPayment(ctx, client.PaymentRequest{Event: s.event, Buyer: parseBuyer(buyer), Hold: hold, Attempt: 1, Amount: q.Total,
+	if _, err := s.client.BeginPayment(ctx, client.PaymentRequest{Event: s.event, Buyer: cli.ParseBuyer(buyer), Hold: hold, Attempt: 1, Amount: q.Total,
 		Promo: command.PromoOf("early"), Contact: holdfast.ContactID{1}}); err != nil {
 		s.t.Fatal(err)
 	}
@@ -225,7 +227,7 @@ func TestPaymentsUsageErrors(t *testing.T) {
 		{"sandbox-open", []string{"payments", "sandbox", "--listen", "0.0.0.0:0"}, exitUsage},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			t.Setenv(publishableEnv, "pk_test_x")
+			t.Setenv(payments.PublishableEnv, "pk_test_x")
 			code, out, errs := s.run(append(c.args, "-o", "json")...)
 			if code != c.code || out != "" {
 				t.Errorf("exit code %d, want %d; stdout %q", code, c.code, out)
@@ -234,15 +236,15 @@ func TestPaymentsUsageErrors(t *testing.T) {
 		})
 	}
 	// A key for real money must never be sent to the sandbox.
-	t.Setenv(stripeKeyEnv, "sk_live_abcdefghijkl")
+	t.Setenv(payments.StripeKeyEnv, "sk_live_abcdefghijkl")
 	if code, _, errs := s.run("payments", "reconcile", "paid", "--payments", "sandbox"); code != exitUsage || strings.Contains(errs, "abcdefghijkl") {
 		t.Errorf("a live key for the sandbox: exit code %d: %s", code, errs)
 	}
 }
 
 func TestPaymentsSandboxServes(t *testing.T) {
-	t.Setenv(stripeKeyEnv, "sk_test_abcdefghijkl")
-	t.Setenv(publishableEnv, "pk_test_abcdefghijkl")
+	t.Setenv(payments.StripeKeyEnv, "sk_test_abcdefghijkl")
+	t.Setenv(payments.PublishableEnv, "pk_test_abcdefghijkl")
 	ctx, stop := context.WithCancel(t.Context())
 	said, ended := make(lines, 4), make(chan int, 1)
 	go func() { ended <- run(ctx, []string{"payments", "sandbox", "--listen", "127.0.0.1:0"}, said, said) }()
@@ -252,7 +254,7 @@ func TestPaymentsSandboxServes(t *testing.T) {
 	if _, _, err := net.SplitHostPort(address); err != nil {
 		t.Fatalf("the message is %q", line)
 	}
-	p, err := stripe.New(stripe.Config{Key: payment.Hide(os.Getenv(stripeKeyEnv)), Backend: "http://" + address})
+	p, err := stripe.New(stripe.Config{Key: payment.Hide(os.Getenv(payments.StripeKeyEnv)), Backend: "http://" + address})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,19 +1,17 @@
 package main
 
 import (
-	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
-	"strings"
 	"sync"
 
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/frontend/person"
 )
@@ -23,9 +21,6 @@ func (a *app) personCommand() *cobra.Command {
 	c.AddCommand(a.personErase(), a.personStatus())
 	return c
 }
-
-// masterKeysEnv is the environment variable with the default of --master-keys-file.
-const masterKeysEnv = "HOLDFAST_MASTER_KEYS_FILE"
 
 // eraseBatchSize is the number of holds in one call.
 const eraseBatchSize = 1000
@@ -51,11 +46,11 @@ they are back. Run the same command again to check.`,
   holdfast person erase concert --abandoned`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			event, err := c.Locate(cmd.Context(), parseEventRef(args[0]))
+			event, err := c.Locate(cmd.Context(), cli.ParseEventRef(args[0]))
 			if err != nil {
 				return err
 			}
@@ -69,17 +64,8 @@ they are back. Run the same command again to check.`,
 	c.Flags().BoolVar(&f.mail, "mail", false, "all orders of the mail address on standard input")
 	c.Flags().BoolVar(&f.abandoned, "abandoned", false, "everyone who entered an address and did not buy")
 	c.Flags().BoolVar(&f.all, "all", false, "everyone who bought or began to buy: for an event that is over")
-	c.Flags().StringVar(&f.keys, "master-keys-file", os.Getenv(masterKeysEnv), "file with the master keys, for --mail; also from "+masterKeysEnv)
+	c.Flags().StringVar(&f.keys, "master-keys-file", os.Getenv(cli.MasterKeysEnv), "file with the master keys, for --mail; also from "+cli.MasterKeysEnv)
 	return c
-}
-
-// readMail reads a mail address from standard input, so that the list of processes does not show it.
-func readMail(in io.Reader) (string, error) {
-	mail, err := bufio.NewReader(io.LimitReader(in, 1<<10)).ReadString('\n')
-	if err != nil && !errors.Is(err, io.EOF) {
-		return "", err
-	}
-	return strings.TrimSpace(mail), nil
 }
 
 // find returns the holds whose personal data is to be erased.
@@ -98,7 +84,7 @@ func (f eraseFlags) find(cmd *cobra.Command, c *client.Client, event client.Even
 		if err != nil {
 			return nil, err
 		}
-		mail, err := readMail(cmd.InOrStdin())
+		mail, err := cli.ReadMail(cmd.InOrStdin())
 		if err != nil {
 			return nil, err
 		}
@@ -227,7 +213,7 @@ func (a *app) personStatus() *cobra.Command {
 a node that still differs after that is not reachable for the others. Exit code 3: they differ.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}

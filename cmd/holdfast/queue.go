@@ -15,7 +15,10 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/event"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/simulate"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
@@ -29,7 +32,7 @@ func (a *app) queueCommand() *cobra.Command {
 		a.queueChangeCommand("resume", "Resume a paused queue", command.QueueResume),
 		a.queueChangeCommand("freeze", "End the time to join before the draw, for a queue without a draw time in its event file", command.QueueFreeze),
 		a.queueChangeCommand("close", "Close a queue for good: no buyer can join or is called any more", command.QueueClose),
-		a.queueRecord(), a.queueVerifyDraw(), a.queueSimulate())
+		a.queueRecord(), a.queueVerifyDraw(), simulate.Command(a.Console))
 	return c
 }
 
@@ -46,11 +49,11 @@ func (a *app) queueShow() *cobra.Command {
 
 // showQueue prints the state of an event's queue.
 func (a *app) showQueue(ctx context.Context, event string) error {
-	c, err := a.connect()
+	c, err := a.Connect()
 	if err != nil {
 		return err
 	}
-	l, err := c.Queue(ctx, parseEventRef(event))
+	l, err := c.Queue(ctx, cli.ParseEventRef(event))
 	if err != nil {
 		return err
 	}
@@ -59,11 +62,11 @@ func (a *app) showQueue(ctx context.Context, event string) error {
 
 // changeQueue changes an event's queue and prints its new state.
 func (a *app) changeQueue(ctx context.Context, event string, do func(*client.Client, client.EventRef) error) error {
-	c, err := a.connect()
+	c, err := a.Connect()
 	if err != nil {
 		return err
 	}
-	if err := do(c, parseEventRef(event)); err != nil {
+	if err := do(c, cli.ParseEventRef(event)); err != nil {
 		return err
 	}
 	return a.showQueue(ctx, event)
@@ -82,7 +85,7 @@ by itself a minute before.`,
 			return a.changeQueue(cmd.Context(), args[0], func(c *client.Client, ref client.EventRef) error {
 				e, err := c.Event(cmd.Context(), ref)
 				if err == nil {
-					err = publishDraft(cmd.Context(), c, &e)
+					err = event.PublishDraft(cmd.Context(), c, &e)
 				}
 				if err != nil {
 					return err
@@ -185,11 +188,11 @@ without access to the cluster, with "queue verify-draw" or on the event's page.`
 }
 
 func (a *app) drawRecord(ctx context.Context, event string) (*draw.Record, error) {
-	c, err := a.connect()
+	c, err := a.Connect()
 	if err != nil {
 		return nil, err
 	}
-	return c.DrawRecord(ctx, parseEventRef(event))
+	return c.DrawRecord(ctx, cli.ParseEventRef(event))
 }
 
 // recordFileMax is the size limit of a draw record: the largest number of join batches, with room for formatting.

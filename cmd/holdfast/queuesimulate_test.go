@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/golden"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/simulate"
 )
 
 func TestQueueSimulate(t *testing.T) {
@@ -17,7 +18,7 @@ func TestQueueSimulate(t *testing.T) {
 	if code := run(t.Context(), []string{"queue", "simulate", "--scenario", "step", "--plot", plot, "--seconds", "-o", "json"}, &out, &errs); code != exitOK {
 		t.Fatalf("exit %d: %s", code, errs.String())
 	}
-	var got simulationOutput
+	var got simulate.Output
 	if err := json.Unmarshal(out.Bytes(), &got); err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/golden"
 	"github.com/holdfast-db/holdfast/rpc/convert"
@@ -22,7 +23,7 @@ import (
 func TestCommandReferenceIsCurrent(t *testing.T) {
 	var page bytes.Buffer
 	page.WriteString("# Command line\n\nGenerated from the commands by `go test ./cmd/holdfast -run Reference -rewrite`.\n")
-	root := (&app{Console: &console.Console{}}).rootCommand(nil)
+	root := (&app{&cli.App{Console: &console.Console{}}}).rootCommand(nil)
 	fmt.Fprintf(&page, "\nEvery command takes:\n\n```\n%s```\n", root.PersistentFlags().FlagUsages())
 	describe(&page, root)
 	current(t, "../../docs/reference/cli.md", page.Bytes())

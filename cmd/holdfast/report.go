@@ -3,17 +3,14 @@ package main
 import (
 	"io"
 	"os"
-	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/holdfast-db/holdfast/client/login"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/frontend/person"
 	"github.com/holdfast-db/holdfast/frontend/report"
-	"github.com/holdfast-db/holdfast/frontend/sheet"
 )
 
 func (a *app) reportCommand() *cobra.Command {
@@ -34,8 +31,8 @@ explains the columns.`,
 		}
 		if kind.Personal {
 			c.Long += "\n\nNames need --master-keys-file. After holdfast login, the site adds them to csv, xlsx and json."
-			c.Flags().StringVar(&keys, "master-keys-file", os.Getenv(masterKeysEnv),
-				"file with the master keys, for names and addresses; also from "+masterKeysEnv)
+			c.Flags().StringVar(&keys, "master-keys-file", os.Getenv(cli.MasterKeysEnv),
+				"file with the master keys, for names and addresses; also from "+cli.MasterKeysEnv)
 		}
 		all.AddCommand(c)
 	}
@@ -43,16 +40,16 @@ explains the columns.`,
 }
 
 func (a *app) printReport(cmd *cobra.Command, kind report.Kind, event, keys string) error {
-	c, err := a.connect()
+	c, err := a.Connect()
 	if err != nil {
 		return err
 	}
-	e, err := c.Event(cmd.Context(), parseEventRef(event))
+	e, err := c.Event(cmd.Context(), cli.ParseEventRef(event))
 	if err != nil {
 		return err
 	}
 	var vault *person.Vault
-	switch session, err := a.session(); {
+	switch session, err := a.Session(); {
 	case err != nil:
 		return err
 	case !kind.Personal:
@@ -71,11 +68,11 @@ func (a *app) printReport(cmd *cobra.Command, kind report.Kind, event, keys stri
 	if err != nil {
 		return err
 	}
-	return a.printSheet(cmd, table)
+	return a.PrintSheet(cmd, table)
 }
 
-func (a *app) downloadReport(cmd *cobra.Command, s *savedSession, event, kind string) error {
-	if err := a.checkBinaryOutput(cmd); err != nil {
+func (a *app) downloadReport(cmd *cobra.Command, s *cli.SavedSession, event, kind string) error {
+	if err := a.CheckBinaryOutput(cmd); err != nil {
 		return err
 	}
 	file, err := login.Site{URL: s.Site}.Report(cmd.Context(), s.Session, event, kind+"."+a.Format)
@@ -85,42 +82,4 @@ func (a *app) downloadReport(cmd *cobra.Command, s *savedSession, event, kind st
 	defer file.Close()
 	_, err = io.Copy(a.Out, file)
 	return err
-}
-
-func (a *app) isTerminal() bool {
-	file, ok := a.Out.(*os.File)
-	return ok && term.IsTerminal(int(file.Fd()))
-}
-
-func (a *app) checkBinaryOutput(cmd *cobra.Command) error {
-	if a.isTerminal() && a.Format == sheet.XLSX {
-		return console.Usage(cmd, "xlsx is not text: add > FILE.xlsx")
-	}
-	return nil
-}
-
-// printSheet prints a table in the chosen format. The command needs the annotation console.SheetOK.
-func (a *app) printSheet(cmd *cobra.Command, t sheet.Table) error {
-	if err := a.checkBinaryOutput(cmd); err != nil {
-		return err
-	}
-	if a.Format != console.FormatTable {
-		return sheet.Write(a.Out, a.Format, t)
-	}
-	const rowsAligned = 10_000 // at a time, because they are kept in memory
-	w, rows := tabwriter.NewWriter(a.Out, 0, 0, 2, ' ', 0), 0
-	console.Row(w, strings.ToUpper(strings.ReplaceAll(strings.Join(t.Columns, "\t"), "_", " ")))
-	for row, err := range t.Rows {
-		if rows++; err == nil && rows%rowsAligned == 0 {
-			err = w.Flush()
-		}
-		if err != nil {
-			return err
-		}
-		for i, cell := range row {
-			row[i] = sheet.Text(cell)
-		}
-		console.Row(w, row...)
-	}
-	return w.Flush()
 }

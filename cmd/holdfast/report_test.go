@@ -22,6 +22,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
 	"github.com/holdfast-db/holdfast/frontend/person"
 	"github.com/holdfast-db/holdfast/fsm/command"
@@ -199,7 +200,7 @@ func BenchmarkClaimsDuringReports(b *testing.B) {
 	for _, args := range []string{"event watch fest --once", "report tickets fest -o csv", "report tickets fest -o xlsx"} {
 		b.Run(args, func(b *testing.B) {
 			cmd := exec.Command(os.Args[0], append(strings.Fields(args), "--endpoints", cluster.Endpoints()[0])...)
-			cmd.Env, cmd.Stderr = append(os.Environ(), localcluster.ChildEnv+"=1", masterKeysEnv+"="+keys), os.Stderr
+			cmd.Env, cmd.Stderr = append(os.Environ(), localcluster.ChildEnv+"=1", cli.MasterKeysEnv+"="+keys), os.Stderr
 			before := f.holdTimes(b, func() error { time.Sleep(5 * time.Second); return nil })
 			b.ResetTimer()
 			during := f.holdTimes(b, cmd.Run)

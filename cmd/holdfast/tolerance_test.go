@@ -18,6 +18,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/clusterstatus"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/command"
@@ -155,7 +156,7 @@ func (c *virtualCluster) sell(patience time.Duration) error {
 func (c *virtualCluster) run(answer any, args ...string) error {
 	c.t.Helper()
 	var out, errs bytes.Buffer
-	a := &app{Console: &console.Console{Out: &out, Err: &errs, Format: console.FormatTable}, client: c.client}
+	a := &app{&cli.App{Console: &console.Console{Out: &out, Err: &errs, Format: console.FormatTable}, Client: c.client}}
 	root := a.rootCommand(args)
 	root.SetArgs(append([]string{"--endpoints", "n1:8000,n2:8000,n3:8000", "-o", "json"}, args...))
 	err := root.ExecuteContext(c.t.Context())

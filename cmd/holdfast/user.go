@@ -2,21 +2,18 @@ package main
 
 import (
 	"bufio"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/login"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/frontend"
 	"github.com/holdfast-db/holdfast/identity"
@@ -97,7 +94,7 @@ In a cluster with certificates, --identity must be that of an operator.`,
 			if err != nil {
 				return err
 			}
-			own, err := a.openIdentity(nil)
+			own, err := a.OpenIdentity(nil)
 			if err != nil {
 				return err
 			}
@@ -121,7 +118,7 @@ func (o linkOutput) Table(w io.Writer) { console.Row(w, o.URL) }
 
 func (a *app) putUser(cmd *cobra.Command, u holdfast.User) error {
 	u.Mail = strings.ToLower(u.Mail)
-	c, err := a.connect()
+	c, err := a.Connect()
 	if err != nil {
 		return err
 	}
@@ -144,7 +141,7 @@ func (a *app) userList() *cobra.Command {
 }
 
 func (a *app) listUsers(cmd *cobra.Command, organization string) error {
-	c, err := a.connect()
+	c, err := a.Connect()
 	if err != nil {
 		return err
 	}
@@ -157,24 +154,6 @@ func (a *app) listUsers(cmd *cobra.Command, organization string) error {
 
 // People who work for organizations sign in at a frontend, and need no certificate.
 
-// sessionFileEnv is the environment variable with the path of the session file. Without it, the file is in the
-// configuration folder of the operating system's user.
-const sessionFileEnv = "HOLDFAST_SESSION_FILE"
-
-// savedSession is the content of the session file.
-type savedSession struct {
-	login.Session
-	Organization string `json:"organization"`
-}
-
-func sessionFile() (string, error) {
-	if path := os.Getenv(sessionFileEnv); path != "" {
-		return path, nil
-	}
-	dir, err := os.UserConfigDir()
-	return filepath.Join(dir, "holdfast", "session.json"), err
-}
-
 func (a *app) loginCommand() *cobra.Command {
 	var mail, organization string
 	c := &cobra.Command{
@@ -183,7 +162,7 @@ func (a *app) loginCommand() *cobra.Command {
 		Long: `Sign in as a user of an organization: in a browser, or with --mail by a code that is mailed to you. For 12 hours, all
 commands then go through the site, with the rights of your role, unless --endpoints or --identity is given.
 
-The session is in ` + "`~/.config/holdfast/session.json`" + `, or where ` + sessionFileEnv + ` says. "holdfast logout" deletes it.`,
+The session is in ` + "`~/.config/holdfast/session.json`" + `, or where ` + cli.SessionFileEnv + ` says. "holdfast logout" deletes it.`,
 		Example: `  holdfast login https://tickets.example.org
   holdfast login https://tickets.example.org --mail anna@example.org`,
 		Args: cobra.ExactArgs(1),
@@ -200,7 +179,7 @@ The session is in ` + "`~/.config/holdfast/session.json`" + `, or where ` + sess
 			default:
 				return console.Usage(cmd, "you work for several organizations; name one with --organization: %s", organizations(session.Roles))
 			}
-			if err := saveSession(savedSession{session, organization}); err != nil {
+			if err := cli.SaveSession(cli.SavedSession{Session: session, Organization: organization}); err != nil {
 				return err
 			}
 			return a.Print(userList{session.Roles})
@@ -253,31 +232,13 @@ func (a *app) signIn(cmd *cobra.Command, site login.Site, mail string) (login.Se
 	return site.FinishDevice(ctx, device)
 }
 
-func saveSession(s savedSession) error {
-	path, err := sessionFile()
-	if err != nil {
-		return err
-	}
-	text, err := json.MarshalIndent(s, "", "  ")
-	if err != nil {
-		return err
-	}
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return err
-	}
-	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) { // WriteFile would keep its permissions
-		return err
-	}
-	return os.WriteFile(path, text, 0o600)
-}
-
 func (a *app) logoutCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "logout",
 		Short: "End the session of holdfast login on this machine",
 		Args:  cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			path, err := sessionFile()
+			path, err := cli.SessionFile()
 			if err == nil {
 				err = os.Remove(path)
 			}
@@ -287,37 +248,4 @@ func (a *app) logoutCommand() *cobra.Command {
 			return err
 		},
 	}
-}
-
-// sessionOptions returns how to connect through the frontend where the user has signed in. Without a session, endpoints
-// is nil.
-func (a *app) sessionOptions() (endpoints []string, options []client.Option, err error) {
-	s, err := a.session()
-	if s == nil {
-		return nil, nil, err
-	}
-	return login.Site{URL: s.Site}.Options(s.Session, s.Organization)
-}
-
-// session returns the session of "holdfast login"; nil if there is none, or the flags name nodes or a certificate.
-func (a *app) session() (*savedSession, error) {
-	path, err := sessionFile()
-	if a.direct || err != nil { // without a home folder there is no session
-		return nil, nil
-	}
-	text, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	} else if err != nil {
-		return nil, err
-	}
-	var s savedSession
-	if err := json.Unmarshal(text, &s); err != nil {
-		return nil, fmt.Errorf("%s is damaged; delete it with: holdfast logout", path)
-	}
-	if time.Now().UnixMilli() >= s.ExpiresMs {
-		return nil, &holdfast.Error{Kind: holdfast.Denied, Op: "login",
-			Message: "your session has expired; sign in again with: holdfast login " + s.Site}
-	}
-	return &s, nil
 }

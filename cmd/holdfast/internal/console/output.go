@@ -168,3 +168,21 @@ func YesNo(v bool) string {
 func Money(m holdfast.Money) string {
 	return m.Decimal() + " " + strings.ToUpper(string(m.Currency))
 }
+
+// Minor formats an amount in minor units, as Money does.
+func Minor(amount int64, c holdfast.Currency) string {
+	return Money(holdfast.Money{AmountMinor: amount, Currency: c})
+}
+
+// SeatList names seats in one line.
+func SeatList(seats []Seat) string {
+	labels := make([]string, len(seats))
+	for i, s := range seats {
+		labels[i] = s.String()
+	}
+	return strings.Join(labels, "; ")
+}
+
+// TimeLayout is the format of times in UTC.
+// TimeLayout is RFC 3339 in UTC with milliseconds.
+const TimeLayout = "2006-01-02T15:04:05.000Z"

@@ -1,6 +1,7 @@
-package main
+package payments
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"log/slog"
@@ -11,12 +12,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/frontend/settle"
 )
 
 func (a *app) paymentsReconcile() *cobra.Command {
-	var provider providerFlags
+	var provider ProviderFlags
 	var span settle.ReconcileOptions
 	c := &cobra.Command{
 		Use:   "reconcile EVENT --payments stripe|sandbox",
@@ -28,21 +30,21 @@ counted separately. Exit code 3: there are differences.`,
   holdfast payments reconcile harbour-arena-last-night --payments stripe --repair -o json`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			p, err := provider.open(cmd, false, slog.New(slog.DiscardHandler))
+			p, err := provider.Open(cmd, false, slog.New(slog.DiscardHandler))
 			if err != nil {
 				return err
 			}
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
 			host, _ := os.Hostname()
-			w, err := settle.New(cmd.Context(), settle.Config{Client: c, Provider: p, Limits: provider.limits(), Name: "reconcile/" + host + "/" + strconv.Itoa(os.Getpid())})
+			w, err := settle.New(cmd.Context(), settle.Config{Client: c, Provider: p, Limits: provider.Limits(), Name: "reconcile/" + host + "/" + strconv.Itoa(os.Getpid())})
 			if err != nil {
 				return err
 			}
 			defer w.Close()
-			report, err := w.Reconcile(cmd.Context(), parseEventRef(args[0]), span)
+			report, err := w.Reconcile(cmd.Context(), cli.ParseEventRef(args[0]), span)
 			if err != nil {
 				return err
 			}
@@ -55,7 +57,7 @@ counted separately. Exit code 3: there are differences.`,
 			return nil
 		},
 	}
-	provider.add(c)
+	provider.Add(c)
 	c.Flags().DurationVar(&span.Since, "since", 7*24*time.Hour, "read the provider's payments of at least this time; older payments that the cluster knows are always checked")
 	c.Flags().BoolVar(&span.Repair, "repair", false, "repair the differences that fetching the payment again can repair")
 	c.Flags().BoolVar(&span.AcceptRefunds, "accept-refunds", false, "record refunds that were made at the provider directly; the tickets stay valid")
@@ -94,7 +96,7 @@ type differenceOutput struct {
 }
 
 func newReconcileOutput(r settle.Report) reconcileOutput {
-	out := reconcileOutput{Event: r.Event.ID.String(), Name: r.Event.Name, From: r.From.UTC().Format(timeLayout), Index: r.Index, RestoreEpoch: uint32(r.RestoreEpoch),
+	out := reconcileOutput{Event: r.Event.ID.String(), Name: r.Event.Name, From: r.From.UTC().Format(console.TimeLayout), Index: r.Index, RestoreEpoch: uint32(r.RestoreEpoch),
 		Known: r.Known, Listed: r.Listed, InProgress: r.InProgress, Ledger: newLedgerOutput(r.Event, r.Ledger, r.Known),
 		CapturedMinor: r.Captured, RefundedMinor: r.Refunded, ManuallyMinor: r.Manually, Differences: []differenceOutput{}}
 	for _, d := range r.Differences {
@@ -116,20 +118,20 @@ func newReconcileOutput(r settle.Report) reconcileOutput {
 
 func (o reconcileOutput) Table(w io.Writer) {
 	c := o.Ledger.Currency
-	console.Row(w, "event", orElse(o.Name, o.Event))
+	console.Row(w, "event", cmp.Or(o.Name, o.Event))
 	console.Row(w, "payments", fmt.Sprintf("%d in the cluster, %d at the provider since %s, %d in progress", o.Known, o.Listed, o.From, o.InProgress))
-	console.Row(w, "captured", fmt.Sprintf("%s in the cluster, %s at the provider", minor(o.Ledger.CapturedMinor, c), minor(o.CapturedMinor, c)))
-	console.Row(w, "refunded", fmt.Sprintf("%s in the cluster, %s at the provider, %s pending", minor(o.Ledger.RefundedMinor, c), minor(o.RefundedMinor, c), minor(o.Ledger.OwedMinor, c)))
+	console.Row(w, "captured", fmt.Sprintf("%s in the cluster, %s at the provider", console.Minor(o.Ledger.CapturedMinor, c), console.Minor(o.CapturedMinor, c)))
+	console.Row(w, "refunded", fmt.Sprintf("%s in the cluster, %s at the provider, %s pending", console.Minor(o.Ledger.RefundedMinor, c), console.Minor(o.RefundedMinor, c), console.Minor(o.Ledger.OwedMinor, c)))
 	if o.ManuallyMinor > 0 {
-		console.Row(w, "", minor(o.ManuallyMinor, c)+" of the refunds by other means")
+		console.Row(w, "", console.Minor(o.ManuallyMinor, c)+" of the refunds by other means")
 	}
 	console.Row(w, "differences", len(o.Differences))
 	for _, d := range o.Differences {
 		console.Row(w)
-		console.Row(w, d.Kind, orElse(d.Payment, "no payment"))
+		console.Row(w, d.Kind, cmp.Or(d.Payment, "no payment"))
 		console.Row(w, "  order", fmt.Sprintf("%s, attempt %d", d.Order, d.Attempt))
-		console.Row(w, "  cluster", fmt.Sprintf("%s, %s", orElse(d.Shard, "unknown"), minor(d.ShardMinor, d.Currency)))
-		console.Row(w, "  provider", fmt.Sprintf("%s, %s", orElse(d.Provider, "unknown"), minor(d.ProviderMinor, d.Currency)))
+		console.Row(w, "  cluster", fmt.Sprintf("%s, %s", cmp.Or(d.Shard, "unknown"), console.Minor(d.ShardMinor, d.Currency)))
+		console.Row(w, "  provider", fmt.Sprintf("%s, %s", cmp.Or(d.Provider, "unknown"), console.Minor(d.ProviderMinor, d.Currency)))
 		repair := d.Repair
 		if d.Repaired {
 			repair = "repaired: the payment was fetched again"

@@ -1,4 +1,4 @@
-package main
+package order
 
 import (
 	"bufio"
@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 )
 
@@ -152,7 +153,7 @@ With --by-hand you have returned the money yourself, and the provider is not ask
 	c.Flags().BoolVar(&keep, "keep-seats", false, "do not put the seats on sale again")
 	c.Flags().StringVar(&reason, "reason", holdfast.RefundBuyer.String(), "who asked for the refund: buyer or organizer")
 	c.Flags().StringVar(&byHand, "by-hand", "", "reference of your transfer or cash payment, without the buyer's name")
-	commandFlag(c, &repeat)
+	cli.CommandFlag(c, &repeat)
 	return a.orderDesk(c, func(r *orderRun, _ []string) (err error) {
 		q := client.RefundRequest{Event: r.Event.EventRef, Order: r.id, ReturnSeats: !keep, ByHand: byHand}
 		switch reason {
@@ -166,7 +167,7 @@ With --by-hand you have returned the money yourself, and the provider is not ask
 		if c.Flags().Changed("by-hand") && byHand == "" {
 			return console.Usage(c, "--by-hand needs a reference")
 		}
-		if q.CommandID, err = parseCommandFlag(c, repeat); err != nil {
+		if q.CommandID, err = cli.ParseCommandFlag(c, repeat); err != nil {
 			return err
 		}
 		if q.Seats, err = r.ownSeats(seats); err == nil {

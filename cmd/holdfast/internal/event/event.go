@@ -1,11 +1,11 @@
-package main
+// Package event has the commands of "holdfast event", which set up, open, watch and cancel events.
+package event
 
 import (
 	"context"
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/capacity"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/eventfile"
 	"github.com/holdfast-db/holdfast/frontend/eventcheck"
@@ -20,7 +21,11 @@ import (
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
-func (a *app) eventCommand() *cobra.Command {
+type app struct{ *cli.App }
+
+// Command returns "holdfast event".
+func Command(shared *cli.App) *cobra.Command {
+	a := &app{shared}
 	c := &cobra.Command{Use: "event", Short: "Create, open and watch events"}
 	c.AddCommand(a.eventPlan(), a.eventApply(), a.eventCheck(), capacity.Command(a.Console),
 		a.eventPublish(), a.eventDelete(), a.eventMove(), a.eventExample(), a.eventSchema(), a.eventList(), a.eventShow(), a.eventWatch(),
@@ -32,14 +37,6 @@ func (a *app) eventCommand() *cobra.Command {
 		a.eventSale("pause", "Pause a sale: no new holds; existing holds can still be paid", (*client.Client).PauseSale),
 		a.eventSale("close", "Close the sale of an event for good", (*client.Client).CloseSale))
 	return c
-}
-
-// parseEventRef reads the name of an event, or its number as evt_7.
-func parseEventRef(text string) client.EventRef {
-	if id, err := holdfast.ParseEventID(text); err == nil {
-		return client.EventRef{ID: id}
-	}
-	return client.Named(text)
 }
 
 func (a *app) eventExample() *cobra.Command {
@@ -79,7 +76,7 @@ func (a *app) eventList() *cobra.Command {
 		Example: `  holdfast event list -o json`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
@@ -123,11 +120,11 @@ func (a *app) eventShow() *cobra.Command {
 		Annotations: map[string]string{console.YamlOK: "yes"},
 		Args:        cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			e, err := c.Event(cmd.Context(), parseEventRef(args[0]))
+			e, err := c.Event(cmd.Context(), cli.ParseEventRef(args[0]))
 			if err != nil {
 				return err
 			}
@@ -265,6 +262,51 @@ func (o eventOutput) Table(w io.Writer) {
 	}
 }
 
+// phaseOutput is a phase of the sale. Times are in UTC.
+type phaseOutput struct {
+	Name     string     `json:"name"`
+	OpensAt  time.Time  `json:"opens_at"`
+	ClosesAt *time.Time `json:"closes_at"` // null: it has no end
+	Audience string     `json:"audience"`
+	Open     bool       `json:"open"`
+}
+
+// audienceNames are the words for the audiences of phases.
+var audienceNames = map[command.Audience]string{command.ForEveryone: "everyone", command.ForCodes: "codes", command.ForAddresses: "mail addresses"}
+
+func phaseOutputs(spec *command.EventSpec, now time.Time) []phaseOutput {
+	phases, current := []phaseOutput{}, spec.PhaseAt(now.UnixMilli())
+	for i := range spec.Phases {
+		p := &spec.Phases[i]
+		out := phaseOutput{Name: p.Name, OpensAt: time.UnixMilli(p.Opens.UnixMs).UTC(), Audience: audienceNames[p.Audience], Open: i == current && p.Opens.UnixMs <= now.UnixMilli()}
+		if end := spec.PhaseEndMs(i); end != 0 {
+			at := time.UnixMilli(end).UTC()
+			out.ClosesAt = &at
+		}
+		phases = append(phases, out)
+	}
+	return phases
+}
+
+func printPhases(w io.Writer, phases []phaseOutput, zone string) {
+	local := func(t time.Time) string { return timezone.In(t.UnixMilli(), zone).Format("Mon 2006-01-02 15:04 MST") }
+	if len(phases) == 0 {
+		return
+	}
+	console.Row(w)
+	console.Row(w, "PHASE", "OPENS", "CLOSES", "FOR", "")
+	for _, p := range phases {
+		closes, open := "", ""
+		if p.ClosesAt != nil {
+			closes = local(*p.ClosesAt)
+		}
+		if p.Open {
+			open = "open"
+		}
+		console.Row(w, p.Name, local(p.OpensAt), closes, p.Audience, open)
+	}
+}
+
 func (a *app) eventSale(verb, short string, set func(*client.Client, context.Context, client.EventRef) error) *cobra.Command {
 	return &cobra.Command{
 		Use:     verb + " EVENT",
@@ -272,18 +314,18 @@ func (a *app) eventSale(verb, short string, set func(*client.Client, context.Con
 		Example: "  holdfast event " + verb + " harbour-arena-last-night",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			ref := parseEventRef(args[0])
+			ref := cli.ParseEventRef(args[0])
 			if verb == "open" {
 				e, err := c.Event(cmd.Context(), ref)
 				if err == nil {
 					err = eventcheck.Payable(&e.Spec, e.PaymentAccounts, false)
 				}
 				if err == nil {
-					err = publishDraft(cmd.Context(), c, &e)
+					err = PublishDraft(cmd.Context(), c, &e)
 				}
 				if err != nil {
 					return err
@@ -301,8 +343,8 @@ func (a *app) eventSale(verb, short string, set func(*client.Client, context.Con
 	}
 }
 
-// publishDraft publishes a draft before its sale or queue opens. It refuses one without date and venue.
-func publishDraft(ctx context.Context, c *client.Client, e *client.Event) error {
+// PublishDraft publishes a draft before its sale or queue opens. It refuses one without date and venue.
+func PublishDraft(ctx context.Context, c *client.Client, e *client.Event) error {
 	if e.Spec.Stage != command.StageDraft {
 		return nil
 	}
@@ -318,121 +360,4 @@ type saleOutput struct {
 func (o saleOutput) Table(w io.Writer) {
 	console.Row(w, "EVENT", "NAME", "SALE")
 	console.Row(w, o.Event, o.Name, o.Sale)
-}
-
-func (a *app) eventWatch() *cobra.Command {
-	var from uint64
-	var once bool
-	c := &cobra.Command{
-		Use:   "watch EVENT",
-		Short: "Show the figures of the dashboard until interrupted",
-		Long: `Show the figures of the dashboard until interrupted: seats, revenue, waiting room, drop-outs and alerts. --once prints
-them one time, also as JSON.
-
-Otherwise -o json and --from print the change feed. As JSON each line is one message with the changed seats and their
-new states; as a table there is one line per second in which something changed.`,
-		Example: `  holdfast event watch harbour-arena-last-night
-  holdfast event watch evt_1 -o json --from 4711`,
-		Args: cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
-			if err != nil {
-				return err
-			}
-			if once || a.Format == console.FormatTable && !cmd.Flags().Changed("from") {
-				return a.watchFigures(cmd.Context(), c, parseEventRef(args[0]), once)
-			}
-			w := watchPrinter{app: a}
-			for changes, err := range c.Watch(cmd.Context(), parseEventRef(args[0]), holdfast.Revision(from)) {
-				if err != nil && cmd.Context().Err() != nil {
-					return nil // interrupting is the normal end of a watch
-				}
-				if err == nil {
-					err = w.print(changes)
-				}
-				if err != nil {
-					return err
-				}
-			}
-			return nil
-		},
-	}
-	c.Flags().BoolVar(&once, "once", false, "print the figures one time")
-	c.Flags().Uint64Var(&from, "from", 0, "first revision to print; 0 begins with the state of all seats")
-	return c
-}
-
-// watchPrinter updates the seat counters from the changes that it receives.
-type watchPrinter struct {
-	app     *app
-	states  []holdfast.SeatState // empty when the watch did not begin with the state of all seats
-	counts  [holdfast.SeatStates]int
-	changed int // seats since the last printed line
-	printed time.Time
-}
-
-type changesOutput struct {
-	Revision holdfast.Revision `json:"revision"`
-	Index    uint64            `json:"index"`
-	Sale     string            `json:"sale"`
-	Full     bool              `json:"full,omitempty"`
-	Counts   *console.Counts   `json:"counts,omitempty"`
-	Seats    []seatChange      `json:"seats,omitempty"`
-}
-
-type seatChange struct {
-	Seat  holdfast.SeatIndex `json:"seat"`
-	State string             `json:"state"`
-}
-
-func (w *watchPrinter) print(c client.Changes) error {
-	if c.Full {
-		w.states, w.counts = c.States, [holdfast.SeatStates]int{}
-		for _, s := range c.States {
-			w.counts[s]++
-		}
-	}
-	out := changesOutput{Revision: c.Revision, Index: c.LogPosition.Index, Sale: c.Sale.String(), Full: c.Full}
-	for i, seat := range c.Seats {
-		if int(seat) < len(w.states) {
-			w.counts[w.states[seat]]--
-			w.states[seat] = c.SeatStates[i]
-			w.counts[w.states[seat]]++
-		}
-		out.Seats = append(out.Seats, seatChange{seat, c.SeatStates[i].String()})
-	}
-	w.changed += len(c.Seats)
-	if len(w.states) > 0 {
-		n := console.CountsOf(client.Counts{Free: w.counts[holdfast.Free], Held: w.counts[holdfast.Held], Paying: w.counts[holdfast.Paying],
-			Sold: w.counts[holdfast.Sold], Blocked: w.counts[holdfast.Blocked]})
-		out.Counts = &n
-	}
-	if w.app.Format == console.FormatJSON {
-		return console.PrintLine(w.app.Out, out)
-	}
-	return w.line(out)
-}
-
-// line prints at most one line per second, and none when nothing has changed.
-func (w *watchPrinter) line(o changesOutput) error {
-	if !o.Full && (w.changed == 0 || time.Since(w.printed) < time.Second) {
-		return nil
-	}
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s  revision %d  sale %s  changed %d", time.Now().Format(time.TimeOnly), o.Revision, o.Sale, w.changed)
-	if n := o.Counts; n != nil {
-		fmt.Fprintf(&b, "  free %d  held %d  paying %d  sold %d  blocked %d", n.Free, n.Held, n.Paying, n.Sold, n.Blocked)
-	}
-	w.changed, w.printed = 0, time.Now()
-	_, err := fmt.Fprintln(w.app.Out, b.String())
-	return err
-}
-
-// fetchLayout returns the layout that seat names come from. If the event cannot be read, seats are printed as numbers.
-func fetchLayout(ctx context.Context, c *client.Client, event client.EventRef) *command.Layout {
-	e, err := c.Event(ctx, event, client.AllowStale())
-	if err != nil {
-		return nil
-	}
-	return e.Layout
 }

@@ -1,4 +1,4 @@
-package main
+package event
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/frontend/orderdesk"
@@ -73,13 +74,13 @@ func (a *app) withProgress(cmd *cobra.Command, start func(*client.Client, *clien
 	wait := cmd.Flags().Bool("wait", false, "wait until all refunds and mails are sent; fail if some were refused")
 	cmd.Args, cmd.Annotations = cobra.ExactArgs(1), map[string]string{console.SheetOK: "yes"}
 	cmd.RunE = func(_ *cobra.Command, args []string) error {
-		c, err := a.connect()
+		c, err := a.Connect()
 		if err != nil {
 			return err
 		}
-		e, err := c.Event(cmd.Context(), parseEventRef(args[0]))
+		e, err := c.Event(cmd.Context(), cli.ParseEventRef(args[0]))
 		if err == nil {
-			err = a.checkBinaryOutput(cmd)
+			err = a.CheckBinaryOutput(cmd)
 		}
 		if err == nil {
 			err = start(c, &e)
@@ -107,7 +108,7 @@ func (a *app) printProgress(cmd *cobra.Command, c *client.Client, e *client.Even
 	}
 	out := progressOutput{p, e.Spec.Currency}
 	if a.Format == sheet.CSV || a.Format == sheet.XLSX {
-		err = a.printSheet(cmd, sheet.Table{Name: "Progress", Columns: []string{"figure", "value"}, Rows: out.rows})
+		err = a.PrintSheet(cmd, sheet.Table{Name: "Progress", Columns: []string{"figure", "value"}, Rows: out.rows})
 	} else {
 		err = a.Print(out)
 	}

@@ -1,4 +1,5 @@
-package main
+// Package simulate runs the admission controller against simulated crowds and prints the figures.
+package simulate
 
 import (
 	"bytes"
@@ -16,7 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/admission/simulation"
 )
 
-func (a *app) queueSimulate() *cobra.Command {
+// Command returns "holdfast queue simulate".
+func Command(to *console.Console) *cobra.Command {
 	var names []string
 	var plot string
 	var seed uint64
@@ -38,7 +40,7 @@ explains the scenarios and the figures:
 			if err != nil {
 				return err
 			}
-			out := simulationOutput{Items: []simulationResult{}}
+			out := Output{Items: []simulationResult{}}
 			for _, w := range scenarios {
 				if seed != 0 {
 					w.Seed = seed
@@ -53,7 +55,7 @@ explains the scenarios and the figures:
 				}
 				out.Items = append(out.Items, item)
 			}
-			return a.Print(out)
+			return to.Print(out)
 		},
 	}
 	c.Flags().StringSliceVar(&names, "scenario", nil, "scenarios to simulate; default: all")
@@ -104,7 +106,8 @@ func savePlot(path string, single bool, r simulation.Report) error {
 	return os.WriteFile(path, b.Bytes(), 0o644)
 }
 
-type simulationOutput struct {
+// Output has the figures of each scenario.
+type Output struct {
 	Items []simulationResult `json:"items"`
 }
 
@@ -113,7 +116,7 @@ type simulationResult struct {
 	Samples []simulation.Sample `json:"samples,omitempty"`
 }
 
-func (o simulationOutput) Table(w io.Writer) {
+func (o Output) Table(w io.Writer) {
 	console.Row(w, "SCENARIO", "PEOPLE", "CAME", "SOLD", "HALF", "99%", "HOLD P99", "SWING", "SESSIONS", "ORDERS/S", "IDLE", "OVER RULE", "RECOVERY", "BURST")
 	for _, f := range o.Items {
 		console.Row(w, f.Surge, f.People, f.Came, fmt.Sprintf("%d/%d", f.Sold, f.Units), fmt.Sprintf("%d s", f.SoldHalfS), fmt.Sprintf("%d s", f.Sold99S),

@@ -1,4 +1,4 @@
-package main
+package order
 
 import (
 	"io"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/frontend"
 	"github.com/holdfast-db/holdfast/frontend/person"
@@ -38,19 +39,19 @@ With --mail the buyer gets the tickets by mail: the first line of standard input
 			if err != nil {
 				return err
 			}
-			id, err := parseCommandFlag(cmd, repeat)
+			id, err := cli.ParseCommandFlag(cmd, repeat)
 			if err != nil {
 				return err
 			}
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			event, err := c.Event(cmd.Context(), parseEventRef(args[0]))
+			event, err := c.Event(cmd.Context(), cli.ParseEventRef(args[0]))
 			if err != nil {
 				return err
 			}
-			a.layout = event.Layout
+			a.Layout = event.Layout
 			var contact holdfast.ContactID
 			if mail {
 				if contact, err = storeBuyer(cmd, c, event.EventRef, hold, keys); err != nil {
@@ -61,8 +62,8 @@ With --mail the buyer gets the tickets by mail: the first line of standard input
 		},
 	}
 	c.Flags().BoolVar(&mail, "mail", false, "send the tickets to the address on standard input")
-	c.Flags().StringVar(&keys, "master-keys-file", os.Getenv(masterKeysEnv), "file with the master keys, for --mail; also from "+masterKeysEnv)
-	commandFlag(c, &repeat)
+	c.Flags().StringVar(&keys, "master-keys-file", os.Getenv(cli.MasterKeysEnv), "file with the master keys, for --mail; also from "+cli.MasterKeysEnv)
+	cli.CommandFlag(c, &repeat)
 	return c
 }
 
@@ -111,7 +112,7 @@ func (a *app) invoice(cmd *cobra.Command, c *client.Client, hold holdfast.HoldID
 	if err != nil {
 		return err
 	}
-	return a.Print(newOrderOutput(o, a.layout))
+	return a.Print(newOrderOutput(o, a.Layout))
 }
 
 func (a *app) orderTickets() *cobra.Command {
@@ -141,11 +142,11 @@ tickets.`,
 			if err != nil {
 				return err
 			}
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			event, err := c.Locate(cmd.Context(), parseEventRef(args[0]))
+			event, err := c.Locate(cmd.Context(), cli.ParseEventRef(args[0]))
 			if err != nil {
 				return err
 			}

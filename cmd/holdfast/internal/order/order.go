@@ -1,6 +1,8 @@
-package main
+// Package order has the commands of "holdfast order", which find, change and refund orders.
+package order
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"net/url"
@@ -13,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/login"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/frontend/orderdesk"
 	"github.com/holdfast-db/holdfast/frontend/person"
@@ -20,7 +23,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-func (a *app) orderCommand() *cobra.Command {
+type app struct{ *cli.App }
+
+// Command returns "holdfast order".
+func Command(shared *cli.App) *cobra.Command {
+	a := &app{shared}
 	c := &cobra.Command{Use: "order", Short: "Find, change and refund orders, and sell by invoice"}
 	c.AddCommand(a.orderShow(), a.orderList(), a.orderFind(), a.orderRefund(), a.orderInvoice(), a.orderResend(), a.orderChange(),
 		a.orderTickets())
@@ -32,18 +39,18 @@ type orderRun struct {
 	orderdesk.Desk
 	a       *app
 	cmd     *cobra.Command
-	id      holdfast.OrderID // of commands with the argument ORDER
-	session *savedSession    // after holdfast login: the site does the work that needs names
+	id      holdfast.OrderID  // of commands with the argument ORDER
+	session *cli.SavedSession // after holdfast login: the site does the work that needs names
 }
 
 // orderDesk completes a command whose first argument is EVENT.
 func (a *app) orderDesk(c *cobra.Command, run func(r *orderRun, args []string) error) *cobra.Command {
-	keys := c.Flags().String("master-keys-file", os.Getenv(masterKeysEnv),
-		"file with the master keys, for names and addresses; also from "+masterKeysEnv+"; not needed after holdfast login")
+	keys := c.Flags().String("master-keys-file", os.Getenv(cli.MasterKeysEnv),
+		"file with the master keys, for names and addresses; also from "+cli.MasterKeysEnv+"; not needed after holdfast login")
 	c.Annotations = map[string]string{console.SheetOK: "yes"}
 	c.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		r := &orderRun{a: a, cmd: cmd}
-		if err := a.checkBinaryOutput(cmd); err != nil {
+		if err := a.CheckBinaryOutput(cmd); err != nil {
 			return err
 		}
 		if strings.Contains(cmd.Use, " ORDER") {
@@ -51,15 +58,15 @@ func (a *app) orderDesk(c *cobra.Command, run func(r *orderRun, args []string) e
 				return err
 			}
 		}
-		if r.Client, err = a.connect(); err != nil {
+		if r.Client, err = a.Connect(); err != nil {
 			return err
 		}
-		e, err := r.Client.Event(cmd.Context(), parseEventRef(args[0]))
+		e, err := r.Client.Event(cmd.Context(), cli.ParseEventRef(args[0]))
 		if err != nil {
 			return err
 		}
-		r.Reader, r.Event, a.layout = r.Client, &e, e.Layout
-		if r.session, err = a.session(); err != nil {
+		r.Reader, r.Event, a.Layout = r.Client, &e, e.Layout
+		if r.session, err = a.Session(); err != nil {
 			return err
 		}
 		if r.session == nil && *keys != "" {
@@ -179,12 +186,9 @@ type manualRefundOutput struct {
 
 var saleKindNames = map[command.SaleKind]string{command.SoldByPayment: "paid", command.SoldFree: "free", command.SoldByInvoice: "invoiced"}
 
-// timeLayout is RFC 3339 in UTC with milliseconds.
-const timeLayout = "2006-01-02T15:04:05.000Z"
-
 func newOrderOutput(o client.Order, layout *command.Layout) orderOutput {
 	out := orderOutput{Order: o.ID.String(), Event: o.Event.ID.String(), Buyer: o.Buyer.String(), Seats: console.PricedSeatsOf(layout, o.Seats, o.Prices), Amount: o.Amount,
-		Kind: saleKindNames[o.SaleKind], Payment: o.Payment, Attempt: o.Attempt, SoldAt: o.SoldAt.UTC().Format(timeLayout), Shard: o.LogPosition.Shard, Index: o.LogPosition.Index,
+		Kind: saleKindNames[o.SaleKind], Payment: o.Payment, Attempt: o.Attempt, SoldAt: o.SoldAt.UTC().Format(console.TimeLayout), Shard: o.LogPosition.Shard, Index: o.LogPosition.Index,
 		State: o.State.String(), CapturedMinor: o.CapturedMinor, OwedMinor: o.OwedMinor, RefundedMinor: o.RefundedMinor, ChargedBackMinor: o.ChargedBackMinor,
 		Disputed: o.Disputed}
 	for _, l := range o.LineItems {
@@ -194,7 +198,7 @@ func newOrderOutput(o client.Order, layout *command.Layout) orderOutput {
 		out.FailedRefunds = append(out.FailedRefunds, failedRefundOutput{r.Effect.String(), r.AmountMinor, r.Code})
 	}
 	for _, r := range o.ManualRefunds {
-		out.ManualRefunds = append(out.ManualRefunds, manualRefundOutput{r.At.UTC().Format(timeLayout), r.AmountMinor, r.Author, r.Reference})
+		out.ManualRefunds = append(out.ManualRefunds, manualRefundOutput{r.At.UTC().Format(console.TimeLayout), r.AmountMinor, r.Author, r.Reference})
 	}
 	if len(o.Refunded) > 0 {
 		out.Refunded = console.SeatsOf(layout, o.Refunded)
@@ -211,7 +215,7 @@ func newOrderOutput(o client.Order, layout *command.Layout) orderOutput {
 func (o orderOutput) Table(w io.Writer) {
 	money := func(name string, amount int64) {
 		if amount != 0 {
-			console.Row(w, name, minor(amount, o.Amount.Currency))
+			console.Row(w, name, console.Minor(amount, o.Amount.Currency))
 		}
 	}
 	console.Row(w, "order", o.Order)
@@ -232,7 +236,7 @@ func (o orderOutput) Table(w io.Writer) {
 	console.Row(w, "state", state)
 	console.Row(w, "amount", console.Money(o.Amount))
 	for _, l := range o.LineItems {
-		console.Row(w, "  "+strings.ReplaceAll(l.Kind, "_", " "), minor(l.AmountMinor, o.Amount.Currency))
+		console.Row(w, "  "+strings.ReplaceAll(l.Kind, "_", " "), console.Minor(l.AmountMinor, o.Amount.Currency))
 	}
 	console.Row(w, "sold by", o.Kind)
 	if o.Payment != "" {
@@ -241,7 +245,7 @@ func (o orderOutput) Table(w io.Writer) {
 	money("captured", o.CapturedMinor)
 	money("refund pending", o.OwedMinor)
 	for _, r := range o.FailedRefunds {
-		console.Row(w, "refund failed", fmt.Sprintf("%s, %s: %s", minor(r.AmountMinor, o.Amount.Currency), r.Effect, orElse(r.Code, "not tried yet")))
+		console.Row(w, "refund failed", fmt.Sprintf("%s, %s: %s", console.Minor(r.AmountMinor, o.Amount.Currency), r.Effect, cmp.Or(r.Code, "not tried yet")))
 	}
 	money("refunded", o.RefundedMinor)
 	for _, r := range o.ManualRefunds {
@@ -249,7 +253,7 @@ func (o orderOutput) Table(w io.Writer) {
 		if r.Author != "" {
 			by = " by " + r.Author
 		}
-		console.Row(w, "  by other means", fmt.Sprintf("%s, recorded at %s%s: %s", minor(r.AmountMinor, o.Amount.Currency), r.At, by, r.Reference))
+		console.Row(w, "  by other means", fmt.Sprintf("%s, recorded at %s%s: %s", console.Minor(r.AmountMinor, o.Amount.Currency), r.At, by, r.Reference))
 	}
 	money("charged back", o.ChargedBackMinor)
 	console.Row(w, "sold at", o.SoldAt)

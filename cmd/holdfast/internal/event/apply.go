@@ -1,4 +1,4 @@
-package main
+package event
 
 import (
 	"cmp"
@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/eventfile"
 	"github.com/holdfast-db/holdfast/frontend/eventcheck"
@@ -69,7 +70,7 @@ func (a *app) planEvents(cmd *cobra.Command, paths []string) ([]eventfile.File, 
 	if err != nil {
 		return nil, nil, err
 	}
-	c, err := a.connect()
+	c, err := a.Connect()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -154,7 +155,7 @@ func (o planOutput) Table(w io.Writer) {
 			console.Row(w)
 			console.Row(w, fmt.Sprintf("%s: %s cannot change: %s", e.Name, e.Field, e.Refusal))
 			if len(e.Seats) > 0 {
-				console.Row(w, "seats in the way: "+seatList(e.Seats))
+				console.Row(w, "seats in the way: "+console.SeatList(e.Seats))
 			}
 		}
 	}
@@ -163,7 +164,7 @@ func (o planOutput) Table(w io.Writer) {
 func reallocatedText(event string, seats []console.Seat) string {
 	const shown = 20
 	text := fmt.Sprintf("%s: held or sold seats change their allocation; their buyers keep them: %s",
-		event, seatList(seats[:min(len(seats), shown)]))
+		event, console.SeatList(seats[:min(len(seats), shown)]))
 	if len(seats) > shown {
 		text += fmt.Sprintf("; and %d more", len(seats)-shown)
 	}
@@ -195,7 +196,7 @@ first.`,
 		}
 		for _, p := range plans {
 			if p.Refusal != nil && p.Changes() {
-				a.layout = p.Current.Layout
+				a.Layout = p.Current.Layout
 				p.Refusal.Op = "apply " + p.Next.Name
 				return p.Refusal
 			}
@@ -225,7 +226,7 @@ first.`,
 }
 
 func (a *app) applyFile(ctx context.Context, f eventfile.File) (appliedEvent, error) {
-	c, err := a.connect()
+	c, err := a.Connect()
 	if err != nil {
 		return appliedEvent{}, err
 	}
@@ -285,11 +286,11 @@ a title, a date and a venue. Other problems that "event check" finds are printed
 		Example: "  holdfast event publish hamlet-2027-03-12",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			ref := parseEventRef(args[0])
+			ref := cli.ParseEventRef(args[0])
 			e, err := c.Event(cmd.Context(), ref)
 			if err == nil {
 				err = eventcheck.Payable(&e.Spec, e.PaymentAccounts, false)
@@ -324,11 +325,11 @@ opens, and mail problems to the event's contact.`,
 		Example: "  holdfast event check hamlet-2027-03-12",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			e, err := c.Event(cmd.Context(), parseEventRef(args[0]))
+			e, err := c.Event(cmd.Context(), cli.ParseEventRef(args[0]))
 			if err != nil {
 				return err
 			}
@@ -346,10 +347,10 @@ opens, and mail problems to the event's contact.`,
 
 // memberAddresses returns the addresses of nodes; none for people who work through a frontend.
 func (a *app) memberAddresses() []string {
-	if through, _, err := a.sessionOptions(); through != nil || err != nil {
+	if through, _, err := a.SessionOptions(); through != nil || err != nil {
 		return nil
 	}
-	return a.endpoints
+	return a.Endpoints
 }
 
 type checkOutput struct {
@@ -370,11 +371,11 @@ func (a *app) eventDelete() *cobra.Command {
 		Example: "  holdfast event delete hamlet-2027-03-12",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			ref, err := c.Locate(cmd.Context(), parseEventRef(args[0]))
+			ref, err := c.Locate(cmd.Context(), cli.ParseEventRef(args[0]))
 			if err == nil {
 				err = c.DeleteEvent(cmd.Context(), ref)
 			}

@@ -1,4 +1,4 @@
-package main
+package order
 
 import (
 	"bytes"
@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/suggest"
 	"github.com/holdfast-db/holdfast/frontend/orderdesk"
@@ -63,7 +64,7 @@ Names and addresses are read from standard input, so that the list of processes 
 	return a.orderDesk(c, func(r *orderRun, args []string) error {
 		texts := append([]string{*contact, *payment}, args[1:]...)
 		if *buyer != "" {
-			texts = append(texts, parseBuyer(*buyer).String())
+			texts = append(texts, cli.ParseBuyer(*buyer).String())
 		}
 		if *name || *mail {
 			text, err := r.personalQuery(*mail)
@@ -84,7 +85,7 @@ func (r *orderRun) personalQuery(mail bool) (string, error) {
 	if r.Vault == nil && r.session == nil {
 		return "", console.Usage(r.cmd, "names and addresses need --master-keys-file, or holdfast login")
 	}
-	text, err := readMail(r.cmd.InOrStdin())
+	text, err := cli.ReadMail(r.cmd.InOrStdin())
 	if _, invalid := person.Clean(person.Person{Mail: text}); err == nil && mail && invalid != nil {
 		return "", console.Usage(r.cmd, "--mail: standard input does not begin with a mail address")
 	}
@@ -101,7 +102,7 @@ func (r *orderRun) printOrders(text, state string) error {
 	case r.session != nil && r.wantsSheet():
 		return r.atSite(r.a.Out, "", url.Values{"query": {text}, "state": {state}, "format": {r.a.Format}})
 	case r.wantsSheet():
-		return r.a.printSheet(r.cmd, r.Table(r.cmd.Context(), text, state))
+		return r.a.PrintSheet(r.cmd, r.Table(r.cmd.Context(), text, state))
 	case r.session != nil && text != "":
 		orders = r.findAtSite(text)
 	}

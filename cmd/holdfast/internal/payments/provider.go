@@ -1,4 +1,4 @@
-package main
+package payments
 
 import (
 	"cmp"
@@ -20,16 +20,16 @@ import (
 	"github.com/holdfast-db/holdfast/payment/stripe"
 )
 
-// providerFlags select the payment provider. Secret keys come from files or the environment, never from flags, because
+// ProviderFlags select the payment provider. Secret keys come from files or the environment, never from flags, because
 // the list of processes shows flags.
-type providerFlags struct {
-	payments        string
-	sandbox         string
+type ProviderFlags struct {
+	Name            string
+	SandboxURL      string
 	keyFile         string
 	webhookFile     string
 	allowSlow       bool
 	methodNames     []string
-	methods         payment.Methods // from methodNames, by parseMethods
+	Methods         payment.Methods // from methodNames, by ParseMethods
 	readsPerSecond  uint32
 	writesPerSecond uint32
 }
@@ -37,54 +37,54 @@ type providerFlags struct {
 // Names of the providers, and environment variables with their keys.
 const (
 	providerStripe  = "stripe"
-	providerSandbox = "sandbox"
+	ProviderSandbox = "sandbox"
 
-	stripeKeyEnv     = "HOLDFAST_STRIPE_KEY"
-	stripeWebhookEnv = "HOLDFAST_STRIPE_WEBHOOK_SECRET"
-	sandboxDefault   = "http://127.0.0.1:7480"
+	StripeKeyEnv     = "HOLDFAST_STRIPE_KEY"
+	StripeWebhookEnv = "HOLDFAST_STRIPE_WEBHOOK_SECRET"
+	SandboxDefault   = "http://127.0.0.1:7480"
 )
 
-func (f *providerFlags) add(c *cobra.Command) {
-	c.Flags().StringVar(&f.payments, "payments", "", "payment provider: stripe or sandbox; required")
-	c.Flags().StringVar(&f.sandbox, "sandbox", sandboxDefault, "with --payments sandbox: address of the sandbox")
-	c.Flags().StringVar(&f.keyFile, "payments-key-file", "", "file with the provider's secret key; default: environment variable "+stripeKeyEnv)
-	c.Flags().StringVar(&f.webhookFile, "payments-webhook-file", "", "file with the secrets of the provider's webhooks, one on each line; default: environment variable "+stripeWebhookEnv)
+func (f *ProviderFlags) Add(c *cobra.Command) {
+	c.Flags().StringVar(&f.Name, "payments", "", "payment provider: stripe or sandbox; required")
+	c.Flags().StringVar(&f.SandboxURL, "sandbox", SandboxDefault, "with --payments sandbox: address of the sandbox")
+	c.Flags().StringVar(&f.keyFile, "payments-key-file", "", "file with the provider's secret key; default: environment variable "+StripeKeyEnv)
+	c.Flags().StringVar(&f.webhookFile, "payments-webhook-file", "", "file with the secrets of the provider's webhooks, one on each line; default: environment variable "+StripeWebhookEnv)
 	c.Flags().Uint32Var(&f.readsPerSecond, "payments-reads", 80, "the provider's rate limit for reads per second, for the whole cluster")
 	c.Flags().Uint32Var(&f.writesPerSecond, "payments-writes", 80, "the provider's rate limit for writes per second, for the whole cluster")
 }
 
-// addMethods adds the flag with the payment methods, for commands that create payments.
-func (f *providerFlags) addMethods(c *cobra.Command) {
+// AddMethods adds the flag with the payment methods, for commands that create payments.
+func (f *ProviderFlags) AddMethods(c *cobra.Command) {
 	c.Flags().StringSliceVar(&f.methodNames, "payment-methods", []string{"card"},
 		"payment methods that buyers are offered, by Stripe's names, such as card,link,ideal; docs/providers.md lists them")
 	c.Flags().BoolVar(&f.allowSlow, "allow-slow-payments", false,
 		"allow direct debits in --payment-methods; their seats are kept for days, until the bank answers")
 }
 
-// parseMethods checks the payment methods.
-func (f *providerFlags) parseMethods(cmd *cobra.Command) (err error) {
-	if f.methods, err = payment.ParseMethods(f.methodNames); err != nil {
+// ParseMethods checks the payment methods.
+func (f *ProviderFlags) ParseMethods(cmd *cobra.Command) (err error) {
+	if f.Methods, err = payment.ParseMethods(f.methodNames); err != nil {
 		return console.Usage(cmd, "--payment-methods: %v", err)
 	}
-	if slow := f.methods.Slow(); slow != "" && !f.allowSlow {
+	if slow := f.Methods.Slow(); slow != "" && !f.allowSlow {
 		return console.Usage(cmd, "--payment-methods: %s confirms a payment only after days, and its seats are kept that long: "+
 			"remove it, or add --allow-slow-payments", slow)
 	}
 	return nil
 }
 
-// limits returns the rate limits of the provider's account, for the whole cluster.
-func (f *providerFlags) limits() payment.Limits {
+// Limits returns the rate limits of the provider's account, for the whole cluster.
+func (f *ProviderFlags) Limits() payment.Limits {
 	return payment.Limits{ReadsPerSecond: f.readsPerSecond, WritesPerSecond: f.writesPerSecond}
 }
 
-// checkNoSecretKey refuses a secret key on a frontend that must not have one.
-func (f *providerFlags) checkNoSecretKey(cmd *cobra.Command) error {
+// CheckNoSecretKey refuses a secret key on a frontend that must not have one.
+func (f *ProviderFlags) CheckNoSecretKey(cmd *cobra.Command) error {
 	switch {
-	case f.payments != providerStripe && f.payments != providerSandbox:
+	case f.Name != providerStripe && f.Name != ProviderSandbox:
 		return console.Usage(cmd, "--payments is required: stripe or sandbox")
-	case f.keyFile != "" || os.Getenv(stripeKeyEnv) != "":
-		return console.Usage(cmd, "--settlement: a frontend that delegates payments must not have the provider's secret key; remove --payments-key-file and %s", stripeKeyEnv)
+	case f.keyFile != "" || os.Getenv(StripeKeyEnv) != "":
+		return console.Usage(cmd, "--settlement: a frontend that delegates payments must not have the provider's secret key; remove --payments-key-file and %s", StripeKeyEnv)
 	}
 	return nil
 }
@@ -96,15 +96,15 @@ type providerKeys struct {
 }
 
 // openKeys reads the secrets, and reads their files again when they change.
-func (f *providerFlags) openKeys(webhooks bool, log *slog.Logger) (*reload.Value[providerKeys], error) {
+func (f *ProviderFlags) openKeys(webhooks bool, log *slog.Logger) (*reload.Value[providerKeys], error) {
 	read := func(last *providerKeys) (*providerKeys, error) {
 		var next providerKeys
 		var err error
-		if next.key, err = payment.ReadSecret(f.keyFile, stripeKeyEnv); err != nil {
+		if next.key, err = payment.ReadSecret(f.keyFile, StripeKeyEnv); err != nil {
 			return nil, fmt.Errorf("the provider's secret key: %w", err)
 		}
 		if webhooks {
-			if next.webhooks, err = payment.ReadSecrets(f.webhookFile, stripeWebhookEnv); err != nil {
+			if next.webhooks, err = payment.ReadSecrets(f.webhookFile, StripeWebhookEnv); err != nil {
 				return nil, fmt.Errorf("the secret of the webhooks: %w", err)
 			}
 		}
@@ -117,17 +117,17 @@ func (f *providerFlags) openKeys(webhooks bool, log *slog.Logger) (*reload.Value
 	return reload.New(log, read, files...)
 }
 
-// open creates the provider. webhooks says whether it must verify webhooks.
-func (f *providerFlags) open(cmd *cobra.Command, webhooks bool, log *slog.Logger) (payment.Provider, error) {
-	cfg := stripe.Config{Methods: f.methods}
-	switch f.payments {
+// Open creates the provider. webhooks says whether it must verify webhooks.
+func (f *ProviderFlags) Open(cmd *cobra.Command, webhooks bool, log *slog.Logger) (payment.Provider, error) {
+	cfg := stripe.Config{Methods: f.Methods}
+	switch f.Name {
 	case providerStripe:
-	case providerSandbox:
-		cfg.Backend = cmp.Or(f.sandbox, sandboxDefault)
+	case ProviderSandbox:
+		cfg.Backend = cmp.Or(f.SandboxURL, SandboxDefault)
 	case "":
 		return nil, console.Usage(cmd, "--payments is required: stripe or sandbox")
 	default:
-		return nil, console.Usage(cmd, "--payments is stripe or sandbox, not %q", f.payments)
+		return nil, console.Usage(cmd, "--payments is stripe or sandbox, not %q", f.Name)
 	}
 	keys, err := f.openKeys(webhooks, log)
 	if err != nil {
@@ -137,13 +137,13 @@ func (f *providerFlags) open(cmd *cobra.Command, webhooks bool, log *slog.Logger
 	cfg.Keys = func() (payment.Secret, []payment.Secret) { now := keys.Get(); return now.key, now.webhooks }
 	p, err := stripe.New(cfg)
 	if err != nil {
-		return nil, console.Usage(cmd, "--payments %s: %v", f.payments, err)
+		return nil, console.Usage(cmd, "--payments %s: %v", f.Name, err)
 	}
 	return p, nil
 }
 
-// publishableEnv is the environment variable with the publishable key, which browsers may see.
-const publishableEnv = "HOLDFAST_STRIPE_PUBLISHABLE_KEY"
+// PublishableEnv is the environment variable with the publishable key, which browsers may see.
+const PublishableEnv = "HOLDFAST_STRIPE_PUBLISHABLE_KEY"
 
 func (a *app) paymentsSandbox() *cobra.Command {
 	var listen, keyFile, webhookFile, journal string
@@ -165,14 +165,14 @@ and pk_test_. docs/reference/sandbox.md lists the test cards and the faults that
 			cfg := sandbox.Config{Seed: seed, Journal: journal, Latency: sandbox.Latency{Mean: latency, Max: 20 * latency},
 				Webhooks: sandbox.Webhooks{Spread: spread, DuplicatesPerMille: duplicates, LostPerMille: lost}}
 			var err error
-			if cfg.SecretKey, err = payment.ReadSecret(keyFile, stripeKeyEnv); err != nil {
+			if cfg.SecretKey, err = payment.ReadSecret(keyFile, StripeKeyEnv); err != nil {
 				return console.Usage(cmd, "the secret key: %v", err)
 			}
-			if cfg.PublishableKey, err = payment.ReadSecret("", publishableEnv); err != nil {
+			if cfg.PublishableKey, err = payment.ReadSecret("", PublishableEnv); err != nil {
 				return console.Usage(cmd, "the publishable key: %v", err)
 			}
 			if len(webhooks) > 0 {
-				secret, err := payment.ReadSecret(webhookFile, stripeWebhookEnv)
+				secret, err := payment.ReadSecret(webhookFile, StripeWebhookEnv)
 				if err != nil {
 					return console.Usage(cmd, "the secret of the webhooks: %v", err)
 				}
@@ -183,9 +183,9 @@ and pk_test_. docs/reference/sandbox.md lists the test cards and the faults that
 			return a.runSandbox(cmd, listen, cfg)
 		},
 	}
-	c.Flags().StringVar(&listen, "listen", strings.TrimPrefix(sandboxDefault, "http://"), "address to listen on; loopback only, because the connection is not encrypted")
-	c.Flags().StringVar(&keyFile, "payments-key-file", "", "file with the secret key; default: environment variable "+stripeKeyEnv)
-	c.Flags().StringVar(&webhookFile, "payments-webhook-file", "", "file with the secret of the webhooks; default: environment variable "+stripeWebhookEnv)
+	c.Flags().StringVar(&listen, "listen", strings.TrimPrefix(SandboxDefault, "http://"), "address to listen on; loopback only, because the connection is not encrypted")
+	c.Flags().StringVar(&keyFile, "payments-key-file", "", "file with the secret key; default: environment variable "+StripeKeyEnv)
+	c.Flags().StringVar(&webhookFile, "payments-webhook-file", "", "file with the secret of the webhooks; default: environment variable "+StripeWebhookEnv)
 	c.Flags().StringArrayVar(&webhooks, "webhook", nil, "send webhooks to this URL; can be repeated")
 	c.Flags().StringVar(&journal, "journal", "", "file that keeps the payments across restarts")
 	c.Flags().Uint64Var(&seed, "seed", 1, "seed of ids, latencies and the order of webhooks")

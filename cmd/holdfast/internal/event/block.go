@@ -1,4 +1,4 @@
-package main
+package event
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 )
 
@@ -18,16 +19,16 @@ func (a *app) eventBlock(verb, short string, change func(*client.Client, context
 		Example: "  holdfast event " + verb + " harbour-arena-last-night 104/A/10 104/A/11\n  holdfast event " + verb + " harbour-arena-last-night 104/B    # a whole row",
 		Args:    cobra.MinimumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			e, err := c.Event(cmd.Context(), parseEventRef(args[0]))
+			e, err := c.Event(cmd.Context(), cli.ParseEventRef(args[0]))
 			if err != nil {
 				return err
 			}
-			a.layout = e.Layout
-			seats, err := parseSeats(cmd, &e, args[1:])
+			a.Layout = e.Layout
+			seats, err := cli.ParseSeats(cmd, &e, args[1:])
 			if err != nil {
 				return err
 			}
@@ -52,7 +53,7 @@ func (a *app) eventAllocate() *cobra.Command {
 				return err
 			}
 			name := func(i int) string { return e.Spec.AllocationName(holdfast.AllocationIndex(i)) }
-			at, err := findName(cmd, "allocation", to, 1+len(e.Spec.Allocations), name)
+			at, err := cli.FindName(cmd, "allocation", to, 1+len(e.Spec.Allocations), name)
 			if err != nil {
 				return err
 			}
@@ -78,12 +79,4 @@ type blockOutput struct {
 func (o blockOutput) Table(w io.Writer) {
 	console.Row(w, "EVENT", "NAME", "CHANGED", "BLOCKED", "FREE")
 	console.Row(w, o.Event, o.Name, o.Changed, o.Blocked, o.Free)
-}
-
-// parseSeats finds seats by SECTION/ROW/SEAT, and all seats of a row by SECTION/ROW.
-func parseSeats(cmd *cobra.Command, e *client.Event, texts []string) (seats []holdfast.SeatIndex, err error) {
-	if seats, err = e.Layout.FindSeats(texts...); err != nil {
-		return nil, console.Usage(cmd, "seat %v", err)
-	}
-	return seats, nil
 }

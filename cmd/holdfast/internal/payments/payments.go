@@ -1,6 +1,9 @@
-package main
+// Package payments has the commands of "holdfast payments", which show and repeat payment work.
+// It also has the flags that select the payment provider.
+package payments
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -10,12 +13,17 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/suggest"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-func (a *app) paymentsCommand() *cobra.Command {
+type app struct{ *cli.App }
+
+// Command returns "holdfast payments".
+func Command(shared *cli.App) *cobra.Command {
+	a := &app{shared}
 	c := &cobra.Command{Use: "payments", Short: "Show and repeat payment work, compare it with the provider"}
 	c.AddCommand(a.paymentsStatus(), a.paymentsEffects(), a.paymentsRetry(), a.paymentsMarkRefunded(), a.paymentsReconcile(), a.paymentsResume(), a.paymentsSandbox())
 	return c
@@ -31,7 +39,7 @@ other means, and then be completed with "payments mark-refunded".`,
 		Example: `  holdfast payments status
   holdfast payments status harbour-arena-last-night -o json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
@@ -66,7 +74,7 @@ func resolveEvents(cmd *cobra.Command, c *client.Client, names []string) (events
 		return events, err
 	}
 	for _, name := range names {
-		e, err := c.Locate(cmd.Context(), parseEventRef(name))
+		e, err := c.Locate(cmd.Context(), cli.ParseEventRef(name))
 		if err != nil {
 			return nil, err
 		}
@@ -182,20 +190,9 @@ func (o paymentsStatusOutput) Table(w io.Writer) {
 		console.Row(w, "EVENT", "PAYMENTS", "CAPTURED", "TO CAPTURE", "NET SALES", "FEES KEPT", "REFUND PENDING", "REFUNDED", "CHARGED BACK")
 	}
 	for _, e := range o.Events {
-		console.Row(w, orElse(e.Name, e.Event), e.Payments, minor(e.CapturedMinor, e.Currency), minor(e.CapturingMinor, e.Currency), minor(e.LiveMinor, e.Currency), minor(e.KeptMinor, e.Currency),
-			minor(e.OwedMinor, e.Currency), minor(e.RefundedMinor, e.Currency), minor(e.ChargedBackMinor, e.Currency))
+		console.Row(w, cmp.Or(e.Name, e.Event), e.Payments, console.Minor(e.CapturedMinor, e.Currency), console.Minor(e.CapturingMinor, e.Currency), console.Minor(e.LiveMinor, e.Currency), console.Minor(e.KeptMinor, e.Currency),
+			console.Minor(e.OwedMinor, e.Currency), console.Minor(e.RefundedMinor, e.Currency), console.Minor(e.ChargedBackMinor, e.Currency))
 	}
-}
-
-func minor(amount int64, c holdfast.Currency) string {
-	return console.Money(holdfast.Money{AmountMinor: amount, Currency: c})
-}
-
-func orElse(s, otherwise string) string {
-	if s == "" {
-		return otherwise
-	}
-	return s
 }
 
 func (a *app) paymentsEffects() *cobra.Command {
@@ -207,7 +204,7 @@ func (a *app) paymentsEffects() *cobra.Command {
 		Example: `  holdfast payments effects --dead-lettered
   holdfast payments effects harbour-arena-last-night --kind capture -o json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
@@ -282,7 +279,7 @@ func newEffectOutput(e client.Effect) effectOutput {
 		out.Reason = e.Reason.String()
 	}
 	if !e.Latest.IsZero() {
-		out.Latest = e.Latest.UTC().Format(timeLayout)
+		out.Latest = e.Latest.UTC().Format(console.TimeLayout)
 	}
 	return out
 }
@@ -310,11 +307,11 @@ func (a *app) paymentsRetry() *cobra.Command {
 			if all == (len(args) > 1) {
 				return console.Usage(cmd, "give effects or --all")
 			}
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			event, err := c.Locate(cmd.Context(), parseEventRef(args[0]))
+			event, err := c.Locate(cmd.Context(), cli.ParseEventRef(args[0]))
 			if err != nil {
 				return err
 			}
@@ -356,11 +353,11 @@ First look at the payment provider whether the refund was made after all, so tha
 			if err != nil {
 				return err
 			}
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			event, err := c.Locate(cmd.Context(), parseEventRef(args[0]))
+			event, err := c.Locate(cmd.Context(), cli.ParseEventRef(args[0]))
 			if err != nil {
 				return err
 			}
@@ -437,11 +434,11 @@ event of the shard and repair the differences, then resume, then retry the dead-
 			if restoreEpoch == 0 {
 				return console.Usage(cmd, `--restore-epoch: give the epoch that "payments reconcile" has printed`)
 			}
-			c, err := a.connect()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			event, err := c.Locate(cmd.Context(), parseEventRef(args[0]))
+			event, err := c.Locate(cmd.Context(), cli.ParseEventRef(args[0]))
 			if err != nil {
 				return err
 			}

@@ -1,4 +1,4 @@
-package main
+package payments
 
 import (
 	"log/slog"
@@ -20,7 +20,7 @@ func TestProviderKeyIsReplacedWithoutARestart(t *testing.T) {
 		w.WriteHeader(http.StatusNotFound)
 	}))
 	defer bank.Close()
-	f := providerFlags{payments: providerSandbox, sandbox: bank.URL, keyFile: filepath.Join(t.TempDir(), "key"), webhookFile: filepath.Join(t.TempDir(), "hooks")}
+	f := ProviderFlags{Name: ProviderSandbox, SandboxURL: bank.URL, keyFile: filepath.Join(t.TempDir(), "key"), webhookFile: filepath.Join(t.TempDir(), "hooks")}
 	write := func(file, text string) {
 		t.Helper()
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
@@ -29,7 +29,7 @@ func TestProviderKeyIsReplacedWithoutARestart(t *testing.T) {
 	}
 	write(f.keyFile, "sk_test_old")
 	write(f.webhookFile, "whsec_old\nwhsec_new\n") // both are valid while one replaces the other
-	p, err := f.open(&cobra.Command{}, true, slog.New(slog.DiscardHandler))
+	p, err := f.Open(&cobra.Command{}, true, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}

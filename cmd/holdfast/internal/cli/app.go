@@ -1,0 +1,78 @@
+// Package cli has what all commands share: the connection to the cluster, the session of "holdfast login", and parsers
+// of arguments.
+package cli
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/identity"
+	"github.com/holdfast-db/holdfast/tracing"
+)
+
+// App is what all commands share: the output, and the client of the cluster that the flags name.
+type App struct {
+	*console.Console
+
+	Endpoints   []string
+	Direct      bool // nodes or a certificate were given, so the session of "holdfast login" is not used
+	Timeout     time.Duration
+	IdentityDir string             // empty: no certificates
+	Identity    *identity.Identity // opened by OpenIdentity
+	Client      *client.Client     // created by Connect
+	Tracer      *tracing.Tracer    // of a frontend; nil: none
+
+	Layout *command.Layout // of the event that the command is about, when known; errors name seats by it
+}
+
+// Connect returns the client of the cluster that the flags name.
+func (a *App) Connect() (*client.Client, error) {
+	if a.Client != nil {
+		return a.Client, nil
+	}
+	endpoints, options, err := a.SessionOptions()
+	if err != nil {
+		return nil, err
+	}
+	if endpoints == nil {
+		own, err := a.OpenIdentity(nil)
+		if err != nil {
+			return nil, err
+		}
+		if endpoints = a.Endpoints; own != nil {
+			options = append(options, client.WithCredentials(own.ClientCredentials()))
+		}
+	}
+	if a.Tracer != nil {
+		options = append(options, client.WithTracer(a.Tracer))
+	}
+	a.Client, err = client.New(endpoints, append(options, client.WithTimeout(a.Timeout))...)
+	return a.Client, err
+}
+
+// OpenIdentity reads the folder of --identity. Without the flag it returns nil: the cluster is on this machine.
+func (a *App) OpenIdentity(log *slog.Logger) (*identity.Identity, error) {
+	if a.IdentityDir == "" || a.Identity != nil {
+		return a.Identity, nil
+	}
+	own, err := identity.Load(a.IdentityDir, log)
+	if err != nil {
+		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "start", Field: "identity", Message: err.Error()}
+	}
+	a.Identity = own
+	return own, nil
+}
+
+// FetchLayout returns the layout that seat names come from. If the event cannot be read, seats are printed as numbers.
+func FetchLayout(ctx context.Context, c *client.Client, event client.EventRef) *command.Layout {
+	e, err := c.Event(ctx, event, client.AllowStale())
+	if err != nil {
+		return nil
+	}
+	return e.Layout
+}

@@ -1,0 +1,85 @@
+package cli
+
+import (
+	"bufio"
+	"crypto/rand"
+	"crypto/sha256"
+	"errors"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/suggest"
+)
+
+// MasterKeysEnv is the environment variable with the default of --master-keys-file.
+const MasterKeysEnv = "HOLDFAST_MASTER_KEYS_FILE"
+
+// ReadMail reads a mail address from standard input, so that the list of processes does not show it.
+func ReadMail(in io.Reader) (string, error) {
+	mail, err := bufio.NewReader(io.LimitReader(in, 1<<10)).ReadString('\n')
+	if err != nil && !errors.Is(err, io.EOF) {
+		return "", err
+	}
+	return strings.TrimSpace(mail), nil
+}
+
+// ParseEventRef reads the name of an event, or its number as evt_7.
+func ParseEventRef(text string) client.EventRef {
+	if id, err := holdfast.ParseEventID(text); err == nil {
+		return client.EventRef{ID: id}
+	}
+	return client.Named(text)
+}
+
+// ParseSeats finds seats by SECTION/ROW/SEAT, and all seats of a row by SECTION/ROW.
+func ParseSeats(cmd *cobra.Command, e *client.Event, texts []string) (seats []holdfast.SeatIndex, err error) {
+	if seats, err = e.Layout.FindSeats(texts...); err != nil {
+		return nil, console.Usage(cmd, "seat %v", err)
+	}
+	return seats, nil
+}
+
+// ParseBuyer reads a buyer: buyer_ and 32 hex digits, or any other text, which is hashed. An empty text gives a random
+// buyer.
+func ParseBuyer(text string) (id holdfast.BuyerID) {
+	if text == "" {
+		_, _ = rand.Read(id[:]) // crypto/rand never fails
+		return id
+	}
+	if id, err := holdfast.ParseBuyerID(text); err == nil {
+		return id
+	}
+	sum := sha256.Sum256([]byte(text))
+	copy(id[:], sum[:])
+	return id
+}
+
+// FindName returns the index of a name, or an error that suggests a similar one.
+func FindName(cmd *cobra.Command, noun, name string, n int, at func(int) string) (int, error) {
+	names := make([]string, n)
+	for i := range names {
+		if names[i] = at(i); names[i] == name {
+			return i, nil
+		}
+	}
+	return 0, console.Usage(cmd, "the event has no %s %q%s", noun, name, suggest.DidYouMean(name, names))
+}
+
+// CommandFlag adds --command-id, which repeats a command whose outcome is unknown.
+func CommandFlag(c *cobra.Command, to *string) {
+	c.Flags().StringVar(to, "command-id", "", "repeat the command with this id after an unknown outcome")
+}
+
+func ParseCommandFlag(cmd *cobra.Command, text string) (id holdfast.CommandID, err error) {
+	if text != "" {
+		if id, err = holdfast.ParseCommandID(text); err != nil {
+			return id, console.Usage(cmd, "--command-id: %v", err)
+		}
+	}
+	return id, nil
+}
