@@ -40,6 +40,9 @@ type Order struct {
 	ManualRefunds                                             []ManualRefund // included in RefundedMinor; oldest first
 	EventVersion                                              uint32         // version of the event's description
 	LogPosition                                               holdfast.LogPosition
+
+	// Serial counts the changes of the buyer's address. Links and ticket codes with a lower serial are out of date.
+	Serial uint16
 }
 
 // FailedRefund is a refund that failed for good. The organizer has to return the money: see RetryEffect and MarkRefunded.
@@ -127,8 +130,8 @@ func orderOf(event EventRef, o *api.Order, logPosition holdfast.LogPosition) Ord
 		SaleKind: command.SaleKind(o.GetSaleKind()), Payment: o.GetPayment(), Attempt: holdfast.Attempt(o.GetAttempt()),
 		SoldAt: time.UnixMilli(o.GetSoldAtMs()), State: holdfast.OrderState(o.GetState()), Refunded: seatsOf(o.GetRefunded()), Prices: pricesOf(o.GetPrices()),
 		CapturedMinor: o.GetCapturedMinor(), OwedMinor: o.GetOwedMinor(), RefundedMinor: o.GetRefundedMinor(), ChargedBackMinor: o.GetChargedBackMinor(),
-		RemainingMinor: o.GetRemainingMinor(),
-		Disputed:       o.GetDisputed(), Deadline: holdfast.Clock(o.GetDeadlineUs()), LogPosition: logPosition}
+		RemainingMinor: o.GetRemainingMinor(), Serial: uint16(o.GetSerial()),
+		Disputed: o.GetDisputed(), Deadline: holdfast.Clock(o.GetDeadlineUs()), LogPosition: logPosition}
 	if len(order.Prices) < len(order.Seats) { // older servers do not send prices
 		order.Prices = make([]command.SeatPrice, len(order.Seats))
 	}

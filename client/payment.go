@@ -109,7 +109,7 @@ func (c *Client) MarkRefunded(ctx context.Context, event EventRef, refund holdfa
 
 // MailOrder sends the buyer a message about the order as it is now, with the link to the tickets. To change
 // the address, first store it with PutPerson, and pass its contact id; zero keeps the present one. An order without an
-// address is refused with holdfast.OrderWithoutMail.
+// address is refused with holdfast.OrderWithoutMail. Another address raises Order.Serial, which revokes earlier links.
 func (c *Client) MailOrder(ctx context.Context, event EventRef, id holdfast.OrderID, contact holdfast.ContactID) error {
 	_, err := c.submit(ctx, "mail order", event, &command.MailOrder{Order: id, Contact: contact})
 	return err

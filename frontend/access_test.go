@@ -172,7 +172,7 @@ func (a *accessTest) buy(o *seatOwner, seats []holdfast.SeatIndex, card string) 
 	}
 	a.money.pay(c.ClientSecret, card)
 	a.call(o.browser, confirmPayment, o, nil).want(http.StatusOK)
-	o.paths["{order}"], o.secrets["order link"] = orderName(event, id.Order()), a.s.cfg.Secret.orderToken(event, id.Order())
+	o.paths["{order}"], o.secrets["order link"] = orderName(event, id.Order()), a.s.cfg.Secret.orderToken(event, id.Order(), 0)
 	until(a, "the order is paid or unpaid", func() bool {
 		order, err := a.s.g.client.GetOrder(a.Context(), a.s.g.event, id.Order())
 		return err == nil && order.State != holdfast.OrderCapturing
@@ -344,7 +344,7 @@ func (a *accessTest) tryAs(v visitorKind, o *seatOwner, pattern string, row acce
 	method, path, _ := o.path(pattern)
 	address := path
 	if strings.Contains(pattern, "{order}") && v.name != stranger { // the link of one order must not open another one
-		address += "?t=" + a.s.cfg.Secret.orderToken(a.s.g.event.ID, holdfast.OrderID{1})
+		address += "?t=" + a.s.cfg.Secret.orderToken(a.s.g.event.ID, holdfast.OrderID{1}, 0)
 	}
 	var got answer
 	switch body := row.body.(type) {

@@ -184,7 +184,7 @@ func (s *Server) payAgain(w http.ResponseWriter, r *http.Request) {
 		s.failEvent(w, r, err, event.Ref.ID)
 		return
 	}
-	s.json(w, http.StatusOK, s.checkoutResponse(event, p, s.linkToken(r, event.Ref.ID, order.ID)))
+	s.json(w, http.StatusOK, s.checkoutResponse(event, p, s.linkToken(r, order)))
 }
 
 func (s *Server) getRepaymentStatus(w http.ResponseWriter, r *http.Request) {
@@ -198,7 +198,7 @@ func (s *Server) getRepaymentStatus(w http.ResponseWriter, r *http.Request) {
 		s.failEvent(w, r, err, event.Ref.ID)
 		return
 	}
-	s.json(w, http.StatusOK, s.paymentStatusResponse(r, event.Ref, order.ID, s.linkToken(r, event.Ref.ID, order.ID), status, expires))
+	s.json(w, http.StatusOK, s.paymentStatusResponse(r, event.Ref, order.ID, s.linkToken(r, order), status, expires))
 }
 
 // webhook handles a webhook of the payment provider. It answers 2xx only after the resulting changes are committed, and

@@ -57,7 +57,7 @@ func (p *pageRequest) showPaymentStatus(h client.Hold) (redirected bool) {
 	p.s.paymentChecked(h.ID, status)
 	out := p.s.paymentStatusResponse(p.r, p.event.Ref, h.ID.Order(), "", status, expires)
 	if out.Order != "" {
-		http.Redirect(p.w, p.r, p.s.cfg.Secret.OrderPath(p.event.Ref.ID, h.ID.Order()), http.StatusSeeOther)
+		http.Redirect(p.w, p.r, p.s.cfg.Secret.OrderPath(p.event.Ref.ID, h.ID.Order(), 0), http.StatusSeeOther)
 		return true
 	}
 	if out.Message != "" {
@@ -80,7 +80,7 @@ func (p *pageRequest) lastOrder() string {
 	if err != nil || order.Buyer != key.Buyer() {
 		return ""
 	}
-	return p.s.cfg.Secret.OrderPath(p.event.Ref.ID, order.ID)
+	return p.s.cfg.Secret.OrderPath(p.event.Ref.ID, order.ID, order.Serial)
 }
 
 // writeCheckout fills in the rest of v and writes the page.
@@ -166,7 +166,7 @@ func (s *Server) checkoutForm(w http.ResponseWriter, r *http.Request) {
 	case err != nil:
 		p.redirectError(err, "/checkout")
 	case payment.Order != nil:
-		http.Redirect(w, r, s.cfg.Secret.OrderPath(p.event.Ref.ID, payment.Order.ID), http.StatusSeeOther)
+		http.Redirect(w, r, s.cfg.Secret.OrderPath(p.event.Ref.ID, payment.Order.ID, 0), http.StatusSeeOther)
 	default:
 		p.redirect("/checkout")
 	}
@@ -297,7 +297,7 @@ func (s *Server) payAgainForm(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	token := s.linkToken(r, event.Ref.ID, order.ID)
+	token := s.linkToken(r, order)
 	next := payAgainPath(event.Ref.ID, order.ID, token)
 	if _, err := s.checkout.PayAgain(r.Context(), event, order, ""); err != nil {
 		s.setErrorNotice(w, r, err, event.Ref.ID)
@@ -314,7 +314,7 @@ func (s *Server) payAgainPage(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	token := s.linkToken(r, event.Ref.ID, order.ID)
+	token := s.linkToken(r, order)
 	orderPath := orderPath(event.Ref.ID, order.ID, token)
 	h, err := s.checkout.UnpaidHold(r.Context(), event, order)
 	if err != nil {

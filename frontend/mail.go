@@ -131,20 +131,21 @@ func (s *Server) mailOrderForm(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	if err := s.mailOrder(r, event, order.ID); err != nil {
+	if err := s.mailOrder(r, event, &order); err != nil {
 		s.setErrorNotice(w, r, err, event.Ref.ID)
 	} else {
 		s.setNotice(w, page.NoticeSuccess, s.locale(r).Text("Your tickets are on their way. The mail should arrive within a few minutes."))
 	}
-	http.Redirect(w, r, orderPath(event.Ref.ID, order.ID, s.linkToken(r, event.Ref.ID, order.ID)), http.StatusSeeOther)
+	http.Redirect(w, r, orderPath(event.Ref.ID, order.ID, s.linkToken(r, order)), http.StatusSeeOther)
 }
 
-func (s *Server) mailOrder(r *http.Request, event *eventcache.Event, order holdfast.OrderID) error {
+// mailOrder updates the serial of the order if it changes the address, so that the visitor gets the new link.
+func (s *Server) mailOrder(r *http.Request, event *eventcache.Event, order *client.Order) error {
 	address := strings.TrimSpace(r.PostFormValue("mail"))
-	if address != "" && s.linkToken(r, event.Ref.ID, order) != s.cfg.Secret.orderToken(event.Ref.ID, order) {
+	if address != "" && s.linkToken(r, *order) != s.cfg.Secret.orderToken(event.Ref.ID, order.ID, order.Serial) {
 		return &holdfast.Error{Kind: holdfast.Denied, Message: "this link is temporary, so the tickets are sent only to the address of the order"}
 	}
-	for _, key := range [][16]byte{order, s.cfg.Secret.contactHash(address)} { // limits mails by order and by address
+	for _, key := range [][16]byte{order.ID, s.cfg.Secret.contactHash(address)} { // limits mails by order and by address
 		if wait, ok := s.perMail.Take(key); !ok {
 			return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: wait, Message: "a mail was just sent; check your inbox, and try again in a minute"}
 		}
@@ -155,11 +156,18 @@ func (s *Server) mailOrder(r *http.Request, event *eventcache.Event, order holdf
 	var contact holdfast.ContactID
 	if address != "" {
 		var err error
-		if contact, err = s.cfg.Persons.ChangeMail(r.Context(), s.cfg.Client, event.Ref, order, address); err != nil {
+		if contact, err = s.cfg.Persons.ChangeMail(r.Context(), s.cfg.Client, event.Ref, order.ID, address); err != nil {
 			return err
 		}
 	}
-	return s.cfg.Client.MailOrder(r.Context(), event.Ref, order, contact)
+	if err := s.cfg.Client.MailOrder(r.Context(), event.Ref, order.ID, contact); err != nil || address == "" {
+		return err
+	}
+	changed, err := s.cfg.Client.GetOrder(r.Context(), event.Ref, order.ID)
+	if err == nil && changed.Contact == contact {
+		order.Serial = changed.Serial
+	}
+	return err
 }
 
 // orderFinder mails links to the orders of an address. To find them, it reads the orders of all events. It therefore
@@ -236,7 +244,7 @@ func (f *orderFinder) find(q findRequest) error {
 				return err
 			}
 			if len(links) < foundLinksMax {
-				token := f.s.cfg.Secret.orderTokenUntil(e.ID, order.ID, f.s.now().Add(foundLinkLife))
+				token := f.s.cfg.Secret.orderTokenUntil(e.ID, order.ID, order.Serial, f.s.now().Add(foundLinkLife))
 				links = append(links, fmt.Sprintf("%s\n%s", e.Title, f.s.cfg.PublicURL+orderPath(e.ID, order.ID, token)))
 			}
 		}

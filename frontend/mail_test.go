@@ -71,7 +71,7 @@ func TestFindOrdersByMailAddress(t *testing.T) {
 	_, link, _ := strings.Cut(mails[0], "http://shop.test")
 	link, _, _ = strings.Cut(link, "\n")
 	page := newBrowser(t).do("GET", s.base+link, nil).want(200)
-	if lasting := s.cfg.Secret.orderToken(g.event.ID, mustOrder(t, k.Order)); strings.Contains(string(page.body), lasting) {
+	if lasting := s.cfg.Secret.orderToken(g.event.ID, mustOrder(t, k.Order), 0); strings.Contains(string(page.body), lasting) {
 		t.Error("the page that opened for an hour contains a link that does not end")
 	}
 	var order orderResponse
@@ -82,13 +82,22 @@ func TestFindOrdersByMailAddress(t *testing.T) {
 
 	// The buyer corrects the address on the order's page, and finds the order by the new one.
 	at := "/o/" + k.Order
-	b.form(s, at, at+"/mail", url.Values{"mail": {"anna@example.org"}}).want(303)
+	mailed := s.cfg.Secret.OrderPath(g.event.ID, mustOrder(t, k.Order), 0)
+	newBrowser(t).do("GET", s.base+mailed, nil).want(200)
+	next := b.form(s, at, at+"/mail", url.Values{"mail": {"anna@example.org"}}).want(303).header.Get("Location")
+	newBrowser(t).do("GET", s.base+next, nil).want(200)
+	for _, revoked := range []string{mailed, link} {
+		newBrowser(t).do("GET", s.base+revoked, nil).want(401)
+		b.do("GET", s.base+revoked, nil).want(200) // the buyer's browser needs no link
+	}
 	ask("anna@example.org")
 	until(t, "the mail is sent to the new address", func() bool { return len(box.all()) > 1 })
 	if mails := box.all(); !strings.HasPrefix(mails[1], "anna@example.org\n") {
 		t.Errorf("%q", mails)
 	}
 
+	_, link, _ = strings.Cut(strings.TrimSpace(box.all()[1]), "http://shop.test")
+	newBrowser(t).do("GET", s.base+link, nil).want(200)
 	g.clock.advance(foundLinkLife + time.Second)
 	newBrowser(t).do("GET", s.base+link, nil).want(401)
 	if strings.Contains(ask("nonsense"), "Look into your mail") {

@@ -55,36 +55,50 @@ func orderName(event holdfast.EventID, id holdfast.OrderID) string {
 	return id.String() + "." + strconv.FormatUint(uint64(event), 10)
 }
 
-// orderToken returns the token in the link to an order. Everyone who has the link can open the order. Do not change the
-// text that the token covers: this would invalidate all mailed links.
-func (s *Secrets) orderToken(event holdfast.EventID, id holdfast.OrderID) string {
-	return b64.EncodeToString(s.keys(forTickets, event).Append(nil, []byte("order link"), id[:]))
+// orderToken returns the token in the link to an order. Everyone who has the link can open the order, until a change of
+// its address raises its serial. Do not change the text that the token covers: this would invalidate all mailed links.
+func (s *Secrets) orderToken(event holdfast.EventID, id holdfast.OrderID, serial uint16) string {
+	return b64.EncodeToString(s.keys(forTickets, event).Append(appendSerial(nil, serial), []byte("order link"),
+		appendSerial(id[:], serial)))
 }
 
 // orderTokenUntil returns an order token that expires.
-func (s *Secrets) orderTokenUntil(event holdfast.EventID, id holdfast.OrderID, until time.Time) string {
-	at := binary.LittleEndian.AppendUint64(nil, uint64(until.Unix()))
-	return b64.EncodeToString(s.keys(forTickets, event).Append(at, []byte("order link until"), at, id[:]))
+func (s *Secrets) orderTokenUntil(event holdfast.EventID, id holdfast.OrderID, serial uint16, until time.Time) string {
+	head := appendSerial(binary.LittleEndian.AppendUint64(nil, uint64(until.Unix())), serial)
+	return b64.EncodeToString(s.keys(forTickets, event).Append(head, []byte("order link until"), head, id[:]))
 }
 
-// opensOrder reports whether a link's token opens the order.
-func (s *Secrets) opensOrder(token string, event holdfast.EventID, id holdfast.OrderID, now time.Time) bool {
-	raw, err := b64.DecodeString(token)
-	keys := s.keys(forTickets, event)
-	switch {
-	case err != nil:
-		return false
-	case len(raw) == 8+mac.Size:
-		at, code := raw[:8], raw[8:]
-		return keys.Valid(code, []byte("order link until"), at, id[:]) && now.Unix() < int64(binary.LittleEndian.Uint64(at))
+// appendSerial leaves out serial 0, so that the links of earlier versions stay valid.
+func appendSerial(b []byte, serial uint16) []byte {
+	if serial == 0 {
+		return b
 	}
-	return keys.Valid(raw, []byte("order link"), id[:])
+	return binary.LittleEndian.AppendUint16(b, serial)
+}
+
+// verifyOrderToken returns the serial of the order for which a token was made. ok is false if the token is forged or
+// has expired. A token is: expiry uint64 (optional) | serial uint16 (optional) | MAC.
+func (s *Secrets) verifyOrderToken(token string, event holdfast.EventID, id holdfast.OrderID,
+	now time.Time) (serial uint16, ok bool) {
+	raw, err := b64.DecodeString(token)
+	if err != nil || len(raw) < mac.Size {
+		return 0, false
+	}
+	keys, head, code := s.keys(forTickets, event), raw[:len(raw)-mac.Size], raw[len(raw)-mac.Size:]
+	if len(head)%8 == 2 {
+		serial = binary.LittleEndian.Uint16(head[len(head)-2:])
+	}
+	if len(head) < 8 {
+		return serial, keys.Valid(code, []byte("order link"), append(id[:], head...))
+	}
+	until := int64(binary.LittleEndian.Uint64(head))
+	return serial, keys.Valid(code, []byte("order link until"), head, id[:]) && now.Unix() < until
 }
 
 // OrderPath returns the path of an order's page, with the token that gives access. Receipts contain this link. It works
-// on every frontend with the same cluster secret.
-func (s *Secrets) OrderPath(event holdfast.EventID, id holdfast.OrderID) string {
-	return orderPath(event, id, s.orderToken(event, id))
+// on every frontend with the same cluster secret. serial is client.Order.Serial, which is 0 at the sale.
+func (s *Secrets) OrderPath(event holdfast.EventID, id holdfast.OrderID, serial uint16) string {
+	return orderPath(event, id, s.orderToken(event, id, serial))
 }
 
 func orderPath(event holdfast.EventID, id holdfast.OrderID, token string) string {
@@ -108,11 +122,12 @@ func (s *Server) orderURL(event holdfast.EventID, id holdfast.OrderID, token str
 
 // linkToken returns the token for further links to the order. If the request has a valid token, it is used again, so that
 // a link that expires never leads to one that does not expire.
-func (s *Server) linkToken(r *http.Request, event holdfast.EventID, id holdfast.OrderID) string {
-	if t := r.FormValue("t"); s.cfg.Secret.opensOrder(t, event, id, s.now()) {
+func (s *Server) linkToken(r *http.Request, o client.Order) string {
+	t := r.FormValue("t")
+	if serial, ok := s.cfg.Secret.verifyOrderToken(t, o.Event.ID, o.ID, s.now()); ok && serial == o.Serial {
 		return t
 	}
-	return s.cfg.Secret.orderToken(event, id)
+	return s.cfg.Secret.orderToken(o.Event.ID, o.ID, o.Serial)
 }
 
 // buyerLinkToken returns the token for the link to the buyer's order. It is empty if the buyer is identified only by a
@@ -121,7 +136,7 @@ func (s *Server) buyerLinkToken(b *buyer, id holdfast.OrderID) string {
 	if b.byToken {
 		return ""
 	}
-	return s.cfg.Secret.orderToken(b.event.Ref.ID, id)
+	return s.cfg.Secret.orderToken(b.event.Ref.ID, id, 0)
 }
 
 var errOrderByToken = apierror.New(http.StatusUnauthorized, "identity_required",
@@ -138,24 +153,24 @@ func (s *Server) orderRequest(r *http.Request) (*eventcache.Event, client.Order,
 	if err != nil {
 		return nil, client.Order{}, err
 	}
-	linked := s.cfg.Secret.opensOrder(r.FormValue("t"), event.Ref.ID, id, s.now())
-	var buyer holdfast.BuyerID
-	if !linked {
-		v := s.visitor(r)
-		if v.token != "" {
-			return nil, client.Order{}, errOrderByToken
+	if serial, ok := s.cfg.Secret.verifyOrderToken(r.FormValue("t"), event.Ref.ID, id, s.now()); ok {
+		if order, err := s.cfg.Client.GetOrder(r.Context(), event.Ref, id); err != nil || order.Serial == serial {
+			return event, order, err
 		}
-		key, err := s.queueKey(&v, event)
-		if err != nil {
-			return nil, client.Order{}, err
-		}
-		buyer = key.Buyer()
+	}
+	v := s.visitor(r)
+	if v.token != "" {
+		return nil, client.Order{}, errOrderByToken
+	}
+	key, err := s.queueKey(&v, event)
+	if err != nil {
+		return nil, client.Order{}, err
 	}
 	order, err := s.cfg.Client.GetOrder(r.Context(), event.Ref, id)
 	if err != nil {
 		return nil, client.Order{}, err
 	}
-	if !linked && order.Buyer != buyer {
+	if order.Buyer != key.Buyer() {
 		return nil, client.Order{}, apierror.NotFound("order") // do not reveal that the order exists
 	}
 	return event, order, nil
@@ -170,7 +185,7 @@ func (s *Server) getOrder(w http.ResponseWriter, r *http.Request) {
 	v := event.Summary(s.now())
 	s.json(w, http.StatusOK, orderResponse{ID: orderName(event.Ref.ID, order.ID), Event: event.Ref.Name, Title: v.Event.Spec.Title, State: orderState(order),
 		Seats: seatResponses(&v, order.Seats, order.Prices), Amount: order.Amount, RefundedMinor: order.RefundedMinor + order.OwedMinor - failedRefunds(order), FailedRefundMinor: failedRefunds(order), SoldAtMs: order.SoldAt.UnixMilli(),
-		URL: s.orderURL(event.Ref.ID, order.ID, s.linkToken(r, event.Ref.ID, order.ID))})
+		URL: s.orderURL(event.Ref.ID, order.ID, s.linkToken(r, order))})
 }
 
 // failedRefunds returns the amount that could not be refunded.
@@ -231,7 +246,8 @@ func (s *Server) ticketsOf(v *eventcache.View, o client.Order) ([]ticketResponse
 			t.Reason = locale.Message("refunded")
 		}
 		if t.Valid = t.Reason == ""; t.Valid {
-			t.Code = s.tickets.Code(ticket.Ticket{Event: v.Event.ID, Extra: t.Seat.Extra, Order: o.ID, Seat: seat})
+			t.Code = s.tickets.Code(ticket.Ticket{Event: v.Event.ID, Extra: t.Seat.Extra, Order: o.ID, Seat: seat,
+				Serial: o.Serial})
 			var svg strings.Builder
 			if err := ticket.WriteSVG(&svg, t.Code, "Ticket for "+t.Seat.Label); err != nil {
 				return nil, err
@@ -261,7 +277,7 @@ func (p *pageRequest) returnOffer(o client.Order) (action, until string) {
 	if !s.TicketsValid() || s.Outside || p.s.now().UnixMilli() >= spec.Postponed.RefundUntilMs {
 		return "", ""
 	}
-	action = "/o/" + orderName(o.Event.ID, o.ID) + "/return?t=" + p.s.linkToken(p.r, o.Event.ID, o.ID)
+	action = "/o/" + orderName(o.Event.ID, o.ID) + "/return?t=" + p.s.linkToken(p.r, o)
 	return action, show.Date(spec.Postponed.RefundUntilMs, spec, p.locale)
 }
 
@@ -274,5 +290,5 @@ func (s *Server) returnOrderForm(w http.ResponseWriter, r *http.Request) {
 	if err := s.cfg.Client.ReturnOrder(r.Context(), event.Ref, order.ID); err != nil {
 		s.setErrorNotice(w, r, err, event.Ref.ID)
 	}
-	http.Redirect(w, r, orderPath(event.Ref.ID, order.ID, s.linkToken(r, event.Ref.ID, order.ID)), http.StatusSeeOther)
+	http.Redirect(w, r, orderPath(event.Ref.ID, order.ID, s.linkToken(r, order)), http.StatusSeeOther)
 }

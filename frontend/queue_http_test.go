@@ -106,7 +106,7 @@ func TestQueueToTickets(t *testing.T) {
 	stranger.join(s)
 	stranger.api(s, "GET", "/api/v1/orders/"+paid.Order, nil).want(404)
 	linked := newBrowser(t)
-	linked.api(s, "GET", "/api/v1/orders/"+paid.Order+"?t="+s.cfg.Secret.orderToken(g.event.ID, mustOrder(t, paid.Order)), nil).want(200)
+	linked.api(s, "GET", "/api/v1/orders/"+paid.Order+"?t="+s.cfg.Secret.orderToken(g.event.ID, mustOrder(t, paid.Order), 0), nil).want(200)
 }
 
 func mustOrder(t *testing.T, name string) holdfast.OrderID {

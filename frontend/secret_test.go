@@ -39,7 +39,7 @@ func TestSecretIsReplacedDuringTheSale(t *testing.T) {
 	g.admitAll(one, 1)
 	b.poll(one)
 	h := b.api(one, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}, Seats: nil}).want(201).hold()
-	path := one.cfg.Secret.OrderPath(g.event.ID, mustOrder(t, "ord_"+h.ID[len("hold_"):]))
+	path := one.cfg.Secret.OrderPath(g.event.ID, mustOrder(t, "ord_"+h.ID[len("hold_"):]), 0)
 	at := one
 	for _, step := range []struct {
 		name      string
@@ -59,7 +59,7 @@ func TestSecretIsReplacedDuringTheSale(t *testing.T) {
 			// The link's token is accepted; the 404 is only because the order does not exist.
 			newBrowser(t).do("GET", s.base+path, nil).want(404)
 		}
-		if signs := one.cfg.Secret.OrderPath(g.event.ID, mustOrder(t, "ord_"+h.ID[len("hold_"):])) != path; signs != step.newSigner {
+		if signs := one.cfg.Secret.OrderPath(g.event.ID, mustOrder(t, "ord_"+h.ID[len("hold_"):]), 0) != path; signs != step.newSigner {
 			t.Errorf("%s: the new secret signs: %t", step.name, signs)
 		}
 	}

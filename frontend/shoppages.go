@@ -338,11 +338,11 @@ func (s *Server) orderPage(w http.ResponseWriter, r *http.Request) {
 		v.Refresh = 3
 	}
 	if h, err := s.checkout.UnpaidHold(r.Context(), event, order); err == nil {
-		v.PayAgain, v.PayAgainRemainingMs = &page.Link{Text: p.locale.Text("Pay again"), URL: payAgainPath(event.Ref.ID, order.ID, s.linkToken(r, event.Ref.ID, order.ID))}, h.Remaining.Milliseconds()
+		v.PayAgain, v.PayAgainRemainingMs = &page.Link{Text: p.locale.Text("Pay again"), URL: payAgainPath(event.Ref.ID, order.ID, s.linkToken(r, order))}, h.Remaining.Milliseconds()
 	}
 	v.Return, v.ReturnUntil = p.returnOffer(order)
 	if s.mailsOrders(event) {
-		v.MailAgain = mailOrderPath(event.Ref.ID, order.ID, s.linkToken(r, event.Ref.ID, order.ID))
+		v.MailAgain = mailOrderPath(event.Ref.ID, order.ID, s.linkToken(r, order))
 	}
 	tickets, err := s.ticketsOf(&p.view, order)
 	if err != nil {

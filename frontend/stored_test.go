@@ -162,7 +162,7 @@ func storedBrowser(b byte) string {
 
 // ordersStored returns requests that open orders.
 func ordersStored(s *testFrontend) []storedRequest {
-	link := s.cfg.Secret.OrderPath(1, storedOrder(0))
+	link := s.cfg.Secret.OrderPath(1, storedOrder(0), 0)
 	_, token, _ := strings.Cut(link, "?")
 	code := s.tickets.Code(ticket.Ticket{Event: 1, Order: storedOrder(0), Seat: 20})
 	first, second := "/api/v1/orders/"+storedOrder(0).String(), "/api/v1/orders/"+storedOrder(1).String()

@@ -311,3 +311,24 @@ func TestWaitlistOutlivesItsPhase(t *testing.T) {
 	s.must(holdfast.OK, &command.Block{Seats: both, Unblock: true})
 	s.must(holdfast.OK, &command.Release{Hold: join.Offer, Buyer: buyerNo(2)})
 }
+
+func TestOnlyAnotherAddressRaisesTheSerial(t *testing.T) {
+	s := newCheckout(t)
+	order := s.paidOrder("pi_1", 0)
+	for _, step := range []struct {
+		contact byte
+		serial  uint16
+	}{{0, 0}, {1, 0}, {2, 1}, {2, 1}, {1, 2}} {
+		s.must(holdfast.OK, &command.MailOrder{Order: order, Contact: holdfast.ContactID{step.contact}})
+		o, _ := restored(t, snapshot(t, s.m)).Order(order)
+		equal(t, "serial", o.Serial, step.serial)
+		equal(t, "kind of sale", o.SaleKind, command.SoldByPayment)
+	}
+}
+
+func TestWaitlistIsNotForExtras(t *testing.T) {
+	s := newCheckout(t, twoSeatHall, func(spec *command.EventSpec) { spec.AddExtra("parking", 800, 3, 2) })
+	join := s.joinByMail(2, 1)
+	join.Tier = holdfast.TierIndex(len(s.m.event(theEvent).spec.Tiers) - 1)
+	s.must(holdfast.SelectionInvalid, join)
+}

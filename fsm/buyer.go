@@ -301,7 +301,12 @@ func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 	}
 
 	if c.Contact != (holdfast.ContactID{}) {
-		m.editTotals(order).Contact = c.Contact
+		corrected := m.rules >= 3 && m.hasAddress(e, o) && m.state.totalsOf(o).Contact != c.Contact
+		totals := m.editTotals(order)
+		totals.Contact = c.Contact
+		if corrected && totals.Serial < math.MaxUint16 {
+			totals.Serial++
+		}
 	}
 	reason := mailReasons[o.State]
 	switch {

@@ -703,7 +703,7 @@ func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Ou
 		return holdfast.QueueEntryUsed
 	case e.audience() != command.ForEveryone:
 		return holdfast.CodeRequired
-	case !e.has(holdfast.Public, e.wantOf(c)):
+	case !e.has(holdfast.Public, e.wantOf(c)), int(c.Tier) < len(e.spec.Tiers) && e.spec.Tiers[c.Tier].Extra:
 		return holdfast.SelectionInvalid
 	case c.Count > rules.SeatsPerHold:
 		return holdfast.HoldTooLarge

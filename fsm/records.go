@@ -373,6 +373,7 @@ type orderTotals struct {
 	RefundedUnits uint64        // bit i: the order's i-th unit was refunded, but not put back on sale
 	Promo         holdfast.PromoCode
 	Contact       holdfast.ContactID
+	Serial        uint16 // number of changes of the address
 }
 
 // ref returns the payment's reference.

@@ -186,12 +186,20 @@ func (c *chunkRecord) read(f *frame.Reader) {
 	readRaw(f, c.Bytes[:])
 }
 
+// serialFollows is a flag in the kind of a stored order. Orders without a serial keep the bytes of earlier versions.
+const serialFollows = 0x80
+
 // writeOrder writes the fields of format 1 and then those of format 2.
 func (s *state) writeOrder(o *orderRecord, f *frame.Writer) {
 	b := s.totalsOf(o)
 	f.U64(uint64(o.SoldAtMs))
 	f.U32(o.Hold)
-	f.U8(uint8(o.Kind))
+	if b.Serial == 0 {
+		f.U8(uint8(o.Kind))
+	} else {
+		f.U8(uint8(o.Kind) | serialFollows)
+		f.U16(b.Serial)
+	}
 	f.U8(o.RefBytes)
 	f.Bytes(o.ref())
 	f.U8(uint8(o.State))
@@ -209,14 +217,18 @@ func (s *state) writeOrder(o *orderRecord, f *frame.Writer) {
 func (s *state) readOrder(o *orderRecord, f *frame.Reader) {
 	o.SoldAtMs = int64(f.U64())
 	o.Hold = f.U32()
-	o.Kind = command.SaleKind(f.U8())
+	kind, serial := f.U8(), uint16(0)
+	if kind&serialFollows != 0 {
+		serial = f.U16()
+	}
+	o.Kind = command.SaleKind(kind &^ serialFollows)
 	o.RefBytes = readRef(f, &o.Ref)
 	if f.Format == formatWithoutQueues {
 		o.State = holdfast.OrderPaid
 		return
 	}
 	o.State, o.CountsPromo, o.Payment = holdfast.OrderState(f.U8()), f.Bool(), f.U32()
-	b := orderTotals{Quote: readQuote(f)}
+	b := orderTotals{Quote: readQuote(f), Serial: serial}
 	b.Remaining, b.Fee, b.RefundedUnits = int64(f.U64()), int64(f.U64()), f.U64()
 	b.Promo, b.Contact = f.ID(), f.ID()
 	if !f.Failed() && s.holds.Has(o.Hold) { // validate reports a missing hold

@@ -84,6 +84,7 @@ type OrderView struct {
 	FailedRefunds []FailedRefundView
 	ManualRefunds []ManualRefundView
 	EventVersion  uint32 // version of the event's description
+	Serial        uint16 // number of changes of the address
 }
 
 // Valid reports whether the order's tickets are valid for admission.
@@ -186,7 +187,7 @@ func (s *state) order(slot uint32) OrderView {
 		ID: h.ID.Order(), Event: e.id, Buyer: s.buyers.At(h.Buyer).ID, Seats: e.unitsOf(h, nil), Prices: e.seatPrices(h),
 		Amount: e.money(b.Quote.TotalMinor), SaleKind: o.Kind, Payment: string(o.ref()), Attempt: h.Attempt, SoldAtMs: o.SoldAtMs,
 		State: o.State, LineItems: b.Quote.LineItems(), Promo: b.Promo, Contact: b.Contact, Deadline: h.Deadline, Remaining: b.Remaining,
-		EventVersion: e.version,
+		EventVersion: e.version, Serial: b.Serial,
 	}
 	for place, unit := range v.Seats {
 		if b.RefundedUnits>>place&1 != 0 {

@@ -54,7 +54,8 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	}
 	entry := waitlistEntry{Event: e.index, Section: c.Section, Tier: c.Tier, Count: c.Count, Offer: c.Offer}
 	selections := []command.SeatSelection{entry.selection(e)}
-	if !e.validSelections(holdfast.Public, selections) {
+	extra := int(c.Tier) < len(e.spec.Tiers) && e.spec.Tiers[c.Tier].Extra // no seat would ever match
+	if extra && m.rules >= 3 || !e.validSelections(holdfast.Public, selections) {
 		return holdfast.SelectionInvalid
 	}
 	if c.Count > e.rules.SeatsPerHold {

@@ -295,6 +295,25 @@ func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 	s.checkBooksAndPrivacy()
 }
 
+func TestCorrectedAddressRevokesTheMailedLink(t *testing.T) {
+	s := newMailingShop(t, 1)
+	s.ok(s.buy(0, "pm_card_visa"))
+	_, old := awaitMail(t, s.mails, "zorblax0@example.org", "Your tickets")
+	buyer, stranger := newDevice(t, s.Addresses[0]), newDevice(t, s.Addresses[1])
+	buyer.open(old, "<svg")
+	buyer.submit("/mail", url.Values{"mail": {"zorblax1@example.org"}}, "on their way")
+	_, link := awaitMail(t, s.mails, "zorblax1@example.org", "Your tickets")
+	var codes []string
+	for _, path := range []string{old, link} {
+		stranger.read(stranger.http.Get(stranger.site +
+			strings.NewReplacer("/o/", "/api/v1/orders/", "?", "/tickets?").Replace(path)))
+		codes = append(codes, regexp.MustCompile(`HFT\w+`).FindString(stranger.page))
+	}
+	if codes[0] != "" || codes[1] == "" {
+		t.Errorf("the old link shows the ticket %q, and the new one %q", codes[0], codes[1])
+	}
+}
+
 // A person with the role support has no master keys. The site has no payment provider, and still sends mails.
 func TestSupportHelpsThroughTheSite(t *testing.T) {
 	s := newSite(t)
@@ -333,10 +352,11 @@ sections: [{name: Floor, tier: all, capacity: 2}, {name: Gallery, tier: all, cap
 	run("sam", "", "order change hall --seat Floor --to Gallery -o csv "+order, "ann@example.org,paid,2,Floor; Gallery")
 	awaitMail(t, s.mails, "ann@example.org", "Your new seats")
 	run("sam", "", "order refund hall --seat Floor --keep-seats "+order, "Floor, refunded")
+	run("operator", "", "event watch hall --once", "1 of 4 tickets sold, 1 refunded and off sale, 0 held, 2 free")
 	run("sam", "", "order resend hall -o json "+order, `"name": "Ann Müller"`)
 	run("sam", "", "order list hall -o xlsx", "^PK")
 	run("sam", "", "event cancel hall --yes", "may not")
-	run("operator", "", "audit list hall", `(?s)sam@example.org +mail_order.*sam@example.org +move_order`)
+	run("operator", "", "audit list hall", `(?s)sam@example.org +mail_order.*sam@example.org +move_order[^\n]*to: \[Gallery]`)
 }
 
 // The frontends were started before the second shard existed.

@@ -39,17 +39,19 @@ type auditOutput struct {
 
 type auditListOutput struct {
 	Items []auditOutput `json:"items"`
+
+	layout *command.Layout // of the event; nil for the changes to users
 }
 
 func (l auditListOutput) Table(w io.Writer) {
 	console.Row(w, "TIME", "AUTHOR", "ACTION", "OUTCOME", "CHANGE")
 	for _, r := range l.Items {
-		console.Row(w, r.Time.Format(time.DateTime), r.Author, r.Action, r.Outcome, r.summary())
+		console.Row(w, r.Time.Format(time.DateTime), r.Author, r.Action, r.Outcome, r.summary(l.layout))
 	}
 }
 
 // summary lists the changed fields: with both values, or only by name if a value is long.
-func (r auditOutput) summary() string {
+func (r auditOutput) summary(layout *command.Layout) string {
 	const valueMax = 40
 	long := func(v any) bool {
 		kind := reflect.ValueOf(v).Kind()
@@ -58,7 +60,10 @@ func (r auditOutput) summary() string {
 	var changes []string
 	for _, key := range slices.Sorted(maps.Keys(r.After)) {
 		after, before := r.After[key], r.Before[key]
-		switch {
+		switch seats, isSeats := after.([]holdfast.SeatIndex); {
+		case isSeats && len(seats) == 0:
+		case isSeats && layout != nil:
+			changes = append(changes, key+": "+firstSeats(layout, seats))
 		case reflect.DeepEqual(before, after):
 		case long(before) || long(after):
 			changes = append(changes, key)
@@ -74,6 +79,19 @@ func (r auditOutput) summary() string {
 		}
 	}
 	return strings.Join(changes, ", ")
+}
+
+// firstSeats names a few seats and counts the others.
+func firstSeats(layout *command.Layout, seats []holdfast.SeatIndex) string {
+	const namedMax = 4
+	var names []string
+	for _, seat := range seats[:min(len(seats), namedMax)] {
+		names = append(names, layout.Label(seat))
+	}
+	if len(seats) > namedMax {
+		names = append(names, fmt.Sprint(len(seats)-namedMax, " more"))
+	}
+	return "[" + strings.Join(names, "; ") + "]"
 }
 
 func (a *app) auditList() *cobra.Command {
@@ -93,6 +111,17 @@ shard; "holdfast archive verify" replays older ones.`,
 			})
 			if err != nil {
 				return err
+			}
+			if len(args) > 0 {
+				c, err := a.Connect()
+				if err != nil {
+					return err
+				}
+				e, err := c.Event(cmd.Context(), cli.ParseEventRef(args[0]))
+				if err != nil {
+					return err
+				}
+				list.layout = e.Layout
 			}
 			return a.Print(list)
 		},

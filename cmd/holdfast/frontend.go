@@ -350,7 +350,10 @@ func (f *frontendFlags) openMailOutbox(cmd *cobra.Command) (mail.Sender, error) 
 // webhook they mark the work as done, so that it does not stay pending forever.
 func (f *frontendFlags) effectHandlers(c *client.Client, outbox mail.Sender) (_ map[holdfast.EffectKind]settle.EffectHandler, closeAll func(), err error) {
 	book := statement.NewOrderReader(c)
-	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: book, PersonalData: c, Vault: f.Persons, Sender: outbox, Locale: f.Locale, Logger: f.Logger, OrderLink: f.orderLink(c),
+	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: book, PersonalData: c, Vault: f.Persons, Sender: outbox, Locale: f.Locale, Logger: f.Logger,
+		OrderLink: func(event holdfast.EventID, order holdfast.OrderID, serial uint16) string {
+			return f.PublicURL + f.Secret.OrderPath(event, order, serial)
+		},
 		OfferLink: func(event client.EventRef, offer holdfast.HoldID) string {
 			return f.PublicURL + f.Secret.OfferPath(event, offer)
 		}})
@@ -382,17 +385,4 @@ func (f *frontendFlags) public() checkout.Provider {
 		}
 	}
 	return public
-}
-
-// orderLink returns the function that makes the links in receipts.
-func (f *frontendFlags) orderLink(c *client.Client) func(event string, order holdfast.OrderID) string {
-	return func(event string, order holdfast.OrderID) string {
-		ctx, cancel := context.WithTimeout(context.Background(), client.TimeoutDefault)
-		defer cancel()
-		e, err := c.Locate(ctx, client.Named(event))
-		if err != nil {
-			return f.PublicURL + "/find"
-		}
-		return f.PublicURL + f.Secret.OrderPath(e.ID, order)
-	}
 }

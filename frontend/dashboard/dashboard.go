@@ -35,7 +35,7 @@ type Config struct {
 	LimitMails func(r *http.Request, mail string) error // rate-limits mailed sign-in codes
 	Draining   func() bool                              // the frontend is stopping
 
-	OrderPath func(holdfast.EventID, holdfast.OrderID) string // path of the buyer's order page, with its token
+	OrderPath func(holdfast.EventID, holdfast.OrderID, uint16) string // see frontend.Secrets.OrderPath
 }
 
 // Dashboard handles all requests below Path. It is safe for concurrent use, and has no goroutines of its own.

@@ -109,7 +109,7 @@ func (d *Dashboard) orderPage(q *request) error {
 	}{orderView: q.orderView(o), Action: q.Base() + "/orders/" + o.ID.String(), CanHelp: q.is(helpers),
 		CanRepair: q.is(refundRepairers), LineTexts: statement.LineItemTexts}
 	if page.CanHelp {
-		page.Link = d.PublicURL + d.OrderPath(q.Event.ID, o.ID)
+		page.Link = d.PublicURL + d.OrderPath(q.Event.ID, o.ID, o.Serial)
 	}
 	return q.render("order", page)
 }

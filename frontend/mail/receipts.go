@@ -21,7 +21,7 @@ type ReceiptsConfig struct {
 	Vault        *person.Vault
 	Sender       Sender
 	// OrderLink returns the link to an order. The link gives access to the tickets.
-	OrderLink func(event string, order holdfast.OrderID) string
+	OrderLink func(event holdfast.EventID, order holdfast.OrderID, serial uint16) string
 	// OfferLink returns the link with which a buyer takes an offer of the waitlist; nil means offers are not mailed.
 	OfferLink func(event client.EventRef, offer holdfast.HoldID) string
 	Locale    *locale.Locale // language of buyers who chose none; nil means English
@@ -104,7 +104,7 @@ func (r *Receipts) subject(ctx context.Context, o statement.Notification) (*subj
 	if err != nil || s.EventCancelled() && o.Reason != holdfast.NotificationEventCancelled && o.Reason != holdfast.NotificationRefunded {
 		return nil, err
 	}
-	return &subject{Statement: s, link: r.cfg.OrderLink(s.EventName, o.Order)}, nil
+	return &subject{Statement: s, link: r.cfg.OrderLink(s.Event, o.Order, s.Serial)}, nil
 }
 
 // messageID returns an id that is stable across retries of a receipt, even after an upgrade.

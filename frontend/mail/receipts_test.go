@@ -55,8 +55,8 @@ func newShop(t *testing.T, buyer person.Person) *shop {
 		t.Fatal(err)
 	}
 	s.receipts, err = mail.NewReceipts(mail.ReceiptsConfig{Orders: statement.NewOrderReader(s.client), PersonalData: s.client, Vault: s.vault, Sender: outbox(t, s.server, nil),
-		OrderLink: func(event string, order holdfast.OrderID) string {
-			return "https://tickets.example/o/" + order.String() + "?event=" + event + "&t=1"
+		OrderLink: func(event holdfast.EventID, order holdfast.OrderID, _ uint16) string {
+			return "https://tickets.example/o/" + order.String() + "?event=" + event.String() + "&t=1"
 		}})
 	if err != nil {
 		t.Fatal(err)
@@ -82,12 +82,12 @@ func TestReceiptIsIdempotent(t *testing.T) {
 	}
 	plain, rich := parts(t, mails[0])
 	for _, want := range []string{"Hello Anna Ångström,", "Spring <Concert>", s.cause.Order.String(), "Stalls, row A, seat 3", "Stalls, row A, seat 4", "Total: €99.00",
-		"https://tickets.example/o/" + s.cause.Order.String() + "?event=concert&t=1"} {
+		"https://tickets.example/o/" + s.cause.Order.String() + "?event=evt_1&t=1"} {
 		if !strings.Contains(plain, want) {
 			t.Errorf("the text lacks %q:\n%s", want, plain)
 		}
 	}
-	for _, want := range []string{"Spring &lt;Concert&gt;", "Stalls, row A, seat 3", "€99.00", "?event=concert&amp;t=1\""} {
+	for _, want := range []string{"Spring &lt;Concert&gt;", "Stalls, row A, seat 3", "€99.00", "?event=evt_1&amp;t=1\""} {
 		if !strings.Contains(rich, want) {
 			t.Errorf("the HTML part lacks %q:\n%s", want, rich)
 		}

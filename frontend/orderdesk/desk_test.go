@@ -99,6 +99,8 @@ func TestChangesKeepTheRest(t *testing.T) {
 			t.Errorf("bad input: %v", err)
 		}
 	}
+	must(d.Vault.ChangeMail(ctx, d.Client, d.Event.EventRef, orders[0], "jg@example.com")) // as the buyer does
+
 	for range 10 { // more than the limit on encryption keys per order
 		must(0, d.ChangeBuyer(ctx, orders[0], "", "jg@example.org"))
 	}
@@ -106,6 +108,9 @@ func TestChangesKeepTheRest(t *testing.T) {
 	o := must(d.Order(ctx, orders[0]))
 	if got := fmt.Sprint(o.Person.Name, o.Seats, o.Person.Answers.List(o.Seats)); got != "Jürgen Großmann[4] [{meal 4 fish}]" {
 		t.Error(got)
+	}
+	if o.Serial != 1 {
+		t.Errorf("the serial is %d after one change of the address", o.Serial)
 	}
 	finds(t, d, orders[:1], d.Vault.ContactID(d.Event.ID, "jg@example.org"))
 }

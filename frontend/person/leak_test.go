@@ -259,7 +259,7 @@ func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, rece
 	}
 	for _, box := range []mail.Sender{outbox, mail.Log{Logger: log}} {
 		receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: book, PersonalData: w.client, Vault: vault, Sender: box, Logger: log,
-			OrderLink: func(string, holdfast.OrderID) string { return "https://tickets.example/o" }})
+			OrderLink: func(holdfast.EventID, holdfast.OrderID, uint16) string { return "https://tickets.example/o" }})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -169,8 +169,8 @@ func (v *Vault) Lookup(ctx context.Context, from Ciphertexts, event client.Event
 	return p, err == nil, err
 }
 
-// ChangeMail replaces the mail address of an order's buyer and returns its hash for Client.MailOrder. The name and
-// language are kept if the caller has permission to read them.
+// ChangeMail replaces the mail address of an order's buyer and returns its hash for Client.MailOrder. The other data
+// is kept if the caller has permission to read it.
 func (v *Vault) ChangeMail(ctx context.Context, c *client.Client, event client.EventRef, order holdfast.OrderID, mail string) (contact holdfast.ContactID, err error) {
 	p, err := Clean(Person{Mail: mail})
 	if err != nil {
@@ -180,7 +180,7 @@ func (v *Vault) ChangeMail(ctx context.Context, c *client.Client, event client.E
 	if err != nil && !errors.Is(err, holdfast.Denied) && !errors.Is(err, holdfast.Internal) {
 		return contact, err
 	}
-	p.Name, p.Language = old.Name, old.Language
+	p.Name, p.Language, p.Answers = old.Name, old.Language, old.Answers
 	blob, err := v.Encrypt(ctx, event.ID, order.Hold(), p)
 	if err != nil {
 		return contact, err

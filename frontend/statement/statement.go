@@ -27,6 +27,7 @@ type Statement struct {
 	Spec      *command.EventSpec
 	Version   uint32
 	Order     holdfast.OrderID
+	Serial    uint16 // see client.Order
 	State     holdfast.OrderState
 	Disputed  bool
 	Outside   bool // paid outside the payment provider, for example by invoice
@@ -179,7 +180,8 @@ func New(o client.Order, spec command.EventSpec, layout *command.Layout) Stateme
 	money := func(minor int64) holdfast.Money {
 		return holdfast.Money{AmountMinor: minor, Currency: o.Amount.Currency}
 	}
-	s := Statement{Event: o.Event.ID, EventName: spec.Name, Title: spec.Title, Spec: &spec, Order: o.ID, State: o.State, Disputed: o.Disputed, SoldAt: o.SoldAt,
+	s := Statement{Event: o.Event.ID, EventName: spec.Name, Title: spec.Title, Spec: &spec, Order: o.ID,
+		Serial: o.Serial, State: o.State, Disputed: o.Disputed, SoldAt: o.SoldAt,
 		Total: o.Amount, Captured: money(o.CapturedMinor), Owed: money(o.OwedMinor), Refunded: money(o.RefundedMinor), Index: o.LogPosition.Index}
 	s.Outside = o.Amount.AmountMinor > 0 && (o.SaleKind == command.SoldByInvoice || !spec.Checkout.Enabled())
 	if s.Title == "" {

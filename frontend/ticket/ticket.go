@@ -3,7 +3,7 @@
 // A code identifies one seat of one order and has the shop's signature, so that a scanner with the public key detects
 // forgeries without a network. A code does not say whether the order is still paid. The shop therefore shows codes only
 // while it is (statement.TicketsValid), and scanners with a network can ask the API. When a ticket is issued again,
-// after it was lost or passed on, its serial increases, and scanners refuse lower serials than they have seen.
+// to a corrected mail address, its serial increases, and scanners refuse lower serials than they have seen.
 //
 // Codes contain no personal data.
 package ticket
@@ -112,7 +112,7 @@ func (s *Signer) Codes(o statement.Statement) ([]SeatCode, error) {
 	var all []SeatCode
 	for _, seat := range o.Seats {
 		if seat.Live {
-			t := Ticket{Event: o.Event, Extra: seat.Extra, Order: o.Order, Seat: seat.Unit}
+			t := Ticket{Event: o.Event, Extra: seat.Extra, Order: o.Order, Seat: seat.Unit, Serial: o.Serial}
 			all = append(all, SeatCode{Ticket: t, Label: seat.Label, Code: s.Code(t)})
 		}
 	}

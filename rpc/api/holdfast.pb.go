@@ -1631,6 +1631,7 @@ type Order struct {
 	RemainingMinor   int64                  `protobuf:"varint,60,opt,name=remaining_minor,json=remainingMinor,proto3" json:"remaining_minor,omitempty"` // the part of amount_minor that is neither refunded nor charged back
 	Prices           []*SeatPrice           `protobuf:"bytes,25,rep,name=prices,proto3" json:"prices,omitempty"`                                        // of the seats, in their order
 	EventVersion     uint32                 `protobuf:"varint,50,opt,name=event_version,json=eventVersion,proto3" json:"event_version,omitempty"`       // of the event's description
+	Serial           uint32                 `protobuf:"varint,61,opt,name=serial,proto3" json:"serial,omitempty"`                                       // number of changes of the address; part of the link and of the ticket codes
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1850,6 +1851,13 @@ func (x *Order) GetPrices() []*SeatPrice {
 func (x *Order) GetEventVersion() uint32 {
 	if x != nil {
 		return x.EventVersion
+	}
+	return 0
+}
+
+func (x *Order) GetSerial() uint32 {
+	if x != nil {
+		return x.Serial
 	}
 	return 0
 }
@@ -6911,7 +6919,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05order\x18\x02 \x01(\fR\x05order\x12:\n" +
 	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\x12\x14\n" +
-	"\x05event\x18\x04 \x01(\rR\x05event\"\xb6\a\n" +
+	"\x05event\x18\x04 \x01(\rR\x05event\"\xce\a\n" +
 	"\x05Order\x12;\n" +
 	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\fR\x02id\x12\x14\n" +
@@ -6944,7 +6952,8 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x0emanual_refunds\x18\x18 \x03(\v2\x19.holdfast.v1.ManualRefundR\rmanualRefunds\x12'\n" +
 	"\x0fremaining_minor\x18< \x01(\x03R\x0eremainingMinor\x12.\n" +
 	"\x06prices\x18\x19 \x03(\v2\x16.holdfast.v1.SeatPriceR\x06prices\x12#\n" +
-	"\revent_version\x182 \x01(\rR\feventVersion\"]\n" +
+	"\revent_version\x182 \x01(\rR\feventVersion\x12\x16\n" +
+	"\x06serial\x18= \x01(\rR\x06serial\"]\n" +
 	"\fFailedRefund\x12\x16\n" +
 	"\x06effect\x18\x01 \x01(\x04R\x06effect\x12!\n" +
 	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\x12\x12\n" +

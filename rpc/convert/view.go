@@ -85,7 +85,7 @@ func FindOrder(m *fsm.Machine, id holdfast.OrderID) (*api.Order, error) {
 
 // Order converts an order, without the log position.
 func Order(o fsm.OrderView) *api.Order {
-	m := &api.Order{EventVersion: o.EventVersion,
+	m := &api.Order{EventVersion: o.EventVersion, Serial: uint32(o.Serial),
 		Id: o.ID[:], Event: uint32(o.Event), Buyer: o.Buyer[:], Seats: Seats(o.Seats), Prices: seatPrices(o.Prices),
 		AmountMinor: o.Amount.AmountMinor, Currency: string(o.Amount.Currency), SaleKind: uint32(o.SaleKind), Payment: o.Payment,
 		Attempt: uint32(o.Attempt), SoldAtMs: o.SoldAtMs, State: uint32(o.State), LineItems: lineItems(o.LineItems), Refunded: Seats(o.Refunded),

@@ -46,7 +46,7 @@ const (
 )
 
 type demoFlags struct {
-	exit          bool
+	exit, stay    bool
 	file          string
 	buyers        int
 	seats         int
@@ -94,6 +94,8 @@ that you kill are restarted.`,
 		},
 	}
 	c.Flags().BoolVar(&f.exit, "exit", false, "exit after the audit, also on a terminal")
+	c.Flags().BoolVar(&f.stay, "stay", false, "keep the shop and the dashboard running, also without a terminal")
+	c.MarkFlagsMutuallyExclusive("exit", "stay")
 	c.Flags().StringVar(&f.file, "event", "", "sell the event of this file instead of the example arena")
 	c.Flags().IntVar(&f.buyers, "buyers", 0, "number of buyers; 0: one for each seat")
 	c.Flags().IntVar(&f.seats, "seats", 0, "number of seats; 0: as many as this machine can sell quickly, or as in the file of --event")
@@ -192,8 +194,10 @@ func runDemo(ctx context.Context, out *console.Console, f demoFlags) (err error)
 	}
 	if err = d.runSale(ctx); err == nil {
 		d.screen.close()
-		if err = out.Print(d.report); err == nil && d.screen.terminal && !f.exit {
+		if err = out.Print(d.report); err == nil && (f.stay || d.screen.terminal && !f.exit) {
 			d.keepOpen(ctx)
+		} else {
+			out.Progress("\nThe organizer's dashboard stops now; --stay keeps it running:\n\n  %s", d.dashboard)
 		}
 	}
 	if err == nil && !d.report.OK {

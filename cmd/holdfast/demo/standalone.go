@@ -128,7 +128,11 @@ func (d *demonstration) describeProcess(m *localcluster.Member) processOutput {
 
 // keepOpen keeps the cluster running after the audit until ctx ends.
 func (d *demonstration) keepOpen(ctx context.Context) {
-	d.printInstructions("q or Ctrl-C")
+	until := "Ctrl-C"
+	if d.screen.terminal {
+		until = "q or Ctrl-C"
+	}
+	d.printInstructions(until)
 	<-ctx.Done()
 }
 

@@ -162,12 +162,16 @@ func (o figuresOutput) Table(w io.Writer) {
 	for _, alert := range o.Alerts {
 		fmt.Fprintf(w, "! %s. %s %s\n", alert.Title, alert.Text, strings.Join(alert.Orders, " "))
 	}
-	fmt.Fprintf(w, "%d of %d tickets sold, %d held, %d free; revenue %s\n\n", o.Total.Sold, o.Capacity(), o.Total.Held,
-		o.Free, console.Minor(o.Total.RevenueMinor, o.Currency))
+	fmt.Fprintf(w, "%d of %d tickets sold, ", o.Total.Kept(), o.Capacity())
+	if o.Total.Refunded > 0 {
+		fmt.Fprintf(w, "%d refunded and off sale, ", o.Total.Refunded)
+	}
+	fmt.Fprintf(w, "%d held, %d free; revenue %s\n\n", o.Total.Held, o.Free,
+		console.Minor(o.Total.RevenueMinor, o.Currency))
 	for _, b := range o.Breakdowns {
 		console.Row(w, strings.ToUpper(b.By), "SOLD", "HELD", "FREE", "REVENUE")
 		for _, r := range b.Rows {
-			console.Row(w, r.Name, r.Sold, r.Held, r.Free, console.Minor(r.RevenueMinor, o.Currency))
+			console.Row(w, r.Name, r.Kept(), r.Held, r.Free, console.Minor(r.RevenueMinor, o.Currency))
 		}
 		console.Row(w)
 	}

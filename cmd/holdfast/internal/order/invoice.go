@@ -158,7 +158,8 @@ tickets.`,
 			if err != nil {
 				return &console.CheckFailed{Message: err.Error() + `: see "order show"`}
 			}
-			out := ticketsOutput{Order: id.String(), Page: link.page(secrets, event.ID, id), Tickets: []ticketOutput{}}
+			out := ticketsOutput{Order: id.String(), Page: link.page(secrets, event.ID, id, order.Serial),
+				Tickets: []ticketOutput{}}
 			for _, t := range codes {
 				out.Tickets = append(out.Tickets, ticketOutput{Seat: t.Label, Code: t.Code})
 			}
@@ -185,8 +186,8 @@ func (f *linkFlags) secrets() (*frontend.Secrets, error) {
 	return frontend.ReadSecrets(f.secretFile, slog.New(slog.DiscardHandler))
 }
 
-func (f *linkFlags) page(secrets *frontend.Secrets, event holdfast.EventID, id holdfast.OrderID) string {
-	return strings.TrimSuffix(f.publicURL, "/") + secrets.OrderPath(event, id)
+func (f *linkFlags) page(secrets *frontend.Secrets, event holdfast.EventID, id holdfast.OrderID, serial uint16) string {
+	return strings.TrimSuffix(f.publicURL, "/") + secrets.OrderPath(event, id, serial)
 }
 
 type ticketsOutput struct {

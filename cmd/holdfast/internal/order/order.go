@@ -129,7 +129,11 @@ func (a *app) orderShow() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return r.printOrder(link.page(secrets, r.Event.ID, r.id))
+		o, err := r.Client.GetOrder(c.Context(), r.Event.EventRef, r.id)
+		if err != nil {
+			return err
+		}
+		return r.printOrder(link.page(secrets, r.Event.ID, r.id, o.Serial))
 	})
 }
 
