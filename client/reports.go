@@ -94,6 +94,9 @@ func (c *Client) orderPages(ctx context.Context, event EventRef, persons bool, o
 // FillPersonKeys is the batch form of PersonKey, for up to 1,000 keys. The caller sets Hold and Salt, and
 // FillPersonKeys fills in the other fields. They stay zero for erased and unknown keys.
 func (c *Client) FillPersonKeys(ctx context.Context, keys []holdfast.PersonKey) error {
+	if len(keys) == 0 {
+		return nil
+	}
 	q := &api.PersonKeysRequest{}
 	for _, k := range keys {
 		q.Keys = append(q.Keys, &api.GetPersonKeyRequest{Hold: k.Hold[:], Salt: k.Salt[:]})

@@ -356,18 +356,23 @@ func (s *state) countProblems(e *event, n *sales.Problems) {
 	}
 }
 
-// Persons returns a function that finds the encrypted personal data of a hold or order, or nil. A view has no indexes,
-// so Persons builds one.
-func (c *StateView) Persons() func(holdfast.HoldID) []byte {
-	slots := make(map[holdfast.HoldID]uint32, c.state.persons.Len())
-	for slot, p := range c.state.persons.All() {
-		slots[p.Hold] = slot
-	}
+// Persons returns a function that finds the encrypted personal data of a hold or order, or nil. It finds each only
+// once. A view has no indexes, so the function reads on until it has the record, and remembers those that it passes.
+// These are few, because records are roughly in the order of sale. It calls step for each record.
+func (c *StateView) Persons(step func()) func(holdfast.HoldID) []byte {
+	passed, last := map[holdfast.HoldID]uint32{}, uint32(0)
 	return func(hold holdfast.HoldID) []byte {
-		slot, found := slots[hold]
-		if !found {
+		for passed[hold] == 0 && int(last) < c.state.persons.Slots() {
+			if last++; c.state.persons.Has(last) {
+				passed[c.state.persons.At(last).Hold] = last
+			}
+			step()
+		}
+		slot := passed[hold]
+		if slot == 0 {
 			return nil
 		}
+		delete(passed, hold)
 		p := c.state.persons.At(slot)
 		return c.state.readChunks(p.First, int(p.Bytes), nil)
 	}

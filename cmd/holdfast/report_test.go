@@ -5,25 +5,18 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"flag"
 	"io"
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
 	"os"
-	"os/exec"
 	"regexp"
-	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
 	"github.com/holdfast-db/holdfast/frontend/person"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/identity"
@@ -54,9 +47,9 @@ func (f *festival) hold(ctx context.Context) (client.Hold, error) {
 		Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}})
 }
 
-func (f *festival) sell(ctx context.Context, named bool) error {
+func (f *festival) sell(ctx context.Context) error {
 	h, err := f.hold(ctx)
-	if err == nil && named {
+	if err == nil {
 		var blob []byte
 		if blob, err = f.vault.Encrypt(ctx, f.event.ID, h.ID, person.Person{Name: "Zoë Müller", Mail: "zoe@example.org"}); err == nil {
 			err = f.client.PutPerson(ctx, f.event, h.ID, blob)
@@ -88,7 +81,7 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 	}
 	operator, _ := connect("ca/operator")
 	f := newFestival(t, operator, secret, 10)
-	check(f.sell(ctx, true))
+	check(f.sell(ctx))
 	for name, role := range map[string]holdfast.UserRole{"anna": holdfast.RoleOwner, "vic": holdfast.RoleViewer} {
 		check(operator.PutUser(ctx, holdfast.User{Organization: "acme", Mail: name + "@example.org", Role: role}))
 		check(s.login(name, name+"@example.org"))
@@ -163,70 +156,4 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 		}
 		c.Close()
 	}
-}
-
-var (
-	reportOrders = flag.Int("report-orders", 1_000_000, "orders in BenchmarkClaimsDuringReports")
-	reportNames  = flag.Int("report-names", 100_000, "how many of them have a name; storing names takes long")
-)
-
-// BenchmarkClaimsDuringReports times single holds on three nodes while another process writes a report, and compares
-// them with the holds of the five seconds before.
-func BenchmarkClaimsDuringReports(b *testing.B) {
-	ctx, keys := b.Context(), secretFile(b, 0o600)
-	cluster, err := localcluster.Start(b.TempDir(), 3, 1)
-	if err != nil {
-		b.Fatal(err)
-	}
-	defer func() { _ = cluster.Stop() }()
-	c, _ := client.New(cluster.Endpoints(), client.WithTimeout(time.Minute))
-	defer c.Close()
-	if _, err := cluster.Ready(ctx, c); err != nil {
-		b.Fatal(err)
-	}
-	f := newFestival(b, c, keys, *reportOrders+1)
-	var sellers sync.WaitGroup
-	const parallel = 500
-	for first := range parallel {
-		sellers.Go(func() {
-			for i := first; i < *reportOrders && !b.Failed(); i += parallel {
-				if err := f.sell(ctx, i < *reportNames); err != nil {
-					b.Error(err)
-				}
-			}
-		})
-	}
-	sellers.Wait()
-	for _, args := range []string{"event watch fest --once", "report tickets fest -o csv", "report tickets fest -o xlsx"} {
-		b.Run(args, func(b *testing.B) {
-			cmd := exec.Command(os.Args[0], append(strings.Fields(args), "--endpoints", cluster.Endpoints()[0])...)
-			cmd.Env, cmd.Stderr = append(os.Environ(), localcluster.ChildEnv+"=1", cli.MasterKeysEnv+"="+keys), os.Stderr
-			before := f.holdTimes(b, func() error { time.Sleep(5 * time.Second); return nil })
-			b.ResetTimer()
-			during := f.holdTimes(b, cmd.Run)
-			for name, percent := range map[string]int{"p50": 50, "p99": 99} {
-				b.ReportMetric(during[len(during)*percent/100], name+"-ms")
-				b.ReportMetric(during[len(during)*percent/100]/before[len(before)*percent/100], name+"-ratio")
-			}
-		})
-	}
-}
-
-// holdTimes holds and releases a seat every 5 ms while work runs. It returns the sorted times of the holds in ms.
-func (f *festival) holdTimes(b *testing.B, work func() error) (times []float64) {
-	done := make(chan error, 1)
-	go func() { done <- work() }()
-	for ; len(done) == 0 || len(times) == 0; time.Sleep(5 * time.Millisecond) {
-		began := time.Now()
-		h, err := f.hold(b.Context())
-		times = append(times, time.Since(began).Seconds()*1000)
-		if err := errors.Join(err, f.client.Release(b.Context(), client.HoldRef{Event: f.event, Buyer: h.Buyer, Hold: h.ID})); err != nil {
-			b.Fatal(err)
-		}
-	}
-	if err := <-done; err != nil {
-		b.Fatal(err)
-	}
-	slices.Sort(times)
-	return times
 }

@@ -7,3 +7,5 @@ func Patterns() (all []string) {
 	}
 	return all
 }
+
+var SearchTimeMax = &searchTimeMax

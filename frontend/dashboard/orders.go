@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"context"
 	"net/http"
 	"slices"
 	"strconv"
@@ -24,6 +25,9 @@ const (
 	searchesMax     = 8   // concurrent searches per frontend
 	listedOrdersMax = 100 // orders shown on the page; downloads are not limited
 )
+
+// searchTimeMax limits the search for a page, so that it answers before a proxy gives up. Tests lower it.
+var searchTimeMax = 25 * time.Second
 
 var refundRepairers = owners.and(holdfast.RoleSupport)
 
@@ -57,10 +61,10 @@ func (q *request) Local(unixMs int64) string {
 
 func (d *Dashboard) ordersPage(q *request) error {
 	page := struct {
-		Query, State string
-		States       []string
-		Orders       []orderView
-		More         bool
+		Query, State  string
+		States        []string
+		Orders        []orderView
+		More, Stopped bool
 	}{Query: q.PostFormValue("query"), State: q.FormValue("state"), States: orderdesk.States}
 	if page.State != "" && !slices.Contains(page.States, page.State) {
 		return apierror.Invalid("state", "it is one of %s", strings.Join(page.States, ", "))
@@ -76,7 +80,13 @@ func (d *Dashboard) ordersPage(q *request) error {
 		return d.sendTable(q, strings.ToLower(table.Name), format,
 			func(use func(sheet.Table) error) error { return use(table) })
 	}
-	for o, err := range orderdesk.InState(q.desk().Find(q.Context(), page.Query), page.State) {
+	deadline := time.Now().Add(searchTimeMax)
+	ctx, cancel := context.WithDeadline(q.Context(), deadline)
+	defer cancel()
+	for o, err := range orderdesk.InState(q.desk().Find(ctx, page.Query), page.State) {
+		if page.Stopped = err != nil && !time.Now().Before(deadline); page.Stopped {
+			break
+		}
 		if err != nil {
 			return err
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/frontend/dashboard"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -32,6 +33,17 @@ func TestSupportHelpsABuyer(t *testing.T) {
 	s.must(err)
 	audited.text = s.log.String() + fmt.Sprint(metrics)
 	audited.lacks("uux")
+}
+
+func TestSearchSaysThatItStopped(t *testing.T) {
+	before := *dashboard.SearchTimeMax
+	t.Cleanup(func() { *dashboard.SearchTimeMax = before })
+	*dashboard.SearchTimeMax = 0
+	s := newSite(t)
+	s.sell(0)
+	b := s.as(holdfast.RoleSupport)
+	b.post(gala+"/orders", "query", "grossmann").want(200, "has not read all orders").lacks("No order was found")
+	b.post(gala+"/orders", "query", "grossmann", "format", "csv").want(200, "Großmann")
 }
 
 func TestFailedRefundIsReturnedByHand(t *testing.T) {

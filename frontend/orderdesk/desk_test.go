@@ -78,12 +78,12 @@ func TestFind(t *testing.T) {
 		code, strings.ToLower(code), "spring", "fanclub7", "pi_0_1", " pi_0_2 ", "eff_1",
 		o.ID, o.ID.Hold(), holdfast.CommandID(o.ID), o.Buyer, o.Contact, o.Promo, command.AccessCodeOf("FANCLUB7"),
 		"https://shop.example/o/"+o.ID.String()+".1?t=x", o.ID.String()[20:])
-	finds(t, d, orders[1:], "zoe o'neill", "Zoe@Example.org")
+	finds(t, d, orders[1:], "zoe o'neill", "Zoe@Example.org", "oe@example.or")
 	finds(t, d, orders, "", "Stalls/A")
 	finds(t, d, nil, "zoe grossmann", "Stalls/A/3", "pi_0", ",", "eff_99", holdfast.OrderID{1}, holdfast.PromoCode{})
 
 	must(d.Client.ErasePersons(t.Context(), []holdfast.HoldID{o.ID.Hold()}))
-	finds(t, d, nil, "jurgen")
+	finds(t, d, nil, "jurgen", "jg@exmaple.org")
 	d.Event = &other // may belong to another organization
 	finds(t, d, nil, orders[1], "zoe", "eff_1")
 }

@@ -32,8 +32,8 @@ const queryBytesMax = 512
 //   - an id with the prefix ord, hold, cmd, buyer, contact, promo, code or eff, the link to an order, or at least
 //     six digits of its id.
 //
-// Unless the text names one order, Find reads all orders of the event, because names are encrypted and have no index.
-// An error ends the sequence.
+// Unless the text names one order or is a buyer's complete address, Find reads all orders of the event, because names
+// are encrypted and have no index. An error ends the sequence.
 func (d Desk) Find(ctx context.Context, text string) iter.Seq2[report.Order, error] {
 	text = strings.TrimSpace(text)
 	return func(yield func(report.Order, error) bool) {
@@ -41,6 +41,9 @@ func (d Desk) Find(ctx context.Context, text string) iter.Seq2[report.Order, err
 			if o, err := d.Order(ctx, id); !errors.Is(err, holdfast.NotFound) {
 				yield(o, err)
 			}
+			return
+		}
+		if d.findByAddress(ctx, text, yield) {
 			return
 		}
 		q, err := d.parseQuery(ctx, text)
@@ -54,6 +57,31 @@ func (d Desk) Find(ctx context.Context, text string) iter.Seq2[report.Order, err
 			}
 		}
 	}
+}
+
+// findByAddress lets the shard select the orders of a complete address. It reports whether it has called yield. Only
+// events with a checkout store the hash of every address.
+func (d Desk) findByAddress(ctx context.Context, text string, yield func(report.Order, error) bool) (found bool) {
+	if d.Vault == nil || !d.Event.Spec.Checkout.Enabled() {
+		return false
+	}
+	contact := d.Vault.ContactID(d.Event.ID, text)
+	if contact == (holdfast.ContactID{}) {
+		return false
+	}
+	for order, err := range d.Reader.OrdersOf(ctx, d.Event.EventRef, contact) {
+		o, known := report.Order{Order: order}, false
+		if err == nil {
+			o.Person, known, err = d.Vault.Lookup(ctx, d.Reader, d.Event.EventRef, o.ID.Hold())
+		}
+		if err == nil && !known { // erased
+			continue
+		}
+		if found = true; !yield(o, err) || err != nil {
+			break
+		}
+	}
+	return found
 }
 
 var (

@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/sheet"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/internal/pace"
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
@@ -30,8 +31,10 @@ type Order struct {
 
 // Orders returns all orders of an event in the order of sale. If vault is set, the buyers' personal data is included,
 // and c must have the settlement or operator role. An error ends the sequence early.
+// Long sequences pause often, which leaves the CPU to buyers: see package pace.
 func Orders(ctx context.Context, c *client.Client, vault *person.Vault, event client.EventRef) iter.Seq2[Order, error] {
 	return func(yield func(Order, error) bool) {
+		var pacer pace.Pacer
 		for page, err := range c.OrderPages(ctx, event, vault != nil) {
 			persons := make([]person.Person, len(page.Orders))
 			if err == nil && vault != nil {
@@ -42,6 +45,7 @@ func Orders(ctx context.Context, c *client.Client, vault *person.Vault, event cl
 				return
 			}
 			for i := range page.Orders {
+				pacer.Step()
 				if !yield(Order{page.Orders[i], persons[i]}, nil) {
 					return
 				}

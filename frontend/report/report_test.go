@@ -168,7 +168,7 @@ func TestOrdersAreFromOneState(t *testing.T) {
 	s, long := newTheatre(t), slices.Repeat([]person.Answer{{Question: "diet", Value: strings.Repeat("x", 200)}}, 70)
 	var last holdfast.OrderID
 	for i := 1; i <= orders; i++ {
-		if i%10 == 0 {
+		if i <= 100 || i%100 == 0 {
 			last = s.buy(s.hold(pit), fmt.Sprint("pi_", i), long...)
 		} else {
 			s.invoice(s.hold(pit))

@@ -95,8 +95,8 @@ func writeCSV(w io.Writer, t Table) error {
 	return out.Error()
 }
 
-// converted matches the texts that spreadsheets read as a number, date, time or boolean. None contains a quote.
-var converted = regexp.MustCompile(`(?i)^(true|false|[ (.$€£]*\d[-+\d .,:/%e)]*( [ap]|[ap]m)?|` +
+// converted matches the texts that spreadsheets read as a number, date or time. None contains a quote.
+var converted = regexp.MustCompile(`(?i)^([ (.$€£]*\d[-+\d .,:/%e)]*( [ap]|[ap]m)?|` +
 	`\d+[-. /]*` + month + `[-\d. /]*|` + month + `[-. /]*\d+)$`)
 
 const month = `(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]{0,6}`
@@ -110,7 +110,9 @@ func keepText(text string) string {
 	case strings.ContainsAny(trimmed[:1], "=+-@\t\r\n"): // see OWASP, "CSV Injection"
 		return "'" + text
 	case text[0] != '0' && len(text) <= digitsShown && strings.Trim(text, "0123456789") == "": // safe as a number
-	case !strings.ContainsAny(text, "_@") && converted.MatchString(text): // ids and addresses skip the slow match
+	case strings.EqualFold(text, "true"), strings.EqualFold(text, "false"),
+		// Names, ids and addresses skip the slow match.
+		strings.ContainsAny(text, "0123456789") && !strings.ContainsAny(text, "_@") && converted.MatchString(text):
 		return `="` + text + `"`
 	}
 	return text

@@ -3,6 +3,7 @@ package sheet
 import (
 	"archive/zip"
 	"bufio"
+	"compress/flate"
 	"encoding/gob"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/internal/pace"
 )
 
 // A worksheet states its size and the widths of its columns before the first row, and some readers read no further
@@ -59,6 +61,7 @@ type workbook struct {
 	columns []string
 	widths  []int          // in characters
 	styles  map[string]int // style ids, keyed by number format
+	pacer   pace.Pacer
 }
 
 func writeXLSX(w io.Writer, t Table) (err error) {
@@ -88,8 +91,23 @@ func writeXLSX(w io.Writer, t Table) (err error) {
 		count -= rowsPerSheet
 	}
 	// By itself excelize would collect the whole archive in memory.
-	b.file.SetZipWriter(func(io.Writer) excelize.ZipWriter { return zip.NewWriter(w) })
+	archive := zip.NewWriter(w)
+	archive.RegisterCompressor(zip.Deflate, func(w io.Writer) (io.WriteCloser, error) {
+		compressor, err := flate.NewWriter(w, flate.BestSpeed)
+		return pacedWriter{compressor, &b.pacer}, err
+	})
+	b.file.SetZipWriter(func(io.Writer) excelize.ZipWriter { return archive })
 	return b.file.Write(io.Discard)
+}
+
+type pacedWriter struct {
+	io.WriteCloser
+	pacer *pace.Pacer
+}
+
+func (w pacedWriter) Write(b []byte) (int, error) {
+	w.pacer.Step()
+	return w.WriteCloser.Write(b)
 }
 
 // measure copies the rows to spool. It counts them, and finds the widths and styles that they need.
@@ -127,6 +145,7 @@ func (b *workbook) addSheet(name string, rows *gob.Decoder, count int) error {
 	}
 	values, cells := make([]value, len(b.columns)), make([]any, len(b.columns))
 	for n := range count {
+		b.pacer.Step()
 		clear(values) // gob leaves out fields that are zero
 		if err := rows.Decode(&values); err != nil {
 			return err

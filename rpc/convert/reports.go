@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/internal/pace"
 	"github.com/holdfast-db/holdfast/rpc/api"
 	"github.com/holdfast-db/holdfast/timezone"
 )
@@ -19,7 +20,9 @@ func Sales(e EventView, view *fsm.StateView, at *api.LogPosition) (*api.SalesFig
 		return nil, err
 	}
 	minute, day := int64(-1), ""
+	pacer := pace.Pacer{Limit: 5 * time.Second} // clients wait for ten
 	tally := view.Sales(e.ID, layout, func(ms int64) string {
+		pacer.Step()
 		if ms/60_000 != minute {
 			minute, day = ms/60_000, timezone.In(ms, e.Spec.TimeZone.Name).Format(time.DateOnly)
 		}
@@ -38,13 +41,16 @@ func Sales(e EventView, view *fsm.StateView, at *api.LogPosition) (*api.SalesFig
 func ReportPages(ctx context.Context, view *fsm.StateView, q *api.ReportOrdersRequest, at *api.LogPosition,
 	send func(*api.ReportPage) error) error {
 	var personOf func(holdfast.HoldID) []byte
+	var pages, search pace.Pacer
 	if q.GetPersons() {
-		personOf = view.Persons()
+		personOf = view.Persons(search.Step)
 	}
 	return Orders(view, &api.OrdersRequest{Event: q.GetEvent()}, at, func(orders *api.OrderPage) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
+		pages.Step()
+		search = pace.Pacer{Limit: time.Second} // clients wait three seconds for a page
 		if personOf == nil {
 			return send(&api.ReportPage{Page: orders})
 		}
@@ -67,7 +73,8 @@ func ReportPages(ctx context.Context, view *fsm.StateView, q *api.ReportOrdersRe
 // PersonKeys reads several keys from the store of one member.
 func PersonKeys(ctx context.Context, store api.PersonsServer,
 	q *api.PersonKeysRequest) (*api.PersonKeysResponse, error) {
-	if len(q.GetKeys()) > ordersPerPage {
+	const keysMax = 1000
+	if len(q.GetKeys()) > keysMax {
 		return nil, &holdfast.Error{Kind: holdfast.Invalid, Field: "keys", Message: "at most 1,000 keys at once"}
 	}
 	answer := &api.PersonKeysResponse{}

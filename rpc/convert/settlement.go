@@ -48,7 +48,7 @@ func EffectPage(cut *fsm.StateView, q *api.EffectsRequest, logPosition *api.LogP
 	return answer
 }
 
-// pagePayments is the number of payments in a page, chosen like ordersPerPage.
+// pagePayments is the number of payments in a page, so that a page is well below a stream's window.
 const pagePayments = 1000
 
 // Payments sends all payments of an event in pages. Even without payments it sends one page, with the ledger. It

@@ -106,9 +106,8 @@ func Order(o fsm.OrderView) *api.Order {
 	return m
 }
 
-// ordersPerPage is the number of orders in a page, at a few hundred bytes each, so that a page is well below a stream's
-// window.
-const ordersPerPage = 1000
+// ordersPerPage is small, so that encoding or decoding a page occupies a core for less time than a claim takes.
+const ordersPerPage = 128
 
 // Orders sends the orders of an event in pages: all of them or, if contact is not empty, only those of that contact. It
 // returns an error if the event does not exist, or if send fails.

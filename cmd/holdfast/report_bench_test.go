@@ -1,0 +1,169 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"flag"
+	"log/slog"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
+	"github.com/holdfast-db/holdfast/frontend/person"
+	"github.com/holdfast-db/holdfast/node/disk"
+	"github.com/holdfast-db/holdfast/node/personkeys"
+)
+
+var (
+	reportOrders = flag.Int("report-orders", 1_000_000, "orders in BenchmarkClaimsDuringReports, each with a name")
+	reportBuyers = flag.Int("report-buyers", 8, "buyers who hold and release seats in BenchmarkClaimsDuringReports")
+)
+
+// BenchmarkClaimsDuringReports times holds on three nodes while another process writes a report, and compares them with
+// the holds of the five seconds before and after.
+func BenchmarkClaimsDuringReports(b *testing.B) {
+	keys := secretFile(b, 0o600)
+	cluster, err := localcluster.Start(b.TempDir(), 3, 1)
+	succeed(b, err)
+	defer func() { _ = cluster.Stop() }()
+	c, err := client.New(cluster.Endpoints(), client.WithTimeout(time.Minute))
+	succeed(b, err)
+	defer c.Close()
+	_, err = cluster.Ready(b.Context(), c)
+	succeed(b, err)
+	f := newFestival(b, c, keys, *reportOrders+*reportBuyers)
+	f.sellMany(b, cluster, keys)
+	idle := func() error { time.Sleep(5 * time.Second); return nil }
+	f.holdTimes(b, idle) // the nodes have just restarted
+	for _, args := range []string{"sales fest", "tickets fest -o csv", "tickets fest -o xlsx"} {
+		b.Run(args, func(b *testing.B) {
+			cmd := exec.Command(os.Args[0], strings.Fields("report "+args+" --endpoints "+cluster.Endpoints()[0])...)
+			cmd.Env = append(os.Environ(), localcluster.ChildEnv+"=1", cli.MasterKeysEnv+"="+keys)
+			var addresses addressCounter
+			cmd.Stdout, cmd.Stderr = &addresses, os.Stderr
+			without := f.holdTimes(b, idle)
+			b.ResetTimer()
+			during := f.holdTimes(b, cmd.Run)
+			b.StopTimer()
+			without = append(without, f.holdTimes(b, idle)...)
+			if strings.HasSuffix(args, "csv") && int(addresses) != *reportOrders {
+				b.Errorf("the report has %d addresses", addresses)
+			}
+			b.ReportMetric(float64(len(during))/b.Elapsed().Seconds(), "holds/s")
+			for name, times := range map[string][]float64{"during": during, "without": without} {
+				slices.Sort(times)
+				b.ReportMetric(times[len(times)/2], "p50-ms-"+name)
+				b.ReportMetric(times[len(times)*99/100], "p99-ms-"+name)
+			}
+		})
+	}
+}
+
+func succeed(b *testing.B, err error) {
+	b.Helper()
+	if err != nil {
+		b.Fatal(err)
+	}
+}
+
+type addressCounter int
+
+func (n *addressCounter) Write(b []byte) (int, error) {
+	*n += addressCounter(bytes.Count(b, []byte("@")))
+	return len(b), nil
+}
+
+// collectedKeys keeps data keys in memory.
+type collectedKeys struct {
+	person.KeyStore
+	mu  sync.Mutex
+	all []holdfast.PersonKey
+}
+
+func (c *collectedKeys) PutPersonKey(_ context.Context, k holdfast.PersonKey) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.all = append(c.all, k)
+	return nil
+}
+
+// sellMany makes the orders. It writes their data keys into the folders of the stopped nodes, because a million single
+// requests to each node would take minutes.
+func (f *festival) sellMany(b *testing.B, cluster *localcluster.Cluster, masterKeys string) {
+	masters, err := person.ReadMasterKeys(masterKeys)
+	succeed(b, err)
+	var keys collectedKeys
+	f.vault = person.NewVault(masters, &keys)
+	var sellers sync.WaitGroup
+	var sold atomic.Int64
+	for range 2000 {
+		sellers.Go(func() {
+			for !b.Failed() && sold.Add(1) <= int64(*reportOrders) {
+				if err := f.sell(b.Context()); err != nil {
+					b.Error(err)
+				}
+			}
+		})
+	}
+	sellers.Wait()
+	for _, m := range cluster.Members {
+		succeed(b, m.Kill())
+	}
+	for _, m := range cluster.Members {
+		folder, err := disk.OpenFolder(m.Dir)
+		succeed(b, err)
+		store, err := personkeys.Open(personkeys.Config{Disk: folder, FailStop: &disk.FailStop{}, Log: slog.Default()})
+		succeed(b, err)
+		ctx, stop := context.WithCancel(b.Context())
+		sellers.Go(func() { store.Run(ctx) })
+		for some := range slices.Chunk(keys.all, 8192) {
+			err = errors.Join(err, store.Merge(ctx, some, nil))
+		}
+		stop()
+		sellers.Wait()
+		succeed(b, errors.Join(err, store.Close(), folder.Close()))
+	}
+	for _, m := range cluster.Members {
+		succeed(b, cluster.Start(m))
+	}
+	_, err = cluster.Ready(b.Context(), f.client)
+	succeed(b, err)
+}
+
+// holdTimes lets each buyer hold and release a seat every 5 ms while work runs. It returns the times of the holds in ms.
+func (f *festival) holdTimes(b *testing.B, work func() error) []float64 {
+	var buyers sync.WaitGroup
+	var done atomic.Bool
+	times := make([][]float64, *reportBuyers)
+	for i := range times {
+		buyers.Go(func() {
+			for ; !done.Load() || len(times[i]) == 0; time.Sleep(5 * time.Millisecond) {
+				began := time.Now()
+				h, err := f.hold(b.Context())
+				times[i] = append(times[i], time.Since(began).Seconds()*1000)
+				if err == nil {
+					err = f.client.Release(b.Context(), client.HoldRef{Event: f.event, Buyer: h.Buyer, Hold: h.ID})
+				}
+				if err != nil {
+					b.Error(err)
+					return
+				}
+			}
+		})
+	}
+	err := work()
+	done.Store(true)
+	buyers.Wait()
+	succeed(b, err)
+	return slices.Concat(times...)
+}

@@ -1,0 +1,40 @@
+// Package pace slows down long computations, such as reports, in processes that also serve buyers. Goroutines have no
+// priorities, and a busy one keeps its core for 10 ms, which is several times as long as a claim takes.
+package pace
+
+import (
+	"sync/atomic"
+	"time"
+)
+
+const (
+	headStart = 20 * time.Millisecond  // shorter computations never pause
+	burst     = 400 * time.Microsecond // work between two pauses
+	pause     = time.Millisecond       // the shortest sleep that Go's timers keep on Linux
+)
+
+// pausing counts the computations of this process that are in a pause.
+var pausing atomic.Int64
+
+// Pacer paces one computation on one goroutine. It gets about a quarter of a core. Concurrent computations pause
+// longer, so that together they get little more. The zero value is ready.
+type Pacer struct {
+	// Limit is the time after which the computation continues at full speed, to meet a deadline; 0: none.
+	Limit time.Duration
+
+	began time.Time
+	next  time.Duration // of the next pause, since began
+}
+
+// Step pauses if it is time to. Call it after each small piece of work; it costs one read of the clock.
+func (p *Pacer) Step() {
+	if p.began.IsZero() {
+		p.began, p.next = time.Now(), headStart
+	}
+	if now := time.Since(p.began); now < p.next || p.Limit > 0 && now >= p.Limit {
+		return
+	}
+	time.Sleep(pause * time.Duration(pausing.Add(1)))
+	pausing.Add(-1)
+	p.next = time.Since(p.began) + burst
+}
