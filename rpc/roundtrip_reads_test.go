@@ -105,7 +105,7 @@ func orderOf(event client.EventRef, o fsm.OrderView, at holdfast.LogPosition) cl
 	for _, r := range o.ManualRefunds {
 		manual = append(manual, client.ManualRefund{At: wallOf(r.AtMs), AmountMinor: r.AmountMinor, Author: r.Author, Reference: r.Reference})
 	}
-	return client.Order{ID: o.ID, EventVersion: o.EventVersion, Event: event, FailedRefunds: failed, ManualRefunds: manual, Buyer: o.Buyer, Seats: o.Seats, Prices: o.Prices, Amount: o.Amount, SaleKind: o.SaleKind,
+	return client.Order{ID: o.ID, EventVersion: o.EventVersion, Serial: o.Serial, Event: event, FailedRefunds: failed, ManualRefunds: manual, Buyer: o.Buyer, Seats: o.Seats, Prices: o.Prices, Amount: o.Amount, SaleKind: o.SaleKind,
 		Payment: o.Payment, Attempt: o.Attempt, SoldAt: time.UnixMilli(o.SoldAtMs), State: o.State, LineItems: o.LineItems,
 		Refunded: o.Refunded, CapturedMinor: o.Ledger.Captured, OwedMinor: o.Ledger.Owed,
 		RefundedMinor: o.Ledger.Refunded, ChargedBackMinor: o.Ledger.ChargedBack, Disputed: o.Disputed, RemainingMinor: o.Remaining,
