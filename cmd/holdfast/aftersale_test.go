@@ -30,7 +30,8 @@ import (
 
 var cancelledOrders = flag.Int("cancelled-orders", 1000, "orders in TestCancellationSurvivesAKilledFrontend")
 
-// mailingShop is a node and two frontends as processes, with a payment sandbox and a mail server. Its event is gig.
+// mailingShop is a node and two frontends as processes, with a payment sandbox and a mail server. It sells the event
+// "gig".
 type mailingShop struct {
 	*shell
 	*localcluster.Shop
@@ -117,7 +118,7 @@ func (s *mailingShop) checkBooksAndPrivacy() {
 	}
 	seen := map[string]string{"audit log": s.must("audit", "list", "gig")}
 	s.ok(filepath.WalkDir(s.dir, func(path string, _ os.DirEntry, _ error) error {
-		text, _ := os.ReadFile(path) // folders have none
+		text, _ := os.ReadFile(path) // reading a folder fails and yields no text
 		seen[path] = string(text)
 		return nil
 	}))
@@ -168,7 +169,7 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 	if p.Refunded == p.Orders {
 		t.Fatal("the frontend was killed too late")
 	}
-	out := s.must("event", "cancel", "gig", "--wait") // a repetition
+	out := s.must("event", "cancel", "gig", "--wait") // cancel again
 	t.Logf("killed after %d refunds; done after %s; the provider limited %d calls\n%s", p.Refunded, time.Since(began), s.Bank.Counts().Limited-limited, out)
 
 	for _, payment := range s.Bank.Books() {
@@ -212,14 +213,14 @@ func (d *device) read(r *http.Response, err error) {
 	d.page = html.UnescapeString(string(text))
 }
 
-// open loads a page until it has a text.
+// open reloads a page until it contains want.
 func (d *device) open(path, want string) string {
 	d.t.Helper()
 	awaitCondition(d.t, want+" on "+path, func() bool { d.read(d.http.Get(d.site + path)); return strings.Contains(d.page, want) })
 	return d.page
 }
 
-// submit sends the form of the page whose action has a text, with its hidden fields.
+// submit submits the page's form whose action contains the given string, including its hidden fields.
 func (d *device) submit(action string, fields url.Values, want string) {
 	d.t.Helper()
 	form := regexp.MustCompile(`(?s)<form [^>]*action="([^"]*` + action + `[^"]*)".*?</form>`).FindStringSubmatch(d.page)
@@ -243,7 +244,7 @@ func awaitMail(t *testing.T, server *mailtest.Server, to, subject string) (text,
 		for _, mail := range server.Mails() {
 			m := mail.Message(t)
 			if got, _ := new(mime.WordDecoder).DecodeHeader(m.Header.Get("Subject")); mail.To[0] == to && strings.Contains(got, subject) {
-				body, _ := io.ReadAll(quotedprintable.NewReader(m.Body)) // up to an attachment
+				body, _ := io.ReadAll(quotedprintable.NewReader(m.Body)) // stops at an attachment
 				text = string(body)
 			}
 		}
@@ -314,7 +315,8 @@ func TestCorrectedAddressRevokesTheMailedLink(t *testing.T) {
 	}
 }
 
-// A person with the role support has no master keys. The site has no payment provider, and still sends mails.
+// A support user has no master keys and works through the site. The site sends mail even though it has no payment
+// provider.
 func TestSupportHelpsThroughTheSite(t *testing.T) {
 	s := newSite(t)
 	run := func(who, input, args, want string) string {

@@ -28,7 +28,8 @@ import (
 
 var prometheusProgram = flag.String("prometheus", "", "the binary of Prometheus")
 
-// faultsEnv gives a node process a disk and a clock that fail while a file such as n1.slow exists.
+// faultsEnv enables fault injection in a node process: its disk or clock misbehaves while a marker file such as n1.slow
+// exists.
 const faultsEnv = "HOLDFAST_TEST_FAULTS"
 
 func init() {
@@ -159,11 +160,12 @@ func TestDashboardsHaveDataDuringTheDemo(t *testing.T) {
 		empty = slices.DeleteFunc(empty, func(q string) bool { return len(query(q)) > 0 })
 		return len(empty) == 0
 	})
-	_ = demo.cmd.Process.Signal(os.Interrupt) // so that it stops its processes before their folders are deleted
+	_ = demo.cmd.Process.Signal(os.Interrupt) // let the demo stop its processes before their folders are deleted
 	_ = demo.cmd.Wait()
 }
 
-// alertDrill is a sale that Prometheus watches with the files of deploy/prometheus. A minute takes a second.
+// alertDrill is a sale monitored by Prometheus with the rules in deploy/prometheus, sped up so that each minute in a
+// rule lasts one second.
 type alertDrill struct {
 	*liveSale
 	query func(string) []string
@@ -174,7 +176,8 @@ func (d *alertDrill) firing(name string) bool {
 	return len(d.query(`ALERTS{alertstate="firing",alertname="Holdfast`+name+`"}`)) > 0
 }
 
-// expect causes a fault while the alerts are silent, waits until they fire, and runs their commands of the runbook.
+// expect injects a fault while the given alerts are inactive, waits for them to fire, and runs the runbook's commands
+// for them.
 func (d *alertDrill) expect(alerts string, fault func()) {
 	d.Helper()
 	began := time.Now()
@@ -198,7 +201,7 @@ func (d *alertDrill) expect(alerts string, fault func()) {
 	d.Logf("%s: %.1f s", alerts, time.Since(began).Seconds())
 }
 
-// expectWhile is expect for faults of faultyMachine, which end afterwards.
+// expectWhile is like expect, but injects faultyMachine faults and removes them afterwards.
 func (d *alertDrill) expectWhile(alerts string, faults ...string) {
 	d.Helper()
 	d.expect(alerts, func() {
@@ -247,14 +250,15 @@ func TestAlerts(t *testing.T) {
 	}
 }
 
-// normalSale needs a sale without alerts. If the buyers themselves saw that this machine was overloaded, it tries again.
+// normalSale checks that a sale without faults fires no alerts. It retries if the buyers' latencies show that the test
+// machine was overloaded.
 func (d *alertDrill) normalSale() {
 	stop := d.startBuyers(time.Minute)
 	for try := 1; ; try++ {
 		d.await("earlier alerts have ended", func() bool { return len(d.query("ALERTS")) == 0 })
 		d.slow.Store(false)
 		began := time.Now()
-		time.Sleep(12 * time.Second) // longer than any alert waits
+		time.Sleep(12 * time.Second) // longer than any alert's "for" duration
 		d.awaitPurchases(10)
 		fired := d.query(fmt.Sprintf(`max_over_time(ALERTS{alertstate="firing"}[%dms])`, time.Since(began).Milliseconds()))
 		if len(fired) == 0 {
@@ -306,7 +310,7 @@ func (d *alertDrill) paymentFaults() {
 		})
 		d.must(d.bank.SetFaults(sandbox.Fault{Do: sandbox.Unavailable}))
 	})
-	d.expect("EffectsDeadLettered SalesSuspended", func() { // the entry that a restore appends
+	d.expect("EffectsDeadLettered SalesSuspended", func() { // simulate the entry that a restore appends
 		d.must(d.connect().SetRestoreEpoch(d.Context(), 1, 7, false))
 		d.must(d.bank.SetFaults())
 	})

@@ -40,7 +40,7 @@ type auditOutput struct {
 type auditListOutput struct {
 	Items []auditOutput `json:"items"`
 
-	layout *command.Layout // of the event; nil for the changes to users
+	layout *command.Layout // layout of the event; nil for the changes to users
 }
 
 func (l auditListOutput) Table(w io.Writer) {
@@ -140,8 +140,8 @@ func (a *app) auditExport() *cobra.Command {
 	}
 }
 
-// audit calls each for every change of the event in args, oldest first. Without args, it does so for the changes to
-// users' roles.
+// audit invokes the callback for every change of the event in args, oldest first. Without args, it does so for the
+// changes to users' roles.
 func (a *app) audit(cmd *cobra.Command, args []string, each func(auditOutput) error) error {
 	c, err := a.Connect()
 	if err != nil {
@@ -174,7 +174,7 @@ func auditOutputOf(r client.AuditRecord) (out auditOutput, err error) {
 	return out, err
 }
 
-// describeChange returns what a command sets, with the names of event files and flags.
+// describeChange returns the values that a command sets, keyed by the names used in event files and flags.
 func describeChange(c command.Command) (map[string]any, error) {
 	switch c := c.(type) {
 	case *command.CorrectEvent:

@@ -230,7 +230,7 @@ func findBackup(ctx context.Context, args []string, at time.Time) (backup.Locati
 	return from, m, err
 }
 
-// readAgeKey reads a key file; "" stands for no key.
+// readAgeKey reads a key file. An empty path means no key.
 func readAgeKey(flag, path string) (age.Identity, error) {
 	if path == "" {
 		return nil, nil

@@ -203,9 +203,9 @@ func (a *app) membersList() *cobra.Command {
 	}
 }
 
-// findMember returns the member with a name or an id. While a member that lost its data is being replaced, two members
-// have the same name. Then voter says whether to return the one that is a voter. Of two learners, it returns the one that
-// answers.
+// findMember returns the member with the given name or id. While a member that lost its data is being replaced, two
+// members share a name, and the voter argument chooses between them. If both are learners, it returns the one that
+// responds.
 func (a *app) findMember(cmd *cobra.Command, name string, voter bool) (clusterstatus.Member, error) {
 	found := clusterstatus.Member{}
 	status, err := a.surveyLeaders(cmd)
@@ -224,7 +224,7 @@ func (a *app) findMember(cmd *cobra.Command, name string, voter bool) (clusterst
 }
 
 // surveyLeaders returns the status of a cluster in which each shard has a leader, because only the leaders know which
-// members are voters. It waits for elections until the timeout of one call.
+// members are voters. It waits up to one call timeout for elections to finish.
 func (a *app) surveyLeaders(cmd *cobra.Command) (status clusterstatus.Status, err error) {
 	c, err := a.Connect()
 	if err != nil {

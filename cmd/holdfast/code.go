@@ -33,7 +33,7 @@ created, and the lists show its hash.`,
 	return c
 }
 
-// codeFlags are the terms of new codes.
+// codeFlags holds the flags that set the terms of new access codes.
 type codeFlags struct {
 	uses                         uint32
 	phase, allocation, priceType string
@@ -94,7 +94,7 @@ func (a *app) codeCreate() *cobra.Command {
 				text := rand.Text() // 5 bits a character, without 0, 1, 8 and 9
 				codes[i] = text[:4] + "-" + text[4:8] + "-" + text[8:12]
 			}
-			if file != "" { // first, so that no code is lost because the file cannot be written
+			if file != "" { // write the file first, so that a write error cannot lose codes that already exist
 				if err := writeCodes(file, codes); err != nil {
 					return &holdfast.Error{Kind: holdfast.Invalid, Op: "create codes", Field: "file", Message: "no codes were created", Err: err}
 				}
@@ -144,7 +144,7 @@ func (o codeCountOutput) Table(w io.Writer) {
 	console.Row(w, o.Event, o.Codes)
 }
 
-// putCodes creates codes with the terms of the flags.
+// putCodes creates codes with the terms given by the flags.
 func (a *app) putCodes(cmd *cobra.Command, event string, f *codeFlags, codes []string) error {
 	c, err := a.Connect()
 	if err != nil {
@@ -279,7 +279,7 @@ func (a *app) codeRevoke() *cobra.Command {
 }
 
 type codeOutput struct {
-	ID         string `json:"id"` // its hash
+	ID         string `json:"id"` // the code's hash
 	Code       string `json:"code,omitempty"`
 	State      string `json:"state"`
 	Uses       uint32 `json:"uses"`
@@ -290,7 +290,7 @@ type codeOutput struct {
 	Seats      string `json:"seats,omitempty"`
 }
 
-// codeStates are the words for the outcomes of using a code now.
+// codeStates maps the outcome of using a code right now to the state shown to the user.
 var codeStates = map[holdfast.Outcome]string{holdfast.OK: "valid", holdfast.CodeInvalid: "not valid now", holdfast.CodeUsedUp: "used up"}
 
 func describeCode(e *client.Event, code client.Code) codeOutput {
@@ -336,7 +336,7 @@ func (a *app) eachCode(ctx context.Context, event string, f func(codeOutput) err
 	return nil
 }
 
-// codeGroup has the codes with the same terms.
+// codeGroup summarizes codes that have the same terms.
 type codeGroup struct {
 	Phase      string `json:"phase,omitempty"`
 	Allocation string `json:"allocation,omitempty"`

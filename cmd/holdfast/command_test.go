@@ -21,10 +21,10 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
 )
 
-// TestMain lets the test binary run as holdfast, for the processes that localcluster starts.
-// dated is what every event file needs before the event can be published, besides a title.
+// dated holds the fields, other than the title, that an event file needs before the event can be published.
 const dated = "venue: {name: Hall, time_zone: Europe/Berlin}\nstarts: 2030-03-12 20:00\n"
 
+// TestMain lets the test binary run as holdfast, for the processes that localcluster starts.
 func TestMain(m *testing.M) {
 	if os.Getenv(buyersEnv) != "" {
 		os.Exit(buyAsChild())

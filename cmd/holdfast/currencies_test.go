@@ -121,11 +121,11 @@ type currencyCase struct {
 	bank, back             int64
 }
 
-// allCurrencies has a price of 400 and a fee of 7 in every currency that can be charged. TestCurrenciesMatchStripe checks
-// the rules from which it takes the units.
+// allCurrencies returns a test case with a price of 400 and a fee of 7 for every chargeable currency. It derives the
+// units from rules that TestCurrenciesMatchStripe checks.
 func allCurrencies() (all []currencyCase) {
 	if testing.Short() {
-		return nil // the race detector gets one currency of each kind
+		return nil // under the race detector, test only one currency of each kind
 	}
 	for i := range 26 * 26 * 26 {
 		code := string([]byte{'a' + byte(i/676), 'a' + byte(i/26%26), 'a' + byte(i%26)})
@@ -169,7 +169,7 @@ func TestAmountsInEveryCurrencyFromEventFileToRefund(t *testing.T) {
 			s.mustContain("the event's page", s.ask("GET", "/e/"+name, nil), c.pagePrice)
 			hold := field(t, s.ask("POST", "/api/v1/events/"+name+"/holds", map[string]any{"seats": []int{1, 2}}), "id")
 			page := s.ask("GET", "/e/"+name+"/checkout", nil)
-			// Stripe refuses its payment form when the page names another amount than the payment.
+			// Stripe refuses its payment form when the page states an amount that differs from the payment's.
 			s.mustContain("the checkout", page, c.pageTotal, fmt.Sprintf(`data-amount="%d"`, c.bank))
 			s.ask("POST", "/api/v1/holds/"+hold+"/checkout", map[string]string{"mail": "ann@example.org", "name": "Ann"})
 			entries := s.bank.Books()

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 )
 
-// Commands that show what a running cluster does: debug bundle and cluster top.
+// This file has the commands that inspect a running cluster: "debug bundle" and "cluster top".
 
 func (a *app) debugCommand() *cobra.Command {
 	var cfg bundle.Config

@@ -229,8 +229,8 @@ func TestTwoFrontendsShareOneQueue(t *testing.T) {
 	}
 }
 
-// The problems are a paused queue, a paused sale, a lost quorum, a closed queue, and a sold-out event. No queue entry
-// is lost.
+// The test covers a paused queue, a paused sale, a lost quorum, a closed queue, and a sold-out event. No queue entry is
+// lost.
 func TestWaitingRoomShowsProblemsWithinTwoSeconds(t *testing.T) {
 	s := newSale(t)
 	s.event("evening", 4)

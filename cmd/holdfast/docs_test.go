@@ -102,7 +102,7 @@ func documentedCommands(page string) (lines [][]string) {
 	return lines
 }
 
-// commandStart tells command lines from printed output, which also names holdfast.
+// commandStart distinguishes command lines from printed output that also mentions holdfast.
 var commandStart = regexp.MustCompile(`^(\S+=\S+ )*(go run |(\./)?holdfast |.*[|&] *(\./)?holdfast )`)
 
 // checkCommandLine finds the command and parses its flags and arguments.

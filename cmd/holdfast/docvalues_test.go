@@ -128,7 +128,8 @@ var foreignWords = strings.Fields(`access_denied api_key_expired balance_insuffi
 
 var codeWord = regexp.MustCompile("`([a-z]+(?:_[a-z0-9]+)*)`")
 
-// TestDocumentedWordsExist: each single word in code type on a page is in the program, or in an example on the same page.
+// TestDocumentedWordsExist checks that every single word formatted as code in the docs appears in the program or in an
+// example on the same page.
 func TestDocumentedWordsExist(t *testing.T) {
 	known := programWords(t)
 	for _, word := range foreignWords {
@@ -257,8 +258,8 @@ func eachSource(t *testing.T, do func(path string, text []byte)) {
 	}
 }
 
-// TestEveryAlarmHasAnAction: docs/actions.md has a row for each difference of a reconciliation, each alert, and each problem
-// that cluster health reports.
+// TestEveryAlarmHasAnAction checks that docs/actions.md has a row for each kind of reconciliation difference, each
+// alert, and each problem that cluster health reports.
 func TestEveryAlarmHasAnAction(t *testing.T) {
 	read := func(path string) string {
 		text, err := os.ReadFile("../../" + path)
@@ -268,7 +269,7 @@ func TestEveryAlarmHasAnAction(t *testing.T) {
 		return string(text)
 	}
 	page := read("docs/actions.md")
-	rows := map[string]bool{} // first cells
+	rows := map[string]bool{} // first cell of each table row
 	for line := range strings.SplitSeq(page, "\n") {
 		if cell, _, ok := strings.Cut(strings.TrimPrefix(line, "| "), " | "); ok {
 			rows[cell] = true
@@ -277,7 +278,7 @@ func TestEveryAlarmHasAnAction(t *testing.T) {
 	for _, source := range []struct {
 		path, pattern string
 		least         int
-		code          bool // the first cell is the whole name, in code type
+		code          bool // the first cell is the whole name, formatted as code
 	}{
 		{"frontend/settle/differences.go", `DifferenceKind = "(\w+)"`, 13, true},
 		{"docs/settlement.md", `- alert: (\w+)`, 4, true},

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
-// The table of package access must leave an edge frontend everything that buyers need.
+// The permission table in package access must allow an edge frontend every call that buyers need.
 func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 	s := newSite(t)
 	const secret, publishable, webhook = "sk_test_0123456789abcdef", "pk_test_0123456789abcdef", "whsec_0123456789abcdef"

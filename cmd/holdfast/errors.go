@@ -123,7 +123,7 @@ type errorOutput struct {
 	RetryAfter     int64            `json:"retry_after_ms,omitempty"`
 }
 
-// describe returns the error's code, message and a hint what to do next.
+// describe returns the error's code, message and a hint about what to do next.
 func (a *app) describe(err error) errorOutput {
 	var (
 		wrong   *console.UsageError

@@ -117,7 +117,7 @@ func (p *schemaPage) object(s *yaml.Node) (object *yaml.Node, ok bool) {
 	return s, member(s, "properties") != nil
 }
 
-// flowText returns a value as it can stand in one line of an event file.
+// flowText formats a value in YAML flow style, on one line.
 func flowText(n *yaml.Node) string {
 	if n.Kind == yaml.ScalarNode {
 		return n.Value

@@ -22,7 +22,7 @@ func (s *shell) apply(text string) (code int, errs string) {
 	return code, errs
 }
 
-// work makes a settlement worker for the test provider's account known to the shard.
+// work registers a settlement worker for the test provider's account with the shard.
 func (s *shell) work() {
 	s.t.Helper()
 	c := s.cluster.Client()
@@ -41,7 +41,7 @@ tiers: [{name: a, price: 10}]
 sections: [{name: Hall, tier: a, rows: "A-E x 44"}]
 `
 
-// An event whose payments no frontend can take is refused before buyers find out, and can be corrected.
+// If no frontend can process an event's payments, opening its sale is refused, and the event can still be corrected.
 func TestEventThatNobodyCanPayIsNotOpened(t *testing.T) {
 	s := newShell(t)
 	s.work()
@@ -119,7 +119,7 @@ tiers: [{name: a, price: 10}]
 sections: [{name: Hall, tier: a, rows: "A-C x 4"}]
 `
 
-// The way of a season from a folder of files to the public.
+// A folder with a season's event files is planned, applied and published.
 func TestFolderIsPlannedAppliedAndPublished(t *testing.T) {
 	s, folder := newShell(t), t.TempDir()
 	write := func(name, text string) {
@@ -130,7 +130,7 @@ func TestFolderIsPlannedAppliedAndPublished(t *testing.T) {
 	}
 	write("1.yaml", "name: hamlet-1\n"+season)
 	write("2.yaml", "name: hamlet-2\n"+season)
-	write("plan.yaml", "rows: [{row: A}]\n") // no event
+	write("plan.yaml", "rows: [{row: A}]\n") // not an event file
 	plan := func(want int, texts ...string) {
 		t.Helper()
 		code, out, errs := s.run("event", "plan", "-f", folder)
@@ -153,7 +153,7 @@ func TestFolderIsPlannedAppliedAndPublished(t *testing.T) {
 	s.must("event", "open", "hamlet-1")
 	s.must("event", "delete", "hamlet-2")
 
-	// One file that cannot be applied stops all.
+	// If one file cannot be applied, none is.
 	write("2.yaml", "name: hamlet-2\n"+season)
 	write("1.yaml", "name: hamlet-1\n"+strings.Replace(season, "eur", "gbp", 1))
 	plan(exitUnhealthy, "hamlet-1  refuse", "hamlet-2  create", "currency  eur  gbp", "hamlet-1: currency cannot change")
@@ -227,7 +227,7 @@ func TestDraftWithCodesChangesAndIsDeleted(t *testing.T) {
 	s.must("event", "delete", "gala")
 }
 
-// The theatre's file survives printing, and its times are in UTC for programs.
+// The theatre example survives a round trip through the CLI, and machine-readable output shows its times in UTC.
 func TestTheatreAsTheCommandLineShowsIt(t *testing.T) {
 	s := newShell(t)
 	s.applies(s.must("event", "example", "theatre"), exitOK, "")
@@ -238,7 +238,8 @@ func TestTheatreAsTheCommandLineShowsIt(t *testing.T) {
 	}
 }
 
-// Blocks of a handball arena, and a theatre with Roman rows, from their files to the labels of held seats.
+// Two real venues, a handball arena and a theatre with Roman row numbers, are loaded from files. Held seats must get
+// the right labels.
 func TestRealHallsSellFromTheirFiles(t *testing.T) {
 	head, _, _ := strings.Cut(paidEvent, "sections:")
 	s, file := newShell(t), head+`sections:

@@ -43,12 +43,12 @@ func (a *app) frontendCommand() *cobra.Command {
 	return c
 }
 
-// frontendFlags are frontend.Config as flags. Secrets come from files.
+// frontendFlags exposes frontend.Config as flags. Secrets come from files.
 type frontendFlags struct {
 	frontend.Config
 	provider payments.ProviderFlags
 
-	endpoints      []string // of the cluster
+	endpoints      []string // addresses of the cluster's nodes
 	listen         string
 	secretFile     string
 	masterFile     string
@@ -194,7 +194,7 @@ func (f *frontendFlags) readFiles(cmd *cobra.Command) (err error) {
 	return nil
 }
 
-// encrypt sets up TLS with the certificate of the flags, and reads its files again when they change. Without a
+// encrypt sets up TLS with the certificate given by the flags, and reloads its files when they change. Without a
 // certificate, the frontend must listen on loopback or have trusted proxies.
 func (f *frontendFlags) encrypt(cmd *cobra.Command) error {
 	if (f.tlsCert == "") != (f.tlsKey == "") {
@@ -276,7 +276,7 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 	return f.startWorker(cmd, c, p, outbox)
 }
 
-// startWorker starts the background work. If p is nil, that is the mail of events without payments.
+// startWorker starts the background work. If p is nil, the worker only sends mail for events without payments.
 func (f *frontendFlags) startWorker(cmd *cobra.Command, c *client.Client, p payment.Provider, outbox mail.Sender) (stop func(), err error) {
 	handlers, closeHandlers, err := f.effectHandlers(c, outbox)
 	if err != nil {

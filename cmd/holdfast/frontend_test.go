@@ -91,7 +91,7 @@ func (f *runningFrontend) until(what string, ok func() bool) {
 	}
 }
 
-// get returns the status of an answer.
+// get sends a GET request and returns the status code.
 func (f *runningFrontend) get(path string) int {
 	f.t.Helper()
 	status, _ := f.read(path)

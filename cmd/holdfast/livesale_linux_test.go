@@ -26,7 +26,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
-// What must not appear in metrics, traces and logs.
+// Values that must not appear in metrics, traces or logs.
 const (
 	liveName    = "Zofia Quillfeather"
 	liveMail    = "quillfeather@example.org"
@@ -40,8 +40,8 @@ const (
 type liveSale struct {
 	*testing.T
 	dir              string
-	self             string // this program
-	cli              string // the program of operators
+	self             string // path of this test binary
+	cli              string // binary used for operator commands
 	env              []string
 	endpoints        []string
 	nodes, frontends []*liveProcess
@@ -94,7 +94,7 @@ func newLiveFolder(t *testing.T) *liveSale {
 	return s
 }
 
-// open starts the processes with a program and more flags, and opens the sales.
+// open starts the processes from the given binary with extra flags, and opens the sales.
 func (s *liveSale) open(program, nodeFlags, frontendFlags string) {
 	free := s.addresses(13)
 	s.endpoints = free[3:6]
@@ -253,7 +253,8 @@ func (s *liveSale) buy(ctx context.Context, event string, n int, web *http.Clien
 	}
 }
 
-// startBuyers buys tickets until stop, which returns the failed purchases. patience is the time for one.
+// startBuyers buys tickets until stop is called; stop reports the failed purchases. patience is the timeout for one
+// purchase.
 func (s *liveSale) startBuyers(patience time.Duration) (stop func() error) {
 	running, cancel := context.WithCancel(s.Context())
 	var buyers sync.WaitGroup

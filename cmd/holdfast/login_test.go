@@ -123,7 +123,7 @@ func browserCertificate(t *testing.T, dir string) {
 		t.Fatal(err)
 	}
 	cert := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
-	trusted, _ := os.ReadFile(filepath.Join(dir, "roots.pem")) // there is none at first
+	trusted, _ := os.ReadFile(filepath.Join(dir, "roots.pem")) // missing on the first call
 	for _, file := range []struct {
 		name string
 		text []byte
@@ -138,7 +138,7 @@ func browserCertificate(t *testing.T, dir string) {
 	}
 }
 
-// person returns a command line of a person with a session file and no certificate.
+// person returns a command that runs as a user with a session file and no certificate.
 func (s *site) person(name string, args ...string) *exec.Cmd {
 	program, err := os.Executable()
 	if err != nil {
@@ -228,7 +228,7 @@ func TestPeopleWorkThroughTheSite(t *testing.T) {
 		}
 	}
 
-	// Without a token the frontend forwards nothing, because the cluster would take the call for the frontend's own.
+	// Without a token the frontend forwards nothing, because the cluster would mistake the call for the frontend's own.
 	roots := x509.NewCertPool()
 	public, err := os.ReadFile(s.file("public.crt"))
 	if err != nil || !roots.AppendCertsFromPEM(public) {

@@ -12,7 +12,7 @@ import (
 	"filippo.io/age"
 )
 
-// Everything that docs/operations.md says about changing the members is done while people buy.
+// This test runs every membership procedure in docs/operations.md during a sale.
 func TestMembersGuideOnSeparateMachines(t *testing.T) {
 	g := newGuidedSite(t)
 	// guide finds the only command in a section of the operations guide that begins with these words. It returns the
@@ -56,7 +56,7 @@ func TestMembersGuideOnSeparateMachines(t *testing.T) {
 		startNode(n, "--bootstrap-expect", "0", "--peers", "10.0.0.1:7300,10.0.0.2:7300,10.0.0.3:7300")
 		g.as(guide("Change the members", "cluster members add", "n4", n)...)
 	}
-	stopNode("n1") // two of five may fail
+	stopNode("n1") // two of the five members may fail
 	stopNode("n3")
 	g.as("event", "show", "hall")
 	startNode("n1")

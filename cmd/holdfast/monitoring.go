@@ -100,7 +100,7 @@ func (m *monitoring) register(to *prometheus.Registry, own *identity.Identity) {
 		})
 }
 
-// serve serves the port for monitoring, if there is one.
+// serve starts the monitoring server, if a port is configured.
 func (m *monitoring) serve(cfg admin.Config) (err error) {
 	if m.listenAdmin == "" {
 		return nil

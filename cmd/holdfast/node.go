@@ -31,7 +31,7 @@ func (a *app) nodeCommand() *cobra.Command {
 	return c
 }
 
-// nodeFlags are node.Config as flags, and the address for clients.
+// nodeFlags exposes node.Config and the client address as flags.
 type nodeFlags struct {
 	node.Config
 	listenClient string
@@ -217,7 +217,8 @@ func (f *nodeFlags) need() resources.Need {
 		ConnsDefault: rpc.ConnsMaxDefault, ConnBytes: 256 << 10}
 }
 
-// openMonitored opens a node with its port for monitoring. The port is first, so that /livez answers during a long start.
+// openMonitored opens a node and its monitoring port. The port opens first, so that /livez responds during a slow
+// startup.
 func (f *nodeFlags) openMonitored(ctx context.Context, n *node.Node, server *rpc.Server, own *identity.Identity) error {
 	var opened atomic.Bool
 	probe := func(passes func() bool, otherwise string) func() error {
@@ -242,7 +243,7 @@ func (f *nodeFlags) openMonitored(ctx context.Context, n *node.Node, server *rpc
 	return nil
 }
 
-// runNode runs a node until ctx ends. It stops the server before the node, so that no request meets a closed node.
+// runNode runs a node until ctx ends. It stops the server before the node, so that no request reaches a closed node.
 func runNode(ctx context.Context, f *nodeFlags, own *identity.Identity) (err error) {
 	conns, err := f.monitoring.limits.Fit(f.need(), f.Logger)
 	if err != nil {
@@ -273,7 +274,7 @@ func runNode(ctx context.Context, f *nodeFlags, own *identity.Identity) (err err
 	select {
 	case <-ctx.Done():
 		f.Logger.Info("stopping")
-		n.Drain(true) // while the server still runs, so that it tells clients the new leaders
+		n.Drain(true) // drain while the server still runs, so it can redirect clients to the new leaders
 		return errors.Join(server.Close(), <-served)
 	case err := <-n.Failed():
 		// After a disk error the node's state cannot be trusted: end the process and check the disk at the next start.

@@ -267,7 +267,7 @@ func TestPaymentsSandboxServes(t *testing.T) {
 	}
 }
 
-// stable removes what differs between runs.
+// stable removes output that differs between runs.
 func stable(out string) string {
 	return unstable.ReplaceAllString(out, "…")
 }

@@ -165,7 +165,7 @@ func deleteCiphertexts(ctx context.Context, c *client.Client, event client.Event
 type erasedOutput struct {
 	Event    string         `json:"event"`
 	Holds    int            `json:"holds"`
-	Orders   []string       `json:"orders"` // one per hold, also if the hold was never sold
+	Orders   []string       `json:"orders"` // one per hold, even if the hold was never sold
 	Complete bool           `json:"complete"`
 	Members  []erasedMember `json:"members"`
 }

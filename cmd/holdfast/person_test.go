@@ -134,7 +134,7 @@ func TestPersonErase(t *testing.T) {
 		t.Errorf("an unknown order: exit %d", code)
 	}
 
-	// First those who did not buy, then everyone.
+	// Erase the people who did not buy first, and then everyone.
 	erna := createPerson(t, s, v, 4, "erna@example.org", true)
 	if code, text, errs := s.run("person", "erase", "club", "--abandoned", "-o", "json"); code != exitOK || decode(text).Holds != 1 || known(gone) || !known(erna) {
 		t.Errorf("holds without an order: exit %d, %s %s", code, text, errs)

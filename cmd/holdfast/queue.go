@@ -312,7 +312,7 @@ type queueOutput struct {
 	Joined       uint32            `json:"joined"`
 	DrawnEntries uint32            `json:"drawn_entries"`
 	CalledUpTo   uint32            `json:"called_up_to"`
-	Counts       map[string]uint32 `json:"counts"` // queue entries by state; the sum is joined
+	Counts       map[string]uint32 `json:"counts"` // queue entries by state; they add up to Joined
 	Sessions     uint32            `json:"sessions"`
 	Browsing     uint32            `json:"browsing"`
 	Called       uint32            `json:"called"`

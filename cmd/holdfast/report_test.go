@@ -140,7 +140,7 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 		}
 	}
 
-	// Members decide by the token, not by the frontend's certificate.
+	// Nodes authorize the call by the user's token, not by the frontend's certificate.
 	frontend, signer := connect("f1-identity")
 	for organization, persons := range map[string]bool{"acme": true, "rival": false} {
 		token, _, err := signer.SignUser(holdfast.User{Organization: organization, Mail: "eve@example.org", Role: holdfast.RoleOwner})

@@ -127,7 +127,7 @@ func strictUsage(c *cobra.Command) {
 	}
 }
 
-// helpOrUsageError runs for a noun without a verb, or with an unknown one.
+// helpOrUsageError handles a command group that is called with a missing or unknown subcommand.
 func helpOrUsageError(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return cmd.Help()

@@ -148,7 +148,7 @@ type guidedSite struct {
 	node     []string // the guide's command for the first node
 }
 
-// on changes a command for n1 or f1 into the one for another machine.
+// on rewrites a command for n1 or f1 so that it applies to another machine.
 func (g *guidedSite) on(machine, role string, args []string) []string {
 	line := " " + strings.Join(args, " ")
 	number := machine[1:]
@@ -206,7 +206,7 @@ func TestSecurityGuideOnSeparateMachines(t *testing.T) {
 		for role, names := range map[string][]string{"member": nodes, "settlement": frontends, "operator": {"anna"}} {
 			for _, name := range names {
 				m.must("office", "ca", "issue", role, name)
-				time.Sleep(300 * time.Millisecond) // one after the other, as people do it
+				time.Sleep(300 * time.Millisecond) // stagger them, as a human operator would
 			}
 		}
 	}
@@ -242,7 +242,7 @@ func (m *machines) write(name, text string) {
 	}
 }
 
-// copy replaces a file, as a program for configuration management does.
+// copy replaces a file, as a configuration management tool would.
 func (m *machines) copy(from, to string) {
 	text, err := os.ReadFile(filepath.Join(m.dir, from))
 	if err != nil {
@@ -261,7 +261,7 @@ const buyersEnv = "HOLDFAST_TEST_BUYERS"
 type purchases struct {
 	Bought, Failed int
 	Error          string
-	LongestGapMs   int64 // between two purchases
+	LongestGapMs   int64 // longest time between two purchases
 }
 
 // startBuyers starts a process that buys tickets until stop is called.

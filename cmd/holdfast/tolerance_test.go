@@ -152,7 +152,7 @@ func (c *virtualCluster) sell(patience time.Duration) error {
 	return err
 }
 
-// run executes a command line. answer receives its JSON output; nil: there is none.
+// run executes a command line. answer receives its JSON output and may be nil.
 func (c *virtualCluster) run(answer any, args ...string) error {
 	c.t.Helper()
 	var out, errs bytes.Buffer
@@ -175,8 +175,8 @@ func (c *virtualCluster) must(args ...string) {
 	}
 }
 
-// awaitHealth repeats "cluster health" until it prints this failure tolerance, and until all members are ready if all
-// is true. It also returns the error of the command.
+// awaitHealth repeats "cluster health" until it reports the given failure tolerance. If all is set, it also waits for
+// all members to be ready. It also returns the error of the command.
 func (c *virtualCluster) awaitHealth(tolerance int, all bool) (h clusterstatus.Health, err error) {
 	c.t.Helper()
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(time.Second) {
@@ -206,7 +206,7 @@ func (c *virtualCluster) checkTolerance(step string, tolerance int) {
 	if err := c.run(&list, "cluster", "members", "list"); err != nil {
 		c.t.Fatal(err)
 	}
-	voters := []string{h.Shards[1].Leader} // the worst case: it is lost first
+	voters := []string{h.Shards[1].Leader} // worst case: the leader fails first
 	for _, m := range list.Items {
 		if m.Voter && m.CaughtUp && m.Name != voters[0] {
 			voters = append(voters, m.Name)

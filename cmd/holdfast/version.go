@@ -19,7 +19,7 @@ import (
 // version is set by release builds: -ldflags "-X main.version=v1.2.3".
 var version string
 
-// nextRelease is the release that this source leads to.
+// nextRelease is the version of the upcoming release.
 const nextRelease = "v0.1.0"
 
 // buildVersion returns the linked version, or what the Go tool has recorded about the build.

@@ -93,7 +93,7 @@ func ceilingMemberCommand() *cobra.Command {
 	return c
 }
 
-// run runs one process. The one that becomes leader measures.
+// run runs one member of the Raft group. The member that becomes leader takes the measurement.
 func (m raftMember) run(ctx context.Context) error {
 	r, closeAll, err := m.open()
 	if err != nil {

@@ -1,7 +1,7 @@
 // Package bench measures what this machine can do, with real processes.
 //
-// "bench claims" sells one event after the other on a cluster that syncs every entry to disk. Every seat is wanted by
-// as many buyers as --contend says. An operation is a won hold, a lost hold, or a sale.
+// "bench claims" sells one event after the other on a cluster that syncs every entry to disk. --contend sets how many
+// buyers compete for each seat. An operation is a won hold, a lost hold, or a sale.
 package bench
 
 import (
@@ -102,7 +102,7 @@ type claimsReport struct {
 	CommandsPerEnt  float64 `json:"commands_per_entry"`
 	BytesPerEntry   int     `json:"bytes_per_entry"`
 	Cores           int     `json:"cores"`
-	CPUClientUs     float64 `json:"cpu_client_us_per_op"` // of this process, which is the load and the client library; 0: not known
+	CPUClientUs     float64 `json:"cpu_client_us_per_op"` // load generator plus client library; 0: unknown
 	CPUMembersUs    float64 `json:"cpu_members_us_per_op"`
 	CeilingOps      float64 `json:"raft_ceiling_ops_per_s,omitempty"`
 	CeilingRatio    float64 `json:"raft_ceiling_ratio,omitempty"` // ops_per_s divided by the ceiling

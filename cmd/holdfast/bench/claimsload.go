@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// The load of "bench claims".
+// This file generates the load for "bench claims".
 
 // Events have rows and sections like a stadium, because a lost hold searches its row and section for alternatives. They
 // are as large as an event can be.
@@ -58,8 +58,8 @@ type claimsLoad struct {
 	mu        sync.Mutex // guards the fields up to failed
 	rng       *rand.Rand
 	events    []*benchEvent // the last one is on sale
-	seats     []uint32      // the seats of the event that no window contains yet, shuffled
-	window    []uint32      // the seats that are wanted now
+	seats     []uint32      // shuffled seats that have not been in a window yet
+	window    []uint32      // the seats that buyers currently compete for
 	handedOut int           // number of seats of the window that callers have received in this round
 	round     int           // how many times all seats of the window have been handed out
 	buyer     uint32        // number of the last buyer
@@ -68,7 +68,7 @@ type claimsLoad struct {
 	results []callerResult
 }
 
-// callerResult is the counters of one caller.
+// callerResult holds the counters of one caller.
 type callerResult struct {
 	holds, won, begins, sold, errors, doubles int
 	took                                      []time.Duration
@@ -123,7 +123,7 @@ func (b *claimsLoad) nextBatch(ctx context.Context, to []uint32) (event *benchEv
 	return b.events[len(b.events)-1], seats, buyer, nil
 }
 
-// run lets all callers claim until the time is over.
+// run lets all callers claim until the time is up.
 func (b *claimsLoad) run(ctx context.Context) {
 	b.end = time.Now().Add(b.duration)
 	b.results = make([]callerResult, b.callers)

@@ -14,7 +14,7 @@ func TestRivalsWantTheSameSeatsWhileTheyChangeHands(t *testing.T) {
 		t.Fatal(err)
 	}
 	lastBuyer := uint32(0)
-	for range 3 { // windows
+	for range 3 { // three windows
 		wanted := map[uint32]int{}
 		for range 2 * 2 { // two buyers request each of the two batches of a window
 			_, seats, buyer, err := b.nextBatch(t.Context(), nil)

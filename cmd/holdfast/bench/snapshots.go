@@ -84,10 +84,10 @@ type SnapshotsReport struct {
 	SnapshotsLeader   int     `json:"snapshots_leader"` // taken by the leader
 	SnapshotMs        float64 `json:"snapshot_ms"`      // mean duration, log truncation included
 	Claims            int     `json:"claims"`           // number of holds measured
-	ClaimsSnapshot    int     `json:"claims_snapshot"`  // of these during a snapshot
+	ClaimsSnapshot    int     `json:"claims_snapshot"`  // holds measured during a snapshot
 	Errors            int     `json:"errors"`
 	RestartMs         float64 `json:"restart_ms"`      // until one node is ready and has applied all its entries again
-	RestartAllMs      float64 `json:"restart_all_ms"`  // of all nodes, until the first claim is acknowledged
+	RestartAllMs      float64 `json:"restart_all_ms"`  // restart of all nodes, up to the first acknowledged claim
 	RestartEntries    uint64  `json:"restart_entries"` // entries after the snapshot that the node had to apply again
 	RestartAllReadyMs float64 `json:"restart_all_ready_ms"`
 	Seats             int     `json:"seats"`

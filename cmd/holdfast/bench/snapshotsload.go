@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// The load of "bench snapshots", and the detection of snapshots.
+// This file generates the load for "bench snapshots" and detects when nodes take snapshots.
 
 const (
 	// statusInterval is how often a node's status is read. Snapshots can last only tens of milliseconds.
@@ -28,7 +28,7 @@ const (
 	fillTTLMs = 6 * 3_600_000
 )
 
-// steadyLoad is seats that stay held, and callers that hold and release the others at a fixed rate.
+// steadyLoad keeps some seats held while its callers hold and release the others at a fixed rate.
 type steadyLoad struct {
 	snapshotFlags
 	client *client.Client
@@ -102,7 +102,7 @@ func selectSeat(seat uint32) []command.SeatSelection {
 	return []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(seat)}}}
 }
 
-// run lets the callers hold and release seats until the time is over.
+// run lets the callers hold and release seats until the time is up.
 func (s *steadyLoad) run(ctx context.Context) {
 	began := time.Now()
 	free := s.seats[s.holds:]
@@ -246,7 +246,7 @@ func (w *snapshotWatch) add(one window) {
 	w.windows = append(w.windows, one)
 }
 
-// shardStatus returns a node's status of one shard, or nil; the getters of nil return zero.
+// shardStatus returns a node's status of one shard, or nil. The protobuf getters are safe to call on nil.
 func shardStatus(s *api.StatusResponse, shard holdfast.ShardID) *api.ShardStatus {
 	for _, one := range s.GetShards() {
 		if holdfast.ShardID(one.GetShard()) == shard {

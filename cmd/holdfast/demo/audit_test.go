@@ -71,7 +71,7 @@ func TestAuditPassesForCorrectSale(t *testing.T) {
 	}
 }
 
-// TestAuditDetectsEachError changes the evidence in one way at a time, and names the check that must fail.
+// TestAuditDetectsEachError changes the evidence in one way at a time, and verifies that the expected check fails.
 func TestAuditDetectsEachError(t *testing.T) {
 	whole := saleEvidence(t)
 	stranger := holdfast.BuyerID{0xFF}
@@ -89,7 +89,7 @@ func TestAuditDetectsEachError(t *testing.T) {
 		{"an order without a known buyer", func(e *evidence) { e.confirmed = e.confirmed[1:] }, "every order belongs to a known buyer"},
 		{"an order costs more than the buyer was told", func(e *evidence) { e.orders[0].Amount.AmountMinor++ }, "order totals match what buyers were told"},
 		{"a section has more orders than seats", func(e *evidence) {
-			for i := range 21 { // the section has 20
+			for i := range 21 { // one more than the section's capacity
 				e.orders[0].Seats = append(e.orders[0].Seats, holdfast.SeatIndex(30+i%20))
 			}
 		}, "no section is oversold"},

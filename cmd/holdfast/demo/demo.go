@@ -1,5 +1,5 @@
 // Package demo runs a complete on-sale on this machine: a cluster, two frontends, thousands of buyers, a leader that is
-// killed in the middle, and an audit at the end. This file has the order of events; sale.go has the sale itself, and
+// killed in the middle, and an audit at the end. This file has the overall sequence; sale.go has the sale itself, and
 // minute.go measures it for "bench minute". Package crowd has the buyers.
 package demo
 
@@ -61,8 +61,8 @@ type demoFlags struct {
 	mailConfig string
 	targets    string
 
-	rate          int    // buyers called per second; 0: by the number of buyers
-	providerLimit uint32 // reads and writes per second that the payment provider allows; 0: a raised limit
+	rate          int    // buyers called per second; 0: derived from the number of buyers
+	providerLimit uint32 // reads and writes per second that the payment provider allows; 0: RaisedLimit
 	sellAll       bool   // block no seats
 }
 
@@ -161,7 +161,7 @@ type demonstration struct {
 	blocked int
 	screen  *screen
 	started time.Time
-	opened  time.Time // the sale
+	opened  time.Time // when the sale opened
 	report  demoReport
 
 	dashboard string // link that signs the owner in
@@ -224,7 +224,7 @@ func (f demoFlags) spec() (command.EventSpec, error) {
 		return withDefaultQueue(spec), nil
 	}
 	if f.file == "" {
-		// The arena is to sell out, and no simulated buyer has a code or needs a wheelchair space.
+		// The arena should sell out, and no simulated buyer has a code or needs a wheelchair space.
 		spec.Allocations, spec.Accessible = nil, command.Accessible{}
 	}
 	spec.Rules.HoldTTLMs = uint32(demoHoldTTL / time.Millisecond)

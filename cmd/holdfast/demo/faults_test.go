@@ -24,7 +24,7 @@ import (
 
 var outageFlag = flag.Duration("outage", 8*time.Second, "how long each fault of the provider lasts in the tests with real processes")
 
-// faultySale is the demo with other faults than a killed leader.
+// faultySale is the demo with faults other than a killed leader.
 type faultySale struct {
 	*demonstration
 	t    *testing.T
@@ -61,8 +61,8 @@ func newFaultySale(t *testing.T, buyers int, rush time.Duration) *faultySale {
 	return s
 }
 
-// during sends the buyers, and calls bad during the sale to cause the faults. Afterwards all seats must be free or sold
-// in time, all payment work must finish within patience, and the audit must pass.
+// during runs the sale and calls the bad callback to inject faults while it is in progress. Afterwards all seats must
+// be free or sold in time, all payment work must finish within patience, and the audit must pass.
 func (s *faultySale) during(bad func(ctx context.Context) error, patience time.Duration) {
 	s.t.Helper()
 	ctx := s.t.Context()

@@ -24,18 +24,19 @@ import (
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
-// How "bench minute" measures the processes of a sale. It looks from outside, so that it can measure older builds.
+// This file measures the processes of a sale for "bench minute". It observes them from outside, so that it can also
+// measure older builds.
 
 type measurements struct {
 	start, drawn, opened, end meters
-	busy                      meters // when nine tenths of the seats were sold
-	busySold                  int    // seats by then; 0: that never happened
+	busy                      meters // readings taken when 90% of the seats were sold
+	busySold                  int    // seats sold at that point; 0 if it was never reached
 	empty, waiting            memory
-	entries                   int            // in the shard's log
-	commands                  map[string]int // by kind
+	entries                   int            // entries in the shard's log
+	commands                  map[string]int // command counts by kind
 }
 
-// meters are totals at one moment.
+// meters holds the cumulative counters read at one point in time.
 type meters struct {
 	nodes, frontends time.Duration // CPU time
 	generator        time.Duration // CPU time of this process: buyers, CDN and payment provider
@@ -51,8 +52,8 @@ func (d *demonstration) readMeters() meters {
 		joined: d.crowd.Record().QueueNumbers, requests: d.crowd.Live.Answers.Load(), cdn: d.crowd.Live.FromCDN.Load(), provider: d.shop.Bank.Counts()}
 }
 
-// watchBusyPart reads the meters when nine tenths of the seats are sold. The last seats wait for abandoned holds to
-// expire, for a time that depends on luck, and it would count as the cost of orders.
+// watchBusyPart reads the meters when 90% of the seats are sold. The last seats sell only after abandoned holds expire,
+// and that unpredictable wait would inflate the cost per order.
 func (d *demonstration) watchBusyPart(ctx context.Context, m *measurements) {
 	for timing.Sleep(ctx, 250*time.Millisecond) {
 		if e, err := d.client.Event(ctx, d.event.EventRef, client.AllowStale()); err == nil && e.Total.Sold*10 >= d.seats*9 {
@@ -69,20 +70,21 @@ func cpuTime(processes []*localcluster.Member) (sum time.Duration) {
 	return sum
 }
 
-// memory is in bytes.
+// memory holds memory usage in bytes.
 type memory struct {
 	frontends int64 // live heap of all frontends
-	state     int64 // of the shard, as a snapshot
+	state     int64 // size of the shard's snapshot
 }
 
 var heapBytes = regexp.MustCompile(`# HeapAlloc = (\d+)`)
 
-// readMemory measures without idle connections, whose number depends on the CDN and not on the visitors.
+// readMemory measures memory after closing idle connections, because their number depends on the CDN rather than on the
+// visitors.
 func (d *demonstration) readMemory(ctx context.Context) (m memory, err error) {
 	d.crowd.Disconnect()
 	for _, f := range d.shop.Frontends {
 		var text []byte
-		for range 3 { // buffers of closed connections survive two collections in pools
+		for range 3 { // pooled buffers of closed connections survive two GC cycles
 			if text, err = download(ctx, "http://"+f.Admin+"/debug/pprof/heap?gc=1&debug=1"); err != nil {
 				return m, err
 			}
@@ -144,13 +146,13 @@ func (d *demonstration) readLog() (entries int, commands map[string]int, err err
 	return entries, commands, err
 }
 
-// bareParts is the CPU time of what every purchase is made of, one at a time on the idle shop.
+// bareParts holds the CPU cost of the basic operations that make up a purchase, each measured alone on an idle shop.
 type bareParts struct {
 	RequestMs   float64 `json:"http_request_cpu_ms"` // GET /livez, at the frontend
 	SignatureMs float64 `json:"signature_cpu_ms"`    // Ed25519, as for a queue token
 	ReadMs      float64 `json:"rpc_cpu_ms"`          // a stale read, at the nodes
 	EntryMs     float64 `json:"log_entry_cpu_ms"`    // a read that needs an empty log entry, at all nodes
-	IdleMs      float64 `json:"idle_cpu_ms_per_s"`   // of nodes and frontends without requests
+	IdleMs      float64 `json:"idle_cpu_ms_per_s"`   // nodes and frontends while idle
 }
 
 func (d *demonstration) measureBareParts(ctx context.Context) (b bareParts, err error) {
@@ -181,7 +183,7 @@ func (d *demonstration) measureBareParts(ctx context.Context) (b bareParts, err 
 		ed25519.Sign(key, make([]byte, 256))
 		return nil
 	})
-	for _, address := range d.shop.Addresses { // the first use of a template needs memory that is not a visitor's
+	for _, address := range d.shop.Addresses { // warm up the templates, so their memory is not charged to visitors
 		for _, below := range []string{"", "/queue"} {
 			if err == nil {
 				_, err = download(ctx, address+"/e/"+d.spec.Name+below)

@@ -205,7 +205,7 @@ func (d *demonstration) measureSale(ctx context.Context, m *measurements, f *min
 		m.opened, profiled = d.readMeters(), d.profile(ctx, f.profiles, "sale", max(d.arrivalWindow, 20*time.Second))
 		watcher.Go(func() {
 			if d.watchBusyPart(watching, m); f.short && m.busySold > 0 {
-				_ = d.client.SetQueue(watching, d.event.EventRef, command.QueueClose, 0) // else the sale goes on to its end
+				_ = d.client.SetQueue(watching, d.event.EventRef, command.QueueClose, 0) // on error, the sale just runs on
 				timing.Sleep(watching, 2*time.Second)                                    // until frontends and the CDN know
 				d.crowd.Reload()
 			}

@@ -23,9 +23,9 @@ type MinuteReport struct {
 	CheckoutP50Ms float64 `json:"checkout_p50_ms"`
 	CheckoutP99Ms float64 `json:"checkout_p99_ms"`
 
-	CPUPerBuyerMs     float64   `json:"product_cpu_ms_per_buyer"` // who never gets a turn
+	CPUPerBuyerMs     float64   `json:"product_cpu_ms_per_buyer"` // per visitor never admitted
 	CPUPerOrderMs     float64   `json:"product_cpu_ms_per_order"`
-	NodeCPUPerOrderMs float64   `json:"node_cpu_ms_per_order"` // the nodes' part of it
+	NodeCPUPerOrderMs float64   `json:"node_cpu_ms_per_order"` // the nodes' share
 	CPUSeconds        float64   `json:"product_cpu_s"`
 	GeneratorShare    float64   `json:"generator_cpu_share"`
 	Bare              bareParts `json:"bare"`
@@ -38,7 +38,7 @@ type MinuteReport struct {
 	CDNRequests        int64              `json:"cdn_requests"`
 	EntriesPerOrder    float64            `json:"log_entries_per_order"`
 	CommandsPerOrder   map[string]float64 `json:"commands_per_order"`
-	ProviderPerOrder   float64            `json:"provider_requests_per_order"` // those of browsers included
+	ProviderPerOrder   float64            `json:"provider_requests_per_order"` // includes browsers' requests
 	ProviderLimited    uint64             `json:"provider_requests_limited"`
 	HoldsExpiredPaying int                `json:"holds_expired_while_paying"`
 
@@ -48,7 +48,7 @@ type MinuteReport struct {
 
 func ms(d time.Duration) float64 { return d.Seconds() * 1000 }
 
-// per divides, to four decimals. It returns 0 for a divisor of 0.
+// per returns sum/count rounded to four decimals, or 0 if count is 0.
 func per[A, B int | int64 | uint64 | float64](sum A, count B) float64 {
 	if count == 0 {
 		return 0
@@ -57,7 +57,7 @@ func per[A, B int | int64 | uint64 | float64](sum A, count B) float64 {
 }
 
 // setCosts divides the costs between waiting visitors and orders. Before the draw there are only waiting visitors.
-// Those who join later are taken to cost the same, and all other costs of the sale are those of the orders.
+// Visitors who join later are assumed to cost the same, and all remaining cost is attributed to orders.
 func (r *MinuteReport) setCosts(m *measurements) {
 	last, orders := m.end, float64(r.Orders)
 	if m.busySold > 0 {
@@ -89,10 +89,10 @@ func (r *MinuteReport) setCosts(m *measurements) {
 type figure struct {
 	name    string
 	value   float64
-	limited bool // by --max-ratio
+	limited bool // --max-ratio applies to this figure
 }
 
-// figures are those that the table shows, and that are compared with another build.
+// figures returns the figures that the table shows and that are compared between builds.
 func (r *MinuteReport) figures() []figure {
 	return []figure{
 		{"product_cpu_ms_per_buyer", r.CPUPerBuyerMs, true}, {"product_cpu_ms_per_order", r.CPUPerOrderMs, true},

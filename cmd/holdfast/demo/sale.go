@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 )
 
-// The sale, from the first buyer to the audit.
+// This file runs the sale, from the first buyer to the audit.
 
 // runSale sends the buyers, opens the sale, kills the leader, waits until everything is settled, and audits.
 func (d *demonstration) runSale(ctx context.Context) error {
@@ -90,7 +90,7 @@ func (d *demonstration) killLeader(ctx context.Context) error {
 	}
 	leader, err := d.cluster.Leader(ctx, d.client, d.event.Shard)
 	for tries := 0; err != nil && tries < 100 && timing.Sleep(ctx, 100*time.Millisecond); tries++ {
-		leader, err = d.cluster.Leader(ctx, d.client, d.event.Shard) // a busy machine has elections of its own
+		leader, err = d.cluster.Leader(ctx, d.client, d.event.Shard) // a busy machine can cause extra elections
 	}
 	if err != nil {
 		return err

@@ -21,8 +21,8 @@ import (
 // The screen shows the progress of the demo on stderr: a full-screen view on a terminal, plain lines elsewhere.
 
 const (
-	frameInterval    = 250 * time.Millisecond // between two frames of the full-screen view
-	progressInterval = time.Second            // between two plain lines
+	frameInterval    = 250 * time.Millisecond // time between two frames of the full-screen view
+	progressInterval = time.Second            // time between two plain lines
 	messagesMax      = 6                      // messages that stay visible in the full-screen view
 	barCells         = 28
 )
@@ -42,7 +42,7 @@ type screen struct {
 	closed   bool
 }
 
-// plainScreen prints lines, also on a terminal.
+// plainScreen returns a screen that prints plain lines even on a terminal.
 func plainScreen(a *console.Console) *screen {
 	return &screen{out: a.Err, restore: func() {}, began: time.Now(), stop: func() {}}
 }

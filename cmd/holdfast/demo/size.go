@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/eventfile"
 )
 
-// The default size of a demo follows what the machine can serve now, so that the sale ends sold out within half a minute.
-// The nodes, the frontends and the buyers share its cores, and other programs may be busy, too.
+// The default size of a demo is scaled to the machine's current capacity, so that the event sells out within half a
+// minute. The nodes, the frontends and the buyers share its cores, and other programs may be busy, too.
 
 const (
 	// measureTime is how long the machine is measured.
@@ -56,13 +56,14 @@ func (f *demoFlags) chooseSize(ctx context.Context) error {
 	return nil
 }
 
-// defaultSize returns the number of seats and buyers that the flags leave open. fileSeats is the size of the event. One
-// buyer for each seat is enough to sell everything: an order has 2.5 seats on average, and half of the buyers leave.
+// defaultSize returns the number of seats and buyers to use when the flags do not set them. fileSeats is the size of
+// the event. One buyer for each seat is enough to sell everything: an order has 2.5 seats on average, and half of the
+// buyers leave.
 func defaultSize(f demoFlags, fileSeats int, requestsPerSecond float64) (seats, buyers int) {
 	seats, buyers = f.seats, f.buyers
 	if seats == 0 {
 		seats = fileSeats
-		if f.file == "" { // another event stays as its file describes it
+		if f.file == "" { // only the built-in event is resized
 			seats = min(seats, max(int(requestsPerSecond/requestsPerSeat), seatsMin))
 		}
 		if f.file == "" && buyers > 0 {

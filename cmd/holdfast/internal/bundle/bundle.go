@@ -25,13 +25,13 @@ import (
 // Config says what to collect.
 type Config struct {
 	Client     *client.Client
-	Identity   *identity.Identity // an operator's; nil: no TLS
+	Identity   *identity.Identity // an operator's identity; nil: no TLS
 	Endpoints  []string
-	Frontends  []string // addresses for monitoring
+	Frontends  []string // the frontends' monitoring addresses
 	CPUSeconds int
 }
 
-// Report says what a bundle has.
+// Report describes the contents of a bundle.
 type Report struct {
 	Files   int      `json:"files"`
 	Missing []string `json:"missing"` // what could not be collected, and why
@@ -50,7 +50,7 @@ const fileBytesMax = 32 << 20
 // another system can quote one.
 var sensitive = regexp.MustCompile(`\b(?:[sr]k_(?:live|test)|whsec|pi_\w+_secret)_\w+|[^\s/:"]+:[^\s/@"]+@|[\pL\d._%+-]+@[\pL\d.-]+\.\pL{2,}\b`)
 
-// unsafeName matches what must not be in the name of a folder.
+// unsafeName matches characters that are not allowed in a folder name.
 var unsafeName = regexp.MustCompile(`[^\w.-]`)
 
 // Write writes a bundle. A process that does not answer is listed in the report; it is an error only if none answers.
@@ -80,7 +80,7 @@ func Write(ctx context.Context, w io.Writer, cfg Config) (r Report, err error) {
 	}
 	out := zip.NewWriter(w)
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		if !strings.HasSuffix(name, ".pprof") { // profiles have only names of functions, and counts
+		if !strings.HasSuffix(name, ".pprof") { // profiles contain only function names and counts
 			files[name] = sensitive.ReplaceAll(files[name], []byte("[redacted]"))
 		}
 		file, err := out.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Deflate, Modified: time.Now()})
@@ -98,7 +98,7 @@ func Write(ctx context.Context, w io.Writer, cfg Config) (r Report, err error) {
 // fetchAll asks all processes at the same time, so that their files show the same moment.
 func (cfg Config) fetchAll(ctx context.Context, targets map[string]string, r *Report) map[string][]byte {
 	paths := map[string]string{"metrics.txt": "/metrics", "log.txt": "/debug/log", "heap.pprof": "/debug/pprof/heap",
-		"goroutines.txt": "/debug/pprof/goroutine?debug=1"} // this form has no arguments of functions
+		"goroutines.txt": "/debug/pprof/goroutine?debug=1"} // this format omits function arguments
 	if cfg.CPUSeconds > 0 {
 		paths["cpu.pprof"] = fmt.Sprint("/debug/pprof/profile?seconds=", cfg.CPUSeconds)
 	}

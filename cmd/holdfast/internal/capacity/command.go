@@ -66,7 +66,7 @@ docs/capacity.md.`,
 	return c
 }
 
-// check names the first flag that is out of range.
+// check returns an error for the first flag that is out of range.
 func (s *Sale) check() error {
 	const month = 31 * 24 * 3600
 	for _, f := range []struct {
@@ -87,7 +87,7 @@ func (s *Sale) check() error {
 	return nil
 }
 
-// readCosts reads the output of "bench minute"; without a path, the default costs.
+// readCosts reads the output of "bench minute". If path is empty, it returns the default costs.
 func readCosts(path string) (c Costs, err error) {
 	text := measured
 	if path != "" {

@@ -17,7 +17,7 @@ import (
 
 // Costs are CPU times in milliseconds, with the names that "bench minute" prints.
 type Costs struct {
-	Visitor   float64 `json:"product_cpu_ms_per_buyer"` // all of it is planned for the frontends
+	Visitor   float64 `json:"product_cpu_ms_per_buyer"` // attributed entirely to the frontends
 	Order     float64 `json:"product_cpu_ms_per_order"`
 	NodeOrder float64 `json:"node_cpu_ms_per_order"` // the part of Order on all three nodes
 	Bare      struct {
@@ -28,14 +28,14 @@ type Costs struct {
 // Sale describes a sale and its crowd. All numbers must be positive.
 type Sale struct {
 	Tickets, Dates  int // tickets of each date; the dates are events that go on sale together
-	Visitors        int // of all dates
+	Visitors        int // total across all dates
 	TicketsPerOrder float64
 	ArriveWithin    time.Duration
-	SellWithin      time.Duration // the organizer's wish
-	Shopping        time.Duration // from the call to the order
+	SellWithin      time.Duration // the organizer's target time to sell out
+	Shopping        time.Duration // time from a visitor's call to the order
 	Queue           command.QueueRules
 	ProviderLimit   int // requests per second that the account has now
-	Cores           int // of each machine
+	Cores           int // per machine
 	CDN             bool
 }
 
@@ -49,9 +49,9 @@ type Plan struct {
 	Frontends int `json:"frontends"`
 	Cores     int `json:"cores"`
 
-	PollBudget      int `json:"polls_per_second"` // of each queue
+	PollBudget      int `json:"polls_per_second"` // per queue
 	InFlight        int `json:"in_flight"`
-	Ceiling         int `json:"ceiling"` // of each queue
+	Ceiling         int `json:"ceiling"` // session limit per queue
 	CDNRequestsPerS int `json:"cdn_requests_per_s"`
 
 	ProviderLimit int   `json:"provider_limit"`
@@ -62,13 +62,13 @@ type Plan struct {
 }
 
 const (
-	cpuShare      = 0.5 // of each machine is planned; the rest is for bursts and TLS
-	providerShare = 0.8 // of the provider's limit is given to the frontends
-	orderShare    = 0.8 // of the admitted visitors buy
-	leaderShare   = 0.5 // of the nodes' CPU time for an order is the leader's
+	cpuShare      = 0.5 // planned CPU utilization per machine; the rest is for bursts and TLS
+	providerShare = 0.8 // share of the provider's rate limit given to the frontends
+	orderShare    = 0.8 // share of admitted visitors who buy
+	leaderShare   = 0.5 // the leader's share of the nodes' CPU time per order
 	filesPerVisit = 10  // shared pages, scripts and pictures that a new visitor loads
 	inFlightMin   = 2048
-	inFlightJoins = 0.5 // of the requests in flight may be joins
+	inFlightJoins = 0.5 // share of in-flight requests that may be joins
 	nodesMin      = 3
 )
 
@@ -96,9 +96,9 @@ func New(s Sale, c Costs) Plan {
 		frontendMs += shared * c.Bare.Request
 	}
 	machineMs := float64(s.Cores) * 1000 * cpuShare
-	p.Frontends = ceil(frontendMs/machineMs) + 1 // one may fail
+	p.Frontends = ceil(frontendMs/machineMs) + 1 // plus one spare
 
-	// A shard's leader is planned with one core. Every node has every shard, and after a failure one may lead them all.
+	// Budget one core per shard leader. Every node has every shard, and after a failure one may lead them all.
 	leaderMs := p.OrdersPerS * c.NodeOrder * leaderShare
 	p.Nodes, p.Shards = nodesMin, min(ceil(leaderMs/1000), s.Dates, holdfast.ShardsMax)
 	if leaderMs > machineMs {
@@ -119,7 +119,7 @@ func (p *Plan) planJoins(s *Sale) {
 	p.InFlight = max(ceil(p.JoinsPerS/float64(p.Frontends-1)*wait.Seconds()/inFlightJoins), inFlightMin)
 }
 
-// planAdmission computes the limits that the wished rate needs, and how long the sale takes with the current ones.
+// planAdmission computes the limits that the target rate needs, and how long the sale takes with the current ones.
 func (p *Plan) planAdmission(s *Sale, orders float64) {
 	p.PaymentWrites = ceil(p.OrdersPerS * payment.WritesPerOrder)
 	p.ProviderLimit = ceil(float64(p.PaymentWrites) / providerShare)
@@ -148,7 +148,7 @@ func (p *Plan) warn(format string, args ...any) {
 	p.Warnings = append(p.Warnings, fmt.Sprintf(format, args...))
 }
 
-// Table prints the plan with the settings that it asks for.
+// Table prints the plan with the settings that it recommends.
 func (p Plan) Table(w io.Writer) {
 	row := func(name, format string, args ...any) { console.Row(w, name, fmt.Sprintf(format, args...)) }
 	row("load", "%.0f joins and %.1f orders per second", p.JoinsPerS, p.OrdersPerS)

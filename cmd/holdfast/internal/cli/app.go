@@ -1,5 +1,5 @@
-// Package cli has what all commands share: the connection to the cluster, the session of "holdfast login", and parsers
-// of arguments.
+// Package cli holds the code that all commands share: the connection to the cluster, the session of "holdfast login",
+// and parsers of arguments.
 package cli
 
 import (
@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/tracing"
 )
 
-// App is what all commands share: the output, and the client of the cluster that the flags name.
+// App holds the state that all commands share: the output, and a client for the cluster selected by the flags.
 type App struct {
 	*console.Console
 
@@ -25,9 +25,9 @@ type App struct {
 	IdentityDir string             // empty: no certificates
 	Identity    *identity.Identity // opened by OpenIdentity
 	Client      *client.Client     // created by Connect
-	Tracer      *tracing.Tracer    // of a frontend; nil: none
+	Tracer      *tracing.Tracer    // set for frontends; nil: no tracing
 
-	Layout *command.Layout // of the event that the command is about, when known; errors name seats by it
+	Layout *command.Layout // the current event's layout, if known; used to name seats in errors
 }
 
 // Connect returns the client of the cluster that the flags name.

@@ -28,7 +28,7 @@ func ReadMail(in io.Reader) (string, error) {
 	return strings.TrimSpace(mail), nil
 }
 
-// ParseEventRef reads the name of an event, or its number as evt_7.
+// ParseEventRef parses an event's name, or its id in the form evt_7.
 func ParseEventRef(text string) client.EventRef {
 	if id, err := holdfast.ParseEventID(text); err == nil {
 		return client.EventRef{ID: id}

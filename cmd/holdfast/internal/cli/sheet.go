@@ -32,7 +32,7 @@ func (a *App) PrintSheet(cmd *cobra.Command, t sheet.Table) error {
 	if a.Format != console.FormatTable {
 		return sheet.Write(a.Out, a.Format, t)
 	}
-	const rowsAligned = 10_000 // at a time, because they are kept in memory
+	const rowsAligned = 10_000 // rows aligned per chunk, to bound memory use
 	w, rows := tabwriter.NewWriter(a.Out, 0, 0, 2, ' ', 0), 0
 	console.Row(w, strings.ToUpper(strings.ReplaceAll(strings.Join(t.Columns, "\t"), "_", " ")))
 	for row, err := range t.Rows {

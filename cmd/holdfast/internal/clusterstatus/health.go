@@ -60,8 +60,8 @@ func NewHealth(s Status) Health {
 		}
 		out.Reachable++
 	}
-	atLimit := 0              // shards that one more failure stops
-	zones := map[string]int{} // number of shards that the loss of a zone stops, if a single failure does not
+	atLimit := 0              // shards that one more failure would stop
+	zones := map[string]int{} // by zone: shards that survive any single failure but not the loss of that zone
 	for i, shard := range s.Shards {
 		one := shardHealth{Shard: shard.Shard, Leader: shard.Leader, Voters: shard.Voters, HealthyVoters: len(shard.Healthy)}
 		for _, r := range shard.Replicas {
@@ -102,7 +102,7 @@ func NewHealth(s Status) Health {
 	return out
 }
 
-// zonesWithMajority returns the zones without which the healthy voters of a shard are no majority.
+// zonesWithMajority returns the zones whose loss would leave a shard without a quorum of healthy voters.
 func (s Status) zonesWithMajority(shard shardOutput) (zones []string) {
 	inZone := map[string]int{}
 	for _, m := range s.Members {

@@ -20,7 +20,7 @@ type Member struct {
 	Zone          string `json:"zone,omitempty"`
 }
 
-// MemberList lists all members, also dead ones that the shards still count.
+// MemberList lists all members, including dead ones that are still in a shard's configuration.
 type MemberList struct {
 	Items []Member `json:"items"`
 }

@@ -29,7 +29,7 @@ type memberStatus struct {
 	err     error
 }
 
-// Survey asks the endpoints, and all nodes that these know, for their status. It needs no leader.
+// Survey asks the endpoints, and all nodes that they know of, for their status. It needs no leader.
 func Survey(ctx context.Context, c *client.Client, endpoints []string) []memberStatus {
 	ctx, cancel := context.WithTimeout(ctx, 2*statusTimeout)
 	defer cancel()
@@ -77,7 +77,7 @@ func mergeMembers(all []memberStatus) (members []memberStatus) {
 	known := map[string]*api.Member{}
 	for _, m := range members {
 		for _, peer := range m.Status.GetMembers() {
-			if peer.GetId() != "" { // else only a configured address, where no member has answered yet
+			if peer.GetId() != "" { // no id means a configured address that has never responded
 				known[peer.GetId()] = peer
 			}
 		}
@@ -128,7 +128,7 @@ type memberOutput struct {
 	Draining      bool   `json:"draining,omitempty"`
 	Zone          string `json:"zone,omitempty"`
 	LastAppendUs  int64  `json:"last_append_us,omitempty"` // duration of the last write to a log, or of the current one so far
-	WallOffsetMs  int64  `json:"wall_offset_ms"`           // difference to the median clock of all nodes that answered
+	WallOffsetMs  int64  `json:"wall_offset_ms"`           // offset from the median clock of all nodes that answered
 	Error         string `json:"error,omitempty"`
 }
 
@@ -143,7 +143,7 @@ type shardOutput struct {
 	Commit   uint64           `json:"commit_index"`
 	Voters   int              `json:"voters"`
 	Learners int              `json:"learners"`
-	Healthy  []string         `json:"healthy_voters"` // ids of those that receive the leader's log and have caught up
+	Healthy  []string         `json:"healthy_voters"` // ids of voters that follow the leader and have caught up
 	Holds    uint64           `json:"holds"`
 	Replicas []replicaOutput  `json:"replicas"`
 

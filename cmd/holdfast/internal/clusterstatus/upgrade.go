@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/node/upgrade"
 )
 
-// Upgrade says how far an upgrade is.
+// Upgrade reports the progress of an upgrade.
 type Upgrade struct {
 	ClusterVersion uint32          `json:"cluster_version"`
 	Members        []memberUpgrade `json:"members"`
@@ -19,7 +19,7 @@ type Upgrade struct {
 type memberUpgrade struct {
 	Name  string `json:"name"`
 	Build string `json:"build"`
-	Knows uint32 `json:"cluster_version_max"` // 0: it does not answer
+	Knows uint32 `json:"cluster_version_max"` // 0 if the member does not respond
 }
 
 // NewUpgrade evaluates the versions of the members.

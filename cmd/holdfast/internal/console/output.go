@@ -101,7 +101,7 @@ func Row(w io.Writer, cells ...any) {
 	fmt.Fprintln(w)
 }
 
-// Counts are the numbers of seats by state.
+// Counts holds the number of seats in each state.
 type Counts struct {
 	Capacity int `json:"capacity"`
 	Free     int `json:"free"`
@@ -134,7 +134,7 @@ func SeatsOf(layout *command.Layout, seats []holdfast.SeatIndex) []Seat {
 	return out
 }
 
-// PricedSeatsOf is SeatsOf with the price types of the seats, as far as they are known.
+// PricedSeatsOf is like SeatsOf but adds each seat's price type, if known.
 func PricedSeatsOf(layout *command.Layout, seats []holdfast.SeatIndex, prices []command.SeatPrice) []Seat {
 	out := SeatsOf(layout, seats)
 	for i := range min(len(out), len(prices)) {
@@ -156,7 +156,6 @@ func (s Seat) String() string {
 	return text
 }
 
-// YesNo converts a bool to yes or no.
 func YesNo(v bool) string {
 	if v {
 		return "yes"
@@ -183,6 +182,5 @@ func SeatList(seats []Seat) string {
 	return strings.Join(labels, "; ")
 }
 
-// TimeLayout is the format of times in UTC.
 // TimeLayout is RFC 3339 in UTC with milliseconds.
 const TimeLayout = "2006-01-02T15:04:05.000Z"

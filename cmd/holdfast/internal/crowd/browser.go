@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/visitor"
 )
 
-// What the buyers' browsers load, and the CDN in front of the frontends.
+// This file simulates the buyers' browsers and the CDN in front of the frontends.
 
 // resource is a response. Buyers who share it also share the work of parsing it.
 type resource struct {
@@ -27,13 +27,14 @@ type resource struct {
 type cdn struct{ paths sync.Map }
 
 type cdnEntry struct {
-	last     atomic.Pointer[resource] // nil: the last response was not for sharing
+	last     atomic.Pointer[resource] // nil if the last response was not cacheable
 	updating atomic.Bool
-	private  atomic.Bool // there is nothing to wait for
+	private  atomic.Bool // not cacheable, so requests need not wait for each other
 	first    sync.Mutex  // held while the first response is fetched
 }
 
-// get returns the stored response for a path, or that of fetch. With combine, requests wait for the first one.
+// get returns the cached response for a path, or calls fetch. If combine is set, concurrent requests wait for the first
+// fetch instead of starting their own.
 func (c *cdn) get(path string, combine bool, fetch func() (*resource, error)) (r *resource, hit bool, err error) {
 	found, _ := c.paths.LoadOrStore(path, &cdnEntry{})
 	e := found.(*cdnEntry)
@@ -80,7 +81,7 @@ func (b *buyer) load(ctx context.Context, path string) (*resource, error) {
 	return r, err
 }
 
-// The files that a page names. After the first page, a browser has all but the script.
+// Patterns for the assets that a page references. After the first page, a browser has cached all but the script.
 var (
 	allFiles = regexp.MustCompile(`(?:src|href)="(/static/[^"]+|/e/[^"]+/picture[^"]*)"`)
 	scripts  = regexp.MustCompile(`src="(/static/[^"]+)"`)
@@ -126,7 +127,7 @@ func (b *buyer) openSeatMap(ctx context.Context) (stop func(), err error) {
 	return b.FollowSeats(ctx), nil
 }
 
-// orderReload is when the page of an order loads itself again, to show the tickets after the capture.
+// orderReload is the delay after which the order page reloads to show the tickets of a captured payment.
 const orderReload = 2 * time.Second
 
 // openOrder looks at the tickets. The sale is recorded already, so failures do not change the outcome.

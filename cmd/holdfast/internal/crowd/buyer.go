@@ -21,21 +21,21 @@ const (
 	abandonHoldShare      = 4  // close the page, so that their hold expires
 	declineShare          = 10 // have their first card declined
 	authenticateShare     = 5  // must authenticate at their bank
-	refuseShare           = 20 // of these refuse to authenticate, and leave
+	refuseShare           = 20 // of the buyers asked to authenticate: refuse and leave
 	lateShare             = 4  // have a bank that answers late
 	closePageShare        = 10 // of those who find no seats: close the page instead of leaving the queue
 	skipConfirmationShare = 5  // close the page after paying: only the webhook reports the payment
 	thinkMax              = 600 * time.Millisecond
-	retryDelayMin         = 100 * time.Millisecond // before a buyer looks for seats again
+	retryDelayMin         = 100 * time.Millisecond // pause before a buyer looks for seats again
 	retryDelayMax         = 500 * time.Millisecond
 	searchRoundsMax       = 3               // attempts to find seats before a buyer gives up
 	impatientShare        = 5               // leave the queue if they have little chance of a seat
-	hopelessWaitMin       = 3 * time.Second // how long they stay at least
+	hopelessWaitMin       = 3 * time.Second // minimum time before an impatient buyer leaves
 	hopelessWaitMax       = 8 * time.Second
 	firstPoll             = time.Second
-	eagerAhead            = 10 // people ahead, below which eager buyers poll every eagerPoll
+	eagerAhead            = 10 // eager buyers poll every eagerPoll once fewer than this many are ahead
 	eagerPoll             = 200 * time.Millisecond
-	reconnectDelay        = 4 * time.Second       // after a poll has failed
+	reconnectDelay        = 4 * time.Second       // pause after a poll has failed
 	requestTimeout        = 30 * time.Second      // for one request, retries included
 	queueTimeout          = 2 * queue.PollLongest // for a queue that does not move
 )
@@ -54,7 +54,7 @@ type buyer struct {
 	waiter
 	number int
 	rng    *rand.Rand
-	meant  time.Time // when the buyer meant to click after the last pause; zero: the next request follows an answer
+	meant  time.Time // intended time of the next click; zero if the next request directly follows a response
 }
 
 func (w *Crowd) newBuyer(number int) *buyer {
@@ -64,7 +64,6 @@ func (w *Crowd) newBuyer(number int) *buyer {
 			Address: fmt.Sprintf("10.%d.%d.%d", number>>16&0xFF, number>>8&0xFF, number&0xFF)})}
 }
 
-// end ends the visit.
 func (b *buyer) end(how outcome) {
 	b.note(func(r *Record) {
 		r.outcomes[how]++
@@ -129,7 +128,7 @@ func (b *buyer) shop(ctx context.Context) outcome {
 	return b.pay(ctx, hold)
 }
 
-// outcomeOfError returns refused when a frontend gave a reason, else unanswered.
+// outcomeOfError returns the refused argument if a frontend gave a reason, and the outcome unanswered otherwise.
 func (b *buyer) outcomeOfError(err error, refused outcome) outcome {
 	var p *visitor.APIError
 	if errors.As(err, &p) {

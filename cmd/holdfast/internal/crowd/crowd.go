@@ -28,7 +28,7 @@ type Config struct {
 	Seed      uint64
 	// CDN puts a shared cache between the buyers and the frontends. It obeys Cache-Control.
 	CDN bool
-	// Eager buyers ask a frontend several times a second when they are almost first. The last seats then sell sooner.
+	// Eager buyers poll several times a second when they are near the front. The last seats then sell sooner.
 	Eager bool
 	// A buyer needs between PayMin and PayMax for each card. AbandonPercent of the payments are never finished.
 	PayMin, PayMax time.Duration
@@ -40,13 +40,13 @@ type Crowd struct {
 	Live Counters
 
 	cfg       Config
-	frontends [][]string              // cfg.Frontends in each rotation
+	frontends [][]string              // every rotation of cfg.Frontends
 	rows      []frontRow              // front rows of all sections, best first
 	general   []holdfast.SectionIndex // sections with general admission
 	http      *http.Client
 	cdn       cdn
 	files     sync.Map    // kind of page → the paths of its files
-	noShared  atomic.Bool // the frontends are of a version without the queue's document
+	noShared  atomic.Bool // the frontends are too old to serve the shared queue document
 
 	visits sync.WaitGroup
 
@@ -60,7 +60,7 @@ type Crowd struct {
 type Counters struct {
 	Arrived, InQueue, Shopping atomic.Int64 // buyers
 	Answers, FromCDN           atomic.Int64 // requests that frontends answered, and that the CDN answered
-	Orders, PaidMinor          atomic.Int64 // of confirmed sales
+	Orders, PaidMinor          atomic.Int64 // totals of confirmed sales
 }
 
 // connsMax limits the connections to each frontend, so that this process does not run out of files. Time spent
@@ -118,7 +118,7 @@ func (w *Crowd) Reload() {
 	}
 }
 
-// note changes the record.
+// note updates the record under the lock.
 func (w *Crowd) note(change func(r *Record)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -72,7 +72,7 @@ func TestWriteGapBelongsToTheFault(t *testing.T) {
 	}
 }
 
-// testCrowd sends its buyers to a shop that answers joins, and everything else with serve.
+// testCrowd returns a crowd whose fake shop handles joins itself and passes all other requests to serve.
 func testCrowd(t *testing.T, serve http.HandlerFunc) *Crowd {
 	var joined atomic.Int64
 	shop := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -86,7 +86,7 @@ func testCrowd(t *testing.T, serve http.HandlerFunc) *Crowd {
 	return New(Config{Frontends: []string{shop.URL}, CDN: true})
 }
 
-// The shop answers no buyer before the last one has come. A closed loop would wait forever.
+// The shop responds only after the last buyer has arrived, so a closed-loop load generator would deadlock.
 func TestArrivalsDoNotWaitForTheShop(t *testing.T) {
 	const buyers, window = 300, 600 * time.Millisecond
 	var came atomic.Int64

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 )
 
-// What the buyers were told, and how long they waited for it.
+// This file records the answers that buyers received, and their latencies.
 
 // outcome says how a buyer's visit ended.
 type outcome uint8
@@ -60,7 +60,7 @@ type Record struct {
 	acks     []time.Duration // times of acknowledged writes, since epoch
 }
 
-// epoch is the origin of recorded times, which are smaller as durations.
+// epoch is the origin of recorded times. They are stored as offsets from it to save memory.
 var epoch = time.Now()
 
 // Endings counts the buyers who have left, by the name of their outcome.
@@ -106,7 +106,7 @@ func (r *Record) WriteGap(fault time.Time) (longest time.Duration) {
 	return longest
 }
 
-// Latencies are those of one kind of request.
+// Latencies holds the samples for one kind of request.
 type Latencies []sample
 
 // sample is one request: when the buyer meant to send it, and how long after that it was answered.

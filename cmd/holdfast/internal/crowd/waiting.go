@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/visitor"
 )
 
-// A buyer's way from the event's page to the front of the queue. It follows page/static/join.js and queue.js.
+// This file takes a buyer from the event page to the front of the queue. It mirrors page/static/join.js and queue.js.
 
 // waiter is what a buyer remembers between two polls.
 type waiter struct {
@@ -28,7 +28,7 @@ type waiter struct {
 	leaveAt  time.Time // from then on the buyer leaves if tickets are unlikely; zero: never
 }
 
-// screen has what makes the waiting room load its page again.
+// screen holds the values that make the waiting room reload its page when they change.
 type screen struct {
 	page, sale         string
 	paused, leaderless bool
@@ -53,7 +53,7 @@ func (b *buyer) arrive(ctx context.Context, due time.Time) {
 		return
 	}
 	b.recordEntry(entry, due)
-	if page.SharedFor == 0 && b.open(ctx, "/queue") == nil { // the form of a personal page leads to another one
+	if page.SharedFor == 0 && b.open(ctx, "/queue") == nil { // an uncached page redirects to the queue page
 		b.screen = screen{page: entry.Room, sale: entry.Sale}
 	}
 	if b.moved = time.Now(); b.chance(impatientShare) {
@@ -134,7 +134,8 @@ func (b *buyer) poll(ctx context.Context) (next time.Duration, how outcome) {
 	return queue.Spread(max(o.NextPoll, retryDelayMin), b.rng.Uint32()), ongoing
 }
 
-// readDocument computes the buyer's outlook from the queue's document. Called means that a frontend must be asked.
+// readDocument computes the buyer's outlook from the queue's document. If the result is Called, the buyer must poll a
+// frontend.
 func (b *buyer) readDocument(ctx context.Context) (queue.Outlook, error) {
 	if b.noShared.Load() {
 		return queue.Outlook{Called: true}, nil
@@ -161,7 +162,7 @@ func (b *buyer) readDocument(ctx context.Context) (queue.Outlook, error) {
 	return o, err
 }
 
-// askFrontend polls the buyer's own entry, which starts the session. Called means that it has started.
+// askFrontend polls the buyer's own entry, which starts the session. If the result is Called, the session has started.
 func (b *buyer) askFrontend(ctx context.Context) (queue.Outlook, error) {
 	var entry visitor.QueueEntry
 	err := b.request(ctx, func(ctx context.Context) (err error) {
@@ -182,7 +183,7 @@ func (b *buyer) askFrontend(ctx context.Context) (queue.Outlook, error) {
 		NextPoll: time.Duration(entry.NextPollMs) * time.Millisecond}, err
 }
 
-// leaveQueue gives up the queue entry, which leads back to the event's page.
+// leaveQueue returns up the queue entry, which leads back to the event's page.
 func (b *buyer) leaveQueue(ctx context.Context, how outcome) outcome {
 	err := b.request(ctx, b.Leave)
 	if err == nil {

@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
-// From a file to a sale: plan, apply, publish, delete.
+// This file has the commands that take an event from a file to a sale: plan, apply, publish and delete.
 
 func filesFlag(c *cobra.Command) *[]string {
 	return c.Flags().StringArrayP("file", "f", nil, "event file, or folder with event files; - reads standard input; repeatable")
@@ -76,7 +76,7 @@ func (a *app) planEvents(cmd *cobra.Command, paths []string) ([]eventfile.File, 
 	}
 	var plans []client.Plan
 	for i := range files {
-		files[i].Spec.Stage = command.StageDraft // for a new event
+		files[i].Spec.Stage = command.StageDraft // applies only if the event is new
 		plan, err := c.PlanEvent(cmd.Context(), files[i].Spec)
 		if err != nil {
 			return nil, nil, err
@@ -98,7 +98,7 @@ type plannedEvent struct {
 	Name        string                 `json:"name"`
 	Action      string                 `json:"action"` // create, change, none or refuse
 	Changes     []eventfile.Difference `json:"changes"`
-	Orders      int                    `json:"orders"` // whose buyers are affected
+	Orders      int                    `json:"orders"` // orders whose buyers are affected
 	Holds       int                    `json:"holds"`
 	Waiting     int                    `json:"waiting"` // visitors in the waiting room
 	Field       string                 `json:"refused_field,omitempty"`
@@ -345,7 +345,7 @@ opens, and mail problems to the event's contact.`,
 	}
 }
 
-// memberAddresses returns the addresses of nodes; none for people who work through a frontend.
+// memberAddresses returns the nodes' addresses, or none if the user is connected through a frontend.
 func (a *app) memberAddresses() []string {
 	if through, _, err := a.SessionOptions(); through != nil || err != nil {
 		return nil

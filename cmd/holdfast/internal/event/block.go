@@ -64,7 +64,7 @@ This changes the event's description. Copy the allocations from "event show -o y
 next "event apply" would move the seats back.`
 	cmd.Example = "  holdfast event allocate harbour-arena-last-night 104/B 104/A/10 --to sponsor"
 	cmd.Flags().StringVar(&to, "to", "", "name of the allocation, or public")
-	_ = cmd.MarkFlagRequired("to") // the flag exists
+	_ = cmd.MarkFlagRequired("to") // cannot fail: the flag exists
 	return cmd
 }
 

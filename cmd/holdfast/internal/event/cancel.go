@@ -69,7 +69,7 @@ func (a *app) eventProgress() *cobra.Command {
 	}, func(*client.Client, *client.Event) error { return nil })
 }
 
-// withProgress completes a command that starts work for all orders of an event.
+// withProgress sets up a command that starts a job over all orders of an event and reports its progress.
 func (a *app) withProgress(cmd *cobra.Command, start func(*client.Client, *client.Event) error) *cobra.Command {
 	wait := cmd.Flags().Bool("wait", false, "wait until all refunds and mails are sent; fail if some were refused")
 	cmd.Args, cmd.Annotations = cobra.ExactArgs(1), map[string]string{console.SheetOK: "yes"}

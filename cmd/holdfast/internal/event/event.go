@@ -271,7 +271,7 @@ type phaseOutput struct {
 	Open     bool       `json:"open"`
 }
 
-// audienceNames are the words for the audiences of phases.
+// audienceNames holds the display names of the audiences of phases.
 var audienceNames = map[command.Audience]string{command.ForEveryone: "everyone", command.ForCodes: "codes", command.ForAddresses: "mail addresses"}
 
 func phaseOutputs(spec *command.EventSpec, now time.Time) []phaseOutput {

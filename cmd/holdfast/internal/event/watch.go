@@ -66,7 +66,7 @@ type watchPrinter struct {
 	app     *app
 	states  []holdfast.SeatState // empty when the watch did not begin with the state of all seats
 	counts  [holdfast.SeatStates]int
-	changed int // seats since the last printed line
+	changed int // changed seats since the last printed line
 	printed time.Time
 }
 
@@ -205,5 +205,5 @@ func sparkline(values []int) string {
 	return string(bars)
 }
 
-// bar returns a character whose height shows n of most.
+// bar returns a block character whose height is proportional to n/most.
 func bar(n, most int) rune { return '▁' + rune(7*n/max(most, 1)) }

@@ -18,13 +18,13 @@ type allocationFile struct {
 	Seats   []allocationSeatsFile `yaml:"seats,omitempty"`
 }
 
-// allocationSeatsFile are seats by section, row and number. Without seats it means all seats, without rows all rows.
+// allocationSeatsFile selects seats by section, row and number. Omitting the seats or the rows selects all of them.
 type allocationSeatsFile struct {
 	Section  string    `yaml:"section,omitempty"`
 	Sections string    `yaml:"sections,omitempty"`
 	Rows     string    `yaml:"rows,omitempty"`
 	Seats    labelList `yaml:"seats,omitempty"`
-	Units    string    `yaml:"units,omitempty"` // of general admission
+	Units    string    `yaml:"units,omitempty"` // for general admission sections
 }
 
 func (f *reader) readAllocations(in []allocationFile) {
@@ -73,7 +73,7 @@ func (f *reader) readSpans(in *allocationSeatsFile, field string) (spans []comma
 	return spans
 }
 
-// ranges reads ranges of numbers. Without a text there are none.
+// ranges parses number ranges. Empty text yields none.
 func (f *reader) ranges(text, field string) []numberRange {
 	if text == "" {
 		return nil
@@ -179,7 +179,7 @@ func (q *allocationSeats) rowsIn(sec *command.Section) (rows []int, err error) {
 func formatAllocations(s *command.EventSpec) (out []allocationFile) {
 	for i, a := range s.Allocations {
 		if i+1 == int(s.Accessible.Allocation) {
-			continue // the rows have these seats
+			continue // accessible seats are written as part of their rows
 		}
 		out = append(out, allocationFile{Name: a.Name, Owner: a.Owner, Release: formatTime(a.Release), Seats: formatSpans(s, a.Spans)})
 	}

@@ -65,7 +65,7 @@ func (f *reader) readCheckout(in *checkoutFile) {
 	for i := range in.Promos {
 		f.readPromo(&in.Promos[i], fmt.Sprintf("checkout.promos[%d]", i))
 	}
-	// The event specification has the promotions in the order of their codes, so its indexes say nothing about the file.
+	// The specification stores promotions sorted by code, so its indexes do not match the order in the file.
 	slices.SortFunc(c.Promos, func(a, b command.Promo) int { return bytes.Compare(a.Code[:], b.Code[:]) })
 	f.places["checkout.promos"] = "checkout.promos"
 }

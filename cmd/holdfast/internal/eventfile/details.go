@@ -7,7 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"image"
-	_ "image/jpeg" // the formats of pictures
+	_ "image/jpeg" // register the supported picture formats
 	_ "image/png"
 	"io/fs"
 
@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
-// What buyers read about the show.
+// This file converts the event details that are shown to buyers.
 
 type detailsFile struct {
 	Show        string       `yaml:"show,omitempty"`
@@ -58,14 +58,14 @@ func (p *pictureFile) UnmarshalYAML(n *yaml.Node) error {
 		p.file = n.Value
 		return nil
 	}
-	type fields pictureFile // without this method
+	type fields pictureFile // drops the methods, to avoid recursion
 	return n.Decode((*fields)(p))
 }
 
 func (f *reader) readDetails(in *detailsFile) {
 	d := &f.spec.Details
 	d.Show, d.Description, d.Performers = in.Show, in.Description, in.Performers
-	if v := in.Venue; v != nil { // before all times
+	if v := in.Venue; v != nil { // read first, because parsing times needs the venue's time zone
 		d.Venue = command.Venue{Name: v.Name, Address: v.Address}
 		f.readTimeZone(v.TimeZone)
 	}
@@ -87,7 +87,7 @@ func (f *reader) readTimeZone(name string) {
 	}
 	if _, err := timezone.Load(name); err != nil {
 		f.addError("venue.time_zone", "%v%s", err, suggest.DidYouMean(name, timezone.Names()))
-		name = "UTC" // reports no further errors for the times
+		name = "UTC" // avoids follow-up errors for every time
 	}
 	f.spec.TimeZone = command.TimeZone{Name: name, Release: timezone.Release()}
 }

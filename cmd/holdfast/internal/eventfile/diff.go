@@ -63,7 +63,7 @@ func movedTimes(before, after *command.EventSpec) (changes []Difference) {
 	return changes
 }
 
-// fieldValues returns all values of a description, each in Before.
+// fieldValues flattens a specification into one Difference per field, with the value in Before.
 func fieldValues(s *command.EventSpec) (all []Difference, err error) {
 	var doc yaml.Node
 	if err := doc.Encode(formatEvent(s)); err != nil {

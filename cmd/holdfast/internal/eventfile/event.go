@@ -56,7 +56,7 @@ func (f *reader) readEvent(in *eventFile) {
 	s := &f.spec
 	s.Name, s.Title, s.Organization, s.Currency = in.Name, in.Title, in.Organization, holdfast.Currency(in.Currency)
 	s.Rules = in.Rules.rules()
-	f.readDetails(&in.Details) // has the time zone
+	f.readDetails(&in.Details) // sets the time zone
 	for i, t := range in.Tiers {
 		f.readTier(t, fmt.Sprintf("tiers[%d]", i))
 	}

@@ -2,12 +2,12 @@ package eventfile
 
 import "embed"
 
-// Example is an event file with all common forms. The demo sells it.
+// Example is an event file that shows all commonly used features. The demo sells it.
 //
 //go:embed event.yaml
 var Example []byte
 
-// Theatre is an event file with a drawn hall, phases, price types, extras and questions.
+// Theatre is an event file with a seating plan, phases, price types, extras and questions.
 //
 //go:embed theatre.yaml
 var Theatre []byte

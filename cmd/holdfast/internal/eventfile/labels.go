@@ -10,7 +10,7 @@ import (
 
 // Short forms for labels of rows and sections: A-Z, 101-124, AA-AD, I-VIII roman.
 
-// labelsMax limits how many labels one short form can stand for.
+// labelsMax limits how many labels one short form can expand to.
 const labelsMax = command.RowsMax
 
 // expandLabels reads labels and ranges of labels, separated by commas.
@@ -66,7 +66,7 @@ func expandRun(from, to string) ([]string, error) {
 type labelSequence struct {
 	number func(label string) (int, bool)
 	label  func(n, width int) string
-	word   string // follows a range that can be read in two ways
+	word   string // keyword written after an ambiguous range, such as "roman"
 }
 
 var labelSequences = []labelSequence{
@@ -76,10 +76,10 @@ var labelSequences = []labelSequence{
 	{numberOfRoman, func(n, _ int) string { return romanOf(n) }, "roman"},
 }
 
-// romanRowsMax is more rows than a section with Roman numerals has. C-D are letters, not the rows 100 to 500.
+// romanRowsMax is the highest row number expected in Roman numerals. It makes C-D mean letters, not rows 100 to 500.
 const romanRowsMax = 60
 
-// maybeRoman reports whether a range can be meant as Roman numerals.
+// maybeRoman reports whether a range could be read as Roman numerals.
 func maybeRoman(from, to string) bool {
 	first, ok1 := numberOfRoman(strings.ToUpper(from))
 	last, ok2 := numberOfRoman(strings.ToUpper(to))
@@ -135,7 +135,7 @@ func lettersOf(n int, first byte) string {
 	return string(b)
 }
 
-// labelRun returns how many of the first labels one range covers, and that range.
+// labelRun returns the length of the longest prefix of labels that forms a range, and the text of that range.
 func labelRun(labels []string) (n int, text string) {
 	for _, s := range labelSequences {
 		first, ok := s.number(labels[0])
@@ -157,7 +157,7 @@ func labelRun(labels []string) (n int, text string) {
 	return 1, labels[0]
 }
 
-// numberRange is the numbers From to To, both included.
+// numberRange is an inclusive range of numbers.
 type numberRange struct{ From, To uint32 }
 
 // parseRange reads 12 or 5-28.

@@ -68,7 +68,7 @@ func (f *reader) readPhases(in []phaseFile) {
 		}
 		slices.Sort(out.Allocations)
 		if p.WaitingRoom || out.Audience == command.ForAddresses {
-			f.spec.Queue.Enabled = true // also without a queue block
+			f.spec.Queue.Enabled = true // even without a queue block
 		}
 		f.spec.Phases = append(f.spec.Phases, out)
 	}

@@ -11,7 +11,7 @@ import (
 
 // The seating plan beyond plain rows: kinds and tiers of single seats, and the drawing of the hall.
 
-// point is a position in the drawing: x and y, in units of which neighbouring seats are about 25 apart.
+// point is an x, y position in the drawing. Neighbouring seats are about 25 units apart.
 type point [2]float64
 
 type shapeFile struct {
@@ -116,7 +116,7 @@ func formatPoints(in []command.Point) (out []point) {
 	return out
 }
 
-// Distances of rows that have no positions of their own, in tenths of a unit.
+// Default spacing for rows without explicit positions, in tenths of a unit.
 const (
 	seatPitch = 250
 	rowPitch  = 300

@@ -12,14 +12,15 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// PlanBytesMax is the size limit of a seating plan's file. The details of pretix need about 130 bytes for each seat.
+// PlanBytesMax is the size limit of a seating plan's file. Data imported from pretix takes about 130 bytes for each
+// seat.
 const PlanBytesMax = 32 << 20
 
 // Plan is a seating plan in a file of its own. Many events can name it as venue.plan.
 type Plan struct {
 	Name string
 	Spec command.EventSpec // tiers without prices, sections and shapes
-	// Pretix has what only pretix uses, so that a plan can go back there unchanged.
+	// Pretix holds the fields that only pretix uses, so that a plan can be exported back unchanged.
 	Pretix map[string]Details
 }
 
@@ -98,14 +99,14 @@ func (f *reader) readVenuePlan(in *venueFile) {
 	f.places["shapes"] = "venue.plan"
 }
 
-// PlanWriter writes the file of a seating plan section by section, so that it needs no memory for the whole plan.
+// PlanWriter writes the file of a seating plan section by section, so that the whole plan never has to be in memory.
 type PlanWriter struct {
 	out     io.Writer
-	spec    command.EventSpec // has the tiers so far
+	spec    command.EventSpec // collects the tiers seen so far
 	started bool
 }
 
-// NewPlanWriter returns a writer of a plan.
+// NewPlanWriter returns a PlanWriter that writes to out.
 func NewPlanWriter(out io.Writer) *PlanWriter { return &PlanWriter{out: out} }
 
 // Tier returns the index of a price category, which it adds if it is new. There are at most command.TiersMax.
@@ -163,7 +164,7 @@ func (p *PlanWriter) encode(v any) error {
 	return enc.Close()
 }
 
-// Arrange gives positions to all seats that have none: the sections one behind the other, as far as they have rows.
+// Arrange assigns positions to all seats that have none. Sections with rows are placed one behind the other.
 func (p *Plan) Arrange() {
 	bottom := int32(0)
 	for i := range p.Spec.Sections {

@@ -35,7 +35,7 @@ type beaconFile struct {
 	Fallback duration `yaml:"fallback,omitempty"`
 }
 
-// The words of the file; the first is the default.
+// Keywords allowed in the file. The first in each list is the default.
 var (
 	identities = []string{command.Anonymous: "anonymous", command.ByLink: "link", command.ByAccount: "oidc", command.ByAssertion: "assertion"}
 	challenges = []string{command.ChallengeNone: "none", command.ChallengeWork: "work", command.ChallengeCaptcha: "captcha"}

@@ -31,7 +31,7 @@ import (
 const (
 	// BytesMax is the size limit of an event file. A file that lists every seat of a large venue is smaller.
 	BytesMax = 4 << 20
-	// valuesMax limits the values in a file after its aliases are expanded: a few lines can stand for very many.
+	// valuesMax limits the values in a file after its aliases are expanded: a few lines of YAML can expand enormously.
 	valuesMax  = 1 << 20
 	nestingMax = 32
 	// errorsMax is how many errors of one file are reported.
@@ -54,7 +54,7 @@ func (f *fieldError) Error() string {
 type reader struct {
 	name     string
 	root     *yaml.Node
-	values   int // in the file so far
+	values   int // number of values read so far
 	tooLarge bool
 	folder   fs.FS // nil: other files cannot be read
 	spec     command.EventSpec

@@ -24,7 +24,7 @@ import (
 //go:embed event.schema.json
 var Schema []byte
 
-// formats are the texts that the schema refers to by name, each with the function that checks it.
+// formats maps each string format named in the schema to its validation function.
 var formats = map[string]func(text string) error{
 	"time-span":  func(text string) error { _, err := parseDuration(text); return err },
 	"percentage": func(text string) error { _, err := parsePercent(text); return err },
@@ -75,7 +75,7 @@ func (f *reader) checkSchema(url string) {
 
 // value returns a node as encoding/json would. Repeated fields are errors.
 func (f *reader) value(n *yaml.Node, path []string) any {
-	// A few lines with aliases can stand for very many values, or for a value that contains itself.
+	// A few lines with aliases can expand to a huge number of values, or to a value that contains itself.
 	if f.values++; f.values > valuesMax || len(path) > nestingMax {
 		f.tooLarge = true
 		return nil
@@ -141,7 +141,7 @@ func (f *reader) addSchemaError(e *jsonschema.ValidationError) {
 			names = append(names, s.Required...)
 		}
 		add(at, "needs either %s", strings.Join(names, " or "))
-	case *kind.AnyOf: // the last form is the usual one
+	case *kind.AnyOf: // the last alternative is the most common one
 		f.addSchemaError(e.Causes[len(e.Causes)-1])
 	case *kind.Enum:
 		var words []string

@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// labelList are the labels of seats in a row: a short form such as "1-11, 13-19 odd | 12A", or a list with every label as
-// it is written. In both forms | is an aisle.
+// labelList holds the labels of seats in a row: a short form such as "1-11, 13-19 odd | 12A", or a list with every
+// label as it is written. In both forms | is an aisle.
 type labelList struct {
 	text   string
 	labels []string
@@ -141,7 +141,7 @@ func numberAtEnd(label string) (prefix, digits string) {
 	return prefix, label[len(prefix):]
 }
 
-// formatSeats returns the short form if it has exactly these seats, otherwise a list.
+// formatSeats returns the short form if it describes exactly these seats, otherwise a list.
 func formatSeats(seats []command.Seat) labelList {
 	plain := make([]command.Seat, len(seats)) // only labels and aisles
 	for i, s := range seats {

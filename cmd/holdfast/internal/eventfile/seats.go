@@ -16,7 +16,7 @@ import (
 
 type sectionFile struct {
 	Name     string    `yaml:"name,omitempty"`
-	Names    string    `yaml:"names,omitempty"` // several equal sections
+	Names    string    `yaml:"names,omitempty"` // several identical sections
 	Tier     string    `yaml:"tier"`
 	Rows     rowList   `yaml:"rows,omitempty"`
 	At       []float64 `yaml:"at,omitempty,flow"`
@@ -24,7 +24,7 @@ type sectionFile struct {
 	Capacity uint32    `yaml:"capacity,omitempty"`
 }
 
-// rowList is a list of rows. A text instead of a list is its only element.
+// rowList is a list of rows. A plain string is treated as a list of one element.
 type rowList []rowFile
 
 // rowFile is one row, several equal rows, or a short form for rows.
@@ -53,13 +53,13 @@ func (r *rowFile) UnmarshalYAML(n *yaml.Node) error {
 		r.short = n.Value
 		return nil
 	}
-	type fields rowFile // without this method
+	type fields rowFile // drops the methods, to avoid recursion
 	return n.Decode((*fields)(r))
 }
 
 // MarshalYAML implements yaml.Marshaler. It writes each row on one line.
 func (r rowFile) MarshalYAML() (any, error) {
-	type fields rowFile // without this method
+	type fields rowFile // drops the methods, to avoid recursion
 	var n yaml.Node
 	err := n.Encode(fields(r))
 	n.Style = yaml.FlowStyle

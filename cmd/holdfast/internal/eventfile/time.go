@@ -15,7 +15,7 @@ func checkTime(text string) error {
 	return err
 }
 
-// time reads a time of the schedule. An empty text is no time.
+// time parses a scheduled time. Empty text means that the time is not set.
 func (f *reader) time(text, field string) command.LocalTime {
 	if text == "" {
 		return command.LocalTime{}

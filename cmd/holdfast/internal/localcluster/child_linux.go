@@ -7,7 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// childAttributes kill a child when its parent ends, also by SIGKILL, and keep the terminal's Ctrl-C from the child.
+// childAttributes makes a child die with its parent, even if the parent gets SIGKILL, and shields it from the
+// terminal's Ctrl-C.
 func childAttributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
 }

@@ -10,5 +10,5 @@ import (
 // childAttributes returns nothing: only Linux can end children together with a parent that is killed.
 func childAttributes() *syscall.SysProcAttr { return nil }
 
-// CPUTime is known on Linux only.
+// CPUTime always returns 0; it is implemented only on Linux.
 func CPUTime(int) time.Duration { return 0 }

@@ -43,8 +43,8 @@ type Member struct {
 	mu      sync.Mutex
 	process *exec.Cmd
 	ended   chan struct{} // closed when the process has ended
-	killed  bool          // by Kill
-	usedCPU time.Duration // by earlier processes of this member
+	killed  bool          // set by Kill
+	usedCPU time.Duration // CPU time used by earlier processes of this member
 }
 
 // Program is the holdfast binary that the processes run; empty: this program. Tests of other packages set it.
@@ -53,7 +53,7 @@ var Program string
 // StartTimeout is how long a cluster may take to start and elect leaders on a busy machine.
 const StartTimeout = 30 * time.Second
 
-// MemberConfig are the addresses and the folder of a new node.
+// MemberConfig holds the addresses and the folder of a new node.
 type MemberConfig struct {
 	name   string
 	Dir    string
@@ -63,8 +63,8 @@ type MemberConfig struct {
 	Peers  []string // Raft addresses of all nodes
 }
 
-// Start starts a cluster with its folders and logs in dir. extra are more flags of "node run". The cluster has no
-// payment provider whose limits would slow down the queue.
+// Start starts a cluster with its folders and logs in dir. extra holds additional flags for "node run". The cluster has
+// no payment provider whose limits would slow down the queue.
 func Start(dir string, nodes, shards int, extra ...string) (*Cluster, error) {
 	return StartProcesses(dir, nodes, func(f MemberConfig) []string { return append(f.nodeRun(shards), extra...) })
 }
@@ -119,7 +119,7 @@ func StartProcesses(dir string, nodes int, args func(MemberConfig) []string) (*C
 		c.Members = append(c.Members, &Member{Name: f.name, Dir: f.Dir, Client: f.client, Admin: f.admin, args: args(f)})
 	}
 	c.threads.Go(func() {
-		// Linux kills children when the thread that started them ends, so one thread starts them all and stays.
+		// Linux kills children when the thread that started them ends, so one thread starts them all and never exits.
 		runtime.LockOSThread()
 		for f := range c.spawn {
 			f()
@@ -206,7 +206,7 @@ func (c *Cluster) Start(m *Member) error {
 	m.process, m.ended, m.killed = cmd, ended, false
 	m.mu.Unlock()
 	go func() {
-		_ = cmd.Wait() // the reason is in its log
+		_ = cmd.Wait() // the exit reason is in the process's log
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		m.usedCPU += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
@@ -234,21 +234,21 @@ func (m *Member) Kill() error {
 	return nil
 }
 
-// PID returns the process number.
+// PID returns the process id.
 func (m *Member) PID() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.process.Process.Pid
 }
 
-// CPUTime returns the CPU time of the member, also from before its restarts.
+// CPUTime returns the member's total CPU time across restarts.
 func (m *Member) CPUTime() time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.usedCPU + CPUTime(m.process.Process.Pid)
 }
 
-// Running reports whether the process runs.
+// Running reports whether the process is running.
 func (m *Member) Running() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -29,20 +29,20 @@ import (
 // in this process.
 type Shop struct {
 	Frontends  []*Member
-	Addresses  []string // of the frontends, as http://127.0.0.1:20001
+	Addresses  []string // frontend URLs, such as http://127.0.0.1:20001
 	SandboxURL string   // address of the sandbox
 
 	Bank   *sandbox.Server
 	stop   context.CancelFunc
 	served chan error // receives the error with which the sandbox ended
 	client *stripe.Client
-	limits payment.Limits // four fifths of what the sandbox allows, as the defaults are of Stripe's
+	limits payment.Limits // 80% of the sandbox's limit, just as the defaults are 80% of Stripe's
 }
 
 const (
 	shopFrontends = 2
 	ShopAccount   = "acct_demo"
-	// RaisedLimit is a rate limit as a payment provider grants it to merchants before a large sale.
+	// RaisedLimit is the kind of increased rate limit that a provider grants merchants before a large sale.
 	RaisedLimit = 4000
 )
 
@@ -168,8 +168,9 @@ func (s *Shop) Ready(ctx context.Context, event string) error {
 	return nil
 }
 
-// WatchFrontends returns an error as soon as a frontend has ended, or nil when ctx ends. Buyers would retry for good.
-// It also fails if a request for metrics gets no answer for silenceMax. That frontend's log then has its stacks.
+// WatchFrontends returns an error as soon as a frontend exits, because buyers would otherwise retry forever. It also
+// fails if a frontend does not answer a metrics request within silenceMax, and dumps that frontend's stacks to its log.
+// It returns nil when ctx ends.
 func (s *Shop) WatchFrontends(ctx context.Context, silenceMax time.Duration) error {
 	frontends := &Cluster{Others: s.Frontends}
 	for timing.Sleep(ctx, time.Second) {
@@ -183,7 +184,7 @@ func (s *Shop) WatchFrontends(ctx context.Context, silenceMax time.Duration) err
 				m.mu.Lock()
 				_ = m.process.Process.Signal(syscall.SIGQUIT) // if this fails, only the stacks are missing
 				m.mu.Unlock()
-				timing.Sleep(ctx, time.Second) // time to write them
+				timing.Sleep(ctx, time.Second) // give it time to write the stacks
 				return fmt.Errorf("%s has not answered for %v", m.Name, silenceMax)
 			}
 		}

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 )
 
-// printChanged prints the order after a change that ended with err.
+// printChanged takes the result of a change and prints the order if the change succeeded.
 func (r *orderRun) printChanged(err error) error {
 	if err != nil {
 		return err
@@ -117,7 +117,7 @@ func (r *orderRun) move(from, to []string, block bool) error {
 	if err != nil {
 		return err
 	}
-	if r.session == nil || len(r.Event.Spec.Questions) == 0 { // only answers need the site
+	if r.session == nil || len(r.Event.Spec.Questions) == 0 { // only checkout answers need the frontend
 		return r.Move(r.cmd.Context(), r.id, seats, to, block)
 	}
 	form := url.Values{"to": to}

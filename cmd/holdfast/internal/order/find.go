@@ -124,7 +124,7 @@ func (r *orderRun) printOrders(text, state string) error {
 	return r.a.Print(out)
 }
 
-// findAtSite lets the site search, and reads the orders that it names.
+// findAtSite runs the search on the frontend and reads the matching orders.
 func (r *orderRun) findAtSite(text string) iter.Seq2[report.Order, error] {
 	return func(yield func(report.Order, error) bool) {
 		var lines bytes.Buffer

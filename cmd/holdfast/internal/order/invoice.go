@@ -170,7 +170,7 @@ tickets.`,
 	return c
 }
 
-// linkFlags have what is needed for the link to an order's page.
+// linkFlags holds the flags needed to build the link to an order's page.
 type linkFlags struct{ secretFile, publicURL string }
 
 func newLinkFlags(c *cobra.Command) *linkFlags {

@@ -34,16 +34,16 @@ func Command(shared *cli.App) *cobra.Command {
 	return c
 }
 
-// orderRun is one run of a command about the orders of an event.
+// orderRun holds the state of one invocation of an order subcommand.
 type orderRun struct {
 	orderdesk.Desk
 	a       *app
 	cmd     *cobra.Command
-	id      holdfast.OrderID  // of commands with the argument ORDER
-	session *cli.SavedSession // after holdfast login: the site does the work that needs names
+	id      holdfast.OrderID  // set for commands that take an ORDER argument
+	session *cli.SavedSession // set after "holdfast login"; the frontend then handles personal data
 }
 
-// orderDesk completes a command whose first argument is EVENT.
+// orderDesk sets up an order subcommand whose first argument is EVENT.
 func (a *app) orderDesk(c *cobra.Command, run func(r *orderRun, args []string) error) *cobra.Command {
 	keys := c.Flags().String("master-keys-file", os.Getenv(cli.MasterKeysEnv),
 		"file with the master keys, for names and addresses; also from "+cli.MasterKeysEnv+"; not needed after holdfast login")
@@ -81,7 +81,7 @@ func (a *app) orderDesk(c *cobra.Command, run func(r *orderRun, args []string) e
 	return c
 }
 
-// atSite sends a form of the dashboard and copies the answer to out.
+// atSite posts a form to the frontend's dashboard and copies the response to out.
 func (r *orderRun) atSite(out io.Writer, path string, form url.Values) error {
 	answer, err := login.Site{URL: r.session.Site}.Orders(r.cmd.Context(), r.session.Session, r.Event.Name, path, form)
 	if err != nil {
@@ -104,7 +104,7 @@ func (r *orderRun) printOrder(page string) error {
 		return err
 	}
 	if r.session != nil {
-		for found := range r.findAtSite(r.id.String()) { // after a refusal, the role sees the order without its buyer
+		for found := range r.findAtSite(r.id.String()) { // if access is denied, print the order without its buyer
 			o.Person = found.Person
 		}
 	}
@@ -163,8 +163,8 @@ type orderOutput struct {
 	Disputed         bool             `json:"disputed"`
 	Contact          string           `json:"contact,omitempty"`
 
-	FailedRefunds []failedRefundOutput `json:"failed_refunds,omitempty"` // parts of owed_minor
-	ManualRefunds []manualRefundOutput `json:"manual_refunds,omitempty"` // parts of refunded_minor
+	FailedRefunds []failedRefundOutput `json:"failed_refunds,omitempty"` // included in owed_minor
+	ManualRefunds []manualRefundOutput `json:"manual_refunds,omitempty"` // included in refunded_minor
 
 	Promo string `json:"promo,omitempty"`
 }

@@ -1,5 +1,5 @@
-// Package payments has the commands of "holdfast payments", which show and repeat payment work.
-// It also has the flags that select the payment provider.
+// Package payments has the commands of "holdfast payments", which show and retry payment work. It also has the flags
+// that select the payment provider.
 package payments
 
 import (
@@ -139,7 +139,7 @@ type paymentsStatusOutput struct {
 type effectCounts struct {
 	Kind         string `json:"kind"`
 	Pending      int    `json:"pending"`
-	Retrying     int    `json:"retrying"` // the pending ones that were tried before
+	Retrying     int    `json:"retrying"` // pending effects that have already been tried
 	DeadLettered int    `json:"dead_lettered"`
 	TriesMax     int    `json:"tries_max"`
 }

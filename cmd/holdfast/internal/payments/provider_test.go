@@ -36,7 +36,7 @@ func TestProviderKeyIsReplacedWithoutARestart(t *testing.T) {
 	for _, step := range []struct{ file, want string }{
 		{"sk_test_old", "Bearer sk_test_old"},
 		{"sk_test_newer", "Bearer sk_test_newer"},
-		{"sk_live_real", "Bearer sk_test_newer"}, // of another mode: it must not be used
+		{"sk_live_real", "Bearer sk_test_newer"}, // a live key must not replace a test key
 	} {
 		write(f.keyFile, step.file)
 		for deadline := time.Now().Add(5 * time.Second); ; time.Sleep(100 * time.Millisecond) {
@@ -49,7 +49,7 @@ func TestProviderKeyIsReplacedWithoutARestart(t *testing.T) {
 			}
 		}
 	}
-	time.Sleep(1100 * time.Millisecond) // the file has been read again
+	time.Sleep(1100 * time.Millisecond) // wait for the file to be reloaded
 	if _, _ = p.Fetch(t.Context(), "pi_1"); sent.Load() != "Bearer sk_test_newer" {
 		t.Errorf("a key for real money was sent: %v", sent.Load())
 	}

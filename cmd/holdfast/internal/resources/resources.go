@@ -17,7 +17,7 @@ import (
 // Limits are the limits of a process; 0: not known.
 type Limits struct {
 	Files       int
-	MemoryBytes int64 // of its control group, or of the machine
+	MemoryBytes int64 // the cgroup's limit, or else the machine's memory
 }
 
 // Read returns the limits of this process.
@@ -40,11 +40,11 @@ func (l Limits) LimitHeap(log *slog.Logger) {
 	}
 }
 
-// Need is what a process uses at most.
+// Need is the peak resource usage of a process.
 type Need struct {
-	Files        int   // besides the connections of clients
-	MemoryBytes  int64 // besides the connections of clients
-	Conns        int   // as the operator has configured them; 0: ConnsDefault, or as many as fit
+	Files        int   // file descriptors, excluding client connections
+	MemoryBytes  int64 // memory, excluding client connections
+	Conns        int   // configured connection limit; 0: ConnsDefault, or as many as fit
 	ConnsDefault int
 	ConnBytes    int64 // memory of one connection
 }
@@ -53,8 +53,8 @@ type Need struct {
 const connsMin = 64
 
 // Fit returns how many connections the process can accept, so that clients cannot take the files and the memory that it
-// needs itself. It lowers the default with a warning. The error is holdfast.Invalid if a configured number, or 64
-// connections, do not fit.
+// needs itself. If the default does not fit, Fit lowers it and logs a warning. It returns holdfast.Invalid if the
+// configured limit does not fit, or if not even 64 connections do.
 func (l Limits) Fit(n Need, log *slog.Logger) (conns int, err error) {
 	want := cmp.Or(n.Conns, n.ConnsDefault)
 	conns, field, advice := want, "", ""

@@ -1,4 +1,4 @@
-// Package timing has waits that end with a context, and percentiles of latencies.
+// Package timing provides context-aware sleeping and latency percentiles.
 package timing
 
 import (

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Command returns the command venue.
+// Command returns the "venue" command.
 func Command(a *console.Console) *cobra.Command {
 	c := &cobra.Command{Use: "venue", Short: "Convert seating plans from and to the formats of other programs"}
 	c.AddCommand(importCommand(a), exportCommand(a))

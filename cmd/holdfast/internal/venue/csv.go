@@ -81,11 +81,11 @@ type csvImport struct {
 	at   map[string]int // column by name
 	errs []error
 
-	sections map[string]bool // all so far
+	sections map[string]bool // section names seen so far
 	section  command.Section // the current one; its name is empty before the first
-	rows     map[string]bool // of the current section
+	rows     map[string]bool // row labels seen in the current section
 	row      string
-	labels   map[string]bool // of the current row
+	labels   map[string]bool // seat labels seen in the current row
 	seats    []command.Seat
 	points   []command.Point
 	units    int
@@ -223,7 +223,7 @@ func (c *csvImport) endSection() error {
 // ExportCSV writes a plan as CSV.
 func ExportCSV(plan *eventfile.Plan, out io.Writer) error {
 	lines := csv.NewWriter(out)
-	write := func(record ...string) { _ = lines.Write(record) } // Error has the error
+	write := func(record ...string) { _ = lines.Write(record) } // checked later through lines.Error
 	write(columns...)
 	spec := &plan.Spec
 	number := func(tenths int32) string { return strconv.FormatFloat(float64(tenths)/10, 'f', -1, 64) }

@@ -16,9 +16,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Plans of pretix have zones with rows of seats, and areas such as the stage. A zone becomes a section, and a category a
-// tier. What holdfast does not use, such as identifiers, colours and sizes, is kept in eventfile.Plan.Pretix: the fields
-// in which an object differs from what ExportPretix would write for it. So an exported plan is equal to the imported one.
+// A pretix plan has zones with rows of seats, and areas such as the stage. A zone becomes a section, and a category
+// becomes a tier. Data that holdfast does not use, such as identifiers, colours and sizes, is kept in
+// eventfile.Plan.Pretix wherever it differs from what ExportPretix would write. Importing and then exporting a plan
+// therefore reproduces it.
 
 type object = map[string]any
 
@@ -53,7 +54,7 @@ type pretixArea struct {
 	Rectangle struct{ Width, Height float64 }
 	Circle    struct{ Radius float64 }
 	Ellipse   struct{ Radius position }
-	Text      any // an object; a text in old plans
+	Text      any // an object, or a string in old plans
 }
 
 // Keys of eventfile.Plan.Pretix: the whole plan, a section, SECTION/ROW and SECTION/ROW/SEAT.
@@ -194,7 +195,7 @@ func (a *pretixArea) shape(origin position) command.Shape {
 		}
 	}
 	if outline = outline[:min(len(outline), command.ShapePointsMax)]; len(outline) == 0 {
-		outline = []position{{0, 0}} // a text
+		outline = []position{{0, 0}} // a text label
 	}
 	s := command.Shape{}
 	switch text := a.Text.(type) {
@@ -263,7 +264,7 @@ func (p *pretixImport) keepDetails(raw object, sections []object, alone object) 
 	}
 }
 
-// rowOrigin is the point from which the positions of a row's seats count.
+// rowOrigin returns the point to which a row's seat positions are relative.
 func rowOrigin(plan *eventfile.Plan, sec *command.Section, row *command.Row) position {
 	a, b := toPosition(plan.Pretix[sec.Name]["position"]), toPosition(plan.Pretix[rowKey(sec, row)]["position"])
 	return position{a.X + b.X, a.Y + b.Y}
@@ -306,8 +307,8 @@ func seatObject(spec *command.EventSpec, sec *command.Section, row *command.Row,
 		"position": xy(relative(at.X, origin.X), relative(at.Y, origin.Y))}
 }
 
-// ExportPretix writes a plan for pretix. It returns the names of the sections that pretix cannot have: those without
-// numbered seats.
+// ExportPretix writes a plan for pretix. It returns the names of the sections that pretix cannot represent: those
+// without numbered seats.
 func ExportPretix(plan *eventfile.Plan, out io.Writer) (general []string, err error) {
 	plan.Arrange()
 	spec, details := &plan.Spec, plan.Pretix

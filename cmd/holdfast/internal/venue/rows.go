@@ -17,7 +17,7 @@ const (
 	errorsMax = 20
 )
 
-// joined returns the first errors as one.
+// joined joins the first errorsMax errors.
 func joined(errs []error) error { return errors.Join(errs[:min(len(errs), errorsMax)]...) }
 
 // newRow describes a row. Each seat has its own tier.

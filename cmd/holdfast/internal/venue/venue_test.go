@@ -59,7 +59,7 @@ func TestPlansSurviveTheWayThroughHoldfast(t *testing.T) {
 	}
 }
 
-// TestChangedPlansAreExportedAsTheyAre: what an organizer changes in the file must not be undone by pretix's old details.
+// An organizer's edits to the file must not be undone on export by stale data from the pretix import.
 func TestChangedPlansAreExportedAsTheyAre(t *testing.T) {
 	original, err := os.ReadFile("testdata/theatre.json")
 	if err != nil {
