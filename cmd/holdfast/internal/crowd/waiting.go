@@ -183,7 +183,7 @@ func (b *buyer) askFrontend(ctx context.Context) (queue.Outlook, error) {
 		NextPoll: time.Duration(entry.NextPollMs) * time.Millisecond}, err
 }
 
-// leaveQueue returns up the queue entry, which leads back to the event's page.
+// leaveQueue gives up the queue entry, which leads back to the event's page.
 func (b *buyer) leaveQueue(ctx context.Context, how outcome) outcome {
 	err := b.request(ctx, b.Leave)
 	if err == nil {
