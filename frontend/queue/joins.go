@@ -189,10 +189,11 @@ func (j *Joins) run() {
 			pause = rushInterval
 		}
 		j.commit(batch)
+		answer(batch, pause-time.Since(j.lastBatch))
 	}
 }
 
-// commit makes one batch of entries and answers the visitors.
+// commit makes one batch of entries and stores the result in each joiner.
 func (j *Joins) commit(batch []*joiner) {
 	leaves := make([][32]byte, len(batch))
 	for i, one := range batch {
@@ -213,7 +214,19 @@ func (j *Joins) commit(batch []*joiner) {
 		}
 	}
 	j.mu.Unlock()
-	for _, one := range batch {
+}
+
+// answerGroup is how many joins are answered together. Signing and sending their tokens takes about a millisecond.
+const answerGroup = 8
+
+// answer wakes the requests of a batch in small groups, spread over the given time. If they all became runnable at once,
+// the requests of admitted buyers would wait behind them for the CPU.
+func answer(batch []*joiner, within time.Duration) {
+	began := time.Now()
+	for i, one := range batch {
+		if i%answerGroup == 0 {
+			time.Sleep(within*time.Duration(i)/time.Duration(len(batch)) - time.Since(began))
+		}
 		close(one.done)
 	}
 }

@@ -268,3 +268,19 @@ func TestRecentEntriesAreBounded(t *testing.T) {
 		t.Errorf("the newest entry is %v %v", got, ok)
 	}
 }
+
+func TestAnswersOfABatchAreSpreadOut(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		batch, began := make([]*joiner, 10*answerGroup), time.Now()
+		for i := range batch {
+			batch[i] = &joiner{done: make(chan struct{})}
+		}
+		go answer(batch, 100*time.Millisecond)
+		for i, one := range batch {
+			<-one.done
+			if want := time.Duration(i/answerGroup) * 10 * time.Millisecond; time.Since(began) != want {
+				t.Errorf("join %d was answered after %v, want %v", i, time.Since(began), want)
+			}
+		}
+	})
+}
