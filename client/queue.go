@@ -388,6 +388,7 @@ type LatencyReport struct {
 	Frontend         string        // the frontend's name, 1 to 256 bytes
 	Holds, Checkouts uint32        // answered requests
 	Hold, Checkout   time.Duration // 90th percentile latencies, rounded up to milliseconds
+	FastestHold      time.Duration // lowest latency of a successful hold so far; 0: unknown
 	OrdersPerMinute  uint32        // order rate that the provider's rate limit allows; 0: unknown
 }
 
@@ -398,7 +399,8 @@ func (c *Client) ReportLatency(ctx context.Context, r LatencyReport) error {
 	ms := func(d time.Duration) uint32 { return uint32((max(d, 0) + time.Millisecond - 1) / time.Millisecond) }
 	_, _, err := readQueue(ctx, c, "report latency", r.Event, nil, func(ctx context.Context, to api.QueueClient, _ api.Consistency, event EventRef) (*api.LatencyReported, error) {
 		return to.ReportLatency(ctx, &api.LatencyReport{Shard: uint32(event.Shard), Event: uint32(event.ID), Frontend: r.Frontend, Holds: r.Holds,
-			HoldMs: ms(r.Hold), Checkouts: r.Checkouts, CheckoutMs: ms(r.Checkout), OrdersPerMinute: r.OrdersPerMinute})
+			HoldMs: ms(r.Hold), Checkouts: r.Checkouts, CheckoutMs: ms(r.Checkout), OrdersPerMinute: r.OrdersPerMinute,
+			FastestHoldMs: ms(r.FastestHold)})
 	})
 	return err
 }

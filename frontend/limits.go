@@ -249,6 +249,9 @@ func (s *Server) claimSeats(r *http.Request, b *buyer, hold holdfast.HoldID, in 
 		if h, err = s.claim(r.Context(), b, hold, in); !errors.Is(err, holdfast.Invalid) {
 			b.event.Holds.Since(began)
 		}
+		if err == nil {
+			b.event.Holds.Succeeded(began)
+		}
 		return err
 	})
 	if limited && err != nil {

@@ -130,6 +130,7 @@ func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, busy flo
 	if o, err := g.lockGrants(); err == nil {
 		r := o.reports.Merged(g.clock.Monotonic(), e.ID)
 		o.mu.Unlock()
+		inputs.FastestHold = r.FastestHold
 		inputs.HoldLatency, inputs.CheckoutLatency, inputs.Orders = r.Hold, r.Checkout, admission.LowerLimit(inputs.Orders, r.Orders)
 	}
 	m := l.controllers[e.ID]

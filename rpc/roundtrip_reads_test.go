@@ -345,7 +345,7 @@ func testQueueReads(t *testing.T, w *wire) {
 			q := w.question().(*api.LatencyReport)
 			r := convert.LatencyReport(q)
 			return client.LatencyReport{Event: f.Event, Frontend: q.GetFrontend(), Holds: uint32(r.Holds), Hold: r.Hold, Checkouts: uint32(r.Checkouts),
-				Checkout: r.Checkout, OrdersPerMinute: uint32(math.Round(r.Orders * 60))}, nil
+				Checkout: r.Checkout, FastestHold: r.FastestHold, OrdersPerMinute: uint32(math.Round(r.Orders * 60))}, nil
 		}, func(f client.LatencyReport) client.LatencyReport { return f })
 	type record struct {
 		Event  client.EventRef

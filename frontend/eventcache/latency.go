@@ -13,8 +13,9 @@ import (
 
 // Latencies collects how long one kind of request took. The zero value is ready to use and safe for concurrent use.
 type Latencies struct {
-	mu   sync.Mutex
-	took []time.Duration
+	mu      sync.Mutex
+	took    []time.Duration
+	fastest time.Duration
 }
 
 // latenciesMax is the maximum number of samples kept per second.
@@ -29,17 +30,26 @@ func (l *Latencies) Since(began time.Time) {
 	}
 }
 
-// take returns the number of requests since the last call, and their 90th percentile.
-func (l *Latencies) take() (count uint32, p90 time.Duration) {
+// Succeeded records the latency of a successful request if it is the lowest so far.
+func (l *Latencies) Succeeded(began time.Time) {
 	l.mu.Lock()
-	took := l.took
+	defer l.mu.Unlock()
+	if took := time.Since(began); l.fastest == 0 || took < l.fastest {
+		l.fastest = took
+	}
+}
+
+// take returns the number of requests since the last call, and their 90th percentile.
+func (l *Latencies) take() (count uint32, p90, fastest time.Duration) {
+	l.mu.Lock()
+	took, fastest := l.took, l.fastest
 	l.took = nil
 	l.mu.Unlock()
 	if len(took) == 0 {
-		return 0, 0
+		return 0, 0, fastest
 	}
 	slices.Sort(took)
-	return uint32(len(took)), took[(len(took)-1)*9/10]
+	return uint32(len(took)), took[(len(took)-1)*9/10], fastest
 }
 
 // ReportLatencies sends this frontend's request latencies to the leader of each on-sale event that has a queue, once a
@@ -72,8 +82,8 @@ func (c *Cache) ReportLatencies(frontend string, ordersPerSecond float64, slowes
 func (c *Cache) takeLatencies() (reports []client.LatencyReport, waiting int, slowest time.Duration) {
 	for _, e := range c.Open() {
 		r, v := client.LatencyReport{Event: e.Ref}, e.Summary(c.cfg.Now())
-		r.Holds, r.Hold = e.Holds.take()
-		r.Checkouts, r.Checkout = e.Checkouts.take()
+		r.Holds, r.Hold, r.FastestHold = e.Holds.take()
+		r.Checkouts, r.Checkout, _ = e.Checkouts.take()
 		slowest = max(slowest, r.Hold)
 		if v.Queue == nil || v.Queue.State != holdfast.QueueDrawn || v.Sale != holdfast.SaleOpen {
 			continue

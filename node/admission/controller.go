@@ -34,6 +34,7 @@ type Inputs struct {
 
 	// 90th-percentile latencies at the frontends over the last second; 0 if there were no such requests.
 	HoldLatency, CheckoutLatency time.Duration
+	FastestHold                  time.Duration // see Report
 
 	Paused bool // the organizer paused the queue, or the event is not on sale
 }
@@ -55,7 +56,7 @@ const (
 	overcommitLast = 1.0  // φ for the last hundredth of the stock
 	lastShare      = 0.01 // overcommitLast applies when at most this share of the units is free
 
-	startTarget = 100     // initial target, capped at startShare of the ceiling
+	startTarget = 40      // initial target, capped at startShare of the ceiling
 	startShare  = 0.25    // slow start: fast holds raise the target up to this share of the ceiling
 	startGain   = 8       // slow start: largest increase of the target per fast hold
 	startLead   = 4       // slow start: the target is at most (1 + startLead) times the browsing visitors
@@ -182,7 +183,8 @@ func (m *Controller) Step(f Inputs, elapsed time.Duration) (count int, why holdf
 		m.Target = first
 	}
 	early, few := m.Target >= first && f.CameTotal <= startTarget, m.Target <= 2*floorTarget && f.Browsing <= 8*floorTarget
-	m.Slowness = max(m.Hold.slowness(f.HoldLatency, holdAim, early, few, dt), m.Checkout.slowness(f.CheckoutLatency, checkoutAim, early, few, dt))
+	m.Slowness = max(m.Hold.slowness(f.HoldLatency, holdAim(f.FastestHold), early, few, dt),
+		m.Checkout.slowness(f.CheckoutLatency, checkoutAim, early, few, dt))
 	m.adjustTarget(&f, e, dt)
 	count, why = m.limitCalls(&f, e, dt)
 	m.Last, m.Primed = f, true
@@ -251,7 +253,8 @@ func (m *Controller) adjustTarget(f *Inputs, e Estimates, dt float64) {
 	}
 	// As in TCP slow start, each fast response raises the target. Latency rises steeply near the limit, so the
 	// increments shrink well before it.
-	room := math.Pow(max(1-max(m.Slowness, busy), 0), 2)
+	// One slow report is enough to stop this growth, because a new leader has no median yet.
+	room := math.Pow(max(1-max(m.Slowness, m.Hold.worst(holdAim(f.FastestHold)), busy), 0), 2)
 	started := m.Target + startGain*room*growth(f.HeldTotal, m.Last.HeldTotal)
 	m.Target = max(m.Target, min(started, startShare*ceiling, looking*(1+startLead*room)))
 

@@ -135,9 +135,9 @@ func TestALeaderThatKnowsTheStateAloneNeitherBurstsNorStalls(t *testing.T) {
 }
 
 func TestALineThatNobodyWasCalledFromBeginsAtTheFirstTarget(t *testing.T) {
-	f := Inputs{Waiting: 1000, Free: 500, Capacity: 500, Ceiling: 400, Window: time.Minute}
+	f := Inputs{Waiting: 1000, Free: 500, Capacity: 500, Ceiling: 100, Window: time.Minute}
 	m := Resume(f, Handover{})
-	if count, _ := m.Step(f, time.Second); count < 1 || count > 40 || m.Target != startShare*400 {
+	if count, _ := m.Step(f, time.Second); count < 1 || count > 10 || m.Target != startShare*100 {
 		t.Errorf("%d visitors were called with a target of %.0f", count, m.Target)
 	}
 }

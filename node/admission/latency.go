@@ -3,6 +3,7 @@ package admission
 import (
 	"cmp"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/holdfast-db/holdfast"
@@ -12,6 +13,7 @@ import (
 type Report struct {
 	Holds, Checkouts int           // answered requests
 	Hold, Checkout   time.Duration // their 90th percentiles; a checkout includes the call to the payment provider
+	FastestHold      time.Duration // lowest latency of a successful hold since the sale began; 0: not known
 	Orders           float64       // orders per second allowed by the provider's rate limit; 0: unknown
 }
 
@@ -55,6 +57,7 @@ func (r *Reports) Merged(now time.Duration, event holdfast.EventID) (all Report)
 		} else if from.event == event {
 			all.Holds, hold = all.Holds+one.Holds, hold+float64(one.Hold)*float64(one.Holds)
 			all.Checkouts, checkout = all.Checkouts+one.Checkouts, checkout+float64(one.Checkout)*float64(one.Checkouts)
+			all.FastestHold = max(all.FastestHold, one.FastestHold)
 			all.Orders = LowerLimit(all.Orders, one.Orders)
 		}
 	}
@@ -65,9 +68,20 @@ func (r *Reports) Merged(now time.Duration, event holdfast.EventID) (all Report)
 // LowerLimit returns the lower of two limits, where 0 means unlimited.
 func LowerLimit(a, b float64) float64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 
-// Goals for the 90th-percentile latencies, in seconds. The goal for holds leaves room for a 99th percentile of 50 ms.
+// holdAim returns the aim for the 90th percentile of holds, in seconds. A frontend cannot see how long a request waited
+// for the CPU before its handler ran. When CPU time is short, buyers therefore see a 99th percentile of about five times
+// this aim. The aim is higher if even the fastest hold was slow, because then the network or the disks are the cause.
+func holdAim(fastest time.Duration) float64 {
+	if fastest == 0 {
+		return holdAimMax
+	}
+	return min(max(4*fastest.Seconds(), holdAimMin), holdAimMax)
+}
+
+// Aims for the 90th percentiles, in seconds.
 const (
-	holdAim     = 0.025
+	holdAimMin  = 0.010
+	holdAimMax  = 0.025
 	checkoutAim = 1.5
 	baseSeconds = 10. // smoothing time constant for Latency.Base
 )
@@ -93,3 +107,6 @@ func (l *Latency) slowness(report time.Duration, aim float64, early, few bool, d
 	}
 	return median / max(aim, 2*l.Base)
 }
+
+// worst returns the highest of the last three reports, on the same scale as slowness.
+func (l *Latency) worst(aim float64) float64 { return slices.Max(l.Recent[:]) / max(aim, 2*l.Base) }

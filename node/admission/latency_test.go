@@ -41,6 +41,28 @@ func TestSlowRequestsLowerAdmissionToAFew(t *testing.T) {
 	}
 }
 
+// Holds of 20 ms mean overload in a cluster that can answer in 2 ms, but not in one whose members are far apart.
+func TestNewLeaderComparesHoldsWithTheFastest(t *testing.T) {
+	for fastest, lowered := range map[time.Duration]bool{2 * time.Millisecond: true, 8 * time.Millisecond: false, 0: false} {
+		old, f := settled(busyQueue())
+		f.HoldLatency, f.FastestHold = 20*time.Millisecond, fastest
+		m := Resume(f, Handover{Target: old.Target})
+		if pace(&m, &f, 5); m.Target < old.Target != lowered {
+			t.Errorf("fastest hold %v: the target went from %.0f to %.0f", fastest, old.Target, m.Target)
+		}
+	}
+}
+
+func TestNewLeaderDoesNotRepeatTheSlowStart(t *testing.T) {
+	f := busyQueue()
+	f.Browsing, f.HoldLatency = 20, 100*time.Millisecond
+	m := Resume(f, Handover{Target: 20})
+	f.HeldTotal += 20
+	if m.Step(f, time.Second); m.Target > 22 {
+		t.Errorf("holds are slow, but the target rose from 20 to %.0f", m.Target)
+	}
+}
+
 func TestReportsAreMergedAndExpire(t *testing.T) {
 	var r Reports
 	r.Add(0, 1, "a", Report{Holds: 30, Hold: 10, Orders: 25})

@@ -89,6 +89,7 @@ type LatencyReport struct {
 	Checkouts       uint32                 `protobuf:"varint,6,opt,name=checkouts,proto3" json:"checkouts,omitempty"`
 	CheckoutMs      uint32                 `protobuf:"varint,7,opt,name=checkout_ms,json=checkoutMs,proto3" json:"checkout_ms,omitempty"`
 	OrdersPerMinute uint32                 `protobuf:"varint,8,opt,name=orders_per_minute,json=ordersPerMinute,proto3" json:"orders_per_minute,omitempty"` // that the payment provider's rate limit allows for the event; 0: not known
+	FastestHoldMs   uint32                 `protobuf:"varint,9,opt,name=fastest_hold_ms,json=fastestHoldMs,proto3" json:"fastest_hold_ms,omitempty"`       // of all successful holds so far; 0: not known
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -175,6 +176,13 @@ func (x *LatencyReport) GetCheckoutMs() uint32 {
 func (x *LatencyReport) GetOrdersPerMinute() uint32 {
 	if x != nil {
 		return x.OrdersPerMinute
+	}
+	return 0
+}
+
+func (x *LatencyReport) GetFastestHoldMs() uint32 {
+	if x != nil {
+		return x.FastestHoldMs
 	}
 	return 0
 }
@@ -6794,7 +6802,7 @@ var File_holdfast_proto protoreflect.FileDescriptor
 
 const file_holdfast_proto_rawDesc = "" +
 	"\n" +
-	"\x0eholdfast.proto\x12\vholdfast.v1\"\xf1\x01\n" +
+	"\x0eholdfast.proto\x12\vholdfast.v1\"\x99\x02\n" +
 	"\rLatencyReport\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05event\x18\x02 \x01(\rR\x05event\x12\x1a\n" +
@@ -6804,7 +6812,8 @@ const file_holdfast_proto_rawDesc = "" +
 	"\tcheckouts\x18\x06 \x01(\rR\tcheckouts\x12\x1f\n" +
 	"\vcheckout_ms\x18\a \x01(\rR\n" +
 	"checkoutMs\x12*\n" +
-	"\x11orders_per_minute\x18\b \x01(\rR\x0fordersPerMinute\"\x11\n" +
+	"\x11orders_per_minute\x18\b \x01(\rR\x0fordersPerMinute\x12&\n" +
+	"\x0ffastest_hold_ms\x18\t \x01(\rR\rfastestHoldMs\"\x11\n" +
 	"\x0fLatencyReported\"\x88\x01\n" +
 	"\x05Batch\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +

@@ -154,5 +154,6 @@ func Keys(keys []holdfast.FrontendKey) *api.KeysResponse {
 // LatencyReport converts a frontend's report.
 func LatencyReport(q *api.LatencyReport) admission.Report {
 	return admission.Report{Holds: int(q.GetHolds()), Hold: time.Duration(q.GetHoldMs()) * time.Millisecond, Checkouts: int(q.GetCheckouts()),
-		Checkout: time.Duration(q.GetCheckoutMs()) * time.Millisecond, Orders: float64(q.GetOrdersPerMinute()) / 60}
+		Checkout: time.Duration(q.GetCheckoutMs()) * time.Millisecond, Orders: float64(q.GetOrdersPerMinute()) / 60,
+		FastestHold: time.Duration(q.GetFastestHoldMs()) * time.Millisecond}
 }

@@ -32,7 +32,7 @@ func Scenarios() []Scenario {
 			w.Early, w.Units, w.Arrivals = 0, 12000, []Flow{{0, 600, 1, 60}}
 		}),
 		named("herd", "sixty thousand people wait when the sale opens", func(*Scenario) {}),
-		named("weak", "a herd, a provider without limits, and a shard that is slower than is known and cannot serve the ceiling", func(w *Scenario) {
+		named("weak", "a herd, a provider without limits, and a shard that is slower than expected and cannot serve the ceiling", func(w *Scenario) {
 			w.Early, w.Units, w.Ceiling, w.Orders = 120000, 60000, 8000, 0
 			w.Command, w.Known = 2500*time.Microsecond, time.Millisecond
 		}),
@@ -53,7 +53,7 @@ func Scenarios() []Scenario {
 		named("payers", "a herd; people take three minutes to pay, and every third hold is not paid", func(w *Scenario) {
 			w.Pay, w.PayShare, w.Units = 180*time.Second, 0.67, 12000
 		}),
-		named("returns", "a herd; every second hold is let go or lapses, so that most of the stock comes back at least once", func(w *Scenario) {
+		named("returns", "a herd; every second hold is released or expires, so that most of the stock comes back at least once", func(w *Scenario) {
 			w.PayShare, w.ReleaseShare, w.Units = 0.5, 0.3, 12000
 			w.SecondsMax *= 2 // the last unit may go through many unpaid eight-minute holds
 		}),
