@@ -59,6 +59,9 @@ func (m *monitoring) open(cmd *cobra.Command, stderr io.Writer, role, name strin
 		return err
 	}
 	m.limits.LimitHeap(m.log)
+	if role == "frontend" {
+		resources.CollectLessOften()
+	}
 	if !(m.traceRatio >= 0 && m.traceRatio <= 1) {
 		return console.Usage(cmd, "--trace-ratio is between 0 and 1, not %v", m.traceRatio)
 	}

@@ -60,12 +60,18 @@ func (v *Visitor) FollowSeats(ctx context.Context) (stop func()) {
 	return func() { cancel(); reading.Wait() }
 }
 
+// Cookies returns the browser's cookies as the value of a Cookie header.
+func (v *Visitor) Cookies() string { return v.cfg.Cookies }
+
 // keepCookies stores the cookies of a response. All cookies of a frontend have the path /.
 func (v *Visitor) keepCookies(res *http.Response) {
 	for _, c := range res.Cookies() {
-		v.cookies = slices.DeleteFunc(v.cookies, func(old string) bool { return strings.HasPrefix(old, c.Name+"=") })
+		kept := slices.DeleteFunc(strings.Split(v.cfg.Cookies, "; "), func(old string) bool {
+			return old == "" || strings.HasPrefix(old, c.Name+"=")
+		})
 		if c.MaxAge >= 0 {
-			v.cookies = append(v.cookies, c.Name+"="+c.Value)
+			kept = append(kept, c.Name+"="+c.Value)
 		}
+		v.cfg.Cookies = strings.Join(kept, "; ")
 	}
 }

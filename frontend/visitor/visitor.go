@@ -31,17 +31,18 @@ type Config struct {
 	Address string
 	// Browser identifies the visitor by cookies, which pages need, instead of the header Authorization.
 	Browser bool
+	// Cookies continues an earlier visit of a browser: see Visitor.Cookies.
+	Cookies string
 	// OnRetry is called with the error of each attempt that is repeated; may be nil.
 	OnRetry func(error)
 }
 
 // Visitor is one buyer. It is not safe for concurrent use.
 type Visitor struct {
-	cfg     Config
-	at      int // index of the frontend in use
-	secret  string
-	token   string
-	cookies []string // name=value
+	cfg    Config
+	at     int // index of the frontend in use
+	secret string
+	token  string
 }
 
 // New returns a visitor with a random secret.
@@ -165,8 +166,8 @@ func (v *Visitor) attempt(ctx context.Context, method, path, key string, body []
 func (v *Visitor) identify(req *http.Request) {
 	// Browsers send cookies. API clients send the token to the queue and the waitlist, and the secret elsewhere.
 	switch path := req.URL.EscapedPath(); {
-	case len(v.cookies) > 0:
-		req.Header.Set("Cookie", strings.Join(v.cookies, "; "))
+	case v.cfg.Cookies != "":
+		req.Header.Set("Cookie", v.cfg.Cookies)
 	case v.cfg.Browser:
 	case !strings.Contains(path, v.event("/queue")) && !strings.Contains(path, v.event("/waitlist")):
 		req.Header.Set("Authorization", "Visitor "+v.secret)

@@ -36,6 +36,7 @@ const ceilingMax = 5 * time.Second
 type ceilingReport struct {
 	EntriesPerS float64 `json:"entries_per_s"`
 	EntryP50Ms  float64 `json:"entry_p50_ms"`
+	idleMs      float64 // see measureIdle
 }
 
 const ceilingFile = "ceiling.json"
@@ -57,7 +58,9 @@ func (f claimsFlags) ceiling(ctx context.Context, dir string, run claimsReport) 
 	for timing.Sleep(ctx, 50*time.Millisecond) {
 		for _, m := range cluster.Members {
 			if text, err := os.ReadFile(filepath.Join(m.Dir, ceilingFile)); err == nil {
-				return out, json.Unmarshal(text, &out)
+				err = json.Unmarshal(text, &out)
+				out.idleMs = measureIdle(ctx, cluster)
+				return out, err
 			}
 		}
 		if err := cluster.CheckRunning(); err != nil {
@@ -65,6 +68,20 @@ func (f claimsFlags) ceiling(ctx context.Context, dir string, run claimsReport) 
 		}
 	}
 	return out, fmt.Errorf("plain Raft did not finish: %w\n%s", ctx.Err(), cluster.Members[0].LogTail())
+}
+
+// measureIdle returns the CPU time that all members together use without requests, in milliseconds per second.
+func measureIdle(ctx context.Context, cluster *localcluster.Cluster) float64 {
+	total := func() (sum time.Duration) {
+		for _, m := range cluster.Members {
+			sum += m.CPUTime()
+		}
+		return sum
+	}
+	timing.Sleep(ctx, 500*time.Millisecond) // until the followers have caught up
+	before, began := total(), time.Now()
+	timing.Sleep(ctx, time.Second)
+	return 1000 * (total() - before).Seconds() / time.Since(began).Seconds()
 }
 
 // raftMember is one process of the plain Raft group.
@@ -147,7 +164,7 @@ func (m raftMember) open() (r *raft.Raft, closeAll func(), err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	cfg := raft.DefaultConfig() // the default timeouts do not influence the result
+	cfg := raft.DefaultConfig() // its timeouts are longer than ours, which only lowers its idle CPU time
 	cfg.LocalID, cfg.Logger = raft.ServerID(m.address), log
 	cfg.SnapshotThreshold, cfg.SnapshotInterval = 1<<62, 24*time.Hour
 	var servers []raft.Server

@@ -107,6 +107,8 @@ type claimsReport struct {
 	CeilingOps      float64 `json:"raft_ceiling_ops_per_s,omitempty"`
 	CeilingRatio    float64 `json:"raft_ceiling_ratio,omitempty"` // ops_per_s divided by the ceiling
 	CeilingEntryP50 float64 `json:"raft_ceiling_entry_p50_ms,omitempty"`
+	IdleMs          float64 `json:"idle_cpu_ms_per_s,omitempty"`              // all nodes, with the directory and one shard
+	CeilingIdleMs   float64 `json:"raft_ceiling_idle_cpu_ms_per_s,omitempty"` // one plain Raft group
 	firstError      error
 }
 
@@ -138,7 +140,7 @@ func benchClaims(ctx context.Context, con *console.Console, f claimsFlags) (err 
 			return err
 		}
 		out.CeilingOps, out.CeilingEntryP50 = c.EntriesPerS*out.CommandsPerEnt, c.EntryP50Ms
-		out.CeilingRatio = out.OpsPerS / out.CeilingOps
+		out.CeilingRatio, out.CeilingIdleMs = out.OpsPerS/out.CeilingOps, c.idleMs
 	}
 	if err := con.Print(out); err != nil {
 		return err
@@ -177,6 +179,10 @@ func (f claimsFlags) measure(ctx context.Context, dir string) (out claimsReport,
 	if _, err := cluster.Ready(ctx, c); err != nil {
 		return out, err
 	}
+	var idleMs float64
+	if !f.noCeiling {
+		idleMs = measureIdle(ctx, cluster)
+	}
 	b := &claimsLoad{claimsFlags: f, client: c, rng: rand.New(rand.NewPCG(1, 1))}
 	if err := b.nextEvent(ctx); err != nil {
 		return out, err
@@ -188,6 +194,7 @@ func (f claimsFlags) measure(ctx context.Context, dir string) (out claimsReport,
 		return out, ctx.Err()
 	}
 	out = b.report()
+	out.IdleMs = idleMs
 	ops := out.OpsPerS * out.Seconds
 	out.CPUClientUs, out.CPUMembersUs = float64((after.client-before.client).Microseconds())/ops, float64((after.members-before.members).Microseconds())/ops
 	out.Durable = after.syncs - before.syncs

@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/crowd"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/fsm/command"
@@ -32,8 +33,9 @@ type measurements struct {
 	busy                      meters // readings taken when 90% of the seats were sold
 	busySold                  int    // seats sold at that point; 0 if it was never reached
 	empty, waiting            memory
-	entries                   int            // entries in the shard's log
-	commands                  map[string]int // command counts by kind
+	emptyRequests             crowd.Latencies // latencies of GET /livez until 90% of the seats were sold
+	entries                   int             // entries in the shard's log
+	commands                  map[string]int  // command counts by kind
 }
 
 // meters holds the cumulative counters read at one point in time.
@@ -55,6 +57,16 @@ func (d *demonstration) readMeters() meters {
 // watchBusyPart reads the meters when 90% of the seats are sold. The last seats sell only after abandoned holds expire,
 // and that unpredictable wait would inflate the cost per order.
 func (d *demonstration) watchBusyPart(ctx context.Context, m *measurements) {
+	ctx, stop := context.WithCancel(ctx)
+	var probing sync.WaitGroup
+	defer probing.Wait()
+	defer stop()
+	probing.Go(func() {
+		m.emptyRequests = crowd.Probe(ctx, func() error {
+			_, err := download(ctx, d.shop.Addresses[0]+"/livez")
+			return err
+		})
+	})
 	for timing.Sleep(ctx, 250*time.Millisecond) {
 		if e, err := d.client.Event(ctx, d.event.EventRef, client.AllowStale()); err == nil && e.Total.Sold*10 >= d.seats*9 {
 			m.busy, m.busySold = d.readMeters(), e.Total.Sold
@@ -153,6 +165,9 @@ type bareParts struct {
 	ReadMs      float64 `json:"rpc_cpu_ms"`          // a stale read, at the nodes
 	EntryMs     float64 `json:"log_entry_cpu_ms"`    // a read that needs an empty log entry, at all nodes
 	IdleMs      float64 `json:"idle_cpu_ms_per_s"`   // nodes and frontends while idle
+
+	// The latency of GET /livez during the busy part of the sale. It shows how long any request waits for a CPU.
+	RequestP99Ms float64 `json:"http_request_p99_ms"`
 }
 
 func (d *demonstration) measureBareParts(ctx context.Context) (b bareParts, err error) {

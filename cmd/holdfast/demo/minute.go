@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -16,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/crowd"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/eventfile"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/resources"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
@@ -89,6 +91,8 @@ Exit code 3: the audit of "holdfast demo" found an error, or a cost exceeds --ma
 }
 
 func benchMinute(ctx context.Context, out *console.Console, f minuteFlags) error {
+	resources.Read().LimitHeap(slog.Default())
+	resources.CollectLessOften()
 	f.prequeue = f.duration * earlyPercent / 100
 	f.arrivalWindow = f.duration - f.prequeue
 	report, err := runMinute(ctx, out, f)
@@ -178,6 +182,7 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 	r.demoReport, r.HoldsExpiredPaying = d.report, told.PaidTooLate()
 	r.JoinP50Ms, r.JoinP99Ms = d.outsideFaults(told.Joins).Percentiles()
 	r.CheckoutP50Ms, r.CheckoutP99Ms = d.outsideFaults(told.Checkouts).Percentiles()
+	_, r.Bare.RequestP99Ms = d.outsideFaults(m.emptyRequests).Percentiles()
 	r.setCosts(&m)
 	return r, nil
 }

@@ -36,7 +36,10 @@ type cdnEntry struct {
 // get returns the cached response for a path, or calls fetch. If combine is set, concurrent requests wait for the first
 // fetch instead of starting their own.
 func (c *cdn) get(path string, combine bool, fetch func() (*resource, error)) (r *resource, hit bool, err error) {
-	found, _ := c.paths.LoadOrStore(path, &cdnEntry{})
+	found, ok := c.paths.Load(path)
+	if !ok {
+		found, _ = c.paths.LoadOrStore(path, &cdnEntry{})
+	}
 	e := found.(*cdnEntry)
 	if combine && e.last.Load() == nil && !e.private.Load() {
 		e.first.Lock()

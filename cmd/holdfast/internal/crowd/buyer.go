@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net/netip"
 	"time"
 
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
@@ -52,23 +53,23 @@ type buyer struct {
 	*Crowd
 	*visitor.Visitor
 	waiter
-	number int
-	rng    *rand.Rand
-	meant  time.Time // intended time of the next click; zero if the next request directly follows a response
+	rng   *rand.Rand
+	meant time.Time // intended time of the next click; zero if the next request directly follows a response
 }
 
-func (w *Crowd) newBuyer(number int) *buyer {
-	return &buyer{Crowd: w, number: number, rng: rand.New(rand.NewPCG(w.cfg.Seed, uint64(number))),
-		Visitor: visitor.New(visitor.Config{Frontends: w.frontends[number%len(w.frontends)], Event: w.cfg.Event.Spec.Name,
-			HTTP: w.http, Browser: true, OnRetry: w.recordRetry,
-			Address: fmt.Sprintf("10.%d.%d.%d", number>>16&0xFF, number>>8&0xFF, number&0xFF)})}
+// newBuyer starts or resumes a visit.
+func (w *Crowd) newBuyer(state waiter, cookies string) *buyer {
+	b, n := &buyer{Crowd: w, waiter: state}, state.number
+	b.rng = rand.New(&b.random)
+	b.Visitor = visitor.New(visitor.Config{Frontends: w.frontends[n%len(w.frontends)], Event: w.cfg.Event.Spec.Name,
+		HTTP: w.http, Browser: true, Cookies: cookies, OnRetry: w.recordRetry,
+		Address: netip.AddrFrom4([4]byte{10, byte(n >> 16), byte(n >> 8), byte(n)}).String()})
+	return b
 }
 
+// end records the outcome of the visit.
 func (b *buyer) end(how outcome) {
-	b.note(func(r *Record) {
-		r.outcomes[how]++
-		delete(b.asleep, b)
-	})
+	b.note(func(r *Record) { r.outcomes[how]++ })
 	b.visits.Done()
 }
 

@@ -2,13 +2,14 @@
 // in the queue, want the same good seats, change their minds, and pay at the sandbox.
 //
 // The load is an open loop. Buyers arrive on a schedule, however slow the shop is, and a latency counts from the
-// moment at which the buyer meant to click. A waiting buyer is a few cookies and a timer. Only buyers who shop, or
+// moment at which the buyer meant to click. A waiting buyer is its cookies and 100 bytes. Only buyers who shop, or
 // whose request is in progress, have a goroutine.
 package crowd
 
 import (
 	"context"
 	"maps"
+	"math/rand/v2"
 	"net/http"
 	"slices"
 	"sync"
@@ -52,8 +53,8 @@ type Crowd struct {
 
 	mu      sync.Mutex
 	record  Record
-	numbers map[uint32]struct{} // queue numbers that buyers received
-	asleep  map[*buyer]struct{} // waiting buyers whose timer is set
+	numbers map[uint32]struct{}         // queue numbers that buyers received
+	asleep  map[time.Duration]*pollSlot // waiting buyers, by the time of their next poll since epoch
 }
 
 // Counters can be read while the sale runs.
@@ -69,7 +70,7 @@ const connsMax = 4096
 
 // New returns a crowd without buyers.
 func New(cfg Config) *Crowd {
-	w := &Crowd{cfg: cfg, numbers: map[uint32]struct{}{}, asleep: map[*buyer]struct{}{},
+	w := &Crowd{cfg: cfg, numbers: map[uint32]struct{}{}, asleep: map[time.Duration]*pollSlot{},
 		record: Record{Unconfirmed: map[holdfast.HoldID]bool{}, Refused: map[string]int{}, Retried: map[string]int{}},
 		http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: connsMax, MaxConnsPerHost: connsMax,
 			DisableCompression: true}}}
@@ -91,10 +92,29 @@ func (w *Crowd) Arrive(ctx context.Context, buyers int, window time.Duration) {
 		if !timing.Sleep(ctx, time.Until(due)) {
 			return
 		}
-		b := w.newBuyer(int(w.Live.Arrived.Add(1)))
+		n := w.Live.Arrived.Add(1)
+		b := w.newBuyer(waiter{number: int(n), random: *rand.NewPCG(w.cfg.Seed, uint64(n))}, "")
 		w.visits.Add(1)
 		joining.Go(func() { b.arrive(ctx, due) })
 	}
+}
+
+// Probe calls request ten times a second until ctx ends, and returns the latencies of the calls that succeeded. As for
+// buyers, a latency counts from the scheduled time.
+func Probe(ctx context.Context, request func() error) (l Latencies) {
+	var mu sync.Mutex
+	var calls sync.WaitGroup
+	for due := time.Now(); timing.Sleep(ctx, time.Until(due)); due = due.Add(rand.N(200 * time.Millisecond)) {
+		calls.Go(func() {
+			if request() == nil {
+				mu.Lock()
+				defer mu.Unlock()
+				l = append(l, sampleSince(due))
+			}
+		})
+	}
+	calls.Wait()
+	return l
 }
 
 // Wait waits until all buyers have left. Call it after Arrive has returned, with the same ctx.
@@ -111,9 +131,9 @@ func (w *Crowd) Disconnect() { w.http.CloseIdleConnections() }
 func (w *Crowd) Reload() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for b := range w.asleep {
-		if b.timer.Stop() {
-			b.timer.Reset(0)
+	for _, slot := range w.asleep {
+		if slot.timer.Stop() {
+			slot.timer.Reset(0)
 		}
 	}
 }

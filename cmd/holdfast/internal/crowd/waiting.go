@@ -5,6 +5,8 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
+	"hash/crc32"
+	"math/rand/v2"
 	"net/http"
 	"time"
 
@@ -15,23 +17,29 @@ import (
 
 // This file takes a buyer from the event page to the front of the queue. It mirrors page/static/join.js and queue.js.
 
-// waiter is what a buyer remembers between two polls.
+// waiter is a buyer's state between two polls, except for the cookies. It has no pointers: otherwise the garbage
+// collector of this process would scan every waiting buyer, and delay the requests whose latency is measured.
 type waiter struct {
-	timer    *time.Timer
+	number   int
+	random   rand.PCG
 	key      holdfast.QueueKey
 	entry    holdfast.QueueNumber
 	position holdfast.QueuePosition
 	drawn    bool
-	screen   screen    // what the page shows
-	moved    time.Time // when the buyer last saw the queue move
+	screen   screen
+	moved    time.Duration // since epoch: when the buyer last saw the queue move
 	ahead    int64
-	leaveAt  time.Time // from then on the buyer leaves if tickets are unlikely; zero: never
+	leaveAt  time.Duration // since epoch: from then on the buyer leaves if tickets are unlikely; 0: never
 }
 
-// screen holds the values that make the waiting room reload its page when they change.
+// screen identifies the page that the waiting room shows. When it changes, the browser reloads the page.
 type screen struct {
-	page, sale         string
-	paused, leaderless bool
+	hash                     uint32 // of the page's name and the state of the sale
+	over, paused, leaderless bool
+}
+
+func newScreen(page, sale string, paused, leaderless bool) screen {
+	return screen{crc32.ChecksumIEEE([]byte(page + " " + sale)), page == "sold_out" || page == "sale_over", paused, leaderless}
 }
 
 // arrive opens the event's page and joins the queue. due is when the buyer meant to come.
@@ -53,11 +61,11 @@ func (b *buyer) arrive(ctx context.Context, due time.Time) {
 		return
 	}
 	b.recordEntry(entry, due)
-	if page.SharedFor == 0 && b.open(ctx, "/queue") == nil { // an uncached page redirects to the queue page
-		b.screen = screen{page: entry.Room, sale: entry.Sale}
+	if page.SharedFor == 0 && b.open(ctx, "/queue") == nil { // the form of a personal page leads to another one
+		b.screen = newScreen(entry.Room, entry.Sale, false, false)
 	}
-	if b.moved = time.Now(); b.chance(impatientShare) {
-		b.leaveAt = b.moved.Add(b.between(hopelessWaitMin, hopelessWaitMax))
+	if b.moved = time.Since(epoch); b.chance(impatientShare) {
+		b.leaveAt = b.moved + b.between(hopelessWaitMin, hopelessWaitMax)
 	}
 	b.Live.InQueue.Add(1)
 	b.sleep(ctx, b.between(firstPoll/2, firstPoll))
@@ -76,14 +84,40 @@ func (b *buyer) recordEntry(entry visitor.QueueEntry, due time.Time) {
 	})
 }
 
-// sleep sets the timer for the next poll. The caller must not use the buyer afterwards.
+// pollSlot holds the buyers whose next poll is due within the same slotLength. They share one timer.
+type pollSlot struct {
+	timer   *time.Timer
+	waiters []waiter
+	cookies []string // of each waiter
+}
+
+const slotLength = 5 * time.Millisecond
+
+// sleep schedules the next poll. The caller must not use the buyer afterwards.
 func (b *buyer) sleep(ctx context.Context, d time.Duration) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
+	w := b.Crowd
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	if ctx.Err() != nil {
 		d = 0
 	}
-	b.asleep[b], b.timer = struct{}{}, time.AfterFunc(d, func() { b.wake(ctx) })
+	due := (time.Since(epoch) + d).Truncate(slotLength)
+	slot := w.asleep[due]
+	if slot == nil {
+		slot = &pollSlot{timer: time.AfterFunc(d, func() { w.wakeSlot(ctx, due) })}
+		w.asleep[due] = slot
+	}
+	slot.waiters, slot.cookies = append(slot.waiters, b.waiter), append(slot.cookies, b.Cookies())
+}
+
+func (w *Crowd) wakeSlot(ctx context.Context, due time.Duration) {
+	w.mu.Lock()
+	slot := w.asleep[due]
+	delete(w.asleep, due)
+	w.mu.Unlock()
+	for i, state := range slot.waiters {
+		go w.newBuyer(state, slot.cookies[i]).wake(ctx)
+	}
 }
 
 // wake polls, and then sleeps again, shops or leaves.
@@ -105,7 +139,7 @@ func (b *buyer) wake(ctx context.Context) {
 
 // poll returns the time until the next poll; 0 if the buyer may shop now.
 func (b *buyer) poll(ctx context.Context) (next time.Duration, how outcome) {
-	if ctx.Err() != nil || time.Since(b.moved) > queueTimeout {
+	if ctx.Err() != nil || time.Since(epoch)-b.moved > queueTimeout {
 		return 0, unanswered
 	}
 	o, err := b.readDocument(ctx)
@@ -123,13 +157,13 @@ func (b *buyer) poll(ctx context.Context) (next time.Duration, how outcome) {
 		return reconnectDelay, ongoing
 	case o.Called:
 		return 0, ongoing
-	case b.screen.page == "sold_out" || b.screen.page == "sale_over":
+	case b.screen.over:
 		return 0, soldOut
-	case o.Ahead >= 0 && o.Availability == queue.AvailabilityUnlikely && !b.leaveAt.IsZero() && time.Now().After(b.leaveAt):
+	case o.Ahead >= 0 && o.Availability == queue.AvailabilityUnlikely && b.leaveAt > 0 && time.Since(epoch) > b.leaveAt:
 		return 0, b.leaveQueue(ctx, leftQueue)
 	}
 	if o.Ahead != b.ahead || o.Ahead < 0 {
-		b.ahead, b.moved = o.Ahead, time.Now()
+		b.ahead, b.moved = o.Ahead, time.Since(epoch)
 	}
 	return queue.Spread(max(o.NextPoll, retryDelayMin), b.rng.Uint32()), ongoing
 }
@@ -155,7 +189,7 @@ func (b *buyer) readDocument(ctx context.Context) (queue.Outlook, error) {
 		b.position, b.drawn = d.Position(b.entry, b.key)
 	}
 	o := d.Outlook(b.position)
-	if now := (screen{d.Page, d.Sale, d.Paused, d.Leaderless}); now != b.screen && !o.Called {
+	if now := newScreen(d.Page, d.Sale, d.Paused, d.Leaderless); now != b.screen && !o.Called {
 		b.screen = now
 		_, err = b.load(ctx, b.pagePath("/queue/shared?lang=en"))
 	}
@@ -175,7 +209,7 @@ func (b *buyer) askFrontend(ctx context.Context) (queue.Outlook, error) {
 	if err != nil {
 		return queue.Outlook{}, err
 	}
-	if now := (screen{page: entry.Room, sale: entry.Sale}); now != b.screen {
+	if now := newScreen(entry.Room, entry.Sale, false, false); now != b.screen {
 		b.screen = now
 		_, err = b.fetch(ctx, b.pagePath("/queue"))
 	}

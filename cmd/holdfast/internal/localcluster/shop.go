@@ -179,7 +179,7 @@ func (s *Shop) WatchFrontends(ctx context.Context, silenceMax time.Duration) err
 		}
 		for _, m := range s.Frontends {
 			asking, cancel := context.WithTimeout(ctx, silenceMax)
-			silent := !RespondsOK(asking, "http://"+m.Admin+"/metrics") && asking.Err() != nil
+			silent := !RespondsOK(asking, "http://"+m.Admin+"/livez") && asking.Err() != nil
 			if cancel(); silent && ctx.Err() == nil {
 				m.mu.Lock()
 				_ = m.process.Process.Signal(syscall.SIGQUIT) // if this fails, only the stacks are missing

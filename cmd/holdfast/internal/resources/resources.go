@@ -40,7 +40,15 @@ func (l Limits) LimitHeap(log *slog.Logger) {
 	}
 }
 
-// Need is the peak resource usage of a process.
+// CollectLessOften lets the heap grow to five times its live size, unless GOGC is set. The limit of LimitHeap still
+// applies. It is for processes with little live data and many short requests, which each collection delays.
+func CollectLessOften() {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(400)
+	}
+}
+
+// Need is what a process uses at most.
 type Need struct {
 	Files        int   // file descriptors, excluding client connections
 	MemoryBytes  int64 // memory, excluding client connections
