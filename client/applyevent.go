@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -27,6 +28,10 @@ type Plan struct {
 	Refusal *Refusal          // why ApplyEvent would refuse the change, or nil
 	// Reallocated are the held and sold seats that would belong to another allocation. Their buyers keep them.
 	Reallocated []holdfast.SeatIndex
+	// RevokedCodes counts the access codes of a draft whose phase, allocation, price type or seat would be gone.
+	RevokedCodes int
+	// LostBlocks are the blocked seats of a draft that would be gone.
+	LostBlocks []holdfast.SeatIndex
 }
 
 // IsNew reports whether ApplyEvent would create the event.
@@ -54,16 +59,51 @@ func (c *Client) PlanEvent(ctx context.Context, spec command.EventSpec) (Plan, e
 	if err := p.Next.Validate(); err != nil {
 		return Plan{}, err
 	}
-	refusal := &Refusal{Op: "plan event", Outcome: holdfast.EventConflict, Version: current.Version}
-	if err := c.explainConflict(ctx, refusal, &current, &p.Next, false); err != nil {
-		return Plan{}, err
-	}
-	if refusal.Reason != "" {
-		p.Refusal = refusal
-		return p, nil
-	}
-	p.Reallocated, err = c.reallocated(ctx, &current, &p.Next)
+	err = c.examine(ctx, &p, false)
 	return p, err
+}
+
+// examine fills in what a plan does to seats and codes, or why the shard refuses it. refused says that it has.
+func (c *Client) examine(ctx context.Context, p *Plan, refused bool) error {
+	e := &p.Current
+	seats, err := c.Seats(ctx, e.EventRef)
+	if err != nil {
+		return err
+	}
+	r := &Refusal{Op: "plan event", Outcome: holdfast.EventConflict, Version: e.Version}
+	restart := e.isUntouched() && !refused
+	if !restart {
+		if r.Field, r.Reason, r.Unavailable = e.conflict(&p.Next, &seats, refused); r.Field != "" {
+			p.Refusal = r
+			return nil
+		}
+		p.Reallocated = e.Layout.Reallocated(&p.Next, seats.taken)
+	}
+	numbers := e.Layout.Renumber(&p.Next, restart)
+	for unit := range holdfast.SeatIndex(len(seats.States)) {
+		if restart && seats.States[unit] == holdfast.Blocked {
+			if _, kept := numbers.Unit(unit); !kept {
+				p.LostBlocks = append(p.LostBlocks, unit)
+			}
+		}
+	}
+	if !numbers.MayLoseTerms() {
+		return nil
+	}
+	for code, err := range c.Codes(ctx, e.EventRef) {
+		switch _, field, name := numbers.Terms(code.CodeTerms); {
+		case err != nil:
+			return err
+		case field == "" || code.Revoked:
+		case e.Spec.Stage == command.StageDraft:
+			p.RevokedCodes++
+		default:
+			r.Field, r.Reason = field, fmt.Sprintf("there are access codes for %q: revoke them first, or keep it", name)
+			p.Refusal = r
+			return nil
+		}
+	}
+	return nil
 }
 
 // taken reports whether a unit is held by a buyer or sold.
@@ -71,22 +111,10 @@ func (m *SeatMap) taken(u holdfast.SeatIndex) bool {
 	return int(u) < len(m.States) && m.States[u] != holdfast.Free && m.States[u] != holdfast.Blocked
 }
 
-// reallocated returns the held and sold seats that next would move to a different allocation, compared by name.
-func (c *Client) reallocated(ctx context.Context, e *Event, next *command.EventSpec) (moved []holdfast.SeatIndex, err error) {
-	seats, err := c.Seats(ctx, e.EventRef)
-	before, after := e.Layout.Allocations(&e.Spec), e.Layout.Allocations(next)
-	for u := range holdfast.SeatIndex(len(before)) {
-		if seats.taken(u) && e.Spec.AllocationName(before[u]) != next.AllocationName(after[u]) {
-			moved = append(moved, u)
-		}
-	}
-	return moved, err
-}
-
-// Allocate atomically moves seats into an allocation, or into holdfast.Public. It does so by editing the event's
-// description, so applying the old description later moves them back. It fails with holdfast.SeatTaken if a preliminary
-// read finds held or sold seats (ApplyEvent can move those), with holdfast.Invalid for wheelchair spaces, companion
-// seats and extras, and with holdfast.EventChanged if the description is changed concurrently.
+// Allocate moves seats into an allocation, or into holdfast.Public: all of them or none. It changes the event's
+// description, so a later ApplyEvent of the old one moves them back. The shard refuses with
+// holdfast.SeatTaken if buyers have some; ApplyEvent can move those. Wheelchair spaces, companion seats and extras
+// cannot move: that is holdfast.Invalid. If the description changes at the same time, the error is holdfast.EventChanged.
 func (c *Client) Allocate(ctx context.Context, event EventRef, to holdfast.AllocationIndex, seats ...holdfast.SeatIndex) error {
 	const op = "allocate"
 	e, err := c.Event(ctx, event)
@@ -107,21 +135,20 @@ func (c *Client) Allocate(ctx context.Context, event EventRef, to holdfast.Alloc
 		of[u] = to
 	}
 	next := e.Layout.WithAllocations(of)
-	taken, err := c.reallocated(ctx, &e, &next)
-	if err != nil {
-		return withOp(op, err)
+	change := &command.CorrectEvent{Header: command.Header{Event: e.ID}, Expect: e.Version, Spec: next, KeepTaken: true}
+	_, err = c.submitToShard(ctx, op, e.EventRef, change)
+	if refused, ok := errors.AsType[*Refusal](err); ok && refused.Outcome == holdfast.SeatTaken {
+		states, _ := c.Seats(ctx, e.EventRef) // without the seats it is still a refusal
+		taken := e.Layout.Reallocated(&next, states.taken)
+		refused.Unavailable = taken[:min(len(taken), command.ResultSeatsMax)]
 	}
-	if len(taken) > 0 {
-		return &Refusal{Op: op, Outcome: holdfast.SeatTaken, Unavailable: taken[:min(len(taken), command.ResultSeatsMax)]}
-	}
-	_, err = c.correctEvent(ctx, op, &e, next)
 	return err
 }
 
 // ApplyEvent creates the event with the name in spec, or changes it to this description. An identical description
 // changes nothing, so it is safe to repeat after holdfast.Unknown. A new event whose Stage is command.StageDraft is
 // private until PublishEvent; an existing event keeps its stage. A draft without holds and orders can change completely,
-// except for its name. Later, rows, sections and places can be added, and removed if no buyer has them; after the
+// except for its name. Later, seats, tiers and price types can be added, and removed if no buyer has them; after the
 // first payment the payment account cannot change. Other changes are refused with holdfast.EventConflict. If another client changes the event at the same time,
 // the error is holdfast.EventChanged.
 func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applied, error) {
@@ -151,7 +178,12 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 		if current, err = c.Event(ctx, event); err != nil {
 			return Applied{}, err
 		}
-		a, err = c.correctEvent(ctx, op, &current, current.successor(spec))
+		next := current.successor(spec)
+		a, err = c.correctEvent(ctx, op, &current, next)
+		if a.Outcome == holdfast.EventConflict && current.isUntouched() {
+			// Only the shard knows of failed payments from an earlier phase, which refer to the units.
+			a, err = c.correctEvent(ctx, op, &current, next.KeepingUnits(&current.Spec))
+		}
 	}
 	if err != nil {
 		return Applied{}, err
@@ -163,72 +195,41 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 func (c *Client) correctEvent(ctx context.Context, op string, current *Event, next command.EventSpec) (answer, error) {
 	a, err := c.submitToShard(ctx, op, current.EventRef, &command.CorrectEvent{Header: command.Header{Event: current.ID}, Expect: current.Version, Spec: next})
 	if refused := (*Refusal)(nil); errors.As(err, &refused) && refused.Outcome == holdfast.EventConflict {
-		_ = c.explainConflict(ctx, refused, current, &next, true) // best effort: only adds details to the refusal
+		p := Plan{Current: *current, Next: next}
+		p.Refusal = &Refusal{Field: "tiers", Reason: "the prices have changed too often"} // if there is no other reason
+		if c.examine(ctx, &p, true) == nil {                                              // without an explanation it is still a refusal
+			refused.Field, refused.Reason, refused.Unavailable = p.Refusal.Field, p.Refusal.Reason, p.Refusal.Unavailable
+		}
 	}
 	return a, err
 }
 
-// explainConflict adds to r why the event's description cannot be changed to next: the field, the reason and the
-// conflicting seats. It leaves r unchanged if it finds no conflict and refused is false. refused means that the shard
-// has already rejected next.
-func (c *Client) explainConflict(ctx context.Context, r *Refusal, current *Event, next *command.EventSpec, refused bool) error {
-	seats, err := c.Seats(ctx, current.EventRef)
-	if err != nil {
-		return err
+// conflict returns why an event that keeps its units cannot get the next description. Without a field it can.
+func (e *Event) conflict(next *command.EventSpec, seats *SeatMap, refused bool) (
+	field, reason string, inTheWay []holdfast.SeatIndex) {
+	if field, reason, inTheWay = e.Layout.Conflict(next, seats.taken); field != "" {
+		return field, reason, inTheWay
 	}
-	field, reason, inTheWay := current.Layout.Conflict(next, seats.taken)
-	codesField, codesReason := current.Spec.FieldOfCodes(next)
-	draft := current.isUntouched()
-	if codesField != "" || draft && field != "" {
-		for code, err := range c.Codes(ctx, current.EventRef) {
-			if r.Field, r.Reason = codesField, codesReason; draft {
-				r.Field, r.Reason = code.Conflict(&current.Spec, next)
-			}
-			if err != nil || r.Field != "" {
-				return err
-			}
-		}
+	if inTheWay = e.inTheWay(next.RemovedUnits(), seats); len(inTheWay) > 0 {
+		reason = "buyers have seats that the description no longer has: move or refund them first, or keep these seats"
+		return "sections", reason, inTheWay
 	}
-	if draft {
-		return nil
-	}
-	if r.Field, r.Reason, r.Unavailable = field, reason, inTheWay; field != "" {
-		return nil
-	}
-	if r.Unavailable = current.inTheWay(next.Removed, seats.States); len(r.Unavailable) > 0 {
-		r.Field, r.Reason = "sections", "buyers have seats that the description no longer has: refund or move them first, or keep their rows"
-		return nil
-	}
-	if r.Field, r.Reason = current.conflict(next, refused); r.Reason != "" {
-		return nil
-	}
-	if refused {
-		r.Field, r.Reason = "tiers", "the prices have changed too often"
-	}
-	return nil
+	field, reason = e.fixedRule(next, refused)
+	return field, reason, nil
 }
 
-// inTheWay returns the held and sold units that block a removal because too few other units can be removed instead.
-func (e *Event) inTheWay(removed []command.Removal, states []holdfast.SeatState) (units []holdfast.SeatIndex) {
-	type part struct {
-		section holdfast.SectionIndex
-		row     int
-	}
-	available, taken := map[part]uint32{}, map[part][]holdfast.SeatIndex{}
-	for i, state := range states {
-		unit := holdfast.SeatIndex(i)
-		at, _ := e.Layout.SeatLocation(unit)
-		if p := (part{at.Section, at.Row}); state == holdfast.Free || state == holdfast.Blocked {
-			available[p]++
-		} else {
-			taken[p] = append(taken[p], unit)
+// inTheWay returns held and sold units, if so many that the others are not enough for a removal. It changes removed.
+func (e *Event) inTheWay(removed map[command.SeatLocation]int, seats *SeatMap) (units []holdfast.SeatIndex) {
+	for unit := range holdfast.SeatIndex(len(seats.States)) {
+		switch at := e.Layout.RemovalKey(unit); {
+		case removed[at] == 0:
+		case seats.taken(unit):
+			units = append(units, unit)
+		default:
+			removed[at]--
 		}
 	}
-	for _, r := range removed {
-		if p := (part{r.Section, int(r.Row)}); available[p] < r.Units {
-			units = append(units, taken[p]...)
-		}
-	}
+	units = slices.DeleteFunc(units, func(u holdfast.SeatIndex) bool { return removed[e.Layout.RemovalKey(u)] == 0 })
 	return units[:min(len(units), command.ResultSeatsMax)]
 }
 
@@ -343,16 +344,15 @@ func (e *Event) successor(spec command.EventSpec) command.EventSpec {
 	return spec
 }
 
-// isUntouched reports whether an event that is not on sale may be replaced completely. Blocked seats prevent that,
-// because they must stay blocked.
+// isUntouched reports whether an event that is not on sale can change completely.
 func (e *Event) isUntouched() bool {
-	return e.Sale == holdfast.SaleDraft && (e.Queue == nil || e.Queue.Commitment == draw.Hash{}) && e.Holds == 0 && e.Orders == 0 && e.Total.Blocked == 0 && len(e.Spec.Removed) == 0
+	return e.Sale == holdfast.SaleDraft && (e.Queue == nil || e.Queue.Commitment == draw.Hash{}) &&
+		e.Holds == 0 && e.Orders == 0 && e.Waitlisted == 0 && len(e.Spec.RemovedUnits()) == 0
 }
 
-// conflict returns the first queue or payment setting that next is not allowed to change, and why. reason is empty if
-// there is no conflict. refused means that the shard has rejected next; unlike the client, the shard knows about
-// earlier payments.
-func (e *Event) conflict(next *command.EventSpec, refused bool) (field, reason string) {
+// fixedRule returns the first rule of the queue or of payments that cannot change, and why. Without a reason there is
+// none. refused says that the shard has refused the description: it also knows of earlier payments.
+func (e *Event) fixedRule(next *command.EventSpec, refused bool) (field, reason string) {
 	before := &e.Spec
 	if before.Stage == command.StageCancelled && next.Stage != before.Stage {
 		return "stage", "the event is cancelled"

@@ -282,17 +282,13 @@ func eventOf(op string, event EventRef, e *api.Event) (Event, error) {
 
 // uncountRemoved subtracts the units that the organizer has removed. The shard counts them as blocked.
 func (e *Event) uncountRemoved() {
-	for _, r := range e.Spec.Removed {
-		sec, tier := &e.Spec.Sections[r.Section], e.Spec.Sections[r.Section].Tier
-		if !sec.General() && sec.Rows[r.Row].Tier != holdfast.AnyTier {
-			tier = sec.Rows[r.Row].Tier
-		}
-		counts := []*Counts{&e.Total, &e.Sections[r.Section], &e.Tiers[tier]}
+	for r, units := range e.Spec.RemovedUnits() {
+		counts := []*Counts{&e.Total, &e.Sections[r.Section], &e.Tiers[e.Spec.TierAt(r)]}
 		if !e.Spec.IsExtra(r.Section) {
 			counts = append(counts, &e.Allocations[holdfast.Public])
 		}
 		for _, n := range counts {
-			n.Blocked = max(n.Blocked-int(r.Units), 0)
+			n.Blocked = max(n.Blocked-units, 0)
 		}
 	}
 }

@@ -401,6 +401,7 @@ components:
         name: {type: string}
         price_minor: {type: integer, description: "the full price: what an order of one ticket costs, with all fees and tax"}
         free: {type: integer, description: about how many seats are free}
+        removed: {type: boolean, description: "the organizer removed it during the sale: do not show it"}
         extra: {type: boolean, description: "no seats but an extra, such as parking: ask for it by name in extras; the same goes for its section"}
         per_order: {type: integer, description: how many of the extra an order may have}
         price_types:
@@ -434,6 +435,7 @@ components:
               seats: {type: integer}
               number: {type: integer, description: the number on the first seat; the others count up from it, unless there are labels}
               tier: {type: integer}
+              indexes: {type: array, description: "of all seats, if they do not count up from first", items: {type: integer}}
               labels: {type: array, description: of all seats, items: {type: string}}
               tiers: {type: array, description: of all seats if they differ, items: {type: integer}}
               aisles: {type: array, description: "positions of the seats after an aisle, from 0", items: {type: integer}}

@@ -271,7 +271,9 @@ func (p *pageRequest) tiers() []page.Tier {
 			tiers[i].Step, tiers[i].StepUntilMs = step.Name, step.Until.UnixMs
 		}
 	}
-	return slices.DeleteFunc(tiers, func(t page.Tier) bool { return spec.Tiers[t.Index].Extra })
+	return slices.DeleteFunc(tiers, func(t page.Tier) bool {
+		return spec.Tiers[t.Index].Extra || spec.Tiers[t.Index].Removed
+	})
 }
 
 // priceTypes returns the full price of each price type in a tier. Without price types there is one price without a name.
@@ -297,7 +299,9 @@ func (p *pageRequest) sections() []page.Section {
 		high := low
 		add := func(tier holdfast.TierIndex) {
 			price := p.view.Event.FullPrice(tier, 0).AmountMinor
-			low, high = min(low, price), max(high, price)
+			if !spec.Tiers[tier].Removed {
+				low, high = min(low, price), max(high, price)
+			}
 		}
 		for _, row := range sec.Rows {
 			tier := eventcache.RowTier(sec.Tier, row.Tier)
@@ -311,7 +315,9 @@ func (p *pageRequest) sections() []page.Section {
 		sections[i] = page.Section{Index: holdfast.SectionIndex(i), Name: sec.Name, General: sec.General(), From: p.money(low), To: p.money(high), Tier: sec.Tier,
 			Free: n.Free, Total: total(n), Outline: drawn(p.view.Geometry.Outlines[i])}
 	}
-	return slices.DeleteFunc(sections, func(s page.Section) bool { return spec.IsExtra(s.Index) })
+	return slices.DeleteFunc(sections, func(s page.Section) bool {
+		return spec.IsExtra(s.Index) || total(p.view.Event.Sections[s.Index]) == 0 // removed
+	})
 }
 
 // drawn converts seating plan coordinates to the page's point type.

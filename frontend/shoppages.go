@@ -59,7 +59,8 @@ func (p *pageRequest) shows() ([]page.ListedShow, error) {
 		for _, v := range dates {
 			date := page.ListedEvent{EventHead: p.headOf(&v.Event.Spec), Sale: saleOf(v, p.s.now())}
 			for i, tier := range v.Event.Spec.Tiers {
-				if price := v.Event.FullPrice(holdfast.TierIndex(i), 0); i == 0 || !tier.Extra && price.AmountMinor < date.From.AmountMinor {
+				price, first := v.Event.FullPrice(holdfast.TierIndex(i), 0), date.From.Currency == ""
+				if !tier.Extra && !tier.Removed && (first || price.AmountMinor < date.From.AmountMinor) {
 					date.From = price
 				}
 			}
@@ -200,7 +201,9 @@ func (s *Server) seatsPage(w http.ResponseWriter, r *http.Request) {
 	spec := &p.view.Event.Spec
 	v := page.SeatsView{Frame: p.frame, Event: p.head(), Sale: p.sale(), Tiers: p.tiers(), Sections: p.sections(), Shapes: p.shapes(), Revision: p.view.Revision,
 		PerHold: p.seatsPerHold(), RemainingLimit: -1, AcceptsCode: len(spec.Allocations) > min(int(spec.Accessible.Allocation), 1), Accessible: spec.Accessible.Allocation != holdfast.Public, Request: seatRequest(r)}
-	v.AcceptsCode = v.AcceptsCode || slices.ContainsFunc(spec.Prices.Types, func(t command.PriceType) bool { return t.NeedsCode })
+	v.AcceptsCode = v.AcceptsCode || slices.ContainsFunc(spec.Prices.Types, func(t command.PriceType) bool {
+		return t.NeedsCode && !t.Removed
+	})
 	if spec.Queue.Enabled {
 		v.ReadOnly = true
 		if q, ok := p.currentEntry(); ok {

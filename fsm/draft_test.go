@@ -72,9 +72,6 @@ func TestOnlyUnusedDraftsCanBeDeleted(t *testing.T) {
 	s.must(holdfast.OK, &command.PutEvent{Spec: draft()})
 	s.must(holdfast.EventConflict, &command.PutEvent{Expect: 1, Spec: gone})
 	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{1}})
-	changed := draft()
-	changed.Sections = changed.Sections[:2]
-	s.must(holdfast.EventConflict, &command.CorrectEvent{Expect: 1, Spec: changed}) // seats are blocked
 	s.must(holdfast.OK, &command.CorrectEvent{Expect: 1, Spec: gone})
 	s.must(holdfast.EventClosed, &command.SetSale{State: holdfast.SaleOpen})
 	s.must(holdfast.EventUnknown, &command.CorrectEvent{Expect: 2, Spec: draft()})

@@ -78,7 +78,7 @@ func (m *Machine) createEvent(id holdfast.EventID, expect uint32, spec *command.
 	switch {
 	case id == 0 || expect != 0:
 		return holdfast.EventUnknown
-	case len(spec.Removed) > 0:
+	case len(spec.RemovedUnits()) > 0:
 		return holdfast.EventConflict
 	case len(m.state.events) == holdfast.EventsPerShardMax:
 		return holdfast.EventsFull
@@ -127,26 +127,64 @@ func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 		return holdfast.EventUnknown
 	case c.Expect != e.version:
 		return holdfast.EventChanged
-	case spec.Name == e.spec.Name && isUntouched(e, &spec) && len(spec.Removed) == 0 &&
-		(m.state.codes.Len(e.index) == 0 || m.rules >= 3 && m.state.codes.Restart(e.index, e.spec, &spec)):
-		e.units, e.prices = seating.Inventory{}, nil
-		if spec.Stage == command.StageDeleted {
-			e.sale = holdfast.SaleClosed
-		}
+	}
+	restart, layout := m.canRestart(e, &spec), e.units.Layout(e.spec)
+	switch {
+	case restart:
 	case spec.Stage == command.StageDeleted:
 		return holdfast.EventConflict
 	case !samePaymentAccount(&spec, e.spec) && m.hasPayments(e), !m.keepsUnits(e, &spec, m.rules >= 3):
 		return holdfast.EventConflict
+	case c.KeepTaken && len(layout.Reallocated(&spec, e.units.IsTaken)) > 0:
+		return holdfast.SeatTaken
 	}
-	return m.setSpec(e, &spec, 1)
+
+	numbers, renumberCodes, ok := layout.Renumber(&spec, restart), func() {}, true
+	if m.rules >= 3 && m.state.codes.Len(e.index) > 0 {
+		private := e.spec.Stage == command.StageDraft || spec.Stage == command.StageDeleted
+		if renumberCodes, ok = m.state.codes.Renumber(e.index, numbers, private); !ok {
+			return holdfast.EventConflict
+		}
+	}
+	var blocked []holdfast.SeatIndex
+	if restart {
+		blocked = e.restart(&spec, numbers)
+	}
+	outcome := m.setSpec(e, &spec, 1, blocked...)
+	if outcome == holdfast.OK {
+		renumberCodes()
+	}
+	return outcome
 }
 
-// isUntouched reports whether a draft's units can be replaced because nothing depends on them. Blocked seats count as a
-// dependency, unless next deletes the event.
-func isUntouched(e *event, next *command.EventSpec) bool {
-	blocked := e.units.Total()[holdfast.Blocked]
-	return e.sale == holdfast.SaleDraft && e.queue == nil && len(e.waitlist) == 0 &&
-		e.holds == 0 && e.orders == 0 && (blocked == 0 || next.Stage == command.StageDeleted)
+// canRestart reports whether an event can number its units anew, because no buyer depends on them.
+func (m *Machine) canRestart(e *event, next *command.EventSpec) bool {
+	deleted := next.Stage == command.StageDeleted
+	switch {
+	case e.sale != holdfast.SaleDraft || e.queue != nil || len(e.waitlist) > 0 || e.holds > 0 || e.orders > 0,
+		next.Name != e.spec.Name || len(next.RemovedUnits()) > 0:
+		return false
+	case m.rules < 3:
+		return m.state.codes.Len(e.index) == 0 && (deleted || e.units.Total()[holdfast.Blocked] == 0)
+	}
+	return !m.hasPayments(e) && (deleted || len(e.spec.RemovedUnits()) == 0)
+}
+
+// restart drops the units and prices of an event, and returns the new numbers of its blocked units.
+func (e *event) restart(next *command.EventSpec, numbers *command.Renumbering) (blocked []holdfast.SeatIndex) {
+	for unit := range holdfast.SeatIndex(e.units.Len()) {
+		if e.units.State(unit) == holdfast.Blocked {
+			if to, kept := numbers.Unit(unit); kept {
+				blocked = append(blocked, to)
+			}
+		}
+	}
+	e.units, e.prices = seating.Inventory{}, nil
+	if next.Stage == command.StageDeleted {
+		e.sale, blocked = holdfast.SaleClosed, nil
+	}
+	slices.Sort(blocked)
+	return slices.Compact(blocked)
 }
 
 // hasPayments reports whether any payment was ever started for the event.
@@ -167,13 +205,16 @@ func (m *Machine) hasPayments(e *event) bool {
 	return false
 }
 
-// keepsUnits reports whether a description keeps every unit of the event, and the rules of its draw. If relabel is
-// true, units that are neither held nor sold may change their label or tier.
+// keepsUnits reports whether a description keeps every unit of the event, and the rules of its draw.
+// With relabel, units that no buyer has may get another label or tier, and the caller renumbers the access codes.
 func (m *Machine) keepsUnits(e *event, spec *command.EventSpec, relabel bool) bool {
-	if field, _ := e.spec.FixedField(spec); field != "" && !(relabel && e.units.CanBecome(e.spec, spec)) {
-		return false
+	field, _ := e.spec.FixedField(spec)
+	if relabel {
+		field, _, _ = e.units.Layout(e.spec).Conflict(spec, e.units.IsTaken)
+	} else if field == "" && m.state.codes.Len(e.index) > 0 {
+		field, _ = e.spec.FieldOfCodes(spec)
 	}
-	if field, _ := e.spec.FieldOfCodes(spec); field != "" && m.state.codes.Len(e.index) > 0 {
+	if field != "" {
 		return false
 	}
 	_, queue := spec.RulesIn(e.phase)
@@ -181,10 +222,11 @@ func (m *Machine) keepsUnits(e *event, spec *command.EventSpec, relabel bool) bo
 }
 
 // setSpec replaces the description. A gap in the revisions makes watchers read the states of all units again: the
-// number of units may have changed.
-func (m *Machine) setSpec(e *event, spec *command.EventSpec, gap holdfast.Revision) holdfast.Outcome {
+// number of units may have changed. blocked are new units that start as blocked.
+func (m *Machine) setSpec(e *event, spec *command.EventSpec, gap holdfast.Revision,
+	blocked ...holdfast.SeatIndex) holdfast.Outcome {
 	prices, current, ok := addPriceList(extendPriceLists(e, spec), spec.NormalPrices())
-	block, free, removable := e.units.PlanRemoval(e.spec, spec.Removed)
+	block, free, removable := e.units.PlanRemoval(e.spec, spec)
 	if !ok || !removable || e.spec.Stage == command.StageCancelled && spec.Stage != command.StageCancelled {
 		return holdfast.EventConflict
 	}
@@ -196,7 +238,7 @@ func (m *Machine) setSpec(e *event, spec *command.EventSpec, gap holdfast.Revisi
 	e.setRules()
 	e.prices, e.currentPrices = prices, current
 	e.units.SetSpec(spec, spec.AllocationsAt(m.state.wallMs))
-	for _, unit := range block {
+	for _, unit := range append(block, blocked...) {
 		m.moveUnit(e, unit, holdfast.Free, holdfast.Blocked, 0)
 	}
 	for _, unit := range free {

@@ -190,7 +190,7 @@ func TestEventView(t *testing.T) {
 }
 
 // TestDraftTakesAnyDescription: before the sale opens, CorrectEvent can change everything except the event's name, as
-// long as no seat is blocked and no queue was opened. PutEvent still refuses such changes, so that old logs are replayed
+// long as no queue was opened. PutEvent still refuses such changes, so that old logs are replayed
 // with the same results.
 func TestDraftTakesAnyDescription(t *testing.T) {
 	s := newShard(t)
@@ -208,15 +208,15 @@ func TestDraftTakesAnyDescription(t *testing.T) {
 	s.must(holdfast.EventConflict, &command.CorrectEvent{Expect: 1, Spec: renamed})
 
 	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{1}})
-	s.must(holdfast.EventConflict, &command.CorrectEvent{Expect: 1, Spec: other})
-	s.must(holdfast.OK, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{1}})
+	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{3}}) // gone with the change
 	s.must(holdfast.EventChanged, &command.CorrectEvent{Expect: 2, Spec: other})
 	before, _ := s.m.Event(theEvent)
 	equal(t, "version", s.must(holdfast.OK, &command.CorrectEvent{Expect: 1, Spec: other}).Version, 2)
 	after, _ := s.m.Event(theEvent)
-	equal(t, "free seats", after.Total[holdfast.Free], 2)
-	equal(t, "revisions: a gap, so that watchers read all seats", after.Revision, before.Revision+2)
+	equal(t, "free seats", after.Total[holdfast.Free], 1)
+	equal(t, "revisions: a gap, so that watchers read all seats", after.Revision, before.Revision+3)
 	equalAll(t, "violations", s.m.Check())
+	s.must(holdfast.OK, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{1}})
 
 	s.must(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
 	s.must(holdfast.EventConflict, &command.CorrectEvent{Expect: 2, Spec: hall()})

@@ -176,6 +176,7 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 	m.output = applyOutput{changes: m.output.changes[:0], wantResults: out.Answer, result: m.output.result}
 	out.Reset()
 	m.state.index, m.rules = index, max(e.Rules, m.state.rules) // a new leader may not know of an upgrade yet
+	m.picker.IgnoreRemoved = m.rules >= 3
 	if m.rules >= firstStoredRules {
 		m.state.rules = m.rules
 	}

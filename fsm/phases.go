@@ -207,6 +207,7 @@ func (m *Machine) putCodes(c *command.PutCodes) holdfast.Outcome {
 	case c.Revoked:
 		return holdfast.OK
 	case int(c.Phase) > len(e.spec.Phases) || int(c.Allocation) > len(e.spec.Allocations) || int(c.PriceType) >= e.priceTypes,
+		c.PriceType > 0 && e.spec.Prices.Types[c.PriceType].Removed,
 		slices.ContainsFunc(c.Seats, func(u holdfast.SeatIndex) bool { return int(u) >= e.units.Len() }):
 		return holdfast.SelectionInvalid
 	case !m.state.codes.Put(e.index, c.CodeTerms, c.Codes):

@@ -178,7 +178,7 @@ func auditOutputOf(r client.AuditRecord) (out auditOutput, err error) {
 func describeChange(c command.Command) (map[string]any, error) {
 	switch c := c.(type) {
 	case *command.CorrectEvent:
-		return describeChange((*command.PutEvent)(c))
+		return describeChange(&command.PutEvent{Spec: c.Spec})
 	case *command.PutEvent:
 		text, err := eventfile.Format(&c.Spec)
 		if err != nil {

@@ -216,14 +216,73 @@ func TestWhatNoBuyerHasChangesDuringTheSale(t *testing.T) {
 	s.applies(strings.Replace(file, "stock: 3", "stock: 2", 1), exitConflict, "Parking")
 }
 
-func TestDraftWithCodesChangesAndIsDeleted(t *testing.T) {
-	s, file := newShell(t), paidEvent+"allocations: [{name: press}]\n"
+func TestRowsTiersAndPriceTypesChangeDuringTheSale(t *testing.T) {
+	head, _, _ := strings.Cut(paidEvent, "tiers:")
+	s, first := newShell(t), head+`price_types: [{name: adult}, {name: child}, {name: student}]
+tiers: [{name: old, price: 5}, {name: a, price: 10, prices: {child: 4, student: 7}}]
+sections: [{name: Hall, tier: a, rows: [{row: A, seats: 1-6}, {row: B, seats: 4, tier: old, wheelchair: 1}]}]
+`
+	s.applies(first, exitOK, "")
+	s.must("event", "open", "gala")
+	hold := func(seat string) string {
+		return field(t, s.must("hold", "create", "gala", "--seat", seat, "--buyer", seat, "-o", "json"), "hold")
+	}
+	child := hold("Hall/A/3")
+	s.must("hold", "price", "gala", child, "child", "--buyer", "Hall/A/3")
+
+	second := head + `price_types: [{name: adult}, {name: student}]
+tiers: [{name: a, price: 10, prices: {student: 7}}]
+sections: [{name: Hall, tier: a, rows: [{row: A, seats: "2-4, 4A, 5-8"}]}]
+`
+	s.applies(strings.Replace(second, "2-4", "2, 4", 1), exitConflict, "Hall, row A, seat 3")
+	s.applies(second, exitOK, "")
+	shown := s.must("event", "show", "gala", "-o", "yaml")
+	if strings.Contains(shown, "child") || strings.Contains(shown, "name: old") || !strings.Contains(shown, "4A") {
+		t.Errorf("the event is shown as\n%s", shown)
+	}
+	s.applies(shown, exitOK, "")
+	s.applies(second, exitOK, "")
+	s.prints(exitOK, "version 3", "event", "show", "gala")
+	s.prints(exitOK, `"capacity": 8`, "event", "show", "gala", "-o", "json")
+	s.prints(exitOK, "seat 3 (child)", "hold", "show", "gala", child)
+	s.prints(exitOK, "4.00 EUR", "hold", "show", "gala", child)
+	s.prints(exitUsage, "no such seat", "hold", "create", "gala", "--seat", "Hall/A/1")
+	added := hold("Hall/A/4A")
+	s.prints(exitOK, "7.00 EUR", "hold", "price", "gala", added, "student", "--buyer", "Hall/A/4A")
+	s.prints(exitDenied, "price type", "hold", "price", "gala", added, "child", "--buyer", "Hall/A/4A")
+
+	s.applies(first, exitConflict, "seat 4A")
+	s.must("hold", "release", "gala", added, "--buyer", "Hall/A/4A")
+	s.applies(first, exitOK, "")
+	s.prints(exitOK, "15.00 EUR", "hold", "create", "gala", "--seat", "Hall/A/1", "--seat", "Hall/B/4")
+}
+
+func TestBlockedSeatsAndCodesFollowTheChangesOfADraft(t *testing.T) {
+	s, file := newShell(t), paidEvent+"allocations: [{name: band}, {name: press}]\n"
 	s.applies(file, exitOK, "")
 	s.must("code", "create", "gala", "--allocation", "press")
-	s.applies(strings.NewReplacer("eur", "gbp", "x 44", "x 40").Replace(file), exitOK, "")
-	s.applies(paidEvent, exitConflict, `"press" must keep its place and its name, because there are access codes`)
+	s.must("code", "create", "gala", "--allocation", "band", "--count", "3")
 	s.must("code", "create", "gala", "--seat", "Hall/E/40")
-	s.applies(file, exitConflict, "each seat must keep")
+	s.must("event", "block", "gala", "Hall/C/2", "Hall/C/44")
+	file = strings.NewReplacer("eur", "gbp", "x 44", "x 40", "Hall", "Stalls").Replace(file)
+	s.applies(file, exitOK, "blocked seats are no longer in the plan: Hall, row C, seat 44\n")
+	file = strings.Replace(file, "{name: band}, ", "", 1)
+	s.applies(file, exitOK, "price type or seat is gone: 3")
+	s.prints(exitOK, "Stalls, row E, seat 40", "code", "export", "gala")
+
+	s.must("event", "open", "gala")
+	s.prints(exitOK, `"blocked": 1`, "event", "show", "gala", "-o", "json")
+	s.prints(exitOK, `"blocked": 0`, "event", "unblock", "gala", "Stalls/C/2", "-o", "json")
+	s.applies(strings.Replace(file, "{name: press}", "", 1), exitConflict, `there are access codes for "press"`)
+	s.applies(strings.Replace(file, "x 40", "x 39", 1), exitConflict, "Stalls, row E, seat 40")
+	s.applies(strings.Replace(file, "{name: press}", "{name: crew}, {name: press}", 1), exitOK, "")
+	s.prints(exitOK, ",press,", "code", "export", "gala")
+}
+
+func TestDraftWithCodesIsDeleted(t *testing.T) {
+	s := newShell(t)
+	s.applies(paidEvent, exitOK, "")
+	s.must("code", "create", "gala", "--seat", "Hall/E/40")
 	s.must("event", "delete", "gala")
 }
 
@@ -257,4 +316,17 @@ func TestRealHallsSellFromTheirFiles(t *testing.T) {
 	s.prints(exitOK, "Block D, row 6, seat 13", "hold", "create", "gala", "--wheelchair", "1")
 	s.prints(exitOK, "Upper Ring, row VIII, seat 44", "hold", "create", "gala", "--seat", "Upper Ring/VIII/44")
 	s.prints(exitUsage, "no such seat", "hold", "create", "gala", "--seat", "Block D/6/12")
+}
+
+// Removed seats can never be sold, so they must not keep the wheelchair spaces from being released.
+func TestWheelchairSpacesAreReleasedAfterSeatsWereRemoved(t *testing.T) {
+	head, _, _ := strings.Cut(strings.Replace(paidEvent, "main}", "main, invoices: true}", 1), "sections:")
+	s, file := newShell(t), head+`sections: [{name: Hall, tier: a, rows: [{row: A, seats: 3, wheelchair: 1}, "B x 2"]}]`
+	s.applies(file, exitOK, "")
+	s.must("event", "open", "gala")
+	s.applies(strings.NewReplacer("seats: 3", "seats: 2", `, "B x 2"`, "").Replace(file), exitOK, "")
+	last := field(t, s.must("hold", "create", "gala", "--seat", "Hall/A/2", "-o", "json"), "hold")
+	s.prints(exitDenied, "row A, seat 1", "hold", "create", "gala", "--seat", "Hall/A/1")
+	s.must("order", "invoice", "gala", last)
+	s.prints(exitOK, "row A, seat 1", "hold", "create", "gala", "--best", "1")
 }

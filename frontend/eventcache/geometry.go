@@ -54,6 +54,7 @@ type Tier struct {
 	Free       *int   `json:"free,omitempty"`      // not in the seat map, which does not change during the sale
 	Extra      bool   `json:"extra,omitempty"`     // the tier of an extra, such as parking
 	PerOrder   uint8  `json:"per_order,omitempty"` // per-order limit; extras only
+	Removed    bool   `json:"removed,omitempty"`   // it only keeps its index
 	// PriceTypes are the full prices of all price types, if the event has any.
 	PriceTypes []PriceType `json:"price_types,omitempty"`
 }
@@ -68,9 +69,9 @@ type PriceType struct {
 func Tiers(event *client.Event) (tiers []Tier) {
 	for i, t := range event.Spec.Tiers {
 		tier := Tier{Index: i, Name: t.Name, PriceMinor: event.FullPrice(holdfast.TierIndex(i), 0).AmountMinor}
-		tier.Extra, tier.PerOrder = t.Extra, t.PerOrderMax
+		tier.Extra, tier.PerOrder, tier.Removed = t.Extra, t.PerOrderMax, t.Removed
 		for k, kind := range event.Spec.Prices.Types {
-			if t.Extra || kind.NeedsCode {
+			if t.Extra || kind.NeedsCode || kind.Removed {
 				continue
 			}
 			tier.PriceTypes = append(tier.PriceTypes, PriceType{Name: kind.Name, PriceMinor: event.FullPrice(holdfast.TierIndex(i), holdfast.PriceTypeIndex(k)).AmountMinor})
@@ -99,6 +100,8 @@ type Row struct {
 	Seats  int                `json:"seats"`
 	Number int                `json:"number"` // first seat number; ignored if Labels is set
 	Tier   int                `json:"tier"`
+
+	Indexes []holdfast.SeatIndex `json:"indexes,omitempty"` // by seat, if the row changed during the sale
 
 	Labels      []string `json:"labels,omitempty"`      // one label per seat
 	Tiers       []int    `json:"tiers,omitempty"`       // one tier per seat, if the row mixes tiers
@@ -139,6 +142,20 @@ func newRow(row *command.Row, section holdfast.TierIndex) Row {
 	return out
 }
 
+// setIndex records the index of the seat at a position.
+func (r *Row) setIndex(position uint32, unit holdfast.SeatIndex, consecutive bool) {
+	if position == 0 {
+		r.First = unit
+	}
+	if consecutive {
+		return
+	}
+	if r.Indexes == nil {
+		r.Indexes = make([]holdfast.SeatIndex, r.Seats)
+	}
+	r.Indexes[position] = unit
+}
+
 // SeatRun is a run of consecutive indexes of a general-admission section.
 type SeatRun struct {
 	First holdfast.SeatIndex `json:"first"`
@@ -151,12 +168,14 @@ func newGeometry(event client.Event, ms int64) *Geometry {
 	g := &Geometry{section: make([]uint16, units), tier: make([]uint8, units), ETag: fmt.Sprintf(`"v%d.%x"`, event.Version, priceHash(event.Prices))}
 	out := mapDocument{Event: spec.Name, Version: event.Version, Units: units, Currency: string(spec.Currency)}
 	out.Tiers = Tiers(&event)
+	var rowIndexes [][]int // in the document, by section and stored row
 	for i := range spec.Sections {
 		sec := &spec.Sections[i]
 		out.Sections = append(out.Sections, Section{Index: i, Name: sec.Name, Tier: int(sec.Tier), General: sec.General()})
-		g.Outlines = append(g.Outlines, outline(sec.Rows))
-		for j := range sec.Rows {
-			out.Sections[i].Rows = append(out.Sections[i].Rows, newRow(&sec.Rows[j], sec.Tier))
+		rows, indexes := spec.WrittenRows(holdfast.SectionIndex(i))
+		g.Outlines, rowIndexes = append(g.Outlines, outline(rows)), append(rowIndexes, indexes)
+		for j := range rows {
+			out.Sections[i].Rows = append(out.Sections[i].Rows, newRow(&rows[j], sec.Tier))
 		}
 	}
 	for _, s := range spec.Shapes {
@@ -172,18 +191,16 @@ func newGeometry(event client.Event, ms int64) *Geometry {
 			continue
 		}
 		sec, so := &spec.Sections[place.Section], &out.Sections[place.Section]
-		so.Total++
-		g.section[unit], g.tier[unit] = uint16(place.Section), uint8(sec.Tier)
+		g.section[unit], g.tier[unit] = uint16(place.Section), uint8(spec.TierAt(place))
 		if !sec.General() {
-			row := &so.Rows[place.Row]
-			if g.tier[unit] = uint8(row.Tier); row.Tiers != nil {
-				g.tier[unit] = uint8(row.Tiers[place.Seat])
-			}
-			if place.Seat == 0 {
-				row.First = unit
+			stored, row := &sec.Rows[place.Row], rowIndexes[place.Section][place.Row]
+			if position, kept := stored.Position(place.Seat); kept && row >= 0 {
+				so.Total++
+				so.Rows[row].setIndex(position, unit, stored.Places == nil)
 			}
 			continue
 		}
+		so.Total++
 		if n := len(so.Runs); n > 0 && so.Runs[n-1].First+holdfast.SeatIndex(so.Runs[n-1].Count) == unit {
 			so.Runs[n-1].Count++
 		} else {

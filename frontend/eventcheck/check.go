@@ -109,9 +109,9 @@ phases:
 }
 
 // wheelchairs names the tiers of numbered seats without a wheelchair space.
-func wheelchairs(all *command.EventSpec) string {
-	has := map[holdfast.TierIndex]bool{}
-	for _, sec := range all.WithoutRemoved().Sections {
+func wheelchairs(stored *command.EventSpec) string {
+	all, has := stored.WithoutRemoved(), map[holdfast.TierIndex]bool{}
+	for _, sec := range all.Sections {
 		for _, row := range sec.Rows {
 			for _, seat := range row.SeatList() {
 				tiers := []holdfast.TierIndex{seat.Tier, row.Tier, sec.Tier}

@@ -42,7 +42,7 @@ type use struct {
 	Code uint32 // slot in codes
 }
 
-// termsMax limits the list of terms, which grows by at most one with each command.
+// termsMax limits the list of terms, which only grows.
 const termsMax = 1 << 20
 
 // Code is a code with its uses.
@@ -98,12 +98,7 @@ func (t *Table) Put(event uint16, terms command.CodeTerms, codes []holdfast.Acce
 			added++
 		}
 	}
-	same := false // whether terms equals the most recently stored terms
-	if n := len(t.terms); n > 0 {
-		last := &t.terms[n-1]
-		same = last.UsesMax == terms.UsesMax && last.Phase == terms.Phase && last.Allocation == terms.Allocation &&
-			last.PriceType == terms.PriceType && slices.Equal(last.Seats, terms.Seats)
-	}
+	same := len(t.terms) > 0 && sameTerms(&t.terms[len(t.terms)-1], &terms)
 	if t.Len(event)+added > holdfast.CodesPerEventMax || !same && len(t.terms) == termsMax {
 		return false
 	}
@@ -137,19 +132,46 @@ func (t *Table) Revoke(event uint16, codes []holdfast.AccessCode) bool {
 	return true
 }
 
-// Restart prepares a draft's codes for a complete replacement of its description. It returns false, and changes
-// nothing, if that would change the meaning of a valid code. Revoked codes lose their terms. Deleting the event revokes
-// all its codes.
-func (t *Table) Restart(event uint16, old, next *command.EventSpec) bool {
-	var revoked []holdfast.AccessCode
-	for c := range t.Event(event) {
-		if c.Revoked || next.Stage == command.StageDeleted {
-			revoked = append(revoked, c.Hash)
-		} else if field, _ := c.Conflict(old, next); field != "" {
-			return false
+// Renumber prepares the codes of an event for its next description; commit then changes them. Codes for something that
+// is gone are revoked and lose their terms. ok is false if that would hit a valid code and mayRevoke is false, or if
+// the list of terms is full.
+func (t *Table) Renumber(event uint16, to *command.Renumbering, mayRevoke bool) (commit func(), ok bool) {
+	type change struct {
+		terms uint32
+		gone  bool
+	}
+	var added []command.CodeTerms
+	changes := map[uint32]change{} // by the index of the old terms
+	for _, r := range t.codes.All() {
+		if r.Event != event {
+			continue
+		}
+		c, known := changes[r.Terms]
+		if !known {
+			next, missing, _ := to.Terms(t.terms[r.Terms])
+			if c = (change{r.Terms, missing != ""}); !sameTerms(&next, &t.terms[r.Terms]) {
+				c.terms, added = uint32(len(t.terms)+len(added)), append(added, next)
+			}
+			changes[r.Terms] = c
+		}
+		if c.gone && !r.Revoked && !mayRevoke {
+			return nil, false
 		}
 	}
-	return revoked == nil || t.Put(event, command.CodeTerms{}, revoked) && t.Revoke(event, revoked)
+	return func() {
+		t.terms = append(t.terms, added...)
+		for slot, r := range t.codes.All() {
+			if c := changes[r.Terms]; r.Event == event && c.terms != r.Terms {
+				changed := t.codes.Edit(slot)
+				changed.Terms, changed.Revoked = c.terms, changed.Revoked || c.gone
+			}
+		}
+	}, len(t.terms)+len(added) <= termsMax
+}
+
+func sameTerms(a, b *command.CodeTerms) bool {
+	return a.UsesMax == b.UsesMax && a.Phase == b.Phase && a.Allocation == b.Allocation && a.PriceType == b.PriceType &&
+		slices.Equal(a.Seats, b.Seats)
 }
 
 // UsedBy returns the slot of the code that a hold uses; 0 if there is none.

@@ -140,18 +140,21 @@ func (c *CancelPayment) Append(b []byte) []byte {
 // Append appends the packed command to b.
 func (c *PutEvent) Append(b []byte) []byte {
 	c.Kind = KindPutEvent
-	return c.append(b)
+	return (&CorrectEvent{Header: c.Header, Expect: c.Expect, Spec: c.Spec}).append(b)
 }
 
 // Append appends the packed command to b.
 func (c *CorrectEvent) Append(b []byte) []byte {
 	c.Kind = KindCorrectEvent
-	return (*PutEvent)(c).append(b)
+	return c.append(b)
 }
 
-func (c *PutEvent) append(b []byte) []byte {
+func (c *CorrectEvent) append(b []byte) []byte {
 	b, at := begin(b, c.Header)
 	b = binary.LittleEndian.AppendUint32(b, c.Expect)
+	if c.KeepTaken {
+		b = append(b, 0) // a description begins with the length of its name, which is not 0
+	}
 	b = c.Spec.Append(b)
 	return end(b, at)
 }
@@ -375,19 +378,18 @@ func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
 
 // PutEvent decodes a PutEvent. The caller may keep its Spec.
 func (d *Decoder) PutEvent(cmd []byte) (*PutEvent, error) {
-	return d.spec(open(cmd, KindPutEvent))
+	r, c := open(cmd, KindPutEvent), &d.putEvent
+	c.Header, c.Expect, c.Spec = r.header(), r.u32(), r.spec()
+	return c, r.done()
 }
 
 // CorrectEvent decodes a CorrectEvent. The caller may keep its Spec.
 func (d *Decoder) CorrectEvent(cmd []byte) (*CorrectEvent, error) {
-	c, err := d.spec(open(cmd, KindCorrectEvent))
-	return (*CorrectEvent)(c), err
-}
-
-func (d *Decoder) spec(r reader) (*PutEvent, error) {
-	c := &d.putEvent
-	c.Header = r.header()
-	c.Expect = r.u32()
+	r := open(cmd, KindCorrectEvent)
+	c := &CorrectEvent{Header: r.header(), Expect: r.u32()}
+	if c.KeepTaken = len(r.b) > 0 && r.b[0] == 0; c.KeepTaken {
+		r.u8()
+	}
 	c.Spec = r.spec()
 	return c, r.done()
 }

@@ -3,7 +3,6 @@ package command
 import (
 	"crypto/sha256"
 	"encoding/binary"
-	"strconv"
 	"strings"
 
 	"github.com/holdfast-db/holdfast"
@@ -31,26 +30,6 @@ type CodeTerms struct {
 	// Seats, if not empty, lists the only units that the code can buy.
 	Seats   []holdfast.SeatIndex // at most UnitsPerHoldMax
 	Revoked bool
-}
-
-// Conflict explains why a code with these terms prevents replacing the draft description s with next: codes refer to
-// phases, allocations, price types and seats by index, so these must keep their meaning. field is empty if there is no
-// conflict.
-func (t *CodeTerms) Conflict(s, next *EventSpec) (field, reason string) {
-	const advice = " must keep its place and its name, because there are access codes for it: revoke them first"
-	p, a, k := int(t.Phase)-1, int(t.Allocation)-1, int(t.PriceType)
-	switch {
-	case t.Revoked, p >= len(s.Phases), a >= len(s.Allocations), k >= s.PriceTypes(): // no conflict possible
-	case p >= 0 && (p >= len(next.Phases) || next.Phases[p].Name != s.Phases[p].Name):
-		return "phases", strconv.Quote(s.Phases[p].Name) + advice
-	case a >= 0 && (a >= len(next.Allocations) || next.Allocations[a].Name != s.Allocations[a].Name):
-		return "allocations", strconv.Quote(s.Allocations[a].Name) + advice
-	case k > 0 && (k >= len(next.Prices.Types) || next.Prices.Types[k].Name != s.Prices.Types[k].Name):
-		return "price_types", strconv.Quote(s.Prices.Types[k].Name) + advice
-	case len(t.Seats) > 0:
-		return "sections", "each seat" + advice
-	}
-	return "", ""
 }
 
 // CodesPerCommandMax is the number of codes that fit in one command.

@@ -171,10 +171,17 @@ type PutEvent struct {
 	Spec   EventSpec
 }
 
-// CorrectEvent is like PutEvent, but allows more changes. The payment account may change until the first payment.
-// Labels and tiers may change for units that are neither held nor sold. Everything but the name may change while the
-// event is a draft with no holds, orders, blocked units or queue.
-type CorrectEvent PutEvent
+// CorrectEvent changes the event's description like PutEvent, and also accepts changes that PutEvent refuses: another
+// payment account, until the first payment; other labels and tiers of units that no buyer has; and any change except of
+// the name, while the event is a draft without holds, orders and queue. Access codes and blocked units follow the
+// change: see Renumbering.
+type CorrectEvent struct {
+	Header
+	Expect uint32 // as in PutEvent
+	Spec   EventSpec
+	// KeepTaken refuses the change with SeatTaken if a held or sold unit would get another allocation.
+	KeepTaken bool
+}
 
 // SetSale opens, pauses or closes the event's sale.
 type SetSale struct {

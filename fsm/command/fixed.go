@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/holdfast-db/holdfast"
@@ -64,7 +65,7 @@ func (s *Section) fixedField(next *Section) (field, reason string) {
 	case next.Tier != s.Tier:
 		return "tier", fmt.Sprintf("section %q must keep its tier", s.Name)
 	case next.General() != s.General():
-		return "rows", fmt.Sprintf("section %q cannot change between seats and general admission", s.Name)
+		return "rows", fmt.Sprintf("section %q needs a new name to change between seats and general admission", s.Name)
 	case next.Capacity < s.Capacity:
 		return "capacity", fmt.Sprintf("section %q has %d places, and their number can only grow", s.Name, s.Capacity)
 	}
@@ -85,7 +86,7 @@ func (l *Layout) Conflict(next *EventSpec, taken func(holdfast.SeatIndex) bool) 
 		return "", "", nil
 	}
 	if field, reason := s.relabelled(next).FixedField(next); field != "" {
-		return field, reason + ": keep it as it is and block what is not for sale, or create another event", nil
+		return field, reason + ": keep it as it is, or create another event", nil
 	}
 	after := &Layout{spec: next, runs: l.runs}
 	for u := range holdfast.SeatIndex(s.Units()) {
@@ -106,6 +107,9 @@ func (s EventSpec) relabelled(next *EventSpec) *EventSpec {
 	s.Tiers, s.Sections = slices.Clone(s.Tiers), slices.Clone(s.Sections)
 	for i := range min(len(s.Tiers), len(next.Tiers)) {
 		s.Tiers[i].Name = next.Tiers[i].Name
+	}
+	if old, types := s.Prices.Types, next.Prices.Types; len(old) > 0 && len(types) > 0 && keepsDefault(old, types) {
+		s.Prices.Types = slices.Concat(types[:1], old[1:])
 	}
 	for i := range min(len(s.Sections), len(next.Sections)) {
 		sec, rows := &s.Sections[i], next.Sections[i].Rows
@@ -163,4 +167,135 @@ func (l *Layout) WithAllocations(of []holdfast.AllocationIndex) EventSpec {
 		}
 	}
 	return next
+}
+
+// Reallocated returns the taken units whose allocation has another name in next, which must have all units.
+func (l *Layout) Reallocated(next *EventSpec, taken func(holdfast.SeatIndex) bool) (units []holdfast.SeatIndex) {
+	before, after := l.Allocations(l.spec), l.Allocations(next)
+	for u := range holdfast.SeatIndex(len(before)) {
+		if taken(u) && l.spec.AllocationName(before[u]) != next.AllocationName(after[u]) {
+			units = append(units, u)
+		}
+	}
+	return units
+}
+
+// Renumbering finds the units, phases, allocations and price types of an event in its next description, by their names.
+// Blocked seats and access codes follow it. It is not safe for concurrent use.
+type Renumbering struct {
+	from *Layout
+	next *EventSpec
+
+	removed map[SeatLocation]int                           // if units keep their numbers: those that next removes
+	to      *Layout                                        // otherwise: the new numbers
+	rows    map[SeatLocation]map[string]holdfast.SeatIndex // cache: for an old row, the new unit of each label
+}
+
+// Renumber compares the layout's description with next. With restart, the units of next are numbered from the
+// beginning, as in a draft. Otherwise they keep their numbers.
+func (l *Layout) Renumber(next *EventSpec, restart bool) *Renumbering {
+	r := &Renumbering{from: l, next: next, rows: map[SeatLocation]map[string]holdfast.SeatIndex{}}
+	if !restart {
+		before := l.spec.RemovedUnits()
+		r.removed = next.RemovedUnits()
+		maps.DeleteFunc(r.removed, func(at SeatLocation, _ int) bool { return before[at] > 0 })
+		return r
+	}
+	var grown []Growth
+	for i, sec := range next.Sections {
+		grown = append(grown, Growth{holdfast.SectionIndex(i), sec.Capacity + uint32(len(sec.Rows))})
+	}
+	r.to, _ = NewLayout(next, grown) // grown matches
+	return r
+}
+
+// Unit returns the next number of a unit; false if it is gone.
+func (r *Renumbering) Unit(unit holdfast.SeatIndex) (holdfast.SeatIndex, bool) {
+	at, ok := r.from.SeatLocation(unit)
+	old := &r.from.spec.Sections[at.Section]
+	if !ok || r.to == nil {
+		return unit, ok && (old.General() || r.removed[at] == 0)
+	}
+	key := SeatLocation{Section: at.Section, Row: at.Row}
+	if r.rows[key] == nil {
+		r.rows[key] = r.findRow(key)
+	}
+	if !old.General() {
+		unit, ok = r.rows[key][old.Rows[at.Row].SeatLabel(at.Seat)]
+		return unit, ok
+	}
+	first, ok := r.rows[key][""]
+	unit = first + holdfast.SeatIndex(at.Seat)
+	there, exists := r.to.SeatLocation(unit)
+	return unit, ok && exists && there.Seat == at.Seat
+}
+
+// findRow returns the new units of an old row by their labels. For general admission the first place has the label "".
+func (r *Renumbering) findRow(at SeatLocation) map[string]holdfast.SeatIndex {
+	units, old := map[string]holdfast.SeatIndex{}, &r.from.spec.Sections[at.Section]
+	section := follow(r.from.spec.Sections, r.next.Sections, int(at.Section), func(a, b Section) bool {
+		return len(a.Rows) == len(b.Rows) && a.Capacity == b.Capacity
+	})
+	if section < 0 || r.next.Sections[section].General() != old.General() {
+		return units
+	}
+	first, _ := r.to.Unit(SeatLocation{Section: holdfast.SectionIndex(section)})
+	if old.General() {
+		return map[string]holdfast.SeatIndex{"": first}
+	}
+	rows := r.next.Sections[section].Rows
+	same := follow(old.Rows, rows, at.Row, func(a, b Row) bool { return a.Seats == b.Seats })
+	for j := 0; same >= 0 && j < len(rows); j++ {
+		if rows[j].Label == rows[same].Label {
+			for i, seat := range rows[j].SeatList() {
+				units[seat.Label] = first + holdfast.SeatIndex(i)
+			}
+		}
+		first += holdfast.SeatIndex(rows[j].Seats)
+	}
+	return units
+}
+
+// MayLoseTerms is false if every possible code keeps its terms, so that the codes need not be read.
+func (r *Renumbering) MayLoseTerms() bool {
+	fixed, _ := r.from.spec.FixedField(r.next)
+	moved, _ := r.from.spec.FieldOfCodes(r.next)
+	return fixed != "" || moved != "" || len(r.removed) > 0 ||
+		slices.ContainsFunc(r.next.Prices.Types, func(t PriceType) bool { return t.Removed })
+}
+
+// Terms returns the terms of a code in the next description. If that lacks something that they name, field is where
+// it is missing, and name is its name.
+func (r *Renumbering) Terms(t CodeTerms) (next CodeTerms, field, name string) {
+	s := r.from.spec
+	if i := int(t.Phase) - 1; i >= 0 && i < len(s.Phases) {
+		alike := func(a, b Phase) bool { return a.Opens.UnixMs == b.Opens.UnixMs }
+		if t.Phase = uint8(1 + follow(s.Phases, r.next.Phases, i, alike)); t.Phase == 0 {
+			return next, "phases", s.Phases[i].Name
+		}
+	}
+	if i := int(t.Allocation) - 1; i >= 0 && i < len(s.Allocations) {
+		at := follow(s.Allocations, r.next.Allocations, i, func(a, b Allocation) bool {
+			return slices.Equal(a.Spans, b.Spans)
+		})
+		if t.Allocation = holdfast.AllocationIndex(1 + at); at < 0 {
+			return next, "allocations", s.Allocations[i].Name
+		}
+	}
+	if i := int(t.PriceType); i > 0 && i < len(s.Prices.Types) {
+		at := follow(s.Prices.Types, r.next.Prices.Types, i, func(a, b PriceType) bool {
+			return slices.Equal(a.TierMinor, b.TierMinor)
+		})
+		if t.PriceType = holdfast.PriceTypeIndex(at); at < 0 || r.next.Prices.Types[at].Removed {
+			return next, "price_types", s.Prices.Types[i].Name
+		}
+	}
+	t.Seats = slices.Clone(t.Seats)
+	for i, unit := range t.Seats {
+		var kept bool
+		if t.Seats[i], kept = r.Unit(unit); !kept {
+			return next, "sections", r.from.Label(unit)
+		}
+	}
+	return t, "", ""
 }

@@ -132,7 +132,8 @@ func anyCommand(t *rapid.T) command.Command {
 		}
 		return c
 	case command.KindCorrectEvent:
-		return &command.CorrectEvent{Header: header(t, kind), Expect: rapid.Uint32().Draw(t, "expect"), Spec: spec(t)}
+		return &command.CorrectEvent{Header: header(t, kind), Expect: rapid.Uint32().Draw(t, "expect"), Spec: spec(t),
+			KeepTaken: rapid.Bool().Draw(t, "keep taken")}
 	case command.KindPutPicture:
 		return &command.PutPicture{Header: header(t, kind), Data: rapid.SliceOfN(rapid.Byte(), 1, 300).Draw(t, "picture")}
 	case command.KindSetSale:
@@ -335,7 +336,9 @@ func extras(t *rapid.T, s *command.EventSpec) {
 	}
 	for i := 1; i < len(s.Prices.Types); i++ {
 		s.Prices.Types[i].NeedsCode = rapid.Bool().Draw(t, "needs code")
+		s.Prices.Types[i].Removed = s.Prices.Types[i].NeedsCode && rapid.Bool().Draw(t, "type removed")
 	}
+	s.Tiers[0].Removed = rapid.Bool().Draw(t, "tier removed")
 	for _, name := range rapid.SliceOfNDistinct(rapid.StringMatching(`[a-z]{1,9}`), 0, 3, rapid.ID).Draw(t, "questions") {
 		q := command.Question{Name: name, Label: name + "?", Kind: command.QuestionKind(rapid.Uint8Max(2).Draw(t, "kind")),
 			PerTicket: rapid.Bool().Draw(t, "per ticket"), Required: rapid.Bool().Draw(t, "required"),
@@ -357,6 +360,11 @@ func removed(t *rapid.T, s *command.EventSpec) {
 		for j := range sec.Rows {
 			if rapid.IntRange(0, 3).Draw(t, "row removed") == 0 {
 				s.Removed = append(s.Removed, command.Removal{Section: holdfast.SectionIndex(i), Row: uint16(j), Units: uint32(sec.Rows[j].Seats)})
+			} else if row := &sec.Rows[j]; row.Seats < 50 && rapid.Bool().Draw(t, "first seat removed") {
+				row.Places = []command.Place{{Removed: true}}
+				for n := range row.Seats - 1 {
+					row.Places = append(row.Places, command.Place{Position: n, Aisle: n == 1})
+				}
 			}
 		}
 	}

@@ -101,7 +101,12 @@ func (l *Layout) Unit(p SeatLocation) (holdfast.SeatIndex, bool) {
 // Tier returns the price category of a unit that exists.
 func (l *Layout) Tier(unit holdfast.SeatIndex) holdfast.TierIndex {
 	p, _ := l.SeatLocation(unit)
-	sec := &l.spec.Sections[p.Section]
+	return l.spec.TierAt(p)
+}
+
+// TierAt returns the price category at a location that exists.
+func (s *EventSpec) TierAt(p SeatLocation) holdfast.TierIndex {
+	sec := &s.Sections[p.Section]
 	if sec.General() {
 		return sec.Tier
 	}
@@ -168,14 +173,13 @@ func (l *Layout) FindSeats(names ...string) (seats []holdfast.SeatIndex, err err
 			return nil, fmt.Errorf("%q is not a seat like 101/A/12", name)
 		}
 		for _, r := range l.runs {
-			switch sec := &l.spec.Sections[r.section]; {
-			case sec.General() || sec.Name != parts[0] || sec.Rows[r.row].Label != parts[1]:
-			case len(parts) == 2:
-				for at := range holdfast.SeatIndex(r.count) {
-					seats = append(seats, r.first+at)
-				}
-			default:
-				if at, ok := sec.Rows[r.row].FindSeat(parts[2]); ok {
+			sec := &l.spec.Sections[r.section]
+			if sec.General() || sec.Name != parts[0] || sec.Rows[r.row].Label != parts[1] {
+				continue
+			}
+			for at := range r.count {
+				row := &sec.Rows[r.row]
+				if _, kept := row.Position(at); kept && (len(parts) == 2 || row.SeatLabel(at) == parts[2]) {
 					seats = append(seats, r.first+holdfast.SeatIndex(at))
 				}
 			}

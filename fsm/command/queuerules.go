@@ -27,6 +27,7 @@ const (
 	tagWide      uint8 = 128
 	tagPlan      uint8 = 128
 	tagRemoved   uint8 = 129
+	tagKept      uint8 = tagRemoved + 1
 )
 
 // QueueRules are the rules of an event's waiting room. The zero value means that there is none, and Hold requires no
@@ -217,7 +218,7 @@ func (s *EventSpec) appendBlocks(b []byte) []byte {
 	}
 	b = s.appendPhases(s.TimeZone.appendBlock(s.Details.appendBlock(b)))
 	b = s.appendQuestions(s.appendExtras(s.appendPrices(b)))
-	return s.appendRemoved(s.appendPlan(s.appendAfterSale(s.Stage.appendBlock(b))))
+	return s.appendKept(s.appendRemoved(s.appendPlan(s.appendAfterSale(s.Stage.appendBlock(b)))))
 }
 
 // blocksBytes returns how many bytes appendBlocks writes.
@@ -230,7 +231,7 @@ func (s *EventSpec) blocksBytes() (n int) {
 	}
 	return n + s.Checkout.blockBytes() + len(s.Details.appendBlock(nil)) + s.TimeZone.blockBytes() + len(s.appendPhases(nil)) + len(s.appendPrices(nil)) +
 		s.Stage.blockBytes() + len(s.appendPlan(nil)) + len(s.appendRemoved(nil)) + len(s.appendQuestions(s.appendExtras(nil))) +
-		len(s.appendAfterSale(nil))
+		len(s.appendKept(s.appendAfterSale(nil)))
 }
 
 func (l *QueueRules) append(b []byte) []byte {
@@ -294,6 +295,8 @@ func (r *reader) blocks(s *EventSpec) {
 			body.afterSale(tag, s)
 		case tagRemoved:
 			s.Removed = body.removed()
+		case tagKept:
+			body.kept(s)
 		case tagStage:
 			s.Stage = body.stage()
 		case tagPlan:

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"bytes"
 	"encoding/binary"
 	"slices"
 
@@ -15,7 +16,151 @@ type Removal struct {
 	Units   uint32 // the whole row, or a number of places
 }
 
+// Place says where a seat of a stored row is in the row that the organizer wrote. A stored row keeps its units. If the
+// organizer adds seats during the sale, they become another stored row with the same label. See decision 58.
+type Place struct {
+	Position uint16 // from 0
+	Aisle    bool   // an aisle separates the seat from the position before
+	Removed  bool   // the row no longer has the seat; it is blocked like those of a Removal
+}
+
+// Position returns where the organizer's row has a seat of this stored row; false if the seat was removed from it.
+func (row *Row) Position(seat uint32) (uint32, bool) {
+	if row.Places == nil {
+		return seat, true
+	}
+	return uint32(row.Places[seat].Position), !row.Places[seat].Removed
+}
+
+// RemovedUnits returns 1 for each removed seat. For general admission it has the number of removed places at the
+// location of the section's first place.
+func (s *EventSpec) RemovedUnits() map[SeatLocation]int {
+	units := map[SeatLocation]int{}
+	for _, r := range s.Removed {
+		if s.Sections[r.Section].General() {
+			units[SeatLocation{Section: r.Section}] = int(r.Units)
+			continue
+		}
+		for seat := range r.Units {
+			units[SeatLocation{r.Section, int(r.Row), seat}] = 1
+		}
+	}
+	for i := range s.Sections {
+		for j := range s.Sections[i].Rows {
+			for seat, p := range s.Sections[i].Rows[j].Places {
+				if p.Removed {
+					units[SeatLocation{holdfast.SectionIndex(i), j, uint32(seat)}] = 1
+				}
+			}
+		}
+	}
+	return units
+}
+
+// RemovalKey returns the key of a unit in the result of RemovedUnits.
+func (l *Layout) RemovalKey(unit holdfast.SeatIndex) SeatLocation {
+	at, _ := l.SeatLocation(unit)
+	if l.spec.Sections[at.Section].General() {
+		at.Seat = 0
+	}
+	return at
+}
+
+// WrittenRows returns the rows of a section as the organizer wrote them. indexes has the index in rows for each stored
+// row; -1 if the row was removed. Row.Position translates the seats.
+func (s *EventSpec) WrittenRows(section holdfast.SectionIndex) (rows []Row, indexes []int) {
+	stored := s.Sections[section].Rows
+	parts := rowsByLabel(stored)
+	for _, r := range s.Removed {
+		if r.Section == section && len(stored) > 0 {
+			delete(parts, stored[r.Row].Label)
+		}
+	}
+	indexes = slices.Repeat([]int{-1}, len(stored))
+	for j := range stored {
+		same := parts[stored[j].Label]
+		if same == nil || same[0] != j {
+			continue
+		}
+		if row, _ := joinRows(stored, same); row.Seats > 0 {
+			for _, part := range same {
+				indexes[part] = len(rows)
+			}
+			rows = append(rows, row)
+		}
+	}
+	return rows, indexes
+}
+
+// rowsByLabel returns the indexes of the rows with each label.
+func rowsByLabel(rows []Row) map[string][]int {
+	all := make(map[string][]int, len(rows))
+	for j := range rows {
+		all[rows[j].Label] = append(all[rows[j].Label], j)
+	}
+	return all
+}
+
+// joinRows returns the row that consists of some stored rows. ok is false unless they fill each position once.
+func joinRows(stored []Row, parts []int) (row Row, ok bool) {
+	first := &stored[parts[0]]
+	if first.Places == nil {
+		return *first, len(parts) == 1
+	}
+	var seats []Seat
+	var points []Point
+	for _, j := range parts {
+		part := &stored[j]
+		if len(part.Places) != int(part.Seats) || part.Tier != first.Tier {
+			return Row{}, false
+		}
+		for i, seat := range part.SeatList() {
+			p := part.Places[i]
+			if p.Removed {
+				continue
+			}
+			for len(seats) <= int(p.Position) {
+				seats, points = append(seats, Seat{}), append(points, Point{})
+			}
+			if seats[p.Position].Label != "" || p.Position >= RowSeatsMax {
+				return Row{}, false
+			}
+			seat.Aisle = p.Aisle
+			if seats[p.Position] = seat; len(part.Points) > 0 {
+				points[p.Position] = part.Points[i]
+			}
+		}
+	}
+	if len(seats) > 0 {
+		if row = NewRow(first.Label, first.Tier, seats); len(first.Points) > 0 {
+			row.Points = points
+		}
+	}
+	return row, !slices.Contains(seats, Seat{})
+}
+
+// validateParts checks the rows that have Places. Each row must be valid by itself.
+func (s *Section) validateParts(field string, tiers int) error {
+	if !slices.ContainsFunc(s.Rows, func(r Row) bool { return r.Places != nil }) {
+		return nil
+	}
+	parts := rowsByLabel(s.Rows)
+	for j := range s.Rows {
+		if same := parts[s.Rows[j].Label]; same[0] == j {
+			if row, ok := joinRows(s.Rows, same); !ok || row.Seats > 0 && row.validate("", tiers) != nil {
+				return invalid(field+".rows", "the parts of row %q do not form one row", s.Rows[j].Label)
+			}
+		}
+	}
+	return nil
+}
+
 func (s *EventSpec) validateRemoved() error {
+	for i, t := range s.Prices.Types {
+		if t.Removed && i > 0 && !t.NeedsCode || !t.Removed && s.Prices.Types[0].Removed {
+			return invalid("price_types", "%q: a removed type needs a code, and the default is removed last", t.Name)
+		}
+	}
 	for i, r := range s.Removed {
 		if int(r.Section) >= len(s.Sections) {
 			return invalid("removed", "section %d of %d", r.Section, len(s.Sections))
@@ -24,7 +169,7 @@ func (s *EventSpec) validateRemoved() error {
 		if sec.General() {
 			valid = r.Row == 0 && r.Units > 0 && r.Units <= sec.Capacity
 		} else {
-			valid = int(r.Row) < len(sec.Rows) && r.Units == uint32(sec.Rows[r.Row].Seats)
+			valid = int(r.Row) < len(sec.Rows) && r.Units == uint32(sec.Rows[r.Row].Seats) && sec.Rows[r.Row].Places == nil
 		}
 		if last := max(i-1, 0); !valid || i > 0 && (r.Section < s.Removed[last].Section || r.Section == s.Removed[last].Section && r.Row <= s.Removed[last].Row) {
 			return invalid("removed", "%d units of row %d in section %q", r.Units, r.Row, sec.Name)
@@ -57,182 +202,56 @@ func (r *reader) removed() (all []Removal) {
 	return all
 }
 
-// KeepingUnits adapts s as an update to old, so that all existing units keep their numbers. Sections, rows and
-// general-admission places that s drops are kept but marked as removed. Tiers, sections and rows keep their old
-// indexes.
-func (s EventSpec) KeepingUnits(old *EventSpec) EventSpec {
-	if field, _ := old.FixedField(&s); field == "" && len(old.Removed) == 0 {
-		return s
+// appendKept appends the block with the removed tiers and price types, one bit each, and the Places of rows.
+func (s *EventSpec) appendKept(b []byte) []byte {
+	var tiers, types uint64
+	for i := range s.Tiers {
+		tiers |= uint64(boolByte(s.Tiers[i].Removed)) << i
 	}
-	s.keepTiers(old)
-	out := s
-	out.Sections, out.Removed = nil, nil
-	sections, rows := make([]holdfast.SectionIndex, len(s.Sections)), make([][]uint16, len(s.Sections)) // new indexes
-	for i := range old.Sections {
-		before := &old.Sections[i]
-		at := slices.IndexFunc(s.Sections, func(n Section) bool { return n.Name == before.Name })
-		if at < 0 { // a section without units
-			out.Sections = append(out.Sections, *before)
-			out.removeRows(i, func(*Row) bool { return true })
-			if before.General() {
-				out.Removed = append(out.Removed, Removal{Section: holdfast.SectionIndex(i), Units: before.Capacity})
-			}
-			continue
-		}
-		after := s.Sections[at]
-		sections[at] = holdfast.SectionIndex(i)
-		switch {
-		case after.General() != before.General(): // FixedField refuses this
-		case after.General() && after.Capacity < before.Capacity:
-			out.Removed = append(out.Removed, Removal{Section: holdfast.SectionIndex(i), Units: before.Capacity - after.Capacity})
-			after.Capacity = before.Capacity
-		case !after.General():
-			after.Rows, rows[at] = mergeRows(before.Rows, after.Rows)
-		}
-		out.Sections = append(out.Sections, after)
-		out.removeRows(i, func(r *Row) bool {
-			return !slices.ContainsFunc(s.Sections[at].Rows, func(n Row) bool { return n.Label == r.Label })
-		})
+	for i := range s.Prices.Types {
+		types |= uint64(boolByte(s.Prices.Types[i].Removed)) << i
 	}
-	for at := range s.Sections {
-		if !slices.ContainsFunc(old.Sections, func(o Section) bool { return o.Name == s.Sections[at].Name }) {
-			sections[at] = holdfast.SectionIndex(len(out.Sections))
-			out.Sections = append(out.Sections, s.Sections[at])
-		}
-	}
-	out.moveSpans(s.Allocations, func(sp Span) (Span, bool) {
-		if moved := rows[sp.Section]; moved != nil {
-			sp.Row = moved[sp.Row]
-		}
-		sp.Section = sections[sp.Section]
-		return sp, true
-	})
-	return out
-}
-
-// keepTiers puts the tiers back at their old indexes, and restores the tiers of extras that s has dropped. If s has
-// dropped any other tier, it does nothing: FixedField refuses that. It copies what it changes, because s shares its
-// slices with the caller.
-func (s *EventSpec) keepTiers(old *EventSpec) {
-	find := func(tiers []Tier, name string) int {
-		return slices.IndexFunc(tiers, func(t Tier) bool { return t.Name == name })
-	}
-	if slices.ContainsFunc(old.Tiers, func(t Tier) bool { return !t.Extra && find(s.Tiers, t.Name) < 0 }) {
-		return
-	}
-	tiers, place := slices.Clone(old.Tiers), map[holdfast.TierIndex]holdfast.TierIndex{holdfast.AnyTier: holdfast.AnyTier}
-	for i, t := range s.Tiers {
-		at := find(tiers, t.Name)
-		if at < 0 {
-			at, tiers = len(tiers), append(tiers, t)
-		}
-		tiers[at], place[holdfast.TierIndex(i)] = t, holdfast.TierIndex(at)
-	}
-	s.Tiers = tiers
-	s.Sections = edited(s.Sections, func(sec *Section) {
-		sec.Tier, sec.Rows = place[sec.Tier], edited(sec.Rows, func(row *Row) {
-			row.Tier, row.Runs = place[row.Tier], edited(row.Runs, func(run *SeatRun) { run.Tier = place[run.Tier] })
-		})
-	})
-	s.Prices.Steps = edited(s.Prices.Steps, func(step *PriceStep) { step.Tier = place[step.Tier] })
-	s.Prices.Types = edited(s.Prices.Types, func(t *PriceType) {
-		if before := t.TierMinor; before != nil {
-			t.TierMinor = make([]int64, len(tiers))
-			for i, minor := range before {
-				t.TierMinor[place[holdfast.TierIndex(i)]] = minor
-			}
-		}
-	})
-}
-
-// edited returns a copy of list in which edit has changed each element.
-func edited[T any](list []T, edit func(*T)) []T {
-	list = slices.Clone(list)
-	for i := range list {
-		edit(&list[i])
-	}
-	return list
-}
-
-// removeRows marks rows of a section as removed.
-func (s *EventSpec) removeRows(section int, gone func(*Row) bool) {
-	for j := range s.Sections[section].Rows {
-		if row := &s.Sections[section].Rows[j]; gone(row) {
-			s.Removed = append(s.Removed, Removal{Section: holdfast.SectionIndex(section), Row: uint16(j), Units: uint32(row.Seats)})
-		}
-	}
-}
-
-// mergeRows returns the rows of before, each replaced by its version in after if there is one, followed by the new
-// rows. places[i] is the index of after[i] in the result.
-func mergeRows(before, after []Row) (merged []Row, places []uint16) {
-	merged, places = slices.Clone(before), make([]uint16, len(after))
-	for i := range after {
-		at := slices.IndexFunc(before, func(r Row) bool { return r.Label == after[i].Label })
-		if at < 0 {
-			at = len(merged)
-			merged = append(merged, after[i])
-		}
-		merged[at], places[i] = after[i], uint16(at)
-	}
-	return merged, places
-}
-
-// moveSpans sets s.Allocations to a copy of allocations in which move has rewritten or dropped each span.
-func (s *EventSpec) moveSpans(allocations []Allocation, move func(Span) (Span, bool)) {
-	s.Allocations = slices.Clone(allocations)
-	for i := range s.Allocations {
-		a := &s.Allocations[i]
-		a.Spans = nil
-		for _, sp := range allocations[i].Spans {
-			if moved, ok := move(sp); ok {
-				a.Spans = append(a.Spans, moved)
-			}
-		}
-	}
-}
-
-// WithoutRemoved returns the description without the units that were removed, as the organizer wrote it.
-func (s *EventSpec) WithoutRemoved() EventSpec {
-	if len(s.Removed) == 0 {
-		return *s
-	}
-	out := *s
-	out.Sections, out.Removed = nil, nil
-	removed := func(section, row int) uint32 {
-		for _, r := range s.Removed {
-			if int(r.Section) == section && int(r.Row) == row {
-				return r.Units
-			}
-		}
-		return 0
-	}
-	sections, rows := make([]int, len(s.Sections)), make([][]int, len(s.Sections)) // new indexes; -1: removed
+	var rows []byte
 	for i := range s.Sections {
-		sec := s.Sections[i]
-		if sec.General() {
-			sec.Capacity -= removed(i, 0)
-		}
-		kept := []Row(nil)
-		for j := range sec.Rows {
-			rows[i] = append(rows[i], -1)
-			if removed(i, j) == 0 {
-				rows[i][j] = len(kept)
-				kept = append(kept, sec.Rows[j])
+		for j := range s.Sections[i].Rows {
+			for n, p := range s.Sections[i].Rows[j].Places {
+				if n == 0 {
+					rows = binary.LittleEndian.AppendUint16(rows, uint16(i))
+					rows = binary.LittleEndian.AppendUint16(rows, uint16(j))
+				}
+				rows = binary.LittleEndian.AppendUint16(rows, p.Position)
+				rows = append(rows, boolByte(p.Aisle), boolByte(p.Removed))
 			}
 		}
-		sec.Rows, sections[i] = kept, -1
-		if len(kept) > 0 || sec.Capacity > 0 {
-			sections[i] = len(out.Sections)
-			out.Sections = append(out.Sections, sec)
+	}
+	if tiers == 0 && types == 0 && rows == nil {
+		return b
+	}
+	b = binary.LittleEndian.AppendUint32(append(b, tagKept), uint32(16+len(rows)))
+	return append(binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(b, tiers), types), rows...)
+}
+
+func (r *reader) kept(s *EventSpec) {
+	packed := r.b
+	tiers, types := r.u64(), r.u64()
+	for i := range s.Tiers {
+		s.Tiers[i].Removed = tiers>>i&1 != 0
+	}
+	for i := range s.Prices.Types {
+		s.Prices.Types[i].Removed = types>>i&1 != 0
+	}
+	for r.err == nil && len(r.b) > 0 {
+		i, j := int(r.u16()), int(r.u16())
+		if i >= len(s.Sections) || j >= len(s.Sections[i].Rows) {
+			r.fail("rows", "row %d of section %d is unknown", j, i)
+			return
+		}
+		row := &s.Sections[i].Rows[j]
+		for range r.count("seats", int(row.Seats), RowSeatsMax) {
+			row.Places = append(row.Places, Place{Position: r.u16(), Aisle: r.bool(), Removed: r.bool()})
 		}
 	}
-	out.moveSpans(s.Allocations, func(sp Span) (Span, bool) {
-		section, row := sections[sp.Section], int(sp.Row)
-		if moved := rows[sp.Section]; moved != nil {
-			row = moved[row]
-		}
-		return Span{Section: holdfast.SectionIndex(section), Row: uint16(row), First: sp.First, Last: sp.Last}, section >= 0 && row >= 0
-	})
-	return out
+	if r.err == nil && !bytes.HasSuffix(s.appendKept(nil), packed) {
+		r.fail("removed", "the block is not in its shortest form")
+	}
 }

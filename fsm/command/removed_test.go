@@ -1,8 +1,12 @@
 package command_test
 
 import (
+	"bytes"
+	"fmt"
 	"reflect"
 	"testing"
+
+	"pgregory.net/rapid"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
@@ -67,4 +71,107 @@ func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 	if want := []command.Removal{{Section: 0, Row: 3, Units: 10}, {Section: 3, Units: 4}}; !reflect.DeepEqual(back.Removed, want) {
 		t.Errorf("back to the old file: removed %+v, want %+v", back.Removed, want)
 	}
+}
+
+// anyHouse draws a description from few names, so that two of them have much in common.
+func anyHouse(t *rapid.T) command.EventSpec {
+	some := func(least int, names ...string) []string {
+		return rapid.Permutation(names).Draw(t, "names")[:rapid.IntRange(least, len(names)).Draw(t, "count")]
+	}
+	number := func(n int) int { return rapid.IntRange(0, n-1).Draw(t, "number") }
+	s := command.EventSpec{Name: "house", Currency: "eur", Allocations: []command.Allocation{{Name: "accessible"}},
+		Accessible: command.Accessible{Allocation: 1}}
+	for _, name := range some(1, "a", "b", "c") {
+		s.Tiers = append(s.Tiers, command.Tier{Name: name, PriceMinor: int64(number(99))})
+	}
+	prices := func(n int) []int64 { return rapid.SliceOfN(rapid.Int64Range(0, 99), n, n).Draw(t, "prices") }
+	for _, name := range some(0, "child", "student") {
+		if s.Prices.Types == nil {
+			s.Prices.Types = []command.PriceType{{Name: some(1, "adult", "normal")[0]}}
+		}
+		s.Prices.Types = append(s.Prices.Types, command.PriceType{Name: name, TierMinor: prices(len(s.Tiers))})
+	}
+	s.Prices.Steps = []command.PriceStep{{Name: "early", Seats: 1, TypeMinor: prices(s.PriceTypes())}}
+	for i, name := range some(1, "left", "right") {
+		sec := command.Section{Name: name}
+		for j, label := range some(1, "A", "B") {
+			var seats []command.Seat
+			var points []command.Point
+			for n, label := range some(1, "1", "2", "3", "4", "4A") {
+				seats = append(seats, command.Seat{Label: label, Aisle: number(3) == 1,
+					Access: command.SeatAccess(number(2)), Tier: holdfast.TierIndex(number(len(s.Tiers)))})
+				points = append(points, command.Point{X: int32(number(99))})
+				if a := &s.Allocations[0]; seats[n].Access != command.OrdinarySeat {
+					a.Spans = append(a.Spans,
+						command.Span{Section: holdfast.SectionIndex(i), Row: uint16(j), First: uint32(n), Last: uint32(n)})
+				}
+			}
+			if sec.Rows = append(sec.Rows, command.NewRow(label, holdfast.AnyTier, seats)); number(2) == 1 {
+				sec.Rows[j].Points = points
+			}
+		}
+		s.Sections = append(s.Sections, sec)
+	}
+	return s
+}
+
+// facts returns what a description says, without its indexes.
+func facts(s command.EventSpec) map[string]bool {
+	all := map[string]bool{}
+	add := func(values ...any) { all[fmt.Sprintln(values...)] = true }
+	early := s.PriceList(0, func(holdfast.TierIndex) uint32 { return 0 })
+	for i, price := range s.NormalPrices() {
+		kind := ""
+		if len(s.Prices.Types) > 0 {
+			kind = s.Prices.Types[i%s.PriceTypes()].Name
+		}
+		add(s.Tiers[i/s.PriceTypes()].Name, kind, price, early[i])
+	}
+	for _, sec := range s.Sections {
+		for _, row := range sec.Rows {
+			for n, seat := range row.SeatList() {
+				add(sec.Name, row.Label, n, seat.Label, seat.Aisle, seat.Access, s.Tiers[seat.Tier].Name, row.Points)
+			}
+		}
+	}
+	for _, sp := range s.Allocations[0].Spans {
+		for n := sp.First; n <= sp.Last; n++ {
+			add(s.Sections[sp.Section].Name, s.Sections[sp.Section].Rows[sp.Row].Label, n)
+		}
+	}
+	return all
+}
+
+func TestAnyPlanFollowsAnyOther(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		stored := anyHouse(t)
+		for range 4 {
+			written := anyHouse(t)
+			kept := written.KeepingUnits(&stored)
+			next, err := command.DecodeSpec(kept.Append(nil))
+			if err != nil {
+				t.Fatal(err)
+			}
+			var grown []command.Growth
+			for i, sec := range stored.Sections {
+				grown = append(grown, command.Growth{Section: holdfast.SectionIndex(i), Count: uint32(len(sec.Rows))})
+			}
+			layout, _ := command.NewLayout(&stored, grown)
+			if field, reason, _ := layout.Conflict(&next, func(holdfast.SeatIndex) bool { return false }); field != "" {
+				t.Fatalf("refused without buyers: %s: %s", field, reason)
+			}
+			if got, want := facts(next.WithoutRemoved()), facts(written); !reflect.DeepEqual(got, want) {
+				t.Fatalf("shown as\n%v\nwritten as\n%v", got, want)
+			}
+			if got := next.Units() - len(next.RemovedUnits()); got != written.Units() {
+				t.Fatalf("%d units on sale, want %d", got, written.Units())
+			}
+			for _, same := range []command.EventSpec{written, next.WithoutRemoved()} {
+				if again := same.KeepingUnits(&next); !bytes.Equal(again.Append(nil), next.Append(nil)) {
+					t.Fatalf("applied again:\n%+v\nwant\n%+v", again, next)
+				}
+			}
+			stored = next
+		}
+	})
 }

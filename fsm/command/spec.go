@@ -75,6 +75,7 @@ type Tier struct {
 	// Extra marks the tier of an extra, and PerOrderMax is how many of it an order may have: see EventSpec.AddExtra.
 	Extra       bool
 	PerOrderMax uint8
+	Removed     bool // during the sale; it keeps its index
 }
 
 // Section is a part of the venue: rows of numbered seats, or general admission.
@@ -98,6 +99,7 @@ type Row struct {
 	Tier   holdfast.TierIndex // AnyTier: inherit the section's tier
 	Runs   []SeatRun          // custom labels and aisles; empty for a plain row
 	Points []Point            // position of each seat in the drawing of the hall; empty: not known
+	Places []Place            // of each seat, if the row lost or gained seats during the sale
 }
 
 // Allocation reserves units, for example for a sponsor.
@@ -141,14 +143,6 @@ func (s *EventSpec) Units() int {
 		}
 	}
 	return n
-}
-
-// Published reports whether visitors may see the event: see Stage.
-func (s *EventSpec) Published(sale holdfast.SaleState, queue holdfast.QueueState) bool {
-	if s.Stage != StageUnset {
-		return s.Stage == StagePublished || s.Stage == StageCancelled
-	}
-	return sale != holdfast.SaleDraft || queue != holdfast.QueueClosed || len(s.Phases) > 0 || s.Queue.OpensMs != 0 || s.Queue.DrawMs != 0 || s.Queue.SaleMs != 0
 }
 
 // WithDefaults returns the rules with defaults filled in.
@@ -257,6 +251,9 @@ func (s *EventSpec) validateSections() error {
 		}
 		labels := make(map[string]bool, len(sec.Rows))
 		for j := range sec.Rows {
+			if sec.Rows[j].Places != nil {
+				delete(labels, sec.Rows[j].Label) // see validateParts
+			}
 			// Build the row's field path only on error: formatting it costs more than validating the row.
 			err := cmp.Or(validUnique(".label", sec.Rows[j].Label, labels), sec.Rows[j].validate("", len(s.Tiers)))
 			if e, failed := errors.AsType[*holdfast.Error](err); failed {
@@ -265,6 +262,9 @@ func (s *EventSpec) validateSections() error {
 			if err != nil {
 				return err
 			}
+		}
+		if err := sec.validateParts(field, len(s.Tiers)); err != nil {
+			return err
 		}
 		rows += len(sec.Rows)
 	}

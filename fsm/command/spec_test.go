@@ -33,6 +33,7 @@ func TestDescriptionsSurviveTheRoundTrip(t *testing.T) {
 		cut := rapid.IntRange(0, len(packed)-1).Draw(t, "cut")
 		shorter, whole := want, false // trailing blocks are optional, so truncating between them is valid
 		for _, drop := range []func(){
+			func() { dropKept(&shorter) },
 			func() { shorter.Removed = nil },
 			func() { shorter = withoutPlan(t, packed) },
 			func() { shorter.Postponed = command.Postponement{} },
@@ -65,12 +66,26 @@ func TestDescriptionsSurviveTheRoundTrip(t *testing.T) {
 	})
 }
 
+// dropKept clears what is in the last block of a description.
+func dropKept(s *command.EventSpec) {
+	s.Tiers[0].Removed = false
+	for i := range s.Prices.Types {
+		s.Prices.Types[i].Removed = false
+	}
+	for _, sec := range s.Sections {
+		for j := range sec.Rows {
+			sec.Rows[j].Places = nil
+		}
+	}
+}
+
 // withoutPlan decodes a description and removes its seating plan.
 func withoutPlan(t *rapid.T, packed []byte) command.EventSpec {
 	s, err := command.DecodeSpec(packed)
 	if err != nil {
 		t.Fatal(err)
 	}
+	dropKept(&s)
 	s.Accessible, s.Shapes, s.Removed = command.Accessible{}, nil, nil
 	for i := range s.Sections {
 		for j := range s.Sections[i].Rows {

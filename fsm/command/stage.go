@@ -1,6 +1,10 @@
 package command
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+
+	"github.com/holdfast-db/holdfast"
+)
 
 // Stage is where an event is in its lifecycle.
 type Stage uint8
@@ -100,4 +104,12 @@ func (r *reader) afterSale(tag uint8, s *EventSpec) {
 	if s.Postponed = (Postponement{int64(r.u64()), int64(r.u64())}); r.err == nil && s.Postponed.FromMs == 0 {
 		r.fail("postponed", "the previous start is missing")
 	}
+}
+
+// Published reports whether visitors may see the event: see Stage.
+func (s *EventSpec) Published(sale holdfast.SaleState, queue holdfast.QueueState) bool {
+	if s.Stage != StageUnset {
+		return s.Stage == StagePublished || s.Stage == StageCancelled
+	}
+	return sale != holdfast.SaleDraft || queue != holdfast.QueueClosed || len(s.Phases) > 0 || s.Queue.OpensMs != 0 || s.Queue.DrawMs != 0 || s.Queue.SaleMs != 0
 }

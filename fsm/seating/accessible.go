@@ -11,28 +11,32 @@ import (
 // reserved again.
 
 // released reports whether a zone's accessible seats are currently on general sale.
-func (v *Inventory) released(c *zone) bool {
+func (v *Inventory) released(a *Request, c *zone) bool {
 	scope := v.geometry.accessible.Release
 	if scope == command.ReleaseNever {
 		return false
 	}
-	// house: the venue is sold out. part: the section or tier is sold out. others: it has non-accessible seats.
-	house, part, others := true, true, false
-	for i := range v.geometry.zones {
-		z := &v.geometry.zones[i]
-		if z.allocation == c.allocation || z.allocation == Extras {
-			continue
-		}
-		sold := v.zoneCounts[i][holdfast.Sold] == z.units
-		house = house && sold
+	house, part, others := 0, 0, 0 // seats that are not sold; and the other seats of the part
+	add := func(z *zone, units, sold int) {
+		house += units - sold
 		if scope == command.ReleaseSection && z.section == c.section || scope == command.ReleaseTier && z.tier == c.tier {
-			part, others = part && sold, true
+			part, others = part+units-sold, others+units
 		}
 	}
-	if others {
-		return part
+	for i := range v.geometry.zones {
+		if z := &v.geometry.zones[i]; z.allocation != c.allocation && z.allocation != Extras {
+			add(z, int(z.units), int(v.zoneCounts[i][holdfast.Sold]))
+		}
 	}
-	return house
+	if a.ignoreRemoved {
+		for z, units := range v.geometry.removed {
+			add(&z, -units, 0)
+		}
+	}
+	if others > 0 {
+		return part <= 0
+	}
+	return house <= 0
 }
 
 // mayHave reports whether a request may take a unit outside its own allocation. A request for accessible seats may
@@ -45,7 +49,7 @@ func (v *Inventory) mayHave(a *Request, u holdfast.SeatIndex) bool {
 	case a.Allocation == accessible:
 		return has == holdfast.Public
 	}
-	return a.Allocation == holdfast.Public && has == accessible && v.released(&v.geometry.zones[v.geometry.zoneOf(u)])
+	return a.Allocation == holdfast.Public && has == accessible && v.released(a, &v.geometry.zones[v.geometry.zoneOf(u)])
 }
 
 // pickWheelchair picks count seats, front row first: a free wheelchair space and adjacent companion seats. It picks all

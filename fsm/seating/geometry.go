@@ -32,6 +32,8 @@ type geometry struct {
 	afterAisle     unitSet // seats with an aisle between them and the seat before
 	wheelchairs    unitSet // wheelchair spaces
 
+	removed map[zone]int // number of removed seats, by section and tier
+
 	// soldAs maps each allocation in the description to the allocation under which it is sold; nil maps each to itself.
 	// If soldAs is set, described holds each unit's allocation according to the description.
 	soldAs, described []holdfast.AllocationIndex
@@ -152,6 +154,12 @@ func buildGeometry(spec *command.EventSpec, grown []command.Growth, soldAs []hol
 	g := &geometry{grown: grown, soldAs: soldAs, tiers: len(spec.Tiers), allocations: 1 + len(spec.Allocations), accessible: spec.Accessible}
 	for i := range spec.Sections {
 		g.generalSection = append(g.generalSection, spec.Sections[i].General())
+	}
+	g.removed = map[zone]int{}
+	for at, units := range spec.RemovedUnits() {
+		if !spec.IsExtra(at.Section) {
+			g.removed[zone{section: at.Section, tier: spec.TierAt(at)}] += units
+		}
 	}
 	bySection := g.numberRows(spec)
 	allocation := g.assignAllocations(spec, bySection)

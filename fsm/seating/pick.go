@@ -30,15 +30,19 @@ import (
 
 // Request asks for the units of one hold.
 type Request struct {
-	Allocation holdfast.AllocationIndex
-	Selections []command.SeatSelection // validated: they name existing units, sections and tiers, and no unit twice
-	NoOrphans  bool
-	Own        []holdfast.SeatIndex // units of the requesting hold, which count as free (Swap)
-	released   bool                 // search only accessible seats that are on general sale
+	Allocation    holdfast.AllocationIndex
+	Selections    []command.SeatSelection // validated: they name existing units, sections and tiers, and no unit twice
+	NoOrphans     bool
+	Own           []holdfast.SeatIndex // units of the requesting hold, which count as free (Swap)
+	released      bool                 // search only accessible seats that are on general sale
+	ignoreRemoved bool                 // from the Picker
 }
 
 // Picker has the result of the last request. It reuses its slices, so that a pick allocates nothing.
 type Picker struct {
+	// IgnoreRemoved releases accessible seats although removed seats are not sold. Older rules did not.
+	IgnoreRemoved bool
+
 	Units        []holdfast.SeatIndex // the picked units: the named ones first, then by selection
 	Unavailable  []holdfast.SeatIndex // named units that the buyer cannot have
 	Alternatives []holdfast.SeatIndex // suggested units in place of the named ones
@@ -49,6 +53,7 @@ type Picker struct {
 // After the first selection that cannot be met the others are not tried, because their result would depend on it. Pick
 // does not change the inventory. Units is empty unless the outcome is OK.
 func (c *Picker) Pick(v *Inventory, a *Request) holdfast.Outcome {
+	a.ignoreRemoved = c.IgnoreRemoved
 	c.Units, c.Alternatives = c.Units[:0], c.Alternatives[:0]
 	v.treatAsFree(a.Own)
 	o := c.pickNamed(v, a)
@@ -74,6 +79,7 @@ func (c *Picker) Pick(v *Inventory, a *Request) holdfast.Outcome {
 
 // Explain fills Unavailable and Alternatives for a request that was refused with o, according to the current states.
 func (c *Picker) Explain(v *Inventory, a *Request, o holdfast.Outcome) {
+	a.ignoreRemoved = c.IgnoreRemoved
 	c.Units, c.Unavailable, c.Alternatives = c.Units[:0], c.Unavailable[:0], c.Alternatives[:0]
 	switch o {
 	case holdfast.SeatRestricted, holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld:
@@ -166,7 +172,8 @@ func (c *Picker) pickAny(v *Inventory, a *Request, w *command.SeatSelection) hol
 	default:
 		c.Units = v.pickBest(c.Units, a, w)
 		if accessible := v.geometry.accessible.Allocation; len(c.Units) == before && a.Allocation == holdfast.Public && accessible != holdfast.Public {
-			c.Units = v.pickBest(c.Units, &Request{Allocation: accessible, NoOrphans: a.NoOrphans, released: true}, w)
+			rest := Request{Allocation: accessible, NoOrphans: a.NoOrphans, released: true, ignoreRemoved: c.IgnoreRemoved}
+			c.Units = v.pickBest(c.Units, &rest, w)
 		}
 	}
 	if len(c.Units)-before == int(w.Count) {
@@ -265,7 +272,7 @@ func (v *Inventory) bestRow(a *Request, w *command.SeatSelection, least, most ui
 		// A section has one zone per tier, and any of them may contain the frontmost row.
 		before := best
 		for section := zones[from].section; from < to && zones[from].section == section; from++ {
-			if uint32(v.free.zoneMax[from]) <= before || !zones[from].matches(w) || a.released && !v.released(&zones[from]) {
+			if uint32(v.free.zoneMax[from]) <= before || !zones[from].matches(w) || a.released && !v.released(a, &zones[from]) {
 				continue
 			}
 			n, seg := v.longestRunInZone(from, before, most)

@@ -11,12 +11,13 @@ const escaped = text => text.replace(/[&<>"]/g, c => `&#${c.charCodeAt(0)};`);
 
 // locate returns a seat's section, row, label and tier.
 function locate(u) {
-  for (const s of map.sections) for (const row of s.rows) if (u >= row.first && u < row.first + row.seats) {
-    const i = u - row.first;
-    return { s, row, number: row.labels?.[i] ?? row.number + i, tier: row.tiers?.[i] ?? row.tier };
+  for (const s of map.sections) for (const row of s.rows) {
+    const i = row.indexes?.indexOf(u) ?? u - row.first;
+    if (i >= 0 && i < row.seats) return { s, row, i, number: row.labels?.[i] ?? row.number + i, tier: row.tiers?.[i] ?? row.tier };
   }
 }
 
+const indexOf = (row, position) => row.indexes?.[position] ?? row.first + position;
 const isExtra = u => map.tiers[locate(u).tier].extra;
 
 function name(u) {
@@ -27,7 +28,7 @@ const price = tier => money(map.tiers[tier].price_minor, root.dataset);
 
 // isAccessible reports whether a seat is a wheelchair space, or a companion's seat beside one.
 function isAccessible(u) {
-  const { row } = locate(u), i = u - row.first;
+  const { row, i } = locate(u);
   return row.wheelchairs?.includes(i) || row.companions?.includes(i);
 }
 
@@ -37,8 +38,8 @@ const SHAPES = ['<circle class="s" r="14"/>', '<rect class="s" x="-13" y="-13" w
   '<path class="s" d="M-7.5-13h15L15 0 7.5 13h-15L-15 0z"/>', '<path class="s" d="M-13 13V-1a13 13 0 0 1 26 0v14z"/>'];
 const WHEELCHAIR = '<path class="icon" d="M-2-8v7h6l3 6M-4-3a5.5 5.5 0 1 0 7 8"/>';
 
-function glyph(u, { row, number, tier }) {
-  const i = u - row.first, wheelchair = row.wheelchairs?.includes(i), companion = row.companions?.includes(i);
+function glyph(u, { row, i, number, tier }) {
+  const wheelchair = row.wheelchairs?.includes(i), companion = row.companions?.includes(i);
   if (mine.has(u)) return ['mine', '<circle class="s" r="14"/><path d="M-6 0l4 4 8-8"/>', t('your seat, press to remove it')];
   if (states[u] === FREE) {
     const text = `<text y="4.5" class="${companion ? 'companion ' : ''}${String(number).length > 3 ? 'long' : ''}">${escaped(String(number))}</text>`;
@@ -95,7 +96,7 @@ function hallSVG(sections, shapes) {
       const [dx, dy] = next ? [end[0] - next[0], end[1] - next[1]] : [end === at[0] ? -1 : 1, 0], far = 27 / (Math.hypot(dx, dy) || 1);
       return [end[0] + dx * far, end[1] + dy * far];
     };
-    const seats = at.map(([x, y], n) => `<g data-u="${row.first + n}" data-row="${id}" data-x="${x}" data-y="${y}" transform="translate(${point([x, y])})" role="button" tabindex="-1"></g>`);
+    const seats = at.map(([x, y], n) => `<g data-u="${indexOf(row, n)}" data-row="${id}" data-x="${x}" data-y="${y}" transform="translate(${point([x, y])})" role="button" tabindex="-1"></g>`);
     const label = (end, next) => text('row-name', beyond(end, next), row.label);
     for (const n of row.aisles || []) seats.push(text('row-name', [0, 1].map(axis => (at[n - 1][axis] + at[n][axis]) / 2), row.label));
     return `<g role="group" aria-label="${t('Row {row}', { row: escaped(row.label) })}">${label(at[0], at[1])}${seats.join('')}${label([...at[last]], at[last - 1])}</g>`;
@@ -173,7 +174,7 @@ function updateCounts() {
     let left = 0;
     map.sections.forEach((s, i) => {
       for (const row of s.rows) for (let n = 0; n < row.seats; n++) {
-        const accessible = row.wheelchairs && isAccessible(row.first + n) ? 1 : 0, state = states[row.first + n];
+        const accessible = row.wheelchairs && isAccessible(indexOf(row, n)) ? 1 : 0, state = states[indexOf(row, n)];
         free[i][accessible] += state === FREE;
         left += !accessible && !map.tiers[s.tier].extra && state < SOLD;
       }

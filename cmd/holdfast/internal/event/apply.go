@@ -105,6 +105,7 @@ type plannedEvent struct {
 	Refusal     string                 `json:"refusal,omitempty"`
 	Seats       []console.Seat         `json:"seats_in_the_way,omitempty"`
 	Reallocated []console.Seat         `json:"seats_of_buyers_that_change_allocation,omitempty"`
+	Warnings    []string               `json:"warnings,omitempty"`
 	Capacity    int                    `json:"capacity"`
 }
 
@@ -125,7 +126,7 @@ func newPlannedEvent(p *client.Plan) (plannedEvent, error) {
 		out.Action, out.Field, out.Refusal = "refuse", p.Refusal.Field, p.Refusal.Reason
 		out.Seats = console.SeatsOf(p.Current.Layout, p.Refusal.Unavailable)
 	}
-	out.Reallocated = console.SeatsOf(p.Current.Layout, p.Reallocated)
+	out.Reallocated, out.Warnings = console.SeatsOf(p.Current.Layout, p.Reallocated), planWarnings(p)
 	changes, err := eventfile.Diff(&p.Current.Spec, &p.Next)
 	out.Changes = append(out.Changes, changes...)
 	return out, err
@@ -147,9 +148,9 @@ func (o planOutput) Table(w io.Writer) {
 		}
 	}
 	for _, e := range o.Events {
-		if len(e.Reallocated) > 0 {
+		for _, warning := range e.Warnings {
 			console.Row(w)
-			console.Row(w, reallocatedText(e.Name, e.Reallocated))
+			console.Row(w, e.Name+": "+warning)
 		}
 		if e.Refusal != "" {
 			console.Row(w)
@@ -161,14 +162,25 @@ func (o planOutput) Table(w io.Writer) {
 	}
 }
 
-func reallocatedText(event string, seats []console.Seat) string {
-	const shown = 20
-	text := fmt.Sprintf("%s: held or sold seats change their allocation; their buyers keep them: %s",
-		event, console.SeatList(seats[:min(len(seats), shown)]))
-	if len(seats) > shown {
-		text += fmt.Sprintf("; and %d more", len(seats)-shown)
+// planWarnings returns the side effects of a change.
+func planWarnings(p *client.Plan) (warnings []string) {
+	add := func(text string, seats []holdfast.SeatIndex) {
+		const shown = 20
+		text += console.SeatList(console.SeatsOf(p.Current.Layout, seats[:min(len(seats), shown)]))
+		if len(seats) > shown {
+			text += fmt.Sprintf("; and %d more", len(seats)-shown)
+		}
+		if len(seats) > 0 {
+			warnings = append(warnings, text)
+		}
 	}
-	return text
+	add("held or sold seats change their allocation; their buyers keep them: ", p.Reallocated)
+	add("blocked seats are no longer in the plan: ", p.LostBlocks)
+	if p.RevokedCodes > 0 {
+		warnings = append(warnings, fmt.Sprintf(
+			"access codes are revoked, because their phase, allocation, price type or seat is gone: %d", p.RevokedCodes))
+	}
+	return warnings
 }
 
 func (a *app) eventApply() *cobra.Command {
@@ -179,11 +191,12 @@ func (a *app) eventApply() *cobra.Command {
 be applied, none is.
 
 A new event is a draft: visitors do not see it, and its schedule does not start, until "event publish", or until its
-sale or queue is opened by hand. A draft can change completely, but for its name. Later an update can change the title,
-rules, allocations and the prices of new holds, add tiers, sections, rows and places, and remove sections, rows and places
-that no buyer has, or give them other tiers and seat labels;
-and change the payment account until the first payment. Other changes are refused. "event plan" shows the changes
-first.`,
+sale or queue is opened by hand. A draft can change completely, except for its name. Its blocked seats and access codes
+follow by name.
+
+During the sale an update can change texts, rules, phases, allocations and the prices of new holds. It can add and
+remove tiers, price types, sections, rows and seats. Seats that buyers have keep their labels and tiers. The currency is
+fixed, and so is the payment account after the first payment. "event plan" shows the changes first.`,
 		Example: `  holdfast event example > event.yaml
   holdfast event apply -f event.yaml`,
 		Args: cobra.NoArgs,
@@ -213,8 +226,8 @@ first.`,
 				return err
 			}
 			out = append(out, one)
-			if p := &plans[i]; len(p.Reallocated) > 0 {
-				fmt.Fprintln(a.Err, "!", reallocatedText(one.Name, console.SeatsOf(p.Current.Layout, p.Reallocated)))
+			for _, warning := range planWarnings(&plans[i]) {
+				fmt.Fprintln(a.Err, "!", one.Name+":", warning)
 			}
 		}
 		if len(out) == 1 {

@@ -202,13 +202,16 @@ func newEventOutput(e client.Event) eventOutput {
 	o.Waitlisted, o.Cancelled = e.Waitlisted, e.Spec.Stage == command.StageCancelled
 	for i, n := range e.Sections {
 		sec := &e.Spec.Sections[i]
-		if e.Spec.Tiers[sec.Tier].Extra {
+		if e.Spec.Tiers[sec.Tier].Extra || n == (client.Counts{}) { // or removed
 			continue
 		}
 		o.Sections = append(o.Sections, sectionCounts{Name: sec.Name, Tier: e.Spec.Tiers[sec.Tier].Name, General: sec.General(), Counts: console.CountsOf(n)})
 	}
 	for i, n := range e.Tiers {
 		t, list := e.Spec.Tiers[i], &o.Tiers
+		if t.Removed {
+			continue
+		}
 		if t.Extra {
 			list = &o.Extras
 		}

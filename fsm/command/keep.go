@@ -1,0 +1,343 @@
+package command
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast"
+)
+
+// During a sale, holds and orders refer to units, tiers and price types by number. The stored description therefore
+// keeps all of them at their indexes. KeepingUnits and WithoutRemoved convert between it and what the organizer writes.
+// Both copy what they change, because descriptions share their slices.
+
+// KeepingUnits returns the description s for an event that has the description old. Everything that s lacks is marked
+// as removed, and everything new is appended.
+func (s EventSpec) KeepingUnits(old *EventSpec) EventSpec {
+	if field, _ := old.FixedField(&s); field == "" && old.isAsWritten() {
+		return s
+	}
+	s.keepTiers(old)
+	s.keepPriceTypes(old)
+	out := s
+	out.Sections, out.Removed = nil, nil
+	sections := make([]holdfast.SectionIndex, len(s.Sections)) // index in out
+	seats := make([]map[int][]SeatLocation, len(s.Sections))   // location in out, by row and position
+	for i := range holdfast.SectionIndex(len(old.Sections)) {
+		before := &old.Sections[i]
+		after, at := Section{Name: before.Name, Tier: before.Tier}, indexOf(s.Sections, before.Name)
+		if at >= 0 {
+			after, sections[at] = s.Sections[at], i
+		}
+		switch {
+		case at >= 0 && after.General() != before.General(): // FixedField refuses this
+		case after.Capacity < before.Capacity:
+			out.Removed = append(out.Removed, Removal{Section: i, Units: before.Capacity - after.Capacity})
+			after.Capacity = before.Capacity
+		case !before.General():
+			var moved map[int][]SeatLocation
+			if after.Rows, moved = out.keepRows(i, before.Rows, after.Rows); at >= 0 {
+				seats[at] = moved
+			}
+		}
+		out.Sections = append(out.Sections, after)
+	}
+	for at := range s.Sections {
+		if indexOf(old.Sections, s.Sections[at].Name) < 0 {
+			sections[at] = holdfast.SectionIndex(len(out.Sections))
+			out.Sections = append(out.Sections, s.Sections[at])
+		}
+	}
+	out.moveSpans(&s, func(at SeatLocation) (SeatLocation, bool) {
+		section := sections[at.Section]
+		if moved := seats[at.Section]; moved != nil {
+			at = moved[at.Row][at.Seat]
+		}
+		return SeatLocation{section, at.Row, at.Seat}, true
+	})
+	return out
+}
+
+// keepRows returns the stored rows of a section for the written ones, and the stored row and seat of each written
+// seat. It adds the rows that are gone to s.Removed.
+func (s *EventSpec) keepRows(section holdfast.SectionIndex, old, written []Row) ([]Row, map[int][]SeatLocation) {
+	rows, parts, moved := slices.Clone(old), rowsByLabel(old), map[int][]SeatLocation{}
+	for i, row := range written {
+		same := parts[row.Label]
+		delete(parts, row.Label)
+		switch {
+		case same == nil:
+			same, rows = []int{len(rows)}, append(rows, row)
+		case old[same[0]].Places == nil && old[same[0]].Seats == row.Seats:
+			rows[same[0]] = row // the seats keep their positions, and may get other labels
+		default:
+			rows, same = spreadRow(rows, same, &row)
+		}
+		moved[i] = make([]SeatLocation, row.Seats)
+		for _, j := range same {
+			for seat := range uint32(rows[j].Seats) {
+				if position, ok := rows[j].Position(seat); ok {
+					moved[i][position] = SeatLocation{Row: j, Seat: seat}
+				}
+			}
+		}
+	}
+	for j := range old {
+		if row := &rows[j]; parts[row.Label] != nil {
+			row.Runs = edited(row.Runs, func(run *SeatRun) { run.Access = OrdinarySeat })
+			if row.Places = edited(row.Places, func(p *Place) { *p = Place{Removed: true} }); row.Places == nil {
+				s.Removed = append(s.Removed, Removal{Section: section, Row: uint16(j), Units: uint32(row.Seats)})
+			}
+		}
+	}
+	return rows, moved
+}
+
+// spreadRow puts the seats of a written row into its stored parts, by their labels. New seats become another part.
+func spreadRow(rows []Row, parts []int, written *Row) ([]Row, []int) {
+	seats, left := written.SeatList(), map[string]int{} // positions of the seats that no part has yet
+	for position, seat := range seats {
+		left[seat.Label] = position
+	}
+	part := func(list []Seat) Row {
+		places, points := make([]Place, len(list)), []Point(nil)
+		for i := range list {
+			position, kept := left[list[i].Label]
+			delete(left, list[i].Label)
+			if places[i], list[i].Access = (Place{Removed: true}), OrdinarySeat; kept {
+				places[i], list[i] = Place{Position: uint16(position), Aisle: seats[position].Aisle}, seats[position]
+			}
+			// The shard treats consecutive units as neighbours, unless there is an aisle.
+			list[i].Aisle = i > 0 && !places[i].follows(places[i-1]) && !places[i-1].follows(places[i])
+			if len(written.Points) > 0 {
+				points = append(points, written.Points[position])
+			}
+		}
+		row := NewRow(written.Label, written.Tier, list)
+		row.Places, row.Points = places, points
+		return row
+	}
+	for _, j := range parts {
+		rows[j] = part(rows[j].SeatList())
+	}
+	if len(left) == 0 {
+		return rows, parts
+	}
+	added := slices.DeleteFunc(slices.Clone(seats), func(s Seat) bool { _, isNew := left[s.Label]; return !isNew })
+	return append(rows, part(added)), append(parts, len(rows))
+}
+
+// follows reports whether a seat is directly after another one.
+func (p Place) follows(other Place) bool {
+	return !p.Removed && !other.Removed && !p.Aisle && p.Position == other.Position+1
+}
+
+// keepTiers gives the tiers their old indexes. A new tier at the index of one that is gone renames it.
+func (s *EventSpec) keepTiers(old *EventSpec) {
+	tiers, indexes := edited(old.Tiers, func(t *Tier) { t.Removed = !t.Extra }), make([]int, len(s.Tiers))
+	for i, t := range s.Tiers {
+		at := follow(s.Tiers, old.Tiers, i, func(a, b Tier) bool { return !a.Extra && !b.Extra && !b.Removed })
+		if at < 0 {
+			at, tiers = len(tiers), append(tiers, t)
+		}
+		tiers[at], indexes[i] = t, at
+	}
+	s.setTiers(tiers, indexes)
+}
+
+// setTiers replaces the tiers. indexes has the new index of each tier; -1: it is gone.
+func (s *EventSpec) setTiers(tiers []Tier, indexes []int) {
+	move := func(t *holdfast.TierIndex) {
+		if *t != holdfast.AnyTier {
+			*t = holdfast.TierIndex(indexes[*t])
+		}
+	}
+	s.Tiers = tiers
+	s.editTiers(move)
+	s.Prices.Types = edited(s.Prices.Types, func(t *PriceType) {
+		if t.TierMinor != nil {
+			t.TierMinor = reindexed(t.TierMinor, indexes, len(tiers))
+		}
+	})
+}
+
+// editTiers calls edit with each reference to a tier, in copies of the sections and price steps.
+func (s *EventSpec) editTiers(edit func(*holdfast.TierIndex)) {
+	s.Sections = edited(s.Sections, func(sec *Section) {
+		edit(&sec.Tier)
+		sec.Rows = edited(sec.Rows, func(row *Row) {
+			edit(&row.Tier)
+			row.Runs = edited(row.Runs, func(run *SeatRun) { edit(&run.Tier) })
+		})
+	})
+	s.Prices.Steps = edited(s.Prices.Steps, func(step *PriceStep) { edit(&step.Tier) })
+}
+
+// keepPriceTypes gives the price types their old indexes. If the default changes places with another type, it does
+// nothing: FixedField refuses that.
+func (s *EventSpec) keepPriceTypes(old *EventSpec) {
+	before, written := old.Prices.Types, s.Prices.Types
+	if len(before) == 0 || len(written) > 0 && !keepsDefault(before, written) {
+		return
+	}
+	types, indexes := []PriceType{{Name: before[0].Name, Removed: true}}, make([]int, s.PriceTypes())
+	for _, t := range before[1:] {
+		t = PriceType{Name: t.Name, TierMinor: make([]int64, len(s.Tiers)), NeedsCode: true, Removed: true}
+		types = append(types, t)
+	}
+	for i, t := range written {
+		if i > 0 {
+			indexes[i] = indexOf(types, t.Name)
+		}
+		if indexes[i] < 0 {
+			indexes[i], types = len(types), append(types, t)
+		}
+		types[indexes[i]] = t
+	}
+	s.setPriceTypes(types, indexes)
+
+	// A removed type costs as much as the default, in case a hold that has it gets newer prices.
+	for k, t := range types {
+		if k > 0 && t.Removed {
+			for i := range s.Tiers {
+				t.TierMinor[i] = s.Tiers[i].PriceMinor
+			}
+			for _, step := range s.Prices.Steps {
+				step.TypeMinor[k] = step.TypeMinor[0]
+			}
+		}
+	}
+}
+
+// keepsDefault reports whether the first price type is the same, perhaps with a new name. Neither list is empty.
+func keepsDefault(old, next []PriceType) bool {
+	return follow(old, next, 0, func(_, _ PriceType) bool { return true }) == 0
+}
+
+// setPriceTypes replaces the price types. indexes has the new index of each type; -1: it is gone.
+func (s *EventSpec) setPriceTypes(types []PriceType, indexes []int) {
+	s.Prices.Types = types
+	s.Prices.Steps = edited(s.Prices.Steps, func(step *PriceStep) {
+		step.TypeMinor = reindexed(step.TypeMinor, indexes, s.PriceTypes())
+	})
+}
+
+func (s *EventSpec) isAsWritten() bool { return len(s.Removed) == 0 && s.appendKept(nil) == nil }
+
+// WithoutRemoved returns the description as the organizer wrote it. Its indexes differ from those of s.
+func (s *EventSpec) WithoutRemoved() EventSpec {
+	if s.isAsWritten() {
+		return *s
+	}
+	out, removed := *s, s.RemovedUnits()
+	out.Sections, out.Removed = slices.Clone(s.Sections), nil
+	rows := make([][]int, len(s.Sections))
+	for i := range holdfast.SectionIndex(len(s.Sections)) {
+		if sec := &out.Sections[i]; sec.General() {
+			sec.Capacity, rows[i] = sec.Capacity-uint32(removed[SeatLocation{Section: i}]), []int{0}
+		} else {
+			sec.Rows, rows[i] = s.WrittenRows(i)
+		}
+	}
+	var sections []int
+	out.Sections, sections = without(out.Sections, func(sec Section) bool { return sec.General() && sec.Capacity == 0 })
+	out.moveSpans(s, func(at SeatLocation) (SeatLocation, bool) {
+		section, row, kept := sections[at.Section], rows[at.Section][at.Row], true
+		if sec := &s.Sections[at.Section]; !sec.General() {
+			at.Seat, kept = sec.Rows[at.Row].Position(at.Seat)
+		}
+		return SeatLocation{holdfast.SectionIndex(section), row, at.Seat}, kept && section >= 0 && row >= 0
+	})
+
+	used := map[string]bool{}
+	out.editTiers(func(t *holdfast.TierIndex) {
+		if *t != holdfast.AnyTier {
+			used[s.Tiers[*t].Name] = true
+		}
+	})
+	out.setTiers(without(s.Tiers, func(t Tier) bool { return t.Removed && !used[t.Name] }))
+	if types, indexes := without(out.Prices.Types, func(t PriceType) bool { return t.Removed }); indexes != nil {
+		indexes[0] = 0 // price steps have a default price even without types
+		out.setPriceTypes(types, indexes)
+	}
+	return out
+}
+
+// moveSpans sets the allocations to those of another description. move returns where s has each of their units.
+func (s *EventSpec) moveSpans(from *EventSpec, move func(SeatLocation) (SeatLocation, bool)) {
+	inParts := func(s *EventSpec, sp Span) bool {
+		return !s.Sections[sp.Section].General() && s.Sections[sp.Section].Rows[sp.Row].Places != nil
+	}
+	s.Allocations = edited(from.Allocations, func(a *Allocation) {
+		var spans []Span
+		for _, sp := range a.Spans {
+			for seat := sp.First; seat <= sp.Last; seat++ {
+				to, kept := move(SeatLocation{sp.Section, int(sp.Row), seat})
+				if !kept {
+					continue
+				}
+				next := Span{Section: to.Section, Row: uint16(to.Row), First: to.Seat, Last: to.Seat}
+				if n := len(spans) - 1; n >= 0 && (seat > sp.First || inParts(from, sp) || inParts(s, next)) &&
+					spans[n].Section == next.Section && spans[n].Row == next.Row && spans[n].Last+1 == next.First {
+					spans[n].Last++
+				} else {
+					spans = append(spans, next)
+				}
+			}
+		}
+		a.Spans = spans
+	})
+}
+
+// edited returns a copy of list in which edit has changed each element.
+func edited[T any](list []T, edit func(*T)) []T {
+	list = slices.Clone(list)
+	for i := range list {
+		edit(&list[i])
+	}
+	return list
+}
+
+// without returns the elements that are not gone, and the new index of each element; -1 for those that are gone.
+func without[T any](list []T, gone func(T) bool) (kept []T, indexes []int) {
+	for i, element := range list {
+		if indexes = append(indexes, -1); !gone(element) {
+			indexes[i], kept = len(kept), append(kept, element)
+		}
+	}
+	return kept, indexes
+}
+
+// reindexed returns a list of the given size with each price at its new index.
+func reindexed(prices []int64, indexes []int, size int) []int64 {
+	out := make([]int64, size)
+	for i, at := range indexes {
+		if at >= 0 {
+			out[at] = prices[i]
+		}
+	}
+	return out
+}
+
+// named is a part of a description that organizers identify by its name.
+type named interface{ name() string }
+
+func (t Tier) name() string       { return t.Name }
+func (t PriceType) name() string  { return t.Name }
+func (s Section) name() string    { return s.Name }
+func (row Row) name() string      { return row.Label }
+func (a Allocation) name() string { return a.Name }
+func (p Phase) name() string      { return p.Name }
+
+func indexOf[T named](list []T, name string) int {
+	return slices.IndexFunc(list, func(element T) bool { return element.name() == name })
+}
+
+// follow returns the index in to of element i of from; -1 if it is gone. It looks for the name. An element with a new
+// name at the same index counts as renamed if the two are alike.
+func follow[T named](from, to []T, i int, alike func(a, b T) bool) int {
+	at := indexOf(to, from[i].name())
+	if at < 0 && i < len(to) && indexOf(from, to[i].name()) < 0 && alike(from[i], to[i]) {
+		return i
+	}
+	return at
+}
