@@ -91,7 +91,7 @@ func newDetailsResponse(spec *command.EventSpec) *detailsResponse {
 	out := &detailsResponse{Show: d.Show, Description: d.Description, Venue: d.Venue.Name, Address: d.Venue.Address, TimeZone: spec.TimeZone.Name,
 		DoorsAt: at(d.Doors), StartsAt: at(d.Starts), EndsAt: at(d.Ends), Performers: d.Performers}
 	if d.Picture.Width > 0 {
-		out.Picture = picturePath(spec)
+		out.Picture = show.PicturePath(spec)
 	}
 	return out
 }

@@ -25,7 +25,8 @@ func TestNoPriceIsBelowTheTotal(t *testing.T) {
 	for i := range events {
 		spec := command.EventSpec{Name: fmt.Sprintf("event-%d", i), Currency: "eur", Tiers: []command.Tier{{Name: "A", PriceMinor: 100 + random.Int64N(20_000)}},
 			Sections: []command.Section{{Name: "Floor", Rows: []command.Row{{Label: "1", First: 1, Seats: 20, Tier: holdfast.AnyTier}}}}, Queue: command.QueueRules{Enabled: true},
-			Checkout: command.Checkout{Mode: holdfast.ModeTest, Account: "main", FeePerUnitMinor: random.Int64N(500), FeePerOrderMinor: random.Int64N(500),
+			Checkout: command.Checkout{Mode: holdfast.ModeTest, Account: "main", Invoices: true,
+				FeePerUnitMinor: random.Int64N(500), FeePerOrderMinor: random.Int64N(500),
 				FeeBps: uint16(random.IntN(1500)), TaxBps: uint16(random.IntN(2500)), TaxIncluded: random.IntN(2) == 0}}
 		event := g.cluster.LoadEvent(spec)
 		if err := g.client.OpenQueue(t.Context(), event); err != nil {
@@ -56,7 +57,14 @@ func TestNoPriceIsBelowTheTotal(t *testing.T) {
 		look(base + "/seats")
 		look(base + "/queue")
 
-		total := totalOfHold(t, g, event, b, s)
+		hold, amount := totalOfHold(t, g, event, b, s)
+		total := amount.Decimal()
+		sale := client.SellRequest{Event: event, Hold: hold, SaleKind: command.SoldByInvoice, Amount: amount}
+		if _, err := g.client.Sell(t.Context(), sale); err != nil {
+			t.Fatal(err)
+		}
+		order := b.do("GET", s.base+s.cfg.Secrets.OrderPath(event.ID, hold.Order()), nil).want(200)
+		wantTexts(t, order, "<dt>Price</dt><dd>€"+total+"<")
 		if len(shown) < 12 {
 			t.Errorf("%s: only %d prices were found: %v", spec.Name, len(shown), shown)
 		}
@@ -72,8 +80,9 @@ func TestNoPriceIsBelowTheTotal(t *testing.T) {
 	}
 }
 
-// totalOfHold returns the total that the shard asks for at the checkout, in major units.
-func totalOfHold(t *testing.T, g *testCluster, event client.EventRef, b *browser, s *testFrontend) string {
+// totalOfHold returns the hold and the total that the shard asks for at the checkout.
+func totalOfHold(t *testing.T, g *testCluster, event client.EventRef, b *browser, s *testFrontend) (
+	holdfast.HoldID, holdfast.Money) {
 	t.Helper()
 	checkout := b.do("GET", s.base+"/e/"+event.Name+"/checkout", nil).want(200)
 	id := regexp.MustCompile(`data-hold="hold_([^".]+)`).FindSubmatch(checkout.body)
@@ -88,7 +97,7 @@ func totalOfHold(t *testing.T, g *testCluster, event client.EventRef, b *browser
 	if err != nil {
 		t.Fatal(err)
 	}
-	return quote.Total.Decimal()
+	return hold, quote.Total
 }
 
 var priceOnPage, priceInAPI = regexp.MustCompile(`€([\d,]+\.\d\d)`), regexp.MustCompile(`"(?:price|amount)_minor":(\d+)`)

@@ -713,7 +713,7 @@ components:
         tier: {type: string}
         extra: {type: boolean, description: "an extra, such as parking, and no ticket"}
         price_type: {type: string, description: "such as child, if the event has price types"}
-        price_minor: {type: integer, description: "what an order of this ticket alone costs, with all fees and tax"}
+        price_minor: {type: integer, description: "what an order of this ticket alone costs, with all fees and tax; in an order: its part of the total"}
     Hold:
       type: object
       additionalProperties: false

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/statement"
 	"github.com/holdfast-db/holdfast/frontend/ticket"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/sales"
 )
 
 // orderResponse is an order as its buyer sees it.
@@ -235,8 +236,11 @@ func (s *Secrets) TicketSigner() (*ticket.Signer, error) {
 // ticketsOf returns an order's tickets, one for each seat that it has or had.
 func (s *Server) ticketsOf(v *eventcache.View, o client.Order) ([]ticketResponse, error) {
 	tickets := make([]ticketResponse, 0, len(o.Seats))
+	sold := sales.Order{Seats: o.Seats, Prices: o.Prices, LineItems: o.LineItems}
+	paid := sold.FullPrices(v.Event.Spec, v.Event.Layout)
 	for i, seat := range o.Seats {
 		t := ticketResponse{Seat: describeSeat(v, seat, o.Prices[i]), Reason: invalidReasons[o.State]}
+		t.Seat.PriceMinor = paid[i]
 		switch {
 		case v.Event.Spec.Stage == command.StageCancelled:
 			t.Reason = locale.Message("cancelled")

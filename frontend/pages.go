@@ -236,7 +236,7 @@ func (p *pageRequest) headOf(spec *command.EventSpec) page.EventHead {
 	head.Performers, head.ContactName, head.ContactMail = spec.Details.Performers, spec.Details.Contact.Name, spec.Details.Contact.Mail
 	head.Cancelled, head.PostponedFrom = spec.Stage == command.StageCancelled, show.Date(spec.Postponed.FromMs, spec, p.locale)
 	if picture := spec.Details.Picture; picture.Width > 0 {
-		head.Picture = &page.Picture{URL: picturePath(spec), Width: int(picture.Width), Height: int(picture.Height)}
+		head.Picture = &page.Picture{URL: show.PicturePath(spec), Width: int(picture.Width), Height: int(picture.Height)}
 	}
 	return head
 }
@@ -341,7 +341,7 @@ func (p *pageRequest) seats(indexes []holdfast.SeatIndex, prices []command.SeatP
 	for i, index := range indexes {
 		seat := describeSeat(&p.view, index, prices[i])
 		seats[i] = page.Seat{Index: index, Section: seat.Section, Row: seat.Row, Number: seat.Number, Tier: seat.Tier,
-			Extra: seat.Extra, PriceType: seat.PriceType, Price: p.money(prices[i].AmountMinor)}
+			Extra: seat.Extra, PriceType: seat.PriceType, Price: p.money(seat.PriceMinor)}
 	}
 	return seats
 }

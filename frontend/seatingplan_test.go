@@ -82,3 +82,26 @@ func TestRealHallsSellWithTheirSeatLabels(t *testing.T) {
 	}
 	newBrowser(t).api(s, "GET", "/api/v1/events/handball/map", nil).want(200)
 }
+
+func TestPagesShowThePlanAsItWasChangedDuringTheSale(t *testing.T) {
+	first := arenaSpec("handball")
+	first.Tiers = append(first.Tiers, command.Tier{Name: "Cheap", PriceMinor: 500})
+	first.Sections = append(first.Sections, command.Section{Name: "Terrace", Tier: 1, Capacity: 9})
+	g, next := newTestCluster(t, first), arenaSpec("handball")
+	row := &next.Sections[0].Rows[1] // loses the seats 4 and 6, and gets seat 7
+	*row = command.NewRow("7", holdfast.AnyTier, append([]command.Seat{{Label: "7"}}, row.SeatList()[:4]...))
+	if _, err := g.client.ApplyEvent(t.Context(), next); err != nil {
+		t.Fatal(err)
+	}
+	s, b := g.serve(), newBrowser(t)
+	wantTexts(t, b.api(s, "GET", "/api/v1/events/handball/map", nil),
+		`"indexes":[30,15,16,17,18],"labels":["7","5","3","1","2"],"aisles":[4]`)
+	for _, path := range []string{"/", "/e/handball", "/e/handball/seats"} {
+		page := string(b.do("GET", s.base+path, nil).want(200).body)
+		if !strings.Contains(page, "€18.00") || strings.Contains(page, "5.00") || strings.Contains(page, "Terrace") {
+			t.Errorf("%s shows what was removed:\n%s", path, page)
+		}
+	}
+	in := createHoldRequest{Seats: []holdfast.SeatIndex{30, 15}}
+	wantTexts(t, b.api(s, "POST", "/api/v1/events/handball/holds", in), "row 7, seat 7", "row 7, seat 5")
+}

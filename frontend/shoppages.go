@@ -2,7 +2,6 @@ package frontend
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -138,7 +137,7 @@ func (p *pageRequest) writeEvent(w io.Writer) error {
 func (p *pageRequest) structured() map[string]any {
 	spec, site, picture := &p.view.Event.Spec, p.s.cfg.PublicURL, ""
 	if spec.Details.Picture.Width > 0 {
-		picture = site + picturePath(spec)
+		picture = site + show.PicturePath(spec)
 	}
 	var offers []show.Offer
 	for _, t := range p.tiers() {
@@ -167,11 +166,6 @@ func (s *Server) calendarFile(w http.ResponseWriter, r *http.Request) {
 	s.bytes(w, http.StatusOK, show.CalendarType, file)
 }
 
-// picturePath returns the path of the event's picture. It includes the content hash, so browsers can cache it forever.
-func picturePath(spec *command.EventSpec) string {
-	return fmt.Sprintf("/e/%s/picture?v=%x", url.PathEscape(spec.Name), spec.Details.Picture.Hash[:12])
-}
-
 func (s *Server) pictureFile(w http.ResponseWriter, r *http.Request) {
 	event, err := s.events.Get(r.Context(), r.PathValue("event"))
 	var picture []byte
@@ -187,7 +181,7 @@ func (s *Server) pictureFile(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, apierror.NotFound("picture"))
 		return
 	}
-	if r.RequestURI == picturePath(event.Spec()) {
+	if r.RequestURI == show.PicturePath(event.Spec()) {
 		w.Header().Set("Cache-Control", "public, max-age=31536000, immutable")
 	}
 	s.bytes(w, http.StatusOK, kind, picture)
@@ -355,6 +349,7 @@ func (s *Server) orderPage(w http.ResponseWriter, r *http.Request) {
 	seats, answers := p.seats(order.Seats, order.Prices), p.ticketAnswers(&order)
 	for i, t := range tickets {
 		ticket := page.Ticket{Seat: seats[i], Code: t.Code, QR: []byte(t.QR), Answers: answers[t.Seat.Index]}
+		ticket.Price = p.money(t.Seat.PriceMinor)
 		if !t.Valid {
 			ticket.InvalidReason = capitalize(p.locale.Text(t.Reason))
 		}

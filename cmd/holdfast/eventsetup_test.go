@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -329,4 +330,34 @@ func TestWheelchairSpacesAreReleasedAfterSeatsWereRemoved(t *testing.T) {
 	s.prints(exitDenied, "row A, seat 1", "hold", "create", "gala", "--seat", "Hall/A/1")
 	s.must("order", "invoice", "gala", last)
 	s.prints(exitOK, "row A, seat 1", "hold", "create", "gala", "--best", "1")
+}
+
+// A theatre with Roman rows and a pit, from a list with one line per seat.
+func TestImportedHallSellsWithItsLabels(t *testing.T) {
+	list := "section,row,seat,tier,access\n" + strings.Repeat("Pit,,,a,\n", 100)
+	for _, row := range "ABCDEFGHIJKL" {
+		for seat := 1; seat <= 24; seat++ {
+			if list += fmt.Sprintf("Stalls,%c,%d,a,", row, seat); row == 'A' && (seat <= 2 || seat >= 23) {
+				list += "wheelchair"
+			}
+			list += "\n"
+		}
+	}
+	for row := range strings.FieldsSeq("I II III IV V VI VII VIII") {
+		for seat := 1; seat <= 44; seat++ {
+			list += fmt.Sprintf("Upper Ring,%s,%d,a,\n", row, seat)
+		}
+	}
+	s := newShell(t)
+	plan := tempFile(t, s.must("venue", "import", "--format", "csv", tempFile(t, list)))
+	head, _, _ := strings.Cut(strings.Replace(paidEvent, "venue: {", "venue: {plan: file, ", 1), "sections:")
+	file := filepath.Join(filepath.Dir(plan), "event.yaml")
+	if err := os.WriteFile(file, []byte(head), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s.prints(exitOK, `"capacity": 740`, "event", "apply", "-f", file, "-o", "json")
+	s.must("event", "open", "gala")
+	s.prints(exitOK, "Stalls, row A, seat 1\n", "hold", "create", "gala", "--wheelchair", "1")
+	s.prints(exitOK, "Upper Ring, row VIII, seat 44", "hold", "create", "gala", "--seat", "Upper Ring/VIII/44")
+	s.prints(exitUsage, "no such seat", "hold", "create", "gala", "--seat", "Upper Ring/J/1")
 }

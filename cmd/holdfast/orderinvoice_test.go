@@ -164,3 +164,39 @@ func TestOrderFindReadsMailFromStdin(t *testing.T) {
 		t.Errorf("an invalid address: exit %d", code)
 	}
 }
+
+func TestBoxOfficeAsksTheQuestions(t *testing.T) {
+	s, keys := newShell(t), tempFile(t, strings.Repeat("07", 32))
+	s.applies(strings.Replace(paidEvent, "main}", "main, invoices: true}", 1)+`questions:
+  - {name: guest, label: Name, per: ticket, required: true}
+  - {name: terms, label: House rules, type: consent, required: true}
+`, exitOK, "")
+	s.must("event", "open", "gala")
+	hold := field(t, s.must("hold", "create", "gala", "--best", "2", "-o", "json"), "hold")
+	s.prints(exitUsage, "terms: House rules (yes)", "order", "invoice", "gala", hold)
+	sell := []string{"order", "invoice", "gala", hold, "--master-keys-file", keys, "-o", "json", "--answers"}
+	for answers, want := range map[string]string{
+		"{terms: yes, guest: Ann}":            "guest: an answer is missing",
+		"{terms: no, guest: [Ann, Bob]}":      "terms: an answer is missing",
+		"{terms: yes, guest: [Ann, Bob, Cy]}": "too many answers",
+	} {
+		s.prints(exitUsage, want, append(sell, tempFile(t, answers))...)
+	}
+	order := field(t, s.must(append(sell, tempFile(t, "{terms: yes, guest: [Ann, Bob]}"))...), "order")
+
+	withStdin(t, "ann@example.org\n") // an address that comes later keeps the answers
+	s.must("order", "mail", "gala", order, "--mail", "--master-keys-file", keys)
+	s.prints(exitOK, "Bob", "report", "attendees", "gala", "--master-keys-file", keys)
+
+	hold = field(t, s.must("hold", "create", "gala", "--best", "2", "-o", "json"), "hold")
+	s.must("order", "invoice", "gala", hold, "--skip-questions")
+}
+
+func tempFile(t *testing.T, text string) string {
+	t.Helper()
+	name := filepath.Join(t.TempDir(), "file")
+	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return name
+}

@@ -118,10 +118,22 @@ func TestSmallHallShowsAllSeatsAtOnce(t *testing.T) {
 	v.open("/e/" + *event + "/seats")
 	v.until("all seats are shown", `document.body.dataset.ready === 'seats' && document.querySelectorAll('.plan .seat.free').length === 160`)
 	v.shoot("small-hall")
-	shift := eval[float64](v, `new Promise(done => { let sum = 0;
-		new PerformanceObserver(list => list.getEntries().forEach(e => sum += e.value)).observe({ type: 'layout-shift', buffered: true }); setTimeout(() => done(sum), 300); })`)
-	if shift > 0.02 {
-		t.Errorf("the page moved by %.3f", shift)
-	}
+	v.standsStill()
 	v.wellBehaved()
+}
+
+// standsStill fails if anything has moved since the page began to load.
+func (v *tab) standsStill() {
+	v.t.Helper()
+	moved := eval[string](v, `new Promise(done => {
+		let moved = '';
+		const note = s => moved += ' ' + (s.node?.outerHTML ?? s.node?.data)?.slice(0, 60) + ' by '
+			+ [s.currentRect.x - s.previousRect.x, s.currentRect.y - s.previousRect.y];
+		new PerformanceObserver(list => list.getEntries().forEach(e => e.sources.forEach(note)))
+			.observe({ type: 'layout-shift', buffered: true });
+		setTimeout(() => done(moved && location.pathname + moved), 1200); // a countdown ticks once
+	})`)
+	if moved != "" {
+		v.t.Errorf("layout shift on the %s: %s", v.screen.name, moved)
+	}
 }

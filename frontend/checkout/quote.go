@@ -39,10 +39,7 @@ func LineItems(event *client.Event, items []command.LineItem, seats []holdfast.S
 			}
 			continue
 		}
-		text := statement.LineItemTexts[item.Kind]
-		if item.Kind == holdfast.LineItemFee && event.Spec.Checkout.FeeName != "" {
-			text = event.Spec.Checkout.FeeName
-		}
+		text := statement.LineItemText(&event.Spec, item.Kind)
 		out = append(out, LineItem{Text: text, AmountMinor: item.AmountMinor})
 	}
 	return out

@@ -81,7 +81,8 @@ func drawHall(s *client.Sales) (h hall) {
 		section := &e.Spec.Sections[i]
 		tile := drawing{Name: section.Name, Sold: n.Sold, Capacity: n.Sold + n.Held + n.Paying + n.Free}
 		switch {
-		case tile.Capacity+n.Blocked == 0, e.Spec.IsExtra(holdfast.SectionIndex(i)): // skip removed sections and extras
+		case tile.Capacity+n.Blocked == 0, len(units[i]) == 0,
+			e.Spec.IsExtra(holdfast.SectionIndex(i)): // removed, or no part of the hall
 		case section.General() || len(s.Seats) > dotsMax || len(units) > largeTilesMax && isStrip(section):
 			dots := min(len(units[i]), sampleMax, dotsMax/len(units))
 			columns := int(math.Ceil(math.Sqrt(1.5 * float64(dots))))
@@ -119,9 +120,15 @@ func isStrip(s *command.Section) bool {
 // drawSeats adds the seats of a section to the plan or, if they have no positions, to its tile in centred rows.
 func drawSeats(s *client.Sales, units []holdfast.SeatIndex, plan, tile *drawing) {
 	var box image.Rectangle
+	first, _ := s.Event.Layout.SeatLocation(units[0])
+	rows, indexes := s.Event.Spec.WrittenRows(first.Section)
 	for _, unit := range units {
 		at, _ := s.Event.Layout.SeatLocation(unit)
-		if row := &s.Event.Spec.Sections[at.Section].Rows[at.Row]; len(row.Points) > 0 {
+		position, kept := s.Event.Spec.Sections[at.Section].Rows[at.Row].Position(at.Seat)
+		if at.Row, at.Seat = indexes[at.Row], position; !kept || at.Row < 0 {
+			continue
+		}
+		if row := &rows[at.Row]; len(row.Points) > 0 {
 			plan.add(pointOf(row.Points[at.Seat]), s.Seats[unit])
 			box = box.Union(around(pointOf(row.Points[at.Seat])))
 		} else {

@@ -56,6 +56,7 @@ type messageView struct {
 	When       string // may be empty, like Doors and Where
 	Doors      string
 	Where      string
+	Picture    string // its URL, which is the same for all buyers; may be empty
 	Performers string
 	Contact    string // the organizer's name and mail address
 	Order      string
@@ -118,7 +119,7 @@ func (t templates) compose(s *subject, reason holdfast.NotificationReason, name 
 		v.Seats = append(v.Seats, label)
 	}
 	for _, line := range s.LineItems {
-		v.LineItems = append(v.LineItems, lineItemView{tr.Text(statement.LineItemTexts[line.Kind]), tr.Money(line.Amount)})
+		v.LineItems = append(v.LineItems, lineItemView{tr.Text(statement.LineItemText(s.Spec, line.Kind)), tr.Money(line.Amount)})
 	}
 	if s.Refunded.AmountMinor > 0 {
 		v.Refunded = tr.Money(s.Refunded)
@@ -126,13 +127,19 @@ func (t templates) compose(s *subject, reason holdfast.NotificationReason, name 
 	v.When, v.Doors, v.Where = show.When(s.Spec, tr), show.Clock(s.Spec.Details.Doors, s.Spec), show.Where(s.Spec)
 	d := &s.Spec.Details
 	v.Performers, v.Contact = strings.Join(d.Performers, ", "), strings.Trim(d.Contact.Name+", "+d.Contact.Mail, ", ")
+	site := ""
+	if u, err := url.Parse(link); err == nil && u.Host != "" {
+		site = u.Scheme + "://" + u.Host
+	}
+	if d.Picture.Width > 0 && site != "" {
+		v.Picture = site + show.PicturePath(s.Spec)
+	}
 	if l, err = t.write(v); err != nil {
 		return l, true, err
 	}
-	if site, err := url.Parse(link); err == nil && (reason == holdfast.NotificationPaid || reason == holdfast.NotificationPostponed) {
+	if reason == holdfast.NotificationPaid || reason == holdfast.NotificationPostponed {
 		// People share calendar entries, so link to the event page: the order link would give access to the tickets.
-		site.Path, site.RawQuery = "/e/"+s.EventName, ""
-		l.Calendar = show.Calendar(s.Spec, site.String(), s.Version, s.SoldAt)
+		l.Calendar = show.Calendar(s.Spec, site+"/e/"+s.EventName, s.Version, s.SoldAt)
 	}
 	l.Subject = oneLine(tr.Text(texts.subject, "title", s.Title))
 	return l, true, nil

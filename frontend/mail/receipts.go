@@ -62,7 +62,7 @@ func (r *Receipts) Send(ctx context.Context, o statement.Notification) error {
 	}
 	to, found, err := r.cfg.Vault.Lookup(ctx, r.cfg.PersonalData, o.Event, o.Order.Hold())
 	switch {
-	case err == nil && !found:
+	case err == nil && (!found || to.Mail == ""):
 		r.cfg.Logger.Debug("no receipt: the buyer gave no address, or it was erased", "order", o.Order.String())
 		return nil
 	case errors.Is(err, holdfast.Internal):

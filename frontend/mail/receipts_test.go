@@ -111,6 +111,7 @@ func TestReceiptHasDateVenueAndCalendarEntry(t *testing.T) {
 	event.Spec.TimeZone.Name = "Europe/Berlin"
 	event.Spec.Details = command.Details{Venue: command.Venue{Name: "Stadttheater", Address: "Theaterplatz 1, Berlin"},
 		Doors: command.LocalTime{UnixMs: 1_804_873_500_000, Local: "2027-03-12 18:45"}, Starts: command.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"}}
+	event.Spec.Details.Picture = command.Picture{Hash: [32]byte{0xAB}, Width: 16, Height: 9}
 	if _, err := s.client.ApplyEvent(t.Context(), event.Spec); err != nil {
 		t.Fatal(err)
 	}
@@ -132,6 +133,9 @@ func TestReceiptHasDateVenueAndCalendarEntry(t *testing.T) {
 		if strings.Count(string(body), want) != 2 {
 			t.Errorf("the text and the HTML part must have %q:\n%s", want, body)
 		}
+	}
+	if want := `<img src=3D"https://tickets.example/e/concert/picture?v=3Dab00`; !strings.Contains(string(body), want) {
+		t.Errorf("the HTML part lacks the picture:\n%s", body)
 	}
 	attached, err := mixed.NextPart()
 	if err != nil {

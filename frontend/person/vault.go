@@ -51,8 +51,11 @@ const (
 // ciphertext for the shard's log. The key is stored first, since a ciphertext in the log would be unreadable without
 // it.
 func (v *Vault) Encrypt(ctx context.Context, event holdfast.EventID, hold holdfast.HoldID, p Person) (blob []byte, err error) {
-	if p, err = Clean(p); err != nil {
-		return nil, err
+	// A customer at the box office may answer questions without giving an address.
+	if p == (Person{}) || p != (Person{Answers: p.Answers}) {
+		if p, err = Clean(p); err != nil {
+			return nil, err
+		}
 	}
 	key := make([]byte, dataKeyBytes)
 	rand.Read(key)

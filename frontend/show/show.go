@@ -4,6 +4,7 @@ package show
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -92,4 +93,9 @@ func Date(unixMs int64, spec *command.EventSpec, l *locale.Locale) string {
 		return ""
 	}
 	return l.Date(timezone.In(unixMs, spec.TimeZone.Name))
+}
+
+// PicturePath returns the path of an event's picture. It has the picture's hash, so that browsers may keep it forever.
+func PicturePath(spec *command.EventSpec) string {
+	return fmt.Sprintf("/e/%s/picture?v=%x", spec.Name, spec.Details.Picture.Hash[:12])
 }

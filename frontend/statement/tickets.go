@@ -51,3 +51,11 @@ func ticketText(spec *command.EventSpec, tier holdfast.TierIndex, kind string) s
 	}
 	return spec.Tiers[tier].Name + ", " + kind
 }
+
+// LineItemText names a kind of line item. Fees have the name that the organizer gave them.
+func LineItemText(spec *command.EventSpec, kind holdfast.LineItemKind) string {
+	if kind == holdfast.LineItemFee && spec.Checkout.FeeName != "" {
+		return spec.Checkout.FeeName
+	}
+	return LineItemTexts[kind]
+}

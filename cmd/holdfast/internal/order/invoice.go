@@ -1,6 +1,9 @@
 package order
 
 import (
+	"cmp"
+	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"os"
@@ -13,14 +16,16 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/frontend"
+	"github.com/holdfast-db/holdfast/frontend/checkout"
 	"github.com/holdfast-db/holdfast/frontend/person"
 	"github.com/holdfast-db/holdfast/frontend/statement"
+	"github.com/holdfast-db/holdfast/frontend/yamlfile"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
 func (a *app) orderInvoice() *cobra.Command {
-	var repeat, keys string
-	var mail bool
+	var repeat string
+	var customer customerFlags
 	c := &cobra.Command{
 		Use:   "invoice EVENT HOLD",
 		Short: "Sell a hold by invoice",
@@ -29,7 +34,11 @@ organizer collects the money. The event's checkout rules must have invoices: tru
 and tax.
 
 With --mail the buyer gets the tickets by mail: the first line of standard input is the address, the second the name.
-"order tickets" prints them, for example at the counter.`,
+"order tickets" prints them, for example at the counter.
+
+--answers names a YAML file with the answers to the event's questions, such as {terms: yes, guest: [Ann, Bob]}. A
+question per ticket has a list, in the order of the hold's seats. If a required answer is missing, the command lists
+the questions and sells nothing.`,
 		Example: `  holdfast hold create harbour-arena-last-night --buyer acme --best 8
   holdfast order invoice harbour-arena-last-night hold_0000018b0a5e4f1c9d2a6b3c8e7f0011
   holdfast order invoice harbour-arena-last-night hold_0000018b0a5e4f1c9d2a6b3c8e7f0011 --mail --master-keys-file keys < buyer.txt`,
@@ -52,42 +61,121 @@ With --mail the buyer gets the tickets by mail: the first line of standard input
 				return err
 			}
 			a.Layout = event.Layout
-			var contact holdfast.ContactID
-			if mail {
-				if contact, err = storeBuyer(cmd, c, event.EventRef, hold, keys); err != nil {
-					return err
-				}
+			contact, err := customer.store(cmd, c, &event, hold)
+			if err != nil {
+				return err
 			}
 			return a.invoice(cmd, c, hold, client.SellRequest{CommandID: id, Event: event.EventRef, Contact: contact})
 		},
 	}
-	c.Flags().BoolVar(&mail, "mail", false, "send the tickets to the address on standard input")
-	c.Flags().StringVar(&keys, "master-keys-file", os.Getenv(cli.MasterKeysEnv), "file with the master keys, for --mail; also from "+cli.MasterKeysEnv)
+	c.Flags().BoolVar(&customer.mail, "mail", false, "send the tickets to the address on standard input")
+	c.Flags().StringVar(&customer.keys, "master-keys-file", os.Getenv(cli.MasterKeysEnv),
+		"file with the master keys, for --mail and --answers; also from "+cli.MasterKeysEnv)
+	c.Flags().StringVar(&customer.answers, "answers", "", "file with the answers to the event's questions")
+	c.Flags().BoolVar(&customer.skipQuestions, "skip-questions", false, "sell without answers, even required ones")
 	cli.CommandFlag(c, &repeat)
 	return c
 }
 
-// storeBuyer stores the name and address on standard input with the hold, as the checkout does. Nothing is sold yet.
-func storeBuyer(cmd *cobra.Command, c *client.Client, event client.EventRef, hold holdfast.HoldID, keys string) (contact holdfast.ContactID, err error) {
-	masters, err := person.ReadMasterKeys(keys)
-	if err != nil {
-		return contact, err
+// customerFlags say where the personal data of a customer at the box office comes from. It is never an argument,
+// because other users of the machine can see those.
+type customerFlags struct {
+	keys, answers       string
+	mail, skipQuestions bool
+}
+
+// store stores the customer's address, name and answers with the hold, as the checkout does. Nothing is sold yet.
+func (f *customerFlags) store(cmd *cobra.Command, c *client.Client, e *client.Event, hold holdfast.HoldID) (
+	contact holdfast.ContactID, err error) {
+	var buyer person.Person
+	if f.answers != "" || !f.skipQuestions {
+		h, err := c.GetHold(cmd.Context(), e.EventRef, hold)
+		if err == nil {
+			buyer.Answers, err = readAnswers(cmd, f.answers, e, h.Seats)
+		}
+		if err != nil {
+			return contact, err
+		}
 	}
-	text, err := io.ReadAll(io.LimitReader(cmd.InOrStdin(), 1<<10))
-	if err != nil {
-		return contact, err
+	if !f.mail && buyer == (person.Person{}) {
+		return contact, nil
 	}
-	mail, name, _ := strings.Cut(string(text), "\n")
-	buyer, err := person.Clean(person.Person{Mail: mail, Name: name})
+	masters, err := person.ReadMasterKeys(f.keys)
 	if err != nil {
 		return contact, err
 	}
 	vault := person.NewVault(masters, c)
-	blob, err := vault.Encrypt(cmd.Context(), event.ID, hold, buyer)
+	if f.mail {
+		text, err := io.ReadAll(io.LimitReader(cmd.InOrStdin(), 1<<10))
+		if err != nil {
+			return contact, err
+		}
+		buyer.Mail, buyer.Name, _ = strings.Cut(string(text), "\n")
+		if buyer, err = person.Clean(buyer); err != nil {
+			return contact, err
+		}
+		contact = vault.ContactID(e.ID, buyer.Mail)
+	}
+	blob, err := vault.Encrypt(cmd.Context(), e.ID, hold, buyer)
 	if err != nil {
 		return contact, err
 	}
-	return vault.ContactID(event.ID, buyer.Mail), c.PutPerson(cmd.Context(), event, hold, blob)
+	return contact, c.PutPerson(cmd.Context(), e.EventRef, hold, blob)
+}
+
+// answerList is one answer, or a list with one for each ticket.
+type answerList []string
+
+func (l *answerList) UnmarshalYAML(decode func(any) error) error {
+	if *l = make(answerList, 1); decode(&(*l)[0]) == nil {
+		return nil
+	}
+	return decode((*[]string)(l))
+}
+
+// readAnswers reads and checks the answers for an order of these units. Without a path there are none.
+func readAnswers(cmd *cobra.Command, path string, e *client.Event, units []holdfast.SeatIndex) (person.Answers, error) {
+	file := map[string]answerList{}
+	if path != "" {
+		if err := yamlfile.Read(path, 64<<10, &file); err != nil {
+			return person.Answers{}, console.Usage(cmd, "--answers: %v", err)
+		}
+	}
+	values, questions := map[string]string{}, ""
+	for q, seat := range checkout.Questions(e, units) {
+		if list := file[q.Name]; len(list) > 0 {
+			values[checkout.AnswerKey(q.Name, seat)], file[q.Name] = list[0], list[1:]
+		}
+	}
+	for name, rest := range file {
+		if len(rest) > 0 {
+			return person.Answers{}, console.Usage(cmd, "--answers: %q is no question, or has too many answers", name)
+		}
+	}
+	answers, err := checkout.CheckAnswers(e, units, values)
+	if invalid, ok := errors.AsType[*holdfast.Error](err); ok {
+		for _, q := range e.Spec.Questions {
+			questions += "\n  " + describeQuestion(q)
+		}
+		name, _, _ := strings.Cut(strings.TrimPrefix(invalid.Field, checkout.AnswerField), ".")
+		err = console.Usage(cmd, "%s: an answer is missing or invalid; nothing was sold. Give --answers FILE for:%s",
+			name, questions)
+	}
+	return answers, err
+}
+
+func describeQuestion(q command.Question) string {
+	form := cmp.Or(strings.Join(q.Choices, " | "), "one line")
+	if q.Kind == command.AskConsent {
+		form = person.Yes
+	}
+	if q.PerTicket {
+		form += ", for each ticket"
+	}
+	if !q.Required {
+		form += ", optional"
+	}
+	return fmt.Sprintf("%s: %s (%s)", q.Name, q.Label, form)
 }
 
 func (a *app) invoice(cmd *cobra.Command, c *client.Client, hold holdfast.HoldID, sale client.SellRequest) error {
