@@ -186,7 +186,7 @@ func TestBoxOfficeAsksTheQuestions(t *testing.T) {
 
 	withStdin(t, "ann@example.org\n") // an address that comes later keeps the answers
 	s.must("order", "mail", "gala", order, "--mail", "--master-keys-file", keys)
-	s.prints(exitOK, "Bob", "report", "attendees", "gala", "--master-keys-file", keys)
+	s.prints(exitOK, "Bob", "report", "tickets", "gala", "--master-keys-file", keys)
 
 	hold = field(t, s.must("hold", "create", "gala", "--best", "2", "-o", "json"), "hold")
 	s.must("order", "invoice", "gala", hold, "--skip-questions")

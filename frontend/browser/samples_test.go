@@ -8,7 +8,10 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/frontend/page"
@@ -54,6 +57,31 @@ func serveSamples(t testing.TB) string {
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)
 	return server.URL
+}
+
+// On a slow network a page is painted before its scripts arrive. They must not move anything.
+func TestPagesDoNotMoveWhenTheirScriptsArrive(t *testing.T) {
+	samples := serveSamples(t)
+	slow := httptest.NewServer(&httputil.ReverseProxy{
+		Rewrite: func(r *httputil.ProxyRequest) {
+			r.Out.URL.Scheme, r.Out.URL.Host, _ = strings.Cut(samples, "://")
+			if strings.HasSuffix(r.In.URL.Path, ".js") {
+				time.Sleep(150 * time.Millisecond)
+			}
+		},
+		ModifyResponse: func(r *http.Response) error { r.Header.Set("Cache-Control", "no-store"); return nil },
+	})
+	t.Cleanup(slow.Close)
+	for _, screen := range []screen{phone, desktop} {
+		t.Run(screen.name, func(t *testing.T) {
+			t.Parallel()
+			v := visit(t, slow.URL, screen)
+			for _, state := range sample.All() {
+				v.open("/state/" + state.Name)
+				v.standsStill()
+			}
+		})
+	}
 }
 
 // A small draw with three batches of joins and a round of a random beacon, computed by package fsm/draw.

@@ -100,7 +100,6 @@ form?.addEventListener('submit', async e => {
 // A changed price type or extra shows the new total at once.
 const update = $('#update-prices');
 if (update) {
-  update.hidden = true;
   for (const select of $$('select[name^=type-], select[name^=extra-]')) select.addEventListener('change', () => form.requestSubmit(update));
 }
 

@@ -83,7 +83,6 @@ function tick() {
 // activate starts the countdowns below root.
 export function activate(root = document) {
   for (const element of $$('.countdown[data-remaining]', root)) if (element.dataset.remaining > 0) countDown(element, Number(element.dataset.remaining));
-  for (const element of $$('.needs-js', root)) element.hidden = false;
 }
 
 // refresh loads this page again and replaces its content, without a flash and without stopping the sound.
