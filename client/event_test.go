@@ -40,16 +40,22 @@ func TestApplyEventCreatesAndChanges(t *testing.T) {
 	if err := c.OpenSale(t.Context(), created.EventRef); err != nil {
 		t.Fatal(err)
 	}
+	last := client.HoldRequest{Event: created.EventRef, Buyer: holdfast.BuyerID{1},
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{9}}}}
+	if _, err := c.Hold(t.Context(), last); err != nil {
+		t.Fatal(err)
+	}
 	var refused *client.Refusal
 	_, err = c.ApplyEvent(t.Context(), hall("evening", 9, 10))
-	if !errors.As(err, &refused) || !errors.Is(err, holdfast.EventConflict) || refused.Field != "sections[0].rows[0]" || refused.Reason == "" {
-		t.Errorf("removing a seat returned %v", err)
+	if !errors.As(err, &refused) || !errors.Is(err, holdfast.EventConflict) || refused.Field != "sections" ||
+		refused.Reason == "" || len(refused.Unavailable) != 1 {
+		t.Errorf("removing a held seat returned %v", err)
 	}
 	if _, err := c.ApplyEvent(t.Context(), command.EventSpec{Name: "Not a name"}); !errors.Is(err, holdfast.Invalid) {
 		t.Errorf("an invalid description returned %v", err)
 	}
 	e, err := c.Event(t.Context(), client.Named("evening"))
-	if err != nil || e.Spec.Title != "An evening" || e.Sale != holdfast.SaleOpen || e.Total.Free != 20 {
+	if err != nil || e.Spec.Title != "An evening" || e.Sale != holdfast.SaleOpen || e.Total.Free != 19 {
 		t.Errorf("reading the event returned %+v, %v", e, err)
 	}
 }

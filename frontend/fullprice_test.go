@@ -63,7 +63,7 @@ func TestNoPriceIsBelowTheTotal(t *testing.T) {
 		if _, err := g.client.Sell(t.Context(), sale); err != nil {
 			t.Fatal(err)
 		}
-		order := b.do("GET", s.base+s.cfg.Secrets.OrderPath(event.ID, hold.Order()), nil).want(200)
+		order := b.do("GET", s.base+s.cfg.Secret.OrderPath(event.ID, hold.Order(), 0), nil).want(200)
 		wantTexts(t, order, "<dt>Price</dt><dd>€"+total+"<")
 		if len(shown) < 12 {
 			t.Errorf("%s: only %d prices were found: %v", spec.Name, len(shown), shown)

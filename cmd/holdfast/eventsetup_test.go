@@ -250,7 +250,7 @@ sections: [{name: Hall, tier: a, rows: [{row: A, seats: "2-4, 4A, 5-8"}]}]
 	s.prints(exitUsage, "no such seat", "hold", "create", "gala", "--seat", "Hall/A/1")
 	added := hold("Hall/A/4A")
 	s.prints(exitOK, "7.00 EUR", "hold", "price", "gala", added, "student", "--buyer", "Hall/A/4A")
-	s.prints(exitDenied, "price type", "hold", "price", "gala", added, "child", "--buyer", "Hall/A/4A")
+	s.prints(exitConflict, "stay as they were", "hold", "price", "gala", added, "child", "--buyer", "Hall/A/4A")
 
 	s.applies(first, exitConflict, "seat 4A")
 	s.must("hold", "release", "gala", added, "--buyer", "Hall/A/4A")

@@ -53,7 +53,7 @@ func TestBuyWithAnExtraAndAnswers(t *testing.T) {
 		chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"), chromedp.SendKeys(chromedp.CSS("#name"), "Ada"),
 		chromedp.SendKeys(chromedp.CSS(".questions:first-of-type input"), "Ben Vogel"),
 		chromedp.Click(chromedp.CSS(`[name="answers.terms"]`)))
-	v.until("the script runs", `document.querySelector('#update-prices').hidden`)
+	v.until("the script runs", `document.readyState === 'complete' && !document.querySelector('#update-prices').offsetParent`)
 	v.eval("add parking", `{ const s = document.querySelector('.extras select'); s.value = 1; s.dispatchEvent(new Event('change')); }`)
 	v.until("the total has it", `document.readyState === 'complete' && document.querySelector('#quote').textContent.includes('Parking')`)
 	v.check("extras-checkout")

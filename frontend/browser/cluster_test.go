@@ -325,7 +325,7 @@ func TestDrawIsVerifiedByBrowserAndOperator(t *testing.T) {
 	for _, v := range visitors {
 		v.open("/e/rows/draw")
 		v.until("the draw is published", `document.querySelector('#verify[data-drawn]') || void location.reload()`)
-		v.until("the scripts have started", `!document.querySelector('.needs-js').hidden`)
+		v.until("the scripts have started", `document.readyState === 'complete' && !!document.querySelector('.needs-js').offsetParent`)
 		v.do("verify", chromedp.Click(chromedp.CSS("#verify-draw")), chromedp.WaitVisible(chromedp.CSS("#result")))
 		checks := v.text("#checks")
 		if strings.Contains(checks, "wrong") || v.text("#result") != "The draw is correct." {
