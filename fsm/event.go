@@ -415,8 +415,10 @@ func (m *Machine) executeAudited(cmd []byte) holdfast.Outcome {
 	before := m.before(cmd)
 	outcome := m.execute(cmd, undecided)
 	record := &audit.Record{Index: m.state.index, WallMs: m.state.wallMs, Author: m.author, Outcome: outcome, Command: bytes.Clone(cmd), Before: before}
-	if c, err := m.decoder.OpenQueue(cmd); err == nil { // a person who knows the secret before the draw can predict the order
-		record.Command = packed(&command.OpenQueue{Header: c.Header, Secret: hiddenSecret})
+	if command.KindOf(cmd) == command.KindOpenQueue { // anyone who reads the secret before the draw can predict the order
+		if c, err := m.decoder.OpenQueue(cmd); err == nil {
+			record.Command = packed(&command.OpenQueue{Header: c.Header, Secret: hiddenSecret})
+		}
 	}
 	m.state.audit.Add(record)
 	return outcome
