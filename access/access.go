@@ -90,8 +90,8 @@ var methods = map[string]roles{
 	"/holdfast.v1.Events/Seats":            frontends | users,
 	"/holdfast.v1.Events/GetHold":          frontends | users,
 	"/holdfast.v1.Events/GetOrder":         frontends | users,
-	"/holdfast.v1.Events/Orders":           frontends | users&^checkIn,  // AllOrders limits edge frontends to one buyer
-	"/holdfast.v1.Events/Codes":            frontends | owner | auditor, // AllCodes limits edge frontends to one code
+	"/holdfast.v1.Events/Orders":           frontends | users&^checkIn,  // CheckAllOrders limits edge frontends to one buyer
+	"/holdfast.v1.Events/Codes":            frontends | owner | auditor, // CheckAllCodes limits edge frontends to one code
 	"/holdfast.v1.Events/Watch":            frontends | users,
 	"/holdfast.v1.Events/Audit":            operator | owner | auditor,
 	"/holdfast.v1.Queue/Get":               frontends | users,
@@ -182,26 +182,26 @@ var commands = [256]roles{
 	command.KindAdvanceQueue:           leader,
 }
 
-// Method returns an error if a caller may not use an RPC. method has the form /package.Service/Method.
-func Method(caller Caller, method string) error {
+// CheckMethod returns an error if a caller may not use an RPC. method has the form /package.Service/Method.
+func CheckMethod(caller Caller, method string) error {
 	if methods[method]&caller.role() != 0 {
 		return nil
 	}
 	return denied(caller, "call "+method)
 }
 
-// Event returns an error if the caller is a user outside the organization that owns the event. organization is empty if
-// the event has none. Programs may see all events.
-func Event(caller Caller, organization string) error {
+// CheckEvent returns an error if the caller is a user outside the organization that owns the event. organization is
+// empty if the event has none. Programs may see all events.
+func CheckEvent(caller Caller, organization string) error {
 	if caller.User.Role != holdfast.NoRole && caller.User.Organization != organization {
 		return denied(caller, "see or change events of other organizations")
 	}
 	return nil
 }
 
-// Batch returns an error if a caller may not send one of the commands. organizationOf finds the organization of an
+// CheckBatch returns an error if a caller may not send one of the commands. organizationOf finds the organization of an
 // event. The batch must have been checked by command.Decoder.CheckBatch.
-func Batch(caller Caller, d *command.Decoder, batch []byte, organizationOf func(holdfast.EventID) (string, error)) error {
+func CheckBatch(caller Caller, d *command.Decoder, batch []byte, organizationOf func(holdfast.EventID) (string, error)) error {
 	role := caller.role()
 	for len(batch) > 0 {
 		cmd, rest, err := command.Split(batch)
@@ -214,12 +214,12 @@ func Batch(caller Caller, d *command.Decoder, batch []byte, organizationOf func(
 			return denied(caller, "send "+kind.String()+" commands")
 		}
 		if kind == command.KindSell {
-			if err := sale(caller, command.SaleKindOf(cmd)); err != nil {
+			if err := checkSale(caller, command.SaleKindOf(cmd)); err != nil {
 				return err
 			}
 		}
 		if caller.User.Role != holdfast.NoRole {
-			if err := ownOrganization(caller, d, cmd, organizationOf); err != nil {
+			if err := checkOrganization(caller, d, cmd, organizationOf); err != nil {
 				return err
 			}
 		}
@@ -227,9 +227,9 @@ func Batch(caller Caller, d *command.Decoder, batch []byte, organizationOf func(
 	return nil
 }
 
-// sale returns an error if the caller may not sell in this way. Sales by payment need a settlement frontend, because
-// only these ask the provider whether the payment exists. Sales by invoice need an organizer or operator.
-func sale(caller Caller, kind command.SaleKind) error {
+// checkSale returns an error if the caller may not sell in this way. Sales by payment need a settlement frontend,
+// because only these ask the provider whether the payment exists. Sales by invoice need an organizer or operator.
+func checkSale(caller Caller, kind command.SaleKind) error {
 	switch role := caller.role(); {
 	case kind == command.SoldByPayment && role&settlements == 0:
 		return denied(caller, "sell against a payment")
@@ -239,8 +239,8 @@ func sale(caller Caller, kind command.SaleKind) error {
 	return nil
 }
 
-// ownOrganization returns an error if a user's command changes something that belongs to another organization.
-func ownOrganization(caller Caller, d *command.Decoder, cmd []byte, organizationOf func(holdfast.EventID) (string, error)) (err error) {
+// checkOrganization returns an error if a user's command changes something that belongs to another organization.
+func checkOrganization(caller Caller, d *command.Decoder, cmd []byte, organizationOf func(holdfast.EventID) (string, error)) (err error) {
 	var organization string
 	switch command.KindOf(cmd) {
 	case command.KindPutUser:
@@ -263,28 +263,28 @@ func ownOrganization(caller Caller, d *command.Decoder, cmd []byte, organization
 			return err
 		}
 	}
-	return Event(caller, organization)
+	return CheckEvent(caller, organization)
 }
 
-// AllOrders returns an error if a caller may only read the orders of one buyer at a time.
-func AllOrders(caller Caller) error {
+// CheckAllOrders returns an error if a caller may only read the orders of one buyer at a time.
+func CheckAllOrders(caller Caller) error {
 	if caller.role() == edge {
 		return denied(caller, "list the orders of all buyers")
 	}
 	return nil
 }
 
-// AllCodes returns an error if a caller may only look up single access codes.
-func AllCodes(caller Caller) error {
+// CheckAllCodes returns an error if a caller may only look up single access codes.
+func CheckAllCodes(caller Caller) error {
 	if caller.role() == edge {
 		return denied(caller, "list access codes")
 	}
 	return nil
 }
 
-// ByBuyer reports whether frontends send this command on behalf of buyers. All other commands are logged with their
-// author.
-func ByBuyer(cmd []byte) bool {
+// IsBuyerCommand reports whether frontends send this command on behalf of buyers. All other commands are logged with
+// their author.
+func IsBuyerCommand(cmd []byte) bool {
 	return commands[command.KindOf(cmd)]&edge != 0 && command.SaleKindOf(cmd) != command.SoldByInvoice
 }
 

@@ -74,12 +74,12 @@ func TestBatchIsRefusedForOneForbiddenCommand(t *testing.T) {
 			if caller.role()&frontends != 0 {
 				batch = append(bare(command.KindHold), batch...)
 			}
-			err := Batch(caller, &d, batch, ownedBy("acme"))
+			err := CheckBatch(caller, &d, batch, ownedBy("acme"))
 			allowed := slices.Contains(append(row.Programs, row.People...), caller.roleName())
 			if allowed != (err == nil) || err != nil && !errors.Is(err, holdfast.Denied) {
 				t.Errorf("%s (%s) sends %s: %v", caller, caller.roleName(), row.Name, err)
 			}
-			if caller.User.Role != holdfast.NoRole && Batch(caller, &d, batch, ownedBy("other")) == nil {
+			if caller.User.Role != holdfast.NoRole && CheckBatch(caller, &d, batch, ownedBy("other")) == nil {
 				t.Errorf("%s sends %s about another organization's event", caller.roleName(), row.Name)
 			}
 		}
@@ -119,7 +119,7 @@ func TestUsersStayInTheirOrganization(t *testing.T) {
 		{user(holdfast.RoleOwner), assign(""), false},
 		{program(identity.Operator), assign(""), true},
 	} {
-		if err := Batch(c.caller, &d, c.batch, ownedBy("acme")); (err == nil) != c.ok {
+		if err := CheckBatch(c.caller, &d, c.batch, ownedBy("acme")); (err == nil) != c.ok {
 			t.Errorf("%s: %v, want ok %v", c.caller, err, c.ok)
 		}
 	}
@@ -151,7 +151,7 @@ func TestOnlyVerifiedPaymentsBuy(t *testing.T) {
 		{user(holdfast.RoleOwner), command.SoldByPayment, false},
 	} {
 		for _, key := range []holdfast.IdempotencyKey{{}, {2, 2, 2}} {
-			if err := Batch(c.caller, &d, sale(c.kind, key), ownedBy("acme")); (err == nil) != c.ok {
+			if err := CheckBatch(c.caller, &d, sale(c.kind, key), ownedBy("acme")); (err == nil) != c.ok {
 				t.Errorf("%s, sale kind %d, key %v: %v", c.caller.roleName(), c.kind, key, err)
 			}
 		}

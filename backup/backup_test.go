@@ -151,7 +151,7 @@ func TestClusterIsRestoredFromS3(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir, key, personal := t.TempDir(), newKey(t), newKey(t)
-	options := backup.Options{Recipient: key.Recipient(), Personal: personal.Recipient()}
+	options := backup.Options{Recipient: key.Recipient(), PersonalRecipient: personal.Recipient()}
 	s := start(t, nodeConfig(t, filepath.Join(dir, "old")))
 	event, err := s.ApplyEvent(t.Context(), hall)
 	if err == nil {
@@ -286,9 +286,9 @@ func TestMovedEventIsRestored(t *testing.T) {
 	must(nil, backup.Restore(ctx, to, m, time.Time{}, key, nil, cfg))
 	s = start(t, cfg)
 	defer s.stop()
-	books, err := s.Payments(ctx, event)
+	payments, err := s.Payments(ctx, event)
 	must(nil, err)
-	must(nil, s.SetRestoreEpoch(ctx, 2, books.RestoreEpoch, true))
+	must(nil, s.SetRestoreEpoch(ctx, 2, payments.RestoreEpoch, true))
 	must(nil, s.PauseSale(ctx, event))
 	must(s.AddShard(ctx))
 	must(s.MoveEvent(ctx, event, 3))
@@ -321,9 +321,9 @@ func checkRestored(t *testing.T, s server, want []holdfast.SeatIndex, kept, eras
 	if _, err := s.Hold(t.Context(), hold); !errors.Is(err, holdfast.EventPaused) {
 		t.Errorf("before the payments are reconciled: %v", err)
 	}
-	books, err := s.Payments(t.Context(), client.Named("hall"))
+	payments, err := s.Payments(t.Context(), client.Named("hall"))
 	if err == nil {
-		err = s.SetRestoreEpoch(t.Context(), 1, books.RestoreEpoch, true)
+		err = s.SetRestoreEpoch(t.Context(), 1, payments.RestoreEpoch, true)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -399,7 +399,7 @@ func TestOldBackupsAreDeleted(t *testing.T) {
 		}
 	}
 	for range 3 {
-		if _, err := backup.Create(t.Context(), s.Client, to, backup.Options{Recipient: key.Recipient(), Personal: key.Recipient(), Keep: 2}); err != nil {
+		if _, err := backup.Create(t.Context(), s.Client, to, backup.Options{Recipient: key.Recipient(), PersonalRecipient: key.Recipient(), Keep: 2}); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(1100 * time.Millisecond) // names of backups contain whole seconds

@@ -24,11 +24,11 @@ import (
 // Options configure Create.
 type Options struct {
 	Recipient age.Recipient // public key to which the backup is encrypted
-	// Personal is the public key to which the personal-data keys are encrypted. If it is nil, those keys are not backed
-	// up, and names and addresses are unreadable after a restore.
-	Personal     age.Recipient
-	PersonalKeep time.Duration // how long personal-data keys are kept; 0: 7 days
-	Keep         int           // number of backups to keep; 0: all
+	// PersonalRecipient is the public key to which the personal-data keys are encrypted. If it is nil, those keys are not
+	// backed up, and names and addresses are unreadable after a restore.
+	PersonalRecipient age.Recipient
+	PersonalKeep      time.Duration // how long personal-data keys are kept; 0: 7 days
+	Keep              int           // number of backups to keep; 0: all
 }
 
 // PersonalKeepDefault is how long keys to personal data are kept.
@@ -67,8 +67,8 @@ func Create(ctx context.Context, c *client.Client, to Location, o Options) (m Ma
 	if m.Files, err = copyShards(ctx, c, to, m.Name, routes, since, o.Recipient); err != nil {
 		return m, err
 	}
-	if o.Personal != nil {
-		if err := copyKeys(ctx, c, to, m.Name, o.Personal); err != nil {
+	if o.PersonalRecipient != nil {
+		if err := copyKeys(ctx, c, to, m.Name, o.PersonalRecipient); err != nil {
 			return m, err
 		}
 	}

@@ -43,7 +43,7 @@ func checkMoves(states []archive.State) error {
 		}
 	}
 	for _, a := range dir.Assignments() {
-		if !isInOnePlace(a, shards) {
+		if !isOnOneShard(a, shards) {
 			return invalid("at", "%s moved to another shard at about that time; nothing was restored: "+
 				"choose a moment a few seconds earlier or later", a.Spec.Name)
 		}
@@ -51,9 +51,9 @@ func checkMoves(states []archive.State) error {
 	return nil
 }
 
-// isInOnePlace follows an event's moves, starting at the shard that the directory lists, and reports whether they lead
+// isOnOneShard follows an event's moves, starting at the shard that the directory lists, and reports whether they lead
 // to a shard that holds the event or its exported data.
-func isInOnePlace(a directory.Assignment, shards []*fsm.Machine) bool {
+func isOnOneShard(a directory.Assignment, shards []*fsm.Machine) bool {
 	for at, number := a.Shard, a.Moves; ; {
 		move := shards[at].Moves().Of(a.Event)
 		to, moved := shards[at].MovedTo(a.Event)

@@ -33,7 +33,7 @@ func Verify(ctx context.Context, from Location, m Manifest, key age.Identity) (r
 			}
 			continue
 		}
-		err := extracted(ctx, from, m, f, key, "", func(dir string) error {
+		err := withExtracted(ctx, from, m, f, key, "", func(dir string) error {
 			report, err := archive.Verify(dir, nil)
 			reports = append(reports, report)
 			return err
@@ -69,7 +69,7 @@ func Restore(ctx context.Context, from Location, m Manifest, at time.Time, key, 
 		if f.Shard == holdfast.Directory && !at.IsZero() {
 			until = at.Add(directoryLead)
 		}
-		err := extracted(ctx, from, m, f, key, filepath.Dir(filepath.Clean(cfg.Dir)), func(dir string) error {
+		err := withExtracted(ctx, from, m, f, key, filepath.Dir(filepath.Clean(cfg.Dir)), func(dir string) error {
 			state, err := archive.Replay(dir, until)
 			if len(out.Shards) > 0 && int(f.Shard) > out.Shards[0].Shards && errors.Is(err, holdfast.NotFound) {
 				err = nil // the shard was added later
@@ -108,8 +108,8 @@ func readKeys(ctx context.Context, from Location, name string, personal age.Iden
 	}
 }
 
-// extracted unpacks a shard's archive into a temporary folder and calls use with that folder.
-func extracted(ctx context.Context, from Location, m Manifest, f File, key age.Identity, in string, use func(dir string) error) (err error) {
+// withExtracted unpacks a shard's archive into a temporary folder and calls use with that folder.
+func withExtracted(ctx context.Context, from Location, m Manifest, f File, key age.Identity, in string, use func(dir string) error) (err error) {
 	dir, err := os.MkdirTemp(in, "holdfast-backup-")
 	if err != nil {
 		return err

@@ -166,7 +166,7 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 		return Applied{}, err
 	}
 	event := EventRef{Name: spec.Name, ID: a.Event, Shard: a.Shard}
-	c.remember(event)
+	c.cacheEvents(event)
 
 	// The shard's leader also creates assigned events by itself, with the same description. The second creation changes
 	// nothing.
@@ -206,20 +206,21 @@ func (c *Client) correctEvent(ctx context.Context, op string, current *Event, ne
 
 // conflict returns why an event that keeps its units cannot get the next description. Without a field it can.
 func (e *Event) conflict(next *command.EventSpec, seats *SeatMap, refused bool) (
-	field, reason string, inTheWay []holdfast.SeatIndex) {
-	if field, reason, inTheWay = e.Layout.Conflict(next, seats.taken); field != "" {
-		return field, reason, inTheWay
+	field, reason string, blockingUnits []holdfast.SeatIndex) {
+	if field, reason, blockingUnits = e.Layout.Conflict(next, seats.taken); field != "" {
+		return field, reason, blockingUnits
 	}
-	if inTheWay = e.inTheWay(next.RemovedUnits(), seats); len(inTheWay) > 0 {
+	if blockingUnits = e.blockingUnits(next.RemovedUnits(), seats); len(blockingUnits) > 0 {
 		reason = "buyers have seats that the description no longer has: move or refund them first, or keep these seats"
-		return "sections", reason, inTheWay
+		return "sections", reason, blockingUnits
 	}
 	field, reason = e.fixedRule(next, refused)
 	return field, reason, nil
 }
 
-// inTheWay returns held and sold units, if so many that the others are not enough for a removal. It changes removed.
-func (e *Event) inTheWay(removed map[command.SeatLocation]int, seats *SeatMap) (units []holdfast.SeatIndex) {
+// blockingUnits returns held and sold units, if so many that the others are not enough for a removal. It changes
+// removed.
+func (e *Event) blockingUnits(removed map[command.SeatLocation]int, seats *SeatMap) (units []holdfast.SeatIndex) {
 	for unit := range holdfast.SeatIndex(len(seats.States)) {
 		switch at := e.Layout.RemovalKey(unit); {
 		case removed[at] == 0:
@@ -234,14 +235,14 @@ func (e *Event) inTheWay(removed map[command.SeatLocation]int, seats *SeatMap) (
 }
 
 // PublishEvent makes a draft visible to visitors and starts its schedule. The description must have all details that
-// buyers need: see command.EventSpec.Missing. Publishing an event again does nothing.
+// buyers need: see command.EventSpec.MissingFields. Publishing an event again does nothing.
 func (c *Client) PublishEvent(ctx context.Context, event EventRef) error {
 	const op = "publish event"
 	current, err := c.Event(ctx, event)
 	if err != nil {
 		return withOp(op, err)
 	}
-	if missing := current.Spec.Missing(); len(missing) > 0 {
+	if missing := current.Spec.MissingFields(); len(missing) > 0 {
 		return &holdfast.Error{Kind: holdfast.Invalid, Op: op, Field: missing[0],
 			Message: "buyers need to know " + strings.Join(missing, ", ") + ": add this to the event's file and apply it; the event is not published"}
 	}
@@ -324,7 +325,7 @@ func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
 			return err
 		}
 	}
-	defer c.forget(current.EventRef)
+	defer c.evictEvent(current.EventRef)
 	_, err = c.submitToShard(ctx, op, EventRef{}, &command.AssignEvent{Spec: next})
 	return err
 }

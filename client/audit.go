@@ -41,7 +41,7 @@ func (c *Client) Audit(ctx context.Context, event EventRef) iter.Seq2[AuditRecor
 		}
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		r := c.readingEvent(ctx, &event, nil)
+		r := c.newEventRead(ctx, &event, nil)
 		pages, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) ([]*api.AuditRecord, error) {
 			stream, err := api.NewEventsClient(conn).Audit(ctx, &api.AuditRequest{Shard: uint32(event.Shard), Event: uint32(event.ID)})
 			if err != nil {

@@ -51,7 +51,7 @@ func BenchmarkSingleCallers(b *testing.B) {
 		b.Run(fmt.Sprintf("callers=%d", callers), func(b *testing.B) {
 			cluster, event := floor(b)
 			c := cluster.Client()
-			wants := []command.SeatSelection{{Kind: command.SelectGeneral, Section: 1, Count: 1}}
+			selections := []command.SeatSelection{{Kind: command.SelectGeneral, Section: 1, Count: 1}}
 			var next atomic.Uint64
 			var all sync.WaitGroup
 			b.ReportAllocs()
@@ -63,7 +63,7 @@ func BenchmarkSingleCallers(b *testing.B) {
 						if n > uint64(b.N)+1 {
 							return
 						}
-						h, err := c.Hold(b.Context(), client.HoldRequest{Event: event, Buyer: buyer(n), Selections: wants})
+						h, err := c.Hold(b.Context(), client.HoldRequest{Event: event, Buyer: buyer(n), Selections: selections})
 						if err == nil {
 							err = c.Release(b.Context(), client.HoldRef{Event: event, Buyer: buyer(n), Hold: h.ID})
 						}
@@ -94,10 +94,10 @@ func BenchmarkBatches(b *testing.B) {
 					holds, releases := make([]command.Hold, size), make([]command.Release, size)
 					takes, gives := make([]command.Command, size), make([]command.Command, size)
 					var results []client.Result
-					wants := []command.SeatSelection{{Kind: command.SelectGeneral, Section: 1, Count: 1}}
+					selections := []command.SeatSelection{{Kind: command.SelectGeneral, Section: 1, Count: 1}}
 					for next.Add(uint64(2*size)) <= uint64(b.N+2*size) {
 						for i := range holds {
-							holds[i] = command.Hold{Buyer: buyer(uint64(i)), Selections: wants}
+							holds[i] = command.Hold{Buyer: buyer(uint64(i)), Selections: selections}
 							takes[i] = &holds[i]
 						}
 						var err error

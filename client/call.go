@@ -204,17 +204,17 @@ func (c *Client) complete(k *call, from uint32, err error, results []byte, logPo
 // receiver each hold a reference, because gRPC may still read the message when the answer arrives. The last release
 // returns it to the pool.
 type batch struct {
-	msg     api.Batch
-	buf     []byte
-	calls   []*call
-	count   int
-	holders atomic.Int32
+	msg      api.Batch
+	buf      []byte
+	calls    []*call
+	count    int
+	refCount atomic.Int32
 }
 
 var batches = sync.Pool{New: func() any { return new(batch) }}
 
 func (b *batch) release() {
-	if b.holders.Add(-1) == 0 {
+	if b.refCount.Add(-1) == 0 {
 		b.msg.Commands, b.msg.Traces = nil, nil
 		b.buf, b.count = b.buf[:0], 0
 		clear(b.calls)

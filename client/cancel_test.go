@@ -28,8 +28,8 @@ const (
 	afterCommit   moment = "after the commit"
 )
 
-// quitter makes every call twice: it cancels the first, then repeats it with the id from the first error.
-type quitter struct {
+// cancellingCaller makes every call twice: it cancels the first, then repeats it with the id from the first error.
+type cancellingCaller struct {
 	t       *testing.T
 	cluster *clienttest.Cluster
 	*client.Client
@@ -39,7 +39,7 @@ type quitter struct {
 // call tests one call that changes state. do makes the call with the given id, and returns a value that identifies the
 // answer. again is the expected refusal when the call is repeated without an id after the first was executed; nil: the
 // same answer as before.
-func (q *quitter) call(name string, shard holdfast.ShardID, again error, do func(context.Context, holdfast.CommandID) (any, error)) {
+func (q *cancellingCaller) call(name string, shard holdfast.ShardID, again error, do func(context.Context, holdfast.CommandID) (any, error)) {
 	q.t.Helper()
 	ctx, cancel := context.WithCancel(q.t.Context())
 	defer cancel()
@@ -97,7 +97,7 @@ func TestCancelledCallsCanBeRepeated(t *testing.T) {
 	for _, when := range []moment{beforeSending, inFlight, afterCommit} {
 		t.Run(string(when), func(t *testing.T) {
 			cluster := clienttest.New(t, clienttest.Config{})
-			q := &quitter{t: t, cluster: cluster, Client: cluster.Client(client.WithTimeout(5 * time.Second)), when: when}
+			q := &cancellingCaller{t: t, cluster: cluster, Client: cluster.Client(client.WithTimeout(5 * time.Second)), when: when}
 			q.sellSeats()
 			q.runWaitingRoom()
 		})
@@ -105,7 +105,7 @@ func TestCancelledCallsCanBeRepeated(t *testing.T) {
 }
 
 // sellSeats covers the calls about events, holds, payments and orders.
-func (q *quitter) sellSeats() {
+func (q *cancellingCaller) sellSeats() {
 	spec := hall("paid", 10, 10)
 	spec.Checkout = command.Checkout{Mode: holdfast.ModeTest, Account: "acct_1"}
 	var event client.EventRef
@@ -172,7 +172,7 @@ func (q *quitter) sellSeats() {
 }
 
 // settle covers the calls of settlement workers about an order.
-func (q *quitter) settle(event client.EventRef, sold client.Hold) {
+func (q *cancellingCaller) settle(event client.EventRef, sold client.Hold) {
 	lease, err := q.LeaseEffects(q.t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: "w", Number: 1, Account: "acct_1", Mode: holdfast.ModeTest,
 		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 1})
 	if err != nil || len(lease.Effects) != 1 {
@@ -197,7 +197,7 @@ func (q *quitter) settle(event client.EventRef, sold client.Hold) {
 }
 
 // runWaitingRoom covers the calls about the waiting room, and the batch call.
-func (q *quitter) runWaitingRoom() {
+func (q *cancellingCaller) runWaitingRoom() {
 	spec := hall("queued", 10, 10)
 	spec.Queue = command.QueueRules{Enabled: true}
 	event := q.cluster.LoadEvent(spec)
@@ -206,24 +206,24 @@ func (q *quitter) runWaitingRoom() {
 		q.call(name, event.Shard, again, func(ctx context.Context, _ holdfast.CommandID) (any, error) { return nil, do(ctx) })
 	}
 	plain("open waiting room", nil, func(ctx context.Context) error { return q.OpenQueue(ctx, event) })
-	place := client.QueueEntryRef{Event: event, Key: sha256.Sum256([]byte("ann"))}
-	leaves := []draw.Hash{draw.Leaf(event.ID, place.Key), draw.Leaf(event.ID, sha256.Sum256([]byte("bob")))}
-	place.Path = draw.Path(leaves, 0)
+	entry := client.QueueEntryRef{Event: event, Key: sha256.Sum256([]byte("ann"))}
+	leaves := []draw.Hash{draw.Leaf(event.ID, entry.Key), draw.Leaf(event.ID, sha256.Sum256([]byte("bob")))}
+	entry.Path = draw.Path(leaves, 0)
 	q.call("join batch", event.Shard, nil, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		number, _, err := q.JoinBatch(ctx, client.JoinBatchRequest{CommandID: id, Event: event, Count: 2, Root: draw.Root(leaves)})
-		place.Number = number
+		entry.Number = number
 		return number, err
 	})
 	plain("change waiting room", nil, func(ctx context.Context) error { return q.SetQueue(ctx, event, command.QueueCeiling, 7) })
 	plain("draw", nil, func(ctx context.Context) error { return q.Draw(ctx, event, holdfast.BeaconRound{}) })
 	q.cluster.AdvanceQueue(event, 2)
 	q.call("start session", event.Shard, nil, func(ctx context.Context, id holdfast.CommandID) (any, error) {
-		p := place
+		p := entry
 		p.CommandID = id
 		turn, err := q.StartSession(ctx, p)
 		return turn.Until, err
 	})
-	wants := []command.Command{&command.Hold{Buyer: place.Key.Buyer(), Selections: wantSeats(1)}}
+	wants := []command.Command{&command.Hold{Buyer: entry.Key.Buyer(), Selections: wantSeats(1)}}
 	q.call("do", event.Shard, nil, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		wants[0].Head().ID = id
 		results, err := q.Do(ctx, event, wants, nil)
@@ -232,14 +232,14 @@ func (q *quitter) runWaitingRoom() {
 		}
 		return results[0].Hold, nil
 	})
-	if err := q.Release(q.t.Context(), client.HoldRef{Event: event, Buyer: place.Key.Buyer(), Hold: holdfast.HoldID(wants[0].Head().ID)}); err != nil {
+	if err := q.Release(q.t.Context(), client.HoldRef{Event: event, Buyer: entry.Key.Buyer(), Hold: holdfast.HoldID(wants[0].Head().ID)}); err != nil {
 		q.t.Error(err)
 	}
 	plain("leave waitlist", nil, func(ctx context.Context) error {
-		return q.LeaveWaitlist(ctx, client.BuyerRef{Event: event, Buyer: place.Key.Buyer()})
+		return q.LeaveWaitlist(ctx, client.BuyerRef{Event: event, Buyer: entry.Key.Buyer()})
 	})
 	q.call("leave waiting room", event.Shard, nil, func(ctx context.Context, id holdfast.CommandID) (any, error) {
-		p := place
+		p := entry
 		p.CommandID = id
 		return nil, q.LeaveQueue(ctx, p)
 	})

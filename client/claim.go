@@ -211,7 +211,7 @@ func (c *Client) GetHold(ctx context.Context, event EventRef, id holdfast.HoldID
 	if err != nil {
 		return Hold{}, withOp(op, err)
 	}
-	r := c.readingEvent(ctx, &event, opts)
+	r := c.newEventRead(ctx, &event, opts)
 	h, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.Hold, error) {
 		return api.NewEventsClient(conn).GetHold(ctx, &api.GetHoldRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: id[:], Consistency: r.consistency()})
 	})

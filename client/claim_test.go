@@ -258,13 +258,13 @@ func TestTemporaryErrorsAreRetried(t *testing.T) {
 func TestMalformedCommandIsNotSent(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
-	for name, wants := range map[string][]command.SeatSelection{
+	for name, selections := range map[string][]command.SeatSelection{
 		"no wants":                  nil,
 		"a selection of zero units": {{Kind: command.SelectGeneral, Section: 1}},
 		"too many selections":       make([]command.SeatSelection, 300),
 		"too many seats":            wantSeats(make([]holdfast.SeatIndex, 300)...),
 	} {
-		if _, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: anna, Selections: wants}); !errors.Is(err, holdfast.Invalid) {
+		if _, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: anna, Selections: selections}); !errors.Is(err, holdfast.Invalid) {
 			t.Errorf("%s returned %v", name, err)
 		}
 	}

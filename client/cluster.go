@@ -14,7 +14,7 @@ import (
 // Routes returns the members and each shard's leader. The answer comes from the directory's leader, which knows all
 // shards, or from any member with AllowStale. It may already be out of date.
 func (c *Client) Routes(ctx context.Context, opts ...ReadOption) (*api.RoutesResponse, error) {
-	r := c.reading(ctx, holdfast.Directory, opts)
+	r := c.newRead(ctx, holdfast.Directory, opts)
 	routes, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.RoutesResponse, error) {
 		return api.NewClusterClient(conn).Routes(ctx, &api.RoutesRequest{})
 	})
@@ -72,7 +72,7 @@ func (c *Client) Digest(ctx context.Context, address string, shard holdfast.Shar
 // Transfer makes a member the leader of a shard, and returns when it leads. to is the member's name. Commands in flight
 // are delayed for a moment and not lost.
 func (c *Client) Transfer(ctx context.Context, shard holdfast.ShardID, to string) error {
-	r := c.reading(ctx, shard, nil)
+	r := c.newRead(ctx, shard, nil)
 	r.wait = readTimeout // the leader answers after it has handed over
 	_, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.TransferResponse, error) {
 		return api.NewClusterClient(conn).Transfer(ctx, &api.TransferRequest{Shard: uint32(shard), To: to})
@@ -102,7 +102,7 @@ func (c *Client) ChangeMember(ctx context.Context, change MemberChange, id strin
 		return withOp(op, err)
 	}
 	for _, shard := range routes.GetShards() {
-		_, err := read(ctx, c.reading(ctx, holdfast.ShardID(shard.GetShard()), nil), func(ctx context.Context, conn *grpc.ClientConn) (*api.ChangeMemberResponse, error) {
+		_, err := read(ctx, c.newRead(ctx, holdfast.ShardID(shard.GetShard()), nil), func(ctx context.Context, conn *grpc.ClientConn) (*api.ChangeMemberResponse, error) {
 			return api.NewClusterClient(conn).ChangeMember(ctx, &api.ChangeMemberRequest{Shard: shard.GetShard(), Change: uint32(change), Id: id})
 		})
 		if err != nil {
@@ -145,7 +145,7 @@ func (c *Client) AddShard(ctx context.Context) (holdfast.ShardID, error) {
 // Drain moves all shard leaderships away from the member at this client address, so that it can be stopped without
 // interrupting service. If end is true, Drain instead allows the member to lead again.
 func (c *Client) Drain(ctx context.Context, address string, end bool) error {
-	return c.tellMember(ctx, "drain", address, func(ctx context.Context, member api.ClusterClient) error {
+	return c.callMember(ctx, "drain", address, func(ctx context.Context, member api.ClusterClient) error {
 		_, err := member.Drain(ctx, &api.DrainRequest{End: end})
 		return err
 	})
@@ -169,7 +169,7 @@ func (c *Client) FinalizeUpgrade(ctx context.Context) error {
 		}
 	}
 	for _, m := range members { // telling one member is enough, but the others would then lag by a second
-		if err := c.tellMember(ctx, op, m.GetClientAddress(), func(ctx context.Context, member api.ClusterClient) error {
+		if err := c.callMember(ctx, op, m.GetClientAddress(), func(ctx context.Context, member api.ClusterClient) error {
 			_, err := member.FinalizeUpgrade(ctx, &api.FinalizeUpgradeRequest{})
 			return err
 		}); err != nil {
@@ -181,14 +181,14 @@ func (c *Client) FinalizeUpgrade(ctx context.Context) error {
 
 // Leave marks the member at this client address as removed, so that the others do not add it again.
 func (c *Client) Leave(ctx context.Context, address string) error {
-	return c.tellMember(ctx, "leave", address, func(ctx context.Context, member api.ClusterClient) error {
+	return c.callMember(ctx, "leave", address, func(ctx context.Context, member api.ClusterClient) error {
 		_, err := member.Leave(ctx, &api.LeaveRequest{})
 		return err
 	})
 }
 
-// tellMember sends one request to a member, without a retry.
-func (c *Client) tellMember(ctx context.Context, op, address string, tell func(context.Context, api.ClusterClient) error) error {
+// callMember sends one request to a member, without a retry.
+func (c *Client) callMember(ctx context.Context, op, address string, tell func(context.Context, api.ClusterClient) error) error {
 	conn, err := c.conn(address)
 	if err != nil {
 		return withOp(op, err)

@@ -62,7 +62,7 @@ func (c *Client) codes(ctx context.Context, event EventRef, code []byte, opts []
 			yield(Code{}, withOp(op, err))
 			return
 		}
-		r := c.readingEvent(ctx, &event, opts)
+		r := c.newEventRead(ctx, &event, opts)
 		pages, page, err := openAnyPages(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (grpc.ServerStreamingClient[api.CodePage], error) {
 			request := &api.CodesRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency(), Code: code}
 			return api.NewEventsClient(conn).Codes(ctx, request)

@@ -179,7 +179,7 @@ func (c *Client) Events(ctx context.Context, opts ...ReadOption) ([]EventSummary
 
 // list reads the directory and updates the cache.
 func (c *Client) list(ctx context.Context, opts []ReadOption) ([]EventSummary, error) {
-	r := c.reading(ctx, holdfast.Directory, opts)
+	r := c.newRead(ctx, holdfast.Directory, opts)
 	answer, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.ListEventsResponse, error) {
 		return api.NewEventsClient(conn).List(ctx, &api.ListEventsRequest{Consistency: r.consistency()})
 	})
@@ -193,12 +193,12 @@ func (c *Client) list(ctx context.Context, opts []ReadOption) ([]EventSummary, e
 		refs = append(refs, ref)
 		events = append(events, EventSummary{EventRef: ref, Title: e.GetTitle(), Published: e.GetPublished()})
 	}
-	c.remember(refs...)
+	c.cacheEvents(refs...)
 	return events, nil
 }
 
-// remember adds events to the cache. It never removes any, because a stale member may return an incomplete list.
-func (c *Client) remember(refs ...EventRef) {
+// cacheEvents adds events to the cache. It never removes any, because a stale member may return an incomplete list.
+func (c *Client) cacheEvents(refs ...EventRef) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	old := c.events.Load()
@@ -212,8 +212,8 @@ func (c *Client) remember(refs ...EventRef) {
 	c.events.Store(known)
 }
 
-// forget removes an event from the cache.
-func (c *Client) forget(ref EventRef) {
+// evictEvent removes an event from the cache.
+func (c *Client) evictEvent(ref EventRef) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	known := &eventCache{byName: maps.Clone(c.events.Load().byName), byID: maps.Clone(c.events.Load().byID)}
@@ -226,7 +226,7 @@ func (c *Client) forget(ref EventRef) {
 func (c *Client) Event(ctx context.Context, event EventRef, opts ...ReadOption) (Event, error) {
 	e, err := c.event(ctx, event, opts)
 	if err == nil && e.Spec.Stage == command.StageDeleted {
-		c.forget(e.EventRef) // its name may belong to another event by now
+		c.evictEvent(e.EventRef) // its name may belong to another event by now
 		return Event{}, &holdfast.Error{Kind: holdfast.NotFound, Op: "get event", Field: "event", Message: "the event was deleted: " + e.Name}
 	}
 	return e, err
@@ -239,7 +239,7 @@ func (c *Client) event(ctx context.Context, event EventRef, opts []ReadOption) (
 	if err != nil {
 		return Event{}, withOp(op, err)
 	}
-	r := c.readingEvent(ctx, &event, opts)
+	r := c.newEventRead(ctx, &event, opts)
 	e, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.Event, error) {
 		return api.NewEventsClient(conn).Get(ctx, &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency()})
 	})
@@ -321,7 +321,7 @@ func (c *Client) Seats(ctx context.Context, event EventRef, opts ...ReadOption) 
 	if err != nil {
 		return SeatMap{}, withOp(op, err)
 	}
-	r := c.readingEvent(ctx, &event, opts)
+	r := c.newEventRead(ctx, &event, opts)
 	m, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.SeatMap, error) {
 		return api.NewEventsClient(conn).Seats(ctx, &api.SeatsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency()})
 	})
@@ -338,7 +338,7 @@ func (c *Client) Picture(ctx context.Context, event EventRef, opts ...ReadOption
 	if err != nil {
 		return nil, withOp(op, err)
 	}
-	r := c.readingEvent(ctx, &event, opts)
+	r := c.newEventRead(ctx, &event, opts)
 	p, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.PictureContent, error) {
 		return api.NewEventsClient(conn).Picture(ctx, &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency()})
 	})

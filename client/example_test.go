@@ -132,11 +132,11 @@ func ExampleRefusal() {
 	event, c := cluster.LoadEvent(concert), cluster.Client()
 	ctx := context.Background()
 
-	wants := []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{4, 5}}}
-	if _, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1}, Selections: wants}); err != nil {
+	selections := []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{4, 5}}}
+	if _, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1}, Selections: selections}); err != nil {
 		log.Fatal(err)
 	}
-	_, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{2}, Selections: wants})
+	_, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{2}, Selections: selections})
 	var no *client.Refusal
 	switch {
 	case errors.As(err, &no) && no.Outcome == holdfast.SeatHeld:
@@ -271,14 +271,14 @@ func Example_queue() {
 	event := applied.EventRef
 
 	// Ada and Bob join.
-	places := []client.QueueEntryRef{{Event: event, Key: sha256.Sum256([]byte("ada's secret"))}, {Event: event, Key: sha256.Sum256([]byte("bob's secret"))}}
-	leaves := []draw.Hash{draw.Leaf(event.ID, places[0].Key), draw.Leaf(event.ID, places[1].Key)}
+	entries := []client.QueueEntryRef{{Event: event, Key: sha256.Sum256([]byte("ada's secret"))}, {Event: event, Key: sha256.Sum256([]byte("bob's secret"))}}
+	leaves := []draw.Hash{draw.Leaf(event.ID, entries[0].Key), draw.Leaf(event.ID, entries[1].Key)}
 	base, _, err := c.JoinBatch(ctx, client.JoinBatchRequest{Event: event, Count: 2, Root: draw.Root(leaves)})
 	if err != nil {
 		log.Fatal(err)
 	}
-	for i := range places {
-		places[i].Number, places[i].Path = base+holdfast.QueueNumber(i), draw.Path(leaves, i)
+	for i := range entries {
+		entries[i].Number, entries[i].Path = base+holdfast.QueueNumber(i), draw.Path(leaves, i)
 	}
 
 	if err := c.Draw(ctx, event, holdfast.BeaconRound{}); err != nil {
@@ -291,10 +291,10 @@ func Example_queue() {
 	fmt.Println("the draw holds:", draw.Verify(record) == nil)
 
 	cluster.AdvanceQueue(event, 2) // normally the leader calls visitors, once a second
-	if _, err := c.StartSession(ctx, places[0]); err != nil {
+	if _, err := c.StartSession(ctx, entries[0]); err != nil {
 		log.Fatal(err)
 	}
-	ada, bob := places[0].Key.Buyer(), places[1].Key.Buyer()
+	ada, bob := entries[0].Key.Buyer(), entries[1].Key.Buyer()
 	want := []command.SeatSelection{{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2, Adjacent: true}}
 	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: ada, Selections: want})
 	fmt.Println("ada holds", len(hold.Seats), "seats:", err == nil)
@@ -387,6 +387,6 @@ func ExampleClient_ReportLatency() {
 		log.Fatal(err)
 	}
 	known := cluster.Latency(event)
-	fmt.Println(known.Hold, known.Orders)
+	fmt.Println(known.Hold, known.OrdersPerSecondMax)
 	// Output: 18ms 20
 }

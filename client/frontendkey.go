@@ -20,7 +20,7 @@ func (c *Client) PutKey(ctx context.Context, key holdfast.FrontendKey) error {
 
 // Keys returns the frontends' public keys. Some may have expired already.
 func (c *Client) Keys(ctx context.Context, opts ...ReadOption) ([]holdfast.FrontendKey, error) {
-	r := c.reading(ctx, holdfast.Directory, opts)
+	r := c.newRead(ctx, holdfast.Directory, opts)
 	a, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.KeysResponse, error) {
 		return api.NewQueueClient(conn).Keys(ctx, &api.KeysRequest{Consistency: r.consistency()})
 	})

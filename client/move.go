@@ -112,7 +112,7 @@ func (c *Client) completeMove(ctx context.Context, source EventRef, move *api.Mo
 
 func (c *Client) readMove(ctx context.Context, shard holdfast.ShardID, event holdfast.EventID, offset uint32) (*api.MoveState, error) {
 	q := &api.MoveRequest{Shard: uint32(shard), MovedEvent: uint32(event), Offset: offset}
-	return read(ctx, c.reading(ctx, shard, nil), func(ctx context.Context, conn *grpc.ClientConn) (*api.MoveState, error) {
+	return read(ctx, c.newRead(ctx, shard, nil), func(ctx context.Context, conn *grpc.ClientConn) (*api.MoveState, error) {
 		return api.NewMovesClient(conn).Get(ctx, q)
 	})
 }

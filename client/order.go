@@ -67,7 +67,7 @@ func (c *Client) GetOrder(ctx context.Context, event EventRef, id holdfast.Order
 	if err != nil {
 		return Order{}, withOp(op, err)
 	}
-	r := c.readingEvent(ctx, &event, opts)
+	r := c.newEventRead(ctx, &event, opts)
 	o, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.Order, error) {
 		return api.NewEventsClient(conn).GetOrder(ctx, &api.GetOrderRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Order: id[:], Consistency: r.consistency()})
 	})
@@ -104,7 +104,7 @@ func (c *Client) orders(ctx context.Context, event EventRef, contact, code []byt
 			yield(Order{}, withOp(op, err))
 			return
 		}
-		r := c.readingEvent(ctx, &event, opts)
+		r := c.newEventRead(ctx, &event, opts)
 		pages, page, err := openAnyPages(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (grpc.ServerStreamingClient[api.OrderPage], error) {
 			request := &api.OrdersRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency(), Contact: contact, Code: code}
 			return api.NewEventsClient(conn).Orders(ctx, request)

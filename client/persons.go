@@ -76,7 +76,7 @@ func (c *Client) Person(ctx context.Context, event EventRef, hold holdfast.HoldI
 	if err != nil {
 		return nil, withOp(op, err)
 	}
-	r := c.readingEvent(ctx, &event, nil)
+	r := c.newEventRead(ctx, &event, nil)
 	found, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.FoundPerson, error) {
 		return api.NewPersonsClient(conn).Find(ctx, &api.FindPersonRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: hold[:], Consistency: r.consistency()})
 	})
@@ -220,7 +220,7 @@ func (c *Client) PersonsSummaries(ctx context.Context) ([]PersonsSummary, error)
 
 // members returns all members, including those that cannot be reached.
 func (c *Client) members(ctx context.Context) ([]*api.Member, error) {
-	r := c.reading(ctx, holdfast.Directory, []ReadOption{AllowStale()})
+	r := c.newRead(ctx, holdfast.Directory, []ReadOption{AllowStale()})
 	for {
 		routes, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.RoutesResponse, error) {
 			return api.NewClusterClient(conn).Routes(ctx, &api.RoutesRequest{})
@@ -284,7 +284,7 @@ func askMajority[T any](ctx context.Context, c *Client, question func(context.Co
 			return nil, err
 		}
 		answers, err := awaitMajority(within, len(members), askAll(c, members, question))
-		if err == nil || final(err) {
+		if err == nil || isFinal(err) {
 			return answers, err
 		}
 		if err = c.awaitRetry(within, &wait, deadline, err); err != nil {
@@ -302,7 +302,7 @@ func awaitMajority[T any](ctx context.Context, members int, asked <-chan memberA
 				answers = append(answers, a.answer)
 			} else {
 				failed++
-				if err == nil || final(a.err) {
+				if err == nil || isFinal(a.err) {
 					err = a.err
 				}
 			}

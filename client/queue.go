@@ -124,7 +124,7 @@ type Queue struct {
 	ProviderPerMinute uint32        // payments per minute that the provider accepts; 0: no limit
 	ShowUp            float64       // share of called visitors who come, 0 to 1
 	UnitsPerHold      float64       // mean number of units
-	Pays              float64       // share of holds that are paid, 0 to 1
+	PaidShare         float64       // share of holds that are paid, 0 to 1
 	SessionMean       time.Duration // mean duration of a session; 0: none has ended
 	LogPosition       holdfast.LogPosition
 }
@@ -272,7 +272,7 @@ func queueOf(event EventRef, l *api.QueueState) Queue {
 	queue := Queue{Event: event, QueueSummary: *summaryOf(l.GetSummary()), JoinBatches: l.GetJoinBatches(), OpenedMs: l.GetOpenedMs(), FallbackAtMs: l.GetFallbackAtMs(),
 		Fallback: l.GetFallback(), Rate: l.GetRate(), Target: l.GetTarget(), Busy: float64(l.GetBusyPermille()) / 1000,
 		ProviderPerMinute: l.GetProviderPerMinute(), ShowUp: float64(l.GetShowPermille()) / 1000, UnitsPerHold: float64(l.GetUnitsPerHoldMilli()) / 1000,
-		Pays: float64(l.GetPayPermille()) / 1000, SessionMean: millis(uint64(l.GetSessionMeanMs())), LogPosition: logPositionOf(l.GetLogPosition())}
+		PaidShare: float64(l.GetPayPermille()) / 1000, SessionMean: millis(uint64(l.GetSessionMeanMs())), LogPosition: logPositionOf(l.GetLogPosition())}
 	copy(queue.Counts[:], l.GetCounts())
 	return queue
 }
@@ -349,7 +349,7 @@ func readQueue[T any](ctx context.Context, c *Client, op string, event EventRef,
 	ask func(context.Context, api.QueueClient, api.Consistency, EventRef) (T, error)) (answer T, resolved EventRef, err error) {
 	event, err = c.resolve(ctx, event)
 	if err == nil {
-		r := c.readingEvent(ctx, &event, opts)
+		r := c.newEventRead(ctx, &event, opts)
 		answer, err = read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (T, error) {
 			return ask(ctx, api.NewQueueClient(conn), r.consistency(), event)
 		})

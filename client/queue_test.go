@@ -16,23 +16,23 @@ import (
 // joined adds one queue entry for each name, in one JoinBatch.
 func joined(t *testing.T, c *client.Client, event client.EventRef, names ...string) []client.QueueEntryRef {
 	t.Helper()
-	places, leaves := make([]client.QueueEntryRef, len(names)), make([]draw.Hash, len(names))
+	entries, leaves := make([]client.QueueEntryRef, len(names)), make([]draw.Hash, len(names))
 	for i, name := range names {
-		places[i] = client.QueueEntryRef{Event: event, Key: sha256.Sum256([]byte(name))}
-		leaves[i] = draw.Leaf(event.ID, places[i].Key)
+		entries[i] = client.QueueEntryRef{Event: event, Key: sha256.Sum256([]byte(name))}
+		leaves[i] = draw.Leaf(event.ID, entries[i].Key)
 	}
 	base, logPosition, err := c.JoinBatch(t.Context(), client.JoinBatchRequest{Event: event, Count: len(names), Root: draw.Root(leaves)})
 	if err != nil || logPosition.Index == 0 {
 		t.Fatalf("JoinBatch returned %+v, %v", logPosition, err)
 	}
-	for i := range places {
-		places[i].Number, places[i].Path = base+holdfast.QueueNumber(i), draw.Path(leaves, i)
+	for i := range entries {
+		entries[i].Number, entries[i].Path = base+holdfast.QueueNumber(i), draw.Path(leaves, i)
 	}
-	return places
+	return entries
 }
 
-// lined is an event whose queue opens in one hour and is drawn an hour later; the sale opens another hour later.
-func lined(cluster *clienttest.Cluster) command.EventSpec {
+// queuedSpec is an event whose queue opens in one hour and is drawn an hour later; the sale opens another hour later.
+func queuedSpec(cluster *clienttest.Cluster) command.EventSpec {
 	spec, at := hall("evening", 10, 10), func(hours int) int64 { return cluster.Wall().Add(time.Duration(hours) * time.Hour).UnixMilli() }
 	spec.Queue = command.QueueRules{Enabled: true, OpensMs: at(1), DrawMs: at(2), SaleMs: at(3), CeilingMax: 10}
 	return spec
@@ -41,7 +41,7 @@ func lined(cluster *clienttest.Cluster) command.EventSpec {
 func TestQueueEntryLeadsToOrder(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	c, ctx, start := cluster.Client(), t.Context(), cluster.Wall()
-	applied, err := c.ApplyEvent(ctx, lined(cluster))
+	applied, err := c.ApplyEvent(ctx, queuedSpec(cluster))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,8 +58,8 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 		t.Errorf("joining an hour too early returned %v", err)
 	}
 	cluster.SetWall(start.Add(time.Hour))
-	places := joined(t, c, event, "ann", "bob", "cid")
-	if p, err := c.QueueEntry(ctx, places[1]); err != nil || p.State != holdfast.EntryWaiting || p.Drawn || p.Number != places[1].Number {
+	entries := joined(t, c, event, "ann", "bob", "cid")
+	if p, err := c.QueueEntry(ctx, entries[1]); err != nil || p.State != holdfast.EntryWaiting || p.Drawn || p.Number != entries[1].Number {
 		t.Errorf("the queue entry before the draw: %+v, %v", p, err)
 	}
 
@@ -85,8 +85,8 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 		t.Errorf("starting a session before the call returned %v, %+v", err, refused.Entry)
 	}
 	cluster.AdvanceQueue(event, 3)
-	first, front := places[0], holdfast.QueuePosition(3)
-	for _, p := range places {
+	first, front := entries[0], holdfast.QueuePosition(3)
+	for _, p := range entries {
 		at, err := draw.VerifyEntry(record, p.Number, p.Key, p.Path)
 		if err != nil {
 			t.Fatal(err)
@@ -138,7 +138,7 @@ func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 	if err := c.OpenQueue(ctx, event); err != nil {
 		t.Errorf("opening an open queue returned %v", err)
 	}
-	places := joined(t, c, event, "ann", "bob", "cid")
+	entries := joined(t, c, event, "ann", "bob", "cid")
 	if err := c.Draw(ctx, event, holdfast.BeaconRound{}); err != nil { // freezes and draws at once
 		t.Fatal(err)
 	}
@@ -159,21 +159,21 @@ func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 			t.Errorf("after change %d: %+v, %v", s.change, l, err)
 		}
 	}
-	if err := c.LeaveQueue(ctx, places[0]); err != nil {
+	if err := c.LeaveQueue(ctx, entries[0]); err != nil {
 		t.Errorf("leaving returned %v", err)
 	}
-	if _, err := c.StartSession(ctx, places[0]); !errors.Is(err, holdfast.QueueEntryUsed) {
+	if _, err := c.StartSession(ctx, entries[0]); !errors.Is(err, holdfast.QueueEntryUsed) {
 		t.Errorf("starting a session after leaving returned %v", err)
 	}
-	wish := client.JoinWaitlistRequest{QueueEntryRef: places[1], Count: 2, Section: holdfast.AnySection, Tier: holdfast.AnyTier}
-	if _, err := c.JoinWaitlist(ctx, wish); !errors.Is(err, holdfast.WaitlistNotNeeded) {
+	request := client.JoinWaitlistRequest{QueueEntryRef: entries[1], Count: 2, Section: holdfast.AnySection, Tier: holdfast.AnyTier}
+	if _, err := c.JoinWaitlist(ctx, request); !errors.Is(err, holdfast.WaitlistNotNeeded) {
 		t.Errorf("joining the waitlist while seats are free returned %v", err)
 	}
-	wish.Count = 0
-	if _, err := c.JoinWaitlist(ctx, wish); !errors.Is(err, holdfast.Invalid) {
+	request.Count = 0
+	if _, err := c.JoinWaitlist(ctx, request); !errors.Is(err, holdfast.Invalid) {
 		t.Errorf("joining the waitlist for zero seats returned %v", err)
 	}
-	if err := c.LeaveWaitlist(ctx, client.BuyerRef{Event: event, Buyer: places[1].Key.Buyer()}); err != nil {
+	if err := c.LeaveWaitlist(ctx, client.BuyerRef{Event: event, Buyer: entries[1].Key.Buyer()}); err != nil {
 		t.Errorf("leaving the waitlist without an entry returned %v", err)
 	}
 	if err := c.SetQueue(ctx, event, command.QueueClose, 0); err != nil {

@@ -14,11 +14,11 @@ import (
 )
 
 // ReadOption changes how a read is answered.
-type ReadOption func(*reading)
+type ReadOption func(*readAttempts)
 
 // AllowStale lets any member answer from the state that it has applied, without asking the leader. LogPosition.Stale of
 // the answer says how old that state may be.
-func AllowStale() ReadOption { return func(r *reading) { r.stale = true } }
+func AllowStale() ReadOption { return func(r *readAttempts) { r.stale = true } }
 
 func logPositionOf(s *api.LogPosition) holdfast.LogPosition {
 	return holdfast.LogPosition{Shard: holdfast.ShardID(s.GetShard()), Term: s.GetTerm(), Index: s.GetIndex(), Clock: holdfast.Clock(s.GetClockUs()),
@@ -32,8 +32,8 @@ const (
 	staleReadTimeout = 500 * time.Millisecond
 )
 
-// reading is the state of one read across its attempts.
-type reading struct {
+// readAttempts is the state of one read across its attempts.
+type readAttempts struct {
 	c        *Client
 	shard    holdfast.ShardID
 	event    *EventRef // event.Shard is updated if the event moves; nil if the read has no event
@@ -45,8 +45,8 @@ type reading struct {
 	hinted   bool
 }
 
-func (c *Client) reading(ctx context.Context, shard holdfast.ShardID, opts []ReadOption) *reading {
-	r := &reading{c: c, shard: shard, deadline: c.deadline(ctx), timeout: readTimeout}
+func (c *Client) newRead(ctx context.Context, shard holdfast.ShardID, opts []ReadOption) *readAttempts {
+	r := &readAttempts{c: c, shard: shard, deadline: c.deadline(ctx), timeout: readTimeout}
 	for _, opt := range opts {
 		opt(r)
 	}
@@ -56,14 +56,14 @@ func (c *Client) reading(ctx context.Context, shard holdfast.ShardID, opts []Rea
 	return r
 }
 
-// readingEvent begins a read of an event. If the event has moved, the read changes event.Shard between two attempts.
-func (c *Client) readingEvent(ctx context.Context, event *EventRef, opts []ReadOption) *reading {
-	r := c.reading(ctx, event.Shard, opts)
+// newEventRead begins a read of an event. If the event has moved, the read changes event.Shard between two attempts.
+func (c *Client) newEventRead(ctx context.Context, event *EventRef, opts []ReadOption) *readAttempts {
+	r := c.newRead(ctx, event.Shard, opts)
 	r.event = event
 	return r
 }
 
-func (r *reading) consistency() api.Consistency {
+func (r *readAttempts) consistency() api.Consistency {
 	if r.stale {
 		return api.Consistency_STALE
 	}
@@ -71,7 +71,7 @@ func (r *reading) consistency() api.Consistency {
 }
 
 // member returns the address of the member to ask next.
-func (r *reading) member(ctx context.Context) (address string, err error) {
+func (r *readAttempts) member(ctx context.Context) (address string, err error) {
 	if r.stale {
 		return r.c.routes.nextMember(), nil
 	}
@@ -89,7 +89,7 @@ func (r *reading) member(ctx context.Context) (address string, err error) {
 
 // attempt returns the context for a call to one member. It ends after the time limit, and also when another member
 // turns out to lead the shard, because a failed leader does not report its failure.
-func (r *reading) attempt(ctx context.Context, address string) (context.Context, context.CancelFunc) {
+func (r *readAttempts) attempt(ctx context.Context, address string) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithDeadline(ctx, earlier(r.deadline, time.Now().Add(r.timeout)))
 	if r.stale {
 		return ctx, cancel
@@ -116,8 +116,8 @@ func (c *Client) lookUpLeader(ctx context.Context, cancel context.CancelFunc, sh
 
 // awaitRetry waits, and returns nil when the next attempt can start. If there is no further attempt, it returns the
 // final error.
-func (r *reading) awaitRetry(ctx context.Context, err error) error {
-	if final(err) {
+func (r *readAttempts) awaitRetry(ctx context.Context, err error) error {
+	if isFinal(err) {
 		return err
 	}
 	if e := toError(err); e.Moved() && r.event != nil {
@@ -135,11 +135,11 @@ func (r *reading) awaitRetry(ctx context.Context, err error) error {
 	return r.c.awaitRetry(ctx, &r.backoff, r.deadline, err)
 }
 
-// final reports whether err is not retryable.
-func final(err error) bool { return retry.PolicyFor(toError(err).Kind) == retry.NoRetry }
+// isFinal reports whether err is not retryable.
+func isFinal(err error) bool { return retry.PolicyFor(toError(err).Kind) == retry.NoRetry }
 
 // read calls ask with one member after another, until one answers, the error is final, or the deadline passes.
-func read[T any](ctx context.Context, r *reading, ask func(context.Context, *grpc.ClientConn) (T, error)) (T, error) {
+func read[T any](ctx context.Context, r *readAttempts, ask func(context.Context, *grpc.ClientConn) (T, error)) (T, error) {
 	for {
 		var answer T
 		address, err := r.member(ctx)
@@ -156,7 +156,7 @@ func read[T any](ctx context.Context, r *reading, ask func(context.Context, *grp
 	}
 }
 
-func askMember[T any](ctx context.Context, r *reading, address string, ask func(context.Context, *grpc.ClientConn) (T, error)) (answer T, err error) {
+func askMember[T any](ctx context.Context, r *readAttempts, address string, ask func(context.Context, *grpc.ClientConn) (T, error)) (answer T, err error) {
 	conn, err := r.c.conn(address)
 	if err != nil {
 		return answer, err
@@ -165,7 +165,7 @@ func askMember[T any](ctx context.Context, r *reading, address string, ask func(
 	defer cancel()
 	answer, err = ask(attempt, conn)
 	if err != nil && r.stale && attempt.Err() != nil && ctx.Err() == nil {
-		r.c.routes.recordSilence(address)
+		r.c.routes.markUnresponsive(address)
 		r.timeout = min(2*r.timeout, readTimeout)
 	}
 	return answer, err
@@ -173,9 +173,9 @@ func askMember[T any](ctx context.Context, r *reading, address string, ask func(
 
 // receive returns the next message of a stream. It cancels the stream if the member is silent for longer than limit,
 // because the connection to a failed member may stay open.
-func receive[T any](r *reading, address string, limit time.Duration, cancel context.CancelFunc, next func() (T, error)) (T, error) {
+func receive[T any](r *readAttempts, address string, limit time.Duration, cancel context.CancelFunc, next func() (T, error)) (T, error) {
 	silence := time.AfterFunc(limit, func() {
-		r.c.routes.recordSilence(address)
+		r.c.routes.markUnresponsive(address)
 		cancel()
 	})
 	defer silence.Stop()
@@ -195,7 +195,7 @@ func (s *pageStream[T]) close() {
 }
 
 // openPages asks one member for a list and returns its first page. The caller must close the stream.
-func openPages[T any](ctx context.Context, r *reading, open func(context.Context, *grpc.ClientConn) (grpc.ServerStreamingClient[T], error)) (s pageStream[T], first *T, err error) {
+func openPages[T any](ctx context.Context, r *readAttempts, open func(context.Context, *grpc.ClientConn) (grpc.ServerStreamingClient[T], error)) (s pageStream[T], first *T, err error) {
 	address, err := r.member(ctx)
 	if err != nil {
 		return s, nil, err
@@ -220,7 +220,7 @@ func openPages[T any](ctx context.Context, r *reading, open func(context.Context
 }
 
 // openAnyPages is openPages, but tries other members as needed. The first page is nil if the list is empty.
-func openAnyPages[T any](ctx context.Context, r *reading, open func(context.Context, *grpc.ClientConn) (grpc.ServerStreamingClient[T], error)) (pages pageStream[T], first *T, err error) {
+func openAnyPages[T any](ctx context.Context, r *readAttempts, open func(context.Context, *grpc.ClientConn) (grpc.ServerStreamingClient[T], error)) (pages pageStream[T], first *T, err error) {
 	for {
 		pages, first, err = openPages(ctx, r, open)
 		if err == nil || errors.Is(err, io.EOF) {

@@ -23,13 +23,13 @@ type Sales struct {
 }
 
 // Sales reads the figures of an event's sale. Each call makes the member sum all orders while it is also serving
-// buyers, so pause between calls: see report.Pause. An unknown event is holdfast.NotFound.
+// buyers, so pause between calls: see report.RefreshInterval. An unknown event is holdfast.NotFound.
 func (c *Client) Sales(ctx context.Context, event EventRef, opts ...ReadOption) (s Sales, err error) {
 	const op = "get sales"
 	if event, err = c.resolve(ctx, event); err != nil {
 		return s, withOp(op, err)
 	}
-	r := c.readingEvent(ctx, &event, opts)
+	r := c.newEventRead(ctx, &event, opts)
 	r.timeout = TimeoutDefault
 	m, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.SalesFigures, error) {
 		q := &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency()}
@@ -72,7 +72,7 @@ func (c *Client) orderPages(ctx context.Context, event EventRef, persons bool, o
 	if event, err = c.resolve(ctx, event); err != nil {
 		return err
 	}
-	r := c.readingEvent(ctx, &event, opts)
+	r := c.newEventRead(ctx, &event, opts)
 	open := func(ctx context.Context, conn *grpc.ClientConn) (grpc.ServerStreamingClient[api.ReportPage], error) {
 		return api.NewReportsClient(conn).Orders(ctx, &api.ReportOrdersRequest{Shard: uint32(event.Shard),
 			Event: uint32(event.ID), Consistency: r.consistency(), Persons: persons})

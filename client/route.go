@@ -20,14 +20,14 @@ type routes struct {
 	c         *Client
 	endpoints []string
 
-	mu        sync.Mutex
-	cluster   string   // name from the first answer; answers from other clusters are errors
-	members   []string // client addresses of the known members, then the endpoints
-	leaders   map[holdfast.ShardID]retry.Leader
-	asking    map[string]bool      // addresses with an unanswered request
-	lastRound *refreshRound        // nil before the first refresh
-	next      int                  // index of the next member for stale reads
-	silent    map[string]time.Time // when members last failed to answer in time
+	mu             sync.Mutex
+	cluster        string   // name from the first answer; answers from other clusters are errors
+	members        []string // client addresses of the known members, then the endpoints
+	leaders        map[holdfast.ShardID]retry.Leader
+	inFlight       map[string]bool      // addresses with an unanswered request
+	lastRound      *refreshRound        // nil before the first refresh
+	next           int                  // index of the next member for stale reads
+	unresponsiveAt map[string]time.Time // when members last failed to answer in time
 }
 
 // refreshRound is one request to every member for its routes.
@@ -44,8 +44,8 @@ const (
 	refreshInterval = 10 * time.Millisecond
 	// routesTimeout is the time limit for one member's answer.
 	routesTimeout = time.Second
-	// silentFor is how long stale reads and watches avoid a member that did not answer in time.
-	silentFor = 5 * time.Second
+	// avoidUnresponsiveFor is how long stale reads and watches avoid a member that did not answer in time.
+	avoidUnresponsiveFor = 5 * time.Second
 	// membersMax limits the number of members that a round asks. Clusters are much smaller.
 	membersMax = 32
 )
@@ -53,7 +53,7 @@ const (
 func (r *routes) init(c *Client, endpoints []string) {
 	r.c, r.endpoints = c, endpoints
 	r.members = append([]string(nil), endpoints...)
-	r.leaders, r.asking, r.silent = map[holdfast.ShardID]retry.Leader{}, map[string]bool{}, map[string]time.Time{}
+	r.leaders, r.inFlight, r.unresponsiveAt = map[holdfast.ShardID]retry.Leader{}, map[string]bool{}, map[string]time.Time{}
 }
 
 // leader returns the client address of the shard's leader, if it is known.
@@ -85,19 +85,19 @@ func (r *routes) nextMember() string {
 	for range r.members {
 		r.next++
 		address := r.members[r.next%len(r.members)]
-		if at, silent := r.silent[address]; !silent || time.Since(at) >= silentFor {
+		if at, silent := r.unresponsiveAt[address]; !silent || time.Since(at) >= avoidUnresponsiveFor {
 			return address
 		}
 	}
 	return r.members[r.next%len(r.members)]
 }
 
-// recordSilence notes that a member did not answer in time.
-func (r *routes) recordSilence(address string) {
+// markUnresponsive notes that a member did not answer in time.
+func (r *routes) markUnresponsive(address string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.silent, func(_ string, at time.Time) bool { return time.Since(at) >= silentFor })
-	r.silent[address] = time.Now()
+	maps.DeleteFunc(r.unresponsiveAt, func(_ string, at time.Time) bool { return time.Since(at) >= avoidUnresponsiveFor })
+	r.unresponsiveAt[address] = time.Now()
 }
 
 // hint records the leader that a member named. A hint has no term, so any later answer replaces it.
@@ -123,8 +123,8 @@ func (r *routes) refreshAfter(interval time.Duration) *refreshRound {
 	}
 	n := &refreshRound{started: time.Now(), answered: make(chan struct{})}
 	for _, address := range r.members {
-		if !r.asking[address] && r.c.start(func() { r.ask(n, address) }) {
-			r.asking[address] = true
+		if !r.inFlight[address] && r.c.start(func() { r.ask(n, address) }) {
+			r.inFlight[address] = true
 			n.waiting++
 		}
 	}
@@ -164,7 +164,7 @@ func (r *routes) ask(n *refreshRound, address string) {
 	if err == nil {
 		moved, err = r.merge(address, answer)
 	}
-	delete(r.asking, address)
+	delete(r.inFlight, address)
 	n.waiting--
 	if !n.done {
 		n.err = err

@@ -57,19 +57,19 @@ type LeaseRequest struct {
 	Number uint64                // sequence number; must increase with each request of a worker
 	Kinds  []holdfast.EffectKind // the kinds that the worker can carry out
 	// The provider account and mode that the worker can access. It gets only the effects of events that use them.
-	Account string
-	Mode    holdfast.PaymentMode
-	Max     int                 // maximum number of new effects; 0: only report Have
-	Have    []holdfast.EffectID // the leased effects that the worker has not finished; all others are released
-	Wait    time.Duration       // how long to wait for an effect if none is due
+	Account    string
+	Mode       holdfast.PaymentMode
+	Max        int                 // maximum number of new effects; 0: only report InProgress
+	InProgress []holdfast.EffectID // the leased effects that the worker has not finished; all others are released
+	Wait       time.Duration       // how long to wait for an effect if none is due
 }
 
-// Lease lists the effects that a worker must carry out. Once the duration For has passed, they may be leased to another
-// worker.
+// Lease lists the effects that a worker must carry out. Once the duration ValidFor has passed, they may be leased to
+// another worker.
 type Lease struct {
 	ClusterIdentity
 	Effects     []Effect
-	For         time.Duration // counted from when the request was sent
+	ValidFor    time.Duration // counted from when the request was sent
 	LogPosition holdfast.LogPosition
 }
 
@@ -84,10 +84,10 @@ func (c *Client) LeaseEffects(ctx context.Context, q LeaseRequest) (Lease, error
 	for _, kind := range q.Kinds {
 		ask.Kinds |= 1 << kind
 	}
-	for _, id := range q.Have {
+	for _, id := range q.InProgress {
 		ask.Have = append(ask.Have, uint64(id))
 	}
-	r := c.reading(ctx, q.Shard, nil)
+	r := c.newRead(ctx, q.Shard, nil)
 	r.timeout, r.wait = readTimeout+q.Wait, q.Wait
 	answer, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.LeaseResponse, error) {
 		return api.NewSettlementClient(conn).Lease(ctx, ask)
@@ -96,7 +96,7 @@ func (c *Client) LeaseEffects(ctx context.Context, q LeaseRequest) (Lease, error
 		return Lease{}, withOp(op, err)
 	}
 	given := Lease{ClusterIdentity: ClusterIdentity{answer.GetCluster(), holdfast.RestoreEpoch(answer.GetRestoreEpoch())},
-		For: time.Duration(answer.GetLeaseMs()) * time.Millisecond, LogPosition: logPositionOf(answer.GetLogPosition())}
+		ValidFor: time.Duration(answer.GetLeaseMs()) * time.Millisecond, LogPosition: logPositionOf(answer.GetLogPosition())}
 	for _, e := range answer.GetEffects() {
 		given.Effects = append(given.Effects, effectOf(q.Shard, e))
 	}
@@ -129,7 +129,7 @@ type GrantRequest struct {
 	Account                         string // the provider account
 	ReadsPerSecond, WritesPerSecond uint32 // the account's rate limits at the provider
 	Burst                           time.Duration
-	Want, Back                      []uint32 // by class: the permits wanted, and the unused ones to give back
+	Want, Unused                    []uint32 // by class: the permits wanted, and the unused ones to give back
 	Limited                         bool     // the provider has rejected a request because of its rate limit
 }
 
@@ -137,21 +137,21 @@ type GrantRequest struct {
 // are none, RetryAfter says when to ask again.
 type Grant struct {
 	Permits    []uint32
-	For        time.Duration
+	ValidFor   time.Duration
 	RetryAfter time.Duration
 }
 
 // RequestPermits takes permits from the rate limit that all frontends of the cluster share for a provider account.
 func (c *Client) RequestPermits(ctx context.Context, q GrantRequest) (Grant, error) {
-	r := c.reading(ctx, holdfast.Directory, nil)
+	r := c.newRead(ctx, holdfast.Directory, nil)
 	answer, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.GrantResponse, error) {
 		return api.NewSettlementClient(conn).Grant(ctx, &api.GrantRequest{Account: q.Account, ReadsPerSecond: q.ReadsPerSecond,
-			WritesPerSecond: q.WritesPerSecond, BurstMs: uint32(q.Burst.Milliseconds()), Want: q.Want, Back: q.Back, Limited: q.Limited})
+			WritesPerSecond: q.WritesPerSecond, BurstMs: uint32(q.Burst.Milliseconds()), Want: q.Want, Back: q.Unused, Limited: q.Limited})
 	})
 	if err != nil {
 		return Grant{}, withOp("grant permits", err)
 	}
-	return Grant{Permits: answer.GetGranted(), For: time.Duration(answer.GetValidMs()) * time.Millisecond,
+	return Grant{Permits: answer.GetGranted(), ValidFor: time.Duration(answer.GetValidMs()) * time.Millisecond,
 		RetryAfter: time.Duration(answer.GetAgainMs()) * time.Millisecond}, nil
 }
 
@@ -163,7 +163,7 @@ const effectsPageSize = 1000
 func (c *Client) Effects(ctx context.Context, shard holdfast.ShardID, opts ...ReadOption) iter.Seq2[Effect, error] {
 	return func(yield func(Effect, error) bool) {
 		for from := uint64(1); from != 0; {
-			r := c.reading(ctx, shard, opts)
+			r := c.newRead(ctx, shard, opts)
 			answer, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.EffectsResponse, error) {
 				return api.NewSettlementClient(conn).Effects(ctx, &api.EffectsRequest{Shard: uint32(shard), From: from, Max: effectsPageSize, Consistency: r.consistency()})
 			})
@@ -240,7 +240,7 @@ func (c *Client) Payments(ctx context.Context, event EventRef, opts ...ReadOptio
 	if err != nil {
 		return EventPayments{}, withOp(op, err)
 	}
-	r := c.readingEvent(ctx, &event, opts)
+	r := c.newEventRead(ctx, &event, opts)
 	for {
 		all, err := r.readPayments(ctx, event)
 		if err == nil {
@@ -253,7 +253,7 @@ func (c *Client) Payments(ctx context.Context, event EventRef, opts ...ReadOptio
 }
 
 // readPayments reads all pages from one member.
-func (r *reading) readPayments(ctx context.Context, event EventRef) (EventPayments, error) {
+func (r *readAttempts) readPayments(ctx context.Context, event EventRef) (EventPayments, error) {
 	request := &api.PaymentsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency()}
 	pages, page, err := openPages(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (grpc.ServerStreamingClient[api.PaymentPage], error) {
 		return api.NewSettlementClient(conn).Payments(ctx, request)
@@ -316,7 +316,7 @@ func (c *Client) Quote(ctx context.Context, event EventRef, hold holdfast.HoldID
 	if err != nil {
 		return Quote{}, withOp(op, err)
 	}
-	r := c.readingEvent(ctx, &event, opts)
+	r := c.newEventRead(ctx, &event, opts)
 	q, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.QuoteResponse, error) {
 		return api.NewSettlementClient(conn).Quote(ctx, &api.QuoteRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: hold[:], Promo: promo[:],
 			Consistency: r.consistency()})
@@ -364,7 +364,7 @@ func (c *Client) Progress(ctx context.Context, event EventRef, opts ...ReadOptio
 	if err != nil {
 		return holdfast.Progress{}, withOp(op, err)
 	}
-	r := c.readingEvent(ctx, &event, opts)
+	r := c.newEventRead(ctx, &event, opts)
 	p, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.EventProgress, error) {
 		q := &api.PaymentsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency()}
 		return api.NewSettlementClient(conn).Progress(ctx, q)

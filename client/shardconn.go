@@ -161,12 +161,12 @@ func (l *shardConn) nextBatch(stream *leaderStream) *batch {
 		}
 	}
 	if b.count == 0 {
-		b.holders.Store(1)
+		b.refCount.Store(1)
 		b.release()
 		return nil
 	}
 	l.batchNumber++
-	b.holders.Store(2)
+	b.refCount.Store(2)
 	b.msg.Number, b.msg.Shard, b.msg.Commands = l.batchNumber, uint32(l.shard), b.buf
 	b.msg.TimeoutMs = uint32(max(time.Until(deadline).Milliseconds(), 1))
 	stream.inFlight[l.batchNumber] = b

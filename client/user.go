@@ -29,7 +29,7 @@ func (c *Client) UsersByMail(ctx context.Context, mail string) ([]holdfast.User,
 }
 
 func (c *Client) users(ctx context.Context, q *api.UsersRequest) ([]holdfast.User, error) {
-	answer, err := read(ctx, c.reading(ctx, holdfast.Directory, nil), func(ctx context.Context, conn *grpc.ClientConn) (*api.UsersResponse, error) {
+	answer, err := read(ctx, c.newRead(ctx, holdfast.Directory, nil), func(ctx context.Context, conn *grpc.ClientConn) (*api.UsersResponse, error) {
 		return api.NewClusterClient(conn).Users(ctx, q)
 	})
 	if err != nil {

@@ -46,8 +46,8 @@ func (c *Client) Watch(ctx context.Context, event EventRef, from holdfast.Revisi
 			yield(Changes{}, withOp(op, err))
 			return
 		}
-		w := &watching{next: from, yield: yield}
-		w.reading = reading{c: c, event: &event, shard: event.Shard, stale: true, deadline: time.Now().Add(math.MaxInt64)}
+		w := &watchState{next: from, yield: yield}
+		w.readAttempts = readAttempts{c: c, event: &event, shard: event.Shard, stale: true, deadline: time.Now().Add(math.MaxInt64)}
 		for {
 			done, err := w.follow(ctx)
 			if done {
@@ -70,15 +70,15 @@ func (c *Client) Watch(ctx context.Context, event EventRef, from holdfast.Revisi
 	}
 }
 
-// watching is the state of one watch across members.
-type watching struct {
-	reading
+// watchState is the state of one watch across members.
+type watchState struct {
+	readAttempts
 	next  holdfast.Revision // the next revision to deliver; 0: the full state
 	yield func(Changes, error) bool
 }
 
 // follow delivers the changes of one member until it fails. done says that the consumer has stopped.
-func (w *watching) follow(ctx context.Context) (done bool, err error) {
+func (w *watchState) follow(ctx context.Context) (done bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	address, err := w.member(ctx)
@@ -92,7 +92,7 @@ func (w *watching) follow(ctx context.Context) (done bool, err error) {
 	changes, err := w.open(ctx, conn)
 	for err == nil {
 		var m *api.Changes
-		if m, err = receive(&w.reading, address, watchStaleMax, cancel, changes.Recv); err != nil {
+		if m, err = receive(&w.readAttempts, address, watchStaleMax, cancel, changes.Recv); err != nil {
 			break
 		}
 		logPosition := logPositionOf(m.GetLogPosition())
@@ -114,7 +114,7 @@ func (w *watching) follow(ctx context.Context) (done bool, err error) {
 	return false, err
 }
 
-func (w *watching) open(ctx context.Context, conn *grpc.ClientConn) (grpc.ServerStreamingClient[api.Changes], error) {
+func (w *watchState) open(ctx context.Context, conn *grpc.ClientConn) (grpc.ServerStreamingClient[api.Changes], error) {
 	return api.NewEventsClient(conn).Watch(ctx, &api.WatchRequest{Shard: uint32(w.shard), Event: uint32(w.event.ID), From: uint64(w.next)})
 }
 

@@ -56,7 +56,7 @@ func TestAccessTableHasNoOldRoutes(t *testing.T) {
 type seatOwner struct {
 	what    string // what the person has, such as "paid order"; for messages
 	browser *browser
-	place   client.QueueEntryRef
+	entry   client.QueueEntryRef
 	hold    holdfast.HoldID   // zero means none
 	paths   map[string]string // the values of wildcards in route patterns
 	secrets map[string]string // keyed by kind, such as mailOfOwner
@@ -112,7 +112,7 @@ func newAccessTest(t *testing.T, identity command.Identity) *accessTest {
 	a.enter(4000)
 	o := a.addOwner("waitlist entry")
 	a.enter(10)
-	o.secrets["number on pages"] = fmt.Sprintf("%d,%03d", (o.place.Number+1)/1000, (o.place.Number+1)%1000)
+	o.secrets["number on pages"] = fmt.Sprintf("%d,%03d", (o.entry.Number+1)/1000, (o.entry.Number+1)%1000)
 	a.call(o.browser, joinWaitlist, o, joinWaitlistRequest{Count: 2}).want(http.StatusOK)
 	return a
 }
@@ -134,7 +134,7 @@ func (a *accessTest) addOwner(what string) *seatOwner {
 	address := fmt.Sprintf("owner%d@example.org", len(a.owners))
 	a.signIn(o.browser, address)
 	p := o.browser.join(a.s)
-	o.place = a.s.g.proof(a.T, p)
+	o.entry = a.s.g.proof(a.T, p)
 	o.secrets[mailOfOwner], o.secrets[nameOfOwner], o.secrets["key of the place"] = address, fmt.Sprintf("Ann Vogel %d", len(a.owners)), p.Key
 	a.owners = append(a.owners, o)
 	return o
@@ -238,7 +238,7 @@ func (a *accessTest) text(got answer) string {
 type owned struct {
 	hold     client.Hold
 	order    client.Order
-	place    client.QueueEntry
+	entry    client.QueueEntry
 	person   person.Person
 	payments int // total across all owners
 	errs     [4]error
@@ -247,8 +247,8 @@ type owned struct {
 // read returns an owner's data, without values that change with time alone.
 func (a *accessTest) read(o *seatOwner) (now owned) {
 	ctx, c, event := a.Context(), a.s.g.client, a.s.g.event
-	now.payments = len(a.money.Books())
-	now.place, now.errs[0] = c.QueueEntry(ctx, o.place)
+	now.payments = len(a.money.Payments())
+	now.entry, now.errs[0] = c.QueueEntry(ctx, o.entry)
 	if !o.hold.IsZero() {
 		now.hold, now.errs[1] = c.GetHold(ctx, event, o.hold)
 		now.person, _, now.errs[2] = a.persons.Lookup(ctx, c, event, o.hold)
@@ -259,8 +259,8 @@ func (a *accessTest) read(o *seatOwner) (now owned) {
 	if now.hold.Quote != nil {
 		now.hold.Quote.LogPosition = holdfast.LogPosition{}
 	}
-	now.place.LogPosition, now.hold.LogPosition, now.order.LogPosition = holdfast.LogPosition{}, holdfast.LogPosition{}, holdfast.LogPosition{}
-	now.place.Remaining, now.hold.Remaining = 0, 0
+	now.entry.LogPosition, now.hold.LogPosition, now.order.LogPosition = holdfast.LogPosition{}, holdfast.LogPosition{}, holdfast.LogPosition{}
+	now.entry.Remaining, now.hold.Remaining = 0, 0
 	return now
 }
 
@@ -378,13 +378,13 @@ func (a *accessTest) findSecrets(about, sent, shown string, got answer) {
 				a.Errorf("the answer contains the %s of the owner of the %s: %s", what, o.what, about)
 			}
 		}
-		for _, token := range placeToken.FindAllString(text, -1) {
-			place, err := queue.OpenToken(token, a.s.cfg.Secret.keys(forPolls, a.s.g.event.ID), a.s.g.event.ID)
-			if err != nil || place.Key == o.place.Key {
+		for _, token := range queueToken.FindAllString(text, -1) {
+			parsed, err := queue.OpenToken(token, a.s.cfg.Secret.keys(forQueueTokens, a.s.g.event.ID), a.s.g.event.ID)
+			if err != nil || parsed.Key == o.entry.Key {
 				a.Errorf("the answer contains a place token of the owner of the %s (%v): %s", o.what, err, about)
 			}
 		}
 	}
 }
 
-var placeToken = regexp.MustCompile(`hf1\.` + `[\w-]+\.[\w-]+\.[\w-]+`)
+var queueToken = regexp.MustCompile(`hf1\.` + `[\w-]+\.[\w-]+\.[\w-]+`)

@@ -109,8 +109,8 @@ func (s *Server) checkAudience(ctx context.Context, r *http.Request, v *visitor,
 	})
 }
 
-// keepCode stores a correct code in the browser.
-func (s *Server) keepCode(w http.ResponseWriter, event *eventcache.Event, code string) {
+// setCodeCookie stores a correct code in the browser.
+func (s *Server) setCodeCookie(w http.ResponseWriter, event *eventcache.Event, code string) {
 	if code != "" {
 		s.setCookie(w, codeCookie(event.Ref.ID), strings.TrimSpace(code), visitorLife)
 	}
@@ -127,7 +127,7 @@ func (s *Server) codeForm(w http.ResponseWriter, r *http.Request) {
 		p.redirectError(err, "")
 		return
 	}
-	s.keepCode(w, p.event, code)
+	s.setCodeCookie(w, p.event, code)
 	if p.event.Spec().Queue.Enabled {
 		p.redirect("/queue")
 		return

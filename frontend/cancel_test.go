@@ -126,12 +126,12 @@ func (q *cancellingBrowser) sendHalf(r *http.Request) {
 	if _, err := conn.Write(whole.Bytes()[:whole.Len()-1]); err != nil {
 		q.t.Fatal(err)
 	}
-	until(q.t, "the frontend waits for the rest", func() bool { return q.site.unfinished.Load() > 0 })
+	until(q.t, "the frontend waits for the rest", func() bool { return q.site.uploads.Load() > 0 })
 }
 
 func (q *cancellingBrowser) handlersEnd(name string) {
 	q.t.Helper()
-	until(q.t, name+" has left the frontend", func() bool { return q.site.gate.InFlight()+q.site.unfinished.Load() == 0 })
+	until(q.t, name+" has left the frontend", func() bool { return q.site.gate.InFlight()+q.site.uploads.Load() == 0 })
 }
 
 // newCancellingBrowser returns a visitor of an event with two seats. The frontend's limit for concurrent requests is

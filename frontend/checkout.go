@@ -226,7 +226,7 @@ func (s *Server) webhook(w http.ResponseWriter, r *http.Request) {
 
 // settle handles payment requests from frontends that do not have the payment provider's secret key.
 func (s *Server) settle(w http.ResponseWriter, r *http.Request) {
-	out, err := checkout.Answer(r, s.cfg.Payments, s.cfg.Secret.SettlementKeys(), s.now(), func(id holdfast.EventID) (client.EventRef, error) {
+	out, err := checkout.HandleSettlementRequest(r, s.cfg.Payments, s.cfg.Secret.SettlementKeys(), s.now(), func(id holdfast.EventID) (client.EventRef, error) {
 		event, err := s.events.Get(r.Context(), id.String())
 		if err != nil {
 			return client.EventRef{}, err

@@ -124,7 +124,7 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h client.Hold) {
 			}
 		}
 	}
-	p.needs.Pay, v.Frame = v.Pay, p.frame
+	p.policy.Pay, v.Frame = v.Pay, p.frame
 	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
 }
 
@@ -336,7 +336,7 @@ func (s *Server) payAgainPage(w http.ResponseWriter, r *http.Request) {
 	if out := s.paymentStatusResponse(r, event.Ref, order.ID, token, status, expires); statusErr == nil && out.Message != "" {
 		p.frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: out.Message}
 	}
-	p.needs.Pay = pay
+	p.policy.Pay = pay
 	v := page.CheckoutView{Frame: p.frame, Event: p.head(), State: page.CheckoutPaying, Hold: *p.hold(h), Total: h.Amount, Pay: pay,
 		LineItems: p.lineItems(checkout.FixedQuote(h).LineItems), Confirm: "/api/v1/orders/" + orderName(event.Ref.ID, order.ID) + "/confirm?t=" + token}
 	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })

@@ -86,7 +86,7 @@ func newDetailsResponse(spec *command.EventSpec) *detailsResponse {
 		if !t.IsSet() {
 			return ""
 		}
-		return show.Wall(t, spec.TimeZone.Name).Format(time.RFC3339)
+		return show.VenueTime(t, spec.TimeZone.Name).Format(time.RFC3339)
 	}
 	out := &detailsResponse{Show: d.Show, Description: d.Description, Venue: d.Venue.Name, Address: d.Venue.Address, TimeZone: spec.TimeZone.Name,
 		DoorsAt: at(d.Doors), StartsAt: at(d.Starts), EndsAt: at(d.Ends), Performers: d.Performers}

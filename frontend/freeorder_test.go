@@ -36,12 +36,12 @@ func TestEveryWayToPayLittle(t *testing.T) {
 		t.Run(c.promo, func(t *testing.T) {
 			b := newBrowser(t)
 			h := b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}}).want(201).hold()
-			before := len(money.Books())
+			before := len(money.Payments())
 			a := b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: c.promo}).want(c.status)
 			var got checkoutResponse
 			a.into(&got)
-			if c.free != (got.Order != "") || (len(money.Books()) > before) != (c.status == 200 && !c.free) {
-				t.Errorf("%s: %d payments were created", a.body, len(money.Books())-before)
+			if c.free != (got.Order != "") || (len(money.Payments()) > before) != (c.status == 200 && !c.free) {
+				t.Errorf("%s: %d payments were created", a.body, len(money.Payments())-before)
 			}
 			if c.free {
 				var tickets ticketsResponse
@@ -124,7 +124,7 @@ func TestBuyerContinuesAfterADeclinedCard(t *testing.T) {
 		next := b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}}).want(201).hold()
 		if money.pay(first.ClientSecret, "pm_card_visa") == 200 { // the payment may not be cancelled yet
 			until(t, "the late payment is returned", func() bool {
-				for _, p := range money.Books() {
+				for _, p := range money.Payments() {
 					if strings.HasPrefix(first.ClientSecret, p.Payment) {
 						return p.CapturedMinor == p.RefundedMinor && p.Status == "canceled"
 					}

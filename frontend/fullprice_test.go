@@ -51,7 +51,7 @@ func TestNoPriceIsBelowTheTotal(t *testing.T) {
 		look(api + "/map")
 		look(api + "/queue/entry")
 		g.cluster.AdvanceQueue(event, 10)
-		until(t, "the visitor may choose seats", func() bool { return b.api(s, "GET", api+"/queue/entry", nil).place().State == "admitted" })
+		until(t, "the visitor may choose seats", func() bool { return b.api(s, "GET", api+"/queue/entry", nil).entry().State == "admitted" })
 		b.form(s, base+"/seats", base+"/hold", url.Values{"count": {"1"}}).want(http.StatusSeeOther)
 		look(base)
 		look(base + "/seats")
@@ -122,7 +122,7 @@ func TestWaitingVisitorsSeeThatATierIsSoldOut(t *testing.T) {
 	s, b := g.serve(), newBrowser(t)
 	b.form(s, "/e/evening/queue", "/e/evening/queue", nil).want(http.StatusSeeOther)
 	free := func() []queue.TierStock {
-		return b.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).place().Tiers
+		return b.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).entry().Tiers
 	}
 	// Tier A has 20 seats, of which 2 are reserved for friends; tier B has 6 seats and 20 places.
 	until(t, "the seats are known", func() bool {

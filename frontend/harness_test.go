@@ -298,7 +298,7 @@ func (a answer) code() string {
 	return e.Error.Code
 }
 
-func (a answer) place() (p queueEntryResponse) { a.t.Helper(); a.want(200).into(&p); return p }
+func (a answer) entry() (p queueEntryResponse) { a.t.Helper(); a.want(200).into(&p); return p }
 func (a answer) hold() (h holdResponse)        { a.t.Helper(); a.into(&h); return h }
 
 // description is the parsed openapi.yaml.
@@ -421,7 +421,7 @@ func until(t testing.TB, what string, ok func() bool) {
 // solve finds the answer to a proof-of-work challenge.
 func solve(value string, bits int) string {
 	for n := 0; ; n++ {
-		if answer := strconv.Itoa(n); queue.WorkDone(value, answer, bits) {
+		if answer := strconv.Itoa(n); queue.ValidProofOfWork(value, answer, bits) {
 			return answer
 		}
 	}

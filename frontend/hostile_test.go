@@ -25,7 +25,7 @@ func floorSpec(places uint32) command.EventSpec {
 	return spec
 }
 
-var onePlace = createHoldRequest{General: &generalRequest{Count: 1}}
+var oneGeneralTicket = createHoldRequest{General: &generalRequest{Count: 1}}
 
 // TestCampusPaysFromOneAddress: everybody on a campus or mobile network may have the same address. All of them can pay.
 func TestCampusPaysFromOneAddress(t *testing.T) {
@@ -34,7 +34,7 @@ func TestCampusPaysFromOneAddress(t *testing.T) {
 	s := g.serve(func(c *Config) { c.Payments = settlement })
 	for i := range 60 {
 		b := newBrowser(t)
-		h := b.api(s, "POST", "/api/v1/events/evening/holds", onePlace).want(201).hold()
+		h := b.api(s, "POST", "/api/v1/events/evening/holds", oneGeneralTicket).want(201).hold()
 		b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: fmt.Sprintf("s%d@uni.example", i), Name: "Ann"}).want(200)
 	}
 }
@@ -93,7 +93,7 @@ func TestDeclinedCardsAreLimited(t *testing.T) {
 	s := g.serve(func(c *Config) { c.Payments, c.Limits.AddressFailedPaymentsPerHour = settlement, 4 })
 	pay := func(card string) int {
 		b := newBrowser(t)
-		h := b.api(s, "POST", "/api/v1/events/evening/holds", onePlace).want(201).hold()
+		h := b.api(s, "POST", "/api/v1/events/evening/holds", oneGeneralTicket).want(201).hold()
 		a := b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "a@example.org", Name: "Ann"})
 		if a.status != 200 {
 			return a.status
@@ -225,12 +225,12 @@ func TestUnfinishedRequestsDoNotBlockOthers(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	until(t, "the requests have arrived", func() bool { return s.unfinished.Load() > 20 })
+	until(t, "the requests have arrived", func() bool { return s.uploads.Load() > 20 })
 	if open := s.listener.Open(); open > 110 {
 		t.Errorf("one address has %d of 300 connections", open)
 	}
 	began := time.Now()
-	newBrowser(t).api(s, "POST", "/api/v1/events/evening/holds", onePlace).want(201)
+	newBrowser(t).api(s, "POST", "/api/v1/events/evening/holds", oneGeneralTicket).want(201)
 	if took := time.Since(began); took > time.Second {
 		t.Errorf("another visitor waits %v for seats", took)
 	}
@@ -323,7 +323,7 @@ func TestManyEntriesOfOneNetworkCostMoreWork(t *testing.T) {
 	for i, b := range bots {
 		work := ""
 		for n := 0; work == ""; n++ { // find a solution that meets the 4-bit difficulty but no higher
-			if text := fmt.Sprint(n); queue.WorkDone(early[i].Value, text, 4) && !queue.WorkDone(early[i].Value, text, 5) {
+			if text := fmt.Sprint(n); queue.ValidProofOfWork(early[i].Value, text, 4) && !queue.ValidProofOfWork(early[i].Value, text, 5) {
 				work = text
 			}
 		}

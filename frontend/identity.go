@@ -67,7 +67,7 @@ type account struct {
 // newAccount returns the account for a subject, such as a mail address. Subjects are unique within their kind.
 func (s *Server) newAccount(kind command.Identity, subject string) account {
 	a := account{kind: kind}
-	h := hmac.New(sha256.New, s.cfg.Secret.lasting(forAccounts, 0))
+	h := hmac.New(sha256.New, s.cfg.Secret.oldestKey(forAccounts, 0))
 	h.Write([]byte{byte(kind)})
 	h.Write([]byte(subject))
 	h.Sum(a.hash[:0])
@@ -211,7 +211,7 @@ func tokenText(r *http.Request, v *visitor, event holdfast.EventID) string {
 
 // openToken verifies and decodes a queue token of an event.
 func (s *Server) openToken(text string, event *eventcache.Event) (queue.Token, error) {
-	t, err := queue.OpenToken(text, s.cfg.Secret.keys(forPolls, event.Ref.ID), event.Ref.ID)
+	t, err := queue.OpenToken(text, s.cfg.Secret.keys(forQueueTokens, event.Ref.ID), event.Ref.ID)
 	if spec := event.Spec(); err == nil && len(spec.Phases) > 0 && t.Issued.Add(time.Second).UnixMilli() <= spec.Queue.OpensMs {
 		return queue.Token{}, queue.ErrTokenInvalid // the token is for an earlier phase's queue
 	}
@@ -251,7 +251,7 @@ func (s *Server) queueKey(v *visitor, event *eventcache.Event) (holdfast.QueueKe
 }
 
 func (s *Server) accountKey(a account, event holdfast.EventID) holdfast.QueueKey {
-	h := hmac.New(sha256.New, s.cfg.Secret.lasting(forAccounts, event))
+	h := hmac.New(sha256.New, s.cfg.Secret.oldestKey(forAccounts, event))
 	h.Write(a.hash[:])
 	return holdfast.QueueKey(h.Sum(nil))
 }
@@ -328,7 +328,7 @@ func (s *Server) identify(r *http.Request, v *visitor, event *eventcache.Event) 
 		return buyer{}, err
 	}
 	if wait, ok := s.perBuyer.Take(b.id); !ok {
-		return buyer{}, s.limited(wait, "too many requests in a short time; nothing was changed, and your seats stay held")
+		return buyer{}, s.limitExceeded(wait, "too many requests in a short time; nothing was changed, and your seats stay held")
 	}
 	return b, nil
 }

@@ -69,7 +69,7 @@ func TestLinkDoesNotDecideWhoBuys(t *testing.T) {
 }
 
 // If a browser with a queue entry opens a link to another entry, the visitor is asked before the entry is replaced.
-func TestAnotherEntryReplacesTheOwnOnlyAfterAQuestion(t *testing.T) {
+func TestReplacingOwnQueueEntryNeedsConfirmation(t *testing.T) {
 	spec := queuedSpec("evening")
 	spec.Queue.Who = command.ByLink
 	g := newTestCluster(t, spec)
@@ -124,7 +124,7 @@ func TestQueueTokenOpensNoOrder(t *testing.T) {
 	_, _ = rand.Read(secret)
 	owner, program := newBrowser(t), newBrowser(t)
 	owner.header.Set("Authorization", "Visitor "+b64.EncodeToString(secret))
-	p := owner.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{"secret": b64.EncodeToString(secret)}).place()
+	p := owner.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{"secret": b64.EncodeToString(secret)}).entry()
 	program.header.Set("Authorization", "Queue "+p.Token)
 	g.admitAll(s, 1)
 	program.poll(s)
@@ -187,7 +187,7 @@ func TestSignInLinkWorksOnceInItsBrowser(t *testing.T) {
 }
 
 // A shop's sign-in link works in any browser, so visitors who did not arrive from the shop must confirm the sign-in.
-func TestShopLinkFromElsewhereIsAQuestion(t *testing.T) {
+func TestShopLinkFromElsewhereNeedsConfirmation(t *testing.T) {
 	key := []byte(strings.Repeat("k", 32))
 	spec := queuedSpec("evening")
 	spec.Queue.Who = command.ByAssertion

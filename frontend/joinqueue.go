@@ -80,7 +80,7 @@ func (s *Server) join(ctx context.Context, r *http.Request, q *queueEntry, known
 			return err
 		}
 	}
-	earlier, err := s.earlierVisit(ctx, q)
+	earlier, err := s.findEarlierEntry(ctx, q)
 	switch {
 	case err != nil:
 		return err
@@ -124,9 +124,9 @@ func (s *Server) addEntry(ctx context.Context, r *http.Request, q *queueEntry) (
 	return q.event.Joins.Join(ctx, q.token.Key)
 }
 
-// earlierVisit asks the shard about a visitor who is identified by an account and has lost the token. The shard knows
-// only visitors who have had a turn. For all others, the result has the state holdfast.EntryWaiting.
-func (s *Server) earlierVisit(ctx context.Context, q *queueEntry) (client.Visitor, error) {
+// findEarlierEntry asks the shard about a visitor who is identified by an account and has lost the token. The shard
+// knows only visitors who have had a turn. For all others, the result has the state holdfast.EntryWaiting.
+func (s *Server) findEarlierEntry(ctx context.Context, q *queueEntry) (client.Visitor, error) {
 	if q.event.Spec().Queue.Who == command.Anonymous {
 		return client.Visitor{}, nil // a browser that lost its cookie has a new key, which the shard cannot know
 	}
@@ -153,7 +153,7 @@ func (s *Server) mayJoin(ctx context.Context, r *http.Request, q *queueEntry, in
 		rules.WorkBits-- // the challenge may have become harder since the visitor got it: accept one bit less
 	}
 	if wait, ok := s.joinsPerAddress.Take(address); !ok {
-		return s.limited(wait, tooManyFromAddress)
+		return s.limitExceeded(wait, tooManyFromAddress)
 	}
 	if wait, ok := s.joins.Take(struct{}{}); !ok {
 		return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: max(wait, queue.JoinRetry), Message: queue.TooManyJoins}
@@ -162,14 +162,14 @@ func (s *Server) mayJoin(ctx context.Context, r *http.Request, q *queueEntry, in
 		return q.event.Challenger.Check(ctx, &rules, q.token.Key, &in.ChallengeAnswer, address.String(), s.now())
 	}
 	if ask := check; rules.Challenge == command.ChallengeCaptcha {
-		check = func(ctx context.Context) error { return s.outside.captcha.Do(ctx, ask) }
+		check = func(ctx context.Context) error { return s.external.captcha.Do(ctx, ask) }
 	}
 	if err := check(ctx); err != nil {
 		return err
 	}
 	if q.event.Spec().Queue.Challenge != command.ChallengeNone && in.Delay != "" {
 		if wait, ok := s.delayedJoins.Take(address); !ok {
-			return s.limited(wait, "many people on your network join without the check that they are not bots; you are not in the queue yet: try again")
+			return s.limitExceeded(wait, "many people on your network join without the check that they are not bots; you are not in the queue yet: try again")
 		}
 	}
 	return nil
@@ -203,7 +203,7 @@ func (s *Server) joinQueue(w http.ResponseWriter, r *http.Request) {
 		s.failEvent(w, r, err, q.event.Ref.ID)
 		return
 	}
-	s.keepCode(w, q.event, in.Code)
+	s.setCodeCookie(w, q.event, in.Code)
 	view := q.event.Summary(s.now())
 	status := q.token.Status(view.Queue)
 	if view.Over() {

@@ -94,16 +94,16 @@ func (l Limits) withDefaults() Limits {
 // ConnsMaxDefault is the default of Limits.ConnsMax.
 const ConnsMaxDefault = 20_000
 
-// outsideServices limit how many requests wait for each external service. The limits are far below InFlightMax, so that a
-// slow service does not block other requests.
-type outsideServices struct {
+// externalServices limit how many requests wait for each external service. The limits are far below InFlightMax, so
+// that a slow service does not block other requests.
+type externalServices struct {
 	max                                         int64
 	payments, webhooks, signIn, captcha, mailer *overload.Service
 }
 
 // boundServices limits each service to an eighth of inFlight, which is Limits.InFlightMax.
-func boundServices(inFlight int64) outsideServices {
-	o := outsideServices{max: max(inFlight/8, 1)}
+func boundServices(inFlight int64) externalServices {
+	o := externalServices{max: max(inFlight/8, 1)}
 	service := func(name string, timeout time.Duration, busy error) *overload.Service {
 		return &overload.Service{Name: name, Max: o.max, Timeout: timeout, Busy: busy}
 	}
@@ -114,7 +114,7 @@ func boundServices(inFlight int64) outsideServices {
 }
 
 // all returns the services that are configured.
-func (o *outsideServices) all() []*overload.Service {
+func (o *externalServices) all() []*overload.Service {
 	return slices.DeleteFunc([]*overload.Service{o.payments, o.webhooks, o.signIn, o.captcha, o.mailer}, func(s *overload.Service) bool { return s == nil })
 }
 
@@ -175,17 +175,17 @@ const (
 	delayedJoinsPerMinute = 10
 	// mailInterval is the time between two mails to one mailbox, after the first three.
 	mailInterval = 10 * time.Minute
-	// streamsAtLeast is how many streams each network may always have, even under high load.
-	streamsAtLeast = 8
+	// streamsPerNetworkMin is how many streams each network may always have, even under high load.
+	streamsPerNetworkMin = 8
 )
 
 // limitMails limits the sign-in links that are sent to one mailbox, and the unused links that one network requested.
 func (s *Server) limitMails(r *http.Request, address string) error {
 	if wait, ok := s.unusedLinks.Take(s.address(r)); !ok {
-		return s.limited(wait, "many links were sent for people on your network who did not open them; try again later")
+		return s.limitExceeded(wait, "many links were sent for people on your network who did not open them; try again later")
 	}
 	if wait, ok := s.perMail.Take(s.cfg.Secret.contactHash(address)); !ok {
-		return s.limited(wait, "a link was just sent to this address; check your inbox")
+		return s.limitExceeded(wait, "a link was just sent to this address; check your inbox")
 	}
 	return nil
 }
@@ -210,13 +210,13 @@ func (s *Server) useCode(r *http.Request, code string, wrong func(error) bool, f
 	}
 	from := s.address(r)
 	if wait, ok := s.wrongCodes.Check(from); !ok {
-		return s.limited(wait, "too many wrong codes were entered; nothing was changed, and your seats stay held")
+		return s.limitExceeded(wait, "too many wrong codes were entered; nothing was changed, and your seats stay held")
 	}
 	err := f()
 	if wrong(err) {
 		s.wrongCodes.Take(from)
 	} else if err == nil {
-		s.wrongCodes.Give(from, creditTokens)
+		s.wrongCodes.Credit(from, creditTokens)
 	}
 	return err
 }
@@ -240,14 +240,14 @@ func (s *Server) claimSeats(r *http.Request, b *buyer, hold holdfast.HoldID, in 
 	if limited {
 		var ok bool
 		free := b.event.Summary(now).Stock.Free / s.cfg.Limits.Frontends
-		if taken, ok = s.holds.Take(id, from, hold, seats, free, max(heldAtLeast, perHold), now); !ok {
-			return h, s.limited(holdsRetry, "people on your network are choosing many seats at the moment; no seats were held: try again in a few seconds")
+		if taken, ok = s.holds.Take(id, from, hold, seats, free, max(seatsPerNetworkMin, perHold), now); !ok {
+			return h, s.limitExceeded(holdsRetry, "people on your network are choosing many seats at the moment; no seats were held: try again in a few seconds")
 		}
 	}
 	err = s.useCode(r, in.Code, wrongCode, func() error {
 		began := time.Now()
 		if h, err = s.claim(r.Context(), b, hold, in); !errors.Is(err, holdfast.Invalid) {
-			b.event.Holds.Since(began)
+			b.event.Holds.Record(began)
 		}
 		if err == nil {
 			b.event.Holds.Succeeded(began)
@@ -255,16 +255,16 @@ func (s *Server) claimSeats(r *http.Request, b *buyer, hold holdfast.HoldID, in 
 		return err
 	})
 	if limited && err != nil {
-		s.holds.Give(id, from, taken)
+		s.holds.Release(id, from, taken)
 	} else if limited {
-		s.holds.Keep(id, from, h.ID, seats, taken, now.Add(h.Remaining))
+		s.holds.Confirm(id, from, h.ID, seats, taken, now.Add(h.Remaining))
 	}
 	return h, err
 }
 
 const (
-	// heldAtLeast is how many seats each network may always hold, even if few are free.
-	heldAtLeast = 20
+	// seatsPerNetworkMin is how many seats each network may always hold, even if few are free.
+	seatsPerNetworkMin = 20
 	// holdsRetry is the retry delay for a network that holds too many seats: roughly the time until some are paid for.
 	holdsRetry = 5 * time.Second
 )
@@ -294,7 +294,7 @@ func (in *createHoldRequest) seats() int {
 // stolen cards.
 func (s *Server) limitPayments(r *http.Request) error {
 	if wait, ok := s.holds.MayPay(s.address(r)); !ok {
-		return s.limited(wait, "too many payments from your network failed; nothing was charged, and your seats stay held until the hold expires")
+		return s.limitExceeded(wait, "too many payments from your network failed; nothing was charged, and your seats stay held until the hold expires")
 	}
 	return nil
 }
@@ -306,7 +306,7 @@ func (s *Server) paymentBegun(r *http.Request, event *eventcache.Event, p *check
 		s.holds.Sold(p.Hold.ID)
 	case len(p.Hold.Seats) > 0:
 		seat := p.Hold.Seats[0]
-		s.holds.Pays(event.Ref.ID, s.address(r), p.Hold.ID, p.Expires.Add(holdfast.GraceMax), s.now(), func() bool { return event.Sold(seat) })
+		s.holds.PaymentBegun(event.Ref.ID, s.address(r), p.Hold.ID, p.Expires.Add(holdfast.GraceMax), s.now(), func() bool { return event.Sold(seat) })
 	}
 }
 
@@ -320,8 +320,8 @@ func (s *Server) paymentChecked(id holdfast.HoldID, status checkout.PaymentStatu
 	}
 }
 
-// limited counts a request that exceeded a limit, and returns the error for it.
-func (s *Server) limited(wait time.Duration, message string) error {
+// limitExceeded counts a request that exceeded a limit, and returns the error for it.
+func (s *Server) limitExceeded(wait time.Duration, message string) error {
 	s.overLimit.Add(1)
 	return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: wait, Message: message}
 }
@@ -331,15 +331,15 @@ func (s *Server) limited(wait time.Duration, message string) error {
 func (s *Server) guard(c overload.Class, next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if c != overload.Internal && r.ContentLength != 0 { // bodies of webhooks are larger, and read by their handlers
-			s.unfinished.Add(1)
+			s.uploads.Add(1)
 			body, err := io.ReadAll(r.Body)
-			s.unfinished.Add(-1)
+			s.uploads.Add(-1)
 			var large *http.MaxBytesError
 			if err != nil && !errors.As(err, &large) {
-				s.fail(w, r, errBodyLost)
+				s.fail(w, r, errBodyIncomplete)
 				return
 			}
-			r.Body = &readBody{Reader: bytes.NewReader(body), end: cmp.Or(err, io.EOF)}
+			r.Body = &bufferedBody{Reader: bytes.NewReader(body), end: cmp.Or(err, io.EOF)}
 		}
 		from := s.address(r)
 		if err := s.gate.Enter(c, from); err != nil {
@@ -349,7 +349,7 @@ func (s *Server) guard(c overload.Class, next http.HandlerFunc) http.HandlerFunc
 		defer s.gate.Leave(c, from)
 		if c != overload.Internal {
 			if wait, ok := s.perAddress.Take(from); !ok {
-				s.fail(w, r, s.limited(wait, "too many requests from your address; nothing was changed"))
+				s.fail(w, r, s.limitExceeded(wait, "too many requests from your address; nothing was changed"))
 				return
 			}
 		}
@@ -383,16 +383,16 @@ func (s *Server) shed(w http.ResponseWriter, r *http.Request, c overload.Class, 
 	s.bytes(w, status, "text/html; charset=utf-8", out.Body)
 }
 
-var errBodyLost = apierror.New(http.StatusRequestTimeout, "invalid", "the request did not arrive completely in time; nothing was changed: send it again")
+var errBodyIncomplete = apierror.New(http.StatusRequestTimeout, "invalid", "the request did not arrive completely in time; nothing was changed: send it again")
 
-// readBody is a request body in memory. After the last byte, Read returns end: io.EOF, or the error that interrupted the
-// upload.
-type readBody struct {
+// bufferedBody is a request body in memory. After the last byte, Read returns end: io.EOF, or the error that
+// interrupted the upload.
+type bufferedBody struct {
 	*bytes.Reader
 	end error
 }
 
-func (b *readBody) Read(p []byte) (int, error) {
+func (b *bufferedBody) Read(p []byte) (int, error) {
 	n, err := b.Reader.Read(p)
 	if err != nil {
 		err = b.end
@@ -400,4 +400,4 @@ func (b *readBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func (b *readBody) Close() error { return nil }
+func (b *bufferedBody) Close() error { return nil }

@@ -39,7 +39,7 @@ func (s *Server) newStaff() *staff.Service {
 	}
 	if s.cfg.Mail != nil {
 		cfg.Mail = func(ctx context.Context, to, subject, text string) error {
-			return s.outside.mailer.Do(ctx, func(ctx context.Context) error { return s.cfg.Mail.Send(ctx, to, subject, text) })
+			return s.external.mailer.Do(ctx, func(ctx context.Context) error { return s.cfg.Mail.Send(ctx, to, subject, text) })
 		}
 	}
 	return staff.New(cfg)

@@ -43,18 +43,18 @@ func newMetrics(s *Server) *metrics {
 	}
 	joins := func(value func(queue.JoinStats) uint64) func() float64 {
 		return func() (total float64) {
-			for _, e := range s.events.Open() {
+			for _, e := range s.events.Watched() {
 				total += float64(value(e.Joins.Stats()))
 			}
 			return total
 		}
 	}
 	m.registry.MustRegister(m.requests, m.seconds, m.refusals,
-		gauge("unfinished_requests", "Requests whose body has not arrived completely.", func() float64 { return float64(s.unfinished.Load()) }),
+		gauge("unfinished_requests", "Requests whose body has not arrived completely.", func() float64 { return float64(s.uploads.Load()) }),
 		gauge("in_flight", "Requests that are being answered.", func() float64 { return float64(s.gate.InFlight()) }),
 		gauge("connections", "Open connections.", func() float64 { return float64(s.listener.Open()) }),
 		gauge("streams", "Open streams of changes.", func() float64 { return float64(s.streams.Load()) }),
-		gauge("events", "Events that are watched.", func() float64 { return float64(len(s.events.Open())) }),
+		gauge("events", "Events that are watched.", func() float64 { return float64(len(s.events.Watched())) }),
 		gauge("joins_waiting", "Joins that wait for their batch.", joins(func(j queue.JoinStats) uint64 { return uint64(j.Waiting) })),
 		counter("join_batches_total", "Committed batches of joins.", nil, joins(func(j queue.JoinStats) uint64 { return j.Batches })),
 		counter("joined_total", "Committed queue entries.", nil, joins(func(j queue.JoinStats) uint64 { return j.Entries })),
@@ -66,7 +66,7 @@ func newMetrics(s *Server) *metrics {
 		m.registry.MustRegister(counter("shed_total", "Requests that were refused because of load, by class.", prometheus.Labels{"class": c.String()},
 			func() float64 { return float64(s.gate.Shed(c)) }))
 	}
-	for _, service := range s.outside.all() {
+	for _, service := range s.external.all() {
 		m.registry.MustRegister(
 			prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "holdfast_frontend_outside_waiting", Help: "Requests that wait for an outside service.",
 				ConstLabels: prometheus.Labels{"service": service.Name}}, func() float64 { return float64(service.Waiting()) }),
@@ -95,8 +95,8 @@ func (w *statusWriter) WriteHeader(status int) {
 // Unwrap lets http.ResponseController reach the connection.
 func (w *statusWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
-// measured counts a handler's responses and their duration.
-func (s *Server) measured(route string, next http.HandlerFunc) http.HandlerFunc {
+// withMetrics counts a handler's responses and their duration.
+func (s *Server) withMetrics(route string, next http.HandlerFunc) http.HandlerFunc {
 	seconds := s.metrics.seconds.WithLabelValues(route)
 	isHold := route == "POST /api/v1/events/{event}/holds" || route == "POST /e/{event}/hold"
 	ok := s.metrics.requests.WithLabelValues(route, "200")

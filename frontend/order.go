@@ -59,14 +59,14 @@ func orderName(event holdfast.EventID, id holdfast.OrderID) string {
 // orderToken returns the token in the link to an order. Everyone who has the link can open the order, until a change of
 // its address raises its serial. Do not change the text that the token covers: this would invalidate all mailed links.
 func (s *Secrets) orderToken(event holdfast.EventID, id holdfast.OrderID, serial uint16) string {
-	return b64.EncodeToString(s.keys(forTickets, event).Append(appendSerial(nil, serial), []byte("order link"),
+	return b64.EncodeToString(s.keys(forOrderLinks, event).Append(appendSerial(nil, serial), []byte("order link"),
 		appendSerial(id[:], serial)))
 }
 
 // orderTokenUntil returns an order token that expires.
 func (s *Secrets) orderTokenUntil(event holdfast.EventID, id holdfast.OrderID, serial uint16, until time.Time) string {
 	head := appendSerial(binary.LittleEndian.AppendUint64(nil, uint64(until.Unix())), serial)
-	return b64.EncodeToString(s.keys(forTickets, event).Append(head, []byte("order link until"), head, id[:]))
+	return b64.EncodeToString(s.keys(forOrderLinks, event).Append(head, []byte("order link until"), head, id[:]))
 }
 
 // appendSerial leaves out serial 0, so that the links of earlier versions stay valid.
@@ -85,7 +85,7 @@ func (s *Secrets) verifyOrderToken(token string, event holdfast.EventID, id hold
 	if err != nil || len(raw) < mac.Size {
 		return 0, false
 	}
-	keys, head, code := s.keys(forTickets, event), raw[:len(raw)-mac.Size], raw[len(raw)-mac.Size:]
+	keys, head, code := s.keys(forOrderLinks, event), raw[:len(raw)-mac.Size], raw[len(raw)-mac.Size:]
 	if len(head)%8 == 2 {
 		serial = binary.LittleEndian.Uint16(head[len(head)-2:])
 	}
@@ -230,7 +230,7 @@ var invalidReasons = map[holdfast.OrderState]string{
 // TicketSigner returns the signer of ticket codes. Its key is derived from the cluster secret, so every frontend makes
 // the same code for a ticket. Scanners verify a code offline, with the public key.
 func (s *Secrets) TicketSigner() (*ticket.Signer, error) {
-	return ticket.NewSigner(s.lasting(forTicketCodes, 0))
+	return ticket.NewSigner(s.oldestKey(forTicketCodes, 0))
 }
 
 // ticketsOf returns an order's tickets, one for each seat that it has or had.
@@ -278,7 +278,7 @@ func (s *Server) orderForm(r *http.Request) (*eventcache.Event, client.Order, er
 func (p *pageRequest) returnOffer(o client.Order) (action, until string) {
 	spec := &p.view.Event.Spec
 	s := statement.New(o, *spec, p.view.Event.Layout)
-	if !s.TicketsValid() || s.Outside || p.s.now().UnixMilli() >= spec.Postponed.RefundUntilMs {
+	if !s.TicketsValid() || s.PaidExternally || p.s.now().UnixMilli() >= spec.Postponed.RefundUntilMs {
 		return "", ""
 	}
 	action = "/o/" + orderName(o.Event.ID, o.ID) + "/return?t=" + p.s.linkToken(p.r, o)

@@ -35,7 +35,7 @@ type pageRequest struct {
 	event   *eventcache.Event // nil if the page does not belong to an event
 	view    eventcache.View
 	frame   page.Frame
-	needs   page.PolicyOptions
+	policy  page.PolicyOptions
 	isNew   bool // the browser has no secret yet, so the visitor cannot have seats
 }
 
@@ -56,7 +56,7 @@ func (s *Server) pageRequest(w http.ResponseWriter, r *http.Request, event *even
 	if back, err := s.returnAddress(r.FormValue("back")); err == nil && strings.HasPrefix(back, "http") {
 		p.frame.Back = &page.Link{Text: p.locale.Text("Back to the shop"), URL: back}
 	}
-	p.needs = page.PolicyOptions{Nonce: n, Ancestors: s.cfg.Origins}
+	p.policy = page.PolicyOptions{Nonce: n, Ancestors: s.cfg.Origins}
 	return p
 }
 
@@ -126,7 +126,7 @@ func (p *pageRequest) write(status int, write func(io.Writer) error) {
 		http.Error(p.w, "This page cannot be shown. Nothing was changed.", http.StatusInternalServerError)
 		return
 	}
-	p.w.Header().Set("Content-Security-Policy", p.s.pages.Policy(p.needs))
+	p.w.Header().Set("Content-Security-Policy", p.s.pages.Policy(p.policy))
 	p.s.bytes(p.w, status, "text/html; charset=utf-8", b.Bytes())
 }
 
@@ -313,15 +313,15 @@ func (p *pageRequest) sections() []page.Section {
 			}
 		}
 		sections[i] = page.Section{Index: holdfast.SectionIndex(i), Name: sec.Name, General: sec.General(), From: p.money(low), To: p.money(high), Tier: sec.Tier,
-			Free: n.Free, Total: total(n), Outline: drawn(p.view.Geometry.Outlines[i])}
+			Free: n.Free, Total: total(n), Outline: planPoints(p.view.Geometry.Outlines[i])}
 	}
 	return slices.DeleteFunc(sections, func(s page.Section) bool {
 		return spec.IsExtra(s.Index) || total(p.view.Event.Sections[s.Index]) == 0 // removed
 	})
 }
 
-// drawn converts seating plan coordinates to the page's point type.
-func drawn(points []command.Point) []page.Point {
+// planPoints converts seating plan coordinates to the page's point type.
+func planPoints(points []command.Point) []page.Point {
 	out := make([]page.Point, len(points))
 	for i, p := range points {
 		out[i] = page.Point(p)
@@ -331,7 +331,7 @@ func drawn(points []command.Point) []page.Point {
 
 func (p *pageRequest) shapes() (out []page.Shape) {
 	for _, s := range p.view.Event.Spec.Shapes {
-		out = append(out, page.Shape{Text: s.Text, Points: drawn(s.Points)})
+		out = append(out, page.Shape{Text: s.Text, Points: planPoints(s.Points)})
 	}
 	return out
 }
@@ -430,7 +430,7 @@ func (p *pageRequest) join() page.JoinForm {
 			j.Challenge.Class = p.s.cfg.Captcha.Class
 		}
 		if u, err := url.Parse(c.Script); err == nil && u.Host != "" {
-			p.needs.Captcha = []string{u.Scheme + "://" + u.Host}
+			p.policy.Captcha = []string{u.Scheme + "://" + u.Host}
 		}
 	}
 	return j

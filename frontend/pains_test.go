@@ -71,17 +71,17 @@ func TestPain06OverloadAtTheOpening(t *testing.T) {
 	if len(numbers) != herd {
 		t.Errorf("%d queue numbers for %d visitors", len(numbers), herd)
 	}
-	line, err := g.client.Queue(t.Context(), g.event)
-	if err != nil || line.Joined != herd {
-		t.Errorf("the shard has %d queue entries, %v", line.Joined, err)
+	queue, err := g.client.Queue(t.Context(), g.event)
+	if err != nil || queue.Joined != herd {
+		t.Errorf("the shard has %d queue entries, %v", queue.Joined, err)
 	}
 	if e, err := g.client.Event(t.Context(), g.event); err != nil || e.Total.Held != 0 || e.Holds != 0 {
 		t.Errorf("%+v are held without a buyer, %v", e.Total, err)
 	}
-	if line.JoinBatches >= herd/2 {
-		t.Errorf("%d commands for %d visitors: joins do not share batches", line.JoinBatches, herd)
+	if queue.JoinBatches >= herd/2 {
+		t.Errorf("%d commands for %d visitors: joins do not share batches", queue.JoinBatches, herd)
 	}
-	t.Logf("%d visitors, %d commands, %d requests to retry", herd, line.JoinBatches, sentAway)
+	t.Logf("%d visitors, %d commands, %d requests to retry", herd, queue.JoinBatches, sentAway)
 }
 
 // Joining earlier does not give an earlier turn, and a request for several kinds of seats holds all of them or none.

@@ -40,7 +40,7 @@ func newBank(g *testCluster) *bank {
 	}
 	g.t.Cleanup(func() { server.Close() })
 	secret, publishable := server.Keys()
-	p, err := stripe.New(stripe.Config{Key: secret, Backend: "http://bank", Transport: server.Transport(), WebhookSecrets: []payment.Secret{payment.Hide("whsec_test")}})
+	p, err := stripe.New(stripe.Config{Key: secret, Backend: "http://bank", Transport: server.Transport(), WebhookSecrets: []payment.Secret{payment.NewSecret("whsec_test")}})
 	if err != nil {
 		g.t.Fatal(err)
 	}
@@ -200,7 +200,7 @@ func TestKeysOfTwoModesAreRefused(t *testing.T) {
 	if a := b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann"}).want(503); a.code() != checkout.ErrUnavailable.Code {
 		t.Errorf("%s", a.body)
 	}
-	if n := len(money.Books()); n != 0 {
+	if n := len(money.Payments()); n != 0 {
 		t.Errorf("%d payments were created", n)
 	}
 }
@@ -222,7 +222,7 @@ func TestEventOfAnotherPaymentModeIsNotPaid(t *testing.T) {
 		if a := b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann"}).want(503); a.code() != checkout.ErrUnavailable.Code {
 			t.Errorf("%s: %s", what, a.body)
 		}
-		if n := len(money.Books()); n != 0 {
+		if n := len(money.Payments()); n != 0 {
 			t.Errorf("%s: %d payments were created", what, n)
 		}
 	}
@@ -273,7 +273,7 @@ func TestCheckoutRetriesWhileTheProviderIsDown(t *testing.T) {
 	})
 	b := newBrowser(t)
 	h := b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 2}}).want(201).hold()
-	if err := money.SetFaults(sandbox.Fault{Do: sandbox.Unavailable}); err != nil {
+	if err := money.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable}); err != nil {
 		t.Fatal(err)
 	}
 	begin := func() answer {
@@ -393,7 +393,7 @@ func TestNoRemainingTimeInTheGracePeriod(t *testing.T) {
 	b := newBrowser(t)
 	h := b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Seats: []holdfast.SeatIndex{2}}).want(201).hold()
 	b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann"}).want(200)
-	if err := money.SetFaults(sandbox.Fault{Do: sandbox.Down, ForMs: time.Hour.Milliseconds()}); err != nil {
+	if err := money.SetFaults(sandbox.Fault{Kind: sandbox.Down, ForMs: time.Hour.Milliseconds()}); err != nil {
 		t.Fatal(err)
 	}
 	g.cluster.Advance(10_100 * time.Millisecond)

@@ -19,12 +19,12 @@ import (
 // join joins the event's queue.
 func (b *browser) join(s *testFrontend) queueEntryResponse {
 	b.t.Helper()
-	return b.api(s, "POST", "/api/v1/events/"+s.g.event.Name+"/queue", map[string]any{}).place()
+	return b.api(s, "POST", "/api/v1/events/"+s.g.event.Name+"/queue", map[string]any{}).entry()
 }
 
 func (b *browser) poll(s *testFrontend) queueEntryResponse {
 	b.t.Helper()
-	return b.api(s, "GET", "/api/v1/events/"+s.g.event.Name+"/queue/entry", nil).place()
+	return b.api(s, "GET", "/api/v1/events/"+s.g.event.Name+"/queue/entry", nil).entry()
 }
 
 // sees waits until the queue in the frontend's event cache has the expected state.
@@ -202,7 +202,7 @@ func TestInvalidTokensAreRefused(t *testing.T) {
 		t.Errorf("an expired token: %s", a.body)
 	}
 	// The entry is valid: the shard confirms it, and the visitor gets a new token.
-	again := bare.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}, "Authorization", "Queue "+p.Token).place()
+	again := bare.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}, "Authorization", "Queue "+p.Token).entry()
 	if again.Number != p.Number || again.Token == p.Token {
 		t.Errorf("renewed: %+v", again)
 	}
@@ -217,8 +217,8 @@ func TestSameSecretHasTheSameEntry(t *testing.T) {
 	var secret [32]byte
 	_, _ = rand.Read(secret[:])
 	join := map[string]any{"secret": hex.EncodeToString(secret[:])}
-	p := newBrowser(t).api(s, "POST", "/api/v1/events/evening/queue", join).place()
-	if q := newBrowser(t).api(s, "POST", "/api/v1/events/evening/queue", join).place(); q.Number != p.Number || q.Key != p.Key {
+	p := newBrowser(t).api(s, "POST", "/api/v1/events/evening/queue", join).entry()
+	if q := newBrowser(t).api(s, "POST", "/api/v1/events/evening/queue", join).entry(); q.Number != p.Number || q.Key != p.Key {
 		t.Errorf("joining again gave %d, the first time %d", p.Number, q.Number)
 	}
 	if q := newBrowser(t).join(s); q.Number == p.Number {
@@ -335,21 +335,21 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 	}
 	g.draw()
 	truth := func(i int) holdfast.QueueEntryState {
-		place, err := g.client.QueueEntry(t.Context(), proofs[i])
+		entry, err := g.client.QueueEntry(t.Context(), proofs[i])
 		if err != nil {
 			t.Fatal(err)
 		}
-		return place.State
+		return entry.State
 	}
 	call := func(enough func() bool) {
 		for !enough() {
 			g.cluster.AdvanceQueue(g.event, 1)
 		}
-		line, err := g.client.Queue(t.Context(), g.event)
+		queue, err := g.client.Queue(t.Context(), g.event)
 		if err != nil {
 			t.Fatal(err)
 		}
-		one.sees("visitors are called", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 && l.CalledUpTo >= line.CalledUpTo })
+		one.sees("visitors are called", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 && l.CalledUpTo >= queue.CalledUpTo })
 	}
 	// The first visitor gets a turn and buys. Some others miss their turn, and the rest never get one.
 	call(func() bool { return truth(0) == holdfast.EntryCalled })
@@ -374,12 +374,12 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 	if truth(0) != holdfast.EntryFinished || truth(1) != holdfast.EntryNoShow {
 		t.Fatalf("the buyer is %s, the absent visitor %s", truth(0), truth(1))
 	}
-	if p := gone.api(one, "GET", "/api/v1/events/evening/queue/entry", nil, "Authorization", "Queue "+text).place(); p.State != "left" || p.Page != "left" {
+	if p := gone.api(one, "GET", "/api/v1/events/evening/queue/entry", nil, "Authorization", "Queue "+text).entry(); p.State != "left" || p.Page != "left" {
 		t.Errorf("a visitor who left gets the state %s", p.State)
 	}
 	for n, s := range []*testFrontend{one, two} {
 		for i, b := range people {
-			p := b.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).place()
+			p := b.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).entry()
 			q := b.poll(s)
 			if want := truth(i).String(); p.State != want || q.State != want || p.Number != uint32(i) {
 				t.Errorf("entry %d gets %s and %s from the frontends, and %s from the shard", i, p.State, q.State, want)
@@ -418,11 +418,11 @@ func TestMissedCallIsRequeued(t *testing.T) {
 	for called := false; !called; { // visitors are called one after the other, as seats become free
 		g.cluster.AdvanceQueue(g.event, 10)
 		g.cluster.Advance(command.CallMsDefault*time.Millisecond + time.Second)
-		line, err := g.client.Queue(t.Context(), g.event)
+		queue, err := g.client.Queue(t.Context(), g.event)
 		if err != nil {
 			t.Fatal(err)
 		}
-		called = uint32(line.CalledUpTo) > position
+		called = uint32(queue.CalledUpTo) > position
 	}
 	g.cluster.AdvanceQueue(g.event, 1)
 	s.sees("the turn is over", func(l *client.QueueSummary) bool { return uint32(l.CalledUpTo) > position })

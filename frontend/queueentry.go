@@ -171,7 +171,7 @@ func (s *Server) getQueueEntry(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	out := s.queueEntryResponse(r, &q, status)
-	if changed || q.token.Due(s.now()) {
+	if changed || q.token.NeedsRenewal(s.now()) {
 		out.Token = s.issueToken(w, r, &q)
 	}
 	s.json(w, http.StatusOK, out)
@@ -179,7 +179,7 @@ func (s *Server) getQueueEntry(w http.ResponseWriter, r *http.Request) {
 
 // issueToken gives the visitor a new token with the entry's current state.
 func (s *Server) issueToken(w http.ResponseWriter, r *http.Request, q *queueEntry) string {
-	text := q.token.Issue(s.cfg.Secret.keys(forPolls, q.event.Ref.ID), s.keys.Signer(), s.now())
+	text := q.token.Issue(s.cfg.Secret.keys(forQueueTokens, q.event.Ref.ID), s.keys.Signer(), s.now())
 	if q.visitor.token == "" {
 		s.setToken(w, r, q.event.Ref.ID, text)
 	}
@@ -361,7 +361,7 @@ func nextPoll(v *eventcache.View, q *queueEntry, status queue.Status, state page
 	case state == page.ScreenSaleClosed, state == page.ScreenPurchased, state == page.ScreenLeft, state == page.ScreenSoldOut:
 		return max(pollOver, planned)
 	}
-	return queue.Spread(max(planned, pollCalled), spread)
+	return queue.Jitter(max(planned, pollCalled), spread)
 }
 
 // getQueue serves the document that all waiting visitors poll.
@@ -383,16 +383,16 @@ func (s *Server) getQueue(w http.ResponseWriter, r *http.Request) {
 	s.bytes(w, http.StatusOK, "application/json", doc.Body)
 }
 
-// onlyWaits reports whether the entry has not had its turn and is not on the waitlist. The shard then has no record of
-// it.
-func (q *queueEntry) onlyWaits() bool {
+// isStillWaiting reports whether the entry has not had its turn and is not on the waitlist. The shard then has no
+// record of it.
+func (q *queueEntry) isStillWaiting() bool {
 	return q.token.State == queue.TokenWaiting && q.token.Status(q.event.Queue()).State == holdfast.EntryWaiting
 }
 
 // leave removes the visitor from the queue. If the entry is still waiting, the shard is not told: the position gets its
 // turn anyway, and admission control accounts for no-shows.
 func (s *Server) leave(ctx context.Context, q *queueEntry) error {
-	recorded := !q.onlyWaits() // before verifyToken, which may reset the token's state
+	recorded := !q.isStillWaiting() // before verifyToken, which may reset the token's state
 	err := s.verifyToken(ctx, q)
 	if err == nil && recorded {
 		err = s.cfg.Client.LeaveQueue(ctx, q.ref())
@@ -401,7 +401,7 @@ func (s *Server) leave(ctx context.Context, q *queueEntry) error {
 		err = nil
 	}
 	if err == nil {
-		q.event.Joins.Forget(q.token.Key)
+		q.event.Joins.Remove(q.token.Key)
 	}
 	return err
 }

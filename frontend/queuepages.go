@@ -96,7 +96,7 @@ func (s *Server) queuePage(w http.ResponseWriter, r *http.Request) {
 		if _, err := s.queueKey(&p.visitor, p.event); err != nil {
 			v.Join, v.SignIn = p.join(), true
 			v.Join.Open, v.Join.Challenge = true, page.Challenge{}
-		} else if q.onlyWaits() {
+		} else if q.isStillWaiting() {
 			v.Entry.Key = hex.EncodeToString(q.token.Key[:])
 		}
 	}
@@ -137,10 +137,10 @@ func (s *Server) sharedPage(w http.ResponseWriter, r *http.Request, event *event
 	out, err := event.Pages.Get(l.Tag+below, func() (shared.Response, error) {
 		blank := (&http.Request{Method: http.MethodGet, URL: &url.URL{Path: "/e/" + event.Ref.Name + below}}).WithContext(r.Context())
 		p := &pageRequest{s: s, r: blank, locale: l, event: event, view: event.View(s.now()), isNew: true,
-			frame: page.Frame{Locale: l, Languages: s.languages(blank), CSRF: page.SharedCSRF}, needs: page.PolicyOptions{Ancestors: s.cfg.Origins}}
+			frame: page.Frame{Locale: l, Languages: s.languages(blank), CSRF: page.SharedCSRF}, policy: page.PolicyOptions{Ancestors: s.cfg.Origins}}
 		var b bytes.Buffer
 		err := render(p, &b)
-		return shared.Response{Body: b.Bytes(), Policy: s.pages.Policy(p.needs)}, err
+		return shared.Response{Body: b.Bytes(), Policy: s.pages.Policy(p.policy)}, err
 	})
 	if err != nil {
 		s.fail(w, r, err)
@@ -151,9 +151,9 @@ func (s *Server) sharedPage(w http.ResponseWriter, r *http.Request, event *event
 	s.bytes(w, http.StatusOK, "text/html; charset=utf-8", out.Body)
 }
 
-// earlierQueuePage serves the queue page's legacy URL, which still appears in recovery and sign-in links mailed by
+// legacyQueuePage serves the queue page's legacy URL, which still appears in recovery and sign-in links mailed by
 // earlier versions.
-func (s *Server) earlierQueuePage(w http.ResponseWriter, r *http.Request) {
+func (s *Server) legacyQueuePage(w http.ResponseWriter, r *http.Request) {
 	p, ok := s.beginEventPage(w, r)
 	if !ok {
 		return
@@ -165,7 +165,7 @@ func (s *Server) earlierQueuePage(w http.ResponseWriter, r *http.Request) {
 	p.redirect("/queue")
 }
 
-var errEntryOfOther = apierror.New(http.StatusForbidden, "token_invalid",
+var errEntryNotYours = apierror.New(http.StatusForbidden, "token_invalid",
 	"this link belongs to someone else's queue entry; open it where that person is signed in, or join the queue yourself")
 
 // recoverEntry stores the token of a mailed link in the browser. Then it redirects to the queue page, so that the token
@@ -174,7 +174,7 @@ func (p *pageRequest) recoverEntry(text string, agreed bool) {
 	token, err := p.s.openToken(text, p.event)
 	q := queueEntry{event: p.event, token: token}
 	if err == nil && !p.s.ownsToken(&p.visitor, p.event, &token) {
-		err = errEntryOfOther
+		err = errEntryNotYours
 	}
 	if err == nil && !token.Fresh(p.s.now()) {
 		err = p.s.confirmEntry(p.r.Context(), &q)
@@ -287,7 +287,7 @@ func (s *Server) joinByForm(ctx context.Context, w http.ResponseWriter, r *http.
 	if err := s.join(ctx, r, &q, known, in); err != nil {
 		return q, err
 	}
-	s.keepCode(w, q.event, in.Code)
+	s.setCodeCookie(w, q.event, in.Code)
 	if q.text == "" || !known {
 		q.text = s.issueToken(w, r, &q)
 	}
@@ -353,8 +353,8 @@ func (s *Server) delayPage(w http.ResponseWriter, r *http.Request) {
 	p.redirect("/queue")
 }
 
-// drawLimits lists the caveats shown with a draw: the things that its record does not prove.
-var drawLimits = []string{
+// drawCaveats lists the caveats shown with a draw: the things that its record does not prove.
+var drawCaveats = []string{
 	locale.Message("One person with many devices can have many entries, if the event requires no sign-in: the draw is fair between entries."),
 	locale.Message("Without public randomness, the organizer is trusted not to have joined last with a chosen key."),
 	locale.Message("People who joined after the draw are in order of arrival, as in the shard's log; the record does not show how fast requests reached it."),
@@ -371,7 +371,7 @@ func (s *Server) drawPage(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	v := page.DrawView{Frame: p.frame, Event: p.head(), Draw: *d, RecordURL: "/api/v1/events/" + p.event.Ref.Name + "/draw"}
-	for _, limit := range drawLimits {
+	for _, limit := range drawCaveats {
 		v.Limits = append(v.Limits, p.locale.Text(limit))
 	}
 	if q, ok := p.entry(); ok {

@@ -151,7 +151,7 @@ func TestARepeatedJoinAddsNoEntry(t *testing.T) {
 	join := func(visitor string) holdfast.QueueNumber {
 		s, b = g.serve(), newBrowser(t)
 		in := joinQueueRequest{Secret: strings.Repeat(visitor, 64)}
-		p := b.api(s, "POST", "/api/v1/events/evening/queue", in, "Idempotency-Key", "join").place()
+		p := b.api(s, "POST", "/api/v1/events/evening/queue", in, "Idempotency-Key", "join").entry()
 		token = p.Token
 		return holdfast.QueueNumber(p.Number)
 	}

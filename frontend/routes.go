@@ -87,7 +87,7 @@ func (s *Server) pageRoutes() []route {
 		{"GET /e/{event}/picture", overload.Arrival, s.pictureFile},
 		{"GET /e/{event}/queue", overload.Waiter, s.queuePage},
 		{"GET /e/{event}/queue/shared", overload.Waiter, s.sharedQueuePage},
-		{"GET /e/{event}/line", overload.Waiter, s.earlierQueuePage},
+		{"GET /e/{event}/line", overload.Waiter, s.legacyQueuePage},
 		{"POST /e/{event}/queue", overload.Waiter, s.joinForm},
 		{"POST /e/{event}/queue/leave", overload.Waiter, s.leaveForm},
 		{"POST /e/{event}/code", overload.Arrival, s.codeForm},
@@ -122,13 +122,13 @@ func (s *Server) pageRoutes() []route {
 func (s *Server) handler() http.Handler {
 	mux, known := http.NewServeMux(), http.NewServeMux()
 	for _, r := range s.routes() {
-		handler := s.measured(r.pattern, s.guard(r.class, s.forbidCrossOrigin(r.handler)))
+		handler := s.withMetrics(r.pattern, s.guard(r.class, s.forbidCrossOrigin(r.handler)))
 		mux.HandleFunc(r.pattern, handler)
 		known.HandleFunc(r.pattern, handler)
 	}
 	mux.Handle("GET /static/", s.pages.Static())
 	mux.HandleFunc("OPTIONS /api/", s.preflight)
-	mux.HandleFunc("/", s.measured("/", s.guard(overload.Arrival, func(w http.ResponseWriter, r *http.Request) {
+	mux.HandleFunc("/", s.withMetrics("/", s.guard(overload.Arrival, func(w http.ResponseWriter, r *http.Request) {
 		if allowed := allowedMethods(known, r); allowed != "" {
 			w.Header().Set("Allow", allowed)
 			s.fail(w, r, errMethod)

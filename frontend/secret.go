@@ -59,14 +59,14 @@ type purpose string
 // The purposes. Do not change these texts: existing links, cookies, tokens and tickets would become invalid.
 const (
 	forAccounts    purpose = "account"     // queue keys of accounts: the same account has the same queue entry
-	forPolls       purpose = "poll"        // MACs of queue tokens
+	forQueueTokens purpose = "poll"        // MACs of queue tokens
 	forCookies     purpose = "cookie"      // MACs of cookies
-	forWork        purpose = "work"        // challenges
+	forChallenges  purpose = "work"        // challenges
 	forContacts    purpose = "contact"     // keyed hashes of mail addresses
-	forTickets     purpose = "ticket"      // MACs of order links
+	forOrderLinks  purpose = "ticket"      // MACs of order links
 	forTicketCodes purpose = "ticket code" // seeds of the keys that sign tickets
 	forAddresses   purpose = "address"     // encryption of mail addresses in links and cookies
-	forFleet       purpose = "fleet"       // MACs of requests to settlement frontends
+	forSettlement  purpose = "fleet"       // MACs of requests to settlement frontends
 	forMailLinks   purpose = "mail link"   // MACs of mailed sign-in links
 )
 
@@ -79,9 +79,9 @@ func (s *Secrets) keys(p purpose, event holdfast.EventID) mac.Keys {
 	return keys.newest
 }
 
-// lasting returns the key of the oldest secret. It stays the same when a newer secret is added. Accounts and ticket codes
-// need this, since they must not change.
-func (s *Secrets) lasting(p purpose, event holdfast.EventID) []byte {
+// oldestKey returns the key of the oldest secret. It stays the same when a newer secret is added. Accounts and ticket
+// codes need this, since they must not change.
+func (s *Secrets) oldestKey(p purpose, event holdfast.EventID) []byte {
 	_, keys := s.derivedKeys(keyID{p, event})
 	return keys.newest[len(keys.newest)-1]
 }
@@ -123,9 +123,9 @@ func deriveKey(secret secretfile.Secret, id keyID) []byte {
 
 // contactHash is a keyed hash of a mail address.
 func (s *Secrets) contactHash(address string) (hash [16]byte) {
-	copy(hash[:], mac.Append(nil, s.lasting(forContacts, 0), []byte(strings.ToLower(strings.TrimSpace(address)))))
+	copy(hash[:], mac.Append(nil, s.oldestKey(forContacts, 0), []byte(strings.ToLower(strings.TrimSpace(address)))))
 	return hash
 }
 
 // SettlementKeys sign the requests between frontends about payments.
-func (s *Secrets) SettlementKeys() mac.Keys { return s.keys(forFleet, 0) }
+func (s *Secrets) SettlementKeys() mac.Keys { return s.keys(forSettlement, 0) }

@@ -10,8 +10,8 @@ import (
 
 func TestKeysDifferByPurposeAndEvent(t *testing.T) {
 	s := NewSecrets(secretfile.Secret{1, 2, 3})
-	a, b := string(s.keys(forPolls, 1)[0]), string(s.keys(forPolls, 2)[0])
-	if a == b || a == string(s.keys(forWork, 1)[0]) || a != string(s.keys(forPolls, 1)[0]) {
+	a, b := string(s.keys(forQueueTokens, 1)[0]), string(s.keys(forQueueTokens, 2)[0])
+	if a == b || a == string(s.keys(forChallenges, 1)[0]) || a != string(s.keys(forQueueTokens, 1)[0]) {
 		t.Error("keys for different purposes or events are equal")
 	}
 }
@@ -25,7 +25,7 @@ func TestSecretIsReplacedDuringTheSale(t *testing.T) {
 	old, added := secretfile.Secret{1}, secretfile.Secret{2}
 	before := &secretfile.Set{Secrets: []secretfile.Secret{old}}
 	copied := &secretfile.Set{Secrets: []secretfile.Secret{old, added}, Changed: time.Now()}
-	inUse := &secretfile.Set{Secrets: copied.Secrets, Changed: time.Now().Add(-secretfile.SpreadTime)}
+	inUse := &secretfile.Set{Secrets: copied.Secrets, Changed: time.Now().Add(-secretfile.PropagationDelay)}
 	sets := []*secretfile.Set{before, before}
 	serve := func(i int) *testFrontend {
 		return g.serve(func(c *Config) {

@@ -71,8 +71,8 @@ type Server struct {
 	listener     *overload.Listener
 	gate         overload.Gate
 	refusals     shared.Cache // cached error pages for load shedding
-	outside      outsideServices
-	unfinished   atomic.Int64 // requests whose body is being read
+	external     externalServices
+	uploads      atomic.Int64 // requests whose body is being read
 	streams      atomic.Int64
 	overLimit    atomic.Uint64 // requests refused by a per-IP or per-buyer limit
 	proxyWarning sync.Once
@@ -84,7 +84,7 @@ type Server struct {
 	delayedJoins    *overload.NetworkBuckets
 	waitlistJoins   *overload.NetworkBuckets
 	unusedLinks     *overload.NetworkBuckets // mailed sign-in links
-	streamsOf       overload.Usage
+	streamUsage     overload.Usage
 	holds           *overload.Holds
 	perBuyer        *overload.Buckets[holdfast.BuyerID]
 	perMail         *overload.Buckets[[16]byte]
@@ -117,7 +117,7 @@ func New(cfg Config) (*Server, error) {
 		bounded := checkout.Bound(cfg.Payments, outside.max)
 		cfg.Payments, outside.payments, outside.webhooks = bounded, bounded.Buyers, bounded.Webhooks
 	}
-	s := &Server{outside: outside, cfg: cfg, log: cfg.Logger, now: cfg.Now, mails: make(chan email, mailQueueMax), served: make(chan error, 1),
+	s := &Server{external: outside, cfg: cfg, log: cfg.Logger, now: cfg.Now, mails: make(chan email, mailQueueMax), served: make(chan error, 1),
 		checkout: checkout.Service{Client: cfg.Client, Payments: cfg.Payments, Persons: cfg.Persons, Now: cfg.Now}}
 	var err error
 	if s.pages, err = page.New(page.Config{Theme: cfg.Theme, Locale: cfg.Locale}); err != nil {
@@ -130,12 +130,12 @@ func New(cfg Config) (*Server, error) {
 		return nil, err
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	s.signIn, s.finder = signIn{s: s, asking: make(chan struct{}, 1)}, orderFinder{s: s, requests: make(chan findRequest, findQueueMax)}
+	s.signIn, s.finder = signIn{s: s, discoveryLock: make(chan struct{}, 1)}, orderFinder{s: s, requests: make(chan findRequest, findQueueMax)}
 	s.staff = s.newStaff()
 	s.dashboard = s.newDashboard()
 	s.events = eventcache.New(s.ctx, &s.wg, eventcache.Config{Client: cfg.Client, Now: s.now, LeaderTimeout: cfg.LeaderTimeout, EventsMax: cfg.eventsMax, Prepare: s.prepareEvent})
 	s.beacons = queue.Beacons{Relays: cfg.DrandRelays, Fetch: cfg.FetchRound, Client: cfg.Client, Events: s.events.List, Log: s.log, Interval: cfg.beaconInterval}
-	s.limit()
+	s.initLimiters()
 	s.metrics = newMetrics(s)
 	s.http = &http.Server{Handler: s.handler(), TLSConfig: cfg.TLS, ReadHeaderTimeout: readHeaderTimeout, ReadTimeout: cfg.readTimeout,
 		WriteTimeout: writeTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: cfg.Limits.HeaderBytesMax,
@@ -143,8 +143,8 @@ func New(cfg Config) (*Server, error) {
 	return s, nil
 }
 
-// limit creates the rate limiters and the other objects that enforce the configured limits.
-func (s *Server) limit() {
+// initLimiters creates the rate limiters and the other objects that enforce the configured limits.
+func (s *Server) initLimiters() {
 	l, share := s.cfg.Limits, float64(s.cfg.Limits.Frontends)
 	networks := func(perSecond float64, burst int) *overload.NetworkBuckets {
 		return overload.NewNetworkBuckets(perSecond/share, max(burst/l.Frontends, 1))
@@ -165,8 +165,8 @@ func (s *Server) limit() {
 
 // prepareEvent initializes the fields of a newly cached event that are needed for joining its queue.
 func (s *Server) prepareEvent(e *eventcache.Event) {
-	e.Joins = queue.NewJoins(s.ctx, &s.wg, s.cfg.Client, e.Ref)
-	e.Challenger = queue.Challenger{Event: e.Ref.ID, Keys: func() mac.Keys { return s.cfg.Secret.keys(forWork, e.Ref.ID) }, Captcha: s.cfg.Captcha}
+	e.Joins = queue.NewJoinBatcher(s.ctx, &s.wg, s.cfg.Client, e.Ref)
+	e.Challenger = queue.Challenger{Event: e.Ref.ID, Keys: func() mac.Keys { return s.cfg.Secret.keys(forChallenges, e.Ref.ID) }, Captcha: s.cfg.Captcha}
 }
 
 // Open publishes this frontend's signing key and begins to serve. When it returns, requests are answered.

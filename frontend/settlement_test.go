@@ -31,7 +31,7 @@ func TestFrontendSellsWithoutTheProvidersKey(t *testing.T) {
 	b := newBrowser(t)
 	h := b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 2}}).want(201).hold()
 	who := checkoutRequest{Mail: "ann@example.org", Name: "Ann"}
-	if err := money.SetFaults(sandbox.Fault{Do: sandbox.Unavailable}); err != nil {
+	if err := money.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable}); err != nil {
 		t.Fatal(err)
 	}
 	if a := b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", who).want(503); a.code() != "payment_unknown" || !strings.Contains(string(a.body), "retry_after_ms") {

@@ -38,7 +38,7 @@ func TestVisitorsComputeTheirEntryFromTheDocument(t *testing.T) {
 			g.draw()
 		}
 		b := newBrowser(t)
-		joined[b] = b.api(s, "POST", path, joinQueueRequest{}).place()
+		joined[b] = b.api(s, "POST", path, joinQueueRequest{}).entry()
 	}
 	g.cluster.AdvanceQueue(g.event, 4)
 	var d queue.Document
@@ -51,7 +51,7 @@ func TestVisitorsComputeTheirEntryFromTheDocument(t *testing.T) {
 	for b, entry := range joined {
 		key, _ := hex.DecodeString(entry.Key)
 		position, _ := d.Position(holdfast.QueueNumber(entry.Number), holdfast.QueueKey(key))
-		o, told := d.Outlook(position), b.api(s, "GET", path+"/entry", nil).place()
+		o, told := d.Outlook(position), b.api(s, "GET", path+"/entry", nil).entry()
 		if uint32(position) != *told.Position || o.Ahead != told.Ahead || o.Called != (told.State == "admitted") {
 			t.Errorf("computed position %d and %+v, but the frontend says %+v", position, o, told)
 		}
@@ -63,10 +63,10 @@ func TestLeavingWritesToTheLogOnlyAfterTheCall(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s, first, second := g.serve(), newBrowser(t), newBrowser(t)
 	g.draw()
-	first.api(s, "POST", path, joinQueueRequest{}).place()
-	second.api(s, "POST", path, joinQueueRequest{}).place()
+	first.api(s, "POST", path, joinQueueRequest{}).entry()
+	second.api(s, "POST", path, joinQueueRequest{}).entry()
 	g.cluster.AdvanceQueue(g.event, 1)
-	until(t, "the first is admitted", func() bool { return first.api(s, "GET", path+"/entry", nil).place().State == "admitted" })
+	until(t, "the first is admitted", func() bool { return first.api(s, "GET", path+"/entry", nil).entry().State == "admitted" })
 	read := func() client.Queue {
 		q, err := g.client.Queue(t.Context(), g.event, client.AllowStale())
 		if err != nil {

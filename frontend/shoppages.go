@@ -118,7 +118,7 @@ func (p *pageRequest) writeEvent(w io.Writer) error {
 	if d.Starts.IsSet() {
 		v.Calendar = calendarPath(spec)
 	}
-	v.Structured, v.OtherDates = p.structured(), p.otherDates()
+	v.Structured, v.OtherDates = p.structuredData(), p.otherDates()
 	if q, ok := p.entry(); ok && v.HasQueue {
 		v.InQueue = true
 		v.Admitted = q.token.Status(p.view.Queue).State == holdfast.EntryAdmitted
@@ -133,8 +133,8 @@ func (p *pageRequest) writeEvent(w io.Writer) error {
 	return p.s.pages.Event(w, v)
 }
 
-// structured returns the event's structured data for search engines.
-func (p *pageRequest) structured() map[string]any {
+// structuredData returns the event's structured data for search engines.
+func (p *pageRequest) structuredData() map[string]any {
 	spec, site, picture := &p.view.Event.Spec, p.s.cfg.PublicURL, ""
 	if spec.Details.Picture.Width > 0 {
 		picture = site + show.PicturePath(spec)
@@ -143,7 +143,7 @@ func (p *pageRequest) structured() map[string]any {
 	for _, t := range p.tiers() {
 		offers = append(offers, show.Offer{Name: t.Name, Price: t.Price, Available: t.Free > 0})
 	}
-	return show.Structured(spec, site+"/e/"+url.PathEscape(spec.Name), picture, offers)
+	return show.StructuredData(spec, site+"/e/"+url.PathEscape(spec.Name), picture, offers)
 }
 
 func calendarPath(spec *command.EventSpec) string {

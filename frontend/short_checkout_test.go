@@ -52,7 +52,7 @@ func TestCheckoutIsShort(t *testing.T) {
 	}))
 	t.Cleanup(late.Close)
 	for range 2 {
-		if err := money.AddEndpoint(sandbox.Endpoint{URL: late.URL + "/webhooks/stripe", Secret: payment.Hide("whsec_test")}); err != nil {
+		if err := money.AddEndpoint(sandbox.Endpoint{URL: late.URL + "/webhooks/stripe", Secret: payment.NewSecret("whsec_test")}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -100,6 +100,6 @@ func TestFrontendReportsLatenciesAndTheProvidersLimit(t *testing.T) {
 	b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann"}).want(200)
 	until(t, "the checkout and the limit are reported", func() bool {
 		r := g.cluster.Latency(g.event)
-		return r.Checkouts == 1 && r.Checkout > 0 && math.Abs(r.Orders-80/payment.WritesPerOrder) < 0.1
+		return r.Checkouts == 1 && r.Checkout > 0 && math.Abs(r.OrdersPerSecondMax-80/payment.WritesPerOrder) < 0.1
 	})
 }

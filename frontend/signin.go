@@ -42,9 +42,9 @@ type ShopConfig struct {
 
 // signIn verifies identities: by an OpenID Connect provider, a shop's assertion, or a mailed link.
 type signIn struct {
-	s      *Server
-	asking chan struct{} // a lock for reading the provider's configuration
-	oidc   atomic.Pointer[oidcProvider]
+	s             *Server
+	discoveryLock chan struct{} // a lock for reading the provider's configuration
+	oidc          atomic.Pointer[oidcProvider]
 }
 
 type oidcProvider struct {
@@ -75,8 +75,8 @@ func (i *signIn) provider(ctx context.Context) (*oidcProvider, error) {
 		return known, nil
 	}
 	select {
-	case i.asking <- struct{}{}:
-		defer func() { <-i.asking }()
+	case i.discoveryLock <- struct{}{}:
+		defer func() { <-i.discoveryLock }()
 	case <-ctx.Done():
 		return nil, fmt.Errorf("%w: %w", errSignInUnavailable, ctx.Err())
 	}
@@ -117,7 +117,7 @@ const (
 // get the callback.
 func (i *signIn) begin(w http.ResponseWriter, r *http.Request) {
 	var p *oidcProvider
-	err := i.s.outside.signIn.Do(r.Context(), func(ctx context.Context) (err error) {
+	err := i.s.external.signIn.Do(r.Context(), func(ctx context.Context) (err error) {
 		p, err = i.provider(ctx)
 		return err
 	})
@@ -145,7 +145,7 @@ func (i *signIn) begin(w http.ResponseWriter, r *http.Request) {
 func (i *signIn) callback(w http.ResponseWriter, r *http.Request) {
 	var a account
 	var address, to string
-	err := i.s.outside.signIn.Do(r.Context(), func(ctx context.Context) (err error) {
+	err := i.s.external.signIn.Do(r.Context(), func(ctx context.Context) (err error) {
 		a, address, to, err = i.finish(r.WithContext(ctx))
 		return err
 	})
@@ -280,7 +280,7 @@ func (i *signIn) byAssertion(w http.ResponseWriter, r *http.Request) {
 	if v := i.s.visitor(r); v.account != a && !i.s.comesFromShop(r) {
 		if r.Method == http.MethodGet {
 			l := i.s.locale(r)
-			i.s.ask(w, r, page.ConfirmView{Title: l.Text("Continue with this account?"), Button: l.Text("Continue"),
+			i.s.confirmPage(w, r, page.ConfirmView{Title: l.Text("Continue with this account?"), Button: l.Text("Continue"),
 				Message: l.Text("This link signs you in with an account of another shop. If someone sent it to you, the tickets that you buy here will be theirs.")})
 			return
 		}
@@ -304,9 +304,9 @@ func (s *Server) comesFromShop(r *http.Request) bool {
 		slices.ContainsFunc(s.cfg.Shops, func(shop ShopConfig) bool { return strings.TrimSuffix(shop.Issuer, "/") == origin })
 }
 
-// ask shows a page on which the visitor must confirm what a link does. Its button posts the link's parameters to the same
-// path.
-func (s *Server) ask(w http.ResponseWriter, r *http.Request, v page.ConfirmView) {
+// confirmPage shows a page on which the visitor must confirm what a link does. Its button posts the link's parameters
+// to the same path.
+func (s *Server) confirmPage(w http.ResponseWriter, r *http.Request, v page.ConfirmView) {
 	p := s.pageRequest(w, r, nil)
 	v.Frame, v.Action = p.frame, r.URL.Path
 	query := r.URL.Query()
@@ -380,7 +380,7 @@ func (i *signIn) mailLink(w http.ResponseWriter, r *http.Request) {
 	l := i.s.locale(r)
 	text := l.Text("Open this link in the browser in which you asked for it:") + "\n\n" + i.s.signInLink(address, to, secret) + "\n\n" +
 		l.Text("It works once, within 30 minutes. If you did not ask for it, ignore it.") + "\n"
-	if err := i.s.outside.mailer.Do(r.Context(), func(ctx context.Context) error { return i.s.cfg.Mail.Send(ctx, address, l.Text("Your link"), text) }); err != nil {
+	if err := i.s.external.mailer.Do(r.Context(), func(ctx context.Context) error { return i.s.cfg.Mail.Send(ctx, address, l.Text("Your link"), text) }); err != nil {
 		i.s.log.Warn("a mail could not be sent", "err", err)
 		i.s.fail(w, r, errMailUnavailable)
 		return
@@ -427,7 +427,7 @@ func (i *signIn) byLink(w http.ResponseWriter, r *http.Request) {
 	address, known := i.s.decryptAddress(a, r.FormValue("m"))
 	if !bound && r.Method == http.MethodGet {
 		l := i.s.locale(r)
-		i.s.ask(w, r, page.ConfirmView{Title: l.Text("Is this your address?"), Button: l.Text("Yes, sign in"),
+		i.s.confirmPage(w, r, page.ConfirmView{Title: l.Text("Is this your address?"), Button: l.Text("Yes, sign in"),
 			Message: l.Text("This link signs you in as {address}. If it is not your address, the tickets that you buy will not be yours.", "address", address)})
 		return
 	}
@@ -435,7 +435,7 @@ func (i *signIn) byLink(w http.ResponseWriter, r *http.Request) {
 		i.s.setCookie(w, cookieMail, r.FormValue("m"), accountLife)
 	}
 	i.s.dropCookie(w, cookieLink)
-	i.s.unusedLinks.Give(i.s.address(r), creditTokens)
+	i.s.unusedLinks.Credit(i.s.address(r), creditTokens)
 	i.s.setAccount(w, a)
 	http.Redirect(w, r, to, http.StatusSeeOther)
 }

@@ -173,11 +173,11 @@ func TestAccountReturnsWithoutCookies(t *testing.T) {
 	g.cluster.AdvanceQueue(g.event, 3)
 	until(t, "ann is admitted", func() bool { return ann.poll(one).State == "admitted" })
 	issued := func() uint32 {
-		line, err := g.client.Queue(t.Context(), g.event)
+		queue, err := g.client.Queue(t.Context(), g.event)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return line.Joined
+		return queue.Joined
 	}
 	before := issued()
 	tablet := signedIn("ann", "ann@example.org", two)
@@ -357,8 +357,8 @@ func TestShopAssertions(t *testing.T) {
 	}
 	same := func(jwt.MapClaims) {}
 	path := "/api/v1/events/evening/queue"
-	p := newBrowser(t).api(s, "POST", path, joinQueueRequest{Assertion: sign(jwt.SigningMethodEdDSA, private, claims(same))}).place()
-	if q := newBrowser(t).api(s, "POST", path, joinQueueRequest{Assertion: sign(jwt.SigningMethodEdDSA, private, claims(same))}).place(); q.Number != p.Number {
+	p := newBrowser(t).api(s, "POST", path, joinQueueRequest{Assertion: sign(jwt.SigningMethodEdDSA, private, claims(same))}).entry()
+	if q := newBrowser(t).api(s, "POST", path, joinQueueRequest{Assertion: sign(jwt.SigningMethodEdDSA, private, claims(same))}).entry(); q.Number != p.Number {
 		t.Errorf("one account has the queue numbers %d and %d", p.Number, q.Number)
 	}
 	newBrowser(t).api(s, "POST", path, joinQueueRequest{Assertion: sign(jwt.SigningMethodHS256, shared, claims(func(c jwt.MapClaims) { c["iss"] = "https://other.test" }))}).want(200)

@@ -45,7 +45,7 @@ func TestSilentServicesDelayOnlyWhoNeedsThem(t *testing.T) {
 			b := newBrowser(t)
 			h := b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}}).want(201).hold()
 			b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann"}).want(200)
-			if err := money.SetFaults(sandbox.Fault{Do: sandbox.Silent}); err != nil {
+			if err := money.SetFaults(sandbox.Fault{Kind: sandbox.Silent}); err != nil {
 				t.Fatal(err)
 			}
 			return func(int) (*browser, *http.Request) {
@@ -106,7 +106,7 @@ func TestSilentServicesDelayOnlyWhoNeedsThem(t *testing.T) {
 				waiting.Go(send)
 			}
 			until(t, "only requests that wait for the service are left, and others were refused", func() bool {
-				for _, outside := range s.outside.all() {
+				for _, outside := range s.external.all() {
 					if outside.Name == service && outside.Refused() > 0 && s.gate.InFlight() == outside.Waiting() {
 						return true
 					}

@@ -141,7 +141,7 @@ func writeStored(t *testing.T, g *testCluster) {
 	for _, key := range keys {
 		f.Buyers = append(f.Buyers, key.Buyer().String())
 	}
-	f.Requests = slices.Concat(ordersStored(s), f.placesStored(s, by), formsStored(s), signInsStored(t, s, at))
+	f.Requests = slices.Concat(ordersStored(s), f.queueEntriesStored(s, by), formsStored(s), signInsStored(t, s, at))
 	raw, err := json.MarshalIndent(f, "", "\t")
 	if err == nil {
 		err = os.MkdirAll(filepath.Dir(storedFile), 0o755)
@@ -176,12 +176,12 @@ func ordersStored(s *testFrontend) []storedRequest {
 	}
 }
 
-// placesStored returns requests with queue tokens: in a cookie, in a mailed link that is opened a day later, and with a
-// signature.
-func (f *stored) placesStored(s *testFrontend, by *queue.Signer) []storedRequest {
+// queueEntriesStored returns requests with queue tokens: in a cookie, in a mailed link that is opened a day later, and
+// with a signature.
+func (f *stored) queueEntriesStored(s *testFrontend, by *queue.Signer) []storedRequest {
 	place := func(event holdfast.EventID, issued time.Time) string {
 		tk := queue.Token{Event: event, Position: queue.AsDrawn, State: queue.TokenWaiting, Key: holdfast.QueueKey(f.PlaceKey)}
-		return tk.Issue(s.cfg.Secret.keys(forPolls, event), by, issued)
+		return tk.Issue(s.cfg.Secret.keys(forQueueTokens, event), by, issued)
 	}
 	link := "/e/crowd/line?place=" + place(3, f.At.Add(-24*time.Hour))
 	return []storedRequest{
@@ -216,7 +216,7 @@ func signInsStored(t *testing.T, s *testFrontend, at time.Time) []storedRequest 
 	}
 	const line = "/api/v1/events/club/queue"
 	asJSON := map[string]string{"Content-Type": "application/json"}
-	rules, c := command.QueueRules{Challenge: command.ChallengeWork, WorkBits: 8}, queue.Challenger{Event: 2, Keys: func() mac.Keys { return s.cfg.Secret.keys(forWork, 2) }}
+	rules, c := command.QueueRules{Challenge: command.ChallengeWork, WorkBits: 8}, queue.Challenger{Event: 2, Keys: func() mac.Keys { return s.cfg.Secret.keys(forChallenges, 2) }}
 	ann, annKey := account("ann@example.org")
 	bob, bobKey := account("bob@example.org")
 	value := c.New(&rules, annKey, at).Value

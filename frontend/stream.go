@@ -59,11 +59,11 @@ func (s *Server) streamEvent(w http.ResponseWriter, r *http.Request) {
 	}
 	defer s.streams.Add(-1)
 	from, streamsMax := s.address(r), int64(s.cfg.Limits.StreamsMax)
-	if n := s.streams.Add(1); n > streamsMax || s.draining.Load() || !s.streamsOf.Take(from, 1, streamsMax-n, streamsAtLeast) {
+	if n := s.streams.Add(1); n > streamsMax || s.draining.Load() || !s.streamUsage.Take(from, 1, streamsMax-n, streamsPerNetworkMin) {
 		s.fail(w, r, s.gate.Refuse(overload.Viewer))
 		return
 	}
-	defer s.streamsOf.Give(from, 1)
+	defer s.streamUsage.Release(from, 1)
 	h := w.Header()
 	h.Set("Content-Type", "text/event-stream")
 	h.Set("Cache-Control", "no-store")

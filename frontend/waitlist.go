@@ -142,7 +142,7 @@ func (s *Server) addAddress(r *http.Request, join *client.JoinWaitlistRequest, a
 		wait, ok = s.perMail.Take(s.cfg.Secret.contactHash(to.Mail))
 	}
 	if !ok {
-		return s.limited(wait, "too many requests to join the waitlist; nothing was changed: try again in a minute")
+		return s.limitExceeded(wait, "too many requests to join the waitlist; nothing was changed: try again in a minute")
 	}
 	var random [6]byte
 	_, _ = rand.Read(random[:]) // crypto/rand does not fail
@@ -154,7 +154,7 @@ func (s *Server) addAddress(r *http.Request, join *client.JoinWaitlistRequest, a
 func (s *Server) leaveWaitlist(w http.ResponseWriter, r *http.Request) {
 	q, err := s.waitlistVisitor(r)
 	if err == nil {
-		err = s.leaveList(r.Context(), &q)
+		err = s.removeFromWaitlist(r.Context(), &q)
 	}
 	if err != nil {
 		s.fail(w, r, err)
@@ -163,8 +163,8 @@ func (s *Server) leaveWaitlist(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// leaveList takes the visitor off the waitlist.
-func (s *Server) leaveList(ctx context.Context, q *queueEntry) error {
+// removeFromWaitlist takes the visitor off the waitlist.
+func (s *Server) removeFromWaitlist(ctx context.Context, q *queueEntry) error {
 	if q.text != "" {
 		if err := s.verifyToken(ctx, q); err != nil {
 			return err
@@ -224,7 +224,7 @@ func (s *Server) waitlistForm(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if r.PostFormValue("action") == "leave" {
-		err = s.leaveList(r.Context(), &q)
+		err = s.removeFromWaitlist(r.Context(), &q)
 	} else {
 		best := bestForm(r)
 		_, err = s.addToWaitlist(w, r, &q, joinWaitlistRequest{Count: best.Count, Tier: best.Tier,
@@ -243,7 +243,7 @@ func (s *Server) waitlistForm(w http.ResponseWriter, r *http.Request) {
 // OfferPath returns the link path for a waitlist offer mail. Anyone with the link can buy the offered seats. event must
 // have both its name and its id set.
 func (s *Secrets) OfferPath(event client.EventRef, offer holdfast.HoldID) string {
-	token := s.keys(forTickets, event.ID).Append(offer[:], []byte("offer link"), offer[:])
+	token := s.keys(forOrderLinks, event.ID).Append(offer[:], []byte("offer link"), offer[:])
 	return "/e/" + url.PathEscape(event.Name) + "/offer?t=" + b64.EncodeToString(token)
 }
 
@@ -267,7 +267,7 @@ func (s *Server) offerForm(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	raw, err := b64.DecodeString(r.PostFormValue("t"))
-	id, valid := s.cfg.Secret.keys(forTickets, p.event.Ref.ID).Cut(raw, "offer link")
+	id, valid := s.cfg.Secret.keys(forOrderLinks, p.event.Ref.ID).Cut(raw, "offer link")
 	if err != nil || !valid || len(id) != len(holdfast.HoldID{}) {
 		s.fail(w, r, apierror.NotFound("offer"))
 		return

@@ -100,7 +100,7 @@ func TestKeysAreRenewedWithOverlap(t *testing.T) {
 			t.Fatal(err)
 		}
 		for what, text := range map[string]string{"old": old.Token, "new": fresh.Token} {
-			tk, err := queue.OpenToken(text, s.cfg.Secret.keys(forPolls, c.Ref.ID), c.Ref.ID)
+			tk, err := queue.OpenToken(text, s.cfg.Secret.keys(forQueueTokens, c.Ref.ID), c.Ref.ID)
 			if err == nil {
 				err = s.keys.Verify(t.Context(), &tk, text)
 			}
@@ -112,8 +112,8 @@ func TestKeysAreRenewedWithOverlap(t *testing.T) {
 	stranger, _ := queue.NewSigner(g.clock.now())
 	c, _ := two.events.Get(t.Context(), "evening")
 	tk := queue.Token{Event: c.Ref.ID, Position: queue.AsDrawn, State: queue.TokenWaiting}
-	text := tk.Issue(two.cfg.Secret.keys(forPolls, c.Ref.ID), stranger, g.clock.now())
-	opened, err := queue.OpenToken(text, two.cfg.Secret.keys(forPolls, c.Ref.ID), c.Ref.ID)
+	text := tk.Issue(two.cfg.Secret.keys(forQueueTokens, c.Ref.ID), stranger, g.clock.now())
+	opened, err := queue.OpenToken(text, two.cfg.Secret.keys(forQueueTokens, c.Ref.ID), c.Ref.ID)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -135,7 +135,7 @@ func TestEntryOutlivesAnUnpublishedSigningKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tk, err := queue.OpenToken(p.Token, s.cfg.Secret.keys(forPolls, c.Ref.ID), c.Ref.ID)
+	tk, err := queue.OpenToken(p.Token, s.cfg.Secret.keys(forQueueTokens, c.Ref.ID), c.Ref.ID)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -144,7 +144,7 @@ func TestEntryOutlivesAnUnpublishedSigningKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	poll := func(tk queue.Token) answer {
-		text := tk.Issue(s.cfg.Secret.keys(forPolls, c.Ref.ID), stranger, g.clock.now())
+		text := tk.Issue(s.cfg.Secret.keys(forQueueTokens, c.Ref.ID), stranger, g.clock.now())
 		return newBrowser(t).api(s, "GET", "/api/v1/events/evening/queue/entry", nil, "Authorization", "Queue "+text)
 	}
 	until(t, "the frontend knows that a visitor is called", func() bool { return c.Queue().CalledUpTo > 0 })

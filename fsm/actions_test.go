@@ -35,9 +35,9 @@ func TestEveryStateHasAnAction(t *testing.T) {
 					actInQueue(t, cells[0], name[1])
 					return
 				}
-				x := situated(t, cells[0], cells[1])
+				x := newSituation(t, cells[0], cells[1])
 				if len(cells) == 4 {
-					x.happen(cells[2])
+					x.applyAction(cells[2])
 				}
 				x.act(name[1])
 			})
@@ -51,7 +51,7 @@ func TestEveryStateHasAnAction(t *testing.T) {
 // act executes a command, which must be accepted and change the state.
 func (x *situation) act(name string) {
 	x.Helper()
-	before, stands, owed := x.tell()
+	before, stands, owed := x.describe()
 	p, _ := x.m.Attempt(x.hold.Hold, x.attempt)
 	var c command.Command
 	switch name {
@@ -81,7 +81,7 @@ func (x *situation) act(name string) {
 		x.Fatalf("no action is defined for %q", name)
 	}
 	r := x.must(holdfast.OK, c)
-	after, standsAfter, owedAfter := x.tell()
+	after, standsAfter, owedAfter := x.describe()
 	if name == "Swap" && len(r.Seats) == 2 {
 		return
 	}
@@ -104,11 +104,11 @@ func actInQueue(t *testing.T, state, name string) {
 	if state == "no_show" || state == "session_expired" {
 		q.wait(6000)
 	}
-	equal(t, "state of the entry", q.place(0).State.String(), state)
+	equal(t, "state of the entry", q.entryView(0).State.String(), state)
 	switch name {
 	case "LeaveQueue":
 		q.must(holdfast.OK, &command.LeaveQueue{Proof: q.proof(0)})
-		equal(t, "state of the entry", q.place(0).State, holdfast.EntryLeft)
+		equal(t, "state of the entry", q.entryView(0).State, holdfast.EntryLeft)
 	case "StartSession":
 		r := q.entry(0, &command.StartSession{Proof: q.proof(0)})[0]
 		if r.Outcome != holdfast.OK && r.Outcome != holdfast.TurnMissed { // TurnMissed gives the visitor a new position

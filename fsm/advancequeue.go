@@ -36,11 +36,11 @@ type callHistory struct {
 
 // QueueTotals are counters that only grow. The leader computes rates from their changes.
 type QueueTotals struct {
-	Came     uint64 // sessions started
-	ComingMs uint64 // sum of the times from call to session
-	Held     uint64 // holds that began in a session
-	Units    uint64 // total units in those holds
-	Sold     uint64 // entries whose visitor has bought
+	Arrived   uint64 // sessions started
+	ArrivalMs uint64 // sum of the times from call to session
+	Held      uint64 // holds that began in a session
+	Units     uint64 // total units in those holds
+	Sold      uint64 // entries whose visitor has bought
 }
 
 // call is a range of positions that were called together: from the previous call's endPosition to this one.
@@ -120,11 +120,11 @@ func (p *callHistory) findCall(position holdfast.QueuePosition) int {
 
 // recordArrival counts a visitor who came after a call.
 func (p *callHistory) recordArrival(position holdfast.QueuePosition, clock holdfast.Clock) {
-	p.totals.Came++
+	p.totals.Arrived++
 	if at := p.findCall(position); at >= 0 {
 		p.calls = slices.Clone(p.calls)
 		p.calls[at].arrived++
-		p.totals.ComingMs += uint64(clock-min(p.calls[at].calledAt, clock)) / 1000
+		p.totals.ArrivalMs += uint64(clock-min(p.calls[at].calledAt, clock)) / 1000
 	}
 }
 
@@ -173,16 +173,16 @@ func (l *queueRecord) expectedArrivals(clock holdfast.Clock, callMs uint32) (n u
 	return n
 }
 
-// RecentPart says when called visitors who have not come are no longer expected: after 1/RecentPart of their turn.
-// Pages near the front of the queue poll every few seconds, so most visitors come soon or not at all.
-const RecentPart = 8
+// RecentCallDivisor says when called visitors who have not come are no longer expected: after 1/RecentCallDivisor of
+// their turn. Pages near the front of the queue poll every few seconds, so most visitors come soon or not at all.
+const RecentCallDivisor = 8
 
-// recentlyCalled returns how many called visitors have not come, but are still expected: see RecentPart.
+// recentlyCalled returns how many called visitors have not come, but are still expected: see RecentCallDivisor.
 func (l *queueRecord) recentlyCalled(clock holdfast.Clock, callMs uint32) (n uint32) {
 	last := l.history.expiredBefore
 	for i := range l.history.calls {
 		c := &l.history.calls[i]
-		if c.calledAt+fromMs(callMs)/RecentPart > l.turnClock(clock) {
+		if c.calledAt+fromMs(callMs)/RecentCallDivisor > l.turnClock(clock) {
 			n += uint32(c.endPosition-last) - min(c.arrived, uint32(c.endPosition-last))
 		}
 		last = c.endPosition
@@ -256,8 +256,8 @@ func (m *Machine) countCallable(e *event, rules *command.QueueRules, asked uint3
 	show := max(l.history.showRate, averageUnit/16)
 	expected := show.scale(l.recentlyCalled(m.state.clock, rules.CallMs))
 
-	room := min(ceiling-min(ceiling, sessions+expected), peopleForStock(public, l.history.unitsPerOrder)-min(peopleForStock(public, l.history.unitsPerOrder), l.idleSessions+expected))
-	n := min(asked, uint32(min(uint64(room)*averageUnit/uint64(show), 1<<31)))
+	headroom := min(ceiling-min(ceiling, sessions+expected), peopleForStock(public, l.history.unitsPerOrder)-min(peopleForStock(public, l.history.unitsPerOrder), l.idleSessions+expected))
+	n := min(asked, uint32(min(uint64(headroom)*averageUnit/uint64(show), 1<<31)))
 	if n == 0 && free > 0 && l.idleSessions+expected == 0 && sessions < ceiling {
 		n = 1
 	}

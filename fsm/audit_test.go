@@ -22,7 +22,7 @@ func (s *shard) authored(authors []string, cmds ...command.Command) {
 	}
 	s.index++
 	s.m.Apply(s.index, command.FinishEntry(command.AppendAuthors(b, all), 0, int64(s.index)*1000, len(cmds)), &s.out)
-	s.sound()
+	s.checkInvariants()
 }
 
 // decoded returns the audited command and the command that describes the state before it. Their ids are set to zero.
@@ -71,7 +71,7 @@ func TestAuditLogHasAuthorAndStateBefore(t *testing.T) {
 		{"operator/ben", holdfast.OK, &command.PutEvent{Header: head(command.KindPutEvent), Expect: 1, Spec: renamed}, &command.PutEvent{Header: head(command.KindPutEvent), Spec: old}},
 		{"operator/ben", holdfast.EventChanged, &command.PutEvent{Header: head(command.KindPutEvent), Expect: 9, Spec: other},
 			&command.PutEvent{Header: head(command.KindPutEvent), Spec: renamed}},
-		{"operator/anna", holdfast.OK, &command.OpenQueue{Header: head(command.KindOpenQueue), Secret: hiddenSecret}, nil},
+		{"operator/anna", holdfast.OK, &command.OpenQueue{Header: head(command.KindOpenQueue), Secret: redactedSecret}, nil},
 		{"operator/anna", holdfast.OK, &command.SetQueue{Header: head(command.KindSetQueue), Change: command.QueueCeiling, Value: 7},
 			&command.SetQueue{Header: head(command.KindSetQueue), Change: command.QueueCeiling}},
 	}

@@ -280,7 +280,7 @@ func BenchmarkHeap(b *testing.B) {
 			apply()
 		}
 		before := heap()
-		cut := m.StateView()
+		view := m.StateView()
 		for i, at := range c.random.Perm(holds)[:holds/2] { // random order, to touch nearly every page of holds, buyers and units
 			c.add(&held[at])
 			if i%2 == 0 {
@@ -292,8 +292,8 @@ func BenchmarkHeap(b *testing.B) {
 		stats := m.Stats()
 		b.ReportMetric(before-empty, "MB")
 		b.ReportMetric(after-empty, "MB-with-cut")
-		b.ReportMetric(float64(stats.Remembered), "outcomes")
-		cut.Release()
+		b.ReportMetric(float64(stats.DedupEntries), "outcomes")
+		view.Release()
 	}
 }
 

@@ -192,7 +192,7 @@ func TestRefundDoesNotWaitForAPendingOne(t *testing.T) {
 				equal(t, "amount", x.Amount, eur(5000))
 				equal(t, "other refunds at the provider", x.Refunded, 5000)
 				s.m = restored(t, snapshot(t, s.m))
-				s.sound()
+				s.checkInvariants()
 				ack(second, holdfast.EffectDone, 5000)
 				if answer == holdfast.EffectFailed {
 					alarm := false

@@ -24,7 +24,7 @@ const (
 	RuleOwner        = "I1 one owner"               // each taken unit belongs to one hold, in a matching state
 	RuleConservation = "I2 conservation"            // the counters equal a recount
 	RuleOverdue      = "I4 time-boxed"              // no deadline is in the past
-	RuleMemory       = "I7 memory within validity"  // the deduplication table has only outcomes of valid ids
+	RuleDedup        = "I7 memory within validity"  // the deduplication table has only outcomes of valid ids
 	RulePayment      = "I8 one order a payment"     // a payment reference belongs to one order
 	RuleMoney        = "I8 money equals seats"      // every ledger adds up, and the states of order and payment fit together
 	RuleOutbox       = "outbox"                     // the outbox has exactly the effects that the payments' states need
@@ -287,7 +287,7 @@ func (c *checker) checkDedupTable() {
 	staleRequests, lostRequests := c.state.requests.Check(c.state.clock)
 	stale, lost = append(stale, staleRequests...), append(lost, lostRequests...)
 	for _, wrong := range stale {
-		c.require(false, RuleMemory, "%s", wrong)
+		c.require(false, RuleDedup, "%s", wrong)
 	}
 	for _, wrong := range lost {
 		c.require(false, RuleIndex, "%s", wrong)
@@ -336,11 +336,11 @@ func (c *checker) checkQueues() {
 		c.require(!l.changed && !e.offersDue, RuleQueue, "%s has an unpublished change", e.id)
 	}
 	c.require(waiting == c.state.waitlist.Len(), RuleWaitlist, "%d waitlist entries, but %d in the lists", c.state.waitlist.Len(), waiting)
-	looking := uint32(0)
+	browsing := uint32(0)
 	for i := range tallies {
-		looking += tallies[i].idleSessions
+		browsing += tallies[i].idleSessions
 	}
-	c.require(c.idleSessions.Len() == int(looking), RuleSession, "%d sessions without a hold, but %d in the wheel", looking, c.idleSessions.Len())
+	c.require(c.idleSessions.Len() == int(browsing), RuleSession, "%d sessions without a hold, but %d in the wheel", browsing, c.idleSessions.Len())
 }
 
 // queueRecount holds an event's queue entry counts, recomputed from scratch.

@@ -50,7 +50,7 @@ func TestCheckFindsEveryInjectedFault(t *testing.T) {
 		"a hold is overdue": {RuleOverdue, func(m *Machine, e *event, slots []uint32) {
 			m.setDeadline(slots[open], m.Clock())
 		}},
-		"an outcome is kept too long": {RuleMemory, func(m *Machine, e *event, slots []uint32) {
+		"an outcome is kept too long": {RuleDedup, func(m *Machine, e *event, slots []uint32) {
 			m.state.clock += holdfast.Clock(31_000_000)
 		}},
 		"an outcome is missing from the index": {RuleIndex, func(m *Machine, e *event, slots []uint32) { m.state.outcomes.SetSeed(m.seed + 1) }},

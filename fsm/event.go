@@ -412,20 +412,20 @@ func belongsToHold(s holdfast.SeatState) bool {
 
 // executeAudited executes a command and adds it to the audit log, with the settings from before the change.
 func (m *Machine) executeAudited(cmd []byte) holdfast.Outcome {
-	before := m.before(cmd)
+	before := m.undoCommand(cmd)
 	outcome := m.execute(cmd, undecided)
 	record := &audit.Record{Index: m.state.index, WallMs: m.state.wallMs, Author: m.author, Outcome: outcome, Command: bytes.Clone(cmd), Before: before}
 	if command.KindOf(cmd) == command.KindOpenQueue { // anyone who reads the secret before the draw can predict the order
 		if c, err := m.decoder.OpenQueue(cmd); err == nil {
-			record.Command = packed(&command.OpenQueue{Header: c.Header, Secret: hiddenSecret})
+			record.Command = packed(&command.OpenQueue{Header: c.Header, Secret: redactedSecret})
 		}
 	}
 	m.state.audit.Add(record)
 	return outcome
 }
 
-// hiddenSecret replaces the secret of a draw in the audit log.
-var hiddenSecret = holdfast.QueueSecret(bytes.Repeat([]byte{0xFF}, len(holdfast.QueueSecret{})))
+// redactedSecret replaces the secret of a draw in the audit log.
+var redactedSecret = holdfast.QueueSecret(bytes.Repeat([]byte{0xFF}, len(holdfast.QueueSecret{})))
 
 // packed returns the packed form of a command without its length, like command.Split.
 func packed(c command.Command) []byte {
@@ -434,8 +434,8 @@ func packed(c command.Command) []byte {
 	return cmd
 }
 
-// before returns the command that would undo cmd, for audit.Record.Before.
-func (m *Machine) before(cmd []byte) []byte {
+// undoCommand returns the command that would undo cmd, for audit.Record.Before.
+func (m *Machine) undoCommand(cmd []byte) []byte {
 	e := m.event(command.EventOf(cmd))
 	if e == nil {
 		return nil

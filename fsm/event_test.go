@@ -171,19 +171,19 @@ func TestEventView(t *testing.T) {
 	equalAll(t, "tiers", v.Tiers, counts(18, 1, 0, 1, 0), counts(18, 0, 0, 1, 1), counts(19, 0, 0, 0, 1))
 	equalAll(t, "allocations", v.Allocations, counts(51, 1, 0, 2, 1), counts(4, 0, 0, 0, 1))
 	equal(t, "events", len(s.m.Events()), 1)
-	equal(t, "stats", s.m.Stats(), Stats{Events: 1, Holds: 1, Orders: 1, Remembered: s.m.Stats().Remembered, RememberedMax: OutcomesMaxDefault})
+	equal(t, "stats", s.m.Stats(), Stats{Events: 1, Holds: 1, Orders: 1, DedupEntries: s.m.Stats().DedupEntries, DedupEntriesMax: OutcomesMaxDefault})
 	_, ok = s.m.Event(8)
 	equal(t, "found another", ok, false)
 
-	cut := s.m.StateView()
-	defer cut.Release()
+	view := s.m.StateView()
+	defer view.Release()
 	s.hold(3, 21)
-	states, revision, ok := cut.Seats(theEvent)
+	states, revision, ok := view.Seats(theEvent)
 	equal(t, "found in the state view", ok, true)
 	equal(t, "revision", revision, v.Revision)
 	equalAll(t, "states", states[19:22], byte(holdfast.Free), byte(holdfast.Held), byte(holdfast.Free))
 	var orders []holdfast.OrderID
-	for o := range cut.Orders(theEvent) {
+	for o := range view.Orders(theEvent) {
 		orders = append(orders, o.ID)
 	}
 	equalAll(t, "orders", orders, r.Hold.Order())

@@ -23,7 +23,7 @@ func TestCurrentSnapshotFormatStaysReadable(t *testing.T) {
 	file, words := filepath.Join("testdata", "format-2.snapshot"), filepath.Join("testdata", "format-2.words")
 	kept, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		kept = snapshot(t, aCrowdMuddle(t, 5, 260).m)
+		kept = snapshot(t, runRandomQueuePayments(t, 5, 260).m)
 		if err := os.WriteFile(file, kept, 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -39,7 +39,7 @@ func TestCurrentSnapshotFormatStaysReadable(t *testing.T) {
 		t.Error("the stored snapshot is written back with other bytes")
 	}
 	if *rewriteMoney {
-		if err := os.WriteFile(words, []byte(inWords(m)), 0o644); err != nil {
+		if err := os.WriteFile(words, []byte(describeState(m)), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -47,7 +47,7 @@ func TestCurrentSnapshotFormatStaysReadable(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := inWords(m); got != string(want) {
+	if got := describeState(m); got != string(want) {
 		t.Errorf("the stored snapshot is read as\n%s", got)
 	}
 	s := &m.state
@@ -60,16 +60,16 @@ func TestCurrentSnapshotFormatStaysReadable(t *testing.T) {
 	}
 }
 
-// inWords prints everything that a machine reports about its state.
-func inWords(m *Machine) string {
+// describeState prints everything that a machine reports about its state.
+func describeState(m *Machine) string {
 	var b strings.Builder
 	c := m.StateView()
 	defer c.Release()
 	life, suspended := m.RestoreEpoch()
 	event, _ := m.Event(theEvent)
-	line, _ := m.Queue(theEvent)
+	queue, _ := m.Queue(theEvent)
 	event.Spec = nil // covered by the byte comparison
-	fmt.Fprintf(&b, "index %d, clock %d, wall clock %d, life %d, %t\n%+v\n%+v\n%+v\n", m.Index(), m.Clock(), m.WallMs(), life, suspended, event, line, m.Ledger(theEvent))
+	fmt.Fprintf(&b, "index %d, clock %d, wall clock %d, life %d, %t\n%+v\n%+v\n%+v\n", m.Index(), m.Clock(), m.WallMs(), life, suspended, event, queue, m.Ledger(theEvent))
 	states, _, _ := c.Seats(theEvent)
 	fmt.Fprintf(&b, "%v\n", states)
 	for _, h := range m.state.holds.All() {
@@ -96,9 +96,9 @@ func inWords(m *Machine) string {
 	return b.String()
 }
 
-// aCrowdMuddle creates a sale with a queue and payments and applies the given number of random entries.
-func aCrowdMuddle(t testing.TB, seed uint64, entries int) *shard {
-	s, r := newCrowdMuddle(t, seed)
+// runRandomQueuePayments creates a sale with a queue and payments and applies the given number of random entries.
+func runRandomQueuePayments(t testing.TB, seed uint64, entries int) *shard {
+	s, r := newRandomQueuePayments(t, seed)
 	for range entries {
 		cmds := []command.Command{r.command(s), r.command(s)}
 		r.after(s, cmds, s.entry([]uint32{0, 3, 500, 500}[r.IntN(4)], cmds...))

@@ -34,8 +34,8 @@ func FuzzApply(f *testing.F) {
 	larger.Sections[1].Capacity = 9
 	larger.Allocations = nil
 
-	lined := spec
-	lined.Name, lined.Queue = "lined", command.QueueRules{Enabled: true, CallMs: 200, IdleMs: 300, OfferMs: 200}
+	queued := spec
+	queued.Name, queued.Queue = "lined", command.QueueRules{Enabled: true, CallMs: 200, IdleMs: 300, OfferMs: 200}
 	of := func(n byte) command.Header { return command.Header{ID: id(n), Event: 2} }
 	proof := func(n int) command.Proof {
 		return command.Proof{Number: holdfast.QueueNumber(n), Key: keyOf(fmt.Sprint(n)), Path: [][32]byte{}}
@@ -109,7 +109,7 @@ func FuzzApply(f *testing.F) {
 		m := fsm.New(fsm.Config{})
 		opening := (&command.PutEvent{Header: head(100), Spec: spec}).Append(command.BeginEntry(nil))
 		opening = (&command.SetSale{Header: head(101), State: holdfast.SaleOpen}).Append(opening)
-		opening = (&command.PutEvent{Header: of(102), Spec: lined}).Append(opening)
+		opening = (&command.PutEvent{Header: of(102), Spec: queued}).Append(opening)
 		opening = (&command.SetSale{Header: of(103), State: holdfast.SaleOpen}).Append(opening)
 		opening = (&command.OpenQueue{Header: of(104), Secret: holdfast.QueueSecret{1}}).Append(opening)
 		for n := range 3 { // all but the first join after the draw, so their positions equal their numbers

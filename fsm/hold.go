@@ -139,7 +139,7 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 		return o
 	}
 
-	m.passPriceTypes(e)
+	m.transferPriceTypes(e)
 	m.applyCodePrice(e, code, m.codeOf(slot))
 	amount := e.price(h.Prices, m.picker.Units)
 	more := e.units.Tickets(m.picker.Units) - e.tickets(h) // may underflow; adding it to Units wraps back
@@ -439,9 +439,9 @@ func (e *event) withinTypeLimits(h *holdRecord, change []command.SeatPriceType) 
 	return true
 }
 
-// passPriceTypes transfers price types, in order, from the units that a swap releases to the units that it adds. Any
-// additional units get the default type.
-func (m *Machine) passPriceTypes(e *event) {
+// transferPriceTypes transfers price types, in order, from the units that a swap releases to the units that it adds.
+// Any additional units get the default type.
+func (m *Machine) transferPriceTypes(e *event) {
 	if e.priceTypes == 1 {
 		return
 	}

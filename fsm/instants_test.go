@@ -67,7 +67,7 @@ func (h *history) pass(stepMicros uint32, wallMs int64) {
 	h.index++
 	h.packed = command.FinishEntry(command.BeginEntry(nil), stepMicros, wallMs, 0)
 	h.m.Apply(h.index, h.packed, &h.out)
-	h.sound()
+	h.checkInvariants()
 	h.applied()
 }
 

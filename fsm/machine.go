@@ -385,8 +385,8 @@ func (m *Machine) prefetch(cmds [][]byte) {
 // planReads adds the reads for one command to the list.
 func (m *Machine) planReads(cmd []byte) {
 	a, id, hold := &m.reads, command.IDOf(cmd), command.HoldOf(cmd)
-	if places := m.state.outcomes.IndexFor(id); places != nil {
-		a.indexReads = append(a.indexReads, indexRead{places, container.HashID(m.seed, id)})
+	if index := m.state.outcomes.IndexFor(id); index != nil {
+		a.indexReads = append(a.indexReads, indexRead{index, container.HashID(m.seed, id)})
 	}
 	hash := container.HashID(m.seed, hold)
 	a.indexReads = append(a.indexReads, indexRead{&m.byHold, hash})

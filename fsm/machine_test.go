@@ -86,7 +86,7 @@ func (s *shard) entry(stepMs uint32, cmds ...command.Command) []command.Result {
 		s.packed = binary.LittleEndian.AppendUint32(body, crc32.Checksum(body, crc32.MakeTable(crc32.Castagnoli)))
 	}
 	s.m.Apply(s.index, s.packed, &s.out)
-	s.sound()
+	s.checkInvariants()
 	if s.applied != nil {
 		s.applied()
 	}
@@ -100,8 +100,8 @@ func (s *shard) entry(stepMs uint32, cmds ...command.Command) []command.Result {
 	return results
 }
 
-// sound fails the test if an invariant is violated.
-func (s *shard) sound() {
+// checkInvariants fails the test if an invariant is violated.
+func (s *shard) checkInvariants() {
 	s.Helper()
 	for _, v := range s.m.Check() {
 		s.Error(v)
@@ -383,9 +383,9 @@ func TestRetryGetsTheFirstOutcome(t *testing.T) {
 	s.must(holdfast.CommandIDInFuture, far)
 }
 
-// TestARequestIsNotForgottenForOthers: when the table of idempotency keys is full, new requests with a key are refused,
+// TestRequestIsNotEvictedByOthers: when the table of idempotency keys is full, new requests with a key are refused,
 // and the outcomes of old ones are kept. Neither one buyer nor refused requests can fill the table.
-func TestARequestIsNotForgottenForOthers(t *testing.T) {
+func TestRequestIsNotEvictedByOthers(t *testing.T) {
 	s := newSale(t)
 	s.m.state.requests.Max, s.m.state.requests.PerBuyerMax = 8, 3
 	keyed := func(buyer, key byte, seat holdfast.SeatIndex) *command.Hold {

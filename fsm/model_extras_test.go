@@ -19,7 +19,7 @@ func (e *modelEvent) tickets(units []holdfast.SeatIndex) []holdfast.SeatIndex {
 }
 
 // pickAll picks the seats of a request, or keeps those of the hold, and then the extras.
-func (e *modelEvent) pickAll(code holdfast.AccessCode, a modelAsk) modelPick {
+func (e *modelEvent) pickAll(code holdfast.AccessCode, a modelSelection) modelPick {
 	var extras, seats []command.SeatSelection
 	changed := map[int]bool{}
 	for _, w := range a.wants {

@@ -82,7 +82,7 @@ func queueOf(spec *command.EventSpec, phase int) command.QueueRules {
 // sameQueue reports whether a new description keeps the rules to which an open queue has committed.
 func (m *model) sameQueue(e *modelEvent, spec *command.EventSpec) bool {
 	next, before := queueOf(spec, e.phase), e.queueSpec()
-	return e.line == nil || sameDraw(&next, &before)
+	return e.queue == nil || sameDraw(&next, &before)
 }
 
 func (e *modelEvent) saleRefusal() holdfast.Outcome {
@@ -134,7 +134,7 @@ func (m *model) changePhase(e *modelEvent) {
 	changed := next != e.phase || !slices.Equal(m.soldFrom(e), e.soldFrom)
 	if changed {
 		if next != e.phase {
-			e.phase, e.line = next, nil
+			e.phase, e.queue = next, nil
 		}
 		m.sellAllocations(e)
 		e.cameFree = true
@@ -251,7 +251,7 @@ func (e *modelEvent) unlocked(allocation holdfast.AllocationIndex, code holdfast
 }
 
 // pickWith picks seats for a buyer with a code, which may be restricted to certain seats.
-func (e *modelEvent) pickWith(code holdfast.AccessCode, a modelAsk) modelPick {
+func (e *modelEvent) pickWith(code holdfast.AccessCode, a modelSelection) modelPick {
 	only := e.codes[code].Seats
 	if len(only) == 0 {
 		return e.pick(a)
@@ -275,7 +275,7 @@ func (e *modelEvent) pickWith(code holdfast.AccessCode, a modelAsk) modelPick {
 	return e.pick(a)
 }
 
-// Transcript syntax for phases and codes. A description can have phases: see story.spec. "codes" and
+// Transcript syntax for phases and codes. A description can have phases: see transcript.spec. "codes" and
 // "addresses=ann@example.org" set the audience, and waiting-room is how long before the opening visitors may join.
 // Commands:
 //
@@ -283,11 +283,11 @@ func (e *modelEvent) pickWith(code holdfast.AccessCode, a modelAsk) modelPick {
 //	codes ann-1 revoked
 //	hold ann A1 code=ann-1
 
-func (s *story) phase(spec *command.EventSpec, args []string) command.Phase {
+func (s *transcript) phase(spec *command.EventSpec, args []string) command.Phase {
 	p := command.Phase{Name: args[0]}
 	for _, arg := range args[1:] {
 		name, value, _ := strings.Cut(arg, "=")
-		instant := func() int64 { return storyBegins + duration(s.t, value).Milliseconds() }
+		instant := func() int64 { return transcriptStart + duration(s.t, value).Milliseconds() }
 		switch name {
 		case "opens":
 			p.Opens.UnixMs = instant()
@@ -327,7 +327,7 @@ func accessCode(args []string) (holdfast.AccessCode, []string) {
 	return holdfast.AccessCode{}, args
 }
 
-func (s *story) putCodes(h command.Header, args []string) *command.PutCodes {
+func (s *transcript) putCodes(h command.Header, args []string) *command.PutCodes {
 	c, spec := &command.PutCodes{Header: h}, command.EventSpec{}
 	if e := s.model.events[h.Event]; e != nil {
 		spec = e.spec

@@ -20,7 +20,7 @@ type modelEvent struct {
 	sale      holdfast.SaleState
 	units     []modelUnit
 	coolUntil map[holdfast.BuyerID]holdfast.Clock
-	line      *modelQueue                // nil until the queue is opened
+	queue     *modelQueue                // nil until the queue is opened
 	cameFree  bool                       // units became free since the last waitlist offers
 	phase     int                        // index of the phase that is open, or else of the next one
 	soldFrom  []holdfast.AllocationIndex // maps each allocation to the one it is currently sold under
@@ -147,9 +147,9 @@ func (e *modelEvent) counts(of func(u holdfast.SeatIndex) bool) (counts seating.
 }
 
 // has reports whether everything that the selections name exists, and no seat is named twice.
-func (e *modelEvent) has(allocation holdfast.AllocationIndex, wants []command.SeatSelection) bool {
+func (e *modelEvent) has(allocation holdfast.AllocationIndex, selections []command.SeatSelection) bool {
 	named, extras := map[holdfast.SeatIndex]bool{}, map[holdfast.SectionIndex]bool{}
-	for _, w := range wants {
+	for _, w := range selections {
 		known := int(w.Section) < len(e.spec.Sections)
 		switch w.Kind {
 		case command.SelectSeats:
@@ -177,19 +177,19 @@ func (e *modelEvent) has(allocation holdfast.AllocationIndex, wants []command.Se
 	return int(allocation) <= len(e.spec.Allocations)
 }
 
-// modelAsk is the selection of a Hold or a Swap.
-type modelAsk struct {
+// modelSelection is the selection of a Hold or a Swap.
+type modelSelection struct {
 	allocation holdfast.AllocationIndex
 	wants      []command.SeatSelection
 	own        []holdfast.SeatIndex // units of the hold that is swapped
 	tidy       bool                 // the event's NoOrphans rule
 }
 
-func (e *modelEvent) ask(allocation holdfast.AllocationIndex, wants []command.SeatSelection, own []holdfast.SeatIndex) modelAsk {
-	return modelAsk{allocation, wants, own, e.rules().NoOrphans}
+func (e *modelEvent) ask(allocation holdfast.AllocationIndex, selections []command.SeatSelection, own []holdfast.SeatIndex) modelSelection {
+	return modelSelection{allocation, selections, own, e.rules().NoOrphans}
 }
 
-func (a modelAsk) named() (units []holdfast.SeatIndex) {
+func (a modelSelection) named() (units []holdfast.SeatIndex) {
 	for _, w := range a.wants {
 		units = append(units, w.Seats...)
 	}
@@ -202,7 +202,7 @@ type modelPick struct {
 }
 
 // pick returns all requested units, or the first refusal.
-func (e *modelEvent) pick(a modelAsk) modelPick {
+func (e *modelEvent) pick(a modelSelection) modelPick {
 	got := e.pickNamed(a)
 	if got.outcome != holdfast.OK {
 		return got
@@ -217,17 +217,17 @@ func (e *modelEvent) pick(a modelAsk) modelPick {
 		}
 		got.units = append(got.units, units...)
 	}
-	if e.tidier(a) != nil {
+	if e.orphanFreeAlternative(a) != nil {
 		return modelPick{outcome: holdfast.SeatOrphaned}
 	}
 	return got
 }
 
 // pickNamed takes the named seats if all of them are available.
-func (e *modelEvent) pickNamed(a modelAsk) modelPick {
+func (e *modelEvent) pickNamed(a modelSelection) modelPick {
 	refusals := []holdfast.Outcome{}
 	for _, u := range a.named() {
-		if o := e.shade(a, u); o != holdfast.OK {
+		if o := e.unavailableReason(a, u); o != holdfast.OK {
 			refusals = append(refusals, o)
 		}
 	}
@@ -237,8 +237,8 @@ func (e *modelEvent) pickNamed(a modelAsk) modelPick {
 	return modelPick{holdfast.OK, a.named()}
 }
 
-// shade returns the reason why a unit is unavailable, or OK.
-func (e *modelEvent) shade(a modelAsk, u holdfast.SeatIndex) holdfast.Outcome {
+// unavailableReason returns the reason why a unit is unavailable, or OK.
+func (e *modelEvent) unavailableReason(a modelSelection, u holdfast.SeatIndex) holdfast.Outcome {
 	switch {
 	case e.units[u].allocation != a.allocation:
 		return holdfast.SeatRestricted
@@ -252,9 +252,9 @@ func (e *modelEvent) shade(a modelAsk, u holdfast.SeatIndex) holdfast.Outcome {
 }
 
 // refused lists the named seats that are unavailable.
-func (e *modelEvent) refused(a modelAsk) (units []holdfast.SeatIndex) {
+func (e *modelEvent) refused(a modelSelection) (units []holdfast.SeatIndex) {
 	for _, u := range a.named() {
-		if e.shade(a, u) != holdfast.OK && !slices.Contains(a.own, u) {
+		if e.unavailableReason(a, u) != holdfast.OK && !slices.Contains(a.own, u) {
 			units = append(units, u)
 		}
 	}
@@ -263,21 +263,21 @@ func (e *modelEvent) refused(a modelAsk) (units []holdfast.SeatIndex) {
 
 // freeFor returns a function that reports whether a unit counts as free for a request that has already chosen some
 // units. It ignores allocations.
-func (e *modelEvent) freeFor(a modelAsk, chosen []holdfast.SeatIndex) func(holdfast.SeatIndex) bool {
+func (e *modelEvent) freeFor(a modelSelection, chosen []holdfast.SeatIndex) func(holdfast.SeatIndex) bool {
 	return func(u holdfast.SeatIndex) bool {
 		return (e.units[u].state == holdfast.Free || slices.Contains(a.own, u)) && !slices.Contains(chosen, u)
 	}
 }
 
 // fits reports whether a unit matches a selection that names no seats, whatever the unit's state.
-func (e *modelEvent) fits(a modelAsk, w command.SeatSelection, u holdfast.SeatIndex) bool {
+func (e *modelEvent) fits(a modelSelection, w command.SeatSelection, u holdfast.SeatIndex) bool {
 	return e.units[u].allocation == a.allocation && e.general(u) == (w.Kind == command.SelectGeneral) &&
 		(w.Section == holdfast.AnySection || int(w.Section) == e.units[u].section) &&
 		(w.Kind == command.SelectGeneral || w.Tier == holdfast.AnyTier || w.Tier == e.units[u].tier)
 }
 
 // shortage returns NotEnough if seats in others' holds could still satisfy the selection, and otherwise SoldOut.
-func (e *modelEvent) shortage(a modelAsk, w command.SeatSelection, chosen []holdfast.SeatIndex) holdfast.Outcome {
+func (e *modelEvent) shortage(a modelSelection, w command.SeatSelection, chosen []holdfast.SeatIndex) holdfast.Outcome {
 	free, others := 0, 0
 	for u := range holdfast.SeatIndex(len(e.units)) {
 		switch state := e.units[u].state; {
@@ -295,7 +295,7 @@ func (e *modelEvent) shortage(a modelAsk, w command.SeatSelection, chosen []hold
 }
 
 // pickAny chooses units for a selection that names no seats; nil if there are not enough.
-func (e *modelEvent) pickAny(a modelAsk, w command.SeatSelection, chosen []holdfast.SeatIndex) (units []holdfast.SeatIndex) {
+func (e *modelEvent) pickAny(a modelSelection, w command.SeatSelection, chosen []holdfast.SeatIndex) (units []holdfast.SeatIndex) {
 	free := e.freeFor(a, chosen)
 	if w.Kind == command.SelectGeneral {
 		for u := range holdfast.SeatIndex(len(e.units)) {
@@ -315,7 +315,7 @@ func (e *modelEvent) pickAny(a modelAsk, w command.SeatSelection, chosen []holdf
 // pickBest chooses the best seats: the first row with a free run of the full length. If there is none and the seats
 // need not be adjacent, it takes the longest free run, from the first row that has one, and repeats this for the
 // remaining seats.
-func (e *modelEvent) pickBest(a modelAsk, w command.SeatSelection, chosen []holdfast.SeatIndex) (units []holdfast.SeatIndex) {
+func (e *modelEvent) pickBest(a modelSelection, w command.SeatSelection, chosen []holdfast.SeatIndex) (units []holdfast.SeatIndex) {
 	rows := slices.DeleteFunc(e.rows(), func(row []holdfast.SeatIndex) bool { return !e.fitsRow(a, w, row) })
 	for left := int(w.Count); left > 0; {
 		var run []holdfast.SeatIndex
@@ -338,7 +338,7 @@ func (e *modelEvent) pickBest(a modelAsk, w command.SeatSelection, chosen []hold
 	return units
 }
 
-func (e *modelEvent) fitsRow(a modelAsk, w command.SeatSelection, row []holdfast.SeatIndex) bool {
+func (e *modelEvent) fitsRow(a modelSelection, w command.SeatSelection, row []holdfast.SeatIndex) bool {
 	return slices.ContainsFunc(row, func(u holdfast.SeatIndex) bool { return e.fits(a, w, u) })
 }
 
@@ -362,7 +362,7 @@ func (e *modelEvent) row(section, row int) (units []holdfast.SeatIndex) {
 }
 
 // runs lists every run of n free seats of a row within the requested allocation.
-func (e *modelEvent) runs(a modelAsk, row []holdfast.SeatIndex, n int, chosen []holdfast.SeatIndex) (runs [][]holdfast.SeatIndex) {
+func (e *modelEvent) runs(a modelSelection, row []holdfast.SeatIndex, n int, chosen []holdfast.SeatIndex) (runs [][]holdfast.SeatIndex) {
 	free := e.freeFor(a, chosen)
 	for i := 0; i+n <= len(row); i++ {
 		if !slices.ContainsFunc(row[i:i+n], func(u holdfast.SeatIndex) bool { return !free(u) || e.units[u].allocation != a.allocation }) {
@@ -375,7 +375,7 @@ func (e *modelEvent) runs(a modelAsk, row []holdfast.SeatIndex, n int, chosen []
 // bestRun returns the best run of n seats in a row. With NoOrphans, runs that orphan no seat come first. Then the run
 // nearest to the wanted middle wins, then the one with lower numbers. twiceMiddle is the wanted middle times two, because
 // the middle can be between two seats.
-func (e *modelEvent) bestRun(a modelAsk, row []holdfast.SeatIndex, n int, twiceMiddle holdfast.SeatIndex, chosen []holdfast.SeatIndex) []holdfast.SeatIndex {
+func (e *modelEvent) bestRun(a modelSelection, row []holdfast.SeatIndex, n int, twiceMiddle holdfast.SeatIndex, chosen []holdfast.SeatIndex) []holdfast.SeatIndex {
 	runs := e.runs(a, row, n, chosen)
 	if len(runs) == 0 {
 		return nil
@@ -396,7 +396,7 @@ func (e *modelEvent) bestRun(a modelAsk, row []holdfast.SeatIndex, n int, twiceM
 }
 
 // orphans reports whether taking these seats of a row leaves a single free seat that was not single before.
-func (e *modelEvent) orphans(a modelAsk, row, take, chosen []holdfast.SeatIndex) bool {
+func (e *modelEvent) orphans(a modelSelection, row, take, chosen []holdfast.SeatIndex) bool {
 	alone := func(i int, free func(holdfast.SeatIndex) bool) bool {
 		return free(row[i]) && (i == 0 || !free(row[i-1])) && (i == len(row)-1 || !free(row[i+1]))
 	}
@@ -409,8 +409,9 @@ func (e *modelEvent) orphans(a modelAsk, row, take, chosen []holdfast.SeatIndex)
 	return false
 }
 
-// tidier returns the alternative to named seats that break the NoOrphans rule; nil if they do not break it.
-func (e *modelEvent) tidier(a modelAsk) (instead []holdfast.SeatIndex) {
+// orphanFreeAlternative returns the alternative to named seats that break the NoOrphans rule; nil if they do not break
+// it.
+func (e *modelEvent) orphanFreeAlternative(a modelSelection) (instead []holdfast.SeatIndex) {
 	if !a.tidy {
 		return nil
 	}
@@ -447,7 +448,7 @@ func (e *modelEvent) byRow(units []holdfast.SeatIndex) (rows [][]holdfast.SeatIn
 // near returns alternatives for an unavailable seat: as many adjacent free seats as were named. It looks in the same
 // row near the named seats, then in the nearest row of the same section and tier, near its middle. In general admission
 // any units of the section will do.
-func (e *modelEvent) near(a modelAsk, missed holdfast.SeatIndex) (units []holdfast.SeatIndex) {
+func (e *modelEvent) near(a modelSelection, missed holdfast.SeatIndex) (units []holdfast.SeatIndex) {
 	a.own = nil // do not suggest the buyer's own seats
 	named, at := a.named(), e.units[missed]
 	if e.general(missed) {

@@ -17,7 +17,7 @@ import (
 // counters, indexes or bitmaps. It was written from the documentation (docs/invariants.md, outcome.go, the comments on
 // the commands) and shares no code with the machine.
 //
-// model_pick_test.go has the seats, model_line_test.go the queue, model_phases_test.go phases and access codes.
+// model_pick_test.go has the seats, model_queue_test.go the queue, model_phases_test.go phases and access codes.
 
 // model has the state of one shard.
 type model struct {
@@ -162,7 +162,7 @@ func (m *model) decide(c command.Command) (r command.Result) {
 			m.requests[key] = modelRequest{id, contents, r.Outcome}
 		}
 	}
-	m.tell(c, &r)
+	m.fillResult(c, &r)
 	return r
 }
 
@@ -207,7 +207,7 @@ func (m *model) hold(e *modelEvent, c *command.Hold) holdfast.Outcome {
 	switch {
 	case e.sale != holdfast.SaleOpen:
 		return e.saleRefusal()
-	case !m.gate(e, c.Buyer):
+	case !m.requireSession(e, c.Buyer):
 		return holdfast.SessionRequired
 	}
 	if o := m.access(e, c.Allocation, c.Code, holdfast.AccessCode{}); o != holdfast.OK {
@@ -406,7 +406,7 @@ func (m *model) putEvent(e *modelEvent, c *command.PutEvent) holdfast.Outcome {
 		return holdfast.OK
 	case c.Expect != e.version:
 		return holdfast.EventChanged
-	case !compatible(&e.spec, &spec) || e.line != nil && !m.sameQueue(e, &spec) || len(e.codes) > 0 && !sameNames(&e.spec, &spec):
+	case !compatible(&e.spec, &spec) || e.queue != nil && !m.sameQueue(e, &spec) || len(e.codes) > 0 && !sameNames(&e.spec, &spec):
 		return holdfast.EventConflict
 	}
 	e.cameFree = true
@@ -545,8 +545,8 @@ func (h *modelHold) amount() holdfast.Money {
 	return total
 }
 
-func countOf(wants []command.SeatSelection) (n int) {
-	for _, w := range wants {
+func countOf(selections []command.SeatSelection) (n int) {
+	for _, w := range selections {
 		if w.Kind != command.SelectExtra {
 			n += max(int(w.Count), len(w.Seats))
 		}
@@ -554,8 +554,9 @@ func countOf(wants []command.SeatSelection) (n int) {
 	return n
 }
 
-// tell fills in the result fields that belong to an outcome. For a repeated command they describe the current state.
-func (m *model) tell(c command.Command, r *command.Result) {
+// fillResult fills in the result fields that belong to an outcome. For a repeated command they describe the current
+// state.
+func (m *model) fillResult(c command.Command, r *command.Result) {
 	e := m.events[c.Head().Event]
 	switch c := c.(type) {
 	case *command.HashState:
@@ -572,10 +573,10 @@ func (m *model) tell(c command.Command, r *command.Result) {
 		}
 	case *command.Hold:
 		if r.Outcome == holdfast.OK {
-			m.tellHold(holdfast.HoldID(c.ID), r)
+			m.fillHold(holdfast.HoldID(c.ID), r)
 		}
 		if e != nil {
-			m.tellWants(e, c.Buyer, e.ask(e.unlocked(c.Allocation, c.Code), c.Selections, nil), r)
+			m.fillSelections(e, c.Buyer, e.ask(e.unlocked(c.Allocation, c.Code), c.Selections, nil), r)
 		}
 	case *command.Swap:
 		if e == nil {
@@ -584,7 +585,7 @@ func (m *model) tell(c command.Command, r *command.Result) {
 		var own []holdfast.SeatIndex
 		h, found := m.findHold(e, c.Hold)
 		if found != holdfast.HoldUnknown && (h == nil || h.buyer == c.Buyer) { // the command may have been refused before its buyer was checked
-			m.tellHoldUnlessUnknown(c.Hold, r)
+			m.fillHoldUnlessUnknown(c.Hold, r)
 		}
 		code := e.counted(c.Code)
 		if h != nil && h.buyer == c.Buyer {
@@ -593,39 +594,39 @@ func (m *model) tell(c command.Command, r *command.Result) {
 		if h != nil && h.buyer == c.Buyer && h.state == holdfast.HoldOpen {
 			own = h.units
 		}
-		m.tellWants(e, c.Buyer, e.ask(e.unlocked(c.Allocation, code), c.Selections, own), r)
+		m.fillSelections(e, c.Buyer, e.ask(e.unlocked(c.Allocation, code), c.Selections, own), r)
 	case *command.Extend:
-		m.tellHoldUnlessUnknown(c.Hold, r)
+		m.fillHoldUnlessUnknown(c.Hold, r)
 	case *command.Release:
-		m.tellHoldUnlessUnknown(c.Hold, r)
+		m.fillHoldUnlessUnknown(c.Hold, r)
 	case *command.BeginPayment:
-		m.tellHoldUnlessUnknown(c.Hold, r)
+		m.fillHoldUnlessUnknown(c.Hold, r)
 	case *command.SetPriceTypes:
-		m.tellHoldUnlessUnknown(c.Hold, r)
+		m.fillHoldUnlessUnknown(c.Hold, r)
 	case *command.Sell:
-		m.tellHoldUnlessUnknown(c.Hold, r)
+		m.fillHoldUnlessUnknown(c.Hold, r)
 	default:
-		m.tellQueue(e, c, r)
+		m.fillQueue(e, c, r)
 	}
 }
 
-// tellHold adds a hold's details to the result, or only its ID if the hold has ended.
-func (m *model) tellHold(id holdfast.HoldID, r *command.Result) {
+// fillHold adds a hold's details to the result, or only its ID if the hold has ended.
+func (m *model) fillHold(id holdfast.HoldID, r *command.Result) {
 	r.Hold = id
 	if h := m.holds[id]; h != nil {
 		r.Deadline, r.Amount, r.Seats, r.Attempt = h.deadline, h.amount(), h.units, h.attempt
 	}
 }
 
-func (m *model) tellHoldUnlessUnknown(id holdfast.HoldID, r *command.Result) {
+func (m *model) fillHoldUnlessUnknown(id holdfast.HoldID, r *command.Result) {
 	if r.Outcome != holdfast.EventUnknown && r.Outcome != holdfast.HoldUnknown && r.Outcome != holdfast.HoldNotYours {
-		m.tellHold(id, r)
+		m.fillHold(id, r)
 	}
 }
 
-// tellWants reports the buyer's remaining limit, the unavailable seats, and the alternatives.
-func (m *model) tellWants(e *modelEvent, buyer holdfast.BuyerID, ask modelAsk, r *command.Result) {
-	m.tellBuyer(e, buyer, r)
+// fillSelections reports the buyer's remaining limit, the unavailable seats, and the alternatives.
+func (m *model) fillSelections(e *modelEvent, buyer holdfast.BuyerID, ask modelSelection, r *command.Result) {
+	m.fillBuyer(e, buyer, r)
 	switch r.Outcome {
 	case holdfast.SeatRestricted, holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld:
 		r.Unavailable = e.refused(ask)
@@ -634,20 +635,20 @@ func (m *model) tellWants(e *modelEvent, buyer holdfast.BuyerID, ask modelAsk, r
 		}
 	case holdfast.SeatOrphaned:
 		if pick := e.pickNamed(ask); pick.outcome == holdfast.OK {
-			r.Alternatives = e.tidier(ask)
+			r.Alternatives = e.orphanFreeAlternative(ask)
 		}
 	}
 }
 
-// tellBuyer reports the buyer's remaining limit and the hold that blocks a new one.
-func (m *model) tellBuyer(e *modelEvent, buyer holdfast.BuyerID, r *command.Result) {
+// fillBuyer reports the buyer's remaining limit and the hold that blocks a new one.
+func (m *model) fillBuyer(e *modelEvent, buyer holdfast.BuyerID, r *command.Result) {
 	if limit := int(e.rules().SeatsPerBuyer); limit > 0 {
 		r.RemainingLimit = uint16(max(limit-m.unitsOf(e, buyer), 0))
 	}
 	switch r.Outcome {
 	case holdfast.BuyerHasHold:
 		if live := m.liveHolds(e, buyer); len(live) > 0 {
-			m.tellHold(live[len(live)-1].id, r)
+			m.fillHold(live[len(live)-1].id, r)
 		}
 	case holdfast.BuyerCoolingDown:
 		left := m.clock.Until(e.coolUntil[buyer])
@@ -668,11 +669,11 @@ func (m *model) timed() bool {
 				return true
 			}
 		}
-		if e.line == nil {
+		if e.queue == nil {
 			continue
 		}
 		running := func(c modelCall) bool { return !c.over && c.at.Add(ms(e.queueRules().CallMs)) > m.clock }
-		if m.looking(e) > 0 || !e.line.stopped && slices.ContainsFunc(e.line.calls, running) {
+		if m.browsing(e) > 0 || !e.queue.stopped && slices.ContainsFunc(e.queue.calls, running) {
 			return true
 		}
 	}

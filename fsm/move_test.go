@@ -111,7 +111,7 @@ func factsOf(m *Machine, event holdfast.EventID) string {
 func TestMovesChangeNothingThatReadersSee(t *testing.T) {
 	moved := 0
 	for seed := range uint64(24) {
-		from, r := newCrowdMuddle(t, seed)
+		from, r := newRandomQueuePayments(t, seed)
 		from.idsNameShard = true
 		from.addNeighbour()
 		from.must(holdfast.OK, &command.PutCodes{Codes: []holdfast.AccessCode{{2}, {3}}})

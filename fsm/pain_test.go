@@ -55,7 +55,7 @@ func (q *queue) redeem(want holdfast.Outcome, i int) command.Result {
 	return q.must(want, &command.StartSession{Proof: q.proof(i)})
 }
 
-func (q *queue) line() QueueView {
+func (q *queue) queueView() QueueView {
 	v, _ := q.m.Queue(theEvent)
 	return v
 }
@@ -63,9 +63,9 @@ func (q *queue) line() QueueView {
 // admitUntil advances the queue once a second until person i is called, and returns the seconds.
 func (q *queue) admitUntil(i int) (seconds int) {
 	q.Helper()
-	for ; q.place(i).State == holdfast.EntryWaiting || q.place(i).State == holdfast.EntryRequeued; seconds++ {
+	for ; q.entryView(i).State == holdfast.EntryWaiting || q.entryView(i).State == holdfast.EntryRequeued; seconds++ {
 		if seconds > 1000 {
-			q.Fatalf("person %d is never called: %+v", i, q.line())
+			q.Fatalf("person %d is never called: %+v", i, q.queueView())
 		}
 		q.must(holdfast.OK, &command.AdvanceQueue{Count: 10})
 		q.wait(1_000)
@@ -73,13 +73,13 @@ func (q *queue) admitUntil(i int) (seconds int) {
 	return seconds
 }
 
-func (q *queue) place(i int) QueueEntryView {
+func (q *queue) entryView(i int) QueueEntryView {
 	p := q.proof(i)
 	v, _ := q.m.QueueEntry(theEvent, p.Number, p.Key, p.Path)
 	return v
 }
 
-func TestPain08_AWaiterWhoLeavesDoesNotJamTheLine(t *testing.T) {
+func TestPain08_LeavingDoesNotBlockTheQueue(t *testing.T) {
 	q := newQueue(t, command.QueueRules{CallMs: 5000, CeilingMax: 3}, 40)
 	for i := range 30 { // 30 of 40 people give up: half leave the queue, half just disappear
 		if i%2 == 0 {
@@ -90,14 +90,14 @@ func TestPain08_AWaiterWhoLeavesDoesNotJamTheLine(t *testing.T) {
 		t.Errorf("the 36th person waited %d s behind people who had left", s)
 	}
 	q.redeem(holdfast.OK, 35)
-	equal(t, "people who left", q.line().Counts[holdfast.EntryLeft], 15)
-	equal(t, "state of a person who disappeared", q.place(1).State, holdfast.EntryNoShow)
+	equal(t, "people who left", q.queueView().Counts[holdfast.EntryLeft], 15)
+	equal(t, "state of a person who disappeared", q.entryView(1).State, holdfast.EntryNoShow)
 	q.redeem(holdfast.TurnMissed, 1)
 	q.admitUntil(1)
 	q.redeem(holdfast.OK, 1)
 }
 
-func TestPain08_EveryPlaceIsCountedOnce(t *testing.T) {
+func TestPain08_EveryEntryIsCountedOnce(t *testing.T) {
 	q := newQueue(t, command.QueueRules{CallMs: 3000, IdleMs: 10_000}, 60)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 20})
 	q.redeem(holdfast.OK, 0)
@@ -105,7 +105,7 @@ func TestPain08_EveryPlaceIsCountedOnce(t *testing.T) {
 	q.must(holdfast.OK, &command.LeaveQueue{Proof: q.proof(50)})
 	q.wait(20_000)
 	q.redeem(holdfast.TurnMissed, 2)
-	v, sum := q.line(), uint32(0)
+	v, sum := q.queueView(), uint32(0)
 	for _, n := range v.Counts {
 		sum += n
 	}
@@ -123,7 +123,7 @@ func TestPain08_ATwiceJoinedKeyHasOneSession(t *testing.T) {
 	q.redeem(holdfast.OK, 0)
 	r := q.must(holdfast.OK, &command.StartSession{Proof: again})
 	equal(t, "queue entry in the answer to the second proof", r.QueueNumber, 0)
-	equal(t, "sessions", q.line().Sessions, 1)
+	equal(t, "sessions", q.queueView().Sessions, 1)
 }
 
 // TestPain08_OneKeyIsOneVisitor: visitors rejoin, before and after the draw, through frontends that do not know their
@@ -168,7 +168,7 @@ func TestPain08_OneKeyIsOneVisitor(t *testing.T) {
 		for range 60 {
 			q.must(holdfast.OK, &command.AdvanceQueue{Count: uint32(r.IntN(3))})
 			entry := r.IntN(len(people))
-			person, called := people[entry], q.line().CalledUpTo
+			person, called := people[entry], q.queueView().CalledUpTo
 			outcome := q.entry(0, &command.StartSession{Proof: proof(entry)})[0].Outcome
 			if outcome == holdfast.OK && turns[person] >= called {
 				t.Fatalf("seed %d: entry %d was admitted, but the turn of person %d is at %d of %d", seed, entry, person, turns[person], called)
@@ -183,7 +183,7 @@ func TestPain08_OneKeyIsOneVisitor(t *testing.T) {
 					sessions++
 				}
 			}
-			equal(t, "sessions", int(q.line().Sessions), sessions)
+			equal(t, "sessions", int(q.queueView().Sessions), sessions)
 		}
 		left := people[r.IntN(len(people))]
 		q.must(holdfast.OK, &command.LeaveQueue{Proof: proof(first[left])})
@@ -208,7 +208,7 @@ func TestPain09_AnAbandonedHoldReturnsAndCannotBeRenewedForEver(t *testing.T) {
 	// The session ended with the hold, and the visitor's new position is at the end of the queue.
 	q.must(holdfast.SessionRequired, holdBy(queueKey(0), 1))
 	q.redeem(holdfast.TurnPending, 0)
-	equal(t, "position after the hold expired", q.place(0).Position, 2)
+	equal(t, "position after the hold expired", q.entryView(0).Position, 2)
 }
 
 func TestPain10_YourOwnHoldDoesNotBlockYou(t *testing.T) {
@@ -224,7 +224,7 @@ func TestPain10_YourOwnHoldDoesNotBlockYou(t *testing.T) {
 	q.must(holdfast.OK, holdBy(queueKey(0), 1, 2))
 }
 
-func TestPain12_TheWaitingListGoesByTheLineAndSaysWhereOneStands(t *testing.T) {
+func TestPain12_WaitlistFollowsQueueOrderAndShowsRank(t *testing.T) {
 	q := newQueue(t, command.QueueRules{OfferMs: 10_000, IdleMs: 3_600_000, SessionMs: 3_600_000}, 6)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 1})
 	q.redeem(holdfast.OK, 0)
@@ -234,19 +234,19 @@ func TestPain12_TheWaitingListGoesByTheLineAndSaysWhereOneStands(t *testing.T) {
 	for _, i := range []int{4, 2, 5} { // the order of the requests does not matter, only the position in the queue
 		q.must(holdfast.OK, &command.JoinWaitlist{Proof: q.proof(i), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2})
 	}
-	equal(t, "waitlist rank of person 2", q.place(2).Rank, 0)
-	equal(t, "waitlist rank of person 4", q.place(4).Rank, 1)
+	equal(t, "waitlist rank of person 2", q.entryView(2).Rank, 0)
+	equal(t, "waitlist rank of person 4", q.entryView(4).Rank, 1)
 
 	q.must(holdfast.OK, &command.Release{Buyer: queueKey(0).Buyer(), Hold: h.Hold})
-	equal(t, "person 2 after the release", q.place(2).State, holdfast.EntryOffered)
+	equal(t, "person 2 after the release", q.entryView(2).State, holdfast.EntryOffered)
 	q.must(holdfast.SeatHeld, holdBy(queueKey(0), 1)) // a buyer with a session cannot take the seats before the waitlist
 	q.wait(11_000)
-	equal(t, "person 2 after the offer expired", q.place(2).State, holdfast.EntrySessionExpired)
-	equal(t, "person 4 after the offer to person 2 expired", q.place(4).State, holdfast.EntryOffered)
+	equal(t, "person 2 after the offer expired", q.entryView(2).State, holdfast.EntrySessionExpired)
+	equal(t, "person 4 after the offer to person 2 expired", q.entryView(4).State, holdfast.EntryOffered)
 	v, _ := q.m.Visitor(theEvent, queueKey(4).Buyer())
 	q.must(holdfast.OK, &command.Sell{Hold: v.Holds[0], SaleKind: command.SoldByInvoice, Amount: q.amountOf(v.Holds[0])})
-	equal(t, "person 4 after the purchase", q.place(4).State, holdfast.EntryFinished)
-	equal(t, "people on the waitlist", q.line().Waitlist, 1)
+	equal(t, "person 4 after the purchase", q.entryView(4).State, holdfast.EntryFinished)
+	equal(t, "people on the waitlist", q.queueView().Waitlist, 1)
 }
 
 func TestPain12_NothingIsOfferedWhenTheSaleIsNotOpen(t *testing.T) {
@@ -258,9 +258,9 @@ func TestPain12_NothingIsOfferedWhenTheSaleIsNotOpen(t *testing.T) {
 	q.must(holdfast.OK, &command.JoinWaitlist{Proof: q.proof(2), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 1})
 	q.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
 	q.must(holdfast.OK, &command.Release{Buyer: queueKey(0).Buyer(), Hold: h.Hold})
-	equal(t, "while the sale is paused", q.place(2).State, holdfast.EntryWaiting)
+	equal(t, "while the sale is paused", q.entryView(2).State, holdfast.EntryWaiting)
 	q.must(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
-	equal(t, "when it goes on", q.place(2).State, holdfast.EntryOffered)
+	equal(t, "when it goes on", q.entryView(2).State, holdfast.EntryOffered)
 }
 
 func TestPain13_FreezingStockCostsTheTurn(t *testing.T) {
@@ -288,7 +288,7 @@ func TestPain13_ManyTabsAreOneBuyer(t *testing.T) {
 	for range 5 {
 		q.redeem(holdfast.OK, 0)
 	}
-	equal(t, "sessions of a buyer with five tabs", q.line().Sessions, 1)
+	equal(t, "sessions of a buyer with five tabs", q.queueView().Sessions, 1)
 	q.must(holdfast.OK, holdBy(queueKey(0), 1))
 	q.must(holdfast.BuyerHasHold, holdBy(queueKey(0), 2))
 }
@@ -304,7 +304,7 @@ func TestPain13_PollingForReturnsGetsNothing(t *testing.T) {
 	// The release and the other buyer's hold are adjacent commands of one entry.
 	r := q.entry(0, &command.Release{Buyer: queueKey(0).Buyer(), Hold: h.Hold}, holdBy(queueKey(1), 1))
 	equal(t, "the polling buyer's hold", r[1].Outcome, holdfast.SeatHeld)
-	equal(t, "the first person on the waitlist", q.place(2).State, holdfast.EntryOffered)
+	equal(t, "the first person on the waitlist", q.entryView(2).State, holdfast.EntryOffered)
 }
 
 func holdBy(k holdfast.QueueKey, units ...holdfast.SeatIndex) *command.Hold {

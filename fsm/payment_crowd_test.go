@@ -12,10 +12,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/seating"
 )
 
-// crowdMuddle extends the random payment commands of moneyMuddle with a queue. Buyers need a session or an offer to
-// hold seats. Seats that are released, refunded or not paid for go to the waitlist.
-type crowdMuddle struct {
-	moneyMuddle
+// randomQueuePayments extends the random payment commands of randomPayments with a queue. Buyers need a session or an
+// offer to hold seats. Seats that are released, refunded or not paid for go to the waitlist.
+type randomQueuePayments struct {
+	randomPayments
 	entered int            // number of people who tried to join the queue
 	people  []int          // indexed by queue number
 	pending []int          // people whose JoinBatch has no result yet
@@ -24,8 +24,8 @@ type crowdMuddle struct {
 	before  map[holdfast.HoldID]holdRecord
 }
 
-// newCrowdMuddle creates a sale of six seats with a queue, all payment rules, and short timeouts.
-func newCrowdMuddle(t testing.TB, seed uint64) (*shard, *crowdMuddle) {
+// newRandomQueuePayments creates a sale of six seats with a queue, all payment rules, and short timeouts.
+func newRandomQueuePayments(t testing.TB, seed uint64) (*shard, *randomQueuePayments) {
 	s := newCheckout(t, func(spec *command.EventSpec) {
 		spec.Tiers, spec.Allocations = spec.Tiers[:1], nil
 		spec.Sections = []command.Section{{Name: "row", Rows: []command.Row{{Label: "A", Seats: 6, Tier: holdfast.AnyTier}}}}
@@ -39,16 +39,16 @@ func newCrowdMuddle(t testing.TB, seed uint64) (*shard, *crowdMuddle) {
 	q.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
 	q.join(1)
 	q.must(holdfast.OK, &command.Draw{})
-	return s, &crowdMuddle{moneyMuddle: moneyMuddle{Rand: rand.New(rand.NewPCG(seed, 6))}, entered: 1, people: []int{0}, was: map[string]int{}}
+	return s, &randomQueuePayments{randomPayments: randomPayments{Rand: rand.New(rand.NewPCG(seed, 6))}, entered: 1, people: []int{0}, was: map[string]int{}}
 }
 
 // proof returns the proof of one of the last visitors who joined.
-func (r *crowdMuddle) proof() command.Proof {
+func (r *randomQueuePayments) proof() command.Proof {
 	number := max(0, len(r.people)-1-r.IntN(14))
 	return command.Proof{Number: holdfast.QueueNumber(number), Key: queueKey(r.people[number])}
 }
 
-func (r *crowdMuddle) command(s *shard) command.Command {
+func (r *randomQueuePayments) command(s *shard) command.Command {
 	for l := s.m.event(theEvent).queue; r.offers < l.offers; {
 		r.offers++
 		r.holds = append(r.holds, offerID(theEvent, r.offers))
@@ -101,10 +101,10 @@ func (r *crowdMuddle) command(s *shard) command.Command {
 			return &command.SetRestoreEpoch{RestoreEpoch: life, Reconciled: true}
 		}
 	}
-	c := r.moneyMuddle.command(s)
+	c := r.randomPayments.command(s)
 	switch c := c.(type) {
 	case *command.Hold:
-		r.holds = r.holds[:len(r.holds)-1] // crowdMuddle.after adds the hold if the command succeeds
+		r.holds = r.holds[:len(r.holds)-1] // randomQueuePayments.after adds the hold if the command succeeds
 		c.Buyer = r.proof().Key.Buyer()
 		for range 8 { // prefer a buyer with an idle session, who may hold seats
 			if slot := s.m.findBuyer(s.m.event(theEvent), c.Buyer); slot != 0 && s.m.idleSessions.Has(slot) {
@@ -127,7 +127,7 @@ func (r *crowdMuddle) command(s *shard) command.Command {
 }
 
 // after records the results of an entry: new queue entries and holds, and the state changes of all holds.
-func (r *crowdMuddle) after(s *shard, cmds []command.Command, results []command.Result) {
+func (r *randomQueuePayments) after(s *shard, cmds []command.Command, results []command.Result) {
 	for i, c := range cmds {
 		switch c.(type) {
 		case *command.Hold:
@@ -168,8 +168,8 @@ func (r *crowdMuddle) after(s *shard, cmds []command.Command, results []command.
 	r.before = now
 }
 
-// nobodyIsPassedOver checks that no seat stays free while an eligible visitor on the waitlist wants it.
-func nobodyIsPassedOver(s *shard) {
+// checkNoOvertaking checks that no seat stays free while an eligible visitor on the waitlist wants it.
+func checkNoOvertaking(s *shard) {
 	e := s.m.event(theEvent)
 	if e.sale != holdfast.SaleOpen || s.m.state.suspended {
 		return
@@ -196,7 +196,7 @@ func TestRandomPaymentsInAQueueKeepTheLedger(t *testing.T) {
 	}
 	was := map[string]int{}
 	for seed := range seeds {
-		s, r := newCrowdMuddle(t, seed)
+		s, r := newRandomQueuePayments(t, seed)
 		r.was = was
 		theBank := &bank{owed: map[holdfast.EffectID]EffectView{}, counted: map[string]bool{}}
 		twin := &shard{TB: t, m: restored(t, snapshot(t, s.m)), index: s.index}
@@ -216,7 +216,7 @@ func TestRandomPaymentsInAQueueKeepTheLedger(t *testing.T) {
 			}
 			theBank.agree(s)
 			r.after(s, cmds, results)
-			nobodyIsPassedOver(s)
+			checkNoOvertaking(s)
 			if _, still := s.m.RestoreEpoch(); suspended && still && s.m.event(theEvent).queue.offers != offers {
 				t.Fatalf("seed %d, entry %d: seats were offered while payments are suspended", seed, s.index)
 			}

@@ -30,12 +30,12 @@ func TestPaymentTransitionsMatchTheDocumentation(t *testing.T) {
 		}
 		rows++
 		t.Run(strings.Join(cells[:3], ", "), func(t *testing.T) {
-			x := situated(t, cells[0], cells[1])
-			if payment, stands, _ := x.tell(); payment != strings.TrimSuffix(cells[0], " at once") || stands != cells[1] {
+			x := newSituation(t, cells[0], cells[1])
+			if payment, stands, _ := x.describe(); payment != strings.TrimSuffix(cells[0], " at once") || stands != cells[1] {
 				t.Fatalf("initial state: %s, %s", payment, stands)
 			}
-			x.happen(cells[2])
-			payment, stands, owed := x.tell()
+			x.applyAction(cells[2])
+			payment, stands, owed := x.describe()
 			if payment != cells[3] || stands != cells[4] || owed != cells[5] {
 				t.Errorf("the new state is | %s | %s | %s |, but the table has | %s |", payment, stands, owed, strings.Join(cells[3:], " | "))
 			}
@@ -46,9 +46,9 @@ func TestPaymentTransitionsMatchTheDocumentation(t *testing.T) {
 	}
 }
 
-// tell returns the state of the payment, the state of its hold or order, and the payment's effect in the outbox, in the
-// words of the table.
-func (x *situation) tell() (payment, stands, owed string) {
+// describe returns the state of the payment, the state of its hold or order, and the payment's effect in the outbox, in
+// the words of the table.
+func (x *situation) describe() (payment, stands, owed string) {
 	payment, stands, owed = "none", "gone", "nothing"
 	if p, ok := x.m.Attempt(x.hold.Hold, x.attempt); ok {
 		payment = p.State.String()
@@ -71,8 +71,8 @@ func (x *situation) tell() (payment, stands, owed string) {
 	return payment, stands, owed
 }
 
-// situated creates the initial state of a table row.
-func situated(t *testing.T, payment, stands string) *situation {
+// newSituation creates the initial state of a table row.
+func newSituation(t *testing.T, payment, stands string) *situation {
 	s := newCheckout(t, func(spec *command.EventSpec) {
 		spec.Rules = command.Rules{HoldTTLMs: 2000, PayWindowMs: 2000, CoolDownMs: 1}
 		spec.Checkout.AtOnceMs, spec.Checkout.PayAgainMs, spec.Checkout.Notify = 2000, 2000, true
@@ -117,7 +117,7 @@ func situated(t *testing.T, payment, stands string) *situation {
 		t.Fatalf("no steps are defined that lead to %s, %s", payment, stands)
 	}
 	for _, way := range ways {
-		x.happen(way)
+		x.applyAction(way)
 	}
 	if payment == "begun" && stands == "unpaid" {
 		x.attempt = 2
@@ -126,8 +126,9 @@ func situated(t *testing.T, payment, stands string) *situation {
 	return x
 }
 
-// happen executes the column "what happens" of a table row. A command may be refused; the caller compares the state.
-func (x *situation) happen(what string) {
+// applyAction executes the column "what happens" of a table row. A command may be refused; the caller compares the
+// state.
+func (x *situation) applyAction(what string) {
 	ref := "pi_" + string('0'+rune(x.attempt))
 	ack := func(result holdfast.EffectResult, amount int64) {
 		p, _ := x.m.Attempt(x.hold.Hold, x.attempt)
@@ -161,7 +162,7 @@ func (x *situation) happen(what string) {
 		ack(holdfast.EffectDone, x.hold.Amount.AmountMinor)
 		x.must(holdfast.OK, &command.ReportRefunds{Payment: ref, RecordedMinor: x.hold.Amount.AmountMinor, Refunded: eur(0)})
 	case "the refund fails, MarkRefunded":
-		x.happen("the refund fails")
+		x.applyAction("the refund fails")
 		x.act("MarkRefunded")
 	case "the notification fails":
 		all := x.m.Effects(1, 100)

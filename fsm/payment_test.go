@@ -156,12 +156,12 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 		refusal{holdfast.PaymentReused, failing(b.Hold, 1, "pi_u")}, refusal{holdfast.PaymentUnknown, failing(b.Hold, 7, "pi_u")},
 		refusal{holdfast.PaymentInUse, failing(b.Hold, 1, "pi_b")}, refusal{holdfast.OK, failing(used.Hold, 1, "pi_u")})
 
-	stray := func(money holdfast.Money, ref, account string) command.Command {
+	unmatched := func(money holdfast.Money, ref, account string) command.Command {
 		return &command.ReportUnmatchedPayment{Hold: b.Hold, Attempt: 1, Amount: money, Captured: true, Mode: holdfast.ModeTest, Account: account, Payment: ref}
 	}
 	ladder("stray money", s, refusal{holdfast.EventUnknown, &command.ReportUnmatchedPayment{Header: elsewhere, Attempt: 1, Amount: eur(1), Payment: "pi_b"}},
-		refusal{holdfast.AmountMismatch, stray(holdfast.Money{AmountMinor: 1, Currency: "usd"}, "pi_b", "other")},
-		refusal{holdfast.PaymentAccountMismatch, stray(eur(1), "pi_b", "other")}, refusal{holdfast.PaymentInUse, stray(eur(1), "pi_b", "acct")}, refusal{holdfast.OK, stray(eur(1), "pi_s", "acct")})
+		refusal{holdfast.AmountMismatch, unmatched(holdfast.Money{AmountMinor: 1, Currency: "usd"}, "pi_b", "other")},
+		refusal{holdfast.PaymentAccountMismatch, unmatched(eur(1), "pi_b", "other")}, refusal{holdfast.PaymentInUse, unmatched(eur(1), "pi_b", "acct")}, refusal{holdfast.OK, unmatched(eur(1), "pi_s", "acct")})
 
 	dispute := func(state holdfast.DisputeState, ref string, minor int64) command.Command {
 		return &command.Dispute{State: state, Payment: ref, Amount: eur(minor)}
@@ -177,9 +177,9 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 	s.must(holdfast.OK, dispute(holdfast.DisputeWon, "pi_b", 5000))
 	ladder("refund of seats", s, refusal{holdfast.SeatNotInOrder, refund(b.Hold, 9)}, refusal{holdfast.SeatNotInOrder, refund(b.Hold, 2, 2)}, refusal{holdfast.OK, refund(b.Hold, 2)})
 	last := s.m.Effects(1, 1000)
-	owed := last[len(last)-1].ID
-	ladder("mark a pending refund", s, refusal{holdfast.EventUnknown, &command.MarkRefunded{Header: elsewhere, Effect: owed, Reference: "r"}},
-		refusal{holdfast.EffectUnknown, &command.MarkRefunded{Effect: 999, Reference: "r"}}, refusal{holdfast.RefundPending, &command.MarkRefunded{Effect: owed, Reference: "r"}})
+	pending := last[len(last)-1].ID
+	ladder("mark a pending refund", s, refusal{holdfast.EventUnknown, &command.MarkRefunded{Header: elsewhere, Effect: pending, Reference: "r"}},
+		refusal{holdfast.EffectUnknown, &command.MarkRefunded{Effect: 999, Reference: "r"}}, refusal{holdfast.RefundPending, &command.MarkRefunded{Effect: pending, Reference: "r"}})
 	refunded := func(ref, currency string, recorded, minor int64) command.Command {
 		return &command.ReportRefunds{Payment: ref, RecordedMinor: recorded, Refunded: holdfast.Money{AmountMinor: minor, Currency: holdfast.Currency(currency)}}
 	}
@@ -188,9 +188,9 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 		refusal{holdfast.AmountMismatch, refunded("pi_b", "eur", 0, 5001)}, refusal{holdfast.PaymentUnknown, refunded("pi_x", "usd", 0, 1)},
 		refusal{holdfast.OrderNotPaid, refunded("pi_u", "eur", 0, 0)}, refusal{holdfast.OK, refunded("pi_b", "eur", 0, 0)})
 	s.must(holdfast.OK, dispute(holdfast.DisputeOpened, "pi_b", 5000))
-	ladder("mark a refund during a dispute", s, refusal{holdfast.OrderDisputed, &command.MarkRefunded{Effect: owed, Reference: "r"}})
-	ladder("retry effect", s, refusal{holdfast.EventUnknown, &command.RetryEffect{Header: elsewhere, Effect: owed}},
-		refusal{holdfast.OrderDisputed, &command.RetryEffect{Effect: owed}}, refusal{holdfast.EffectUnknown, &command.RetryEffect{Effect: 999}})
+	ladder("mark a refund during a dispute", s, refusal{holdfast.OrderDisputed, &command.MarkRefunded{Effect: pending, Reference: "r"}})
+	ladder("retry effect", s, refusal{holdfast.EventUnknown, &command.RetryEffect{Header: elsewhere, Effect: pending}},
+		refusal{holdfast.OrderDisputed, &command.RetryEffect{Effect: pending}}, refusal{holdfast.EffectUnknown, &command.RetryEffect{Effect: 999}})
 	ladder("put person", s, refusal{holdfast.EventUnknown, &command.PutPerson{Header: elsewhere, Blob: []byte{1}}},
 		refusal{holdfast.HoldUnknown, &command.PutPerson{Hold: holdfast.HoldID{9}, Blob: []byte{1}}}, refusal{holdfast.OK, &command.PutPerson{Hold: b.Hold, Blob: []byte{1}}},
 		refusal{holdfast.OK, &command.ErasePerson{Hold: b.Hold}}, refusal{holdfast.EventUnknown, &command.ErasePerson{Header: elsewhere, Hold: b.Hold}})
@@ -365,7 +365,7 @@ func TestEndedPaymentsAreDeleted(t *testing.T) {
 			s.index++
 			s.m.Apply(s.index, command.FinishEntry(command.BeginEntry(nil), 1000, wallMs, 0), &s.out)
 		}
-		s.sound()
+		s.checkInvariants()
 	}
 	equal(t, "payments", s.m.Stats().Payments, 3)
 	at(s.m.WallMs() + retentionMs - 10_000)

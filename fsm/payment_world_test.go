@@ -101,11 +101,11 @@ func explore(t testing.TB, p play) *explorer {
 	for at := 0; at < len(x.scenes) && len(x.faults) == 0; at++ {
 		if !x.steps(at) {
 			x.ends = append(x.ends, at)
-			x.judgeEnd(at)
+			x.checkFinalState(at)
 		}
 	}
 	if len(x.faults) == 0 {
-		x.judgeWays()
+		x.checkLiveness()
 	}
 	return x
 }
@@ -138,7 +138,7 @@ func (x *explorer) steps(at int) (onward bool) {
 		}
 		x.m, x.s = fresh, from
 		x.s.jobs = slices.Clone(from.jobs)
-		index, owed := x.m.Index(), x.m.state.lastEffectID
+		index, pending := x.m.Index(), x.m.state.lastEffectID
 		if !step() {
 			if x.m.Index() != index {
 				fresh = nil
@@ -150,7 +150,7 @@ func (x *explorer) steps(at int) (onward bool) {
 		}
 		to := x.add(at, name, !free)
 		onward = onward || to != at && !free
-		if to != at || x.m.state.lastEffectID != owed {
+		if to != at || x.m.state.lastEffectID != pending {
 			fresh = nil // the machine has changed, so the next step needs a newly restored one
 		}
 	}
@@ -161,7 +161,7 @@ func (x *explorer) steps(at int) (onward bool) {
 			if from.intents[a].seen>>status&1 != 0 {
 				old := from.intents[a].status != status
 				try(old, fmt.Sprintf("hint: %d is %d", a, status), func() bool { return x.hint(a, status) })
-				try(old, fmt.Sprintf("stray: %d is %d", a, status), func() bool { return x.stray(a, status) })
+				try(old, fmt.Sprintf("stray: %d is %d", a, status), func() bool { return x.reportUnmatched(a, status) })
 			}
 		}
 	}
@@ -188,19 +188,19 @@ func (x *explorer) buyers(from scene, try func(free bool, name string, step func
 		})
 		try(true, fmt.Sprintf("create %d", a), func() bool {
 			begun := x.m.findAttempt(x.hold, a) != 0
-			x.become(a, unconfirmed)
+			x.setProviderState(a, unconfirmed)
 			return begun && from.intents[a].status == unmade
 		})
 		try(true, fmt.Sprintf("confirm %d", a), func() bool {
-			x.become(a, authorised)
+			x.setProviderState(a, authorised)
 			if x.attempts[a-1] == holdfast.CaptureAtOnce {
 				x.s.intents[a] = from.intents[a]
-				x.become(a, captured)
+				x.setProviderState(a, captured)
 			}
 			return from.intents[a].status == unconfirmed
 		})
 		try(true, fmt.Sprintf("expire %d", a), func() bool {
-			x.become(a, cancelled)
+			x.setProviderState(a, cancelled)
 			return x.expiry && from.intents[a].status == authorised
 		})
 	}
@@ -263,8 +263,8 @@ func (x *explorer) returnedRefunds(from scene, try func(free bool, name string, 
 
 func ref(a holdfast.Attempt) string { return fmt.Sprintf("pi_%d", a) }
 
-// become sets the state of a payment at the provider.
-func (x *explorer) become(a holdfast.Attempt, status uint8) {
+// setProviderState sets the state of a payment at the provider.
+func (x *explorer) setProviderState(a holdfast.Attempt, status uint8) {
 	i := &x.s.intents[a]
 	i.status, i.seen, i.atOnce = status, i.seen|1<<status, x.attempts[a-1] == holdfast.CaptureAtOnce
 }
@@ -276,7 +276,7 @@ func (x *explorer) hint(a holdfast.Attempt, status uint8) bool {
 		x.ask(&command.FailPayment{Hold: x.hold, Attempt: a, Payment: ref(a)})
 	case authorised, captured:
 		if x.early && status == authorised && x.s.intents[a].status == authorised {
-			x.become(a, captured)
+			x.setProviderState(a, captured)
 		}
 		if slot := x.m.findAttempt(x.hold, a); x.revives && slot != 0 && x.m.state.payments.At(slot).State == holdfast.PaymentVoidPending && x.m.findHold(x.hold) != 0 {
 			x.m.dropEffect(x.m.state.payments.At(slot).Effect)
@@ -291,8 +291,8 @@ func (x *explorer) hint(a holdfast.Attempt, status uint8) bool {
 	return true
 }
 
-// stray sends the ReportUnmatchedPayment of a worker whose Sell was refused.
-func (x *explorer) stray(a holdfast.Attempt, status uint8) bool {
+// reportUnmatched sends the ReportUnmatchedPayment of a worker whose Sell was refused.
+func (x *explorer) reportUnmatched(a holdfast.Attempt, status uint8) bool {
 	if !x.s.intents[a].refused || status != authorised && status != captured {
 		return false
 	}
@@ -312,14 +312,14 @@ func (x *explorer) do(i int) bool {
 	case holdfast.EffectCapture:
 		j.result = 1
 		if in.status == authorised {
-			x.become(j.attempt, captured)
+			x.setProviderState(j.attempt, captured)
 		} else if in.status != captured {
 			j.result = 2
 		}
 	case holdfast.EffectVoid:
 		j.result = 1
 		if in.status == unconfirmed || in.status == authorised {
-			x.become(j.attempt, cancelled)
+			x.setProviderState(j.attempt, cancelled)
 		} else if in.status == captured {
 			j.result = 3
 		}
@@ -408,7 +408,7 @@ func (x *explorer) add(parent int, by string, system bool) int {
 		x.index[key] = at
 		x.s.snapshot, x.s.parent, x.s.by = snapshotOf(x.m), parent, by
 		x.scenes, x.back = append(x.scenes, x.s), append(x.back, nil)
-		x.judge(at)
+		x.checkState(at)
 	}
 	if system && parent >= 0 && at != parent {
 		x.back[at] = append(x.back[at], parent)
@@ -502,8 +502,8 @@ func (x *explorer) fault(at int, format string, args ...any) {
 	x.faults = append(x.faults, fmt.Sprintf(format, args...)+"\n\tafter "+strings.Join(way, ", "))
 }
 
-// judge checks the invariants of every state.
-func (x *explorer) judge(at int) {
+// checkState checks the invariants of every state.
+func (x *explorer) checkState(at int) {
 	for _, v := range x.m.Check() {
 		x.fault(at, "%s", v)
 	}
@@ -533,10 +533,10 @@ func (x *explorer) judge(at int) {
 	}
 }
 
-// judgeEnd checks a final state: one in which nothing changes until a buyer acts.
-func (x *explorer) judgeEnd(at int) {
+// checkFinalState checks a final state: one in which nothing changes until a buyer acts.
+func (x *explorer) checkFinalState(at int) {
 	x.m, x.s = restored(x.TB, x.scenes[at].snapshot), x.scenes[at]
-	books := x.m.Ledger(theEvent)
+	ledger := x.m.Ledger(theEvent)
 	for a, in := range x.s.intents {
 		net := -in.refunded - in.lost - in.byHand
 		if in.status == captured {
@@ -559,16 +559,16 @@ func (x *explorer) judgeEnd(at int) {
 			x.fault(at, "final state: %s is still %s", h.ID, h.State)
 		}
 	}
-	if sold := x.m.state.events[0].units.Total()[holdfast.Sold]; int64(sold)*seatPrice != books.NetSales && x.s.dispute != holdfast.DisputeLost {
-		x.fault(at, "%d seats are sold, but the ledger has %d for them", sold, books.NetSales)
+	if sold := x.m.state.events[0].units.Total()[holdfast.Sold]; int64(sold)*seatPrice != ledger.NetSales && x.s.dispute != holdfast.DisputeLost {
+		x.fault(at, "%d seats are sold, but the ledger has %d for them", sold, ledger.NetSales)
 	}
 	if owed := x.m.state.effects.Len(); owed > 0 && x.s.dispute == 0 {
 		x.fault(at, "final state: %d effects are still in the outbox", owed)
 	}
 }
 
-// judgeWays checks that a final state can be reached from every state by steps of workers and the clock alone.
-func (x *explorer) judgeWays() {
+// checkLiveness checks that a final state can be reached from every state by steps of workers and the clock alone.
+func (x *explorer) checkLiveness() {
 	reached := make([]bool, len(x.scenes))
 	queue := slices.Clone(x.ends)
 	for _, at := range queue {

@@ -341,7 +341,7 @@ func (s *state) countProblems(e *event, n *sales.Problems) {
 		}
 	}
 	for slot, x := range s.effects.All() {
-		atBank := x.isAtBank() // if so, the tries are status polls, not failures
+		atBank := x.isPendingAtBank() // if so, the tries are status polls, not failures
 		switch stuck := x.State == holdfast.EffectDeadLettered || x.Tries >= triesStuck && !atBank; {
 		case x.Event != e.index || !stuck:
 		case x.Kind == holdfast.EffectRefund:
@@ -458,7 +458,7 @@ func (c *StateView) Progress(id holdfast.EventID) (p holdfast.Progress) {
 			p.Disputed++
 		case payment.FailedRefunds > 0:
 			p.RefundsFailed++
-		case payment.Owed > 0 && payment.Effect != 0 && s.effects.At(payment.Effect).isAtBank():
+		case payment.Owed > 0 && payment.Effect != 0 && s.effects.At(payment.Effect).isPendingAtBank():
 			p.RefundsAtBank++
 		case payment.Owed > 0:
 			p.RefundsPending++
@@ -478,5 +478,7 @@ func (c *StateView) Progress(id holdfast.EventID) (p holdfast.Progress) {
 	return p
 }
 
-// isAtBank reports whether the provider has accepted a refund that the bank has not completed.
-func (x *effectRecord) isAtBank() bool { return x.Kind == holdfast.EffectRefund && x.LatestMs != 0 }
+// isPendingAtBank reports whether the provider has accepted a refund that the bank has not completed.
+func (x *effectRecord) isPendingAtBank() bool {
+	return x.Kind == holdfast.EffectRefund && x.LatestMs != 0
+}

@@ -7,9 +7,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// wentTwoWays returns an expired hold with personal data and two payment attempts: one with a method that captures at
-// once, whose void is still pending, and one by card.
-func wentTwoWays(t *testing.T) (s *shard, r command.Result, void holdfast.EffectID) {
+// holdWithTwoAttempts returns an expired hold with personal data and two payment attempts: one with a method that
+// captures at once, whose void is still pending, and one by card.
+func holdWithTwoAttempts(t *testing.T) (s *shard, r command.Result, void holdfast.EffectID) {
 	s = newCheckout(t, func(spec *command.EventSpec) {
 		spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs, spec.Checkout.AtOnceMs = 5_000, 5_000, 5_000
 	})
@@ -36,7 +36,7 @@ func (s *shard) knows(hold holdfast.HoldID, want string) {
 // TestBuyerOfALatePaymentGetsAReceipt: after a hold expired, its personal data is kept while a late payment may still
 // buy the seats. It is deleted as soon as that is ruled out.
 func TestBuyerOfALatePaymentGetsAReceipt(t *testing.T) {
-	stray := func(r command.Result, minor int64) *command.ReportUnmatchedPayment {
+	unmatched := func(r command.Result, minor int64) *command.ReportUnmatchedPayment {
 		return &command.ReportUnmatchedPayment{Hold: r.Hold, Attempt: 1, Amount: eur(minor), Captured: true, Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_1"}
 	}
 	for name, c := range map[string]struct {
@@ -46,7 +46,7 @@ func TestBuyerOfALatePaymentGetsAReceipt(t *testing.T) {
 		"nothing more": {func(*shard, command.Result, holdfast.EffectID) {}, "ann"},
 		"a restart":    {func(s *shard, _ command.Result, _ holdfast.EffectID) { s.m = restored(s, snapshot(s, s.m)) }, "ann"},
 		"its money": {func(s *shard, r command.Result, _ holdfast.EffectID) {
-			s.must(holdfast.OK, stray(r, 5000))
+			s.must(holdfast.OK, unmatched(r, 5000))
 			mail := s.m.Effects(1, 100)
 			x := mail[len(mail)-1]
 			if x.Kind != holdfast.EffectReceipt || x.Hold != r.Hold {
@@ -56,10 +56,10 @@ func TestBuyerOfALatePaymentGetsAReceipt(t *testing.T) {
 		"its money, reported by the failed void": {func(s *shard, r command.Result, void holdfast.EffectID) {
 			s.must(holdfast.OK, &command.AckEffect{Effect: void, Result: holdfast.EffectFailed, Amount: eur(5000), Payment: "pi_1"})
 		}, "ann"},
-		"other money": {func(s *shard, r command.Result, _ holdfast.EffectID) { s.must(holdfast.OK, stray(r, 1)) }, ""},
+		"other money": {func(s *shard, r command.Result, _ holdfast.EffectID) { s.must(holdfast.OK, unmatched(r, 1)) }, ""},
 		"its money, but the seat is held by another buyer": {func(s *shard, r command.Result, _ holdfast.EffectID) {
 			s.hold(2, 1)
-			s.must(holdfast.OK, stray(r, 5000))
+			s.must(holdfast.OK, unmatched(r, 5000))
 		}, ""},
 		"cancelled": {func(s *shard, _ command.Result, void holdfast.EffectID) {
 			s.must(holdfast.OK, &command.AckEffect{Effect: void, Result: holdfast.EffectDone, Amount: eur(0)})
@@ -76,7 +76,7 @@ func TestBuyerOfALatePaymentGetsAReceipt(t *testing.T) {
 		}, "ann"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, r, void := wentTwoWays(t)
+			s, r, void := holdWithTwoAttempts(t)
 			s.knows(r.Hold, "ann")
 			c.then(s, r, void)
 			s.knows(r.Hold, c.want)

@@ -117,13 +117,14 @@ func (m *Machine) announce(e *event, old *command.EventSpec) {
 		return
 	}
 	e.announcement = announcement{}
-	if e.hasNews() && e.orders > 0 {
+	if e.isCancelledOrPostponed() && e.orders > 0 {
 		e.announcement, m.announcing = announcement{1, uint32(m.state.orders.Slots()) + 1}, true
 	}
 }
 
-// hasNews reports whether the event was cancelled or postponed. Snapshots store an announcement only for such events.
-func (e *event) hasNews() bool {
+// isCancelledOrPostponed reports whether the event was cancelled or postponed. Snapshots store an announcement only for
+// such events.
+func (e *event) isCancelledOrPostponed() bool {
 	return e.spec.Stage == command.StageCancelled || e.spec.Postponed.FromMs != 0
 }
 

@@ -19,15 +19,15 @@ import (
 //
 // transcript_test.go explains the syntax of the commands.
 
-type rung struct {
-	want holdfast.Outcome
-	ask  string // the command
-	mend string // commands that run first and must succeed; may contain "wait 1s"
+type precedenceStep struct {
+	want  holdfast.Outcome
+	ask   string // the command
+	setup string // commands that run first and must succeed; may contain "wait 1s"
 }
 
-// house creates an event with two priced rows, a row that costs nothing, and general admission. Each ladder appends the
-// event's rules.
-const house = `put 0
+// baseEvent creates an event with two priced rows, a row that costs nothing, and general admission. Each ladder appends
+// the event's rules.
+const baseEvent = `put 0
   tier std 1000
   tier free 0
   section stalls std
@@ -43,13 +43,13 @@ const house = `put 0
 
 // changed replaces the rules of the event that house created. version is the event's expected version.
 func changed(version, rules string) string {
-	return strings.Replace(house, "put 0", "put "+version, 1) + rules
+	return strings.Replace(baseEvent, "put 0", "put "+version, 1) + rules
 }
 
-// lined creates the same event as house, with a queue.
-const lined = house + "per-hold=2 per-buyer=2 ttl=1h\n  queue idle=1h session=2h"
+// queuedEvent creates the same event as house, with a queue.
+const queuedEvent = baseEvent + "per-hold=2 per-buyer=2 ttl=1h\n  queue idle=1h session=2h"
 
-var ladders = map[string][]rung{
+var precedenceCases = map[string][]precedenceStep{
 	"command id": {
 		{holdfast.CommandExpired, "late = evt_2 hold ann A9", "late for 1s = hash-state\nwait 1s\nwait 1ms"},
 		{holdfast.CommandIDInFuture, "far for 60001ms = evt_2 hold ann A9", ""},
@@ -58,9 +58,9 @@ var ladders = map[string][]rung{
 	},
 	"hold": {
 		{holdfast.EventUnknown, "evt_2 hold ann A9", ""},
-		{holdfast.EventNotOpen, "hold ann A9", house + "ttl=2s cool-down=1h many-holds"},
+		{holdfast.EventNotOpen, "hold ann A9", baseEvent + "ttl=2s cool-down=1h many-holds"},
 		{holdfast.EventPaused, "hold ann A9", "open\npause"},
-		{holdfast.EventClosed, "evt_3 hold ann A9", strings.Replace(house, "put", "evt_3 put", 1) + "\nevt_3 close"},
+		{holdfast.EventClosed, "evt_3 hold ann A9", strings.Replace(baseEvent, "put", "evt_3 put", 1) + "\nevt_3 close"},
 		{holdfast.SelectionInvalid, "hold ann A9 and best 9", "open"},
 		// One hold expires while another is open, so its buyer has a hold, is cooling down, and is at the limit.
 		{holdfast.HoldTooLarge, "hold ann best 9", "hold ann A1\nwait 1s\nkept = hold ann A2\nextend ann kept\nwait 1s\n" +
@@ -84,9 +84,9 @@ var ladders = map[string][]rung{
 	},
 	"swap": {
 		{holdfast.EventUnknown, "evt_2 swap ann none A9", ""},
-		{holdfast.EventNotOpen, "swap ann none A9", house + "ttl=2s many-holds skip-cool-down"},
+		{holdfast.EventNotOpen, "swap ann none A9", baseEvent + "ttl=2s many-holds skip-cool-down"},
 		{holdfast.EventPaused, "swap ann none A9", "open\npause"},
-		{holdfast.EventClosed, "evt_3 swap ann none A9", strings.Replace(house, "put", "evt_3 put", 1) + "\nevt_3 close"},
+		{holdfast.EventClosed, "evt_3 swap ann none A9", strings.Replace(baseEvent, "put", "evt_3 put", 1) + "\nevt_3 close"},
 		{holdfast.SelectionInvalid, "swap ann none A9 and best 9", "open"},
 		{holdfast.HoldTooLarge, "swap ann none best 9", ""},
 		{holdfast.HoldUnknown, "swap ann none A6", ""},
@@ -104,7 +104,7 @@ var ladders = map[string][]rung{
 	},
 	"extend": {
 		{holdfast.EventUnknown, "evt_2 extend ben none", ""},
-		{holdfast.HoldUnknown, "extend ben none", house + "ttl=2s many-holds skip-cool-down\nopen"},
+		{holdfast.HoldUnknown, "extend ben none", baseEvent + "ttl=2s many-holds skip-cool-down\nopen"},
 		{holdfast.HoldExpired, "extend ben lapsed", "lapsed = hold ann A1\nextended = hold ann A2\nextend ann extended\nwait 2s"},
 		{holdfast.HoldReleased, "extend ben released", "released = hold ann A1\nrelease ann released"},
 		{holdfast.HoldNotYours, "extend ben extended", "pay ann extended #1 1000eur"},
@@ -115,7 +115,7 @@ var ladders = map[string][]rung{
 	},
 	"release": {
 		{holdfast.EventUnknown, "evt_2 release ben none", ""},
-		{holdfast.HoldUnknown, "release ben none", house + "ttl=2s many-holds skip-cool-down\nopen"},
+		{holdfast.HoldUnknown, "release ben none", baseEvent + "ttl=2s many-holds skip-cool-down\nopen"},
 		{holdfast.HoldExpired, "release ben lapsed", "lapsed = hold ann A1\nwait 2s"},
 		{holdfast.HoldReleased, "release ben released", "released = hold ann A1\nrelease ann released"},
 		{holdfast.HoldNotYours, "release ben paying", "paying = hold ann A2\npay ann paying #1 1000eur"},
@@ -125,7 +125,7 @@ var ladders = map[string][]rung{
 	},
 	"begin payment": {
 		{holdfast.EventUnknown, "evt_2 pay ben none #9 1usd", ""},
-		{holdfast.HoldUnknown, "pay ben none #9 1usd", house + "ttl=1s pay=1s many-holds skip-cool-down\nopen"},
+		{holdfast.HoldUnknown, "pay ben none #9 1usd", baseEvent + "ttl=1s pay=1s many-holds skip-cool-down\nopen"},
 		{holdfast.HoldExpired, "pay ben lapsed #9 1usd", "lapsed = hold ann A1\nwait 2s"},
 		{holdfast.HoldReleased, "pay ben released #9 1usd", "released = hold ann A1\nrelease ann released"},
 		{holdfast.HoldNotYours, "pay ben closing #9 1usd", "closing = hold ann A2\npay ann closing #1 1000eur\nwait 1s"},
@@ -138,7 +138,7 @@ var ladders = map[string][]rung{
 	},
 	"sell": {
 		{holdfast.EventUnknown, "evt_2 sell none paid #9 1usd pi_1", ""},
-		{holdfast.HoldUnknown, "sell none paid #9 1usd pi_1", house + "ttl=1s pay=1s many-holds skip-cool-down\nopen"},
+		{holdfast.HoldUnknown, "sell none paid #9 1usd pi_1", baseEvent + "ttl=1s pay=1s many-holds skip-cool-down\nopen"},
 		{holdfast.HoldExpired, "sell lapsed paid #9 1usd pi_1", "lapsed = hold ann A1\nwait 2s"},
 		{holdfast.HoldReleased, "sell released paid #9 1usd pi_1", "released = hold ann A1\nrelease ann released"},
 		{holdfast.HoldInPayment, "sell paying invoiced 1usd", "paying = hold ann A2\npay ann paying #1 1000eur"},
@@ -154,26 +154,26 @@ var ladders = map[string][]rung{
 	},
 	"put event": {
 		{holdfast.EventUnknown, changed("1", "ttl=1s"), ""},
-		{holdfast.EventChanged, strings.Replace(changed("2", "ttl=1s"), "row A 8", "row A 7", 1), house},
+		{holdfast.EventChanged, strings.Replace(changed("2", "ttl=1s"), "row A 8", "row A 7", 1), baseEvent},
 		{holdfast.EventConflict, strings.Replace(changed("1", "ttl=1s"), "row A 8", "row A 7", 1), ""},
 		{holdfast.OK, changed("1", "ttl=1s"), ""},
 	},
 	"set sale": {
 		{holdfast.EventUnknown, "evt_2 pause", ""},
-		{holdfast.EventNotOpen, "pause", house},
+		{holdfast.EventNotOpen, "pause", baseEvent},
 		{holdfast.EventClosed, "open", "close"},
 		{holdfast.OK, "close", ""},
 	},
 	"hold with a queue": {
-		{holdfast.EventNotOpen, "hold ann A9", lined},
+		{holdfast.EventNotOpen, "hold ann A9", queuedEvent},
 		{holdfast.SessionRequired, "hold ann A9 and best 9", "open\nopen-queue s\ndraw\njoin ann ben"},
 		{holdfast.SessionRequired, "hold ben A9", "advance 9\nstart-session ann"},
 		{holdfast.SelectionInvalid, "hold ann A9 and best 9", ""},
 		{holdfast.OK, "hold ann A1", ""},
 	},
 	"hold in a presale": {
-		{holdfast.EventNotOpen, "evt_2 hold ann A9", "evt_2 " + house + "many-holds\n  phase presale opens=1s codes"},
-		{holdfast.SessionRequired, "hold ann A9", house + "many-holds\n  queue idle=1h session=2h\n  phase presale opens=-1s codes waiting-room=1s"},
+		{holdfast.EventNotOpen, "evt_2 hold ann A9", "evt_2 " + baseEvent + "many-holds\n  phase presale opens=1s codes"},
+		{holdfast.SessionRequired, "hold ann A9", baseEvent + "many-holds\n  queue idle=1h session=2h\n  phase presale opens=-1s codes waiting-room=1s"},
 		{holdfast.CodeRequired, "hold ann A9", "open-queue s\njoin ann\ndraw\nadvance 9\nstart-session ann"},
 		{holdfast.CodeInvalid, "hold ann A9 code=gold", ""},
 		{holdfast.CodeUsedUp, "hold ann A9 code=gold", "codes gold uses=1\nhold ann A1 code=gold"},
@@ -182,41 +182,41 @@ var ladders = map[string][]rung{
 	},
 	"put codes": {
 		{holdfast.EventUnknown, "evt_2 codes gold revoked", ""},
-		{holdfast.CodeInvalid, "codes gold revoked", house},
+		{holdfast.CodeInvalid, "codes gold revoked", baseEvent},
 		{holdfast.SelectionInvalid, "codes gold seats=A9", ""},
 		{holdfast.OK, "codes gold", ""},
 	},
 	"open queue": {
 		{holdfast.EventUnknown, "evt_2 open-queue s", ""},
-		{holdfast.EventClosed, "evt_3 open-queue s", "evt_3 " + lined + "\nevt_3 close"},
-		{holdfast.QueueNotOpen, "open-queue s", house},
-		{holdfast.QueueConflict, "evt_4 open-queue s", "evt_4 " + lined + "\nevt_4 open-queue other"},
+		{holdfast.EventClosed, "evt_3 open-queue s", "evt_3 " + queuedEvent + "\nevt_3 close"},
+		{holdfast.QueueNotOpen, "open-queue s", baseEvent},
+		{holdfast.QueueConflict, "evt_4 open-queue s", "evt_4 " + queuedEvent + "\nevt_4 open-queue other"},
 		{holdfast.OK, "evt_4 open-queue other", ""},
 	},
 	"join": {
 		{holdfast.EventUnknown, "evt_2 join ann", ""},
-		{holdfast.EventClosed, "evt_3 join ann", "evt_3 " + lined + "\nevt_3 open-queue s\nevt_3 close"},
-		{holdfast.QueueNotOpen, "join ann", lined},
-		{holdfast.QueueEnded, "evt_4 join ann", "evt_4 " + lined + "\nevt_4 open-queue s\nevt_4 end-queue"},
+		{holdfast.EventClosed, "evt_3 join ann", "evt_3 " + queuedEvent + "\nevt_3 open-queue s\nevt_3 close"},
+		{holdfast.QueueNotOpen, "join ann", queuedEvent},
+		{holdfast.QueueEnded, "evt_4 join ann", "evt_4 " + queuedEvent + "\nevt_4 open-queue s\nevt_4 end-queue"},
 		{holdfast.OK, "join ann", "open-queue s"},
 	},
 	"draw": {
 		{holdfast.EventUnknown, "evt_2 draw round 9", ""},
-		{holdfast.EventClosed, "evt_3 draw round 9", "evt_3 " + lined + "\nevt_3 open-queue s\nevt_3 close"},
-		{holdfast.QueueNotOpen, "draw round 9", lined + " beacon=1s fallback=5s"},
-		{holdfast.QueueEnded, "evt_4 draw round 9", "evt_4 " + lined + "\nevt_4 open-queue s\nevt_4 end-queue"},
+		{holdfast.EventClosed, "evt_3 draw round 9", "evt_3 " + queuedEvent + "\nevt_3 open-queue s\nevt_3 close"},
+		{holdfast.QueueNotOpen, "draw round 9", queuedEvent + " beacon=1s fallback=5s"},
+		{holdfast.QueueEnded, "evt_4 draw round 9", "evt_4 " + queuedEvent + "\nevt_4 open-queue s\nevt_4 end-queue"},
 		{holdfast.QueueConflict, "draw round 9", "open-queue s"},
 		{holdfast.BeaconPending, "draw", "freeze"},
 		{holdfast.BeaconInvalid, "draw round 9", ""},
 		{holdfast.BeaconInvalid, "draw forged 2", ""},
-		{holdfast.BeaconInvalid, "evt_5 draw round 2", "evt_5 " + lined + "\nevt_5 open-queue s"},
+		{holdfast.BeaconInvalid, "evt_5 draw round 2", "evt_5 " + queuedEvent + "\nevt_5 open-queue s"},
 		{holdfast.OK, "draw round 2", ""},
 	},
 	"start session": {
 		{holdfast.EventUnknown, "evt_2 start-session ann", ""},
-		{holdfast.EventClosed, "evt_3 start-session ann", "evt_3 " + lined + "\nevt_3 open-queue s\nevt_3 close"},
-		{holdfast.QueueNotOpen, "start-session ann as ben", lined + " call=2s ceiling=1"},
-		{holdfast.QueueEnded, "evt_4 start-session ann", "evt_4 " + lined + "\nevt_4 open-queue s\nevt_4 end-queue"},
+		{holdfast.EventClosed, "evt_3 start-session ann", "evt_3 " + queuedEvent + "\nevt_3 open-queue s\nevt_3 close"},
+		{holdfast.QueueNotOpen, "start-session ann as ben", queuedEvent + " call=2s ceiling=1"},
+		{holdfast.QueueEnded, "evt_4 start-session ann", "evt_4 " + queuedEvent + "\nevt_4 open-queue s\nevt_4 end-queue"},
 		{holdfast.QueueNotDrawn, "start-session ann as ben", "open\nopen-queue s"},
 		{holdfast.QueueProofInvalid, "start-session ann as ben", "draw\njoin ann ben cid dan\nadvance 1\npause-queue"},
 		{holdfast.QueueEntryUsed, "start-session cid", "leave-queue cid"},
@@ -228,26 +228,26 @@ var ladders = map[string][]rung{
 	},
 	"advance queue": {
 		{holdfast.EventUnknown, "evt_2 advance 1", ""},
-		{holdfast.EventNotOpen, "advance 1", lined},
+		{holdfast.EventNotOpen, "advance 1", queuedEvent},
 		{holdfast.EventPaused, "advance 1", "open\npause"},
-		{holdfast.EventClosed, "evt_3 advance 1", "evt_3 " + lined + "\nevt_3 close"},
+		{holdfast.EventClosed, "evt_3 advance 1", "evt_3 " + queuedEvent + "\nevt_3 close"},
 		{holdfast.QueueNotOpen, "advance 1", "open"},
-		{holdfast.QueueEnded, "evt_4 advance 1", "evt_4 " + lined + "\nevt_4 open\nevt_4 open-queue s\nevt_4 end-queue"},
+		{holdfast.QueueEnded, "evt_4 advance 1", "evt_4 " + queuedEvent + "\nevt_4 open\nevt_4 open-queue s\nevt_4 end-queue"},
 		{holdfast.QueueNotDrawn, "advance 1", "open-queue s\npause-queue"},
 		{holdfast.QueuePaused, "advance 1", "draw"},
 		{holdfast.OK, "advance 1", "resume-queue"},
 	},
 	"set queue": {
 		{holdfast.EventUnknown, "evt_2 freeze", ""},
-		{holdfast.QueueNotOpen, "freeze", lined},
-		{holdfast.QueueEnded, "evt_3 freeze", "evt_3 " + lined + "\nevt_3 open-queue s\nevt_3 end-queue"},
+		{holdfast.QueueNotOpen, "freeze", queuedEvent},
+		{holdfast.QueueEnded, "evt_3 freeze", "evt_3 " + queuedEvent + "\nevt_3 open-queue s\nevt_3 end-queue"},
 		{holdfast.QueueConflict, "freeze", "open-queue s\ndraw"},
-		{holdfast.QueueConflict, "evt_4 freeze", "evt_4 " + lined + " draw=9s\nevt_4 open-queue s"},
-		{holdfast.OK, "evt_5 freeze", "evt_5 " + lined + "\nevt_5 open-queue s"},
+		{holdfast.QueueConflict, "evt_4 freeze", "evt_4 " + queuedEvent + " draw=9s\nevt_4 open-queue s"},
+		{holdfast.OK, "evt_5 freeze", "evt_5 " + queuedEvent + "\nevt_5 open-queue s"},
 	},
 	"leave queue": {
 		{holdfast.EventUnknown, "evt_2 leave-queue ann", ""},
-		{holdfast.QueueNotOpen, "leave-queue ann", lined},
+		{holdfast.QueueNotOpen, "leave-queue ann", queuedEvent},
 		{holdfast.QueueProofInvalid, "leave-queue ann as ben", "open\nopen-queue s\ndraw\njoin ann ben cid\nadvance 5"},
 		{holdfast.QueueEntryUsed, "leave-queue ben", "start-session ben\nb = hold ben C1\nsell b free 0eur"},
 		{holdfast.BuyerHasHold, "leave-queue ann", "start-session ann\na = hold ann A1"},
@@ -255,11 +255,11 @@ var ladders = map[string][]rung{
 	},
 	"join waitlist": {
 		{holdfast.EventUnknown, "evt_2 join-waitlist ann 9", ""},
-		{holdfast.EventNotOpen, "join-waitlist ann 9", lined},
+		{holdfast.EventNotOpen, "join-waitlist ann 9", queuedEvent},
 		{holdfast.EventPaused, "join-waitlist ann 9", "open\npause"},
-		{holdfast.EventClosed, "evt_3 join-waitlist ann 9", "evt_3 " + lined + "\nevt_3 close"},
+		{holdfast.EventClosed, "evt_3 join-waitlist ann 9", "evt_3 " + queuedEvent + "\nevt_3 close"},
 		{holdfast.QueueNotOpen, "join-waitlist ann 9", "open"},
-		{holdfast.QueueEnded, "evt_4 join-waitlist ann 9", "evt_4 " + lined + "\nevt_4 open\nevt_4 open-queue s\nevt_4 end-queue"},
+		{holdfast.QueueEnded, "evt_4 join-waitlist ann 9", "evt_4 " + queuedEvent + "\nevt_4 open\nevt_4 open-queue s\nevt_4 end-queue"},
 		{holdfast.QueueNotDrawn, "join-waitlist ann 9", "open-queue s"},
 		{holdfast.QueueProofInvalid, "join-waitlist zoe 9 in nowhere", "draw\njoin ann ben cid\nadvance 5"},
 		{holdfast.QueueEntryUsed, "join-waitlist cid 9 in nowhere", "leave-queue cid"},
@@ -272,11 +272,11 @@ var ladders = map[string][]rung{
 	},
 	"leave waitlist": {
 		{holdfast.EventUnknown, "evt_2 leave-waitlist ann", ""},
-		{holdfast.QueueNotOpen, "leave-waitlist ann", lined},
+		{holdfast.QueueNotOpen, "leave-waitlist ann", queuedEvent},
 		{holdfast.OK, "leave-waitlist ann", "open-queue s"},
 	},
 	"extras": {
-		{holdfast.SelectionInvalid, "hold ann C2 and extra 3 parking", house + "no-orphans\n  extra parking 800 1 2\nopen"},
+		{holdfast.SelectionInvalid, "hold ann C2 and extra 3 parking", baseEvent + "no-orphans\n  extra parking 800 1 2\nopen"},
 		{holdfast.SeatOrphaned, "hold ann C2 and extra 2 parking", ""},
 		{holdfast.ExtraUnavailable, "hold ann C1 and extra 2 parking", ""},
 		{holdfast.OK, "hold ann C1 and extra 1 parking", ""},
@@ -292,7 +292,7 @@ var ladders = map[string][]rung{
 	},
 	"block": {
 		{holdfast.EventUnknown, "evt_2 block A1 A9", ""},
-		{holdfast.SelectionInvalid, "block A1 A9", house + "\nopen\nhold ann A1"},
+		{holdfast.SelectionInvalid, "block A1 A9", baseEvent + "\nopen\nhold ann A1"},
 		{holdfast.SeatTaken, "block A1 A2", ""},
 		{holdfast.OK, "block A2", ""},
 	},
@@ -307,12 +307,12 @@ func TestPrecedenceOfEveryOutcome(t *testing.T) {
 		return slices.Index(order, o)
 	}
 	reached := reached{}
-	for name, ladder := range ladders {
+	for name, ladder := range precedenceCases {
 		t.Run(name, func(t *testing.T) {
-			s := newStory(t, fsm.Config{})
+			s := newTranscript(t, fsm.Config{})
 			last := -1
 			for _, r := range ladder {
-				s.mend(r.mend)
+				s.mustApply(r.setup)
 				got := s.apply(0, strings.Split(r.ask, "\n"))[0].result.Outcome
 				if got != r.want {
 					t.Fatalf("%s: %s, want %s", r.ask, got.String(), r.want.String())
@@ -326,9 +326,9 @@ func TestPrecedenceOfEveryOutcome(t *testing.T) {
 		})
 	}
 	t.Run("deduplication table", func(t *testing.T) {
-		s := newStory(t, fsm.Config{OutcomesMax: 1})
-		s.mend("used = hash-state")
-		for _, r := range []rung{
+		s := newTranscript(t, fsm.Config{OutcomesMax: 1})
+		s.mustApply("used = hash-state")
+		for _, r := range []precedenceStep{
 			{holdfast.CommandReused, "used = evt_2 hold ann A1", ""},
 			{holdfast.DedupTableFull, "evt_2 hold ann A1", ""},
 		} {
@@ -362,8 +362,8 @@ func TestPrecedenceOfEveryOutcome(t *testing.T) {
 	}
 }
 
-// mend applies each command in its own entry, and fails the test if one is refused.
-func (s *story) mend(lines string) {
+// mustApply applies each command in its own entry, and fails the test if one is refused.
+func (s *transcript) mustApply(lines string) {
 	s.t.Helper()
 	for rest := meaningful(lines); len(rest) > 0; {
 		n := 1
@@ -423,15 +423,15 @@ func fillQueue(t *testing.T) reached {
 		cmds = append(cmds, &command.JoinWaitlist{Proof: command.Proof{Number: holdfast.QueueNumber(i), Key: key(i)}, Count: 1})
 	}
 	do(cmds...)
-	line, _ := m.Queue(1)
-	if line.Issued != holdfast.JoinBatchesMax+2 || line.Waitlist != holdfast.WaitlistMax || refused[holdfast.QueueFull] != 1 || refused[holdfast.WaitlistFull] != 0 {
-		t.Errorf("%d queue entries, %d on the waitlist, %v", line.Issued, line.Waitlist, refused)
+	queue, _ := m.Queue(1)
+	if queue.Issued != holdfast.JoinBatchesMax+2 || queue.Waitlist != holdfast.WaitlistMax || refused[holdfast.QueueFull] != 1 || refused[holdfast.WaitlistFull] != 0 {
+		t.Errorf("%d queue entries, %d on the waitlist, %v", queue.Issued, queue.Waitlist, refused)
 	}
 	last := command.Proof{Number: 2, Key: key(2), Path: draw.Path(three, 2)}
 	do(&command.JoinWaitlist{Proof: last, Count: 1})
 	do(&command.LeaveWaitlist{Buyer: key(5).Buyer()}, &command.JoinWaitlist{Proof: last, Count: 1})
-	if line, _ = m.Queue(1); line.Waitlist != holdfast.WaitlistMax || refused[holdfast.WaitlistFull] != 1 {
-		t.Errorf("%d on the waitlist, %v", line.Waitlist, refused)
+	if queue, _ = m.Queue(1); queue.Waitlist != holdfast.WaitlistMax || refused[holdfast.WaitlistFull] != 1 {
+		t.Errorf("%d on the waitlist, %v", queue.Waitlist, refused)
 	}
 	for _, v := range m.Check() {
 		t.Error(v)

@@ -285,12 +285,12 @@ func (d *driver) fresh(t *rapid.T) command.Command {
 	}
 	switch kind {
 	case "hold":
-		return &command.Hold{Header: h, Buyer: d.visitorOf(t, e), Allocation: d.allocation(t, e), Selections: d.wants(t, e), Code: drawCode(t)}
+		return &command.Hold{Header: h, Buyer: d.visitorOf(t, e), Allocation: d.allocation(t, e), Selections: d.selections(t, e), Code: drawCode(t)}
 	case "codes":
 		return d.putCodes(t, h, e)
 	case "swap":
 		e = d.model.events[id]
-		return &command.Swap{Header: h, Buyer: buyer, Hold: hold, Allocation: d.allocation(t, e), Selections: d.wants(t, e), Code: drawCode(t)}
+		return &command.Swap{Header: h, Buyer: buyer, Hold: hold, Allocation: d.allocation(t, e), Selections: d.selections(t, e), Code: drawCode(t)}
 	case "types":
 		e = d.model.events[id]
 		c := &command.SetPriceTypes{Header: h, Buyer: buyer, Hold: hold}
@@ -465,7 +465,7 @@ func (d *driver) put(t *rapid.T, h command.Header) *command.PutEvent {
 	case "phases":
 		drawPhases(t, s)
 	case "not":
-		d.spoil(t, s, section)
+		d.makeInvalid(t, s, section)
 	}
 	if s.Validate() != nil { // the event is larger than allowed
 		return &command.PutEvent{Header: h, Expect: e.version, Spec: copied(&e.spec)}
@@ -473,8 +473,8 @@ func (d *driver) put(t *rapid.T, h command.Header) *command.PutEvent {
 	return c
 }
 
-// spoil makes a change that must be refused.
-func (d *driver) spoil(t *rapid.T, s *command.EventSpec, section *command.Section) {
+// makeInvalid makes a change that must be refused.
+func (d *driver) makeInvalid(t *rapid.T, s *command.EventSpec, section *command.Section) {
 	switch word(t, "not", "name currency tier sections section price-tier fewer seats label first row-tier") {
 	case "name":
 		s.Name = "other"
@@ -542,12 +542,12 @@ func (d *driver) unit(e *modelEvent) *rapid.Generator[holdfast.SeatIndex] {
 	})
 }
 
-func (d *driver) wants(t *rapid.T, e *modelEvent) (wants []command.SeatSelection) {
-	for n := one(t, "wants", 1, 1, 1, 1, 2, 3); len(wants) < n; {
+func (d *driver) selections(t *rapid.T, e *modelEvent) (selections []command.SeatSelection) {
+	for n := one(t, "wants", 1, 1, 1, 1, 2, 3); len(selections) < n; {
 		switch word(t, "want", "row row seats best best general extra extra") {
 		case "extra":
 			if extras := e.spec.Extras(); len(extras) > 0 {
-				wants = append(wants, command.SeatSelection{Kind: command.SelectExtra, Section: one(t, "extra", extras...), Count: between[uint8](t, "count", 0, 3)})
+				selections = append(selections, command.SeatSelection{Kind: command.SelectExtra, Section: one(t, "extra", extras...), Count: between[uint8](t, "count", 0, 3)})
 			}
 		case "row": // adjacent seats
 			first := d.unit(e).Draw(t, "first")
@@ -558,14 +558,14 @@ func (d *driver) wants(t *rapid.T, e *modelEvent) (wants []command.SeatSelection
 			if last := w.Seats[len(w.Seats)-1]; int(last) >= len(e.units) && often(t, "within", 9, 10) {
 				w.Seats = w.Seats[:1]
 			}
-			wants = append(wants, w)
+			selections = append(selections, w)
 		case "seats": // any seats, rarely with a duplicate
 			seats := rapid.SliceOfN(d.unit(e), 1, 4).Draw(t, "seats")
 			if often(t, "distinct", 9, 10) {
 				slices.Sort(seats)
 				seats = slices.Compact(seats)
 			}
-			wants = append(wants, command.SeatSelection{Kind: command.SelectSeats, Seats: seats})
+			selections = append(selections, command.SeatSelection{Kind: command.SelectSeats, Seats: seats})
 		case "best":
 			w := command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier,
 				Count: uint8(between(t, "count", 1, 6)), Adjacent: rapid.Bool().Draw(t, "adjacent")}
@@ -578,14 +578,14 @@ func (d *driver) wants(t *rapid.T, e *modelEvent) (wants []command.SeatSelection
 			if often(t, "of no tier", 1, 60) {
 				w.Tier = holdfast.TierIndex(len(e.spec.Tiers))
 			}
-			wants = append(wants, w)
+			selections = append(selections, w)
 		case "general":
 			if at := d.section(t, e, true); at >= 0 {
-				wants = append(wants, command.SeatSelection{Kind: command.SelectGeneral, Section: holdfast.SectionIndex(at), Count: uint8(between(t, "count", 1, 5))})
+				selections = append(selections, command.SeatSelection{Kind: command.SelectGeneral, Section: holdfast.SectionIndex(at), Count: uint8(between(t, "count", 1, 5))})
 			}
 		}
 	}
-	return wants
+	return selections
 }
 
 // section draws a section, usually of the requested kind; -1 if the event has none.

@@ -62,10 +62,10 @@ func (d *driver) largeCommand(t *rapid.T, e *modelEvent) command.Command {
 	h := d.header(e.id)
 	switch word(t, "kind", "hold hold hold hold hold swap release block block put") {
 	case "hold":
-		return &command.Hold{Header: h, Buyer: d.buyer(t), Allocation: between[holdfast.AllocationIndex](t, "allocation", 0, 1), Selections: d.largeWants(t, e)}
+		return &command.Hold{Header: h, Buyer: d.buyer(t), Allocation: between[holdfast.AllocationIndex](t, "allocation", 0, 1), Selections: d.largeSelections(t, e)}
 	case "swap":
 		buyer, hold := d.hold(t, &h.Event)
-		return &command.Swap{Header: h, Buyer: buyer, Hold: hold, Allocation: between[holdfast.AllocationIndex](t, "allocation", 0, 1), Selections: d.largeWants(t, e)}
+		return &command.Swap{Header: h, Buyer: buyer, Hold: hold, Allocation: between[holdfast.AllocationIndex](t, "allocation", 0, 1), Selections: d.largeSelections(t, e)}
 	case "release":
 		buyer, hold := d.hold(t, &h.Event)
 		return &command.Release{Header: h, Buyer: buyer, Hold: hold, CoolDown: rapid.Bool().Draw(t, "cool-down")}
@@ -100,7 +100,7 @@ func (d *driver) largeBlock(t *rapid.T, h command.Header, e *modelEvent) command
 	return c
 }
 
-func (d *driver) largeWants(t *rapid.T, e *modelEvent) (wants []command.SeatSelection) {
+func (d *driver) largeSelections(t *rapid.T, e *modelEvent) (selections []command.SeatSelection) {
 	left := holdfast.UnitsPerHoldMax
 	for range one(t, "wants", 1, 1, 2) {
 		count := min(one(t, "count", 1, 2, 3, 4, 6, 9, 14, 40, 63, 64), left)
@@ -120,7 +120,7 @@ func (d *driver) largeWants(t *rapid.T, e *modelEvent) (wants []command.SeatSele
 			}
 		}
 		left -= count
-		wants = append(wants, w)
+		selections = append(selections, w)
 	}
-	return wants
+	return selections
 }

@@ -57,7 +57,7 @@ func TestMachineAgainstTheModelWithASmallDedupTable(t *testing.T) {
 
 func againstTheModel(t *rapid.T, cfg fsm.Config, reached reached) {
 	d := newDriver(t, cfg, reached)
-	t.Repeat(map[string]func(*rapid.T){"entry": d.entry, "crowd": d.crowd, "idle": d.idle, "restore": d.restore, "cut": d.cut})
+	t.Repeat(map[string]func(*rapid.T){"entry": d.entry, "crowd": d.crowd, "idle": d.idle, "restore": d.restore, "cut": d.takeView})
 }
 
 // reached counts each outcome. Run with -v to check that the generators reach them all.
@@ -92,7 +92,7 @@ type driver struct {
 
 // frozen is a state view with its digest at the time when it was taken.
 type frozen struct {
-	cut    *fsm.StateView
+	view   *fsm.StateView
 	digest [32]byte
 }
 
@@ -124,7 +124,7 @@ func (d *driver) entry(t *rapid.T) {
 // crowd applies an entry in which many buyers want the same seats.
 func (d *driver) crowd(t *rapid.T) {
 	id := one(t, "event", d.model.eventIDs()...)
-	wants, allocation := d.wants(t, d.model.events[id]), d.allocation(t, d.model.events[id])
+	selections, allocation := d.selections(t, d.model.events[id]), d.allocation(t, d.model.events[id])
 	buyer := 0
 	d.apply(t, 250_000, between(t, "crowd", 2, 2*buyers), func() command.Command {
 		buyer++
@@ -135,7 +135,7 @@ func (d *driver) crowd(t *rapid.T) {
 			}
 			who = d.visitorOf(t, e)
 		}
-		return &command.Hold{Header: d.header(id), Buyer: who, Allocation: allocation, Selections: wants}
+		return &command.Hold{Header: d.header(id), Buyer: who, Allocation: allocation, Selections: selections}
 	})
 	d.verify(t)
 }
@@ -193,7 +193,7 @@ func (d *driver) checkNear(t *rapid.T, c command.Command, r command.Result) {
 	}
 	pick := e.pick(e.ask(e.unlocked(hold.Allocation, hold.Code), []command.SeatSelection{{Kind: command.SelectSeats, Seats: r.Alternatives}}, nil))
 	if pick.outcome != holdfast.OK || len(r.Alternatives) != countOf(hold.Selections) {
-		t.Fatalf("%s: the alternatives were %v, but holding them returns %s", sayCommand(c), r.Alternatives, pick.outcome.String())
+		t.Fatalf("%s: the alternatives were %v, but holding them returns %s", formatCommand(c), r.Alternatives, pick.outcome.String())
 	}
 }
 
@@ -209,16 +209,16 @@ func (d *driver) verify(t *rapid.T) {
 		d.observe(t, m)
 	}
 	for _, f := range d.cuts {
-		if f.cut.Digest() != f.digest {
-			t.Fatalf("the view of entry %d had changed by entry %d", f.cut.Index(), d.model.index)
+		if f.view.Digest() != f.digest {
+			t.Fatalf("the view of entry %d had changed by entry %d", f.view.Index(), d.model.index)
 		}
 	}
 }
 
-// cut takes a view of the silent machine. It keeps the last three views and releases older ones.
-func (d *driver) cut(t *rapid.T) {
+// takeView takes a view of the silent machine. It keeps the last three views and releases older ones.
+func (d *driver) takeView(t *rapid.T) {
 	if len(d.cuts) == 3 {
-		d.cuts[0].cut.Release()
+		d.cuts[0].view.Release()
 		d.cuts = d.cuts[1:]
 	}
 	c := d.silent.StateView()
@@ -263,16 +263,16 @@ func (d *driver) compare(t *rapid.T, cmds []command.Command, got, want []command
 		t.Fatalf("%d commands, %d results", len(want), len(got))
 	}
 	for i := range want {
-		if g, w := say(&got[i]), say(&want[i]); g != w {
-			t.Fatalf("command %d: %s\n got %s\nwant %s", i, sayCommand(cmds[i]), g, w)
+		if g, w := formatResult(&got[i]), formatResult(&want[i]); g != w {
+			t.Fatalf("command %d: %s\n got %s\nwant %s", i, formatCommand(cmds[i]), g, w)
 		}
 		d.reached[want[i].Outcome]++
 	}
 }
 
-func say(r *command.Result) string { return fmt.Sprintf("%s %+v", r.Outcome.String(), *r) }
+func formatResult(r *command.Result) string { return fmt.Sprintf("%s %+v", r.Outcome.String(), *r) }
 
-func sayCommand(c command.Command) string {
+func formatCommand(c command.Command) string {
 	return fmt.Sprintf("%s %+v", command.KindOf(c.Append(nil)[2:]), reflect.ValueOf(c).Elem().Interface())
 }
 
@@ -319,19 +319,19 @@ func (d *driver) observe(t *rapid.T, m *fsm.Machine) {
 			t.Fatalf("%s:\n got %+v\nwant %+v", what, got, want)
 		}
 	}
-	cut := m.StateView()
-	defer cut.Release()
+	stateView := m.StateView()
+	defer stateView.Release()
 	if m != d.singly {
 		must("index", m.Index(), d.model.index)
-		must("index of the view", cut.Index(), d.model.index)
+		must("index of the view", stateView.Index(), d.model.index)
 		must("marked", m.HashRequested(), d.model.marked)
 	}
 	must("clock", m.Clock(), d.model.clock)
-	must("clock of the view", cut.Clock(), d.model.clock)
+	must("clock of the view", stateView.Clock(), d.model.clock)
 	must("wall clock", m.WallMs(), d.model.wallMs)
 	must("timed", m.HasTimers(), d.model.timed())
 
-	stats := fsm.Stats{Events: len(d.model.events), Remembered: len(d.model.remembered), RememberedMax: d.model.outcomesMax}
+	stats := fsm.Stats{Events: len(d.model.events), DedupEntries: len(d.model.remembered), DedupEntriesMax: d.model.outcomesMax}
 	var views []fsm.EventView
 	for _, id := range d.model.eventIDs() {
 		e := d.model.events[id]
@@ -342,24 +342,24 @@ func (d *driver) observe(t *rapid.T, m *fsm.Machine) {
 		d.checkNumbers(t, e, got)
 		d.observeQueue(t, m, e)
 		got.Grown = nil // compared by checkNumbers
-		lined := m == d.singly && e.spec.Queue.Enabled
-		if lined { // queue changes raise the revision once per entry, so this machine, with more entries, has a higher one
+		hasQueue := m == d.singly && e.spec.Queue.Enabled
+		if hasQueue { // queue changes raise the revision once per entry, so this machine, with more entries, has a higher one
 			got.Revision = e.revision
 		}
 		must("event", got, view)
-		states, revision, ok2 := cut.Seats(id)
+		states, revision, ok2 := stateView.Seats(id)
 		want := []byte{}
 		for _, u := range e.units {
 			want = append(want, byte(u.state))
 		}
-		if !ok || !ok2 || revision != e.revision && !lined || !bytes.Equal(states, want) {
+		if !ok || !ok2 || revision != e.revision && !hasQueue || !bytes.Equal(states, want) {
 			t.Fatalf("seats of %s at revision %d:\n%v\nthe model at revision %d:\n%v", id, revision, states, e.revision, want)
 		}
 		var orders []fsm.OrderView
 		for _, h := range d.model.orders(e) {
 			orders = append(orders, orderOf(h))
 		}
-		must("orders", slices.Collect(cut.Orders(id)), orders)
+		must("orders", slices.Collect(stateView.Orders(id)), orders)
 	}
 	all := m.Events()
 	for i := range all {
@@ -420,8 +420,8 @@ func orderOf(h *modelHold) fsm.OrderView {
 func (d *driver) viewOf(e *modelEvent) fsm.EventView {
 	v := fsm.EventView{ID: e.id, Sale: e.sale, Version: e.version, Revision: e.revision, Spec: &e.spec,
 		Total: e.counts(func(holdfast.SeatIndex) bool { return true })}
-	if e.line != nil {
-		v.Waitlist = len(e.line.waiting())
+	if e.queue != nil {
+		v.Waitlist = len(e.queue.waiting())
 	}
 	prices := d.model.pricesNow(e)
 	for i := range e.spec.Tiers {
@@ -452,13 +452,13 @@ func (d *driver) viewOf(e *modelEvent) fsm.EventView {
 
 // restore replaces the answering machine by one restored from its snapshot.
 func (d *driver) restore(t *rapid.T) {
-	cut := d.answering.StateView()
+	view := d.answering.StateView()
 	var b bytes.Buffer
-	if n, err := cut.WriteTo(&b); err != nil || n != int64(b.Len()) {
+	if n, err := view.WriteTo(&b); err != nil || n != int64(b.Len()) {
 		t.Fatalf("wrote %d of %d bytes: %v", n, b.Len(), err)
 	}
-	before := cut.Digest()
-	cut.Release()
+	before := view.Digest()
+	view.Release()
 	restored, err := fsm.Restore(d.cfg, bytes.NewReader(b.Bytes()))
 	if err != nil {
 		t.Fatal(err)

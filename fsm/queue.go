@@ -57,8 +57,8 @@ type queueRecord struct {
 	counts       [holdfast.QueueEntryStates]uint32 // entries with a record, by state
 	idleSessions uint32                            // number of sessions without a hold
 
-	singles map[draw.Hash]holdfast.QueueNumber // see findSingle
-	indexed int                                // number of headers that singles covers
+	singleJoins map[draw.Hash]holdfast.QueueNumber // see findSingleJoin
+	indexed     int                                // number of headers that singles covers
 
 	changed bool // to be published at the end of the log entry
 }
@@ -73,7 +73,7 @@ func (l *queueRecord) freeze(lease *container.Lease) *queueRecord {
 	}
 	c := *l
 	c.headers = l.headers.Freeze(lease)
-	c.singles, c.indexed = nil, 0
+	c.singleJoins, c.indexed = nil, 0
 	return &c
 }
 
@@ -119,13 +119,13 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 	case e.queue.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
 	}
-	switch _, joined := e.queue.findSingle(c); {
+	switch _, joined := e.queue.findSingleJoin(c); {
 	case joined:
 		return holdfast.OK
 	case e.queue.headers.Len() == holdfast.JoinBatchesMax, c.Once && e.queue.headers.Len() >= holdfast.JoinOnceBatchesMax:
 		return holdfast.QueueFull
 	}
-	if faultinject.Active(faultinject.PlaceLost) && !m.output.wantResults {
+	if faultinject.Active(faultinject.QueueEntryLost) && !m.output.wantResults {
 		return holdfast.OK
 	}
 
@@ -143,22 +143,22 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// findSingle returns the queue number that the visitor of a JoinBatch with Once already has, if any. The index is built
-// lazily, so queues without such batches do not pay for it.
-func (l *queueRecord) findSingle(c *command.JoinBatch) (number holdfast.QueueNumber, found bool) {
+// findSingleJoin returns the queue number that the visitor of a JoinBatch with Once already has, if any. The index is
+// built lazily, so queues without such batches do not pay for it.
+func (l *queueRecord) findSingleJoin(c *command.JoinBatch) (number holdfast.QueueNumber, found bool) {
 	if !c.Once {
 		return 0, false
 	}
-	if l.singles == nil {
-		l.singles = map[draw.Hash]holdfast.QueueNumber{}
+	if l.singleJoins == nil {
+		l.singleJoins = map[draw.Hash]holdfast.QueueNumber{}
 	}
 	for ; l.indexed < min(l.headers.Len(), holdfast.JoinOnceBatchesMax); l.indexed++ {
 		h := l.headers.At(uint32(l.indexed))
-		if _, earlier := l.singles[h.Root]; h.Count == 1 && !earlier {
-			l.singles[h.Root] = h.Base
+		if _, earlier := l.singleJoins[h.Root]; h.Count == 1 && !earlier {
+			l.singleJoins[h.Root] = h.Base
 		}
 	}
-	number, found = l.singles[c.Root]
+	number, found = l.singleJoins[c.Root]
 	return number, found
 }
 
@@ -176,7 +176,7 @@ func (m *Machine) fillJoinBatchResult(c *command.JoinBatch, o holdfast.Outcome) 
 		return
 	}
 	var single bool
-	r.QueueNumber, single = e.queue.findSingle(c)
+	r.QueueNumber, single = e.queue.findSingleJoin(c)
 	for i := e.queue.headers.Len() - 1; i >= 0 && !single; i-- {
 		if h := e.queue.headers.At(uint32(i)); h.Root == c.Root && h.Count == uint32(c.Count) {
 			r.QueueNumber = h.Base
@@ -382,7 +382,7 @@ func (m *Machine) publishQueueChanges() {
 		e.queue.changed = false
 		if q := e.queue; m.rules >= 3 {
 			e.activity.Record(sales.Sample{AtMs: m.state.wallMs, Tail: uint32(q.tail), Called: uint32(q.calledUpTo),
-				Admitted: uint32(q.history.totals.Came)})
+				Admitted: uint32(q.history.totals.Arrived)})
 		}
 		m.publishEventChange(e)
 	}

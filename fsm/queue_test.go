@@ -61,7 +61,7 @@ func TestCheckFindsEveryInjectedQueueFault(t *testing.T) {
 		"holds need no session": {RuleEvent, func(m *Machine, l *queueRecord, slots []uint32) { m.event(theEvent).needsSession = false }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			q, slots := aMuddledQueue(t)
+			q, slots := randomQueue(t)
 			c.plant(q.m, q.m.event(theEvent).queue, slots)
 			var rules []string
 			for _, v := range q.m.Check() {
@@ -75,9 +75,9 @@ func TestCheckFindsEveryInjectedQueueFault(t *testing.T) {
 	}
 }
 
-// aMuddledQueue creates a queue with an idle session, a buyer who holds the last seats, and two visitors on the
+// randomQueue creates a queue with an idle session, a buyer who holds the last seats, and two visitors on the
 // waitlist. It returns the buyer slots of the session, the hold and the first visitor on the waitlist.
-func aMuddledQueue(t testing.TB) (*queue, []uint32) {
+func randomQueue(t testing.TB) (*queue, []uint32) {
 	t.Helper()
 	q := newQueue(t, command.QueueRules{IdleMs: 60_000, OfferMs: 5_000}, 8)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 2})
@@ -102,13 +102,13 @@ func TestBuyerRecordFitsACacheLine(t *testing.T) {
 	buyers := q.m.state.buyers.Len()
 	q.must(holdfast.OK, &command.JoinBatch{Count: holdfast.JoinBatchEntriesMax, Root: [32]byte{1}})
 	equal(t, "records for 4096 waiting people", q.m.state.buyers.Len()-buyers, 0)
-	equal(t, "places", q.line().Issued, holdfast.JoinBatchEntriesMax)
+	equal(t, "places", q.queueView().Issued, holdfast.JoinBatchEntriesMax)
 }
 
 // TestQueueEntriesAreKeptForADayAfterTheSale: one day after the sale was closed, queue entries are deleted and counted as
 // purged.
 func TestQueueEntriesAreKeptForADayAfterTheSale(t *testing.T) {
-	q, _ := aMuddledQueue(t)
+	q, _ := randomQueue(t)
 	q.must(holdfast.OK, &command.LeaveWaitlist{Buyer: queueKey(3).Buyer()})
 	q.must(holdfast.OK, &command.LeaveWaitlist{Buyer: queueKey(5).Buyer()})
 	q.wait(400_000) // until holds and sessions have ended
@@ -117,14 +117,14 @@ func TestQueueEntriesAreKeptForADayAfterTheSale(t *testing.T) {
 	at := func(wallMs int64) {
 		q.index++
 		q.m.Apply(q.index, command.FinishEntry(command.BeginEntry(nil), 0, wallMs, 0), &q.out)
-		q.sound()
+		q.checkInvariants()
 	}
 	at(closed + entryRetentionMs - 1)
-	equal(t, "a queue entry just before the deadline", q.place(7).State, holdfast.EntryLeft)
-	equal(t, "another", q.place(0).State, holdfast.EntrySessionExpired)
+	equal(t, "a queue entry just before the deadline", q.entryView(7).State, holdfast.EntryLeft)
+	equal(t, "another", q.entryView(0).State, holdfast.EntrySessionExpired)
 	at(closed + entryRetentionMs)
 	equal(t, "records one day after the sale", q.m.state.buyers.Len(), 0)
-	v := q.line()
+	v := q.queueView()
 	equal(t, "places forgotten", v.Counts[holdfast.EntryPurged], 5)
 	sum := uint32(0)
 	for _, n := range v.Counts {
@@ -143,17 +143,17 @@ func TestSecretIsNotReadableBeforeTheDraw(t *testing.T) {
 	q.must(holdfast.OK, &command.PutEvent{Expect: 1, Spec: spec})
 	r := q.must(holdfast.OK, &command.OpenQueue{Secret: secret})
 	q.join(3)
-	cut := q.m.StateView()
-	defer cut.Release()
-	record, _ := cut.DrawRecord(theEvent)
+	stateView := q.m.StateView()
+	defer stateView.Release()
+	record, _ := stateView.DrawRecord(theEvent)
 	view, _ := q.m.Event(theEvent)
-	place := q.place(1)
+	entry := q.entryView(1)
 	text, err := json.Marshal(record)
 	if err != nil {
 		t.Fatal(err)
 	}
-	line := q.line()
-	told := fmt.Sprintf("%s %v %x %+v %x %+v %v %+v %+v", text, r, q.out.Results, line, line.Seed, view, record.Headers, place, q.m.Changes())
+	queueView := q.queueView()
+	told := fmt.Sprintf("%s %v %x %+v %x %+v %v %+v %+v", text, r, q.out.Results, queueView, queueView.Seed, view, record.Headers, entry, q.m.Changes())
 	for _, form := range []string{string(secret[:8]), fmt.Sprintf("%x", secret[:8]), fmt.Sprint(secret[:8])[1:]} {
 		if bytes.Contains([]byte(told), []byte(form)) {
 			t.Errorf("the secret is visible as %q in %s", form, told)
@@ -162,14 +162,14 @@ func TestSecretIsNotReadableBeforeTheDraw(t *testing.T) {
 	q.must(holdfast.OK, &command.Draw{})
 	after := q.m.StateView()
 	defer after.Release()
-	if record, _ = after.DrawRecord(theEvent); draw.Commitment(theEvent, holdfast.QueueSecret(record.Secret)) != q.line().Commitment {
+	if record, _ = after.DrawRecord(theEvent); draw.Commitment(theEvent, holdfast.QueueSecret(record.Secret)) != q.queueView().Commitment {
 		t.Error("the draw record does not contain the secret")
 	}
 }
 
 // TestQueueSurvivesASnapshot: a restored queue is complete and continues like the original.
 func TestQueueSurvivesASnapshot(t *testing.T) {
-	q, _ := aMuddledQueue(t)
+	q, _ := randomQueue(t)
 	m := restored(t, snapshot(t, q.m))
 	if !bytes.Equal(snapshot(t, m), snapshot(t, q.m)) {
 		t.Fatal("the restored machine writes another snapshot")
@@ -184,28 +184,28 @@ func TestQueueSurvivesASnapshot(t *testing.T) {
 	if !bytes.Equal(snapshot(t, m), snapshot(t, q.m)) {
 		t.Error("the restored machine continued differently")
 	}
-	equal(t, "the first visitor who was offered the seats", q.place(3).State, holdfast.EntrySessionExpired)
-	equal(t, "the visitor with the idle session", q.place(0).State, holdfast.EntrySessionExpired)
+	equal(t, "the first visitor who was offered the seats", q.entryView(3).State, holdfast.EntrySessionExpired)
+	equal(t, "the visitor with the idle session", q.entryView(0).State, holdfast.EntrySessionExpired)
 }
 
 // TestFrozenQueueDoesNotChange: a state view stays the same while the queue changes.
 func TestFrozenQueueDoesNotChange(t *testing.T) {
-	q, _ := aMuddledQueue(t)
-	cut := q.m.StateView()
-	defer cut.Release()
-	before := cut.Digest()
+	q, _ := randomQueue(t)
+	view := q.m.StateView()
+	defer view.Release()
+	before := view.Digest()
 	q.join(100)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 50})
 	q.redeem(holdfast.OK, 0)
 	q.wait(100_000)
-	if cut.Digest() != before {
+	if view.Digest() != before {
 		t.Error("a state view changed")
 	}
 }
 
 // TestOfferIDsDifferFromCommandIDs: a client cannot create a hold with the ID of the next offer.
 func TestOfferIDsDifferFromCommandIDs(t *testing.T) {
-	q, _ := aMuddledQueue(t)
+	q, _ := randomQueue(t)
 	next := offerID(theEvent, q.m.event(theEvent).queue.offers+1)
 	guess := holdBy(queueKey(0), 3)
 	guess.ID = holdfast.CommandID(next)
@@ -227,7 +227,7 @@ func TestSchedulesFollowTheWallClock(t *testing.T) {
 	equal(t, "the next scheduled time", s.m.WakeMs(), 20_000)
 	for s.m.WallMs() < 45_000 {
 		at := s.m.WallMs()
-		line, _ := s.m.Queue(theEvent)
+		queue, _ := s.m.Queue(theEvent)
 		view, _ := s.m.Event(theEvent)
 		want := holdfast.QueueClosed
 		if at >= 20_000 {
@@ -235,9 +235,9 @@ func TestSchedulesFollowTheWallClock(t *testing.T) {
 		}
 		if at >= 30_000 {
 			want = holdfast.QueueFrozen
-			equal(t, "freeze time", line.FrozenMs, 30_000)
+			equal(t, "freeze time", queue.FrozenMs, 30_000)
 		}
-		equal(t, fmt.Sprint("the queue at ", at), line.State, want)
+		equal(t, fmt.Sprint("the queue at ", at), queue.State, want)
 		equal(t, fmt.Sprint("the sale at ", at), view.Sale == holdfast.SaleOpen, at >= 40_000)
 		s.entry(0)
 	}
@@ -252,8 +252,8 @@ func TestTurnsDoNotExpireWhilePaused(t *testing.T) {
 	q.wait(5_000)
 	q.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
 	q.wait(100_000)
-	equal(t, "the visitor with a session", q.place(0).State, holdfast.EntryAdmitted)
-	equal(t, "the called visitor", q.place(1).State, holdfast.EntryCalled)
+	equal(t, "the visitor with a session", q.entryView(0).State, holdfast.EntryAdmitted)
+	equal(t, "the called visitor", q.entryView(1).State, holdfast.EntryCalled)
 	q.must(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
 	q.must(holdfast.OK, holdBy(queueKey(0), 1))
 	q.wait(4_000)
@@ -265,17 +265,17 @@ func TestNoCallsWhenSoldOut(t *testing.T) {
 	q := newQueue(t, command.QueueRules{}, 20)
 	q.blockAllBut(1, 2)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 20})
-	equal(t, "called for two seats, at two seats per visitor", q.line().CalledUpTo, 1)
+	equal(t, "called for two seats, at two seats per visitor", q.queueView().CalledUpTo, 1)
 	q.redeem(holdfast.OK, 0)
 	q.must(holdfast.OK, holdBy(queueKey(0), 1, 2))
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 20})
-	equal(t, "called while all seats are held", q.line().CalledUpTo, 1)
+	equal(t, "called while all seats are held", q.queueView().CalledUpTo, 1)
 	q.wait(301_000) // the hold expires: two seats are free, and there are no sessions
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 0})
-	equal(t, "called after the hold expired, with a requested count of 0", q.line().CalledUpTo, 2)
+	equal(t, "called after the hold expired, with a requested count of 0", q.queueView().CalledUpTo, 2)
 }
 
-func BenchmarkApplyRedeem(b *testing.B) {
+func BenchmarkApplyStartSession(b *testing.B) {
 	const people = 1000
 	var keys []holdfast.QueueKey
 	var leaves []draw.Hash
@@ -314,7 +314,7 @@ func BenchmarkApplyRedeem(b *testing.B) {
 // TestInconsistentQueueSnapshotIsRefused changes every byte of the queue's parts and corrects the checksums. Restore
 // may refuse the snapshot. If it accepts it, the machine may stop at an assertion, but no other panic may occur.
 func TestInconsistentQueueSnapshotIsRefused(t *testing.T) {
-	q, _ := aMuddledQueue(t)
+	q, _ := randomQueue(t)
 	whole := snapshot(t, q.m)
 	for part, f := range framesOf(whole) {
 		if part == 0 || f[0] != partQueue && f[0] != partWaitlist && f[0] != partBuyers {

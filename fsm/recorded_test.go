@@ -71,7 +71,7 @@ func readRecordedSales(t *testing.T, file string) (sales []recordedSale) {
 func writeRecordedSales(t *testing.T) {
 	var sales []recordedSale
 	for seed := range uint64(6) {
-		s, r := newCrowdMuddle(t, seed)
+		s, r := newRandomQueuePayments(t, seed)
 		sale := recordedSale{Start: snapshot(t, s.m)}
 		for range 400 {
 			cmds := []command.Command{r.command(s), r.command(s)}

@@ -65,10 +65,10 @@ func TestReplicasAreEqual(t *testing.T) {
 
 func restore(t *testing.T, m *Machine) *Machine {
 	t.Helper()
-	cut := m.StateView()
-	defer cut.Release()
+	view := m.StateView()
+	defer view.Release()
 	var b bytes.Buffer
-	if _, err := cut.WriteTo(&b); err != nil {
+	if _, err := view.WriteTo(&b); err != nil {
 		t.Fatal(err)
 	}
 	restored, err := Restore(Config{Shard: 3}, &b)
@@ -79,9 +79,9 @@ func restore(t *testing.T, m *Machine) *Machine {
 }
 
 func digest(m *Machine) [32]byte {
-	cut := m.StateView()
-	defer cut.Release()
-	return cut.Digest()
+	view := m.StateView()
+	defer view.Release()
+	return view.Digest()
 }
 
 // walk makes random commands, most of them valid.
@@ -177,17 +177,17 @@ func (w *walk) seats(n int) (seats []holdfast.SeatIndex) {
 	return seats
 }
 
-func (w *walk) wants() (wants []command.SeatSelection) {
+func (w *walk) wants() (selections []command.SeatSelection) {
 	for range 1 + w.random.IntN(4)/3 {
 		count := uint8(1 + w.random.IntN(5))
 		switch w.random.IntN(4) {
 		case 0, 1:
-			wants = append(wants, command.SeatSelection{Kind: command.SelectSeats, Seats: w.seats(3)})
+			selections = append(selections, command.SeatSelection{Kind: command.SelectSeats, Seats: w.seats(3)})
 		case 2:
-			wants = append(wants, command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: count, Adjacent: w.random.IntN(2) == 0})
+			selections = append(selections, command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: count, Adjacent: w.random.IntN(2) == 0})
 		default:
-			wants = append(wants, command.SeatSelection{Kind: command.SelectGeneral, Section: 2, Count: count})
+			selections = append(selections, command.SeatSelection{Kind: command.SelectGeneral, Section: 2, Count: count})
 		}
 	}
-	return wants
+	return selections
 }

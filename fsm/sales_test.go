@@ -30,7 +30,7 @@ func (s *shard) salesAddUp(atProvider int64) {
 		s.Fatalf("entry %d: revenue %d and %+v do not lead to %d", s.index, revenue, b, atProvider)
 	}
 	for unit, heat := range t.Seats {
-		if heat == sales.Heat(holdfast.Sold) || heat >= sales.Heats {
+		if heat == sales.Heat(holdfast.Sold) || heat >= sales.HeatLevels {
 			s.Fatalf("entry %d: unit %d has heat %d", s.index, unit, heat)
 		}
 	}

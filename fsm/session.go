@@ -389,8 +389,8 @@ func (m *Machine) fillLeaveQueueResult(c *command.LeaveQueue, o holdfast.Outcome
 	m.fillQueueEntry(m.event(c.Event), &c.Proof)
 }
 
-// hasTurns reports whether any called visitor's turn is still running.
-func (m *Machine) hasTurns(e *event) bool {
+// hasOpenTurns reports whether any called visitor's turn is still running.
+func (m *Machine) hasOpenTurns(e *event) bool {
 	if e.queue == nil || e.queue.stoppedAt != 0 || len(e.queue.history.calls) == 0 {
 		return false
 	}

@@ -187,7 +187,7 @@ func (e *event) write(f *frame.Writer) {
 		}
 	}
 	e.units.Write(f)
-	if e.hasNews() {
+	if e.isCancelledOrPostponed() {
 		f.Record()
 		f.U32(e.announcement.next)
 		f.U32(e.announcement.end)
@@ -370,7 +370,7 @@ func readEvent(f *frame.Reader) *event {
 		f.Fail("event %d is %s with price list %d of %d", e.id, e.sale, e.currentPrices, len(e.prices))
 	}
 	e.units.Read(f, &spec)
-	if e.hasNews() {
+	if e.isCancelledOrPostponed() {
 		e.announcement = announcement{f.U32(), f.U32()}
 	}
 	return e

@@ -279,7 +279,7 @@ func (s *state) validatePayments() error {
 			return fmt.Errorf("invalid payment in slot %d: %+v", slot, *p)
 		}
 		n, ok := s.validChunks(p.Seats)
-		if chunks += n; !ok || p.Seats != 0 && n != chunksFor(4*int(p.SeatCount)) || !s.haveUnits(p) {
+		if chunks += n; !ok || p.Seats != 0 && n != chunksFor(4*int(p.SeatCount)) || !s.unitsExist(p) {
 			return fmt.Errorf("the payment in slot %d has no units", slot)
 		}
 	}
@@ -329,8 +329,8 @@ func (s *state) validChunks(first uint32) (n int, ok bool) {
 	return n, true
 }
 
-// haveUnits reports whether all units of a payment exist in its event.
-func (s *state) haveUnits(p *paymentRecord) bool {
+// unitsExist reports whether all units of a payment exist in its event.
+func (s *state) unitsExist(p *paymentRecord) bool {
 	e := s.events[p.Event]
 	units, types := s.attemptSeats(p)
 	for i, u := range units {

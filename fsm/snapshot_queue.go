@@ -114,7 +114,7 @@ func (p *callHistory) write(f *frame.Writer) {
 		f.U32(v)
 	}
 	t := &p.totals
-	for _, v := range []uint64{t.Came, t.ComingMs, t.Held, t.Units, t.Sold} {
+	for _, v := range []uint64{t.Arrived, t.ArrivalMs, t.Held, t.Units, t.Sold} {
 		f.U64(v)
 	}
 	f.U8(uint8(len(p.calls)))
@@ -227,7 +227,7 @@ func (p *callHistory) read(f *frame.Reader) {
 	}
 	p.showRate, p.unitsPerOrder, p.payRate, p.sessionMeanMs = average(f.U32()), average(f.U32()), average(f.U32()), f.U32()
 	t := &p.totals
-	for _, v := range []*uint64{&t.Came, &t.ComingMs, &t.Held, &t.Units, &t.Sold} {
+	for _, v := range []*uint64{&t.Arrived, &t.ArrivalMs, &t.Held, &t.Units, &t.Sold} {
 		*v = f.U64()
 	}
 	n := int(f.U8())

@@ -49,32 +49,32 @@ func restored(t testing.TB, b []byte) *Machine {
 	return m
 }
 
-// muddle makes random commands for few buyers and few seats, so that the commands interfere in every state.
-type muddle struct {
+// randomCommands makes random commands for few buyers and few seats, so that the commands interfere in every state.
+type randomCommands struct {
 	*rand.Rand
 	holds []holdfast.HoldID
 	seats int
 }
 
-func (r *muddle) hold() holdfast.HoldID {
+func (r *randomCommands) hold() holdfast.HoldID {
 	if len(r.holds) == 0 {
 		return holdfast.HoldID{1}
 	}
 	return r.holds[max(0, len(r.holds)-1-r.IntN(12))]
 }
 
-func (r *muddle) command(s *shard) command.Command {
+func (r *randomCommands) command(s *shard) command.Command {
 	anyone := buyerNo(byte(r.IntN(40)))
-	wants := []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(r.IntN(r.seats))}}}
+	selections := []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(r.IntN(r.seats))}}}
 	if r.IntN(2) == 0 {
-		wants = []command.SeatSelection{{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: byte(1 + r.IntN(4))}}
+		selections = []command.SeatSelection{{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: byte(1 + r.IntN(4))}}
 	}
 	hold := r.hold()
 	v, _ := s.m.Hold(hold)
 	buyer := v.Buyer
 	switch r.IntN(20) {
 	case 0:
-		return &command.Swap{Buyer: buyer, Hold: hold, Selections: wants}
+		return &command.Swap{Buyer: buyer, Hold: hold, Selections: selections}
 	case 1:
 		return &command.Extend{Buyer: buyer, Hold: hold}
 	case 2:
@@ -96,12 +96,12 @@ func (r *muddle) command(s *shard) command.Command {
 	default:
 		id := s.newID(uint64(r.IntN(60_000)))
 		r.holds = append(r.holds, holdfast.HoldID(id))
-		return &command.Hold{Header: command.Header{ID: id}, Buyer: anyone, Selections: wants}
+		return &command.Hold{Header: command.Header{ID: id}, Buyer: anyone, Selections: selections}
 	}
 }
 
 // entry applies the same random entry to several shards, which must return equal results.
-func (r *muddle) entry(s *shard, others ...*shard) {
+func (r *randomCommands) entry(s *shard, others ...*shard) {
 	s.Helper()
 	var cmds []command.Command
 	for range r.IntN(6) {
@@ -117,16 +117,16 @@ func (r *muddle) entry(s *shard, others ...*shard) {
 	}
 }
 
-// aMuddledSale creates a sale and applies the given number of random entries.
-func aMuddledSale(t testing.TB, seed uint64, entries int) (*shard, *muddle) {
-	return muddledSale(t, newShard(t), seed, entries)
+// aRandomSale creates a sale and applies the given number of random entries.
+func aRandomSale(t testing.TB, seed uint64, entries int) (*shard, *randomCommands) {
+	return randomSale(t, newShard(t), seed, entries)
 }
 
-func muddledSale(t testing.TB, s *shard, seed uint64, entries int) (*shard, *muddle) {
+func randomSale(t testing.TB, s *shard, seed uint64, entries int) (*shard, *randomCommands) {
 	s.sale(func(spec *command.EventSpec) {
 		spec.Rules = command.Rules{HoldTTLMs: 8000, PayWindowMs: 5000, CoolDownMs: 3000}
 	})
-	r := &muddle{Rand: rand.New(rand.NewPCG(seed, 1)), seats: 60}
+	r := &randomCommands{Rand: rand.New(rand.NewPCG(seed, 1)), seats: 60}
 	other := hall()
 	other.Name = "empty"
 	s.must(holdfast.OK, &command.PutEvent{Header: command.Header{Event: 3}, Spec: other})
@@ -143,7 +143,7 @@ func TestRestoredMachineContinuesIdentically(t *testing.T) {
 	var all Stats
 	ended, free := 0, 0
 	for seed := range uint64(6) {
-		s, r := aMuddledSale(t, seed, 200)
+		s, r := aRandomSale(t, seed, 200)
 		early := &shard{TB: t, m: restored(t, snapshot(t, s.m)), index: s.index, ids: s.ids}
 		for range 60 {
 			r.entry(s, early)
@@ -157,10 +157,10 @@ func TestRestoredMachineContinuesIdentically(t *testing.T) {
 			}
 		}
 		stats := s.m.Stats()
-		all.Holds, all.Orders, all.Remembered = all.Holds+stats.Holds, all.Orders+stats.Orders, all.Remembered+stats.Remembered
+		all.Holds, all.Orders, all.DedupEntries = all.Holds+stats.Holds, all.Orders+stats.Orders, all.DedupEntries+stats.DedupEntries
 		ended, free = ended+s.m.state.endedHolds.Len(), free+s.m.state.holds.Slots()-s.m.state.holds.Len()+s.m.state.buyers.Slots()-s.m.state.buyers.Len()
 	}
-	if all.Holds == 0 || all.Orders == 0 || all.Remembered == 0 || ended == 0 || free == 0 {
+	if all.Holds == 0 || all.Orders == 0 || all.DedupEntries == 0 || ended == 0 || free == 0 {
 		t.Errorf("the random commands left too little to compare: %+v, %d ended, free slots %d", all, ended, free)
 	}
 }
@@ -171,8 +171,8 @@ func TestRestoreOfAnEmptyMachine(t *testing.T) {
 	if !bytes.Equal(snapshot(t, m), b) {
 		t.Error("the restored machine writes another snapshot")
 	}
-	if m.Stats().RememberedMax != 77 {
-		t.Errorf("the limit is %d outcomes; replicas must use the snapshot's 77", m.Stats().RememberedMax)
+	if m.Stats().DedupEntriesMax != 77 {
+		t.Errorf("the limit is %d outcomes; replicas must use the snapshot's 77", m.Stats().DedupEntriesMax)
 	}
 	s := &shard{TB: t, m: m}
 	s.must(holdfast.OK, &command.PutEvent{Spec: hall()})
@@ -207,7 +207,7 @@ func TestRestoreOfFullEndedHolds(t *testing.T) {
 
 // TestSnapshotIsWrittenWhileTheMachineContinues checks the written bytes, and finds data races when run with -race.
 func TestSnapshotIsWrittenWhileTheMachineContinues(t *testing.T) {
-	s, r := aMuddledSale(t, 9, 100)
+	s, r := aRandomSale(t, 9, 100)
 	var readers sync.WaitGroup
 	defer readers.Wait()
 	for range 30 {
@@ -232,7 +232,7 @@ func TestSnapshotIsWrittenWhileTheMachineContinues(t *testing.T) {
 
 // TestRestoreDetectsEveryDamage restores snapshots with flipped, missing, repeated and reordered parts.
 func TestRestoreDetectsEveryDamage(t *testing.T) {
-	s, _ := aMuddledSale(t, 4, 25)
+	s, _ := aRandomSale(t, 4, 25)
 	whole := snapshot(t, s.m)
 	refused := func(what string, b []byte) {
 		t.Helper()
@@ -323,7 +323,7 @@ func (d *fullDisk) Write(b []byte) (int, error) {
 }
 
 func TestWriteToReturnsTheWritersError(t *testing.T) {
-	s, _ := aMuddledSale(t, 4, 20)
+	s, _ := aRandomSale(t, 4, 20)
 	c := s.m.StateView()
 	for left := range len(snapshot(t, s.m)) {
 		if n, err := c.WriteTo(&fullDisk{left}); !errors.Is(err, errDiskFull) || n != int64(left) {
@@ -338,7 +338,7 @@ func TestWriteToReturnsTheWritersError(t *testing.T) {
 
 // TestSnapshotFormatOneStaysReadable restores a stored snapshot of format 1, which had no queues and no payments. If it
 // became unreadable, members would lose their state in an upgrade. An old version wrote the file after the same random
-// commands that aMuddledSale applies here. Format 1 has no order states, so all its orders are restored as paid.
+// commands that aRandomSale applies here. Format 1 has no order states, so all its orders are restored as paid.
 func TestSnapshotFormatOneStaysReadable(t *testing.T) {
 	kept, err := os.ReadFile(filepath.Join("testdata", "format-1.snapshot"))
 	if err != nil {
@@ -346,7 +346,7 @@ func TestSnapshotFormatOneStaysReadable(t *testing.T) {
 	}
 	old := newShard(t)
 	old.oldRules = true
-	s, _ := muddledSale(t, old, 1, 120)
+	s, _ := randomSale(t, old, 1, 120)
 	m := restored(t, kept)
 	if !bytes.Equal(snapshot(t, m), snapshot(t, s.m)) {
 		t.Error("the stored snapshot is read as another state")
@@ -383,22 +383,22 @@ func withSums(frames [][]byte) []byte {
 
 // FuzzRestore restores arbitrary bytes. An accepted snapshot must be written back unchanged.
 func FuzzRestore(f *testing.F) {
-	s, _ := aMuddledSale(f, 4, 40)
+	s, _ := aRandomSale(f, 4, 40)
 	f.Add(snapshot(f, s.m))
 	f.Add(snapshot(f, New(Config{Shard: 3})))
 	f.Fuzz(func(t *testing.T, b []byte) { tryToRestore(t, b) })
 }
 
-// FuzzRestoreWithRightSums changes a valid snapshot and corrects the checksums. Restore may refuse the result.
+// FuzzRestoreWithValidChecksums changes a valid snapshot and corrects the checksums. Restore may refuse the result.
 // Otherwise the restored machine may stop at an assertion, but no other panic may occur.
-func FuzzRestoreWithRightSums(f *testing.F) {
-	s, _ := aMuddledSale(f, 4, 40)
+func FuzzRestoreWithValidChecksums(f *testing.F) {
+	s, _ := aRandomSale(f, 4, 40)
 	fuzzSums(f, snapshot(f, s.m))
 }
 
-// FuzzRestoreMoneyWithRightSums is like FuzzRestoreWithRightSums, with a snapshot that has many payments.
-func FuzzRestoreMoneyWithRightSums(f *testing.F) {
-	s := aMoneyMuddle(f, 4, 60)
+// FuzzRestorePaymentsWithValidChecksums is like FuzzRestoreWithValidChecksums, with a snapshot that has many payments.
+func FuzzRestorePaymentsWithValidChecksums(f *testing.F) {
+	s := runRandomPayments(f, 4, 60)
 	fuzzSums(f, snapshot(f, s.m))
 }
 
@@ -438,8 +438,8 @@ func tryToRestore(t *testing.T, b []byte) {
 	onlyAssertions(t, func() { m.Check() })
 	onlyAssertions(t, func() {
 		s := &shard{TB: nil, m: m, index: m.Index(), ids: 1 << 40}
-		r := &muddle{Rand: rand.New(rand.NewPCG(1, 1)), seats: 60}
-		money := &moneyMuddle{Rand: r.Rand}
+		r := &randomCommands{Rand: rand.New(rand.NewPCG(1, 1)), seats: 60}
+		money := &randomPayments{Rand: r.Rand}
 		for _, h := range m.state.holds.All() {
 			r.holds = append(r.holds, h.ID)
 		}

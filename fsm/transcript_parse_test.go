@@ -13,7 +13,7 @@ import (
 
 // parse parses one command and the indented lines below it. The returned label is "h1: " for a line that begins with
 // "h1 = ", and otherwise empty.
-func (s *story) parse(line string, below []string) (label string, c command.Command) {
+func (s *transcript) parse(line string, below []string) (label string, c command.Command) {
 	name, key, valid := "", "", 30*time.Second
 	if before, after, labelled := strings.Cut(line, " = "); labelled {
 		var until string
@@ -99,7 +99,7 @@ func (s *story) parse(line string, below []string) (label string, c command.Comm
 }
 
 // hold returns the hold ID of a label; an unknown ID if the label was never used.
-func (s *story) hold(label string) holdfast.HoldID {
+func (s *transcript) hold(label string) holdfast.HoldID {
 	if id, ok := s.ids[label]; ok {
 		return holdfast.HoldID(id)
 	}
@@ -111,7 +111,7 @@ func (s *story) hold(label string) holdfast.HoldID {
 	return holdfast.HoldID{0xFF}
 }
 
-func (s *story) sell(h command.Header, args []string) *command.Sell {
+func (s *transcript) sell(h command.Header, args []string) *command.Sell {
 	c := &command.Sell{Header: h, Hold: s.hold(args[0])}
 	kinds := []string{"paid", "free", "invoiced"}
 	c.SaleKind = command.SaleKind(slices.Index(kinds, args[1]) + 1)
@@ -126,16 +126,16 @@ func (s *story) sell(h command.Header, args []string) *command.Sell {
 	return c
 }
 
-func (s *story) attempt(text string) holdfast.Attempt {
+func (s *transcript) attempt(text string) holdfast.Attempt {
 	return holdfast.Attempt(number(s.t, strings.TrimPrefix(text, "#")))
 }
 
-func (s *story) money(text string) holdfast.Money {
+func (s *transcript) money(text string) holdfast.Money {
 	n := len(text) - 3
 	return holdfast.Money{AmountMinor: int64(number(s.t, text[:n])), Currency: holdfast.Currency(text[n:])}
 }
 
-func (s *story) units(event holdfast.EventID, names []string) (units []holdfast.SeatIndex) {
+func (s *transcript) units(event holdfast.EventID, names []string) (units []holdfast.SeatIndex) {
 	for _, name := range names {
 		units = append(units, s.unit(event, name))
 	}
@@ -143,7 +143,7 @@ func (s *story) units(event holdfast.EventID, names []string) (units []holdfast.
 }
 
 // wants parses "sponsor: A1 A2 and best 2 in stalls of vip adjacent and general 3 floor".
-func (s *story) wants(event holdfast.EventID, words []string) (allocation holdfast.AllocationIndex, wants []command.SeatSelection) {
+func (s *transcript) wants(event holdfast.EventID, words []string) (allocation holdfast.AllocationIndex, selections []command.SeatSelection) {
 	var spec command.EventSpec
 	if e := s.model.events[event]; e != nil {
 		spec = e.spec
@@ -179,21 +179,21 @@ func (s *story) wants(event holdfast.EventID, words []string) (allocation holdfa
 					s.t.Fatalf("unknown option %q of a best selection", words[0])
 				}
 			}
-			wants = append(wants, w)
+			selections = append(selections, w)
 		case "extra":
-			wants = append(wants, command.SeatSelection{Kind: command.SelectExtra, Count: uint8(number(s.t, words[1])), Section: section(words[2])})
+			selections = append(selections, command.SeatSelection{Kind: command.SelectExtra, Count: uint8(number(s.t, words[1])), Section: section(words[2])})
 		case "general":
-			wants = append(wants, command.SeatSelection{Kind: command.SelectGeneral, Count: uint8(number(s.t, words[1])), Section: section(words[2])})
+			selections = append(selections, command.SeatSelection{Kind: command.SelectGeneral, Count: uint8(number(s.t, words[1])), Section: section(words[2])})
 		default:
 			units := s.units(event, words)
-			wants = append(wants, command.SeatSelection{Kind: command.SelectSeats, Seats: units, Count: uint8(len(units))})
+			selections = append(selections, command.SeatSelection{Kind: command.SelectSeats, Seats: units, Count: uint8(len(units))})
 		}
 	}
-	return allocation, wants
+	return allocation, selections
 }
 
 // priceType finds a price type by name. An unknown name gives the index after the last one.
-func (s *story) priceType(event holdfast.EventID, name string) holdfast.PriceTypeIndex {
+func (s *transcript) priceType(event holdfast.EventID, name string) holdfast.PriceTypeIndex {
 	var types []command.PriceType
 	if e := s.model.events[event]; e != nil {
 		types = e.spec.Prices.Types
@@ -206,7 +206,7 @@ func (s *story) priceType(event holdfast.EventID, name string) holdfast.PriceTyp
 }
 
 // tier finds a tier by name. An unknown name gives the index after the last tier.
-func (s *story) tier(spec *command.EventSpec, name string) holdfast.TierIndex {
+func (s *transcript) tier(spec *command.EventSpec, name string) holdfast.TierIndex {
 	at := slices.IndexFunc(spec.Tiers, func(t command.Tier) bool { return t.Name == name })
 	if at < 0 {
 		at = len(spec.Tiers)
@@ -227,7 +227,7 @@ func (s *story) tier(spec *command.EventSpec, name string) holdfast.TierIndex {
 //	allocation sponsor A1-4 floor.1-10 owner=ACME release=50s
 //	phase members opens=10s closes=20s codes on=public,members per-order=2 per-person=4 waiting-room=5s
 //	rules ttl=5s pay=10s extension=2s cool-down=3s per-hold=4 per-buyer=6 no-orphans many-holds skip-cool-down
-func (s *story) spec(lines []string) command.EventSpec {
+func (s *transcript) spec(lines []string) command.EventSpec {
 	spec := command.EventSpec{Name: "gala", Currency: "eur"}
 	for _, line := range lines {
 		words := strings.Fields(line)
@@ -261,7 +261,7 @@ func (s *story) spec(lines []string) command.EventSpec {
 			step := command.PriceStep{Name: "early", Tier: s.tier(&spec, args[0])}
 			for _, arg := range args[1:] {
 				if until, ok := strings.CutPrefix(arg, "until="); ok {
-					step.Until.UnixMs = storyBegins + duration(s.t, until).Milliseconds()
+					step.Until.UnixMs = transcriptStart + duration(s.t, until).Milliseconds()
 				} else if seats, ok := strings.CutPrefix(arg, "seats="); ok {
 					step.Seats = uint32(number(s.t, seats))
 				} else {
@@ -297,7 +297,7 @@ func (s *story) spec(lines []string) command.EventSpec {
 					continue
 				}
 				if at, ok := strings.CutPrefix(text, "release="); ok {
-					a.Release.UnixMs = storyBegins + duration(s.t, at).Milliseconds()
+					a.Release.UnixMs = transcriptStart + duration(s.t, at).Milliseconds()
 					continue
 				}
 				a.Spans = append(a.Spans, s.span(&spec, text))
@@ -315,7 +315,7 @@ func (s *story) spec(lines []string) command.EventSpec {
 }
 
 // span parses A1-4 (seats 1 to 4 of row A) or floor.1-10.
-func (s *story) span(spec *command.EventSpec, text string) command.Span {
+func (s *transcript) span(spec *command.EventSpec, text string) command.Span {
 	from, to, _ := strings.Cut(text, "-")
 	for i, section := range spec.Sections {
 		if digits, ok := strings.CutPrefix(from, section.Name+"."); ok && section.General() {
@@ -332,7 +332,7 @@ func (s *story) span(spec *command.EventSpec, text string) command.Span {
 	return command.Span{}
 }
 
-func (s *story) rules(args []string) (r command.Rules) {
+func (s *transcript) rules(args []string) (r command.Rules) {
 	for _, arg := range args {
 		name, value, _ := strings.Cut(arg, "=")
 		ms := func() uint32 { return uint32(duration(s.t, value) / time.Millisecond) }

@@ -59,7 +59,7 @@ func TestTranscripts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := newStory(t, fsm.Config{Shard: 1}).tell(string(source))
+			got := newTranscript(t, fsm.Config{Shard: 1}).run(string(source))
 			if got == string(source) {
 				return
 			}
@@ -87,8 +87,8 @@ func firstDifference(want, got string) string {
 	return ""
 }
 
-// story is a transcript that is being executed.
-type story struct {
+// transcript is a transcript that is being executed.
+type transcript struct {
 	t       *testing.T
 	cfg     fsm.Config
 	machine *fsm.Machine
@@ -101,14 +101,14 @@ type story struct {
 	tickets map[string]ticket
 }
 
-func newStory(t *testing.T, cfg fsm.Config) *story {
-	return &story{t: t, cfg: cfg, machine: fsm.New(cfg), model: newModel(cfg),
+func newTranscript(t *testing.T, cfg fsm.Config) *transcript {
+	return &transcript{t: t, cfg: cfg, machine: fsm.New(cfg), model: newModel(cfg),
 		ids: map[string]holdfast.CommandID{}, names: map[holdfast.CommandID]string{},
-		wallMs: storyBegins, tickets: map[string]ticket{}}
+		wallMs: transcriptStart, tickets: map[string]ticket{}}
 }
 
-// tell executes a transcript and returns it with the current output.
-func (s *story) tell(source string) string {
+// run executes a transcript and returns it with the current output.
+func (s *transcript) run(source string) string {
 	var out strings.Builder
 	for _, block := range strings.Split(strings.TrimSpace(source), "\n\n") {
 		asked, _, found := strings.Cut(block, "\n----")
@@ -132,7 +132,7 @@ func meaningful(block string) (lines []string) {
 	return lines
 }
 
-func (s *story) block(lines []string) string {
+func (s *transcript) block(lines []string) string {
 	switch verb, rest, _ := strings.Cut(lines[0], " "); verb {
 	case "wait":
 		return s.wait(duration(s.t, rest))
@@ -141,12 +141,12 @@ func (s *story) block(lines []string) string {
 	case "show":
 		return s.show()
 	case "at":
-		s.wallMs = storyBegins + duration(s.t, rest).Milliseconds()
+		s.wallMs = transcriptStart + duration(s.t, rest).Milliseconds()
 		return s.entry(0, nil)
 	case "queue":
 		return s.showQueue()
 	case "entry":
-		return s.showPlace(rest)
+		return s.showQueueEntry(rest)
 	case "record":
 		return s.showRecord()
 	case "restart":
@@ -156,13 +156,13 @@ func (s *story) block(lines []string) string {
 }
 
 // entry applies the commands of some lines in one entry, and returns the output.
-func (s *story) entry(step time.Duration, lines []string) string {
-	var told strings.Builder
+func (s *transcript) entry(step time.Duration, lines []string) string {
+	var output strings.Builder
 	for _, a := range s.apply(step, lines) {
-		told.WriteString(a.label + s.result(a.command.Head().Event, &a.result) + "\n")
+		output.WriteString(a.label + s.result(a.command.Head().Event, &a.result) + "\n")
 	}
-	told.WriteString(s.changes(s.machine.Changes()))
-	return told.String()
+	output.WriteString(s.changes(s.machine.Changes()))
+	return output.String()
 }
 
 // answer is a command with its result.
@@ -173,7 +173,7 @@ type answer struct {
 }
 
 // apply applies the commands of some lines to the machine and the model.
-func (s *story) apply(step time.Duration, lines []string) (answers []answer) {
+func (s *transcript) apply(step time.Duration, lines []string) (answers []answer) {
 	b := command.BeginEntry(nil)
 	for len(lines) > 0 {
 		n := 1
@@ -195,7 +195,7 @@ func (s *story) apply(step time.Duration, lines []string) (answers []answer) {
 			s.t.Fatal(err)
 		}
 		if want := s.model.decide(a.command); !sameResult(a.result, want) {
-			s.t.Errorf("%s:\nmachine %s\n  model %s", sayCommand(a.command), say(&a.result), say(&want))
+			s.t.Errorf("%s:\nmachine %s\n  model %s", formatCommand(a.command), formatResult(&a.result), formatResult(&want))
 		}
 	}
 	s.model.finish()
@@ -212,26 +212,26 @@ func sameResult(a, b command.Result) bool {
 	return reflect.DeepEqual(a, b)
 }
 
-func (s *story) wait(d time.Duration) string {
-	var told strings.Builder
+func (s *transcript) wait(d time.Duration) string {
+	var output strings.Builder
 	for ; d > 0; d -= holdfast.ClockDeltaMax {
-		told.WriteString(s.entry(min(d, holdfast.ClockDeltaMax), nil))
+		output.WriteString(s.entry(min(d, holdfast.ClockDeltaMax), nil))
 	}
-	return fmt.Sprintf("%sthe clock is at %s\n", told.String(), at(s.machine.Clock()))
+	return fmt.Sprintf("%sthe clock is at %s\n", output.String(), at(s.machine.Clock()))
 }
 
-func (s *story) restart() string {
+func (s *transcript) restart() string {
 	var b bytes.Buffer
-	cut := s.machine.StateView()
-	defer cut.Release()
-	if _, err := cut.WriteTo(&b); err != nil {
+	view := s.machine.StateView()
+	defer view.Release()
+	if _, err := view.WriteTo(&b); err != nil {
 		s.t.Fatal(err)
 	}
 	var err error
 	if s.machine, err = fsm.Restore(s.cfg, &b); err != nil {
 		s.t.Fatal(err)
 	}
-	if digest(s.machine) != cut.Digest() {
+	if digest(s.machine) != view.Digest() {
 		s.t.Error("the restored machine differs from the saved one")
 	}
 	return ""
@@ -249,7 +249,7 @@ func duration(t *testing.T, text string) time.Duration {
 }
 
 // result formats the outcome and the non-empty fields of a result.
-func (s *story) result(event holdfast.EventID, r *command.Result) string {
+func (s *transcript) result(event holdfast.EventID, r *command.Result) string {
 	b := strings.Builder{}
 	b.WriteString(r.Outcome.String())
 	if r.Repeated {
@@ -295,7 +295,7 @@ func (s *story) result(event holdfast.EventID, r *command.Result) string {
 
 // changes formats what an entry changed: for each event, one line for the units that came into the same state, then the
 // number of units in each state.
-func (s *story) changes(changes []fsm.Change) string {
+func (s *transcript) changes(changes []fsm.Change) string {
 	var b strings.Builder
 	for len(changes) > 0 {
 		first, n := changes[0], 1
@@ -331,7 +331,7 @@ func counts(c seating.Counts) string {
 }
 
 // seats formats units by name: A1 is the seat with number 1 in row A, floor.1 the first unit of floor.
-func (s *story) seats(event holdfast.EventID, units []holdfast.SeatIndex) string {
+func (s *transcript) seats(event holdfast.EventID, units []holdfast.SeatIndex) string {
 	var names []string
 	for _, u := range units {
 		names = append(names, s.seat(event, u))
@@ -339,7 +339,7 @@ func (s *story) seats(event holdfast.EventID, units []holdfast.SeatIndex) string
 	return strings.Join(names, " ")
 }
 
-func (s *story) seat(event holdfast.EventID, u holdfast.SeatIndex) string {
+func (s *transcript) seat(event holdfast.EventID, u holdfast.SeatIndex) string {
 	e := s.model.events[event]
 	if e == nil || int(u) >= len(e.units) {
 		return fmt.Sprint("?", u)
@@ -353,7 +353,7 @@ func (s *story) seat(event holdfast.EventID, u holdfast.SeatIndex) string {
 }
 
 // unit finds a unit by name. An unknown name gives an index after the last unit.
-func (s *story) unit(event holdfast.EventID, name string) holdfast.SeatIndex {
+func (s *transcript) unit(event holdfast.EventID, name string) holdfast.SeatIndex {
 	e := s.model.events[event]
 	if e == nil {
 		return 0
@@ -367,10 +367,10 @@ func (s *story) unit(event holdfast.EventID, name string) holdfast.SeatIndex {
 }
 
 // show draws the seats of evt_1.
-func (s *story) show() string {
-	e, cut := s.model.events[1], s.machine.StateView()
-	defer cut.Release()
-	states, _, _ := cut.Seats(1)
+func (s *transcript) show() string {
+	e, view := s.model.events[1], s.machine.StateView()
+	defer view.Release()
+	states, _, _ := view.Seats(1)
 	var b strings.Builder
 	for i, section := range e.spec.Sections {
 		rows := max(len(section.Rows), 1)
@@ -390,7 +390,7 @@ func (s *story) show() string {
 }
 
 // id returns the command ID of a label, or a new one without a label.
-func (s *story) id(label string, valid time.Duration) holdfast.CommandID {
+func (s *transcript) id(label string, valid time.Duration) holdfast.CommandID {
 	if id, ok := s.ids[label]; ok && label != "" {
 		return id
 	}
@@ -404,7 +404,7 @@ func (s *story) id(label string, valid time.Duration) holdfast.CommandID {
 	return id
 }
 
-func (s *story) buyer(name string) holdfast.BuyerID {
+func (s *transcript) buyer(name string) holdfast.BuyerID {
 	if t, ok := s.tickets[name]; ok {
 		return t.key.Buyer()
 	}

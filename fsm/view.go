@@ -17,14 +17,14 @@ import (
 
 // Stats counts a machine's records.
 type Stats struct {
-	Events        int
-	Holds         int // open, in payment or closing
-	Orders        int
-	Payments      int // payment attempts and unmatched payments
-	Effects       int // due and delayed effects
-	DeadLettered  int // effects that wait for an operator
-	Remembered    int // outcomes in the deduplication table
-	RememberedMax int
+	Events          int
+	Holds           int // open, in payment or closing
+	Orders          int
+	Payments        int // payment attempts and unmatched payments
+	Effects         int // due and delayed effects
+	DeadLettered    int // effects that wait for an operator
+	DedupEntries    int // outcomes in the deduplication table
+	DedupEntriesMax int
 }
 
 // EventView is the current state of an event.
@@ -118,7 +118,7 @@ func (m *Machine) HashRequested() bool { return m.output.hashRequested }
 // Otherwise the clock may stand still, even while a sale is open.
 func (m *Machine) HasTimers() bool {
 	return m.deadlines.Len() > 0 || m.idleSessions.Len() > 0 || m.delayedEffects.Len() > 0 || m.state.outcomes.Len() > 0 ||
-		m.coolDownsUntil > m.state.clock || slices.ContainsFunc(m.state.events, func(e *event) bool { return m.hasTurns(e) || e.canAnnounce() })
+		m.coolDownsUntil > m.state.clock || slices.ContainsFunc(m.state.events, func(e *event) bool { return m.hasOpenTurns(e) || e.canAnnounce() })
 }
 
 // Stats counts the machine's records.
@@ -126,7 +126,7 @@ func (m *Machine) Stats() Stats {
 	return Stats{
 		Events: len(m.state.events), Holds: m.liveHolds(), Orders: m.state.orders.Len(),
 		Payments: m.state.payments.Len(), Effects: m.dueEffects.Len() + m.delayedEffects.Len(), DeadLettered: m.deadLettered,
-		Remembered: m.state.outcomes.Len(), RememberedMax: m.state.outcomes.Max,
+		DedupEntries: m.state.outcomes.Len(), DedupEntriesMax: m.state.outcomes.Max,
 	}
 }
 

@@ -252,20 +252,20 @@ func await(t *testing.T, what string, condition func() bool) {
 	}
 }
 
-func TestOnlySettlementFrontendsAndOperatorsSignStaffTexts(t *testing.T) {
+func TestOnlySettlementFrontendsAndOperatorsSignStaffTokens(t *testing.T) {
 	own, other := newSite(t, "tickets"), newSite(t, "tickets")
 	dir, _ := own.issue(identity.Settlement, "verifier", time.Hour)
 	verifier := load(t, dir)
 	for _, s := range []site{own, other} {
 		for _, role := range identity.Roles() {
 			dir, _ := s.issue(role, "signer", time.Hour)
-			signed, err := load(t, dir).SignStaffText([]byte("anna"))
-			text, ok := verifier.VerifyStaffText(signed)
+			signed, err := load(t, dir).SignStaffToken([]byte("anna"))
+			text, ok := verifier.VerifyStaffToken(signed)
 			want := s == own && (role == identity.Settlement || role == identity.Operator)
 			if err != nil || ok != want || ok && string(text) != "anna" {
 				t.Errorf("%s, own authority %t: %q, %t, %v", role, s == own, text, ok, err)
 			}
-			if _, ok := verifier.VerifyStaffText(bytes.Replace(signed, []byte("anna"), []byte("otto"), 1)); ok {
+			if _, ok := verifier.VerifyStaffToken(bytes.Replace(signed, []byte("anna"), []byte("otto"), 1)); ok {
 				t.Errorf("%s: a changed text is accepted", role)
 			}
 		}

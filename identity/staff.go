@@ -9,20 +9,20 @@ import (
 
 // Sessions and sign-in links of staff are signed with a certificate. The cluster secret is not enough, because edge
 // frontends have it too. The format is DER and not a JWT, so that a chain of certificates fits into a cookie.
-type signedText struct {
+type staffToken struct {
 	Text, Chain, Signature []byte
 	At                     int64 // Unix seconds
 }
 
-// StaffTextLife is how long VerifyStaffText accepts a signature, even after its certificate has expired.
-const StaffTextLife = 24 * time.Hour
+// StaffTokenLife is how long VerifyStaffToken accepts a signature, even after its certificate has expired.
+const StaffTokenLife = 24 * time.Hour
 
 // signed returns the bytes to sign. The prefix keeps them from being mistaken for a JWT or a TLS handshake message.
-func (s *signedText) signed() string { return fmt.Sprintf("holdfast staff %d %s", s.At, s.Text) }
+func (s *staffToken) signed() string { return fmt.Sprintf("holdfast staff %d %s", s.At, s.Text) }
 
-// SignStaffText returns the text with this program's signature and certificates. It fails for an unsupported key.
-func (i *Identity) SignStaffText(text []byte) ([]byte, error) {
-	own, s := i.current.Load().svid, signedText{Text: text, At: time.Now().Unix()}
+// SignStaffToken returns the text with this program's signature and certificates. It fails for an unsupported key.
+func (i *Identity) SignStaffToken(text []byte) ([]byte, error) {
+	own, s := i.current.Load().svid, staffToken{Text: text, At: time.Now().Unix()}
 	for _, c := range own.Certificates {
 		s.Chain = append(s.Chain, c.Raw...)
 	}
@@ -36,11 +36,11 @@ func (i *Identity) SignStaffText(text []byte) ([]byte, error) {
 	return asn1.Marshal(s)
 }
 
-// VerifyStaffText returns the text if a settlement frontend or an operator has signed it, with a certificate that was
+// VerifyStaffToken returns the text if a settlement frontend or an operator has signed it, with a certificate that was
 // valid then and is not revoked.
-func (i *Identity) VerifyStaffText(signed []byte) (text []byte, ok bool) {
-	var s signedText
-	if _, err := asn1.Unmarshal(signed, &s); err != nil || time.Since(time.Unix(s.At, 0)).Abs() > StaffTextLife {
+func (i *Identity) VerifyStaffToken(signed []byte) (text []byte, ok bool) {
+	var s staffToken
+	if _, err := asn1.Unmarshal(signed, &s); err != nil || time.Since(time.Unix(s.At, 0)).Abs() > StaffTokenLife {
 		return nil, false
 	}
 	certs, err := x509.ParseCertificates(s.Chain)

@@ -35,11 +35,11 @@ type dstResult struct {
 
 // dstFailure is a seed whose plan violated a check, with the smallest plan that violates the same check.
 type dstFailure struct {
-	Seed     uint64        `json:"seed"`
-	Violated dst.Violation `json:"violated"`
-	Steps    int           `json:"steps"` // steps in the minimised plan
-	Story    []string      `json:"story"`
-	Plan     dst.Plan      `json:"plan"`
+	Seed        uint64        `json:"seed"`
+	Violated    dst.Violation `json:"violated"`
+	Steps       int           `json:"steps"` // steps in the minimised plan
+	Description []string      `json:"story"`
+	Plan        dst.Plan      `json:"plan"`
 }
 
 // One in every replayEvery seeds is run twice, to check that both runs produce the same trace.
@@ -132,7 +132,7 @@ func smallest(seed uint64, plan dst.Plan, violated dst.Violation) dstFailure {
 	if o.Violation != nil {
 		violated = *o.Violation
 	}
-	return dstFailure{Seed: seed, Violated: violated, Steps: len(small.Steps), Story: strings.Split(strings.TrimSpace(small.Describe()), "\n"), Plan: small}
+	return dstFailure{Seed: seed, Violated: violated, Steps: len(small.Steps), Description: strings.Split(strings.TrimSpace(small.Describe()), "\n"), Plan: small}
 }
 
 func (out *dstResult) print(to io.Writer, form string) error {
@@ -147,7 +147,7 @@ func (out *dstResult) print(to io.Writer, form string) error {
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(to, "\nseed %d: %s\n  %s\n  as a file for --plan: %s\n", f.Seed, f.Violated, strings.Join(f.Story, "\n  "), plan)
+		fmt.Fprintf(to, "\nseed %d: %s\n  %s\n  as a file for --plan: %s\n", f.Seed, f.Violated, strings.Join(f.Description, "\n  "), plan)
 	}
 	return nil
 }

@@ -111,7 +111,7 @@ func faultCases() []faultCase {
 		{fault: faultinject.RefundLost, dst: true, checks: []string{"money", "machine", "invariants", "archive", "liveness"}, sim: checkouts, tests: []testSuite{fsmTests("TestPaymentScenarios"), paymentSuite}},
 		{fault: faultinject.EffectTwice, dst: true, checks: []string{"money"}, sim: checkouts, tests: []testSuite{settleTests("TestMoneyMatchesSeatsUnderRandomFaults", "TestRefunds", "TestBankDecisions")}},
 		{fault: faultinject.DrawSteered, checks: []string{"draw", "queue"}, sim: queues, tests: []testSuite{modelSuite}, processes: &processTarget{workloads: []string{"queue"}}},
-		{fault: faultinject.PlaceLost, checks: append([]string{"fairness", "answers"}, stateChecks...), sim: queues, tests: []testSuite{replicaSuite, modelSuite}, processes: &processTarget{workloads: []string{"queue"}, nemeses: []string{kill}}},
+		{fault: faultinject.QueueEntryLost, checks: append([]string{"fairness", "answers"}, stateChecks...), sim: queues, tests: []testSuite{replicaSuite, modelSuite}, processes: &processTarget{workloads: []string{"queue"}, nemeses: []string{kill}}},
 		{fault: faultinject.Overtaking, checks: []string{"fairness", "draw", "queue"}, sim: queues, tests: []testSuite{drawTests("TestArrivalDoesNotHelp", "TestHashesAreWhatTheDocumentationSays"), modelSuite},
 			processes: &processTarget{workloads: []string{"queue"}}},
 		{fault: faultinject.MapOrder, dst: true, checks: append([]string{"feed", "restore"}, stateChecks...), tests: []testSuite{fsmTests("TestHoldsExpireInOrderOfDeadlineAndId"), replicaSuite}, sim: cuts,

@@ -46,7 +46,7 @@ func testLevels() []testLevel {
 		{name: "dst", covers: func(r *faultCase) bool { return r.dst }, run: runDST},
 		{name: "sim", covers: func(r *faultCase) bool { return r.sim != nil }, run: runSim},
 		{name: "run", covers: func(r *faultCase) bool { return r.processes != nil }, run: runProcesses("auto", onRun)},
-		{name: "crashfs", covers: func(r *faultCase) bool { return r.crashfs != nil }, run: runProcesses("crashfs", onCrashfs), unavailable: crashfs.Missing},
+		{name: "crashfs", covers: func(r *faultCase) bool { return r.crashfs != nil }, run: runProcesses("crashfs", onCrashfs), unavailable: crashfs.CheckSupported},
 	}
 }
 

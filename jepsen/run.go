@@ -128,7 +128,7 @@ func selectByName[T any](flag, value string, all []T, name func(T) string) (some
 
 // namespaces reports whether each member gets a network namespace. Otherwise all members use the loopback interface.
 func namespaces(value string, log *slog.Logger) (bool, error) {
-	why := cluster.Privileged()
+	why := cluster.CheckNamespaces()
 	switch {
 	case value == "loopback":
 		return false, nil

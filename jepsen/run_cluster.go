@@ -243,7 +243,7 @@ func (l *clusterRun) workloadShop() *workload.Shop {
 		return nil
 	}
 	return &workload.Shop{Frontends: l.shop.Addresses(), Provider: l.shop.Provider(), Account: cluster.ShopAccount, Reconcile: l.shop.Reconcile, Act: l.shop.Act,
-		Books: func() (all []history.Charge, err error) {
+		Payments: func() (all []history.Charge, err error) {
 			charges, err := l.shop.Charges()
 			for _, c := range charges {
 				key, bad := payment.ParseKey(c.Key)

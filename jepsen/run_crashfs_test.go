@@ -15,7 +15,7 @@ import (
 // Acknowledged sales are lost, and the checks must report that. The log is in bbolt, because nodes with the
 // write-ahead log notice the loss themselves and refuse to start.
 func TestMissingSyncsAreDetected(t *testing.T) {
-	if err := crashfs.Missing(); err != nil || testing.Short() {
+	if err := crashfs.CheckSupported(); err != nil || testing.Short() {
 		t.Skipf("needs real processes and a crashfs file system: %v", err)
 	}
 	o := runOptions{duration: 5 * time.Second, round: 5 * time.Second, nemeses: "power-cut-all", workloads: "seats", seed: 3, members: 3,

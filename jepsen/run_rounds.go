@@ -133,8 +133,8 @@ func panicOnStuckFaults(names []string) {
 func (r *runner) faultScale() float64 {
 	need := time.Duration(0)
 	for _, f := range r.faults {
-		if need += time.Second; f.Lasts > 0 {
-			need += f.Lasts
+		if need += time.Second; f.DurationMax > 0 {
+			need += f.DurationMax
 		} else {
 			need += nemesis.DurationDefault
 		}

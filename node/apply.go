@@ -81,7 +81,7 @@ func (m salesMachine) changes() []fsm.Change { return m.Changes() }
 func (m salesMachine) stateView() stateView  { return m.StateView() }
 func (m salesMachine) dedupUsage() usage {
 	s := m.Stats()
-	return usage{s.Remembered, s.RememberedMax}
+	return usage{s.DedupEntries, s.DedupEntriesMax}
 }
 
 type directoryMachine struct{ *directory.Machine }
@@ -190,7 +190,7 @@ func (r *applier) applyToMachine(l *raft.Log) (at holdfast.LogPosition, halt *ha
 	}()
 	r.output.Reset()
 	if faultinject.Active(faultinject.SnapshotShort) {
-		keepBefore(r)
+		savePreviousView(r)
 	}
 	r.machine.Apply(l.Index, l.Data, &r.output)
 	if got, want := len(r.output.Ends), command.CountOf(l.Data); r.output.Answer && got != want {

@@ -30,8 +30,8 @@ import (
 // Only one member writes the configuration, although the Raft library allows all of them to. If a member lost its data
 // at that moment, two members could write configurations with different ids, which Raft would treat as the same entry.
 
-// decision is the next step of a node without a cluster.
-type decision struct {
+// bootstrapStep is the next step of a node without a cluster.
+type bootstrapStep struct {
 	Cluster      string                // if not empty: the id of the node's cluster, to be saved
 	RestoreEpoch holdfast.RestoreEpoch // the cluster's restore epoch
 	Version      uint8                 // cluster version; for a new cluster, the newest that all founders support
@@ -39,29 +39,29 @@ type decision struct {
 	Waiting      string                // if Cluster is empty: what the node is waiting for
 }
 
-// decide picks the node's next bootstrap step from the members' answers; all[0] is this node. It is a pure function, so
-// that tests can check that all members agree.
-func decide(all []transport.Peer, timing Timing) decision {
+// nextBootstrapStep picks the node's next bootstrap step from the members' answers; all[0] is this node. It is a pure
+// function, so that tests can check that all members agree.
+func nextBootstrapStep(all []transport.Peer, timing Timing) bootstrapStep {
 	self := all[0].PeerInfo
 	if d, found := findCluster(self, all[1:]); found {
 		return d
 	}
 	if self.Expect == 0 {
-		return decision{Waiting: "for a peer that belongs to a cluster"}
+		return bootstrapStep{Waiting: "for a peer that belongs to a cluster"}
 	}
 	for _, peer := range all[1:] {
 		switch {
 		case !peer.Reachable(timing.PeerPoll):
-			return decision{Waiting: "for an answer of " + peer.Address}
+			return bootstrapStep{Waiting: "for an answer of " + peer.Address}
 		case peer.Expect != self.Expect || peer.Shards != self.Shards || !slices.Equal(peer.Peers, self.Peers):
-			return decision{Waiting: fmt.Sprintf("for %s to be started with the same peers, shards and bootstrap-expect as this node", peer.Address)}
+			return bootstrapStep{Waiting: fmt.Sprintf("for %s to be started with the same peers, shards and bootstrap-expect as this node", peer.Address)}
 		}
 	}
 	if len(all) != self.Expect {
-		return decision{Waiting: fmt.Sprintf("for %d members, of which %d are named as peers", self.Expect, len(all))}
+		return bootstrapStep{Waiting: fmt.Sprintf("for %d members, of which %d are named as peers", self.Expect, len(all))}
 	}
 	if self.Address != self.Peers[0] {
-		return decision{Waiting: "for " + self.Peers[0] + " to create the cluster"}
+		return bootstrapStep{Waiting: "for " + self.Peers[0] + " to create the cluster"}
 	}
 	var members []storage.Member
 	var ids []string
@@ -73,22 +73,22 @@ func decide(all []transport.Peer, timing Timing) decision {
 	slices.SortFunc(members, func(a, b storage.Member) int { return strings.Compare(a.ID, b.ID) })
 	slices.Sort(ids)
 	if len(slices.Compact(slices.Clone(ids))) != len(ids) {
-		return decision{Waiting: "for the peers to be different nodes: two addresses lead to the same one"}
+		return bootstrapStep{Waiting: "for the peers to be different nodes: two addresses lead to the same one"}
 	}
 	sum := sha256.Sum256([]byte(strings.Join(ids, "\n")))
-	return decision{Cluster: "hf-" + hex.EncodeToString(sum[:8]), Founders: members, Version: version} // unique, because the ids contain random parts
+	return bootstrapStep{Cluster: "hf-" + hex.EncodeToString(sum[:8]), Founders: members, Version: version} // unique, because the ids contain random parts
 }
 
 // findCluster returns the cluster of the peers, if they have one.
-func findCluster(self transport.PeerInfo, others []transport.Peer) (d decision, found bool) {
+func findCluster(self transport.PeerInfo, others []transport.Peer) (d bootstrapStep, found bool) {
 	for _, peer := range others {
 		switch {
 		case !peer.Known || peer.Cluster == "":
 			continue
 		case peer.Shards != self.Shards:
-			return decision{Waiting: fmt.Sprintf("to be started with %d shards, as %s", peer.Shards, peer.Address)}, true
+			return bootstrapStep{Waiting: fmt.Sprintf("to be started with %d shards, as %s", peer.Shards, peer.Address)}, true
 		case d.Cluster != "" && d.Cluster != peer.Cluster:
-			return decision{Waiting: fmt.Sprintf("for the peers to be of one cluster: they name %s and %s", d.Cluster, peer.Cluster)}, true
+			return bootstrapStep{Waiting: fmt.Sprintf("for the peers to be of one cluster: they name %s and %s", d.Cluster, peer.Cluster)}, true
 		}
 		if peer.RestoreEpoch > d.RestoreEpoch {
 			d.Version = 0 // a restore can go back to an earlier version

@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/transport"
 )
 
-// hellos returns the peer info of the members of a future cluster, with the addresses a:1, b:1, …
-func hellos(n int) []transport.Peer {
+// peerInfos returns the peer info of the members of a future cluster, with the addresses a:1, b:1, …
+func peerInfos(n int) []transport.Peer {
 	var all []transport.Peer
 	var addresses []string
 	for i := range n {
@@ -36,9 +36,9 @@ func from(all []transport.Peer, i int) []transport.Peer {
 
 func TestExactlyOneMemberCreatesTheCluster(t *testing.T) {
 	for n := 1; n <= 5; n++ {
-		all := hellos(n)
+		all := peerInfos(n)
 		for i := range all {
-			d := node.Decide(from(all, i), node.DefaultTiming())
+			d := node.NextBootstrapStep(from(all, i), node.DefaultTiming())
 			if i > 0 {
 				if d.Cluster != "" || d.Founders != nil || !strings.Contains(d.Waiting, "a:1") {
 					t.Errorf("member %d of %d: %+v", i, n, d)
@@ -49,7 +49,7 @@ func TestExactlyOneMemberCreatesTheCluster(t *testing.T) {
 				t.Errorf("the first of %d: %+v", n, d)
 			}
 			all[n-1].ID = "z-another"
-			if again := node.Decide(from(all, i), node.DefaultTiming()); again.Cluster == d.Cluster {
+			if again := node.NextBootstrapStep(from(all, i), node.DefaultTiming()); again.Cluster == d.Cluster {
 				t.Error("other members are the same cluster")
 			}
 		}
@@ -71,20 +71,20 @@ func TestAMemberWithoutClusterWaits(t *testing.T) {
 		"two clusters":              {func(all []transport.Peer) { all[1].Cluster, all[2].Cluster = "hf-1", "hf-2" }, "for the peers to be of one cluster"},
 		"a cluster of other shards": {func(all []transport.Peer) { all[1].Cluster, all[1].Shards = "hf-1", 7 }, "to be started with 7 shards"},
 	} {
-		all := hellos(3)
+		all := peerInfos(3)
 		c.change(all)
-		if d := node.Decide(all, node.DefaultTiming()); d.Cluster != "" || d.Founders != nil || !strings.Contains(d.Waiting, c.want) {
+		if d := node.NextBootstrapStep(all, node.DefaultTiming()); d.Cluster != "" || d.Founders != nil || !strings.Contains(d.Waiting, c.want) {
 			t.Errorf("%s: %+v, want to wait %s", name, d, c.want)
 		}
 	}
 }
 
 func TestMemberJoinsExistingCluster(t *testing.T) {
-	all := hellos(3)
+	all := peerInfos(3)
 	all[1].Cluster, all[2].Known = "hf-1", false
 	for _, expect := range []int{0, 3} {
 		all[0].Expect = expect
-		if d := node.Decide(all, node.DefaultTiming()); d.Cluster != "hf-1" || d.Founders != nil {
+		if d := node.NextBootstrapStep(all, node.DefaultTiming()); d.Cluster != "hf-1" || d.Founders != nil {
 			t.Errorf("%+v", d)
 		}
 	}
@@ -95,7 +95,7 @@ func TestMemberJoinsExistingCluster(t *testing.T) {
 func TestAtMostOneClusterIsCreated(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(2, 5).Draw(t, "members")
-		all := hellos(n)
+		all := peerInfos(n)
 		clusters := map[string]bool{}
 		for step := range rapid.IntRange(1, 40).Draw(t, "steps") {
 			i := rapid.IntRange(0, n-1).Draw(t, "member")
@@ -110,7 +110,7 @@ func TestAtMostOneClusterIsCreated(t *testing.T) {
 			for j := 1; j < n; j++ {
 				seen[j].Known = rapid.Bool().Draw(t, "answers")
 			}
-			d := node.Decide(seen, node.DefaultTiming())
+			d := node.NextBootstrapStep(seen, node.DefaultTiming())
 			if all[i].Cluster = d.Cluster; d.Founders != nil {
 				clusters[d.Cluster] = true
 			}

@@ -131,7 +131,7 @@ func (c *cluster) awaitReady() {
 
 // leader returns the index of the node that leads and serves a shard, or -1.
 func (c *cluster) leader(shard holdfast.ShardID) int {
-	return slices.IndexFunc(c.nodes, func(n *node.Node) bool { return n != nil && n.Leads(shard) })
+	return slices.IndexFunc(c.nodes, func(n *node.Node) bool { return n != nil && n.IsLeader(shard) })
 }
 
 func (c *cluster) awaitLeader(shard holdfast.ShardID) int {

@@ -67,7 +67,7 @@ func (p *proposer) answerEntry(e *entry, at holdfast.LogPosition, out *command.O
 		return
 	}
 	if faultinject.Active(faultinject.EarlyAck) {
-		answered.Store(p, at.Clock)
+		lastAnswerClocks.Store(p, at.Clock)
 	}
 	results := append([]byte(nil), out.Results...)
 	from, slot := uint32(0), 0

@@ -58,7 +58,7 @@ func TestAcknowledgedDataIsOnDisk(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			for _, acks := range crashes(c.lost == "") {
 				told, disk := killedAfter(t, acks, c.plant, c.overlook)
-				err := whatIsLost(t, disk, told)
+				err := checkAckedWrites(t, disk, told)
 				switch {
 				case c.lost == "" && err != nil:
 					t.Errorf("after %d acknowledgements: %v", acks, err)
@@ -80,11 +80,11 @@ func crashes(asItIs bool) []int {
 
 // acknowledge is the body of the traced process. It performs every kind of write that a node does, and prints each one
 // once it is acknowledged.
-func acknowledge(t *testing.T, dir, plant string) {
-	store := map[bool]disk.LogStore{true: disk.WAL, false: disk.Bolt}[plant == ""]
+func acknowledge(t *testing.T, dir, fault string) {
+	store := map[bool]disk.LogStore{true: disk.WAL, false: disk.Bolt}[fault == ""]
 	disk, err := disk.OpenFolderWith(dir, func() disk.LogStore { return store })
 	must(t, err)
-	if plant == "nosync" {
+	if fault == "nosync" {
 		disk = noSync{disk, dir}
 	}
 	s, err := storage.Open(storage.Config{Disk: disk, Name: "n1", Shards: 1, Headroom: 1 << 16, Log: slog.New(slog.DiscardHandler)})
@@ -138,12 +138,12 @@ type noSyncStore struct{ *raftboltdb.BoltStore }
 
 func (noSyncStore) SyncsPerChange() int { return 0 }
 
-// told maps each kind of write to the last one that the process acknowledged.
-type told map[string]string
+// ackedWrites maps each kind of write to the last one that the process acknowledged.
+type ackedWrites map[string]string
 
 // killedAfter runs the process until it has printed acks acknowledgements, and kills it. It returns the last
 // acknowledgements and the folder as it is after the crash.
-func killedAfter(t *testing.T, acks int, plant string, overlook func(string, bool) bool) (told, string) {
+func killedAfter(t *testing.T, acks int, plant string, overlook func(string, bool) bool) (ackedWrites, string) {
 	t.Helper()
 	dir := t.TempDir()
 	cmd := exec.Command(os.Args[0], "-test.run=^TestAcknowledgedDataIsOnDisk$")
@@ -152,7 +152,7 @@ func killedAfter(t *testing.T, acks int, plant string, overlook func(string, boo
 	must(t, err)
 	cmd.Stdout, cmd.Stderr = w, os.Stderr
 
-	var said told
+	var said ackedWrites
 	var fault error
 	tr := newTracer(filepath.Join(dir, "node"), overlook)
 	var reading sync.WaitGroup
@@ -169,8 +169,8 @@ func killedAfter(t *testing.T, acks int, plant string, overlook func(string, boo
 }
 
 // listen reads the acknowledgements of the process, and kills it after the given number.
-func listen(out io.Reader, acks int, tr *tracer) (said told, fault error) {
-	said = told{}
+func listen(out io.Reader, acks int, tr *tracer) (said ackedWrites, fault error) {
+	said = ackedWrites{}
 	for lines := bufio.NewScanner(out); lines.Scan() && acks > 0; {
 		var kind, value string
 		switch {
@@ -197,8 +197,8 @@ func listen(out io.Reader, acks int, tr *tracer) (said told, fault error) {
 	return said, fault
 }
 
-// whatIsLost opens the crashed folder as a node would, and returns an error if an acknowledged write is missing.
-func whatIsLost(t *testing.T, dir string, said told) error {
+// checkAckedWrites opens the crashed folder as a node would, and returns an error if an acknowledged write is missing.
+func checkAckedWrites(t *testing.T, dir string, said ackedWrites) error {
 	disk, err := disk.OpenFolder(dir)
 	must(t, err)
 	s, err := storage.Open(storage.Config{Disk: disk, Name: "n1", Shards: 1, Headroom: 1 << 16, Log: slog.New(slog.DiscardHandler), Fatal: func(error) {}})

@@ -11,7 +11,7 @@ import (
 
 // Exports for the tests in package node_test, which is external because package sim, which those tests use, imports
 // node.
-var Decide = decide
+var NextBootstrapStep = nextBootstrapStep
 
 // Limits overrides the limits on entries. Zero values keep the defaults.
 type Limits struct{ Depth, Bytes, Commands int }

@@ -87,7 +87,7 @@ func TestBatchesAreAnsweredOnceWhenLeadershipIsLost(t *testing.T) {
 				time.Sleep(time.Millisecond)
 			}
 		}
-		c.await("the old leader has stepped down", func() bool { return !c.nodes[old].Leads(shard) })
+		c.await("the old leader has stepped down", func() bool { return !c.nodes[old].IsLeader(shard) })
 		fresh := c.awaitLeader(shard)
 		time.Sleep(5 * time.Second)
 		unknown := 0
@@ -390,7 +390,7 @@ func TestLeaderWithStalledDiskIsReplaced(t *testing.T) {
 		if gap := time.Since(began); r[0].Outcome != holdfast.OK || gap > 2*time.Second {
 			t.Errorf("a claim got %v after %v", r[0].Outcome, gap)
 		}
-		if c.nodes[old].Leads(shard) || c.nodes[old].Ready() {
+		if c.nodes[old].IsLeader(shard) || c.nodes[old].Ready() {
 			t.Error("the member reports that it serves although its disk is stalled")
 		}
 		if s := c.nodes[old].Status(); s.Shards[shard].Role == "leader" || s.LastAppend < 600*time.Millisecond {
@@ -463,7 +463,7 @@ func TestLeaderWithFullDiskTransfersLeadership(t *testing.T) {
 			if refused > 2*time.Second {
 				t.Errorf("a claim waited for %v", refused)
 			}
-			if c.nodes[old].Leads(shard) {
+			if c.nodes[old].IsLeader(shard) {
 				t.Error("a member without free disk space leads")
 			}
 		}

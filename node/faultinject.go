@@ -26,7 +26,7 @@ func answerEarly(p *proposer, e *entry) {
 		return
 	}
 	index, slot, clock := p.raft.LastIndex()+1, uint32(0), holdfast.Clock(e.clockDelta)
-	if before, ok := answered.Load(p); ok {
+	if before, ok := lastAnswerClocks.Load(p); ok {
 		clock += before.(holdfast.Clock)
 	}
 	for i := range e.batches {
@@ -44,23 +44,23 @@ func answerEarly(p *proposer, e *entry) {
 	}
 }
 
-// answered contains, for each proposer, the hold clock at its last answer.
-var answered sync.Map
+// lastAnswerClocks contains, for each proposer, the hold clock at its last answer.
+var lastAnswerClocks sync.Map
 
-// early contains, for each applier, the state view from before the last entry. early and answered are not fields,
-// because production builds do not need them.
-var early sync.Map
+// previousViews contains, for each applier, the state view from before the last entry. early and answered are not
+// fields, because production builds do not need them.
+var previousViews sync.Map
 
-// keepBefore creates a view before an entry is applied. The caller holds the lock.
-func keepBefore(r *applier) {
-	if old, ok := early.Swap(r, r.machine.stateView()); ok {
+// savePreviousView creates a view before an entry is applied. The caller holds the lock.
+func savePreviousView(r *applier) {
+	if old, ok := previousViews.Swap(r, r.machine.stateView()); ok {
 		old.(stateView).Release()
 	}
 }
 
-// beforeLast returns the view from before the last entry instead of the view after it.
-func beforeLast(r *applier, after stateView) stateView {
-	before, ok := early.LoadAndDelete(r)
+// previousView returns the view from before the last entry instead of the view after it.
+func previousView(r *applier, after stateView) stateView {
+	before, ok := previousViews.LoadAndDelete(r)
 	if !ok {
 		return after
 	}

@@ -18,12 +18,12 @@ func TestWatcherNeverGetsAnOlderRevision(t *testing.T) {
 		event, shard := c.event("one", 100, command.Rules{ManyOpenHolds: true})
 		follower := c.nodes[(c.awaitLeader(shard)+1)%len(c.nodes)]
 		time.Sleep(time.Second) // until the follower has the event too
-		cut, _, err := follower.StateView(t.Context(), shard, true)
+		view, _, err := follower.StateView(t.Context(), shard, true)
 		must(t, err)
 		var older bytes.Buffer
-		_, err = cut.WriteTo(&older)
+		_, err = view.WriteTo(&older)
 		must(t, err)
-		cut.Release()
+		view.Release()
 
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()

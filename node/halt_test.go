@@ -25,14 +25,14 @@ func haltCause(c *cluster) []byte {
 
 func TestFailedAssertionHaltsOnlyItsShard(t *testing.T) {
 	inCluster(t, 3, node.Config{Shards: 2, Timing: node.Timing{RebalanceInterval: time.Hour}}, func(t *testing.T, c *cluster) {
-		one, sick := c.event("one", 100, command.Rules{})
+		one, faulty := c.event("one", 100, command.Rules{})
 		two, well := c.event("two", 100, command.Rules{})
-		if sick == well {
+		if faulty == well {
 			t.Fatal("both events are on one shard")
 		}
-		leader := c.awaitLeader(sick)
-		c.nodes[leader].Propose(sick, haltCause(c))
-		halted := func(n *node.Node) bool { return n.Status().Shards[sick].Role == "halted" }
+		leader := c.awaitLeader(faulty)
+		c.nodes[leader].Propose(faulty, haltCause(c))
+		halted := func(n *node.Node) bool { return n.Status().Shards[faulty].Role == "halted" }
 		c.await("a majority has halted", func() bool { // the third member does not learn that the entry is committed
 			return len(slices.DeleteFunc(slices.Clone(c.nodes), func(n *node.Node) bool { return !halted(n) })) >= 2
 		})
@@ -40,27 +40,27 @@ func TestFailedAssertionHaltsOnlyItsShard(t *testing.T) {
 			if !halted(n) {
 				continue
 			}
-			r := submit(n, sick, c.hold(sick, one, 1, 5))
-			if !errors.Is(r.Err, holdfast.Halted) || !strings.Contains(r.Err.Error(), "shard "+sick.String()) {
+			r := submit(n, faulty, c.hold(faulty, one, 1, 5))
+			if !errors.Is(r.Err, holdfast.Halted) || !strings.Contains(r.Err.Error(), "shard "+faulty.String()) {
 				t.Errorf("a claim on the halted shard got %v", r.Err)
 			}
-			if _, err := n.Read(t.Context(), sick, true, func(*fsm.Machine) {}); !errors.Is(err, holdfast.Halted) {
+			if _, err := n.Read(t.Context(), faulty, true, func(*fsm.Machine) {}); !errors.Is(err, holdfast.Halted) {
 				t.Errorf("a read on the halted shard got %v", err)
 			}
-			if err := n.Watch(t.Context(), sick, one, 0, func(node.Changes) error { return nil }); !errors.Is(err, holdfast.Halted) {
+			if err := n.Watch(t.Context(), faulty, one, 0, func(node.Changes) error { return nil }); !errors.Is(err, holdfast.Halted) {
 				t.Errorf("a watcher of the halted shard got %v", err)
 			}
 			if n.Ready() {
 				t.Error("the node reports that it is ready")
 			}
-			if s := n.Status().Shards[sick]; s.AppliedIndex != 0 || s.Halted == "" {
+			if s := n.Status().Shards[faulty]; s.AppliedIndex != 0 || s.Halted == "" {
 				t.Errorf("status %+v", s)
 			}
 		}
 		if r, _ := c.do(well, c.hold(well, two, 1, 5)); r[0].Outcome != holdfast.OK {
 			t.Errorf("the other shard: %+v", r[0])
 		}
-		checkEvidence(t, c, leader, sick)
+		checkEvidence(t, c, leader, faulty)
 
 		// The entry does not count as applied: after a restart the shard halts at it again, and the other shard still
 		// serves.

@@ -55,7 +55,7 @@ func (g *group) runLeaderTasks(ctx context.Context) {
 		case <-second.C:
 			checkQueues = true
 		case <-g.taskSignal:
-			followersAcked = time.After(g.slowAppend() / fasterBy)
+			followersAcked = time.After(g.slowAppend() / fasterDiskFactor)
 		case <-followersAcked:
 		case t := <-g.transfers:
 			g.runTransfer(ctx, t, g.clock.Monotonic())

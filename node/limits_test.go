@@ -10,7 +10,7 @@ import (
 )
 
 func TestStrictReadsAreLimited(t *testing.T) {
-	b := newBench(t)
+	b := newProposerFixture(t)
 	b.setLeading(true) // the barrier is not applied yet, so readers wait
 	c := make(chan error, readersMax)
 	for range readersMax {
@@ -27,20 +27,20 @@ func TestStrictReadsAreLimited(t *testing.T) {
 	}
 }
 
-// heldCut is a view whose hash the test can delay.
-type heldCut struct {
+// blockingView is a view whose hash the test can delay.
+type blockingView struct {
 	stateView
 	hash     chan struct{}
 	released chan struct{}
 }
 
-func (c heldCut) Digest() [32]byte { <-c.hash; return [32]byte{1} }
-func (c heldCut) Release()         { c.released <- struct{}{} }
+func (c blockingView) Digest() [32]byte { <-c.hash; return [32]byte{1} }
+func (c blockingView) Release()         { c.released <- struct{}{} }
 
 func TestStateHashesAreLimited(t *testing.T) {
 	var hashing sync.WaitGroup
 	m := stateHashes{busy: &hashing}
-	c := heldCut{hash: make(chan struct{}), released: make(chan struct{}, stateHashesMax+2)}
+	c := blockingView{hash: make(chan struct{}), released: make(chan struct{}, stateHashesMax+2)}
 	for i := range uint64(stateHashesMax) {
 		m.compute(i+1, c)
 	}

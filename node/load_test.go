@@ -6,7 +6,7 @@ import (
 )
 
 func TestLoadMeasuresLatencyFromQueueToAnswer(t *testing.T) {
-	b := newBench(t).serve()
+	b := newProposerFixture(t).serve()
 	b.takeLoad()
 	offer := func(count int) {
 		if err := b.submit(b.batch(count)); err != nil {

@@ -331,10 +331,10 @@ func TestDrainedNodeDoesNotLead(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		leader := c.awaitLeader(1)
 		c.nodes[leader].Drain(true)
-		c.await("the node leads nothing", func() bool { return !c.nodes[leader].Leads(0) && !c.nodes[leader].Leads(1) })
+		c.await("the node leads nothing", func() bool { return !c.nodes[leader].IsLeader(0) && !c.nodes[leader].IsLeader(1) })
 		for range 60 {
 			time.Sleep(time.Second)
-			if c.nodes[leader].Leads(1) {
+			if c.nodes[leader].IsLeader(1) {
 				t.Fatal("the drained node leads again")
 			}
 		}
@@ -388,7 +388,7 @@ func TestClusterContinuesWithTheLastMember(t *testing.T) {
 		c.open(1)
 		for range 100 {
 			time.Sleep(100 * time.Millisecond)
-			if c.nodes[0].Leads(shard) || c.nodes[1].Leads(shard) {
+			if c.nodes[0].IsLeader(shard) || c.nodes[1].IsLeader(shard) {
 				t.Fatal("members with old data continue the old cluster")
 			}
 		}

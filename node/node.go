@@ -244,11 +244,11 @@ func (n *Node) runBootstrap(ctx context.Context) {
 	ticker := time.NewTicker(n.cfg.Timing.PeerPoll / 4)
 	defer ticker.Stop()
 	for n.storage.Identity().Cluster == "" {
-		d := decide(n.configuredPeers(), n.cfg.Timing)
+		d := nextBootstrapStep(n.configuredPeers(), n.cfg.Timing)
 		if skew := n.peers.ClockSkewError(); skew != nil && d.Founders != nil {
 			// Do not bootstrap with a skewed clock: this node could not lead, and no other member would have the first
 			// configuration.
-			d = decision{Waiting: skew.Error()}
+			d = bootstrapStep{Waiting: skew.Error()}
 		}
 		n.mu.Lock()
 		n.waitingFor = d.Waiting

@@ -35,21 +35,21 @@ func BenchmarkDepth(b *testing.B) {
 	}
 }
 
-// flight tracks one batch until its outcome is known.
-type flight struct {
+// pendingBatch tracks one batch until its outcome is known.
+type pendingBatch struct {
 	commands []byte
 	count    int
 	start    time.Time
 	reply    node.Reply
 }
 
-func benchHolds(b *testing.B, size, flying int, limits node.Limits) {
+func benchHolds(b *testing.B, size, inFlight int, limits node.Limits) {
 	c := loopback(b, limits)
 	defer c.closeAll()
 	l := newLoad(b, c)
 	b.ResetTimer()
 	began, used := time.Now(), cpuTime(b)
-	waits := l.run(b.N, size, flying)
+	waits := l.run(b.N, size, inFlight)
 	elapsed := time.Since(began)
 	used = cpuTime(b) - used
 	b.StopTimer()
@@ -122,18 +122,18 @@ func newLoad(b *testing.B, c *cluster) *commitLoad {
 	return l
 }
 
-// run submits holds in batches until all have an outcome. size is the batch size and flying the number of concurrent
+// run submits holds in batches until all have an outcome. size is the batch size and inFlight the number of concurrent
 // batches. It returns the sorted latencies.
-func (l *commitLoad) run(holds, size, flying int) (waits []time.Duration) {
-	done := make(chan *flight, flying)
-	submit := func(f *flight) {
+func (l *commitLoad) run(holds, size, inFlight int) (waits []time.Duration) {
+	done := make(chan *pendingBatch, inFlight)
+	submit := func(f *pendingBatch) {
 		l.leader.Submit(node.Batch{Shard: l.shard, Commands: f.commands, Count: f.count, Done: func(r node.Reply) {
 			f.reply = r
 			done <- f
 		}})
 	}
 	for sent, answered := 0, 0; answered < holds; {
-		for ; sent < holds && sent-answered < size*flying; sent += min(size, holds-sent) {
+		for ; sent < holds && sent-answered < size*inFlight; sent += min(size, holds-sent) {
 			f := l.pack(min(size, holds-sent))
 			submit(f)
 		}
@@ -151,8 +151,8 @@ func (l *commitLoad) run(holds, size, flying int) (waits []time.Duration) {
 	return waits
 }
 
-func (l *commitLoad) pack(count int) *flight {
-	f := &flight{count: count, start: time.Now(), commands: make([]byte, 0, count*64)}
+func (l *commitLoad) pack(count int) *pendingBatch {
+	f := &pendingBatch{count: count, start: time.Now(), commands: make([]byte, 0, count*64)}
 	for range count {
 		l.next++
 		h := command.Hold{Selections: []command.SeatSelection{{Kind: command.SelectSeats, Count: 1, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(l.next / 2 % loadSeats)}}}}

@@ -47,7 +47,7 @@ type Leased struct {
 	LogPosition  holdfast.LogPosition
 	Cluster      string
 	RestoreEpoch holdfast.RestoreEpoch
-	For          time.Duration // how long the worker may keep the effects
+	ValidFor     time.Duration // how long the worker may keep the effects
 	Effects      []fsm.EffectView
 }
 
@@ -90,7 +90,7 @@ func (g *group) leaseEffects(q outbox.Query) (given Leased, err error) {
 		return given, err
 	}
 	defer o.mu.Unlock()
-	given.For = outbox.LeaseFor
+	given.ValidFor = outbox.LeaseTTL
 	given.LogPosition, err = g.applier.view(func(m machine) {
 		seats := m.(salesMachine).Machine
 		given.RestoreEpoch, _ = seats.RestoreEpoch()

@@ -180,9 +180,9 @@ func TestKeysAndErasuresSurviveCrashes(t *testing.T) {
 			for n := range 3 * round { // whether they were acknowledged or not
 				wrapped := personKey(n).Wrapped
 				_, err := c.nodes[0].PersonKeys().Get(personKey(n).Hold, personKey(n).Salt)
-				if forgotten := errors.Is(err, holdfast.ErrErased); gone[n] && !forgotten {
+				if erased := errors.Is(err, holdfast.ErrErased); gone[n] && !erased {
 					t.Fatalf("round %d: erased key %d is %v", round, n, err)
-				} else if forgotten && strings.Contains(files, string(wrapped[:])) {
+				} else if erased && strings.Contains(files, string(wrapped[:])) {
 					t.Fatalf("round %d: key %d was erased, but is on disk", round, n)
 				}
 			}

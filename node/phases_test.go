@@ -58,7 +58,7 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 		assign.ID = c.id(holdfast.Directory)
 		r, _ := c.do(holdfast.Directory, assign)
 		cr := &crowd{cluster: c, t: t, event: r[0].Event, shard: r[0].Shard}
-		c.await("the event exists", func() bool { _, ok := cr.line(); return ok })
+		c.await("the event exists", func() bool { _, ok := cr.queueView(); return ok })
 		var codes []holdfast.AccessCode
 		for i := range 20 {
 			codes = append(codes, command.AccessCodeOf(fmt.Sprint("member ", i)))
@@ -68,7 +68,7 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 		}
 		state := func(when string, queue holdfast.QueueState, sale holdfast.SaleState, free int) fsm.QueueView {
 			t.Helper()
-			v, _ := cr.line()
+			v, _ := cr.queueView()
 			if v.State != queue || cr.sale() != sale || int(v.Units[holdfast.Free]) != free {
 				t.Errorf("%s: the queue is %s, the sale %s, and %d seats are free; want %s, %s and %d", when, v.State, cr.sale(), v.Units[holdfast.Free], queue, sale, free)
 			}
@@ -154,7 +154,7 @@ func best(count uint8) []command.SeatSelection {
 // buy lets the visitors who were called start a session and buy two seats. Each uses one of the access codes, until
 // they run out.
 func (c *crowd) buy(codes []holdfast.AccessCode) {
-	v, _ := c.line()
+	v, _ := c.queueView()
 	for i := range c.people {
 		p := &c.people[i]
 		if p.at = draw.Position(v.Seed, v.Cohort, p.number, p.key); p.step == 2 || p.at >= v.CalledUpTo {

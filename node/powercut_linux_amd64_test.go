@@ -43,9 +43,9 @@ var (
 const (
 	// powerRole tells a child process what to do: "serve" provides the file system with power failures, any other value is
 	// the folder in which the stores work.
-	powerRole = "HOLDFAST_TEST_POWER"
-	powerSeed = "HOLDFAST_TEST_POWER_SEED"
-	powerTold = "HOLDFAST_TEST_POWER_TOLD"
+	powerRole      = "HOLDFAST_TEST_POWER"
+	powerSeed      = "HOLDFAST_TEST_POWER_SEED"
+	powerConfirmed = "HOLDFAST_TEST_POWER_TOLD"
 )
 
 func TestPowerCuts(t *testing.T) {
@@ -96,10 +96,10 @@ func TestFirstStartSurvivesPowerCut(t *testing.T) {
 	every := max(1, 24/(*powerCuts)) // a short run tests some of the changes, a long run tests each
 	for nth := 1; nth <= 60; nth += every {
 		r := rand.New(rand.NewPCG(*powerFirst, uint64(nth)))
-		told, id, dir := promises{}, "", filepath.Join(d.Path(), fmt.Sprint("node", nth))
+		told, id, dir := confirmedWrites{}, "", filepath.Join(d.Path(), fmt.Sprint("node", nth))
 		_, err := workUntil(t, d, dir, nth, r, told, &id, true)
 		if err == nil {
-			err = brokenPromise(t, dir, told, &id)
+			err = findLostWrite(t, dir, told, &id)
 		}
 		if err == nil {
 			_, err = workUntil(t, d, dir, 100, r, told, &id, false)
@@ -116,7 +116,7 @@ func TestDataFoundAtStartIsDurable(t *testing.T) {
 	model, d := filepath.Join(t.TempDir(), "node"), powerDisk(t, "")
 	p, err := openPowerStores(model)
 	must(t, err)
-	told, id := promises{}, p.storage.Identity().ID
+	told, id := confirmedWrites{}, p.storage.Identity().ID
 	ack := func(kind string, n uint64, err error) { must(t, err); told[kind] = n }
 	r := rand.New(rand.NewPCG(3, 9))
 	for range 40 {
@@ -128,7 +128,7 @@ func TestDataFoundAtStartIsDurable(t *testing.T) {
 		must(t, copyUnsynced(dir, model))
 		p, err := openPowerStores(dir)
 		must(t, err)
-		now := promises{}
+		now := confirmedWrites{}
 		for kind, n := range told {
 			now[kind] = n
 		}
@@ -142,7 +142,7 @@ func TestDataFoundAtStartIsDurable(t *testing.T) {
 		_, err = d.Cut(seed)
 		must(t, errors.Join(err, d.Resume()))
 		_ = p.close() // its files no longer exist
-		if err := brokenPromise(t, dir, now, &id); err != nil {
+		if err := findLostWrite(t, dir, now, &id); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 		}
 	}
@@ -178,10 +178,10 @@ func copyUnsynced(to, from string) error {
 }
 
 // powerDisk returns a file system whose power can be cut, or skips the test.
-func powerDisk(t *testing.T, forget string) *crashfs.Disk {
+func powerDisk(t *testing.T, loseSyncs string) *crashfs.Disk {
 	t.Helper()
-	d, err := crashfs.Start(crashfs.Config{Dir: t.TempDir(), Command: []string{os.Args[0], "-test.run=^TestPowerCuts$"}, Env: []string{powerRole + "=serve"}, Forget: forget})
-	if errors.Is(err, crashfs.ErrNotHere) {
+	d, err := crashfs.Start(crashfs.Config{Dir: t.TempDir(), Command: []string{os.Args[0], "-test.run=^TestPowerCuts$"}, Env: []string{powerRole + "=serve"}, LoseSyncs: loseSyncs})
+	if errors.Is(err, crashfs.ErrUnsupported) {
 		t.Skipf("skipped: %v", err)
 	}
 	must(t, err)
@@ -189,10 +189,10 @@ func powerDisk(t *testing.T, forget string) *crashfs.Disk {
 	return d
 }
 
-// promises maps each kind of write to the last one that the process confirmed.
-type promises map[string]uint64
+// confirmedWrites maps each kind of write to the last one that the process confirmed.
+type confirmedWrites map[string]uint64
 
-func (p promises) String() (text string) {
+func (p confirmedWrites) String() (text string) {
 	for kind, n := range p {
 		text += fmt.Sprintf("%s %d ", kind, n)
 	}
@@ -201,14 +201,14 @@ func (p promises) String() (text string) {
 
 // underPowerCuts runs a process that performs all of a node's disk operations, and kills it or cuts the power at random
 // points. It returns the first confirmed write that was lost.
-func underPowerCuts(t *testing.T, forget string, cuts int, seed uint64) error {
+func underPowerCuts(t *testing.T, loseSyncs string, cuts int, seed uint64) error {
 	t.Helper()
-	d, r := powerDisk(t, forget), rand.New(rand.NewPCG(seed, 7))
+	d, r := powerDisk(t, loseSyncs), rand.New(rand.NewPCG(seed, 7))
 	var counts crashfs.Counts
-	told, id, kills, dir := promises{}, "", 0, ""
+	told, id, kills, dir := confirmedWrites{}, "", 0, ""
 	for i := range cuts {
 		if i%12 == 0 { // use a fresh disk, so that power failures also hit the initial setup
-			told, id, dir = promises{}, "", filepath.Join(d.Path(), fmt.Sprint("node", i))
+			told, id, dir = confirmedWrites{}, "", filepath.Join(d.Path(), fmt.Sprint("node", i))
 		}
 		for range r.IntN(3) {
 			kills++
@@ -219,7 +219,7 @@ func underPowerCuts(t *testing.T, forget string, cuts int, seed uint64) error {
 		var err error
 		counts, err = workUntil(t, d, dir, 1+r.IntN(1+r.IntN(300)), r, told, &id, true)
 		if err == nil {
-			err = brokenPromise(t, dir, told, &id)
+			err = findLostWrite(t, dir, told, &id)
 		}
 		if err != nil {
 			return fmt.Errorf("cut %d: %w", i+1, err)
@@ -230,12 +230,12 @@ func underPowerCuts(t *testing.T, forget string, cuts int, seed uint64) error {
 }
 
 // workUntil runs the process until the nth change of the disk and kills it. With cut it also cuts the power.
-func workUntil(t *testing.T, d *crashfs.Disk, dir string, nth int, r *rand.Rand, told promises, id *string, cut bool) (counts crashfs.Counts, err error) {
+func workUntil(t *testing.T, d *crashfs.Disk, dir string, nth int, r *rand.Rand, told confirmedWrites, id *string, cut bool) (counts crashfs.Counts, err error) {
 	t.Helper()
 	frozen := make(chan error, 1)
 	go func() { frozen <- d.FreezeAt(nth, 15*time.Second) }()
 	cmd := exec.Command(os.Args[0], "-test.run=^TestPowerCuts$")
-	cmd.Env = append(os.Environ(), powerRole+"="+dir, fmt.Sprintf("%s=%d", powerSeed, r.Uint64()), powerTold+"="+told.String())
+	cmd.Env = append(os.Environ(), powerRole+"="+dir, fmt.Sprintf("%s=%d", powerSeed, r.Uint64()), powerConfirmed+"="+told.String())
 	out, w, err := os.Pipe()
 	must(t, err)
 	cmd.Stdout, cmd.Stderr = w, w
@@ -244,7 +244,7 @@ func workUntil(t *testing.T, d *crashfs.Disk, dir string, nth int, r *rand.Rand,
 	heard := make(chan struct{})
 	go func() {
 		defer close(heard)
-		fault = hear(out, told, id)
+		fault = readConfirmations(out, told, id)
 	}()
 	must(t, <-frozen)
 	must(t, cmd.Process.Kill())
@@ -260,8 +260,8 @@ func workUntil(t *testing.T, d *crashfs.Disk, dir string, nth int, r *rand.Rand,
 	return counts, fault
 }
 
-// hear reads the confirmations of the process until it ends.
-func hear(out io.Reader, told promises, id *string) (fault error) {
+// readConfirmations reads the confirmations of the process until it ends.
+func readConfirmations(out io.Reader, told confirmedWrites, id *string) (fault error) {
 	for lines := bufio.NewScanner(out); lines.Scan(); {
 		var kind, name string
 		var n uint64
@@ -346,8 +346,8 @@ func workUnderPowerCuts(t *testing.T, dir string) {
 	if seed%3 == 0 {
 		powerLogStore = disk.Bolt
 	}
-	r, told := rand.New(rand.NewPCG(seed, 8)), promises{}
-	for fields := strings.Fields(os.Getenv(powerTold)); len(fields) > 0; fields = fields[2:] {
+	r, told := rand.New(rand.NewPCG(seed, 8)), confirmedWrites{}
+	for fields := strings.Fields(os.Getenv(powerConfirmed)); len(fields) > 0; fields = fields[2:] {
 		var n uint64
 		fmt.Sscan(fields[1], &n)
 		told[fields[0]] = n
@@ -366,7 +366,7 @@ func workUnderPowerCuts(t *testing.T, dir string) {
 }
 
 // doSomething does one random operation of a node on its disk, continuing from the last confirmed ones.
-func (p *powerStores) doSomething(t *testing.T, r *rand.Rand, told promises, ack func(string, uint64, error)) {
+func (p *powerStores) doSomething(t *testing.T, r *rand.Rand, told confirmedWrites, ack func(string, uint64, error)) {
 	switch r.IntN(9) {
 	case 0, 1, 2:
 		last, _, err := p.reached()
@@ -436,9 +436,9 @@ func powerState(at uint64) []byte {
 	return bytes.Repeat(fmt.Append(nil, "state at ", at, "\n"), 1+int(at)%3000)
 }
 
-// brokenPromise opens the folder after a power failure as a node would, and returns an error if a confirmed write is
+// findLostWrite opens the folder after a power failure as a node would, and returns an error if a confirmed write is
 // missing.
-func brokenPromise(t *testing.T, dir string, told promises, id *string) error {
+func findLostWrite(t *testing.T, dir string, told confirmedWrites, id *string) error {
 	t.Helper()
 	if *id == "" {
 		return nil // the process had not confirmed its identity yet
@@ -454,7 +454,7 @@ func brokenPromise(t *testing.T, dir string, told promises, id *string) error {
 	return errors.Join(err, p.close())
 }
 
-func (p *powerStores) check(told promises, id string) error {
+func (p *powerStores) check(told confirmedWrites, id string) error {
 	got := p.storage.Identity()
 	if got.ID != id {
 		return fmt.Errorf("it was %s, and is %s", id, got.ID)
@@ -538,7 +538,7 @@ func checkPowerArchive(dir string, confirmed uint64) error {
 }
 
 // checkPersons checks that every confirmed key is there, and that no file has an erased key.
-func (p *powerStores) checkPersons(dir string, told promises) error {
+func (p *powerStores) checkPersons(dir string, told confirmedWrites) error {
 	all := ""
 	paths, err := filepath.Glob(filepath.Join(dir, "persons", "keys-*"))
 	if err != nil {
@@ -554,11 +554,11 @@ func (p *powerStores) checkPersons(dir string, told promises) error {
 	for n := uint64(1); n <= told["key"]; n++ {
 		k := personKey(int(n))
 		_, err := p.persons.Get(k.Hold, k.Salt)
-		forgotten := errors.Is(err, holdfast.ErrErased)
+		erased := errors.Is(err, holdfast.ErrErased)
 		switch there := strings.Contains(all, string(k.Wrapped[:])); {
-		case n <= told["forgotten"] && (there || !forgotten):
+		case n <= told["forgotten"] && (there || !erased):
 			return fmt.Errorf("erased key %d is still in a file: %t", n, there)
-		case n > told["forgotten"] && !there && !forgotten:
+		case n > told["forgotten"] && !there && !erased:
 			return fmt.Errorf("key %d is lost, and %d was confirmed", n, told["key"])
 		}
 	}

@@ -18,34 +18,34 @@ type setClock struct{ now time.Duration }
 func (c *setClock) Now() time.Time           { return time.UnixMilli(1_000_000).Add(c.now) }
 func (c *setClock) Monotonic() time.Duration { return c.now }
 
-// bench is a proposer without Raft: the test packs and applies the entries.
-type bench struct {
+// proposerFixture is a proposer without Raft: the test packs and applies the entries.
+type proposerFixture struct {
 	*proposer
 	t       *testing.T
 	clock   *setClock
 	replies []Reply
 }
 
-func newBench(t *testing.T) *bench {
+func newProposerFixture(t *testing.T) *proposerFixture {
 	clock := &setClock{now: time.Hour}
 	leader := func() string { return "elsewhere:8000" }
-	return &bench{t: t, clock: clock, proposer: newProposer(1, defaultLimits, 250*time.Millisecond, clock, leader)}
+	return &proposerFixture{t: t, clock: clock, proposer: newProposer(1, defaultLimits, 250*time.Millisecond, clock, leader)}
 }
 
 // serve becomes leader and applies the barrier.
-func (b *bench) serve() *bench {
+func (b *proposerFixture) serve() *proposerFixture {
 	b.setLeading(true)
 	b.apply(b.pack(1)[0])
 	return b
 }
 
 // batch returns a batch of 32-byte commands. Their content does not matter here.
-func (b *bench) batch(count int) Batch {
+func (b *proposerFixture) batch(count int) Batch {
 	return Batch{Shard: 1, Count: count, Commands: make([]byte, 32*count), Done: func(r Reply) { b.replies = append(b.replies, r) }}
 }
 
 // pack packs all entries that are due, and fails unless their number is want.
-func (b *bench) pack(want int) (packed []*entry) {
+func (b *proposerFixture) pack(want int) (packed []*entry) {
 	b.t.Helper()
 	for {
 		e, late := b.nextEntry()
@@ -63,7 +63,7 @@ func (b *bench) pack(want int) (packed []*entry) {
 }
 
 // apply applies an entry, with a result of one byte for each command.
-func (b *bench) apply(e *entry) {
+func (b *proposerFixture) apply(e *entry) {
 	b.t.Helper()
 	if b.takeInFlight(e.data) != e {
 		b.t.Fatal("the entry is not in flight")
@@ -78,7 +78,7 @@ func (b *bench) apply(e *entry) {
 func kindOf(r Reply) holdfast.Kind { return holdfast.KindOf(r.Err) }
 
 func TestNothingIsProposedBeforeTheBarrierIsApplied(t *testing.T) {
-	b := newBench(t)
+	b := newProposerFixture(t)
 	if err := b.submit(b.batch(1)); !errors.Is(err, holdfast.NotLeader) {
 		t.Errorf("a follower took a batch: %v", err)
 	}
@@ -102,7 +102,7 @@ func TestNothingIsProposedBeforeTheBarrierIsApplied(t *testing.T) {
 }
 
 func TestClockDeltasMatchElapsedTime(t *testing.T) {
-	b := newBench(t)
+	b := newProposerFixture(t)
 	b.setLeading(true)
 	barrier := b.pack(1)[0]
 	b.clock.now += time.Minute // the time until the barrier is applied must not count
@@ -141,7 +141,7 @@ func TestClockDeltasMatchElapsedTime(t *testing.T) {
 }
 
 func TestEmptyEntriesAreWrittenWhileATimerWaits(t *testing.T) {
-	b := newBench(t).serve()
+	b := newProposerFixture(t).serve()
 	b.clock.now += time.Hour
 	b.pack(0)
 	b.updateTimers(true, 0, usage{})
@@ -154,7 +154,7 @@ func TestEmptyEntriesAreWrittenWhileATimerWaits(t *testing.T) {
 }
 
 func TestFullQueueReturnsRetryDelay(t *testing.T) {
-	b := newBench(t).serve()
+	b := newProposerFixture(t).serve()
 	taken := 0
 	var err error
 	for ; err == nil; taken++ {
@@ -188,7 +188,7 @@ func TestFullQueueReturnsRetryDelay(t *testing.T) {
 }
 
 func TestFullDedupTableRefusesBatches(t *testing.T) {
-	b := newBench(t).serve()
+	b := newProposerFixture(t).serve()
 	b.updateTimers(true, 0, usage{now: 900, max: 1000})
 	if err := b.submit(b.batch(30)); err != nil {
 		t.Fatal(err)
@@ -204,7 +204,7 @@ func TestFullDedupTableRefusesBatches(t *testing.T) {
 }
 
 func TestBatchIsNeverSplit(t *testing.T) {
-	b := newBench(t).serve()
+	b := newProposerFixture(t).serve()
 	small, large := b.batch(10), b.batch(1)
 	large.Commands = make([]byte, holdfast.BatchBytesMax)
 	for _, batch := range []Batch{small, large, small, small} {
@@ -225,7 +225,7 @@ func TestBatchIsNeverSplit(t *testing.T) {
 }
 
 func TestExpiredBatchesAreNotProposed(t *testing.T) {
-	b := newBench(t).serve()
+	b := newProposerFixture(t).serve()
 	late := b.batch(1)
 	late.Deadline = time.Now().Add(-time.Second)
 	if err := errors.Join(b.submit(late), b.submit(b.batch(2))); err != nil {
@@ -248,7 +248,7 @@ func TestRaftErrorsAreClassified(t *testing.T) {
 		raft.ErrAbortedByRestore:                holdfast.Unknown,
 		errors.New("write: input/output error"): holdfast.Unknown,
 	} {
-		b := newBench(t).serve()
+		b := newProposerFixture(t).serve()
 		if err := b.submit(b.batch(1)); err != nil {
 			t.Fatal(err)
 		}
@@ -264,7 +264,7 @@ func TestRaftErrorsAreClassified(t *testing.T) {
 }
 
 func TestEntryOfAnEarlierLeaderEpochIsNotProposed(t *testing.T) {
-	b := newBench(t).serve()
+	b := newProposerFixture(t).serve()
 	if err := b.submit(b.batch(1)); err != nil {
 		t.Fatal(err)
 	}
@@ -278,7 +278,7 @@ func TestEntryOfAnEarlierLeaderEpochIsNotProposed(t *testing.T) {
 }
 
 func TestStuckTransferIsDetected(t *testing.T) {
-	b := newBench(t).serve()
+	b := newProposerFixture(t).serve()
 	refusing := func() {
 		t.Helper()
 		if err := b.submit(b.batch(1)); err != nil {
@@ -301,7 +301,7 @@ func TestStuckTransferIsDetected(t *testing.T) {
 }
 
 func TestPackingPausesDuringTransfer(t *testing.T) {
-	b := newBench(t).serve()
+	b := newProposerFixture(t).serve()
 	if err := b.submit(b.batch(1)); err != nil {
 		t.Fatal(err)
 	}
@@ -376,7 +376,7 @@ func TestFailedSnapshotStaysDue(t *testing.T) {
 
 // The Raft library may append an entry in a later term than the one in which its clock delta was measured.
 func TestEntryAppendedInALaterTermHasNoClockDelta(t *testing.T) {
-	b := newBench(t)
+	b := newProposerFixture(t)
 	b.setLeading(true)
 	barrier := b.pack(1)[0]
 	b.takeInFlight(barrier.data)

@@ -27,8 +27,8 @@ const (
 // These lines do not compile unless both constants are equal: the state machine and the admission controller must
 // agree on who was called recently.
 const (
-	_ = uint(fsm.RecentPart - admission.RecentPart)
-	_ = uint(admission.RecentPart - fsm.RecentPart)
+	_ = uint(fsm.RecentCallDivisor - admission.RecentCallDivisor)
+	_ = uint(admission.RecentCallDivisor - fsm.RecentCallDivisor)
 )
 
 // queueTasks is the state of the queue management. It ends with the leader epoch; the next leader resumes from the
@@ -126,12 +126,12 @@ func isAdmitting(e *fsm.QueuedEvent) bool {
 func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, busy float64, selling int) command.Command {
 	l := &g.tasks.queues
 	inputs := controllerInputs(e)
-	inputs.Busy, inputs.Orders = busy, g.ordersPerSecond/float64(selling) // all selling events share the provider's capacity evenly
+	inputs.Busy, inputs.OrdersPerSecondMax = busy, g.ordersPerSecond/float64(selling) // all selling events share the provider's capacity evenly
 	if o, err := g.lockGrants(); err == nil {
 		r := o.reports.Merged(g.clock.Monotonic(), e.ID)
 		o.mu.Unlock()
 		inputs.FastestHold = r.FastestHold
-		inputs.HoldLatency, inputs.CheckoutLatency, inputs.Orders = r.Hold, r.Checkout, admission.LowerLimit(inputs.Orders, r.Orders)
+		inputs.HoldLatency, inputs.CheckoutLatency, inputs.OrdersPerSecondMax = r.Hold, r.Checkout, admission.LowerLimit(inputs.OrdersPerSecondMax, r.OrdersPerSecondMax)
 	}
 	m := l.controllers[e.ID]
 	if m == nil {
@@ -150,7 +150,7 @@ func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, busy flo
 	g.log.Debug("calling visitors from the queue", "shard", uint32(g.shard), "event", e.ID.String(), "count", count, "limited_by", why.String(), "busy", busy,
 		"slowness", m.Slowness, "target", m.Target, "browsing", inputs.Browsing, "active", inputs.Active, "waiting", inputs.Waiting)
 	return &command.AdvanceQueue{Count: uint32(count), Target: uint32(math.Round(m.Target)), BusyPermille: uint16(math.Round(1000 * m.Busy)),
-		ProviderPerMinute: uint32(math.Round(60 * inputs.Orders)), LimitedBy: why}
+		ProviderPerMinute: uint32(math.Round(60 * inputs.OrdersPerSecondMax)), LimitedBy: why}
 }
 
 // ReportLatency passes a frontend's latency measurements to the admission controller. This node must lead the event's
@@ -179,7 +179,7 @@ func controllerInputs(e *fsm.QueuedEvent) admission.Inputs {
 	v := &e.Queue
 	f := admission.Inputs{
 		Waiting: int(v.Tail - min(v.Tail, v.CalledUpTo)), Called: int(v.Called), Active: int(v.Sessions), Browsing: int(v.Browsing),
-		Free: int(v.Units[holdfast.Free]), CalledTotal: uint64(v.CalledUpTo), CameTotal: v.Totals.Came, ComingMs: v.Totals.ComingMs,
+		Free: int(v.Units[holdfast.Free]), CalledTotal: uint64(v.CalledUpTo), ArrivedTotal: v.Totals.Arrived, ArrivalMs: v.Totals.ArrivalMs,
 		HeldTotal: v.Totals.Held, UnitsTotal: v.Totals.Units, SoldTotal: v.Totals.Sold,
 		Ceiling: int(v.Ceiling), RateMax: float64(v.Rate), Window: time.Duration(e.Rules.CallMs) * time.Millisecond,
 		Paused: v.Paused, Recent: int(v.CalledRecently),

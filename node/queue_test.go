@@ -42,8 +42,8 @@ type person struct {
 	next time.Time // time of the next step
 }
 
-// queueLook is how long a visitor looks for seats.
-const queueLook = 5 * time.Second
+// browseTime is how long a visitor looks for seats.
+const browseTime = 5 * time.Second
 
 // newCrowd creates an event with a queue. The times are relative to now.
 func newCrowd(t *testing.T, c *cluster, places uint32, rules command.QueueRules, opens, draws, sale time.Duration) *crowd {
@@ -57,12 +57,12 @@ func newCrowd(t *testing.T, c *cluster, places uint32, rules command.QueueRules,
 	assign.ID = c.id(holdfast.Directory)
 	r, _ := c.do(holdfast.Directory, assign)
 	cr := &crowd{cluster: c, t: t, event: r[0].Event, shard: r[0].Shard}
-	c.await("the event exists", func() bool { _, ok := cr.line(); return ok })
+	c.await("the event exists", func() bool { _, ok := cr.queueView(); return ok })
 	return cr
 }
 
-// line returns the leader's view of the queue.
-func (c *crowd) line() (v fsm.QueueView, ok bool) {
+// queueView returns the leader's view of the queue.
+func (c *crowd) queueView() (v fsm.QueueView, ok bool) {
 	if i := c.leader(c.shard); i >= 0 {
 		_, _ = c.nodes[i].Read(c.t.Context(), c.shard, true, func(m *fsm.Machine) { v, ok = m.Queue(c.event) })
 	}
@@ -114,11 +114,11 @@ func (c *crowd) live(seconds int) (v fsm.QueueView) {
 	c.t.Helper()
 	for range seconds {
 		time.Sleep(time.Second)
-		line, ok := c.line()
+		queue, ok := c.queueView()
 		if !ok { // without a leader no visitor can do anything
 			continue
 		}
-		v = line
+		v = queue
 		c.called = append(c.called, sample{time.Now(), int(v.CalledUpTo)})
 		if v.State != holdfast.QueueDrawn {
 			continue
@@ -142,7 +142,7 @@ func (c *crowd) act(p *person) {
 	switch p.step {
 	case 0:
 		if r := c.one(&command.StartSession{Proof: p.proof()}); r.Outcome == holdfast.OK {
-			p.step, p.next = 1, time.Now().Add(queueLook)
+			p.step, p.next = 1, time.Now().Add(browseTime)
 		} else if r.Outcome != holdfast.SessionsFull {
 			c.t.Fatalf("the visitor at position %d, with %d called, got %s", p.at, r.CalledUpTo, r.Outcome)
 		}
@@ -190,7 +190,7 @@ func TestQueueAndSaleFollowTheirSchedule(t *testing.T) {
 		until := func(d time.Duration) { time.Sleep(time.Until(began.Add(d))) }
 		state := func(what string, want holdfast.QueueState, committed bool, sale holdfast.SaleState) {
 			t.Helper()
-			v, _ := cr.line()
+			v, _ := cr.queueView()
 			if v.State != want || (v.Commitment != [32]byte{}) != committed || cr.sale() != sale {
 				t.Errorf("%s: the queue is %s, committed %x, the sale %s; want %s, %v, %s", what, v.State, v.Commitment[:4], cr.sale(), want, committed, sale)
 			}
@@ -208,7 +208,7 @@ func TestQueueAndSaleFollowTheirSchedule(t *testing.T) {
 		state("just after it opens", holdfast.QueueOpen, true, holdfast.SaleDraft)
 		cr.join(80)
 		until(3*time.Minute + 50*time.Millisecond)
-		v, _ := cr.line()
+		v, _ := cr.queueView()
 		if v.State < holdfast.QueueFrozen || v.Cohort != 80 {
 			t.Errorf("just after the cut-off the queue is %s with %d entries", v.State, v.Cohort)
 		}
@@ -258,14 +258,14 @@ func TestQueueAdvancesUnderEachLeader(t *testing.T) {
 			dead := c.awaitLeader(cr.shard)
 			c.kill(dead)
 			c.awaitLeader(cr.shard)
-			before, _ := cr.line()
+			before, _ := cr.queueView()
 			if v := cr.live(2); v.CalledUpTo <= before.CalledUpTo {
 				t.Errorf("leader %d called no visitor in two seconds: %d of %d", term+1, v.CalledUpTo, v.Tail)
 			}
 			c.open(dead)
 			cr.live(1)
 		}
-		v, _ := cr.line()
+		v, _ := cr.queueView()
 		cr.inOrder(v)
 		cr.checkReplicas(cr.shard)
 	})
@@ -284,7 +284,7 @@ func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 			cr.live(1)
 		}
 		var inside, waiting *person
-		v, _ := cr.line()
+		v, _ := cr.queueView()
 		for i := range cr.people {
 			switch p := &cr.people[i]; {
 			case p.step == 1:
@@ -336,11 +336,11 @@ func TestLeaderDrawsWithoutALateBeacon(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		cr.join(10)
 		time.Sleep(15 * time.Second) // the randomness beacon has a value for the draw now, but no frontend submits it
-		if v, _ := cr.line(); v.State != holdfast.QueueFrozen || v.Round == 0 {
+		if v, _ := cr.queueView(); v.State != holdfast.QueueFrozen || v.Round == 0 {
 			t.Errorf("before the fallback is due the queue is %s, waiting for round %d", v.State, v.Round)
 		}
 		time.Sleep(20 * time.Second)
-		if v, _ := cr.line(); v.State != holdfast.QueueDrawn || !v.Fallback || v.DrawnMs < v.FallbackAt {
+		if v, _ := cr.queueView(); v.State != holdfast.QueueDrawn || !v.Fallback || v.DrawnMs < v.FallbackAt {
 			t.Errorf("after the fallback was due: %s at %d, and the fallback was due at %d", v.State, v.DrawnMs, v.FallbackAt)
 		}
 	})

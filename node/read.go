@@ -89,7 +89,7 @@ func (n *Node) read(ctx context.Context, shard holdfast.ShardID, stale bool,
 	case !stale:
 		return at, nil
 	}
-	return g.withAge(at), nil
+	return g.withStaleness(at), nil
 }
 
 // ForEvent returns a context for reads of one event. Such reads fail with a holdfast.MovedError if the event has left
@@ -129,8 +129,8 @@ func (g *group) readBarrier(ctx context.Context) error {
 	}
 }
 
-// withAge adds the staleness of this replica's data to a log position.
-func (g *group) withAge(at holdfast.LogPosition) holdfast.LogPosition {
+// withStaleness adds the staleness of this replica's data to a log position.
+func (g *group) withStaleness(at holdfast.LogPosition) holdfast.LogPosition {
 	at.Stale = g.sinceLeaderContact()
 	return at
 }

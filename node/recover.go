@@ -36,7 +36,7 @@ type Recovered struct {
 // answers, because the majority may still exist. The data of all other members must be deleted. Without acceptLoss it
 // only returns what this node has.
 func Recover(ctx context.Context, cfg Config, acceptLoss bool) (shards []Recovered, err error) {
-	n, err := openAlone(ctx, cfg, "")
+	n, err := openOffline(ctx, cfg, "")
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +72,7 @@ const restoredTerms = 1_000_000
 // Restore creates the data of a node from a backup. Its folder must be empty.
 func Restore(ctx context.Context, cfg Config, from Restored) (err error) {
 	cfg.Shards = from.Shards[holdfast.Directory].Shards
-	n, err := openAlone(ctx, cfg, from.Cluster)
+	n, err := openOffline(ctx, cfg, from.Cluster)
 	if err != nil {
 		return err
 	}
@@ -102,9 +102,9 @@ func Restore(ctx context.Context, cfg Config, from Restored) (err error) {
 	})
 }
 
-// openAlone opens storage and transport, and fails if another member of the cluster answers. If cluster is empty, it
+// openOffline opens storage and transport, and fails if another member of the cluster answers. If cluster is empty, it
 // defaults to the node's own cluster.
-func openAlone(ctx context.Context, cfg Config, cluster string) (*Node, error) {
+func openOffline(ctx context.Context, cfg Config, cluster string) (*Node, error) {
 	n, err := New(cfg)
 	if err != nil {
 		return nil, err

@@ -189,21 +189,21 @@ func TestDigestFailsWhenTheGroupRestarts(t *testing.T) {
 func TestNodeStopsAfterDiskError(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 1000, command.Rules{})
-		sick := c.awaitLeader(shard)
-		c.disks[sick].SetFaults(sim.Faults{SyncError: errors.New("input/output error")})
-		submit(c.nodes[sick], shard, c.hold(shard, event, 1, 5))
+		faulty := c.awaitLeader(shard)
+		c.disks[faulty].SetFaults(sim.Faults{SyncError: errors.New("input/output error")})
+		submit(c.nodes[faulty], shard, c.hold(shard, event, 1, 5))
 		select {
-		case err := <-c.nodes[sick].Failed():
+		case err := <-c.nodes[faulty].Failed():
 			t.Logf("the node failed: %v", err)
 		case <-time.After(5 * time.Second):
 			t.Fatal("the node did not report the disk error")
 		}
-		c.kill(sick)
+		c.kill(faulty)
 		if r, _ := c.do(shard, c.hold(shard, event, 2, 6)); r[0].Outcome != holdfast.OK {
 			t.Errorf("%+v", r[0])
 		}
-		c.disks[sick].SetFaults(sim.Faults{})
-		c.open(sick)
+		c.disks[faulty].SetFaults(sim.Faults{})
+		c.open(faulty)
 		c.awaitReady()
 		c.checkReplicas(shard)
 	})
@@ -230,10 +230,10 @@ func TestLeaderWithWrongClockTransfersLeadership(t *testing.T) {
 		event, shard := c.event("one", 100, command.Rules{})
 		wrong := c.awaitLeader(shard)
 		skews[wrong].Store(int64(time.Minute))
-		c.await("the node with the wrong clock leads no shard", func() bool { return !c.nodes[wrong].Leads(holdfast.Directory) && !c.nodes[wrong].Leads(shard) })
+		c.await("the node with the wrong clock leads no shard", func() bool { return !c.nodes[wrong].IsLeader(holdfast.Directory) && !c.nodes[wrong].IsLeader(shard) })
 		for range 30 {
 			time.Sleep(time.Second)
-			if c.nodes[wrong].Leads(shard) {
+			if c.nodes[wrong].IsLeader(shard) {
 				t.Fatal("the node with the wrong clock leads again")
 			}
 		}

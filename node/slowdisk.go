@@ -37,13 +37,13 @@ const (
 	// stallElections is how many election timeouts an append may take before the leader steps down. Electing another
 	// leader takes about as long, so stepping down at most doubles the wait.
 	stallElections = 2
-	// fasterBy is how many times faster the disk of another member must be to justify a transfer.
-	fasterBy = 3
+	// fasterDiskFactor is how many times faster the disk of another member must be to justify a transfer.
+	fasterDiskFactor = 3
 )
 
 // appendTimeout returns how long an append may take before this leader steps down.
 func (g *group) appendTimeout() time.Duration {
-	return max(stallElections*g.timing.ElectionTimeout, fasterBy*g.transport.Acks.Fastest())
+	return max(stallElections*g.timing.ElectionTimeout, fasterDiskFactor*g.transport.Acks.Fastest())
 }
 
 // slowAppend returns the threshold at which an append counts as slow. A member whose last append took this long should
@@ -82,7 +82,7 @@ func (g *group) fasterVoters() []raft.Server {
 	}
 	return slices.DeleteFunc(g.healthyVoters(), func(s raft.Server) bool {
 		sent, took := g.transport.Acks.LastAppend(s.ID)
-		return !sent.After(ours.Began) || fasterBy*took > ours.Took()
+		return !sent.After(ours.Began) || fasterDiskFactor*took > ours.Took()
 	})
 }
 
@@ -106,5 +106,5 @@ func (g *group) canLead(peer transport.Peer) bool {
 // to two Timing.Commit. After a restart, a member may answer polls but receive no entries for ten seconds, because
 // the Raft library delays retries to a failed follower. It could not take over leadership in time.
 func (g *group) isFollowing(id raft.ServerID) bool {
-	return time.Since(g.transport.Acks.LastFlow(id)) < g.timing.ElectionTimeout+2*g.timing.Commit
+	return time.Since(g.transport.Acks.LastAck(id)) < g.timing.ElectionTimeout+2*g.timing.Commit
 }

@@ -125,7 +125,7 @@ func (r *applier) Snapshot() (raft.FSMSnapshot, error) {
 		return nil, err
 	}
 	if faultinject.Active(faultinject.SnapshotShort) {
-		c = beforeLast(r, c)
+		c = previousView(r, c)
 	}
 	return &snapshot{applier: r, view: c, counts: r.schedule.appliedCounts()}, nil
 }

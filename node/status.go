@@ -103,8 +103,8 @@ func (n *Node) Ready() bool {
 			return false
 		}
 		_, leader := g.raft.LeaderWithID()
-		leads, heard := g.proposer.isServing(), g.sinceLeaderContact()
-		if !leads && (leader == "" || string(leader) == g.id || heard < 0 || heard > 4*n.cfg.Timing.HeartbeatTimeout) {
+		leads, lastContact := g.proposer.isServing(), g.sinceLeaderContact()
+		if !leads && (leader == "" || string(leader) == g.id || lastContact < 0 || lastContact > 4*n.cfg.Timing.HeartbeatTimeout) {
 			return false
 		}
 	}
@@ -137,8 +137,8 @@ func (n *Node) ClockSkew() time.Duration { return n.peers.Skew() }
 // Tally returns a shard's counters. The shard must be one that Status lists.
 func (n *Node) Tally(shard holdfast.ShardID) *tally.Shard { return &n.shards()[shard].tally }
 
-// Leads reports whether this node leads a shard and serves it.
-func (n *Node) Leads(shard holdfast.ShardID) bool {
+// IsLeader reports whether this node leads a shard and serves it.
+func (n *Node) IsLeader(shard holdfast.ShardID) bool {
 	g, err := n.group(shard)
 	return err == nil && g.proposer.isServing()
 }

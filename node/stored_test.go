@@ -94,11 +94,11 @@ var storedOrders = []fsm.OrderView{
 
 func checkStoredSale(t *testing.T, n *node.Node) {
 	t.Helper()
-	cut, _, err := n.StateView(t.Context(), 1, false)
+	view, _, err := n.StateView(t.Context(), 1, false)
 	must(t, err)
-	defer cut.Release()
+	defer view.Release()
 	var orders []fsm.OrderView
-	for o := range cut.Orders(1) {
+	for o := range view.Orders(1) {
 		orders = append(orders, fsm.OrderView{Event: o.Event, Buyer: o.Buyer, Seats: o.Seats, SaleKind: o.SaleKind, Payment: o.Payment})
 	}
 	if !reflect.DeepEqual(orders, storedOrders) {

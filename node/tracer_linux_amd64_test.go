@@ -16,8 +16,8 @@ import (
 // tracer runs a process and records its syncs. The content of a file or folder at the start of a sync is durable when
 // that sync has ended without an error.
 type tracer struct {
-	dir      string                             // syncs elsewhere are ignored
-	overlook func(path string, isDir bool) bool // nil: none
+	dir    string                             // syncs elsewhere are ignored
+	ignore func(path string, isDir bool) bool // nil: none
 
 	mu     sync.Mutex
 	pid    int
@@ -29,7 +29,7 @@ type tracer struct {
 }
 
 func newTracer(dir string, overlook func(string, bool) bool) *tracer {
-	return &tracer{dir: dir, overlook: overlook, images: map[inode]image{}, isDir: map[inode]bool{}, counts: map[string]int{}}
+	return &tracer{dir: dir, ignore: overlook, images: map[inode]image{}, isDir: map[inode]bool{}, counts: map[string]int{}}
 }
 
 // kill ends the process.
@@ -164,7 +164,7 @@ func (tr *tracer) begins(path string) (done func(), err error) {
 		defer tr.mu.Unlock()
 		tr.counts[rel]++
 	}
-	if tr.overlook != nil && tr.overlook(path, st.IsDir()) {
+	if tr.ignore != nil && tr.ignore(path, st.IsDir()) {
 		return count, nil
 	}
 	at, img := inodeOf(st), image{isDir: st.IsDir()}

@@ -254,7 +254,7 @@ func (w *watcher) sendFullState(ctx context.Context) error {
 			states, revision, _ := state.Seats(w.event)
 			state.Release()
 			w.revision = revision
-			return w.send(Changes{Position: w.group.withAge(at), Revision: revision, Full: true, States: states, Sale: w.sale, Queue: queue})
+			return w.send(Changes{Position: w.group.withStaleness(at), Revision: revision, Full: true, States: states, Sale: w.sale, Queue: queue})
 		case w.revision == 0:
 			return cmp.Or(w.movedError(), w.unknownEventError())
 		}
@@ -321,17 +321,17 @@ func (w *watcher) setSeat(seat holdfast.SeatIndex, state holdfast.SeatState) {
 
 // sendChanges sends the collected changes, or only the position of the replica if there are none.
 func (w *watcher) sendChanges() error {
-	var line *fsm.QueueView
+	var queue *fsm.QueueView
 	at, err := w.group.applier.view(func(m machine) {
 		if seats, ok := m.(salesMachine); ok {
-			line = w.queueView(seats)
+			queue = w.queueView(seats)
 		}
 	})
 	if err != nil {
 		return err
 	}
 	c := &w.changes
-	return w.send(Changes{Position: w.group.withAge(at), Revision: w.revision, Sale: w.sale, Queue: line,
+	return w.send(Changes{Position: w.group.withStaleness(at), Revision: w.revision, Sale: w.sale, Queue: queue,
 		Seats: slices.Clone(c.Seats), SeatStates: slices.Clone(c.SeatStates)})
 }
 

@@ -108,13 +108,13 @@ func NewRateBudget(l Limits) *RateBudget {
 // Refill credits the budget for the elapsed time d, which is capped at one minute.
 func (b *RateBudget) Refill(d time.Duration) {
 	us := uint64(max(0, min(d, refillMax)) / time.Microsecond)
-	b.reads.flow(us)
-	b.writes.flow(us)
+	b.reads.refill(us)
+	b.writes.refill(us)
 }
 
-// flow credits the pool for us elapsed microseconds. It fills each class's reserve first; the rest goes to the shared
+// refill credits the pool for us elapsed microseconds. It fills each class's reserve first; the rest goes to the shared
 // balance.
-func (p *pool) flow(us uint64) {
+func (p *pool) refill(us uint64) {
 	flow := p.rate * us
 	share := flow / reservedDivisor
 	for c, uses := range p.uses {

@@ -57,8 +57,8 @@ func (k Kind) String() string {
 // Error makes a Kind usable as a target of errors.Is: errors.Is(err, payment.Declined).
 func (k Kind) Error() string { return k.String() }
 
-// Again reports whether the same call should be retried.
-func (k Kind) Again() bool { return k == Unknown || k == Limited || k == Busy }
+// Retryable reports whether the same call should be retried.
+func (k Kind) Retryable() bool { return k == Unknown || k == Limited || k == Busy }
 
 // Error is the error type of all providers. It never contains an API key, a client secret or the buyer's input.
 type Error struct {

@@ -51,7 +51,7 @@ func TestKeyHasOneSpelling(t *testing.T) {
 
 func TestSecretIsNeverPrinted(t *testing.T) {
 	const text = "sk_live_of_the_shop"
-	s := payment.Hide(text)
+	s := payment.NewSecret(text)
 	encoded, err := json.Marshal(map[string]any{"secret": s, "inside": payment.Payment{ClientSecret: s}})
 	if err != nil {
 		t.Fatal(err)

@@ -17,8 +17,8 @@ type Secret struct{ text string }
 // secretBytesMax is the maximum size of a secret's file, so that a wrong path does not read a huge file.
 const secretBytesMax = 4096
 
-// Hide returns text as a Secret.
-func Hide(text string) Secret { return Secret{text} }
+// NewSecret returns text as a Secret.
+func NewSecret(text string) Secret { return Secret{text} }
 
 // Reveal returns the secret text. Use it only to send or verify the secret.
 func (s Secret) Reveal() string { return s.text }
@@ -87,7 +87,7 @@ func ReadSecrets(file, variable string) ([]Secret, error) {
 	}
 	secrets := make([]Secret, len(words))
 	for i, word := range words {
-		secrets[i] = Hide(word)
+		secrets[i] = NewSecret(word)
 	}
 	return secrets, nil
 }

@@ -38,7 +38,7 @@ func (s *Server) authorize(ctx context.Context, method string) (context.Context,
 		}
 		caller.User = user
 	}
-	return context.WithValue(ctx, callerKey{}, caller), access.Method(caller, method)
+	return context.WithValue(ctx, callerKey{}, caller), access.CheckMethod(caller, method)
 }
 
 // checkEvent checks whether the caller may see the event of a request or of an answer. Messages without an event need
@@ -53,7 +53,7 @@ func (s *Server) checkEvent(ctx context.Context, message any) error {
 	if err != nil {
 		return err
 	}
-	return access.Event(caller, organization)
+	return access.CheckEvent(caller, organization)
 }
 
 // organizationOf returns the organization that owns an event. The owner never changes, so a stale read of the directory

@@ -53,7 +53,7 @@ func (c *claims) submitToNode(ctx context.Context, d *command.Decoder, b *api.Ba
 	author := access.LocalAuthor
 	if caller, ok := callerOf(ctx); ok {
 		organizationOf := func(event holdfast.EventID) (string, error) { return c.organizationOf(ctx, event) }
-		if err := access.Batch(caller, d, b.GetCommands(), organizationOf); err != nil {
+		if err := access.CheckBatch(caller, d, b.GetCommands(), organizationOf); err != nil {
 			return err
 		}
 		author = caller.String()

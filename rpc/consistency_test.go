@@ -20,7 +20,7 @@ import (
 func TestReadsUseRequestedConsistency(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		follower := 0
-		for s.nodes[follower].Leads(0) || s.nodes[follower].Leads(1) {
+		for s.nodes[follower].IsLeader(0) || s.nodes[follower].IsLeader(1) {
 			follower++
 		}
 		conn := s.conn(s.nodes[follower].Status().Name)

@@ -38,7 +38,7 @@ func (s *events) List(ctx context.Context, q *api.ListEventsRequest) (*api.ListE
 		return nil, err
 	}
 	if caller, ok := callerOf(ctx); ok && caller.User.Role != holdfast.NoRole {
-		all = slices.DeleteFunc(slices.Clone(all), func(a directory.Assignment) bool { return access.Event(caller, a.Spec.Organization) != nil })
+		all = slices.DeleteFunc(slices.Clone(all), func(a directory.Assignment) bool { return access.CheckEvent(caller, a.Spec.Organization) != nil })
 	}
 	type listing struct {
 		title     string
@@ -114,12 +114,12 @@ func (s *events) GetOrder(ctx context.Context, q *api.GetOrderRequest) (*api.Ord
 
 // Seats reads from a state view, so that the shard can continue meanwhile.
 func (s *events) Seats(ctx context.Context, q *api.SeatsRequest) (*api.SeatMap, error) {
-	cut, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
+	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
 	if err != nil {
 		return nil, err
 	}
-	defer cut.Release()
-	return convert.SeatMap(cut, holdfast.EventID(q.GetEvent()), convert.LogPosition(at))
+	defer view.Release()
+	return convert.SeatMap(view, holdfast.EventID(q.GetEvent()), convert.LogPosition(at))
 }
 
 // Audit reads from a state view, so that the shard can continue meanwhile.
@@ -154,7 +154,7 @@ func (s *events) Codes(q *api.CodesRequest, stream grpc.ServerStreamingServer[ap
 		return stream.Send(page)
 	}
 	if caller, ok := callerOf(ctx); ok {
-		if err := access.AllCodes(caller); err != nil {
+		if err := access.CheckAllCodes(caller); err != nil {
 			return err
 		}
 	}
@@ -168,18 +168,18 @@ func (s *events) Codes(q *api.CodesRequest, stream grpc.ServerStreamingServer[ap
 
 func (s *events) Orders(q *api.OrdersRequest, stream grpc.ServerStreamingServer[api.OrderPage]) error {
 	if caller, ok := callerOf(stream.Context()); ok && len(q.GetContact()) == 0 {
-		if err := access.AllOrders(caller); err != nil {
+		if err := access.CheckAllOrders(caller); err != nil {
 			return err
 		}
 	}
 	ctx, cancel := context.WithTimeout(stream.Context(), ordersMax)
 	defer cancel()
-	cut, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
+	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
 	if err != nil {
 		return err
 	}
-	defer cut.Release()
-	return convert.Orders(cut, q, convert.LogPosition(at), func(page *api.OrderPage) error {
+	defer view.Release()
+	return convert.Orders(view, q, convert.LogPosition(at), func(page *api.OrderPage) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}

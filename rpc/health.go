@@ -67,7 +67,7 @@ func (h *health) state(service string) healthpb.HealthCheckResponse_ServingStatu
 		yes = h.node.Ready()
 	case leads:
 		id, err := strconv.ParseUint(shard, 10, 32)
-		yes, known = h.node.Leads(holdfast.ShardID(id)), err == nil
+		yes, known = h.node.IsLeader(holdfast.ShardID(id)), err == nil
 	default:
 		known = false
 	}

@@ -100,12 +100,12 @@ func (s *Server) recoverPanic(method string, err *error) {
 
 // limitConns returns a listener that closes new connections beyond the total limit or the limit per address.
 func limitConns(l net.Listener, most, perPeer int) net.Listener {
-	return &limitedListener{Listener: l, most: most, perPeer: perPeer, open: map[string]int{}}
+	return &limitedListener{Listener: l, max: most, perPeer: perPeer, open: map[string]int{}}
 }
 
 type limitedListener struct {
 	net.Listener
-	most, perPeer int
+	max, perPeer int
 
 	mu    sync.Mutex
 	total int
@@ -137,7 +137,7 @@ func peerOf(conn net.Conn) string {
 func (l *limitedListener) enter(peer string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.total >= l.most || l.open[peer] >= l.perPeer {
+	if l.total >= l.max || l.open[peer] >= l.perPeer {
 		return false
 	}
 	l.total++

@@ -51,12 +51,12 @@ func (s *queues) Visitor(ctx context.Context, q *api.VisitorRequest) (*api.Queue
 func (s *queues) DrawRecord(q *api.DrawRecordRequest, stream grpc.ServerStreamingServer[api.DrawRecordPart]) error {
 	ctx, cancel := context.WithTimeout(stream.Context(), ordersMax)
 	defer cancel()
-	cut, _, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
+	view, _, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
 	if err != nil {
 		return err
 	}
-	defer cut.Release()
-	return convert.DrawRecord(cut, holdfast.EventID(q.GetEvent()), func(part *api.DrawRecordPart) error {
+	defer view.Release()
+	return convert.DrawRecord(view, holdfast.EventID(q.GetEvent()), func(part *api.DrawRecordPart) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}

@@ -30,20 +30,20 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 		}
 		event := applied.EventRef
 		time.Sleep(6 * time.Second)
-		place := client.QueueEntryRef{Event: event, Key: sha256.Sum256([]byte("ann"))}
+		entry := client.QueueEntryRef{Event: event, Key: sha256.Sum256([]byte("ann"))}
 		other := draw.Leaf(event.ID, sha256.Sum256([]byte("bob")))
-		leaves := []draw.Hash{draw.Leaf(event.ID, place.Key), other}
-		if place.Number, _, err = c.JoinBatch(ctx, client.JoinBatchRequest{Event: event, Count: 2, Root: draw.Root(leaves)}); err != nil {
+		leaves := []draw.Hash{draw.Leaf(event.ID, entry.Key), other}
+		if entry.Number, _, err = c.JoinBatch(ctx, client.JoinBatchRequest{Event: event, Count: 2, Root: draw.Root(leaves)}); err != nil {
 			t.Fatal(err)
 		}
-		place.Path = draw.Path(leaves, 0)
+		entry.Path = draw.Path(leaves, 0)
 		time.Sleep(20 * time.Second)
 		for _, opts := range [][]client.ReadOption{nil, {client.AllowStale()}} {
 			l, err := c.Queue(ctx, event, opts...)
 			if err != nil || l.State != holdfast.QueueDrawn || l.Joined != 2 || l.CalledUpTo != 2 || l.Ceiling != 10 {
 				t.Errorf("the queue is %+v, %v", l, err)
 			}
-			p, err := c.QueueEntry(ctx, place, opts...)
+			p, err := c.QueueEntry(ctx, entry, opts...)
 			if err != nil || p.State != holdfast.EntryCalled || p.Remaining <= 0 {
 				t.Errorf("the queue entry is %+v, %v", p, err)
 			}
@@ -51,14 +51,14 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 			if err != nil || draw.Verify(record) != nil || record.Cohort != 2 {
 				t.Errorf("reading the draw's record returned %+v, %v", record, err)
 			}
-			if _, err := c.Visitor(ctx, event, place.Key.Buyer(), opts...); !errors.Is(err, holdfast.NotFound) {
+			if _, err := c.Visitor(ctx, event, entry.Key.Buyer(), opts...); !errors.Is(err, holdfast.NotFound) {
 				t.Errorf("a buyer without a session returned %v", err)
 			}
 		}
-		if _, err := c.StartSession(ctx, place); err != nil {
+		if _, err := c.StartSession(ctx, entry); err != nil {
 			t.Fatal(err)
 		}
-		if v, err := c.Visitor(ctx, event, place.Key.Buyer()); err != nil || v.State != holdfast.EntryAdmitted {
+		if v, err := c.Visitor(ctx, event, entry.Key.Buyer()); err != nil || v.State != holdfast.EntryAdmitted {
 			t.Errorf("the visitor reads %+v, %v", v, err)
 		}
 		key := holdfast.FrontendKey{Frontend: "front-1", Public: [32]byte{1}, NotBeforeMs: at(0), NotAfterMs: at(time.Hour)}

@@ -43,7 +43,7 @@ func (s *reports) Sales(ctx context.Context, q *api.GetEventRequest) (*api.Sales
 
 func (s *reports) Orders(q *api.ReportOrdersRequest, stream grpc.ServerStreamingServer[api.ReportPage]) error {
 	if caller, ok := callerOf(stream.Context()); ok && q.GetPersons() {
-		if err := access.Method(caller, api.Persons_Find_FullMethodName); err != nil {
+		if err := access.CheckMethod(caller, api.Persons_Find_FullMethodName); err != nil {
 			return err
 		}
 	}

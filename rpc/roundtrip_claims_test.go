@@ -216,8 +216,8 @@ func testOrganizers(t *testing.T, w *wire) {
 		func(_ holdfast.ShardID, d decided) holdfast.LogPosition { return d.LogPosition })
 }
 
-// testLines covers the commands about queues.
-func testLines(t *testing.T, w *wire) {
+// testQueues covers the commands about queues.
+func testQueues(t *testing.T, w *wire) {
 	proof := func(p client.QueueEntryRef) command.Proof {
 		return command.Proof{Number: p.Number, Key: p.Key, Path: p.Path}
 	}

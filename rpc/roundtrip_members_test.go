@@ -97,10 +97,10 @@ func testWorkers(t *testing.T, w *wire) {
 			return got, err
 		}, func(f lease) leased {
 			want := leased{Query: outbox.Query{Worker: f.Q.Worker, Number: f.Q.Number, Account: f.Q.Account,
-				Mode: f.Q.Mode, Max: f.Q.Max, Have: f.Q.Have}, Wait: f.Q.Wait,
+				Mode: f.Q.Mode, Max: f.Q.Max, InProgress: f.Q.InProgress}, Wait: f.Q.Wait,
 				Lease: client.Lease{ClusterIdentity: client.ClusterIdentity{Cluster: f.Given.Cluster,
 					RestoreEpoch: f.Given.RestoreEpoch}, Effects: effectsOf(f.Q.Shard, f.Given.Effects),
-					For: f.Given.For, LogPosition: logPositionOf(f.Given.LogPosition)}}
+					ValidFor: f.Given.ValidFor, LogPosition: logPositionOf(f.Given.LogPosition)}}
 			for _, kind := range f.Q.Kinds {
 				want.Query.Kinds |= 1 << kind
 			}
@@ -123,8 +123,8 @@ func testWorkers(t *testing.T, w *wire) {
 		}, func(f grant) granted {
 			return granted{outbox.PermitRequest{Account: f.Q.Account, Limits: payment.Limits{ReadsPerSecond: f.Q.ReadsPerSecond,
 				WritesPerSecond: f.Q.WritesPerSecond, Burst: f.Q.Burst},
-				Want: payment.Permits{f.Q.Want[0], f.Q.Want[1]}, Back: payment.Permits{f.Q.Back[0], f.Q.Back[1]},
+				Want: payment.Permits{f.Q.Want[0], f.Q.Want[1]}, Unused: payment.Permits{f.Q.Unused[0], f.Q.Unused[1]},
 				Limited: f.Q.Limited},
-				client.Grant{Permits: f.Given.Permits[:], For: f.Given.For, RetryAfter: f.Given.RetryAfter}}
+				client.Grant{Permits: f.Given.Permits[:], ValidFor: f.Given.ValidFor, RetryAfter: f.Given.RetryAfter}}
 		})
 }

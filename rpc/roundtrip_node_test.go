@@ -82,7 +82,7 @@ func testNode(t *testing.T, w *wire) {
 		defer c.Close()
 		p := &shop{T: t, w: w, s: s, c: c}
 		p.sale()
-		p.line()
+		p.queue()
 		p.persons()
 		p.members()
 	})
@@ -207,10 +207,10 @@ func (p *shop) sale() {
 		func(at holdfast.LogPosition) []client.Order {
 			return []client.Order{orderOf(p.event, machine(p, order), at)}
 		})
-	cut, _, err := p.s.nodes[0].StateView(ctx, p.event.Shard, false)
+	view, _, err := p.s.nodes[0].StateView(ctx, p.event.Shard, false)
 	p.must(err)
-	defer cut.Release()
-	states, revision, _ := cut.Seats(p.event.ID)
+	defer view.Release()
+	states, revision, _ := view.Seats(p.event.ID)
 	seats := client.SeatMap{Event: p.event, Revision: revision}
 	for _, state := range states {
 		seats.States = append(seats.States, holdfast.SeatState(state))
@@ -235,21 +235,21 @@ func (p *shop) sale() {
 // money reads payments, effects and quotes.
 func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 	ctx, c := p.Context(), p.c
-	cut, _, err := p.s.nodes[0].StateView(ctx, p.event.Shard, false)
+	view, _, err := p.s.nodes[0].StateView(ctx, p.event.Shard, false)
 	p.must(err)
-	defer cut.Release()
-	restoreEpoch, suspended := cut.RestoreEpoch()
+	defer view.Release()
+	restoreEpoch, suspended := view.RestoreEpoch()
 	who := client.ClusterIdentity{Cluster: p.s.nodes[0].Cluster(), RestoreEpoch: restoreEpoch}
 	same(p, func(o ...client.ReadOption) (client.EventPayments, error) { return c.Payments(ctx, p.event, o...) },
 		func(b client.EventPayments) holdfast.LogPosition { return b.LogPosition },
 		func(at holdfast.LogPosition) client.EventPayments {
 			b := client.EventPayments{ClusterIdentity: who, Event: p.event, Suspended: suspended,
-				Ledger: ledgerOf("eur", cut.Ledger(p.event.ID)), LogPosition: logPositionOf(at)}
+				Ledger: ledgerOf("eur", view.Ledger(p.event.ID)), LogPosition: logPositionOf(at)}
 			again, _, err := p.s.nodes[0].StateView(ctx, p.event.Shard, false) // the wall clock keeps advancing
 			p.must(err)
 			defer again.Release()
 			b.Wall = time.UnixMilli(again.WallMs())
-			for v := range cut.Payments(p.event.ID) {
+			for v := range view.Payments(p.event.ID) {
 				b.Payments = append(b.Payments, paymentOf(p.event, v))
 			}
 			return b
@@ -265,7 +265,7 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 			}
 			return q
 		})
-	all := cut.Effects(1, 100)
+	all := view.Effects(1, 100)
 	got, err := collect(c.Effects(ctx, p.event.Shard), 100)
 	p.must(err)
 	p.w.checked(p.T, &filler{}, got, effectsOf(p.event.Shard, all))
@@ -283,8 +283,8 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 	p.must(err)
 }
 
-// line admits visitors and reads the queue.
-func (p *shop) line() {
+// queue admits visitors and reads the queue.
+func (p *shop) queue() {
 	ctx, c := p.Context(), p.c
 	at := func(d time.Duration) int64 { return time.Now().Add(d).UnixMilli() }
 	p.create(command.EventSpec{Title: "line", Currency: "eur", Tiers: []command.Tier{{Name: "all"}},
@@ -292,13 +292,13 @@ func (p *shop) line() {
 		Queue: command.QueueRules{Enabled: true, OpensMs: at(5 * time.Second), DrawMs: at(10 * time.Second),
 			SaleMs: at(15 * time.Second), CeilingMax: 10}})
 	time.Sleep(6 * time.Second)
-	place := client.QueueEntryRef{Event: p.event, Key: sha256.Sum256([]byte("ann"))}
-	leaves := []draw.Hash{draw.Leaf(p.event.ID, sha256.Sum256([]byte("bob"))), draw.Leaf(p.event.ID, place.Key)}
+	entry := client.QueueEntryRef{Event: p.event, Key: sha256.Sum256([]byte("ann"))}
+	leaves := []draw.Hash{draw.Leaf(p.event.ID, sha256.Sum256([]byte("bob"))), draw.Leaf(p.event.ID, entry.Key)}
 	first, _, err := c.JoinBatch(ctx, client.JoinBatchRequest{Event: p.event, Count: 2, Root: draw.Root(leaves)})
 	p.must(err)
-	place.Number, place.Path = first+1, draw.Path(leaves, 1)
+	entry.Number, entry.Path = first+1, draw.Path(leaves, 1)
 	time.Sleep(20 * time.Second)
-	_, err = c.StartSession(ctx, place)
+	_, err = c.StartSession(ctx, entry)
 	p.must(err)
 
 	same(p, func(o ...client.ReadOption) (client.Queue, error) { return c.Queue(ctx, p.event, o...) },
@@ -308,21 +308,21 @@ func (p *shop) line() {
 				return convert.FindQueue(m, p.event.ID)
 			}), at)
 		})
-	same(p, func(o ...client.ReadOption) (client.QueueEntry, error) { return c.QueueEntry(ctx, place, o...) },
+	same(p, func(o ...client.ReadOption) (client.QueueEntry, error) { return c.QueueEntry(ctx, entry, o...) },
 		func(l client.QueueEntry) holdfast.LogPosition { return l.LogPosition },
 		func(at holdfast.LogPosition) client.QueueEntry {
-			return placeOf(p.event, machine(p, func(m *fsm.Machine) fsm.QueueEntryView {
-				v, _ := m.QueueEntry(p.event.ID, place.Number, place.Key, place.Path)
+			return queueEntryOf(p.event, machine(p, func(m *fsm.Machine) fsm.QueueEntryView {
+				v, _ := m.QueueEntry(p.event.ID, entry.Number, entry.Key, entry.Path)
 				return v
 			}), at)
 		})
 	same(p, func(o ...client.ReadOption) (client.Visitor, error) {
-		return c.Visitor(ctx, p.event, place.Key.Buyer(), o...)
+		return c.Visitor(ctx, p.event, entry.Key.Buyer(), o...)
 	}, func(v client.Visitor) holdfast.LogPosition { return v.LogPosition },
 		func(at holdfast.LogPosition) client.Visitor {
 			return visitorOf(p.event, machine(p, func(m *fsm.Machine) fsm.VisitorView {
 				v,
-					_ := m.Visitor(p.event.ID, place.Key.Buyer())
+					_ := m.Visitor(p.event.ID, entry.Key.Buyer())
 				return v
 			}), at)
 		})

@@ -68,7 +68,7 @@ func queueOf(event client.EventRef, l *fsm.QueueView, at holdfast.LogPosition) c
 		OpenedMs: l.OpenedMs, FallbackAtMs: l.FallbackAt, Fallback: l.Fallback, Rate: l.Rate, Target: l.Target,
 		Busy: float64(l.BusyPermille) / 1000, ProviderPerMinute: l.ProviderPerMinute,
 		ShowUp: float64(l.ShowPermille) / 1000, UnitsPerHold: float64(l.UnitsPerHoldMilli) / 1000,
-		Pays: float64(l.PayPermille) / 1000, SessionMean: time.Duration(l.SessionMeanMs) * time.Millisecond,
+		PaidShare: float64(l.PayPermille) / 1000, SessionMean: time.Duration(l.SessionMeanMs) * time.Millisecond,
 		LogPosition: logPositionOf(at)}
 }
 
@@ -77,7 +77,7 @@ func until(at holdfast.LogPosition, later holdfast.Clock) time.Duration {
 	return at.Clock.Until(later).Truncate(time.Millisecond)
 }
 
-func placeOf(event client.EventRef, p fsm.QueueEntryView, at holdfast.LogPosition) client.QueueEntry {
+func queueEntryOf(event client.EventRef, p fsm.QueueEntryView, at holdfast.LogPosition) client.QueueEntry {
 	return client.QueueEntry{Event: event, Number: p.Number, State: p.State, Drawn: p.Drawn, Position: p.Position,
 		CalledUpTo: p.CalledUpTo, Ahead: p.Ahead, Until: p.Until, Remaining: until(at, p.Until), Requeues: int(p.MissedTurns),
 		Waitlisted: p.Waitlist, WaitlistRank: p.Rank, LogPosition: logPositionOf(at)}
@@ -153,7 +153,7 @@ func ledgerOf(currency holdfast.Currency, l fsm.Ledger) client.Ledger {
 		Outside: l.Outside}
 }
 
-func linesOf(lines []*api.LineItem) (all []command.LineItem) {
+func lineItemsOf(lines []*api.LineItem) (all []command.LineItem) {
 	for _, l := range lines {
 		all = append(all, command.LineItem{Kind: holdfast.LineItemKind(l.GetKind()), AmountMinor: l.GetAmountMinor()})
 	}
@@ -324,7 +324,7 @@ func testQueueReads(t *testing.T, w *wire) {
 	}, func(ctx context.Context, c *client.Client, f place) (client.QueueEntry, error) {
 		return c.QueueEntry(ctx, f.Ref)
 	},
-		func(f place) client.QueueEntry { return placeOf(f.Ref.Event, f.View, f.At) })
+		func(f place) client.QueueEntry { return queueEntryOf(f.Ref.Event, f.View, f.At) })
 	type visitor struct {
 		Event client.EventRef
 		View  fsm.VisitorView
@@ -345,7 +345,7 @@ func testQueueReads(t *testing.T, w *wire) {
 			q := w.question().(*api.LatencyReport)
 			r := convert.LatencyReport(q)
 			return client.LatencyReport{Event: f.Event, Frontend: q.GetFrontend(), Holds: uint32(r.Holds), Hold: r.Hold, Checkouts: uint32(r.Checkouts),
-				Checkout: r.Checkout, FastestHold: r.FastestHold, OrdersPerMinute: uint32(math.Round(r.Orders * 60))}, nil
+				Checkout: r.Checkout, FastestHold: r.FastestHold, OrdersPerMinute: uint32(math.Round(r.OrdersPerSecondMax * 60))}, nil
 		}, func(f client.LatencyReport) client.LatencyReport { return f })
 	type record struct {
 		Event  client.EventRef
@@ -422,7 +422,7 @@ func testPaymentReads(t *testing.T, w *wire) {
 		return c.Quote(ctx, f.Event, f.Hold, f.Promo)
 	}, func(f quote) client.Quote {
 		return client.Quote{ClusterIdentity: client.ClusterIdentity{Cluster: f.Answer.Cluster,
-			RestoreEpoch: holdfast.RestoreEpoch(f.Answer.RestoreEpoch)}, LineItems: linesOf(f.Answer.LineItems),
+			RestoreEpoch: holdfast.RestoreEpoch(f.Answer.RestoreEpoch)}, LineItems: lineItemsOf(f.Answer.LineItems),
 			Total: holdfast.Money{AmountMinor: f.Answer.TotalMinor,
 				Currency: holdfast.Currency(f.Answer.Currency)},
 			Refused: holdfast.Outcome(f.Answer.Refused), Attempt: holdfast.Attempt(f.Answer.Attempt), Method: holdfast.CaptureMethod(f.Answer.Method),

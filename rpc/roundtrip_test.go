@@ -23,7 +23,7 @@ func TestEveryFieldCrossesTheWire(t *testing.T) {
 	w := newWire(t)
 	for name, test := range map[string]func(*testing.T, *wire){
 		"reads": testReads, "reads of queues": testQueueReads, "reads of payments": testPaymentReads,
-		"holds": testHolds, "payments": testPayments, "organizers": testOrganizers, "lines": testLines,
+		"holds": testHolds, "payments": testPayments, "organizers": testOrganizers, "lines": testQueues,
 		"refusals": testRefusals, "failures": testFailures, "apply": testApply, "batches": testBatches,
 		"workers": testWorkers, "members": testMembers,
 	} {
@@ -77,8 +77,8 @@ var notCarried = []exempt{
 	field(func(v *fsm.EffectView) any { return &v.Mode }, "a lease is for one mode, which the request names"),
 	field(func(v *fsm.EffectView) any { return &v.Account }, "as Mode"),
 	field(func(v *fsm.QueueView) any { return &v.CalledRecently }, "used by the leader's admission control only"),
-	field(func(v *fsm.QueueTotals) any { return &v.Came }, "used by the leader's admission control only"),
-	field(func(v *fsm.QueueTotals) any { return &v.ComingMs }, "used by the leader's admission control only"),
+	field(func(v *fsm.QueueTotals) any { return &v.Arrived }, "used by the leader's admission control only"),
+	field(func(v *fsm.QueueTotals) any { return &v.ArrivalMs }, "used by the leader's admission control only"),
 	field(func(v *fsm.QueueTotals) any { return &v.Held }, "used by the leader's admission control only"),
 	field(func(v *fsm.QueueTotals) any { return &v.Units }, "used by the leader's admission control only"),
 	field(func(v *fsm.QueueTotals) any { return &v.Sold }, "used by the leader's admission control only"),

@@ -300,7 +300,7 @@ func TestClientSurvivesMemberFailure(t *testing.T) {
 			if seat == 4 {
 				leader := 0
 				for i, n := range s.nodes {
-					if n.Leads(event.Shard) {
+					if n.IsLeader(event.Shard) {
 						leader = i
 					}
 				}

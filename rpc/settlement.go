@@ -39,7 +39,7 @@ func (s *settlement) Lease(ctx context.Context, q *api.LeaseRequest) (*api.Lease
 }
 
 func leaseMessage(given node.Leased) *api.LeaseResponse {
-	return &api.LeaseResponse{LogPosition: convert.LogPosition(given.LogPosition), Effects: convert.Effects(given.Effects), LeaseMs: uint32(given.For.Milliseconds()),
+	return &api.LeaseResponse{LogPosition: convert.LogPosition(given.LogPosition), Effects: convert.Effects(given.Effects), LeaseMs: uint32(given.ValidFor.Milliseconds()),
 		Cluster: given.Cluster, RestoreEpoch: uint64(given.RestoreEpoch)}
 }
 
@@ -57,24 +57,24 @@ func (s *settlement) Grant(_ context.Context, q *api.GrantRequest) (*api.GrantRe
 
 // Effects reads from a state view, so that the shard can continue meanwhile.
 func (s *settlement) Effects(ctx context.Context, q *api.EffectsRequest) (*api.EffectsResponse, error) {
-	cut, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
+	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
 	if err != nil {
 		return nil, err
 	}
-	defer cut.Release()
-	return convert.EffectPage(cut, q, convert.LogPosition(at)), nil
+	defer view.Release()
+	return convert.EffectPage(view, q, convert.LogPosition(at)), nil
 }
 
 // Payments reads from a state view, so that the shard can continue meanwhile.
 func (s *settlement) Payments(q *api.PaymentsRequest, stream grpc.ServerStreamingServer[api.PaymentPage]) error {
 	ctx, cancel := context.WithTimeout(stream.Context(), ordersMax)
 	defer cancel()
-	cut, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
+	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
 	if err != nil {
 		return err
 	}
-	defer cut.Release()
-	return convert.Payments(cut, holdfast.EventID(q.GetEvent()), s.node.Cluster(), convert.LogPosition(at), func(page *api.PaymentPage) error {
+	defer view.Release()
+	return convert.Payments(view, holdfast.EventID(q.GetEvent()), s.node.Cluster(), convert.LogPosition(at), func(page *api.PaymentPage) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}

@@ -55,7 +55,7 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 			t.Helper()
 			number++
 			l, err := c.LeaseEffects(t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: worker, Number: number, Account: "acct_1", Mode: holdfast.ModeTest,
-				Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 10, Have: have, Wait: wait})
+				Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 10, InProgress: have, Wait: wait})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -40,7 +40,7 @@ type Cluster struct {
 	directory *directory.Machine
 	shards    []*shard // shard 1 has index 0
 	index     uint64   // index of the directory's last log entry
-	leads     int      // index of the member that leads every shard
+	leader    int      // index of the member that leads every shard
 	term      uint64
 	failures  []*holdfast.Error // errors to return for the next batches, instead of executing them
 	drops     int               // number of batches to execute without an answer
@@ -61,7 +61,7 @@ type member struct {
 	api.UnimplementedClusterServer
 	api.UnimplementedSettlementServer
 	cluster *Cluster
-	place   int
+	index   int
 	address string
 	server  *grpc.Server
 	persons *persons
@@ -94,7 +94,7 @@ func New(tb testing.TB, cfg Config) *Cluster {
 	}
 	pipes := map[string]*bufconn.Listener{}
 	for i := range orDefault(cfg.Members, 3) {
-		m := &member{cluster: c, place: i}
+		m := &member{cluster: c, index: i}
 		m.persons = newPersons(m)
 		var listener net.Listener
 		if cfg.Loopback {
@@ -213,7 +213,7 @@ func (c *Cluster) Advance(d time.Duration) {
 func (c *Cluster) StepDown() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.leads = (c.leads + 1) % len(c.members)
+	c.leader = (c.leader + 1) % len(c.members)
 	c.term++
 	c.budgets.Clear() // a new leader starts with new rate limits
 	for _, s := range c.shards {
@@ -225,7 +225,7 @@ func (c *Cluster) StepDown() {
 func (c *Cluster) Leader() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.members[c.leads].address
+	return c.members[c.leader].address
 }
 
 // FailNext answers the next n batches with the error, without executing them. 0 cancels an earlier FailNext. Concurrent

@@ -17,27 +17,27 @@ type persons struct {
 	api.UnimplementedPersonsServer
 	member *member
 
-	mu        sync.Mutex
-	away      bool
-	keys      map[string]*api.PutPersonKeyRequest // keyed by hold and salt
-	forgotten map[string]bool
+	mu     sync.Mutex
+	down   bool
+	keys   map[string]*api.PutPersonKeyRequest // keyed by hold and salt
+	erased map[string]bool
 }
 
 func newPersons(m *member) *persons {
-	return &persons{member: m, keys: map[string]*api.PutPersonKeyRequest{}, forgotten: map[string]bool{}}
+	return &persons{member: m, keys: map[string]*api.PutPersonKeyRequest{}, erased: map[string]bool{}}
 }
 
-// PersonsAway makes a member's key store unavailable, or available again.
-func (c *Cluster) PersonsAway(member int, away bool) {
+// SetKeyStoreDown makes a member's key store unavailable, or available again.
+func (c *Cluster) SetKeyStoreDown(member int, away bool) {
 	p := c.members[member].persons
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.away = away
+	p.down = away
 }
 
 // available returns an error while the test has made the member's key store unavailable. p.mu is held.
 func (p *persons) available() error {
-	if p.away {
+	if p.down {
 		return convert.Status(&holdfast.Error{Kind: holdfast.Unavailable, Message: "the test has made this member's keys unavailable"})
 	}
 	return nil
@@ -46,7 +46,7 @@ func (p *persons) available() error {
 func (p *persons) Put(_ context.Context, q *api.PutPersonKeyRequest) (*api.PersonKeyResponse, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.forgotten[string(q.GetHold())] {
+	if p.erased[string(q.GetHold())] {
 		return &api.PersonKeyResponse{Erased: true}, p.available()
 	}
 	if err := p.available(); err != nil {
@@ -60,7 +60,7 @@ func (p *persons) Get(_ context.Context, q *api.GetPersonKeyRequest) (*api.Perso
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	k := p.keys[string(q.GetHold())+string(q.GetSalt())]
-	return &api.PersonKeyResponse{Erased: p.forgotten[string(q.GetHold())], Wrapped: k.GetWrapped(), Event: k.GetEvent()}, p.available()
+	return &api.PersonKeyResponse{Erased: p.erased[string(q.GetHold())], Wrapped: k.GetWrapped(), Event: k.GetEvent()}, p.available()
 }
 
 func (p *persons) Erase(_ context.Context, q *api.ErasePersonsRequest) (*api.ErasePersonsResponse, error) {
@@ -70,7 +70,7 @@ func (p *persons) Erase(_ context.Context, q *api.ErasePersonsRequest) (*api.Era
 		return nil, err
 	}
 	for _, hold := range q.GetHolds() {
-		p.forgotten[string(hold)] = true
+		p.erased[string(hold)] = true
 		for name := range p.keys {
 			if name[:16] == string(hold) {
 				delete(p.keys, name)
@@ -106,7 +106,7 @@ func (p *persons) Summary(context.Context, *api.PersonsSummaryRequest) (*api.Per
 	for name := range p.keys {
 		all = append(all, "key "+name)
 	}
-	for hold := range p.forgotten {
+	for hold := range p.erased {
 		all = append(all, "forgotten "+hold)
 	}
 	slices.Sort(all)
@@ -114,5 +114,5 @@ func (p *persons) Summary(context.Context, *api.PersonsSummaryRequest) (*api.Per
 	for _, one := range all {
 		digest.Write([]byte(one))
 	}
-	return &api.PersonsSummary{Keys: uint64(len(p.keys)), Erased: uint64(len(p.forgotten)), Digest: digest.Sum(nil)}, p.available()
+	return &api.PersonsSummary{Keys: uint64(len(p.keys)), Erased: uint64(len(p.erased)), Digest: digest.Sum(nil)}, p.available()
 }

@@ -52,14 +52,14 @@ func (s *queueService) Visitor(_ context.Context, q *api.VisitorRequest) (*api.Q
 }
 
 func (s *queueService) DrawRecord(q *api.DrawRecordRequest, stream grpc.ServerStreamingServer[api.DrawRecordPart]) error {
-	cut, err := read(s.member, q.GetShard(), q.GetConsistency(), func(machine *fsm.Machine, _ *api.LogPosition) (*fsm.StateView, error) {
+	view, err := read(s.member, q.GetShard(), q.GetConsistency(), func(machine *fsm.Machine, _ *api.LogPosition) (*fsm.StateView, error) {
 		return machine.StateView(), nil
 	})
 	if err != nil {
 		return err
 	}
-	defer cut.Release()
-	return convert.Status(convert.DrawRecord(cut, holdfast.EventID(q.GetEvent()), stream.Send))
+	defer view.Release()
+	return convert.Status(convert.DrawRecord(view, holdfast.EventID(q.GetEvent()), stream.Send))
 }
 
 // Users implements the Users method of the Cluster service.

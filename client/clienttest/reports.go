@@ -34,8 +34,8 @@ func (r *reports) Orders(q *api.ReportOrdersRequest, stream grpc.ServerStreaming
 	if err != nil {
 		return err
 	}
-	defer t.cut.Release()
-	return convert.Status(convert.ReportPages(stream.Context(), t.cut, q, t.logPosition, stream.Send))
+	defer t.view.Release()
+	return convert.Status(convert.ReportPages(stream.Context(), t.view, q, t.logPosition, stream.Send))
 }
 
 func (r *reports) Keys(ctx context.Context, q *api.PersonKeysRequest) (*api.PersonKeysResponse, error) {

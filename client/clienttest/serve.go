@@ -117,8 +117,8 @@ func (c *Cluster) notLeader(m *member, shard holdfast.ShardID) error {
 	switch {
 	case int(shard) > len(c.shards):
 		return &holdfast.Error{Kind: holdfast.NotFound, Shard: shard, Message: "the shard does not exist: " + shard.String()}
-	case m.place != c.leads:
-		return &holdfast.Error{Kind: holdfast.NotLeader, Shard: shard, Leader: c.members[c.leads].address, Message: "another member leads"}
+	case m.index != c.leader:
+		return &holdfast.Error{Kind: holdfast.NotLeader, Shard: shard, Leader: c.members[c.leader].address, Message: "another member leads"}
 	}
 	return nil
 }
@@ -181,9 +181,9 @@ func (m *member) Picture(_ context.Context, q *api.GetEventRequest) (*api.Pictur
 
 func (m *member) Seats(_ context.Context, q *api.SeatsRequest) (*api.SeatMap, error) {
 	return read(m, q.GetShard(), q.GetConsistency(), func(machine *fsm.Machine, logPosition *api.LogPosition) (*api.SeatMap, error) {
-		cut := machine.StateView()
-		defer cut.Release()
-		return convert.SeatMap(cut, holdfast.EventID(q.GetEvent()), logPosition)
+		view := machine.StateView()
+		defer view.Release()
+		return convert.SeatMap(view, holdfast.EventID(q.GetEvent()), logPosition)
 	})
 }
 
@@ -217,7 +217,7 @@ func (m *member) GetOrder(_ context.Context, q *api.GetOrderRequest) (*api.Order
 
 // stateView is a view of a shard's state. The caller releases it.
 type stateView struct {
-	cut         *fsm.StateView
+	view        *fsm.StateView
 	logPosition *api.LogPosition
 }
 
@@ -232,8 +232,8 @@ func (m *member) Audit(q *api.AuditRequest, stream grpc.ServerStreamingServer[ap
 	if err != nil {
 		return err
 	}
-	defer t.cut.Release()
-	return convert.Status(convert.Audit(t.cut.Audit(), holdfast.EventID(q.GetEvent()), t.logPosition, stream.Send))
+	defer t.view.Release()
+	return convert.Status(convert.Audit(t.view.Audit(), holdfast.EventID(q.GetEvent()), t.logPosition, stream.Send))
 }
 
 func (m *member) Orders(q *api.OrdersRequest, stream grpc.ServerStreamingServer[api.OrderPage]) error {
@@ -241,8 +241,8 @@ func (m *member) Orders(q *api.OrdersRequest, stream grpc.ServerStreamingServer[
 	if err != nil {
 		return err
 	}
-	defer t.cut.Release()
-	return convert.Status(convert.Orders(t.cut, q, t.logPosition, stream.Send))
+	defer t.view.Release()
+	return convert.Status(convert.Orders(t.view, q, t.logPosition, stream.Send))
 }
 
 func (m *member) Codes(q *api.CodesRequest, stream grpc.ServerStreamingServer[api.CodePage]) error {
@@ -259,8 +259,8 @@ func (m *member) Codes(q *api.CodesRequest, stream grpc.ServerStreamingServer[ap
 	if err != nil {
 		return err
 	}
-	defer t.cut.Release()
-	return convert.Status(convert.Codes(t.cut, holdfast.EventID(q.GetEvent()), t.logPosition, stream.Send))
+	defer t.view.Release()
+	return convert.Status(convert.Codes(t.view, holdfast.EventID(q.GetEvent()), t.logPosition, stream.Send))
 }
 
 func (m *member) Watch(q *api.WatchRequest, stream grpc.ServerStreamingServer[api.Changes]) error {
@@ -272,7 +272,7 @@ func (m *member) Watch(q *api.WatchRequest, stream grpc.ServerStreamingServer[ap
 		found, err := read(m, q.GetShard(), api.Consistency_STALE, func(machine *fsm.Machine, logPosition *api.LogPosition) (*api.Changes, error) {
 			s := m.cluster.shards[q.GetShard()-1]
 			changed, ended = s.changed, m.cluster.watches
-			return s.since(holdfast.EventID(q.GetEvent()), next, logPosition, idle)
+			return s.changesSince(holdfast.EventID(q.GetEvent()), next, logPosition, idle)
 		})
 		idle = false
 		if err != nil {
@@ -296,19 +296,19 @@ func (m *member) Watch(q *api.WatchRequest, stream grpc.ServerStreamingServer[ap
 	}
 }
 
-// since returns the changes from a revision on: the full state for 0. If there are none yet, it returns nil or, if idle
-// is set, a heartbeat.
-func (s *shard) since(id holdfast.EventID, from holdfast.Revision, logPosition *api.LogPosition, idle bool) (*api.Changes, error) {
+// changesSince returns the changes from a revision on: the full state for 0. If there are none yet, it returns nil or,
+// if idle is set, a heartbeat.
+func (s *shard) changesSince(id holdfast.EventID, from holdfast.Revision, logPosition *api.LogPosition, idle bool) (*api.Changes, error) {
 	e, ok := s.machine.Event(id)
 	if !ok {
 		return nil, &holdfast.Error{Kind: holdfast.NotFound, Message: "the event does not exist: " + id.String()}
 	}
 	answer := &api.Changes{LogPosition: logPosition, Revision: uint64(e.Revision), Sale: uint32(e.Sale), Queue: convert.QueueSummary(convert.FindQueue(s.machine, id))}
 	if from == 0 {
-		cut := s.machine.StateView()
-		defer cut.Release()
+		view := s.machine.StateView()
+		defer view.Release()
 		answer.Full = true
-		answer.States, _, _ = cut.Seats(id)
+		answer.States, _, _ = view.Seats(id)
 		return answer, nil
 	}
 	if from > e.Revision && !idle {
@@ -331,7 +331,7 @@ func (m *member) Routes(context.Context, *api.RoutesRequest) (*api.RoutesRespons
 	for _, other := range c.members {
 		answer.Members = append(answer.Members, &api.Member{Id: other.address, Name: other.address, ClientAddress: other.address, Reachable: true})
 	}
-	leader := c.members[c.leads].address
+	leader := c.members[c.leader].address
 	for shard := range holdfast.ShardID(len(c.shards) + 1) {
 		answer.Shards = append(answer.Shards, &api.Route{Shard: uint32(shard), Leader: leader, LeaderAddress: leader, Term: c.term,
 			ClockUs: uint64(c.logPosition(shard).Clock)})
@@ -344,13 +344,13 @@ func (m *member) Status(context.Context, *api.StatusRequest) (*api.StatusRespons
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	role := "follower"
-	if m.place == c.leads {
+	if m.index == c.leader {
 		role = "leader"
 	}
 	answer := &api.StatusResponse{Cluster: "clienttest", Id: m.address, Name: m.address, Version: "clienttest", Ready: true}
 	for shard := range holdfast.ShardID(len(c.shards) + 1) {
 		logPosition := c.logPosition(shard)
-		answer.Shards = append(answer.Shards, &api.ShardStatus{Shard: uint32(shard), Role: role, Leader: c.members[c.leads].address, Term: c.term,
+		answer.Shards = append(answer.Shards, &api.ShardStatus{Shard: uint32(shard), Role: role, Leader: c.members[c.leader].address, Term: c.term,
 			LastIndex: logPosition.Index, CommitIndex: logPosition.Index, AppliedIndex: logPosition.Index, ClockUs: uint64(logPosition.Clock), Voters: c.Endpoints(), HealthyVoters: c.Endpoints()})
 	}
 	return answer, nil
@@ -362,9 +362,9 @@ func (m *member) Digest(_ context.Context, q *api.DigestRequest) (*api.DigestRes
 		if !machine.HashRequested() || machine.Index() != q.GetIndex() {
 			return nil, &holdfast.Error{Kind: holdfast.NotFound, Message: "the last log entry is not a HashState entry with this index"}
 		}
-		cut := machine.StateView()
-		defer cut.Release()
-		hash := cut.Digest()
+		view := machine.StateView()
+		defer view.Release()
+		hash := view.Digest()
 		return &api.DigestResponse{Index: q.GetIndex(), Hash: hash[:]}, nil
 	})
 }
@@ -379,8 +379,8 @@ func (m *member) Transfer(_ context.Context, q *api.TransferRequest) (*api.Trans
 	}
 	for place, other := range c.members {
 		if other.address == q.GetTo() {
-			if place != c.leads {
-				c.leads = place
+			if place != c.leader {
+				c.leader = place
 				c.term++
 			}
 			return &api.TransferResponse{}, nil

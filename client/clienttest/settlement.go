@@ -30,7 +30,7 @@ func (m *member) Lease(ctx context.Context, q *api.LeaseRequest) (*api.LeaseResp
 			s := m.cluster.shards[q.GetShard()-1]
 			moved = s.moved
 			restoreEpoch, _ := machine.RestoreEpoch()
-			return &api.LeaseResponse{LogPosition: logPosition, Cluster: clusterName, RestoreEpoch: uint64(restoreEpoch), LeaseMs: uint32(outbox.LeaseFor.Milliseconds()),
+			return &api.LeaseResponse{LogPosition: logPosition, Cluster: clusterName, RestoreEpoch: uint64(restoreEpoch), LeaseMs: uint32(outbox.LeaseTTL.Milliseconds()),
 				Effects: convert.Effects(s.leases.Due(machine, time.Since(m.cluster.began), ask))}, nil
 		})
 		if err != nil || len(answer.GetEffects()) > 0 || q.GetMax() == 0 {
@@ -60,9 +60,9 @@ func (m *member) Grant(_ context.Context, q *api.GrantRequest) (*api.GrantRespon
 
 func (m *member) Effects(_ context.Context, q *api.EffectsRequest) (*api.EffectsResponse, error) {
 	return read(m, q.GetShard(), q.GetConsistency(), func(machine *fsm.Machine, logPosition *api.LogPosition) (*api.EffectsResponse, error) {
-		cut := machine.StateView()
-		defer cut.Release()
-		return convert.EffectPage(cut, q, logPosition), nil
+		view := machine.StateView()
+		defer view.Release()
+		return convert.EffectPage(view, q, logPosition), nil
 	})
 }
 
@@ -96,7 +96,7 @@ func (m *member) Progress(_ context.Context, q *api.PaymentsRequest) (*api.Event
 	if err != nil {
 		return nil, err
 	}
-	defer t.cut.Release()
-	p, err := convert.FindProgress(t.cut, holdfast.EventID(q.GetEvent()))
+	defer t.view.Release()
+	p, err := convert.FindProgress(t.view, holdfast.EventID(q.GetEvent()))
 	return p, convert.Status(err)
 }

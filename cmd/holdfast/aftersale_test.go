@@ -172,7 +172,7 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 	out := s.must("event", "cancel", "gig", "--wait") // cancel again
 	t.Logf("killed after %d refunds; done after %s; the provider limited %d calls\n%s", p.Refunded, time.Since(began), s.Bank.Counts().Limited-limited, out)
 
-	for _, payment := range s.Bank.Books() {
+	for _, payment := range s.Bank.Payments() {
 		if payment.Refunds != 1 || payment.RefundedMinor != 20_00 || payment.CapturedMinor != 20_00 {
 			t.Fatalf("not refunded once: %+v", payment)
 		}
@@ -184,8 +184,8 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 			informed[mail.To[0]], ids[header.Get("Message-ID")] = true, true
 		}
 	}
-	if len(s.Bank.Books()) != orders || len(informed) != orders || len(ids) != orders {
-		t.Errorf("%d payments, %d informed buyers, %d messages; want %d", len(s.Bank.Books()), len(informed), len(ids), orders)
+	if len(s.Bank.Payments()) != orders || len(informed) != orders || len(ids) != orders {
+		t.Errorf("%d payments, %d informed buyers, %d messages; want %d", len(s.Bank.Payments()), len(informed), len(ids), orders)
 	}
 	newDevice(t, s.Addresses[0]).open("/e/gig", "This event is cancelled")
 	s.checkBooksAndPrivacy()
@@ -374,7 +374,7 @@ func TestOrdersAreSoldAndRefundedAfterAMoveToANewShard(t *testing.T) {
 	awaitMail(t, s.mails, "zorblax1@example.org", "Your tickets")
 	s.must("event", "cancel", "gig", "--yes", "--wait")
 	newDevice(t, s.Addresses[1]).open(order, "Your order was refunded")
-	for _, payment := range s.Bank.Books() {
+	for _, payment := range s.Bank.Payments() {
 		if payment.Refunds != 1 || payment.RefundedMinor != 20_00 {
 			t.Errorf("not refunded once: %+v", payment)
 		}

@@ -298,17 +298,17 @@ func (d *alertDrill) machineFaults() {
 
 func (d *alertDrill) paymentFaults() {
 	d.expect("PaymentsDiffer", func() {
-		books := d.bank.Books()
-		paid := slices.IndexFunc(books, func(e sandbox.Entry) bool { return e.CapturedMinor > 0 })
-		d.must(d.bank.Act(payment.Ref(books[paid].Payment), sandbox.ActRefund, sandbox.Arguments{}))
+		payments := d.bank.Payments()
+		paid := slices.IndexFunc(payments, func(e sandbox.Entry) bool { return e.CapturedMinor > 0 })
+		d.must(d.bank.Act(payment.Ref(payments[paid].Payment), sandbox.ActRefund, sandbox.Arguments{}))
 	})
 	d.expect("ProviderFails", func() {
-		d.must(d.bank.SetFaults(sandbox.Fault{Do: sandbox.Unavailable, Op: "capture"}))
+		d.must(d.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable, Op: "capture"}))
 		d.await("a capture is pending", func() bool {
 			return strings.Contains(d.do("payments effects --kind capture"),
 				"unknown")
 		})
-		d.must(d.bank.SetFaults(sandbox.Fault{Do: sandbox.Unavailable}))
+		d.must(d.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable}))
 	})
 	d.expect("EffectsDeadLettered SalesSuspended", func() { // simulate the entry that a restore appends
 		d.must(d.connect().SetRestoreEpoch(d.Context(), 1, 7, false))

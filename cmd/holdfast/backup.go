@@ -84,7 +84,7 @@ their erasure.`,
 				return console.Usage(cmd, `--recipient: give what "holdfast backup key" has printed: %v`, err)
 			}
 			if personal != "" {
-				if o.Personal, err = age.ParseX25519Recipient(personal); err != nil {
+				if o.PersonalRecipient, err = age.ParseX25519Recipient(personal); err != nil {
 					return console.Usage(cmd, "--personal-recipient: %v", err)
 				}
 			}

@@ -271,7 +271,7 @@ func (a *app) membersChange(verb, short string, change client.MemberChange) *cob
 }
 
 func (a *app) membersAdd() *cobra.Command {
-	var patience time.Duration
+	var timeout time.Duration
 	c := &cobra.Command{
 		Use:   "add NAME",
 		Short: "Wait until a new node has caught up, and make it a voter",
@@ -279,18 +279,18 @@ func (a *app) membersAdd() *cobra.Command {
 of the other nodes in --peers, and without --bootstrap-expect.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.awaitPromotion(cmd, args[0], "", patience)
+			return a.awaitPromotion(cmd, args[0], "", timeout)
 		},
 	}
-	c.Flags().DurationVar(&patience, "wait", 10*time.Minute, "how long to wait")
+	c.Flags().DurationVar(&timeout, "wait", 10*time.Minute, "how long to wait")
 	return c
 }
 
 // awaitPromotion makes a node a voter as soon as that is possible. dead is the id of the member that the node replaces,
 // or empty. Both can have the same name.
-func (a *app) awaitPromotion(cmd *cobra.Command, name, dead string, patience time.Duration) error {
+func (a *app) awaitPromotion(cmd *cobra.Command, name, dead string, timeout time.Duration) error {
 	said := ""
-	for end := time.Now().Add(patience); ; {
+	for end := time.Now().Add(timeout); ; {
 		m, err := a.findMember(cmd, name, false)
 		switch {
 		case err != nil:
@@ -352,7 +352,7 @@ func (a *app) removeMember(cmd *cobra.Command, m clusterstatus.Member) error {
 }
 
 func (a *app) membersReplace() *cobra.Command {
-	var patience time.Duration
+	var timeout time.Duration
 	c := &cobra.Command{
 		Use:   "replace NAME [NEW]",
 		Short: "Replace a dead member by a new node, or by itself with an empty disk",
@@ -369,13 +369,13 @@ empty data folder. The command waits until the new node has caught up, makes it 
 			if !dead.Voter || dead.Reachable && len(args) == 1 {
 				return &holdfast.Error{Kind: holdfast.Invalid, Op: "replace", Field: "name", Message: dead.Name + " is no dead voter; nothing was changed: see holdfast cluster members list"}
 			}
-			if err := a.awaitPromotion(cmd, args[len(args)-1], dead.ID, patience); err != nil {
+			if err := a.awaitPromotion(cmd, args[len(args)-1], dead.ID, timeout); err != nil {
 				return err
 			}
 			return a.removeMember(cmd, dead)
 		},
 	}
-	c.Flags().DurationVar(&patience, "wait", 10*time.Minute, "how long to wait for the new node")
+	c.Flags().DurationVar(&timeout, "wait", 10*time.Minute, "how long to wait for the new node")
 	return c
 }
 

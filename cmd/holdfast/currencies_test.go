@@ -172,7 +172,7 @@ func TestAmountsInEveryCurrencyFromEventFileToRefund(t *testing.T) {
 			// Stripe refuses its payment form when the page states an amount that differs from the payment's.
 			s.mustContain("the checkout", page, c.pageTotal, fmt.Sprintf(`data-amount="%d"`, c.bank))
 			s.ask("POST", "/api/v1/holds/"+hold+"/checkout", map[string]string{"mail": "ann@example.org", "name": "Ann"})
-			entries := s.bank.Books()
+			entries := s.bank.Payments()
 			entry := entries[len(entries)-1]
 			if entry.AmountMinor != c.bank || entry.Currency != c.currency {
 				t.Fatalf("the provider was asked for %d %s, want %d", entry.AmountMinor, entry.Currency, c.bank)
@@ -184,7 +184,7 @@ func TestAmountsInEveryCurrencyFromEventFileToRefund(t *testing.T) {
 			s.settled()
 			s.must("order", "refund", name, order, "--seat", "Hall/A/3", "--reason", "organizer")
 			s.settled()
-			for _, e := range s.bank.Books() {
+			for _, e := range s.bank.Payments() {
 				if e.Payment == entry.Payment && (e.CapturedMinor != c.bank || e.RefundedMinor != c.back) {
 					t.Errorf("the provider captured %d and refunded %d, want %d and %d", e.CapturedMinor, e.RefundedMinor, c.bank, c.back)
 				}

@@ -25,8 +25,8 @@ func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 		t.Fatal(err)
 	}
 	settlement, edge := localcluster.Loopback(ports[0]), localcluster.Loopback(ports[1])
-	bank, err := sandbox.New(sandbox.Config{Account: localcluster.ShopAccount, SecretKey: payment.Hide(secret), PublishableKey: payment.Hide(publishable),
-		Endpoints: []sandbox.Endpoint{{URL: "http://" + edge + "/webhooks/stripe", Secret: payment.Hide(webhook)}}})
+	bank, err := sandbox.New(sandbox.Config{Account: localcluster.ShopAccount, SecretKey: payment.NewSecret(secret), PublishableKey: payment.NewSecret(publishable),
+		Endpoints: []sandbox.Endpoint{{URL: "http://" + edge + "/webhooks/stripe", Secret: payment.NewSecret(webhook)}}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -197,7 +197,7 @@ func TestSeatsMoveBetweenAllocations(t *testing.T) {
 	s.applies(file, exitOK, "change their allocation; their buyers keep them: Hall, row A, seat 7")
 }
 
-func TestWhatNoBuyerHasChangesDuringTheSale(t *testing.T) {
+func TestFreeSeatsCanChangeDuringTheSale(t *testing.T) {
 	const parking, drink = "{name: Parking, price: 8, stock: 5}", "{name: Drink, price: 3, stock: 5}"
 	s, file := newShell(t), paidEvent+"extras: ["+drink+", "+parking+"]\n"
 	s.applies(file, exitOK, "")

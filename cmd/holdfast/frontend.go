@@ -185,7 +185,7 @@ func (f *frontendFlags) readFiles(cmd *cobra.Command) (err error) {
 		}
 		f.TrustedProxies = append(f.TrustedProxies, p.Masked())
 	}
-	if err := f.encrypt(cmd); err != nil {
+	if err := f.setUpTLS(cmd); err != nil {
 		return err
 	}
 	if f.settings != "" {
@@ -194,9 +194,9 @@ func (f *frontendFlags) readFiles(cmd *cobra.Command) (err error) {
 	return nil
 }
 
-// encrypt sets up TLS with the certificate given by the flags, and reloads its files when they change. Without a
+// setUpTLS sets up TLS with the certificate given by the flags, and reloads its files when they change. Without a
 // certificate, the frontend must listen on loopback or have trusted proxies.
-func (f *frontendFlags) encrypt(cmd *cobra.Command) error {
+func (f *frontendFlags) setUpTLS(cmd *cobra.Command) error {
 	if (f.tlsCert == "") != (f.tlsKey == "") {
 		return console.Usage(cmd, "--tls-cert and --tls-key must be given together")
 	}

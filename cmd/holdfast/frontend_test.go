@@ -195,9 +195,9 @@ func TestFrontendRunRefusesWrongFlags(t *testing.T) {
 		"SMTP without a configuration":        {[]string{"--secret-file", secretFile(t, 0o600), "--payments", "none", "--mail", "smtp"}, exitUsage, "--mail-config"},
 		"a settings file that does not exist": {[]string{"--secret-file", secretFile(t, 0o600), "--payments", "none", "--settings", "/nowhere"}, exitUsage, "settings"},
 	} {
-		var out, said bytes.Buffer
-		if got := run(t.Context(), append([]string{"frontend", "run", "--name", "f1", "--listen", "127.0.0.1:0"}, c.args...), &out, &said); got != c.code || !strings.Contains(said.String(), c.says) {
-			t.Errorf("%s: code %d, %s", what, got, said.String())
+		var out, output bytes.Buffer
+		if got := run(t.Context(), append([]string{"frontend", "run", "--name", "f1", "--listen", "127.0.0.1:0"}, c.args...), &out, &output); got != c.code || !strings.Contains(output.String(), c.says) {
+			t.Errorf("%s: code %d, %s", what, got, output.String())
 		}
 	}
 }

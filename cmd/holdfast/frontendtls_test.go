@@ -46,7 +46,7 @@ func TestRenewedCertificateIsUsed(t *testing.T) {
 	f := frontendFlags{listen: "0.0.0.0:8443", tlsCert: filepath.Join(dir, "cert"), tlsKey: filepath.Join(dir, "key")}
 	f.Logger = slog.New(slog.DiscardHandler)
 	writeCertificate(t, 1, f.tlsCert, f.tlsKey)
-	if err := f.encrypt(&cobra.Command{}); err != nil {
+	if err := f.setUpTLS(&cobra.Command{}); err != nil {
 		t.Fatal(err)
 	}
 	serial := func() int64 {
@@ -77,15 +77,15 @@ func TestPublicAddressWithoutTLSIsReported(t *testing.T) {
 		{"0.0.0.0:8080", "https://tickets.example.org", false, false}, {"0.0.0.0:8080", "http://tickets.example.org", false, true},
 		{"127.0.0.1:8080", "http://tickets.example.org", false, true}, {"127.0.0.1:8080", "http://localhost", false, false},
 	} {
-		var said strings.Builder
+		var output strings.Builder
 		f := frontendFlags{listen: c.listen}
 		if c.public != "" {
 			f.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}
 		}
-		f.PublicURL, f.Logger = c.public, slog.New(slog.NewTextHandler(&said, nil))
-		err := f.encrypt(&cobra.Command{})
-		if (err != nil) != c.refused || strings.Contains(said.String(), "without TLS") != c.warns {
-			t.Errorf("listening on %s with the address %q: %v; %s", c.listen, c.public, err, said.String())
+		f.PublicURL, f.Logger = c.public, slog.New(slog.NewTextHandler(&output, nil))
+		err := f.setUpTLS(&cobra.Command{})
+		if (err != nil) != c.refused || strings.Contains(output.String(), "without TLS") != c.warns {
+			t.Errorf("listening on %s with the address %q: %v; %s", c.listen, c.public, err, output.String())
 		}
 	}
 }

@@ -134,11 +134,11 @@ func (a *app) holdCreate() *cobra.Command {
 				return err
 			}
 			a.Layout = e.Layout
-			wants, allocation, err := want.selections(cmd, &e)
+			selections, allocation, err := want.selections(cmd, &e)
 			if err != nil {
 				return err
 			}
-			h, err := c.Hold(cmd.Context(), client.HoldRequest{CommandID: commandID, Event: e.EventRef, Buyer: cli.ParseBuyer(buyer), Allocation: allocation, Selections: wants})
+			h, err := c.Hold(cmd.Context(), client.HoldRequest{CommandID: commandID, Event: e.EventRef, Buyer: cli.ParseBuyer(buyer), Allocation: allocation, Selections: selections})
 			if err != nil {
 				return err
 			}

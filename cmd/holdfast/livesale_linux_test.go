@@ -138,9 +138,9 @@ func (s *liveSale) openBank(frontend string) {
 	listener, err := net.Listen("tcp", localcluster.Loopback(0))
 	s.must(err)
 	s.bankURL = "http://" + listener.Addr().String()
-	s.bank, err = sandbox.New(sandbox.Config{SecretKey: payment.Hide(liveKey),
-		PublishableKey: payment.Hide("pk_test_1"), ReadsPerSecond: 1000, WritesPerSecond: 1000,
-		Endpoints: []sandbox.Endpoint{{URL: "http://" + frontend + "/webhooks/stripe", Secret: payment.Hide(liveWebhook)}}})
+	s.bank, err = sandbox.New(sandbox.Config{SecretKey: payment.NewSecret(liveKey),
+		PublishableKey: payment.NewSecret("pk_test_1"), ReadsPerSecond: 1000, WritesPerSecond: 1000,
+		Endpoints: []sandbox.Endpoint{{URL: "http://" + frontend + "/webhooks/stripe", Secret: payment.NewSecret(liveWebhook)}}})
 	s.must(err)
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = s.bank.Serve(s.Context(), listener) })
@@ -253,9 +253,9 @@ func (s *liveSale) buy(ctx context.Context, event string, n int, web *http.Clien
 	}
 }
 
-// startBuyers buys tickets until stop is called; stop reports the failed purchases. patience is the timeout for one
+// startBuyers buys tickets until stop is called; stop reports the failed purchases. timeout applies to one
 // purchase.
-func (s *liveSale) startBuyers(patience time.Duration) (stop func() error) {
+func (s *liveSale) startBuyers(timeout time.Duration) (stop func() error) {
 	running, cancel := context.WithCancel(s.Context())
 	var buyers sync.WaitGroup
 	var visits atomic.Int64
@@ -263,7 +263,7 @@ func (s *liveSale) startBuyers(patience time.Duration) (stop func() error) {
 	for i := range failures {
 		buyers.Go(func() {
 			for timing.Sleep(running, 300*time.Millisecond) {
-				ctx, cancel := context.WithTimeout(s.Context(), patience)
+				ctx, cancel := context.WithTimeout(s.Context(), timeout)
 				failures[i] = errors.Join(failures[i], s.buy(ctx, []string{"direct", "queued"}[i%2], int(visits.Add(1)), nil))
 				cancel()
 			}

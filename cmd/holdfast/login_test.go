@@ -152,8 +152,8 @@ func (s *site) person(name string, args ...string) *exec.Cmd {
 // login signs a person in with the code that was mailed.
 func (s *site) login(name, mail string) error {
 	cmd := s.person(name, "login", s.address, "--mail", mail)
-	var said bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &said, &said
+	var output bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &output, &output
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		s.t.Fatal(err)
@@ -177,7 +177,7 @@ func (s *site) login(name, mail string) error {
 	fmt.Fprintln(in, code)
 	in.Close()
 	if err := cmd.Wait(); err != nil {
-		return fmt.Errorf("%w: %s", err, said.String())
+		return fmt.Errorf("%w: %s", err, output.String())
 	}
 	return nil
 }

@@ -209,9 +209,9 @@ func (f *nodeFlags) listenForClients(own *identity.Identity) (net.Listener, erro
 	return listener, nil
 }
 
-// need returns what the node uses besides the state of its events: see docs/deployment.md. Each shard has files, a cache
-// of its log and a queue of commands, and connections to each peer in both directions.
-func (f *nodeFlags) need() resources.Need {
+// resourceNeed returns what the node uses besides the state of its events: see docs/deployment.md. Each shard has
+// files, a cache of its log and a queue of commands, and connections to each peer in both directions.
+func (f *nodeFlags) resourceNeed() resources.Need {
 	shards := min(max(f.Shards, 1), holdfast.ShardsMax) + 1
 	return resources.Need{Files: 128 + shards*(64+10*len(f.Peers)), MemoryBytes: int64(64+32*shards) << 20,
 		ConnsDefault: rpc.ConnsMaxDefault, ConnBytes: 256 << 10}
@@ -245,7 +245,7 @@ func (f *nodeFlags) openMonitored(ctx context.Context, n *node.Node, server *rpc
 
 // runNode runs a node until ctx ends. It stops the server before the node, so that no request reaches a closed node.
 func runNode(ctx context.Context, f *nodeFlags, own *identity.Identity) (err error) {
-	conns, err := f.monitoring.limits.Fit(f.need(), f.Logger)
+	conns, err := f.monitoring.limits.Fit(f.resourceNeed(), f.Logger)
 	if err != nil {
 		return err
 	}

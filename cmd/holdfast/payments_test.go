@@ -246,15 +246,15 @@ func TestPaymentsSandboxServes(t *testing.T) {
 	t.Setenv(payments.StripeKeyEnv, "sk_test_abcdefghijkl")
 	t.Setenv(payments.PublishableEnv, "pk_test_abcdefghijkl")
 	ctx, stop := context.WithCancel(t.Context())
-	said, ended := make(lines, 4), make(chan int, 1)
-	go func() { ended <- run(ctx, []string{"payments", "sandbox", "--listen", "127.0.0.1:0"}, said, said) }()
-	line := <-said
+	output, ended := make(lines, 4), make(chan int, 1)
+	go func() { ended <- run(ctx, []string{"payments", "sandbox", "--listen", "127.0.0.1:0"}, output, output) }()
+	line := <-output
 	_, rest, _ := strings.Cut(line, "http://")
 	address, _, _ := strings.Cut(rest, ";")
 	if _, _, err := net.SplitHostPort(address); err != nil {
 		t.Fatalf("the message is %q", line)
 	}
-	p, err := stripe.New(stripe.Config{Key: payment.Hide(os.Getenv(payments.StripeKeyEnv)), Backend: "http://" + address})
+	p, err := stripe.New(stripe.Config{Key: payment.NewSecret(os.Getenv(payments.StripeKeyEnv)), Backend: "http://" + address})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -78,7 +78,7 @@ func TestPersonErase(t *testing.T) {
 	}
 
 	// While one node does not answer, the erasure is incomplete.
-	s.cluster.PersonsAway(1, true)
+	s.cluster.SetKeyStoreDown(1, true)
 	code, text, errs := s.run("person", "erase", "club", ben.Order().String(), "-o", "json")
 	if out := decode(text); code != exitUnhealthy || out.Complete || len(out.Members) != 3 || out.Members[1].Confirmed || !out.Members[2].Confirmed {
 		t.Errorf("with a member away: exit %d, %s %s", code, text, errs)
@@ -86,7 +86,7 @@ func TestPersonErase(t *testing.T) {
 	if code, text, _ := s.run("person", "status", "-o", "json"); code != exitUnhealthy || !strings.Contains(text, `"agree": false`) {
 		t.Errorf("the status with a member away: exit %d, %s", code, text)
 	}
-	s.cluster.PersonsAway(1, false)
+	s.cluster.SetKeyStoreDown(1, false)
 	code, text, errs = s.run("person", "erase", "club", ben.Order().String(), "-o", "json")
 	if out := decode(text); code != exitOK || !out.Complete || out.Holds != 1 {
 		t.Errorf("with all members: exit %d, %s %s", code, text, errs)

@@ -347,7 +347,7 @@ func newQueueOutput(l *client.Queue) queueOutput {
 		Counts: map[string]uint32{}, Sessions: l.Sessions, Browsing: l.Browsing, Called: l.Called, Ceiling: l.Ceiling, Rate: l.Rate, Waitlisted: l.Waitlisted,
 		Units: console.CountsOf(l.Units), OpenedMs: l.OpenedMs, FrozenMs: l.FrozenMs, DrawnMs: l.DrawnMs,
 		Commitment: hashText(l.Commitment), Chain: hashText(l.Chain), Seed: hashText(l.Seed),
-		Pacing: pacingOutput{LimitedBy: l.LimitedBy.String(), Target: l.Target, Busy: l.Busy, OrdersPerMin: l.ProviderPerMinute, ShowUp: l.ShowUp, UnitsPerHold: l.UnitsPerHold, Pays: l.Pays,
+		Pacing: pacingOutput{LimitedBy: l.LimitedBy.String(), Target: l.Target, Busy: l.Busy, OrdersPerMin: l.ProviderPerMinute, ShowUp: l.ShowUp, UnitsPerHold: l.UnitsPerHold, Pays: l.PaidShare,
 			SessionMeanMs: l.SessionMean.Milliseconds()}}
 	for s := range holdfast.QueueEntryState(holdfast.QueueEntryStates) {
 		if n := l.Counts[s]; n > 0 {

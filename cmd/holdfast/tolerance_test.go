@@ -142,9 +142,9 @@ func (c *virtualCluster) openSale(name string) client.EventRef {
 }
 
 // sell holds a seat for a new buyer.
-func (c *virtualCluster) sell(patience time.Duration) error {
+func (c *virtualCluster) sell(timeout time.Duration) error {
 	c.buyers++
-	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(c.t.Context(), timeout)
 	defer cancel()
 	request := client.HoldRequest{Event: c.event, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(c.buyers)}}}}
 	binary.BigEndian.PutUint32(request.Buyer[:], c.buyers)

@@ -87,7 +87,7 @@ In a cluster with certificates, --identity must be that of an operator.`,
 		Example: "  holdfast user link https://tickets.example.org anna@example.org --secret-file /etc/holdfast/secret",
 		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if life <= 0 || life > identity.StaffTextLife {
+			if life <= 0 || life > identity.StaffTokenLife {
 				return console.Usage(cmd, "--valid must be above 0 and at most 24h")
 			}
 			secrets, err := frontend.ReadSecrets(secretFile, nil)

@@ -235,20 +235,20 @@ func (s *demoCluster) dispute(dir string) {
 			}
 		}
 	}
-	var books struct {
+	var payments struct {
 		Payments []struct {
 			Payment            string
 			Captured, Refunded int64
 		}
 	}
-	do("GET", "/sandbox/books", "", &books)
-	for _, p := range books.Payments {
+	do("GET", "/sandbox/books", "", &payments)
+	for _, p := range payments.Payments {
 		if p.Captured > p.Refunded {
 			do("POST", "/sandbox/payments/"+p.Payment+"/dispute", "{}", nil)
 			return
 		}
 	}
-	s.t.Fatalf("no payment to dispute in %+v", books)
+	s.t.Fatalf("no payment to dispute in %+v", payments)
 }
 
 // reloadUntil reloads the page until the element contains the text.

@@ -121,7 +121,7 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 		quote := Quote{LineItems: LineItems(event.Description(), order.LineItems, order.Seats, order.Prices, order.Amount), Total: order.Amount}
 		return Payment{Hold: h, Quote: quote, Order: &order}, err
 	}
-	defer event.Checkouts.Since(began)
+	defer event.Checkouts.Record(began)
 	p := Payment{Hold: h, Expires: asked.Add(Remaining(h))}
 	quote, err := s.Quote(ctx, event, h, details.Promo)
 	if err != nil {

@@ -150,8 +150,8 @@ func (s *Settlement) Webhook(ctx context.Context, body []byte, signature string)
 // refCache maps attempts to the provider's payments, so that a status poll needs only one call to the provider. When it
 // is full, it drops the older half. find gets a dropped reference again from the provider.
 type refCache struct {
-	mu         sync.Mutex
-	young, old map[attemptKey]payment.Ref
+	mu           sync.Mutex
+	current, old map[attemptKey]payment.Ref
 }
 
 type attemptKey struct {
@@ -164,16 +164,16 @@ const refsMax = 1 << 15 // size limit of each of refCache's two maps
 func (r *refCache) put(key attemptKey, ref payment.Ref) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.young == nil || len(r.young) >= refsMax {
-		r.young, r.old = map[attemptKey]payment.Ref{}, r.young
+	if r.current == nil || len(r.current) >= refsMax {
+		r.current, r.old = map[attemptKey]payment.Ref{}, r.current
 	}
-	r.young[key] = ref
+	r.current[key] = ref
 }
 
 func (r *refCache) get(key attemptKey) (payment.Ref, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	ref, ok := r.young[key]
+	ref, ok := r.current[key]
 	if !ok {
 		ref, ok = r.old[key]
 	}

@@ -19,7 +19,7 @@ func TestRefCacheIsBounded(t *testing.T) {
 	}
 	_, first := r.get(attemptKey{attempt: 0})
 	_, last := r.get(attemptKey{attempt: 3*refsMax - 1})
-	if n := len(r.young) + len(r.old); n > 2*refsMax || first || !last {
+	if n := len(r.current) + len(r.old); n > 2*refsMax || first || !last {
 		t.Errorf("%d references; the first is there: %t, the last: %t", n, first, last)
 	}
 }

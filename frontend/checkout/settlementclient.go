@@ -208,8 +208,9 @@ func signed(r *http.Request, keys mac.Keys, body []byte, now time.Time) bool {
 	return max(age, -age) <= SignatureLife && keys.Valid(code, signedParts(r.URL.Path, at, body)...)
 }
 
-// Answer handles a request of a SettlementClient. It works only on settlement frontends. locate finds an event by its id.
-func Answer(r *http.Request, payments Payments, keys mac.Keys, now time.Time, locate func(holdfast.EventID) (client.EventRef, error)) (out SettlementResponse, err error) {
+// HandleSettlementRequest handles a request of a SettlementClient. It works only on settlement frontends. locate finds
+// an event by its id.
+func HandleSettlementRequest(r *http.Request, payments Payments, keys mac.Keys, now time.Time, locate func(holdfast.EventID) (client.EventRef, error)) (out SettlementResponse, err error) {
 	body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, MessageBytesMax))
 	if err != nil {
 		return out, apierror.Invalid("body", "it cannot be read")

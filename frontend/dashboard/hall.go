@@ -25,8 +25,8 @@ type drawing struct {
 	Outlines       []string // outlines of the stage and other shapes
 	Labels         []label
 
-	dots [sales.Heats][]byte
-	last [sales.Heats]image.Point
+	dots [sales.HeatLevels][]byte
+	last [sales.HeatLevels]image.Point
 }
 
 type label struct {

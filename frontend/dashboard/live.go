@@ -68,7 +68,7 @@ func (d *Dashboard) figuresOf(q *request) (*figures, error) {
 		if c.err = err; err == nil {
 			c.figures = draw(&s)
 		}
-		c.until = time.Now().Add(report.Pause(s.Event.Orders))
+		c.until = time.Now().Add(report.RefreshInterval(s.Event.Orders))
 	}
 	return c.figures, c.err
 }

@@ -34,7 +34,7 @@ var functions = template.FuncMap{
 
 	"status":  report.Status,
 	"tone":    func(status string) string { return tones[status] },
-	"wait":    report.Wait,
+	"wait":    report.FormatWait,
 	"percent": func(n, all int) int { return 100 * n / max(all, 1) }, // rounds down, so 99.9% is not shown as 100%
 	"meter":   func(sold, held, free int) meter { return meter{sold, held, max(sold+held+free, 1)} },
 	"part":    func(n, all int) meter { return meter{Done: n, All: max(all, 1)} },

@@ -209,7 +209,7 @@ func (c *Cache) EvictIdle() {
 		case <-tick.C:
 		}
 		before := c.cfg.Now().Add(-idleTimeout).Unix()
-		for _, e := range c.Open() {
+		for _, e := range c.Watched() {
 			c.mu.Lock()
 			if e.used.Load() < before && e.streams.Load() == 0 {
 				c.evict(e)
@@ -219,8 +219,8 @@ func (c *Cache) EvictIdle() {
 	}
 }
 
-// Open returns the events that are watched.
-func (c *Cache) Open() []*Event {
+// Watched returns the events that are watched.
+func (c *Cache) Watched() []*Event {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	return slices.Collect(maps.Values(c.byName))
@@ -228,7 +228,7 @@ func (c *Cache) Open() []*Event {
 
 // WakeStreams wakes all streams, so that they notice that the server is stopping.
 func (c *Cache) WakeStreams() {
-	for _, e := range c.Open() {
+	for _, e := range c.Watched() {
 		e.mu.Lock()
 		e.wake()
 		e.mu.Unlock()

@@ -19,7 +19,7 @@ type Event struct {
 	Ref client.EventRef
 
 	// Joins and Challenger serve visitors who join the event's queue. Config.Prepare sets them.
-	Joins      *queue.Joins
+	Joins      *queue.JoinBatcher
 	Challenger queue.Challenger
 
 	Wait    queue.WaitEstimator
@@ -191,14 +191,14 @@ func (e *Event) refresh(ctx context.Context, c *client.Client, now func() time.T
 		case <-ctx.Done():
 			return
 		case <-change:
-			e.describe(e.description.Load().read, now())
+			e.setDescription(e.description.Load().read, now())
 			continue
 		case <-tick.C:
 		}
 		ask, cancel := context.WithTimeout(ctx, readTimeout)
 		event, err := c.Event(ask, e.Ref, client.AllowStale())
 		if err == nil {
-			e.describe(event, now())
+			e.setDescription(event, now())
 		}
 		if err == nil && event.Spec.Queue.Enabled {
 			if q, err := c.Queue(ask, e.Ref, client.AllowStale()); err == nil {
@@ -209,9 +209,9 @@ func (e *Event) refresh(ctx context.Context, c *client.Client, now func() time.T
 	}
 }
 
-// describe stores an event's description and prices if they are newer than the current ones, or if a scheduled change
-// has taken effect.
-func (e *Event) describe(event client.Event, now time.Time) {
+// setDescription stores an event's description and prices if they are newer than the current ones, or if a scheduled
+// change has taken effect.
+func (e *Event) setDescription(event client.Event, now time.Time) {
 	before := e.description.Load()
 	due := !before.until.IsZero() && !now.Before(before.until)
 	behind := event.LogPosition.Shard == before.LogPosition.Shard && event.LogPosition.Index < before.LogPosition.Index

@@ -186,15 +186,15 @@ func newGeometry(event client.Event, ms int64) *Geometry {
 		out.Shapes = append(out.Shapes, shape)
 	}
 	for unit := range holdfast.SeatIndex(units) {
-		place, ok := event.Layout.SeatLocation(unit)
+		location, ok := event.Layout.SeatLocation(unit)
 		if !ok {
 			continue
 		}
-		sec, so := &spec.Sections[place.Section], &out.Sections[place.Section]
-		g.section[unit], g.tier[unit] = uint16(place.Section), uint8(spec.TierAt(place))
+		sec, so := &spec.Sections[location.Section], &out.Sections[location.Section]
+		g.section[unit], g.tier[unit] = uint16(location.Section), uint8(spec.TierAt(location))
 		if !sec.General() {
-			stored, row := &sec.Rows[place.Row], rowIndexes[place.Section][place.Row]
-			if position, kept := stored.Position(place.Seat); kept && row >= 0 {
+			stored, row := &sec.Rows[location.Row], rowIndexes[location.Section][location.Row]
+			if position, kept := stored.Position(location.Seat); kept && row >= 0 {
 				so.Total++
 				so.Rows[row].setIndex(position, unit, stored.Places == nil)
 			}

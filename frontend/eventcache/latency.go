@@ -21,8 +21,8 @@ type Latencies struct {
 // latenciesMax is the maximum number of samples kept per second.
 const latenciesMax = 4096
 
-// Since records the latency of a request that has just finished, given its start time.
-func (l *Latencies) Since(began time.Time) {
+// Record records the latency of a request that has just finished, given its start time.
+func (l *Latencies) Record(began time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.took) < latenciesMax {
@@ -80,7 +80,7 @@ func (c *Cache) ReportLatencies(frontend string, ordersPerSecond float64, slowes
 // takeLatencies collects and resets the latencies of the events. waiting is the number of events with visitors queuing
 // for available seats.
 func (c *Cache) takeLatencies() (reports []client.LatencyReport, waiting int, slowest time.Duration) {
-	for _, e := range c.Open() {
+	for _, e := range c.Watched() {
 		r, v := client.LatencyReport{Event: e.Ref}, e.Summary(c.cfg.Now())
 		r.Holds, r.Hold, r.FastestHold = e.Holds.take()
 		r.Checkouts, r.Checkout, _ = e.Checkouts.take()

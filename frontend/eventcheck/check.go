@@ -58,7 +58,7 @@ func text(err error) string {
 }
 
 func description(s *command.EventSpec) string {
-	if missing := s.Missing(); len(missing) > 0 {
+	if missing := s.MissingFields(); len(missing) > 0 {
 		return "buyers need to know " + strings.Join(missing, ", ")
 	}
 	return ""

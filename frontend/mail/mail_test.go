@@ -182,16 +182,16 @@ func TestErrorsAreClassifiedWithoutAddress(t *testing.T) {
 		{"DATA", "421 4.3.2 closing, anna@example.org", true, "421 4.3.2"},
 	} {
 		server := mailtest.New(t)
-		server.Answer(c.verb, c.line)
+		server.SetReply(c.verb, c.line)
 		o := outbox(t, server, nil)
 		err := o.Deliver(t.Context(), sampleMessage())
 		var failure *payment.Error
-		if !errors.As(err, &failure) || failure.Kind.Again() != c.again || failure.Code != c.code {
+		if !errors.As(err, &failure) || failure.Kind.Retryable() != c.again || failure.Code != c.code {
 			t.Errorf("%s: %v", c.line, err)
 		} else if strings.Contains(err.Error(), "anna") {
 			t.Errorf("%s: the error contains the recipient: %v", c.line, err)
 		}
-		server.Answer(c.verb, "")
+		server.SetReply(c.verb, "")
 		if err := o.Deliver(t.Context(), sampleMessage()); err != nil {
 			t.Errorf("%s: after the server has recovered: %v", c.line, err)
 		}
@@ -204,17 +204,17 @@ func TestSMTPTimeout(t *testing.T) {
 	defer resume()
 	o := outbox(t, server, func(c *mail.Config) { c.Timeout = 100 * time.Millisecond })
 	began := time.Now()
-	if err := o.Deliver(t.Context(), sampleMessage()); !payment.KindOf(err).Again() || time.Since(began) > 3*time.Second {
+	if err := o.Deliver(t.Context(), sampleMessage()); !payment.KindOf(err).Retryable() || time.Since(began) > 3*time.Second {
 		t.Errorf("a server that does not answer gave %v after %v", err, time.Since(began))
 	}
 	gone, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := o.Deliver(gone, sampleMessage()); !payment.KindOf(err).Again() {
+	if err := o.Deliver(gone, sampleMessage()); !payment.KindOf(err).Retryable() {
 		t.Errorf("a cancelled delivery returned %v", err)
 	}
 	closed := mailtest.New(t)
 	nobody := outbox(t, closed, func(c *mail.Config) { c.Port = 1 })
-	if err := nobody.Deliver(t.Context(), sampleMessage()); !payment.KindOf(err).Again() {
+	if err := nobody.Deliver(t.Context(), sampleMessage()); !payment.KindOf(err).Retryable() {
 		t.Errorf("an unreachable server gave %v", err)
 	}
 }
@@ -230,8 +230,8 @@ func TestSMTPPassword(t *testing.T) {
 	if err := in.Deliver(t.Context(), sampleMessage()); err != nil {
 		t.Errorf("with the password: %v", err)
 	}
-	out := outbox(t, server, func(c *mail.Config) { c.Username, c.Password = "shop", payment.Hide("wrong-horse") })
-	if err := out.Deliver(t.Context(), sampleMessage()); !payment.KindOf(err).Again() || strings.Contains(err.Error(), "horse") {
+	out := outbox(t, server, func(c *mail.Config) { c.Username, c.Password = "shop", payment.NewSecret("wrong-horse") })
+	if err := out.Deliver(t.Context(), sampleMessage()); !payment.KindOf(err).Retryable() || strings.Contains(err.Error(), "horse") {
 		t.Errorf("with a wrong password: %v", err)
 	}
 	t.Setenv(mail.PasswordEnv, "correct-horse")

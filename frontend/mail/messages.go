@@ -96,7 +96,7 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 }
 
 // compose writes the message about an order. ok is false if there is no message for the reason.
-func (t templates) compose(s *subject, reason holdfast.NotificationReason, name string) (l Message, ok bool, err error) {
+func (t templates) compose(s *messageData, reason holdfast.NotificationReason, name string) (l Message, ok bool, err error) {
 	texts, ok := messageTexts[reason]
 	if !ok {
 		return Message{}, false, nil
@@ -118,8 +118,8 @@ func (t templates) compose(s *subject, reason holdfast.NotificationReason, name 
 		}
 		v.Seats = append(v.Seats, label)
 	}
-	for _, line := range s.LineItems {
-		v.LineItems = append(v.LineItems, lineItemView{tr.Text(statement.LineItemText(s.Spec, line.Kind)), tr.Money(line.Amount)})
+	for _, item := range s.LineItems {
+		v.LineItems = append(v.LineItems, lineItemView{tr.Text(statement.LineItemText(s.Spec, item.Kind)), tr.Money(item.Amount)})
 	}
 	if s.Refunded.AmountMinor > 0 {
 		v.Refunded = tr.Money(s.Refunded)
@@ -146,7 +146,7 @@ func (t templates) compose(s *subject, reason holdfast.NotificationReason, name 
 }
 
 // addDetails adds the sentences that depend on more than the reason.
-func (v *messageView) addDetails(s *subject, reason holdfast.NotificationReason) {
+func (v *messageView) addDetails(s *messageData, reason holdfast.NotificationReason) {
 	tr := v.Locale
 	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }
 	date := func(ms int64) string { return show.Date(ms, s.Spec, tr) }
@@ -157,15 +157,15 @@ func (v *messageView) addDetails(s *subject, reason holdfast.NotificationReason)
 	case holdfast.NotificationPostponed:
 		p := s.Spec.Postponed
 		add(tr.Text("It takes place on {new} instead of {old}.", "new", show.When(s.Spec, tr), "old", date(p.FromMs)))
-		if p.RefundUntilMs > 0 && !s.Outside {
+		if p.RefundUntilMs > 0 && !s.PaidExternally {
 			add(tr.Text("If you cannot come, you can return your tickets for a full refund until {time}.", "time", date(p.RefundUntilMs)))
 		} else {
 			add(tr.Text("If you cannot come, please contact the organizer."))
 		}
 	case holdfast.NotificationEventCancelled:
-		if s.Outside {
+		if s.PaidExternally {
 			add(tr.Text("The organizer returns what you have paid."))
-		} else if s.Owed.AmountMinor+s.Refunded.AmountMinor > 0 {
+		} else if s.RefundPending.AmountMinor+s.Refunded.AmountMinor > 0 {
 			add(tr.Text("We refund your tickets, including fees, in the way you paid. You do not need to do anything."))
 		}
 	}

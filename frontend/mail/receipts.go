@@ -56,7 +56,7 @@ func (r *Receipts) Handle(ctx context.Context, e client.Effect) error {
 
 // Send informs the buyer of an order. It does nothing if the buyer gave no address or their personal data was erased.
 func (r *Receipts) Send(ctx context.Context, o statement.Notification) error {
-	s, err := r.subject(ctx, o)
+	s, err := r.readMessageData(ctx, o)
 	if err != nil || s == nil {
 		return err
 	}
@@ -83,28 +83,28 @@ func (r *Receipts) Send(ctx context.Context, o statement.Notification) error {
 	return nil
 }
 
-// subject is the order or waitlist offer that a message describes.
-type subject struct {
+// messageData is the order or waitlist offer that a message describes.
+type messageData struct {
 	statement.Statement
 	link      string
 	offerEnds time.Time
 }
 
-// subject reads the order or offer. It returns nil if the message is out of date.
-func (r *Receipts) subject(ctx context.Context, o statement.Notification) (*subject, error) {
+// readMessageData reads the order or offer. It returns nil if the message is out of date.
+func (r *Receipts) readMessageData(ctx context.Context, o statement.Notification) (*messageData, error) {
 	if o.Reason == holdfast.NotificationOffered {
 		s, ends, err := r.cfg.Orders.Offer(ctx, o.Event, o.Order.Hold())
 		if ends.IsZero() || r.cfg.OfferLink == nil {
 			return nil, err
 		}
 		o.Event.Name = s.EventName
-		return &subject{s, r.cfg.OfferLink(o.Event, o.Order.Hold()), ends}, nil
+		return &messageData{s, r.cfg.OfferLink(o.Event, o.Order.Hold()), ends}, nil
 	}
 	s, err := r.cfg.Orders.Statement(ctx, o.Event, o.Order)
 	if err != nil || s.EventCancelled() && o.Reason != holdfast.NotificationEventCancelled && o.Reason != holdfast.NotificationRefunded {
 		return nil, err
 	}
-	return &subject{Statement: s, link: r.cfg.OrderLink(s.Event, o.Order, s.Serial)}, nil
+	return &messageData{Statement: s, link: r.cfg.OrderLink(s.Event, o.Order, s.Serial)}, nil
 }
 
 // messageID returns an id that is stable across retries of a receipt, even after an upgrade.

@@ -207,12 +207,12 @@ func TestNoReceiptWithoutAddress(t *testing.T) {
 
 func TestReceiptErrorsAreClassified(t *testing.T) {
 	s := newShop(t, anna)
-	s.server.Answer("RCPT", "450 4.2.1 busy")
-	if err := s.receipts.Send(t.Context(), s.cause); !payment.KindOf(err).Again() {
+	s.server.SetReply("RCPT", "450 4.2.1 busy")
+	if err := s.receipts.Send(t.Context(), s.cause); !payment.KindOf(err).Retryable() {
 		t.Errorf("a busy mailbox gave %v", err)
 	}
-	s.server.Answer("RCPT", "550 5.1.1 unknown")
-	if err := s.receipts.Send(t.Context(), s.cause); err == nil || payment.KindOf(err).Again() {
+	s.server.SetReply("RCPT", "550 5.1.1 unknown")
+	if err := s.receipts.Send(t.Context(), s.cause); err == nil || payment.KindOf(err).Retryable() {
 		t.Errorf("an unknown mailbox gave %v", err)
 	}
 	s.cause.Order[15]++

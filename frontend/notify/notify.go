@@ -129,7 +129,7 @@ func (w *Webhooks) Send(ctx context.Context, o statement.Notification) error {
 			return err
 		}
 		if found {
-			p.Data.Buyer = newBuyerOut(buyer, s.Seats)
+			p.Data.Buyer = newBuyerPayload(buyer, s.Seats)
 		}
 	}
 	body, err := json.Marshal(p)

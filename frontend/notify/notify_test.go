@@ -252,7 +252,7 @@ func TestTimeout(t *testing.T) {
 	defer w.Close()
 	began := time.Now()
 	err = w.Send(t.Context(), s.cause)
-	if !payment.KindOf(err).Again() || time.Since(began) > 2*time.Second || strings.Contains(err.Error(), "hush") {
+	if !payment.KindOf(err).Retryable() || time.Since(began) > 2*time.Second || strings.Contains(err.Error(), "hush") {
 		t.Errorf("the slow endpoint gave %v after %v", err, time.Since(began))
 	}
 }

@@ -18,21 +18,21 @@ type payload struct {
 }
 
 type data struct {
-	Event eventOut  `json:"event"`
-	Order orderOut  `json:"order"`
-	Buyer *buyerOut `json:"buyer,omitempty"` // only if the endpoint gets personal data
+	Event eventPayload  `json:"event"`
+	Order orderPayload  `json:"order"`
+	Buyer *buyerPayload `json:"buyer,omitempty"` // only if the endpoint gets personal data
 	// Index is the position in the shard's log at which the order was read. Of two notifications about an order, the
 	// one with the larger index is newer.
 	Index uint64 `json:"index"`
 }
 
-type eventOut struct {
+type eventPayload struct {
 	ID    string `json:"id"`
 	Name  string `json:"name"`
 	Title string `json:"title"`
 }
 
-type orderOut struct {
+type orderPayload struct {
 	ID            string            `json:"id"`
 	State         string            `json:"state"`
 	Disputed      bool              `json:"disputed"`
@@ -44,7 +44,7 @@ type orderOut struct {
 	OwedMinor     int64             `json:"owed_minor"`
 	RefundedMinor int64             `json:"refunded_minor"`
 	LineItems     []lineItemPayload `json:"line_items"`
-	Seats         []seatOut         `json:"seats"`
+	Seats         []seatPayload     `json:"seats"`
 }
 
 type lineItemPayload struct {
@@ -52,46 +52,46 @@ type lineItemPayload struct {
 	AmountMinor int64  `json:"amount_minor"`
 }
 
-type seatOut struct {
+type seatPayload struct {
 	Seat  uint32 `json:"seat"`
 	Label string `json:"label"`
 	Live  bool   `json:"live"` // not refunded
 }
 
-type buyerOut struct {
-	Mail    string      `json:"mail"`
-	Name    string      `json:"name,omitempty"`
-	Answers []answerOut `json:"answers,omitempty"`
+type buyerPayload struct {
+	Mail    string          `json:"mail"`
+	Name    string          `json:"name,omitempty"`
+	Answers []answerPayload `json:"answers,omitempty"`
 }
 
-type answerOut struct {
+type answerPayload struct {
 	Question string `json:"question"`
 	Seat     string `json:"seat,omitempty"` // seat label; empty for a per-order answer
 	Value    string `json:"value"`
 }
 
-func newBuyerOut(buyer person.Person, seats []statement.Seat) *buyerOut {
-	out, labels := &buyerOut{Mail: buyer.Mail, Name: buyer.Name}, map[holdfast.SeatIndex]string{}
+func newBuyerPayload(buyer person.Person, seats []statement.Seat) *buyerPayload {
+	out, labels := &buyerPayload{Mail: buyer.Mail, Name: buyer.Name}, map[holdfast.SeatIndex]string{}
 	var units []holdfast.SeatIndex
 	for _, s := range seats {
 		units, labels[s.Unit] = append(units, s.Unit), s.Label
 	}
 	for _, a := range buyer.Answers.List(units) {
-		out.Answers = append(out.Answers, answerOut{a.Question, labels[a.Seat], a.Value})
+		out.Answers = append(out.Answers, answerPayload{a.Question, labels[a.Seat], a.Value})
 	}
 	return out
 }
 
 func newPayload(o statement.Notification, s statement.Statement) payload {
-	order := orderOut{ID: s.Order.String(), State: s.State.String(), Disputed: s.Disputed, TicketsValid: s.TicketsValid(), SoldAtMs: s.SoldAt.UnixMilli(),
-		Currency: string(s.Total.Currency), AmountMinor: s.Total.AmountMinor, CapturedMinor: s.Captured.AmountMinor, OwedMinor: s.Owed.AmountMinor,
-		RefundedMinor: s.Refunded.AmountMinor, LineItems: []lineItemPayload{}, Seats: []seatOut{}}
+	order := orderPayload{ID: s.Order.String(), State: s.State.String(), Disputed: s.Disputed, TicketsValid: s.TicketsValid(), SoldAtMs: s.SoldAt.UnixMilli(),
+		Currency: string(s.Total.Currency), AmountMinor: s.Total.AmountMinor, CapturedMinor: s.Captured.AmountMinor, OwedMinor: s.RefundPending.AmountMinor,
+		RefundedMinor: s.Refunded.AmountMinor, LineItems: []lineItemPayload{}, Seats: []seatPayload{}}
 	for _, l := range s.LineItems {
 		order.LineItems = append(order.LineItems, lineItemPayload{l.Kind.String(), l.Amount.AmountMinor})
 	}
 	for _, seat := range s.Seats {
-		order.Seats = append(order.Seats, seatOut{uint32(seat.Unit), seat.Label, seat.Live})
+		order.Seats = append(order.Seats, seatPayload{uint32(seat.Unit), seat.Label, seat.Live})
 	}
 	return payload{Version: payloadVersion, ID: messageID(o), Type: "order." + o.Reason.String(),
-		Data: data{Event: eventOut{s.Event.String(), s.EventName, s.Title}, Order: order, Index: s.Index}}
+		Data: data{Event: eventPayload{s.Event.String(), s.EventName, s.Title}, Order: order, Index: s.Index}}
 }

@@ -7,9 +7,9 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/statement"
 )
 
-// TestMessageIDsStay checks that the id of a notification is the same as in earlier versions. Organizers' servers use
-// it to detect duplicates, even after an upgrade.
-func TestMessageIDsStay(t *testing.T) {
+// TestMessageIDsAreStable checks that the id of a notification is the same as in earlier versions. Organizers' servers
+// use it to detect duplicates, even after an upgrade.
+func TestMessageIDsAreStable(t *testing.T) {
 	const want = "msg_f876f3c120409761120c56e6a7933a4c"
 	about := statement.Notification{Effect: 7, Order: holdfast.OrderID{1, 2}, Reason: holdfast.NotificationPaid}
 	if got := messageID(about); got != want {

@@ -43,8 +43,8 @@ func (b *Buckets[K]) Check(key K) (wait time.Duration, ok bool) { return b.wait(
 // Used returns the fraction of the burst that is used up, from 0 to 1.
 func (b *Buckets[K]) Used(key K) float64 { return float64(b.take(key, 0)) / float64(b.fill) }
 
-// Give puts tokens into the key's bucket, up to its burst.
-func (b *Buckets[K]) Give(key K, tokens int) { b.take(key, -tokens) }
+// Credit puts tokens into the key's bucket, up to its burst.
+func (b *Buckets[K]) Credit(key K, tokens int) { b.take(key, -tokens) }
 
 func (b *Buckets[K]) wait(missing time.Duration) (time.Duration, bool) {
 	if wait := missing + b.token - b.fill; wait > 0 {

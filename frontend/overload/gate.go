@@ -48,8 +48,8 @@ type Gate struct {
 	throttle throttle
 }
 
-// requestsAtLeast is how many requests each network may always have in flight, as long as its class is admitted.
-const requestsAtLeast = 8
+// requestsPerNetworkMin is how many requests each network may always have in flight, as long as its class is admitted.
+const requestsPerNetworkMin = 8
 
 // Enter admits or refuses a request. When an admitted request ends, call Leave. One network may use at most a quarter of
 // the free capacity, so that it cannot block others by reading its responses slowly.
@@ -61,7 +61,7 @@ func (g *Gate) Enter(c Class, from netip.Addr) error {
 		return g.Refuse(c)
 	}
 	n := g.inFlight.Add(1)
-	if n*100 <= g.Capacity*int64(loadMax[c]) && g.networks.Take(from, 1, g.Capacity-n, requestsAtLeast) {
+	if n*100 <= g.Capacity*int64(loadMax[c]) && g.networks.Take(from, 1, g.Capacity-n, requestsPerNetworkMin) {
 		return nil
 	}
 	g.inFlight.Add(-1)
@@ -74,7 +74,7 @@ func (g *Gate) Leave(c Class, from netip.Addr) {
 		return
 	}
 	g.inFlight.Add(-1)
-	g.networks.Give(from, 1)
+	g.networks.Release(from, 1)
 }
 
 // Suspend stops counting a request as in flight until resume is called. Streams use it, since they last for minutes and

@@ -43,7 +43,7 @@ func NewHolds(failuresPerSecond float64, failuresMax int) *Holds {
 
 // Take counts seats that an address is about to hold. ok is false if its networks would then hold too many; free and
 // atLeast have the same meaning as in Usage.Take. If the seats replace those of an existing hold, only the additional
-// ones count. Afterwards call Keep if the seats were held, or else Give, with the value of taken.
+// ones count. Afterwards call Confirm if the seats were held, or else Release, with the value of taken.
 func (h *Holds) Take(event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, seats, free, atLeast int, now time.Time) (taken int, ok bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -59,17 +59,17 @@ func (h *Holds) Take(event holdfast.EventID, addr netip.Addr, hold holdfast.Hold
 	return taken, taken == 0 || shares.Take(addr, int64(taken), int64(free), int64(atLeast))
 }
 
-// Give undoes Take if the seats could not be held.
-func (h *Holds) Give(event holdfast.EventID, addr netip.Addr, taken int) {
+// Release undoes Take if the seats could not be held.
+func (h *Holds) Release(event holdfast.EventID, addr netip.Addr, taken int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if taken > 0 {
-		h.events[event].Give(addr, int64(taken))
+		h.events[event].Release(addr, int64(taken))
 	}
 }
 
-// Keep records which hold has the seats that Take counted, and when it expires.
-func (h *Holds) Keep(event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, seats, taken int, until time.Time) {
+// Confirm records which hold has the seats that Take counted, and when it expires.
+func (h *Holds) Confirm(event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, seats, taken int, until time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	one := h.open[hold]
@@ -80,7 +80,7 @@ func (h *Holds) Keep(event holdfast.EventID, addr netip.Addr, hold holdfast.Hold
 	}
 	// If the buyer now has fewer seats than before, the difference is free for others.
 	if surplus := one.seats + int64(taken-seats); surplus > 0 {
-		h.events[event].Give(addr, surplus)
+		h.events[event].Release(addr, surplus)
 	}
 	one.seats, one.until = min(one.seats+int64(taken), int64(seats)), until
 }
@@ -95,9 +95,9 @@ func (h *Holds) End(hold holdfast.HoldID) {
 // MayPay reports whether an address may begin another payment. If not, it returns how long until it may.
 func (h *Holds) MayPay(addr netip.Addr) (wait time.Duration, ok bool) { return h.failures.Check(addr) }
 
-// Pays records that the payment of a hold has begun. Once the deadline until has passed, sold is called to find out
-// whether it succeeded, since the buyer may have finished at another frontend.
-func (h *Holds) Pays(event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, until, now time.Time, sold func() bool) {
+// PaymentBegun records that the payment of a hold has begun. Once the deadline until has passed, sold is called to find
+// out whether it succeeded, since the buyer may have finished at another frontend.
+func (h *Holds) PaymentBegun(event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, until, now time.Time, sold func() bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.sweepAt(now)
@@ -132,7 +132,7 @@ func (h *Holds) fail(one *openHold) {
 
 func (h *Holds) succeed(hold holdfast.HoldID) {
 	if one := h.open[hold]; one != nil && one.sold != nil { // a free order is not a successful payment
-		h.failures.Give(one.addr, successTokens)
+		h.failures.Credit(one.addr, successTokens)
 	}
 	h.end(hold)
 }
@@ -141,7 +141,7 @@ func (h *Holds) end(hold holdfast.HoldID) {
 	if one := h.open[hold]; one != nil {
 		delete(h.open, hold)
 		if one.seats > 0 {
-			h.events[one.event].Give(one.addr, one.seats)
+			h.events[one.event].Release(one.addr, one.seats)
 		}
 	}
 }

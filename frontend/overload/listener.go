@@ -32,8 +32,8 @@ const (
 	refusingMax = 64
 	// refusalTimeout is how long a refused client may take to read the response.
 	refusalTimeout = 2 * time.Second
-	// connsAtLeast is how many connections each network may always have, as long as Max is not reached.
-	connsAtLeast = 16
+	// connsPerNetworkMin is how many connections each network may always have, as long as Max is not reached.
+	connsPerNetworkMin = 16
 )
 
 var refusal = func() []byte {
@@ -56,7 +56,7 @@ func (l *Listener) Accept() (net.Conn, error) {
 			return nil, err
 		}
 		from := l.peer(conn)
-		if n := l.open.Add(1); n <= l.Max && l.networks.Take(from, 1, l.Max-n, connsAtLeast) {
+		if n := l.open.Add(1); n <= l.Max && l.networks.Take(from, 1, l.Max-n, connsPerNetworkMin) {
 			return &boundedConn{Conn: conn, listener: l, from: from}, nil
 		}
 		l.open.Add(-1)
@@ -105,7 +105,7 @@ type boundedConn struct {
 func (c *boundedConn) Close() error {
 	c.once.Do(func() {
 		c.listener.open.Add(-1)
-		c.listener.networks.Give(c.from, 1)
+		c.listener.networks.Release(c.from, 1)
 	})
 	return c.Conn.Close()
 }

@@ -61,8 +61,8 @@ func (s *Usage) Take(addr netip.Addr, n, free, atLeast int64) bool {
 	return true
 }
 
-// Give releases n units that were acquired with Take.
-func (s *Usage) Give(addr netip.Addr, n int64) {
+// Release releases n units that were acquired with Take.
+func (s *Usage) Release(addr netip.Addr, n int64) {
 	list, count := networks(addr)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -117,10 +117,10 @@ func (n *NetworkBuckets) Check(addr netip.Addr) (wait time.Duration, ok bool) {
 	return n.each(addr, (*Buckets[netip.Prefix]).Check)
 }
 
-// Give puts tokens back into the buckets of an address, for example after a successful payment.
-func (n *NetworkBuckets) Give(addr netip.Addr, tokens int) {
+// Credit puts tokens back into the buckets of an address, for example after a successful payment.
+func (n *NetworkBuckets) Credit(addr netip.Addr, tokens int) {
 	n.each(addr, func(b *Buckets[netip.Prefix], network netip.Prefix) (time.Duration, bool) {
-		b.Give(network, tokens)
+		b.Credit(network, tokens)
 		return 0, true
 	})
 }

@@ -49,7 +49,7 @@ func TestSharesLeaveSomethingForOthers(t *testing.T) {
 	}
 	addr := netip.MustParseAddr("2001:db8::1")
 	s.Take(addr, 5, 1000, 0)
-	s.Give(addr, 5)
+	s.Release(addr, 5)
 	if len(s.used) != 10 {
 		t.Errorf("%d networks are remembered, 10 use something", len(s.used))
 	}
@@ -69,10 +69,10 @@ func TestSuccessAllowsMoreFailures(t *testing.T) {
 	take(true)
 	take(true)
 	take(false)
-	n.Give(addr, 1)
+	n.Credit(addr, 1)
 	take(true)
 	take(false)
-	n.Give(addr, 100) // more than the burst
+	n.Credit(addr, 100) // more than the burst
 	take(true)
 	take(true)
 	take(false)
@@ -87,22 +87,22 @@ func TestPaymentsAreDecidedWhenTheirTimeIsOver(t *testing.T) {
 		if taken, ok := h.Take(1, addr, id, 4, 16, 0, now); !ok || taken != 4 {
 			t.Fatal("earlier seats still count")
 		}
-		h.Keep(1, addr, id, 4, 4, now.Add(time.Minute))
+		h.Confirm(1, addr, id, 4, 4, now.Add(time.Minute))
 		if taken, ok := h.Take(1, addr, id, 2, 16, 0, now); !ok || taken != 0 {
 			t.Error("seats that are exchanged count twice")
 		}
-		h.Keep(1, addr, id, 2, 0, now.Add(time.Minute))
+		h.Confirm(1, addr, id, 2, 0, now.Add(time.Minute))
 		if taken, ok := h.Take(1, addr, id, 4, 16, 0, now); !ok || taken != 2 {
 			t.Errorf("from 2 to 4 seats %d are taken", taken)
 		}
-		h.Keep(1, addr, id, 4, 2, now.Add(time.Minute))
-		h.Pays(1, addr, id, now.Add(time.Minute), now, func() bool { return sold })
+		h.Confirm(1, addr, id, 4, 2, now.Add(time.Minute))
+		h.PaymentBegun(1, addr, id, now.Add(time.Minute), now, func() bool { return sold })
 		if _, ok := h.Take(1, addr, holdfast.HoldID{99}, 1, 16, 0, now); ok {
 			t.Error("the seats do not count while they are paid for")
 		}
 		now = now.Add(2 * time.Minute)
-		// As a side effect, Pays resolves earlier payments whose deadline has passed.
-		h.Pays(1, addr, holdfast.HoldID{9}, now, now, func() bool { return false })
+		// As a side effect, PaymentBegun resolves earlier payments whose deadline has passed.
+		h.PaymentBegun(1, addr, holdfast.HoldID{9}, now, now, func() bool { return false })
 		if _, ok := h.MayPay(addr); ok != sold {
 			t.Errorf("sold %t: another payment is allowed: %t", sold, ok)
 		}

@@ -100,9 +100,9 @@ func TestThrottleShedsLowerClassesUntilBuyersAreFast(t *testing.T) {
 	}
 }
 
-func TestBusyGoroutinesShowThatTheCPUIsShort(t *testing.T) {
+func TestBusyGoroutinesShowCPUSaturation(t *testing.T) {
 	var th throttle
-	th.cpuIsShort()
+	th.cpuSaturated()
 	var wg sync.WaitGroup
 	for range 16 * runtime.GOMAXPROCS(0) {
 		wg.Go(func() {
@@ -113,7 +113,7 @@ func TestBusyGoroutinesShowThatTheCPUIsShort(t *testing.T) {
 			}
 		})
 	}
-	if wg.Wait(); !th.cpuIsShort() {
+	if wg.Wait(); !th.cpuSaturated() {
 		t.Error("sixteen goroutines for each processor were not noticed")
 	}
 }

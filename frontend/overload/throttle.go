@@ -42,7 +42,7 @@ func (t *throttle) allow(c Class, now time.Time) bool {
 // goroutine. While holds are slow and this process is short of CPU time, the gate admits fewer arrivals each second,
 // then fewer polls, and then fewer viewers. The limits are lifted in the opposite order.
 func (g *Gate) Observe(hold time.Duration) {
-	g.throttle.adjust(g.throttle.cpuIsShort() && hold > slowHold)
+	g.throttle.adjust(g.throttle.cpuSaturated() && hold > slowHold)
 }
 
 func (t *throttle) adjust(overloaded bool) {
@@ -74,8 +74,8 @@ func (t *throttle) adjust(overloaded bool) {
 	}
 }
 
-// cpuIsShort reports whether the CPU is saturated, based on Go scheduler latency since the last call.
-func (t *throttle) cpuIsShort() bool {
+// cpuSaturated reports whether the CPU is saturated, based on Go scheduler latency since the last call.
+func (t *throttle) cpuSaturated() bool {
 	sample := []metrics.Sample{{Name: "/sched/latencies:seconds"}}
 	metrics.Read(sample)
 	var scheduled, delayed uint64

@@ -57,7 +57,7 @@ func venueMap(sections []Section, shapes []Shape) *Venue {
 	if len(sections) == 0 || len(sections) > shapesMax {
 		return nil
 	}
-	if v := drawnVenue(sections, shapes); v != nil {
+	if v := venueFromPlan(sections, shapes); v != nil {
 		return v
 	}
 	perArc := 3
@@ -90,9 +90,9 @@ func venueMap(sections []Section, shapes []Shape) *Venue {
 	return v
 }
 
-// drawnVenue returns the hall's actual layout, or nil if some seats have no position. A general-admission section is
+// venueFromPlan returns the hall's actual layout, or nil if some seats have no position. A general-admission section is
 // drawn only if a shape has the same name; otherwise it appears only in the list.
-func drawnVenue(sections []Section, shapes []Shape) *Venue {
+func venueFromPlan(sections []Section, shapes []Shape) *Venue {
 	var outlines [][]Point
 	var names []Section
 	areas := slices.Clone(shapes)

@@ -136,12 +136,12 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 	log := slog.New(slog.NewTextHandler(&w.said, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	captured := w.lease(t, event, holdfast.EffectCapture)
 	w.ack(t, captured[0], captured[0].Amount)
-	owed := w.lease(t, event, holdfast.EffectReceipt, holdfast.EffectNotify)
-	if len(owed) != 2 || owed[0].Reason != holdfast.NotificationPaid {
-		t.Fatalf("after the capture these effects are pending: %+v", owed)
+	pending := w.lease(t, event, holdfast.EffectReceipt, holdfast.EffectNotify)
+	if len(pending) != 2 || pending[0].Reason != holdfast.NotificationPaid {
+		t.Fatalf("after the capture these effects are pending: %+v", pending)
 	}
-	tellAll(t, w, vault, log, owed[0], owed[1])
-	for _, e := range owed {
+	tellAll(t, w, vault, log, pending[0], pending[1])
+	for _, e := range pending {
 		w.ack(t, e, holdfast.Money{Currency: e.Total.Currency})
 	}
 
@@ -267,7 +267,7 @@ func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, rece
 		if err := carry(t.Context(), receipt); err != nil {
 			t.Fatal(err)
 		}
-		server.Answer("RCPT", "550 5.1.1 <Quirina.Zwetschge@obstgarten.example> is unknown")
+		server.SetReply("RCPT", "550 5.1.1 <Quirina.Zwetschge@obstgarten.example> is unknown")
 		fmt.Fprintf(&w.said, "refused: %v\n", carry(t.Context(), receipt))
 	}
 	if n := len(server.Mails()); n != 1 || !strings.Contains(server.Mails()[0].To[0], "Quirina") {

@@ -109,7 +109,7 @@ func TestReplaceMasterKey(t *testing.T) {
 		if err := os.WriteFile(file, []byte("# keys\n\n"+strings.Join(lines, "\n")+"\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		spread := time.Now().Add(-secretfile.SpreadTime)
+		spread := time.Now().Add(-secretfile.PropagationDelay)
 		if err := os.Chtimes(file, spread, spread); err != nil {
 			t.Fatal(err)
 		}

@@ -146,8 +146,8 @@ func (c *Challenger) workMessage(key holdfast.QueueKey, epoch int64) []byte {
 	return append(msg, key[:]...)
 }
 
-// WorkDone reports whether SHA-256(value ":" answer) begins with the given number of zero bits.
-func WorkDone(value, answer string, zeros int) bool {
+// ValidProofOfWork reports whether SHA-256(value ":" answer) begins with the given number of zero bits.
+func ValidProofOfWork(value, answer string, zeros int) bool {
 	if answer == "" || len(answer) > 20 || strings.Trim(answer, "0123456789") != "" {
 		return false
 	}
@@ -163,7 +163,7 @@ func (c *Challenger) checkWork(key holdfast.QueueKey, value, answer string, zero
 	}
 	for _, epoch := range []int64{epochAt(now), epochAt(now) - 1} {
 		if c.Keys().Valid(tag, c.workMessage(key, epoch)) {
-			return WorkDone(value, answer, zeros)
+			return ValidProofOfWork(value, answer, zeros)
 		}
 	}
 	return false

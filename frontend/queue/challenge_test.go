@@ -13,7 +13,7 @@ import (
 
 func solve(value string, zeros int) string {
 	for n := 0; ; n++ {
-		if answer := strconv.Itoa(n); WorkDone(value, answer, zeros) {
+		if answer := strconv.Itoa(n); ValidProofOfWork(value, answer, zeros) {
 			return answer
 		}
 	}

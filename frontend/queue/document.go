@@ -91,7 +91,7 @@ type Outlook struct {
 	Ahead            int64         // number of people ahead; -1 before the draw
 	WaitMin, WaitMax time.Duration // both 0 means unknown
 	Availability     Availability
-	NextPoll         time.Duration // callers add jitter with Spread
+	NextPoll         time.Duration // callers add jitter with Jitter
 }
 
 // Outlook computes the outlook of a position. Before the draw it ignores the position.

@@ -12,11 +12,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// Joins adds visitors to the queue of one event, in batches. Visitors who arrive while a command is in progress go into
-// the next one together. A thousand visitors therefore cost the shard one command. Batches are delayed during a traffic
-// spike, and as the queue nears its batch limit; see batchIntervals. Each visitor gets the answer after the commit,
-// with a number and the Merkle path that proves it, or with an error that says when to retry.
-type Joins struct {
+// JoinBatcher adds visitors to the queue of one event, in batches. Visitors who arrive while a command is in progress
+// go into the next one together. A thousand visitors therefore cost the shard one command. Batches are delayed during a
+// traffic spike, and as the queue nears its batch limit; see batchIntervals. Each visitor gets the answer after the
+// commit, with a number and the Merkle path that proves it, or with an error that says when to retry.
+type JoinBatcher struct {
 	event holdfast.EventID
 	// joinBatch commits one batch. If id is not zero, it repeats the command with this id, whose outcome is unknown.
 	joinBatch func(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error)
@@ -74,9 +74,9 @@ const (
 	joinRetryPause = 100 * time.Millisecond
 )
 
-// NewJoins returns the join batcher of an event. Its goroutines are tracked by wg and stop when ctx ends.
-func NewJoins(ctx context.Context, wg *sync.WaitGroup, c *client.Client, event client.EventRef) *Joins {
-	return &Joins{event: event.ID, ctx: ctx, wg: wg, byKey: map[holdfast.QueueKey]*joiner{},
+// NewJoinBatcher returns the join batcher of an event. Its goroutines are tracked by wg and stop when ctx ends.
+func NewJoinBatcher(ctx context.Context, wg *sync.WaitGroup, c *client.Client, event client.EventRef) *JoinBatcher {
+	return &JoinBatcher{event: event.ID, ctx: ctx, wg: wg, byKey: map[holdfast.QueueKey]*joiner{},
 		joinBatch: func(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error) {
 			base, _, err := c.JoinBatch(ctx, client.JoinBatchRequest{CommandID: id, Event: event, Count: count, Root: root})
 			return base, err
@@ -84,7 +84,7 @@ func NewJoins(ctx context.Context, wg *sync.WaitGroup, c *client.Client, event c
 }
 
 // Join returns the key's entry: a new one, the one that is being committed, or a recent one.
-func (j *Joins) Join(ctx context.Context, key holdfast.QueueKey) (Entry, error) {
+func (j *JoinBatcher) Join(ctx context.Context, key holdfast.QueueKey) (Entry, error) {
 	j.mu.Lock()
 	if entry, ok := j.recent.find(key); ok {
 		j.mu.Unlock()
@@ -118,9 +118,9 @@ func (j *Joins) Join(ctx context.Context, key holdfast.QueueKey) (Entry, error) 
 const TooManyJoins = "too many people are joining right now; you are not in the queue yet. Before the draw, joining earlier gives no advantage"
 
 // SetBatches records how many batches the queue has so far, from all frontends.
-func (j *Joins) SetBatches(n uint32) { j.batches.Store(n) }
+func (j *JoinBatcher) SetBatches(n uint32) { j.batches.Store(n) }
 
-func (j *Joins) Stats() JoinStats {
+func (j *JoinBatcher) Stats() JoinStats {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	stats := j.stats
@@ -161,7 +161,7 @@ func BatchIntervalAfter(d time.Duration, frontends int, perSecond float64) (inte
 }
 
 // run commits batches until no join waits.
-func (j *Joins) run() {
+func (j *JoinBatcher) run() {
 	for pause := time.Duration(0); ; {
 		if wait := max(batchInterval(j.batches.Load()), pause) - time.Since(j.lastBatch); wait > 0 {
 			select {
@@ -194,7 +194,7 @@ func (j *Joins) run() {
 }
 
 // commit makes one batch of entries and stores the result in each joiner.
-func (j *Joins) commit(batch []*joiner) {
+func (j *JoinBatcher) commit(batch []*joiner) {
 	leaves := make([][32]byte, len(batch))
 	for i, one := range batch {
 		leaves[i] = draw.Leaf(j.event, one.key)
@@ -233,7 +233,7 @@ func answer(batch []*joiner, within time.Duration) {
 
 // commitOnce proposes a batch until its outcome is known. It repeats the same command id, so the batch is committed once,
 // however often the answer is lost.
-func (j *Joins) commitOnce(count int, root [32]byte) (holdfast.QueueNumber, error) {
+func (j *JoinBatcher) commitOnce(count int, root [32]byte) (holdfast.QueueNumber, error) {
 	ctx, cancel := context.WithTimeout(j.ctx, joinTimeout)
 	defer cancel()
 	var id holdfast.CommandID
@@ -254,15 +254,15 @@ func (j *Joins) commitOnce(count int, root [32]byte) (holdfast.QueueNumber, erro
 	}
 }
 
-// Forget drops a key that left the queue, so that it can join again.
-func (j *Joins) Forget(key holdfast.QueueKey) {
+// Remove drops a key that left the queue, so that it can join again.
+func (j *JoinBatcher) Remove(key holdfast.QueueKey) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	delete(j.recent.byKey, key)
 }
 
 // Reset forgets all entries, because their queue has ended and another one follows.
-func (j *Joins) Reset() {
+func (j *JoinBatcher) Reset() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.recent = recentEntries{}

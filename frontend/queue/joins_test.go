@@ -53,12 +53,12 @@ func (b *fakeShard) enter(ctx context.Context, id holdfast.CommandID, count int,
 	return base, failure
 }
 
-func newTestJoins(t *testing.T, b *fakeShard) (*Joins, func()) {
+func newTestJoins(t *testing.T, b *fakeShard) (*JoinBatcher, func()) {
 	t.Helper()
 	b.byID = map[holdfast.CommandID]holdfast.QueueNumber{}
 	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup
-	return &Joins{event: 7, joinBatch: b.enter, ctx: ctx, wg: &wg, byKey: map[holdfast.QueueKey]*joiner{}}, func() { cancel(); wg.Wait() }
+	return &JoinBatcher{event: 7, joinBatch: b.enter, ctx: ctx, wg: &wg, byKey: map[holdfast.QueueKey]*joiner{}}, func() { cancel(); wg.Wait() }
 }
 
 func key(n int) holdfast.QueueKey { return holdfast.QueueKey{byte(n), byte(n >> 8), byte(n >> 16), 1} }
@@ -71,12 +71,12 @@ func TestJoinsShareACommandWhileOneIsInFlight(t *testing.T) {
 		d, stop := newTestJoins(t, b)
 		defer stop()
 		const n = 700
-		places := make([]Entry, n)
+		entries := make([]Entry, n)
 		var wg sync.WaitGroup
 		join := func(i int) {
 			wg.Go(func() {
 				var err error
-				if places[i], err = d.Join(t.Context(), key(i)); err != nil {
+				if entries[i], err = d.Join(t.Context(), key(i)); err != nil {
 					t.Error(err)
 				}
 			})
@@ -93,7 +93,7 @@ func TestJoinsShareACommandWhileOneIsInFlight(t *testing.T) {
 			t.Fatalf("batches of %v", b.sizes)
 		}
 		seen := map[holdfast.QueueNumber]bool{}
-		for i, p := range places {
+		for i, p := range entries {
 			if seen[p.Number] {
 				t.Fatalf("two entries have number %d", p.Number)
 			}
@@ -148,7 +148,7 @@ func TestJoiningTwiceMakesOneEntry(t *testing.T) {
 		if err != nil || first.Number != second.Number || b.next != 1 || len(b.sizes) != 1 {
 			t.Fatalf("numbers %d and %d, %d in total, %v", first.Number, second.Number, b.next, err)
 		}
-		d.Forget(key(1))
+		d.Remove(key(1))
 		if third, _ := d.Join(t.Context(), key(1)); third.Number != 1 {
 			t.Errorf("joining after leaving gave number %d", third.Number)
 		}

@@ -174,8 +174,8 @@ func cutToken(text string) (payload, code, signature string, ok bool) {
 // Fresh reports whether the token has not expired.
 func (t *Token) Fresh(now time.Time) bool { return now.Before(t.Expires) }
 
-// Due reports whether a poll should renew the token: in the second half of its life.
-func (t *Token) Due(now time.Time) bool { return now.After(t.Issued.Add(TokenLife / 2)) }
+// NeedsRenewal reports whether a poll should renew the token: in the second half of its life.
+func (t *Token) NeedsRenewal(now time.Time) bool { return now.After(t.Issued.Add(TokenLife / 2)) }
 
 // Ref returns what the shard needs to find and verify the entry.
 func (t *Token) Ref(event client.EventRef) client.QueueEntryRef {

@@ -35,7 +35,7 @@ func TestTokenRoundTrip(t *testing.T) {
 	if !got.Fresh(noon.Add(TokenLife-time.Second)) || got.Fresh(noon.Add(TokenLife)) {
 		t.Error("the token is not valid for exactly TokenLife")
 	}
-	if got.Due(noon.Add(TokenLife/2-time.Second)) || !got.Due(noon.Add(TokenLife/2+time.Second)) {
+	if got.NeedsRenewal(noon.Add(TokenLife/2-time.Second)) || !got.NeedsRenewal(noon.Add(TokenLife/2+time.Second)) {
 		t.Error("the renewal is not due in the second half of the token's life")
 	}
 	if !verifySignature(text, by.Public) {

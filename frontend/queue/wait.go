@@ -142,8 +142,8 @@ func (e *WaitEstimator) Rates(now time.Time) (slow, fast float64, reason WaitRea
 	return max(min(slow, e.lastRate), fast/20), fast, reason
 }
 
-// Spread adds up to ±20% jitter to an interval.
-func Spread(d time.Duration, spread uint32) time.Duration {
+// Jitter adds up to ±20% jitter to an interval.
+func Jitter(d time.Duration, spread uint32) time.Duration {
 	return d*4/5 + time.Duration(uint64(d)*2/5*uint64(spread&0xFFFF)>>16)
 }
 

@@ -120,7 +120,7 @@ func TestPollsStayWithinTheBudget(t *testing.T) {
 func TestPollsComeBeforeTheTurn(t *testing.T) {
 	const turn = 2 * time.Minute
 	d := Document{Joined: 5_000_000}
-	if d.PlanPolls(10, turn, time.Minute); Spread(d.Outlook(0).NextPoll, 0xFFFF) > time.Minute+turn/2 {
+	if d.PlanPolls(10, turn, time.Minute); Jitter(d.Outlook(0).NextPoll, 0xFFFF) > time.Minute+turn/2 {
 		t.Errorf("a minute before the draw, the interval is %v", d.Outlook(0).NextPoll)
 	}
 	d.Seed, d.CallsMinPerS, d.CallsMaxPerS = "00", 500, 800
@@ -130,7 +130,7 @@ func TestPollsComeBeforeTheTurn(t *testing.T) {
 			t.Errorf("position %d: %+v", position, o)
 		}
 	}
-	if Spread(time.Second, 0) >= Spread(time.Second, 0xFFFF) {
+	if Jitter(time.Second, 0) >= Jitter(time.Second, 0xFFFF) {
 		t.Error("visitors who joined together poll at the same time")
 	}
 }

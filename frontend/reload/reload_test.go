@@ -30,8 +30,8 @@ func TestChangedFilesAreRead(t *testing.T) {
 		}
 		return &text, err
 	}
-	var said strings.Builder
-	v, err := reload.New(slog.New(slog.NewTextHandler(&said, nil)), read, file)
+	var output strings.Builder
+	v, err := reload.New(slog.New(slog.NewTextHandler(&output, nil)), read, file)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,8 +48,8 @@ func TestChangedFilesAreRead(t *testing.T) {
 	}
 	write("bad")
 	expect("a file that cannot be used", "one")
-	if !strings.Contains(said.String(), "this cannot be used") {
-		t.Errorf("the log does not say so: %s", said.String())
+	if !strings.Contains(output.String(), "this cannot be used") {
+		t.Errorf("the log does not say so: %s", output.String())
 	}
 	os.Remove(file)
 	expect("a missing file", "one")

@@ -99,7 +99,7 @@ func appendMoney(row []any, e *client.Event, amounts ...int64) []any {
 	return row
 }
 
-var errGrown = &holdfast.Error{Kind: holdfast.Unavailable, Op: "report",
+var errEventGrew = &holdfast.Error{Kind: holdfast.Unavailable, Op: "report",
 	Message: "seats were added to the event while the report began: try again"}
 
 // rowsOf returns the rows of each order.
@@ -108,7 +108,7 @@ func rowsOf(e *client.Event, orders iter.Seq2[Order, error], rows func(*Order) [
 	return func(yield func([]any, error) bool) {
 		for o, err := range orders {
 			if len(o.Seats) > 0 && int(slices.Max(o.Seats)) >= units {
-				err = errGrown
+				err = errEventGrew
 			}
 			if err != nil {
 				yield(nil, err)

@@ -97,9 +97,11 @@ func Status(e *client.Event) string {
 	return "not on sale"
 }
 
-// Pause returns how long to wait before the figures are read again. The leader adds up all orders for each read, so
-// large events are read less often.
-func Pause(orders int) time.Duration { return time.Second + time.Duration(orders)*10*time.Microsecond }
+// RefreshInterval returns how long to wait before the figures are read again. The leader adds up all orders for each
+// read, so large events are read less often.
+func RefreshInterval(orders int) time.Duration {
+	return time.Second + time.Duration(orders)*10*time.Microsecond
+}
 
 func (o *Overview) addBreakdowns(s *client.Sales) {
 	var tiers, extras, types, phases []Row

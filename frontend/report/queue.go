@@ -23,7 +23,7 @@ type Queue struct {
 	WaitExpectedMs int64 `json:"wait_expected_ms"` // for a visitor who joins now, at the pace of the last minute
 }
 
-var paces = [holdfast.LimitedByCount]string{
+var limitedByTexts = [holdfast.LimitedByCount]string{
 	holdfast.LimitedByNone:      "admission has not begun",
 	holdfast.LimitedByTarget:    "admitting as fast as buyers choose",
 	holdfast.LimitedBySlew:      "admission is speeding up",
@@ -40,9 +40,9 @@ func newQueue(s *client.Sales) *Queue {
 	state, h := s.Queue, history(s.QueueHistory)
 	q := &Queue{Waiting: int(state.Tail - min(state.CalledUpTo, state.Tail)), Shopping: int(state.Sessions)}
 	if state.Paused || s.Event.Sale == holdfast.SalePaused {
-		q.Pace = paces[holdfast.LimitedByPause]
-	} else if int(state.LimitedBy) < len(paces) {
-		q.Pace = paces[state.LimitedBy]
+		q.Pace = limitedByTexts[holdfast.LimitedByPause]
+	} else if int(state.LimitedBy) < len(limitedByTexts) {
+		q.Pace = limitedByTexts[state.LimitedBy]
 	}
 	if len(h) == 0 || state.DrawnMs == 0 {
 		return q
@@ -89,8 +89,8 @@ func (h history) reached(n uint32, counter func(sales.Sample) uint32) (ms int64)
 	return ms
 }
 
-// Wait formats a waiting time of Queue: 40 s, 12 min, 2.5 h, or a dash if it is not known.
-func Wait(ms int64) string {
+// FormatWait formats a waiting time of Queue: 40 s, 12 min, 2.5 h, or a dash if it is not known.
+func FormatWait(ms int64) string {
 	switch seconds := (ms + 500) / 1000; {
 	case ms == 0:
 		return "–"

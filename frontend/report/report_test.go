@@ -240,7 +240,7 @@ func TestWaitingTimes(t *testing.T) {
 	for second := uint32(0); second <= 100; second += 20 {
 		s.QueueHistory = append(s.QueueHistory, sales.Sample{AtMs: drawMs + 1000*int64(second), Tail: 3000, Called: 10 * second, Admitted: 9 * second})
 	}
-	want := Queue{Waiting: 2000, Admitted: 900, AdmittedLastMinute: 540, Pace: paces[0], WaitMeanMs: 50_500,
+	want := Queue{Waiting: 2000, Admitted: 900, AdmittedLastMinute: 540, Pace: limitedByTexts[0], WaitMeanMs: 50_500,
 		WaitLongestMs: 100_000, WaitExpectedMs: 200_000}
 	if got := newQueue(&s); *got != want {
 		t.Errorf("%+v", got)

@@ -22,9 +22,9 @@ const SecretBytes = 32
 const (
 	secretsMax   = 16       // limits how often a secret can be replaced
 	fileBytesMax = 64 << 10 // leaves room for comments in the file
-	// SpreadTime is the time between adding a secret to the file and its first use to sign and encrypt. Within this time,
-	// all frontends must get the new file: a frontend without the new secret would refuse what others sign with it.
-	SpreadTime = 5 * time.Minute
+	// PropagationDelay is the time between adding a secret to the file and its first use to sign and encrypt. Within this
+	// time, all frontends must get the new file: a frontend without the new secret would refuse what others sign with it.
+	PropagationDelay = 5 * time.Minute
 )
 
 // Secret is one secret. Printing it reveals nothing.
@@ -45,11 +45,11 @@ type Set struct {
 	Changed time.Time // when the file was changed; zero means the newest secret is in use at once
 }
 
-// Newest is the index of the secret that signs and encrypts at the time now. For SpreadTime after a change, it is the
-// second newest, if there is one.
+// Newest is the index of the secret that signs and encrypts at the time now. For PropagationDelay after a change, it is
+// the second newest, if there is one.
 func (s *Set) Newest(now time.Time) int {
 	last := len(s.Secrets) - 1
-	if last > 0 && now.Before(s.Changed.Add(SpreadTime)) {
+	if last > 0 && now.Before(s.Changed.Add(PropagationDelay)) {
 		return last - 1
 	}
 	return last

@@ -43,7 +43,7 @@ func TestNewestSecretWaits(t *testing.T) {
 		secrets []Secret
 		changed time.Time
 		want    int
-	}{{one, now, 0}, {two, now, 0}, {two, now.Add(-SpreadTime + time.Second), 0}, {two, now.Add(-SpreadTime), 1}, {two, time.Time{}, 1}} {
+	}{{one, now, 0}, {two, now, 0}, {two, now.Add(-PropagationDelay + time.Second), 0}, {two, now.Add(-PropagationDelay), 1}, {two, time.Time{}, 1}} {
 		if got := (&Set{Secrets: c.secrets, Changed: c.changed}).Newest(now); got != c.want {
 			t.Errorf("%d secrets, changed %v ago: number %d signs, want %d", len(c.secrets), now.Sub(c.changed), got, c.want)
 		}
@@ -65,8 +65,8 @@ func TestOpenFollowsTheFile(t *testing.T) {
 		t.Errorf("a file that others can read: %v", err)
 	}
 	write(0o600, line(1))
-	var said strings.Builder
-	get, err := Open(path, "", "secret-file", slog.New(slog.NewTextHandler(&said, nil)))
+	var output strings.Builder
+	get, err := Open(path, "", "secret-file", slog.New(slog.NewTextHandler(&output, nil)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,14 +74,14 @@ func TestOpenFollowsTheFile(t *testing.T) {
 		t.Helper()
 		for end := time.Now().Add(20 * time.Second); !done(); time.Sleep(20 * time.Millisecond) {
 			if time.Now().After(end) {
-				t.Fatalf("%s: %d secrets; %s", what, len(get().Secrets), said.String())
+				t.Fatalf("%s: %d secrets; %s", what, len(get().Secrets), output.String())
 			}
 		}
 	}
 	write(0o600, line(1), line(2))
 	wait("a secret was added", func() bool { return len(get().Secrets) == 2 })
 	write(0o600, line(3))
-	wait("the secret in use is missing", func() bool { get(); return strings.Contains(said.String(), "lacks the secret") })
+	wait("the secret in use is missing", func() bool { get(); return strings.Contains(output.String(), "lacks the secret") })
 	if len(get().Secrets) != 2 {
 		t.Error("the secrets in use were dropped")
 	}

@@ -41,7 +41,7 @@ func (c *Executor) Handle(ctx context.Context, e client.Effect, id client.Cluste
 	switch {
 	case err == nil:
 		return c.ackDone(ctx, e, "", 0)
-	case payment.KindOf(err).Again():
+	case payment.KindOf(err).Retryable():
 		return c.ackRetry(ctx, e, err)
 	}
 	return c.ackFailed(ctx, e, "", 0, errorCode(err))

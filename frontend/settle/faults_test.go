@@ -50,8 +50,8 @@ func (w *world) dying(step string, nth int) (died func() bool) {
 // TestStartWithoutProvider: a frontend that starts while the provider is down or silent serves queues and holds, and
 // payments as soon as the provider responds. Invalid keys are an error at once.
 func TestStartWithoutProvider(t *testing.T) {
-	for _, fault := range []sandbox.Fault{{Do: sandbox.Down, ForMs: 60_000}, {Do: sandbox.Slow, AfterMs: 60_000, ForMs: 60_000}} {
-		t.Run(string(fault.Do), func(t *testing.T) {
+	for _, fault := range []sandbox.Fault{{Kind: sandbox.Down, ForMs: 60_000}, {Kind: sandbox.Slow, AfterMs: 60_000, ForMs: 60_000}} {
+		t.Run(string(fault.Kind), func(t *testing.T) {
 			inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) { w.startIn(fault) })
 		})
 	}
@@ -82,7 +82,7 @@ func (w *world) startIn(fault sandbox.Fault) {
 	}
 	w.settled(10 * time.Minute)
 
-	strange, err := stripe.New(stripe.Config{Key: payment.Hide("sk_test_another"), Backend: "http://bank", Transport: w.bank.Transport()})
+	strange, err := stripe.New(stripe.Config{Key: payment.NewSecret("sk_test_another"), Backend: "http://bank", Transport: w.bank.Transport()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -298,11 +298,11 @@ func (w *world) trouble(ctx context.Context, r *rand.Rand) {
 		time.Sleep(time.Duration(1+r.IntN(10)) * time.Second)
 		switch r.IntN(8) {
 		case 0, 1, 2:
-			dos := sandbox.Dos()
-			_ = w.bank.SetFaults(sandbox.Fault{Do: dos[r.IntN(len(dos))], Op: ops[r.IntN(len(ops))], Count: 1 + r.IntN(4)},
-				sandbox.Fault{Do: dos[r.IntN(len(dos))], Op: ops[r.IntN(len(ops))], Count: 1 + r.IntN(4)})
+			dos := sandbox.FaultKinds()
+			_ = w.bank.SetFaults(sandbox.Fault{Kind: dos[r.IntN(len(dos))], Op: ops[r.IntN(len(ops))], Count: 1 + r.IntN(4)},
+				sandbox.Fault{Kind: dos[r.IntN(len(dos))], Op: ops[r.IntN(len(ops))], Count: 1 + r.IntN(4)})
 		case 3:
-			_ = w.bank.SetFaults(sandbox.Fault{Do: sandbox.Down, ForMs: int64(1+r.IntN(60)) * 1000})
+			_ = w.bank.SetFaults(sandbox.Fault{Kind: sandbox.Down, ForMs: int64(1+r.IntN(60)) * 1000})
 		case 4:
 			w.cluster.StepDown()
 		case 5:

@@ -50,7 +50,7 @@ func TestPendingRefundIsFollowed(t *testing.T) {
 				w.await("the order is paid", time.Minute, func() bool { return w.order(b).State == holdfast.OrderPaid })
 				w.refundOne(b)
 				began := time.Now()
-				w.await("the bank has the refund", time.Minute, func() bool { return w.bank.Books()[0].Refunds == 1 })
+				w.await("the bank has the refund", time.Minute, func() bool { return w.bank.Payments()[0].Refunds == 1 })
 				for hour := 0; time.Since(began) < pending+time.Hour; hour++ {
 					if o := w.order(b); time.Since(began) < pending && (o.OwedMinor != 5150 || o.RefundedMinor != 0 || w.deadLettered() != 0) {
 						t.Fatalf("after %v the order is %+v, and %d effects are dead-lettered", time.Since(began), o, w.deadLettered())
@@ -63,9 +63,9 @@ func TestPendingRefundIsFollowed(t *testing.T) {
 					w.start()
 					time.Sleep(5 * time.Second)
 				}
-				o, books := w.order(b), w.bank.Books()[0]
-				if o.RefundedMinor != refunded || o.OwedMinor != 5150-refunded || books.RefundedMinor != refunded || books.Refunds != 1 {
-					t.Errorf("the order is %+v, and the sandbox has %+v", o, books)
+				o, payments := w.order(b), w.bank.Payments()[0]
+				if o.RefundedMinor != refunded || o.OwedMinor != 5150-refunded || payments.RefundedMinor != refunded || payments.Refunds != 1 {
+					t.Errorf("the order is %+v, and the sandbox has %+v", o, payments)
 				}
 				if failed := refunded == 0; (w.deadLettered() == 1) != failed {
 					t.Errorf("%d effects are dead-lettered", w.deadLettered())
@@ -103,7 +103,7 @@ func TestLostResponseIsNotRepeated(t *testing.T) {
 					w.cluster.StepDown()
 					w.start()
 					w.settled(2 * time.Hour)
-					if n := w.bank.Books()[0].Refunds; n > 1 || (n == 1) != (step == "after refund") {
+					if n := w.bank.Payments()[0].Refunds; n > 1 || (n == 1) != (step == "after refund") {
 						t.Errorf("%d refunds at the provider", n)
 					}
 				})

@@ -20,14 +20,14 @@ import (
 // The provider has a fault while buyers pay. Every buyer who paid must still get their order.
 func TestBuyersGetOrdersDespiteProviderFaults(t *testing.T) {
 	for name, fault := range map[string]sandbox.Fault{
-		"down for a minute":                {Do: sandbox.Down, ForMs: 60_000},
-		"answering after 30 s":             {Do: sandbox.Slow, ForMs: 60_000, AfterMs: 30_000},
-		"500 after executing the request":  {Do: sandbox.ErrorAfter, ForMs: 60_000},
-		"500 before executing the request": {Do: sandbox.ErrorBefore, ForMs: 60_000},
-		"connections break after it":       {Do: sandbox.DropAfter, ForMs: 60_000},
-		"rate-limiting":                    {Do: sandbox.RateLimit, ForMs: 60_000},
-		"busy with the same":               {Do: sandbox.Busy, ForMs: 60_000},
-		"unavailable at every second":      {Do: sandbox.Unavailable, ForMs: 60_000},
+		"down for a minute":                {Kind: sandbox.Down, ForMs: 60_000},
+		"answering after 30 s":             {Kind: sandbox.Slow, ForMs: 60_000, AfterMs: 30_000},
+		"500 after executing the request":  {Kind: sandbox.ErrorAfter, ForMs: 60_000},
+		"500 before executing the request": {Kind: sandbox.ErrorBefore, ForMs: 60_000},
+		"connections break after it":       {Kind: sandbox.DropAfter, ForMs: 60_000},
+		"rate-limiting":                    {Kind: sandbox.RateLimit, ForMs: 60_000},
+		"busy with the same":               {Kind: sandbox.Busy, ForMs: 60_000},
+		"unavailable at every second":      {Kind: sandbox.Unavailable, ForMs: 60_000},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
@@ -154,7 +154,7 @@ func TestFindPaymentWithoutReference(t *testing.T) {
 				if o := w.order(begun{hold: h}); o.State != want {
 					t.Errorf("the order is %v, want %v", o.State, want)
 				}
-				if n := len(w.bank.Books()); n != 1 {
+				if n := len(w.bank.Payments()); n != 1 {
 					t.Errorf("%d payments at the provider, want 1", n)
 				}
 			})
@@ -312,7 +312,7 @@ func TestRunReconcilesPeriodically(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.pay(b, "pm_card_visa")
-		w.await("the payment is voided", 20*time.Minute, func() bool { return w.bank.Books()[0].Status == "canceled" })
+		w.await("the payment is voided", 20*time.Minute, func() bool { return w.bank.Payments()[0].Status == "canceled" })
 		stats := w.worker.Stats()
 		w.await("a reconciliation finds no difference", 40*time.Minute, func() bool { return stats.Reconciled.Load() > 0 && stats.Differences.Load() == 0 })
 		if stats.UnmatchedPayments.Load() != 1 || stats.ReconcileFailures.Load() != 0 {
@@ -336,7 +336,7 @@ func TestWaitingPaymentsAreMeasured(t *testing.T) {
 		w.halt()
 		w.start()
 		stats := w.worker.Stats()
-		if err := w.bank.SetFaults(sandbox.Fault{Do: sandbox.Unavailable, Op: "cancel"}); err != nil {
+		if err := w.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable, Op: "cancel"}); err != nil {
 			t.Fatal(err)
 		}
 		b := w.must(w.begin(1, 2, atOnce))

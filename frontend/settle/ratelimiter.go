@@ -142,7 +142,7 @@ func (g *RateLimiter) run() {
 		if err != nil {
 			permits, grant.RetryAfter = g.takeFromReserve(want, limited), reserveInterval
 		}
-		if unused := g.distribute(permits, grant.For/2); unused != (payment.Permits{}) && err == nil {
+		if unused := g.distribute(permits, grant.ValidFor/2); unused != (payment.Permits{}) && err == nil {
 			g.returnPermits(unused)
 		}
 		if pause(g.ctx, grant.RetryAfter) != nil {
@@ -208,7 +208,7 @@ func (g *RateLimiter) distribute(permits payment.Permits, valid time.Duration) (
 // returnPermits returns unused permits to the directory. If that fails, they are lost, and the cluster is slightly
 // slower.
 func (g *RateLimiter) returnPermits(unused payment.Permits) {
-	_, _ = g.requestPermits(client.GrantRequest{Back: unused[:]})
+	_, _ = g.requestPermits(client.GrantRequest{Unused: unused[:]})
 }
 
 // requestPermits asks the directory. While the account is not known, only the reserve can be used.

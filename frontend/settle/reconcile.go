@@ -69,7 +69,7 @@ type listing struct {
 }
 
 func (w *Worker) reconcile(ctx context.Context, event client.EventRef, options ReconcileOptions, list *listing) (Report, error) {
-	books, err := w.books(ctx, event)
+	books, err := w.readShardRecords(ctx, event)
 	if err != nil {
 		return Report{}, err
 	}
@@ -94,20 +94,20 @@ func (w *Worker) reconcile(ctx context.Context, event client.EventRef, options R
 	return r, err
 }
 
-// books are the payments and paid orders of an event in its shard.
-type books struct {
+// shardRecords are the payments and paid orders of an event in its shard.
+type shardRecords struct {
 	client.EventPayments
 	byRef  map[payment.Ref]*client.Payment
 	byHold map[holdfast.HoldID][]*client.Payment
 	orders []client.Order // paid orders whose payment the shard does not list
 }
 
-func (w *Worker) books(ctx context.Context, event client.EventRef) (*books, error) {
+func (w *Worker) readShardRecords(ctx context.Context, event client.EventRef) (*shardRecords, error) {
 	book, err := w.client().Payments(ctx, event)
 	if err != nil {
 		return nil, err
 	}
-	b := &books{EventPayments: book, byRef: make(map[payment.Ref]*client.Payment, len(book.Payments)), byHold: make(map[holdfast.HoldID][]*client.Payment, len(book.Payments))}
+	b := &shardRecords{EventPayments: book, byRef: make(map[payment.Ref]*client.Payment, len(book.Payments)), byHold: make(map[holdfast.HoldID][]*client.Payment, len(book.Payments))}
 	ordered := make(map[holdfast.HoldID]bool, len(book.Payments))
 	for i := range book.Payments {
 		p := &book.Payments[i]
@@ -130,7 +130,7 @@ func (w *Worker) books(ctx context.Context, event client.EventRef) (*books, erro
 
 // from returns where to start listing the provider's payments: at since or at the shard's oldest payment, whichever is
 // earlier.
-func (b *books) from(since time.Time) time.Time {
+func (b *shardRecords) from(since time.Time) time.Time {
 	for i := range b.Payments {
 		if begun := b.Payments[i].Begun.Add(-clockSlack); !b.Payments[i].Begun.IsZero() && begun.Before(since) {
 			since = begun
@@ -149,7 +149,7 @@ func (w *Worker) list(ctx context.Context, cluster string, from time.Time) (*lis
 			page, err = w.cfg.Provider.List(ctx, l.span, after)
 			return err
 		})
-		if payment.KindOf(err).Again() && err != nil {
+		if payment.KindOf(err).Retryable() && err != nil {
 			if pause(ctx, errorPause) == nil {
 				continue
 			}
@@ -172,7 +172,7 @@ func (w *Worker) list(ctx context.Context, cluster string, from time.Time) (*lis
 }
 
 // find returns the shard's record of a provider's payment, or nil.
-func (b *books) find(p *payment.Payment) *client.Payment {
+func (b *shardRecords) find(p *payment.Payment) *client.Payment {
 	if known := b.byRef[p.Ref]; known != nil {
 		return known
 	}
@@ -185,7 +185,7 @@ func (b *books) find(p *payment.Payment) *client.Payment {
 }
 
 // compare returns all differences and fills in the report's counters.
-func (b *books) compare(listed []payment.Payment, r *Report) (found []Difference) {
+func (b *shardRecords) compare(listed []payment.Payment, r *Report) (found []Difference) {
 	r.Listed = len(listed)
 	seen := make(map[*client.Payment]bool, len(listed))
 	for i := range listed {
@@ -248,7 +248,7 @@ func appendDifference(found []Difference, known *client.Payment, p *payment.Paym
 
 // recheck reads each payment with a difference again from both sides.
 func (w *Worker) recheck(ctx context.Context, event client.EventRef, first []Difference) (found []Difference, err error) {
-	b, err := w.books(ctx, event)
+	b, err := w.readShardRecords(ctx, event)
 	if err != nil {
 		return first, err
 	}

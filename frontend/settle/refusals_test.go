@@ -63,7 +63,7 @@ func (w *world) refuse(kind payment.Kind) *refusingProvider {
 // A bank timeout is not a decline: the buyer keeps the seats, and the capture succeeds on retry.
 func TestCaptureIsRepeatedWhenTheBankDoesNotAnswer(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
-		if err := w.bank.SetFaults(sandbox.Fault{Do: sandbox.BankAway, Op: "capture", Count: 3}); err != nil {
+		if err := w.bank.SetFaults(sandbox.Fault{Kind: sandbox.BankTimeout, Op: "capture", Count: 3}); err != nil {
 			t.Fatal(err)
 		}
 		b := w.must(w.begin(1, 2, manual))

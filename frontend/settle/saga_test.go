@@ -70,7 +70,7 @@ func TestAbandonedPaymentReleasesSeats(t *testing.T) {
 		if took := time.Since(began); took < 180*time.Second || took > 180*time.Second+2*time.Second {
 			t.Errorf("the seats were released after %v", took)
 		}
-		w.await("the payment is cancelled", time.Minute, func() bool { return w.bank.Books()[0].Status == "canceled" })
+		w.await("the payment is cancelled", time.Minute, func() bool { return w.bank.Payments()[0].Status == "canceled" })
 		if o := w.order(b); o.State != 0 {
 			t.Errorf("there is an order: %+v", o)
 		}
@@ -244,8 +244,8 @@ func TestFailedRefundIsDeadLettered(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.await("the shard has booked the refund", time.Minute, func() bool { return w.order(b).RefundedMinor == 5150 })
-		if books := w.bank.Books()[0]; books.CapturedMinor != 5150 || books.Refunds > 2 {
-			t.Errorf("the sandbox has %+v", books)
+		if payments := w.bank.Payments()[0]; payments.CapturedMinor != 5150 || payments.Refunds > 2 {
+			t.Errorf("the sandbox has %+v", payments)
 		}
 	})
 }
@@ -328,8 +328,8 @@ func TestSecondPaymentForSoldSeatsIsRefunded(t *testing.T) {
 		if o := w.order(second); o.State != holdfast.OrderPaid || o.Attempt != 2 {
 			t.Errorf("the order is %+v", o)
 		}
-		if books := w.bank.Books()[0]; books.CapturedMinor == 0 || books.RefundedMinor != books.CapturedMinor {
-			t.Errorf("the first payment is %+v", books)
+		if payments := w.bank.Payments()[0]; payments.CapturedMinor == 0 || payments.RefundedMinor != payments.CapturedMinor {
+			t.Errorf("the first payment is %+v", payments)
 		}
 	})
 }

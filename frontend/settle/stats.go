@@ -64,7 +64,7 @@ func (s *Stats) countCall(class payment.Class, err error) {
 		c.Limited.Add(1)
 	case kind == payment.WrongAccount:
 		c.Denied.Add(1)
-	case kind.Again():
+	case kind.Retryable():
 		c.Unknown.Add(1)
 	default:
 		c.Refused.Add(1)

@@ -192,11 +192,11 @@ func (c *Executor) sold(ctx context.Context, a attempt) *client.Order {
 	return c.Sold(ctx, a.Event, a.Key, a.Ref)
 }
 
-// buyerLead is how long a webhook waits for the buyer's browser, which usually reports the same payment.
-const buyerLead = 250 * time.Millisecond
+// browserHeadStart is how long a webhook waits for the buyer's browser, which usually reports the same payment.
+const browserHeadStart = 250 * time.Millisecond
 
-func (c *Executor) soldSoon(ctx context.Context, a attempt) bool {
-	return c.Sold != nil && (c.sold(ctx, a) != nil || pause(ctx, buyerLead) == nil && c.sold(ctx, a) != nil)
+func (c *Executor) awaitSold(ctx context.Context, a attempt) bool {
+	return c.Sold != nil && (c.sold(ctx, a) != nil || pause(ctx, browserHeadStart) == nil && c.sold(ctx, a) != nil)
 }
 
 // temporaryRefusals are outcomes that do not depend on the payment, so that a later attempt may succeed.
@@ -245,7 +245,7 @@ func (c *Executor) reportDispute(ctx context.Context, a attempt, p payment.Payme
 func (c *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEvent) error {
 	if !webhook.Key.IsZero() {
 		event, err := c.resolveEvent(ctx, webhook.Key)
-		if err != nil || webhook.Paid && c.soldSoon(ctx, attempt{Event: event, Key: webhook.Key, Ref: webhook.Payment}) {
+		if err != nil || webhook.Paid && c.awaitSold(ctx, attempt{Event: event, Key: webhook.Key, Ref: webhook.Payment}) {
 			return err
 		}
 	}

@@ -119,7 +119,7 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 	first, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	switch _, err := w.providerAccount(first); {
-	case err != nil && (ctx.Err() != nil || !payment.KindOf(err).Again()):
+	case err != nil && (ctx.Err() != nil || !payment.KindOf(err).Retryable()):
 		w.limiter.Close()
 		return nil, err
 	case err != nil:
@@ -156,7 +156,7 @@ func (w *Worker) providerAccount(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, w.cfg.CallTimeout)
 	defer cancel()
 	account, err := w.cfg.Provider.Account(ctx)
-	if err != nil && !payment.KindOf(err).Again() {
+	if err != nil && !payment.KindOf(err).Retryable() {
 		return "", &holdfast.Error{Kind: holdfast.Denied, Op: "settlement", Message: "the payment provider refuses the API key; check the key", Err: err}
 	} else if err != nil {
 		return "", &holdfast.Error{Kind: holdfast.Unavailable, Op: "settlement", Message: "the payment provider does not respond; its account is not known yet", Err: err}
@@ -359,7 +359,7 @@ func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, s service, h
 	}()
 	w.stats.Leases.Add(1)
 	lease, err := w.client().LeaseEffects(waiting, client.LeaseRequest{Shard: shard, Worker: s.worker, Number: h.nextRequest(), Kinds: s.kinds, Account: w.knownAccount(), Mode: w.mode,
-		Max: free, Have: h.ids(), Wait: leaseWait})
+		Max: free, InProgress: h.ids(), Wait: leaseWait})
 	if err != nil && errors.Is(context.Cause(waiting), errEffectFinished) {
 		return client.Lease{}, nil
 	}
@@ -375,7 +375,7 @@ func (w *Worker) client() *client.Client { return w.cfg.Client }
 func (w *Worker) releaseLeases(shard holdfast.ShardID, s service, h *inFlightEffects) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	_, _ = w.client().LeaseEffects(ctx, client.LeaseRequest{Shard: shard, Worker: s.worker, Number: h.nextRequest(), Account: w.knownAccount(), Mode: w.mode, Have: h.ids()})
+	_, _ = w.client().LeaseEffects(ctx, client.LeaseRequest{Shard: shard, Worker: s.worker, Number: h.nextRequest(), Account: w.knownAccount(), Mode: w.mode, InProgress: h.ids()})
 }
 
 // handleEffect handles one effect. If it was not acknowledged, it stays in flight for a moment, because the shard would
@@ -391,7 +391,7 @@ func (w *Worker) handleEffect(ctx context.Context, s service, h *inFlightEffects
 
 // handleWithinLease handles one effect before its lease expires. It finishes the work even if ctx ends.
 func (w *Worker) handleWithinLease(ctx context.Context, s service, e client.Effect, lease client.Lease) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lease.For)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lease.ValidFor)
 	defer cancel()
 	select {
 	case s.slots <- struct{}{}:

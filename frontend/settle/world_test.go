@@ -83,7 +83,7 @@ func concert(change func(*command.EventSpec)) command.EventSpec {
 
 func (w *world) openBank(cfg sandbox.Config) {
 	w.t.Helper()
-	hook := payment.Hide("whsec_sandboxsandboxsandbox")
+	hook := payment.NewSecret("whsec_sandboxsandboxsandbox")
 	cfg.Endpoints = []sandbox.Endpoint{{URL: "http://frontend/webhooks", Secret: hook}}
 	cfg.Transport = hookTransport{w}
 	if cfg.ReadsPerSecond == 0 {
@@ -238,7 +238,7 @@ func (w *world) attempt(ctx context.Context, b *begun, number holdfast.Attempt, 
 	}
 	key := payment.Key{Cluster: b.quote.Cluster, RestoreEpoch: b.quote.RestoreEpoch, Event: w.event.ID, Hold: b.hold.ID, Attempt: number}
 	for try := 0; try < 5; try++ {
-		if b.paying, err = w.provider.Create(ctx, payment.Intent{Key: key, Amount: b.quote.Total, Capture: capture, Since: since, Methods: w.methods}); !payment.KindOf(err).Again() {
+		if b.paying, err = w.provider.Create(ctx, payment.Intent{Key: key, Amount: b.quote.Total, Capture: capture, Since: since, Methods: w.methods}); !payment.KindOf(err).Retryable() {
 			break
 		}
 		time.Sleep(time.Second)
@@ -301,9 +301,9 @@ func (w *world) quiet() bool {
 	w.cluster.Machine(w.event.Shard, func(m *fsm.Machine) {
 		s := m.Stats()
 		quiet = s.Holds == 0 && s.Effects == 0
-		cut := m.StateView()
-		defer cut.Release()
-		for o := range cut.Orders(w.event.ID) {
+		view := m.StateView()
+		defer view.Release()
+		for o := range view.Orders(w.event.ID) {
 			quiet = quiet && o.State != holdfast.OrderUnpaid
 		}
 	})
@@ -349,7 +349,7 @@ func (w *world) moneyEqualsSeats() {
 			w.t.Errorf("order %s is %s after all work is finished", o.ID, o.State)
 		}
 	}
-	for _, e := range w.bank.Books() {
+	for _, e := range w.bank.Payments() {
 		key, err := payment.ParseKey(e.Key)
 		if err != nil {
 			w.t.Fatal(err)

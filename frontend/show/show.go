@@ -23,9 +23,9 @@ func Title(spec *command.EventSpec) string {
 	return spec.Title
 }
 
-// Wall returns a scheduled time in the venue's local time. It prefers the local time that the organizer entered to the
-// stored instant, because the former stays correct if the zone's rules change.
-func Wall(t command.LocalTime, zone string) time.Time {
+// VenueTime returns a scheduled time in the venue's local time. It prefers the local time that the organizer entered to
+// the stored instant, because the former stays correct if the zone's rules change.
+func VenueTime(t command.LocalTime, zone string) time.Time {
 	at := timezone.In(t.UnixMs, zone)
 	for _, form := range []string{"2006-01-02 15:04", "2006-01-02 15:04:05"} {
 		if wall, err := time.ParseInLocation(form, t.Local, at.Location()); err == nil {
@@ -40,7 +40,7 @@ func When(spec *command.EventSpec, l *locale.Locale) string {
 	if !spec.Details.Starts.IsSet() {
 		return ""
 	}
-	return l.Date(Wall(spec.Details.Starts, spec.TimeZone.Name))
+	return l.Date(VenueTime(spec.Details.Starts, spec.TimeZone.Name))
 }
 
 // Clock returns the time of day of a time in the event's schedule; empty if none is set.
@@ -48,7 +48,7 @@ func Clock(t command.LocalTime, spec *command.EventSpec) string {
 	if !t.IsSet() {
 		return ""
 	}
-	return Wall(t, spec.TimeZone.Name).Format("15:04")
+	return VenueTime(t, spec.TimeZone.Name).Format("15:04")
 }
 
 // Where returns the venue with its address; empty if none is set.

@@ -75,7 +75,7 @@ func TestDescriptionIsASafeSubset(t *testing.T) {
 }
 
 func TestStructuredDataNamesDatePlaceAndOffers(t *testing.T) {
-	got := Structured(hamlet(), "https://t.example/e/hamlet", "", []Offer{{"Stalls", holdfast.Money{AmountMinor: 4950, Currency: "eur"}, true}})
+	got := StructuredData(hamlet(), "https://t.example/e/hamlet", "", []Offer{{"Stalls", holdfast.Money{AmountMinor: 4950, Currency: "eur"}, true}})
 	offer := got["offers"].([]any)[0].(map[string]any)
 	if got["startDate"] != "2027-03-12T19:30:00+01:00" || got["doorTime"] != "2027-03-12T18:45:00+01:00" || got["location"].(map[string]any)["name"] != "Stadttheater" ||
 		offer["price"] != "49.50" || offer["priceCurrency"] != "EUR" || offer["availability"] != "https://schema.org/InStock" {
@@ -83,7 +83,7 @@ func TestStructuredDataNamesDatePlaceAndOffers(t *testing.T) {
 	}
 	without := hamlet()
 	without.Details.Venue = command.Venue{}
-	if Structured(without, "", "", nil) != nil {
+	if StructuredData(without, "", "", nil) != nil {
 		t.Error("search engines refuse an event without a place")
 	}
 }

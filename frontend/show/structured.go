@@ -15,9 +15,9 @@ type Offer struct {
 	Available bool
 }
 
-// Structured returns the event as schema.org describes it, for search engines. It is nil without date or venue, which
-// search engines require. picture may be empty.
-func Structured(spec *command.EventSpec, url, picture string, offers []Offer) map[string]any {
+// StructuredData returns the event as schema.org describes it, for search engines. It is nil without date or venue,
+// which search engines require. picture may be empty.
+func StructuredData(spec *command.EventSpec, url, picture string, offers []Offer) map[string]any {
 	d := &spec.Details
 	if !d.Starts.IsSet() || d.Venue.Name == "" {
 		return nil
@@ -29,14 +29,14 @@ func Structured(spec *command.EventSpec, url, picture string, offers []Offer) ma
 	}
 	for name, at := range map[string]command.LocalTime{"startDate": d.Starts, "doorTime": d.Doors, "endDate": d.Ends} {
 		if at.IsSet() {
-			event[name] = Wall(at, spec.TimeZone.Name).Format(time.RFC3339)
+			event[name] = VenueTime(at, spec.TimeZone.Name).Format(time.RFC3339)
 		}
 	}
 	if spec.Stage == command.StageCancelled {
 		event["eventStatus"] = "https://schema.org/EventCancelled"
 	} else if from := (command.LocalTime{UnixMs: spec.Postponed.FromMs}); from.IsSet() {
 		event["eventStatus"] = "https://schema.org/EventRescheduled"
-		event["previousStartDate"] = Wall(from, spec.TimeZone.Name).Format(time.RFC3339)
+		event["previousStartDate"] = VenueTime(from, spec.TimeZone.Name).Format(time.RFC3339)
 	}
 	if picture != "" {
 		event["image"] = []string{picture}

@@ -77,9 +77,9 @@ type DeviceRequest struct {
 }
 
 var (
-	errPending  = &apierror.Error{Status: http.StatusTooEarly, Code: "login_pending", Message: "the sign-in is not confirmed yet; ask again", RetryAfter: time.Second}
-	errDevice   = apierror.New(http.StatusForbidden, "sign_in_failed", "the sign-in was refused, or was begun too long ago; begin it again")
-	errUnproved = apierror.New(http.StatusForbidden, "mail_unverified", "the sign-in provider has not verified your mail address; sign in with a code by mail")
+	errPending        = &apierror.Error{Status: http.StatusTooEarly, Code: "login_pending", Message: "the sign-in is not confirmed yet; ask again", RetryAfter: time.Second}
+	errDevice         = apierror.New(http.StatusForbidden, "sign_in_failed", "the sign-in was refused, or was begun too long ago; begin it again")
+	errMailUnverified = apierror.New(http.StatusForbidden, "mail_unverified", "the sign-in provider has not verified your mail address; sign in with a code by mail")
 )
 
 // FinishDevice waits up to 20 s until the person has confirmed, and returns the session.
@@ -113,7 +113,7 @@ func (s *Service) FinishDevice(ctx context.Context, q *DeviceRequest) (Session, 
 		Verified bool   `json:"email_verified"`
 	}
 	if err := id.Claims(&claims); err != nil || claims.Mail == "" || !claims.Verified {
-		return Session{}, errUnproved
+		return Session{}, errMailUnverified
 	}
 	return s.NewSession(ctx, claims.Mail)
 }

@@ -93,7 +93,7 @@ func (s *Service) seal(purpose string, life time.Duration, t sealed) (string, er
 		panic("staff: " + err.Error()) // cannot happen: only strings and numbers are encoded
 	}
 	if body = s.Seal(purpose, body); s.Identity != nil {
-		body, err = s.Identity.SignStaffText(body)
+		body, err = s.Identity.SignStaffToken(body)
 	}
 	return base64.RawURLEncoding.EncodeToString(body), err
 }
@@ -104,7 +104,7 @@ func (s *Service) open(purpose, text string) (t sealed, ok bool) {
 		return t, false
 	}
 	if s.Identity != nil {
-		if raw, ok = s.Identity.VerifyStaffText(raw); !ok {
+		if raw, ok = s.Identity.VerifyStaffToken(raw); !ok {
 			return t, false
 		}
 	}

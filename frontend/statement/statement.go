@@ -24,20 +24,20 @@ type Statement struct {
 	EventName string // name in the API
 	Title     string // display title
 	// Spec and Version describe the event. Spec is read only.
-	Spec      *command.EventSpec
-	Version   uint32
-	Order     holdfast.OrderID
-	Serial    uint16 // see client.Order
-	State     holdfast.OrderState
-	Disputed  bool
-	Outside   bool // paid outside the payment provider, for example by invoice
-	SoldAt    time.Time
-	Seats     []Seat
-	LineItems []LineItem
-	Total     holdfast.Money
+	Spec           *command.EventSpec
+	Version        uint32
+	Order          holdfast.OrderID
+	Serial         uint16 // see client.Order
+	State          holdfast.OrderState
+	Disputed       bool
+	PaidExternally bool // paid outside the payment provider, for example by invoice
+	SoldAt         time.Time
+	Seats          []Seat
+	LineItems      []LineItem
+	Total          holdfast.Money
 	// The amounts charged, being refunded, and already refunded.
-	Captured, Owed, Refunded holdfast.Money
-	Index                    uint64 // shard log index at which the order was read
+	Captured, RefundPending, Refunded holdfast.Money
+	Index                             uint64 // shard log index at which the order was read
 }
 
 // Seat is one seat of an order.
@@ -182,8 +182,8 @@ func New(o client.Order, spec command.EventSpec, layout *command.Layout) Stateme
 	}
 	s := Statement{Event: o.Event.ID, EventName: spec.Name, Title: spec.Title, Spec: &spec, Order: o.ID,
 		Serial: o.Serial, State: o.State, Disputed: o.Disputed, SoldAt: o.SoldAt,
-		Total: o.Amount, Captured: money(o.CapturedMinor), Owed: money(o.OwedMinor), Refunded: money(o.RefundedMinor), Index: o.LogPosition.Index}
-	s.Outside = o.Amount.AmountMinor > 0 && (o.SaleKind == command.SoldByInvoice || !spec.Checkout.Enabled())
+		Total: o.Amount, Captured: money(o.CapturedMinor), RefundPending: money(o.OwedMinor), Refunded: money(o.RefundedMinor), Index: o.LogPosition.Index}
+	s.PaidExternally = o.Amount.AmountMinor > 0 && (o.SaleKind == command.SoldByInvoice || !spec.Checkout.Enabled())
 	if s.Title == "" {
 		s.Title = spec.Name
 	}
@@ -199,8 +199,8 @@ func New(o client.Order, spec command.EventSpec, layout *command.Layout) Stateme
 		seat.Label = layout.Label(unit) + seat.Suffix
 		s.Seats = append(s.Seats, seat)
 	}
-	for _, line := range o.LineItems {
-		s.LineItems = append(s.LineItems, LineItem{Kind: line.Kind, Amount: money(line.AmountMinor)})
+	for _, item := range o.LineItems {
+		s.LineItems = append(s.LineItems, LineItem{Kind: item.Kind, Amount: money(item.AmountMinor)})
 	}
 	return s
 }

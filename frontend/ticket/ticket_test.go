@@ -28,7 +28,7 @@ func signer(t testing.TB, b byte) *ticket.Signer {
 	return s
 }
 
-func door(t testing.TB, signers ...*ticket.Signer) *ticket.Verifier {
+func newVerifier(t testing.TB, signers ...*ticket.Signer) *ticket.Verifier {
 	t.Helper()
 	d, err := ticket.NewVerifier()
 	for _, s := range signers {
@@ -60,7 +60,7 @@ func TestStoredCodeIsUnchanged(t *testing.T) {
 
 func TestSignVerifyRoundTrip(t *testing.T) {
 	s := signer(t, 1)
-	d := door(t, s)
+	d := newVerifier(t, s)
 	rapid.Check(t, func(t *rapid.T) {
 		want := ticket.Ticket{Event: holdfast.EventID(rapid.Uint32().Draw(t, "event")), Seat: holdfast.SeatIndex(rapid.Uint32().Draw(t, "seat")), Serial: rapid.Uint16().Draw(t, "serial")}
 		copy(want.Order[:], rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(t, "order"))
@@ -75,8 +75,8 @@ func TestSignVerifyRoundTrip(t *testing.T) {
 
 func TestVerifyRefusesForgedCodes(t *testing.T) {
 	s := signer(t, 1)
-	code, d := s.Code(example), door(t, s)
-	if _, err := door(t, signer(t, 2)).Verify(code); !errors.Is(err, ticket.ErrUnknownKey) {
+	code, d := s.Code(example), newVerifier(t, s)
+	if _, err := newVerifier(t, signer(t, 2)).Verify(code); !errors.Is(err, ticket.ErrUnknownKey) {
 		t.Errorf("a verifier with another shop's key returned %v", err)
 	}
 	for i := 3; i < len(code); i++ {
@@ -131,7 +131,7 @@ func TestCodesNeedPaidOrder(t *testing.T) {
 	if err != nil || len(codes) != 1 || codes[0].Seat != 3 || codes[0].Label != "Stalls, row A, seat 4" {
 		t.Errorf("a paid order has %+v, %v", codes, err)
 	}
-	if got, err := door(t, s).Verify(codes[0].Code); err != nil || got != codes[0].Ticket {
+	if got, err := newVerifier(t, s).Verify(codes[0].Code); err != nil || got != codes[0].Ticket {
 		t.Errorf("the verifier returned %v, %v", got, err)
 	}
 	for _, state := range []holdfast.OrderState{0, holdfast.OrderCapturing, holdfast.OrderUnpaid, holdfast.OrderRefunded, holdfast.OrderCancelled} {
@@ -192,9 +192,9 @@ func TestQRCodeContainsCode(t *testing.T) {
 	}
 }
 
-func FuzzDoor(f *testing.F) {
+func FuzzVerify(f *testing.F) {
 	s := signer(f, 1)
-	d := door(f, s)
+	d := newVerifier(f, s)
 	f.Add(s.Code(example))
 	f.Add("HFT")
 	f.Fuzz(func(t *testing.T, code string) {

@@ -16,18 +16,18 @@ import (
 
 // QueueEntry is the visitor's entry in the queue.
 type QueueEntry struct {
-	Number     uint32   `json:"number"`
-	State      string   `json:"state"`
-	Room       string   `json:"page"`     // what the page would show: sold_out, sale_over, …
-	Position   *uint32  `json:"position"` // nil before the draw
-	Ahead      int64    `json:"ahead"`
-	Token      string   `json:"token"`
-	Key        string   `json:"key"`
-	Path       []string `json:"proof"`
-	NextPollMs int64    `json:"next_poll_ms"`
-	Odds       string   `json:"availability"` // estimate whether tickets will be left
-	Sale       string   `json:"sale"`
-	Hold       string   `json:"hold"`
+	Number       uint32   `json:"number"`
+	State        string   `json:"state"`
+	Page         string   `json:"page"`     // what the page would show: sold_out, sale_over, …
+	Position     *uint32  `json:"position"` // nil before the draw
+	Ahead        int64    `json:"ahead"`
+	Token        string   `json:"token"`
+	Key          string   `json:"key"`
+	Path         []string `json:"proof"`
+	NextPollMs   int64    `json:"next_poll_ms"`
+	Availability string   `json:"availability"` // estimate whether tickets will be left
+	Sale         string   `json:"sale"`
+	Hold         string   `json:"hold"`
 }
 
 // Join joins the queue, or returns the existing entry.

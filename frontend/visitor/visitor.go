@@ -180,7 +180,7 @@ func (v *Visitor) identify(req *http.Request) {
 }
 
 func parseAPIError(res *http.Response, text []byte) error {
-	var told struct {
+	var parsed struct {
 		Error struct {
 			Code         string   `json:"code"`
 			Message      string   `json:"message"`
@@ -192,14 +192,14 @@ func parseAPIError(res *http.Response, text []byte) error {
 		} `json:"error"`
 	}
 	p := &APIError{Status: res.StatusCode}
-	if err := json.Unmarshal(text, &told); err != nil {
+	if err := json.Unmarshal(text, &parsed); err != nil {
 		p.Message = "the response is not JSON"
 		if seconds, err := strconv.Atoi(res.Header.Get("Retry-After")); err == nil { // error pages have no JSON body
 			p.Code, p.RetryAfter = "overloaded", time.Duration(seconds)*time.Second
 		}
 		return p
 	}
-	e := &told.Error
+	e := &parsed.Error
 	p.Code, p.Message, p.Field, p.Hold, p.Unavailable, p.Alternatives = e.Code, e.Message, e.Field, e.Hold, e.Taken, e.Near
 	p.RetryAfter = time.Duration(e.RetryAfterMs) * time.Millisecond
 	return p

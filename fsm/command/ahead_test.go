@@ -17,13 +17,13 @@ func TestLookingAheadSeesWhatDecodingGives(t *testing.T) {
 func testLookingAhead(t *testing.T, head Header) {
 	keyless := Header{ID: head.ID, Event: head.Event}
 	buyer, hold, made := holdfast.BuyerID{4, 15: 5}, holdfast.HoldID{6, 15: 7}, holdfast.HoldID(head.ID)
-	wants := []SeatSelection{{Kind: SelectSeats, Seats: []holdfast.SeatIndex{300, 1}}, {Kind: SelectGeneral, Section: 1, Count: 1}}
+	selections := []SeatSelection{{Kind: SelectSeats, Seats: []holdfast.SeatIndex{300, 1}}, {Kind: SelectGeneral, Section: 1, Count: 1}}
 	for _, c := range []struct {
 		c    Command
 		hold holdfast.HoldID
 	}{
-		{&Hold{Header: head, Buyer: buyer, Selections: wants}, made},
-		{&Swap{Header: head, Buyer: buyer, Hold: hold, Selections: wants}, hold},
+		{&Hold{Header: head, Buyer: buyer, Selections: selections}, made},
+		{&Swap{Header: head, Buyer: buyer, Hold: hold, Selections: selections}, hold},
 		{&Extend{Header: head, Buyer: buyer, Hold: hold}, hold},
 		{&Release{Header: head, Buyer: buyer, Hold: hold}, hold},
 		{&BeginPayment{Header: head, Buyer: buyer, Hold: hold}, hold},
@@ -52,7 +52,7 @@ func testLookingAhead(t *testing.T, head Header) {
 	for _, c := range []struct {
 		want  SeatSelection
 		named bool
-	}{{wants[0], true}, {wants[1], false}} {
+	}{{selections[0], true}, {selections[1], false}} {
 		cmd, _, _ := Split((&Hold{Header: head, Buyer: buyer, Selections: []SeatSelection{c.want, c.want}}).Append(nil))
 		b, unit, named := HolderOf(cmd)
 		if b != buyer || named != c.named || named && unit != 300 {

@@ -95,9 +95,9 @@ func TestCheckoutRulesAreRefused(t *testing.T) {
 	}
 }
 
-// TestQuotesRoundEachLineHalfUp checks the line items of orders in currencies with 0, 2 and 3 decimals. All amounts are
-// in minor units.
-func TestQuotesRoundEachLineHalfUp(t *testing.T) {
+// TestQuotesRoundEachLineItemHalfUp checks the line items of orders in currencies with 0, 2 and 3 decimals. All amounts
+// are in minor units.
+func TestQuotesRoundEachLineItemHalfUp(t *testing.T) {
 	half, tenEuro := &command.Promo{Bps: 5000}, &command.Promo{AmountMinor: 1000}
 	for _, c := range []struct {
 		name  string

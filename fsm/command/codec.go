@@ -54,7 +54,7 @@ func (c *Hold) Append(b []byte) []byte {
 	b, at := begin(b, c.Header)
 	b = append(b, c.Buyer[:]...)
 	b = append(b, byte(c.Allocation))
-	return end(appendCode(appendWants(b, c.Selections), c.Code), at)
+	return end(appendCode(appendSelections(b, c.Selections), c.Code), at)
 }
 
 // Append appends the packed command to b.
@@ -64,7 +64,7 @@ func (c *Swap) Append(b []byte) []byte {
 	b = append(b, c.Buyer[:]...)
 	b = append(b, c.Hold[:]...)
 	b = append(b, byte(c.Allocation))
-	return end(appendCode(appendWants(b, c.Selections), c.Code), at)
+	return end(appendCode(appendSelections(b, c.Selections), c.Code), at)
 }
 
 // Append appends the packed command to b.
@@ -194,10 +194,10 @@ func (c *HashState) Append(b []byte) []byte {
 	return end(b, at)
 }
 
-func appendWants(b []byte, wants []SeatSelection) []byte {
-	b = append(b, byte(len(wants)))
-	for i := range wants {
-		w := &wants[i]
+func appendSelections(b []byte, selections []SeatSelection) []byte {
+	b = append(b, byte(len(selections)))
+	for i := range selections {
+		w := &selections[i]
 		b = append(b, byte(w.Kind))
 		switch w.Kind {
 		case SelectSeats:
@@ -255,9 +255,9 @@ type Decoder struct {
 	setSale      SetSale
 	block        Block
 	putCodes     PutCodes
-	mark         HashState
+	hashState    HashState
 	picture      PutPicture
-	line         queueCommands
+	queue        queueCommands
 	paymentDecoder
 	setPriceTypes SetPriceTypes
 
@@ -270,7 +270,7 @@ func (d *Decoder) Hold(cmd []byte) (*Hold, error) {
 	c.Header = r.header()
 	c.Buyer = r.id16()
 	c.Allocation = holdfast.AllocationIndex(r.u8())
-	c.Selections, d.holdSeats = r.wants(c.Selections[:0], d.holdSeats[:0])
+	c.Selections, d.holdSeats = r.selections(c.Selections[:0], d.holdSeats[:0])
 	c.Code = r.code()
 	return c, r.done()
 }
@@ -282,7 +282,7 @@ func (d *Decoder) Swap(cmd []byte) (*Swap, error) {
 	c.Buyer = r.id16()
 	c.Hold = r.id16()
 	c.Allocation = holdfast.AllocationIndex(r.u8())
-	c.Selections, d.swapSeats = r.wants(c.Selections[:0], d.swapSeats[:0])
+	c.Selections, d.swapSeats = r.selections(c.Selections[:0], d.swapSeats[:0])
 	c.Code = r.code()
 	return c, r.done()
 }
@@ -428,7 +428,7 @@ func (d *Decoder) Block(cmd []byte) (*Block, error) {
 
 // HashState decodes a HashState.
 func (d *Decoder) HashState(cmd []byte) (*HashState, error) {
-	r, c := open(cmd, KindHashState), &d.mark
+	r, c := open(cmd, KindHashState), &d.hashState
 	c.Header = r.header()
 	return c, r.done()
 }
@@ -546,8 +546,8 @@ func (r *reader) seats(to []holdfast.SeatIndex, n int) []holdfast.SeatIndex {
 	return to
 }
 
-// wants appends the decoded selections to wants, and their named units to seats.
-func (r *reader) wants(wants []SeatSelection, seats []holdfast.SeatIndex) ([]SeatSelection, []holdfast.SeatIndex) {
+// selections appends what it decodes to selections, and the named units to seats.
+func (r *reader) selections(selections []SeatSelection, seats []holdfast.SeatIndex) ([]SeatSelection, []holdfast.SeatIndex) {
 	n := int(r.u8())
 	if r.err == nil && (n == 0 || n > SelectionsMax) {
 		r.fail("wants", "%d selections, 1 to %d", n, SelectionsMax)
@@ -577,9 +577,9 @@ func (r *reader) wants(wants []SeatSelection, seats []holdfast.SeatIndex) ([]Sea
 		if units += int(w.Count); units > holdfast.UnitsPerHoldMax {
 			r.fail("wants", "more than %d units", holdfast.UnitsPerHoldMax)
 		}
-		wants = append(wants, w)
+		selections = append(selections, w)
 	}
-	return wants, seats
+	return selections, seats
 }
 
 func (r *reader) done() error {

@@ -221,7 +221,7 @@ func bodyAt(cmd []byte) int {
 	return headerBytes
 }
 
-const longMark = 0xFFFF
+const longLengthMarker = 0xFFFF
 
 // Split returns the first packed command of b without its length, and the rest of b. It checks the length against the
 // kind's limit and that the header is complete.
@@ -230,7 +230,7 @@ func Split(b []byte) (cmd, rest []byte, err error) {
 		return nil, nil, malformed("length", "%d bytes left, need 2", len(b))
 	}
 	n, b := int(binary.LittleEndian.Uint16(b)), b[2:]
-	long := n == longMark
+	long := n == longLengthMarker
 	if long {
 		if len(b) < 4 {
 			return nil, nil, malformed("length", "the long length is incomplete")
@@ -254,7 +254,7 @@ func Split(b []byte) (cmd, rest []byte, err error) {
 func begin(b []byte, h Header) ([]byte, int) {
 	at := len(b)
 	if h.Kind.Long() {
-		b = binary.LittleEndian.AppendUint16(b, longMark)
+		b = binary.LittleEndian.AppendUint16(b, longLengthMarker)
 		b = append(b, 0, 0, 0, 0)
 	} else {
 		b = append(b, 0, 0)
@@ -273,7 +273,7 @@ func begin(b []byte, h Header) ([]byte, int) {
 }
 
 func end(b []byte, at int) []byte {
-	if binary.LittleEndian.Uint16(b[at:]) == longMark {
+	if binary.LittleEndian.Uint16(b[at:]) == longLengthMarker {
 		binary.LittleEndian.PutUint32(b[at+2:], uint32(len(b)-at-6))
 	} else {
 		binary.LittleEndian.PutUint16(b[at:], uint16(len(b)-at-2))

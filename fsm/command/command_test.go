@@ -125,7 +125,7 @@ func TestEveryKindIsTested(t *testing.T) {
 	}
 }
 
-func TestWantsAndSalesKeepTheirNumbers(t *testing.T) {
+func TestSelectionAndSaleKindsKeepTheirNumbers(t *testing.T) {
 	got := fmt.Sprint(command.SelectSeats, command.SelectBest, command.SelectGeneral, command.SoldByPayment, command.SoldFree, command.SoldByInvoice,
 		holdfast.AnySection, holdfast.AnyTier, command.EntryFormat)
 	if got != "1 2 3 1 2 3 65535 255 1" {
@@ -424,8 +424,8 @@ func TestDecodersTakeTheirOwnKindOnly(t *testing.T) {
 	})
 }
 
-// TestDecodedCommandsKeepApart: decoding a command of another kind does not change an earlier result.
-func TestDecodedCommandsKeepApart(t *testing.T) {
+// TestDecodedCommandsShareNoMemory: decoding a command of another kind does not change an earlier result.
+func TestDecodedCommandsShareNoMemory(t *testing.T) {
 	var d command.Decoder
 	want := func(seats ...holdfast.SeatIndex) []command.SeatSelection {
 		return []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats, Count: uint8(len(seats))}}

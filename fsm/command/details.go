@@ -41,8 +41,8 @@ const (
 // Compile-time check: the block's length fits into its field.
 const _ = uint(1<<16 - 1 - DescriptionBytesMax - (PerformersMax+8)*(1+DetailBytesMax) - 1024)
 
-// Missing returns the fields that an event needs before it can be published, as event files name them.
-func (s *EventSpec) Missing() (fields []string) {
+// MissingFields returns the fields that an event needs before it can be published, as event files name them.
+func (s *EventSpec) MissingFields() (fields []string) {
 	for _, f := range []struct {
 		name    string
 		present bool

@@ -63,11 +63,11 @@ func TestInvalidDetailsNameTheirField(t *testing.T) {
 
 func TestMissingFieldsBeforePublishing(t *testing.T) {
 	s := command.EventSpec{Title: "Hamlet", Details: command.Details{Venue: command.Venue{Name: "Stadttheater"}}}
-	if got := s.Missing(); !slices.Equal(got, []string{"venue.time_zone", "starts"}) {
+	if got := s.MissingFields(); !slices.Equal(got, []string{"venue.time_zone", "starts"}) {
 		t.Errorf("missing: %q", got)
 	}
 	s.TimeZone.Name, s.Details.Starts = "Europe/Berlin", command.LocalTime{UnixMs: 1}
-	if got := s.Missing(); got != nil {
+	if got := s.MissingFields(); got != nil {
 		t.Errorf("missing: %q", got)
 	}
 }

@@ -78,9 +78,9 @@ func (s *Section) fixedField(next *Section) (field, reason string) {
 }
 
 // Conflict is like FixedField, but takes into account which units are held or sold. Other units may change their label
-// or tier, and a tier without buyers may be renamed. inTheWay lists up to ResultSeatsMax taken units that next would
-// change.
-func (l *Layout) Conflict(next *EventSpec, taken func(holdfast.SeatIndex) bool) (field, reason string, inTheWay []holdfast.SeatIndex) {
+// or tier, and a tier without buyers may be renamed. blockingUnits lists up to ResultSeatsMax taken units that next
+// would change.
+func (l *Layout) Conflict(next *EventSpec, taken func(holdfast.SeatIndex) bool) (field, reason string, blockingUnits []holdfast.SeatIndex) {
 	s := l.spec
 	if field, reason = s.FixedField(next); field == "" {
 		return "", "", nil
@@ -90,16 +90,16 @@ func (l *Layout) Conflict(next *EventSpec, taken func(holdfast.SeatIndex) bool) 
 	}
 	after := &Layout{spec: next, runs: l.runs}
 	for u := range holdfast.SeatIndex(s.Units()) {
-		if len(inTheWay) < ResultSeatsMax && taken(u) {
+		if len(blockingUnits) < ResultSeatsMax && taken(u) {
 			if t := l.Tier(u); after.Tier(u) != t || next.Tiers[t].Name != s.Tiers[t].Name || after.Label(u) != l.Label(u) {
-				inTheWay = append(inTheWay, u)
+				blockingUnits = append(blockingUnits, u)
 			}
 		}
 	}
-	if inTheWay == nil {
+	if blockingUnits == nil {
 		return "", "", nil
 	}
-	return field, "buyers have seats whose label or tier would change: move or refund them first, or keep these seats as they are", inTheWay
+	return field, "buyers have seats whose label or tier would change: move or refund them first, or keep these seats as they are", blockingUnits
 }
 
 // relabelled returns a copy of the description with tier names, seat labels and seat tiers taken from next.

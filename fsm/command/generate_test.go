@@ -39,7 +39,7 @@ func seats(t *rapid.T, least, most int) []holdfast.SeatIndex {
 }
 
 // wants draws 1 to SelectionsMax selections with at most UnitsPerHoldMax units in total.
-func wants(t *rapid.T) (wants []command.SeatSelection) {
+func wants(t *rapid.T) (selections []command.SeatSelection) {
 	left, n := holdfast.UnitsPerHoldMax, rapid.IntRange(1, command.SelectionsMax).Draw(t, "wants")
 	for i := range n {
 		count := rapid.IntRange(1, left-(n-i-1)).Draw(t, "count")
@@ -54,9 +54,9 @@ func wants(t *rapid.T) (wants []command.SeatSelection) {
 			w.Tier = holdfast.TierIndex(rapid.Uint8().Draw(t, "tier"))
 			w.Adjacent = rapid.Bool().Draw(t, "adjacent")
 		}
-		wants = append(wants, w)
+		selections = append(selections, w)
 	}
-	return wants
+	return selections
 }
 
 func sell(t *rapid.T) *command.Sell {

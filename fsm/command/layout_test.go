@@ -6,9 +6,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// house returns the description of an event that was enlarged twice, and the list of its additions: first one row and two
-// general admission units, then a second row, two more units and another section.
-func house() (*EventSpec, []Growth) {
+// venueSpec returns the description of an event that was enlarged twice, and the list of its additions: first one row
+// and two general admission units, then a second row, two more units and another section.
+func venueSpec() (*EventSpec, []Growth) {
 	return &EventSpec{Sections: []Section{
 		{Name: "Stalls", Rows: []Row{{Label: "A", First: 1, Seats: 3, Tier: holdfast.AnyTier}, {Label: "B", First: 101, Seats: 2, Tier: holdfast.AnyTier}}},
 		{Name: "Floor", Capacity: 4},
@@ -17,7 +17,7 @@ func house() (*EventSpec, []Growth) {
 }
 
 func TestLayoutNamesEveryUnitAndFindsItAgain(t *testing.T) {
-	spec, grown := house()
+	spec, grown := venueSpec()
 	l, err := NewLayout(spec, grown)
 	if err != nil {
 		t.Fatal(err)
@@ -44,7 +44,7 @@ func TestLayoutNamesEveryUnitAndFindsItAgain(t *testing.T) {
 }
 
 func TestLayoutRefusesWhatDoesNotAddUp(t *testing.T) {
-	spec, grown := house()
+	spec, grown := venueSpec()
 	for name, g := range map[string][]Growth{
 		"too little":      grown[:4],
 		"too many rows":   append(append([]Growth{}, grown...), Growth{0, 1}),

@@ -97,7 +97,9 @@ func TestDecodersRefuse(t *testing.T) {
 	best := func(count uint8) command.SeatSelection {
 		return command.SeatSelection{Kind: command.SelectBest, Count: count}
 	}
-	hold := func(wants ...command.SeatSelection) command.Command { return &command.Hold{Selections: wants} }
+	hold := func(selections ...command.SeatSelection) command.Command {
+		return &command.Hold{Selections: selections}
+	}
 	named := func(n int) command.SeatSelection {
 		return command.SeatSelection{Kind: command.SelectSeats, Seats: make([]holdfast.SeatIndex, n)}
 	}

@@ -60,8 +60,8 @@ func putCodes(t *rapid.T) *command.PutCodes {
 	return c
 }
 
-// TestCodesStay: the hashes must not change, because shards have stored them.
-func TestCodesStay(t *testing.T) {
+// TestCodesAreStable: the hashes must not change, because shards have stored them.
+func TestCodesAreStable(t *testing.T) {
 	code, address := command.AccessCodeOf("gold-2027 ab"), command.AddressCodeOf(" Ann@Example.org")
 	if code != command.AccessCodeOf("GOLD2027AB") || code.String() != "code_ef9760cd73a57f1ff25b0188609f4c92" {
 		t.Errorf("the access code is %s", code)

@@ -235,10 +235,10 @@ func appendProof(b []byte, p *Proof) []byte {
 // queueCommands has the structs into which a Decoder decodes the commands in this file.
 type queueCommands struct {
 	open          OpenQueue
-	enter         JoinBatch
+	joinBatch     JoinBatch
 	draw          Draw
-	redeem        StartSession
-	admit         AdvanceQueue
+	startSession  StartSession
+	advance       AdvanceQueue
 	set           SetQueue
 	leave         LeaveQueue
 	joinWaitlist  JoinWaitlist
@@ -248,7 +248,7 @@ type queueCommands struct {
 
 // OpenQueue decodes an OpenQueue.
 func (d *Decoder) OpenQueue(cmd []byte) (*OpenQueue, error) {
-	r, c := open(cmd, KindOpenQueue), &d.line.open
+	r, c := open(cmd, KindOpenQueue), &d.queue.open
 	c.Header = r.header()
 	c.Secret = r.id32()
 	if r.err == nil && c.Secret == (holdfast.QueueSecret{}) {
@@ -259,7 +259,7 @@ func (d *Decoder) OpenQueue(cmd []byte) (*OpenQueue, error) {
 
 // JoinBatch decodes a JoinBatch.
 func (d *Decoder) JoinBatch(cmd []byte) (*JoinBatch, error) {
-	r, c := open(cmd, KindJoinBatch), &d.line.enter
+	r, c := open(cmd, KindJoinBatch), &d.queue.joinBatch
 	c.Header = r.header()
 	c.Count = r.u16()
 	c.Root = r.id32()
@@ -274,7 +274,7 @@ func (d *Decoder) JoinBatch(cmd []byte) (*JoinBatch, error) {
 
 // Draw decodes a Draw.
 func (d *Decoder) Draw(cmd []byte) (*Draw, error) {
-	r, c := open(cmd, KindDraw), &d.line.draw
+	r, c := open(cmd, KindDraw), &d.queue.draw
 	c.Header, c.Beacon = r.header(), holdfast.BeaconRound{}
 	if r.err == nil && len(r.b) > 0 {
 		c.Beacon.Round = r.u64()
@@ -289,7 +289,7 @@ func (d *Decoder) Draw(cmd []byte) (*Draw, error) {
 
 // StartSession decodes a StartSession.
 func (d *Decoder) StartSession(cmd []byte) (*StartSession, error) {
-	r, c := open(cmd, KindStartSession), &d.line.redeem
+	r, c := open(cmd, KindStartSession), &d.queue.startSession
 	c.Header = r.header()
 	r.proof(&c.Proof)
 	return c, r.done()
@@ -297,7 +297,7 @@ func (d *Decoder) StartSession(cmd []byte) (*StartSession, error) {
 
 // AdvanceQueue decodes an AdvanceQueue.
 func (d *Decoder) AdvanceQueue(cmd []byte) (*AdvanceQueue, error) {
-	r, c := open(cmd, KindAdvanceQueue), &d.line.admit
+	r, c := open(cmd, KindAdvanceQueue), &d.queue.advance
 	c.Header = r.header()
 	c.Count, c.Target, c.BusyPermille, c.ProviderPerMinute = r.u32(), r.u32(), r.u16(), r.u32()
 	c.LimitedBy = holdfast.LimitedBy(r.u8())
@@ -309,7 +309,7 @@ func (d *Decoder) AdvanceQueue(cmd []byte) (*AdvanceQueue, error) {
 
 // SetQueue decodes a SetQueue.
 func (d *Decoder) SetQueue(cmd []byte) (*SetQueue, error) {
-	r, c := open(cmd, KindSetQueue), &d.line.set
+	r, c := open(cmd, KindSetQueue), &d.queue.set
 	c.Header = r.header()
 	c.Change, c.Value, c.Message = QueueChange(r.u8()), r.u32(), ""
 	if c.Change == QueueMessage {
@@ -329,7 +329,7 @@ func (d *Decoder) SetQueue(cmd []byte) (*SetQueue, error) {
 
 // LeaveQueue decodes a LeaveQueue.
 func (d *Decoder) LeaveQueue(cmd []byte) (*LeaveQueue, error) {
-	r, c := open(cmd, KindLeaveQueue), &d.line.leave
+	r, c := open(cmd, KindLeaveQueue), &d.queue.leave
 	c.Header = r.header()
 	r.proof(&c.Proof)
 	return c, r.done()
@@ -337,7 +337,7 @@ func (d *Decoder) LeaveQueue(cmd []byte) (*LeaveQueue, error) {
 
 // JoinWaitlist decodes a JoinWaitlist.
 func (d *Decoder) JoinWaitlist(cmd []byte) (*JoinWaitlist, error) {
-	r, c := open(cmd, KindJoinWaitlist), &d.line.joinWaitlist
+	r, c := open(cmd, KindJoinWaitlist), &d.queue.joinWaitlist
 	c.Header = r.header()
 	r.proof(&c.Proof)
 	c.Section, c.Tier, c.Count = holdfast.SectionIndex(r.u16()), holdfast.TierIndex(r.u8()), r.u8()
@@ -355,7 +355,7 @@ func (d *Decoder) JoinWaitlist(cmd []byte) (*JoinWaitlist, error) {
 
 // ClaimOffer decodes a ClaimOffer.
 func (d *Decoder) ClaimOffer(cmd []byte) (*ClaimOffer, error) {
-	r, c := open(cmd, KindClaimOffer), &d.line.claimOffer
+	r, c := open(cmd, KindClaimOffer), &d.queue.claimOffer
 	c.Header, c.Hold, c.Buyer = r.header(), r.id16(), r.id16()
 	return c, r.done()
 }
@@ -374,7 +374,7 @@ func (r *reader) person() (blob []byte) {
 
 // LeaveWaitlist decodes a LeaveWaitlist.
 func (d *Decoder) LeaveWaitlist(cmd []byte) (*LeaveWaitlist, error) {
-	r, c := open(cmd, KindLeaveWaitlist), &d.line.leaveWaitlist
+	r, c := open(cmd, KindLeaveWaitlist), &d.queue.leaveWaitlist
 	c.Header = r.header()
 	c.Buyer = r.id16()
 	return c, r.done()

@@ -158,9 +158,9 @@ func queueRules(t *rapid.T) (l command.QueueRules) {
 	return l
 }
 
-// TestThePackedFormOfTheLineIsPinned: the encoding of queue commands must not change, because existing logs and archives
+// TestQueueEncodingIsPinned: the encoding of queue commands must not change, because existing logs and archives
 // contain it.
-func TestThePackedFormOfTheLineIsPinned(t *testing.T) {
+func TestQueueEncodingIsPinned(t *testing.T) {
 	h := command.Header{ID: holdfast.CommandID{0xC0, 15: 0xC1}, Event: 7}
 	const head = "c00000000000000000000000000000c1" + "07000000"
 	thirtyTwo := func(b byte) (out [32]byte) { return [32]byte(bytes.Repeat([]byte{b}, 32)) }
@@ -208,7 +208,7 @@ func TestThePackedFormOfTheLineIsPinned(t *testing.T) {
 	}
 }
 
-func TestLineCommandsRefuseWhatIsSenseless(t *testing.T) {
+func TestInvalidQueueCommandsAreRefused(t *testing.T) {
 	var d command.Decoder
 	for _, c := range []struct {
 		field string
@@ -238,7 +238,7 @@ func TestLineCommandsRefuseWhatIsSenseless(t *testing.T) {
 	}
 }
 
-func TestLineRulesNameTheFieldAtFault(t *testing.T) {
+func TestQueueRuleErrorsNameTheField(t *testing.T) {
 	for _, c := range []struct {
 		field  string // empty: valid
 		change func(l *command.QueueRules)
@@ -289,9 +289,9 @@ func TestLineRulesNameTheFieldAtFault(t *testing.T) {
 	}
 }
 
-// TestBlocksStandInOrderAndOnce: an encoded description ends with optional blocks, such as the queue rules. Blocks that
+// TestBlocksAreOrderedAndUnique: an encoded description ends with optional blocks, such as the queue rules. Blocks that
 // are repeated, unknown or malformed are refused.
-func TestBlocksStandInOrderAndOnce(t *testing.T) {
+func TestBlocksAreOrderedAndUnique(t *testing.T) {
 	s := command.EventSpec{Name: "a", Currency: "eur", Tiers: []command.Tier{{Name: "t"}}, Sections: []command.Section{{Name: "s", Capacity: 1}}}
 	bare := s.Append(nil)
 	s.Queue.Enabled = true
@@ -309,7 +309,7 @@ func TestBlocksStandInOrderAndOnce(t *testing.T) {
 	}
 }
 
-func TestLineRulesHaveDefaults(t *testing.T) {
+func TestQueueRulesHaveDefaults(t *testing.T) {
 	if got := (command.QueueRules{}).WithDefaults(); got != (command.QueueRules{}) {
 		t.Errorf("the defaults of a disabled queue are %+v, want none", got)
 	}
@@ -319,9 +319,9 @@ func TestLineRulesHaveDefaults(t *testing.T) {
 	}
 }
 
-// TestSameDrawSeesEveryPromise: some rules must not change after the queue was opened. SameDraw must compare all of
-// them.
-func TestSameDrawSeesEveryPromise(t *testing.T) {
+// TestSameDrawComparesEveryCommittedField: some rules must not change after the queue was opened. SameDraw must compare
+// all of them.
+func TestSameDrawComparesEveryCommittedField(t *testing.T) {
 	l := command.QueueRules{Enabled: true}
 	for _, change := range []func(*command.QueueRules){
 		func(l *command.QueueRules) { l.Enabled = false }, func(l *command.QueueRules) { l.OpensMs++ }, func(l *command.QueueRules) { l.DrawMs++ },

@@ -270,7 +270,7 @@ func (r *reader) blocks(s *EventSpec) {
 		r.b = r.b[n:]
 		switch tag {
 		case tagQueue:
-			body.line(&s.Queue)
+			body.queueRules(&s.Queue)
 		case tagCheckout:
 			s.Checkout = body.checkout()
 		case tagOwner:
@@ -313,7 +313,7 @@ func (r *reader) blocks(s *EventSpec) {
 	}
 }
 
-func (r *reader) line(l *QueueRules) {
+func (r *reader) queueRules(l *QueueRules) {
 	*l = QueueRules{Enabled: true,
 		OpensMs: int64(r.u64()), DrawMs: int64(r.u64()), SaleMs: int64(r.u64()),
 		CeilingMax: r.u32(), RateMax: r.u32(), SessionMs: r.u32(), IdleMs: r.u32(), CallMs: r.u32(), OfferMs: r.u32(), FallbackMs: r.u32(),

@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// house has two sections with rows and 100 places.
-func house() command.EventSpec {
+// venueSpec has two sections with rows and 100 places.
+func venueSpec() command.EventSpec {
 	row := func(label string) command.Row {
 		return command.Row{Label: label, First: 1, Seats: 10, Tier: holdfast.AnyTier}
 	}
@@ -26,14 +26,14 @@ func house() command.EventSpec {
 }
 
 func TestSmallerEventsKeepTheirUnits(t *testing.T) {
-	old := house()
-	if same := house().KeepingUnits(&old); !reflect.DeepEqual(same, old) {
+	old := venueSpec()
+	if same := venueSpec().KeepingUnits(&old); !reflect.DeepEqual(same, old) {
 		t.Errorf("an unchanged event: %+v", same)
 	}
 
 	// Remove row B of the left section and the whole right section, add row D and a box, and shrink the floor by 30
 	// places.
-	next := house()
+	next := venueSpec()
 	rows := next.Sections[0].Rows
 	rows[1] = rows[2]
 	rows[2].Label = "D"
@@ -67,7 +67,7 @@ func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 	}
 
 	// Applying the original description restores the removed units.
-	back := house().KeepingUnits(&merged)
+	back := venueSpec().KeepingUnits(&merged)
 	if want := []command.Removal{{Section: 0, Row: 3, Units: 10}, {Section: 3, Units: 4}}; !reflect.DeepEqual(back.Removed, want) {
 		t.Errorf("back to the old file: removed %+v, want %+v", back.Removed, want)
 	}

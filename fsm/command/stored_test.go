@@ -8,17 +8,17 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// TestPromotionHashesStay: the hash of a promotion code must not change, because stored events contain it.
-func TestPromotionHashesStay(t *testing.T) {
+// TestPromotionHashesAreStable: the hash of a promotion code must not change, because stored events contain it.
+func TestPromotionHashesAreStable(t *testing.T) {
 	const want = "37df7a0a1006ff94b1fa36c1e259368c"
 	if got := command.PromoOf(" friends "); hex.EncodeToString(got[:]) != want {
 		t.Errorf("%x, want %s", got[:], want)
 	}
 }
 
-// TestIdempotencyKeysStay: a request must have the same key before and after an upgrade of the frontends, because shards
-// remember keys for a day.
-func TestIdempotencyKeysStay(t *testing.T) {
+// TestIdempotencyKeysAreStable: a request must have the same key before and after an upgrade of the frontends, because
+// shards remember keys for a day.
+func TestIdempotencyKeysAreStable(t *testing.T) {
 	const want = "01020304050607085f3686c26440cd2b"
 	key := command.NewIdempotencyKey("press", command.KindSwap, holdfast.BuyerID{1, 2, 3, 4, 5, 6, 7, 8, 9}, holdfast.HoldID{5})
 	if got := hex.EncodeToString(key[:]); got != want {

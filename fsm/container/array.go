@@ -41,13 +41,13 @@ type Array[T any] struct {
 // leaf has 64 pages. made is the number of views that existed when the leaf or page was created: views with a higher
 // number share it.
 type leaf[T any] struct {
-	made  uint64
-	pages [leafPages]page[T]
+	generation uint64
+	pages      [leafPages]page[T]
 }
 
 type page[T any] struct {
-	made  uint64
-	items []T // the items in use; the capacity is a whole page
+	generation uint64
+	items      []T // the items in use; the capacity is a whole page
 }
 
 // viewRef is a view that shares pages.
@@ -104,12 +104,12 @@ func (p *Array[T]) Grow(n int) {
 	for int(p.count) < n {
 		k := p.count >> p.shift
 		if k/leafPages == uint32(len(p.leaves)) {
-			p.leaves = append(p.leaves, &leaf[T]{made: p.viewCount})
+			p.leaves = append(p.leaves, &leaf[T]{generation: p.viewCount})
 		}
 		p.copyShared(k)
 		pg := &p.leaves[k/leafPages].pages[k%leafPages]
 		if pg.items == nil {
-			*pg = page[T]{made: p.viewCount, items: p.newPage()}
+			*pg = page[T]{generation: p.viewCount, items: p.newPage()}
 		}
 		pg.items = pg.items[:min(1<<p.shift, n-int(k)<<p.shift)]
 		p.count = k<<p.shift + uint32(len(pg.items))
@@ -130,7 +130,7 @@ func (p *Array[T]) Discard() {
 	if p.pool != nil {
 		for _, l := range p.leaves {
 			for k := range l.pages {
-				if pg := &l.pages[k]; pg.items != nil && pg.made >= newest {
+				if pg := &l.pages[k]; pg.items != nil && pg.generation >= newest {
 					p.pool.Put(pg.items)
 				}
 			}
@@ -146,16 +146,16 @@ func (p *Array[T]) copyShared(k uint32) {
 	}
 	newest := p.newestView()
 	l := p.leaves[k/leafPages]
-	if l.made < newest {
+	if l.generation < newest {
 		copied := *l
-		copied.made = p.viewCount
+		copied.generation = p.viewCount
 		l = &copied
 		p.leaves[k/leafPages] = l
 	}
-	if pg := &l.pages[k%leafPages]; pg.items != nil && pg.made < newest {
+	if pg := &l.pages[k%leafPages]; pg.items != nil && pg.generation < newest {
 		items := p.newPage()[:len(pg.items)]
 		copy(items, pg.items)
-		*pg = page[T]{made: p.viewCount, items: items}
+		*pg = page[T]{generation: p.viewCount, items: items}
 	}
 }
 

@@ -45,7 +45,7 @@ func TestAKeyIsKnownUntilItExpires(t *testing.T) {
 	}
 }
 
-func TestThereAreSoManyKeysAndNotMore(t *testing.T) {
+func TestKeysAreLimited(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}
 	for i := range holdfast.KeysMax {
 		if o := d.putKey(frontendKey(byte(i), 0, 1_000_000+int64(i))); o != holdfast.OK {

@@ -49,9 +49,9 @@ type Machine struct {
 	events    []int // number of events of each shard; shard 1 is at index 0
 	specBytes int   // total size of all packed descriptions
 
-	marked  bool // the last entry had a HashState command
-	decoder command.Decoder
-	packed  [2][]byte // scratch memory to compare descriptions
+	hashRequested bool // the last entry had a HashState command
+	decoder       command.Decoder
+	packed        [2][]byte // scratch memory to compare descriptions
 }
 
 // New returns an empty directory.
@@ -67,7 +67,7 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 	e, err := command.OpenEntry(entry)
 	invariant.Require(err == nil, "entry %d: %v", index, err)
 
-	m.index, m.marked = index, false
+	m.index, m.hashRequested = index, false
 	m.clock += holdfast.Clock(min(e.ClockDeltaMicros, command.ClockDeltaMax))
 	m.wallMs = max(m.wallMs, e.WallMs)
 
@@ -82,7 +82,7 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 		var before []byte
 		audited := author != "" && command.Audited(cmd)
 		if audited {
-			before = m.before(cmd)
+			before = m.undoCommand(cmd)
 		}
 		result := m.execute(cmd)
 		if audited {
@@ -120,7 +120,7 @@ func (m *Machine) execute(cmd []byte) command.Result {
 	case command.KindHashState:
 		_, err := m.decoder.HashState(cmd)
 		invariant.Require(err == nil, "%v", err)
-		m.marked = true
+		m.hashRequested = true
 		return command.Result{Outcome: holdfast.OK}
 	default:
 		invariant.Require(false, "the directory does not execute %s commands", kind)
@@ -146,7 +146,7 @@ func (m *Machine) assign(spec command.EventSpec) command.Result {
 	if len(m.assigned) == m.shards*holdfast.EventsPerShardMax || m.specBytes+len(packed) > SpecsBytesMax {
 		return command.Result{Outcome: holdfast.EventsFull}
 	}
-	a := Assignment{Event: holdfast.EventID(len(m.assigned) + 1), Shard: m.emptiest(), Spec: &spec}
+	a := Assignment{Event: holdfast.EventID(len(m.assigned) + 1), Shard: m.leastLoadedShard(), Spec: &spec}
 	m.add(a, len(packed))
 	return command.Result{Outcome: holdfast.OK, Event: a.Event, Shard: a.Shard}
 }
@@ -183,8 +183,8 @@ func (m *Machine) reassign(c *command.ReassignEvent) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// emptiest returns the shard with the fewest events. Ties go to the lowest shard number.
-func (m *Machine) emptiest() holdfast.ShardID {
+// leastLoadedShard returns the shard with the fewest events. Ties go to the lowest shard number.
+func (m *Machine) leastLoadedShard() holdfast.ShardID {
 	best := 0
 	for i, n := range m.events {
 		if n < m.events[best] {
@@ -217,7 +217,7 @@ func (m *Machine) WallMs() int64 { return m.wallMs }
 func (m *Machine) HasTimers() bool { return false }
 
 // HashRequested reports whether the last entry had a HashState command.
-func (m *Machine) HashRequested() bool { return m.marked }
+func (m *Machine) HashRequested() bool { return m.hashRequested }
 
 // Assignments returns all assignments ordered by number. The slice is never modified.
 func (m *Machine) Assignments() []Assignment { return m.assigned[:len(m.assigned):len(m.assigned)] }

@@ -147,7 +147,7 @@ func TestAFullDirectoryRefuses(t *testing.T) {
 	}
 }
 
-func TestAMarkIsSeenAtItsEntryOnly(t *testing.T) {
+func TestHashRequestLastsOneEntry(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}
 	if d.apply(&command.HashState{}, &command.AssignEvent{Spec: spec("a", 1)}); !d.m.HashRequested() {
 		t.Error("StateHash is false after an entry with a HashState command")
@@ -157,7 +157,7 @@ func TestAMarkIsSeenAtItsEntryOnly(t *testing.T) {
 	}
 }
 
-func TestApplyStopsAtWhatIsImpossible(t *testing.T) {
+func TestApplyHaltsOnImpossibleEntries(t *testing.T) {
 	good := command.FinishEntry(command.BeginEntry(nil), 0, 0, 0)
 	hold := &command.Hold{Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1}}}}
 	for name, c := range map[string]struct {
@@ -202,9 +202,9 @@ func TestASnapshotIsTheState(t *testing.T) {
 			}
 		}
 		step(rapid.IntRange(0, 6).Draw(rt, "before"))
-		cut, snapshot := d.m.StateView(), bytes.Buffer{}
+		view, snapshot := d.m.StateView(), bytes.Buffer{}
 		step(2) // a state view must not change while the machine continues
-		n, err := cut.WriteTo(&snapshot)
+		n, err := view.WriteTo(&snapshot)
 		if err != nil || n != int64(snapshot.Len()) {
 			rt.Fatalf("WriteTo returned %d, wrote %d: %v", n, snapshot.Len(), err)
 		}
@@ -215,11 +215,11 @@ func TestASnapshotIsTheState(t *testing.T) {
 		if v := restored.Check(); len(v) > 0 {
 			rt.Fatal(v)
 		}
-		if restored.StateView().Digest() != cut.Digest() || restored.Index() != cut.Index() || restored.Clock() != cut.Clock() {
+		if restored.StateView().Digest() != view.Digest() || restored.Index() != view.Index() || restored.Clock() != view.Clock() {
 			rt.Fatal("the restored machine differs from the saved one")
 		}
 		for i, entry := range d.entries[restored.Index():] {
-			restored.Apply(cut.Index()+uint64(i)+1, entry, &command.Output{})
+			restored.Apply(view.Index()+uint64(i)+1, entry, &command.Output{})
 		}
 		if restored.StateView().Digest() != d.m.StateView().Digest() || restored.WallMs() != d.m.WallMs() {
 			rt.Fatal("a replica restored from the snapshot differs from one that applied every entry")
@@ -227,7 +227,7 @@ func TestASnapshotIsTheState(t *testing.T) {
 	})
 }
 
-func TestRestoreRefusesWhatIsNotWhole(t *testing.T) {
+func TestRestoreRefusesDamagedSnapshots(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 2})}
 	d.assign(spec("a", 1))
 	d.assign(spec("b", 1))
@@ -266,7 +266,7 @@ func TestRestoreRefusesWhatIsNotWhole(t *testing.T) {
 	}
 }
 
-func TestCheckSeesWhatIsBroken(t *testing.T) {
+func TestCheckFindsViolations(t *testing.T) {
 	for name, damage := range map[string]func(*Machine){
 		"number":             func(m *Machine) { m.assigned[1].Event = 7 },
 		"owner":              func(m *Machine) { m.assigned[1].Shard = 9 },

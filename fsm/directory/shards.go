@@ -58,7 +58,7 @@ func appendShards(b []byte, added [][]command.ShardMember) []byte {
 }
 
 // restoreShards reads the added shards.
-func (m *Machine) restoreShards(in *checked) error {
+func (m *Machine) restoreShards(in *checksumReader) error {
 	b, err := in.take(4)
 	if err != nil {
 		return err

@@ -124,7 +124,7 @@ func (c *StateView) WriteTo(w io.Writer) (int64, error) {
 // Restore reads a snapshot. It returns an error if the snapshot is damaged, of a newer format, or of a cluster with
 // another number of shards.
 func Restore(cfg Config, r io.Reader) (*Machine, error) {
-	m, in := New(cfg), &checked{r: bufio.NewReaderSize(r, 64<<10)}
+	m, in := New(cfg), &checksumReader{r: bufio.NewReaderSize(r, 64<<10)}
 	b, err := in.take(snapshotHeaderBytes)
 	if err != nil {
 		return nil, err
@@ -179,7 +179,7 @@ func Restore(cfg Config, r io.Reader) (*Machine, error) {
 	return m, nil
 }
 
-func (m *Machine) restoreOne(in *checked) error {
+func (m *Machine) restoreOne(in *checksumReader) error {
 	b, err := in.take(8)
 	if err != nil {
 		return err
@@ -202,7 +202,7 @@ func (m *Machine) restoreOne(in *checked) error {
 	return nil
 }
 
-func (m *Machine) restoreKeys(in *checked) error {
+func (m *Machine) restoreKeys(in *checksumReader) error {
 	b, err := in.take(4)
 	if err != nil {
 		return err
@@ -234,15 +234,15 @@ func (m *Machine) restoreKeys(in *checked) error {
 	return nil
 }
 
-// checked reads bytes and computes their checksum.
-type checked struct {
+// checksumReader reads bytes and computes their checksum.
+type checksumReader struct {
 	r   *bufio.Reader
 	sum uint32
 	b   []byte
 }
 
 // take returns the next n bytes, valid until the next call.
-func (c *checked) take(n int) ([]byte, error) {
+func (c *checksumReader) take(n int) ([]byte, error) {
 	if cap(c.b) < n {
 		c.b = make([]byte, n)
 	}

@@ -30,8 +30,8 @@ func (m *Machine) putUser(u holdfast.User) command.Result {
 	return command.Result{Outcome: holdfast.OK}
 }
 
-// before returns the command that would undo cmd's change to a user, or nil if the user did not exist.
-func (m *Machine) before(cmd []byte) []byte {
+// undoCommand returns the command that would undo cmd's change to a user, or nil if the user did not exist.
+func (m *Machine) undoCommand(cmd []byte) []byte {
 	c, err := m.decoder.PutUser(cmd)
 	if err != nil {
 		return nil
@@ -84,7 +84,7 @@ func appendUsers(b []byte, users []holdfast.User) []byte {
 	return b
 }
 
-func (m *Machine) restoreUsers(in *checked) error {
+func (m *Machine) restoreUsers(in *checksumReader) error {
 	b, err := in.take(4)
 	if err != nil {
 		return err
@@ -123,7 +123,7 @@ func appendAudit(b []byte, records []*audit.Record) []byte {
 	return b
 }
 
-func (m *Machine) restoreAudit(in *checked) error {
+func (m *Machine) restoreAudit(in *checksumReader) error {
 	b, err := in.take(4)
 	if err != nil {
 		return err

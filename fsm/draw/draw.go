@@ -41,21 +41,21 @@ type Hash = [32]byte
 
 // Domain separation tags: the first byte of each hash input, so that one kind of hash cannot pass for another.
 const (
-	ofLeaf       = 0
-	ofNode       = 1
-	ofNoHeaders  = 2
-	ofHeader     = 3
-	ofCommitment = 4
+	tagLeaf       = 0
+	tagNode       = 1
+	tagNoHeaders  = 2
+	tagHeader     = 3
+	tagCommitment = 4
 )
 
 // Leaf returns the leaf of a key in an event's queue.
 func Leaf(event holdfast.EventID, key holdfast.QueueKey) Hash {
-	b := binary.BigEndian.AppendUint32([]byte{ofLeaf}, uint32(event))
+	b := binary.BigEndian.AppendUint32([]byte{tagLeaf}, uint32(event))
 	return sha256.Sum256(append(b, key[:]...))
 }
 
 func node(left, right *Hash) Hash {
-	b := append(make([]byte, 0, 65), ofNode)
+	b := append(make([]byte, 0, 65), tagNode)
 	b = append(b, left[:]...)
 	return sha256.Sum256(append(b, right[:]...))
 }
@@ -65,7 +65,7 @@ func Root(leaves []Hash) Hash {
 	if len(leaves) == 1 {
 		return leaves[0]
 	}
-	k := leftOf(len(leaves))
+	k := leftSubtreeSize(len(leaves))
 	left, right := Root(leaves[:k]), Root(leaves[k:])
 	return node(&left, &right)
 }
@@ -75,15 +75,15 @@ func Path(leaves []Hash, index int) []Hash {
 	if len(leaves) == 1 {
 		return nil
 	}
-	k := leftOf(len(leaves))
+	k := leftSubtreeSize(len(leaves))
 	if index < k {
 		return append(Path(leaves[:k], index), Root(leaves[k:]))
 	}
 	return append(Path(leaves[k:], index-k), Root(leaves[:k]))
 }
 
-// leftOf returns the number of leaves in the left subtree of n leaves: the largest power of two below n.
-func leftOf(n int) int { return 1 << (bits.Len(uint(n-1)) - 1) }
+// leftSubtreeSize returns the number of leaves in the left subtree of n leaves: the largest power of two below n.
+func leftSubtreeSize(n int) int { return 1 << (bits.Len(uint(n-1)) - 1) }
 
 // Includes reports whether the path leads from the leaf with this index, of count leaves, to the root.
 func Includes(root Hash, count, index uint32, leaf Hash, path []Hash) bool {
@@ -118,12 +118,12 @@ type Header struct {
 
 // Start returns the hash chain of an empty queue.
 func Start(event holdfast.EventID) Hash {
-	return sha256.Sum256(binary.BigEndian.AppendUint32([]byte{ofNoHeaders}, uint32(event)))
+	return sha256.Sum256(binary.BigEndian.AppendUint32([]byte{tagNoHeaders}, uint32(event)))
 }
 
 // Extend returns the hash chain with one more header.
 func Extend(chain Hash, h *Header) Hash {
-	b := append(make([]byte, 0, 80), ofHeader)
+	b := append(make([]byte, 0, 80), tagHeader)
 	b = append(b, chain[:]...)
 	b = binary.BigEndian.AppendUint32(b, uint32(h.Base))
 	b = binary.BigEndian.AppendUint32(b, h.Count)
@@ -132,7 +132,7 @@ func Extend(chain Hash, h *Header) Hash {
 
 // Commitment returns the public hash of a secret before the draw.
 func Commitment(event holdfast.EventID, secret holdfast.QueueSecret) Hash {
-	b := binary.BigEndian.AppendUint32([]byte{ofCommitment}, uint32(event))
+	b := binary.BigEndian.AppendUint32([]byte{tagCommitment}, uint32(event))
 	return sha256.Sum256(append(b, secret[:]...))
 }
 
@@ -148,8 +148,8 @@ func Seed(secret holdfast.QueueSecret, chain Hash, cohort uint32, round *holdfas
 	return Hash(h.Sum(nil))
 }
 
-// lot returns the random number of a key. A lower number is nearer to the front.
-func lot(seed Hash, key holdfast.QueueKey) uint64 {
+// lotteryNumber returns the random number of a key. A lower number is nearer to the front.
+func lotteryNumber(seed Hash, key holdfast.QueueKey) uint64 {
 	h := hmac.New(sha256.New, seed[:])
 	h.Write(key[:])
 	return binary.BigEndian.Uint64(h.Sum(nil))
@@ -164,7 +164,7 @@ func Position(seed Hash, cohort uint32, number holdfast.QueueNumber, key holdfas
 		}
 		return holdfast.QueuePosition(number)
 	}
-	position, _ := bits.Mul64(lot(seed, key), uint64(cohort))
+	position, _ := bits.Mul64(lotteryNumber(seed, key), uint64(cohort))
 	return holdfast.QueuePosition(position)
 }
 
@@ -179,7 +179,7 @@ type Entry struct {
 func Before(seed Hash, cohort uint32, a, b Entry) bool {
 	drawnA, drawnB := uint32(a.Number) < cohort, uint32(b.Number) < cohort
 	if drawnA && drawnB {
-		if x, y := lot(seed, a.Key), lot(seed, b.Key); x != y {
+		if x, y := lotteryNumber(seed, a.Key), lotteryNumber(seed, b.Key); x != y {
 			return x < y
 		}
 	}

@@ -362,7 +362,7 @@ func TestForgedRecordsAreRefused(t *testing.T) {
 	}
 }
 
-func TestAMissingRoundIsDoneWithoutAndTheRecordSaysSo(t *testing.T) {
+func TestMissingBeaconRoundIsRecordedAsFallback(t *testing.T) {
 	r, _, _ := drawn(t, []int{3}, true)
 	round := r.Round.Round
 	r.Round, r.Fallback = nil, true
@@ -400,9 +400,9 @@ func TestTheRoundComesAfterTheFreeze(t *testing.T) {
 	}
 }
 
-// TestARecordBeforeTheDrawTellsNoSecret: before the draw, the JSON form contains neither the secret nor the seed, even
+// TestRecordHidesSecretBeforeDraw: before the draw, the JSON form contains neither the secret nor the seed, even
 // if the record has them.
-func TestARecordBeforeTheDrawTellsNoSecret(t *testing.T) {
+func TestRecordHidesSecretBeforeDraw(t *testing.T) {
 	r, _, _ := drawn(t, []int{2}, false)
 	r.Drawn = false
 	text, err := json.Marshal(r)
@@ -452,7 +452,7 @@ func TestTheJSONFormIsPinned(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoRecordIsRefused(t *testing.T) {
+func TestMalformedRecordIsRefused(t *testing.T) {
 	r, _, _ := drawn(t, []int{3}, true)
 	good, _ := json.Marshal(r)
 	for name, change := range map[string][2]string{

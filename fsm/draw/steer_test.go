@@ -52,9 +52,9 @@ func lastJoiner(k holdfast.QueueKey) draw.Hash {
 	return draw.Extend(draw.Extend(chain, &first), &last)
 }
 
-// TestWithoutABeaconWhoKnowsTheSecretAndJoinsLastStandsFirst confirms a documented limit: without a beacon, a person
+// TestSecretHolderCanSteerDrawWithoutBeacon confirms a documented limit: without a beacon, a person
 // who knows the secret and joins last can choose a key that gets the first position.
-func TestWithoutABeaconWhoKnowsTheSecretAndJoinsLastStandsFirst(t *testing.T) {
+func TestSecretHolderCanSteerDrawWithoutBeacon(t *testing.T) {
 	secret := holdfast.QueueSecret{7}
 	best := holdfast.QueuePosition(1000)
 	for try := range 5000 {
@@ -68,10 +68,10 @@ func TestWithoutABeaconWhoKnowsTheSecretAndJoinsLastStandsFirst(t *testing.T) {
 	}
 }
 
-// TestWithABeaconTheSameGainsNothing tries the attack of the previous test on a draw with a beacon. The seed then also
+// TestBeaconPreventsSteeringTheDraw tries the attack of the previous test on a draw with a beacon. The seed then also
 // depends on a random value that the beacon publishes only after the last visitor joined. The attacker can only guess
 // that value, so the chosen key gets a random position.
-func TestWithABeaconTheSameGainsNothing(t *testing.T) {
+func TestBeaconPreventsSteeringTheDraw(t *testing.T) {
 	secret, guess := holdfast.QueueSecret{7}, signed(100)
 	sum := 0
 	const rounds = 60

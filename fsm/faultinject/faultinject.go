@@ -46,7 +46,7 @@ const (
 	RefundLost       Fault = "refund-lost"
 	EffectTwice      Fault = "effect-twice"
 	DrawSteered      Fault = "draw-steered"
-	PlaceLost        Fault = "place-lost"
+	QueueEntryLost   Fault = "place-lost"
 	Overtaking       Fault = "overtaking"
 	MapOrder         Fault = "map-order"
 )
@@ -86,7 +86,7 @@ func All() []Described {
 		{RefundLost, "I8", "a refund that was requested before the capture is never made"},
 		{EffectTwice, "I8", "each retry of a refund is a new refund for the provider"},
 		{DrawSteered, "I9", "the draw depends on the secret alone, so a client can choose its position"},
-		{PlaceLost, "I9", "queue entries are recorded on the leader only"},
+		{QueueEntryLost, "I9", "queue entries are recorded on the leader only"},
 		{Overtaking, "I9", "a visitor who joins after the draw is called together with those in the draw"},
 		{MapOrder, "I10", "holds that expire at the same time expire in map order"},
 	}

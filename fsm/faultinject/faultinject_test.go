@@ -106,9 +106,9 @@ func TestAProductionBuildHasNoTrace(t *testing.T) {
 		var version struct {
 			Tags []string `json:"test_tags"`
 		}
-		said, err := exec.Command(binary, "version", "-o", "json").Output()
-		if err = errors.Join(err, json.Unmarshal(said, &version)); err != nil || slices.Contains(version.Tags, "faultinject") != with {
-			t.Errorf("a build with faults: %v; its version says %s, %v", with, said, err)
+		output, err := exec.Command(binary, "version", "-o", "json").Output()
+		if err = errors.Join(err, json.Unmarshal(output, &version)); err != nil || slices.Contains(version.Tags, "faultinject") != with {
+			t.Errorf("a build with faults: %v; its version says %s, %v", with, output, err)
 		}
 	}
 }

@@ -133,10 +133,10 @@ func (s *Series) add(ms int64, seats int) {
 // FirstSold plus the unit's quintile (0 to 4) in order of sale.
 type Heat = byte
 
-// FirstSold is the Heat of the units that sold first. Heats is the number of values.
+// FirstSold is the Heat of the units that sold first. HeatLevels is the number of values.
 const (
-	FirstSold Heat = holdfast.SeatStates
-	Heats          = FirstSold + 5
+	FirstSold  Heat = holdfast.SeatStates
+	HeatLevels      = FirstSold + 5
 )
 
 // PhaseOf returns the phase that a sale at this time is attributed to: the last one that had opened, or else the first.
@@ -206,7 +206,7 @@ func (t *Tally) AddOrder(o *Order, day string) {
 		if slices.Contains(o.Refunded, o.Seats[i]) {
 			g.Refunded = 1
 		}
-		t.Seats[o.Seats[i]] = FirstSold + Heat(t.Total.Sold*int(Heats-FirstSold)/max(t.sold, t.Total.Sold+1))
+		t.Seats[o.Seats[i]] = FirstSold + Heat(t.Total.Sold*int(HeatLevels-FirstSold)/max(t.sold, t.Total.Sold+1))
 		t.Days[len(t.Days)-1].add(t.addSeat(o.Seats[i], o.Prices[i].Type, o.SoldAtMs, g))
 	}
 	sold := t.Total.Sold - before

@@ -39,9 +39,9 @@ func (v *Inventory) released(a *Request, c *zone) bool {
 	return house <= 0
 }
 
-// mayHave reports whether a request may take a unit outside its own allocation. A request for accessible seats may
-// take public ones. A public request may take accessible seats once they are released for general sale.
-func (v *Inventory) mayHave(a *Request, u holdfast.SeatIndex) bool {
+// mayCrossAllocation reports whether a request may take a unit outside its own allocation. A request for accessible
+// seats may take public ones. A public request may take accessible seats once they are released for general sale.
+func (v *Inventory) mayCrossAllocation(a *Request, u holdfast.SeatIndex) bool {
 	accessible, has := v.geometry.accessible.Allocation, v.geometry.allocation(u)
 	switch {
 	case accessible == holdfast.Public:

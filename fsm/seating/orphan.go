@@ -15,12 +15,12 @@ import "github.com/holdfast-db/holdfast"
 
 // leavesOrphan reports whether taking the seats from first to end would leave a single free seat beside them.
 func (v *Inventory) leavesOrphan(r *row, first, end uint32) bool {
-	return v.leftAlone(r, int64(first)-1, -1) || v.leftAlone(r, int64(end), 1)
+	return v.wouldBeOrphan(r, int64(first)-1, -1) || v.wouldBeOrphan(r, int64(end), 1)
 }
 
-// leftAlone reports whether unit u would become an orphan: it is free, no aisle separates it from the seats being
+// wouldBeOrphan reports whether unit u would become an orphan: it is free, no aisle separates it from the seats being
 // taken, and it has no free neighbour in the direction side.
-func (v *Inventory) leftAlone(r *row, u, side int64) bool {
+func (v *Inventory) wouldBeOrphan(r *row, u, side int64) bool {
 	if !v.freeInRow(r, u) {
 		return false
 	}
@@ -66,7 +66,7 @@ func (c *Picker) breaksOrphanRule(v *Inventory, a *Request) (broken bool) {
 // findWithoutOrphan returns alternative seats in the same row if the chosen seats create an orphan that could be
 // avoided.
 func (v *Inventory) findWithoutOrphan(a *Request, r *row, chosen []holdfast.SeatIndex) (instead seatRun) {
-	if v.geometry.generalSection[r.section] || len(chosen) > holdfast.UnitsPerHoldMax || !v.haveOrphaned(r, chosen) {
+	if v.geometry.generalSection[r.section] || len(chosen) > holdfast.UnitsPerHoldMax || !v.createdOrphan(r, chosen) {
 		return seatRun{}
 	}
 	for _, u := range chosen {
@@ -81,8 +81,8 @@ func (v *Inventory) findWithoutOrphan(a *Request, r *row, chosen []holdfast.Seat
 	return instead
 }
 
-// haveOrphaned reports whether the chosen seats, which are already marked as taken, created an orphan.
-func (v *Inventory) haveOrphaned(r *row, chosen []holdfast.SeatIndex) bool {
+// createdOrphan reports whether the chosen seats, which are already marked as taken, created an orphan.
+func (v *Inventory) createdOrphan(r *row, chosen []holdfast.SeatIndex) bool {
 	for _, u := range chosen {
 		if v.leavesOrphan(r, uint32(u), uint32(u)+1) {
 			return true

@@ -120,7 +120,7 @@ func (v *Inventory) resyncFreeBits(units []holdfast.SeatIndex) {
 
 // availability returns OK if the request can have the unit, otherwise the reason.
 func (v *Inventory) availability(u holdfast.SeatIndex, a *Request) holdfast.Outcome {
-	if v.geometry.allocation(u) != a.Allocation && !v.mayHave(a, u) {
+	if v.geometry.allocation(u) != a.Allocation && !v.mayCrossAllocation(a, u) {
 		return holdfast.SeatRestricted
 	}
 	if v.free.has(uint32(u)) {

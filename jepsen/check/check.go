@@ -118,33 +118,33 @@ func Order(operations []history.Operation) (found []Violation) {
 // time, or a hold could expire early. Between two entries, the clock may advance by at most the time from the first
 // operation's call to the second operation's return.
 func Clock(operations []history.Operation) (found []Violation) {
-	var told []*history.Operation
+	var answered []*history.Operation
 	for i := range operations {
 		if o := &operations[i]; !o.Unknown() {
-			told = append(told, o)
+			answered = append(answered, o)
 		}
 	}
-	slices.SortFunc(told, func(a, b *history.Operation) int { return cmp.Compare(a.LogPosition.Index, b.LogPosition.Index) })
+	slices.SortFunc(answered, func(a, b *history.Operation) int { return cmp.Compare(a.LogPosition.Index, b.LogPosition.Index) })
 	var latest holdfast.Clock
 	ahead := time.Duration(math.MaxInt64) // smallest lead of the hold clock over the test's clock so far
-	for _, o := range told {
+	for _, o := range answered {
 		clock := time.Duration(o.LogPosition.Clock) * time.Microsecond
 		if o.LogPosition.Clock < latest {
 			found = append(found, Violation{"clock", fmt.Sprintf("at index %d the hold clock is %v, before it was %v", o.LogPosition.Index, clock, latest)})
 		}
 		latest = max(latest, o.LogPosition.Clock)
-		if fast := clock - driftMost(o.Return) - clockResolution; fast > ahead {
+		if fast := clock - withMaxDrift(o.Return) - clockResolution; fast > ahead {
 			found = append(found, Violation{"clock", fmt.Sprintf("at index %d the hold clock is %v ahead of real time", o.LogPosition.Index, fast-ahead)})
 		}
-		ahead = min(ahead, clock-driftMost(o.Call))
+		ahead = min(ahead, clock-withMaxDrift(o.Call))
 	}
 	return found
 }
 
-// clockResolution and driftMost allow for small differences between the hold clock and the clock of the test.
+// clockResolution and withMaxDrift allow for small differences between the hold clock and the clock of the test.
 const clockResolution = time.Millisecond
 
-func driftMost(d time.Duration) time.Duration { return d + d/2000 }
+func withMaxDrift(d time.Duration) time.Duration { return d + d/2000 }
 
 // Linearizable checks that the operations on each seat and on each hold have a linearization.
 func Linearizable(rules model.Rules, operations []history.Operation) (found []Violation) {

@@ -139,7 +139,7 @@ func TestEveryMutationIsCaught(t *testing.T) {
 }
 
 // If holds cannot expire, Linearizable detects a seat that was held twice, without the log.
-func TestWithoutLapsesTheSearchIsStrict(t *testing.T) {
+func TestSearchIsStrictWithoutExpiry(t *testing.T) {
 	ops, _ := clean()
 	ops = ops[:5]
 	if found := Linearizable(model.Rules{}, ops); len(found) != 0 {
@@ -246,7 +246,7 @@ func TestEveryMutationOfARichHistoryIsCaught(t *testing.T) {
 	}
 }
 
-func TestTheSmallestFailingHistoryEndsWithTheAnswerThatCannotBe(t *testing.T) {
+func TestSmallestFailingHistoryEndsAtTheViolation(t *testing.T) {
 	h := rich()
 	if page, ok := SmallestFailure(h); ok {
 		t.Errorf("a correct history has a failure: %s", page)

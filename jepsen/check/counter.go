@@ -44,11 +44,11 @@ func counters(h *history.History) (parts []searchPart) {
 			parts = append(parts, searchPart{fmt.Sprintf("limit of %s", buyer), model.CounterModel(h.SeatsPerBuyer), ops})
 		}
 	}
-	return append(parts, places(h)...)
+	return append(parts, generalAdmissionParts(h)...)
 }
 
-// places returns one counter check for each general admission section with a fixed capacity.
-func places(h *history.History) (parts []searchPart) {
+// generalAdmissionParts returns one counter check for each general admission section with a fixed capacity.
+func generalAdmissionParts(h *history.History) (parts []searchPart) {
 	general := map[holdfast.SectionIndex]*searchPart{}
 	for _, b := range h.Layout {
 		if b.General {

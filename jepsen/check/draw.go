@@ -35,15 +35,15 @@ func checkDraw(h *history.History, exempt map[int]bool) (found []Violation) {
 		keys[v.Number] = v.Key
 	}
 	for _, p := range h.Polls {
-		if p.Position < 0 || exempt[p.Visit] || p.Place < 0 {
+		if p.Position < 0 || exempt[p.Visit] || p.QueueNumber < 0 {
 			continue
 		}
-		want := uint64(p.Place)
-		if p.Place < int64(d.Cohort) {
+		want := uint64(p.QueueNumber)
+		if p.QueueNumber < int64(d.Cohort) {
 			want, _ = bits.Mul64(binary.BigEndian.Uint64(mac(seed, unhex(keys[p.Visit]))), uint64(d.Cohort))
 		}
 		if uint64(p.Position) != want {
-			wrong("visitor %d with entry %d was told position %d; by the draw it is %d", p.Visit, p.Place, p.Position, want)
+			wrong("visitor %d with entry %d was told position %d; by the draw it is %d", p.Visit, p.QueueNumber, p.Position, want)
 		}
 	}
 	return found

@@ -78,13 +78,13 @@ func organized() *history.History {
 	return h
 }
 
-func TestAnOrganizedHistoryPasses(t *testing.T) {
+func TestOrganizerHistoryPasses(t *testing.T) {
 	for _, v := range Check(organized()) {
 		t.Error(v)
 	}
 }
 
-func TestEveryMutationOfAnOrganizedHistoryIsCaught(t *testing.T) {
+func TestEveryMutationOfAnOrganizerHistoryIsCaught(t *testing.T) {
 	for _, c := range []struct {
 		name, check string
 		mutate      func(o []history.Operation, h *history.History)

@@ -76,13 +76,13 @@ func QueueFairness(h *history.History) (found []Violation) {
 	owner, place := map[int64]int{}, map[int]int64{}
 	deferred := map[int]bool{}
 	for _, p := range h.Polls {
-		if other, taken := owner[p.Place]; taken && other != p.Visit {
-			wrong("visitors %d and %d both have queue entry %d", other, p.Visit, p.Place)
+		if other, taken := owner[p.QueueNumber]; taken && other != p.Visit {
+			wrong("visitors %d and %d both have queue entry %d", other, p.Visit, p.QueueNumber)
 		}
-		if before, has := place[p.Visit]; has && before != p.Place {
-			wrong("visitor %d had queue entry %d and now has %d", p.Visit, before, p.Place)
+		if before, has := place[p.Visit]; has && before != p.QueueNumber {
+			wrong("visitor %d had queue entry %d and now has %d", p.Visit, before, p.QueueNumber)
 		}
-		owner[p.Place], place[p.Visit] = p.Visit, p.Place
+		owner[p.QueueNumber], place[p.Visit] = p.Visit, p.QueueNumber
 		if p.State != waiting && p.State != admitted {
 			deferred[p.Visit] = true // after a missed turn the position can change
 		}

@@ -16,7 +16,7 @@ import (
 // waits.
 func shop() *history.History {
 	poll := func(visit int, at time.Duration, place, position int64, state string) history.Poll {
-		return history.Poll{Visit: visit, Call: at, Return: at + ms, Place: place, Position: position, State: state}
+		return history.Poll{Visit: visit, Call: at, Return: at + ms, QueueNumber: place, Position: position, State: state}
 	}
 	secret, chain := bytes.Repeat([]byte{7}, 32), bytes.Repeat([]byte{9}, 32)
 	commitment := sha256.Sum256(append([]byte{4, 0, 0, 0, 6}, secret...))
@@ -36,9 +36,9 @@ func shop() *history.History {
 		Draw: &history.Draw{Event: 6, PublishedCommitment: told, Commitment: told, Secret: hex.EncodeToString(secret), Chain: hex.EncodeToString(chain),
 			Seed: hex.EncodeToString(seed.Sum(nil)), Cohort: 2},
 		Visits: []history.Visit{
-			{Number: 1, Place: 0, Key: keys[0], Hold: id(1), Seats: seats{0, 1}, Paid: true, Sold: true, Amount: 100},
-			{Number: 2, Place: 1, Key: keys[1], Hold: id(2), Seats: seats{2}, Amount: 50},
-			{Number: 3, Place: 2},
+			{Number: 1, QueueNumber: 0, Key: keys[0], Hold: id(1), Seats: seats{0, 1}, Paid: true, Sold: true, Amount: 100},
+			{Number: 2, QueueNumber: 1, Key: keys[1], Hold: id(2), Seats: seats{2}, Amount: 50},
+			{Number: 3, QueueNumber: 2},
 		},
 		Polls: []history.Poll{
 			poll(1, 0, 0, -1, waiting), poll(2, ms, 1, -1, waiting), poll(3, 2*ms, 2, -1, waiting),
@@ -108,8 +108,8 @@ func TestEveryMutationOfAShopIsCaught(t *testing.T) {
 			h.Refunds = []history.Refund{{Order: id(1).Order(), Seats: seats{0}, Answer: history.AnswerRefused}}
 			h.Final.Orders[0].Refunded, h.Charges[0].Refunded = 50, 50
 		}},
-		{"a place that two have", "fairness", func(h *history.History) { h.Polls[1].Place = 0 }},
-		{"a place that became another", "fairness", func(h *history.History) { h.Polls[5].Place = 7 }},
+		{"a place that two have", "fairness", func(h *history.History) { h.Polls[1].QueueNumber = 0 }},
+		{"a place that became another", "fairness", func(h *history.History) { h.Polls[5].QueueNumber = 7 }},
 		{"a position that the draw does not give", "draw", func(h *history.History) { h.Polls[3].Position = 0 }},
 		{"a place behind the draw that is put before it", "draw", func(h *history.History) { h.Polls[5].Position = 0 }},
 		{"another secret than was committed to", "draw", func(h *history.History) { h.Draw.Secret = h.Draw.Chain }},

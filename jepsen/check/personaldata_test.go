@@ -15,7 +15,7 @@ func private() *history.History {
 		h.PersonalData = append(h.PersonalData, history.PersonalDataOp{Client: 1, Kind: what, Hold: id(1), Key: "k", Value: value, Call: at, Return: at + ms, Answer: told})
 		return &h.PersonalData[len(h.PersonalData)-1]
 	}
-	forget := func(members ...string) {
+	erase := func(members ...string) {
 		p := add(history.EraseKey, "", "")
 		p.Confirmed, p.Members = members, 3
 	}
@@ -24,24 +24,24 @@ func private() *history.History {
 	add(history.GetKey, "v", history.AnswerOK)
 	add(history.WriteBlob, "b", "")
 	add(history.ReadBlob, "b", "")
-	forget("n1", "n2")
+	erase("n1", "n2")
 	add(history.AskKey, "v", history.AnswerOK).Member = "n3" // n3 does not know of the erasure yet
 	add(history.GetKey, "", history.AnswerErased)
 	add(history.PutKey, "v", history.AnswerErased)
-	forget("n1", "n2", "n3")
+	erase("n1", "n2", "n3")
 	add(history.AskKey, "", history.AnswerErased).Member = "n3"
 	add(history.WriteBlob, "", "")
 	add(history.ReadBlob, "", "")
 	return h
 }
 
-func TestAPrivateHistoryPasses(t *testing.T) {
+func TestPersonalDataHistoryPasses(t *testing.T) {
 	for _, v := range PersonalData(private()) {
 		t.Error(v)
 	}
 }
 
-func TestEveryMutationOfAPrivateHistoryIsCaught(t *testing.T) {
+func TestEveryMutationOfAPersonalDataHistoryIsCaught(t *testing.T) {
 	for _, c := range []struct {
 		name, check string
 		mutate      func(p []history.PersonalDataOp)
@@ -84,7 +84,7 @@ func TestAKeyMayBeMissedWhileALostDiskIsFilledAgain(t *testing.T) {
 
 // One member has confirmed the erasure and then lost its disk. Another does not know of the erasure. These two are a
 // majority, so the key may be found again.
-func TestWhatOnlyMostHaveForgottenMayBeToldAfterALostDisk(t *testing.T) {
+func TestKeyErasedByMajorityOnlyMayReturnAfterDiskLoss(t *testing.T) {
 	h := private()
 	h.PersonalData[7].Answer, h.PersonalData[7].Value = history.AnswerOK, "v"
 	h.Faults = []history.Fault{{Destroys: true, From: h.PersonalData[5].Return}}

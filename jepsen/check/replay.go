@@ -19,7 +19,7 @@ func Replay(rules model.Rules, operations []history.Operation, final history.Fin
 }
 
 // replay is like Replay, but also takes a seat layout and full seat-map reads to check.
-func replay(rules model.Rules, blocks []history.UnitBlock, operations []history.Operation, sights []history.FullRead, final history.Final) (found []Violation) {
+func replay(rules model.Rules, blocks []history.UnitBlock, operations []history.Operation, fullReads []history.FullRead, final history.Final) (found []Violation) {
 	var run []*history.Operation
 	for i := range operations {
 		switch o := &operations[i]; {
@@ -30,7 +30,7 @@ func replay(rules model.Rules, blocks []history.UnitBlock, operations []history.
 		}
 	}
 	slices.SortFunc(run, compareLogOrder)
-	slices.SortStableFunc(sights, func(a, b history.FullRead) int { return cmp.Compare(a.LogPosition.Index, b.LogPosition.Index) })
+	slices.SortStableFunc(fullReads, func(a, b history.FullRead) int { return cmp.Compare(a.LogPosition.Index, b.LogPosition.Index) })
 	units := len(final.Seats)
 	if len(blocks) > 0 { // final.Seats also has seats that were added during the run
 		units = 0
@@ -38,22 +38,22 @@ func replay(rules model.Rules, blocks []history.UnitBlock, operations []history.
 			units += b.Count
 		}
 	}
-	house := model.NewEventModel(rules, units)
-	house.SetLayout(blocks)
+	eventModel := model.NewEventModel(rules, units)
+	eventModel.SetLayout(blocks)
 	for _, o := range run {
-		for ; len(sights) > 0 && sights[0].LogPosition.Index < indexOf(o); sights = sights[1:] {
-			found = append(found, replayFullRead(house, &sights[0])...)
+		for ; len(fullReads) > 0 && fullReads[0].LogPosition.Index < indexOf(o); fullReads = fullReads[1:] {
+			found = append(found, replayFullRead(eventModel, &fullReads[0])...)
 		}
 		if o.Kind == history.Read {
-			found = append(found, replayRead(house, o)...)
+			found = append(found, replayRead(eventModel, o)...)
 			continue
 		}
-		found = append(found, replayCommand(house, o)...)
+		found = append(found, replayCommand(eventModel, o)...)
 	}
-	for i := range sights {
-		found = append(found, replayFullRead(house, &sights[i])...)
+	for i := range fullReads {
+		found = append(found, replayFullRead(eventModel, &fullReads[i])...)
 	}
-	if want := house.States(final.Clock); !slices.Equal(want, final.Seats) {
+	if want := eventModel.States(final.Clock); !slices.Equal(want, final.Seats) {
 		found = append(found, Violation{"replay", "final state: " + difference(final.Seats, want)})
 	}
 	return found
@@ -90,8 +90,8 @@ func difference(got, want []holdfast.SeatState) string {
 }
 
 // replayFullRead checks a read of all seats, strict or stale, against the state at its log position.
-func replayFullRead(house *model.EventModel, s *history.FullRead) []Violation {
-	if want := house.States(s.LogPosition.Clock); !slices.Equal(want, s.States) {
+func replayFullRead(eventModel *model.EventModel, s *history.FullRead) []Violation {
+	if want := eventModel.States(s.LogPosition.Clock); !slices.Equal(want, s.States) {
 		return []Violation{{"replay", fmt.Sprintf("read of client %d at index %d (stale: %v): %s", s.Client, s.LogPosition.Index, s.Stale, difference(s.States, want))}}
 	}
 	return nil
@@ -105,11 +105,11 @@ func indexOf(o *history.Operation) uint64 {
 	return o.Committed.Index
 }
 
-func replayCommand(house *model.EventModel, o *history.Operation) (found []Violation) {
+func replayCommand(eventModel *model.EventModel, o *history.Operation) (found []Violation) {
 	if o.Selection != nil && o.Unknown() && o.Seats == nil {
 		return nil // the outcome is unknown, but the final state shows that the command was refused
 	}
-	want := house.Apply(o.Committed.Clock, o)
+	want := eventModel.Apply(o.Committed.Clock, o)
 	differs := func(what string, got, want any) {
 		found = append(found, Violation{"replay", fmt.Sprintf("%s at index %d was answered %s %v, the model says %v", name(o), o.Committed.Index, what, got, want)})
 	}
@@ -140,8 +140,8 @@ func replayCommand(house *model.EventModel, o *history.Operation) (found []Viola
 	return found
 }
 
-func replayRead(house *model.EventModel, o *history.Operation) (found []Violation) {
-	states := house.SeatStates(o.LogPosition.Clock, o.Seats)
+func replayRead(eventModel *model.EventModel, o *history.Operation) (found []Violation) {
+	states := eventModel.SeatStates(o.LogPosition.Clock, o.Seats)
 	for i, s := range o.Seats {
 		if o.States[i] != states[i] {
 			found = append(found, Violation{"replay", fmt.Sprintf("read of client %d at index %d: seat %d is %s, the model says %s",

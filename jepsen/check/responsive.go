@@ -13,8 +13,8 @@ import (
 // the limit is twice the longest wait without any fault.
 const holdTimeMax = time.Second
 
-// aftermath is how long other faults may still delay visitors after those faults were healed.
-const aftermath = 10 * time.Second
+// recoveryTime is how long other faults may still delay visitors after those faults were healed.
+const recoveryTime = 10 * time.Second
 
 // Responsive checks that visitors can hold seats promptly while hostile clients attack the frontends. Requests during
 // other faults or soon after them do not count, since such faults may delay everybody.
@@ -41,7 +41,7 @@ func attackDuring(faults []history.Fault, one *history.WebHold, limit time.Durat
 	for _, f := range faults {
 		other := slices.ContainsFunc(f.Names, func(name string) bool { return !strings.HasPrefix(name, history.HostileFault) })
 		switch {
-		case other && one.Return >= f.From && one.Call <= f.Healed+aftermath:
+		case other && one.Return >= f.From && one.Call <= f.Healed+recoveryTime:
 			return nil
 		case !other && one.Call >= f.From && one.Call+limit <= f.Healed:
 			names = append(names, f.Names...)

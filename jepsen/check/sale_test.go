@@ -10,7 +10,7 @@ import (
 
 // Many buyers wait for an answer while the sale is paused and resumed. Every subset of them gives another possible
 // order, so a search that tries all of them does not end.
-func TestASearchOfTheSaleEndsWhateverACrowdWaitsFor(t *testing.T) {
+func TestSaleSearchEndsWithManyPendingOperations(t *testing.T) {
 	const crowd, changes = 60, 12
 	h := &history.History{}
 	for i := range changes {

@@ -30,7 +30,7 @@ import (
 type Config struct {
 	Dir     string // folder for all files; not cleaned up
 	Members int    // number of members; defaults to 3
-	// Namespaces gives each member a network namespace and a file system of DiskBytes. See Privileged.
+	// Namespaces gives each member a network namespace and a file system of DiskBytes. See CheckNamespaces.
 	Namespaces bool
 	DiskBytes  int64 // 0: 8 GiB, in a sparse file
 	CrashFS    CrashFS

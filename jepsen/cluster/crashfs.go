@@ -25,15 +25,15 @@ const (
 	loseSyncsFiles     = `(/raft\.db|\.wal)$`
 )
 
-// mountCrashFS mounts a file system for every member. If crashfs is not available, CanCutPower reports the reason.
+// mountCrashFS mounts a file system for every member. If crashfs is not available, CheckPowerCuts reports the reason.
 func (d *disks) mountCrashFS(cfg Config) error {
 	for i := range cfg.machines() {
 		c := crashfs.Config{Dir: d.folder(i) + ".lossy", Mount: d.folder(i), Command: cfg.CrashFS.Server, WriteBack: powerWriteBack}
 		if cfg.CrashFS.LoseSyncs {
-			c.Forget, c.WriteBack = loseSyncsFiles, loseSyncsWriteBack
+			c.LoseSyncs, c.WriteBack = loseSyncsFiles, loseSyncsWriteBack
 		}
 		disk, err := crashfs.Start(c)
-		if errors.Is(err, crashfs.ErrNotHere) && i == 0 {
+		if errors.Is(err, crashfs.ErrUnsupported) && i == 0 {
 			d.crashfsError = err
 			return nil
 		}
@@ -45,8 +45,8 @@ func (d *disks) mountCrashFS(cfg Config) error {
 	return nil
 }
 
-// CanCutPower returns nil if power failures can be simulated, or an error explaining why not.
-func (c *Cluster) CanCutPower() error {
+// CheckPowerCuts returns nil if power failures can be simulated, or an error explaining why not.
+func (c *Cluster) CheckPowerCuts() error {
 	switch {
 	case len(c.disks.crashfs) > 0:
 		return nil

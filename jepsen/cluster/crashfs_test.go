@@ -10,11 +10,11 @@ import (
 )
 
 // If the power cannot be cut, the reason is reported, and the fault does not count as survived.
-func TestCanCutPower(t *testing.T) {
-	if err := (&Cluster{disks: &disks{}}).CanCutPower(); err == nil || err.Error() != "needs --disk crashfs" {
+func TestCheckPowerCuts(t *testing.T) {
+	if err := (&Cluster{disks: &disks{}}).CheckPowerCuts(); err == nil || err.Error() != "needs --disk crashfs" {
 		t.Errorf("on other disks: %v", err)
 	}
-	if err := (&Cluster{disks: &disks{crashfsError: crashfs.ErrNotHere}}).CanCutPower(); !errors.Is(err, crashfs.ErrNotHere) {
+	if err := (&Cluster{disks: &disks{crashfsError: crashfs.ErrUnsupported}}).CheckPowerCuts(); !errors.Is(err, crashfs.ErrUnsupported) {
 		t.Errorf("without FUSE: %v", err)
 	}
 }

@@ -159,8 +159,8 @@ func FlipBit(path string, at int64, bit int) error {
 // Tracer injects errors into the system calls of a running member, with strace.
 type Tracer struct{ process *process }
 
-// CanTrace returns nil if strace can be used, or an error explaining why not.
-func CanTrace() error {
+// CheckTracing returns nil if strace can be used, or an error explaining why not.
+func CheckTracing() error {
 	if _, err := exec.LookPath("strace"); err != nil {
 		return errors.New("strace is not installed")
 	}

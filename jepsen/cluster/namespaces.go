@@ -21,14 +21,14 @@ import (
 // namespaces manages a network namespace for each member, connected by a bridge. For each member the bridge has a
 // second address, at which proxies listen and from which they dial. The other members know the member by that address.
 type namespaces struct {
-	run    string          // prefix of all names
-	net    string          // first three bytes of all addresses
-	places int             // number of members
-	links  map[[2]int]Link // packet filters, by sender and receiver
+	run         string          // prefix of all names
+	net         string          // first three bytes of all addresses
+	memberCount int             // number of members
+	links       map[[2]int]Link // packet filters, by sender and receiver
 }
 
-// Privileged returns nil if network namespaces can be used, or an error explaining why not.
-func Privileged() error {
+// CheckNamespaces returns nil if network namespaces can be used, or an error explaining why not.
+func CheckNamespaces() error {
 	if os.Geteuid() != 0 {
 		return errors.New("not root")
 	}
@@ -73,7 +73,7 @@ var clusters atomic.Int32
 func newNamespaces(places int) (_ *namespaces, err error) {
 	removeStale()
 	pid, turn := os.Getpid(), int(clusters.Add(1)%2)
-	s := &namespaces{run: fmt.Sprintf("hfj%d-%c", pid, 'a'+turn), net: fmt.Sprintf("10.%d.%d", 128+64*turn+pid>>8%64, pid%256), places: places, links: map[[2]int]Link{}}
+	s := &namespaces{run: fmt.Sprintf("hfj%d-%c", pid, 'a'+turn), net: fmt.Sprintf("10.%d.%d", 128+64*turn+pid>>8%64, pid%256), memberCount: places, links: map[[2]int]Link{}}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, s.Close())
@@ -117,7 +117,7 @@ func (s *namespaces) drop(from, to int, l Link) error {
 	}
 	s.links[[2]int{from, to}] = l
 	rules := []string{"flush chain inet holdfast out"}
-	for other := range s.places {
+	for other := range s.memberCount {
 		switch link := s.links[[2]int{from, other}]; {
 		case link.Cut:
 			rules = append(rules, fmt.Sprintf("add rule inet holdfast out ip daddr %s drop", s.proxyAddress(other)))
@@ -130,7 +130,7 @@ func (s *namespaces) drop(from, to int, l Link) error {
 
 func (s *namespaces) heal() (err error) {
 	s.links = map[[2]int]Link{}
-	for i := range s.places {
+	for i := range s.memberCount {
 		err = errors.Join(err, system(s.nft(i, "flush chain inet holdfast out")...))
 	}
 	return err
@@ -169,7 +169,7 @@ func (s *namespaces) dialFrom(ctx context.Context, i int, address string) (net.C
 
 // Close removes everything that still exists.
 func (s *namespaces) Close() (err error) {
-	for i := range s.places {
+	for i := range s.memberCount {
 		if _, missing := os.Stat("/var/run/netns/" + s.name(i)); missing == nil {
 			err = errors.Join(err, system("ip", "netns", "del", s.name(i)))
 		}

@@ -15,29 +15,29 @@ import (
 // network has a proxy for each ordered pair of members, and one for the clients of each member. On loopback the proxies
 // simulate all faults. With namespaces they simulate delay, bandwidth and resets, and the kernel drops packets.
 type network struct {
-	places     int
-	directions map[[2]int]*direction
-	peers      map[[2]int]*proxy // by sender and receiver
-	clients    []*proxy          // by member
-	raft       []string          // the address at which each member's peers reach it
-	spaces     *namespaces       // nil: loopback
-	mu         sync.Mutex        // held while packet filters change
+	memberCount int
+	directions  map[[2]int]*direction
+	peers       map[[2]int]*proxy // by sender and receiver
+	clients     []*proxy          // by member
+	raft        []string          // the address at which each member's peers reach it
+	spaces      *namespaces       // nil: loopback
+	mu          sync.Mutex        // held while packet filters change
 }
 
 func newNetwork(spaces bool, members []*member) (_ *network, err error) {
-	n := &network{places: len(members), directions: map[[2]int]*direction{}, peers: map[[2]int]*proxy{}}
+	n := &network{memberCount: len(members), directions: map[[2]int]*direction{}, peers: map[[2]int]*proxy{}}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, n.Close())
 		}
 	}()
-	for from := Clients; from < n.places; from++ {
-		for to := Clients; to < n.places; to++ {
+	for from := Clients; from < n.memberCount; from++ {
+		for to := Clients; to < n.memberCount; to++ {
 			n.directions[[2]int{from, to}] = newDirection()
 		}
 	}
 	if spaces {
-		if n.spaces, err = newNamespaces(n.places); err != nil {
+		if n.spaces, err = newNamespaces(n.memberCount); err != nil {
 			return n, err
 		}
 	}

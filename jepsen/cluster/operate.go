@@ -74,8 +74,8 @@ func (c *Cluster) ReplaceSpare(i int) error {
 	return errors.Join(err, c.Wipe(c.spare()))
 }
 
-// ReplaceLost promotes members that lost their disks back to voters. The cluster must otherwise be healthy.
-func (c *Cluster) ReplaceLost() error {
+// PromoteWiped promotes members that lost their disks back to voters. The cluster must otherwise be healthy.
+func (c *Cluster) PromoteWiped() error {
 	learners, err := c.learners()
 	for _, i := range learners {
 		err = errors.Join(err, c.changeMembers("replace", Name(i)))

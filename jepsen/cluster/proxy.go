@@ -67,16 +67,16 @@ func (w *direction) pass(ctx context.Context) bool {
 
 // proxy forwards connections to one address, with the faults of both directions.
 type proxy struct {
-	listener net.Listener
-	dial     func(context.Context) (net.Conn, error)
-	there    *direction // towards the target
-	back     *direction
-	running  sync.WaitGroup
-	ctx      context.Context // cancelled by Close
-	end      context.CancelFunc
-	mu       sync.Mutex
-	pairs    map[*pair]struct{}
-	random   *rand.Rand // guarded by mu
+	listener   net.Listener
+	dial       func(context.Context) (net.Conn, error)
+	toTarget   *direction // towards the target
+	fromTarget *direction
+	running    sync.WaitGroup
+	ctx        context.Context // cancelled by Close
+	end        context.CancelFunc
+	mu         sync.Mutex
+	pairs      map[*pair]struct{}
+	random     *rand.Rand // guarded by mu
 }
 
 // pair is a forwarded connection.
@@ -87,7 +87,7 @@ type pair struct {
 
 // newProxy starts a proxy. It must be closed.
 func newProxy(listener net.Listener, dial func(context.Context) (net.Conn, error), there, back *direction) *proxy {
-	p := &proxy{listener: listener, dial: dial, there: there, back: back, pairs: map[*pair]struct{}{}, random: rand.New(rand.NewPCG(1, 2))}
+	p := &proxy{listener: listener, dial: dial, toTarget: there, fromTarget: back, pairs: map[*pair]struct{}{}, random: rand.New(rand.NewPCG(1, 2))}
 	p.ctx, p.end = context.WithCancel(context.Background())
 	p.running.Go(p.accept)
 	return p
@@ -118,7 +118,7 @@ func (p *proxy) serve(near net.Conn) {
 	defer near.Close()
 	ctx, end := context.WithCancel(p.ctx)
 	defer end()
-	if !p.there.pass(ctx) || !p.back.pass(ctx) {
+	if !p.toTarget.pass(ctx) || !p.fromTarget.pass(ctx) {
 		return
 	}
 	far, err := p.dial(ctx)
@@ -138,8 +138,8 @@ func (p *proxy) serve(near net.Conn) {
 	}()
 	context.AfterFunc(ctx, func() { near.Close(); far.Close() })
 	var both sync.WaitGroup
-	both.Go(func() { p.forward(ctx, near, far, p.there); end() })
-	both.Go(func() { p.forward(ctx, far, near, p.back); end() })
+	both.Go(func() { p.forward(ctx, near, far, p.toTarget); end() })
+	both.Go(func() { p.forward(ctx, far, near, p.fromTarget); end() })
 	both.Wait()
 }
 

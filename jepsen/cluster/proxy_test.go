@@ -57,7 +57,7 @@ func roundTrip(t *testing.T, conn net.Conn, within time.Duration) (time.Duration
 	return time.Since(began), err == nil
 }
 
-func TestALinkIsCutAndMended(t *testing.T) {
+func TestLinkIsCutAndHealed(t *testing.T) {
 	p, there, back := echo(t)
 	conn := dial(t, p)
 	if _, ok := roundTrip(t, conn, 5*time.Second); !ok {

@@ -260,11 +260,11 @@ type Charge struct {
 
 // Charges returns all payments of the provider.
 func (s *Shop) Charges() (charges []Charge, err error) {
-	var books struct {
+	var payments struct {
 		Payments []Charge `json:"payments"`
 	}
-	err = s.get(s.provider+"/sandbox/books", &books)
-	return books.Payments, err
+	err = s.get(s.provider+"/sandbox/books", &payments)
+	return payments.Payments, err
 }
 
 // Act changes a payment at the provider, as a bank or a buyer does; see docs/reference/sandbox.md. A refusal is not an

@@ -189,11 +189,11 @@ func powerCut(t *testing.T, d *Disk, plan string, nth int, seed uint64) (confirm
 }
 
 // boltUnderCuts cuts the power repeatedly, and returns the first loss as an error.
-func boltUnderCuts(t *testing.T, forget, plant string, cuts int) error {
+func boltUnderCuts(t *testing.T, loseSyncs, fault string, cuts int) error {
 	t.Helper()
 	r := rand.New(rand.NewPCG(uint64(cuts), 3))
 	m := &boltModel{values: map[string]string{}}
-	d := startDisk(t, forget)
+	d := startDisk(t, loseSyncs)
 	path := filepath.Join(d.Path(), "bolt.db")
 	var counts Counts
 	half, all := 0, uint64(0)
@@ -206,7 +206,7 @@ func boltUnderCuts(t *testing.T, forget, plant string, cuts int) error {
 			must(t, d.Sync())
 			all, m = all+m.last, &boltModel{values: map[string]string{}}
 		}
-		confirmed, counts = powerCut(t, d, path+plant, nth, r.Uint64())
+		confirmed, counts = powerCut(t, d, path+fault, nth, r.Uint64())
 		err := m.check(path, confirmed)
 		if err != nil && confirmed == 0 && m.last == 0 { // nothing was confirmed, and bbolt does not open an incomplete new file
 			half++

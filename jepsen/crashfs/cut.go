@@ -21,8 +21,8 @@ func (s *Store) Freeze() {
 
 // FreezeAt freezes the store before its nth change from now (a write, a truncation, a sync, a directory operation), or
 // after the timeout. It returns when the store is frozen.
-func (s *Store) FreezeAt(nth int, patience time.Duration) {
-	timer := time.AfterFunc(patience, s.Freeze)
+func (s *Store) FreezeAt(nth int, timeout time.Duration) {
+	timer := time.AfterFunc(timeout, s.Freeze)
 	defer timer.Stop()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -45,7 +45,7 @@ func (s *Store) Resume() {
 func (s *Store) Deny() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.power = dark
+	s.power = poweredOff
 	s.changed.Broadcast()
 }
 
@@ -54,7 +54,7 @@ func (s *Store) Deny() {
 func (s *Store) Cut(seed uint64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.power = dark
+	s.power = poweredOff
 	s.changed.Broadcast()
 	s.counts.Cuts++
 	r := rand.New(rand.NewPCG(seed, 0x10557))
@@ -89,7 +89,7 @@ func (s *Store) settleFile(in *Inode, sector int64, r *rand.Rand) error {
 		return nil
 	}
 	way, first := r.IntN(waysToKeep), r.IntN(n)
-	if in.forgotten {
+	if in.syncLost {
 		way = nothingKept
 	}
 	// moment randomly picks how many of the changes survive. It is called once for the size of the file and once for
@@ -133,7 +133,7 @@ func (s *Store) settleFile(in *Inode, sector int64, r *rand.Rand) error {
 			at = next
 		}
 	}
-	s.forgetChanges(in, n)
+	s.dropChanges(in, n)
 	return nil
 }
 
@@ -152,7 +152,7 @@ func (s *Store) settleNames(r *rand.Rand) {
 			if _, drawn := left[dir]; !drawn {
 				left[dir] = r.IntN(total[dir] + 1)
 			}
-			if dir.forgotten {
+			if dir.syncLost {
 				left[dir] = 0
 			}
 		}
@@ -189,14 +189,14 @@ func (s *Store) renew() {
 	s.inodes = map[uint64]*Inode{rootNumber: s.root}
 	s.renewFolder(s.root, s.root.disk)
 	for _, in := range old {
-		if in != s.root && !in.gone { // unreachable now
+		if in != s.root && !in.removed { // unreachable now
 			s.drop(in)
 		}
 	}
 }
 
 func (s *Store) renewFolder(dir *Inode, disk map[string]*Inode) {
-	dir.now, dir.disk, dir.forgotten = map[string]*Inode{}, map[string]*Inode{}, false
+	dir.now, dir.disk, dir.syncLost = map[string]*Inode{}, map[string]*Inode{}, false
 	names := make([]string, 0, len(disk))
 	for name := range disk {
 		names = append(names, name)
@@ -204,8 +204,8 @@ func (s *Store) renewFolder(dir *Inode, disk map[string]*Inode) {
 	slices.Sort(names)
 	for _, name := range names {
 		was := disk[name]
-		was.gone = true
-		in := &Inode{number: s.next, folder: was.folder, mode: was.mode, born: was.born, parent: dir, name: name,
+		was.removed = true
+		in := &Inode{number: s.next, folder: was.folder, mode: was.mode, created: was.created, parent: dir, name: name,
 			file: was.file, size: was.sizeOnDisk, sizeOnDisk: was.sizeOnDisk}
 		s.next++
 		s.inodes[in.number] = in

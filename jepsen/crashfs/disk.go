@@ -26,21 +26,21 @@ type Config struct {
 	// See Options.
 	WriteBack   time.Duration
 	UnsyncedMax int64
-	Forget      string // regular expression; see Options
+	LoseSyncs   string // regular expression; see Options
 }
 
-// ErrNotHere means that this machine does not permit mounting a FUSE file system.
-var ErrNotHere = errors.New("FUSE is not available")
+// ErrUnsupported means that this machine does not permit mounting a FUSE file system.
+var ErrUnsupported = errors.New("FUSE is not available")
 
-// Missing returns nil if a Disk can be mounted on this machine, or an error explaining why not.
-func Missing() error {
+// CheckSupported returns nil if a Disk can be mounted on this machine, or an error explaining why not.
+func CheckSupported() error {
 	f, err := os.OpenFile("/dev/fuse", os.O_RDWR, 0)
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrNotHere, err)
+		return fmt.Errorf("%w: %w", ErrUnsupported, err)
 	}
 	f.Close()
 	if _, err := exec.LookPath("fusermount3"); err != nil && os.Geteuid() != 0 {
-		return fmt.Errorf("%w: not root, and %w", ErrNotHere, err)
+		return fmt.Errorf("%w: not root, and %w", ErrUnsupported, err)
 	}
 	return nil
 }
@@ -57,7 +57,7 @@ type Disk struct {
 }
 
 func Start(cfg Config) (_ *Disk, err error) {
-	if err := Missing(); err != nil {
+	if err := CheckSupported(); err != nil {
 		return nil, err
 	}
 	sweep()
@@ -81,7 +81,7 @@ func Start(cfg Config) (_ *Disk, err error) {
 	if err := d.cmd.Start(); err != nil {
 		return nil, err
 	}
-	_, err = d.ask(request{Serve: &served{Dir: cfg.Dir, Mount: cfg.Mount, Forget: cfg.Forget, WriteBack: cfg.WriteBack, UnsyncedMax: cfg.UnsyncedMax}})
+	_, err = d.ask(request{Serve: &served{Dir: cfg.Dir, Mount: cfg.Mount, LoseSyncs: cfg.LoseSyncs, WriteBack: cfg.WriteBack, UnsyncedMax: cfg.UnsyncedMax}})
 	if err != nil {
 		return nil, errors.Join(err, d.end())
 	}
@@ -112,7 +112,7 @@ func (d *Disk) ask(r request) (Counts, error) {
 	}
 	switch {
 	case a.NotHere:
-		return counts, fmt.Errorf("%w: %s", ErrNotHere, a.Error)
+		return counts, fmt.Errorf("%w: %s", ErrUnsupported, a.Error)
 	case a.Error != "":
 		return counts, errors.New(a.Error)
 	}
@@ -125,8 +125,8 @@ func (d *Disk) Freeze() error {
 	return err
 }
 
-func (d *Disk) FreezeAt(nth int, patience time.Duration) error {
-	_, err := d.ask(request{Do: "freeze", Nth: nth, Patience: patience})
+func (d *Disk) FreezeAt(nth int, timeout time.Duration) error {
+	_, err := d.ask(request{Do: "freeze", Nth: nth, Patience: timeout})
 	return err
 }
 
@@ -155,13 +155,13 @@ func (d *Disk) Close() error {
 	return errors.Join(err, d.end())
 }
 
-// endPatience bounds the time for the child process to end.
-const endPatience = 10 * time.Second
+// exitTimeout bounds the time for the child process to end.
+const exitTimeout = 10 * time.Second
 
 // end waits for the child process and unmounts the file system if necessary.
 func (d *Disk) end() error {
 	d.in.Close()
-	timer := time.AfterFunc(endPatience, func() { _ = d.cmd.Process.Kill() })
+	timer := time.AfterFunc(exitTimeout, func() { _ = d.cmd.Process.Kill() })
 	defer timer.Stop()
 	err := d.cmd.Wait()
 	sweep()

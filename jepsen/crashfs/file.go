@@ -90,7 +90,7 @@ func (s *Store) note(in *Inode, c change) error {
 	for s.unsynced > s.options.UnsyncedMax {
 		largest := slices.MaxFunc(s.sorted(), func(a, b *Inode) int { return cmp.Compare(sizeOf(a.changes), sizeOf(b.changes)) })
 		s.counts.WrittenOut += len(largest.changes)
-		if err := s.writeDown(largest, len(largest.changes)); err != nil {
+		if err := s.persist(largest, len(largest.changes)); err != nil {
 			return err
 		}
 	}
@@ -104,19 +104,19 @@ func (s *Store) Sync(in *Inode) error {
 	}
 	defer s.mu.Unlock()
 	s.counts.Syncs++
-	if s.forgets(in) {
+	if s.losesSyncs(in) {
 		s.counts.Forgotten++
-		in.forgotten = true
+		in.syncLost = true
 		return nil
 	}
 	if in.folder {
 		s.writeNames(in)
 		return nil
 	}
-	return s.writeDown(in, len(in.changes))
+	return s.persist(in, len(in.changes))
 }
 
-// SyncAll makes everything durable, including what Options.Forget excludes.
+// SyncAll makes everything durable, including what Options.LoseSyncs excludes.
 func (s *Store) SyncAll() error {
 	if err := s.enter(); err != nil {
 		return err
@@ -144,7 +144,7 @@ func (s *Store) writeBack(until time.Time) error {
 			n++
 		}
 		s.counts.WrittenOut += n
-		if err := s.writeDown(in, n); err != nil {
+		if err := s.persist(in, n); err != nil {
 			return err
 		}
 	}
@@ -157,22 +157,22 @@ func (s *Store) writeBack(until time.Time) error {
 	return nil
 }
 
-// writeDown makes the first n changes of a file durable.
-func (s *Store) writeDown(in *Inode, n int) error {
+// persist makes the first n changes of a file durable.
+func (s *Store) persist(in *Inode, n int) error {
 	for i, c := range in.changes[:n] {
 		if err := in.apply(c); err != nil {
-			s.forgetChanges(in, i)
+			s.dropChanges(in, i)
 			return syscall.EIO
 		}
 	}
-	s.forgetChanges(in, n)
+	s.dropChanges(in, n)
 	return nil
 }
 
-func (s *Store) forgetChanges(in *Inode, n int) {
+func (s *Store) dropChanges(in *Inode, n int) {
 	s.unsynced -= sizeOf(in.changes[:n])
 	if in.changes = slices.Delete(in.changes, 0, n); len(in.changes) == 0 {
-		in.changes, in.forgotten = nil, false
+		in.changes, in.syncLost = nil, false
 	}
 }
 

@@ -16,16 +16,16 @@ import (
 const (
 	// fileSystem is the type in /proc/self/mounts, after "fuse.".
 	fileSystem = "holdfast-lossy"
-	// attributesLast is how long the kernel may cache attributes. They change only through this mount, and after a
+	// attributeTTL is how long the kernel may cache attributes. They change only through this mount, and after a
 	// power failure all inodes are new.
-	attributesLast = time.Hour
-	requestBytes   = 1 << 20
+	attributeTTL = time.Hour
+	requestBytes = 1 << 20
 )
 
 // mount mounts a store. The kernel must not cache names, since a power failure changes them. It may cache pages, since
 // they belong to inodes that become invalid.
 func mount(s *Store, at string) (*fuse.Server, error) {
-	attributes, names := attributesLast, time.Duration(0)
+	attributes, names := attributeTTL, time.Duration(0)
 	return fs.Mount(at, &node{store: s, in: s.Root()}, &fs.Options{
 		EntryTimeout: &names, NegativeTimeout: &names, AttrTimeout: &attributes, NullPermissions: true,
 		RootStableAttr: &fs.StableAttr{Ino: rootNumber},
@@ -81,7 +81,7 @@ func typeOf(st Stat) uint32 {
 func fill(out *fuse.Attr, st Stat) {
 	out.Ino, out.Mode, out.Size, out.Nlink = st.Number, typeOf(st)|st.Mode, uint64(st.Size), 1
 	out.Blocks, out.Blksize = uint64(st.Size+511)/512, 4096
-	out.SetTimes(&st.Born, &st.Born, &st.Born)
+	out.SetTimes(&st.Created, &st.Created, &st.Created)
 }
 
 // child returns the FUSE library's inode for an Inode. The same inode number always yields the same result.

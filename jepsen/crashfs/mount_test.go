@@ -36,10 +36,10 @@ func TestMain(m *testing.M) {
 }
 
 // startDisk mounts a disk, or skips the test if that is not possible.
-func startDisk(t testing.TB, forget string) *Disk {
+func startDisk(t testing.TB, loseSyncs string) *Disk {
 	t.Helper()
-	d, err := Start(Config{Dir: t.TempDir(), Command: []string{os.Args[0]}, Env: []string{role + "=serve"}, Forget: forget})
-	if errors.Is(err, ErrNotHere) {
+	d, err := Start(Config{Dir: t.TempDir(), Command: []string{os.Args[0]}, Env: []string{role + "=serve"}, LoseSyncs: loseSyncs})
+	if errors.Is(err, ErrUnsupported) {
 		t.Skipf("not tested here: %v", err)
 	}
 	must(t, err)

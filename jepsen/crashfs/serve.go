@@ -28,7 +28,7 @@ type (
 	served struct {
 		Dir         string        `json:"dir"`
 		Mount       string        `json:"mount"`
-		Forget      string        `json:"forget,omitempty"`
+		LoseSyncs   string        `json:"forget,omitempty"`
 		WriteBack   time.Duration `json:"write_back"`
 		UnsyncedMax int64         `json:"unsynced_max"`
 	}
@@ -56,7 +56,7 @@ func Serve(in io.Reader, out io.Writer) error {
 			a.Counts = &counts
 		}
 		if err != nil {
-			a.Error, a.NotHere = err.Error(), errors.Is(err, ErrNotHere)
+			a.Error, a.NotHere = err.Error(), errors.Is(err, ErrUnsupported)
 		}
 		if err := answers.Encode(a); err != nil {
 			return err
@@ -105,8 +105,8 @@ func (v *server) do(r request) error {
 
 func (v *server) start(what *served) (err error) {
 	o := Options{Dir: what.Dir, WriteBack: what.WriteBack, UnsyncedMax: what.UnsyncedMax}
-	if what.Forget != "" {
-		if o.Forget, err = regexp.Compile(what.Forget); err != nil {
+	if what.LoseSyncs != "" {
+		if o.LoseSyncs, err = regexp.Compile(what.LoseSyncs); err != nil {
 			return err
 		}
 	}
@@ -115,7 +115,7 @@ func (v *server) start(what *served) (err error) {
 		return err
 	}
 	if v.fuse, err = mount(store, what.Mount); err != nil {
-		return fmt.Errorf("%w: mount: %w", ErrNotHere, err)
+		return fmt.Errorf("%w: mount: %w", ErrUnsupported, err)
 	}
 	v.store, v.at, v.done = store, what.Mount, make(chan struct{})
 	if o.WriteBack > 0 {

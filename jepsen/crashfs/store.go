@@ -20,9 +20,9 @@ type Options struct {
 	WriteBack time.Duration
 	// UnsyncedMax bounds the unsynced bytes in memory. 0: 64 MiB
 	UnsyncedMax int64
-	// Forget simulates lost syncs for matching paths ("a/b" for a file, "a/" for a folder, "/" for the root): such
+	// LoseSyncs simulates lost syncs for matching paths ("a/b" for a file, "a/" for a folder, "/" for the root): such
 	// syncs are acknowledged but skipped. A power failure loses all unsynced data of such a file.
-	Forget *regexp.Regexp
+	LoseSyncs *regexp.Regexp
 }
 
 const (
@@ -56,9 +56,9 @@ type Store struct {
 type power int
 
 const (
-	powered power = iota
-	frozen        // operations block
-	dark          // operations fail: there was a power failure, and the processes that use the store are ending
+	powered    power = iota
+	frozen           // operations block
+	poweredOff       // operations fail: there was a power failure, and the processes that use the store are ending
 )
 
 type Counts struct {
@@ -75,11 +75,11 @@ type Counts struct {
 
 // Inode is a file or a folder. It is valid until it is unreachable or the power fails.
 type Inode struct {
-	number uint64
-	folder bool
-	mode   uint32 // permissions
-	born   time.Time
-	gone   bool
+	number  uint64
+	folder  bool
+	mode    uint32 // permissions
+	created time.Time
+	removed bool
 
 	parent *Inode // nil: unlinked
 	name   string
@@ -91,16 +91,16 @@ type Inode struct {
 	size       int64
 	sizeOnDisk int64
 	changes    []change // unsynced, in order
-	forgotten  bool     // a sync was acknowledged but skipped
+	syncLost   bool     // a sync was acknowledged but skipped
 }
 
 // Stat describes an inode.
 type Stat struct {
-	Number uint64
-	Folder bool
-	Mode   uint32
-	Size   int64
-	Born   time.Time
+	Number  uint64
+	Folder  bool
+	Mode    uint32
+	Size    int64
+	Created time.Time
 }
 
 type Entry struct {
@@ -119,7 +119,7 @@ func New(o Options) (*Store, error) {
 	}
 	s := &Store{options: o, next: rootNumber + 1, inodes: map[uint64]*Inode{}}
 	s.changed.L = &s.mu
-	s.root = &Inode{number: rootNumber, folder: true, mode: 0o755, born: time.Now(), now: map[string]*Inode{}, disk: map[string]*Inode{}}
+	s.root = &Inode{number: rootNumber, folder: true, mode: 0o755, created: time.Now(), now: map[string]*Inode{}, disk: map[string]*Inode{}}
 	s.inodes[rootNumber] = s.root
 	return s, nil
 }
@@ -150,7 +150,7 @@ func (s *Store) enterChange(inodes ...*Inode) error {
 func (s *Store) admit(inodes ...*Inode) error {
 	switch {
 	case s.power == powered:
-	case s.power == dark:
+	case s.power == poweredOff:
 		s.mu.Unlock()
 		return syscall.EIO
 	default:
@@ -161,7 +161,7 @@ func (s *Store) admit(inodes ...*Inode) error {
 		return syscall.EIO // the power failed before the operation was done
 	}
 	for _, in := range inodes {
-		if in.gone {
+		if in.removed {
 			s.mu.Unlock()
 			return syscall.ESTALE
 		}
@@ -202,7 +202,7 @@ func (s *Store) Stat(in *Inode) (Stat, error) {
 }
 
 func (in *Inode) stat() Stat {
-	return Stat{Number: in.number, Folder: in.folder, Mode: in.mode, Size: in.size, Born: in.born}
+	return Stat{Number: in.number, Folder: in.folder, Mode: in.mode, Size: in.size, Created: in.created}
 }
 
 // SetMode sets the permissions, durably.
@@ -229,12 +229,12 @@ func (s *Store) Open(in *Inode) error {
 func (s *Store) Release(in *Inode) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if in.opens--; in.opens == 0 && in.parent == nil && !in.gone {
+	if in.opens--; in.opens == 0 && in.parent == nil && !in.removed {
 		s.collect()
 	}
 }
 
-// path returns an inode's path for matching against Options.Forget, or "" if it is unlinked.
+// path returns an inode's path for matching against Options.LoseSyncs, or "" if it is unlinked.
 func (s *Store) path(in *Inode) string {
 	end := ""
 	if in.folder {
@@ -250,8 +250,8 @@ func (s *Store) path(in *Inode) string {
 	return parts + end
 }
 
-func (s *Store) forgets(in *Inode) bool {
-	return s.options.Forget != nil && s.options.Forget.MatchString(s.path(in))
+func (s *Store) losesSyncs(in *Inode) bool {
+	return s.options.LoseSyncs != nil && s.options.LoseSyncs.MatchString(s.path(in))
 }
 
 // add creates an inode without a name.
@@ -259,7 +259,7 @@ func (s *Store) add(folder bool, mode uint32) (*Inode, error) {
 	if len(s.inodes) >= inodesMax {
 		return nil, syscall.ENOSPC
 	}
-	in := &Inode{number: s.next, folder: folder, mode: mode & 0o7777, born: time.Now()}
+	in := &Inode{number: s.next, folder: folder, mode: mode & 0o7777, created: time.Now()}
 	if folder {
 		in.now, in.disk = map[string]*Inode{}, map[string]*Inode{}
 	} else {
@@ -308,7 +308,7 @@ func (s *Store) collect() {
 }
 
 func (s *Store) drop(in *Inode) {
-	in.gone = true
+	in.removed = true
 	delete(s.inodes, in.number)
 	if in.file != nil {
 		in.file.Close()
@@ -338,7 +338,7 @@ func (s *Store) Counts() Counts {
 func (s *Store) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.power = dark
+	s.power = poweredOff
 	s.changed.Broadcast()
 	err := s.writeBack(time.Now())
 	if err == nil {

@@ -125,7 +125,7 @@ func wantOutcomes(t *testing.T, got map[string]int, want ...string) {
 	}
 }
 
-func TestWhatIsSyncedIsThereAfterACut(t *testing.T) {
+func TestSyncedDataSurvivesPowerCut(t *testing.T) {
 	wantOutcomes(t, outcomes(t, Options{}, func(s *Store) {
 		dir, err := s.Mkdir(s.Root(), "d", 0o700)
 		must(t, err)
@@ -138,7 +138,7 @@ func TestWhatIsSyncedIsThereAfterACut(t *testing.T) {
 	}), "d/= d/f=one")
 }
 
-func TestWhatIsNotSyncedMayBeLost(t *testing.T) {
+func TestUnsyncedDataMayBeLost(t *testing.T) {
 	synced := func(s *Store) *Inode {
 		in := write(t, s, "f", "one")
 		must(t, errors.Join(s.Sync(in), s.Sync(s.Root())))
@@ -320,19 +320,19 @@ func TestASeedDecidesEverything(t *testing.T) {
 	}
 }
 
-func TestAForgottenSyncLosesEverything(t *testing.T) {
-	wantOutcomes(t, outcomes(t, Options{Forget: regexp.MustCompile(`^f$`)}, func(s *Store) {
+func TestLostSyncLosesEverything(t *testing.T) {
+	wantOutcomes(t, outcomes(t, Options{LoseSyncs: regexp.MustCompile(`^f$`)}, func(s *Store) {
 		must(t, s.Sync(write(t, s, "f", "one")))
 		must(t, s.Sync(write(t, s, "g", "two")))
 		must(t, s.Sync(s.Root()))
 	}), "f= g=two")
-	wantOutcomes(t, outcomes(t, Options{Forget: regexp.MustCompile(`/$`)}, func(s *Store) {
+	wantOutcomes(t, outcomes(t, Options{LoseSyncs: regexp.MustCompile(`/$`)}, func(s *Store) {
 		must(t, s.Sync(write(t, s, "f", "one")))
 		must(t, s.Sync(s.Root()))
 	}), "")
 }
 
-func TestWhatIsOldIsWrittenDownUnasked(t *testing.T) {
+func TestOldChangesAreWrittenBackWithoutSync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStore(t, Options{WriteBack: 5 * time.Second})
 		write(t, s, "f", "old")
@@ -348,7 +348,7 @@ func TestWhatIsOldIsWrittenDownUnasked(t *testing.T) {
 	})
 }
 
-func TestNotMoreThanTheLimitWaitsInMemory(t *testing.T) {
+func TestUnsyncedDataIsBounded(t *testing.T) {
 	const limit = 1 << 20
 	s := newStore(t, Options{UnsyncedMax: limit})
 	in := write(t, s, "f", "")
@@ -383,9 +383,9 @@ func TestNotMoreThanTheLimitWaitsInMemory(t *testing.T) {
 }
 
 // An operation during a power failure is not done, and its caller gets an error only after Cut.
-func TestASyncThatHasNotEndedBeforeTheCutHasNotHappened(t *testing.T) {
+func TestPowerCutDiscardsUnfinishedSync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newStore(t, Options{Forget: regexp.MustCompile("never")})
+		s := newStore(t, Options{LoseSyncs: regexp.MustCompile("never")})
 		in := write(t, s, "f", "one")
 		must(t, s.Sync(s.Root()))
 		s.Freeze()
@@ -398,7 +398,7 @@ func TestASyncThatHasNotEndedBeforeTheCutHasNotHappened(t *testing.T) {
 			t.Fatal("it did not wait")
 		default:
 		}
-		in.forgotten = true // the power failure loses the unsynced data, whatever the seed
+		in.syncLost = true // the power failure loses the unsynced data, whatever the seed
 		must(t, s.Cut(1))
 		<-ended
 		if told != syscall.EIO {
@@ -417,7 +417,7 @@ func TestASyncThatHasNotEndedBeforeTheCutHasNotHappened(t *testing.T) {
 	})
 }
 
-func TestWhatNobodyCanReachIsThrownAway(t *testing.T) {
+func TestUnreachableInodesAreFreed(t *testing.T) {
 	s := newStore(t, Options{})
 	in := write(t, s, "f", "one")
 	must(t, errors.Join(s.Sync(in), s.Sync(s.Root()), s.Open(in)))

@@ -140,7 +140,7 @@ func (b *buyer) attempt(number, last holdfast.Attempt) bool {
 	for range submitAttemptsMax {
 		var err error
 		p, err = provider.Create(w.ctx, payment.Intent{Key: keyOf(b.hold, number), Amount: quote.Total, Capture: capture, Since: since})
-		if !payment.KindOf(err).Again() {
+		if !payment.KindOf(err).Retryable() {
 			break
 		}
 		b.f.sleep(time.Second)

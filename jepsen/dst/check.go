@@ -31,7 +31,7 @@ type checker struct {
 	reportedNotDone    map[holdfast.CommandID]bool // reported to the caller as not attempted or refused
 	requests           map[holdfast.CommandID]*request
 	succeeded          map[*request]bool // requests with outcome OK
-	openHolds          []heldPromise
+	openHolds          []confirmedHold
 	countedUntil       time.Duration // true time up to which the hold clock has counted
 	leaderCountedUntil time.Duration // true time up to which the current leader's entries have counted
 	permits            int
@@ -46,8 +46,8 @@ type firstOutcome struct {
 	contents uint32
 }
 
-// heldPromise is a hold with the deadline that its buyer was told.
-type heldPromise struct {
+// confirmedHold is a hold with the deadline that its buyer was told.
+type confirmedHold struct {
 	id       holdfast.HoldID
 	buyer    holdfast.BuyerID
 	units    int
@@ -84,7 +84,7 @@ func (b *checker) onApplied(e *entry, s *shard) {
 		}
 	}
 	stats := s.machine.Stats()
-	if stats.Remembered > stats.RememberedMax || stats.Effects > stats.Payments || len(s.lateEntries) > lateEntriesMax || len(s.w.queue) > 1<<16 {
+	if stats.DedupEntries > stats.DedupEntriesMax || stats.Effects > stats.Payments || len(s.lateEntries) > lateEntriesMax || len(s.w.queue) > 1<<16 {
 		s.w.fail(CheckBounds, "%+v, %d pending events", stats, len(s.w.queue))
 	}
 	if s.w.injected == StaleSnapshot && b.entries%20 == 0 {
@@ -225,7 +225,7 @@ func (b *checker) recordHold(w *simulation, cmd []byte, r *command.Result) {
 	if len(r.Seats) != asked {
 		w.fail(CheckHolds, "%d units were requested, %d are held", asked, len(r.Seats))
 	}
-	b.openHolds = append(b.openHolds, heldPromise{id: r.Hold, buyer: c.Buyer, units: asked, deadline: r.Deadline})
+	b.openHolds = append(b.openHolds, confirmedHold{id: r.Hold, buyer: c.Buyer, units: asked, deadline: r.Deadline})
 }
 
 // parseHoldAndBuyer returns the hold that a command is about, and its sender.
@@ -333,8 +333,8 @@ func (b *checker) onRefund(w *simulation, i *storedPayment) {
 // limits.
 
 func (b *checker) checkLeases(w *simulation, m *member) {
-	if m.leases.Out() > outbox.LeasesMax || m.leases.Out() > len(w.provider.intents)*4+16 {
-		w.fail(CheckBounds, "%d effects are leased", m.leases.Out())
+	if m.leases.Count() > outbox.LeasesMax || m.leases.Count() > len(w.provider.intents)*4+16 {
+		w.fail(CheckBounds, "%d effects are leased", m.leases.Count())
 	}
 }
 

@@ -277,9 +277,9 @@ func (c *clusterClient) attempt(f *coroutine, a *attempt, deadline time.Duration
 		a.failure = retry.NotAttempted(nil, nil)
 		return false
 	}
-	patience, retired := w.now+retry.AnswerTimeout, time.Duration(0)
+	timeout, retired := w.now+retry.AnswerTimeout, time.Duration(0)
 	for wait := (retry.Backoff{}); ; {
-		until := min(deadline, patience)
+		until := min(deadline, timeout)
 		if a.to == "" {
 			if m := w.member(c.leader.Address); m != nil && !m.down {
 				a.to = m.name
@@ -312,8 +312,8 @@ func (c *clusterClient) attempt(f *coroutine, a *attempt, deadline time.Duration
 		case retired != 0 && w.now >= retired:
 			a.abandoned, a.failure = true, retry.ConnectionLost(shardID, a.to, errStreamEnded)
 			return false
-		case w.now >= patience:
-			patience = w.now + retry.LookupInterval
+		case w.now >= timeout:
+			timeout = w.now + retry.LookupInterval
 			c.refresh()
 			c.routeWaiters = append(c.routeWaiters, f.waker())
 		}

@@ -42,8 +42,8 @@ func (w *simulation) spawn(who string, random *rand.Rand, body func(f *coroutine
 		}()
 		body(f)
 	})
-	if w.fibers = append(w.fibers, f); len(w.fibers) > 64 {
-		w.fibers = slices.DeleteFunc(w.fibers, func(f *coroutine) bool { return f.finished })
+	if w.coroutines = append(w.coroutines, f); len(w.coroutines) > 64 {
+		w.coroutines = slices.DeleteFunc(w.coroutines, func(f *coroutine) bool { return f.finished })
 	}
 	w.after(0, f.waker())
 	return f

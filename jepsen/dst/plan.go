@@ -184,43 +184,43 @@ func (p Plan) Describe() string {
 
 // NewPlan generates a plan.
 func NewPlan(seed uint64, steps int, span time.Duration) Plan {
-	dice := rand.New(rand.NewPCG(seed, 0))
-	p := Plan{Seed: seed, Seats: 2 + dice.IntN(8), SeatsPerBuyer: []int{0, 0, 3, 4}[dice.IntN(4)], ManyHolds: dice.IntN(2) == 0, KeepFees: dice.IntN(2) == 0,
-		HoldTTL: seconds(dice, 6, 20), PayWindow: seconds(dice, 8, 25), PayAgainWindow: seconds(dice, 10, 30)}
+	rng := rand.New(rand.NewPCG(seed, 0))
+	p := Plan{Seed: seed, Seats: 2 + rng.IntN(8), SeatsPerBuyer: []int{0, 0, 3, 4}[rng.IntN(4)], ManyHolds: rng.IntN(2) == 0, KeepFees: rng.IntN(2) == 0,
+		HoldTTL: seconds(rng, 6, 20), PayWindow: seconds(rng, 8, 25), PayAgainWindow: seconds(rng, 10, 30)}
 	for i := range steps {
-		s := Step{Seed: dice.Uint64(), At: time.Duration(i) * span / time.Duration(steps)}
-		s.At += time.Duration(dice.Int64N(int64(span/time.Duration(steps)) + 1)).Truncate(time.Millisecond)
-		if dice.IntN(5) < 3 {
-			s.Scenario, s.ImmediateCapture, s.Size = Scenario(dice.IntN(int(lastScenario)+1)), dice.IntN(3) == 0, 1+dice.IntN(3)
+		s := Step{Seed: rng.Uint64(), At: time.Duration(i) * span / time.Duration(steps)}
+		s.At += time.Duration(rng.Int64N(int64(span/time.Duration(steps)) + 1)).Truncate(time.Millisecond)
+		if rng.IntN(5) < 3 {
+			s.Scenario, s.ImmediateCapture, s.Size = Scenario(rng.IntN(int(lastScenario)+1)), rng.IntN(3) == 0, 1+rng.IntN(3)
 		} else {
-			randomFault(dice, &s)
+			randomFault(rng, &s)
 		}
 		p.Steps = append(p.Steps, s)
 	}
 	return p
 }
 
-func randomFault(dice *rand.Rand, s *Step) {
-	s.Kind = Kind(1 + dice.IntN(int(LastKind)))
-	s.For = seconds(dice, 1, 20)
+func randomFault(rng *rand.Rand, s *Step) {
+	s.Kind = Kind(1 + rng.IntN(int(LastKind)))
+	s.For = seconds(rng, 1, 20)
 	switch s.Kind {
 	case SlowLog:
-		s.Size, s.For = 100+dice.IntN(3000), seconds(dice, 1, 6)
+		s.Size, s.For = 100+rng.IntN(3000), seconds(rng, 1, 6)
 	case LostAnswers, LostRequests, DuplicatedCommands:
-		s.Size = 10 + dice.IntN(91)
+		s.Size = 10 + rng.IntN(91)
 	case SlowNetwork:
-		s.Size = 20 + dice.IntN(1500)
+		s.Size = 20 + rng.IntN(1500)
 	case WorkerDies:
-		s.Size, s.For = 1+dice.IntN(12), seconds(dice, 1, 15)
+		s.Size, s.For = 1+rng.IntN(12), seconds(rng, 1, 15)
 	case LeaderIsolated:
-		s.For = seconds(dice, 0, 2)
+		s.For = seconds(rng, 0, 2)
 	case ProviderSlow, WebhooksLate:
-		s.Size = 1 + dice.IntN(30)
+		s.Size = 1 + rng.IntN(30)
 	case WallClockJump:
-		s.Size = []int{-3600, -30, -1, 1, 20, 600}[dice.IntN(6)]
+		s.Size = []int{-3600, -30, -1, 1, 20, 600}[rng.IntN(6)]
 	}
 }
 
-func seconds(dice *rand.Rand, from, to int) time.Duration {
-	return time.Duration(from*1000+dice.IntN((to-from)*1000+1)) * time.Millisecond
+func seconds(rng *rand.Rand, from, to int) time.Duration {
+	return time.Duration(from*1000+rng.IntN((to-from)*1000+1)) * time.Millisecond
 }

@@ -22,7 +22,7 @@ type simulation struct {
 	now          time.Duration // true time since the start; members' clocks can differ from it
 	queue        eventQueue
 	serial       uint64
-	fibers       []*coroutine
+	coroutines   []*coroutine
 	activeVisits int // buyers that have not finished
 
 	net       network
@@ -123,7 +123,7 @@ func (w *simulation) run(until time.Duration) {
 
 // close ends all suspended coroutines.
 func (w *simulation) close() {
-	for _, f := range w.fibers {
+	for _, f := range w.coroutines {
 		f.kill()
 	}
 }

@@ -25,7 +25,7 @@ type worker struct {
 	random          *rand.Rand
 	caller          *clusterClient
 	inFlightEffects []holdfast.EffectID
-	fibers          []*coroutine
+	coroutines      []*coroutine
 	pollNumber      uint64
 	dead            bool
 	dieIn           int  // steps until it dies; 0: never
@@ -75,14 +75,14 @@ func (k *worker) die() {
 	}
 	k.dead, k.caller.dead = true, true
 	k.w.trace("worker dies", k.name, uint64(len(k.inFlightEffects)), 0)
-	for _, f := range k.fibers {
+	for _, f := range k.coroutines {
 		f.kill()
 	}
 }
 
 func (k *worker) spawn(random *rand.Rand, body func(f *coroutine)) {
-	k.fibers = slices.DeleteFunc(k.fibers, func(f *coroutine) bool { return f.finished })
-	k.fibers = append(k.fibers, k.w.spawn(k.name, random, body))
+	k.coroutines = slices.DeleteFunc(k.coroutines, func(f *coroutine) bool { return f.finished })
+	k.coroutines = append(k.coroutines, k.w.spawn(k.name, random, body))
 }
 
 // poll asks the leader for effects at intervals.
@@ -100,7 +100,7 @@ func (k *worker) poll() {
 	m := s.members[s.leader]
 	kinds := uint32(1<<holdfast.EffectSyncPayment | 1<<holdfast.EffectCapture | 1<<holdfast.EffectVoid | 1<<holdfast.EffectRefund)
 	given := m.leases.Due(s.machine, m.monotonic+w.now, outbox.Query{Worker: k.name, Number: k.pollNumber, Account: accountID, Mode: holdfast.ModeTest,
-		Kinds: kinds, Max: inFlightEffectsMax - len(k.inFlightEffects), Have: k.inFlightEffects})
+		Kinds: kinds, Max: inFlightEffectsMax - len(k.inFlightEffects), InProgress: k.inFlightEffects})
 	w.checker.checkLeases(w, m)
 	if len(given) == 0 || w.net.lostAnswers.hits(w.now, k.random) {
 		return
@@ -118,7 +118,7 @@ func (k *worker) poll() {
 // execute carries out one effect within its lease.
 func (k *worker) execute(f *coroutine, e fsm.EffectView) {
 	w := k.w
-	f.deadline = w.now + outbox.LeaseFor
+	f.deadline = w.now + outbox.LeaseTTL
 	w.trace("effect "+e.Kind.String(), k.name, uint64(e.ID), uint64(e.Attempt))
 	k.maybeDie(f)
 	if err := k.executor(f).Handle(w.ctx, clientEffect(e), clusterIdentity); err != nil {

@@ -199,18 +199,18 @@ type FullRead struct {
 
 // Visit is what one visitor of a shop did, and what the frontends answered.
 type Visit struct {
-	Number     int
-	Place      int64  // number of the queue entry; -1: none
-	Key        string // key of the queue entry, in hex
-	Hold       holdfast.HoldID
-	Seats      []holdfast.SeatIndex // the seats that the visitor held
-	Sold       bool                 // the sale was confirmed
-	Amount     int64                // price that was shown
-	Paid       bool                 // the payment was authorised
-	LastAnswer string               // last answer, or why the visitor left
-	Began      time.Duration
-	Ended      time.Duration
-	Refused    []string // unexpected refusals
+	Number      int
+	QueueNumber int64  `json:"Place"` // number of the queue entry; -1: none
+	Key         string // key of the queue entry, in hex
+	Hold        holdfast.HoldID
+	Seats       []holdfast.SeatIndex // the seats that the visitor held
+	Sold        bool                 // the sale was confirmed
+	Amount      int64                // price that was shown
+	Paid        bool                 // the payment was authorised
+	LastAnswer  string               // last answer, or why the visitor left
+	Began       time.Duration
+	Ended       time.Duration
+	Refused     []string // unexpected refusals
 }
 
 // Draw is the public record of the draw. Hashes are in hex.
@@ -229,7 +229,7 @@ type Draw struct {
 type Poll struct {
 	Visit        int
 	Call, Return time.Duration
-	Place        int64
+	QueueNumber  int64 `json:"Place"`
 	Position     int64 // -1: unknown
 	State        string
 }

@@ -32,13 +32,13 @@ type holdState struct {
 
 func (l holdState) none() bool { return l == holdState{} }
 
-// HoldModel models one hold, for a search that uses neither log positions nor the hold clock. If lapses is set, the
+// HoldModel models one hold, for a search that uses neither log positions nor the hold clock. If mayExpire is set, the
 // hold may expire at any time; EventModel checks when.
-func HoldModel(lapses bool) porcupine.Model {
+func HoldModel(mayExpire bool) porcupine.Model {
 	m := porcupine.NondeterministicModel{
 		Init: func() []any { return []any{holdState{}} },
 		Step: func(state, input, output any) (after []any) {
-			for _, l := range withExpiry(state.(holdState), lapses) {
+			for _, l := range withExpiry(state.(holdState), mayExpire) {
 				after = append(after, l.step(input.(HoldInput), output.(HoldOutput))...)
 			}
 			return after
@@ -62,9 +62,9 @@ func HoldModel(lapses bool) porcupine.Model {
 }
 
 // withExpiry returns the given state plus any states that expiry could have led to.
-func withExpiry(l holdState, lapses bool) []holdState {
+func withExpiry(l holdState, mayExpire bool) []holdState {
 	all := []holdState{l}
-	if !lapses || l.none() || l.ended != 0 {
+	if !mayExpire || l.none() || l.ended != 0 {
 		return all
 	}
 	gone := holdState{ended: holdfast.HoldExpired}

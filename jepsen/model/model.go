@@ -49,15 +49,15 @@ type seat struct {
 	owner holdfast.HoldID
 }
 
-// SeatModel models one seat, free at first. If lapses is set, a held seat may become free at any time; EventModel
+// SeatModel models one seat, free at first. If mayExpire is set, a held seat may become free at any time; EventModel
 // checks when.
-func SeatModel(lapses bool) porcupine.Model {
+func SeatModel(mayExpire bool) porcupine.Model {
 	m := porcupine.NondeterministicModel{
 		Init: func() []any { return []any{seat{}} },
 		Step: func(state, input, output any) []any {
 			s, in, out := state.(seat), input.(SeatInput), output.(SeatOutput)
 			after := step(s, in, out)
-			if lapses && (s.state == holdfast.Held || s.state == holdfast.Paying) {
+			if mayExpire && (s.state == holdfast.Held || s.state == holdfast.Paying) {
 				after = append(after, step(seat{}, in, out)...)
 			}
 			return after

@@ -21,30 +21,30 @@ func (h *EventModel) checkSelection(c *history.Operation, own []holdfast.SeatInd
 	if c.Selection == nil {
 		return h.unavailable(c.Seats, own)
 	}
-	wants := append([]history.Selection{*c.Selection}, c.MoreSelections...)
+	selections := append([]history.Selection{*c.Selection}, c.MoreSelections...)
 	var named []holdfast.SeatIndex
-	for i := range wants {
-		named = append(named, wants[i].Seats...)
+	for i := range selections {
+		named = append(named, selections[i].Seats...)
 	}
 	if refusal := h.unavailable(named, own); refusal.Outcome != 0 {
 		return refusal
 	}
-	if h.selectionsOverlap(wants) {
+	if h.selectionsOverlap(selections) {
 		return Answer{Wrong: "the model does not support selections that can match the same units"}
 	}
 	if c.Seats == nil {
-		return Answer{Outcome: h.refusal(wants, named, own)}
+		return Answer{Outcome: h.refusal(selections, named, own)}
 	}
-	return Answer{Wrong: h.checkGivenSeats(c.Seats, wants, named, own)}
+	return Answer{Wrong: h.checkGivenSeats(c.Seats, selections, named, own)}
 }
 
 // selectionsOverlap reports whether two selections without seat numbers can match the same unit. Then the result of one
 // depends on the other.
-func (h *EventModel) selectionsOverlap(wants []history.Selection) bool {
+func (h *EventModel) selectionsOverlap(selections []history.Selection) bool {
 	return slices.ContainsFunc(h.blocks, func(b history.UnitBlock) bool {
 		fit := 0
-		for i := range wants {
-			if matches(&b, &wants[i]) {
+		for i := range selections {
+			if matches(&b, &selections[i]) {
 				fit++
 			}
 		}
@@ -53,10 +53,10 @@ func (h *EventModel) selectionsOverlap(wants []history.Selection) bool {
 }
 
 // checkGivenSeats returns why the assigned seats are wrong, or "" if they match the selections in order.
-func (h *EventModel) checkGivenSeats(given []holdfast.SeatIndex, wants []history.Selection, named, own []holdfast.SeatIndex) string {
+func (h *EventModel) checkGivenSeats(given []holdfast.SeatIndex, selections []history.Selection, named, own []holdfast.SeatIndex) string {
 	sum := 0
-	for i := range wants {
-		sum += wants[i].Count
+	for i := range selections {
+		sum += selections[i].Count
 	}
 	if len(given) != sum {
 		return fmt.Sprintf("%d seats instead of %d", len(given), sum)
@@ -72,8 +72,8 @@ func (h *EventModel) checkGivenSeats(given []holdfast.SeatIndex, wants []history
 		return fmt.Sprintf("%v instead of %v", given[:len(named)], named)
 	}
 	given = given[len(named):]
-	for i := range wants {
-		if w := &wants[i]; w.Seats == nil {
+	for i := range selections {
+		if w := &selections[i]; w.Seats == nil {
 			if wrong := h.checkSeatsOfSelection(given[:w.Count], w); wrong != "" {
 				return wrong
 			}
@@ -100,9 +100,9 @@ func (h *EventModel) checkSeatsOfSelection(given []holdfast.SeatIndex, w *histor
 
 // refusal returns the outcome of the first selection that cannot be fulfilled, or 0 if all can. It is NotEnough if
 // enough units could become free again.
-func (h *EventModel) refusal(wants []history.Selection, named, own []holdfast.SeatIndex) holdfast.Outcome {
-	for i := range wants {
-		w := &wants[i]
+func (h *EventModel) refusal(selections []history.Selection, named, own []holdfast.SeatIndex) holdfast.Outcome {
+	for i := range selections {
+		w := &selections[i]
 		if w.Seats != nil {
 			continue
 		}

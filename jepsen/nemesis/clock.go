@@ -12,10 +12,10 @@ import (
 
 // clocks are faults of members' clocks, injected through package testhooks.
 var clocks = []Fault{
-	{Name: "clock-jump", Description: "the leader's wall clock jumps by up to an hour in either direction", Single: true, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "clock-jump", Description: "the leader's wall clock jumps by up to an hour in either direction", SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		return skew(f, []int{f.leader(r)}, testhooks.Skew{OffsetMs: r.Int64N(2*time.Hour.Milliseconds()) - time.Hour.Milliseconds()})
 	}},
-	{Name: "clock-jump-all", Description: "every wall clock jumps by a different time", Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "clock-jump-all", Description: "every wall clock jumps by a different time", Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		var heals []func() error
 		for _, i := range f.everybody() {
 			heal, err := skew(f, []int{i}, testhooks.Skew{OffsetMs: r.Int64N(20_000) - 10_000})
@@ -26,9 +26,9 @@ var clocks = []Fault{
 		}
 		return all(heals), nil
 	}},
-	{Name: "clock-strobe", Description: "the leader's wall clock jumps back and forth ten times a second", Single: true, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "clock-strobe", Description: "the leader's wall clock jumps back and forth ten times a second", SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		i, ahead := f.leader(r), false
-		return again(50*time.Millisecond, func() error {
+		return repeatUntilHealed(50*time.Millisecond, func() error {
 			ahead = !ahead
 			s := testhooks.Skew{OffsetMs: 2000}
 			if !ahead {
@@ -37,7 +37,7 @@ var clocks = []Fault{
 			return f.Cluster.Skew(i, s)
 		}, func() error { return f.Cluster.Skew(i, testhooks.Skew{}) })
 	}},
-	{Name: "clock-drift", Description: "the leader's clocks run 5% slow", Single: true, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "clock-drift", Description: "the leader's clocks run 5% slow", SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		return skew(f, []int{f.leader(r)}, testhooks.Skew{RatePPM: -50_000})
 	}},
 }

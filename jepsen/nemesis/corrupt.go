@@ -14,12 +14,12 @@ import (
 // corruptions damage files of one stopped member. The member must tolerate or notice the damage, and never send damaged
 // data to others. If the member does not start, it gets an empty disk, as the operations manual says.
 var corruptions = []Fault{
-	{Name: "corrupt-log", Description: "bits of one member's log flip", Destroys: true, Single: true, Strike: damage(logFiles, flip)},
-	{Name: "corrupt-snapshot", Description: "bits of one member's snapshots flip", Destroys: true, Single: true, Strike: damage("snapshots", flip)},
-	{Name: "corrupt-archive", Description: "bits of one member's archive flip", Destroys: true, Single: true, Strike: damage("archive", flip)},
-	{Name: "truncate-log", Description: "the end of one member's log is missing", Destroys: true, Single: true, Strike: damage(logFiles, truncate)},
-	{Name: "truncate-snapshot", Description: "the end of one member's snapshots is missing", Destroys: true, Single: true, Strike: damage("snapshots", truncate)},
-	{Name: "wiped-disk", Description: "one member loses its disk and restarts with an empty one", Destroys: true, Single: true, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "corrupt-log", Description: "bits of one member's log flip", LosesData: true, SingleMember: true, Inject: damage(logFiles, flip)},
+	{Name: "corrupt-snapshot", Description: "bits of one member's snapshots flip", LosesData: true, SingleMember: true, Inject: damage("snapshots", flip)},
+	{Name: "corrupt-archive", Description: "bits of one member's archive flip", LosesData: true, SingleMember: true, Inject: damage("archive", flip)},
+	{Name: "truncate-log", Description: "the end of one member's log is missing", LosesData: true, SingleMember: true, Inject: damage(logFiles, truncate)},
+	{Name: "truncate-snapshot", Description: "the end of one member's snapshots is missing", LosesData: true, SingleMember: true, Inject: damage("snapshots", truncate)},
+	{Name: "wiped-disk", Description: "one member loses its disk and restarts with an empty one", LosesData: true, SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		i := f.any(r)
 		f.Cluster.Kill(i)
 		err := f.Cluster.Wipe(i)

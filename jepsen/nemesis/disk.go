@@ -11,10 +11,10 @@ import (
 
 // disks are faults that fill a member's disk. Each member needs a file system of its own.
 var disks = []Fault{
-	{Name: "disk-low", Description: "a member has 200 MiB of free disk space: it refuses holds and accepts sales", Unavailable: needsOwnDisk, Single: true,
-		Strike: func(f *Target, r *rand.Rand) (func() error, error) { return fill(f, f.leader(r), 200<<20) }},
-	{Name: "disk-full", Description: "a member has no free disk space", Unavailable: needsOwnDisk, Single: true,
-		Strike: func(f *Target, r *rand.Rand) (func() error, error) { return fill(f, f.any(r), 0) }},
+	{Name: "disk-low", Description: "a member has 200 MiB of free disk space: it refuses holds and accepts sales", Unavailable: needsOwnDisk, SingleMember: true,
+		Inject: func(f *Target, r *rand.Rand) (func() error, error) { return fill(f, f.leader(r), 200<<20) }},
+	{Name: "disk-full", Description: "a member has no free disk space", Unavailable: needsOwnDisk, SingleMember: true,
+		Inject: func(f *Target, r *rand.Rand) (func() error, error) { return fill(f, f.any(r), 0) }},
 }
 
 func needsOwnDisk(f *Target) error {
@@ -32,19 +32,19 @@ func fill(f *Target, i int, leave uint64) (func() error, error) {
 
 // syncs are slow or failing syncs, injected by strace.
 var syncs = []Fault{
-	{Name: "slow-sync", Description: "every sync of the leader takes 30 ms longer", Unavailable: needsTracer, Single: true, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "slow-sync", Description: "every sync of the leader takes 30 ms longer", Unavailable: needsTracer, SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		return trace(f, f.leader(r), "delay_exit=30000")
 	}},
-	{Name: "failing-sync", Description: "syncs of a member fail with EIO: it must stop and not rely on a later sync", Unavailable: needsTracer, Single: true,
-		Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "failing-sync", Description: "syncs of a member fail with EIO: it must stop and not rely on a later sync", Unavailable: needsTracer, SingleMember: true,
+		Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 			return trace(f, f.any(r), "error=EIO:when=1+3")
 		}},
-	{Name: "stuck-sync", Description: "one sync of the leader takes four seconds: another member must lead long before", Unavailable: needsTracer, Single: true, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "stuck-sync", Description: "one sync of the leader takes four seconds: another member must lead long before", Unavailable: needsTracer, SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		return trace(f, f.leader(r), "delay_enter=4000000:when=5")
 	}},
 }
 
-func needsTracer(*Target) error { return cluster.CanTrace() }
+func needsTracer(*Target) error { return cluster.CheckTracing() }
 
 func trace(f *Target, i int, inject string) (func() error, error) {
 	if !f.Cluster.Running(i) { // another fault has ended the member

@@ -19,18 +19,18 @@ import (
 // visitor uses. Meanwhile visitors must still be able to hold seats: see check.Responsive.
 var hostiles = []Fault{
 	{Name: history.HostileFault + "connections", Description: "one address opens as many connections as it can, and sends nothing", Unavailable: needsShop,
-		Strike: attack("")},
+		Inject: attack("")},
 	{Name: history.HostileFault + "headers", Description: "one address sends requests whose headers do not end", Unavailable: needsShop,
-		Strike: attack("GET / HTTP/1.1\r\nHost: shop\r\nX-Slow: ")},
+		Inject: attack("GET / HTTP/1.1\r\nHost: shop\r\nX-Slow: ")},
 	{Name: history.HostileFault + "bodies", Description: "one address sends requests whose bodies arrive slowly", Unavailable: needsShop,
-		Strike: attack("POST /api/v1/events/none/holds HTTP/1.1\r\nHost: shop\r\nContent-Type: application/json\r\nContent-Length: 16000\r\n\r\n{")},
+		Inject: attack("POST /api/v1/events/none/holds HTTP/1.1\r\nHost: shop\r\nContent-Type: application/json\r\nContent-Length: 16000\r\n\r\n{")},
 	{Name: history.HostileFault + "silent-provider", Description: "the payment provider accepts requests and never answers, and hundreds of webhooks need it",
-		Unavailable: needsShop, Strike: silence},
+		Unavailable: needsShop, Inject: hangProvider},
 }
 
-// silence makes the payment provider leave all requests unanswered. It also sends webhooks, which make the frontends
-// call the provider.
-func silence(f *Target, _ *rand.Rand) (heal func() error, err error) {
+// hangProvider makes the payment provider leave all requests unanswered. It also sends webhooks, which make the
+// frontends call the provider.
+func hangProvider(f *Target, _ *rand.Rand) (heal func() error, err error) {
 	err = f.Shop.SetProviderFaults(cluster.ProviderFault{Do: "silent"})
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup

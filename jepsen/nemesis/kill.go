@@ -9,16 +9,16 @@ import (
 
 // kills are faults that kill processes. Everything that was acknowledged must survive.
 var kills = []Fault{
-	{Name: "kill-leader", Description: "the leader's process is killed and restarted", Single: true, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "kill-leader", Description: "the leader's process is killed and restarted", SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		return kill(f, f.leader(r))
 	}},
-	{Name: "kill-follower", Description: "a follower's process is killed and restarted", Single: true, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "kill-follower", Description: "a follower's process is killed and restarted", SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		return kill(f, f.follower(r))
 	}},
-	{Name: "kill-majority", Description: "a majority is killed at the same time", Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "kill-majority", Description: "a majority is killed at the same time", Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		return kill(f, f.shuffled(r)[:f.Cluster.Members()/2+1]...)
 	}},
-	{Name: "kill-all", Description: "every process is killed at the same time", Strike: func(f *Target, _ *rand.Rand) (func() error, error) {
+	{Name: "kill-all", Description: "every process is killed at the same time", Inject: func(f *Target, _ *rand.Rand) (func() error, error) {
 		return kill(f, f.everybody()...)
 	}},
 }

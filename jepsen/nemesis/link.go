@@ -11,37 +11,37 @@ import (
 
 // links are slow and lossy links.
 var links = []Fault{
-	{Name: "delay", Description: "messages between members take 20 to 120 ms in each direction", Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "delay", Description: "messages between members take 20 to 120 ms in each direction", Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		return alter(f, f.between(), cluster.Link{Delay: 20 * time.Millisecond, Jitter: 100 * time.Millisecond})
 	}},
-	{Name: "delay-one", Description: "messages from and to one member take 100 to 300 ms", Single: true, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "delay-one", Description: "messages from and to one member take 100 to 300 ms", SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		i := f.any(r)
-		return alter(f, apart([]int{i}, f.others(i)), cluster.Link{Delay: 100 * time.Millisecond, Jitter: 200 * time.Millisecond})
+		return alter(f, linksBetween([]int{i}, f.others(i)), cluster.Link{Delay: 100 * time.Millisecond, Jitter: 200 * time.Millisecond})
 	}},
-	{Name: "loss", Description: "one in ten packets between members is lost (on loopback: delayed as by a retransmission)", Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "loss", Description: "one in ten packets between members is lost (on loopback: delayed as by a retransmission)", Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		return alter(f, f.between(), cluster.Link{LossPercent: 10})
 	}},
-	{Name: "slow-link", Description: "64 KiB a second between members", Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "slow-link", Description: "64 KiB a second between members", Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		return alter(f, f.between(), cluster.Link{BytesPerSec: 64 << 10})
 	}},
-	{Name: "flapping", Description: "the links of one member are cut and healed ten times a second", Single: true, Strike: flap},
-	{Name: "reset-peers", Description: "all connections between members are reset repeatedly", Strike: func(f *Target, r *rand.Rand) (func() error, error) {
-		return again(200*time.Millisecond, func() error {
+	{Name: "flapping", Description: "the links of one member are cut and healed ten times a second", SingleMember: true, Inject: flap},
+	{Name: "reset-peers", Description: "all connections between members are reset repeatedly", Inject: func(f *Target, r *rand.Rand) (func() error, error) {
+		return repeatUntilHealed(200*time.Millisecond, func() error {
 			for _, w := range f.between() {
 				f.Cluster.Reset(w[0], w[1])
 			}
 			return nil
 		}, nothing)
 	}},
-	{Name: "reset-clients", Description: "all connections of clients are reset repeatedly, so that answers are lost", Strike: func(f *Target, r *rand.Rand) (func() error, error) {
-		return again(250*time.Millisecond, func() error {
+	{Name: "reset-clients", Description: "all connections of clients are reset repeatedly, so that answers are lost", Inject: func(f *Target, r *rand.Rand) (func() error, error) {
+		return repeatUntilHealed(250*time.Millisecond, func() error {
 			for _, i := range f.everybody() {
 				f.Cluster.Reset(cluster.Clients, i)
 			}
 			return nil
 		}, nothing)
 	}},
-	{Name: "delay-clients", Description: "answers to clients take 50 to 500 ms", Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "delay-clients", Description: "answers to clients take 50 to 500 ms", Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		return alter(f, toClients(f), cluster.Link{Delay: 50 * time.Millisecond, Jitter: 450 * time.Millisecond})
 	}},
 }
@@ -60,17 +60,17 @@ func toClients(f *Target) (ways [][2]int) {
 
 func flap(f *Target, r *rand.Rand) (func() error, error) {
 	i := f.any(r)
-	ways, is := apart([]int{i}, f.others(i)), false
+	ways, is := linksBetween([]int{i}, f.others(i)), false
 	set := func(cut bool) error {
 		_, err := alter(f, ways, cluster.Link{Cut: cut})
 		is = cut
 		return err
 	}
-	return again(50*time.Millisecond, func() error { return set(!is) }, func() error { return set(false) })
+	return repeatUntilHealed(50*time.Millisecond, func() error { return set(!is) }, func() error { return set(false) })
 }
 
-// again calls do at once and then at intervals until the fault is healed. Then it calls end.
-func again(every time.Duration, do, end func() error) (func() error, error) {
+// repeatUntilHealed calls do at once and then at intervals until the fault is healed. Then it calls end.
+func repeatUntilHealed(every time.Duration, do, end func() error) (func() error, error) {
 	if err := do(); err != nil {
 		return end, err
 	}

@@ -19,17 +19,17 @@ type Fault struct {
 	// Unavailable returns an error if the fault cannot be injected on this machine. If the field is nil, the fault can
 	// always be injected.
 	Unavailable func(*Target) error
-	// Strike starts the fault. heal ends it completely; after that the cluster must recover by itself.
-	Strike func(f *Target, r *rand.Rand) (heal func() error, err error)
-	// Lasts is the fault's maximum duration; the minimum is half of that. It defaults to DurationDefault.
-	Lasts time.Duration
-	// Single is true if the fault affects only one member, so the others must keep serving.
-	Single bool
-	// Destroys is true if a member may lose its data, and come back as a learner. The schedule then runs the command
+	// Inject starts the fault. heal ends it completely; after that the cluster must recover by itself.
+	Inject func(f *Target, r *rand.Rand) (heal func() error, err error)
+	// DurationMax is the fault's maximum duration; the minimum is half of that. It defaults to DurationDefault.
+	DurationMax time.Duration
+	// SingleMember is true if the fault affects only one member, so the others must keep serving.
+	SingleMember bool
+	// LosesData is true if a member may lose its data, and come back as a learner. The schedule then runs the command
 	// that replaces it. Until it has a vote again, another loss could cost the majority.
-	Destroys bool
-	// Alone is true if the fault needs an otherwise healthy cluster, so no other fault is injected with it.
-	Alone bool
+	LosesData bool
+	// Exclusive is true if the fault needs an otherwise healthy cluster, so no other fault is injected with it.
+	Exclusive bool
 }
 
 const DurationDefault = 2 * time.Second

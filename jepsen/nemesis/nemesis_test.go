@@ -17,7 +17,7 @@ import (
 func TestEveryFaultHasANameOfItsOwnAndSaysWhatItDoes(t *testing.T) {
 	seen := map[string]bool{}
 	for _, f := range All() {
-		if f.Name == "" || f.Description == "" || seen[f.Name] || f.Strike == nil && f.Unavailable == nil {
+		if f.Name == "" || f.Description == "" || seen[f.Name] || f.Inject == nil && f.Unavailable == nil {
 			t.Errorf("%+v", f)
 		}
 		seen[f.Name] = true
@@ -50,10 +50,10 @@ func TestScheduleIsDeterminedBySeed(t *testing.T) {
 			faults := s.draw()
 			destroys := 0
 			for _, f := range faults {
-				if f.Destroys {
+				if f.LosesData {
 					destroys++
 				}
-				if f.Alone && len(faults) > 1 {
+				if f.Exclusive && len(faults) > 1 {
 					t.Fatalf("%v are injected together", names(faults))
 				}
 			}
@@ -84,7 +84,7 @@ func TestStuckFaultIsReported(t *testing.T) {
 			}
 			close(freed)
 		}}
-		_, err := s.inject(t.Context(), func() time.Duration { return time.Since(began) }, []Fault{{Name: "stuck", Strike: func(*Target, *rand.Rand) (func() error, error) {
+		_, err := s.inject(t.Context(), func() time.Duration { return time.Since(began) }, []Fault{{Name: "stuck", Inject: func(*Target, *rand.Rand) (func() error, error) {
 			return func() error {
 				<-freed
 				return errors.New("freed")

@@ -12,55 +12,55 @@ import (
 
 // partitions cut links between members. Clients still reach every member, so they keep asking an isolated leader.
 var partitions = []Fault{
-	{Name: "isolate-leader", Description: "the leader is isolated from all other members", Single: true, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "isolate-leader", Description: "the leader is isolated from all other members", SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		i := f.leader(r)
-		return cut(f, apart([]int{i}, f.others(i)))
+		return cut(f, linksBetween([]int{i}, f.others(i)))
 	}},
-	{Name: "isolate-one", Description: "one member is isolated from all others", Single: true, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "isolate-one", Description: "one member is isolated from all others", SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		i := f.any(r)
-		return cut(f, apart([]int{i}, f.others(i)))
+		return cut(f, linksBetween([]int{i}, f.others(i)))
 	}},
-	{Name: "halves", Description: "the cluster is split in two, one part with a majority", Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "halves", Description: "the cluster is split in two, one part with a majority", Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		all := f.shuffled(r)
 		half := len(all) / 2
-		return cut(f, apart(all[:half], all[half:]))
+		return cut(f, linksBetween(all[:half], all[half:]))
 	}},
-	{Name: "shatter", Description: "no member reaches any other", Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "shatter", Description: "no member reaches any other", Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		var ways [][2]int
 		for i := range f.Cluster.Members() {
-			ways = append(ways, apart([]int{i}, f.others(i))...)
+			ways = append(ways, linksBetween([]int{i}, f.others(i))...)
 		}
 		return cut(f, ways)
 	}},
-	{Name: "bridge", Description: "two members are connected only through a third", Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "bridge", Description: "two members are connected only through a third", Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		all := f.shuffled(r) // the first member is the bridge between the others
 		half := (len(all) + 1) / 2
-		return cut(f, apart(all[1:half], all[half:]))
+		return cut(f, linksBetween(all[1:half], all[half:]))
 	}},
 	{Name: "majority-ring", Description: "every member reaches a majority, each a different one", Unavailable: func(f *Target) error {
 		if n := f.Cluster.Members(); n < 5 {
 			return fmt.Errorf("impossible with %d members; use --members 5", n)
 		}
 		return nil
-	}, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	}, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		all, n := f.shuffled(r), f.Cluster.Members()
 		var ways [][2]int
 		for i := range n {
 			for away := n/4 + 1; away <= n/2; away++ { // a member and its neighbours on both sides are a majority
-				ways = append(ways, apart([]int{all[i]}, []int{all[(i+away)%n]})...)
+				ways = append(ways, linksBetween([]int{all[i]}, []int{all[(i+away)%n]})...)
 			}
 		}
 		return cut(f, ways)
 	}},
-	{Name: "mute-leader", Description: "the leader receives messages from others, but its own are lost", Single: true, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "mute-leader", Description: "the leader receives messages from others, but its own are lost", SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		i := f.leader(r)
 		return cut(f, from(i, f.others(i)))
 	}},
-	{Name: "deaf-leader", Description: "others receive the leader's messages, but theirs to it are lost", Single: true, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "deaf-leader", Description: "others receive the leader's messages, but theirs to it are lost", SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		i := f.leader(r)
 		return cut(f, to(i, f.others(i)))
 	}},
-	{Name: "one-way", Description: "messages from one member to another are lost", Single: true, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "one-way", Description: "messages from one member to another are lost", SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		all := f.shuffled(r)
 		return cut(f, [][2]int{{all[0], all[1]}})
 	}},
@@ -80,8 +80,8 @@ func to(i int, others []int) (ways [][2]int) {
 	return ways
 }
 
-// apart returns all directed links between two groups.
-func apart(a, b []int) (ways [][2]int) {
+// linksBetween returns all directed links between two groups.
+func linksBetween(a, b []int) (ways [][2]int) {
 	for _, i := range a {
 		ways = append(append(ways, from(i, b)...), to(i, b)...)
 	}

@@ -9,16 +9,16 @@ import (
 
 // pauses are faults that suspend processes and resume them later. A resumed leader does not know that it was replaced.
 var pauses = []Fault{
-	{Name: "pause-leader", Description: "the leader's process is stopped and continued", Single: true, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "pause-leader", Description: "the leader's process is stopped and continued", SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		return pause(f, f.leader(r))
 	}},
-	{Name: "pause-follower", Description: "a follower's process is stopped and continued", Single: true, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "pause-follower", Description: "a follower's process is stopped and continued", SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		return pause(f, f.follower(r))
 	}},
-	{Name: "pause-all", Description: "every process is stopped and continued", Strike: func(f *Target, _ *rand.Rand) (func() error, error) {
+	{Name: "pause-all", Description: "every process is stopped and continued", Inject: func(f *Target, _ *rand.Rand) (func() error, error) {
 		return pause(f, f.everybody()...)
 	}},
-	{Name: "leader-storm", Description: "the current leader is stopped for the time of an election, repeatedly", Lasts: 4 * time.Second, Strike: pauseLeaders},
+	{Name: "leader-storm", Description: "the current leader is stopped for the time of an election, repeatedly", DurationMax: 4 * time.Second, Inject: pauseLeaders},
 }
 
 func pause(f *Target, members ...int) (func() error, error) {

@@ -10,14 +10,14 @@ import (
 // powers are faults that cut the power of members. Processes end, and the seed decides which unsynced data survives.
 // After a plain kill all data survives, since the kernel still writes it.
 var powers = []Fault{
-	{Name: "power-cut-one", Description: "a member loses power, and unsynced data", Unavailable: needsCrashFS, Single: true,
-		Strike: func(f *Target, r *rand.Rand) (func() error, error) { return cutPower(f, r, f.any(r)) }},
-	{Name: "power-cut-leader", Description: "the leader loses power, and unsynced data", Unavailable: needsCrashFS, Single: true,
-		Strike: func(f *Target, r *rand.Rand) (func() error, error) { return cutPower(f, r, f.leader(r)) }},
+	{Name: "power-cut-one", Description: "a member loses power, and unsynced data", Unavailable: needsCrashFS, SingleMember: true,
+		Inject: func(f *Target, r *rand.Rand) (func() error, error) { return cutPower(f, r, f.any(r)) }},
+	{Name: "power-cut-leader", Description: "the leader loses power, and unsynced data", Unavailable: needsCrashFS, SingleMember: true,
+		Inject: func(f *Target, r *rand.Rand) (func() error, error) { return cutPower(f, r, f.leader(r)) }},
 	{Name: "power-cut-all", Description: "all members lose power at the same time, and unsynced data", Unavailable: needsCrashFS,
-		Strike: func(f *Target, r *rand.Rand) (func() error, error) { return cutPower(f, r, f.shuffled(r)...) }},
-	{Name: "power-cut-starting", Description: "a member is killed and loses power while it restarts, when not all of its data is durable", Unavailable: needsCrashFS, Single: true,
-		Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+		Inject: func(f *Target, r *rand.Rand) (func() error, error) { return cutPower(f, r, f.shuffled(r)...) }},
+	{Name: "power-cut-starting", Description: "a member is killed and loses power while it restarts, when not all of its data is durable", Unavailable: needsCrashFS, SingleMember: true,
+		Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 			i := f.any(r)
 			f.Cluster.Kill(i)
 			if err := f.Cluster.Start(i); err != nil {
@@ -28,7 +28,7 @@ var powers = []Fault{
 		}},
 }
 
-func needsCrashFS(f *Target) error { return f.Cluster.CanCutPower() }
+func needsCrashFS(f *Target) error { return f.Cluster.CheckPowerCuts() }
 
 // changesMax bounds the number of disk operations before the power fails. One log transaction takes about five.
 const changesMax = 12

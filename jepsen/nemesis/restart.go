@@ -12,7 +12,7 @@ import (
 
 // restarts are orderly restarts by an operator.
 var restarts = []Fault{
-	{Name: "rolling-restart", Description: "members are stopped and restarted one after the other", Lasts: time.Second, Alone: true, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "rolling-restart", Description: "members are stopped and restarted one after the other", DurationMax: time.Second, Exclusive: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		for _, i := range f.shuffled(r) {
 			asked := f.Cluster.Stop(i, 10*time.Second)
 			if err := f.Cluster.Start(i); err != nil {
@@ -27,7 +27,7 @@ var restarts = []Fault{
 		}
 		return nothing, nil
 	}},
-	{Name: "stop-leader", Description: "the leader is stopped and restarted", Single: true, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "stop-leader", Description: "the leader is stopped and restarted", SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		i := f.leader(r)
 		if !f.Cluster.Stop(i, 10*time.Second) {
 			return func() error { return f.Cluster.Start(i) }, fmt.Errorf("%s did not stop in time and was killed", cluster.Name(i))

@@ -89,7 +89,7 @@ func (s *Schedule) draw() []Fault {
 	drawn := func() Fault { return s.Faults[s.random.IntN(len(s.Faults))] }
 	both := []Fault{drawn()}
 	if s.random.IntN(2) == 0 {
-		if other := drawn(); other.Name != both[0].Name && !(other.Destroys && both[0].Destroys) && !other.Alone && !both[0].Alone {
+		if other := drawn(); other.Name != both[0].Name && !(other.LosesData && both[0].LosesData) && !other.Exclusive && !both[0].Exclusive {
 			both = append(both, other)
 		}
 	}
@@ -98,24 +98,24 @@ func (s *Schedule) draw() []Fault {
 
 // inject injects faults at the same time, heals them, and waits until the cluster is healthy.
 func (s *Schedule) inject(ctx context.Context, now func() time.Duration, faults []Fault) (one history.Fault, err error) {
-	one.From, one.Single = now(), len(faults) == 1 && faults[0].Single
+	one.From, one.Single = now(), len(faults) == 1 && faults[0].SingleMember
 	one.Names = names(faults)
 	stuck := time.AfterFunc(stuckMax, func() { s.Stuck(one.Names) })
 	defer stuck.Stop()
 	var heals []func() error
 	for _, f := range faults {
-		one.Destroys = one.Destroys || f.Destroys
-		heal, failed := f.Strike(s.Target, s.random)
+		one.Destroys = one.Destroys || f.LosesData
+		heal, failed := f.Inject(s.Target, s.random)
 		if heals = append(heals, heal); failed != nil {
 			err = errors.Join(err, fmt.Errorf("%s: %w", f.Name, failed))
 		}
 	}
 	lasts := time.Duration(0)
 	for _, f := range faults {
-		if f.Lasts == 0 {
-			f.Lasts = DurationDefault
+		if f.DurationMax == 0 {
+			f.DurationMax = DurationDefault
 		}
-		lasts = max(lasts, f.Lasts)
+		lasts = max(lasts, f.DurationMax)
 	}
 	s.Log.Info("struck", "faults", one.Names, "error", err)
 	if err == nil {
@@ -129,7 +129,7 @@ func (s *Schedule) inject(ctx context.Context, now func() time.Duration, faults 
 	// recover, and no other fault may be the cause of that.
 	for _, last := range []bool{false, true} {
 		for i, heal := range heals {
-			if faults[i].Destroys == last {
+			if faults[i].LosesData == last {
 				err = errors.Join(err, heal())
 			}
 		}
@@ -140,7 +140,7 @@ func (s *Schedule) inject(ctx context.Context, now func() time.Duration, faults 
 	}
 	if err == nil {
 		s.Target.Cluster.ForbidExits()
-		err = s.Target.Cluster.ReplaceLost()
+		err = s.Target.Cluster.PromoteWiped()
 	}
 	if err != nil {
 		err = fmt.Errorf("%v: %w", one.Names, err)

@@ -12,12 +12,12 @@ import (
 // shops are faults of frontends and of the payment provider. Frontends have no data to lose. Answers of the provider
 // can be lost, late or wrong.
 var shops = []Fault{
-	{Name: "frontend-kill", Description: "a frontend is killed and restarted", Unavailable: needsShop, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "frontend-kill", Description: "a frontend is killed and restarted", Unavailable: needsShop, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		i := r.IntN(f.Shop.Frontends())
 		f.Shop.KillFrontend(i)
 		return func() error { return f.Shop.StartFrontend(i) }, nil
 	}},
-	{Name: "frontend-kill-all", Description: "all frontends are killed at the same time", Unavailable: needsShop, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "frontend-kill-all", Description: "all frontends are killed at the same time", Unavailable: needsShop, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		for i := range f.Shop.Frontends() {
 			f.Shop.KillFrontend(i)
 		}
@@ -28,17 +28,17 @@ var shops = []Fault{
 			return err
 		}, nil
 	}},
-	{Name: "frontend-pause", Description: "a frontend is stopped, and continues with outdated state", Unavailable: needsShop, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "frontend-pause", Description: "a frontend is stopped, and continues with outdated state", Unavailable: needsShop, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		i := r.IntN(f.Shop.Frontends())
 		f.Shop.PauseFrontend(i, true)
 		return func() error { f.Shop.PauseFrontend(i, false); return nil }, nil
 	}},
-	{Name: "provider-down", Description: "connections to the payment provider break before a request is processed", Unavailable: needsShop, Strike: bank(cluster.ProviderFault{Do: "down"})},
-	{Name: "provider-lost", Description: "connections to the payment provider break after a request was processed", Unavailable: needsShop, Strike: bank(cluster.ProviderFault{Do: "drop_after"})},
-	{Name: "provider-500", Description: "the payment provider processes requests and answers 500", Unavailable: needsShop, Strike: bank(cluster.ProviderFault{Do: "error_after"})},
-	{Name: "provider-slow", Description: "the payment provider's answers are 3 s late", Unavailable: needsShop, Strike: bank(cluster.ProviderFault{Do: "slow", AfterMs: 3000})},
-	{Name: "provider-limit", Description: "the payment provider rejects requests because of its rate limit", Unavailable: needsShop, Strike: bank(cluster.ProviderFault{Do: "rate_limit"})},
-	{Name: "provider-kill", Description: "the payment provider is killed, and restarts with its journal", Unavailable: needsShop, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "provider-down", Description: "connections to the payment provider break before a request is processed", Unavailable: needsShop, Inject: providerFault(cluster.ProviderFault{Do: "down"})},
+	{Name: "provider-lost", Description: "connections to the payment provider break after a request was processed", Unavailable: needsShop, Inject: providerFault(cluster.ProviderFault{Do: "drop_after"})},
+	{Name: "provider-500", Description: "the payment provider processes requests and answers 500", Unavailable: needsShop, Inject: providerFault(cluster.ProviderFault{Do: "error_after"})},
+	{Name: "provider-slow", Description: "the payment provider's answers are 3 s late", Unavailable: needsShop, Inject: providerFault(cluster.ProviderFault{Do: "slow", AfterMs: 3000})},
+	{Name: "provider-limit", Description: "the payment provider rejects requests because of its rate limit", Unavailable: needsShop, Inject: providerFault(cluster.ProviderFault{Do: "rate_limit"})},
+	{Name: "provider-kill", Description: "the payment provider is killed, and restarts with its journal", Unavailable: needsShop, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		f.Shop.KillProvider()
 		return f.Shop.StartProvider, nil
 	}},
@@ -51,7 +51,7 @@ func needsShop(f *Target) error {
 	return nil
 }
 
-func bank(fault cluster.ProviderFault) func(*Target, *rand.Rand) (func() error, error) {
+func providerFault(fault cluster.ProviderFault) func(*Target, *rand.Rand) (func() error, error) {
 	return func(f *Target, _ *rand.Rand) (func() error, error) {
 		return func() error { return f.Shop.SetProviderFaults() }, f.Shop.SetProviderFaults(fault)
 	}

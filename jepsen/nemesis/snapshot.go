@@ -11,10 +11,10 @@ import (
 // logs, so that it needs a snapshot, and it or the sender is killed during the transfer. The harness has members make
 // snapshots every 2,000 entries, which is often.
 var snapshots = []Fault{
-	{Name: "lag", Description: "a member is stopped until it needs a snapshot", Single: true, Lasts: 6 * time.Second, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "lag", Description: "a member is stopped until it needs a snapshot", SingleMember: true, DurationMax: 6 * time.Second, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		return kill(f, f.follower(r))
 	}},
-	{Name: "kill-installer", Description: "a member restarts with an empty disk and is killed while it receives a snapshot", Destroys: true, Single: true, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "kill-installer", Description: "a member restarts with an empty disk and is killed while it receives a snapshot", LosesData: true, SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		i := f.follower(r)
 		f.Cluster.Kill(i)
 		if err := f.Cluster.Wipe(i); err != nil {
@@ -30,8 +30,8 @@ var snapshots = []Fault{
 			return f.Cluster.Start(i)
 		}, nil
 	}},
-	{Name: "kill-snapshotter", Description: "members are killed in turn, three times a second, whatever they are writing", Lasts: 4 * time.Second, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
-		return again(300*time.Millisecond, func() error {
+	{Name: "kill-snapshotter", Description: "members are killed in turn, three times a second, whatever they are writing", DurationMax: 4 * time.Second, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
+		return repeatUntilHealed(300*time.Millisecond, func() error {
 			i := f.any(r)
 			f.Cluster.Kill(i)
 			return f.Cluster.Start(i)

@@ -14,22 +14,22 @@ import (
 
 // transfers are leadership transfers requested by an operator.
 var transfers = []Fault{
-	{Name: "transfer", Description: "leadership is transferred by command", Single: true, Lasts: time.Second, Strike: func(f *Target, r *rand.Rand) (func() error, error) {
+	{Name: "transfer", Description: "leadership is transferred by command", SingleMember: true, DurationMax: time.Second, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		return nothing, transfer(f, cluster.Shard, f.follower(r))
 	}},
-	{Name: "transfer-storm", Description: "leadership of every shard is transferred by command, ten times a second, to random members", Lasts: 4 * time.Second,
-		Strike: func(f *Target, r *rand.Rand) (func() error, error) {
-			return again(100*time.Millisecond, func() error {
+	{Name: "transfer-storm", Description: "leadership of every shard is transferred by command, ten times a second, to random members", DurationMax: 4 * time.Second,
+		Inject: func(f *Target, r *rand.Rand) (func() error, error) {
+			return repeatUntilHealed(100*time.Millisecond, func() error {
 				return errors.Join(transfer(f, cluster.Shard, f.any(r)), transfer(f, holdfast.Directory, f.any(r)))
 			}, nothing)
 		}},
 }
 
-const transferPatience = 2 * time.Second
+const transferTimeout = 2 * time.Second
 
 // transfer requests one transfer. During other faults it may fail.
 func transfer(f *Target, shard holdfast.ShardID, to int) error {
-	ctx, cancel := context.WithTimeout(context.Background(), transferPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), transferTimeout)
 	defer cancel()
 	err := f.Cluster.Client().Transfer(ctx, shard, cluster.Name(to))
 	switch holdfast.KindOf(err) {

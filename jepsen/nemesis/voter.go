@@ -11,13 +11,13 @@ import (
 
 // voters are faults that wipe a voter after it has acknowledged entries that other members lack.
 var voters = []Fault{
-	{Name: "wiped-voter", Description: "the only follower with all entries loses its disk while the leader is stopped", Destroys: true, Alone: true, Lasts: 4 * time.Second,
+	{Name: "wiped-voter", Description: "the only follower with all entries loses its disk while the leader is stopped", LosesData: true, Exclusive: true, DurationMax: 4 * time.Second,
 		Unavailable: func(f *Target) error {
 			if n := f.Cluster.Members(); n != 3 {
 				return fmt.Errorf("needs --members 3: with %d members others have all entries, too", n)
 			}
 			return nil
-		}, Strike: wipeVoter},
+		}, Inject: wipeVoter},
 }
 
 // wipeVoter stops a follower, and later the two members that have the newest entries. Then it restarts the follower,

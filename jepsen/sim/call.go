@@ -114,10 +114,10 @@ func (c *Cluster) seats(i int, event holdfast.EventID, stale bool) (states []byt
 		err    error
 	}
 	a, err := request(c, i, func(ctx context.Context, n *node.Node) (a answer) {
-		var cut *fsm.StateView
-		if cut, a.at, a.err = n.StateView(ctx, Shard, stale || c.sabotage.StaleReads != nil && c.sabotage.StaleReads(n)); a.err == nil {
-			defer cut.Release()
-			a.states, _, _ = cut.Seats(event)
+		var view *fsm.StateView
+		if view, a.at, a.err = n.StateView(ctx, Shard, stale || c.sabotage.StaleReads != nil && c.sabotage.StaleReads(n)); a.err == nil {
+			defer view.Release()
+			a.states, _, _ = view.Seats(event)
 		}
 		return a
 	})

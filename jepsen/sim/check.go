@@ -100,10 +100,10 @@ func (w *simulation) await(what string, condition func() bool) error {
 	return w.awaitFor(w.plan.readyTimeout(), what, condition)
 }
 
-func (w *simulation) awaitFor(patience time.Duration, what string, condition func() bool) error {
-	for tired := w.now() + patience; !condition(); time.Sleep(20 * time.Millisecond) {
-		if w.now() > tired {
-			return fmt.Errorf("waited %v until %s", patience, what)
+func (w *simulation) awaitFor(timeout time.Duration, what string, condition func() bool) error {
+	for deadline := w.now() + timeout; !condition(); time.Sleep(20 * time.Millisecond) {
+		if w.now() > deadline {
+			return fmt.Errorf("waited %v until %s", timeout, what)
 		}
 	}
 	return nil
@@ -164,11 +164,11 @@ func (w *simulation) readFinalState(r *Report) error {
 				continue
 			}
 			ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
-			cut, logPosition, err := l.node.StateView(ctx, Shard, false)
+			view, logPosition, err := l.node.StateView(ctx, Shard, false)
 			cancel()
 			if err == nil {
-				r.Final, at = w.final(cut), logPosition
-				cut.Release()
+				r.Final, at = w.final(view), logPosition
+				view.Release()
 				return true
 			}
 		}
@@ -179,25 +179,25 @@ func (w *simulation) readFinalState(r *Report) error {
 	}
 	r.Entries, r.Terms = at.Index, at.Term
 	r.Commits, r.Leaders = w.cluster.log.count(at.Index)
-	places, err := w.cluster.log.positions(Shard, at.Index)
+	positions, err := w.cluster.log.positions(Shard, at.Index)
 	if err != nil {
 		return err
 	}
 	r.Final.Logged = true
 	for i := range r.Operations {
-		r.Operations[i].Committed = places[r.Operations[i].Command]
+		r.Operations[i].Committed = positions[r.Operations[i].Command]
 	}
 	return nil
 }
 
-func (w *simulation) final(cut *fsm.StateView) (f history.Final) {
-	f.Clock = cut.Clock()
-	states, revision, _ := cut.Seats(w.event)
+func (w *simulation) final(view *fsm.StateView) (f history.Final) {
+	f.Clock = view.Clock()
+	states, revision, _ := view.Seats(w.event)
 	f.Revision = revision
 	for _, s := range states {
 		f.Seats = append(f.Seats, holdfast.SeatState(s))
 	}
-	for o := range cut.Orders(w.event) {
+	for o := range view.Orders(w.event) {
 		f.Orders = append(f.Orders, history.Order{ID: o.ID, Buyer: o.Buyer, Seats: o.Seats})
 	}
 	return f

@@ -85,7 +85,7 @@ const diskBytes = 4 << 30
 
 // defaultDiskFaults are the faults that every disk always has.
 func (c *Cluster) defaultDiskFaults() memory.Faults {
-	return memory.Faults{TearTails: true, ForgetSyncs: c.sabotage.LoseSyncs && c.underLoad}
+	return memory.Faults{TearTails: true, LoseSyncs: c.sabotage.LoseSyncs && c.underLoad}
 }
 
 // startNode starts a node unless other faults keep it stopped. A node that notices damage on its disk is restarted with
@@ -254,7 +254,7 @@ func (c *Cluster) process(i int) *nodeProcess {
 func (c *Cluster) leader() int {
 	leader, term := -1, uint64(0)
 	for i := range c.members {
-		if l := c.process(i); l != nil && l.node.Leads(Shard) {
+		if l := c.process(i); l != nil && l.node.IsLeader(Shard) {
 			if at := l.node.Routes().Shards[Shard].Term; at > term {
 				leader, term = i, at
 			}

@@ -60,7 +60,7 @@ func (c *Cluster) startFault(f Fault) (end func()) {
 		c.triggered[Wipe]++
 		return func() { c.startNode(f.Node) }
 	case CrashSync:
-		return c.crashAtStep(f, func(s memory.Step) bool { return s.Do != memory.Rename })
+		return c.crashAtStep(f, func(s memory.Step) bool { return s.Op != memory.Rename })
 	case CrashSnapshot:
 		return c.crashAtStep(f, isSnapshotStep)
 	case Corrupt:

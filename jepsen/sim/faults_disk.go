@@ -56,7 +56,7 @@ func (c *Cluster) onDiskStep(i int, s memory.Step) {
 
 // isSnapshotStep matches disk steps that write or install a snapshot, or truncate the log before it.
 func isSnapshotStep(s memory.Step) bool {
-	return strings.Contains(s.Name, "/snapshots") || s.Do == memory.Truncate
+	return strings.Contains(s.Name, "/snapshots") || s.Op == memory.Truncate
 }
 
 // failDisk makes syncs fail. A node that notices must exit on its own; it is restarted when the fault ends.

@@ -76,9 +76,9 @@ func (t *logRecorder) log(shard holdfast.ShardID, until uint64) ([]*raft.Log, er
 // recordingDisk is a node's disk whose logs are recorded.
 type recordingDisk struct {
 	disk.Disk
-	tape  *logRecorder
-	name  string // name of the node
-	alter func(name string, l *raft.Log)
+	recorder *logRecorder
+	name     string // name of the node
+	alter    func(name string, l *raft.Log)
 	// damaged is called when an entry with a wrong checksum is read.
 	damaged func()
 }
@@ -108,7 +108,7 @@ func (s recordingStore) StoreLogs(logs []*raft.Log) error {
 	if err := s.RaftStore.GetLog(logs[0].Index-1, &before); err != nil { // it is the first entry, or a snapshot has replaced it
 		before.Term = 0
 	}
-	s.from.tape.store(s.shard, before.Term, logs)
+	s.from.recorder.store(s.shard, before.Term, logs)
 	return s.RaftStore.StoreLogs(logs)
 }
 
@@ -124,7 +124,7 @@ func (s recordingStore) GetLog(index uint64, l *raft.Log) error {
 	// process is marked as crashed, and its remaining goroutines get the original entry.
 	if _, damaged := command.OpenEntry(l.Data); damaged != nil {
 		s.from.damaged()
-		return s.from.tape.original(s.shard, l)
+		return s.from.recorder.original(s.shard, l)
 	}
 	return nil
 }

@@ -159,7 +159,7 @@ func runtimeSettings(n int) (env []string) {
 	return env
 }
 
-func (w *worker) play(ctx context.Context, j Job, patience time.Duration) (Summary, error) {
+func (w *worker) play(ctx context.Context, j Job, timeout time.Duration) (Summary, error) {
 	w.plans++
 	line, err := json.Marshal(j)
 	if err != nil {
@@ -168,16 +168,16 @@ func (w *worker) play(ctx context.Context, j Job, patience time.Duration) (Summa
 	if _, err := w.jobs.Write(append(line, '\n')); err != nil {
 		return Summary{}, errors.New("the process ended")
 	}
-	tired := time.NewTimer(patience)
-	defer tired.Stop()
+	deadline := time.NewTimer(timeout)
+	defer deadline.Stop()
 	select {
 	case s, ok := <-w.answers:
 		if !ok {
 			return s, errors.New("the process ended")
 		}
 		return s, nil
-	case <-tired.C:
-		return Summary{}, fmt.Errorf("timeout after %v", patience)
+	case <-deadline.C:
+		return Summary{}, fmt.Errorf("timeout after %v", timeout)
 	case <-ctx.Done():
 		return Summary{}, ctx.Err()
 	}

@@ -18,7 +18,7 @@ import (
 // rawClient sends commands to nodes without the product's client. It repeats commands with unknown outcomes under the
 // same ids.
 type rawClient struct {
-	world       *simulation
+	sim         *simulation
 	number      int
 	random      *rand.Rand
 	leader      int            // the node that the client believes is the leader
@@ -57,7 +57,7 @@ func (cl *rawClient) id() holdfast.CommandID {
 }
 
 func (cl *rawClient) header() command.Header {
-	return command.Header{ID: cl.id(), Event: cl.world.event}
+	return command.Header{ID: cl.id(), Event: cl.sim.event}
 }
 
 // buyer returns a new buyer, or one of the last five.
@@ -128,7 +128,7 @@ func (cl *rawClient) do(claims ...*pendingCommand) {
 	for _, c := range claims {
 		switch {
 		case c.decided:
-			cl.world.recorder.Add(c.Operation)
+			cl.sim.recorder.Add(c.Operation)
 		case c.maybeCommitted:
 			cl.unresolved = append(cl.unresolved, c)
 		}
@@ -142,22 +142,22 @@ func (cl *rawClient) send(claims []*pendingCommand) {
 		b.Commands = append(b.Commands, c.packed...)
 		b.Priority = b.Priority && c.priority
 		if c.Call == 0 {
-			c.Call = cl.world.now()
+			c.Call = cl.sim.now()
 		}
 	}
-	for tired := cl.world.now() + retryTimeout; cl.world.now() < tired; {
+	for deadline := cl.sim.now() + retryTimeout; cl.sim.now() < deadline; {
 		b.Deadline = time.Time{}
 		if cl.random.IntN(2) == 0 { // otherwise the batch may be committed after the client has given up
 			b.Deadline = time.Now().Add(requestTimeout)
 		}
-		if cl.random.Float64() < cl.world.plan.Load.Duplicates {
+		if cl.random.Float64() < cl.sim.plan.Load.Duplicates {
 			for _, c := range claims {
 				c.maybeCommitted = true
 			}
 			cl.sendDuplicate(b)
 		}
-		r := cl.world.cluster.submitFromClient(cl.leader, b)
-		if r.Err == nil && cl.random.Float64() < cl.world.plan.Load.Loss {
+		r := cl.sim.cluster.submitFromClient(cl.leader, b)
+		if r.Err == nil && cl.random.Float64() < cl.sim.plan.Load.Loss {
 			r.Err = errLost
 		}
 		if r.Err == nil {
@@ -169,7 +169,7 @@ func (cl *rawClient) send(claims []*pendingCommand) {
 			for _, c := range claims {
 				c.maybeCommitted = c.maybeCommitted || !errors.Is(r.Err, errRefused)
 			}
-			if cl.world.cluster.sabotage.FreshIDs {
+			if cl.sim.cluster.sabotage.FreshIDs {
 				cl.replaceIDs(b.Commands)
 			}
 		}
@@ -184,9 +184,9 @@ func (cl *rawClient) sendDuplicate(b node.Batch) {
 		after = time.Duration(cl.random.Int64N(int64(retryTimeout)))
 	}
 	b.Commands = slices.Clone(b.Commands) // replaceIDs changes them
-	cl.world.duplicates.Go(func() {
+	cl.sim.duplicates.Go(func() {
 		time.Sleep(after)
-		cl.world.cluster.Submit(at, b)
+		cl.sim.cluster.Submit(at, b)
 	})
 	if after == 0 {
 		sleepNetworkDelay()
@@ -244,7 +244,7 @@ func (cl *rawClient) applyResults(claims []*pendingCommand, r node.Reply) {
 		var result command.Result
 		var err error
 		if rest, err = command.DecodeResult(rest, &result); err != nil {
-			cl.world.cluster.addError("a result cannot be decoded: %v", err)
+			cl.sim.cluster.addError("a result cannot be decoded: %v", err)
 			return
 		}
 		cl.applyResult(c, &result, at)
@@ -259,18 +259,18 @@ func (cl *rawClient) applyResult(c *pendingCommand, result *command.Result, at h
 	if result.Outcome == holdfast.CommandExpired && c.maybeCommitted {
 		return
 	}
-	c.Return, c.Outcome, c.Repeated, c.LogPosition = cl.world.now(), result.Outcome, result.Repeated, at
+	c.Return, c.Outcome, c.Repeated, c.LogPosition = cl.sim.now(), result.Outcome, result.Repeated, at
 	c.Unavailable, c.Deadline, c.Amount = result.Unavailable, result.Deadline, result.Amount.AmountMinor
 	c.decided = true
 }
 
 // read reads some seats with a strict read. Failed reads are not recorded.
 func (cl *rawClient) read(seats []holdfast.SeatIndex) {
-	o := history.Operation{Client: cl.number, Kind: history.Read, Seats: seats, Call: cl.world.now()}
-	if cl.world.cluster.sabotage.StaleReads != nil {
+	o := history.Operation{Client: cl.number, Kind: history.Read, Seats: seats, Call: cl.sim.now()}
+	if cl.sim.cluster.sabotage.StaleReads != nil {
 		cl.leader = cl.random.IntN(Members)
 	}
-	states, at, err := cl.world.cluster.seats(cl.leader, cl.world.event, false)
+	states, at, err := cl.sim.cluster.seats(cl.leader, cl.sim.event, false)
 	if err != nil {
 		var failure *holdfast.Error
 		errors.As(err, &failure)
@@ -281,6 +281,6 @@ func (cl *rawClient) read(seats []holdfast.SeatIndex) {
 	for _, s := range seats {
 		o.States = append(o.States, holdfast.SeatState(states[s]))
 	}
-	o.Return, o.Outcome, o.LogPosition = cl.world.now(), holdfast.OK, at
-	cl.world.recorder.Add(o)
+	o.Return, o.Outcome, o.LogPosition = cl.sim.now(), holdfast.OK, at
+	cl.sim.recorder.Add(o)
 }

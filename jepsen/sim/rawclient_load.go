@@ -12,7 +12,7 @@ import (
 
 // work runs a client.
 func (cl *rawClient) work(until time.Duration) {
-	for cl.world.now() < until {
+	for cl.sim.now() < until {
 		if len(cl.unresolved) > 0 { // resolved before anything else is sent
 			cl.resolve()
 		}
@@ -22,7 +22,7 @@ func (cl *rawClient) work(until time.Duration) {
 		case n <= 2 && len(cl.recentHolds) > 0:
 			cl.reuseHold()
 		default:
-			cl.holdAndBuy(1 + cl.random.IntN(cl.world.plan.Load.BatchMax))
+			cl.holdAndBuy(1 + cl.random.IntN(cl.sim.plan.Load.BatchMax))
 		}
 		cl.think()
 	}
@@ -30,13 +30,13 @@ func (cl *rawClient) work(until time.Duration) {
 
 // holdAndRelease runs a client that sends commands all the time.
 func (cl *rawClient) holdAndRelease(until time.Duration) {
-	for cl.world.now() < until {
+	for cl.sim.now() < until {
 		h := cl.hold(cl.drawSeats(1))
 		cl.do(h)
 		if h.Outcome == holdfast.OK {
 			cl.do(cl.release(h))
 		}
-		time.Sleep(cl.world.plan.Load.Pulse)
+		time.Sleep(cl.sim.plan.Load.Pulse)
 	}
 	cl.resolve()
 }
@@ -48,8 +48,8 @@ func (cl *rawClient) think() {
 // drawSeats randomly picks at most the given number of seats, adjacent or not.
 func (cl *rawClient) drawSeats(most int) []holdfast.SeatIndex {
 	const width = 40 // size of the contended range of seats
-	load := cl.world.plan.Load
-	first := int(float64(cl.world.now()) / float64(cl.world.plan.Length) * float64(load.Seats-width))
+	load := cl.sim.plan.Load
+	first := int(float64(cl.sim.now()) / float64(cl.sim.plan.Length) * float64(load.Seats-width))
 	from := min(max(first, 0), load.Seats-width)
 	apart, seats := cl.random.IntN(3) == 0, []holdfast.SeatIndex(nil)
 	for next := from + cl.random.IntN(width); len(seats) < most && next < load.Seats; next++ {
@@ -114,7 +114,7 @@ func (cl *rawClient) holdAndBuy(crowd int) {
 
 // sleepUntilDeadline waits until about the deadline of a hold.
 func (cl *rawClient) sleepUntilDeadline(h *pendingCommand) {
-	left := h.LogPosition.Clock.Until(h.Deadline) - (cl.world.now() - h.Return)
+	left := h.LogPosition.Clock.Until(h.Deadline) - (cl.sim.now() - h.Return)
 	time.Sleep(left - 50*time.Millisecond + time.Duration(cl.random.Int64N(int64(100*time.Millisecond))))
 }
 

@@ -165,5 +165,5 @@ func (w *simulation) load(r *Report) {
 }
 
 func (w *simulation) newClient(number int) *rawClient {
-	return &rawClient{world: w, number: number, random: rand.New(rand.NewPCG(w.plan.Seed, 100+uint64(number))), leader: number % Members, clock: w.opened, thinkTime: w.plan.Load.Think}
+	return &rawClient{sim: w, number: number, random: rand.New(rand.NewPCG(w.plan.Seed, 100+uint64(number))), leader: number % Members, clock: w.opened, thinkTime: w.plan.Load.Think}
 }

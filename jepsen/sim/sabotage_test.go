@@ -86,12 +86,12 @@ func isolatePreferred(p *Plan) {
 func readAnyNode(*node.Node) bool { return true }
 
 // readLeader lets a node answer strict reads while it believes that it leads, without asking the other members.
-func readLeader(n *node.Node) bool { return n.Leads(Shard) }
+func readLeader(n *node.Node) bool { return n.IsLeader(Shard) }
 
 // acknowledgeEarly acknowledges commands that a leader has accepted but not committed.
 func acknowledgeEarly(c *Cluster, i int, b node.Batch) node.Reply {
 	l := c.process(i)
-	if l == nil || !l.node.Leads(Shard) {
+	if l == nil || !l.node.IsLeader(Shard) {
 		return c.Submit(i, b)
 	}
 	go c.Submit(i, b)

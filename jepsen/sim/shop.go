@@ -33,7 +33,7 @@ import (
 // shop is the frontends and the payment provider. The frontends are the product's, on the simulated network; the provider
 // is the sandbox. Its webhooks are delayed, duplicated, reordered and lost.
 type shop struct {
-	world     *simulation
+	sim       *simulation
 	provider  *sandbox.Server
 	secret    payment.Secret     // signs webhooks
 	webhooks  *http.Transport    // from the provider to frontends
@@ -56,7 +56,7 @@ const (
 )
 
 func (w *simulation) openShop() (err error) {
-	s := &shop{world: w, secret: payment.Hide("whsec_sandboxsandboxsandbox"), receipts: map[holdfast.HoldID]bool{}, masters: person.RandomMasterKeys(),
+	s := &shop{sim: w, secret: payment.NewSecret("whsec_sandboxsandboxsandbox"), receipts: map[holdfast.HoldID]bool{}, masters: person.RandomMasterKeys(),
 		webhooks: w.cluster.httpTransport(providerHost), visitors: w.cluster.httpTransport(hostName(clientsHost))}
 	cfg := sandbox.Config{
 		Account: providerAccount, Seed: w.plan.Seed, Transport: s.webhooks, LateAfter: 4 * time.Second, RefundAfter: 5 * time.Second, HangFor: 20 * time.Second,
@@ -120,13 +120,13 @@ func (s *shop) forWorkloads() *workload.Shop {
 			}
 			return err
 		},
-		Books: s.charges, Reconcile: s.reconcile,
+		Payments: s.charges, Reconcile: s.reconcile,
 	}
 }
 
 // charges returns the provider's payments.
 func (s *shop) charges() (all []history.Charge, err error) {
-	for _, e := range s.provider.Books() {
+	for _, e := range s.provider.Payments() {
 		key, err := payment.ParseKey(e.Key)
 		if err != nil {
 			return nil, err
@@ -157,7 +157,7 @@ func (s *shop) reconcile(ctx context.Context, event string) (differences []strin
 
 // sendReceipt executes a receipt effect.
 func (s *shop) sendReceipt(_ context.Context, e client.Effect) error {
-	if s.world.cluster.sabotage.SkipReceipts {
+	if s.sim.cluster.sabotage.SkipReceipts {
 		return nil
 	}
 	s.mu.Lock()
@@ -179,7 +179,7 @@ func (s *shop) fail(f Fault) (end func()) {
 			panic(err) // the table names a fault that the sandbox does not have
 		}
 	}
-	set(sandbox.Fault{Do: providerFaults[f.Kind], AfterMs: f.Size.Milliseconds()})
+	set(sandbox.Fault{Kind: providerFaults[f.Kind], AfterMs: f.Size.Milliseconds()})
 	return func() { set() }
 }
 
@@ -200,7 +200,7 @@ func (s *shop) webhook() string {
 // attack keeps many connections to a frontend open. On each it sends a request, which may be incomplete. Closed
 // connections are opened again.
 func (s *shop) attack(host int, request func() string) (end func()) {
-	network, done := s.world.cluster.network.Host(hostName(clientsHost)), make(chan struct{})
+	network, done := s.sim.cluster.network.Host(hostName(clientsHost)), make(chan struct{})
 	over := func() bool {
 		select {
 		case <-done:
@@ -255,7 +255,7 @@ func (f *frontendHost) start() error {
 	if f.down--; f.down > 0 {
 		return nil
 	}
-	cluster := f.shop.world.cluster
+	cluster := f.shop.sim.cluster
 	c, err := cluster.dial(hostName(f.host))
 	if err != nil {
 		return err
@@ -280,7 +280,7 @@ func (f *frontendHost) crash() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.down++
-	f.shop.world.cluster.network.Crash(hostName(f.host))
+	f.shop.sim.cluster.network.Crash(hostName(f.host))
 	if f.kill != nil {
 		f.kill()
 		f.kill, f.payments = nil, nil
@@ -290,7 +290,7 @@ func (f *frontendHost) crash() {
 // serve runs one frontend until ctx ends, with the same parts as holdfast frontend run.
 func (f *frontendHost) serve(ctx context.Context, c *client.Client, network transport.Network) error {
 	s, name := f.shop, hostName(f.host)
-	sabotage, logger := s.world.cluster.sabotage, s.world.cluster.logger
+	sabotage, logger := s.sim.cluster.sabotage, s.sim.cluster.logger
 	secret, publishable := s.provider.Keys()
 	var provider payment.Provider
 	provider, err := stripe.New(stripe.Config{Key: secret, Backend: providerURL, Transport: s.provider.Transport(), WebhookSecrets: []payment.Secret{s.secret}})
@@ -331,7 +331,7 @@ func (f *frontendHost) serve(ctx context.Context, c *client.Client, network tran
 	f.mu.Unlock()
 	err = worker.Run(ctx)
 	if n := worker.Stats().Differences.Load(); n > 0 {
-		s.world.cluster.addError("%s found %d differences between the provider's payments and the orders", name, n)
+		s.sim.cluster.addError("%s found %d differences between the provider's payments and the orders", name, n)
 	}
 	return err
 }

@@ -60,7 +60,7 @@ const (
 
 var frontFaults = []Kind{FrontCrash, FrontCrash, FrontCut, FrontSlow, FrontReset}
 
-var providerFaults = map[Kind]sandbox.Do{ProviderDown: sandbox.Down, ProviderLost: sandbox.DropAfter, ProviderError: sandbox.ErrorAfter,
+var providerFaults = map[Kind]sandbox.FaultKind{ProviderDown: sandbox.Down, ProviderLost: sandbox.DropAfter, ProviderError: sandbox.ErrorAfter,
 	ProviderSlow: sandbox.Slow, ProviderLimit: sandbox.RateLimit, ProviderBusy: sandbox.Busy, HostileSilence: sandbox.Silent}
 
 // drawWorkloads randomly picks the workloads of a plan.
@@ -244,9 +244,9 @@ func (w *simulation) checkWorkloads(r *Report) {
 		if err != nil {
 			r.violation("answers", "%s: %v", one.Name, err)
 		}
-		places, err := w.cluster.log.positions(Shard, h.Final.Position.Index)
+		positions, err := w.cluster.log.positions(Shard, h.Final.Position.Index)
 		for i := range h.Operations {
-			h.Operations[i].Committed = places[h.Operations[i].Command]
+			h.Operations[i].Committed = positions[h.Operations[i].Command]
 		}
 		h.Final.Logged = err == nil && h.Final.Position.Index != 0
 		for _, p := range r.Faults {

@@ -19,8 +19,8 @@ import (
 var boxOffice = Workload{
 	Name: "box-office", Description: "refunds, disputes, the waitlist and changes of the queue, while an event sells out", NeedsShop: true,
 	Start: func(ctx context.Context, e *Env) (Job, error) {
-		house := []command.Row{{Label: "1", First: 1, Seats: uint16(10 + min(e.Length.Seconds(), 1000)), Tier: holdfast.AnyTier}}
-		j, err := startVisits(ctx, e, "box-office", house, func(v *visit) { v.buyOrWait() })
+		seatRows := []command.Row{{Label: "1", First: 1, Seats: uint16(10 + min(e.Length.Seconds(), 1000)), Tier: holdfast.AnyTier}}
+		j, err := startVisits(ctx, e, "box-office", seatRows, func(v *visit) { v.buyOrWait() })
 		if err != nil {
 			return nil, err
 		}

@@ -62,25 +62,25 @@ func (c *organizerLoad) drawHold(w *loadClient) (history.Operation, command.Comm
 		return history.Selection{Count: 1 + w.random.IntN(3), Section: s, Tier: holdfast.AnyTier, General: true}
 	}
 	together := history.Selection{Count: 1 + w.random.IntN(3), Section: circle, Tier: holdfast.AnyTier, Adjacent: w.random.IntN(2) == 0}
-	var wants []history.Selection
+	var selections []history.Selection
 	switch w.random.IntN(6) {
 	case 0: // named seats and general admission
-		wants = []history.Selection{named, general(pit)}
+		selections = []history.Selection{named, general(pit)}
 	case 1:
-		wants = []history.Selection{together, general(hill)}
+		selections = []history.Selection{together, general(hill)}
 	case 2:
-		wants = []history.Selection{general(pit), general(hill)}
+		selections = []history.Selection{general(pit), general(hill)}
 	case 3:
-		wants = []history.Selection{together}
+		selections = []history.Selection{together}
 	default:
 		return history.Operation{Kind: history.Hold, Buyer: buyer, Seats: seats},
 			&command.Hold{Buyer: buyer, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}}}
 	}
 	cmd := &command.Hold{Buyer: buyer}
-	for _, b := range wants {
+	for _, b := range selections {
 		cmd.Selections = append(cmd.Selections, selection(b))
 	}
-	return history.Operation{Kind: history.Hold, Buyer: buyer, Selection: &wants[0], MoreSelections: wants[1:]}, cmd
+	return history.Operation{Kind: history.Hold, Buyer: buyer, Selection: &selections[0], MoreSelections: selections[1:]}, cmd
 }
 
 // drawOther picks the random target of a swap.

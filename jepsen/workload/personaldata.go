@@ -238,7 +238,7 @@ func (j *personalDataJob) Finish(ctx context.Context) (*history.History, error) 
 	if err != nil {
 		return h, errors.Join(err, j.close())
 	}
-	patience, cancel := context.WithTimeout(ctx, eraseTimeout)
+	waitCtx, cancel := context.WithTimeout(ctx, eraseTimeout)
 	defer cancel()
 	var gone []holdfast.HoldID
 	for _, p := range j.persons {
@@ -247,7 +247,7 @@ func (j *personalDataJob) Finish(ctx context.Context) (*history.History, error) 
 		}
 	}
 	if len(gone) > 0 {
-		f, err := j.Client.AwaitErasure(patience, gone)
+		f, err := j.Client.AwaitErasure(waitCtx, gone)
 		if err == nil && !f.Complete() {
 			err = fmt.Errorf("after all faults were healed, not every member completed the erasures within %v: %+v", eraseTimeout, f)
 		}
@@ -260,7 +260,7 @@ func (j *personalDataJob) Finish(ctx context.Context) (*history.History, error) 
 			}
 		}
 	}
-	err = j.awaitSameKeys(patience)
+	err = j.awaitSameKeys(waitCtx)
 	for _, p := range j.persons {
 		j.get(0, p)
 		for name := range j.conns {

@@ -27,8 +27,8 @@ type Shop struct {
 	Beacon    *Beacon           // nil: draws use no beacon and are started by a command
 	// Act changes a payment at the provider, as a bank does.
 	Act func(payment, act string) error
-	// Books returns the provider's payments.
-	Books func() ([]history.Charge, error)
+	// Payments returns the provider's payments.
+	Payments func() ([]history.Charge, error)
 	// Reconcile returns the differences that the product finds between the provider's payments and an event's orders.
 	Reconcile func(ctx context.Context, event string) ([]string, error)
 }
@@ -77,7 +77,7 @@ type visitLoad struct {
 
 // startVisits puts an event with a queue on sale and starts its visitors. Each admitted visitor runs the inside
 // callback.
-func startVisits(ctx context.Context, e *Env, name string, house []command.Row, inside func(*visit)) (*visitLoad, error) {
+func startVisits(ctx context.Context, e *Env, name string, seatRows []command.Row, inside func(*visit)) (*visitLoad, error) {
 	ms := func(d time.Duration) uint32 { return uint32(d / time.Millisecond) }
 	rules := command.QueueRules{Enabled: true, CeilingMax: 40, SessionMs: 20_000, IdleMs: 5000, CallMs: 4000, OfferMs: 3000}
 	j := &visitLoad{http: &http.Client{Transport: e.Shop.Transport, Timeout: 10 * time.Second}, disputed: map[holdfast.OrderID]bool{}}
@@ -93,7 +93,7 @@ func startVisits(ctx context.Context, e *Env, name string, house []command.Row, 
 		Rules:    command.Rules{HoldTTLMs: ms(holdTTL), PayWindowMs: ms(payWindow), SkipCoolDown: true},
 		Queue:    rules,
 		Checkout: command.Checkout{Mode: holdfast.ModeTest, Account: e.Shop.Account},
-		Sections: []command.Section{{Name: "floor", Rows: house}},
+		Sections: []command.Section{{Name: "floor", Rows: seatRows}},
 		Prices:   command.Prices{Types: []command.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{price / 2}}}},
 	})
 	if err != nil {
@@ -158,7 +158,7 @@ func (j *visitLoad) visit(number int, inside func(*visit)) {
 	ctx, cancel := context.WithTimeout(context.Background(), 40*time.Second)
 	defer cancel()
 	v := &visit{visitLoad: j, ctx: ctx, random: rand.New(rand.NewPCG(j.Seed, uint64(j.Round)<<40|uint64(number)<<8|7)),
-		record: history.Visit{Number: number, Place: -1, Began: j.now()}}
+		record: history.Visit{Number: number, QueueNumber: -1, Began: j.now()}}
 	frontends := j.Shop.Frontends
 	if number%2 == 1 {
 		frontends = []string{frontends[1], frontends[0]}
@@ -182,7 +182,7 @@ func (v *visit) retry(f func(context.Context) error) error {
 		cancel()
 		var refused *visitor.APIError
 		temporary := !errors.As(err, &refused) || refused.Status >= 500 || refused.Status == http.StatusTooManyRequests ||
-			refused.Status == http.StatusNotFound && v.record.Place < 0 // the frontend does not know the new event yet
+			refused.Status == http.StatusNotFound && v.record.QueueNumber < 0 // the frontend does not know the new event yet
 		if err == nil || !temporary || v.ctx.Err() != nil || v.over() {
 			if err != nil {
 				v.record.LastAnswer = err.Error()
@@ -205,8 +205,8 @@ func (v *visit) joinAndWait() bool {
 		})
 		return p, err
 	}
-	place, err := poll(v.Join)
-	for err == nil && visitor.IsWaiting(place.State) {
+	entry, err := poll(v.Join)
+	for err == nil && visitor.IsWaiting(entry.State) {
 		if v.over() {
 			return false
 		}
@@ -217,18 +217,18 @@ func (v *visit) joinAndWait() bool {
 		case 1:
 			v.holdTooEarly()
 		}
-		time.Sleep(min(max(time.Duration(place.NextPollMs)*time.Millisecond, 50*time.Millisecond), 500*time.Millisecond))
-		place, err = poll(v.Visitor.QueueEntry)
+		time.Sleep(min(max(time.Duration(entry.NextPollMs)*time.Millisecond, 50*time.Millisecond), 500*time.Millisecond))
+		entry, err = poll(v.Visitor.QueueEntry)
 	}
-	return err == nil && place.State == holdfast.EntryAdmitted.String()
+	return err == nil && entry.State == holdfast.EntryAdmitted.String()
 }
 
 func (v *visit) recordPoll(call time.Duration, p visitor.QueueEntry) {
-	one := history.Poll{Visit: v.record.Number, Call: call, Return: v.now(), Place: int64(p.Number), Position: -1, State: p.State}
+	one := history.Poll{Visit: v.record.Number, Call: call, Return: v.now(), QueueNumber: int64(p.Number), Position: -1, State: p.State}
 	if p.Position != nil {
 		one.Position = int64(*p.Position)
 	}
-	v.record.Place = one.Place
+	v.record.QueueNumber = one.QueueNumber
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.polls = append(v.polls, one)
@@ -290,7 +290,7 @@ func (j *visitLoad) Finish(ctx context.Context) (*history.History, error) {
 	if h.Draw, err = j.drawRecord(ctx); err != nil {
 		return h, err
 	}
-	charges, err := j.Shop.Books()
+	charges, err := j.Shop.Payments()
 	for _, one := range charges {
 		if one.Event == j.event.ID {
 			h.Charges = append(h.Charges, one)

@@ -65,10 +65,10 @@ func (j *watchLoad) Finish(ctx context.Context) (*history.History, error) {
 
 // await waits until every watcher has seen the final revision. A watcher that does not is reported by check.Feeds.
 func (j *watchLoad) await(ctx context.Context, h *history.History) error {
-	patience, cancel := context.WithTimeout(ctx, 15*time.Second)
+	waitCtx, cancel := context.WithTimeout(ctx, 15*time.Second)
 	defer cancel()
 	for _, w := range j.watchers {
-		for w.seenRevision() < h.Final.Revision && patience.Err() == nil {
+		for w.seenRevision() < h.Final.Revision && waitCtx.Err() == nil {
 			time.Sleep(10 * time.Millisecond)
 		}
 	}

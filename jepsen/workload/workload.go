@@ -140,10 +140,10 @@ func open(ctx context.Context, e *Env, name string, spec command.EventSpec) (*ev
 func milliseconds(n uint32) time.Duration { return time.Duration(n) * time.Millisecond }
 
 // layoutOf returns the blocks of adjacent units of an event.
-func layoutOf(spec command.EventSpec) (house history.Layout) {
+func layoutOf(spec command.EventSpec) (layout history.Layout) {
 	first := holdfast.SeatIndex(0)
 	add := func(count int, section int, tier holdfast.TierIndex, general bool) {
-		house = append(house, history.UnitBlock{First: first, Count: count, Section: holdfast.SectionIndex(section), Tier: tier, General: general})
+		layout = append(layout, history.UnitBlock{First: first, Count: count, Section: holdfast.SectionIndex(section), Tier: tier, General: general})
 		first += holdfast.SeatIndex(count)
 	}
 	for i, s := range spec.Sections {
@@ -158,7 +158,7 @@ func layoutOf(spec command.EventSpec) (house history.Layout) {
 			add(int(s.Capacity), i, s.Tier, true)
 		}
 	}
-	return house
+	return layout
 }
 
 // rows returns rows of a hundred seats.

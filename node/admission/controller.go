@@ -12,25 +12,25 @@ import (
 type Inputs struct {
 	Waiting  int // visitors in the queue who have not been called
 	Called   int // C: called, not arrived, and still within their call window
-	Recent   int // subset of Called: called in the last 1/RecentPart of the window
+	Recent   int // subset of Called: called in the last 1/RecentCallDivisor of the window
 	Active   int // A: open sessions
 	Browsing int // A₀: open sessions without a hold
 
 	Free     int // F: units that can be held now
 	Capacity int // all units
 
-	CalledTotal uint64 // called visitors
-	CameTotal   uint64 // sessions opened
-	ComingMs    uint64 // call-to-arrival time, summed over all sessions
-	HeldTotal   uint64 // sessions that got a hold
-	UnitsTotal  uint64 // units of these holds
-	SoldTotal   uint64 // sessions that ended with an order
+	CalledTotal  uint64 // called visitors
+	ArrivedTotal uint64 // sessions opened
+	ArrivalMs    uint64 // call-to-arrival time, summed over all sessions
+	HeldTotal    uint64 // sessions that got a hold
+	UnitsTotal   uint64 // units of these holds
+	SoldTotal    uint64 // sessions that ended with an order
 
-	Busy    float64       // u: utilization of the commit path since the last step, 0 to 1: see Gauge
-	Ceiling int           // the organizer's limit of open sessions
-	RateMax float64       // the organizer's limit of admitted visitors per second; 0: none
-	Orders  float64       // R: orders per second that the payment provider accepts; 0: no limit
-	Window  time.Duration // how long a called visitor has to arrive
+	Busy               float64       // u: utilization of the commit path since the last step, 0 to 1: see Gauge
+	Ceiling            int           // the organizer's limit of open sessions
+	RateMax            float64       // the organizer's limit of admitted visitors per second; 0: none
+	OrdersPerSecondMax float64       // R: orders per second that the payment provider accepts; 0: no limit
+	Window             time.Duration // how long a called visitor has to arrive
 
 	// 90th-percentile latencies at the frontends over the last second; 0 if there were no such requests.
 	HoldLatency, CheckoutLatency time.Duration
@@ -39,8 +39,8 @@ type Inputs struct {
 	Paused bool // the organizer paused the queue, or the event is not on sale
 }
 
-// RecentPart defines Inputs.Recent, which covers the last 1/RecentPart of the call window.
-const RecentPart = 8
+// RecentCallDivisor defines Inputs.Recent, which covers the last 1/RecentCallDivisor of the call window.
+const RecentCallDivisor = 8
 
 // Constants of the controller. docs/admission.md shows the effect of other values.
 const (
@@ -63,22 +63,22 @@ const (
 	floorTarget = 4       // lowest target when requests are slow
 	floorShare  = 1. / 32 // lowest target, as a share of the ceiling, when only the commit path is busy
 
-	fillSeconds    = 4.  // time to close a gap to the target
-	roomSeconds    = 30. // time to close a gap to the ceiling; longer, because visitors who are admitted together also leave together
-	rateSeconds    = 10. // smoothing time constant for rates
-	busySeconds    = 4.  // smoothing time constant for utilization
-	ratioSeconds   = 90. // smoothing time constant for the estimates
-	stepSecondsMax = 2.  // cap on the elapsed time of one step
+	fillSeconds     = 4.  // time to close a gap to the target
+	headroomSeconds = 30. // time to close a gap to the ceiling; longer, because visitors who are admitted together also leave together
+	rateSeconds     = 10. // smoothing time constant for rates
+	busySeconds     = 4.  // smoothing time constant for utilization
+	ratioSeconds    = 90. // smoothing time constant for the estimates
+	stepSecondsMax  = 2.  // cap on the elapsed time of one step
 )
 
 // Priors are the estimates used before any visitor is observed. Each weight says how many observations its prior is
 // worth.
 const (
-	showUpPrior, showUpWeight = 0.9, 5
-	unitsPrior, unitsWeight   = 2.0, 5
-	holdsPrior, holdsWeight   = 0.9, 20
-	ordersPrior, ordersWeight = 0.8, 100
-	comingPrior, comingWeight = 1. / 24, 20 // seconds from the call to the session, as a share of the window
+	showUpPrior, showUpWeight   = 0.9, 5
+	unitsPrior, unitsWeight     = 2.0, 5
+	holdsPrior, holdsWeight     = 0.9, 20
+	ordersPrior, ordersWeight   = 0.8, 100
+	arrivalPrior, arrivalWeight = 1. / 24, 20 // seconds from the call to the session, as a share of the window
 )
 
 // Controller decides how many visitors are called. Its fields are its whole state. The zero value is for a queue that
@@ -97,8 +97,8 @@ type Controller struct {
 	Hold, Checkout Latency
 	Slowness       float64 // s: latency divided by its goal, for holds or checkouts, whichever is worse
 
-	Came, Due      float64 // decaying sums: arrived visitors, and visitors whose time to arrive has passed
-	Coming         float64 // seconds until arrival, summed over Came
+	Arrived, Due   float64 // decaying sums: arrived visitors, and visitors whose time to arrive has passed
+	ArrivalSeconds float64 // seconds until arrival, summed over Arrived
 	Units, Holds   float64 // units, and the holds that contain them
 	Held, Opened   float64 // holds, and the sessions that could have got one
 	Orders, Closed float64 // orders, and the sessions that ended or have a hold
@@ -109,25 +109,25 @@ type Controller struct {
 
 // Estimates describe the behaviour of visitors.
 type Estimates struct {
-	ShowUp float64 // ŝ: share of called visitors who arrive
-	Units  float64 // û: units per hold
-	Holds  float64 // ĥ: holds per session
-	Orders float64 // ĉ: orders per session
-	Coming float64 // E: called visitors who are still expected
-	Delay  float64 // τ: mean seconds from the call to the session
+	ShowUp   float64 // ŝ: share of called visitors who arrive
+	Units    float64 // û: units per hold
+	Holds    float64 // ĥ: holds per session
+	Orders   float64 // ĉ: orders per session
+	Expected float64 // E: called visitors who are still expected
+	Delay    float64 // τ: mean seconds from the call to the session
 }
 
 // Estimates returns the current estimates. Before the first visitor they are the priors.
 func (m *Controller) Estimates() Estimates {
 	e := Estimates{
-		ShowUp: ratio(m.Came, m.Due, showUpPrior, showUpWeight, 0.05, 1),
+		ShowUp: ratio(m.Arrived, m.Due, showUpPrior, showUpWeight, 0.05, 1),
 		Units:  ratio(m.Units, m.Holds, unitsPrior, unitsWeight, 1, 64),
 		Holds:  ratio(m.Held, m.Opened, holdsPrior, holdsWeight, 0.05, 1),
 		Orders: ratio(m.Orders, m.Closed, ordersPrior, ordersWeight, 0.05, 1),
 	}
-	e.Coming = e.ShowUp * m.Pending
+	e.Expected = e.ShowUp * m.Pending
 	window := max(m.Last.Window.Seconds(), 1)
-	e.Delay = ratio(m.Coming, m.Came, window*comingPrior, comingWeight, 0.5, window/4)
+	e.Delay = ratio(m.ArrivalSeconds, m.Arrived, window*arrivalPrior, arrivalWeight, 0.5, window/4)
 	return e
 }
 
@@ -149,17 +149,17 @@ func Resume(f Inputs, left Handover) Controller {
 		return m
 	}
 	// Use the history of all earlier visitors, but cap its weight at resumeWeight visitors.
-	gone, came := float64(f.CalledTotal)-float64(f.Recent), float64(f.CameTotal)
-	scale := min(1, resumeWeight/max(gone, came, 1))
-	m.Came, m.Due, m.Coming = came*scale, max(gone, came)*scale, float64(f.ComingMs)/1000*scale
+	gone, arrived := float64(f.CalledTotal)-float64(f.Recent), float64(f.ArrivedTotal)
+	scale := min(1, resumeWeight/max(gone, arrived, 1))
+	m.Arrived, m.Due, m.ArrivalSeconds = arrived*scale, max(gone, arrived)*scale, float64(f.ArrivalMs)/1000*scale
 	m.Units, m.Holds = float64(f.UnitsTotal)*scale, float64(f.HeldTotal)*scale
-	m.Held, m.Opened = float64(f.HeldTotal)*scale, came*scale
-	m.Orders, m.Closed = float64(f.SoldTotal)*scale, max(came-float64(f.Active), float64(f.SoldTotal))*scale
+	m.Held, m.Opened = float64(f.HeldTotal)*scale, arrived*scale
+	m.Orders, m.Closed = float64(f.SoldTotal)*scale, max(arrived-float64(f.Active), float64(f.SoldTotal))*scale
 
 	// With a constant rate of calls r, Recent contains the visitors of the last eighth of the window who have not
 	// arrived. Of those, r·τ are still expected.
 	e := m.Estimates()
-	window := max(f.Window.Seconds(), 1) / RecentPart
+	window := max(f.Window.Seconds(), 1) / RecentCallDivisor
 	stay := e.ShowUp*e.Delay*(1-math.Exp(-window/e.Delay)) + (1-e.ShowUp)*window
 	m.Pending = float64(f.Recent) / max(stay, 1e-3) * e.Delay
 	if left.Session > 0 { // Little's law
@@ -182,7 +182,7 @@ func (m *Controller) Step(f Inputs, elapsed time.Duration) (count int, why holdf
 	if m.Target == 0 {
 		m.Target = first
 	}
-	early, few := m.Target >= first && f.CameTotal <= startTarget, m.Target <= 2*floorTarget && f.Browsing <= 8*floorTarget
+	early, few := m.Target >= first && f.ArrivedTotal <= startTarget, m.Target <= 2*floorTarget && f.Browsing <= 8*floorTarget
 	m.Slowness = max(m.Hold.slowness(f.HoldLatency, holdAim(f.FastestHold), early, few, dt),
 		m.Checkout.slowness(f.CheckoutLatency, checkoutAim, early, few, dt))
 	m.adjustTarget(&f, e, dt)
@@ -198,23 +198,23 @@ func (m *Controller) updateEstimates(f *Inputs, dt float64) {
 	m.Pending += growth(f.CalledTotal, m.Last.CalledTotal) // the state machine may have called fewer than requested
 	due := m.Pending * (1 - math.Exp(-dt/m.Estimates().Delay))
 	m.Pending -= due
-	came, held := growth(f.CameTotal, m.Last.CameTotal), growth(f.HeldTotal, m.Last.HeldTotal)
+	arrived, held := growth(f.ArrivedTotal, m.Last.ArrivedTotal), growth(f.HeldTotal, m.Last.HeldTotal)
 	units, sold := growth(f.UnitsTotal, m.Last.UnitsTotal), growth(f.SoldTotal, m.Last.SoldTotal)
-	left := max(0, came-float64(f.Browsing-m.Last.Browsing)) // visitors who found seats or gave up
-	ended := max(0, came-float64(f.Active-m.Last.Active))
+	left := max(0, arrived-float64(f.Browsing-m.Last.Browsing)) // visitors who found seats or gave up
+	ended := max(0, arrived-float64(f.Active-m.Last.Active))
 
 	keep := math.Exp(-dt / ratioSeconds)
 	fade := func(sum *float64, add float64) { *sum = *sum*keep + add }
-	fade(&m.Came, came)
+	fade(&m.Arrived, arrived)
 	fade(&m.Due, due)
-	fade(&m.Coming, growth(f.ComingMs, m.Last.ComingMs)/1000)
+	fade(&m.ArrivalSeconds, growth(f.ArrivalMs, m.Last.ArrivalMs)/1000)
 	fade(&m.Units, units)
 	fade(&m.Holds, held)
 	fade(&m.Held, held)
 	fade(&m.Opened, left) // visitors who are still looking may yet get a hold
 	fade(&m.Orders, sold)
 	fade(&m.Closed, ended)
-	m.Due = max(m.Due, m.Came) // only called visitors can arrive
+	m.Due = max(m.Due, m.Arrived) // only called visitors can arrive
 
 	if dt == 0 {
 		return
@@ -222,11 +222,11 @@ func (m *Controller) updateEstimates(f *Inputs, dt float64) {
 	e := m.Estimates()
 	blend := func(rate *float64, now, seconds float64) { *rate += (now - *rate) * (1 - math.Exp(-dt/seconds)) }
 	blend(&m.Busy, f.Busy, busySeconds)
-	blend(&m.Inflow, came/dt, rateSeconds)
+	blend(&m.Inflow, arrived/dt, rateSeconds)
 	blend(&m.Leaving, left/dt, rateSeconds)
 	blend(&m.Ending, ended/dt, rateSeconds)
 	// A session causes about one command to open it, one for a hold, and two for the payment.
-	blend(&m.Work, (came+held+2*sold)/dt/(1+e.Holds+2*e.Orders), rateSeconds)
+	blend(&m.Work, (arrived+held+2*sold)/dt/(1+e.Holds+2*e.Orders), rateSeconds)
 }
 
 func growth(now, before uint64) float64 {
@@ -247,16 +247,16 @@ func (m *Controller) Load() float64 {
 // adjustTarget lowers the target if buyers' requests are slow, or if the commit path is, or will be, too busy. Otherwise
 // it raises the target while it is in use.
 func (m *Controller) adjustTarget(f *Inputs, e Estimates, dt float64) {
-	ceiling, looking, busy := max(1, float64(f.Ceiling)), float64(f.Browsing)+e.Coming, 0.
+	ceiling, browsing, busy := max(1, float64(f.Ceiling)), float64(f.Browsing)+e.Expected, 0.
 	if m.Target > floorShare*ceiling {
 		busy = m.Load() / busyAim
 	}
 	// As in TCP slow start, each fast response raises the target. Latency rises steeply near the limit, so the
 	// increments shrink well before it.
 	// One slow report is enough to stop this growth, because a new leader has no median yet.
-	room := math.Pow(max(1-max(m.Slowness, m.Hold.worst(holdAim(f.FastestHold)), busy), 0), 2)
-	started := m.Target + startGain*room*growth(f.HeldTotal, m.Last.HeldTotal)
-	m.Target = max(m.Target, min(started, startShare*ceiling, looking*(1+startLead*room)))
+	headroom := math.Pow(max(1-max(m.Slowness, m.Hold.worst(holdAim(f.FastestHold)), busy), 0), 2)
+	started := m.Target + startGain*headroom*growth(f.HeldTotal, m.Last.HeldTotal)
+	m.Target = max(m.Target, min(started, startShare*ceiling, browsing*(1+startLead*headroom)))
 
 	g := min(max(math.Pow(max(busy, 1e-3), -0.25), math.Sqrt(shrinkMax)), math.Sqrt(growMax))
 	if m.Slowness > 1 {
@@ -264,7 +264,7 @@ func (m *Controller) adjustTarget(f *Inputs, e Estimates, dt float64) {
 	} else {
 		g = min(g, 1+(growMax-1)*math.Pow(1-m.Slowness, 2))
 	}
-	if g < 1 || looking >= usedShare*m.Target {
+	if g < 1 || browsing >= usedShare*m.Target {
 		m.Target = min(max(m.Target*math.Pow(g, dt), floorTarget), ceiling)
 	}
 }
@@ -285,7 +285,7 @@ func (m *Controller) limitCalls(f *Inputs, e Estimates, dt float64) (int, holdfa
 		m.Carry = 0
 		return 0, holdfast.LimitedBySaturated
 	}
-	looking := float64(f.Browsing) + e.Coming
+	browsing := float64(f.Browsing) + e.Expected
 	allowed, why := math.Inf(1), holdfast.LimitedByTarget
 	bound := func(people float64, by holdfast.LimitedBy) {
 		if people < allowed {
@@ -293,19 +293,19 @@ func (m *Controller) limitCalls(f *Inputs, e Estimates, dt float64) (int, holdfa
 		}
 	}
 	replaced := m.Leaving / max(m.Slowness, 1) // while requests are slow, not every visitor who is done is replaced
-	bound((replaced+(m.Target-looking)/fillSeconds)*dt/e.ShowUp, holdfast.LimitedByTarget)
+	bound((replaced+(m.Target-browsing)/fillSeconds)*dt/e.ShowUp, holdfast.LimitedByTarget)
 	slew := max(slewShare, m.Leaving/float64(f.Browsing+1)) // quick visitors allow a faster ramp-up
 	bound((replaced+slew*m.Target)*dt/e.ShowUp, holdfast.LimitedBySlew)
-	room := float64(f.Ceiling) - float64(f.Active) - e.Coming
-	bound(min(room, (m.Ending+room/roomSeconds)*dt)/e.ShowUp, holdfast.LimitedByCeiling)
-	bound((stockRule(f, e)-looking)/e.ShowUp, holdfast.LimitedByStock)
-	if f.Orders > 0 {
-		bound(f.Orders*dt/(e.ShowUp*e.Orders), holdfast.LimitedByProvider)
+	headroom := float64(f.Ceiling) - float64(f.Active) - e.Expected
+	bound(min(headroom, (m.Ending+headroom/headroomSeconds)*dt)/e.ShowUp, holdfast.LimitedByCeiling)
+	bound((stockRule(f, e)-browsing)/e.ShowUp, holdfast.LimitedByStock)
+	if f.OrdersPerSecondMax > 0 {
+		bound(f.OrdersPerSecondMax*dt/(e.ShowUp*e.Orders), holdfast.LimitedByProvider)
 	}
 	if f.RateMax > 0 {
 		bound(f.RateMax*dt, holdfast.LimitedByRate)
 	}
-	if looking < 0.5 && f.Active < f.Ceiling {
+	if browsing < 0.5 && f.Active < f.Ceiling {
 		allowed = max(allowed, 1/e.ShowUp) // units are free but no visitor is browsing: admit one
 	}
 	m.Carry += max(allowed, 0)

@@ -12,7 +12,7 @@ import (
 func busyQueue() Inputs {
 	return Inputs{
 		Waiting: 10000, Called: 80, Active: 900, Browsing: 300, Free: 5000, Capacity: 20000,
-		CalledTotal: 5000, CameTotal: 4400, ComingMs: 4_400_000, HeldTotal: 4000, UnitsTotal: 8000, SoldTotal: 3000,
+		CalledTotal: 5000, ArrivedTotal: 4400, ArrivalMs: 4_400_000, HeldTotal: 4000, UnitsTotal: 8000, SoldTotal: 3000,
 		Busy: 0.2, Ceiling: 2000, Window: 2 * time.Minute,
 	}
 }
@@ -23,11 +23,11 @@ func busyQueue() Inputs {
 func pace(m *Controller, f *Inputs, seconds int) (called int) {
 	for i := range seconds {
 		count, _ := m.Step(*f, time.Second)
-		came, found, paid := count*9/10, f.Browsing/30, (f.Active-f.Browsing)/60
-		f.CalledTotal, f.CameTotal, f.HeldTotal = f.CalledTotal+uint64(count), f.CameTotal+uint64(came), f.HeldTotal+uint64(found)
-		f.ComingMs += uint64(1000 * came)
+		arrived, found, paid := count*9/10, f.Browsing/30, (f.Active-f.Browsing)/60
+		f.CalledTotal, f.ArrivedTotal, f.HeldTotal = f.CalledTotal+uint64(count), f.ArrivedTotal+uint64(arrived), f.HeldTotal+uint64(found)
+		f.ArrivalMs += uint64(1000 * arrived)
 		f.UnitsTotal, f.SoldTotal = f.UnitsTotal+uint64(2*found), f.SoldTotal+uint64(paid)
-		f.Browsing, f.Active = f.Browsing+came-found, f.Active+came-paid
+		f.Browsing, f.Active = f.Browsing+arrived-found, f.Active+arrived-paid
 		if i >= seconds-10 {
 			called += count
 		}
@@ -44,21 +44,21 @@ func settled(f Inputs) (Controller, Inputs) {
 
 // While no visitor is browsing, each step admits one, even if the target is tiny and 70% of called visitors never
 // arrive.
-func TestSomebodyIsLookingWhileSomethingIsFree(t *testing.T) {
+func TestShopIsNotIdleWhileSeatsAreFree(t *testing.T) {
 	f := Inputs{Waiting: 10000, Free: 1000, Capacity: 1000, Busy: 0.9, Ceiling: 40, Window: 4 * time.Second}
 	m := Resume(f, Handover{Target: 1, Busy: 0.9})
 	const seconds = 60
-	came, owed := 0, 0.0
+	arrived, owed := 0, 0.0
 	for range seconds {
 		count, _ := m.Step(f, time.Second)
 		owed += 0.3 * float64(count) // arrive, look briefly, and leave
 		come := int(owed)
 		owed -= float64(come)
-		f.CalledTotal, f.CameTotal, f.ComingMs = f.CalledTotal+uint64(count), f.CameTotal+uint64(come), f.ComingMs+uint64(500*come)
-		came += come
+		f.CalledTotal, f.ArrivedTotal, f.ArrivalMs = f.CalledTotal+uint64(count), f.ArrivedTotal+uint64(come), f.ArrivalMs+uint64(500*come)
+		arrived += come
 	}
-	if came < seconds*2/3 {
-		t.Errorf("%d visitors arrived in %d s although none was choosing seats", came, seconds)
+	if arrived < seconds*2/3 {
+		t.Errorf("%d visitors arrived in %d s although none was choosing seats", arrived, seconds)
 	}
 }
 
@@ -67,7 +67,7 @@ func step(m Controller, f Inputs, change func(*Inputs)) (int, holdfast.LimitedBy
 	return m.Step(f, time.Second)
 }
 
-func TestWhoIsLetInAndWhyNotMore(t *testing.T) {
+func TestAdmissionCountAndLimitingFactor(t *testing.T) {
 	m, f := settled(busyQueue())
 	for _, c := range []struct {
 		what     string
@@ -83,7 +83,7 @@ func TestWhoIsLetInAndWhyNotMore(t *testing.T) {
 		{"enough visitors look for the remaining stock", func(f *Inputs) { f.Free = 100 }, holdfast.LimitedByStock, 0, 0},
 		{"the ceiling is reached", func(f *Inputs) { f.Active = 2000; f.Browsing = 250 }, holdfast.LimitedByCeiling, 0, 0},
 		{"limit of one admission per second", func(f *Inputs) { f.RateMax = 1; f.Browsing = 250 }, holdfast.LimitedByRate, 1, 1},
-		{"payment provider accepts two orders per second", func(f *Inputs) { f.Orders = 2; f.Browsing = 250 }, holdfast.LimitedByProvider, 1, 4},
+		{"payment provider accepts two orders per second", func(f *Inputs) { f.OrdersPerSecondMax = 2; f.Browsing = 250 }, holdfast.LimitedByProvider, 1, 4},
 		{"the last unit, and no visitor looks for seats", func(f *Inputs) { f.Free, f.Browsing, f.Called = 1, 0, 0 }, holdfast.LimitedByStock, 0, 2},
 	} {
 		count, why := step(m, f, c.change)
@@ -93,8 +93,8 @@ func TestWhoIsLetInAndWhyNotMore(t *testing.T) {
 	}
 }
 
-func TestSomebodyIsCalledWhileAnythingIsFreeAndNobodyLooks(t *testing.T) {
-	f := Inputs{Waiting: 50, Free: 1, Capacity: 1000, Ceiling: 100, Window: 2 * time.Minute, CalledTotal: 900, CameTotal: 800, ComingMs: 4_000_000}
+func TestVisitorIsCalledWhenSeatsAreFreeAndShopIsEmpty(t *testing.T) {
+	f := Inputs{Waiting: 50, Free: 1, Capacity: 1000, Ceiling: 100, Window: 2 * time.Minute, CalledTotal: 900, ArrivedTotal: 800, ArrivalMs: 4_000_000}
 	m := Resume(f, Handover{})
 	called := 0
 	for range 10 {
@@ -106,7 +106,7 @@ func TestSomebodyIsCalledWhileAnythingIsFreeAndNobodyLooks(t *testing.T) {
 	}
 }
 
-func TestASaturatedPathLetsNobodyIn(t *testing.T) {
+func TestSaturatedCommitPathStopsAdmission(t *testing.T) {
 	m, f := settled(busyQueue())
 	target := m.Target
 	f.Busy = 1
@@ -123,7 +123,7 @@ func TestASaturatedPathLetsNobodyIn(t *testing.T) {
 }
 
 // The next leader continues at the same rate, although it only knows the replicated state.
-func TestALeaderThatKnowsTheStateAloneNeitherBurstsNorStalls(t *testing.T) {
+func TestResumedControllerNeitherBurstsNorStalls(t *testing.T) {
 	m, f := settled(busyQueue())
 	before := pace(&m, &f, 10)
 	f.Called, f.Recent = 80, 20
@@ -134,7 +134,7 @@ func TestALeaderThatKnowsTheStateAloneNeitherBurstsNorStalls(t *testing.T) {
 	}
 }
 
-func TestALineThatNobodyWasCalledFromBeginsAtTheFirstTarget(t *testing.T) {
+func TestNewQueueStartsAtInitialTarget(t *testing.T) {
 	f := Inputs{Waiting: 1000, Free: 500, Capacity: 500, Ceiling: 100, Window: time.Minute}
 	m := Resume(f, Handover{})
 	if count, _ := m.Step(f, time.Second); count < 1 || count > 10 || m.Target != startShare*100 {
@@ -145,19 +145,19 @@ func TestALineThatNobodyWasCalledFromBeginsAtTheFirstTarget(t *testing.T) {
 // The controller returns a plausible number for any input.
 func FuzzStep(f *testing.F) {
 	f.Add(uint16(10), uint16(3), uint16(100), uint16(50), uint16(2000), uint16(9000), 0.5, 10.0, int64(time.Second))
-	f.Fuzz(func(t *testing.T, called, looking, active, waiting, ceiling, free uint16, busy, rate float64, elapsed int64) {
+	f.Fuzz(func(t *testing.T, called, browsing, active, waiting, ceiling, free uint16, busy, rate float64, elapsed int64) {
 		if math.IsNaN(busy) || math.IsInf(rate, 0) || math.IsNaN(rate) {
 			return
 		}
-		facts := Inputs{Waiting: int(waiting), Called: int(called), Active: int(active), Browsing: int(looking), Free: int(free), Capacity: int(free) + 100,
-			Busy: min(max(busy, 0), 1), Ceiling: int(ceiling), RateMax: max(rate, 0), Window: 2 * time.Minute, CalledTotal: uint64(called), CameTotal: uint64(active)}
+		facts := Inputs{Waiting: int(waiting), Called: int(called), Active: int(active), Browsing: int(browsing), Free: int(free), Capacity: int(free) + 100,
+			Busy: min(max(busy, 0), 1), Ceiling: int(ceiling), RateMax: max(rate, 0), Window: 2 * time.Minute, CalledTotal: uint64(called), ArrivedTotal: uint64(active)}
 		m := Resume(facts, Handover{})
 		for range 5 {
 			count, why := m.Step(facts, time.Duration(elapsed))
 			if count < 0 || count > facts.Waiting || why.String() == "" {
 				t.Fatalf("%d of %d waiting visitors were called", count, facts.Waiting)
 			}
-			if math.IsNaN(m.Target) || m.Target < 0 || m.Target > math.Max(1, float64(ceiling)) && m.Target > 2*float64(looking)+2*float64(called) {
+			if math.IsNaN(m.Target) || m.Target < 0 || m.Target > math.Max(1, float64(ceiling)) && m.Target > 2*float64(browsing)+2*float64(called) {
 				t.Fatalf("the target is %v with a ceiling of %d", m.Target, ceiling)
 			}
 			facts.CalledTotal += uint64(count)

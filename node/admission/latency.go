@@ -11,10 +11,10 @@ import (
 
 // Report is what one frontend measured for one event in the last second.
 type Report struct {
-	Holds, Checkouts int           // answered requests
-	Hold, Checkout   time.Duration // their 90th percentiles; a checkout includes the call to the payment provider
-	FastestHold      time.Duration // lowest latency of a successful hold since the sale began; 0: not known
-	Orders           float64       // orders per second allowed by the provider's rate limit; 0: unknown
+	Holds, Checkouts   int           // answered requests
+	Hold, Checkout     time.Duration // their 90th percentiles; a checkout includes the call to the payment provider
+	FastestHold        time.Duration // lowest latency of a successful hold since the sale began; 0: not known
+	OrdersPerSecondMax float64       // orders per second allowed by the provider's rate limit; 0: unknown
 }
 
 // Reports has the latest report of each frontend for each event. The zero value is ready to use. It is not safe for
@@ -58,7 +58,7 @@ func (r *Reports) Merged(now time.Duration, event holdfast.EventID) (all Report)
 			all.Holds, hold = all.Holds+one.Holds, hold+float64(one.Hold)*float64(one.Holds)
 			all.Checkouts, checkout = all.Checkouts+one.Checkouts, checkout+float64(one.Checkout)*float64(one.Checkouts)
 			all.FastestHold = max(all.FastestHold, one.FastestHold)
-			all.Orders = LowerLimit(all.Orders, one.Orders)
+			all.OrdersPerSecondMax = LowerLimit(all.OrdersPerSecondMax, one.OrdersPerSecondMax)
 		}
 	}
 	all.Hold, all.Checkout = time.Duration(hold/float64(max(all.Holds, 1))), time.Duration(checkout/float64(max(all.Checkouts, 1)))

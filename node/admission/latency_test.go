@@ -65,13 +65,13 @@ func TestNewLeaderDoesNotRepeatTheSlowStart(t *testing.T) {
 
 func TestReportsAreMergedAndExpire(t *testing.T) {
 	var r Reports
-	r.Add(0, 1, "a", Report{Holds: 30, Hold: 10, Orders: 25})
+	r.Add(0, 1, "a", Report{Holds: 30, Hold: 10, OrdersPerSecondMax: 25})
 	r.Add(time.Second, 1, "b", Report{Holds: 10, Hold: 50, Checkouts: 1, Checkout: 7})
-	r.Add(0, 2, "a", Report{Holds: 1, Hold: 9000, Orders: 1})
-	if got := r.Merged(time.Second, 1); got != (Report{Holds: 40, Hold: 20, Checkouts: 1, Checkout: 7, Orders: 25}) {
+	r.Add(0, 2, "a", Report{Holds: 1, Hold: 9000, OrdersPerSecondMax: 1})
+	if got := r.Merged(time.Second, 1); got != (Report{Holds: 40, Hold: 20, Checkouts: 1, Checkout: 7, OrdersPerSecondMax: 25}) {
 		t.Errorf("%+v", got)
 	}
-	if got := r.Merged(reportLife+1, 1); got.Hold != 50 || got.Orders != 0 {
+	if got := r.Merged(reportLife+1, 1); got.Hold != 50 || got.OrdersPerSecondMax != 0 {
 		t.Errorf("%+v", got)
 	}
 	for i := range 2 * reportsMax {

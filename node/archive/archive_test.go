@@ -100,9 +100,9 @@ func (s *sale) append(t require, a *archive.Archive, from, to int) {
 
 func (s *sale) base(t require, a *archive.Archive, n int) {
 	m := s.machine(n)
-	cut := m.StateView()
-	defer cut.Release()
-	if err := a.WriteCheckpoint(m.Index(), cut); err != nil {
+	view := m.StateView()
+	defer view.Release()
+	if err := a.WriteCheckpoint(m.Index(), view); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -125,7 +125,7 @@ func openArchive(t require, disk disk.Disk, limits archive.Limits) (*archive.Arc
 func (s *sale) check(t testing.TB, r archive.Report, n int) {
 	t.Helper()
 	m := s.machine(n)
-	if cut := m.StateView(); r.Digest != cut.Digest() || r.Index != m.Index() || r.Clock != m.Clock() {
+	if stateView := m.StateView(); r.Digest != stateView.Digest() || r.Index != m.Index() || r.Clock != m.Clock() {
 		t.Errorf("the replay ends at %d with clock %d, want %d and %d, with the same digest", r.Index, r.Clock, m.Index(), m.Clock())
 	}
 	view, _ := m.Event(saleEvent)

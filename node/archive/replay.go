@@ -46,9 +46,9 @@ func (r replayShard) violations() []string { return violationTexts(r.Check()) }
 func (r replayShard) snapshot() []byte     { return snapshotBytes(r.StateView()) }
 
 func (r replayShard) digest() [32]byte {
-	cut := r.StateView()
-	defer cut.Release()
-	return cut.Digest()
+	view := r.StateView()
+	defer view.Release()
+	return view.Digest()
 }
 
 func (r replayShard) sold() (units uint64) {
@@ -65,18 +65,18 @@ func (r replayDirectory) snapshot() []byte     { return snapshotBytes(r.StateVie
 func (r replayDirectory) sold() uint64         { return 0 }
 
 func (r replayDirectory) digest() [32]byte {
-	cut := r.StateView()
-	defer cut.Release()
-	return cut.Digest()
+	view := r.StateView()
+	defer view.Release()
+	return view.Digest()
 }
 
-func snapshotBytes(cut interface {
+func snapshotBytes(view interface {
 	io.WriterTo
 	Release()
 }) []byte {
-	defer cut.Release()
+	defer view.Release()
 	var b bytes.Buffer
-	if _, err := cut.WriteTo(&b); err != nil {
+	if _, err := view.WriteTo(&b); err != nil {
 		panic(err) // a bytes.Buffer never fails
 	}
 	return b.Bytes()

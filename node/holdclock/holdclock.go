@@ -10,27 +10,27 @@ import (
 
 // Clock computes the deltas of one leader from its monotonic clock.
 type Clock struct {
-	stamped time.Duration // the time up to which this leader has advanced the hold clock
+	advancedTo time.Duration // the time up to which this leader has advanced the hold clock
 }
 
 // Start begins a leader epoch. The first delta counts from now, when all entries of earlier terms are applied, so that
 // no time is counted that another leader has already counted.
-func (s *Clock) Start(now time.Duration) { s.stamped = now }
+func (s *Clock) Start(now time.Duration) { s.advancedTo = now }
 
 // Next returns the delta in µs for the next entry. A remainder below a microsecond is left for the following entry.
 func (s *Clock) Next(now time.Duration) uint32 {
 	step := s.Since(now) / time.Microsecond
 	if step > holdfast.ClockDeltaMax/time.Microsecond {
 		step = holdfast.ClockDeltaMax / time.Microsecond // a long pause stops the hold clock instead of expiring holds
-		s.stamped = now
+		s.advancedTo = now
 	} else {
-		s.stamped += step * time.Microsecond
+		s.advancedTo += step * time.Microsecond
 	}
 	return uint32(step)
 }
 
 // Since returns the time since the last delta.
-func (s *Clock) Since(now time.Duration) time.Duration { return max(now-s.stamped, 0) }
+func (s *Clock) Since(now time.Duration) time.Duration { return max(now-s.advancedTo, 0) }
 
 // ValidDelta returns the delta that an entry keeps when it is appended to the log: zero if the term has changed since
 // it was packed. In that case this node lost leadership and won it again, and another leader has counted the same time

@@ -34,7 +34,7 @@ func TestASilencePauses(t *testing.T) {
 	}
 }
 
-func TestAnEntryOfAnotherTermBringsNoTime(t *testing.T) {
+func TestEntryOfAnotherTermHasNoClockDelta(t *testing.T) {
 	if ValidDelta(7, 3, 3) != 7 || ValidDelta(7, 3, 4) != 0 {
 		t.Error("a step counts in another term than its own, or not in its own")
 	}

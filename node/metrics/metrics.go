@@ -192,7 +192,7 @@ func (out scrape) machine(shard string, s node.ShardStatus, n *node.Node) (event
 	out.add(expired, float64(expiredHolds), shard)
 	out.add(effects, float64(stats.Effects), shard, "pending")
 	out.add(effects, float64(stats.DeadLettered), shard, "dead_lettered")
-	out.add(dedup, float64(stats.Remembered)/float64(stats.RememberedMax), shard)
+	out.add(dedup, float64(stats.DedupEntries)/float64(stats.DedupEntriesMax), shard)
 	out.flag(suspended, isSuspended, shard)
 	slices.SortStableFunc(events, func(a, b event) int { return b.Holds - a.Holds })
 	return events[:min(len(events), eventsMax)]
@@ -211,6 +211,6 @@ func (out scrape) event(e event) {
 	}
 	out.add(sessions, float64(e.queue.Sessions), name)
 	out.add(target, float64(e.queue.Target), name)
-	out.add(admitted, float64(e.queue.Totals.Came), name)
+	out.add(admitted, float64(e.queue.Totals.Arrived), name)
 	out.add(limited, 1, name, e.queue.LimitedBy.String())
 }

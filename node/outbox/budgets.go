@@ -19,8 +19,8 @@ type Budgets struct{ accounts map[string]*account }
 const (
 	// AccountsMax limits the accounts. Requests for further accounts must wait.
 	AccountsMax = 64
-	// GrantFor is the time within which a permit must be used.
-	GrantFor = 2 * time.Second
+	// GrantTTL is the time within which a permit must be used.
+	GrantTTL = 2 * time.Second
 	// grantRetry is the retry delay if nothing was granted.
 	grantRetry = 50 * time.Millisecond
 	// limitsValidFor is how long an account's reported rate limits stay valid. If callers report different limits, the
@@ -43,14 +43,14 @@ type PermitRequest struct {
 	Account string         // account at the provider
 	Limits  payment.Limits // rate limits of the account
 	Want    payment.Permits
-	Back    payment.Permits // permits of earlier grants that were not used
+	Unused  payment.Permits // permits of earlier grants that were not used
 	Limited bool            // the provider has refused a call because of its rate limit
 }
 
 // Granted is the answer to a PermitRequest.
 type Granted struct {
 	Permits    payment.Permits
-	For        time.Duration // how long the permits are valid
+	ValidFor   time.Duration // how long the permits are valid
 	RetryAfter time.Duration // retry delay if no permits were granted
 }
 
@@ -62,13 +62,13 @@ func (b *Budgets) Grant(now time.Duration, q PermitRequest) Granted {
 	}
 	a.budget.Refill(now - a.refilledAt)
 	a.refilledAt = now
-	a.budget.GiveBack(q.Back)
+	a.budget.GiveBack(q.Unused)
 	if q.Limited {
 		a.budget.ReportLimited()
 	}
-	g := Granted{Permits: a.budget.Grant(q.Want), For: GrantFor}
+	g := Granted{Permits: a.budget.Grant(q.Want), ValidFor: GrantTTL}
 	if g.Permits == (payment.Permits{}) && q.Want != (payment.Permits{}) {
-		g.For, g.RetryAfter = 0, grantRetry
+		g.ValidFor, g.RetryAfter = 0, grantRetry
 	}
 	return g
 }

@@ -18,10 +18,10 @@ func draw(b *Budgets, from, lasting time.Duration, limits payment.Limits) (got u
 	return got
 }
 
-func TestALeaderGrantsTheRateFromNothing(t *testing.T) {
+func TestNewLeaderStartsWithEmptyBudget(t *testing.T) {
 	var b Budgets
 	first := b.Grant(0, PermitRequest{Account: "acct", Limits: all, Want: payment.Permits{payment.Capturing: 1}})
-	if first.Permits != (payment.Permits{}) || first.RetryAfter <= 0 || first.For != 0 {
+	if first.Permits != (payment.Permits{}) || first.RetryAfter <= 0 || first.ValidFor != 0 {
 		t.Errorf("a new leader granted %+v", first)
 	}
 	if got := draw(&b, 0, 10*time.Second, all); got > 1000 || got < 800 {
@@ -36,7 +36,7 @@ func TestALeaderGrantsTheRateFromNothing(t *testing.T) {
 	}
 }
 
-func TestTheLowestLimitsThatAreToldHold(t *testing.T) {
+func TestLowestReportedLimitsApply(t *testing.T) {
 	low := payment.Limits{ReadsPerSecond: 10, WritesPerSecond: 10, Burst: time.Second}
 	var b Budgets
 	got := uint32(0)
@@ -51,7 +51,7 @@ func TestTheLowestLimitsThatAreToldHold(t *testing.T) {
 	}
 }
 
-func TestWhatIsGivenBackOrRefusedCounts(t *testing.T) {
+func TestUnusedPermitsAndRateLimitsAdjustTheBudget(t *testing.T) {
 	var b Budgets
 	ask := func(at time.Duration, q PermitRequest) uint32 {
 		q.Account, q.Limits, q.Want = "acct", all, payment.Permits{payment.Capturing: 1000}
@@ -61,7 +61,7 @@ func TestWhatIsGivenBackOrRefusedCounts(t *testing.T) {
 	if got := ask(time.Second, PermitRequest{}); got < 80 {
 		t.Fatalf("%d captures were granted in a second", got)
 	}
-	if got := ask(time.Second, PermitRequest{Back: payment.Permits{payment.Capturing: 40}}); got != 40 {
+	if got := ask(time.Second, PermitRequest{Unused: payment.Permits{payment.Capturing: 40}}); got != 40 {
 		t.Errorf("of 40 returned permits %d were granted again", got)
 	}
 	if got := ask(2*time.Second, PermitRequest{Limited: true}); got != 0 {

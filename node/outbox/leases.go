@@ -34,13 +34,13 @@ type latestQuery struct {
 
 // Query requests effects of a shard.
 type Query struct {
-	Worker  string // unique among workers
-	Number  uint64 // increases with each query of a worker
-	Account string // the account that the worker can use; effects for other accounts or modes are skipped
-	Mode    holdfast.PaymentMode
-	Kinds   uint32              // a bit for each holdfast.EffectKind that the worker can execute: 1 << kind
-	Max     int                 // maximum number of additional effects; 0: only end leases
-	Have    []holdfast.EffectID // effects that the worker is still executing; it has finished all others
+	Worker     string // unique among workers
+	Number     uint64 // increases with each query of a worker
+	Account    string // the account that the worker can use; effects for other accounts or modes are skipped
+	Mode       holdfast.PaymentMode
+	Kinds      uint32              // a bit for each holdfast.EffectKind that the worker can execute: 1 << kind
+	Max        int                 // maximum number of additional effects; 0: only end leases
+	InProgress []holdfast.EffectID // effects that the worker is still executing; it has finished all others
 }
 
 // Limits of leases.
@@ -51,34 +51,34 @@ const (
 	LeasesMax = 2048
 	// LeasesPerCallMax limits the effects of one answer.
 	LeasesPerCallMax = 256
-	// LeaseFor is the duration of a lease: longer than the longest call to a provider with one retry, and short enough
+	// LeaseTTL is the duration of a lease: longer than the longest call to a provider with one retry, and short enough
 	// that another worker can take over from a dead one while the buyer is still waiting.
-	LeaseFor = 30 * time.Second
+	LeaseTTL = 30 * time.Second
 
 	// workersMax limits the known workers. Further workers get no effects.
 	workersMax = 1024
 )
 
-// Room returns how many of the wanted effects a worker can get now.
-func (l *Leases) Room(now time.Duration, want int) int {
+// Available returns how many of the wanted effects a worker can get now.
+func (l *Leases) Available(now time.Duration, want int) int {
 	l.sweep(now)
 	return max(min(want, LeasesPerCallMax, LeasesMax-len(l.held)), 0)
 }
 
-// Take leases an effect to the worker, unless another lease on it is valid.
-func (l *Leases) Take(now time.Duration, id holdfast.EffectID, worker string) bool {
+// Acquire leases an effect to the worker, unless another lease on it is valid.
+func (l *Leases) Acquire(now time.Duration, id holdfast.EffectID, worker string) bool {
 	if was, ok := l.held[id]; ok && now < was.until {
 		return false
 	}
 	if l.held == nil {
 		l.held = map[holdfast.EffectID]lease{}
 	}
-	l.held[id] = lease{worker, now + LeaseFor}
+	l.held[id] = lease{worker, now + LeaseTTL}
 	return true
 }
 
-// Keep ends the worker's leases on all effects that it no longer has.
-func (l *Leases) Keep(worker string, have []holdfast.EffectID) {
+// ReleaseFinished ends the worker's leases on all effects that it no longer has.
+func (l *Leases) ReleaseFinished(worker string, have []holdfast.EffectID) {
 	for id, was := range l.held {
 		if was.worker == worker && !slices.Contains(have, id) {
 			delete(l.held, id)
@@ -101,7 +101,7 @@ func (l *Leases) latest(now time.Duration, q Query) bool {
 // Accounts returns the distinct payment accounts of the workers that recently asked for effects.
 func (l *Leases) Accounts(now time.Duration) (all []holdfast.PaymentAccount) {
 	for _, last := range l.workers {
-		if now-last.at < LeaseFor && last.account.Name != "" && !slices.Contains(all, last.account) {
+		if now-last.at < LeaseTTL && last.account.Name != "" && !slices.Contains(all, last.account) {
 			all = append(all, last.account)
 		}
 	}
@@ -114,8 +114,8 @@ func (l *Leases) Accounts(now time.Duration) (all []holdfast.PaymentAccount) {
 // Clear ends all leases after a loss of leadership.
 func (l *Leases) Clear() { *l = Leases{} }
 
-// Out returns the number of leased effects.
-func (l *Leases) Out() int { return len(l.held) }
+// Count returns the number of leased effects.
+func (l *Leases) Count() int { return len(l.held) }
 
 // sweep removes expired leases once a second, to free memory and to make room.
 func (l *Leases) sweep(now time.Duration) {
@@ -129,7 +129,7 @@ func (l *Leases) sweep(now time.Duration) {
 		}
 	}
 	for worker, last := range l.workers {
-		if now-last.at > 2*LeaseFor {
+		if now-last.at > 2*LeaseTTL {
 			delete(l.workers, worker)
 		}
 	}
@@ -147,14 +147,14 @@ func (l *Leases) Due(m *fsm.Machine, now time.Duration, q Query) (given []fsm.Ef
 	if !l.latest(now, q) {
 		return nil
 	}
-	l.Keep(q.Worker, q.Have)
-	room := l.Room(now, q.Max)
+	l.ReleaseFinished(q.Worker, q.InProgress)
+	room := l.Available(now, q.Max)
 	if room == 0 {
 		return nil
 	}
 	m.DueEffects(searchMax, func(e fsm.EffectView) bool {
 		mine := e.Account == q.Account && e.Mode == q.Mode || e.Mode == 0 // mode 0: mail for an event without payments
-		if q.Kinds&(1<<e.Kind) != 0 && mine && l.Take(now, e.ID, q.Worker) {
+		if q.Kinds&(1<<e.Kind) != 0 && mine && l.Acquire(now, e.ID, q.Worker) {
 			given = append(given, e)
 		}
 		return len(given) < room

@@ -8,25 +8,25 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-func TestAnEffectIsOneWorkersUntilItsLeaseEnds(t *testing.T) {
+func TestLeaseIsExclusiveUntilItExpires(t *testing.T) {
 	var l Leases
-	if !l.Take(0, 1, "a") || l.Take(0, 1, "b") || l.Take(LeaseFor-1, 1, "a") {
+	if !l.Acquire(0, 1, "a") || l.Acquire(0, 1, "b") || l.Acquire(LeaseTTL-1, 1, "a") {
 		t.Error("a leased effect was given to a worker again")
 	}
-	if l.Keep("b", nil); l.Take(1, 1, "b") {
+	if l.ReleaseFinished("b", nil); l.Acquire(1, 1, "b") {
 		t.Error("a worker returned the lease of another one")
 	}
-	if !l.Take(LeaseFor, 1, "b") {
+	if !l.Acquire(LeaseTTL, 1, "b") {
 		t.Error("an effect whose lease had expired was not given to a worker")
 	}
-	if l.Keep("a", nil); l.Take(LeaseFor, 1, "a") {
+	if l.ReleaseFinished("a", nil); l.Acquire(LeaseTTL, 1, "a") {
 		t.Error("the first worker returned a lease that now belongs to the second")
 	}
-	l.Take(LeaseFor, 2, "b")
-	if l.Keep("b", []holdfast.EffectID{2}); !l.Take(LeaseFor, 1, "a") || l.Take(LeaseFor, 2, "a") {
+	l.Acquire(LeaseTTL, 2, "b")
+	if l.ReleaseFinished("b", []holdfast.EffectID{2}); !l.Acquire(LeaseTTL, 1, "a") || l.Acquire(LeaseTTL, 2, "a") {
 		t.Error("the effect that was kept was given to another worker, or the one that was returned was not")
 	}
-	if l.Clear(); !l.Take(LeaseFor, 1, "b") {
+	if l.Clear(); !l.Acquire(LeaseTTL, 1, "b") {
 		t.Error("a new leader kept a lease of the old one")
 	}
 }
@@ -34,36 +34,36 @@ func TestAnEffectIsOneWorkersUntilItsLeaseEnds(t *testing.T) {
 func TestLeasesAreBounded(t *testing.T) {
 	var l Leases
 	now, next := time.Duration(0), holdfast.EffectID(0)
-	for l.Room(now, 1000) > 0 {
-		if n := l.Room(now, 1000); n > LeasesPerCallMax {
+	for l.Available(now, 1000) > 0 {
+		if n := l.Available(now, 1000); n > LeasesPerCallMax {
 			t.Fatalf("one call returns %d leases", n)
 		}
-		for range l.Room(now, 1000) {
+		for range l.Available(now, 1000) {
 			next++
-			l.Take(now, next, "a")
+			l.Acquire(now, next, "a")
 		}
 	}
-	if l.Out() != LeasesMax {
-		t.Errorf("%d effects are leased, want %d", l.Out(), LeasesMax)
+	if l.Count() != LeasesMax {
+		t.Errorf("%d effects are leased, want %d", l.Count(), LeasesMax)
 	}
-	if now += LeaseFor; l.Room(now, 3) != 3 || l.Out() != 0 {
-		t.Errorf("after all leases expired there is room for %d, and %d are leased", l.Room(now, 3), l.Out())
+	if now += LeaseTTL; l.Available(now, 3) != 3 || l.Count() != 0 {
+		t.Errorf("after all leases expired there is room for %d, and %d are leased", l.Available(now, 3), l.Count())
 	}
-	if l.Room(now, -1) != 0 {
+	if l.Available(now, -1) != 0 {
 		t.Error("a negative number of leases was granted")
 	}
 }
 
-func TestAQuestionThatWasOvertakenChangesNothing(t *testing.T) {
+func TestOutdatedQueryChangesNothing(t *testing.T) {
 	var l Leases
 	if !l.latest(0, Query{Worker: "a", Number: 5}) || l.latest(0, Query{Worker: "a", Number: 4}) || !l.latest(0, Query{Worker: "b", Number: 1}) {
 		t.Error("an older request was accepted after a newer one")
 	}
-	if l.sweep(3 * LeaseFor); !l.latest(3*LeaseFor, Query{Worker: "a", Number: 1}) {
+	if l.sweep(3 * LeaseTTL); !l.latest(3*LeaseTTL, Query{Worker: "a", Number: 1}) {
 		t.Error("a worker without requests for a long time is still remembered")
 	}
 	for i := range 2 * workersMax {
-		l.latest(3*LeaseFor, Query{Worker: fmt.Sprint(i)})
+		l.latest(3*LeaseTTL, Query{Worker: fmt.Sprint(i)})
 	}
 	if len(l.workers) != workersMax {
 		t.Errorf("%d workers are remembered", len(l.workers))

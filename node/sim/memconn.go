@@ -117,7 +117,7 @@ func (c *conn) read(b []byte) (n int, changed <-chan struct{}, arrival <-chan ti
 	if c.arrival == nil {
 		c.arrival = time.NewTimer(time.Hour)
 	}
-	c.ring()
+	c.armTimer()
 	return 0, c.wait(), c.arrival.C, nil
 }
 
@@ -132,8 +132,8 @@ func (c *conn) ended() bool {
 // cut reports whether the link to this end is cut.
 func (c *conn) cut() bool { return c.network.links[[2]string{c.peer.local, c.local}].Cut }
 
-// ring sets the timer for the next arrival or deadline. The caller holds the lock.
-func (c *conn) ring() {
+// armTimer sets the timer for the next arrival or deadline. The caller holds the lock.
+func (c *conn) armTimer() {
 	if c.arrival == nil {
 		return
 	}
@@ -153,7 +153,7 @@ func (c *conn) Write(b []byte) (n int, err error) {
 	for n = sent; n < len(b) && err == nil; n += sent {
 		if sent == 0 {
 			if !by.IsZero() {
-				late := time.AfterFunc(time.Until(by), c.look)
+				late := time.AfterFunc(time.Until(by), c.wakeWaiters)
 				<-changed
 				late.Stop()
 			} else {
@@ -188,9 +188,9 @@ func (c *conn) write(b []byte) (n int, changed <-chan struct{}, by time.Time, er
 	return n, nil, by, nil
 }
 
-// hurry recomputes the arrival of data in transit after a change of the link. The order stays the same. The caller
+// reschedule recomputes the arrival of data in transit after a change of the link. The order stays the same. The caller
 // holds the lock.
-func (c *conn) hurry() {
+func (c *conn) reschedule() {
 	var before time.Time
 	for i := range c.arriving {
 		s := &c.arriving[i]
@@ -206,8 +206,8 @@ func (c *conn) hurry() {
 	}
 }
 
-// look wakes waiting goroutines.
-func (c *conn) look() {
+// wakeWaiters wakes waiting goroutines.
+func (c *conn) wakeWaiters() {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()
 	c.wake()
@@ -222,7 +222,7 @@ func (c *conn) send(data []byte) {
 	c.peer.arriving = append(c.peer.arriving, s)
 	c.peer.bytes += len(data)
 	if len(c.peer.arriving) == 1 {
-		c.peer.ring()
+		c.peer.armTimer()
 	}
 }
 

@@ -33,26 +33,26 @@ type Disk struct {
 
 // Faults are the current faults of a disk. The zero value is a working disk.
 type Faults struct {
-	SyncTime    time.Duration // duration of every sync
-	SyncJitter  time.Duration // random additional duration
-	WriteError  error         // returned by every write
-	SyncError   error         // returned by every sync; the data is lost in a crash
-	ForgetSyncs bool          // syncs report success without doing anything; real disks must not do this, and tests must notice it
-	TearTails   bool          // in a crash, some unsynced data survives, with a corrupted end
+	SyncTime   time.Duration // duration of every sync
+	SyncJitter time.Duration // random additional duration
+	WriteError error         // returned by every write
+	SyncError  error         // returned by every sync; the data is lost in a crash
+	LoseSyncs  bool          // syncs report success without doing anything; real disks must not do this, and tests must notice it
+	TearTails  bool          // in a crash, some unsynced data survives, with a corrupted end
 }
 
 // Step is an operation on the disk. A crash can happen just before or after it.
 type Step struct {
 	Name string // name of the folder, the file, or the folder of the Raft log
-	Do   Do
+	Op   Op
 	Done bool // the operation has finished
 }
 
-// Do is the kind of a step.
-type Do uint8
+// Op is the kind of a step.
+type Op uint8
 
 const (
-	SyncFile Do = iota + 1
+	SyncFile Op = iota + 1
 	SyncNames
 	Rename
 	Append   // append to a Raft log
@@ -262,20 +262,20 @@ func (m *mount) sync(step Step, f func(d *Disk)) error {
 	if err := m.wait(); err != nil {
 		return err
 	}
-	m.tell(step)
+	m.callHook(step)
 	err := m.locked(func(d *Disk) error {
-		if d.faults.SyncError == nil && !d.faults.ForgetSyncs {
+		if d.faults.SyncError == nil && !d.faults.LoseSyncs {
 			f(d)
 		}
 		return d.faults.SyncError
 	})
 	step.Done = true
-	m.tell(step)
+	m.callHook(step)
 	return err
 }
 
-// tell calls the hook, without the lock.
-func (m *mount) tell(step Step) {
+// callHook calls the hook, without the lock.
+func (m *mount) callHook(step Step) {
 	m.disk.mu.Lock()
 	hook := m.disk.hook
 	m.disk.mu.Unlock()

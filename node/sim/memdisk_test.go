@@ -69,7 +69,7 @@ func TestACrashLosesWhatWasNotSynced(t *testing.T) {
 }
 
 // A directory operation survives a crash only if all earlier ones do.
-func TestNamesAreLostFromTheLastOn(t *testing.T) {
+func TestNewestNameChangesAreLostFirst(t *testing.T) {
 	seen := map[string]bool{}
 	for seed := range uint64(50) {
 		d := sim.NewDisk(seed, 1<<20)
@@ -114,7 +114,7 @@ func TestATornTailKeepsWhatWasSynced(t *testing.T) {
 	}
 }
 
-func TestADiskFailsAsItIsTold(t *testing.T) {
+func TestDiskInjectsConfiguredFaults(t *testing.T) {
 	d := sim.NewDisk(1, 100)
 	dir := openDir(t, d)
 	f, err := dir.Append("f")
@@ -173,10 +173,10 @@ func TestARaftLogIsDurableWhenItAnswers(t *testing.T) {
 	})
 }
 
-// Simulations inject ForgetSyncs and rely on it causing visible data loss.
-func TestAForgottenSyncIsSeen(t *testing.T) {
+// Simulations inject LoseSyncs and rely on it causing visible data loss.
+func TestLostSyncIsDetected(t *testing.T) {
 	d := sim.NewDisk(1, 1<<20)
-	d.SetFaults(sim.Faults{ForgetSyncs: true})
+	d.SetFaults(sim.Faults{LoseSyncs: true})
 	log, err := d.Mount().Raft("a", true)
 	must(t, err)
 	must(t, log.StoreLogs([]*raft.Log{{Index: 1}}))
@@ -219,7 +219,7 @@ func TestAHookCrashesAtAStep(t *testing.T) {
 		must(t, dir.Sync())
 		var found *sim.Disk
 		d.Hook(func(s sim.Step) {
-			if s.Do == sim.SyncFile && s.Done == done && strings.HasSuffix(s.Name, "/f") {
+			if s.Op == sim.SyncFile && s.Done == done && strings.HasSuffix(s.Name, "/f") {
 				found = d.PowerOff()
 			}
 		})
@@ -237,7 +237,7 @@ func TestAHookCrashesAtAStep(t *testing.T) {
 }
 
 // A crash may come after the disk has written a change and before it has answered.
-func TestAChangeThatWasBeingWrittenIsThereWholeOrNot(t *testing.T) {
+func TestInterruptedWriteIsAtomic(t *testing.T) {
 	there := map[int]int{}
 	for seed := range uint64(20) {
 		d := sim.NewDisk(seed, 1<<20)
@@ -246,7 +246,7 @@ func TestAChangeThatWasBeingWrittenIsThereWholeOrNot(t *testing.T) {
 		must(t, err)
 		var found *sim.Disk
 		d.Hook(func(s sim.Step) {
-			if s.Do == sim.Append && !s.Done && found == nil {
+			if s.Op == sim.Append && !s.Done && found == nil {
 				found = d.PowerOff()
 			}
 		})

@@ -109,7 +109,7 @@ func (h *dirHandle) Rename(from, to string) error {
 		})
 		return d.write(0)
 	})
-	h.mount.tell(Step{Name: h.name + "/" + to, Do: Rename, Done: true})
+	h.mount.callHook(Step{Name: h.name + "/" + to, Op: Rename, Done: true})
 	return err
 }
 
@@ -124,7 +124,7 @@ func (h *dirHandle) Remove(name string) error {
 }
 
 func (h *dirHandle) Sync() error {
-	return h.mount.sync(Step{Name: h.name, Do: SyncNames}, func(d *Disk) {
+	return h.mount.sync(Step{Name: h.name, Op: SyncNames}, func(d *Disk) {
 		folder := d.dirs[h.name]
 		folder.durable, folder.journal = maps.Clone(folder.seen), nil
 	})
@@ -179,7 +179,7 @@ func (h *fileHandle) Truncate(size int64) error {
 }
 
 func (h *fileHandle) Sync() error {
-	return h.mount.sync(Step{Name: h.name, Do: SyncFile}, func(*Disk) { h.file.synced = slices.Clip(h.file.data) })
+	return h.mount.sync(Step{Name: h.name, Op: SyncFile}, func(*Disk) { h.file.synced = slices.Clip(h.file.data) })
 }
 
 func (h *fileHandle) Close() error { return nil }

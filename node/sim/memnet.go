@@ -69,7 +69,7 @@ func (n *Network) Set(from, to string, l Link) {
 	delete(n.busy, link)
 	for c := range n.conns {
 		if c.local == to && c.peer.local == from {
-			c.hurry()
+			c.reschedule()
 		}
 	}
 	n.wakeAll()
@@ -86,7 +86,7 @@ func (n *Network) HealAll() {
 	clear(n.links)
 	clear(n.busy)
 	for c := range n.conns {
-		c.hurry()
+		c.reschedule()
 	}
 	n.wakeAll()
 }

@@ -156,7 +156,7 @@ func TestAWriterWaitsForASlowReader(t *testing.T) {
 }
 
 // Data queues behind earlier data on the same link, including data from other connections.
-func TestANarrowLinkTakesItsTime(t *testing.T) {
+func TestBandwidthLimitDelaysData(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := sim.NewNetwork(1)
 		a, b := connect(t, n)
@@ -205,7 +205,7 @@ func TestAWriterLearnsOfTheEndWhenTheReaderDoes(t *testing.T) {
 	})
 }
 
-func TestWhatWaitsForANarrowLinkIsThereWhenItIsWide(t *testing.T) {
+func TestQueuedDataArrivesWhenBandwidthLimitEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := sim.NewNetwork(1)
 		a, b := connect(t, n)

@@ -74,7 +74,7 @@ type raftHandle struct {
 }
 
 // change makes one durable change. Like a transaction of bbolt, it survives a crash completely or not at all.
-func (h *raftHandle) change(what Do, bytes int, do func(*raftState)) error {
+func (h *raftHandle) change(what Op, bytes int, do func(*raftState)) error {
 	<-h.log.writing
 	defer func() { h.log.writing <- struct{}{} }()
 	err := h.mount.locked(func(d *Disk) error {
@@ -89,7 +89,7 @@ func (h *raftHandle) change(what Do, bytes int, do func(*raftState)) error {
 		return err
 	}
 	defer func() { _ = h.mount.locked(func(*Disk) error { h.log.pending = nil; return nil }) }() // the error of a crashed process does not matter
-	return h.mount.sync(Step{Name: h.name, Do: what}, func(*Disk) { do(h.log.durable) })
+	return h.mount.sync(Step{Name: h.name, Op: what}, func(*Disk) { do(h.log.durable) })
 }
 
 func (h *raftHandle) read(do func(*raftState) error) error {

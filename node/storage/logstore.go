@@ -15,7 +15,7 @@ import (
 // logStore wraps the log of a shard. It stops the node at the first error, verifies the checksums of entries that are
 // read, and truncates in small steps.
 type logStore struct {
-	under    disk.RaftStore
+	inner    disk.RaftStore
 	failStop *disk.FailStop
 	commits  atomic.Uint64 // changes on disk since the log was opened
 
@@ -27,8 +27,8 @@ type logStore struct {
 // entries at once delayed appends by 14 to 49 ms, whereas removing 64 takes well under 1 ms.
 const deleteBatch = 64
 
-func (s *logStore) FirstIndex() (uint64, error) { return s.index(s.under.FirstIndex) }
-func (s *logStore) LastIndex() (uint64, error)  { return s.index(s.under.LastIndex) }
+func (s *logStore) FirstIndex() (uint64, error) { return s.index(s.inner.FirstIndex) }
+func (s *logStore) LastIndex() (uint64, error)  { return s.index(s.inner.LastIndex) }
 
 func (s *logStore) index(read func() (uint64, error)) (i uint64, err error) {
 	err = s.failStop.Run(func() error { i, err = read(); return err })
@@ -39,7 +39,7 @@ func (s *logStore) index(read func() (uint64, error)) (i uint64, err error) {
 // disk would otherwise be replicated and halt the shard everywhere; here it stops only the node with the bad disk.
 // Reading is still allowed after a write error, because the Raft library panics when a committed entry cannot be read.
 func (s *logStore) GetLog(index uint64, out *raft.Log) error {
-	err := s.under.GetLog(index, out)
+	err := s.inner.GetLog(index, out)
 	if errors.Is(err, raft.ErrLogNotFound) {
 		return err // normal: a leader that has truncated the entry sends a snapshot instead
 	}
@@ -60,15 +60,15 @@ func (s *logStore) StoreLog(entry *raft.Log) error { return s.StoreLogs([]*raft.
 // StoreLogs returns when the entries are durable.
 func (s *logStore) StoreLogs(entries []*raft.Log) error {
 	return s.watchdog.watch(func() error {
-		return s.commit("append to the log", func() error { return s.under.StoreLogs(entries) })
+		return s.commit("append to the log", func() error { return s.inner.StoreLogs(entries) })
 	})
 }
 
 // DeleteRange removes the entries first to last in small steps, so that appends can run in between. The head of a log
 // is removed in ascending order, with pauses, and the tail in descending order, so that a crash never leaves a gap.
 func (s *logStore) DeleteRange(first, last uint64) error {
-	if _, atOnce := s.under.(interface{ DeletesAtOnce() }); atOnce {
-		return s.commit("truncate the log", func() error { return s.under.DeleteRange(first, last) })
+	if _, atOnce := s.inner.(interface{ DeletesAtOnce() }); atOnce {
+		return s.commit("truncate the log", func() error { return s.inner.DeleteRange(first, last) })
 	}
 	end, err := s.LastIndex()
 	if err != nil {
@@ -83,7 +83,7 @@ func (s *logStore) DeleteRange(first, last uint64) error {
 		} else {
 			first = to + 1
 		}
-		if err := s.commit("truncate the log", func() error { return s.under.DeleteRange(from, to) }); err != nil {
+		if err := s.commit("truncate the log", func() error { return s.inner.DeleteRange(from, to) }); err != nil {
 			return err
 		}
 		if !tail {

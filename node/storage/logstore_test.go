@@ -19,14 +19,14 @@ import (
 	"github.com/holdfast-db/holdfast/node/storage"
 )
 
-// leave closes c at the end of the test, and ignores the error that a crashed or failed store may return.
-func leave[C io.Closer](t interface{ Cleanup(func()) }, c C) C {
+// closeAtEnd closes c at the end of the test, and ignores the error that a crashed or failed store may return.
+func closeAtEnd[C io.Closer](t interface{ Cleanup(func()) }, c C) C {
 	t.Cleanup(func() { _ = c.Close() })
 	return c
 }
 
-// doubt opens a Store on a disk that is expected to fail. The error that stops the storage is sent to stopped.
-func doubt(t testing.TB, disk disk.Disk) (s *storage.Store, stopped chan error) {
+// openFailing opens a Store on a disk that is expected to fail. The error that stops the storage is sent to stopped.
+func openFailing(t testing.TB, disk disk.Disk) (s *storage.Store, stopped chan error) {
 	t.Helper()
 	stopped = make(chan error, 2)
 	s, err := storage.Open(storage.Config{
@@ -34,14 +34,14 @@ func doubt(t testing.TB, disk disk.Disk) (s *storage.Store, stopped chan error) 
 		Fatal: func(err error) { stopped <- err },
 	})
 	must(t, err)
-	return leave(t, s), stopped
+	return closeAtEnd(t, s), stopped
 }
 
 // After a failed sync, Linux drops the unwritten data and reports success for the next sync.
 func TestFirstWriteErrorStopsAllStores(t *testing.T) {
 	disk := sim.NewDisk(1, 1<<32)
-	s, stopped := doubt(t, disk.Mount())
-	one := leave(t, openShard(t, s, 1))
+	s, stopped := openFailing(t, disk.Mount())
+	one := closeAtEnd(t, openShard(t, s, 1))
 	must(t, one.Log.StoreLogs(entries(1, 3)))
 
 	disk.SetFaults(sim.Faults{SyncError: syscall.EIO})
@@ -91,8 +91,8 @@ func TestVoteIsSavedAtomically(t *testing.T) {
 		}
 		return term, string(candidate)
 	}
-	s, _ := doubt(t, disk.Mount())
-	stable := leave(t, openShard(t, s, 1)).Stable
+	s, _ := openFailing(t, disk.Mount())
+	stable := closeAtEnd(t, openShard(t, s, 1)).Stable
 	if term, candidate := vote(stable); term != 0 || candidate != "" {
 		t.Errorf("before any vote: %d %q", term, candidate)
 	}
@@ -100,8 +100,8 @@ func TestVoteIsSavedAtomically(t *testing.T) {
 	must(t, stable.Set([]byte("LastVoteCand"), []byte("a:1")))
 	must(t, stable.SetUint64([]byte("LastVoteTerm"), 6))
 
-	s, _ = doubt(t, disk.Mount())
-	stable = leave(t, openShard(t, s, 1)).Stable
+	s, _ = openFailing(t, disk.Mount())
+	stable = closeAtEnd(t, openShard(t, s, 1)).Stable
 	if term, candidate := vote(stable); term != 5 || candidate != "a:1" {
 		t.Errorf("after the crash the saved vote is of term %d for %q, want 5 for a:1", term, candidate)
 	}
@@ -154,11 +154,11 @@ func TestCrashDuringTruncationLeavesNoGap(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			out, err := leave(t, s).OpenShard(1)
+			out, err := closeAtEnd(t, s).OpenShard(1)
 			if err != nil {
 				t.Fatal(err)
 			}
-			return leave(t, out)
+			return closeAtEnd(t, out)
 		}
 		log := open(broken).Log
 		if err := log.StoreLogs(entries(1, last)); err != nil {
@@ -183,13 +183,13 @@ func TestCrashDuringTruncationLeavesNoGap(t *testing.T) {
 
 func TestDamagedEntryStopsTheNode(t *testing.T) {
 	disk := sim.NewDisk(1, 1<<32)
-	s, stopped := doubt(t, disk.Mount())
+	s, stopped := openFailing(t, disk.Mount())
 	bad := entry(2, 1)
 	bad.Data[5] ^= 1
-	must(t, leave(t, openShard(t, s, 1)).Log.StoreLogs([]*raft.Log{entry(1, 1), bad}))
+	must(t, closeAtEnd(t, openShard(t, s, 1)).Log.StoreLogs([]*raft.Log{entry(1, 1), bad}))
 
-	s, stopped = doubt(t, disk.Mount())
-	log := leave(t, openShard(t, s, 1)).Log
+	s, stopped = openFailing(t, disk.Mount())
+	log := closeAtEnd(t, openShard(t, s, 1)).Log
 	var e raft.Log
 	must(t, log.GetLog(1, &e))
 	if err := log.GetLog(2, &e); err == nil || !strings.Contains(err.Error(), "entry 2") {
@@ -292,8 +292,8 @@ func TestSnapshotsComeBack(t *testing.T) {
 
 func TestDamagedSnapshotIsRefused(t *testing.T) {
 	disk := sim.NewDisk(1, 1<<32)
-	s, _ := doubt(t, disk.Mount())
-	one := leave(t, openShard(t, s, 1))
+	s, _ := openFailing(t, disk.Mount())
+	one := closeAtEnd(t, openShard(t, s, 1))
 	sink, err := one.Snapshots.Create(1, 10, 2, raft.Configuration{}, 7, nil)
 	must(t, err)
 	fmt.Fprint(sink, strings.Repeat("state ", 1000))
@@ -307,14 +307,14 @@ func TestDamagedSnapshotIsRefused(t *testing.T) {
 func TestAcknowledgedSnapshotSurvivesCrash(t *testing.T) {
 	disk := sim.NewDisk(3, 1<<32)
 	disk.SetFaults(sim.Faults{TearTails: true})
-	s, _ := doubt(t, disk.Mount())
-	one := leave(t, openShard(t, s, 1))
+	s, _ := openFailing(t, disk.Mount())
+	one := closeAtEnd(t, openShard(t, s, 1))
 	sink, err := one.Snapshots.Create(1, 10, 2, raft.Configuration{}, 7, nil)
 	must(t, err)
 	fmt.Fprint(sink, strings.Repeat("state ", 1000))
 	must(t, sink.Close())
-	s, _ = doubt(t, disk.Mount())
-	list, err := leave(t, openShard(t, s, 1)).Snapshots.List()
+	s, _ = openFailing(t, disk.Mount())
+	list, err := closeAtEnd(t, openShard(t, s, 1)).Snapshots.List()
 	if must(t, err); len(list) != 1 {
 		t.Errorf("%d snapshots were listed, want 1", len(list))
 	}

@@ -17,7 +17,7 @@ import (
 // comparing the logs (hashicorp/raft#661). stableStore delays the term until the candidate is known and saves both in
 // one transaction. The vote is only answered after that, so the delay is safe.
 type stableStore struct {
-	under disk.RaftStore
+	inner disk.RaftStore
 	log   *logStore // counts changes and stops the node at the first error
 
 	// votedTerm is the delayed term of a vote. The Raft library saves votes from one goroutine.
@@ -49,11 +49,11 @@ func (s *stableStore) SetUint64(key []byte, value uint64) error {
 		s.votedTerm, s.termPending = value, true
 		return s.log.failStop.Failed()
 	}
-	return s.log.commit("save "+string(key), func() error { return s.under.SetUint64(key, value) })
+	return s.log.commit("save "+string(key), func() error { return s.inner.SetUint64(key, value) })
 }
 
 func (s *stableStore) set(key, value []byte) error {
-	return s.log.commit("save "+string(key), func() error { return s.under.Set(key, value) })
+	return s.log.commit("save "+string(key), func() error { return s.inner.Set(key, value) })
 }
 
 func (s *stableStore) Get(key []byte) ([]byte, error) {
@@ -62,7 +62,7 @@ func (s *stableStore) Get(key []byte) ([]byte, error) {
 		return candidate, err
 	}
 	var value []byte
-	err := s.read(func() (err error) { value, err = s.under.Get(key); return err })
+	err := s.read(func() (err error) { value, err = s.inner.Get(key); return err })
 	return value, err
 }
 
@@ -72,14 +72,14 @@ func (s *stableStore) GetUint64(key []byte) (uint64, error) {
 		return term, err
 	}
 	var value uint64
-	err := s.read(func() (err error) { value, err = s.under.GetUint64(key); return err })
+	err := s.read(func() (err error) { value, err = s.inner.GetUint64(key); return err })
 	return value, err
 }
 
 // vote returns the last complete vote.
 func (s *stableStore) vote() (term uint64, candidate []byte, err error) {
 	var value []byte
-	err = s.read(func() (err error) { value, err = s.under.Get(keyVote); return err })
+	err = s.read(func() (err error) { value, err = s.inner.Get(keyVote); return err })
 	if err != nil {
 		return 0, nil, err
 	}

@@ -157,9 +157,9 @@ func (s *Store) openFiles(shard holdfast.ShardID, under disk.RaftStore) (*Shard,
 	if err != nil {
 		return nil, err
 	}
-	guarded := &logStore{under: under, failStop: s.failStop, throttled: func() bool { return false }}
+	guarded := &logStore{inner: under, failStop: s.failStop, throttled: func() bool { return false }}
 	return &Shard{
-		Log: newLogCache(guarded), Stable: &stableStore{under: under, log: guarded}, Snapshots: snapshots, Archive: archive,
+		Log: newLogCache(guarded), Stable: &stableStore{inner: under, log: guarded}, Snapshots: snapshots, Archive: archive,
 		log: guarded, raft: under,
 	}, nil
 }

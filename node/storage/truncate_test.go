@@ -34,7 +34,7 @@ func TestTruncatingTheHeadIsThrottled(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s := &logStore{under: slowLog{last: c.last}, failStop: &disk.FailStop{}, throttled: func() bool { return c.unhurried }}
+				s := &logStore{inner: slowLog{last: c.last}, failStop: &disk.FailStop{}, throttled: func() bool { return c.unhurried }}
 				began := time.Now()
 				if err := s.DeleteRange(1, steps*deleteBatch); err != nil {
 					t.Fatal(err)

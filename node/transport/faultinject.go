@@ -6,19 +6,19 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// assumedAfter is how long assume waits for an answer.
-const assumedAfter = 50 * time.Millisecond
+// assumeAckAfter is how long assume waits for an answer.
+const assumeAckAfter = 50 * time.Millisecond
 
-// assume is an injected fault: it sends entries to a follower, and reports success if the follower does not answer in
-// time.
-func assume(t *RaftTransport, id raft.ServerID, at raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+// assumeAck is an injected fault: it sends entries to a follower, and reports success if the follower does not answer
+// in time.
+func assumeAck(t *RaftTransport, id raft.ServerID, at raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	sent, got, answered := *args, raft.AppendEntriesResponse{}, make(chan error, 1)
 	go func() { answered <- t.NetworkTransport.AppendEntries(id, t.dialAddress(id, at), &sent, &got) }()
 	select {
 	case err := <-answered:
 		*resp = got
 		return err
-	case <-time.After(assumedAfter):
+	case <-time.After(assumeAckAfter):
 		*resp = raft.AppendEntriesResponse{Term: args.Term, LastLog: args.PrevLogEntry + uint64(len(args.Entries)), Success: true}
 		return nil
 	}

@@ -15,10 +15,10 @@ type FollowerAcks struct {
 }
 
 type followerAck struct {
-	sent     time.Time     // when the last append with entries was sent
-	took     time.Duration // time until that append was acknowledged
-	lastFlow time.Time     // when the last append was acknowledged, with or without entries
-	lastLog  uint64        // the follower's last log index as of lastFlow
+	sent       time.Time     // when the last append with entries was sent
+	took       time.Duration // time until that append was acknowledged
+	lastAck    time.Time     // when the last append was acknowledged, with or without entries
+	matchIndex uint64        // the follower's last log index as of lastAck
 }
 
 // record notes the answer to an append. It ignores heartbeats, which neither wait for entries nor reach the disk.
@@ -33,9 +33,9 @@ func (a *FollowerAcks) record(id raft.ServerID, sent time.Time, args *raft.Appen
 		a.last = map[raft.ServerID]followerAck{}
 	}
 	one := a.last[id]
-	one.lastLog = max(one.lastLog, resp.LastLog)
-	if one.lastFlow = time.Now(); len(args.Entries) > 0 {
-		one.sent, one.took = sent, one.lastFlow.Sub(sent)
+	one.matchIndex = max(one.matchIndex, resp.LastLog)
+	if one.lastAck = time.Now(); len(args.Entries) > 0 {
+		one.sent, one.took = sent, one.lastAck.Sub(sent)
 	}
 	a.last[id] = one
 }
@@ -48,18 +48,18 @@ func (a *FollowerAcks) LastAppend(id raft.ServerID) (sent time.Time, took time.D
 	return a.last[id].sent, a.last[id].took
 }
 
-// LastLog returns the index of the last log entry that a follower has acknowledged; 0 if it never did.
-func (a *FollowerAcks) LastLog(id raft.ServerID) uint64 {
+// MatchIndex returns the index of the last log entry that a follower has acknowledged; 0 if it never did.
+func (a *FollowerAcks) MatchIndex(id raft.ServerID) uint64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.last[id].lastLog
+	return a.last[id].matchIndex
 }
 
-// LastFlow returns when a follower last acknowledged an append; the zero time if it never did.
-func (a *FollowerAcks) LastFlow(id raft.ServerID) time.Time {
+// LastAck returns when a follower last acknowledged an append; the zero time if it never did.
+func (a *FollowerAcks) LastAck(id raft.ServerID) time.Time {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.last[id].lastFlow
+	return a.last[id].lastAck
 }
 
 // Fastest returns the shortest duration of an append with entries; 0 if there was none.

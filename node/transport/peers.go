@@ -51,8 +51,8 @@ type peerEntry struct {
 const (
 	// peersMax limits the table, so that a peer cannot fill it.
 	peersMax = 64
-	// forgetAfter is how long a learned peer may be silent until it is forgotten. It may have moved to another address.
-	forgetAfter = 10 * time.Minute
+	// evictAfter is how long a learned peer may be silent until it is forgotten. It may have moved to another address.
+	evictAfter = 10 * time.Minute
 )
 
 // NewPeers starts to poll all addresses except the node's own.
@@ -107,7 +107,7 @@ func (p *Peers) poll(address string) {
 		}
 		if err != nil {
 			p.log.Debug("a peer does not answer", "address", address, "error", err)
-			if p.forget(address) {
+			if p.evict(address) {
 				return
 			}
 		} else {
@@ -124,12 +124,12 @@ func (p *Peers) poll(address string) {
 	}
 }
 
-// forget removes a learned peer that has been silent for forgetAfter, and reports whether it did.
-func (p *Peers) forget(address string) bool {
+// evict removes a learned peer that has been silent for evictAfter, and reports whether it did.
+func (p *Peers) evict(address string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	e := p.table[address]
-	if !e.learned || p.clock.Monotonic()-e.answeredAt < forgetAfter {
+	if !e.learned || p.clock.Monotonic()-e.answeredAt < evictAfter {
 		return false
 	}
 	delete(p.table, address)

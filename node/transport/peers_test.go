@@ -114,8 +114,8 @@ func TestSkewIsMeasuredAgainstTheMedian(t *testing.T) {
 				if got := a.peers.Skew(); (got - want[i]).Abs() > 50*time.Millisecond {
 					t.Errorf("the skew of n%d is %v, want %v", i+1, got, want[i])
 				}
-				if doubt := a.peers.ClockSkewError(); (doubt != nil) != (want[i].Abs() > 500*time.Millisecond) {
-					t.Errorf("with a skew of %v n%d says: %v", want[i], i+1, doubt)
+				if skewErr := a.peers.ClockSkewError(); (skewErr != nil) != (want[i].Abs() > 500*time.Millisecond) {
+					t.Errorf("with a skew of %v n%d says: %v", want[i], i+1, skewErr)
 				}
 			}
 		}

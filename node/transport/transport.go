@@ -336,7 +336,7 @@ func (t *RaftTransport) AppendEntriesPipeline(id raft.ServerID, at raft.ServerAd
 
 func (t *RaftTransport) AppendEntries(id raft.ServerID, at raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	if faultinject.Active(faultinject.MinorityWrite) {
-		return assume(t, id, at, args, resp)
+		return assumeAck(t, id, at, args, resp)
 	}
 	if t.Muted() {
 		return errMuted

@@ -26,12 +26,12 @@ import (
 
 // member is the storage and transport of one node with Raft groups, in a synctest bubble.
 type member struct {
-	t       *testing.T
-	name    string
-	disk    *sim.Disk
-	network *sim.Network
-	log     *logBook
-	doubt   atomic.Bool // when set, the member cannot stand for election
+	t           *testing.T
+	name        string
+	disk        *sim.Disk
+	network     *sim.Network
+	log         *logBook
+	clockSkewed atomic.Bool // when set, the member cannot stand for election
 
 	storage *storage.Store
 	mux     *transport.Mux
@@ -132,7 +132,7 @@ func (m *member) startGroup(shard holdfast.ShardID) {
 }
 
 func (m *member) veto() error {
-	if m.doubt.Load() {
+	if m.clockSkewed.Load() {
 		return errors.New("the clock is in doubt")
 	}
 	return nil
@@ -343,24 +343,24 @@ func TestNodeWithWrongClockIsNotElected(t *testing.T) {
 		network, members := newCluster(t, 1)
 		l := leader(t, members, 1)
 		time.Sleep(time.Second) // let the leader's first entry reach all members, so that any of them can be elected
-		doubtful := members[0]
-		if doubtful == l {
-			doubtful = members[1]
+		skewed := members[0]
+		if skewed == l {
+			skewed = members[1]
 		}
-		doubtful.doubt.Store(true)
-		var sound *member
+		skewed.clockSkewed.Store(true)
+		var healthy *member
 		for _, m := range members {
-			if m != l && m != doubtful {
-				sound = m
+			if m != l && m != skewed {
+				healthy = m
 			}
 		}
 		// Wait until this member has the leader's first entry. Without it, the member could not win an election.
-		for sound.groups[1].LastIndex() < l.groups[1].LastIndex() {
+		for healthy.groups[1].LastIndex() < l.groups[1].LastIndex() {
 			time.Sleep(10 * time.Millisecond)
 		}
-		network.Cut(l.name, sound.name)
-		network.Cut(l.name, doubtful.name)
-		if now := leader(t, []*member{sound, doubtful}, 1); now != sound {
+		network.Cut(l.name, healthy.name)
+		network.Cut(l.name, skewed.name)
+		if now := leader(t, []*member{healthy, skewed}, 1); now != healthy {
 			t.Errorf("%s was elected", now.name)
 		}
 		network.HealAll()

@@ -36,9 +36,9 @@ func parseSchema(text string) *schema {
 	return s
 }
 
-// knows reports whether all enumerations in a command, its kind included, have known values, and all unknown fields are
-// empty.
-func (s *schema) knows(cmd any) bool {
+// supports reports whether all enumerations in a command, its kind included, have known values, and all unknown fields
+// are empty.
+func (s *schema) supports(cmd any) bool {
 	v := reflect.ValueOf(cmd)
 	c, ok := s.checks.Load(v.Type())
 	if !ok {

@@ -52,7 +52,7 @@ func Withhold(commands []byte) (allowed []byte, withheld []int, err error) {
 		if err != nil {
 			return nil, nil, err
 		}
-		if previous.knows(cmd) {
+		if previous.supports(cmd) {
 			allowed = append(allowed, commands[:len(commands)-len(rest)]...)
 		} else {
 			allowed, withheld = append(allowed, placeholder...), append(withheld, i)

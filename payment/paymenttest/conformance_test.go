@@ -18,7 +18,7 @@ import (
 
 // The suite runs over HTTP on loopback, as in production.
 func TestSandbox(t *testing.T) {
-	paymenttest.Run(t, func(t *testing.T) paymenttest.Bench {
+	paymenttest.Run(t, func(t *testing.T) paymenttest.Fixture {
 		s := startSandbox(t, sandbox.Config{})
 		web := httptest.NewServer(s.Handler())
 		t.Cleanup(web.Close)
@@ -27,7 +27,7 @@ func TestSandbox(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return paymenttest.Bench{Provider: client, Pay: payer(secret, web.URL, nil), Now: s.Now}
+		return paymenttest.Fixture{Provider: client, Pay: payer(secret, web.URL, nil), Now: s.Now}
 	})
 }
 
@@ -48,8 +48,8 @@ func TestStripe(t *testing.T) {
 	if err := client.CheckPublishable("pk_test_"); err != nil {
 		t.Fatal("the key is not of test mode")
 	}
-	paymenttest.Run(t, func(*testing.T) paymenttest.Bench {
-		return paymenttest.Bench{Provider: client, Pay: payer(secret, api.APIURL, nil)}
+	paymenttest.Run(t, func(*testing.T) paymenttest.Fixture {
+		return paymenttest.Fixture{Provider: client, Pay: payer(secret, api.APIURL, nil)}
 	})
 }
 

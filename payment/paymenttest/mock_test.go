@@ -28,7 +28,7 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 		t.Skip("builds a tool")
 	}
 	heard, mock := &recorder{}, startMock(t)
-	client, err := stripe.New(stripe.Config{Key: payment.Hide("sk_test_123"), Backend: mock, Transport: heard})
+	client, err := stripe.New(stripe.Config{Key: payment.NewSecret("sk_test_123"), Backend: mock, Transport: heard})
 	if err != nil {
 		t.Fatal(err)
 	}

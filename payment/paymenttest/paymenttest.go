@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Bench is a provider to test, with a simulated buyer.
-type Bench struct {
+// Fixture is a provider to test, with a simulated buyer.
+type Fixture struct {
 	Provider payment.Provider
 	// Pay acts as the buyer's browser: it pays with one of Stripe's test payment methods.
 	Pay func(ctx context.Context, p payment.Payment, method string) error
@@ -30,8 +30,8 @@ func NewKey() payment.Key {
 }
 
 // Run runs the suite. It calls open once for every test.
-func Run(t *testing.T, open func(t *testing.T) Bench) {
-	for name, test := range map[string]func(*testing.T, Bench){
+func Run(t *testing.T, open func(t *testing.T) Fixture) {
+	for name, test := range map[string]func(*testing.T, Fixture){
 		"authorised, captured, refunded":                 testCapture,
 		"a key makes one payment":                        testOneKey,
 		"a void is final":                                testVoid,
@@ -40,7 +40,7 @@ func Run(t *testing.T, open func(t *testing.T) Bench) {
 		"payments are found by key and time":             testFind,
 		"invalid requests are refused":                   testRefused,
 		"currencies without two decimals":                testCurrencies,
-		"operations of unknown age read the state first": testOldActs,
+		"operations of unknown age read the state first": testOldOperations,
 		"one refund for each effect":                     testRefundOnce,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -57,7 +57,7 @@ func eur(amount int64) holdfast.Money {
 	return holdfast.Money{AmountMinor: amount, Currency: "eur"}
 }
 
-func (b Bench) create(t *testing.T, amount holdfast.Money, capture holdfast.CaptureMethod) payment.Payment {
+func (b Fixture) create(t *testing.T, amount holdfast.Money, capture holdfast.CaptureMethod) payment.Payment {
 	t.Helper()
 	p, err := b.Provider.Create(t.Context(), payment.Intent{Key: NewKey(), Amount: amount, Capture: capture, Since: b.Now()})
 	must(t, err)
@@ -67,17 +67,17 @@ func (b Bench) create(t *testing.T, amount holdfast.Money, capture holdfast.Capt
 	return p
 }
 
-func (b Bench) pay(t *testing.T, p payment.Payment, method string) {
+func (b Fixture) pay(t *testing.T, p payment.Payment, method string) {
 	t.Helper()
 	must(t, b.Pay(t.Context(), p, method))
 }
 
-func (b Bench) act(p payment.Payment) payment.Operation {
+func (b Fixture) act(p payment.Payment) payment.Operation {
 	return payment.Operation{Payment: p.Ref, Key: p.Key, Amount: p.Amount, EarliestTry: b.Now()}
 }
 
-// sees fetches a payment and checks its state and amounts.
-func (b Bench) sees(t *testing.T, ref payment.Ref, status payment.Status, captured, refunded int64) payment.Payment {
+// wantPayment fetches a payment and checks its state and amounts.
+func (b Fixture) wantPayment(t *testing.T, ref payment.Ref, status payment.Status, captured, refunded int64) payment.Payment {
 	t.Helper()
 	p, err := b.Provider.Fetch(t.Context(), ref)
 	must(t, err)
@@ -94,7 +94,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func wants(t *testing.T, err error, kind payment.Kind) *payment.Error {
+func wantError(t *testing.T, err error, kind payment.Kind) *payment.Error {
 	t.Helper()
 	var e *payment.Error
 	if !errors.As(err, &e) || e.Kind != kind {
@@ -103,10 +103,10 @@ func wants(t *testing.T, err error, kind payment.Kind) *payment.Error {
 	return e
 }
 
-func testCapture(t *testing.T, b Bench) {
+func testCapture(t *testing.T, b Fixture) {
 	p := b.create(t, eur(12_50), holdfast.CaptureManual)
 	b.pay(t, p, "pm_card_visa")
-	p = b.sees(t, p.Ref, payment.StatusAuthorised, 0, 0)
+	p = b.wantPayment(t, p.Ref, payment.StatusAuthorised, 0, 0)
 	if left := p.CaptureBefore.Sub(b.Now()); left < 24*time.Hour {
 		t.Errorf("the authorisation ends in %v", left)
 	}
@@ -118,13 +118,13 @@ func testCapture(t *testing.T, b Bench) {
 		}
 	}
 	_, err := b.Provider.Void(t.Context(), b.act(p))
-	if e := wants(t, err, payment.WrongState); e.Payment == nil || e.Payment.CapturedMinor != 12_50 {
+	if e := wantError(t, err, payment.WrongState); e.Payment == nil || e.Payment.CapturedMinor != 12_50 {
 		t.Errorf("the error does not contain the captured amount: %v", err)
 	}
-	b.sees(t, p.Ref, payment.StatusCaptured, 12_50, 0)
+	b.wantPayment(t, p.Ref, payment.StatusCaptured, 12_50, 0)
 }
 
-func testOneKey(t *testing.T, b Bench) {
+func testOneKey(t *testing.T, b Fixture) {
 	p := b.create(t, eur(20_00), holdfast.CaptureManual)
 	in := payment.Intent{Key: p.Key, Amount: p.Amount, Capture: p.Capture, Since: b.Now()}
 	again, err := b.Provider.Create(t.Context(), in)
@@ -140,12 +140,12 @@ func testOneKey(t *testing.T, b Bench) {
 	}
 	in.Amount = eur(21_00)
 	_, err = b.Provider.Create(t.Context(), in)
-	wants(t, err, payment.Reused)
+	wantError(t, err, payment.Reused)
 	_, err = b.Provider.Void(t.Context(), b.act(p))
 	must(t, err)
 }
 
-func testVoid(t *testing.T, b Bench) {
+func testVoid(t *testing.T, b Fixture) {
 	for _, method := range []string{"", "pm_card_visa"} {
 		p := b.create(t, eur(9_00), holdfast.CaptureManual)
 		if method != "" {
@@ -162,40 +162,40 @@ func testVoid(t *testing.T, b Bench) {
 			t.Error("a void payment was paid")
 		}
 		_, err := b.Provider.Capture(t.Context(), b.act(p))
-		if e := wants(t, err, payment.WrongState); e.Payment == nil || e.Payment.Status != payment.StatusCancelled {
+		if e := wantError(t, err, payment.WrongState); e.Payment == nil || e.Payment.Status != payment.StatusCancelled {
 			t.Errorf("the error does not show the payment: %v", err)
 		}
 		_, err = b.Provider.Refund(t.Context(), payment.Operation{Payment: p.Ref, Key: p.Key, Amount: p.Amount, Effect: 1, EarliestTry: b.Now()})
 		if kind := payment.KindOf(err); kind != payment.WrongState && kind != payment.Invalid {
 			t.Errorf("the refund of a void payment: %v", err)
 		}
-		b.sees(t, p.Ref, payment.StatusCancelled, 0, 0)
+		b.wantPayment(t, p.Ref, payment.StatusCancelled, 0, 0)
 	}
 }
 
-func testDecline(t *testing.T, b Bench) {
+func testDecline(t *testing.T, b Fixture) {
 	p := b.create(t, eur(30_00), holdfast.CaptureManual)
 	if err := b.Pay(t.Context(), p, "pm_card_visa_chargeDeclined"); err == nil {
 		t.Error("a declined card paid")
 	}
-	p = b.sees(t, p.Ref, payment.StatusOpen, 0, 0)
+	p = b.wantPayment(t, p.Ref, payment.StatusOpen, 0, 0)
 	if p.Failure.Code != "card_declined" || p.Failure.Decline != "generic_decline" {
 		t.Errorf("the failure is %+v", p.Failure)
 	}
 	_, err := b.Provider.Capture(t.Context(), b.act(p))
-	wants(t, err, payment.WrongState)
+	wantError(t, err, payment.WrongState)
 	b.pay(t, p, "pm_card_visa")
-	b.sees(t, p.Ref, payment.StatusAuthorised, 0, 0)
+	b.wantPayment(t, p.Ref, payment.StatusAuthorised, 0, 0)
 	_, err = b.Provider.Void(t.Context(), b.act(p))
 	must(t, err)
 }
 
-func testAtOnce(t *testing.T, b Bench) {
+func testAtOnce(t *testing.T, b Fixture) {
 	p := b.create(t, eur(15_00), holdfast.CaptureAtOnce)
 	b.pay(t, p, "pm_card_visa")
-	b.sees(t, p.Ref, payment.StatusCaptured, 15_00, 0)
+	b.wantPayment(t, p.Ref, payment.StatusCaptured, 15_00, 0)
 	_, err := b.Provider.Void(t.Context(), b.act(p))
-	wants(t, err, payment.WrongState)
+	wantError(t, err, payment.WrongState)
 	got, err := b.Provider.Capture(t.Context(), b.act(p))
 	must(t, err)
 	if got.Status != payment.StatusCaptured {
@@ -203,7 +203,7 @@ func testAtOnce(t *testing.T, b Bench) {
 	}
 }
 
-func testFind(t *testing.T, b Bench) {
+func testFind(t *testing.T, b Fixture) {
 	p := b.create(t, eur(10_00), holdfast.CaptureManual)
 	other := b.create(t, eur(11_00), holdfast.CaptureManual)
 	span := payment.Span{From: p.Created.Add(-time.Minute), To: other.Created.Add(time.Minute)}
@@ -236,16 +236,16 @@ func testFind(t *testing.T, b Bench) {
 	}
 }
 
-func testRefused(t *testing.T, b Bench) {
+func testRefused(t *testing.T, b Fixture) {
 	if _, err := b.Provider.Account(t.Context()); err != nil {
 		t.Errorf("account: %v", err)
 	}
 	_, err := b.Provider.Fetch(t.Context(), "pi_3AAAAAAAAAAAAAAAAAAAAAAA")
-	wants(t, err, payment.Missing)
+	wantError(t, err, payment.Missing)
 	_, err = b.Provider.Fetch(t.Context(), "pi_/../refunds")
-	wants(t, err, payment.Invalid)
+	wantError(t, err, payment.Invalid)
 	_, err = b.Provider.Void(t.Context(), payment.Operation{Payment: "pi_3AAAAAAAAAAAAAAAAAAAAAAA", Key: NewKey(), EarliestTry: b.Now()})
-	wants(t, err, payment.Missing)
+	wantError(t, err, payment.Missing)
 	for name, in := range map[string]payment.Intent{
 		"below the minimum":             {Key: NewKey(), Amount: eur(49), Capture: holdfast.CaptureManual, Since: b.Now()},
 		"nothing":                       {Key: NewKey(), Amount: eur(0), Capture: holdfast.CaptureManual, Since: b.Now()},
@@ -270,7 +270,7 @@ func testRefused(t *testing.T, b Bench) {
 	must(t, err)
 }
 
-func testCurrencies(t *testing.T, b Bench) {
+func testCurrencies(t *testing.T, b Fixture) {
 	for _, amount := range []holdfast.Money{{AmountMinor: 1200, Currency: "jpy"}, {AmountMinor: 5_120, Currency: "kwd"}, {AmountMinor: 2500, Currency: "isk"}} {
 		p := b.create(t, amount, holdfast.CaptureManual)
 		b.pay(t, p, "pm_card_visa")
@@ -286,12 +286,12 @@ func testCurrencies(t *testing.T, b Bench) {
 		if r.Amount != half {
 			t.Errorf("refunded %v, want %v", r.Amount, half)
 		}
-		b.sees(t, p.Ref, payment.StatusCaptured, amount.AmountMinor, half.AmountMinor)
+		b.wantPayment(t, p.Ref, payment.StatusCaptured, amount.AmountMinor, half.AmountMinor)
 	}
 }
 
-// testOldActs repeats operations whose first attempt is of unknown age.
-func testOldActs(t *testing.T, b Bench) {
+// testOldOperations repeats operations whose first attempt is of unknown age.
+func testOldOperations(t *testing.T, b Fixture) {
 	p := b.create(t, eur(40_00), holdfast.CaptureManual)
 	again, err := b.Provider.Create(t.Context(), payment.Intent{Key: p.Key, Amount: p.Amount, Capture: p.Capture, Since: b.Now().Add(-payment.KeyValidFor)})
 	must(t, err)
@@ -313,10 +313,10 @@ func testOldActs(t *testing.T, b Bench) {
 	if first.Ref != second.Ref {
 		t.Errorf("the effect was refunded by %s and %s", first.Ref, second.Ref)
 	}
-	b.sees(t, p.Ref, payment.StatusCaptured, 40_00, 10_00)
+	b.wantPayment(t, p.Ref, payment.StatusCaptured, 40_00, 10_00)
 }
 
-func testRefundOnce(t *testing.T, b Bench) {
+func testRefundOnce(t *testing.T, b Fixture) {
 	p := b.create(t, eur(50_00), holdfast.CaptureManual)
 	b.pay(t, p, "pm_card_visa")
 	_, err := b.Provider.Capture(t.Context(), b.act(p))
@@ -331,19 +331,19 @@ func testRefundOnce(t *testing.T, b Bench) {
 	if again.Ref != first.Ref || first.Effect != 1 || first.Key != p.Key || first.Payment != p.Ref {
 		t.Errorf("one effect made %+v and %+v", first, again)
 	}
-	b.sees(t, p.Ref, payment.StatusCaptured, 50_00, 20_00)
+	b.wantPayment(t, p.Ref, payment.StatusCaptured, 50_00, 20_00)
 	_, err = refund(1, 21_00)
-	wants(t, err, payment.Reused)
+	wantError(t, err, payment.Reused)
 	if _, err = refund(2, 31_00); payment.KindOf(err) != payment.Invalid && payment.KindOf(err) != payment.WrongState {
 		t.Errorf("more was refunded than captured: %v", err)
 	}
 	_, err = refund(3, 30_00)
 	must(t, err)
 	_, err = refund(4, 1_00)
-	if e := wants(t, err, payment.WrongState); e.Payment == nil || e.Payment.RefundedMinor != 50_00 {
+	if e := wantError(t, err, payment.WrongState); e.Payment == nil || e.Payment.RefundedMinor != 50_00 {
 		t.Errorf("the error does not contain the refunded amount: %v", err)
 	}
-	b.sees(t, p.Ref, payment.StatusCaptured, 50_00, 50_00)
+	b.wantPayment(t, p.Ref, payment.StatusCaptured, 50_00, 50_00)
 	all, err := b.Provider.Refunds(t.Context(), p.Ref)
 	must(t, err)
 	if len(all) != 2 {

@@ -70,12 +70,12 @@ func (w *world) one(rt *rapid.T) *attempt { return rapid.SampledFrom(w.keys).Dra
 
 // faults sets up to four faults for the next requests.
 func (w *world) faults(rt *rapid.T) {
-	meet := rapid.SliceOfN(rapid.SampledFrom([]sandbox.Do{
+	meet := rapid.SliceOfN(rapid.SampledFrom([]sandbox.FaultKind{
 		sandbox.Down, sandbox.Unavailable, sandbox.ErrorBefore, sandbox.ErrorAfter, sandbox.DropAfter, sandbox.RateLimit, sandbox.Busy,
 	}), 0, 4).Draw(rt, "faults")
 	var list []sandbox.Fault
 	for _, do := range meet {
-		list = append(list, sandbox.Fault{Do: do, Count: 1})
+		list = append(list, sandbox.Fault{Kind: do, Count: 1})
 	}
 	if err := w.bank.SetFaults(list...); err != nil {
 		w.Fatal(err)
@@ -86,7 +86,7 @@ func (w *world) faults(rt *rapid.T) {
 func (w *world) tries(rt *rapid.T, do func() error) (err error) {
 	w.faults(rt)
 	for range rapid.IntRange(1, 3).Draw(rt, "tries") {
-		if err = do(); !payment.KindOf(err).Again() {
+		if err = do(); !payment.KindOf(err).Retryable() {
 			break
 		}
 	}
@@ -99,7 +99,7 @@ func (w *world) tries(rt *rapid.T, do func() error) (err error) {
 func (w *world) create(rt *rapid.T) {
 	a := w.one(rt)
 	err := w.tries(rt, func() error { return w.createOnce(a) })
-	if err != nil && !payment.KindOf(err).Again() {
+	if err != nil && !payment.KindOf(err).Retryable() {
 		w.Fatalf("create: %v", err)
 	}
 }
@@ -195,7 +195,7 @@ func (w *world) answered(a *attempt, op string, err error, done string) {
 		if e.Status == done {
 			w.Fatalf("%s was executed, but declined: %v", op, err)
 		}
-	case !payment.KindOf(err).Again():
+	case !payment.KindOf(err).Retryable():
 		w.Fatalf("%s: %v", op, err)
 	}
 }
@@ -209,7 +209,7 @@ func (w *world) refund(rt *rapid.T) {
 	if a.refunds[effect] == 0 {
 		a.refunds[effect] = int64(rapid.IntRange(1, 60).Draw(rt, "amount")) * 100
 	}
-	if err := w.tries(rt, func() error { return w.refundOnce(a, effect) }); err != nil && !payment.KindOf(err).Again() {
+	if err := w.tries(rt, func() error { return w.refundOnce(a, effect) }); err != nil && !payment.KindOf(err).Retryable() {
 		w.refusedRefund(a, effect, err)
 	}
 }
@@ -241,7 +241,7 @@ func (w *world) refusedRefund(a *attempt, effect holdfast.EffectID, err error) {
 
 // entry returns a payment from the sandbox's data.
 func (w *world) entry(ref payment.Ref) sandbox.Entry {
-	for _, e := range w.bank.Books() {
+	for _, e := range w.bank.Payments() {
 		if e.Payment == string(ref) {
 			return e
 		}
@@ -253,7 +253,7 @@ func (w *world) entry(ref payment.Ref) sandbox.Entry {
 // check tests the invariants of the sandbox's data, and compares Fetch with it.
 func (w *world) check() {
 	of := map[string]int{}
-	for _, e := range w.bank.Books() {
+	for _, e := range w.bank.Payments() {
 		if of[e.Key]++; of[e.Key] > 1 {
 			w.Fatalf("the key %s created two payments", e.Key)
 		}

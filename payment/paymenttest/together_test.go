@@ -51,7 +51,7 @@ func TestConcurrentWorkersUseSameKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	act := payment.Operation{Payment: p.Ref, Key: p.Key, Amount: holdfast.Money{AmountMinor: 10_00, Currency: "eur"}, Effect: 1, EarliestTry: s.Now()}
-	if err := s.SetFaults(sandbox.Fault{Do: sandbox.ErrorBefore, Op: "refund", Count: 1}); err != nil {
+	if err := s.SetFaults(sandbox.Fault{Kind: sandbox.ErrorBefore, Op: "refund", Count: 1}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := alone.Refund(t.Context(), act); payment.KindOf(err) != payment.Unknown {
@@ -70,7 +70,7 @@ func TestConcurrentWorkersUseSameKeys(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if got := s.Books()[0]; got.RefundedMinor != 10_00 || got.Refunds != 1 {
+	if got := s.Payments()[0]; got.RefundedMinor != 10_00 || got.Refunds != 1 {
 		t.Errorf("refunds: %+v", got)
 	}
 }

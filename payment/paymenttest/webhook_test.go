@@ -38,11 +38,11 @@ func TestSaleFromPaymentToCapture(t *testing.T) {
 	defer bank.Close()
 	secret, _ := s.Keys()
 	var err error
-	if client, err = stripe.New(stripe.Config{Key: secret, Backend: bank.URL, WebhookSecrets: []payment.Secret{payment.Hide(secretText)}}); err != nil {
+	if client, err = stripe.New(stripe.Config{Key: secret, Backend: bank.URL, WebhookSecrets: []payment.Secret{payment.NewSecret(secretText)}}); err != nil {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	if err := s.AddEndpoint(sandbox.Endpoint{URL: shop.URL + "/webhooks/stripe", Secret: payment.Hide(secretText)}); err != nil {
+	if err := s.AddEndpoint(sandbox.Endpoint{URL: shop.URL + "/webhooks/stripe", Secret: payment.NewSecret(secretText)}); err != nil {
 		t.Fatal(err)
 	}
 	var provider payment.Provider = client

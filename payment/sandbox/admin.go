@@ -36,7 +36,7 @@ func (s *Server) routeAdmin(mux *http.ServeMux) {
 	admin("PUT /sandbox/faults", s.adminFaults)
 	admin("POST /sandbox/endpoints", s.adminEndpoint)
 	admin("GET /sandbox/books", func(*http.Request) (any, error) {
-		return map[string]any{"account": s.cfg.Account, "now_ms": s.Now().UnixMilli(), "payments": s.Books(), "counts": s.Counts()}, nil
+		return map[string]any{"account": s.cfg.Account, "now_ms": s.Now().UnixMilli(), "payments": s.Payments(), "counts": s.Counts()}, nil
 	})
 	admin("POST /sandbox/payments/{id}/{act}", s.adminAct)
 	mux.HandleFunc("GET /sandbox/methods", func(w http.ResponseWriter, _ *http.Request) {
@@ -96,7 +96,7 @@ func (s *Server) adminEndpoint(r *http.Request) (any, error) {
 	if to, err := url.Parse(in.URL); err != nil || to.Scheme != "http" && to.Scheme != "https" || to.Host == "" || in.Secret == "" {
 		return nil, refuse("an endpoint needs a URL and a secret")
 	}
-	return map[string]any{}, s.AddEndpoint(Endpoint{URL: in.URL, Secret: payment.Hide(in.Secret)})
+	return map[string]any{}, s.AddEndpoint(Endpoint{URL: in.URL, Secret: payment.NewSecret(in.Secret)})
 }
 
 // Act is a change of a payment that a person makes in the provider's dashboard, or that the buyer or a bank makes.
@@ -134,7 +134,7 @@ func (s *Server) Act(ref payment.Ref, act Act, with Arguments) error {
 }
 
 func (s *Server) act(id string, act Act, with Arguments) (refused *apiError) {
-	in := s.books.intents[id]
+	in := s.data.intents[id]
 	if in == nil {
 		return missing("payment_intent", id)
 	}
@@ -160,7 +160,7 @@ func (s *Server) act(id string, act Act, with Arguments) (refused *apiError) {
 		_, refused = s.refund(in, with.AmountMinor, "requested_by_customer", map[string]string{})
 		return refused
 	case ActFailRefunds:
-		for _, r := range s.books.refundsOf[id] {
+		for _, r := range s.data.refundsOf[id] {
 			s.failRefund(r)
 		}
 		return nil
@@ -184,7 +184,7 @@ func (s *Server) adminAct(r *http.Request) (any, error) {
 		return nil, err
 	}
 	var view intent
-	s.locked(func() { view = *s.books.intents[id] })
+	s.locked(func() { view = *s.data.intents[id] })
 	return view, nil
 }
 
@@ -268,7 +268,7 @@ type IntentTerms struct {
 // Intent returns the settings with which a payment was created.
 func (s *Server) Intent(ref payment.Ref) (terms IntentTerms, ok bool) {
 	s.locked(func() {
-		if in := s.books.intents[string(ref)]; in != nil {
+		if in := s.data.intents[string(ref)]; in != nil {
 			terms, ok = IntentTerms{in.Amount, in.Currency, in.CaptureMethod, in.PaymentMethodTypes}, true
 		}
 	})

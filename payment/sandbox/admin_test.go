@@ -19,7 +19,7 @@ import (
 
 // The test uses the sandbox over HTTP only, as a separate process would.
 func TestAdminAPI(t *testing.T) {
-	secret := payment.Hide("sk_test_1")
+	secret := payment.NewSecret("sk_test_1")
 	s, err := sandbox.New(sandbox.Config{SecretKey: secret})
 	if err != nil {
 		t.Fatal(err)
@@ -100,7 +100,7 @@ func TestAdminAPI(t *testing.T) {
 	ask("POST", "/sandbox/endpoints", `{"url":"nowhere","secret":"x"}`, 400)
 	ask("POST", "/sandbox/endpoints", `{"url":"http://127.0.0.1:1/webhooks/stripe","secret":"whsec_1"}`, 200)
 	ask("GET", "/v1/customers", "", 404)
-	secret = payment.Hide("sk_test_other")
+	secret = payment.NewSecret("sk_test_other")
 	ask("GET", "/sandbox/books", "", 401)
 	ask("GET", "/v1/account", "", 401)
 }

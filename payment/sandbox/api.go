@@ -12,7 +12,7 @@ import (
 // The endpoints of Stripe's API, one method for each. Callers hold the server's lock.
 
 func (s *Server) createIntent(r *request) (any, *apiError) {
-	amount, refused := whole(r.form.take("amount"), "amount")
+	amount, refused := parseInt(r.form.take("amount"), "amount")
 	if refused != nil {
 		return nil, refused
 	}
@@ -47,11 +47,11 @@ func (s *Server) createIntent(r *request) (any, *apiError) {
 			return nil, invalid("", "metadata", "Metadata keys can have up to 40 characters, and values up to 500.")
 		}
 	}
-	if len(s.books.order) >= s.cfg.PaymentsMax {
+	if len(s.data.order) >= s.cfg.PaymentsMax {
 		return nil, errDown
 	}
 	in := &intent{
-		ID: s.books.id("pi"), Object: "payment_intent", Amount: amount, CaptureMethod: method, ConfirmationMethod: "automatic", Created: s.now().Unix(),
+		ID: s.data.id("pi"), Object: "payment_intent", Amount: amount, CaptureMethod: method, ConfirmationMethod: "automatic", Created: s.now().Unix(),
 		Currency: currency, Metadata: metadata, PaymentMethodTypes: types, Status: needsMethod,
 	}
 	in.ClientSecret = in.ID + "_secret_" + secretText()
@@ -76,7 +76,7 @@ func checkAmount(amount int64, currency string) *apiError {
 	return invalid(code, "amount", "The amount cannot be charged in this currency.")
 }
 
-func whole(text, param string) (int64, *apiError) {
+func parseInt(text, param string) (int64, *apiError) {
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || n < 0 {
 		return 0, invalid("parameter_invalid_integer", param, "Invalid integer: "+param)
@@ -86,9 +86,9 @@ func whole(text, param string) (int64, *apiError) {
 
 // intent finds the payment intent in the path. A browser also needs its client secret.
 func (s *Server) intent(r *request) (*intent, *apiError) {
-	in := s.books.intents[r.id]
+	in := s.data.intents[r.id]
 	secret := r.form.take("client_secret")
-	if in == nil || (r.public || secret != "") && !same(secret, in.ClientSecret) {
+	if in == nil || (r.public || secret != "") && !constantTimeEqual(secret, in.ClientSecret) {
 		return nil, missing("payment_intent", r.id)
 	}
 	return in, nil
@@ -102,7 +102,7 @@ func (s *Server) visibleIntent(r *request, in *intent, prefix string) (*intent, 
 		if what != prefix+"latest_charge" {
 			return nil, invalid("", "expand", "The sandbox can expand the latest charge only.")
 		}
-		if c := s.books.chargeOf(in); c != nil {
+		if c := s.data.chargeOf(in); c != nil {
 			view.LatestCharge = c
 		}
 	}
@@ -150,7 +150,7 @@ func (s *Server) captureIntent(r *request) (any, *apiError) {
 		amount := in.Amount
 		if text := r.form.take("amount_to_capture"); text != "" {
 			var refused *apiError
-			if amount, refused = whole(text, "amount_to_capture"); refused != nil {
+			if amount, refused = parseInt(text, "amount_to_capture"); refused != nil {
 				return refused
 			}
 		}
@@ -202,7 +202,7 @@ func limit(r *request) (int, *apiError) {
 	if text == "" {
 		return 10, nil
 	}
-	n, refused := whole(text, "limit")
+	n, refused := parseInt(text, "limit")
 	if refused == nil && (n < 1 || n > 100) {
 		refused = invalid("", "limit", "The limit is from 1 to 100.")
 	}
@@ -216,7 +216,7 @@ func (s *Server) listIntents(r *request) (any, *apiError) {
 	}
 	from, to := int64(0), int64(1)<<62
 	for op, bound := range r.form.takeMap("created") {
-		n, refused := whole(bound, "created")
+		n, refused := parseInt(bound, "created")
 		switch {
 		case refused != nil:
 			return nil, refused
@@ -228,10 +228,10 @@ func (s *Server) listIntents(r *request) (any, *apiError) {
 			return nil, invalid("parameter_unknown", "created", "The sandbox supports created[gte] and created[lte] only.")
 		}
 	}
-	at := len(s.books.order)
+	at := len(s.data.order)
 	if after := r.form.take("starting_after"); after != "" {
 		var ok bool
-		if at, ok = s.books.places[after]; !ok {
+		if at, ok = s.data.indexByID[after]; !ok {
 			return nil, missing("payment_intent", after)
 		}
 	}
@@ -240,15 +240,15 @@ func (s *Server) listIntents(r *request) (any, *apiError) {
 	if refused := r.form.rest(); refused != nil {
 		return nil, refused
 	}
-	for at--; at >= 0 && s.books.order[at].Created >= from; at-- {
-		if s.books.order[at].Created > to {
+	for at--; at >= 0 && s.data.order[at].Created >= from; at-- {
+		if s.data.order[at].Created > to {
 			continue
 		}
 		if len(list.Data) == most {
 			list.HasMore = true
 			break
 		}
-		view, refused := s.visibleIntent(r, s.books.order[at], "data.")
+		view, refused := s.visibleIntent(r, s.data.order[at], "data.")
 		if refused != nil {
 			return nil, refused
 		}
@@ -266,7 +266,7 @@ func (s *Server) createRefund(r *request) (any, *apiError) {
 	amount := int64(0)
 	if text != "" {
 		var refused *apiError
-		if amount, refused = whole(text, "amount"); refused != nil {
+		if amount, refused = parseInt(text, "amount"); refused != nil {
 			return nil, refused
 		}
 		if amount == 0 {
@@ -276,7 +276,7 @@ func (s *Server) createRefund(r *request) (any, *apiError) {
 	if reason != "" && !slices.Contains([]string{"duplicate", "fraudulent", "requested_by_customer"}, reason) {
 		return nil, invalid("", "reason", "Invalid reason.")
 	}
-	in := s.books.intents[id]
+	in := s.data.intents[id]
 	if in == nil {
 		return nil, missing("payment_intent", id)
 	}
@@ -296,12 +296,12 @@ func (s *Server) listRefunds(r *request) (any, *apiError) {
 	if refused := r.form.rest(); refused != nil {
 		return nil, refused
 	}
-	if s.books.intents[id] == nil {
+	if s.data.intents[id] == nil {
 		return nil, missing("payment_intent", id)
 	}
 	list := page{Object: "list", Data: []any{}, URL: "/v1/refunds"}
 	skipping := after != ""
-	for _, have := range slices.Backward(s.books.refundsOf[id]) {
+	for _, have := range slices.Backward(s.data.refundsOf[id]) {
 		switch {
 		case skipping:
 			skipping = have.ID != after
@@ -315,7 +315,7 @@ func (s *Server) listRefunds(r *request) (any, *apiError) {
 }
 
 func (s *Server) getRefund(r *request) (any, *apiError) {
-	if have := s.books.refunds[r.id]; have != nil {
+	if have := s.data.refunds[r.id]; have != nil {
 		return have, r.form.rest()
 	}
 	return nil, missing("refund", r.id)
@@ -330,7 +330,7 @@ func (s *Server) listDisputes(r *request) (any, *apiError) {
 		return nil, refused
 	}
 	list := page{Object: "list", Data: []any{}, URL: "/v1/disputes"}
-	if d := s.books.disputeOf[id]; d != nil {
+	if d := s.data.disputeOf[id]; d != nil {
 		list.Data = append(list.Data, d)
 	}
 	return list, nil

@@ -31,8 +31,8 @@ type Config struct {
 	// Latency delays each answer by Base plus an exponentially distributed time with the given Mean, at most Max in
 	// total.
 	Latency Latency
-	// Chance injects random faults: the number of API requests in a thousand that get each fault.
-	Chance map[Do]uint32
+	// FaultsPerMille injects random faults: the number of API requests in a thousand that get each fault.
+	FaultsPerMille map[FaultKind]uint32
 	// Endpoints receive webhooks.
 	Endpoints []Endpoint
 	Webhooks  Webhooks
@@ -80,7 +80,7 @@ const (
 	keyKept       = 24 * time.Hour
 )
 
-func (c *Config) complete() error {
+func (c *Config) setDefaults() error {
 	defaults := []struct {
 		have *time.Duration
 		want time.Duration
@@ -113,10 +113,10 @@ func (c *Config) complete() error {
 		return refuse("a journal requires fixed keys: set SecretKey and PublishableKey")
 	}
 	if c.SecretKey.IsZero() {
-		c.SecretKey = payment.Hide("sk_test_sandbox" + secretText())
+		c.SecretKey = payment.NewSecret("sk_test_sandbox" + secretText())
 	}
 	if c.PublishableKey.IsZero() {
-		c.PublishableKey = payment.Hide("pk_test_sandbox" + secretText())
+		c.PublishableKey = payment.NewSecret("pk_test_sandbox" + secretText())
 	}
 	if !strings.HasPrefix(c.SecretKey.Reveal(), "sk_test_") || !strings.HasPrefix(c.PublishableKey.Reveal(), "pk_test_") {
 		return refuse("the keys must begin with sk_test_ and pk_test_; the sandbox refuses keys for real money")
@@ -124,7 +124,7 @@ func (c *Config) complete() error {
 	if len(c.Endpoints) > endpointsMax {
 		return refuse("too many webhook endpoints")
 	}
-	for do := range c.Chance {
+	for do := range c.FaultsPerMille {
 		if !do.known() {
 			return refuse("unknown fault " + string(do))
 		}

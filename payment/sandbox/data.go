@@ -116,7 +116,7 @@ type data struct {
 	serial    uint64
 	intents   map[string]*intent
 	order     []*intent      // in creation order
-	places    map[string]int // index in order, by the intent's id
+	indexByID map[string]int // index in order, by the intent's id
 	charges   map[string]*charge
 	refunds   map[string]*refund
 	refundsOf map[string][]*refund // keyed by intent id, in order of creation
@@ -127,7 +127,7 @@ type data struct {
 
 func newData(seed uint64) *data {
 	return &data{
-		intents: map[string]*intent{}, places: map[string]int{}, charges: map[string]*charge{}, refunds: map[string]*refund{},
+		intents: map[string]*intent{}, indexByID: map[string]int{}, charges: map[string]*charge{}, refunds: map[string]*refund{},
 		refundsOf: map[string][]*refund{}, disputes: map[string]*dispute{}, disputeOf: map[string]*dispute{},
 		random: rand.New(rand.NewPCG(seed, 0x5eed)),
 	}
@@ -141,10 +141,10 @@ func (b *data) id(prefix string) string {
 
 func (b *data) putIntent(in *intent) {
 	if b.intents[in.ID] == nil {
-		b.places[in.ID] = len(b.order)
+		b.indexByID[in.ID] = len(b.order)
 		b.order = append(b.order, in)
 	} else {
-		b.order[b.places[in.ID]] = in
+		b.order[b.indexByID[in.ID]] = in
 	}
 	b.intents[in.ID] = in
 }
@@ -170,7 +170,7 @@ func (b *data) chargeOf(in *intent) *charge {
 	return b.charges[id]
 }
 
-// Entry is one payment as Books returns it.
+// Entry is one payment as Payments returns it.
 type Entry struct {
 	Payment       string `json:"payment"`
 	Key           string `json:"key"` // from the metadata holdfast_key

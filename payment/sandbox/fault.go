@@ -5,38 +5,38 @@ import (
 	"time"
 )
 
-// Do is the effect of a fault on a request.
-type Do string
+// FaultKind is the effect of a fault on a request.
+type FaultKind string
 
 // The faults.
 const (
-	Down        Do = "down"         // the connection breaks before the request is executed
-	Unavailable Do = "unavailable"  // status 503; not executed and not stored under the idempotency key
-	ErrorBefore Do = "error_before" // status 500; not executed, but stored under the idempotency key
-	ErrorAfter  Do = "error_after"  // status 500 although executed; stored under the idempotency key
-	DropAfter   Do = "drop_after"   // the connection breaks after the request was executed
-	Slow        Do = "slow"         // executed, but the answer comes AfterMs later
-	RateLimit   Do = "rate_limit"   // status 429
-	Busy        Do = "busy"         // status 409, as if another request used the same payment
-	BankAway    Do = "bank_away"    // status 402: the buyer's bank does not answer; not executed, but stored under the idempotency key
-	Silent      Do = "silent"       // accepts the request, and neither executes nor answers it
+	Down        FaultKind = "down"         // the connection breaks before the request is executed
+	Unavailable FaultKind = "unavailable"  // status 503; not executed and not stored under the idempotency key
+	ErrorBefore FaultKind = "error_before" // status 500; not executed, but stored under the idempotency key
+	ErrorAfter  FaultKind = "error_after"  // status 500 although executed; stored under the idempotency key
+	DropAfter   FaultKind = "drop_after"   // the connection breaks after the request was executed
+	Slow        FaultKind = "slow"         // executed, but the answer comes AfterMs later
+	RateLimit   FaultKind = "rate_limit"   // status 429
+	Busy        FaultKind = "busy"         // status 409, as if another request used the same payment
+	BankTimeout FaultKind = "bank_away"    // status 402: the buyer's bank does not answer; not executed, but stored under the idempotency key
+	Silent      FaultKind = "silent"       // accepts the request, and neither executes nor answers it
 )
 
-var dos = []Do{Down, Unavailable, ErrorBefore, ErrorAfter, DropAfter, Slow, RateLimit, Busy, BankAway, Silent}
+var faultKinds = []FaultKind{Down, Unavailable, ErrorBefore, ErrorAfter, DropAfter, Slow, RateLimit, Busy, BankTimeout, Silent}
 
-func (d Do) known() bool { return slices.Contains(dos, d) }
+func (d FaultKind) known() bool { return slices.Contains(faultKinds, d) }
 
-// Dos returns every fault.
-func Dos() []Do { return slices.Clone(dos) }
+// FaultKinds returns every fault.
+func FaultKinds() []FaultKind { return slices.Clone(faultKinds) }
 
 // Fault is a requested fault. It applies to the next Count requests, or to all requests for ForMs, whichever ends
 // first. With neither it stays until SetFaults replaces it.
 type Fault struct {
-	Do      Do     `json:"do"`
-	Op      string `json:"op,omitempty"` // create, fetch, list, confirm, capture, cancel, refund, refunds, disputes or account; empty means all
-	Count   int    `json:"count,omitempty"`
-	ForMs   int64  `json:"for_ms,omitempty"`   // by the sandbox's clock
-	AfterMs int64  `json:"after_ms,omitempty"` // for Slow; default 30 s
+	Kind    FaultKind `json:"do"`
+	Op      string    `json:"op,omitempty"` // create, fetch, list, confirm, capture, cancel, refund, refunds, disputes or account; empty means all
+	Count   int       `json:"count,omitempty"`
+	ForMs   int64     `json:"for_ms,omitempty"`   // by the sandbox's clock
+	AfterMs int64     `json:"after_ms,omitempty"` // for Slow; default 30 s
 
 	untilMs int64
 }
@@ -47,8 +47,8 @@ func (s *Server) SetFaults(faults ...Fault) error {
 		return refuse("too many faults")
 	}
 	for _, f := range faults {
-		if !f.Do.known() || f.Count < 0 || f.ForMs < 0 || f.AfterMs < 0 {
-			return refuse("the fault does not exist: " + string(f.Do))
+		if !f.Kind.known() || f.Count < 0 || f.ForMs < 0 || f.AfterMs < 0 {
+			return refuse("the fault does not exist: " + string(f.Kind))
 		}
 	}
 	s.locked(func() {
@@ -81,7 +81,7 @@ func (s *Server) endFaults() {
 }
 
 // fault returns the requested or random fault for a request.
-func (s *Server) fault(op string) (Do, time.Duration) {
+func (s *Server) fault(op string) (FaultKind, time.Duration) {
 	s.endFaults()
 	for _, f := range s.faults {
 		if f.Op != "" && f.Op != op {
@@ -95,14 +95,14 @@ func (s *Server) fault(op string) (Do, time.Duration) {
 			f.Count--
 		}
 		s.counts.Faults++
-		return f.Do, slowFor(f.AfterMs)
+		return f.Kind, slowFor(f.AfterMs)
 	}
-	if len(s.cfg.Chance) == 0 {
+	if len(s.cfg.FaultsPerMille) == 0 {
 		return "", 0
 	}
-	drawn := s.books.random.Uint32N(1000)
-	for _, do := range dos { // fixed order, so that a seed always gives the same faults
-		if share := s.cfg.Chance[do]; drawn < share {
+	drawn := s.data.random.Uint32N(1000)
+	for _, do := range faultKinds { // fixed order, so that a seed always gives the same faults
+		if share := s.cfg.FaultsPerMille[do]; drawn < share {
 			s.counts.Faults++
 			return do, slowFor(0)
 		} else {
@@ -125,7 +125,7 @@ func (s *Server) latency() time.Duration {
 	if l.Base == 0 && l.Mean == 0 {
 		return 0
 	}
-	d := l.Base + time.Duration(s.books.random.ExpFloat64()*float64(l.Mean))
+	d := l.Base + time.Duration(s.data.random.ExpFloat64()*float64(l.Mean))
 	if l.Max > 0 {
 		d = min(d, l.Max)
 	}

@@ -51,7 +51,7 @@ func TestIdempotencyKeysMatchStripe(t *testing.T) {
 	if status, replayed, _ := b.raw("k2", "1000"); status != http.StatusOK || replayed {
 		t.Errorf("a refused request was stored under its key: %d, replayed %v", status, replayed)
 	}
-	b.must(b.SetFaults(sandbox.Fault{Do: sandbox.ErrorBefore, Count: 1}))
+	b.must(b.SetFaults(sandbox.Fault{Kind: sandbox.ErrorBefore, Count: 1}))
 	for range 2 {
 		if status, _, _ := b.raw("k3", "1000"); status != http.StatusInternalServerError {
 			t.Errorf("the stored error: %d", status)
@@ -60,8 +60,8 @@ func TestIdempotencyKeysMatchStripe(t *testing.T) {
 	if _, replayed, _ := b.raw("k3", "1000"); !replayed {
 		t.Error("the error was not stored")
 	}
-	for _, do := range []sandbox.Do{sandbox.Unavailable, sandbox.RateLimit, sandbox.Busy} {
-		b.must(b.SetFaults(sandbox.Fault{Do: do, Count: 1}))
+	for _, do := range []sandbox.FaultKind{sandbox.Unavailable, sandbox.RateLimit, sandbox.Busy} {
+		b.must(b.SetFaults(sandbox.Fault{Kind: do, Count: 1}))
 		if status, _, _ := b.raw("k4", "1000"); status < 400 {
 			t.Errorf("%s: %d", do, status)
 		}
@@ -77,7 +77,7 @@ func TestIdempotencyKeysMatchStripe(t *testing.T) {
 	if status, replayed, again := b.raw("k1", "1000"); status != http.StatusOK || replayed || again == first {
 		t.Errorf("after a day the key is still remembered: %d, replayed %v", status, replayed)
 	}
-	if n := len(b.Books()); n != 4 {
+	if n := len(b.Payments()); n != 4 {
 		t.Errorf("%d payments were created, want k1 twice, k2 and k4", n)
 	}
 }
@@ -94,8 +94,8 @@ func TestIdempotencyKeyInUse(t *testing.T) {
 			t.Errorf("while the first request is in progress: %v", err)
 		}
 		both.Wait()
-		if again := b.create(in); again.Ref != first.Ref || len(b.Books()) != 1 {
-			t.Errorf("the key created %+v", b.Books())
+		if again := b.create(in); again.Ref != first.Ref || len(b.Payments()) != 1 {
+			t.Errorf("the key created %+v", b.Payments())
 		}
 		b.must(b.Close())
 	})
@@ -139,12 +139,12 @@ func TestRequestedFaults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := open(t, sandbox.Config{})
 		p := b.paid("pm_card_visa")
-		kinds := map[sandbox.Do]payment.Kind{
+		kinds := map[sandbox.FaultKind]payment.Kind{
 			sandbox.Down: payment.Unknown, sandbox.Unavailable: payment.Unknown, sandbox.RateLimit: payment.Limited, sandbox.Busy: payment.Busy,
 			sandbox.ErrorBefore: payment.Unknown, sandbox.DropAfter: payment.Unknown,
 		}
 		for do, want := range kinds {
-			b.must(b.SetFaults(sandbox.Fault{Do: do, Op: "fetch", Count: 2}))
+			b.must(b.SetFaults(sandbox.Fault{Kind: do, Op: "fetch", Count: 2}))
 			for i, want := range []payment.Kind{want, want, 0} {
 				if _, err := b.client.Fetch(t.Context(), p.Ref); payment.KindOf(err) != want {
 					t.Errorf("%s, request %d: %v, want %v", do, i, err, want)
@@ -155,7 +155,7 @@ func TestRequestedFaults(t *testing.T) {
 			}
 		}
 
-		b.must(b.SetFaults(sandbox.Fault{Do: sandbox.Down, ForMs: 60_000}))
+		b.must(b.SetFaults(sandbox.Fault{Kind: sandbox.Down, ForMs: 60_000}))
 		if _, err := b.client.Fetch(t.Context(), p.Ref); payment.KindOf(err) != payment.Unknown {
 			t.Errorf("down: %v", err)
 		}
@@ -163,7 +163,7 @@ func TestRequestedFaults(t *testing.T) {
 		b.is(p, payment.StatusAuthorised)
 
 		// The client's timeout is 20 s and the answer takes 30 s, but the capture is executed.
-		b.must(b.SetFaults(sandbox.Fault{Do: sandbox.Slow, Op: "capture", Count: 1}))
+		b.must(b.SetFaults(sandbox.Fault{Kind: sandbox.Slow, Op: "capture", Count: 1}))
 		if _, err := b.client.Capture(t.Context(), b.act(p)); payment.KindOf(err) != payment.Unknown || !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("a slow capture: %v", err)
 		}
@@ -179,11 +179,11 @@ func TestRequestedFaults(t *testing.T) {
 // A simple client would handle both faults wrongly: an error although the request was executed, and a stored error
 // although it was not.
 func TestStoredErrorsDoNotBlockNewKeys(t *testing.T) {
-	for _, do := range []sandbox.Do{sandbox.ErrorBefore, sandbox.ErrorAfter} {
+	for _, do := range []sandbox.FaultKind{sandbox.ErrorBefore, sandbox.ErrorAfter} {
 		b := open(t, sandbox.Config{})
 		again := func(act func() error) {
 			t.Helper()
-			b.must(b.SetFaults(sandbox.Fault{Do: do, Count: 1}))
+			b.must(b.SetFaults(sandbox.Fault{Kind: do, Count: 1}))
 			if err := act(); payment.KindOf(err) != payment.Unknown {
 				t.Errorf("%s: %v", do, err)
 			}
@@ -199,9 +199,9 @@ func TestStoredErrorsDoNotBlockNewKeys(t *testing.T) {
 		again(func() error { _, err := b.client.Refund(t.Context(), b.refund(p, 1, 30_00)); return err })
 		void := b.paid("pm_card_visa")
 		again(func() error { _, err := b.client.Void(t.Context(), b.act(void)); return err })
-		books := b.Books()
-		if len(books) != 2 || books[0].CapturedMinor != 100_00 || books[0].RefundedMinor != 30_00 || books[0].Refunds != 1 || books[1].Status != "canceled" {
-			t.Errorf("%s: the sandbox's payments are %+v", do, books)
+		payments := b.Payments()
+		if len(payments) != 2 || payments[0].CapturedMinor != 100_00 || payments[0].RefundedMinor != 30_00 || payments[0].Refunds != 1 || payments[1].Status != "canceled" {
+			t.Errorf("%s: the sandbox's payments are %+v", do, payments)
 		}
 	}
 }
@@ -212,20 +212,20 @@ func TestPaymentWithLaterCreationTimeIsFound(t *testing.T) {
 	b := open(t, sandbox.Config{})
 	in := b.intent(100_00)
 	in.Since = in.Since.Add(44 * time.Minute)
-	b.must(b.SetFaults(sandbox.Fault{Do: sandbox.ErrorAfter, Count: 1}))
+	b.must(b.SetFaults(sandbox.Fault{Kind: sandbox.ErrorAfter, Count: 1}))
 	if _, err := b.client.Create(t.Context(), in); payment.KindOf(err) != payment.Unknown {
 		t.Errorf("the first try: %v", err)
 	}
 	p, err := b.client.Create(t.Context(), in)
 	b.must(err)
-	if books := b.Books(); len(books) != 1 || p.Key != in.Key {
-		t.Errorf("found %+v, and the sandbox's payments are %+v", p, books)
+	if payments := b.Payments(); len(payments) != 1 || p.Key != in.Key {
+		t.Errorf("found %+v, and the sandbox's payments are %+v", p, payments)
 	}
 }
 
 func TestRandomFaultsAreReproducible(t *testing.T) {
 	course := func(seed uint64) (statuses []int) {
-		b := open(t, sandbox.Config{Seed: seed, WritesPerSecond: 10_000, Chance: map[sandbox.Do]uint32{sandbox.ErrorAfter: 200, sandbox.RateLimit: 100}})
+		b := open(t, sandbox.Config{Seed: seed, WritesPerSecond: 10_000, FaultsPerMille: map[sandbox.FaultKind]uint32{sandbox.ErrorAfter: 200, sandbox.RateLimit: 100}})
 		for i := range 200 {
 			status, _, _ := b.raw(string(rune('a'+i)), "1000")
 			statuses = append(statuses, status)

@@ -40,12 +40,12 @@ func unexpectedState(in *intent, wish string) *apiError {
 }
 
 var (
-	errServer   = &apiError{Type: "api_error", Message: "An error that the test requested.", status: http.StatusInternalServerError, stored: true}
-	errDown     = &apiError{Type: "api_error", Message: "The sandbox is unavailable, as the test requested.", status: http.StatusServiceUnavailable}
-	errTooMany  = &apiError{Type: "invalid_request_error", Code: "rate_limit", Message: "Too many requests.", status: http.StatusTooManyRequests}
-	errKeyInUse = &apiError{Type: "idempotency_error", Code: "idempotency_key_in_use", Message: "Another request with this key is in progress.", status: http.StatusConflict}
-	errBankAway = &apiError{Type: "card_error", Code: "card_declined", DeclineCode: "issuer_not_available", Message: "The bank could not be reached.", status: http.StatusPaymentRequired, stored: true}
-	errKeyOther = &apiError{Type: "idempotency_error", Message: "The key was used with other parameters.", status: http.StatusBadRequest}
+	errServer      = &apiError{Type: "api_error", Message: "An error that the test requested.", status: http.StatusInternalServerError, stored: true}
+	errDown        = &apiError{Type: "api_error", Message: "The sandbox is unavailable, as the test requested.", status: http.StatusServiceUnavailable}
+	errTooMany     = &apiError{Type: "invalid_request_error", Code: "rate_limit", Message: "Too many requests.", status: http.StatusTooManyRequests}
+	errKeyInUse    = &apiError{Type: "idempotency_error", Code: "idempotency_key_in_use", Message: "Another request with this key is in progress.", status: http.StatusConflict}
+	errBankTimeout = &apiError{Type: "card_error", Code: "card_declined", DeclineCode: "issuer_not_available", Message: "The bank could not be reached.", status: http.StatusPaymentRequired, stored: true}
+	errKeyReused   = &apiError{Type: "idempotency_error", Message: "The key was used with other parameters.", status: http.StatusBadRequest}
 )
 
 // request is one authenticated API request.
@@ -153,7 +153,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, e endpoint) {
 func (s *Server) admit(w http.ResponseWriter, r *http.Request, e endpoint, req *request) (m requestFault, refused *apiError) {
 	s.locked(func() {
 		s.counts.Requests++
-		w.Header().Set("Request-Id", s.books.id("req"))
+		w.Header().Set("Request-Id", s.data.id("req"))
 		m.do, m.slow = s.fault(e.op)
 		m.latency = s.latency()
 		pool := &s.reads
@@ -165,7 +165,7 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request, e endpoint, req *
 			refused = errDown
 		case m.do == Busy:
 			refused = errKeyInUse
-		case m.do == RateLimit, m.do != Down && !req.public && !pool.pass(time.Now()):
+		case m.do == RateLimit, m.do != Down && !req.public && !pool.allow(time.Now()):
 			s.counts.Limited++
 			w.Header().Set("Retry-After", "1")
 			refused = errTooMany
@@ -176,7 +176,7 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request, e endpoint, req *
 
 // requestFault is the fault and latency of one request.
 type requestFault struct {
-	do      Do
+	do      FaultKind
 	slow    time.Duration // response delay of the Slow fault
 	latency time.Duration
 }
@@ -204,8 +204,8 @@ func (s *Server) executeOnce(w http.ResponseWriter, r *http.Request, e endpoint,
 		keep := true
 		if m.do == ErrorBefore {
 			status, body = render(errServer)
-		} else if m.do == BankAway {
-			status, body = render(errBankAway)
+		} else if m.do == BankTimeout {
+			status, body = render(errBankTimeout)
 		} else if object, refused := e.do(s, req); refused != nil {
 			keep = refused.stored
 			status, body = render(refused)
@@ -231,10 +231,10 @@ func (s *Server) begin(w http.ResponseWriter, key, asked string) (mine *storedAn
 	switch {
 	case have == nil:
 		return mine, 0, nil
-	case have.underWay:
+	case have.inProgress:
 		status, body = render(errKeyInUse)
 	case have.Request != asked:
-		status, body = render(errKeyOther)
+		status, body = render(errKeyReused)
 	default:
 		w.Header().Set("Idempotent-Replayed", "true")
 		s.counts.Replayed++
@@ -254,9 +254,9 @@ func (s *Server) authenticated(r *http.Request, e endpoint, req *request) *apiEr
 		key = req.form.take("key")
 	}
 	switch {
-	case same(key, s.cfg.SecretKey.Reveal()):
+	case constantTimeEqual(key, s.cfg.SecretKey.Reveal()):
 		return nil
-	case e.public && same(key, s.cfg.PublishableKey.Reveal()):
+	case e.public && constantTimeEqual(key, s.cfg.PublishableKey.Reveal()):
 		req.public = true
 		return nil
 	}
@@ -267,7 +267,9 @@ func (s *Server) authenticated(r *http.Request, e endpoint, req *request) *apiEr
 	return &apiError{Type: "invalid_request_error", Message: "Invalid API Key provided: " + shown, status: http.StatusUnauthorized}
 }
 
-func same(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
+func constantTimeEqual(a, b string) bool {
+	return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1
+}
 
 // pause waits for d, or until the client disconnects.
 func pause(ctx context.Context, d time.Duration) {

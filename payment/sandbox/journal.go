@@ -53,25 +53,25 @@ func openJournal(name string, s *Server) (*journal, error) {
 	}
 	j := &journal{file: file}
 	s.journal = j
-	for _, in := range s.books.order {
+	for _, in := range s.data.order {
 		s.save(in)
 	}
-	for _, c := range s.books.charges {
+	for _, c := range s.data.charges {
 		s.save(c)
 	}
-	for _, of := range s.books.refundsOf {
+	for _, of := range s.data.refundsOf {
 		for _, r := range of {
 			s.save(r)
 		}
 	}
-	for _, d := range s.books.disputes {
+	for _, d := range s.data.disputes {
 		s.save(d)
 	}
 	s.keys.deleteOld(s.now())
 	for _, k := range s.keys.order {
 		j.add(journalLine{Key: k})
 	}
-	j.add(journalLine{Serial: s.books.serial, AheadMs: s.aheadMs()})
+	j.add(journalLine{Serial: s.data.serial, AheadMs: s.aheadMs()})
 	if err := errors.Join(j.flush(), file.Sync(), os.Rename(name+".new", name)); err != nil {
 		return fail(errors.Join(err, file.Close()))
 	}
@@ -106,7 +106,7 @@ func readJournal(from io.Reader, s *Server) error {
 
 // restore applies one line to the server's data.
 func (s *Server) restore(l journalLine) {
-	b := s.books
+	b := s.data
 	b.serial = max(b.serial, l.Serial)
 	s.ahead = max(s.ahead, time.Duration(l.AheadMs)*time.Millisecond)
 	switch {
@@ -130,19 +130,19 @@ func (s *Server) restore(l journalLine) {
 // save stores changed objects in memory and in the journal. The caller must hold the server's lock.
 func (s *Server) save(objects ...any) {
 	for _, o := range objects {
-		l := journalLine{Serial: s.books.serial}
+		l := journalLine{Serial: s.data.serial}
 		switch o := o.(type) {
 		case *intent:
-			s.books.putIntent(o)
+			s.data.putIntent(o)
 			l.Intent, l.Inner = o, &o.inner
 		case *charge:
-			s.books.charges[o.ID] = o
+			s.data.charges[o.ID] = o
 			l.Charge = o
 		case *refund:
-			s.books.putRefund(o)
+			s.data.putRefund(o)
 			l.Refund, l.DueMs = o, o.dueMs
 		case *dispute:
-			s.books.putDispute(o)
+			s.data.putDispute(o)
 			l.Dispute = o
 		}
 		s.journal.add(l)

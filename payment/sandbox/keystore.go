@@ -19,7 +19,7 @@ type storedAnswer struct {
 	Status  int    `json:"status"`
 	Body    []byte `json:"body"`
 	BeganMs int64  `json:"began_ms"`
-	underWay,
+	inProgress,
 	gone bool
 }
 
@@ -34,7 +34,7 @@ func fingerprint(method, path, form string) string {
 // deleteOld deletes keys that are older than a day.
 func (k *keyStore) deleteOld(now time.Time) {
 	old := 0
-	for old < len(k.order) && (k.order[old].gone || now.UnixMilli()-k.order[old].BeganMs > keyKept.Milliseconds() && !k.order[old].underWay) {
+	for old < len(k.order) && (k.order[old].gone || now.UnixMilli()-k.order[old].BeganMs > keyKept.Milliseconds() && !k.order[old].inProgress) {
 		r := k.order[old]
 		if k.answers[r.Key] == r {
 			delete(k.answers, r.Key)
@@ -51,9 +51,9 @@ func (k *keyStore) begin(key string, request string, now time.Time) (have *store
 		return have, nil
 	}
 	if len(k.answers) >= keysMax {
-		return &storedAnswer{underWay: true}, nil // too many keys: report the key as in use, so that the caller retries later
+		return &storedAnswer{inProgress: true}, nil // too many keys: report the key as in use, so that the caller retries later
 	}
-	mine = &storedAnswer{Key: key, Request: request, BeganMs: now.UnixMilli(), underWay: true}
+	mine = &storedAnswer{Key: key, Request: request, BeganMs: now.UnixMilli(), inProgress: true}
 	k.put(mine)
 	return nil, mine
 }
@@ -65,7 +65,7 @@ func (k *keyStore) put(r *storedAnswer) {
 
 // end stores the answer, or releases the key if keep is false.
 func (k *keyStore) end(r *storedAnswer, status int, body []byte, keep bool) {
-	r.underWay = false
+	r.inProgress = false
 	if keep {
 		r.Status, r.Body = status, body
 		return

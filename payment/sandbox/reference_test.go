@@ -23,7 +23,7 @@ func TestReferenceListsEverySettingAndMethod(t *testing.T) {
 	if n := strings.Count(page, "\n| `pm_"); n != len(sandbox.Methods()) {
 		t.Errorf("the reference has %d methods, the sandbox %d", n, len(sandbox.Methods()))
 	}
-	for _, do := range sandbox.Dos() {
+	for _, do := range sandbox.FaultKinds() {
 		if !strings.Contains(page, fmt.Sprintf("\n| `%s` |", do)) {
 			t.Errorf("docs/reference/sandbox.md lacks the fault %s", do)
 		}

@@ -23,7 +23,7 @@ type Server struct {
 
 	mu         sync.Mutex // guards the fields below
 	ahead      time.Duration
-	books      *data
+	data       *data
 	keys       *keyStore
 	reads      rateLimiter
 	writes     rateLimiter
@@ -50,12 +50,12 @@ type Counts struct {
 
 // New starts a sandbox with the data of the journal, if there is one. Call Close to stop it.
 func New(cfg Config) (*Server, error) {
-	if err := cfg.complete(); err != nil {
+	if err := cfg.setDefaults(); err != nil {
 		return nil, err
 	}
 	s := &Server{
 		cfg: cfg, done: make(chan struct{}), wake: make(chan struct{}, 1),
-		books: newData(cfg.Seed), keys: newKeyStore(), endpoints: append([]Endpoint(nil), cfg.Endpoints...),
+		data: newData(cfg.Seed), keys: newKeyStore(), endpoints: append([]Endpoint(nil), cfg.Endpoints...),
 		reads: rateLimiter{rate: int64(cfg.ReadsPerSecond)}, writes: rateLimiter{rate: int64(cfg.WritesPerSecond)},
 	}
 	if cfg.Journal != "" {
@@ -142,9 +142,9 @@ func (s *Server) Now() time.Time {
 // aheadMs returns how far the clock is ahead of the wall clock, rounded up.
 func (s *Server) aheadMs() int64 { return int64((s.ahead + time.Millisecond - 1) / time.Millisecond) }
 
-// Books returns every payment, in order of creation.
-func (s *Server) Books() (entries []Entry) {
-	s.locked(func() { entries = s.books.entries() })
+// Payments returns every payment, in order of creation.
+func (s *Server) Payments() (entries []Entry) {
+	s.locked(func() { entries = s.data.entries() })
 	return entries
 }
 
@@ -198,11 +198,11 @@ func (s *Server) plan(ms int64, id string) { s.scheduled.push(ms, id) }
 
 // reschedule schedules the changes of objects that were read from a journal.
 func (s *Server) reschedule() {
-	for _, in := range s.books.order {
+	for _, in := range s.data.order {
 		if in.inner.DueMs != 0 {
 			s.plan(in.inner.DueMs, in.ID)
 		}
-		for _, r := range s.books.refundsOf[in.ID] {
+		for _, r := range s.data.refundsOf[in.ID] {
 			if r.dueMs != 0 {
 				s.plan(r.dueMs, r.ID)
 			}
@@ -286,7 +286,7 @@ type rateLimiter struct {
 	lastUs int64
 }
 
-func (b *rateLimiter) pass(now time.Time) bool {
+func (b *rateLimiter) allow(now time.Time) bool {
 	us := now.UnixMicro()
 	b.debtUs = max(0, b.debtUs-max(0, us-b.lastUs))
 	b.lastUs = us

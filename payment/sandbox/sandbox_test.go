@@ -40,7 +40,7 @@ func open(t testing.TB, cfg sandbox.Config) *bank {
 	t.Cleanup(func() { s.Close() })
 	secret, _ := s.Keys()
 	client, err := stripe.New(stripe.Config{
-		Key: secret, Backend: "http://sandbox", Transport: s.Transport(), Now: s.Now, WebhookSecrets: []payment.Secret{payment.Hide("whsec_1")},
+		Key: secret, Backend: "http://sandbox", Transport: s.Transport(), Now: s.Now, WebhookSecrets: []payment.Secret{payment.NewSecret("whsec_1")},
 		Methods: payment.Methods{"card", "ideal", "sepa_debit"},
 	})
 	if err != nil {
@@ -307,14 +307,14 @@ func TestListsArePaginated(t *testing.T) {
 
 func TestStateSurvivesRestart(t *testing.T) {
 	cfg := sandbox.Config{
-		Journal: filepath.Join(t.TempDir(), "books.jsonl"), SecretKey: payment.Hide("sk_test_1"), PublishableKey: payment.Hide("pk_test_1"),
+		Journal: filepath.Join(t.TempDir(), "books.jsonl"), SecretKey: payment.NewSecret("sk_test_1"), PublishableKey: payment.NewSecret("pk_test_1"),
 	}
 	b := open(t, cfg)
 	late, refunded := b.paid("pm_sandbox_late"), b.captured("pm_card_refundFail")
 	made, err := b.client.Refund(t.Context(), b.refund(refunded, 1, 10_00))
 	b.must(err)
 	b.Advance(time.Second)
-	before, now := b.Books(), b.Now()
+	before, now := b.Payments(), b.Now()
 	b.must(b.Close())
 
 	// Simulates a crash while writing.
@@ -325,7 +325,7 @@ func TestStateSurvivesRestart(t *testing.T) {
 	b.must(f.Close())
 
 	next := open(t, cfg)
-	if after := next.Books(); len(after) != len(before) || after[0] != before[0] || after[1] != before[1] {
+	if after := next.Payments(); len(after) != len(before) || after[0] != before[0] || after[1] != before[1] {
 		t.Errorf("the payments were %+v before the restart and are %+v", before, after)
 	}
 	if next.Now().Before(now) {
@@ -349,10 +349,10 @@ func TestStateSurvivesRestart(t *testing.T) {
 
 func TestInvalidConfigurations(t *testing.T) {
 	for name, cfg := range map[string]sandbox.Config{
-		"a live key":                 {SecretKey: payment.Hide("sk_live_1")},
-		"a live publishable key":     {PublishableKey: payment.Hide("pk_live_1")},
+		"a live key":                 {SecretKey: payment.NewSecret("sk_live_1")},
+		"a live publishable key":     {PublishableKey: payment.NewSecret("pk_live_1")},
 		"a journal with random keys": {Journal: filepath.Join(t.TempDir(), "x")},
-		"an unknown fault":           {Chance: map[sandbox.Do]uint32{"explode": 1}},
+		"an unknown fault":           {FaultsPerMille: map[sandbox.FaultKind]uint32{"explode": 1}},
 		"too many endpoints":         {Endpoints: make([]sandbox.Endpoint, 17)},
 	} {
 		if s, err := sandbox.New(cfg); err == nil {

@@ -61,7 +61,7 @@ func (s *Server) authenticate(in *intent, ok bool) *apiError {
 func (s *Server) applyBankAnswer(in *intent, m Method) *apiError {
 	in.inner.DueMs = 0
 	c := &charge{
-		ID: s.books.id("ch"), Object: "charge", Amount: in.Amount, Created: s.now().Unix(), Currency: in.Currency, Metadata: in.Metadata,
+		ID: s.data.id("ch"), Object: "charge", Amount: in.Amount, Created: s.now().Unix(), Currency: in.Currency, Metadata: in.Metadata,
 		PaymentIntent: in.ID, PaymentMethod: m.ID, PaymentMethodDetails: map[string]any{"type": m.Type}, Status: "succeeded", Paid: true,
 	}
 	in.LatestCharge = c.ID
@@ -115,7 +115,7 @@ func (s *Server) capture(in *intent, amount int64) *apiError {
 	if m.captureFails {
 		return &apiError{Type: "card_error", Code: "card_declined", DeclineCode: "generic_decline", Message: "The bank declined the capture.", PaymentIntent: in, status: 402, stored: true}
 	}
-	s.captureCharge(in, s.books.chargeOf(in), m)
+	s.captureCharge(in, s.data.chargeOf(in), m)
 	return nil
 }
 
@@ -135,11 +135,11 @@ func (s *Server) cancel(in *intent, reason string) *apiError {
 }
 
 func (s *Server) refund(in *intent, amount int64, reason string, metadata map[string]string) (*refund, *apiError) {
-	c := s.books.chargeOf(in)
+	c := s.data.chargeOf(in)
 	if in.Status != succeeded || c == nil {
 		return nil, unexpectedState(in, "refunded")
 	}
-	d := s.books.disputeOf[in.ID]
+	d := s.data.disputeOf[in.ID]
 	left := c.AmountCaptured - c.AmountRefunded
 	if amount == 0 {
 		amount = left
@@ -154,7 +154,7 @@ func (s *Server) refund(in *intent, amount int64, reason string, metadata map[st
 	}
 	m, _ := methodByID(in.inner.Method)
 	r := &refund{
-		ID: s.books.id("re"), Object: "refund", Amount: amount, Charge: c.ID, Created: s.now().Unix(), Currency: in.Currency,
+		ID: s.data.id("re"), Object: "refund", Amount: amount, Charge: c.ID, Created: s.now().Unix(), Currency: in.Currency,
 		Metadata: metadata, PaymentIntent: in.ID, Status: "succeeded",
 	}
 	if reason != "" {
@@ -179,7 +179,7 @@ func (s *Server) failRefund(r *refund) {
 	if r.Status == "failed" {
 		return
 	}
-	c := s.books.charges[r.Charge]
+	c := s.data.charges[r.Charge]
 	c.AmountRefunded -= r.Amount
 	c.Refunded = false
 	r.Status, r.FailureReason, r.dueMs = "failed", "lost_or_stolen_card", 0
@@ -188,13 +188,13 @@ func (s *Server) failRefund(r *refund) {
 }
 
 func (s *Server) openDispute(in *intent) *apiError {
-	c := s.books.chargeOf(in)
+	c := s.data.chargeOf(in)
 	if in.Status != succeeded || c == nil || c.Disputed {
 		return unexpectedState(in, "disputed")
 	}
 	c.Disputed = true
 	d := &dispute{
-		ID: s.books.id("dp"), Object: "dispute", Amount: c.AmountCaptured - c.AmountRefunded, Charge: c.ID, Created: s.now().Unix(), Currency: in.Currency,
+		ID: s.data.id("dp"), Object: "dispute", Amount: c.AmountCaptured - c.AmountRefunded, Charge: c.ID, Created: s.now().Unix(), Currency: in.Currency,
 		Metadata: map[string]string{}, PaymentIntent: in.ID, Reason: "fraudulent", Status: "needs_response",
 	}
 	s.save(d, c)
@@ -203,7 +203,7 @@ func (s *Server) openDispute(in *intent) *apiError {
 }
 
 func (s *Server) closeDispute(in *intent, won bool) *apiError {
-	d := s.books.disputeOf[in.ID]
+	d := s.data.disputeOf[in.ID]
 	if d == nil || d.Status == "won" || d.Status == "lost" {
 		return unexpectedState(in, "closed")
 	}
@@ -218,8 +218,8 @@ func (s *Server) closeDispute(in *intent, won bool) *apiError {
 
 // applyScheduled applies the scheduled change of an object.
 func (s *Server) applyScheduled(id string, ms int64) {
-	if r := s.books.refunds[id]; r != nil && r.dueMs == ms {
-		m, _ := methodByID(s.books.intents[r.PaymentIntent].inner.Method)
+	if r := s.data.refunds[id]; r != nil && r.dueMs == ms {
+		m, _ := methodByID(s.data.intents[r.PaymentIntent].inner.Method)
 		if m.refund != refundPending {
 			s.failRefund(r)
 			return
@@ -228,7 +228,7 @@ func (s *Server) applyScheduled(id string, ms int64) {
 		s.save(r)
 		s.emit("charge.refund.updated", r)
 	}
-	in := s.books.intents[id]
+	in := s.data.intents[id]
 	if in == nil || in.inner.DueMs != ms {
 		return
 	}

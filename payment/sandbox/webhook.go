@@ -30,7 +30,7 @@ func (s *Server) emit(kind string, object any) {
 		return
 	}
 	raw, err := json.Marshal(map[string]any{
-		"id": s.books.id("evt"), "object": "event", "api_version": apiVersion, "created": s.now().Unix(), "type": kind, "livemode": false,
+		"id": s.data.id("evt"), "object": "event", "api_version": apiVersion, "created": s.now().Unix(), "type": kind, "livemode": false,
 		"pending_webhooks": len(s.endpoints), "request": map[string]any{"id": nil, "idempotency_key": nil}, "data": map[string]any{"object": object},
 	})
 	if err != nil {
@@ -49,7 +49,7 @@ func (s *Server) emit(kind string, object any) {
 		for range copies {
 			at := s.now().Add(w.Delay)
 			if w.Spread > 0 {
-				at = at.Add(time.Duration(s.books.random.Int64N(int64(w.Spread))))
+				at = at.Add(time.Duration(s.data.random.Int64N(int64(w.Spread))))
 			}
 			s.post(at.UnixMilli(), &delivery{body: raw, to: to, firstMs: at.UnixMilli()})
 		}
@@ -57,7 +57,7 @@ func (s *Server) emit(kind string, object any) {
 }
 
 func (s *Server) chance(perMille uint32) bool {
-	return perMille > 0 && s.books.random.Uint32N(1000) < perMille
+	return perMille > 0 && s.data.random.Uint32N(1000) < perMille
 }
 
 func (s *Server) post(ms int64, d *delivery) {

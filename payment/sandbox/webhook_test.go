@@ -78,7 +78,7 @@ func (i *inbox) hints(t *testing.T, b *bank) (hints []payment.WebhookEvent) {
 func openWithInbox(t *testing.T, w sandbox.Webhooks) (*bank, *inbox) {
 	in := &inbox{}
 	return open(t, sandbox.Config{
-		Transport: in, Webhooks: w, Endpoints: []sandbox.Endpoint{{URL: "http://shop/webhooks/stripe", Secret: payment.Hide("whsec_1")}},
+		Transport: in, Webhooks: w, Endpoints: []sandbox.Endpoint{{URL: "http://shop/webhooks/stripe", Secret: payment.NewSecret("whsec_1")}},
 	}), in
 }
 

@@ -17,7 +17,7 @@ func TestKeyDeterminesMode(t *testing.T) {
 	for key, want := range map[string]holdfast.PaymentMode{
 		"sk_test_1": holdfast.ModeTest, "rk_test_1": holdfast.ModeTest, "sk_live_1": holdfast.ModeLive, "rk_live_1": holdfast.ModeLive,
 	} {
-		c, err := New(Config{Key: payment.Hide(key)})
+		c, err := New(Config{Key: payment.NewSecret(key)})
 		if err != nil || c.Mode() != want {
 			t.Errorf("%s: %v", key, err)
 			continue
@@ -30,7 +30,7 @@ func TestKeyDeterminesMode(t *testing.T) {
 		}
 	}
 	for _, key := range []string{"", "pk_test_1", "whsec_1", "sk_1", "test_sk_"} {
-		if _, err := New(Config{Key: payment.Hide(key)}); payment.KindOf(err) != payment.Invalid {
+		if _, err := New(Config{Key: payment.NewSecret(key)}); payment.KindOf(err) != payment.Invalid {
 			t.Errorf("%q: %v", key, err)
 		}
 	}
@@ -38,12 +38,12 @@ func TestKeyDeterminesMode(t *testing.T) {
 
 func TestLiveKeyIsSentToStripeOnly(t *testing.T) {
 	for _, backend := range []string{"http://127.0.0.1:1", "https://api.stripe.com.example", "http://api.stripe.com"} {
-		if _, err := New(Config{Key: payment.Hide("sk_live_1"), Backend: backend}); payment.KindOf(err) != payment.Invalid {
+		if _, err := New(Config{Key: payment.NewSecret("sk_live_1"), Backend: backend}); payment.KindOf(err) != payment.Invalid {
 			t.Errorf("%s: %v", backend, err)
 		}
 	}
 	for _, backend := range []string{"127.0.0.1:1", "ftp://h", "https://user:word@h"} {
-		if _, err := New(Config{Key: payment.Hide("sk_test_1"), Backend: backend}); payment.KindOf(err) != payment.Invalid {
+		if _, err := New(Config{Key: payment.NewSecret("sk_test_1"), Backend: backend}); payment.KindOf(err) != payment.Invalid {
 			t.Errorf("%s: %v", backend, err)
 		}
 	}

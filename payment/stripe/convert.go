@@ -41,7 +41,7 @@ func (c *Client) paymentOf(op string, in *api.PaymentIntent) (payment.Payment, e
 	p := payment.Payment{
 		Ref: payment.Ref(in.ID), Key: key, Mode: c.mode, Status: status, Capture: holdfast.CaptureAtOnce,
 		Amount: fromStripe(in.Amount, in.Currency), CapturedMinor: fromStripe(in.AmountReceived, in.Currency).AmountMinor,
-		Created: time.Unix(in.Created, 0).UTC(), ClientSecret: payment.Hide(in.ClientSecret),
+		Created: time.Unix(in.Created, 0).UTC(), ClientSecret: payment.NewSecret(in.ClientSecret),
 	}
 	if in.CaptureMethod == api.PaymentIntentCaptureMethodManual {
 		p.Capture = holdfast.CaptureManual

@@ -83,7 +83,7 @@ func kindOf(e *api.Error) payment.Kind {
 		return payment.WrongAccount
 	case e.Type == api.ErrorTypeIdempotency:
 		return payment.Reused
-	case e.Type == api.ErrorTypeCard && passingDeclines[e.DeclineCode]:
+	case e.Type == api.ErrorTypeCard && transientDeclines[e.DeclineCode]:
 		return payment.Busy
 	case e.Type == api.ErrorTypeCard:
 		return payment.Declined
@@ -117,8 +117,8 @@ var kindOfCode = map[api.ErrorCode]payment.Kind{
 	api.ErrorCodeRefundDisputedPayment: payment.WrongState, api.ErrorCodeChargeNotRefundable: payment.WrongState,
 }
 
-// passingDeclines are the decline codes after which Stripe recommends retrying.
-var passingDeclines = map[api.DeclineCode]bool{
+// transientDeclines are the decline codes after which Stripe recommends retrying.
+var transientDeclines = map[api.DeclineCode]bool{
 	api.DeclineCodeIssuerNotAvailable: true, api.DeclineCodeProcessingError: true, api.DeclineCodeReenterTransaction: true,
 	api.DeclineCodeTryAgainLater: true, api.DeclineCodeApproveWithID: true,
 }

@@ -22,7 +22,7 @@ func FuzzParseWebhook(f *testing.F) {
 		}
 		f.Add(body)
 	}
-	client, err := New(Config{Key: payment.Hide("sk_test_1"), WebhookSecrets: []payment.Secret{payment.Hide(webhookSecret)}})
+	client, err := New(Config{Key: payment.NewSecret("sk_test_1"), WebhookSecrets: []payment.Secret{payment.NewSecret(webhookSecret)}})
 	if err != nil {
 		f.Fatal(err)
 	}

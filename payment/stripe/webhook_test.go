@@ -19,7 +19,7 @@ const webhookSecret = "whsec_of_the_test"
 
 func newClient(t *testing.T, change func(*Config)) *Client {
 	t.Helper()
-	cfg := Config{Key: payment.Hide("sk_test_of_the_test"), WebhookSecrets: []payment.Secret{payment.Hide(webhookSecret)}}
+	cfg := Config{Key: payment.NewSecret("sk_test_of_the_test"), WebhookSecrets: []payment.Secret{payment.NewSecret(webhookSecret)}}
 	if change != nil {
 		change(&cfg)
 	}
@@ -141,7 +141,7 @@ func TestInvalidWebhooksAreRejected(t *testing.T) {
 		"live at a test key":    {edit(`"livemode": false,`+"\n  \"pending", `"livemode": true,`+"\n  \"pending"), signed(edit(`"livemode": false,`+"\n  \"pending", `"livemode": true,`+"\n  \"pending"), webhookSecret, now), nil, payment.WrongAccount},
 		"no secret is known":    {body, signed(body, "", now), func(c *Config) { c.WebhookSecrets = nil }, payment.Invalid},
 		"the older of two": {body, signed(body, webhookSecret, now), func(c *Config) {
-			c.WebhookSecrets = append([]payment.Secret{payment.Hide("whsec_new")}, c.WebhookSecrets...)
+			c.WebhookSecrets = append([]payment.Secret{payment.NewSecret("whsec_new")}, c.WebhookSecrets...)
 		}, 0},
 	} {
 		_, err := newClient(t, c.change).ParseWebhook(c.body, c.header)

@@ -30,7 +30,7 @@ func OpenBatch(d *command.Decoder, b *api.Batch) (o OpenedBatch, err error) {
 		}
 		kind := command.KindOf(cmd)
 		o.Priority = o.Priority && kind.Priority()
-		o.Buyers = o.Buyers && access.ByBuyer(cmd)
+		o.Buyers = o.Buyers && access.IsBuyerCommand(cmd)
 		o.Audited = o.Audited || command.Audited(cmd)
 		if directory := holdfast.ShardID(b.GetShard()) == holdfast.Directory; kind.Directory() != directory && kind != command.KindHashState {
 			return o, &holdfast.Error{Kind: holdfast.Invalid, Op: "submit", Field: "shard", Shard: holdfast.ShardID(b.GetShard()),

@@ -123,8 +123,8 @@ func remaining(now, until holdfast.Clock) uint64 {
 const recordPartBytes = 64 << 10
 
 // DrawRecord sends the public record of an event's draw, in parts.
-func DrawRecord(cut *fsm.StateView, id holdfast.EventID, send func(*api.DrawRecordPart) error) error {
-	record, ok := cut.DrawRecord(id)
+func DrawRecord(view *fsm.StateView, id holdfast.EventID, send func(*api.DrawRecordPart) error) error {
+	record, ok := view.DrawRecord(id)
 	if !ok {
 		return notFound("draw of", id)
 	}
@@ -154,6 +154,6 @@ func Keys(keys []holdfast.FrontendKey) *api.KeysResponse {
 // LatencyReport converts a frontend's report.
 func LatencyReport(q *api.LatencyReport) admission.Report {
 	return admission.Report{Holds: int(q.GetHolds()), Hold: time.Duration(q.GetHoldMs()) * time.Millisecond, Checkouts: int(q.GetCheckouts()),
-		Checkout: time.Duration(q.GetCheckoutMs()) * time.Millisecond, Orders: float64(q.GetOrdersPerMinute()) / 60,
+		Checkout: time.Duration(q.GetCheckoutMs()) * time.Millisecond, OrdersPerSecondMax: float64(q.GetOrdersPerMinute()) / 60,
 		FastestHold: time.Duration(q.GetFastestHoldMs()) * time.Millisecond}
 }

@@ -36,9 +36,9 @@ func Effects(views []fsm.EffectView) []*api.Effect {
 const effectsMax = 4096
 
 // EffectPage returns one page of a shard's effects, ordered by number.
-func EffectPage(cut *fsm.StateView, q *api.EffectsRequest, logPosition *api.LogPosition) *api.EffectsResponse {
+func EffectPage(view *fsm.StateView, q *api.EffectsRequest, logPosition *api.LogPosition) *api.EffectsResponse {
 	most := int(min(cmp.Or(q.GetMax(), effectsMax), effectsMax))
-	views := cut.Effects(holdfast.EffectID(q.GetFrom()), most+1)
+	views := view.Effects(holdfast.EffectID(q.GetFrom()), most+1)
 	answer := &api.EffectsResponse{LogPosition: logPosition}
 	if len(views) > most {
 		answer.Next = uint64(views[most].ID)
@@ -53,18 +53,18 @@ const pagePayments = 1000
 
 // Payments sends all payments of an event in pages. Even without payments it sends one page, with the ledger. It
 // returns an error if the event does not exist, or if send fails.
-func Payments(cut *fsm.StateView, id holdfast.EventID, cluster string, logPosition *api.LogPosition, send func(*api.PaymentPage) error) error {
-	currency, ok := cut.Currency(id)
+func Payments(view *fsm.StateView, id holdfast.EventID, cluster string, logPosition *api.LogPosition, send func(*api.PaymentPage) error) error {
+	currency, ok := view.Currency(id)
 	if !ok {
 		return notFound("event", id)
 	}
-	restoreEpoch, suspended := cut.RestoreEpoch()
-	ledger := Ledger(cut.Ledger(id), currency)
+	restoreEpoch, suspended := view.RestoreEpoch()
+	ledger := Ledger(view.Ledger(id), currency)
 	fresh := func() *api.PaymentPage {
-		return &api.PaymentPage{LogPosition: logPosition, WallMs: cut.WallMs(), Cluster: cluster, RestoreEpoch: uint64(restoreEpoch), Suspended: suspended, Ledger: ledger}
+		return &api.PaymentPage{LogPosition: logPosition, WallMs: view.WallMs(), Cluster: cluster, RestoreEpoch: uint64(restoreEpoch), Suspended: suspended, Ledger: ledger}
 	}
 	page, sent := fresh(), false
-	for p := range cut.Payments(id) {
+	for p := range view.Payments(id) {
 		page.Payments = append(page.Payments, Payment(p))
 		if len(page.Payments) == pagePayments {
 			if err := send(page); err != nil {
@@ -144,7 +144,7 @@ func LeaseQuery(q *api.LeaseRequest) (outbox.Query, error) {
 	}
 	ask := outbox.Query{Worker: q.GetWorker(), Number: q.GetNumber(), Account: q.GetAccount(), Mode: holdfast.PaymentMode(q.GetMode()), Kinds: q.GetKinds(), Max: int(q.GetMax())}
 	for _, id := range q.GetHave() {
-		ask.Have = append(ask.Have, holdfast.EffectID(id))
+		ask.InProgress = append(ask.InProgress, holdfast.EffectID(id))
 	}
 	return ask, nil
 }
@@ -160,13 +160,13 @@ func GrantQuery(q *api.GrantRequest) (outbox.PermitRequest, error) {
 	ask := outbox.PermitRequest{Account: q.GetAccount(), Limited: q.GetLimited(), Limits: payment.Limits{ReadsPerSecond: q.GetReadsPerSecond(),
 		WritesPerSecond: q.GetWritesPerSecond(), Burst: time.Duration(q.GetBurstMs()) * time.Millisecond}}
 	copy(ask.Want[:], q.GetWant())
-	copy(ask.Back[:], q.GetBack())
+	copy(ask.Unused[:], q.GetBack())
 	return ask, nil
 }
 
 // GrantAnswer converts granted permits.
 func GrantAnswer(g outbox.Granted) *api.GrantResponse {
-	return &api.GrantResponse{Granted: g.Permits[:], ValidMs: millis(g.For), AgainMs: millis(g.RetryAfter)}
+	return &api.GrantResponse{Granted: g.Permits[:], ValidMs: millis(g.ValidFor), AgainMs: millis(g.RetryAfter)}
 }
 
 // FindProgress counts the refunds and mails that are left for an event.

@@ -111,20 +111,20 @@ const ordersPerPage = 128
 
 // Orders sends the orders of an event in pages: all of them or, if contact is not empty, only those of that contact. It
 // returns an error if the event does not exist, or if send fails.
-func Orders(cut *fsm.StateView, q *api.OrdersRequest, logPosition *api.LogPosition, send func(*api.OrderPage) error) error {
+func Orders(view *fsm.StateView, q *api.OrdersRequest, logPosition *api.LogPosition, send func(*api.OrderPage) error) error {
 	id, contact := holdfast.EventID(q.GetEvent()), q.GetContact()
 	var withCode map[holdfast.HoldID]bool
 	if code := (holdfast.AccessCode{}); copy(code[:], q.GetCode()) > 0 {
-		withCode = cut.HoldsWithCode(code)
+		withCode = view.HoldsWithCode(code)
 	}
-	if _, ok := cut.Currency(id); !ok {
+	if _, ok := view.Currency(id); !ok {
 		return notFound("event", id)
 	}
 	if withCode != nil && len(withCode) == 0 {
 		return nil
 	}
 	page := &api.OrderPage{LogPosition: logPosition}
-	for o := range cut.Orders(id) {
+	for o := range view.Orders(id) {
 		if len(contact) > 0 && !bytes.Equal(contact, o.Contact[:]) || withCode != nil && !withCode[o.ID.Hold()] {
 			continue
 		}
@@ -143,8 +143,8 @@ func Orders(cut *fsm.StateView, q *api.OrdersRequest, logPosition *api.LogPositi
 }
 
 // SeatMap reads and converts the state of every unit.
-func SeatMap(cut *fsm.StateView, id holdfast.EventID, logPosition *api.LogPosition) (*api.SeatMap, error) {
-	states, revision, ok := cut.Seats(id)
+func SeatMap(view *fsm.StateView, id holdfast.EventID, logPosition *api.LogPosition) (*api.SeatMap, error) {
+	states, revision, ok := view.Seats(id)
 	if !ok {
 		return nil, notFound("event", id)
 	}

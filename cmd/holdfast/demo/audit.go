@@ -37,10 +37,10 @@ type evidence struct {
 }
 
 // collectEvidence reads the cluster and the provider after the sale.
-func (d *demonstration) collectEvidence(ctx context.Context, told *crowd.Record) (evidence, error) {
+func (d *demonstration) collectEvidence(ctx context.Context, observed *crowd.Record) (evidence, error) {
 	c := d.client
-	e := evidence{blocked: d.blocked, confirmed: told.Confirmed, unconfirmed: told.Unconfirmed, brokenPromises: told.BrokenPromises,
-		queueNumbers: told.QueueNumbers, duplicateNumbers: told.DuplicateNumbers, lostEntries: told.EntriesLost()}
+	e := evidence{blocked: d.blocked, confirmed: observed.Confirmed, unconfirmed: observed.Unconfirmed, brokenPromises: observed.BrokenPromises,
+		queueNumbers: observed.QueueNumbers, duplicateNumbers: observed.DuplicateNumbers, lostEntries: observed.EntriesLost()}
 	err := e.read(ctx, c, d.event.EventRef)
 	if err != nil {
 		return e, err

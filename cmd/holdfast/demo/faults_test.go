@@ -62,8 +62,8 @@ func newFaultySale(t *testing.T, buyers int, rush time.Duration) *faultySale {
 }
 
 // during runs the sale and calls the bad callback to inject faults while it is in progress. Afterwards all seats must
-// be free or sold in time, all payment work must finish within patience, and the audit must pass.
-func (s *faultySale) during(bad func(ctx context.Context) error, patience time.Duration) {
+// be free or sold in time, all payment work must finish within timeout, and the audit must pass.
+func (s *faultySale) during(bad func(ctx context.Context) error, timeout time.Duration) {
 	s.t.Helper()
 	ctx := s.t.Context()
 	s.crowd = crowd.New(s.crowdConfig())
@@ -78,7 +78,7 @@ func (s *faultySale) during(bad func(ctx context.Context) error, patience time.D
 		e, err := s.client.Event(ctx, s.event.EventRef)
 		return fmt.Sprintf("%d held, %d in payment", e.Total.Held, e.Total.Paying), errors.Join(err, wrongIf(e.Total.Held+e.Total.Paying > 0))
 	})
-	s.await("all payment work is finished", patience, func() (string, error) {
+	s.await("all payment work is finished", timeout, func() (string, error) {
 		owed := 0
 		for effect, err := range s.client.Effects(ctx, s.event.Shard) {
 			if err != nil {
@@ -145,13 +145,13 @@ func (s *faultySale) judge() {
 // The payment provider is down, slow, answers 500 after doing the work, drops connections, and limits the rate, in
 // turn.
 func TestMoneyMatchesSeatsDuringProviderFaults(t *testing.T) {
-	faults := []sandbox.Do{sandbox.Down, sandbox.Slow, sandbox.ErrorAfter, sandbox.DropAfter, sandbox.RateLimit}
+	faults := []sandbox.FaultKind{sandbox.Down, sandbox.Slow, sandbox.ErrorAfter, sandbox.DropAfter, sandbox.RateLimit}
 	outage := *outageFlag
 	s := newFaultySale(t, 600, time.Duration(len(faults)+1)*outage)
 	s.during(func(ctx context.Context) error {
 		timing.Sleep(ctx, outage/2)
 		for _, do := range faults {
-			if err := s.shop.Bank.SetFaults(sandbox.Fault{Do: do, ForMs: outage.Milliseconds()}); err != nil {
+			if err := s.shop.Bank.SetFaults(sandbox.Fault{Kind: do, ForMs: outage.Milliseconds()}); err != nil {
 				return err
 			}
 			timing.Sleep(ctx, outage)

@@ -178,10 +178,10 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 	if m.entries, m.commands, err = d.readLog(); err != nil {
 		return nil, err
 	}
-	told := d.crowd.Record()
-	r.demoReport, r.HoldsExpiredPaying = d.report, told.PaidTooLate()
-	r.JoinP50Ms, r.JoinP99Ms = d.outsideFaults(told.Joins).Percentiles()
-	r.CheckoutP50Ms, r.CheckoutP99Ms = d.outsideFaults(told.Checkouts).Percentiles()
+	record := d.crowd.Record()
+	r.demoReport, r.HoldsExpiredPaying = d.report, record.PaidTooLate()
+	r.JoinP50Ms, r.JoinP99Ms = d.outsideFaults(record.Joins).Percentiles()
+	r.CheckoutP50Ms, r.CheckoutP99Ms = d.outsideFaults(record.Checkouts).Percentiles()
 	_, r.Bare.RequestP99Ms = d.outsideFaults(m.emptyRequests).Percentiles()
 	r.setCosts(&m)
 	return r, nil

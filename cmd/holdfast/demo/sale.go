@@ -105,8 +105,8 @@ func (d *demonstration) killLeader(ctx context.Context) error {
 		return nil
 	}
 	d.report.Faults[0].RestartedMs = time.Since(d.opened).Milliseconds()
-	told := d.crowd.Record()
-	if gap := told.WriteGap(at); gap > 0 {
+	record := d.crowd.Record()
+	if gap := record.WriteGap(at); gap > 0 {
 		d.screen.log("claims continued after %v; restarting %s", gap.Round(time.Millisecond), leader.Name)
 	} else {
 		d.screen.log("no claim was acknowledged since; restarting %s", leader.Name)
@@ -146,8 +146,8 @@ func (d *demonstration) audit(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	told := d.crowd.Record()
-	found, err := d.collectEvidence(ctx, &told)
+	record := d.crowd.Record()
+	found, err := d.collectEvidence(ctx, &record)
 	if err != nil {
 		return err
 	}
@@ -158,12 +158,12 @@ func (d *demonstration) audit(ctx context.Context) error {
 	o := &d.report
 	o.auditReport = auditSale(found)
 	o.Event, o.Nodes, o.Seed, o.Buyers = d.event.ID.String(), d.nodes, d.seed, d.buyers
-	o.Answered, o.Dropped = told.Answered()
-	o.Endings, o.Refused, o.Failed, o.RefusedReason = told.Endings(), told.Refused, told.Retried, told.JoinsRefused()
-	o.Claims = int64(told.Writes())
+	o.Answered, o.Dropped = record.Answered()
+	o.Endings, o.Refused, o.Failed, o.RefusedReason = record.Endings(), record.Refused, record.Retried, record.JoinsRefused()
+	o.Claims = int64(record.Writes())
 	o.ClaimsPerS = float64(o.Claims) / (float64(o.SaleMs) / 1000)
-	o.HoldP50Ms, o.HoldP99Ms = d.outsideFaults(told.Holds).Percentiles()
-	_, o.HoldP99AllMs = told.Holds.Percentiles()
+	o.HoldP50Ms, o.HoldP99Ms = d.outsideFaults(record.Holds).Percentiles()
+	_, o.HoldP99AllMs = record.Holds.Percentiles()
 	o.StateHashEqual = hashes.Equal
 	o.check("every buyer got an answer", o.Dropped == 0 && o.Answered == o.Buyers, "%d of %d buyers were answered", o.Answered, o.Buyers)
 	o.check("all replicas have the same state", hashes.Equal, "state hashes of %d nodes compared", len(status.Members))
@@ -172,7 +172,7 @@ func (d *demonstration) audit(ctx context.Context) error {
 	}
 	for i := range o.Faults {
 		f := &o.Faults[i]
-		gap := told.WriteGap(f.at)
+		gap := record.WriteGap(f.at)
 		f.WriteGapMs = gap.Milliseconds()
 		o.check(GapCheck, gap <= writeGapMax && gap > 0, "%d ms without an acknowledged claim after %s was killed; the limit is %d ms", f.WriteGapMs, f.Member, writeGapMax.Milliseconds())
 	}

@@ -83,8 +83,8 @@ func (s *Server) Mails() []Mail {
 	return append([]Mail(nil), s.mails...)
 }
 
-// Answer sets the response to a verb (RCPT, DATA, or "." for the end of an email); "" restores the usual one.
-func (s *Server) Answer(verb, line string) {
+// SetReply sets the response to a verb (RCPT, DATA, or "." for the end of an email); "" restores the usual one.
+func (s *Server) SetReply(verb, line string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.verb[verb] = line
@@ -158,17 +158,17 @@ func (s *Server) accept() {
 
 // session is one connection.
 type session struct {
-	server *Server
-	conn   net.Conn
-	text   *textproto.Conn
-	mail   Mail
-	inside bool // authenticated
+	server        *Server
+	conn          net.Conn
+	text          *textproto.Conn
+	mail          Mail
+	authenticated bool // authenticated
 }
 
-func (s *session) say(line string) { _ = s.text.PrintfLine("%s", line) }
+func (s *session) reply(line string) { _ = s.text.PrintfLine("%s", line) }
 
 func (s *session) serve() {
-	s.say("220 mailtest")
+	s.reply("220 mailtest")
 	for {
 		line, err := s.text.ReadLine()
 		if err != nil {
@@ -180,26 +180,26 @@ func (s *session) serve() {
 		instead := s.server.verb[verb]
 		s.server.mu.Unlock()
 		if instead != "" {
-			s.say(instead)
+			s.reply(instead)
 			continue
 		}
-		if !s.obey(verb, rest) {
+		if !s.execute(verb, rest) {
 			return
 		}
 	}
 }
 
-// obey executes one command and reports whether the session continues.
-func (s *session) obey(verb, rest string) bool {
+// execute executes one command and reports whether the session continues.
+func (s *session) execute(verb, rest string) bool {
 	switch verb {
 	case "EHLO", "HELO":
 		offers := []string{"250-mailtest", "250-8BITMIME", "250-SMTPUTF8", "250-ENHANCEDSTATUSCODES", "250-AUTH PLAIN"}
 		if !s.mail.TLS {
 			offers = append(offers, "250-STARTTLS")
 		}
-		s.say(strings.Join(append(offers, "250 HELP"), "\r\n"))
+		s.reply(strings.Join(append(offers, "250 HELP"), "\r\n"))
 	case "STARTTLS":
-		s.say("220 go on")
+		s.reply("220 go on")
 		secure := tls.Server(s.conn, s.server.tls)
 		if secure.Handshake() != nil {
 			return false
@@ -208,36 +208,36 @@ func (s *session) obey(verb, rest string) bool {
 	case "AUTH":
 		_, given, _ := strings.Cut(rest, " ")
 		raw, _ := base64.StdEncoding.DecodeString(given)
-		if s.inside = string(raw) == "\x00"+s.server.Username+"\x00"+s.server.Password; s.inside {
-			s.say("235 2.7.0 welcome")
+		if s.authenticated = string(raw) == "\x00"+s.server.Username+"\x00"+s.server.Password; s.authenticated {
+			s.reply("235 2.7.0 welcome")
 		} else {
-			s.say("535 5.7.8 not you, " + s.server.Username)
+			s.reply("535 5.7.8 not you, " + s.server.Username)
 		}
 	case "MAIL":
-		if s.server.Username != "" && !s.inside {
-			s.say("530 5.7.0 sign in first")
+		if s.server.Username != "" && !s.authenticated {
+			s.reply("530 5.7.0 sign in first")
 			return true
 		}
 		s.mail.From, s.mail.To = address(rest), nil
-		s.say("250 2.1.0 fine")
+		s.reply("250 2.1.0 fine")
 	case "RCPT":
 		s.mail.To = append(s.mail.To, address(rest))
-		s.say("250 2.1.5 fine")
+		s.reply("250 2.1.5 fine")
 	case "DATA":
 		return s.take()
 	case "QUIT":
-		s.say("221 2.0.0 bye")
+		s.reply("221 2.0.0 bye")
 		return false
 	case "RSET", "NOOP":
-		s.say("250 2.0.0 fine")
+		s.reply("250 2.0.0 fine")
 	default:
-		s.say("502 5.5.1 no")
+		s.reply("502 5.5.1 no")
 	}
 	return true
 }
 
 func (s *session) take() bool {
-	s.say("354 go on")
+	s.reply("354 go on")
 	raw, err := s.text.ReadDotBytes()
 	if err != nil {
 		return false
@@ -251,7 +251,7 @@ func (s *session) take() bool {
 		instead = "250 2.0.0 taken"
 	}
 	s.server.mu.Unlock()
-	s.say(instead)
+	s.reply(instead)
 	return true
 }
 

@@ -11,8 +11,8 @@ type machineLimit struct {
 
 // turn counts the visitors who were called in the same second, and those of them who have arrived.
 type turn struct {
-	at           float64
-	called, came int
+	at              float64
+	called, arrived int
 }
 
 func newMachineLimit() machineLimit { return machineLimit{show: 1, units: 2} }
@@ -22,7 +22,7 @@ func (r *run) limitCalls(asked int) int {
 	c := &r.limit
 	for len(c.openTurns) > 0 && c.openTurns[0].at+r.Window.Seconds() <= r.now {
 		t := c.openTurns[0]
-		c.show += (float64(min(t.came, t.called))/float64(t.called) - c.show) / 16
+		c.show += (float64(min(t.arrived, t.called))/float64(t.called) - c.show) / 16
 		c.openTurns = c.openTurns[1:]
 	}
 	show := max(c.show, 1./16)
@@ -31,9 +31,9 @@ func (r *run) limitCalls(asked int) int {
 	if r.free*100 > r.Units {
 		stock *= 1.2
 	}
-	room := max(0, min(r.Ceiling-r.active-expected, int(stock)-r.looking-expected))
+	room := max(0, min(r.Ceiling-r.active-expected, int(stock)-r.browsing-expected))
 	n := min(asked, int(float64(room)/show))
-	if n == 0 && r.free > 0 && r.looking+expected == 0 && r.active < r.Ceiling {
+	if n == 0 && r.free > 0 && r.browsing+expected == 0 && r.active < r.Ceiling {
 		n = 1
 	}
 	return n
@@ -50,7 +50,7 @@ func (c *machineLimit) addTurn(at float64, called int) {
 func (c *machineLimit) addArrival(called float64) {
 	for i := range c.openTurns {
 		if c.openTurns[i].at == called {
-			c.openTurns[i].came++
+			c.openTurns[i].arrived++
 		}
 	}
 }

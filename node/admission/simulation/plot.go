@@ -35,7 +35,7 @@ var panels = []panel{
 	{"busy share of the commit path", 0.5, []curve{{"busy", "#b5432a", false, func(s Sample) float64 { return s.Busy }}}},
 	{"people a second", 0, []curve{
 		{"called", "#2a6fb5", false, func(s Sample) float64 { return float64(s.Called) }},
-		{"came", "#3b9a57", false, func(s Sample) float64 { return float64(s.Came) }},
+		{"came", "#3b9a57", false, func(s Sample) float64 { return float64(s.Arrived) }},
 		{"orders", "#8a5bb5", false, func(s Sample) float64 { return float64(s.Orders) }},
 	}},
 	{"p99 of holds, ms (target 50)", 50, []curve{{"hold p99", "#b5432a", true, func(s Sample) float64 { return min(s.HoldP99, holdPlotMax) }}}},

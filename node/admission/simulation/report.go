@@ -19,7 +19,7 @@ type Figures struct {
 	Seconds      int     `json:"seconds"`
 	People       int     `json:"people"`
 	Called       int     `json:"called"`
-	Came         int     `json:"came"`
+	Arrived      int     `json:"came"`
 	NeverCame    int     `json:"never_came"`
 	FoundNothing int     `json:"found_nothing"` // arrived, and left without getting an offer
 	StillWaiting int     `json:"still_waiting"`
@@ -42,7 +42,7 @@ type Figures struct {
 }
 
 func (r *run) report() Report {
-	f := Figures{Surge: r.Name, Seconds: int(r.now), People: r.joined, Called: int(r.calledTotal), Came: int(r.cameTotal), NeverCame: r.missed,
+	f := Figures{Surge: r.Name, Seconds: int(r.now), People: r.joined, Called: int(r.calledTotal), Arrived: int(r.arrivedTotal), NeverCame: r.missed,
 		FoundNothing: r.foundNothing, StillWaiting: len(r.queue) + len(r.deferred), Units: r.Units, Sold: r.sold,
 		SoldHalfS: r.soldAfter(0.5), Sold99S: r.soldAfter(0.99), Swing: r.swing(), IdleS: r.idle(), RecoveryS: r.recovery(), Burst: r.burst()}
 	var calm []float64
@@ -101,7 +101,7 @@ func (r *run) swing() float64 {
 		sum, steady := 0, true
 		for _, s := range r.samples[i-half : i+half+1] {
 			sum += s.Looking
-			steady = steady && s.steered && s.Why != "stock" && s.Why != "line" && !r.duringFault(float64(s.Second))
+			steady = steady && s.controllerRan && s.Why != "stock" && s.Why != "line" && !r.duringFault(float64(s.Second))
 		}
 		if mean := float64(sum) / (2*half + 1); steady && mean > 0 {
 			off = append(off, float64(r.samples[i].Looking)/mean-1)
@@ -117,7 +117,7 @@ func (r *run) swing() float64 {
 func (r *run) idle() (longest int) {
 	stretch := 0
 	for _, s := range r.samples {
-		if s.steered && s.room && s.Looking == 0 && s.Expected < 0.5 && s.Called == 0 {
+		if s.controllerRan && s.couldAdmit && s.Looking == 0 && s.Expected < 0.5 && s.Called == 0 {
 			stretch++
 		} else {
 			stretch = 0
@@ -134,17 +134,17 @@ func (r *run) recovery() int {
 		return 0
 	}
 	f := r.Faults[len(r.Faults)-1]
-	came := func(from, to int) (n int) {
+	arrived := func(from, to int) (n int) {
 		for _, s := range r.samples {
 			if s.Second > from && s.Second <= to {
-				n += s.Came
+				n += s.Arrived
 			}
 		}
 		return n
 	}
-	before := came(int(f.From)-30, int(f.From))
+	before := arrived(int(f.From)-30, int(f.From))
 	for end := int(f.To); end <= int(r.now); end++ {
-		if float64(came(end-10, end)) >= 0.9*float64(before)/3 {
+		if float64(arrived(end-10, end)) >= 0.9*float64(before)/3 {
 			return end - int(f.To)
 		}
 	}

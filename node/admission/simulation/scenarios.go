@@ -8,10 +8,10 @@ import (
 // a thousand times slower than a real one, so that this number of visitors can overload it.
 func baseScenario() Scenario {
 	return Scenario{
-		Seed: 1, Units: 24000, Ceiling: 2000, Orders: 25, Early: 60000,
+		Seed: 1, Units: 24000, Ceiling: 2000, OrdersPerSecondMax: 25, Early: 60000,
 		ShowUp: 0.9, Return: 0.3, ShowDelay: 4 * time.Second, Window: 120 * time.Second,
-		Look: 25 * time.Second, Pay: 60 * time.Second, PayShare: 0.85, ReleaseShare: 0.6, TTL: 480 * time.Second,
-		Entry: 3 * time.Millisecond, Command: 2 * time.Millisecond, Known: 2 * time.Millisecond,
+		BrowseTime: 25 * time.Second, Pay: 60 * time.Second, PayShare: 0.85, ReleaseShare: 0.6, TTL: 480 * time.Second,
+		Entry: 3 * time.Millisecond, Command: 2 * time.Millisecond, AssumedLatency: 2 * time.Millisecond,
 		SecondsMax: 7200,
 	}
 }
@@ -33,8 +33,8 @@ func Scenarios() []Scenario {
 		}),
 		named("herd", "sixty thousand people wait when the sale opens", func(*Scenario) {}),
 		named("weak", "a herd, a provider without limits, and a shard that is slower than expected and cannot serve the ceiling", func(w *Scenario) {
-			w.Early, w.Units, w.Ceiling, w.Orders = 120000, 60000, 8000, 0
-			w.Command, w.Known = 2500*time.Microsecond, time.Millisecond
+			w.Early, w.Units, w.Ceiling, w.OrdersPerSecondMax = 120000, 60000, 8000, 0
+			w.Command, w.AssumedLatency = 2500*time.Microsecond, time.Millisecond
 		}),
 		named("frontends", "a herd, an idle shard, and frontends that 400 people on the seat map would saturate", func(w *Scenario) {
 			w.Frontends = 400
@@ -47,7 +47,7 @@ func Scenarios() []Scenario {
 		}),
 		named("amnesia", "the same with seven in ten who do not come, and the next leader knows nothing but the state", func(w *Scenario) {
 			w.ShowUp = 0.3
-			w.Faults = []Fault{{From: 300, To: 302, Forgets: true}}
+			w.Faults = []Fault{{From: 300, To: 302, LosesState: true}}
 		}),
 		named("noshow", "a herd; seven in ten of those who are called do not come", func(w *Scenario) { w.ShowUp = 0.3 }),
 		named("payers", "a herd; people take three minutes to pay, and every third hold is not paid", func(w *Scenario) {

@@ -12,11 +12,11 @@ type shard struct {
 	waiting []pendingCommand
 	busyNow bool
 
-	gauge    admission.Gauge
-	commands int     // completed since the last reading
-	turned   float64 // sum of their latencies in seconds
-	since    float64 // time of the last reading
-	last     float64
+	gauge      admission.Gauge
+	commands   int     // completed since the last reading
+	latencySum float64 // sum of their latencies in seconds
+	since      float64 // time of the last reading
+	last       float64
 }
 
 type pendingCommand struct {
@@ -51,7 +51,7 @@ func (s *shard) next() {
 		s.busyNow = false
 		for _, c := range batch {
 			s.commands++
-			s.turned += s.run.now - c.at
+			s.latencySum += s.run.now - c.at
 			c.done((s.run.now - c.at) * 1000)
 		}
 		s.next()
@@ -66,12 +66,12 @@ func (s *shard) busy() float64 {
 	}
 	turnaround := 0.0
 	if s.commands > 0 {
-		turnaround = s.turned / float64(s.commands)
+		turnaround = s.latencySum / float64(s.commands)
 	}
 	if len(s.waiting) > 0 { // waiting commands count too
 		turnaround = max(turnaround, s.run.now-s.waiting[0].at)
 	}
 	s.last = s.gauge.Read(time.Duration(elapsed*float64(time.Second)), s.commands, time.Duration(turnaround*float64(time.Second)))
-	s.commands, s.turned, s.since = 0, 0, s.run.now
+	s.commands, s.latencySum, s.since = 0, 0, s.run.now
 	return s.last
 }

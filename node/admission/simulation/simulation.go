@@ -18,27 +18,27 @@ type Scenario struct {
 	Title string // description in one line
 	Seed  uint64
 
-	Units    int     // units for sale
-	Ceiling  int     // maximum number of sessions
-	Orders   float64 // orders per second that the payment provider accepts; 0: no limit
-	Early    int     // visitors who wait when the sale opens, at second 0
-	Arrivals []Flow  // visitors who arrive later
+	Units              int     // units for sale
+	Ceiling            int     // maximum number of sessions
+	OrdersPerSecondMax float64 // orders per second that the payment provider accepts; 0: no limit
+	Early              int     // visitors who wait when the sale opens, at second 0
+	Arrivals           []Flow  // visitors who arrive later
 
-	ShowUp       float64       // share of called visitors who arrive within the window
-	Return       float64       // share of no-shows who come back later and are requeued
-	ShowDelay    time.Duration // mean time from the call to the arrival
-	Window       time.Duration // call window
-	Look         time.Duration // mean time from the start of the session to the hold
-	Pay          time.Duration // mean time from the hold to the payment
-	PayShare     float64       // share of holds that are paid
-	ReleaseShare float64       // share of the unpaid holds that are released early; the others expire
-	TTL          time.Duration // lifetime of a hold
-	Entry        time.Duration // latency of an entry
-	Command      time.Duration // additional latency per command
-	Known        time.Duration // latency per command that the leader assumes
-	Frontends    int           // number of browsing visitors that saturates the frontends' CPU; 0: no limit
-	Faults       []Fault
-	SecondsMax   int // maximum simulated time
+	ShowUp         float64       // share of called visitors who arrive within the window
+	Return         float64       // share of no-shows who come back later and are requeued
+	ShowDelay      time.Duration // mean time from the call to the arrival
+	Window         time.Duration // call window
+	BrowseTime     time.Duration // mean time from the start of the session to the hold
+	Pay            time.Duration // mean time from the hold to the payment
+	PayShare       float64       // share of holds that are paid
+	ReleaseShare   float64       // share of the unpaid holds that are released early; the others expire
+	TTL            time.Duration // lifetime of a hold
+	Entry          time.Duration // latency of an entry
+	Command        time.Duration // additional latency per command
+	AssumedLatency time.Duration // latency per command that the leader assumes
+	Frontends      int           // number of browsing visitors that saturates the frontends' CPU; 0: no limit
+	Faults         []Fault
+	SecondsMax     int // maximum simulated time
 
 	step func(*admission.Controller, admission.Inputs) (int, holdfast.LimitedBy) // nil: the real controller; tests try worse ones
 }
@@ -53,8 +53,8 @@ type Flow struct {
 type Fault struct {
 	From, To float64 // seconds
 	Slower   float64 // multiplier for the commit latency; 0: the shard has no leader
-	// Forgets discards the controller's state, so the next leader resumes from the replicated state alone.
-	Forgets bool
+	// LosesState discards the controller's state, so the next leader resumes from the replicated state alone.
+	LosesState bool
 }
 
 // Sample is the state after one second.
@@ -62,7 +62,7 @@ type Sample struct {
 	Second   int     `json:"second"`
 	Busy     float64 `json:"busy"`
 	Called   int     `json:"called"`
-	Came     int     `json:"came"`
+	Arrived  int     `json:"came"`
 	Target   float64 `json:"target"`
 	Active   int     `json:"active"`
 	Looking  int     `json:"looking"`
@@ -77,8 +77,8 @@ type Sample struct {
 	Faulty   bool    `json:"faulty"`
 	Rule     float64 `json:"rule"` // sessions without a hold that the stock allows
 
-	steered bool // the controller ran
-	room    bool // visitors waited and units were free
+	controllerRan bool // the controller ran
+	couldAdmit    bool // visitors waited and units were free
 }
 
 // timedEvent is a function that runs at a given time.
@@ -108,7 +108,7 @@ type run struct {
 	rng        *rand.Rand
 	now        float64
 	seq        int
-	agenda     eventQueue
+	events     eventQueue
 	shard      shard
 	controller admission.Controller
 	limit      machineLimit
@@ -119,13 +119,13 @@ type run struct {
 	served   int        // number of visitors called from queue
 	calls    []int      // queue numbers in the order of the first call
 
-	called, active, looking              int
+	called, active, browsing             int
 	outstanding                          []int // called visitors who may still arrive, indexed by the second of their call
-	comingMs                             uint64
+	arrivalMs                            uint64
 	target                               float64
 	sessionS                             float64 // mean duration of a session, computed as in the state machine
 	free, held, sold                     int
-	calledTotal, cameTotal               uint64
+	calledTotal, arrivedTotal            uint64
 	heldTotal, unitsTotal                uint64
 	soldTotal                            uint64
 	missed, left, foundNothing, released int
@@ -148,7 +148,7 @@ const requeueAfter = 200
 func Run(w Scenario) Report {
 	r := &run{Scenario: w, rng: rand.New(rand.NewPCG(w.Seed, 0x51)), free: w.Units}
 	r.limit = newMachineLimit()
-	r.shard = shard{run: r, gauge: admission.Gauge{Command: w.Known}}
+	r.shard = shard{run: r, gauge: admission.Gauge{Command: w.AssumedLatency}}
 	for range w.Early {
 		r.queue = append(r.queue, r.joined)
 		r.joined++
@@ -157,8 +157,8 @@ func Run(w Scenario) Report {
 		r.arrive(f, f.From)
 	}
 	r.at(1, r.tick)
-	for len(r.agenda) > 0 {
-		e := heap.Pop(&r.agenda).(timedEvent)
+	for len(r.events) > 0 {
+		e := heap.Pop(&r.events).(timedEvent)
 		r.now = e.at
 		e.do()
 		if r.now > float64(w.SecondsMax) || r.isOver() {
@@ -180,7 +180,7 @@ func (r *run) isOver() bool {
 
 func (r *run) at(when float64, do func()) {
 	r.seq++
-	heap.Push(&r.agenda, timedEvent{when, r.seq, do})
+	heap.Push(&r.events, timedEvent{when, r.seq, do})
 }
 
 func (r *run) after(seconds float64, do func()) { r.at(r.now+seconds, do) }
@@ -215,10 +215,10 @@ func (r *run) leaderless() bool {
 
 func (r *run) inputs() admission.Inputs {
 	return admission.Inputs{
-		Waiting: len(r.queue) + len(r.deferred), Called: r.called, Recent: r.calledRecently(), ComingMs: r.comingMs, Active: r.active, Browsing: r.looking,
+		Waiting: len(r.queue) + len(r.deferred), Called: r.called, Recent: r.calledRecently(), ArrivalMs: r.arrivalMs, Active: r.active, Browsing: r.browsing,
 		Free: r.free, Capacity: r.Units,
-		CalledTotal: r.calledTotal, CameTotal: r.cameTotal, HeldTotal: r.heldTotal, UnitsTotal: r.unitsTotal, SoldTotal: r.soldTotal,
-		Busy: r.shard.busy(), Ceiling: r.Ceiling, Orders: r.Orders, Window: r.Window,
+		CalledTotal: r.calledTotal, ArrivedTotal: r.arrivedTotal, HeldTotal: r.heldTotal, UnitsTotal: r.unitsTotal, SoldTotal: r.soldTotal,
+		Busy: r.shard.busy(), Ceiling: r.Ceiling, OrdersPerSecondMax: r.OrdersPerSecondMax, Window: r.Window,
 		HoldLatency: time.Duration(quantile(r.second, 0.9) * float64(time.Millisecond)),
 	}
 }
@@ -236,10 +236,10 @@ func (r *run) calledRecently() (n int) {
 func (r *run) tick() {
 	r.at(r.now+1, r.tick)
 	facts := r.inputs()
-	s := Sample{Second: int(r.now), Busy: facts.Busy, room: facts.Waiting > 0 && facts.Free > 0}
+	s := Sample{Second: int(r.now), Busy: facts.Busy, couldAdmit: facts.Waiting > 0 && facts.Free > 0}
 	if f, ok := r.fault(); ok {
 		s.Faulty = true
-		if f.Forgets {
+		if f.LosesState {
 			r.controller = admission.Controller{}
 		}
 	}
@@ -254,17 +254,17 @@ func (r *run) tick() {
 			}
 		}
 		count, why := step(&r.controller, facts)
-		s.Called, s.Why, s.steered = r.call(r.limitCalls(count)), why.String(), true
+		s.Called, s.Why, s.controllerRan = r.call(r.limitCalls(count)), why.String(), true
 		r.limit.addTurn(r.now, s.Called)
 		r.target = math.Round(r.controller.Target) // stored with AdvanceQueue
 	}
 	e := r.controller.Estimates()
-	s.Target, s.Expected, s.Rule = r.controller.Target, e.Coming+e.ShowUp*float64(s.Called), r.controller.StockRule(&facts)
-	s.Active, s.Looking, s.Waiting = r.active, r.looking, len(r.queue)+len(r.deferred)
+	s.Target, s.Expected, s.Rule = r.controller.Target, e.Expected+e.ShowUp*float64(s.Called), r.controller.StockRule(&facts)
+	s.Active, s.Looking, s.Waiting = r.active, r.browsing, len(r.queue)+len(r.deferred)
 	s.Free, s.Held, s.Sold = r.free, r.held, r.sold
-	s.Came = int(r.cameTotal)
+	s.Arrived = int(r.arrivedTotal)
 	if n := len(r.samples); n > 0 {
-		s.Came -= r.cameSum(n)
+		s.Arrived -= r.arrivedSum(n)
 	}
 	s.Orders = r.ordersSince(r.now - 1)
 	s.HoldP99 = quantile(r.second, 0.99)
@@ -272,9 +272,9 @@ func (r *run) tick() {
 	r.samples = append(r.samples, s)
 }
 
-func (r *run) cameSum(n int) (sum int) {
+func (r *run) arrivedSum(n int) (sum int) {
 	for _, s := range r.samples[:n] {
-		sum += s.Came
+		sum += s.Arrived
 	}
 	return sum
 }

@@ -64,14 +64,14 @@ func TestEverySurgeKeepsTheBounds(t *testing.T) {
 				t.Errorf("seed %d: %s: %.2f, at most %.2f", w.Seed, c.what, c.got, c.bound)
 			}
 		}
-		if w.Orders > 0 && f.OrdersMax > w.Orders*ordersOver {
-			t.Errorf("seed %d: %.1f orders per second for a provider that accepts %.1f", w.Seed, f.OrdersMax, w.Orders)
+		if w.OrdersPerSecondMax > 0 && f.OrdersMax > w.OrdersPerSecondMax*ordersOver {
+			t.Errorf("seed %d: %.1f orders per second for a provider that accepts %.1f", w.Seed, f.OrdersMax, w.OrdersPerSecondMax)
 		}
 		if f.RecoveryS < 0 {
 			t.Errorf("seed %d: the flow did not recover after the fault", w.Seed)
 		}
-		if f.FoundNothing > f.Came/50 {
-			t.Errorf("seed %d: %d of %d admitted visitors found no free seats", w.Seed, f.FoundNothing, f.Came)
+		if f.FoundNothing > f.Arrived/50 {
+			t.Errorf("seed %d: %d of %d admitted visitors found no free seats", w.Seed, f.FoundNothing, f.Arrived)
 		}
 	})
 }
@@ -141,7 +141,7 @@ func TestWorseControllersViolateTheLimits(t *testing.T) {
 	}
 }
 
-func TestTheSameWorldGivesTheSameRecord(t *testing.T) {
+func TestSimulationIsDeterministic(t *testing.T) {
 	w := Scenarios()[0]
 	one, two := Run(w), Run(w)
 	if !reflect.DeepEqual(one.Samples, two.Samples) {

@@ -33,12 +33,12 @@ func (r *run) startSession(called float64) {
 		r.called--
 		r.outstanding[int(called)]--
 		r.limit.addArrival(called)
-		r.comingMs += uint64((r.now - called) * 1000)
+		r.arrivalMs += uint64((r.now - called) * 1000)
 		r.active++
-		r.looking++
-		r.cameTotal++
+		r.browsing++
+		r.arrivedTotal++
 		begun := r.now
-		r.after(3+r.logNormal(r.Look), func() { r.requestHold(begun, r.units(), 0) })
+		r.after(3+r.logNormal(r.BrowseTime), func() { r.requestHold(begun, r.units(), 0) })
 	})
 }
 
@@ -59,7 +59,7 @@ func (r *run) units() int {
 func (r *run) requestHold(begun float64, units, tries int) {
 	r.shard.submit(func(ms float64) {
 		if r.Frontends > 0 { // model the frontends as a queue with 4 ms of work per request
-			ms += 4 / max(1-float64(r.looking)/float64(r.Frontends), 0.002)
+			ms += 4 / max(1-float64(r.browsing)/float64(r.Frontends), 0.002)
 		}
 		r.second = append(r.second, ms)
 		r.holds = append(r.holds, timedHold{r.now, ms})
@@ -73,7 +73,7 @@ func (r *run) requestHold(begun float64, units, tries int) {
 			r.after(2+6*r.rng.Float64(), func() { r.requestHold(begun, units, tries+1) })
 		default:
 			r.foundNothing++
-			r.looking--
+			r.browsing--
 			r.end(begun)
 		}
 	})
@@ -83,7 +83,7 @@ func (r *run) requestHold(begun float64, units, tries int) {
 func (r *run) hold(begun float64, units int) {
 	r.free -= units
 	r.held += units
-	r.looking--
+	r.browsing--
 	r.heldTotal++
 	r.unitsTotal += uint64(units)
 	back := func() {

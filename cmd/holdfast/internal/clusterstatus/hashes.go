@@ -32,8 +32,8 @@ type memberHash struct {
 }
 
 // CompareStates writes a hash command to every shard's log and asks every node for the hash of its state at that index.
-func CompareStates(ctx context.Context, c *client.Client, status Status, patience time.Duration) (Hashes, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+func CompareStates(ctx context.Context, c *client.Client, status Status, timeout time.Duration) (Hashes, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	out := Hashes{Equal: true}
 	for _, shard := range status.Shards {

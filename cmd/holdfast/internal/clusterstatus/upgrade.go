@@ -17,9 +17,9 @@ type Upgrade struct {
 }
 
 type memberUpgrade struct {
-	Name  string `json:"name"`
-	Build string `json:"build"`
-	Knows uint32 `json:"cluster_version_max"` // 0 if the member does not respond
+	Name              string `json:"name"`
+	Build             string `json:"build"`
+	ClusterVersionMax uint32 `json:"cluster_version_max"` // 0 if the member does not respond
 }
 
 // NewUpgrade evaluates the versions of the members.
@@ -28,23 +28,23 @@ func NewUpgrade(members []memberStatus) (u Upgrade) {
 	for i, m := range members {
 		one := memberUpgrade{Name: cmp.Or(m.name, m.address), Build: m.Status.GetVersion()}
 		if m.Status != nil {
-			one.Knows = cmp.Or(m.Status.GetClusterVersionMax(), upgrade.Unrecorded)
+			one.ClusterVersionMax = cmp.Or(m.Status.GetClusterVersionMax(), upgrade.Unrecorded)
 			u.ClusterVersion = max(u.ClusterVersion, m.Status.GetClusterVersion(), upgrade.Unrecorded)
 		}
-		if i == 0 || one.Knows < oldest.Knows {
+		if i == 0 || one.ClusterVersionMax < oldest.ClusterVersionMax {
 			oldest = one
 		}
-		if one.Knows > newest.Knows {
+		if one.ClusterVersionMax > newest.ClusterVersionMax {
 			newest = one
 		}
 		u.Members = append(u.Members, one)
 	}
 	switch {
-	case oldest.Knows == 0:
+	case oldest.ClusterVersionMax == 0:
 		u.Next = oldest.Name + " does not answer: start it or remove it"
-	case oldest.Knows < newest.Knows:
+	case oldest.ClusterVersionMax < newest.ClusterVersionMax:
 		u.Next = "upgrade " + oldest.Name + ", or roll the others back"
-	case u.ClusterVersion < newest.Knows:
+	case u.ClusterVersion < newest.ClusterVersionMax:
 		u.Next = "upgrade the frontends and run holdfast cluster upgrade finalize, or roll back"
 	default:
 		u.Next = "no upgrade is in progress"
@@ -55,7 +55,7 @@ func NewUpgrade(members []memberStatus) (u Upgrade) {
 func (u Upgrade) Table(w io.Writer) {
 	console.Row(w, "MEMBER", "BUILD", "KNOWS UP TO")
 	for _, m := range u.Members {
-		console.Row(w, m.Name, cmp.Or(m.Build, "does not answer"), m.Knows)
+		console.Row(w, m.Name, cmp.Or(m.Build, "does not answer"), m.ClusterVersionMax)
 	}
 	fmt.Fprintf(w, "\nCluster version %d: %s.\n", u.ClusterVersion, u.Next)
 }

@@ -89,10 +89,10 @@ func testCrowd(t *testing.T, serve http.HandlerFunc) *Crowd {
 // The shop responds only after the last buyer has arrived, so a closed-loop load generator would deadlock.
 func TestArrivalsDoNotWaitForTheShop(t *testing.T) {
 	const buyers, window = 300, 600 * time.Millisecond
-	var came atomic.Int64
+	var arrived atomic.Int64
 	all := make(chan struct{})
 	w := testCrowd(t, func(http.ResponseWriter, *http.Request) {
-		if came.Add(1) == buyers {
+		if arrived.Add(1) == buyers {
 			close(all)
 		}
 		<-all

@@ -105,9 +105,9 @@ func (b *buyer) leaveUnconfirmed(hold buyerHold, how outcome) outcome {
 // awaitConfirmation polls the payment until it is decided. The result ongoing means that another card may be tried.
 func (b *buyer) awaitConfirmation(ctx context.Context, hold buyerHold, c visitor.Checkout) outcome {
 	// After the deadline and the grace period the frontend answers that the payment was too late.
-	for patience := hold.until.Add(holdfast.GraceMax + requestTimeout); ; {
-		var stand visitor.Confirmation
-		err := b.request(ctx, func(ctx context.Context) (err error) { stand, err = b.Confirm(ctx, hold.ID); return err })
+	for deadline := hold.until.Add(holdfast.GraceMax + requestTimeout); ; {
+		var confirmation visitor.Confirmation
+		err := b.request(ctx, func(ctx context.Context) (err error) { confirmation, err = b.Confirm(ctx, hold.ID); return err })
 		if err != nil {
 			how := b.checkRefusal("sell", hold, err)
 			if how == unanswered {
@@ -115,16 +115,16 @@ func (b *buyer) awaitConfirmation(ctx context.Context, hold buyerHold, c visitor
 			}
 			return how
 		}
-		switch stand.State {
+		switch confirmation.State {
 		case "sold":
-			defer b.openOrder(ctx, stand.Order)
-			return b.recordSale(hold, c, stand.Order)
+			defer b.openOrder(ctx, confirmation.Order)
+			return b.recordSale(hold, c, confirmation.Order)
 		case "declined":
 			return ongoing
 		case "failed":
 			return abandonedPayment
 		}
-		if time.Now().After(patience) || !timing.Sleep(ctx, max(time.Duration(stand.NextPollMs)*time.Millisecond, retryDelayMin)) {
+		if time.Now().After(deadline) || !timing.Sleep(ctx, max(time.Duration(confirmation.NextPollMs)*time.Millisecond, retryDelayMin)) {
 			return b.leaveUnconfirmed(hold, unanswered)
 		}
 	}

@@ -18,9 +18,9 @@ import (
 // are held now may come back.
 func (b *buyer) findSeats(ctx context.Context) (buyerHold, outcome) {
 	count := []int{1, 2, 2, 2, 2, 3, 4, 4}[b.rng.IntN(8)]
-	wants := []visitor.SeatSelection{b.firstChoice(count)}
+	selections := []visitor.SeatSelection{b.firstChoice(count)}
 	for round := 0; ; round++ {
-		for _, want := range wants {
+		for _, want := range selections {
 			if hold, how := b.tryHold(ctx, want); how != soldOut && how != gaveUp {
 				return hold, how
 			}
@@ -37,7 +37,7 @@ func (b *buyer) findSeats(ctx context.Context) (buyerHold, outcome) {
 		case round == searchRoundsMax:
 			return buyerHold{}, gaveUp
 		}
-		wants = sale.selections(count)
+		selections = sale.selections(count)
 	}
 }
 

@@ -62,7 +62,7 @@ func (b *buyer) arrive(ctx context.Context, due time.Time) {
 	}
 	b.recordEntry(entry, due)
 	if page.SharedFor == 0 && b.open(ctx, "/queue") == nil { // the form of a personal page leads to another one
-		b.screen = newScreen(entry.Room, entry.Sale, false, false)
+		b.screen = newScreen(entry.Page, entry.Sale, false, false)
 	}
 	if b.moved = time.Since(epoch); b.chance(impatientShare) {
 		b.leaveAt = b.moved + b.between(hopelessWaitMin, hopelessWaitMax)
@@ -165,7 +165,7 @@ func (b *buyer) poll(ctx context.Context) (next time.Duration, how outcome) {
 	if o.Ahead != b.ahead || o.Ahead < 0 {
 		b.ahead, b.moved = o.Ahead, time.Since(epoch)
 	}
-	return queue.Spread(max(o.NextPoll, retryDelayMin), b.rng.Uint32()), ongoing
+	return queue.Jitter(max(o.NextPoll, retryDelayMin), b.rng.Uint32()), ongoing
 }
 
 // readDocument computes the buyer's outlook from the queue's document. If the result is Called, the buyer must poll a
@@ -209,11 +209,11 @@ func (b *buyer) askFrontend(ctx context.Context) (queue.Outlook, error) {
 	if err != nil {
 		return queue.Outlook{}, err
 	}
-	if now := newScreen(entry.Room, entry.Sale, false, false); now != b.screen {
+	if now := newScreen(entry.Page, entry.Sale, false, false); now != b.screen {
 		b.screen = now
 		_, err = b.fetch(ctx, b.pagePath("/queue"))
 	}
-	return queue.Outlook{Called: !visitor.IsWaiting(entry.State), Ahead: entry.Ahead, Availability: queue.Availability(entry.Odds),
+	return queue.Outlook{Called: !visitor.IsWaiting(entry.State), Ahead: entry.Ahead, Availability: queue.Availability(entry.Availability),
 		NextPoll: time.Duration(entry.NextPollMs) * time.Millisecond}, err
 }
 

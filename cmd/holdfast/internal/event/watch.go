@@ -148,7 +148,7 @@ func (a *app) watchFigures(ctx context.Context, c *client.Client, event client.E
 			}
 			printed = s.Event.Revision
 		}
-		timing.Sleep(ctx, report.Pause(s.Event.Orders))
+		timing.Sleep(ctx, report.RefreshInterval(s.Event.Orders))
 	}
 }
 
@@ -185,7 +185,7 @@ func (o figuresOutput) Table(w io.Writer) {
 		fmt.Fprintf(w, "queue\t%d waiting, %d shopping, %d admitted in the last minute; %s\n",
 			q.Waiting, q.Shopping, q.AdmittedLastMinute, q.Pace)
 		fmt.Fprintf(w, "wait\taverage %s, longest %s, if joining now %s\n",
-			report.Wait(q.WaitMeanMs), report.Wait(q.WaitLongestMs), report.Wait(q.WaitExpectedMs))
+			report.FormatWait(q.WaitMeanMs), report.FormatWait(q.WaitLongestMs), report.FormatWait(q.WaitExpectedMs))
 	}
 	var steps []string
 	for _, step := range o.Funnel {

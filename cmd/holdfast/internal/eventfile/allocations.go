@@ -33,7 +33,7 @@ func (f *reader) readAllocations(in []allocationFile) {
 		for j := range in[i].Seats {
 			field := fmt.Sprintf("allocations[%d].seats[%d]", i, j)
 			for _, span := range f.readSpans(&in[i].Seats[j], field) {
-				f.places[fmt.Sprintf("allocations[%d].seats[%d]", i, len(a.Spans))] = field
+				f.fileFields[fmt.Sprintf("allocations[%d].seats[%d]", i, len(a.Spans))] = field
 				a.Spans = append(a.Spans, span)
 			}
 		}
@@ -197,7 +197,7 @@ func formatSpans(s *command.EventSpec, spans []command.Span) (out []allocationSe
 		row := sec.Rows[first.Row]
 		labels := []string{row.Label}
 		for _, next := range spans[from+1:] {
-			if next.Section != first.Section || next.First != first.First || next.Last != first.Last || !alike(&row, &sec.Rows[next.Row]) {
+			if next.Section != first.Section || next.First != first.First || next.Last != first.Last || !sameExceptLabel(&row, &sec.Rows[next.Row]) {
 				break
 			}
 			labels = append(labels, sec.Rows[next.Row].Label)

@@ -67,7 +67,7 @@ func (f *reader) readCheckout(in *checkoutFile) {
 	}
 	// The specification stores promotions sorted by code, so its indexes do not match the order in the file.
 	slices.SortFunc(c.Promos, func(a, b command.Promo) int { return bytes.Compare(a.Code[:], b.Code[:]) })
-	f.places["checkout.promos"] = "checkout.promos"
+	f.fileFields["checkout.promos"] = "checkout.promos"
 }
 
 func (f *reader) readPromo(in *promoFile, field string) {

@@ -31,8 +31,8 @@ type questionFile struct {
 func (f *reader) readExtras(in []extraFile) {
 	for i, x := range in {
 		field := fmt.Sprintf("extras[%d]", i)
-		f.places[fmt.Sprintf("tiers[%d]", len(f.spec.Tiers))] = field
-		f.places[fmt.Sprintf("sections[%d]", len(f.spec.Sections))] = field
+		f.fileFields[fmt.Sprintf("tiers[%d]", len(f.spec.Tiers))] = field
+		f.fileFields[fmt.Sprintf("sections[%d]", len(f.spec.Sections))] = field
 		f.spec.AddExtra(x.Name, f.price(x.Price, field+".price"), x.Stock, cmp.Or(x.PerOrder, extrasPerOrderDefault))
 	}
 }

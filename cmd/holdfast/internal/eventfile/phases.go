@@ -61,7 +61,7 @@ func (f *reader) readPhases(in []phaseFile) {
 		p, field := &in[i], fmt.Sprintf("phases[%d]", i)
 		out := command.Phase{Name: p.Name, Opens: f.time(p.Opens, field+".opens"), Closes: f.time(p.Closes, field+".closes"),
 			SeatsPerOrder: p.SeatsPerOrder, SeatsPerPerson: p.SeatsPerPerson, WaitingRoom: p.WaitingRoom, JoinMs: uint32(p.JoinBefore)}
-		f.places[field+".join"] = field + ".join_before"
+		f.fileFields[field+".join"] = field + ".join_before"
 		f.readAudience(p.Audience, &out, field+".audience")
 		for _, name := range p.Allocations {
 			out.Allocations = append(out.Allocations, f.allocationNamed(name, field+".allocations"))

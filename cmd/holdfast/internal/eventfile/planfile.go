@@ -56,7 +56,7 @@ func ReadPlan(name string, text []byte) (*Plan, error) {
 
 // readPlanFile reads the sections and shapes of a plan. Without tiers it uses those that the plan names.
 func readPlanFile(name string, text []byte, tiers []command.Tier) (*reader, *planFile) {
-	f, in := &reader{name: name, root: &yaml.Node{}, places: map[string]string{}}, &planFile{}
+	f, in := &reader{name: name, root: &yaml.Node{}, fileFields: map[string]string{}}, &planFile{}
 	var doc yaml.Node
 	if err := yaml.Unmarshal(text, &doc); err != nil || len(doc.Content) == 0 {
 		f.addError("", "the file is empty or no YAML: %v", err)
@@ -94,9 +94,9 @@ func (f *reader) readVenuePlan(in *venueFile) {
 	f.errs = append(f.errs, plan.errs...)
 	f.spec.Sections, f.spec.Shapes = plan.spec.Sections, plan.spec.Shapes
 	for i := range f.spec.Sections {
-		f.places[fmt.Sprintf("sections[%d]", i)] = "venue.plan"
+		f.fileFields[fmt.Sprintf("sections[%d]", i)] = "venue.plan"
 	}
-	f.places["shapes"] = "venue.plan"
+	f.fileFields["shapes"] = "venue.plan"
 }
 
 // PlanWriter writes the file of a seating plan section by section, so that the whole plan never has to be in memory.

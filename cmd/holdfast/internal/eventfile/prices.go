@@ -30,7 +30,7 @@ func (f *reader) readPrices(types []priceTypeFile, tiers []tierFile) {
 	p := &f.spec.Prices
 	for i, t := range types {
 		p.Types = append(p.Types, command.PriceType{Name: t.Name, PerOrderMax: t.PerOrder, NeedsCode: t.NeedsCode})
-		f.places[fmt.Sprintf("price_types[%d]", i)] = fmt.Sprintf("price_types[%d]", i)
+		f.fileFields[fmt.Sprintf("price_types[%d]", i)] = fmt.Sprintf("price_types[%d]", i)
 	}
 	for i, t := range tiers {
 		field := fmt.Sprintf("tiers[%d]", i)
@@ -41,7 +41,7 @@ func (f *reader) readPrices(types []priceTypeFile, tiers []tierFile) {
 		}
 		for j, step := range t.Steps {
 			at := fmt.Sprintf("%s.steps[%d]", field, j)
-			f.places[fmt.Sprintf("price_steps[%d]", len(p.Steps))] = at
+			f.fileFields[fmt.Sprintf("price_steps[%d]", len(p.Steps))] = at
 			p.Steps = append(p.Steps, command.PriceStep{Name: step.Name, Tier: holdfast.TierIndex(i), Until: f.time(step.Until, at+".until"), Seats: step.Seats,
 				TypeMinor: f.typePrices(f.price(step.Price, at+".price"), step.Prices, at+".prices")})
 		}

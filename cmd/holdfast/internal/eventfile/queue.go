@@ -55,7 +55,7 @@ func (f *reader) readQueue(in *queueFile) {
 	z.QueueOpens, z.QueueDraw, z.QueueSale = opens.Local, draw.Local, sale.Local
 	if b := in.Beacon; b != nil {
 		q.Beacon, q.FallbackMs = holdfast.Quicknet(), uint32(b.Fallback) // the schema allows no other network
-		f.places["queue.fallback"] = "queue.beacon.fallback"
+		f.fileFields["queue.fallback"] = "queue.beacon.fallback"
 	}
 }
 

@@ -60,9 +60,9 @@ type reader struct {
 	spec     command.EventSpec
 	picture  []byte
 	errs     []*fieldError
-	// places maps fields of the event specification to fields of the file where their names differ: one entry of the
+	// fileFields maps fields of the event specification to fields of the file where their names differ: one entry of the
 	// file with names: 101-116 becomes 16 sections.
-	places map[string]string
+	fileFields map[string]string
 }
 
 // File is an event file with the content of the files that it names.
@@ -105,7 +105,7 @@ func ReadIn(folder fs.FS, name string, text []byte) (File, error) {
 	if len(doc.Content) == 0 {
 		return File{}, invalidFile(fmt.Errorf("%s: the file is empty", name))
 	}
-	f := &reader{name: name, folder: folder, root: doc.Content[0], places: map[string]string{}}
+	f := &reader{name: name, folder: folder, root: doc.Content[0], fileFields: map[string]string{}}
 	if f.checkSchema(schemaURL); len(f.errs) == 0 {
 		var in eventFile
 		if err := f.root.Decode(&in); err != nil {
@@ -143,7 +143,7 @@ func (f *reader) checkSpec() {
 		return
 	}
 	for field := e.Field; field != ""; field = field[:max(strings.LastIndexAny(field, ".["), 0)] {
-		if place, ok := f.places[field]; ok {
+		if place, ok := f.fileFields[field]; ok {
 			f.addError(place, "%s", e.Message)
 			return
 		}

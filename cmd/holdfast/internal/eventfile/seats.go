@@ -84,7 +84,7 @@ func (f *reader) readSections(in []sectionFile) {
 			return
 		}
 		for _, name := range names {
-			f.places[fmt.Sprintf("sections[%d]", len(f.spec.Sections))] = field
+			f.fileFields[fmt.Sprintf("sections[%d]", len(f.spec.Sections))] = field
 			sec.Name, sec.Rows = name, slices.Clone(sec.Rows)
 			if len(in[i].At) == 2 {
 				arrange(sec.Rows, point(in[i].At).exact(), in[i].Turn)
@@ -178,7 +178,7 @@ func formatRows(s *command.EventSpec, sec *command.Section) (rows rowList) {
 	for from := 0; from < len(sec.Rows); {
 		first := &sec.Rows[from]
 		labels := []string{first.Label}
-		for i := from + 1; i < len(sec.Rows) && alike(first, &sec.Rows[i]); i++ {
+		for i := from + 1; i < len(sec.Rows) && sameExceptLabel(first, &sec.Rows[i]); i++ {
 			labels = append(labels, sec.Rows[i].Label)
 		}
 		out := formatRow(s, first)
@@ -193,8 +193,8 @@ func formatRows(s *command.EventSpec, sec *command.Section) (rows rowList) {
 	return rows
 }
 
-// alike reports whether two rows differ in their labels only.
-func alike(a, b *command.Row) bool {
+// sameExceptLabel reports whether two rows differ in their labels only.
+func sameExceptLabel(a, b *command.Row) bool {
 	return a.First == b.First && a.Seats == b.Seats && a.Tier == b.Tier && slices.Equal(a.Runs, b.Runs) && len(a.Points) == 0 && len(b.Points) == 0
 }
 

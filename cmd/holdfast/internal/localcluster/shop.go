@@ -79,7 +79,7 @@ func StartShop(ctx context.Context, dir string, cluster *Cluster, event string, 
 		s.Addresses = append(s.Addresses, "http://"+Loopback(ports[i]))
 	}
 	// One endpoint, as behind a load balancer: the provider sends each webhook to every endpoint.
-	bank.Endpoints = []sandbox.Endpoint{{URL: s.Addresses[0] + "/webhooks/stripe", Secret: payment.Hide(keys.webhook)}}
+	bank.Endpoints = []sandbox.Endpoint{{URL: s.Addresses[0] + "/webhooks/stripe", Secret: payment.NewSecret(keys.webhook)}}
 	if err := s.startSandbox(bank, keys); err != nil {
 		return s, err
 	}
@@ -134,7 +134,7 @@ func (k shopKeys) write(dir string) (flags []string, err error) {
 
 // startSandbox starts the payment sandbox.
 func (s *Shop) startSandbox(cfg sandbox.Config, keys shopKeys) (err error) {
-	cfg.SecretKey, cfg.PublishableKey = payment.Hide(keys.secret), payment.Hide(keys.publishable)
+	cfg.SecretKey, cfg.PublishableKey = payment.NewSecret(keys.secret), payment.NewSecret(keys.publishable)
 	if s.Bank, err = sandbox.New(cfg); err != nil {
 		return err
 	}

@@ -96,7 +96,7 @@ func (r *orderRun) changeBuyer(fields []string) error {
 		form.Set(field, lines.Text())
 	}
 	if r.session != nil {
-		return r.atSite(io.Discard, "/"+r.id.String()+"/buyer", form)
+		return r.postToDashboard(io.Discard, "/"+r.id.String()+"/buyer", form)
 	}
 	return r.ChangeBuyer(r.cmd.Context(), r.id, form.Get("name"), form.Get("mail"))
 }
@@ -127,7 +127,7 @@ func (r *orderRun) move(from, to []string, block bool) error {
 	if block {
 		form.Set("block", "on")
 	}
-	return r.atSite(io.Discard, "/"+r.id.String()+"/move", form)
+	return r.postToDashboard(io.Discard, "/"+r.id.String()+"/move", form)
 }
 
 func (a *app) orderRefund() *cobra.Command {

@@ -100,11 +100,11 @@ func (r *orderRun) printOrders(text, state string) error {
 	orders := orderdesk.InState(r.Find(r.cmd.Context(), text), state)
 	switch {
 	case r.session != nil && r.wantsSheet():
-		return r.atSite(r.a.Out, "", url.Values{"query": {text}, "state": {state}, "format": {r.a.Format}})
+		return r.postToDashboard(r.a.Out, "", url.Values{"query": {text}, "state": {state}, "format": {r.a.Format}})
 	case r.wantsSheet():
 		return r.a.PrintSheet(r.cmd, r.Table(r.cmd.Context(), text, state))
 	case r.session != nil && text != "":
-		orders = r.findAtSite(text)
+		orders = r.findViaDashboard(text)
 	}
 	out := orderListOutput{}
 	for o, err := range orders {
@@ -124,23 +124,23 @@ func (r *orderRun) printOrders(text, state string) error {
 	return r.a.Print(out)
 }
 
-// findAtSite runs the search on the frontend and reads the matching orders.
-func (r *orderRun) findAtSite(text string) iter.Seq2[report.Order, error] {
+// findViaDashboard runs the search on the frontend and reads the matching orders.
+func (r *orderRun) findViaDashboard(text string) iter.Seq2[report.Order, error] {
 	return func(yield func(report.Order, error) bool) {
 		var lines bytes.Buffer
-		if err := r.atSite(&lines, "", url.Values{"query": {text}, "format": {console.FormatJSON}}); err != nil {
+		if err := r.postToDashboard(&lines, "", url.Values{"query": {text}, "format": {console.FormatJSON}}); err != nil {
 			yield(report.Order{}, err)
 			return
 		}
 		for line := range bytes.Lines(lines.Bytes()) {
-			if o, err := r.orderOfLine(line); !yield(o, err) || err != nil {
+			if o, err := r.parseOrderJSON(line); !yield(o, err) || err != nil {
 				return
 			}
 		}
 	}
 }
 
-func (r *orderRun) orderOfLine(line []byte) (o report.Order, err error) {
+func (r *orderRun) parseOrderJSON(line []byte) (o report.Order, err error) {
 	var row struct{ Order, Name, Mail string }
 	if err := json.Unmarshal(line, &row); err != nil {
 		return o, err

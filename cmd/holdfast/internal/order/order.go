@@ -81,8 +81,8 @@ func (a *app) orderDesk(c *cobra.Command, run func(r *orderRun, args []string) e
 	return c
 }
 
-// atSite posts a form to the frontend's dashboard and copies the response to out.
-func (r *orderRun) atSite(out io.Writer, path string, form url.Values) error {
+// postToDashboard posts a form to the frontend's dashboard and copies the response to out.
+func (r *orderRun) postToDashboard(out io.Writer, path string, form url.Values) error {
 	answer, err := login.Site{URL: r.session.Site}.Orders(r.cmd.Context(), r.session.Session, r.Event.Name, path, form)
 	if err != nil {
 		return err
@@ -104,7 +104,7 @@ func (r *orderRun) printOrder(page string) error {
 		return err
 	}
 	if r.session != nil {
-		for found := range r.findAtSite(r.id.String()) { // if access is denied, print the order without its buyer
+		for found := range r.findViaDashboard(r.id.String()) { // if access is denied, print the order without its buyer
 			o.Person = found.Person
 		}
 	}

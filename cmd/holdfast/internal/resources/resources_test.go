@@ -21,11 +21,11 @@ func TestFit(t *testing.T) {
 		{Limits{600, 300 << 20}, 0, 200, "needs 1100 MiB"},
 		{Limits{MemoryBytes: 50 << 20}, 0, 0, "the limit is 50 MiB"},
 	} {
-		var said strings.Builder
+		var output strings.Builder
 		need := Need{Files: 100, MemoryBytes: 100 << 20, Conns: c.configured, ConnsDefault: 1000, ConnBytes: 1 << 20}
-		got, err := c.limits.Fit(need, slog.New(slog.NewTextHandler(&said, nil)))
-		if fmt.Fprint(&said, err); got != c.want || (err != nil) != (got == 0) || !strings.Contains(said.String(), c.says) {
-			t.Errorf("%+v: %d, %s", c, got, &said)
+		got, err := c.limits.Fit(need, slog.New(slog.NewTextHandler(&output, nil)))
+		if fmt.Fprint(&output, err); got != c.want || (err != nil) != (got == 0) || !strings.Contains(output.String(), c.says) {
+			t.Errorf("%+v: %d, %s", c, got, &output)
 		}
 	}
 }

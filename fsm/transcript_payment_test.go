@@ -44,7 +44,7 @@ func TestPaymentScenarios(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := (&moneyStory{shard: newShard(t), holds: map[string]holdfast.HoldID{}}).tell(string(source))
+			got := (&paymentTranscript{shard: newShard(t), holds: map[string]holdfast.HoldID{}}).run(string(source))
 			if got == string(source) {
 				return
 			}
@@ -59,7 +59,7 @@ func TestPaymentScenarios(t *testing.T) {
 	}
 }
 
-type moneyStory struct {
+type paymentTranscript struct {
 	*shard
 	holds    map[string]holdfast.HoldID
 	buyers   []string
@@ -67,7 +67,7 @@ type moneyStory struct {
 	mode     holdfast.PaymentMode
 }
 
-func (s *moneyStory) tell(source string) string {
+func (s *paymentTranscript) run(source string) string {
 	var blocks []string
 	for _, block := range strings.Split(strings.TrimSpace(source), "\n\n") {
 		asked, _, _ := strings.Cut(block, "\n----")
@@ -79,7 +79,7 @@ func (s *moneyStory) tell(source string) string {
 			}
 		}
 		if len(answers) > 0 {
-			out += "\n----\n" + strings.Join(append(answers, s.books()...), "\n")
+			out += "\n----\n" + strings.Join(append(answers, s.showState()...), "\n")
 		}
 		blocks = append(blocks, out)
 	}
@@ -87,7 +87,7 @@ func (s *moneyStory) tell(source string) string {
 }
 
 // line executes one line and returns the output.
-func (s *moneyStory) line(words []string) string {
+func (s *paymentTranscript) line(words []string) string {
 	name := ""
 	if len(words) > 2 && words[1] == "=" {
 		name, words = words[0], words[2:]
@@ -105,7 +105,7 @@ func (s *moneyStory) line(words []string) string {
 		return "waited " + words[0]
 	case "restart":
 		s.m = restored(s, snapshot(s, s.m))
-		s.sound()
+		s.checkInvariants()
 		return "restarted"
 	case "quote":
 		q, o := s.m.Quote(theEvent, s.holds[words[0]], promoNamed(append(words, "")[1]))
@@ -139,7 +139,7 @@ func promoNamed(name string) (code holdfast.PromoCode) {
 }
 
 // rules creates or changes the event, and opens its sale.
-func (s *moneyStory) rules(words []string) string {
+func (s *paymentTranscript) rules(words []string) string {
 	spec := command.EventSpec{Name: "hall", Currency: "eur", Tiers: []command.Tier{{Name: "std", PriceMinor: 1000}, {Name: "gift"}},
 		Rules:    command.Rules{HoldTTLMs: 60_000, PayWindowMs: 60_000, CoolDownMs: 1000, ManyOpenHolds: true},
 		Sections: []command.Section{{Name: "row", Rows: []command.Row{{Label: "A", First: 0, Seats: 10, Tier: holdfast.AnyTier}}}, {Name: "gifts", Tier: 1, Capacity: 2}},
@@ -198,7 +198,7 @@ func (s *moneyStory) rules(words []string) string {
 	return o.String()
 }
 
-func (s *moneyStory) number(word string) int64 {
+func (s *paymentTranscript) number(word string) int64 {
 	n, err := strconv.ParseInt(word, 10, 64)
 	if err != nil {
 		s.Fatal(err)
@@ -206,11 +206,11 @@ func (s *moneyStory) number(word string) int64 {
 	return n
 }
 
-func (s *moneyStory) amount(word string) holdfast.Money {
+func (s *paymentTranscript) amount(word string) holdfast.Money {
 	return holdfast.Money{AmountMinor: s.number(word), Currency: s.currency}
 }
 
-func (s *moneyStory) buyer(name string) holdfast.BuyerID {
+func (s *paymentTranscript) buyer(name string) holdfast.BuyerID {
 	at := slices.Index(s.buyers, name)
 	if at < 0 {
 		at = len(s.buyers)
@@ -222,7 +222,7 @@ func (s *moneyStory) buyer(name string) holdfast.BuyerID {
 func has(words []string, word string) bool { return slices.Contains(words, word) }
 
 // command parses a line. Missing words at the end are empty.
-func (s *moneyStory) command(verb string, words []string) command.Command {
+func (s *paymentTranscript) command(verb string, words []string) command.Command {
 	at := func(i int) string { return append(words, "", "", "", "")[i] }
 	attempt := func(i int) holdfast.Attempt {
 		n, ok := strings.CutPrefix(at(i), "#")
@@ -304,8 +304,8 @@ func (s *moneyStory) command(verb string, words []string) command.Command {
 	return nil
 }
 
-// books prints the seats and the states of orders, payments and the outbox.
-func (s *moneyStory) books() (lines []string) {
+// showState prints the seats and the states of orders, payments and the outbox.
+func (s *paymentTranscript) showState() (lines []string) {
 	c := s.m.StateView()
 	defer c.Release()
 	states, _, _ := c.Seats(theEvent)

@@ -26,7 +26,7 @@ type modelQueue struct {
 	round                       *holdfast.BeaconRound
 	fallback                    bool
 	seed                        [32]byte
-	enters                      []modelEnter
+	enters                      []modelJoinBatch
 	issued                      uint32
 	served, tail                holdfast.QueuePosition
 	calls                       []modelCall
@@ -48,7 +48,7 @@ type modelQueue struct {
 	touched           bool
 }
 
-type modelEnter struct {
+type modelJoinBatch struct {
 	base  uint32
 	count uint32
 	root  [32]byte
@@ -77,10 +77,10 @@ func (e *modelEvent) queueRules() command.QueueRules { return e.queueSpec().With
 
 // proves reports whether the proof's key owns the queue entry.
 func (m *model) proves(e *modelEvent, p *command.Proof) bool {
-	if e.line == nil {
+	if e.queue == nil {
 		return false
 	}
-	for _, enter := range e.line.enters {
+	for _, enter := range e.queue.enters {
 		if n := uint32(p.Number) - enter.base; uint32(p.Number) >= enter.base && n < enter.count {
 			tree := m.trees[enter.root]
 			return int(n) < len(tree) && tree[n] == p.Key && slices.Equal(p.Path, pathIn(e.id, tree, int(n)))
@@ -105,11 +105,11 @@ func (m *model) executeQueue(e *modelEvent, c command.Command) holdfast.Outcome 
 	case *command.OpenQueue:
 		return m.openQueue(e, c)
 	case *command.JoinBatch:
-		return m.enter(e, c)
+		return m.joinBatch(e, c)
 	case *command.Draw:
 		return m.draw(e, c)
 	case *command.StartSession:
-		return m.redeem(e, c)
+		return m.startSession(e, c)
 	case *command.AdvanceQueue:
 		return m.admit(e, c)
 	case *command.SetQueue:
@@ -119,10 +119,10 @@ func (m *model) executeQueue(e *modelEvent, c command.Command) holdfast.Outcome 
 	case *command.JoinWaitlist:
 		return m.joinWaitlist(e, c)
 	case *command.LeaveWaitlist:
-		if e.line == nil {
+		if e.queue == nil {
 			return holdfast.QueueNotOpen
 		}
-		m.noReturn(e, e.line.visitors[c.Buyer])
+		m.removeFromWaitlist(e, e.queue.visitors[c.Buyer])
 		return holdfast.OK
 	}
 	panic("the model does not implement this command")
@@ -134,20 +134,20 @@ func (m *model) openQueue(e *modelEvent, c *command.OpenQueue) holdfast.Outcome 
 		return holdfast.EventClosed
 	case !e.queueSpec().Enabled:
 		return holdfast.QueueNotOpen
-	case e.line != nil && e.line.secret == c.Secret:
+	case e.queue != nil && e.queue.secret == c.Secret:
 		return holdfast.OK
-	case e.line != nil:
+	case e.queue != nil:
 		return holdfast.QueueConflict
 	}
-	e.line = &modelQueue{secret: c.Secret, openedMs: m.wallMs, visitors: map[holdfast.BuyerID]*modelVisitor{}, creditAt: m.clock,
+	e.queue = &modelQueue{secret: c.Secret, openedMs: m.wallMs, visitors: map[holdfast.BuyerID]*modelVisitor{}, creditAt: m.clock,
 		show: 65536, units: 2 * 65536, pays: 65536 * 7 / 10, touched: true}
-	m.stopOrGo(e)
+	m.updateTurnClock(e)
 	m.onTime(e)
 	return holdfast.OK
 }
 
-func (m *model) enter(e *modelEvent, c *command.JoinBatch) holdfast.Outcome {
-	l := e.line
+func (m *model) joinBatch(e *modelEvent, c *command.JoinBatch) holdfast.Outcome {
+	l := e.queue
 	switch {
 	case e.sale == holdfast.SaleClosed:
 		return holdfast.EventClosed
@@ -158,7 +158,7 @@ func (m *model) enter(e *modelEvent, c *command.JoinBatch) holdfast.Outcome {
 	case len(l.enters) == holdfast.JoinBatchesMax:
 		return holdfast.QueueFull
 	}
-	l.enters = append(l.enters, modelEnter{l.issued, uint32(c.Count), c.Root})
+	l.enters = append(l.enters, modelJoinBatch{l.issued, uint32(c.Count), c.Root})
 	l.issued += uint32(c.Count)
 	l.tail = max(l.tail, holdfast.QueuePosition(l.issued))
 	l.touched = true
@@ -168,7 +168,7 @@ func (m *model) enter(e *modelEvent, c *command.JoinBatch) holdfast.Outcome {
 // onTime applies the scheduled changes whose wall clock time has come.
 func (m *model) onTime(e *modelEvent) {
 	m.changePhase(e)
-	rules, l := e.queueSpec(), e.line
+	rules, l := e.queueSpec(), e.queue
 	if l != nil && l.state == holdfast.QueueClosed && rules.OpensMs <= m.wallMs {
 		l.state, l.touched = holdfast.QueueOpen, true
 	}
@@ -181,22 +181,22 @@ func (m *model) onTime(e *modelEvent) {
 }
 
 func (m *model) freeze(e *modelEvent) {
-	e.line.frozen = true
-	e.line.state, e.line.frozenMs, e.line.cohort, e.line.touched = holdfast.QueueFrozen, m.wallMs, e.line.issued, true
+	e.queue.frozen = true
+	e.queue.state, e.queue.frozenMs, e.queue.cohort, e.queue.touched = holdfast.QueueFrozen, m.wallMs, e.queue.issued, true
 }
 
 func (m *model) changeSale(e *modelEvent, to holdfast.SaleState) {
 	e.sale = to
-	if e.line != nil && to == holdfast.SaleClosed {
-		e.line.closedMs = m.wallMs
+	if e.queue != nil && to == holdfast.SaleClosed {
+		e.queue.closedMs = m.wallMs
 	}
-	m.stopOrGo(e)
+	m.updateTurnClock(e)
 	e.cameFree = true
 	e.revision++
 }
 
-func (m *model) stopOrGo(e *modelEvent) {
-	l := e.line
+func (m *model) updateTurnClock(e *modelEvent) {
+	l := e.queue
 	if l == nil {
 		return
 	}
@@ -224,7 +224,7 @@ func (l *modelQueue) chain(event holdfast.EventID) draw.Hash {
 }
 
 func (m *model) draw(e *modelEvent, c *command.Draw) holdfast.Outcome {
-	l := e.line
+	l := e.queue
 	switch {
 	case e.sale == holdfast.SaleClosed:
 		return holdfast.EventClosed
@@ -278,7 +278,7 @@ func (m *model) draw(e *modelEvent, c *command.Draw) holdfast.Outcome {
 }
 
 func (m *model) setQueue(e *modelEvent, c *command.SetQueue) holdfast.Outcome {
-	l := e.line
+	l := e.queue
 	freeze := c.Change == command.QueueFreeze
 	switch {
 	case l == nil:
@@ -309,13 +309,13 @@ func (m *model) setQueue(e *modelEvent, c *command.SetQueue) holdfast.Outcome {
 	case command.QueueClose:
 		l.state = holdfast.QueueOver
 	}
-	m.stopOrGo(e)
+	m.updateTurnClock(e)
 	return holdfast.OK
 }
 
 // drawnQueue returns the refusal of commands that need a drawn queue, or OK.
 func (e *modelEvent) drawnQueue() holdfast.Outcome {
-	switch l := e.line; {
+	switch l := e.queue; {
 	case e.sale == holdfast.SaleClosed:
 		return holdfast.EventClosed
 	case l == nil || l.state == holdfast.QueueClosed:
@@ -328,11 +328,11 @@ func (e *modelEvent) drawnQueue() holdfast.Outcome {
 	return holdfast.OK
 }
 
-func (m *model) redeem(e *modelEvent, c *command.StartSession) holdfast.Outcome {
+func (m *model) startSession(e *modelEvent, c *command.StartSession) holdfast.Outcome {
 	if o := e.drawnQueue(); o != holdfast.OK {
 		return o
 	}
-	l, buyer, proven := e.line, c.Key.Buyer(), m.proves(e, &c.Proof)
+	l, buyer, proven := e.queue, c.Key.Buyer(), m.proves(e, &c.Proof)
 	v := l.visitors[buyer]
 	switch {
 	case proven && v != nil && v.state == holdfast.EntryAdmitted:
@@ -366,18 +366,18 @@ func (m *model) redeem(e *modelEvent, c *command.StartSession) holdfast.Outcome 
 	for i := range l.calls {
 		if call := &l.calls[i]; !call.over && call.from <= position && position < call.before {
 			call.came++
-			l.totals.ComingMs += uint64(call.at.Until(m.clock) / time.Millisecond)
+			l.totals.ArrivalMs += uint64(call.at.Until(m.clock) / time.Millisecond)
 		}
 	}
-	l.totals.Came++
+	l.totals.Arrived++
 	rules := e.queueRules()
 	v.state, l.touched = holdfast.EntryAdmitted, true
 	v.ends, v.idle = m.clock.Add(ms(rules.SessionMs)), m.clock.Add(ms(rules.IdleMs))
 	return holdfast.OK
 }
 
-func (e *modelEvent) ceiling() uint32 { return cmp.Or(e.line.ceiling, e.queueRules().CeilingMax) }
-func (e *modelEvent) rate() uint32    { return cmp.Or(e.line.rate, e.queueRules().RateMax) }
+func (e *modelEvent) ceiling() uint32 { return cmp.Or(e.queue.ceiling, e.queueRules().CeilingMax) }
+func (e *modelEvent) rate() uint32    { return cmp.Or(e.queue.rate, e.queueRules().RateMax) }
 
 func (l *modelQueue) count(state holdfast.QueueEntryState) (n uint32) {
 	for _, v := range l.visitors {
@@ -388,9 +388,9 @@ func (l *modelQueue) count(state holdfast.QueueEntryState) (n uint32) {
 	return n
 }
 
-// looking counts the visitors who have a session but no hold.
-func (m *model) looking(e *modelEvent) (n uint32) {
-	for buyer, v := range e.line.visitors {
+// browsing counts the visitors who have a session but no hold.
+func (m *model) browsing(e *modelEvent) (n uint32) {
+	for buyer, v := range e.queue.visitors {
 		if v.state == holdfast.EntryAdmitted && len(m.liveHolds(e, buyer)) == 0 {
 			n++
 		}
@@ -400,7 +400,7 @@ func (m *model) looking(e *modelEvent) (n uint32) {
 
 // turn returns whether a position is waiting, called or missed, and until when a called visitor may come.
 func (m *model) turn(e *modelEvent, p holdfast.QueuePosition) (holdfast.QueueEntryState, holdfast.Clock) {
-	l, now := e.line, m.clock
+	l, now := e.queue, m.clock
 	if p >= l.served {
 		return holdfast.EntryWaiting, 0
 	}
@@ -416,7 +416,7 @@ func (m *model) turn(e *modelEvent, p holdfast.QueuePosition) (holdfast.QueueEnt
 }
 
 func (m *model) visitor(e *modelEvent, p *command.Proof) *modelVisitor {
-	l := e.line
+	l := e.queue
 	v := l.visitors[p.Key.Buyer()]
 	if v == nil {
 		v = &modelVisitor{number: p.Number}
@@ -428,33 +428,33 @@ func (m *model) visitor(e *modelEvent, p *command.Proof) *modelVisitor {
 	return v
 }
 
-func (l *modelQueue) putBehind(v *modelVisitor) {
+func (l *modelQueue) moveToBack(v *modelVisitor) {
 	v.position = max(l.tail, l.served)
 	l.tail = v.position + 1
 }
 
 func (m *model) deferVisitor(e *modelEvent, v *modelVisitor) {
-	l := e.line
+	l := e.queue
 	at := l.served + 10 + holdfast.QueuePosition(l.deferred%64)
 	l.deferred++
 	if v.deferrals < 2 && at < l.tail {
 		v.position = at
 	} else {
-		l.putBehind(v)
+		l.moveToBack(v)
 	}
 	v.deferrals = min(v.deferrals+1, 3)
 	v.state, l.touched = holdfast.EntryRequeued, true
 }
 
-// lapseSession ends a session without a purchase. The visitor goes to the end of the queue.
-func (m *model) lapseSession(e *modelEvent, v *modelVisitor) {
+// expireSession ends a session without a purchase. The visitor goes to the end of the queue.
+func (m *model) expireSession(e *modelEvent, v *modelVisitor) {
 	m.closeSession(e, v)
-	e.line.putBehind(v)
-	v.state, e.line.touched = holdfast.EntrySessionExpired, true
+	e.queue.moveToBack(v)
+	v.state, e.queue.touched = holdfast.EntrySessionExpired, true
 }
 
 func (m *model) closeSession(e *modelEvent, v *modelVisitor) {
-	l := e.line
+	l := e.queue
 	begun := v.ends - min(v.ends, holdfast.Clock(e.queueRules().SessionMs)*1000)
 	took := min(begun.Until(m.clock)/time.Millisecond, command.TimeMsMax)
 	if l.sessionMs == 0 {
@@ -470,19 +470,19 @@ func follow(average *int64, of, in int64) { *average += (of*65536/in - *average)
 // holdEnded updates the queue entry of a buyer whose hold ended.
 func (m *model) holdEnded(h *modelHold, how holdfast.Outcome) {
 	e := h.event
-	if e.line == nil || e.line.visitors[h.buyer] == nil {
+	if e.queue == nil || e.queue.visitors[h.buyer] == nil {
 		return
 	}
-	v := e.line.visitors[h.buyer]
-	follow(&e.line.pays, 0, 1)
+	v := e.queue.visitors[h.buyer]
+	follow(&e.queue.pays, 0, 1)
 	alone := len(m.liveHolds(e, h.buyer)) == 0
 	switch {
 	case v.state == holdfast.EntryOffered && h.offer:
-		e.line.putBehind(v)
-		v.state, e.line.touched = holdfast.EntrySessionExpired, true
+		e.queue.moveToBack(v)
+		v.state, e.queue.touched = holdfast.EntrySessionExpired, true
 	case v.state != holdfast.EntryAdmitted:
 	case how == holdfast.HoldExpired, alone && v.ends <= m.clock:
-		m.lapseSession(e, v)
+		m.expireSession(e, v)
 	case alone:
 		v.idle = m.clock.Add(ms(e.queueRules().IdleMs))
 	}
@@ -490,7 +490,7 @@ func (m *model) holdEnded(h *modelHold, how holdfast.Outcome) {
 
 // sessionHolds counts the first hold of a session.
 func (m *model) sessionHolds(h *modelHold) {
-	l := h.event.line
+	l := h.event.queue
 	if l == nil || l.visitors[h.buyer] == nil || l.visitors[h.buyer].state != holdfast.EntryAdmitted || len(m.liveHolds(h.event, h.buyer)) > 0 {
 		return
 	}
@@ -500,18 +500,18 @@ func (m *model) sessionHolds(h *modelHold) {
 
 func (m *model) bought(h *modelHold) {
 	e := h.event
-	if e.line == nil || e.line.visitors[h.buyer] == nil {
+	if e.queue == nil || e.queue.visitors[h.buyer] == nil {
 		return
 	}
-	v := e.line.visitors[h.buyer]
-	e.line.totals.Sold++
-	follow(&e.line.pays, 1, 1)
-	follow(&e.line.units, int64(len(e.tickets(h.units))), 1)
+	v := e.queue.visitors[h.buyer]
+	e.queue.totals.Sold++
+	follow(&e.queue.pays, 1, 1)
+	follow(&e.queue.units, int64(len(e.tickets(h.units))), 1)
 	if v.state == holdfast.EntryAdmitted {
 		m.closeSession(e, v)
 	}
-	m.noReturn(e, v)
-	v.state, e.line.touched = holdfast.EntryFinished, true
+	m.removeFromWaitlist(e, v)
+	v.state, e.queue.touched = holdfast.EntryFinished, true
 }
 
 // expireSessions ends the sessions whose time is over.
@@ -523,14 +523,14 @@ func (m *model) expireSessions() {
 	}
 	var ends []ending
 	for _, e := range m.events {
-		if e.line == nil {
+		if e.queue == nil {
 			continue
 		}
-		for buyer, v := range e.line.visitors {
+		for buyer, v := range e.queue.visitors {
 			if v.state != holdfast.EntryAdmitted || len(m.liveHolds(e, buyer)) > 0 || min(v.ends, v.idle) > m.clock {
 				continue
 			}
-			if e.line.stopped {
+			if e.queue.stopped {
 				later := m.clock.Add(max(ms(e.queueRules().IdleMs), time.Microsecond))
 				v.ends, v.idle = max(v.ends, later), max(v.idle, later)
 				continue
@@ -540,12 +540,12 @@ func (m *model) expireSessions() {
 	}
 	slices.SortFunc(ends, func(a, b ending) int { return cmp.Or(cmp.Compare(a.at, b.at), bytes.Compare(a.buyer[:], b.buyer[:])) })
 	for _, x := range ends {
-		m.lapseSession(x.e, x.e.line.visitors[x.buyer])
+		m.expireSession(x.e, x.e.queue.visitors[x.buyer])
 	}
 }
 
 func (m *model) admit(e *modelEvent, c *command.AdvanceQueue) holdfast.Outcome {
-	l := e.line
+	l := e.queue
 	switch {
 	case e.sale != holdfast.SaleOpen:
 		return e.saleRefusal()
@@ -590,7 +590,7 @@ func (m *model) admit(e *modelEvent, c *command.AdvanceQueue) holdfast.Outcome {
 
 // called counts the visitors who were called, have not come yet, and may still come.
 func (m *model) called(e *modelEvent) (n uint32) {
-	for _, c := range e.line.calls {
+	for _, c := range e.queue.calls {
 		if turn, _ := m.turn(e, c.before-1); turn == holdfast.EntryCalled {
 			n += uint32(c.before-c.from) - min(c.came, uint32(c.before-c.from))
 		}
@@ -601,10 +601,10 @@ func (m *model) called(e *modelEvent) (n uint32) {
 // fresh counts visitors who have not come yet and were called recently: less than an eighth of CallMs ago.
 func (m *model) fresh(e *modelEvent) (n uint32) {
 	now := m.clock
-	if e.line.stopped {
-		now = e.line.stoppedAt
+	if e.queue.stopped {
+		now = e.queue.stoppedAt
 	}
-	for _, c := range e.line.calls {
+	for _, c := range e.queue.calls {
 		if !c.over && c.at.Add(ms(e.queueRules().CallMs)/8) > now {
 			n += uint32(c.before-c.from) - min(c.came, uint32(c.before-c.from))
 		}
@@ -613,7 +613,7 @@ func (m *model) fresh(e *modelEvent) (n uint32) {
 }
 
 func (m *model) admissible(e *modelEvent, asked uint32) uint32 {
-	l := e.line
+	l := e.queue
 	var public seating.Counts
 	all := int64(0)
 	for _, u := range e.units {
@@ -629,9 +629,9 @@ func (m *model) admissible(e *modelEvent, asked uint32) uint32 {
 	if free*100 > all {
 		people = free * 65536 * 12 / 10 / units
 	}
-	without := int64(m.looking(e)) + expected
-	room := max(min(int64(e.ceiling())-sessions-expected, people-without), 0)
-	n := min(int64(asked), room*65536/show)
+	without := int64(m.browsing(e)) + expected
+	headroom := max(min(int64(e.ceiling())-sessions-expected, people-without), 0)
+	n := min(int64(asked), headroom*65536/show)
 	if n == 0 && free > 0 && without == 0 && sessions < int64(e.ceiling()) {
 		n = 1
 	}
@@ -642,7 +642,7 @@ func (m *model) admissible(e *modelEvent, asked uint32) uint32 {
 }
 
 func (m *model) leaveQueue(e *modelEvent, c *command.LeaveQueue) holdfast.Outcome {
-	l := e.line
+	l := e.queue
 	if l == nil || l.state == holdfast.QueueClosed {
 		return holdfast.QueueNotOpen
 	}
@@ -662,14 +662,14 @@ func (m *model) leaveQueue(e *modelEvent, c *command.LeaveQueue) holdfast.Outcom
 	if v.state == holdfast.EntryAdmitted {
 		m.closeSession(e, v)
 	}
-	m.noReturn(e, v)
+	m.removeFromWaitlist(e, v)
 	v.state, l.touched = holdfast.EntryLeft, true
 	return holdfast.OK
 }
 
-func (m *model) noReturn(e *modelEvent, v *modelVisitor) {
+func (m *model) removeFromWaitlist(e *modelEvent, v *modelVisitor) {
 	if v != nil && v.waits != nil {
-		v.waits, e.line.touched = nil, true
+		v.waits, e.queue.touched = nil, true
 	}
 }
 
@@ -688,7 +688,7 @@ func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Ou
 	if o := e.drawnQueue(); o != holdfast.OK {
 		return o
 	}
-	l, buyer, rules := e.line, c.Key.Buyer(), e.rules()
+	l, buyer, rules := e.queue, c.Key.Buyer(), e.rules()
 	v := l.visitors[buyer]
 	waiting := 0
 	for _, other := range l.visitors {
@@ -746,12 +746,12 @@ func (m *model) offerWaitlist() {
 		e := m.events[id]
 		free := e.cameFree
 		e.cameFree = false
-		if !free || e.line == nil || e.sale != holdfast.SaleOpen || e.audience() != command.ForEveryone {
+		if !free || e.queue == nil || e.sale != holdfast.SaleOpen || e.audience() != command.ForEveryone {
 			continue
 		}
 		rules := e.rules()
-		for _, buyer := range e.line.waiting() {
-			v := e.line.visitors[buyer]
+		for _, buyer := range e.queue.waiting() {
+			v := e.queue.visitors[buyer]
 			count := int(v.waits.Count)
 			if len(m.liveHolds(e, buyer)) > 0 && !rules.ManyOpenHolds || rules.SeatsPerBuyer > 0 && m.unitsOf(e, buyer)+count > int(rules.SeatsPerBuyer) {
 				continue
@@ -760,10 +760,10 @@ func (m *model) offerWaitlist() {
 			if pick.outcome != holdfast.OK {
 				continue
 			}
-			v.waits, e.line.touched = nil, true
-			e.line.offers++
+			v.waits, e.queue.touched = nil, true
+			e.queue.offers++
 			hold := holdfast.HoldID{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF}
-			binary.BigEndian.PutUint64(hold[8:], uint64(e.phase)<<40|e.line.offers)
+			binary.BigEndian.PutUint64(hold[8:], uint64(e.phase)<<40|e.queue.offers)
 			binary.BigEndian.PutUint32(hold[6:], uint32(e.id))
 			m.makeHold(e, hold, buyer, pick.units, m.clock.Add(ms(e.queueRules().OfferMs))).offer = true
 			if v.state != holdfast.EntryAdmitted {
@@ -773,15 +773,15 @@ func (m *model) offerWaitlist() {
 	}
 }
 
-// gate reports whether the queue allows a buyer to hold seats. It also resets the session's idle timeout.
-func (m *model) gate(e *modelEvent, buyer holdfast.BuyerID) bool {
+// requireSession reports whether the queue allows a buyer to hold seats. It also resets the session's idle timeout.
+func (m *model) requireSession(e *modelEvent, buyer holdfast.BuyerID) bool {
 	if !e.queueSpec().Enabled {
 		return true
 	}
-	if e.line == nil || e.line.visitors[buyer] == nil || e.line.visitors[buyer].state != holdfast.EntryAdmitted {
+	if e.queue == nil || e.queue.visitors[buyer] == nil || e.queue.visitors[buyer].state != holdfast.EntryAdmitted {
 		return false
 	}
-	v := e.line.visitors[buyer]
+	v := e.queue.visitors[buyer]
 	v.idle = max(v.idle, m.clock.Add(ms(e.queueRules().IdleMs)))
 	return true
 }
@@ -789,18 +789,18 @@ func (m *model) gate(e *modelEvent, buyer holdfast.BuyerID) bool {
 // finish runs after the commands of an entry. A changed queue raises the event's revision once per entry.
 func (m *model) finish() {
 	for _, e := range m.events {
-		if e.line == nil {
+		if e.queue == nil {
 			continue
 		}
-		if e.line.touched {
-			e.line.touched = false
+		if e.queue.touched {
+			e.queue.touched = false
 			e.revision++
 		}
 	}
 }
 
-// tellQueue fills in the result fields that belong to an outcome.
-func (m *model) tellQueue(e *modelEvent, c command.Command, r *command.Result) {
+// fillQueue fills in the result fields that belong to an outcome.
+func (m *model) fillQueue(e *modelEvent, c command.Command, r *command.Result) {
 	tellEvent := func() {
 		if e != nil {
 			r.Event, r.Shard, r.Version = e.id, m.shard, e.version
@@ -808,7 +808,7 @@ func (m *model) tellQueue(e *modelEvent, c command.Command, r *command.Result) {
 	}
 	tellPlace := func(p *command.Proof) {
 		if e != nil && m.proves(e, p) {
-			v := m.place(e, p)
+			v := m.entryView(e, p)
 			r.QueueNumber, r.Position, r.CalledUpTo, r.Session = v.Number, v.Position, v.CalledUpTo, v.Until
 		}
 	}
@@ -818,26 +818,26 @@ func (m *model) tellQueue(e *modelEvent, c command.Command, r *command.Result) {
 		tellEvent()
 	case *command.Draw:
 		tellEvent()
-		if r.Outcome == holdfast.BeaconPending && e.line.state == holdfast.QueueFrozen {
+		if r.Outcome == holdfast.BeaconPending && e.queue.state == holdfast.QueueFrozen {
 			rules := e.queueRules()
-			at := rules.Beacon.RoundTimeMs(max(rules.Beacon.Round, rules.Beacon.RoundAfter(e.line.frozenMs))) + int64(rules.FallbackMs)
+			at := rules.Beacon.RoundTimeMs(max(rules.Beacon.Round, rules.Beacon.RoundAfter(e.queue.frozenMs))) + int64(rules.FallbackMs)
 			r.RetryAfterMs = uint32(min(max(at-m.wallMs, 0), command.TimeMsMax))
 		}
 	case *command.JoinBatch:
 		if e != nil && r.Outcome == holdfast.QueueNotOpen && e.queueSpec().OpensMs > m.wallMs {
 			r.RetryAfterMs = uint32(min(e.queueSpec().OpensMs-m.wallMs, command.TimeMsMax))
 		}
-		if e != nil && r.Outcome == holdfast.OK && e.line != nil {
-			for _, h := range e.line.enters {
+		if e != nil && r.Outcome == holdfast.OK && e.queue != nil {
+			for _, h := range e.queue.enters {
 				if h.root == c.Root && h.count == uint32(c.Count) {
 					r.QueueNumber = holdfast.QueueNumber(h.base)
 				}
 			}
-			r.CalledUpTo = e.line.served
+			r.CalledUpTo = e.queue.served
 		}
 	case *command.AdvanceQueue:
-		if e != nil && e.line != nil && r.Outcome == holdfast.OK {
-			r.CalledUpTo = e.line.served
+		if e != nil && e.queue != nil && r.Outcome == holdfast.OK {
+			r.CalledUpTo = e.queue.served
 		}
 	case *command.StartSession:
 		if !silent {
@@ -846,21 +846,21 @@ func (m *model) tellQueue(e *modelEvent, c command.Command, r *command.Result) {
 	case *command.LeaveQueue:
 		if !silent {
 			if r.Outcome == holdfast.BuyerHasHold {
-				m.tellBuyer(e, c.Key.Buyer(), r)
+				m.fillBuyer(e, c.Key.Buyer(), r)
 			}
 			tellPlace(&c.Proof)
 		}
 	case *command.JoinWaitlist:
 		if !silent && m.proves(e, &c.Proof) {
-			m.tellBuyer(e, c.Key.Buyer(), r)
+			m.fillBuyer(e, c.Key.Buyer(), r)
 			tellPlace(&c.Proof)
 		}
 	}
 }
 
-// place returns the expected view of a queue entry.
-func (m *model) place(e *modelEvent, p *command.Proof) fsm.QueueEntryView {
-	l := e.line
+// entryView returns the expected view of a queue entry.
+func (m *model) entryView(e *modelEvent, p *command.Proof) fsm.QueueEntryView {
+	l := e.queue
 	out := fsm.QueueEntryView{Number: p.Number, CalledUpTo: l.served, Drawn: l.drawn}
 	v := l.visitors[p.Key.Buyer()]
 	switch {
@@ -893,7 +893,7 @@ func (m *model) place(e *modelEvent, p *command.Proof) fsm.QueueEntryView {
 
 // queueView returns the expected view of the queue.
 func (m *model) queueView(e *modelEvent) fsm.QueueView {
-	rules, l := e.queueRules(), e.line
+	rules, l := e.queueRules(), e.queue
 	v := fsm.QueueView{Ceiling: rules.CeilingMax, Rate: rules.RateMax,
 		Units: e.counts(func(u holdfast.SeatIndex) bool { return e.units[u].allocation == holdfast.Public })}
 	if l == nil {
@@ -909,7 +909,7 @@ func (m *model) queueView(e *modelEvent) fsm.QueueView {
 		}
 	}
 	v.Issued, v.JoinBatches, v.CalledUpTo, v.Tail = l.issued, uint32(len(l.enters)), l.served, l.tail
-	v.Sessions, v.Browsing, v.Called, v.Waitlist = l.count(holdfast.EntryAdmitted), m.looking(e), m.called(e), uint32(len(l.waiting()))
+	v.Sessions, v.Browsing, v.Called, v.Waitlist = l.count(holdfast.EntryAdmitted), m.browsing(e), m.called(e), uint32(len(l.waiting()))
 	v.Ceiling, v.Rate = e.ceiling(), e.rate()
 	for s := range holdfast.QueueEntryState(holdfast.QueueEntryStates) {
 		v.Counts[s] = l.count(s)

@@ -114,7 +114,7 @@ func TestLatePaymentNeedsNoSession(t *testing.T) {
 			t.Errorf("with a waitlist: %t; ledger %+v", returns, p.Ledger)
 		}
 		if !returns {
-			equal(t, "the place", q.place(0).State, holdfast.EntryFinished)
+			equal(t, "the place", q.entryView(0).State, holdfast.EntryFinished)
 		}
 	}
 }

@@ -46,7 +46,7 @@ type ticket struct {
 
 func keyOf(name string) holdfast.QueueKey { return sha256.Sum256([]byte("key of " + name)) }
 
-func (s *story) proof(name string) command.Proof {
+func (s *transcript) proof(name string) command.Proof {
 	owner, as, other := strings.Cut(name, " as ")
 	p := command.Proof{Key: keyOf(owner)}
 	if !other {
@@ -62,12 +62,12 @@ var queueChanges = map[string]command.QueueChange{"pause-queue": command.QueuePa
 	"freeze": command.QueueFreeze, "end-queue": command.QueueClose}
 
 // parseQueue parses a queue command; nil if it is another command.
-func (s *story) parseQueue(h command.Header, verb string, args []string) command.Command {
+func (s *transcript) parseQueue(h command.Header, verb string, args []string) command.Command {
 	switch verb {
 	case "open-queue":
 		return &command.OpenQueue{Header: h, Secret: sha256.Sum256([]byte("secret " + args[0]))}
 	case "join":
-		return s.parseEnter(h, args)
+		return s.parseJoinBatch(h, args)
 	case "draw":
 		c := &command.Draw{Header: h}
 		if len(args) == 2 {
@@ -111,14 +111,14 @@ func (s *story) parseQueue(h command.Header, verb string, args []string) command
 	return nil
 }
 
-func (s *story) parseEnter(h command.Header, names []string) *command.JoinBatch {
+func (s *transcript) parseJoinBatch(h command.Header, names []string) *command.JoinBatch {
 	var tree []holdfast.QueueKey
 	for _, name := range names {
 		tree = append(tree, keyOf(name))
 	}
 	root := draw.Root(leavesOf(h.Event, tree))
 	base := func() holdfast.QueueNumber {
-		for _, e := range s.model.events[h.Event].line.enters {
+		for _, e := range s.model.events[h.Event].queue.enters {
 			if e.root == root {
 				return holdfast.QueueNumber(e.base)
 			}
@@ -126,7 +126,7 @@ func (s *story) parseEnter(h command.Header, names []string) *command.JoinBatch 
 		return 0
 	}
 	for i, name := range names {
-		if _, has := s.tickets[name]; !has || s.model.events[h.Event].line != nil && len(s.model.events[h.Event].line.enters) == 0 {
+		if _, has := s.tickets[name]; !has || s.model.events[h.Event].queue != nil && len(s.model.events[h.Event].queue.enters) == 0 {
 			s.tickets[name] = ticket{key: keyOf(name), tree: tree, at: i, base: base}
 		}
 	}
@@ -138,7 +138,7 @@ var beaconKey = ed25519.NewKeyFromSeed(make([]byte, 32))
 
 // chainOf returns a beacon chain that starts with the transcript.
 func chainOf(periodMs uint32) holdfast.Beacon {
-	return holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: [32]byte(beaconKey.Public().(ed25519.PublicKey)), GenesisMs: storyBegins, PeriodMs: periodMs}
+	return holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: [32]byte(beaconKey.Public().(ed25519.PublicKey)), GenesisMs: transcriptStart, PeriodMs: periodMs}
 }
 
 func beaconRound(round uint64) holdfast.BeaconRound {
@@ -148,14 +148,14 @@ func beaconRound(round uint64) holdfast.BeaconRound {
 	return r
 }
 
-const storyBegins = 1_900_000_000_000
+const transcriptStart = 1_900_000_000_000
 
-func (s *story) queueRules(args []string) command.QueueRules {
+func (s *transcript) queueRules(args []string) command.QueueRules {
 	l := command.QueueRules{Enabled: true}
 	for _, arg := range args {
 		name, value, _ := strings.Cut(arg, "=")
 		ms := func() uint32 { return uint32(duration(s.t, value) / time.Millisecond) }
-		instant := func() int64 { return storyBegins + int64(ms()) }
+		instant := func() int64 { return transcriptStart + int64(ms()) }
 		switch name {
 		case "opens":
 			l.OpensMs = instant()
@@ -189,7 +189,7 @@ func (s *story) queueRules(args []string) command.QueueRules {
 }
 
 // showQueue prints the queue of evt_1 and compares it with the model.
-func (s *story) showQueue() string {
+func (s *transcript) showQueue() string {
 	v, ok := s.machine.Queue(1)
 	if !ok {
 		return "no line\n"
@@ -224,13 +224,13 @@ func (s *story) showQueue() string {
 	return b.String() + "\n"
 }
 
-func (s *story) showPlace(name string) string {
+func (s *transcript) showQueueEntry(name string) string {
 	p := s.proof(name)
 	v, ok := s.machine.QueueEntry(1, p.Number, p.Key, p.Path)
 	if !ok {
 		return "  no such place\n"
 	}
-	if want := s.model.place(s.model.events[1], &p); v != want {
+	if want := s.model.entryView(s.model.events[1], &p); v != want {
 		s.t.Errorf("the queue entry of %s:\n got %+v\nwant %+v", name, v, want)
 	}
 	var b strings.Builder
@@ -250,10 +250,10 @@ func (s *story) showPlace(name string) string {
 	return b.String() + "\n"
 }
 
-func (s *story) showRecord() string {
-	cut := s.machine.StateView()
-	defer cut.Release()
-	r, ok := cut.DrawRecord(1)
+func (s *transcript) showRecord() string {
+	view := s.machine.StateView()
+	defer view.Release()
+	r, ok := view.DrawRecord(1)
 	if !ok {
 		return "  no record\n"
 	}

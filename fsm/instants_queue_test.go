@@ -20,10 +20,10 @@ func queueHistory(t *testing.T) (*history, *queue) {
 }
 
 func (q *queue) stateOf(person int) func() any {
-	return func() any { return q.place(person).State }
+	return func() any { return q.entryView(person).State }
 }
 
-var instantsOfLines = map[string]func(t *testing.T) *history{
+var queueInstants = map[string]func(t *testing.T) *history{
 	"turns and sessions end": func(t *testing.T) *history {
 		h, q := queueHistory(t)
 		q.redeem(holdfast.OK, 0)
@@ -33,10 +33,10 @@ var instantsOfLines = map[string]func(t *testing.T) *history{
 		q.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{9}})
 		q.wait(1_500)
 		q.must(holdfast.SeatRestricted, holdBy(queueKey(1), 9))
-		h.at("an idle session ends", q.place(0).Until, q.stateOf(0))
-		h.at("a turn ends", q.place(2).Until, q.stateOf(2))
+		h.at("an idle session ends", q.entryView(0).Until, q.stateOf(0))
+		h.at("a turn ends", q.entryView(2).Until, q.stateOf(2))
 		q.must(holdfast.SeatRestricted, holdBy(queueKey(1), 9))
-		h.at("a session ends after its longest time", q.place(1).Until, q.stateOf(1))
+		h.at("a session ends after its longest time", q.entryView(1).Until, q.stateOf(1))
 		return h
 	},
 	"a session outlasts a pause": func(t *testing.T) *history {
@@ -46,8 +46,8 @@ var instantsOfLines = map[string]func(t *testing.T) *history{
 		q.must(holdfast.OK, &command.SetQueue{Change: command.QueuePause})
 		q.wait(3_000)
 		q.must(holdfast.OK, &command.SetQueue{Change: command.QueueResume})
-		h.at("the session ends", q.place(0).Until, q.stateOf(0))
-		h.at("the turn ends", q.place(1).Until, q.stateOf(1))
+		h.at("the session ends", q.entryView(0).Until, q.stateOf(0))
+		h.at("the turn ends", q.entryView(1).Until, q.stateOf(1))
 		return h
 	},
 	"offers end": func(t *testing.T) *history {
@@ -94,7 +94,7 @@ var instantsOfLines = map[string]func(t *testing.T) *history{
 		q.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
 		q.join(2)
 		q.must(holdfast.OK, &command.SetQueue{Change: command.QueueFreeze})
-		frozen := q.line().FrozenMs
+		frozen := q.queueView().FrozenMs
 		without := spec.Queue.Beacon.RoundTimeMs(draw.RoundFor(&spec.Queue.Beacon, frozen)) + 5_000
 		h.atWall("the draw is possible without the beacon", without, 1, h.outcome(func() command.Command { return &command.Draw{} }))
 		return h
@@ -109,7 +109,7 @@ var instantsOfLines = map[string]func(t *testing.T) *history{
 }
 
 func TestQueueSchedulesSurviveARestore(t *testing.T) {
-	for name, story := range instantsOfLines {
+	for name, story := range queueInstants {
 		t.Run(name, func(t *testing.T) { story(t).restoreEverywhere() })
 	}
 }

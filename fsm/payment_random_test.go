@@ -10,21 +10,21 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// moneyMuddle makes random payment commands. There are few seats, buyers and payment references, so that the commands
-// interfere in every state. Webhooks and acknowledgements can be correct, late or wrong.
-type moneyMuddle struct {
+// randomPayments makes random payment commands. There are few seats, buyers and payment references, so that the
+// commands interfere in every state. Webhooks and acknowledgements can be correct, late or wrong.
+type randomPayments struct {
 	*rand.Rand
 	holds []holdfast.HoldID
 }
 
-func (r *moneyMuddle) some(list []holdfast.HoldID) holdfast.HoldID {
+func (r *randomPayments) some(list []holdfast.HoldID) holdfast.HoldID {
 	if len(list) == 0 {
 		return holdfast.HoldID{1}
 	}
 	return list[max(0, len(list)-1-r.IntN(10))]
 }
 
-func (r *moneyMuddle) command(s *shard) command.Command {
+func (r *randomPayments) command(s *shard) command.Command {
 	hold := r.some(r.holds)
 	v, _ := s.m.Hold(hold)
 	attempt := max(1, v.Attempt-holdfast.Attempt(r.IntN(4)/3))
@@ -92,7 +92,7 @@ func (r *moneyMuddle) command(s *shard) command.Command {
 }
 
 // reportRefunds reports failed refunds of a payment, or a refund at the provider. Some reports are out of date.
-func (r *moneyMuddle) reportRefunds(s *shard, ref string) command.Command {
+func (r *randomPayments) reportRefunds(s *shard, ref string) command.Command {
 	c := &command.ReportRefunds{Payment: ref, Refunded: eur(0), RecordedMinor: r.Int64N(3) / 2, Code: "card closed"}
 	if p, ok := s.m.Payment(ref); ok && r.IntN(8) > 0 {
 		c.RecordedMinor = p.Ledger.Refunded - p.Ledger.ManuallyRefunded
@@ -104,7 +104,7 @@ func (r *moneyMuddle) reportRefunds(s *shard, ref string) command.Command {
 }
 
 // markRefunded marks a random refund as paid manually. The machine accepts that only for a failed refund.
-func (r *moneyMuddle) markRefunded(s *shard) command.Command {
+func (r *randomPayments) markRefunded(s *shard) command.Command {
 	c := &command.MarkRefunded{Effect: 1, Reference: "transfer"}
 	for _, x := range s.m.Effects(1, 1000) {
 		if x.Kind == holdfast.EffectRefund && (x.State == holdfast.EffectDeadLettered || r.IntN(4) == 0) {
@@ -115,12 +115,12 @@ func (r *moneyMuddle) markRefunded(s *shard) command.Command {
 }
 
 // ack acknowledges or retries a random effect of the outbox.
-func (r *moneyMuddle) ack(s *shard) command.Command {
-	owed := s.m.Effects(1, 1000)
-	if len(owed) == 0 {
+func (r *randomPayments) ack(s *shard) command.Command {
+	pending := s.m.Effects(1, 1000)
+	if len(pending) == 0 {
 		return &command.RetryEffect{Effect: 1}
 	}
-	x := owed[r.IntN(len(owed))]
+	x := pending[r.IntN(len(pending))]
 	if r.IntN(6) == 0 {
 		return &command.RetryEffect{Effect: x.ID}
 	}
@@ -183,9 +183,9 @@ func (b *bank) see(m *Machine, c command.Command) {
 // agree checks that the bank and the machine's ledger have equal totals, and that no promotion code exceeds its limit.
 func (b *bank) agree(s *shard) {
 	s.salesAddUp(b.captured - b.refunded - b.chargeback)
-	books := s.m.Ledger(theEvent)
-	if books.Captured != b.captured || books.Refunded != b.refunded || books.ChargedBack != b.chargeback {
-		s.Fatalf("entry %d: the bank captured %d, refunded %d and lost %d to disputes; the ledger is %+v", s.index, b.captured, b.refunded, b.chargeback, books)
+	ledger := s.m.Ledger(theEvent)
+	if ledger.Captured != b.captured || ledger.Refunded != b.refunded || ledger.ChargedBack != b.chargeback {
+		s.Fatalf("entry %d: the bank captured %d, refunded %d and lost %d to disputes; the ledger is %+v", s.index, b.captured, b.refunded, b.chargeback, ledger)
 	}
 	for _, p := range s.m.event(theEvent).checkout.Promos {
 		if uses := s.m.promoUses(0, p.Code); uses > p.UsesMax {
@@ -197,15 +197,15 @@ func (b *bank) agree(s *shard) {
 	}
 }
 
-// aMoneyMuddle creates a sale with all payment rules and applies the given number of random entries.
-func aMoneyMuddle(t testing.TB, seed uint64, entries int) *shard {
+// runRandomPayments creates a sale with all payment rules and applies the given number of random entries.
+func runRandomPayments(t testing.TB, seed uint64, entries int) *shard {
 	s := newCheckout(t, func(spec *command.EventSpec) {
 		spec.Rules = command.Rules{HoldTTLMs: 8000, PayWindowMs: 5000, CoolDownMs: 1000}
 		spec.Checkout.AtOnceMs, spec.Checkout.PayAgainMs, spec.Checkout.FeePerOrderMinor, spec.Checkout.TaxBps = 5000, 9000, 150, 700
 		spec.Checkout.KeepFees, spec.Checkout.Notify, spec.Checkout.Invoices = true, true, seed%2 == 0
 		spec.Checkout.Promos = []command.Promo{{Code: holdfast.PromoCode{1}, Bps: 10_000, UsesMax: 3}, {Code: holdfast.PromoCode{2}, AmountMinor: 777, UsesMax: 5}}
 	})
-	r := &moneyMuddle{Rand: rand.New(rand.NewPCG(seed, 5))}
+	r := &randomPayments{Rand: rand.New(rand.NewPCG(seed, 5))}
 	for range entries {
 		s.entry([]uint32{0, 3, 500, 500}[r.IntN(4)], r.command(s), r.command(s))
 	}
@@ -222,10 +222,10 @@ func TestRandomPaymentsKeepTheLedger(t *testing.T) {
 	}
 	outcomes, states := map[holdfast.Outcome]int{}, map[string]int{}
 	for seed := range seeds {
-		s := aMoneyMuddle(t, seed, 0)
+		s := runRandomPayments(t, seed, 0)
 		theBank := &bank{owed: map[holdfast.EffectID]EffectView{}, counted: map[string]bool{}}
 		twin := &shard{TB: t, m: restored(t, snapshot(t, s.m)), index: s.index}
-		r := &moneyMuddle{Rand: rand.New(rand.NewPCG(seed, 4))}
+		r := &randomPayments{Rand: rand.New(rand.NewPCG(seed, 4))}
 		for i := range 800 {
 			var cmds []command.Command
 			for range r.IntN(6) {
@@ -256,10 +256,10 @@ func TestRandomPaymentsKeepTheLedger(t *testing.T) {
 		for _, o := range s.m.state.orders.All() {
 			states["order "+o.State.String()]++
 		}
-		books := s.m.Ledger(theEvent)
+		ledger := s.m.Ledger(theEvent)
 		states["refunds by other means"] += len(s.m.state.manualRefunds)
-		if books.Captured+books.Capturing+books.Overdrawn != books.NetSales+books.Kept+books.Owed+books.Refunded+books.ChargedBack {
-			t.Errorf("seed %d: the event's ledger does not balance: %+v", seed, books)
+		if ledger.Captured+ledger.Capturing+ledger.Overdrawn != ledger.NetSales+ledger.Kept+ledger.Owed+ledger.Refunded+ledger.ChargedBack {
+			t.Errorf("seed %d: the event's ledger does not balance: %+v", seed, ledger)
 		}
 	}
 	t.Log(states)

@@ -27,7 +27,7 @@ func drawQueueRules(t *rapid.T) (l command.QueueRules) {
 		if ms == 0 {
 			return 0
 		}
-		last = max(last, storyBegins+ms)
+		last = max(last, transcriptStart+ms)
 		return last
 	}
 	l = command.QueueRules{Enabled: true, OpensMs: instant("opens"), DrawMs: instant("draw"), SaleMs: instant("sale"),
@@ -70,7 +70,7 @@ func (d *driver) enter(t *rapid.T, id holdfast.EventID) command.Command {
 func (d *driver) proof(t *rapid.T, id holdfast.EventID) command.Proof {
 	p := command.Proof{Key: keyOf(one(t, "person", peopleNames...)), Number: holdfast.QueueNumber(uniform(20).Draw(t, "number"))}
 	e := d.model.events[id]
-	if e == nil || e.line == nil {
+	if e == nil || e.queue == nil {
 		return p
 	}
 	proofs := proofsOf(d.model, e)
@@ -93,7 +93,7 @@ func (d *driver) proof(t *rapid.T, id holdfast.EventID) command.Proof {
 
 // proofsOf lists the proofs of all queue entries.
 func proofsOf(m *model, e *modelEvent) (proofs []command.Proof) {
-	for _, enter := range e.line.enters {
+	for _, enter := range e.queue.enters {
 		for i, key := range m.trees[enter.root] {
 			proofs = append(proofs, command.Proof{Number: holdfast.QueueNumber(enter.base) + holdfast.QueueNumber(i), Key: key, Path: pathIn(e.id, m.trees[enter.root], i)})
 		}
@@ -111,8 +111,8 @@ func (d *driver) queueCommand(t *rapid.T, id holdfast.EventID, kind string) comm
 		return d.enter(t, id)
 	case "draw":
 		c := &command.Draw{Header: h}
-		if rules := e.queueRules(); rules.Beacon.Kind != holdfast.BeaconNone && e.line != nil && often(t, "a round", 7, 8) {
-			c.Beacon = beaconRound(rules.Beacon.RoundAfter(e.line.frozenMs) + one[uint64](t, "too many", 0, 0, 0, 1))
+		if rules := e.queueRules(); rules.Beacon.Kind != holdfast.BeaconNone && e.queue != nil && often(t, "a round", 7, 8) {
+			c.Beacon = beaconRound(rules.Beacon.RoundAfter(e.queue.frozenMs) + one[uint64](t, "too many", 0, 0, 0, 1))
 		}
 		return c
 	case "redeem":
@@ -146,12 +146,12 @@ func (d *driver) queueCommand(t *rapid.T, id holdfast.EventID, kind string) comm
 
 // visitorOf draws a buyer for a hold. If the event has a queue, it is usually a buyer with a session.
 func (d *driver) visitorOf(t *rapid.T, e *modelEvent) holdfast.BuyerID {
-	if e == nil || e.line == nil || often(t, "a stranger", 1, 20) {
+	if e == nil || e.queue == nil || often(t, "a stranger", 1, 20) {
 		return d.buyer(t)
 	}
 	var admitted []holdfast.BuyerID
 	for _, name := range peopleNames {
-		if v := e.line.visitors[keyOf(name).Buyer()]; v != nil && v.state == holdfast.EntryAdmitted {
+		if v := e.queue.visitors[keyOf(name).Buyer()]; v != nil && v.state == holdfast.EntryAdmitted {
 			admitted = append(admitted, keyOf(name).Buyer())
 		}
 	}
@@ -173,7 +173,7 @@ func (d *driver) observeQueue(t *rapid.T, m *fsm.Machine, e *modelEvent) {
 	if want := d.model.queueView(e); got != want {
 		t.Fatalf("the queue of %s:\n got %+v\nwant %+v", e.id, got, want)
 	}
-	if e.line == nil {
+	if e.queue == nil {
 		return
 	}
 	sum := uint32(0)
@@ -184,13 +184,13 @@ func (d *driver) observeQueue(t *rapid.T, m *fsm.Machine, e *modelEvent) {
 		t.Fatalf("%s issued %d queue entries, but the counts by state add up to %d", e.id, got.Issued, sum)
 	}
 	for _, p := range proofsOf(d.model, e) {
-		place, ok := m.QueueEntry(e.id, p.Number, p.Key, p.Path)
-		if want := d.model.place(e, &p); !ok || place != want {
-			t.Fatalf("queue entry %d of %s: %t\n got %+v\nwant %+v", p.Number, e.id, ok, place, want)
+		entry, ok := m.QueueEntry(e.id, p.Number, p.Key, p.Path)
+		if want := d.model.entryView(e, &p); !ok || entry != want {
+			t.Fatalf("queue entry %d of %s: %t\n got %+v\nwant %+v", p.Number, e.id, ok, entry, want)
 		}
-		v := e.line.visitors[p.Key.Buyer()]
+		v := e.queue.visitors[p.Key.Buyer()]
 		visitor, ok := m.Visitor(e.id, p.Key.Buyer())
-		if ok != (v != nil) || ok && (visitor.State != place.State || visitor.Units != uint32(d.model.unitsOf(e, p.Key.Buyer())) || visitor.Waitlist != (v.waits != nil) ||
+		if ok != (v != nil) || ok && (visitor.State != entry.State || visitor.Units != uint32(d.model.unitsOf(e, p.Key.Buyer())) || visitor.Waitlist != (v.waits != nil) ||
 			len(visitor.Holds) != len(d.model.liveHolds(e, p.Key.Buyer()))) {
 			t.Fatalf("the visitor of queue entry %d of %s: %t, %+v", p.Number, e.id, ok, visitor)
 		}
@@ -200,10 +200,10 @@ func (d *driver) observeQueue(t *rapid.T, m *fsm.Machine, e *modelEvent) {
 
 // observeRecord checks that the record of a draw verifies, and that the secret is not published before the draw.
 func (d *driver) observeRecord(t *rapid.T, m *fsm.Machine, e *modelEvent) {
-	cut := m.StateView()
-	defer cut.Release()
-	r, ok := cut.DrawRecord(e.id)
-	if !ok || r.Drawn != e.line.drawn {
+	view := m.StateView()
+	defer view.Release()
+	r, ok := view.DrawRecord(e.id)
+	if !ok || r.Drawn != e.queue.drawn {
 		t.Fatalf("%s has a draw record: %t, %+v", e.id, ok, r)
 	}
 	if !r.Drawn {
