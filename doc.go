@@ -14,5 +14,5 @@
 //	cmd/holdfast/   the command line
 //	jepsen/         fault injection tests and simulations
 //
-// Read docs/architecture.md next, then fsm/doc.go.
+// Read docs/architecture.md next, then fsm/machine.go.
 package holdfast

@@ -6,10 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"go/ast"
+	"go/build"
+	"go/importer"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path"
@@ -195,6 +199,87 @@ func TestImports(t *testing.T) {
 		if !seen[must] {
 			t.Errorf("package %q does not exist: update allowedImports and this list", must)
 		}
+	}
+}
+
+// checkFileCycles reports files of one package that use each other, directly or indirectly: see decision 61.
+func checkFileCycles(fset *token.FileSet, files []*ast.File, imports types.Importer) (violations []string) {
+	info := &types.Info{Uses: map[*ast.Ident]types.Object{}}
+	pkg, err := (&types.Config{Importer: imports}).Check("checked", fset, files, info)
+	if err != nil {
+		return []string{err.Error()}
+	}
+	uses := map[string]map[string]string{} // by using file and declaring file: one of the names
+	for id, object := range info.Uses {
+		from, to := fset.Position(id.Pos()).Filename, fset.Position(object.Pos()).Filename
+		if object.Pkg() == pkg && from != to {
+			if uses[from] == nil {
+				uses[from] = map[string]string{}
+			}
+			uses[from][to] = max(uses[from][to], id.Name)
+		}
+	}
+	for _, start := range slices.Sorted(maps.Keys(uses)) {
+		paths := map[string]string{} // the shortest from start to each file
+		for queue := []string{start}; len(queue) > 0; queue = queue[1:] {
+			for to, name := range uses[queue[0]] {
+				if paths[to] == "" {
+					paths[to] = fmt.Sprintf("%s → %s (%s)", paths[queue[0]], to, name)
+					queue = append(queue, to)
+				}
+			}
+		}
+		if paths[start] != "" {
+			violations = append(violations, "cyclic use: "+start+paths[start])
+		}
+	}
+	return violations
+}
+
+func TestFilesHaveNoCycles(t *testing.T) {
+	dirs := []string{"./fsm", "./node", "./frontend"}
+	list := append([]string{"list", "-deps", "-export", "-f", "{{.ImportPath}} {{.Export}}"}, dirs...)
+	out, err := exec.Command("go", list...).Output()
+	if err != nil {
+		t.Fatalf("go list: %v", err)
+	}
+	compiled := map[string]string{}
+	for line := range strings.Lines(string(out)) {
+		pkg, file, _ := strings.Cut(strings.TrimSpace(line), " ")
+		compiled[pkg] = file
+	}
+	fset := token.NewFileSet()
+	imports := importer.ForCompiler(fset, "gc", func(pkg string) (io.ReadCloser, error) { return os.Open(compiled[pkg]) })
+	for _, dir := range dirs {
+		pkg, err := build.ImportDir(dir, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		files := make([]*ast.File, len(pkg.GoFiles))
+		for i, name := range pkg.GoFiles {
+			if files[i], err = parser.ParseFile(fset, path.Join(dir, name), nil, 0); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for _, c := range checkFileCycles(fset, files, imports) {
+			t.Error(c)
+		}
+	}
+}
+
+func TestCycleThroughAMethodIsFound(t *testing.T) {
+	fset := token.NewFileSet()
+	var files []*ast.File
+	for i, source := range []string{"type T int; func a(t T) { t.b() }", "func (T) b() {}", "var c T"} {
+		f, err := parser.ParseFile(fset, fmt.Sprint(i, ".go"), "package x; "+source, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		files = append(files, f)
+	}
+	want := []string{"cyclic use: 0.go → 1.go (b) → 0.go (T)", "cyclic use: 1.go → 0.go (T) → 1.go (b)"}
+	if got := checkFileCycles(fset, files, nil); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

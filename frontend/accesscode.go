@@ -13,7 +13,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
-	"github.com/holdfast-db/holdfast/frontend/page"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -116,39 +115,9 @@ func (s *Server) setCodeCookie(w http.ResponseWriter, event *eventcache.Event, c
 	}
 }
 
-// codeForm checks the code that a visitor entered on the event page.
-func (s *Server) codeForm(w http.ResponseWriter, r *http.Request) {
-	p, ok := s.beginEventForm(w, r)
-	if !ok {
-		return
-	}
-	code := r.PostFormValue("code")
-	if err := s.checkAudience(r.Context(), r, &p.visitor, p.event, code); err != nil {
-		p.redirectError(err, "")
-		return
-	}
-	s.setCodeCookie(w, p.event, code)
-	if p.event.Spec().Queue.Enabled {
-		p.redirect("/queue")
-		return
-	}
-	p.redirect("/seats")
-}
-
 // needsCode reports whether the visitor must enter an access code before they can buy or join the waiting room.
 func (p *pageRequest) needsCode() bool {
 	return audience(p.event) == command.ForCodes && storedCode(p.r, p.event) == ""
-}
-
-// phases returns the current and the next phases of the sale.
-func (p *pageRequest) phases() (phases []page.Phase) {
-	spec, now, zone := &p.view.Event.Spec, p.s.now().UnixMilli(), p.head().Zone
-	for i := spec.PhaseAt(now); i < len(spec.Phases); i++ {
-		phase := &spec.Phases[i]
-		phases = append(phases, page.Phase{Name: phase.Name, OpensMs: phase.Opens.UnixMs, ClosesMs: spec.PhaseEndMs(i), Open: phase.Opens.UnixMs <= now, Zone: zone,
-			ForCodes: phase.Audience == command.ForCodes, ForInvited: phase.Audience == command.ForAddresses})
-	}
-	return phases
 }
 
 // phaseResponse is a phase of the sale.

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"net/mail"
 	"strings"
 	"time"
 
@@ -65,17 +64,6 @@ func (in *checkoutRequest) buyer(l *locale.Locale) (checkout.Buyer, error) {
 		return checkout.Buyer{}, apierror.Invalid("promo", "%s", locale.Message("a code of at most 64 bytes"))
 	}
 	return checkout.Buyer{Mail: address, Name: in.Name, Promo: in.Promo, Language: l.Tag, Answers: in.Answers}, nil
-}
-
-// mailAddressMax is the longest mail address, in bytes.
-const mailAddressMax = 254
-
-func parseAddress(text string) (string, error) {
-	parsed, err := mail.ParseAddress(text)
-	if err != nil || len(parsed.Address) > mailAddressMax || strings.ContainsAny(parsed.Address, "\r\n") {
-		return "", apierror.Invalid("mail", "%s", locale.Message("this is not a mail address"))
-	}
-	return parsed.Address, nil
 }
 
 func (s *Server) beginCheckout(w http.ResponseWriter, r *http.Request) {

@@ -354,3 +354,37 @@ func (s *Server) pagePay(returnURL string, currency holdfast.Currency) page.Pay 
 	}
 	return pay
 }
+
+// priceTypeField is the name of the form field with the price type of a seat.
+func priceTypeField(seat holdfast.SeatIndex) string {
+	return "type-" + strconv.FormatUint(uint64(seat), 10)
+}
+
+// changePriceTypes sets the price types of a submitted checkout form, if they differ from those of the hold.
+func (p *pageRequest) changePriceTypes(h client.Hold) (_ client.Hold, changed bool, err error) {
+	q := client.PriceTypesRequest{Event: p.event.Ref, Buyer: h.Buyer, Hold: h.ID}
+	for i, seat := range h.Seats {
+		kind, err := strconv.ParseUint(p.r.PostFormValue(priceTypeField(seat)), 10, 8)
+		if err == nil && holdfast.PriceTypeIndex(kind) != h.Prices[i].Type {
+			q.Seats = append(q.Seats, command.SeatPriceType{Seat: seat, Type: holdfast.PriceTypeIndex(kind)})
+		}
+	}
+	if len(q.Seats) == 0 {
+		return h, false, nil
+	}
+	next, err := p.s.checkout.SetPriceTypes(p.r.Context(), q)
+	if err != nil {
+		return h, false, err
+	}
+	return next, true, nil
+}
+
+// choices returns the price types from which the buyer can choose for each seat; nil if the event has none.
+func (p *pageRequest) choices(seats []page.Seat) []page.Seat {
+	for i := range seats {
+		if types := p.priceTypes(p.view.Event.Layout.Tier(seats[i].Index), seats); len(types) > 1 {
+			seats[i].Choices = types
+		}
+	}
+	return seats
+}

@@ -1,11 +1,19 @@
 package frontend
 
 import (
+	"cmp"
+	"context"
+	"crypto/ed25519"
 	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"net/netip"
 	"net/url"
+	"os"
 	"strings"
 	"time"
 
@@ -16,7 +24,9 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/page"
 	"github.com/holdfast-db/holdfast/frontend/person"
 	"github.com/holdfast-db/holdfast/frontend/queue"
+	"github.com/holdfast-db/holdfast/frontend/yamlfile"
 	"github.com/holdfast-db/holdfast/identity"
+	"github.com/holdfast-db/holdfast/payment"
 	"github.com/holdfast-db/holdfast/tracing"
 )
 
@@ -139,6 +149,252 @@ func (c *Config) validate() error {
 				return refused(list.field, "\""+o+"\" is not an origin like https://shop.example.org")
 			}
 		}
+	}
+	return nil
+}
+
+// Mailer sends a mail.
+type Mailer interface {
+	Send(ctx context.Context, to, subject, text string) error
+}
+
+// OIDCConfig configures an OpenID Connect provider.
+type OIDCConfig struct {
+	Issuer, ClientID string
+	ClientSecret     string // from a file; never printed
+}
+
+// ShopConfig is a shop that embeds this site and identifies its customers by signed assertions. One of the keys is set.
+type ShopConfig struct {
+	Issuer  string            // the required iss claim
+	Ed25519 ed25519.PublicKey // EdDSA
+	HMAC    []byte            // HS256, at least 32 bytes
+}
+
+// Limits are the limits of one frontend. Zero fields use their defaults. docs/frontend.md says what happens at each
+// limit.
+type Limits struct {
+	// ConnsMax bounds open connections, 20,000 by default. Further connections are answered with 503 and closed.
+	ConnsMax int
+	// InFlightMax bounds concurrent requests (default 2,048). Package overload says which are refused first.
+	InFlightMax int
+	// StreamsMax bounds open server-sent event streams (default 4,096).
+	StreamsMax int
+	// JoinsPerSecond bounds the total rate of new queue entries (default 20,000).
+	JoinsPerSecond int
+	// PollsPerSecond is the poll budget of one queue across all frontends and CDNs (default 5,000).
+	PollsPerSecond int
+	// Per-IP limits. Many people can share one address, for example on a campus or in a mobile network. The defaults
+	// are far above what such groups need. For IPv6, the limit applies to each /64; the /56 and the /48 around it have
+	// two and four times the limit. Each frontend counts separately, so it uses the limit divided by Frontends.
+	//
+	// AddressPerSecond and AddressBurst bound the requests of one address (defaults 1,000 and 4,000).
+	AddressPerSecond float64
+	AddressBurst     int
+	// AddressJoinsPerMinute bounds the new queue entries of one IP address (default 1,200).
+	AddressJoinsPerMinute float64
+	// SessionPerSecond and SessionBurst bound the requests of one buyer (defaults 5 and 20).
+	SessionPerSecond float64
+	SessionBurst     int
+	// AddressFailedPaymentsPerHour bounds the failed payments of one IP address (default 100), to stop card-testing
+	// fraud. Each successful payment allows three more failures.
+	AddressFailedPaymentsPerHour float64
+	// Frontends is how many frontends share the load (default 1).
+	Frontends int
+	// BodyBytesMax and HeaderBytesMax bound a request's body and headers (default 16 KiB each).
+	BodyBytesMax   int64
+	HeaderBytesMax int
+}
+
+func (l Limits) withDefaults() Limits {
+	whole := func(v *int, d int) {
+		if *v <= 0 {
+			*v = d
+		}
+	}
+	real := func(v *float64, d float64) {
+		if *v <= 0 {
+			*v = d
+		}
+	}
+	whole(&l.ConnsMax, ConnsMaxDefault)
+	whole(&l.InFlightMax, 2048)
+	whole(&l.StreamsMax, 4096)
+	whole(&l.JoinsPerSecond, 20_000)
+	whole(&l.PollsPerSecond, queue.PollBudgetDefault)
+	real(&l.AddressPerSecond, 1000)
+	whole(&l.AddressBurst, 4000)
+	real(&l.AddressJoinsPerMinute, 1200)
+	real(&l.SessionPerSecond, 5)
+	whole(&l.SessionBurst, 20)
+	real(&l.AddressFailedPaymentsPerHour, 100)
+	whole(&l.Frontends, 1)
+	whole(&l.HeaderBytesMax, 16<<10)
+	if l.BodyBytesMax <= 0 {
+		l.BodyBytesMax = 16 << 10
+	}
+	return l
+}
+
+// ConnsMaxDefault is the default of Limits.ConnsMax.
+const ConnsMaxDefault = 20_000
+
+// The timeouts of connections: long enough for a phone on a bad network.
+const (
+	readHeaderTimeout = 5 * time.Second
+	readTimeout       = 15 * time.Second
+	writeTimeout      = 30 * time.Second // streams extend their own write deadline
+	idleTimeout       = 75 * time.Second
+)
+
+// settings is the schema of the settings file, which configures external services and limits. Secrets are kept in
+// separate files.
+type settings struct {
+	OIDC *struct {
+		Issuer     string `yaml:"issuer"`
+		ClientID   string `yaml:"client_id"`
+		SecretFile string `yaml:"client_secret_file"`
+	} `yaml:"oidc"`
+	Shops []struct {
+		Issuer      string `yaml:"issuer"`
+		Ed25519File string `yaml:"ed25519_file"` // PEM, a public key
+		HMACFile    string `yaml:"hmac_file"`
+	} `yaml:"shops"`
+	Captcha *struct {
+		VerifyURL  string `yaml:"verify_url"`
+		SecretFile string `yaml:"secret_file"`
+		SiteKey    string `yaml:"site_key"`
+		Script     string `yaml:"script"`
+		Class      string `yaml:"class"`
+	} `yaml:"captcha"`
+	DrandRelays []string `yaml:"drand_relays"`
+	Theme       struct {
+		Name    string            `yaml:"name"`
+		LogoURL string            `yaml:"logo_url"`
+		Fonts   string            `yaml:"fonts"`
+		Footer  string            `yaml:"footer"`
+		Light   map[string]string `yaml:"light"`
+		Dark    map[string]string `yaml:"dark"`
+	} `yaml:"theme"`
+	Language string `yaml:"language"`
+	Limits   struct {
+		Conns                 int     `yaml:"connections"`
+		InFlight              int     `yaml:"in_flight"`
+		Streams               int     `yaml:"streams"`
+		JoinsPerSecond        int     `yaml:"joins_per_second"`
+		PollsPerSecond        int     `yaml:"polls_per_second"`
+		AddressPerSecond      float64 `yaml:"address_per_second"`
+		AddressBurst          int     `yaml:"address_burst"`
+		AddressJoinsPerMinute float64 `yaml:"address_joins_per_minute"`
+		AddressFailedPayments float64 `yaml:"address_failed_payments_per_hour"`
+		AddressPays           float64 `yaml:"address_pays_per_hour"` // the earlier name of address_failed_payments_per_hour
+		SessionPerSecond      float64 `yaml:"session_per_second"`
+		SessionBurst          int     `yaml:"session_burst"`
+		Frontends             int     `yaml:"frontends"`
+	} `yaml:"limits"`
+}
+
+// settingsBytesMax bounds the size of the settings file.
+const settingsBytesMax = 1 << 20
+
+// ReadSettings reads a settings file into the configuration. Unknown fields are errors.
+func (c *Config) ReadSettings(path string) error {
+	fail := func(err error) error {
+		return &holdfast.Error{Kind: holdfast.Invalid, Op: "read settings", Field: "settings", Message: path, Err: err}
+	}
+	var s settings
+	if err := yamlfile.Read(path, settingsBytesMax, &s); err != nil {
+		return fail(err)
+	}
+	if err := c.readSecrets(&s); err != nil {
+		return fail(err)
+	}
+	c.DrandRelays = s.DrandRelays
+	c.Theme = page.Theme{Name: s.Theme.Name, LogoURL: s.Theme.LogoURL, Fonts: s.Theme.Fonts, Footer: s.Theme.Footer}
+	for _, p := range []struct {
+		from map[string]string
+		to   *page.Palette
+	}{{s.Theme.Light, &c.Theme.Light}, {s.Theme.Dark, &c.Theme.Dark}} {
+		if err := setColours(p.to, p.from); err != nil {
+			return fail(err)
+		}
+	}
+	if c.Locale = locale.Find(cmp.Or(s.Language, locale.English.Tag)); c.Locale == nil {
+		return fail(fmt.Errorf("language: %q is not a language of the pages", s.Language))
+	}
+	l := s.Limits
+	c.Limits = Limits{ConnsMax: l.Conns, InFlightMax: l.InFlight, StreamsMax: l.Streams, JoinsPerSecond: l.JoinsPerSecond, AddressPerSecond: l.AddressPerSecond,
+		AddressBurst: l.AddressBurst, AddressJoinsPerMinute: l.AddressJoinsPerMinute, AddressFailedPaymentsPerHour: cmp.Or(l.AddressFailedPayments, l.AddressPays),
+		SessionPerSecond: l.SessionPerSecond, SessionBurst: l.SessionBurst, Frontends: l.Frontends, PollsPerSecond: l.PollsPerSecond}
+	return nil
+}
+
+// readSecrets configures the services that need a secret or a key.
+func (c *Config) readSecrets(s *settings) error {
+	if s.OIDC != nil {
+		secret, err := payment.ReadSecret(s.OIDC.SecretFile, "HOLDFAST_OIDC_SECRET")
+		if err != nil {
+			return fmt.Errorf("oidc: %w", err)
+		}
+		c.OIDC = &OIDCConfig{Issuer: s.OIDC.Issuer, ClientID: s.OIDC.ClientID, ClientSecret: secret.Reveal()}
+	}
+	if s.Captcha != nil {
+		secret, err := payment.ReadSecret(s.Captcha.SecretFile, "HOLDFAST_CAPTCHA_SECRET")
+		if err != nil {
+			return fmt.Errorf("captcha: %w", err)
+		}
+		c.Captcha = &queue.Captcha{VerifyURL: s.Captcha.VerifyURL, Secret: secret.Reveal(), SiteKey: s.Captcha.SiteKey, Script: s.Captcha.Script, Class: s.Captcha.Class}
+	}
+	for i, shop := range s.Shops {
+		known := ShopConfig{Issuer: shop.Issuer}
+		var err error
+		switch {
+		case shop.Ed25519File != "" && shop.HMACFile == "":
+			known.Ed25519, err = readPublicKey(shop.Ed25519File)
+		case shop.HMACFile != "" && shop.Ed25519File == "":
+			var secret payment.Secret
+			secret, err = payment.ReadSecret(shop.HMACFile, "")
+			known.HMAC = []byte(secret.Reveal())
+		default:
+			err = errors.New("give either ed25519_file or hmac_file")
+		}
+		if err != nil {
+			return fmt.Errorf("shops[%d]: %w", i, err)
+		}
+		c.Shops = append(c.Shops, known)
+	}
+	return nil
+}
+
+func readPublicKey(path string) (ed25519.PublicKey, error) {
+	raw, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	block, _ := pem.Decode(raw)
+	if block == nil {
+		return nil, fmt.Errorf("%s: not a PEM file", path)
+	}
+	key, err := x509.ParsePKIXPublicKey(block.Bytes)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	public, ok := key.(ed25519.PublicKey)
+	if !ok {
+		return nil, fmt.Errorf("%s: not an Ed25519 key", path)
+	}
+	return public, nil
+}
+
+// setColours sets the colours of a palette by their names.
+func setColours(p *page.Palette, colours map[string]string) error {
+	to := map[string]*string{"page": &p.Page, "surface": &p.Surface, "text": &p.Text, "muted": &p.Muted, "border": &p.Border, "accent": &p.Accent,
+		"on_accent": &p.OnText, "good": &p.Good, "warn": &p.Warn, "bad": &p.Bad}
+	for name, colour := range colours {
+		if to[name] == nil {
+			return fmt.Errorf("theme: there is no colour %q", strings.TrimSpace(name))
+		}
+		*to[name] = colour
 	}
 	return nil
 }

@@ -161,8 +161,6 @@ func newEventResponse(v *eventcache.View, now time.Time) eventResponse {
 	return out
 }
 
-func total(n client.Counts) int { return n.Free + n.Held + n.Paying + n.Sold + n.Blocked }
-
 // getMap serves the seat map, which changes only if the event's description changes.
 func (s *Server) getMap(w http.ResponseWriter, r *http.Request) {
 	event, err := s.events.Get(r.Context(), r.PathValue("event"))

@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -8,15 +9,14 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
+	"time"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 	"github.com/holdfast-db/holdfast/frontend/checkout"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
-	"github.com/holdfast-db/holdfast/frontend/page"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -71,11 +71,6 @@ type seatResponse struct {
 	PriceMinor int64              `json:"price_minor"` // the full price: see client.Event.FullPrice
 }
 
-// holdName is a hold's id in the API. It contains the event's number, so that every frontend finds the shard.
-func holdName(event holdfast.EventID, hold holdfast.HoldID) string {
-	return hold.String() + "." + strconv.FormatUint(uint64(event), 10)
-}
-
 // cookieHold is the cookie with the name of the browser's last hold. With it, pages find the hold, and API requests need
 // not name its event. Do not rename it: browsers would lose their holds.
 const cookieHold = "hf_hold"
@@ -126,6 +121,75 @@ func (s *Server) createHold(w http.ResponseWriter, r *http.Request) {
 	}
 	s.setCookie(w, cookieHold, holdName(b.event.Ref.ID, h.ID), visitorLife)
 	s.json(w, http.StatusCreated, s.holdResponse(b.event, h, true))
+}
+
+// claimSeats applies the limits and calls claim. If the event has a queue, codes are checked only for visitors with a
+// session. If it has no queue, one person can pose as many visitors, so each network can hold only a part of the free
+// seats.
+func (s *Server) claimSeats(r *http.Request, b *buyer, hold holdfast.HoldID, in *createHoldRequest) (h client.Hold, err error) {
+	v := s.visitor(r)
+	in.Code = cmp.Or(in.Code, storedCode(r, b.event))
+	in.proof = s.accessCode(r, &v, b.event, in.Code)
+	if in.Code != "" && b.event.Spec().Queue.Enabled {
+		if err := s.requireSession(r.Context(), b); err != nil {
+			return h, err
+		}
+	}
+	perHold := int(b.event.Spec().Rules.WithDefaults().SeatsPerHold)
+	// The shard refuses requests for more than perHold seats.
+	id, from, seats, now := b.event.Ref.ID, s.address(r), min(in.seats(), perHold), s.now()
+	limited, taken := !b.event.Spec().Queue.Enabled && (in.Best != nil || in.General != nil || len(in.Seats) > 0), 0
+	if limited {
+		var ok bool
+		free := b.event.Summary(now).Stock.Free / s.cfg.Limits.Frontends
+		if taken, ok = s.holds.Take(id, from, hold, seats, free, max(seatsPerNetworkMin, perHold), now); !ok {
+			return h, s.limitExceeded(holdsRetry, "people on your network are choosing many seats at the moment; no seats were held: try again in a few seconds")
+		}
+	}
+	err = s.useCode(r, in.Code, wrongCode, func() error {
+		began := time.Now()
+		if h, err = s.claim(r.Context(), b, hold, in); !errors.Is(err, holdfast.Invalid) {
+			b.event.Holds.Record(began)
+		}
+		if err == nil {
+			b.event.Holds.Succeeded(began)
+		}
+		return err
+	})
+	if limited && err != nil {
+		s.holds.Release(id, from, taken)
+	} else if limited {
+		s.holds.Confirm(id, from, h.ID, seats, taken, now.Add(h.Remaining))
+	}
+	return h, err
+}
+
+const (
+	// seatsPerNetworkMin is how many seats each network may always hold, even if few are free.
+	seatsPerNetworkMin = 20
+	// holdsRetry is the retry delay for a network that holds too many seats: roughly the time until some are paid for.
+	holdsRetry = 5 * time.Second
+)
+
+// requireSession refuses buyers who have no session in the event's queue.
+func (s *Server) requireSession(ctx context.Context, b *buyer) error {
+	v, err := s.cfg.Client.Visitor(ctx, b.event.Ref, b.id)
+	if errors.Is(err, holdfast.NotFound) || err == nil && v.State != holdfast.EntryAdmitted && v.State != holdfast.EntryOffered {
+		return &client.Refusal{Op: "hold", Outcome: holdfast.SessionRequired}
+	}
+	return err
+}
+
+// seats is how many seats the request asks for. Values that are not valid are refused later.
+func (in *createHoldRequest) seats() int {
+	n := len(in.Seats)
+	if in.Best != nil {
+		n += in.Best.Count
+	}
+	if in.General != nil {
+		n += in.General.Count
+	}
+	return max(n, 1)
 }
 
 // claim holds seats. If hold is not zero, it exchanges the seats of that hold instead.
@@ -381,38 +445,4 @@ func (in *priceTypesRequest) seats(types []command.PriceType) (seats []command.S
 		seats = append(seats, command.SeatPriceType{Seat: seat.Index, Type: holdfast.PriceTypeIndex(at)})
 	}
 	return seats, nil
-}
-
-// priceTypeField is the name of the form field with the price type of a seat.
-func priceTypeField(seat holdfast.SeatIndex) string {
-	return "type-" + strconv.FormatUint(uint64(seat), 10)
-}
-
-// changePriceTypes sets the price types of a submitted checkout form, if they differ from those of the hold.
-func (p *pageRequest) changePriceTypes(h client.Hold) (_ client.Hold, changed bool, err error) {
-	q := client.PriceTypesRequest{Event: p.event.Ref, Buyer: h.Buyer, Hold: h.ID}
-	for i, seat := range h.Seats {
-		kind, err := strconv.ParseUint(p.r.PostFormValue(priceTypeField(seat)), 10, 8)
-		if err == nil && holdfast.PriceTypeIndex(kind) != h.Prices[i].Type {
-			q.Seats = append(q.Seats, command.SeatPriceType{Seat: seat, Type: holdfast.PriceTypeIndex(kind)})
-		}
-	}
-	if len(q.Seats) == 0 {
-		return h, false, nil
-	}
-	next, err := p.s.checkout.SetPriceTypes(p.r.Context(), q)
-	if err != nil {
-		return h, false, err
-	}
-	return next, true, nil
-}
-
-// choices returns the price types from which the buyer can choose for each seat; nil if the event has none.
-func (p *pageRequest) choices(seats []page.Seat) []page.Seat {
-	for i := range seats {
-		if types := p.priceTypes(p.view.Event.Layout.Tier(seats[i].Index), seats); len(types) > 1 {
-			seats[i].Choices = types
-		}
-	}
-	return seats
 }

@@ -2,6 +2,8 @@ package frontend
 
 import (
 	"context"
+	"crypto/aes"
+	"crypto/cipher"
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
@@ -11,6 +13,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/mail"
 	"strconv"
 	"strings"
 	"time"
@@ -19,6 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
+	"github.com/holdfast-db/holdfast/frontend/locale"
 	"github.com/holdfast-db/holdfast/frontend/mac"
 	"github.com/holdfast-db/holdfast/frontend/queue"
 	"github.com/holdfast-db/holdfast/fsm/command"
@@ -367,6 +371,23 @@ func (s *Server) checkCSRF(v *visitor, given string) error {
 	return nil
 }
 
+// queueEntry is the queue entry that a request is about.
+type queueEntry struct {
+	event   *eventcache.Event
+	visitor visitor
+	token   queue.Token
+	text    string // the token as it was in the request
+	joined  bool   // this request made the entry
+
+	idempotencyKey string // the request's Idempotency-Key; empty means none
+}
+
+func (q *queueEntry) ref() client.QueueEntryRef {
+	ref := q.token.Ref(q.event.Ref)
+	ref.IdempotencyKey = q.idempotencyKey
+	return ref
+}
+
 // readEntry reads a queue entry from any cluster member. If that member lags and does not have the entry yet, it asks
 // the leader.
 func (s *Server) readEntry(ctx context.Context, q *queueEntry) (client.QueueEntry, error) {
@@ -402,4 +423,57 @@ func (s *Server) verifyToken(ctx context.Context, q *queueEntry) error {
 		return queue.ErrTokenInvalid
 	}
 	return err
+}
+
+const (
+	cookieMail = "hf_mail" // the verified address, encrypted
+	// mailQueueMax bounds the mails that wait to be sent. Further mails are dropped. Their queue entries are still valid.
+	mailQueueMax = 4096
+	mailSenders  = 4
+	mailTimeout  = 20 * time.Second
+)
+
+// encryptAddress encrypts an address for a link or cookie. It can be decrypted only for the same account.
+func (s *Server) encryptAddress(a account, address string) string {
+	aead := addressCipher(s.cfg.Secret.keys(forAddresses, 0)[0])
+	nonce := make([]byte, aead.NonceSize())
+	_, _ = rand.Read(nonce) // crypto/rand does not fail
+	return b64.EncodeToString(aead.Seal(nonce, nonce, []byte(address), a.hash[:]))
+}
+
+func (s *Server) decryptAddress(a account, text string) (string, bool) {
+	raw, err := b64.DecodeString(text)
+	for _, key := range s.cfg.Secret.keys(forAddresses, 0) {
+		aead := addressCipher(key)
+		if err != nil || len(raw) < aead.NonceSize() || len(raw) > aead.NonceSize()+mailAddressMax+aead.Overhead() {
+			return "", false
+		}
+		if address, err := aead.Open(nil, raw[:aead.NonceSize()], raw[aead.NonceSize():], a.hash[:]); err == nil {
+			return string(address), true
+		}
+	}
+	return "", false
+}
+
+func addressCipher(key []byte) cipher.AEAD {
+	block, err := aes.NewCipher(key)
+	if err != nil {
+		panic("frontend: AES refuses a key of 32 bytes: " + err.Error())
+	}
+	aead, err := cipher.NewGCM(block)
+	if err != nil {
+		panic("frontend: GCM refuses AES: " + err.Error())
+	}
+	return aead
+}
+
+// mailAddressMax is the longest mail address, in bytes.
+const mailAddressMax = 254
+
+func parseAddress(text string) (string, error) {
+	parsed, err := mail.ParseAddress(text)
+	if err != nil || len(parsed.Address) > mailAddressMax || strings.ContainsAny(parsed.Address, "\r\n") {
+		return "", apierror.Invalid("mail", "%s", locale.Message("this is not a mail address"))
+	}
+	return parsed.Address, nil
 }

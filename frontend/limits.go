@@ -3,120 +3,24 @@ package frontend
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"errors"
 	"io"
 	"math/bits"
 	"net"
 	"net/http"
 	"net/netip"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 	"github.com/holdfast-db/holdfast/frontend/checkout"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/frontend/overload"
 	"github.com/holdfast-db/holdfast/frontend/page"
-	"github.com/holdfast-db/holdfast/frontend/queue"
 	"github.com/holdfast-db/holdfast/frontend/shared"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
-
-// Limits are the limits of one frontend. Zero fields use their defaults. docs/frontend.md says what happens at each
-// limit.
-type Limits struct {
-	// ConnsMax bounds open connections, 20,000 by default. Further connections are answered with 503 and closed.
-	ConnsMax int
-	// InFlightMax bounds concurrent requests (default 2,048). Package overload says which are refused first.
-	InFlightMax int
-	// StreamsMax bounds open server-sent event streams (default 4,096).
-	StreamsMax int
-	// JoinsPerSecond bounds the total rate of new queue entries (default 20,000).
-	JoinsPerSecond int
-	// PollsPerSecond is the poll budget of one queue across all frontends and CDNs (default 5,000).
-	PollsPerSecond int
-	// Per-IP limits. Many people can share one address, for example on a campus or in a mobile network. The defaults
-	// are far above what such groups need. For IPv6, the limit applies to each /64; the /56 and the /48 around it have
-	// two and four times the limit. Each frontend counts separately, so it uses the limit divided by Frontends.
-	//
-	// AddressPerSecond and AddressBurst bound the requests of one address (defaults 1,000 and 4,000).
-	AddressPerSecond float64
-	AddressBurst     int
-	// AddressJoinsPerMinute bounds the new queue entries of one IP address (default 1,200).
-	AddressJoinsPerMinute float64
-	// SessionPerSecond and SessionBurst bound the requests of one buyer (defaults 5 and 20).
-	SessionPerSecond float64
-	SessionBurst     int
-	// AddressFailedPaymentsPerHour bounds the failed payments of one IP address (default 100), to stop card-testing
-	// fraud. Each successful payment allows three more failures.
-	AddressFailedPaymentsPerHour float64
-	// Frontends is how many frontends share the load (default 1).
-	Frontends int
-	// BodyBytesMax and HeaderBytesMax bound a request's body and headers (default 16 KiB each).
-	BodyBytesMax   int64
-	HeaderBytesMax int
-}
-
-func (l Limits) withDefaults() Limits {
-	whole := func(v *int, d int) {
-		if *v <= 0 {
-			*v = d
-		}
-	}
-	real := func(v *float64, d float64) {
-		if *v <= 0 {
-			*v = d
-		}
-	}
-	whole(&l.ConnsMax, ConnsMaxDefault)
-	whole(&l.InFlightMax, 2048)
-	whole(&l.StreamsMax, 4096)
-	whole(&l.JoinsPerSecond, 20_000)
-	whole(&l.PollsPerSecond, queue.PollBudgetDefault)
-	real(&l.AddressPerSecond, 1000)
-	whole(&l.AddressBurst, 4000)
-	real(&l.AddressJoinsPerMinute, 1200)
-	real(&l.SessionPerSecond, 5)
-	whole(&l.SessionBurst, 20)
-	real(&l.AddressFailedPaymentsPerHour, 100)
-	whole(&l.Frontends, 1)
-	whole(&l.HeaderBytesMax, 16<<10)
-	if l.BodyBytesMax <= 0 {
-		l.BodyBytesMax = 16 << 10
-	}
-	return l
-}
-
-// ConnsMaxDefault is the default of Limits.ConnsMax.
-const ConnsMaxDefault = 20_000
-
-// externalServices limit how many requests wait for each external service. The limits are far below InFlightMax, so
-// that a slow service does not block other requests.
-type externalServices struct {
-	max                                         int64
-	payments, webhooks, signIn, captcha, mailer *overload.Service
-}
-
-// boundServices limits each service to an eighth of inFlight, which is Limits.InFlightMax.
-func boundServices(inFlight int64) externalServices {
-	o := externalServices{max: max(inFlight/8, 1)}
-	service := func(name string, timeout time.Duration, busy error) *overload.Service {
-		return &overload.Service{Name: name, Max: o.max, Timeout: timeout, Busy: busy}
-	}
-	o.signIn = service("sign_in", signInTimeout, errSignInUnavailable)
-	o.captcha = service("captcha", queue.CaptchaTimeout, queue.ErrChallengeUnavailable)
-	o.mailer = service("mail", mailTimeout, errMailUnavailable)
-	return o
-}
-
-// all returns the services that are configured.
-func (o *externalServices) all() []*overload.Service {
-	return slices.DeleteFunc([]*overload.Service{o.payments, o.webhooks, o.signIn, o.captcha, o.mailer}, func(s *overload.Service) bool { return s == nil })
-}
 
 // address returns the visitor's IP address: the peer, or, if the peer is a trusted proxy, the right-most address in
 // X-Forwarded-For that is not a trusted proxy. Without trusted proxies the header is ignored: otherwise visitors could
@@ -221,75 +125,6 @@ func (s *Server) useCode(r *http.Request, code string, wrong func(error) bool, f
 	return err
 }
 
-// claimSeats applies the limits and calls claim. If the event has a queue, codes are checked only for visitors with a
-// session. If it has no queue, one person can pose as many visitors, so each network can hold only a part of the free
-// seats.
-func (s *Server) claimSeats(r *http.Request, b *buyer, hold holdfast.HoldID, in *createHoldRequest) (h client.Hold, err error) {
-	v := s.visitor(r)
-	in.Code = cmp.Or(in.Code, storedCode(r, b.event))
-	in.proof = s.accessCode(r, &v, b.event, in.Code)
-	if in.Code != "" && b.event.Spec().Queue.Enabled {
-		if err := s.requireSession(r.Context(), b); err != nil {
-			return h, err
-		}
-	}
-	perHold := int(b.event.Spec().Rules.WithDefaults().SeatsPerHold)
-	// The shard refuses requests for more than perHold seats.
-	id, from, seats, now := b.event.Ref.ID, s.address(r), min(in.seats(), perHold), s.now()
-	limited, taken := !b.event.Spec().Queue.Enabled && (in.Best != nil || in.General != nil || len(in.Seats) > 0), 0
-	if limited {
-		var ok bool
-		free := b.event.Summary(now).Stock.Free / s.cfg.Limits.Frontends
-		if taken, ok = s.holds.Take(id, from, hold, seats, free, max(seatsPerNetworkMin, perHold), now); !ok {
-			return h, s.limitExceeded(holdsRetry, "people on your network are choosing many seats at the moment; no seats were held: try again in a few seconds")
-		}
-	}
-	err = s.useCode(r, in.Code, wrongCode, func() error {
-		began := time.Now()
-		if h, err = s.claim(r.Context(), b, hold, in); !errors.Is(err, holdfast.Invalid) {
-			b.event.Holds.Record(began)
-		}
-		if err == nil {
-			b.event.Holds.Succeeded(began)
-		}
-		return err
-	})
-	if limited && err != nil {
-		s.holds.Release(id, from, taken)
-	} else if limited {
-		s.holds.Confirm(id, from, h.ID, seats, taken, now.Add(h.Remaining))
-	}
-	return h, err
-}
-
-const (
-	// seatsPerNetworkMin is how many seats each network may always hold, even if few are free.
-	seatsPerNetworkMin = 20
-	// holdsRetry is the retry delay for a network that holds too many seats: roughly the time until some are paid for.
-	holdsRetry = 5 * time.Second
-)
-
-// requireSession refuses buyers who have no session in the event's queue.
-func (s *Server) requireSession(ctx context.Context, b *buyer) error {
-	v, err := s.cfg.Client.Visitor(ctx, b.event.Ref, b.id)
-	if errors.Is(err, holdfast.NotFound) || err == nil && v.State != holdfast.EntryAdmitted && v.State != holdfast.EntryOffered {
-		return &client.Refusal{Op: "hold", Outcome: holdfast.SessionRequired}
-	}
-	return err
-}
-
-// seats is how many seats the request asks for. Values that are not valid are refused later.
-func (in *createHoldRequest) seats() int {
-	n := len(in.Seats)
-	if in.Best != nil {
-		n += in.Best.Count
-	}
-	if in.General != nil {
-		n += in.General.Count
-	}
-	return max(n, 1)
-}
-
 // limitPayments refuses new payments from a network with too many failed payments: a person there is probably testing
 // stolen cards.
 func (s *Server) limitPayments(r *http.Request) error {
@@ -318,12 +153,6 @@ func (s *Server) paymentChecked(id holdfast.HoldID, status checkout.PaymentStatu
 	case status.State == checkout.PaymentFailed, status.Declined != "":
 		s.holds.Declined(id)
 	}
-}
-
-// limitExceeded counts a request that exceeded a limit, and returns the error for it.
-func (s *Server) limitExceeded(wait time.Duration, message string) error {
-	s.overLimit.Add(1)
-	return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: wait, Message: message}
 }
 
 // guard wraps a handler with the per-IP rate limit and the concurrency limit (overload.Gate). It reads the body before

@@ -112,6 +112,3 @@ func (s *Server) serveDashboard(w http.ResponseWriter, r *http.Request) {
 	}
 	s.dashboard.ServeHTTP(w, r)
 }
-
-// isStaffSignIn reports whether a sign-in is for the dashboard, judging by its return URL.
-func (s *Server) isStaffSignIn(to string) bool { return s.dashboard != nil && to == dashboard.Path+"/" }

@@ -2,9 +2,6 @@ package frontend
 
 import (
 	"context"
-	"crypto/aes"
-	"crypto/cipher"
-	"crypto/rand"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -20,58 +17,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Mailer sends a mail.
-type Mailer interface {
-	Send(ctx context.Context, to, subject, text string) error
-}
-
 // Visitors with a verified mail address get a link to their new queue entry by mail. The link restores the entry on any
 // device. It contains a proof that does not expire and that the shard can verify. Frontends store no addresses: until the
 // mail is sent, the address is encrypted in the visitor's sign-in link and cookie.
-
-const (
-	cookieMail = "hf_mail" // the verified address, encrypted
-	// mailQueueMax bounds the mails that wait to be sent. Further mails are dropped. Their queue entries are still valid.
-	mailQueueMax = 4096
-	mailSenders  = 4
-	mailTimeout  = 20 * time.Second
-)
-
-type email struct{ to, subject, text string }
-
-// encryptAddress encrypts an address for a link or cookie. It can be decrypted only for the same account.
-func (s *Server) encryptAddress(a account, address string) string {
-	aead := addressCipher(s.cfg.Secret.keys(forAddresses, 0)[0])
-	nonce := make([]byte, aead.NonceSize())
-	_, _ = rand.Read(nonce) // crypto/rand does not fail
-	return b64.EncodeToString(aead.Seal(nonce, nonce, []byte(address), a.hash[:]))
-}
-
-func (s *Server) decryptAddress(a account, text string) (string, bool) {
-	raw, err := b64.DecodeString(text)
-	for _, key := range s.cfg.Secret.keys(forAddresses, 0) {
-		aead := addressCipher(key)
-		if err != nil || len(raw) < aead.NonceSize() || len(raw) > aead.NonceSize()+mailAddressMax+aead.Overhead() {
-			return "", false
-		}
-		if address, err := aead.Open(nil, raw[:aead.NonceSize()], raw[aead.NonceSize():], a.hash[:]); err == nil {
-			return string(address), true
-		}
-	}
-	return "", false
-}
-
-func addressCipher(key []byte) cipher.AEAD {
-	block, err := aes.NewCipher(key)
-	if err != nil {
-		panic("frontend: AES refuses a key of 32 bytes: " + err.Error())
-	}
-	aead, err := cipher.NewGCM(block)
-	if err != nil {
-		panic("frontend: GCM refuses AES: " + err.Error())
-	}
-	return aead
-}
 
 // mailRecoveryLink mails the visitor a link that restores their new queue entry.
 func (s *Server) mailRecoveryLink(r *http.Request, q *queueEntry, token string) {
@@ -168,20 +116,6 @@ func (s *Server) mailOrder(r *http.Request, event *eventcache.Event, order *clie
 		order.Serial = changed.Serial
 	}
 	return err
-}
-
-// orderFinder mails links to the orders of an address. To find them, it reads the orders of all events. It therefore
-// works in the background, for one address at a time. The answer to the visitor does not depend on whether there are
-// orders.
-type orderFinder struct {
-	s        *Server
-	requests chan findRequest
-}
-
-// findRequest asks for the order links of a mail address. The mail uses the language of the requesting page.
-type findRequest struct {
-	address string
-	locale  *locale.Locale
 }
 
 const (

@@ -14,15 +14,6 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/queue"
 )
 
-// metrics are a frontend's Prometheus metrics. Their names begin with holdfast_frontend_.
-type metrics struct {
-	registry *prometheus.Registry
-	requests *prometheus.CounterVec
-	seconds  *prometheus.HistogramVec
-	refusals *prometheus.CounterVec
-	holds    prometheus.Histogram
-}
-
 // Metrics returns this frontend's Prometheus registry.
 func (s *Server) Metrics() *prometheus.Registry { return s.metrics.registry }
 

@@ -1,100 +1,22 @@
 package frontend
 
 import (
-	"bytes"
-	"cmp"
 	"context"
-	"io"
+	_ "embed"
 	"net/http"
 	"net/url"
 	"slices"
-	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/frontend/apierror"
 	"github.com/holdfast-db/holdfast/frontend/checkout"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
-	"github.com/holdfast-db/holdfast/frontend/locale"
 	"github.com/holdfast-db/holdfast/frontend/page"
 	"github.com/holdfast-db/holdfast/frontend/show"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/timezone"
 )
-
-// pageRequest is a request for a page: the visitor, the event, and what the page's frame needs.
-type pageRequest struct {
-	s       *Server
-	w       http.ResponseWriter
-	r       *http.Request
-	visitor visitor
-	locale  *locale.Locale
-	event   *eventcache.Event // nil if the page does not belong to an event
-	view    eventcache.View
-	frame   page.Frame
-	policy  page.PolicyOptions
-	isNew   bool // the browser has no secret yet, so the visitor cannot have seats
-}
-
-// pageRequest prepares a page. It gives each browser a secret, from which the CSRF tokens of its forms are derived.
-func (s *Server) pageRequest(w http.ResponseWriter, r *http.Request, event *eventcache.Event) *pageRequest {
-	p := &pageRequest{s: s, w: w, r: r, visitor: s.visitor(r), locale: s.locale(r), event: event}
-	p.visitor.token = "" // pages ignore tokens in the Authorization header
-	if event != nil {
-		p.view = event.View(s.now())
-	}
-	p.isNew = !p.visitor.hasSecret && p.visitor.account.kind == command.Anonymous
-	s.ensureSecret(w, &p.visitor)
-	n := nonce()
-	p.frame = page.Frame{Locale: p.locale, Languages: s.languages(r), Nonce: n, CSRF: s.csrf(&p.visitor), Notice: s.takeNotice(w, r)}
-	if r.URL.Query().Has(languageField) {
-		s.setCookie(w, cookieLanguage, p.locale.Tag, visitorLife)
-	}
-	if back, err := s.returnAddress(r.FormValue("back")); err == nil && strings.HasPrefix(back, "http") {
-		p.frame.Back = &page.Link{Text: p.locale.Text("Back to the shop"), URL: back}
-	}
-	p.policy = page.PolicyOptions{Nonce: n, Ancestors: s.cfg.Origins}
-	return p
-}
-
-// The language links in the page header set a query parameter, and a cookie remembers the choice.
-const (
-	languageField  = "lang"
-	cookieLanguage = "hf_lang"
-)
-
-// locale returns the language of a response: the visitor's choice, else the best one that the browser accepts, else the
-// site's. Programs that ask for no language get English.
-func (s *Server) locale(r *http.Request) *locale.Locale {
-	if l := locale.Find(r.URL.Query().Get(languageField)); l != nil {
-		return l
-	}
-	if c, err := r.Cookie(cookieLanguage); err == nil && locale.Find(c.Value) != nil {
-		return locale.Find(c.Value)
-	}
-	other := locale.English
-	if isPage(r) {
-		other = s.cfg.Locale
-	}
-	return cmp.Or(locale.Accepted(r.Header.Get("Accept-Language")), other)
-}
-
-// languages returns links to this page in each language. A response to a form has no URL to link to, so it gets none.
-func (s *Server) languages(r *http.Request) []page.LanguageLink {
-	if r.Method != http.MethodGet {
-		return nil
-	}
-	links := make([]page.LanguageLink, len(locale.All))
-	query := r.URL.Query()
-	for i, l := range locale.All {
-		query.Set(languageField, l.Tag)
-		links[i] = page.LanguageLink{Locale: l, URL: s.cfg.PublicURL + r.URL.EscapedPath() + "?" + query.Encode()}
-	}
-	return links
-}
 
 // beginEventPage prepares a page of the event in the path. If the event does not exist, it writes the error and ok is
 // false.
@@ -117,114 +39,6 @@ func (s *Server) beginEventForm(w http.ResponseWriter, r *http.Request) (p *page
 		return nil, false
 	}
 	return p, true
-}
-
-func (p *pageRequest) write(status int, write func(io.Writer) error) {
-	var b bytes.Buffer
-	if err := write(&b); err != nil {
-		p.s.log.Error("a page cannot be written", "route", p.r.Pattern, "err", err)
-		http.Error(p.w, "This page cannot be shown. Nothing was changed.", http.StatusInternalServerError)
-		return
-	}
-	p.w.Header().Set("Content-Security-Policy", p.s.pages.Policy(p.policy))
-	p.s.bytes(p.w, status, "text/html; charset=utf-8", b.Bytes())
-}
-
-// redirect sends the browser to another page of the event.
-func (p *pageRequest) redirect(path string) {
-	http.Redirect(p.w, p.r, "/e/"+url.PathEscape(p.event.Ref.Name)+path, http.StatusSeeOther)
-}
-
-// redirectError sends the browser to another page of the event, which shows the error.
-func (p *pageRequest) redirectError(err error, path string) {
-	p.s.setErrorNotice(p.w, p.r, err, p.event.Ref.ID)
-	p.redirect(path)
-}
-
-func (s *Server) setErrorNotice(w http.ResponseWriter, r *http.Request, err error, event holdfast.EventID) {
-	status, body := httpError(err, event)
-	s.metrics.refusals.WithLabelValues(body.Code).Inc()
-	kind := page.NoticeRefusal
-	if status >= http.StatusInternalServerError || status == http.StatusTooManyRequests {
-		kind = page.NoticeFailure
-	}
-	s.setNotice(w, kind, errorText(s.locale(r), err))
-}
-
-// errorText returns an error message for display. Messages with interpolated values are meant for API clients and are
-// not translated.
-func errorText(l *locale.Locale, err error) string {
-	status, body := httpError(err, 0)
-	return errorSentence(l, status, body.Message)
-}
-
-func errorSentence(l *locale.Locale, status int, message string) string {
-	switch {
-	case message == "":
-		return ""
-	case l.Has(message):
-		return capitalize(l.Text(message)) + "."
-	case status == http.StatusNotFound:
-		return l.Text("We can't find this page, event or order.")
-	case status < http.StatusInternalServerError:
-		return l.Text("This is not possible. Please check what you entered.")
-	}
-	return l.Text("Something went wrong. Please try again.")
-}
-
-// A notice shows the result of a form on the next page. It is in a cookie for a minute. A MAC proves that this site wrote it.
-const (
-	cookieNotice = "hf_notice"
-	noticeLife   = time.Minute
-	noticeMax    = 512 // bytes
-)
-
-func (s *Server) setNotice(w http.ResponseWriter, kind page.NoticeKind, text string) {
-	b := append([]byte{byte(kind)}, text[:min(len(text), noticeMax)]...)
-	s.setCookie(w, cookieNotice, b64.EncodeToString(s.cookieKeys().Append(b, []byte("notice"), b)), noticeLife)
-}
-
-func (s *Server) takeNotice(w http.ResponseWriter, r *http.Request) *page.Notice {
-	c, err := r.Cookie(cookieNotice)
-	if err != nil || r.Method != http.MethodGet {
-		return nil
-	}
-	s.dropCookie(w, cookieNotice)
-	raw, err := b64.DecodeString(c.Value)
-	if err != nil {
-		return nil
-	}
-	b, ok := s.cookieKeys().Cut(raw, "notice")
-	if !ok || len(b) == 0 {
-		return nil
-	}
-	return &page.Notice{Kind: page.NoticeKind(b[0]), Text: string(b[1:])}
-}
-
-func capitalize(text string) string {
-	first, size := utf8.DecodeRuneInString(text)
-	return string(unicode.ToUpper(first)) + text[size:]
-}
-
-var errorTitles = map[int]string{http.StatusNotFound: locale.Message("This page does not exist"), http.StatusTooManyRequests: locale.Message("One moment, please"),
-	http.StatusServiceUnavailable: locale.Message("One moment, please"), http.StatusForbidden: locale.Message("This is not possible"),
-	http.StatusUnauthorized: locale.Message("Please sign in")}
-
-// errorPage shows an error.
-func (s *Server) errorPage(w http.ResponseWriter, r *http.Request, status int, body errorBody) {
-	p := s.pageRequest(w, r, nil)
-	p.frame.Languages = nil // there is no such page in any language
-	title := cmp.Or(errorTitles[status], locale.Message("Something went wrong"))
-	v := page.ErrorView{Frame: p.frame, Status: status, Title: p.locale.Text(title), Message: errorSentence(p.locale, status, body.Message), Code: body.Code, RetryAfterMs: body.RetryAfterMs}
-	if status == http.StatusNotFound {
-		v.Next = &page.Link{Text: p.locale.Text("All events"), URL: "/"}
-	} else if event := r.PathValue("event"); event != "" {
-		v.Next = &page.Link{Text: p.locale.Text("To the event"), URL: "/e/" + url.PathEscape(event)}
-	}
-	if r.Method == http.MethodGet && body.RetryAfterMs > 0 {
-		v.Refresh = int((body.RetryAfterMs + 999) / 1000)
-	}
-	p.write(status, func(w io.Writer) error { return s.pages.Error(w, v) })
 }
 
 // The following functions return parts that several pages have in common.
@@ -436,24 +250,15 @@ func (p *pageRequest) join() page.JoinForm {
 	return j
 }
 
-// returnAddress checks an address to which a visitor is redirected: a path of this site, or an address of a configured
-// origin. Otherwise, links to this site could redirect visitors to any other site.
-func (s *Server) returnAddress(to string) (string, error) {
-	if to == "" {
-		return "/", nil
+// phases returns the current and the next phases of the sale.
+func (p *pageRequest) phases() (phases []page.Phase) {
+	spec, now, zone := &p.view.Event.Spec, p.s.now().UnixMilli(), p.head().Zone
+	for i := spec.PhaseAt(now); i < len(spec.Phases); i++ {
+		phase := &spec.Phases[i]
+		phases = append(phases, page.Phase{Name: phase.Name, OpensMs: phase.Opens.UnixMs, ClosesMs: spec.PhaseEndMs(i), Open: phase.Opens.UnixMs <= now, Zone: zone,
+			ForCodes: phase.Audience == command.ForCodes, ForInvited: phase.Audience == command.ForAddresses})
 	}
-	u, err := url.Parse(to)
-	if err != nil || len(to) > 2048 || strings.ContainsAny(to, "\\\r\n\t") {
-		return "", apierror.Invalid("to", "this is not an address")
-	}
-	if u.Scheme == "" && u.Host == "" && strings.HasPrefix(to, "/") && !strings.HasPrefix(to, "//") {
-		return to, nil
-	}
-	origin := u.Scheme + "://" + u.Host
-	for _, allowed := range s.cfg.ReturnTo {
-		if origin == allowed && u.User == nil {
-			return to, nil
-		}
-	}
-	return "", apierror.Invalid("to", "%s is not one of the configured return addresses", origin)
+	return phases
 }
+
+func total(n client.Counts) int { return n.Free + n.Held + n.Paying + n.Sold + n.Blocked }

@@ -118,23 +118,6 @@ func screen(s queue.Status, v *eventcache.View) page.Screen {
 	return page.ScreenWaiting
 }
 
-// queueEntry is the queue entry that a request is about.
-type queueEntry struct {
-	event   *eventcache.Event
-	visitor visitor
-	token   queue.Token
-	text    string // the token as it was in the request
-	joined  bool   // this request made the entry
-
-	idempotencyKey string // the request's Idempotency-Key; empty means none
-}
-
-func (q *queueEntry) ref() client.QueueEntryRef {
-	ref := q.token.Ref(q.event.Ref)
-	ref.IdempotencyKey = q.idempotencyKey
-	return ref
-}
-
 // queueEntry reads the entry from the request's token.
 func (s *Server) queueEntry(r *http.Request) (q queueEntry, err error) {
 	if q.event, err = s.events.Get(r.Context(), r.PathValue("event")); err != nil {

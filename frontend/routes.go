@@ -1,7 +1,6 @@
 package frontend
 
 import (
-	"crypto/rand"
 	"net/http"
 	"slices"
 	"strings"
@@ -67,9 +66,6 @@ func (s *Server) apiRoutes() []route {
 		{"POST /api/v1/login/token", overload.Staff, login(s, (*staff.Service).Token)},
 	}
 }
-
-// clusterPath is the prefix of the paths of the cluster's gRPC services.
-const clusterPath = "/holdfast.v1."
 
 // clusterRoutes forward the gRPC calls of staff who have signed in.
 func (s *Server) clusterRoutes() (routes []route) {
@@ -188,9 +184,6 @@ func (s *Server) setHeaders(w http.ResponseWriter, r *http.Request) {
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	h.Set("Permissions-Policy", "camera=(), microphone=(), geolocation=()")
 }
-
-// nonce returns a fresh Content-Security-Policy nonce.
-func nonce() string { return rand.Text() }
 
 // allowOrigin lets pages of the configured origins use the API. They send their token in Authorization; browsers do not send
 // cookies for them.

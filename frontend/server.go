@@ -27,17 +27,22 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"net"
 	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/coreos/go-oidc/v3/oidc"
+	"github.com/prometheus/client_golang/prometheus"
+	"golang.org/x/oauth2"
+
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/frontend/apierror"
 	"github.com/holdfast-db/holdfast/frontend/checkout"
 	"github.com/holdfast-db/holdfast/frontend/dashboard"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
-	"github.com/holdfast-db/holdfast/frontend/mac"
+	"github.com/holdfast-db/holdfast/frontend/locale"
 	"github.com/holdfast-db/holdfast/frontend/overload"
 	"github.com/holdfast-db/holdfast/frontend/page"
 	"github.com/holdfast-db/holdfast/frontend/queue"
@@ -98,123 +103,6 @@ type Server struct {
 	served   chan error
 }
 
-// The timeouts of connections: long enough for a phone on a bad network.
-const (
-	readHeaderTimeout = 5 * time.Second
-	readTimeout       = 15 * time.Second
-	writeTimeout      = 30 * time.Second // streams extend their own write deadline
-	idleTimeout       = 75 * time.Second
-)
-
-// New makes a frontend. It does not contact the cluster yet.
-func New(cfg Config) (*Server, error) {
-	cfg = cfg.withDefaults()
-	if err := cfg.validate(); err != nil {
-		return nil, err
-	}
-	outside := boundServices(int64(cfg.Limits.InFlightMax))
-	if cfg.Payments != nil {
-		bounded := checkout.Bound(cfg.Payments, outside.max)
-		cfg.Payments, outside.payments, outside.webhooks = bounded, bounded.Buyers, bounded.Webhooks
-	}
-	s := &Server{external: outside, cfg: cfg, log: cfg.Logger, now: cfg.Now, mails: make(chan email, mailQueueMax), served: make(chan error, 1),
-		checkout: checkout.Service{Client: cfg.Client, Payments: cfg.Payments, Persons: cfg.Persons, Now: cfg.Now}}
-	var err error
-	if s.pages, err = page.New(page.Config{Theme: cfg.Theme, Locale: cfg.Locale}); err != nil {
-		return nil, err
-	}
-	if s.api, err = readOpenAPI(); err != nil {
-		return nil, err
-	}
-	if s.tickets, err = cfg.Secret.TicketSigner(); err != nil {
-		return nil, err
-	}
-	s.ctx, s.cancel = context.WithCancel(context.Background())
-	s.signIn, s.finder = signIn{s: s, discoveryLock: make(chan struct{}, 1)}, orderFinder{s: s, requests: make(chan findRequest, findQueueMax)}
-	s.staff = s.newStaff()
-	s.dashboard = s.newDashboard()
-	s.events = eventcache.New(s.ctx, &s.wg, eventcache.Config{Client: cfg.Client, Now: s.now, LeaderTimeout: cfg.LeaderTimeout, EventsMax: cfg.eventsMax, Prepare: s.prepareEvent})
-	s.beacons = queue.Beacons{Relays: cfg.DrandRelays, Fetch: cfg.FetchRound, Client: cfg.Client, Events: s.events.List, Log: s.log, Interval: cfg.beaconInterval}
-	s.initLimiters()
-	s.metrics = newMetrics(s)
-	s.http = &http.Server{Handler: s.handler(), TLSConfig: cfg.TLS, ReadHeaderTimeout: readHeaderTimeout, ReadTimeout: cfg.readTimeout,
-		WriteTimeout: writeTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: cfg.Limits.HeaderBytesMax,
-		ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug)}
-	return s, nil
-}
-
-// initLimiters creates the rate limiters and the other objects that enforce the configured limits.
-func (s *Server) initLimiters() {
-	l, share := s.cfg.Limits, float64(s.cfg.Limits.Frontends)
-	networks := func(perSecond float64, burst int) *overload.NetworkBuckets {
-		return overload.NewNetworkBuckets(perSecond/share, max(burst/l.Frontends, 1))
-	}
-	s.perAddress = networks(l.AddressPerSecond, l.AddressBurst)
-	s.joinsPerAddress = networks(l.AddressJoinsPerMinute/60, int(l.AddressJoinsPerMinute))
-	s.wrongCodes = networks(wrongCodesPerHour/3600.0, wrongCodesPerHour)
-	s.delayedJoins = networks(delayedJoinsPerMinute/60.0, delayedJoinsPerMinute)
-	s.waitlistJoins = networks(waitlistJoinsPerMinute/60.0, waitlistJoinsPerMinute)
-	s.unusedLinks = networks(unusedLinksPerHour/3600.0, unusedLinksPerHour)
-	s.holds = overload.NewHolds(l.AddressFailedPaymentsPerHour/3600/share, max(int(l.AddressFailedPaymentsPerHour/share), 1))
-	s.perBuyer = overload.NewBuckets[holdfast.BuyerID](l.SessionPerSecond, l.SessionBurst)
-	s.perMail = overload.NewBuckets[[16]byte](1/mailInterval.Seconds(), 3)
-	s.joins = overload.NewBuckets[struct{}](float64(l.JoinsPerSecond), l.JoinsPerSecond)
-	s.gate.Capacity = int64(l.InFlightMax)
-	s.listener = &overload.Listener{Listener: s.cfg.Listener, Max: int64(l.ConnsMax), Plain: s.cfg.TLS == nil, Trusted: s.trusted}
-}
-
-// prepareEvent initializes the fields of a newly cached event that are needed for joining its queue.
-func (s *Server) prepareEvent(e *eventcache.Event) {
-	e.Joins = queue.NewJoinBatcher(s.ctx, &s.wg, s.cfg.Client, e.Ref)
-	e.Challenger = queue.Challenger{Event: e.Ref.ID, Keys: func() mac.Keys { return s.cfg.Secret.keys(forChallenges, e.Ref.ID) }, Captcha: s.cfg.Captcha}
-}
-
-// Open publishes this frontend's signing key and begins to serve. When it returns, requests are answered.
-func (s *Server) Open(ctx context.Context) error {
-	var err error
-	if s.keys, err = queue.OpenSigningKeys(ctx, s.cfg.Client, s.cfg.Name, s.log, s.now); err != nil {
-		return err
-	}
-	s.wg.Go(func() { s.keys.Run(s.ctx) })
-	s.wg.Go(func() { s.beacons.Run(s.ctx) })
-	s.wg.Go(s.events.EvictIdle)
-	orders := 0.0
-	if s.cfg.Payments != nil {
-		orders = s.cfg.Payments.Provider().OrdersPerSecond
-	}
-	s.wg.Go(func() { s.events.ReportLatencies(s.cfg.Name, orders, s.gate.Observe) })
-	s.wg.Go(s.finder.run)
-	for range mailSenders {
-		s.wg.Go(s.sendMails)
-	}
-	s.wg.Go(func() {
-		var err error
-		if s.cfg.TLS != nil {
-			err = s.http.ServeTLS(s.listener, "", "")
-		} else {
-			err = s.http.Serve(s.listener)
-		}
-		if errors.Is(err, http.ErrServerClosed) {
-			err = nil
-		}
-		s.served <- err
-	})
-	s.log.Info("the frontend is serving", "name", s.cfg.Name, "address", s.cfg.Listener.Addr().String(), "key", s.keys.Signer().ID.String())
-	return nil
-}
-
-// Failed returns a channel that receives the error that stopped the server, or nil after Drain or Close. Only one value
-// is sent.
-func (s *Server) Failed() <-chan error { return s.served }
-
-// Drain refuses new connections, tells load balancers that this frontend is not ready, ends the streams so that their browsers
-// connect to another one, and waits until the current requests are answered or ctx ends.
-func (s *Server) Drain(ctx context.Context) error {
-	s.draining.Store(true)
-	s.events.WakeStreams()
-	return s.http.Shutdown(ctx)
-}
-
 // handlers counts the running HTTP handlers. Close waits for them first, since they can start background work.
 type handlers struct {
 	mu      sync.Mutex // guards the fields below
@@ -257,20 +145,82 @@ func (h *handlers) close(longest time.Duration) error {
 	}
 }
 
-// closeTimeout is how long Close waits for handlers. Their context has ended, so they return at once.
-const closeTimeout = 10 * time.Second
-
-// Close stops the server and waits for its goroutines. Visitors who are joining are told to retry.
-func (s *Server) Close() error {
-	s.draining.Store(true)
-	s.cancel()
-	err := s.http.Close()
-	if e := s.listener.Close(); err == nil && e != nil && !errors.Is(e, net.ErrClosed) {
-		err = e
-	}
-	if late := s.handlers.close(closeTimeout); late != nil {
-		return errors.Join(err, late) // do not wait for background work, since these handlers may still start some
-	}
-	s.wg.Wait()
-	return err
+// metrics are a frontend's Prometheus metrics. Their names begin with holdfast_frontend_.
+type metrics struct {
+	registry *prometheus.Registry
+	requests *prometheus.CounterVec
+	seconds  *prometheus.HistogramVec
+	refusals *prometheus.CounterVec
+	holds    prometheus.Histogram
 }
+
+// externalServices limit how many requests wait for each external service. The limits are far below InFlightMax, so
+// that a slow service does not block other requests.
+type externalServices struct {
+	max                                         int64
+	payments, webhooks, signIn, captcha, mailer *overload.Service
+}
+
+// all returns the services that are configured.
+func (o *externalServices) all() []*overload.Service {
+	return slices.DeleteFunc([]*overload.Service{o.payments, o.webhooks, o.signIn, o.captcha, o.mailer}, func(s *overload.Service) bool { return s == nil })
+}
+
+// signIn verifies identities: by an OpenID Connect provider, a shop's assertion, or a mailed link.
+type signIn struct {
+	s             *Server
+	discoveryLock chan struct{} // a lock for reading the provider's configuration
+	oidc          atomic.Pointer[oidcProvider]
+}
+
+type oidcProvider struct {
+	oauth    oauth2.Config
+	verifier *oidc.IDTokenVerifier
+	failures *failureCounter
+}
+
+// failureCounter counts the requests that the provider did not answer. The OIDC library returns the same error for a
+// forged token and for a token that it could not check. The counter tells these cases apart.
+type failureCounter struct{ atomic.Uint64 }
+
+func (c *failureCounter) RoundTrip(r *http.Request) (*http.Response, error) {
+	answer, err := http.DefaultTransport.RoundTrip(r)
+	if err != nil || answer.StatusCode >= http.StatusInternalServerError {
+		c.Add(1)
+	}
+	return answer, err
+}
+
+type email struct{ to, subject, text string }
+
+// orderFinder mails links to the orders of an address. To find them, it reads the orders of all events. It therefore
+// works in the background, for one address at a time. The answer to the visitor does not depend on whether there are
+// orders.
+type orderFinder struct {
+	s        *Server
+	requests chan findRequest
+}
+
+// findRequest asks for the order links of a mail address. The mail uses the language of the requesting page.
+type findRequest struct {
+	address string
+	locale  *locale.Locale
+}
+
+// limitExceeded counts a request that exceeded a limit, and returns the error for it.
+func (s *Server) limitExceeded(wait time.Duration, message string) error {
+	s.overLimit.Add(1)
+	return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: wait, Message: message}
+}
+
+// retryDefault is the Retry-After delay for errors that do not specify one.
+const retryDefault = time.Second
+
+// Errors that originate in the frontend rather than in the cluster.
+var (
+	errTokenMissing = apierror.New(http.StatusUnauthorized, "token_missing", "you are not in this event's queue yet; join it first")
+	errTokenExpired = apierror.New(http.StatusUnauthorized, "token_expired", "the queue token has expired; you keep your position: join again with this token to get a new one for the same entry")
+	errFormForged   = &apierror.Error{Status: http.StatusForbidden, Code: "csrf", Field: "csrf", Message: "the form is too old or was not made by this site; nothing was changed: load the page again"}
+	errOrigin       = &apierror.Error{Status: http.StatusForbidden, Code: "cross_origin", Field: "origin", Message: "the request was sent by another site's page; nothing was changed"}
+	errDraining     = &apierror.Error{Status: http.StatusServiceUnavailable, Code: apierror.Draining, RetryAfter: retryDefault, Message: "this server is about to stop; nothing was changed: ask again, and another server answers"}
+)

@@ -187,6 +187,25 @@ func (s *Server) pictureFile(w http.ResponseWriter, r *http.Request) {
 	s.bytes(w, http.StatusOK, kind, picture)
 }
 
+// codeForm checks the code that a visitor entered on the event page.
+func (s *Server) codeForm(w http.ResponseWriter, r *http.Request) {
+	p, ok := s.beginEventForm(w, r)
+	if !ok {
+		return
+	}
+	code := r.PostFormValue("code")
+	if err := s.checkAudience(r.Context(), r, &p.visitor, p.event, code); err != nil {
+		p.redirectError(err, "")
+		return
+	}
+	s.setCodeCookie(w, p.event, code)
+	if p.event.Spec().Queue.Enabled {
+		p.redirect("/queue")
+		return
+	}
+	p.redirect("/seats")
+}
+
 func (s *Server) seatsPage(w http.ResponseWriter, r *http.Request) {
 	p, ok := s.beginEventPage(w, r)
 	if !ok {

@@ -2,7 +2,6 @@ package frontend
 
 import (
 	"context"
-	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/subtle"
 	"encoding/binary"
@@ -14,7 +13,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
@@ -22,48 +20,11 @@ import (
 	"golang.org/x/oauth2"
 
 	"github.com/holdfast-db/holdfast/frontend/apierror"
+	"github.com/holdfast-db/holdfast/frontend/dashboard"
 	"github.com/holdfast-db/holdfast/frontend/mac"
 	"github.com/holdfast-db/holdfast/frontend/page"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
-
-// OIDCConfig configures an OpenID Connect provider.
-type OIDCConfig struct {
-	Issuer, ClientID string
-	ClientSecret     string // from a file; never printed
-}
-
-// ShopConfig is a shop that embeds this site and identifies its customers by signed assertions. One of the keys is set.
-type ShopConfig struct {
-	Issuer  string            // the required iss claim
-	Ed25519 ed25519.PublicKey // EdDSA
-	HMAC    []byte            // HS256, at least 32 bytes
-}
-
-// signIn verifies identities: by an OpenID Connect provider, a shop's assertion, or a mailed link.
-type signIn struct {
-	s             *Server
-	discoveryLock chan struct{} // a lock for reading the provider's configuration
-	oidc          atomic.Pointer[oidcProvider]
-}
-
-type oidcProvider struct {
-	oauth    oauth2.Config
-	verifier *oidc.IDTokenVerifier
-	failures *failureCounter
-}
-
-// failureCounter counts the requests that the provider did not answer. The OIDC library returns the same error for a
-// forged token and for a token that it could not check. The counter tells these cases apart.
-type failureCounter struct{ atomic.Uint64 }
-
-func (c *failureCounter) RoundTrip(r *http.Request) (*http.Response, error) {
-	answer, err := http.DefaultTransport.RoundTrip(r)
-	if err != nil || answer.StatusCode >= http.StatusInternalServerError {
-		c.Add(1)
-	}
-	return answer, err
-}
 
 // provider runs OIDC discovery on first use, so that a frontend can start while the provider is down.
 func (i *signIn) provider(ctx context.Context) (*oidcProvider, error) {
@@ -439,3 +400,6 @@ func (i *signIn) byLink(w http.ResponseWriter, r *http.Request) {
 	i.s.setAccount(w, a)
 	http.Redirect(w, r, to, http.StatusSeeOther)
 }
+
+// isStaffSignIn reports whether a sign-in is for the dashboard, judging by its return URL.
+func (s *Server) isStaffSignIn(to string) bool { return s.dashboard != nil && to == dashboard.Path+"/" }

@@ -14,48 +14,9 @@ import (
 // visitor is called while the queue or the sale is paused. While seats are free and no visitor is active, at least one
 // is called.
 
-// callHistory records which queue positions were called recently, and statistics about the visitors. The calls slice is
-// replaced but never modified, so that views can share it.
-type callHistory struct {
-	calls         []call                 // calls whose turns have not expired, the oldest first
-	expiredBefore holdfast.QueuePosition // the turns of all positions before it have expired
-	rateCredit    uint64                 // calls that the rate limit allows now, in millionths of a call
-	rateCreditAt  holdfast.Clock         // when rateCredit was updated
-
-	// These fields are copied from the last command.AdvanceQueue, which documents them.
-	target            uint32
-	busyPermille      uint16
-	providerPerMinute uint32
-	limitedBy         holdfast.LimitedBy
-
-	totals QueueTotals
-	// Moving averages: the share of called visitors who come, the units of an order, and the share of holds that are sold.
-	showRate, unitsPerOrder, payRate average
-	sessionMeanMs                    uint32 // average length of a session; 0: none has ended
-}
-
-// QueueTotals are counters that only grow. The leader computes rates from their changes.
-type QueueTotals struct {
-	Arrived   uint64 // sessions started
-	ArrivalMs uint64 // sum of the times from call to session
-	Held      uint64 // holds that began in a session
-	Units     uint64 // total units in those holds
-	Sold      uint64 // entries whose visitor has bought
-}
-
-// call is a range of positions that were called together: from the previous call's endPosition to this one.
-type call struct {
-	endPosition holdfast.QueuePosition // the first position after the range
-	calledAt    holdfast.Clock
-	arrived     uint32 // visitors of the range who have come
-}
-
 // callsMax limits the number of recent calls. Time is divided into intervals of 1/128 of a turn. The calls of one
 // interval are stored as one call at the end of the interval, so that no turn is shortened.
 const callsMax = 130
-
-// average is a moving average in units of 1/65536.
-type average uint32
 
 const (
 	averageUnit   = 1 << 16

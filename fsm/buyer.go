@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -31,25 +32,6 @@ func (m *Machine) addBuyer(e *event, id holdfast.BuyerID) uint32 {
 	slot := m.state.buyers.Add(buyerRecord{ID: id, Event: e.index})
 	m.byBuyer.Add(m.hashBuyer(e.index, id), slot)
 	return slot
-}
-
-// orderCounts has the number of orders of each buyer, indexed by the buyer's slot. Refunded and cancelled orders count,
-// too. A buyer with orders is never deleted. The counts are computed from the orders. They are not in buyerRecord,
-// because that fills a cache line.
-type orderCounts []uint32
-
-func (c orderCounts) get(buyer uint32) uint32 {
-	if int(buyer) >= len(c) {
-		return 0
-	}
-	return c[buyer]
-}
-
-func (c *orderCounts) count(buyer uint32) {
-	if n := int(buyer) + 1 - len(*c); n > 0 {
-		*c = append(*c, make(orderCounts, n)...)
-	}
-	(*c)[buyer]++
 }
 
 // checkBuyer returns OK if the buyer may have a new hold of count units. buyer is the slot of the buyer's record, or 0
@@ -121,63 +103,7 @@ func (m *Machine) coolDownUntil(buyer uint32, until holdfast.Clock) {
 	}
 }
 
-// fillBuyer adds the buyer's remaining limit to the result and, for some refusals, the existing hold or the time to
-// wait.
-func (m *Machine) fillBuyer(e *event, buyer holdfast.BuyerID, o holdfast.Outcome) {
-	var b buyerRecord
-	if slot := m.findBuyer(e, buyer); slot != 0 {
-		b = *m.state.buyers.At(slot)
-	}
-	r := &m.output.result
-	if e.rules.SeatsPerBuyer > 0 {
-		r.RemainingLimit = uint16(e.remainingLimit(b.Units))
-	}
-	switch o {
-	case holdfast.BuyerHasHold:
-		if b.NewestHold != 0 {
-			m.fillHold(m.state.holds.At(b.NewestHold).ID)
-		}
-	case holdfast.BuyerCoolingDown:
-		// rounded up, so that a retry after this time is accepted
-		r.RetryAfterMs = uint32((max(b.CoolDownUntil, m.state.clock) - m.state.clock + 999) / 1000)
-	}
-}
-
-// Each log entry sweeps a few buyer records and deletes those that are no longer needed. It checks one record per
-// command, to keep up with new buyers, plus a fixed number, to make progress when traffic is low.
-const (
-	sweepPerEntry   = 16
-	sweepPerCommand = 1
-)
-
-// sweepBuyers continues the sweep from where the previous log entry stopped.
-func (m *Machine) sweepBuyers(commands int) {
-	buyers := &m.state.buyers
-	for range min(sweepPerEntry+sweepPerCommand*commands, buyers.Slots()) {
-		if m.state.sweepBuyer++; int(m.state.sweepBuyer) > buyers.Slots() {
-			m.state.sweepBuyer = 1
-		}
-		slot := m.state.sweepBuyer
-		if !buyers.Has(slot) {
-			continue
-		}
-		if b := buyers.At(slot); b.Units == 0 && b.NewestHold == 0 && b.Waitlist == 0 &&
-			b.CoolDownUntil <= m.state.clock && m.orderCounts.get(slot) == 0 && m.purgeQueueEntry(b) {
-			m.byBuyer.Remove(m.hashBuyer(b.Event, b.ID), slot)
-			buyers.Remove(slot)
-		}
-	}
-}
-
-// personRecord refers to the personal data of a hold or order, which is encrypted before it enters the log. It is
-// deleted on request, or when the hold has ended and no late payment can still buy its seats.
-
-type personRecord struct {
-	Hold  holdfast.HoldID
-	First uint32 // slot of the first chunk
-	Bytes uint16
-	_     [2]uint8
-}
+// Personal data of holds and orders.
 
 func (m *Machine) findPerson(hold holdfast.HoldID) uint32 {
 	return m.byPerson.Find(container.HashID(m.seed, hold), func(slot uint32) bool { return m.state.persons.At(slot).Hold == hold })
@@ -262,8 +188,6 @@ func (m *Machine) Person(hold holdfast.HoldID) ([]byte, bool) {
 	return m.state.readChunks(p.First, int(p.Bytes), nil), true
 }
 
-// Customer service for existing orders: sending emails and changing seats.
-
 // notify enqueues a receipt if the order has an address, and a notification for the organizer if the Checkout rules ask
 // for it.
 func (m *Machine) notify(order uint32, topic holdfast.NotificationReason) {
@@ -288,122 +212,76 @@ func (m *Machine) hasAddress(e *event, o *orderRecord) bool {
 	return m.rules >= 3 && m.findPerson(m.state.holds.At(o.Hold).ID) != 0
 }
 
-// mailOrder sends the buyer a message about the order as it is now.
-func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
-	e, slot, found := m.findOrder(c.Event, c.Order)
-	if found != holdfast.OK {
-		return found
-	}
-	order := m.state.holds.At(slot).Order
-	o := m.state.orders.At(order)
-	if !m.hasAddress(e, o) && (!e.checkout.Enabled() || c.Contact == holdfast.ContactID{}) {
-		return holdfast.OrderWithoutMail
-	}
+// Buyers' entries in the waitlist. waitlist.go has the commands and the offers.
 
-	if c.Contact != (holdfast.ContactID{}) {
-		corrected := m.rules >= 3 && m.hasAddress(e, o) && m.state.totalsOf(o).Contact != c.Contact
-		totals := m.editTotals(order)
-		totals.Contact = c.Contact
-		if corrected && totals.Serial < math.MaxUint16 {
-			totals.Serial++
+// leaveWaitlistSlot removes the buyer in a slot from the waitlist, if there is an entry.
+func (m *Machine) leaveWaitlistSlot(e *event, buyer uint32) {
+	slot := m.state.buyers.At(buyer).Waitlist
+	if slot == 0 {
+		return
+	}
+	at, _ := e.findWaitlistEntry(m, slot)
+	e.waitlist = slices.Delete(e.waitlist, at, at+1)
+	m.deleteWaitlistRecord(buyer)
+	m.markQueueChanged(e)
+}
+
+// dropWaitlistEntries removes the entries that have an email address if mailed is true, and all others if it is false.
+func (m *Machine) dropWaitlistEntries(e *event, mailed bool) {
+	var buyers []uint32
+	e.waitlist = slices.DeleteFunc(e.waitlist, func(slot uint32) bool {
+		r := m.state.waitlist.At(slot)
+		if r.Offer.IsZero() == mailed {
+			return false
 		}
-	}
-	reason := mailReasons[o.State]
-	switch {
-	case e.spec.Stage == command.StageCancelled:
-		reason = holdfast.NotificationEventCancelled
-	case o.Payment != 0 && m.state.payments.At(o.Payment).Dispute == holdfast.DisputeOpened:
-		reason = holdfast.NotificationDisputed
-	}
-	m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Order: order, Event: e.index, Reason: reason, State: holdfast.EffectPending})
-	return holdfast.OK
-}
-
-// mailReasons maps each order state to the email that is sent for it.
-var mailReasons = map[holdfast.OrderState]holdfast.NotificationReason{
-	holdfast.OrderCapturing: holdfast.NotificationPaid, holdfast.OrderPaid: holdfast.NotificationPaid, holdfast.OrderUnpaid: holdfast.NotificationUnpaid,
-	holdfast.OrderRefunded: holdfast.NotificationRefunded, holdfast.OrderCancelled: holdfast.NotificationCancelled,
-}
-
-// moveOrder moves tickets of an order to different seats, in any allocation. Nothing is charged or refunded.
-func (m *Machine) moveOrder(c *command.MoveOrder) holdfast.Outcome {
-	e, slot, found := m.findOrder(c.Event, c.Order)
-	switch {
-	case e == nil:
-		return found
-	case e.spec.Stage == command.StageCancelled:
-		return holdfast.EventClosed
-	case !e.validSeats(c.From) || !e.validSeats(c.To):
-		return holdfast.SelectionInvalid
-	case found != holdfast.OK:
-		return found
-	}
-	h := *m.state.holds.At(slot)
-	if _, ok := m.selectRefundUnits(e, &h, m.state.orders.At(h.Order), &command.Refund{Seats: c.From}); !ok {
-		return holdfast.SeatNotInOrder
-	}
-	units, paid := e.unitsOf(&h, nil), e.seatPrices(&h)
-	for place, unit := range units {
-		if i := slices.Index(c.From, unit); i >= 0 {
-			units[place] = c.To[i]
-		}
-	}
-	lists, prices, ok := e.listWithPrices(h.Prices, units, paid)
-	if !ok {
-		return holdfast.MoveMixesPrices
-	}
-	if len(e.takenTargets(c)) > 0 {
-		return holdfast.SeatTaken
-	}
-
-	for _, unit := range c.From {
-		m.moveUnit(e, unit, holdfast.Sold, holdfast.Free, slot)
-		if c.Block && !slices.Contains(c.To, unit) {
-			m.moveUnit(e, unit, holdfast.Free, holdfast.Blocked, 0)
-		}
-	}
-	m.assignUnits(e, slot, units)
-	for _, unit := range c.To {
-		e.units.SetPriceType(unit, paid[slices.Index(units, unit)].Type)
-		m.moveUnit(e, unit, holdfast.Held, holdfast.Sold, slot)
-	}
-	e.prices, m.state.holds.Edit(slot).Prices = lists, prices
-	m.notify(h.Order, holdfast.NotificationMoved)
-	return holdfast.OK
-}
-
-func (m *Machine) fillMoveResult(c *command.MoveOrder, o holdfast.Outcome) {
-	if r := &m.output.result; o == holdfast.SeatTaken {
-		r.Unavailable = append(r.Unavailable, m.event(c.Event).takenTargets(c)...)
-	}
-}
-
-func (e *event) validSeats(seats []holdfast.SeatIndex) bool {
-	return e.validSelections(holdfast.Public, []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}}) &&
-		!slices.ContainsFunc(seats, e.units.IsExtra)
-}
-
-// takenTargets returns the destination seats that are neither free nor vacated by the move itself.
-func (e *event) takenTargets(c *command.MoveOrder) []holdfast.SeatIndex {
-	return slices.DeleteFunc(slices.Clone(c.To), func(unit holdfast.SeatIndex) bool {
-		return e.units.State(unit) == holdfast.Free || slices.Contains(c.From, unit)
+		buyers = append(buyers, r.Buyer)
+		return true
 	})
+	slices.Sort(buyers) // the order of free slots is part of the state, and old logs freed them in this order
+	for _, buyer := range buyers {
+		m.deleteWaitlistRecord(buyer)
+	}
 }
 
-// listWithPrices finds or adds a price list that gives the units the prices originally paid, so that refunds and
-// reports stay correct after a move to another tier. It uses at most half of the price list capacity; the rest is
-// reserved for price changes.
-func (e *event) listWithPrices(old uint16, units []holdfast.SeatIndex, paid []command.SeatPrice) ([][]int64, uint16, bool) {
-	list := slices.Clone(e.prices[old])
-	price := func(i int) *int64 { return &list[int(e.units.Tier(units[i]))*e.priceTypes+int(paid[i].Type)] }
-	for i := range units {
-		*price(i) = paid[i].AmountMinor
-	}
-	for i := range units {
-		if *price(i) != paid[i].AmountMinor {
-			return nil, 0, false
-		}
-	}
-	lists, at, _ := addPriceList(e.prices, list)
-	return lists, at, len(lists) <= max(len(e.prices), priceListsMax/2)
+func (m *Machine) deleteWaitlistRecord(buyer uint32) {
+	b := m.state.buyers.Edit(buyer)
+	m.deleteUnneededPerson(m.state.waitlist.At(b.Waitlist).Offer)
+	m.state.waitlist.Remove(b.Waitlist)
+	b.Waitlist = 0
 }
+
+// usesWaitlist reports whether a buyer is on the waitlist or has a mailed offer.
+func (m *Machine) usesWaitlist(b *buyerRecord) bool {
+	return b.Waitlist != 0 || b.NewestHold != 0 && m.state.holds.At(b.NewestHold).ID.IsMailedOffer()
+}
+
+// findWaitlistEntry returns the index of an entry in the waitlist.
+func (e *event) findWaitlistEntry(m *Machine, slot uint32) (int, bool) {
+	return slices.BinarySearchFunc(e.waitlist, slot, m.compareWaitlist)
+}
+
+// compareWaitlist orders the entries of one event.
+func (m *Machine) compareWaitlist(x, y uint32) int {
+	a, b := m.state.waitlist.At(x), m.state.waitlist.At(y)
+	return cmp.Or(cmp.Compare(a.Position, b.Position), cmp.Compare(a.Arrival, b.Arrival))
+}
+
+// insertWaitlistEntry inserts an entry in order.
+func (e *event) insertWaitlistEntry(m *Machine, slot uint32) {
+	at, _ := e.findWaitlistEntry(m, slot)
+	e.waitlist = slices.Insert(e.waitlist, at, slot)
+}
+
+// waitlistRank returns the number of entries before this one; 0 for slot 0.
+func (e *event) waitlistRank(m *Machine, slot uint32) uint32 {
+	if slot == 0 {
+		return 0
+	}
+	at, _ := e.findWaitlistEntry(m, slot)
+	return uint32(at)
+}
+
+// isOffer reports whether a hold is an offer.
+func isOffer(id holdfast.HoldID) bool { return [6]byte(id[:6]) == offerPrefix || id.IsMailedOffer() }
+
+var offerPrefix = [6]byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF}

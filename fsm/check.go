@@ -1,46 +1,14 @@
 package fsm
 
 import (
-	"fmt"
+	"math/bits"
 	"slices"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/container"
 	"github.com/holdfast-db/holdfast/fsm/draw"
-	"github.com/holdfast-db/holdfast/fsm/seating"
 )
-
-// Violation is a broken invariant. Rule is its name, which tests and the fault injection compare.
-type Violation struct {
-	Rule   string
-	Detail string
-}
-
-func (v Violation) String() string { return v.Rule + ": " + v.Detail }
-
-// The rules that Check verifies. Numbered rules are the invariants of docs/invariants.md, to the extent that they can
-// be checked within one shard.
-const (
-	RuleOwner        = "I1 one owner"               // each taken unit belongs to one hold, in a matching state
-	RuleConservation = "I2 conservation"            // the counters equal a recount
-	RuleOverdue      = "I4 time-boxed"              // no deadline is in the past
-	RuleDedup        = "I7 memory within validity"  // the deduplication table has only outcomes of valid ids
-	RulePayment      = "I8 one order a payment"     // a payment reference belongs to one order
-	RuleMoney        = "I8 money equals seats"      // every ledger adds up, and the states of order and payment fit together
-	RuleOutbox       = "outbox"                     // the outbox has exactly the effects that the payments' states need
-	RulePromo        = "promotion uses"             // the uses of promotion codes are counted correctly
-	RuleCodes        = "access code uses"           // each use of a code has its hold or order, and is counted
-	RulePerson       = "known while needed"         // personal data is deleted with its hold
-	RuleHold         = "hold record"                // amount, count and state of each hold fit its units, event and order
-	RuleBuyer        = "buyer record"               // units and holds of each buyer are those in the hold records
-	RuleEvent        = "event record"               // rules, prices and counts of an event fit its description and holds
-	RuleIndex        = "index equals records"       // every record is found by its key; the indexes have nothing else
-	RuleWheel        = "wheel equals records"       // the timing wheel has exactly the holds and orders with a deadline
-	RuleInventory    = "inventory equals its units" // the index of free units equals a recomputed one
-)
-
-// violationsMax limits how many violations Check returns, because one bug can cause many.
-const violationsMax = 100
 
 // Check recomputes everything that can be computed from the records, and returns the differences. It takes about 0.1 s
 // for a million units.
@@ -63,235 +31,207 @@ func (m *Machine) Check() []Violation {
 	return c.found
 }
 
-type checker struct {
-	*Machine
-	found []Violation
-}
-
-// require reports a violation unless ok.
-func (c *checker) require(ok bool, rule, format string, args ...any) {
-	if !ok && len(c.found) < violationsMax {
-		c.found = append(c.found, Violation{rule, fmt.Sprintf(format, args...)})
-	}
-}
-
-// checkHolds checks the id, units and deadline of each hold and order.
-func (c *checker) checkHolds() {
-	timed := 0
-	for slot, h := range c.state.holds.All() {
-		if int(h.Event) >= len(c.state.events) || !c.state.buyers.Has(h.Buyer) {
-			c.require(false, RuleHold, "%s has the invalid event %d or buyer %d", h.ID, h.Event, h.Buyer)
+// checkPayments checks that every ledger adds up and that the outbox has exactly the necessary effects.
+func (c *checker) checkPayments() {
+	unmatched, refs := 0, 0
+	for slot, p := range c.state.payments.All() {
+		if int(p.Event) >= len(c.state.events) || p.Order != 0 && !c.state.orders.Has(p.Order) || p.Effect != 0 && !c.state.effects.Has(p.Effect) {
+			c.require(false, RuleMoney, "payment %q has the invalid event %d, order %d or effect %d", p.ref(), p.Event, p.Order, p.Effect)
 			continue
 		}
-		e := c.state.events[h.Event]
-		c.require(c.findHold(h.ID) == slot, RuleIndex, "%s is in slot %d, but the index says %d", h.ID, slot, c.findHold(h.ID))
-		c.checkChain(e, slot, h)
-		buyer := c.state.buyers.At(h.Buyer)
-		c.require(buyer.Event == h.Event, RuleHold, "%s is of event %d, but its buyer of event %d", h.ID, h.Event, buyer.Event)
-		if h.Deadline != 0 {
-			timed++
-			c.require(h.Deadline > c.state.clock, RuleOverdue, "%s should have ended at %d, and the clock is at %d", h.ID, h.Deadline, c.state.clock)
-			c.require(c.deadlines.Has(slot) && c.deadlines.Deadline(slot) == h.Deadline, RuleWheel, "%s has the deadline %d, but the wheel has another or none", h.ID, h.Deadline)
-		}
-		if h.State == holdfast.HoldSold {
-			c.require(c.state.orders.Has(h.Order) && c.state.orders.At(h.Order).Hold == slot, RuleHold, "%s is sold, but order %d belongs to another hold", h.ID, h.Order)
-			c.require(h.Newer == 0 && h.Older == 0, RuleHold, "%s is sold, but still in the buyer's list of holds", h.ID)
-			continue
-		}
-		c.require((h.Deadline == 0) == (h.State == holdfast.HoldCancelling), RuleOverdue, "%s is %s with deadline %d", h.ID, h.State, h.Deadline)
-		c.require(h.Order == 0, RuleHold, "%s is %s, but has order %d", h.ID, h.State, h.Order)
-		c.require(h.State == holdfast.HoldOpen || h.Attempt != 0, RuleHold, "%s is %s with payment attempt %d", h.ID, h.State, h.Attempt)
-	}
-	c.require(c.byHold.Len() == c.state.holds.Len(), RuleIndex, "%d holds and orders, but %d in the index", c.state.holds.Len(), c.byHold.Len())
-	c.require(c.deadlines.Len() == timed, RuleWheel, "%d holds and orders with a deadline, but %d in the wheel", timed, c.deadlines.Len())
-}
-
-// checkChain follows the linked list of a hold's units and checks them. Each unit stores the slot of its hold, so no
-// unit can be in two lists.
-func (c *checker) checkChain(e *event, slot uint32, h *holdRecord) {
-	state, ok := unitState(h.State)
-	c.require(ok && (h.Count > 0 || h.State == holdfast.HoldSold) && h.Count <= holdfast.UnitsPerHoldMax, RuleHold, "%s is in state %d with %d units", h.ID, h.State, h.Count)
-	if int(h.Prices) >= len(e.prices) {
-		c.require(false, RuleHold, "%s has price list %d of %d", h.ID, h.Prices, len(e.prices))
-		return
-	}
-	amount, seen, unit := int64(0), []holdfast.SeatIndex(nil), h.First
-	for range h.Count {
-		if int(unit) >= e.units.Len() || slices.Contains(seen, unit) {
-			c.require(false, RuleOwner, "%s has the invalid next unit %d after %v", h.ID, unit, seen)
-			return
-		}
-		seen = append(seen, unit)
-		is, holder := e.units.State(unit), e.units.Owner(unit)
-		c.require(is == state && holder == slot, RuleOwner, "%s in slot %d is %s, but its unit %d is %s with owner %d", h.ID, slot, h.State, unit, is, holder)
-		amount += e.unitPrice(h.Prices, unit)
-		unit = e.units.Next(unit)
-	}
-	c.require(unit == NoSeat, RuleOwner, "%s has the extra unit %d after %v", h.ID, unit, seen)
-	c.require(amount == h.Amount, RuleHold, "%s has the amount %d, but its units cost %d", h.ID, h.Amount, amount)
-}
-
-// unitState returns the state that the units of a hold must have.
-func unitState(h holdfast.HoldState) (s holdfast.SeatState, ok bool) {
-	switch h {
-	case holdfast.HoldOpen:
-		return holdfast.Held, true
-	case holdfast.HoldPaying, holdfast.HoldClosing, holdfast.HoldCancelling:
-		return holdfast.Paying, true
-	case holdfast.HoldSold:
-		return holdfast.Sold, true
-	}
-	return 0, false
-}
-
-// checkUnits recounts all units by state and owner.
-func (c *checker) checkUnits() {
-	inChains := make([]uint32, len(c.state.events)) // units of all holds, by event
-	for _, h := range c.state.holds.All() {
-		if int(h.Event) < len(inChains) {
-			inChains[h.Event] += uint32(h.Count)
-		}
-	}
-	for _, e := range c.state.events {
-		count := newRecount(e)
-		owned := uint32(0)
-		for unit := range holdfast.SeatIndex(e.units.Len()) {
-			s, holder := e.units.State(unit), e.units.Owner(unit)
-			c.require(s < holdfast.SeatStates && belongsToHold(s) == (holder != 0), RuleOwner, "%s: unit %d is %s with owner %d", e.id, unit, s, holder)
-			if s < holdfast.SeatStates {
-				count.add(&e.units, unit, s)
-			}
-			if holder != 0 {
-				owned++
-			}
-		}
-		c.require(owned == inChains[e.index], RuleOwner, "%s: %d units have an owner, but its holds have %d units", e.id, owned, inChains[e.index])
-		view := e.view()
-		c.require(view.Total == count.total, RuleConservation, "%s: counters %v, recount %v", e.id, view.Total, count.total)
-		for _, kept := range []struct {
-			what          string
-			have, recount []seating.Counts
-		}{{"sections", view.Sections, count.sections}, {"tiers", view.Tiers, count.tiers}, {"allocations", e.units.ByAllocation(), count.allocations}} {
-			c.require(slices.Equal(kept.have, kept.recount), RuleConservation, "%s: %s counters %v, recount %v", e.id, kept.what, kept.have, kept.recount)
-		}
-		for _, wrong := range e.units.Check() {
-			c.require(false, RuleInventory, "%s: %s", e.id, wrong)
-		}
-	}
-}
-
-// recount holds an event's unit counts, recomputed from scratch.
-type recount struct {
-	total                        seating.Counts
-	sections, tiers, allocations []seating.Counts
-}
-
-func newRecount(e *event) *recount {
-	return &recount{
-		sections: make([]seating.Counts, len(e.spec.Sections)), tiers: make([]seating.Counts, len(e.spec.Tiers)),
-		allocations: make([]seating.Counts, len(e.units.ByAllocation())),
-	}
-}
-
-func (t *recount) add(v *seating.Inventory, unit holdfast.SeatIndex, s holdfast.SeatState) {
-	t.total[s]++
-	t.sections[v.Section(unit)][s]++
-	t.tiers[v.Tier(unit)][s]++
-	if !v.IsExtra(unit) {
-		t.allocations[v.Allocation(unit)][s]++
-	}
-}
-
-// checkBuyers recounts the units of each buyer and follows the list of holds.
-func (c *checker) checkBuyers() {
-	units, live, orders := map[uint32]uint32{}, map[uint32]int{}, map[uint32]uint32{} // keyed by the buyer's slot
-	for _, h := range c.state.holds.All() {
-		if int(h.Event) < len(c.state.events) {
-			units[h.Buyer] += c.state.events[h.Event].tickets(h)
-		}
-		if h.State != holdfast.HoldSold {
-			live[h.Buyer]++
+		c.require(c.state.ledgerBalanced(slot, p), RuleMoney, "the ledger of payment %q of %s does not add up: %+v", p.ref(), p.Hold, c.state.ledgerOf(p))
+		c.require(p.Order != 0 || p.State != holdfast.PaymentCapturing, RuleMoney, "payment %q is capturing, but has no order", p.ref())
+		c.checkOutbox(p)
+		if p.Unmatched {
+			unmatched++
 		} else {
-			orders[h.Buyer]++
+			found := c.findAttempt(p.Hold, p.Attempt)
+			c.require(found == slot, RuleIndex, "attempt %d of %s is in slot %d, but the index says %d", p.Attempt, p.Hold, slot, found)
+		}
+		if p.RefBytes > 0 {
+			refs++
+			found := c.findPaymentByRef(p.ref())
+			c.require(found == slot, RulePayment, "payment %q is in slot %d, but the index says %d", p.ref(), slot, found)
 		}
 	}
-	for slot, b := range c.state.buyers.All() {
-		if int(b.Event) >= len(c.state.events) {
-			c.require(false, RuleBuyer, "%s has the invalid event %d", b.ID, b.Event)
-			continue
-		}
-		found := c.findBuyer(c.state.events[b.Event], b.ID)
-		c.require(found == slot, RuleIndex, "%s is in slot %d, but the index says %d", b.ID, slot, found)
-		c.require(b.Units == units[slot], RuleBuyer, "%s has %d units, but its holds and orders have %d", b.ID, b.Units, units[slot])
-		c.require(c.orderCounts.get(slot) == orders[slot], RuleBuyer, "%s has %d orders, but the counter says %d", b.ID, orders[slot], c.orderCounts.get(slot))
-		chained, newer := 0, uint32(0)
-		for at := b.NewestHold; at != 0 && chained <= live[slot]; chained++ {
-			if !c.state.holds.Has(at) || c.state.holds.At(at).Buyer != slot || c.state.holds.At(at).Newer != newer {
-				break
-			}
-			newer, at = at, c.state.holds.At(at).Older
-		}
-		c.require(chained == live[slot], RuleBuyer, "%s has %d holds, but %d in its list", b.ID, live[slot], chained)
-	}
-	c.require(c.byBuyer.Len() == c.state.buyers.Len(), RuleIndex, "%d buyers, but %d in the index", c.state.buyers.Len(), c.byBuyer.Len())
+	c.require(c.byAttempt.Len() == c.state.payments.Len()-unmatched, RuleIndex, "%d attempts, but %d in the index", c.state.payments.Len()-unmatched, c.byAttempt.Len())
+	c.require(c.byRef.Len() == refs, RuleIndex, "%d references, but %d in the index", refs, c.byRef.Len())
+	c.checkEffects()
+	c.checkOrderMoney()
+	c.checkPromos()
 }
 
-// checkOrders checks that each order has its hold, and each payment at most one order.
-func (c *checker) checkOrders() {
-	paid, billed := 0, map[uint32]bool{}
-	for slot, o := range c.state.orders.All() {
-		if o.Totals != 0 {
-			c.require(c.state.totals.Has(o.Totals) && !billed[o.Totals], RuleHold, "order %d has the totals in slot %d, which are missing or belong to another order", slot, o.Totals)
-			billed[o.Totals] = true
-		}
-		c.require(c.state.holds.Has(o.Hold) && c.state.holds.At(o.Hold).Order == slot, RuleHold, "order %d has the hold in slot %d, which has another order", slot, o.Hold)
-		c.require(o.Kind >= command.SoldByPayment && o.Kind <= command.SoldByInvoice, RuleHold, "order %d has the unknown kind %d", slot, o.Kind)
-		if o.Kind == command.SoldByPayment {
-			paid++
-			found := c.findOrderByPayment(o.ref())
-			c.require(found == slot, RulePayment, "payment %q belongs to order %d, but the index says %d", o.ref(), slot, found)
-		}
+// checkOutbox checks that the payment's outstanding effect matches its state.
+func (c *checker) checkOutbox(p *paymentRecord) {
+	kind := holdfast.EffectKind(0)
+	if p.Effect != 0 {
+		kind = c.state.effects.At(p.Effect).Kind
 	}
-	c.require(len(billed) == c.state.totals.Len(), RuleHold, "%d orders have totals, but there are %d", len(billed), c.state.totals.Len())
-	c.require(c.byPayment.Len() == paid, RuleIndex, "%d paid orders, but %d payments in the index", paid, c.byPayment.Len())
-}
-
-// checkEvents checks each event against its description.
-func (c *checker) checkEvents() {
-	holds, orders := make([]uint32, len(c.state.events)), make([]uint32, len(c.state.events))
-	for _, h := range c.state.holds.All() {
-		switch {
-		case int(h.Event) >= len(holds):
-		case h.State == holdfast.HoldSold:
-			orders[h.Event]++
+	hold := holdfast.HoldState(0)
+	if slot := c.findHold(p.Hold); slot != 0 && !p.Unmatched && c.state.holds.At(slot).Attempt == p.Attempt {
+		hold = c.state.holds.At(slot).State
+	}
+	ok := false
+	switch p.State {
+	case holdfast.PaymentBegun:
+		current := hold != 0
+		switch hold {
+		case holdfast.HoldClosing:
+			ok = kind == holdfast.EffectSyncPayment || kind == 0
+		case holdfast.HoldCancelling:
+			ok = kind == holdfast.EffectVoid && p.Capture == holdfast.CaptureAtOnce
+		case holdfast.HoldOpen: // all of the hold's payment attempts have ended
 		default:
-			holds[h.Event]++
+			ok = kind == 0 && current
 		}
+	case holdfast.PaymentVoidPending:
+		ok = kind == holdfast.EffectVoid
+	case holdfast.PaymentCapturing:
+		ok = kind == holdfast.EffectCapture
+	case holdfast.PaymentCaptured:
+		ok = kind == holdfast.EffectRefund && p.Owed > 0 || kind == 0 && (p.Owed == p.EarlierRefunds || p.Dispute == holdfast.DisputeOpened)
+		ok = ok && (p.Order != 0 || p.Owed > 0)
+	case holdfast.PaymentVoided, holdfast.PaymentFailed, holdfast.PaymentReturned:
+		ok = kind == 0 && p.EndedMs > 0 && p.Order == 0
 	}
-	for i, e := range c.state.events {
-		place, ok := c.eventIndex[e.id]
-		c.require(ok && int(place) == i && e.index == place, RuleIndex, "%s has the index %d, but the map says %d", e.id, i, place)
-		c.require(e.units.Len() == e.spec.Units(), RuleEvent, "%s has %d units, but its description has %d", e.id, e.units.Len(), e.spec.Units())
-		rules, _ := e.spec.RulesIn(e.phase)
-		c.require(e.rules == rules.WithDefaults() && e.checkout.Mode == e.spec.Checkout.Mode, RuleEvent, "%s has the wrong rules %v", e.id, e.rules)
-		c.require(int(e.currentPrices) < len(e.prices) && slices.Equal(e.prices[e.currentPrices], e.spec.NormalPrices()), RuleEvent, "%s uses price list %d of %v", e.id, e.currentPrices, e.prices)
-		c.require(e.holds == holds[i] && e.orders == orders[i], RuleEvent, "%s counts %d holds and %d orders, but there are %d and %d", e.id, e.holds, e.orders, holds[i], orders[i])
-		c.require(e.sale <= holdfast.SaleClosed && e.version > 0, RuleEvent, "%s is %s with version %d", e.id, e.sale, e.version)
-	}
-	c.require(len(c.eventIndex) == len(c.state.events), RuleIndex, "%d events, but %d in the map", len(c.state.events), len(c.eventIndex))
+	c.require(ok, RuleOutbox, "payment %q of %s, attempt %d, is %s; its hold is %s and its effect %s", p.ref(), p.Hold, p.Attempt, p.State, hold, kind)
 }
 
-// checkDedupTable checks the deduplication table.
-func (c *checker) checkDedupTable() {
-	stale, lost := c.state.outcomes.Check(c.state.clock)
-	staleRequests, lostRequests := c.state.requests.Check(c.state.clock)
-	stale, lost = append(stale, staleRequests...), append(lost, lostRequests...)
-	for _, wrong := range stale {
-		c.require(false, RuleDedup, "%s", wrong)
+// checkEffects checks each effect and the order of those that are due.
+func (c *checker) checkEffects() {
+	parked, earlier, failed, manual := 0, map[uint32]int64{}, map[uint32]int64{}, map[uint32]int64{}
+	for slot, x := range c.state.effects.All() {
+		found := c.findEffect(x.ID)
+		c.require(found == slot, RuleIndex, "%s is in slot %d, but the index says %d", x.ID, slot, found)
+		aboutMoney := x.Kind >= holdfast.EffectSyncPayment && x.Kind <= holdfast.EffectRefund
+		c.require(aboutMoney == (x.Payment != 0) && x.ID <= c.state.lastEffectID, RuleOutbox, "%s is a %s of payment %d", x.ID, x.Kind, x.Payment)
+		if x.Payment != 0 {
+			owns := c.state.payments.Has(x.Payment) && c.state.payments.At(x.Payment).Effect == slot
+			if !owns && x.Kind == holdfast.EffectRefund {
+				earlier[x.Payment] += x.Amount
+				owns = c.state.payments.Has(x.Payment)
+			}
+			c.require(owns, RuleOutbox, "%s belongs to a payment that has another effect", x.ID)
+			if owns && x.Kind == holdfast.EffectRefund {
+				p := c.state.payments.At(x.Payment)
+				c.require(x.Amount > 0 && x.Amount <= p.Owed && p.Order == x.Order, RuleMoney, "%s refunds %d, but %d are pending", x.ID, x.Amount, p.Owed)
+			}
+			if owns && x.Kind == holdfast.EffectCapture {
+				p := c.state.payments.At(x.Payment)
+				c.require(x.Amount == p.Quote.TotalMinor && p.Order == x.Order, RuleMoney, "%s captures %d, but the order's total is %d", x.ID, x.Amount, p.Quote.TotalMinor)
+			}
+		}
+		if x.State == holdfast.EffectDeadLettered {
+			parked++
+			if x.Kind == holdfast.EffectRefund {
+				failed[x.Payment] += x.Amount
+			}
+		}
+		c.require(x.State == holdfast.EffectDeadLettered || x.NotBefore <= c.state.clock || c.delayedEffects.Has(slot) && c.delayedEffects.Deadline(slot) == x.NotBefore,
+			RuleOutbox, "%s is delayed until %d, but the wheel has another time or none", x.ID, x.NotBefore)
 	}
-	for _, wrong := range lost {
-		c.require(false, RuleIndex, "%s", wrong)
+	for _, r := range c.state.manualRefunds {
+		manual[r.Payment] += r.AmountMinor
 	}
+	for slot, p := range c.state.payments.All() {
+		c.require(p.FailedRefunds == failed[slot] && p.ManuallyRefunded == manual[slot] && manual[slot] <= p.Refunded, RuleMoney,
+			"payment %q has failed refunds of %d and manual ones of %d, but the records have %d and %d", p.ref(), p.FailedRefunds, p.ManuallyRefunded, failed[slot], manual[slot])
+		c.require(p.EarlierRefunds == earlier[slot] && p.EarlierRefunds <= p.Owed, RuleOutbox, "payment %q has earlier refunds of %d, but their effects have %d, and %d are pending",
+			p.ref(), p.EarlierRefunds, earlier[slot], p.Owed)
+	}
+	ready, last := 0, container.Priority{}
+	c.dueEffects.All(func(slot uint32) bool {
+		if !c.state.effects.Has(slot) {
+			c.require(false, RuleOutbox, "slot %d is due, but has no effect", slot)
+			return false
+		}
+		x := c.state.effects.At(slot)
+		r := effectPriority(x)
+		c.require(x.State == holdfast.EffectPending && x.NotBefore <= c.state.clock, RuleOutbox, "%s is due, but it is %s until %d", x.ID, x.State, x.NotBefore)
+		c.require(ready == 0 || last.Before(r), RuleOutbox, "%s is out of order among the due effects", x.ID)
+		last = r
+		ready++
+		return true
+	})
+	c.require(parked == c.deadLettered && ready == c.dueEffects.Len() && parked+ready+c.delayedEffects.Len() == c.state.effects.Len(), RuleOutbox,
+		"%d effects: %d due, %d delayed, %d dead-lettered, but the counter says %d", c.state.effects.Len(), ready, c.delayedEffects.Len(), parked, c.deadLettered)
+}
+
+// checkOrderMoney checks that the amounts and state of each order match its seats and its payment.
+func (c *checker) checkOrderMoney() {
+	for slot, o := range c.state.orders.All() {
+		if !c.state.holds.Has(o.Hold) || int(c.state.holds.At(o.Hold).Event) >= len(c.state.events) {
+			continue // checkOrders reports it
+		}
+		h := c.state.holds.At(o.Hold)
+		rules := c.state.events[h.Event].checkout.Enabled()
+		c.require(o.State >= holdfast.OrderCapturing && o.State <= holdfast.OrderCancelled, RuleMoney, "%s is in the unknown state %d", h.ID.Order(), o.State)
+		if o.Totals != 0 && !c.state.totals.Has(o.Totals) {
+			continue // checkOrders reports it
+		}
+		b := c.state.totalsOf(o)
+		live := int(h.Count) - bits.OnesCount64(b.RefundedUnits)
+		c.require(b.Fee >= 0 && b.Fee <= b.Remaining && bits.Len64(b.RefundedUnits) <= int(h.Count), RuleMoney, "%s has the value %d with fees %d, and refunded units %b of %d", h.ID.Order(), b.Remaining, b.Fee, b.RefundedUnits, h.Count)
+		c.require(live > 0 || b.Remaining == 0, RuleMoney, "%s has no units left, but the value %d", h.ID.Order(), b.Remaining)
+		state := holdfast.PaymentState(0)
+		if o.Payment != 0 && c.state.payments.Has(o.Payment) && c.state.payments.At(o.Payment).Order == slot {
+			state = c.state.payments.At(o.Payment).State
+		}
+		paid, ok := rules && o.Kind == command.SoldByPayment, false
+		switch o.State {
+		case holdfast.OrderCapturing:
+			ok = paid && state == holdfast.PaymentCapturing
+		case holdfast.OrderPaid:
+			ok = live > 0 && (paid && state == holdfast.PaymentCaptured || !paid && o.Payment == 0)
+		case holdfast.OrderUnpaid:
+			ok = paid && o.Payment == 0 && live > 0 && h.Deadline > 0
+		case holdfast.OrderRefunded:
+			ok = live == 0 && (state == holdfast.PaymentCaptured || o.Payment == 0)
+		case holdfast.OrderCancelled:
+			ok = o.Payment == 0 && h.Count == 0 && b.Remaining == 0
+		}
+		c.require(ok, RuleMoney, "%s is %s with %d units left, kind %d, and payment %d, which is %s", h.ID.Order(), o.State, live, o.Kind, o.Payment, state)
+		c.require((h.Deadline > 0) == (o.State == holdfast.OrderUnpaid), RuleHold, "%s is %s with deadline %d", h.ID.Order(), o.State, h.Deadline)
+	}
+}
+
+// checkPromos recounts the uses of promotion codes and the chunks of variable data.
+func (c *checker) checkPromos() {
+	uses := map[promoRecord]uint32{} // only for lookups: map order has no effect
+	for _, p := range c.state.payments.All() {
+		if p.CountsPromo {
+			uses[promoRecord{Code: p.Promo, Event: p.Event}]++
+		}
+	}
+	for _, o := range c.state.orders.All() {
+		if o.CountsPromo && c.state.holds.Has(o.Hold) && (o.Totals == 0 || c.state.totals.Has(o.Totals)) {
+			uses[promoRecord{Code: c.state.totalsOf(o).Promo, Event: c.state.holds.At(o.Hold).Event}]++
+		}
+	}
+	for slot, p := range c.state.promos.All() {
+		found := c.findPromo(p.Event, p.Code)
+		c.require(found == slot, RuleIndex, "%s is in slot %d, but the index says %d", p.Code, slot, found)
+		c.require(p.Uses > 0 && uses[promoRecord{Code: p.Code, Event: p.Event}] == p.Uses, RulePromo, "%s counts %d uses, but there are %d",
+			p.Code, p.Uses, uses[promoRecord{Code: p.Code, Event: p.Event}])
+	}
+	c.require(len(uses) == c.state.promos.Len() && c.byPromo.Len() == c.state.promos.Len(), RulePromo, "%d codes are in use, but %d have a record", len(uses), c.state.promos.Len())
+	chunks, waiting := 0, map[holdfast.HoldID]bool{}
+	for _, r := range c.state.waitlist.All() {
+		waiting[r.Offer] = true
+	}
+	for slot, p := range c.state.persons.All() {
+		found := c.findPerson(p.Hold)
+		c.require(found == slot, RuleIndex, "the personal data of %s is in slot %d, but the index says %d", p.Hold, slot, found)
+		c.require(c.findHold(p.Hold) != 0 || c.findLateCapture(p.Hold) != 0 || waiting[p.Hold],
+			RulePerson, "there is personal data of %s, which has ended for good", p.Hold)
+		chunks += chunksFor(int(p.Bytes))
+	}
+	for _, p := range c.state.payments.All() {
+		if p.Seats != 0 {
+			chunks += chunksFor(4 * int(p.SeatCount))
+		}
+	}
+	c.require(chunks == c.state.chunks.Len() && c.byPerson.Len() == c.state.persons.Len(), RuleIndex, "%d chunks, but %d are used", c.state.chunks.Len(), chunks)
 }
 
 // The queue rules that Check verifies.

@@ -1,8 +1,14 @@
 package fsm
 
 import (
+	"bytes"
+
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/audit"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/container"
+	"github.com/holdfast-db/holdfast/fsm/dedup"
+	"github.com/holdfast-db/holdfast/fsm/faultinject"
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
@@ -114,4 +120,269 @@ func (m *Machine) execute(cmd []byte, decided holdfast.Outcome) holdfast.Outcome
 		invariant.Fail("the log has a command of kind %s, which a shard does not execute", command.KindOf(cmd))
 	}
 	return run(m, cmd, decided)
+}
+
+// Apply applies the log entry at index. It writes the results to out if out.Answer is set. It panics with an
+// *invariant.Error if the entry is damaged or was meant for another machine; the machine must not be used afterwards.
+func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
+	e, err := command.OpenEntry(entry)
+	if err != nil {
+		invariant.Fail("entry %d: %v", index, err)
+	}
+	if index <= m.state.index {
+		invariant.Fail("entry %d came after entry %d", index, m.state.index)
+	}
+
+	if m.state.index == 0 {
+		m.seed = container.SeedFrom(entry)
+		m.state.outcomes.SetSeed(m.seed)
+		m.state.requests.SetSeed(m.seed)
+		m.state.endedHolds.SetSeed(m.seed)
+		m.state.codes.SetSeed(m.seed)
+	}
+	m.output = applyOutput{changes: m.output.changes[:0], wantResults: out.Answer, result: m.output.result}
+	out.Reset()
+	m.state.index, m.rules = index, max(e.Rules, m.state.rules) // a new leader may not know of an upgrade yet
+	m.picker.IgnoreRemoved = m.rules >= 3
+	if m.rules >= firstStoredRules {
+		m.state.rules = m.rules
+	}
+	m.state.clock += holdfast.Clock(min(e.ClockDeltaMicros, command.ClockDeltaMax))
+	m.state.wallMs = max(m.state.wallMs, e.WallMs)
+	m.expireHolds()
+	m.expireSessions()
+	m.applyDueSchedules()
+	m.offerWaitlist()
+	m.activateDelayedEffects()
+	m.state.outcomes.Expire(m.state.clock)
+	m.state.requests.Expire(m.state.clock)
+
+	m.applyCommands(e, out)
+	m.continueAnnouncements()
+	m.sweepBuyers(e.Count)
+	m.publishQueueChanges()
+	m.sweepPayments(e.Count)
+	m.sweepEffects(e.Count)
+}
+
+// expireHolds processes all deadlines up to now, ordered by time and then by id, so that all replicas publish the same
+// changes:
+//
+//   - An open hold expires.
+//   - A hold in payment gets a grace period, in which a payment that was authorised in time can still buy the seats.
+//   - At the end of the grace period the hold ends.
+//   - An order that was not paid again returns its seats.
+func (m *Machine) expireHolds() {
+	if faultinject.Active(faultinject.IgnoredExpiry) {
+		return
+	}
+	now := m.state.clock
+	if faultinject.Active(faultinject.EarlyExpiry) {
+		now += leaderTick
+	}
+	m.expired = m.deadlines.Due(now, m.expired[:0], func(slot uint32) holdfast.HoldID { return m.state.holds.At(slot).ID })
+	if faultinject.Active(faultinject.MapOrder) {
+		m.expired = shuffledByMap(m.expired)
+	}
+	for _, slot := range m.expired {
+		h := m.state.holds.At(slot)
+		switch h.State {
+		case holdfast.HoldOpen:
+			m.expireHold(slot)
+		case holdfast.HoldPaying:
+			m.beginGrace(slot)
+		case holdfast.HoldClosing:
+			m.endGrace(slot)
+		case holdfast.HoldSold:
+			m.cancelUnpaidOrder(slot)
+		default:
+			invariant.Fail("hold %s has a deadline, but it is %s", h.ID, h.State)
+		}
+	}
+}
+
+// applyCommands applies the commands of an entry in order. It prefetches for several commands at a time: see
+// the comment on prefetching below.
+func (m *Machine) applyCommands(e command.Entry, out *command.Output) {
+	var cmds [prefetchCommands][]byte
+	m.author = ""
+	rest := e.Commands
+	for slot := 0; slot < e.Count; {
+		n := min(len(cmds), e.Count-slot)
+		for i := range n {
+			var err error
+			if cmds[i], rest, err = command.Split(rest); err != nil {
+				invariant.Fail("entry %d, command %d: %v", m.state.index, slot+i, err)
+			}
+		}
+		m.prefetch(cmds[:n])
+		for i, cmd := range cmds[:n] {
+			for len(e.Authors) > 0 && int(e.Authors[0].Slot) <= slot+i {
+				m.author, e.Authors = e.Authors[0].Author, e.Authors[1:]
+			}
+			m.applyCommand(cmd)
+			if out.Answer {
+				out.Add(&m.output.result)
+			}
+			if len(m.offersDue) > 0 {
+				m.offerWaitlist()
+			}
+		}
+		slot += n
+	}
+	invariant.Require(len(rest) == 0, "an entry has more commands than its header says")
+}
+
+// applyCommand applies one command, or answers a retry with its first outcome.
+func (m *Machine) applyCommand(cmd []byte) {
+	r := &m.output.result
+	r.Reset()
+	keyed := command.HasKey(cmd)
+	if keyed && m.answerRepeatedRequest(cmd) || len(m.state.moves) > 0 && m.refuseMoved(cmd) {
+		return
+	}
+
+	id, fingerprint := command.IDOf(cmd), command.Fingerprint(cmd)
+	before, found, same := m.state.outcomes.Find(id, fingerprint)
+	switch validUntil := id.ValidUntil(); {
+	case validUntil < m.state.clock:
+		r.Outcome = holdfast.CommandExpired
+	case validUntil > m.state.clock.Add(holdfast.ValidityMax):
+		r.Outcome = holdfast.CommandIDInFuture
+	case found && !same && !faultinject.Active(faultinject.ReusedID):
+		r.Outcome = holdfast.CommandReused
+	case found:
+		r.Repeated = true
+		r.Outcome = m.execute(cmd, before)
+	case m.state.outcomes.Full() || keyed && m.state.requests.Full(command.KeyOf(cmd).Buyer()):
+		r.Outcome = holdfast.DedupTableFull
+	default:
+		if m.author != "" && command.Audited(cmd) {
+			r.Outcome = m.executeAudited(cmd)
+		} else {
+			r.Outcome = m.execute(cmd, undecided)
+		}
+		if faultinject.Active(faultinject.ForgottenOutcome) && r.Outcome != holdfast.OK {
+			return
+		}
+		if keyed && !m.rememberRequest(cmd, r.Outcome) {
+			r.Reset()
+			r.Outcome = holdfast.DedupTableFull
+			return
+		}
+		m.state.outcomes.Add(id, fingerprint, r.Outcome)
+	}
+}
+
+// Requests with an idempotency key. The ids of commands are valid for a minute, but buyers' requests can be repeated
+// hours later, by other frontends, and each repetition is a new command. So the shard also remembers the first outcome
+// by the request's key.
+
+// answerRepeatedRequest answers a command whose request was decided before, and reports whether it was. The id of the
+// command does not matter: it may be expired.
+func (m *Machine) answerRepeatedRequest(cmd []byte) bool {
+	first := m.state.requests.Find(command.KeyOf(cmd), command.EventOf(cmd))
+	if first == nil || faultinject.Active(faultinject.ForgottenKey) && !sameFaultInterval(command.IDOf(cmd), first.Command) {
+		return false
+	}
+	r := &m.output.result
+	if first.Fingerprint != command.FingerprintWithoutID(cmd) {
+		r.Outcome = holdfast.CommandReused
+		return true
+	}
+	// The hold has the id of the first command, so the result is computed for that id.
+	m.repeated = append(m.repeated[:0], cmd...)
+	command.SetID(m.repeated, first.Command)
+	r.Repeated = true
+	r.Outcome = m.execute(m.repeated, first.Outcome)
+	return true
+}
+
+// rememberRequest stores the outcome of a new request. It returns false if there is no room for another refusal. The
+// caller then reports that the request was not decided. This is safe, because a refused request has changed nothing.
+func (m *Machine) rememberRequest(cmd []byte, o holdfast.Outcome) bool {
+	if o != holdfast.OK && m.state.requests.FullForRefusals() {
+		return false
+	}
+	m.state.requests.Add(dedup.Request{Key: command.KeyOf(cmd), Event: command.EventOf(cmd), Command: command.IDOf(cmd),
+		Fingerprint: command.FingerprintWithoutID(cmd), Outcome: o}, m.state.clock)
+	return true
+}
+
+// A command reads about six tables at places that depend on its ids. With a million holds almost every read waits about
+// 100 ns for main memory, and each one depends on the one before. But commands are independent of each other. So the
+// first reads of many commands are done together, in loops without other work, and the processor has several in flight
+// at once; then the reads that depend on them. Afterwards the data is in the cache when the commands run. This makes
+// holds and sales on large tables 25% faster, and costs almost nothing on small ones (BenchmarkApply).
+//
+// Prefetching has no effect on results: a wrong guess only costs one read.
+
+// prefetch reads the data that the commands will need first.
+func (m *Machine) prefetch(cmds [][]byte) {
+	a := &m.reads
+	a.indexReads, a.holds, a.slots, a.units = a.indexReads[:0], a.holds[:0], a.slots[:0], a.units[:0]
+	for _, cmd := range cmds {
+		m.planReads(cmd)
+	}
+
+	for _, c := range a.indexReads {
+		a.checksum += c.index.Prefetch(c.hash)
+	}
+	for _, hash := range a.holds {
+		if slot := m.byHold.Find(hash, func(uint32) bool { return true }); slot != 0 {
+			a.slots = append(a.slots, slot)
+		}
+	}
+	for _, slot := range a.slots {
+		a.checksum += uint64(m.state.holds.At(slot).First)
+	}
+	for _, slot := range a.slots {
+		h := m.state.holds.At(slot)
+		if h.First == NoSeat { // an order whose units were all put back on sale
+			continue
+		}
+		a.checksum += m.state.events[h.Event].units.Prefetch(h.First)
+		a.checksum += uint64(m.state.buyers.At(h.Buyer).Units)
+		if h.State == holdfast.HoldPaying {
+			a.checksum += uint64(m.orderCounts.get(h.Buyer))
+		}
+	}
+	for _, u := range a.units {
+		a.checksum += u.event.units.Prefetch(u.unit)
+	}
+}
+
+// planReads adds the reads for one command to the list.
+func (m *Machine) planReads(cmd []byte) {
+	a, id, hold := &m.reads, command.IDOf(cmd), command.HoldOf(cmd)
+	if index := m.state.outcomes.IndexFor(id); index != nil {
+		a.indexReads = append(a.indexReads, indexRead{index, container.HashID(m.seed, id)})
+	}
+	hash := container.HashID(m.seed, hold)
+	a.indexReads = append(a.indexReads, indexRead{&m.byHold, hash})
+	if command.KindOf(cmd) != command.KindHold {
+		a.holds = append(a.holds, hash)
+		return
+	}
+	if e := m.event(command.EventOf(cmd)); e != nil {
+		buyer, unit, named := command.HolderOf(cmd)
+		a.indexReads = append(a.indexReads, indexRead{&m.byBuyer, m.hashBuyer(e.index, buyer)})
+		if named && int(unit) < e.units.Len() {
+			a.units = append(a.units, unitRead{e, unit})
+		}
+	}
+}
+
+// executeAudited executes a command and adds it to the audit log, with the settings from before the change.
+func (m *Machine) executeAudited(cmd []byte) holdfast.Outcome {
+	before := m.undoCommand(cmd)
+	outcome := m.execute(cmd, undecided)
+	record := &audit.Record{Index: m.state.index, WallMs: m.state.wallMs, Author: m.author, Outcome: outcome, Command: bytes.Clone(cmd), Before: before}
+	if command.KindOf(cmd) == command.KindOpenQueue { // anyone who reads the secret before the draw can predict the order
+		if c, err := m.decoder.OpenQueue(cmd); err == nil {
+			record.Command = packed(&command.OpenQueue{Header: c.Header, Secret: redactedSecret})
+		}
+	}
+	m.state.audit.Add(record)
+	return outcome
 }

@@ -12,14 +12,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/seating"
 )
 
-// event returns the event with this id; nil if the shard does not have it.
-func (m *Machine) event(id holdfast.EventID) *event {
-	if place, ok := m.eventIndex[id]; ok {
-		return m.state.events[place]
-	}
-	return nil
-}
-
 // Listing returns the details shown in event lists: the event's current title and whether it is published.
 func (m *Machine) Listing(id holdfast.EventID) (title string, published bool) {
 	e := m.event(id)
@@ -31,34 +23,6 @@ func (m *Machine) Listing(id holdfast.EventID) (title string, published bool) {
 		queue = e.queue.state
 	}
 	return e.spec.Title, e.spec.Published(e.sale, queue)
-}
-
-// Descriptions returns the descriptions of all events, which must not be changed. It is cheaper than Events.
-func (m *Machine) Descriptions() (all []EventView) {
-	for _, e := range m.state.events {
-		all = append(all, EventView{ID: e.id, Version: e.version, Spec: e.spec})
-	}
-	return all
-}
-
-// eventView returns the current state of an event with the prices for new holds.
-func (m *Machine) eventView(e *event) EventView {
-	v := e.view()
-	v.Prices = e.spec.PriceList(m.state.wallMs, e.units.Taken)
-	return v
-}
-
-func (e *event) view() EventView {
-	return EventView{
-		ID: e.id, Sale: e.sale, Version: e.version, Revision: e.revision, Spec: e.spec, Grown: e.units.Grown(),
-		Total: e.units.Total(), Sections: e.units.BySection(), Tiers: e.units.ByTier(), Allocations: e.units.ByDescribedAllocation(),
-		Holds: int(e.holds), Orders: int(e.orders), Waitlist: len(e.waitlist),
-	}
-}
-
-// money returns an amount in the event's currency.
-func (e *event) money(amountMinor int64) holdfast.Money {
-	return holdfast.Money{AmountMinor: amountMinor, Currency: e.spec.Currency}
 }
 
 // putEvent creates an event or changes its description. An unchanged description is accepted and keeps its version.
@@ -274,26 +238,6 @@ func (m *Machine) removeUnusedPicture(hash [32]byte) {
 	}
 }
 
-// setRules computes the fields that depend on the description and the phase.
-func (e *event) setRules() {
-	var rules command.Rules
-	rules, e.queueSpec = e.spec.RulesIn(e.phase)
-	e.rules, e.checkout, e.needsSession = rules.WithDefaults(), e.spec.Checkout.WithDefaults(), e.queueSpec.Enabled
-	e.priceTypes = e.spec.PriceTypes()
-	e.audience = command.ForEveryone
-	if phase := e.currentPhase(); phase != nil {
-		e.audience = phase.Audience
-	}
-}
-
-// fillEvent adds the event's id, shard and version to the result.
-func (m *Machine) fillEvent(id holdfast.EventID) {
-	if e := m.event(id); e != nil {
-		r := &m.output.result
-		r.Event, r.Shard, r.Version = e.id, m.shard, e.version
-	}
-}
-
 // samePaymentAccount reports whether the payment account is unchanged.
 func samePaymentAccount(next, before *command.EventSpec) bool {
 	return next.Checkout.Mode == before.Checkout.Mode && next.Checkout.Account == before.Checkout.Account
@@ -323,40 +267,6 @@ func (m *Machine) setSale(c *command.SetSale) holdfast.Outcome {
 	m.setSaleState(e, to)
 	m.planWake()
 	return holdfast.OK
-}
-
-// setSaleState changes the state of an event's sale.
-func (m *Machine) setSaleState(e *event, to holdfast.SaleState) {
-	if to == holdfast.SaleOpen {
-		e.publish()
-	}
-	e.sale = to
-	if to == holdfast.SaleClosed {
-		m.dropWaitlistEntries(e, true) // also deletes the entries' email addresses
-	}
-	if e.queue != nil && to == holdfast.SaleClosed {
-		e.queue.closedMs = m.state.wallMs
-	}
-	m.updateTurnClock(e)
-	m.markOffersDue(e)
-	m.publishEventChange(e)
-}
-
-// publish makes a draft visible to visitors. It is called when a command opens the draft's sale or queue.
-func (e *event) publish() {
-	if e.spec.Stage != command.StageDraft {
-		return
-	}
-	spec := *e.spec // copy, because views share the old spec
-	spec.Stage = command.StagePublished
-	e.spec = &spec
-	e.version++
-}
-
-// publishEventChange tells watchers about a change of the event itself.
-func (m *Machine) publishEventChange(e *event) {
-	e.revision++
-	m.output.changes = append(m.output.changes, Change{Event: e.id, Revision: e.revision, Seat: NoSeat, Sale: e.sale})
 }
 
 // block takes free units off sale, or puts blocked ones back on sale: all or none. Units in the wanted state are
@@ -408,20 +318,6 @@ func (m *Machine) fillBlockResult(c *command.Block, o holdfast.Outcome) {
 // belongsToHold reports whether units in this state belong to a hold or order.
 func belongsToHold(s holdfast.SeatState) bool {
 	return s == holdfast.Held || s == holdfast.Paying || s == holdfast.Sold
-}
-
-// executeAudited executes a command and adds it to the audit log, with the settings from before the change.
-func (m *Machine) executeAudited(cmd []byte) holdfast.Outcome {
-	before := m.undoCommand(cmd)
-	outcome := m.execute(cmd, undecided)
-	record := &audit.Record{Index: m.state.index, WallMs: m.state.wallMs, Author: m.author, Outcome: outcome, Command: bytes.Clone(cmd), Before: before}
-	if command.KindOf(cmd) == command.KindOpenQueue { // anyone who reads the secret before the draw can predict the order
-		if c, err := m.decoder.OpenQueue(cmd); err == nil {
-			record.Command = packed(&command.OpenQueue{Header: c.Header, Secret: redactedSecret})
-		}
-	}
-	m.state.audit.Add(record)
-	return outcome
 }
 
 // redactedSecret replaces the secret of a draw in the audit log.

@@ -243,11 +243,6 @@ func (m *Machine) release(c *command.Release) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// isAccessible reports whether an allocation is the one for wheelchair spaces and companion seats.
-func (e *event) isAccessible(allocation holdfast.AllocationIndex) bool {
-	return allocation != holdfast.Public && allocation == e.spec.Accessible.Allocation
-}
-
 // validSelections reports whether the event has the selected units, sections and tiers, and no unit is selected twice.
 func (e *event) validSelections(allocation holdfast.AllocationIndex, selections []command.SeatSelection) bool {
 	if int(allocation) > len(e.spec.Allocations) {
@@ -286,97 +281,12 @@ func isNamed(selections []command.SeatSelection, unit holdfast.SeatIndex) bool {
 	return slices.ContainsFunc(selections, func(w command.SeatSelection) bool { return slices.Contains(w.Seats, unit) })
 }
 
-// tickets returns the number of units in the hold, excluding extras. Only these count towards limits.
-func (e *event) tickets(h *holdRecord) uint32 { return e.units.TicketsFrom(h.First, h.Count) }
-
 // fillSeats adds the unavailable seats and alternatives to the result.
 func (m *Machine) fillSeats(e *event, a *seating.Request, o holdfast.Outcome) {
 	m.picker.Explain(&e.units, a, o)
 	r := &m.output.result
 	r.Unavailable = append(r.Unavailable, m.picker.Unavailable...)
 	r.Alternatives = append(r.Alternatives, m.picker.Alternatives...)
-}
-
-// Prices of seats. A hold has the price list that applied when it was made, and each of its units has a price type. Both
-// stay when the event's prices change.
-
-// seatPrices returns the price of each unit of a hold or order.
-func (e *event) seatPrices(h *holdRecord) (all []command.SeatPrice) {
-	unit := h.First
-	for range h.Count {
-		all = append(all, command.SeatPrice{Type: e.units.PriceType(unit), AmountMinor: e.unitPrice(h.Prices, unit)})
-		unit = e.units.Next(unit)
-	}
-	return all
-}
-
-// unitPrice returns the price of a unit with its price type, according to a price list.
-func (e *event) unitPrice(prices uint16, unit holdfast.SeatIndex) int64 {
-	at := int(e.units.Tier(unit))
-	if e.priceTypes > 1 {
-		at = at*e.priceTypes + int(e.units.PriceType(unit))
-	}
-	return e.prices[prices][at]
-}
-
-// price returns the sum of unitPrice.
-func (e *event) price(prices uint16, units []holdfast.SeatIndex) (amount int64) {
-	for _, unit := range units {
-		amount += e.unitPrice(prices, unit)
-	}
-	return amount
-}
-
-// paidUnits returns how many of the hold's tickets have a non-zero price. Per-seat fees apply to these.
-func (e *event) paidUnits(h *holdRecord, rules uint8) (count int) {
-	if rules < 2 {
-		return int(h.Count)
-	}
-	unit := h.First
-	for range h.Count {
-		if e.unitPrice(h.Prices, unit) > 0 && !e.units.IsExtra(unit) {
-			count++
-		}
-		unit = e.units.Next(unit)
-	}
-	return count
-}
-
-// pricesNow returns the price list for a new hold. Once the event has priceListsMax lists, a price step that would need
-// a new list is ignored.
-func (m *Machine) pricesNow(e *event) uint16 {
-	if len(e.spec.Prices.Steps) == 0 {
-		return e.currentPrices
-	}
-	lists, current, ok := addPriceList(e.prices, e.spec.PriceList(m.state.wallMs, e.units.Taken))
-	if !ok {
-		return e.currentPrices
-	}
-	e.prices = lists
-	return current
-}
-
-// extendPriceLists returns the event's price lists for a new description. In every list, new tiers and price types have
-// the prices of the description, so that existing holds can change to them.
-func extendPriceLists(e *event, spec *command.EventSpec) (lists [][]int64) {
-	types, next := spec.PriceTypes(), spec.NormalPrices()
-	for _, list := range e.prices {
-		extended := slices.Clone(next)
-		for at, price := range list {
-			extended[at/e.priceTypes*types+at%e.priceTypes] = price
-		}
-		lists = append(lists, extended)
-	}
-	return lists
-}
-
-// addPriceList adds list to lists unless it is already there, and returns its index. ok is false if there are too many
-// lists.
-func addPriceList(lists [][]int64, list []int64) (all [][]int64, at uint16, ok bool) {
-	if at := slices.IndexFunc(lists, func(l []int64) bool { return slices.Equal(l, list) }); at >= 0 {
-		return lists, uint16(at), true
-	}
-	return append(slices.Clip(lists), list), uint16(len(lists)), len(lists) < priceListsMax
 }
 
 // setPriceTypes changes the price types of seats of an open hold.
@@ -459,4 +369,87 @@ func (m *Machine) transferPriceTypes(e *event) {
 		e.units.SetPriceType(unit, e.units.PriceType(m.ownUnits[next]))
 		next++
 	}
+}
+
+// moveOrder moves tickets of an order to different seats, in any allocation. Nothing is charged or refunded.
+func (m *Machine) moveOrder(c *command.MoveOrder) holdfast.Outcome {
+	e, slot, found := m.findOrder(c.Event, c.Order)
+	switch {
+	case e == nil:
+		return found
+	case e.spec.Stage == command.StageCancelled:
+		return holdfast.EventClosed
+	case !e.validSeats(c.From) || !e.validSeats(c.To):
+		return holdfast.SelectionInvalid
+	case found != holdfast.OK:
+		return found
+	}
+	h := *m.state.holds.At(slot)
+	if _, ok := m.selectRefundUnits(e, &h, m.state.orders.At(h.Order), &command.Refund{Seats: c.From}); !ok {
+		return holdfast.SeatNotInOrder
+	}
+	units, paid := e.unitsOf(&h, nil), e.seatPrices(&h)
+	for place, unit := range units {
+		if i := slices.Index(c.From, unit); i >= 0 {
+			units[place] = c.To[i]
+		}
+	}
+	lists, prices, ok := e.listWithPrices(h.Prices, units, paid)
+	if !ok {
+		return holdfast.MoveMixesPrices
+	}
+	if len(e.takenTargets(c)) > 0 {
+		return holdfast.SeatTaken
+	}
+
+	for _, unit := range c.From {
+		m.moveUnit(e, unit, holdfast.Sold, holdfast.Free, slot)
+		if c.Block && !slices.Contains(c.To, unit) {
+			m.moveUnit(e, unit, holdfast.Free, holdfast.Blocked, 0)
+		}
+	}
+	m.assignUnits(e, slot, units)
+	for _, unit := range c.To {
+		e.units.SetPriceType(unit, paid[slices.Index(units, unit)].Type)
+		m.moveUnit(e, unit, holdfast.Held, holdfast.Sold, slot)
+	}
+	e.prices, m.state.holds.Edit(slot).Prices = lists, prices
+	m.notify(h.Order, holdfast.NotificationMoved)
+	return holdfast.OK
+}
+
+func (m *Machine) fillMoveResult(c *command.MoveOrder, o holdfast.Outcome) {
+	if r := &m.output.result; o == holdfast.SeatTaken {
+		r.Unavailable = append(r.Unavailable, m.event(c.Event).takenTargets(c)...)
+	}
+}
+
+func (e *event) validSeats(seats []holdfast.SeatIndex) bool {
+	return e.validSelections(holdfast.Public, []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}}) &&
+		!slices.ContainsFunc(seats, e.units.IsExtra)
+}
+
+// takenTargets returns the destination seats that are neither free nor vacated by the move itself.
+func (e *event) takenTargets(c *command.MoveOrder) []holdfast.SeatIndex {
+	return slices.DeleteFunc(slices.Clone(c.To), func(unit holdfast.SeatIndex) bool {
+		return e.units.State(unit) == holdfast.Free || slices.Contains(c.From, unit)
+	})
+}
+
+// listWithPrices finds or adds a price list that gives the units the prices originally paid, so that refunds and
+// reports stay correct after a move to another tier. It uses at most half of the price list capacity; the rest is
+// reserved for price changes.
+func (e *event) listWithPrices(old uint16, units []holdfast.SeatIndex, paid []command.SeatPrice) ([][]int64, uint16, bool) {
+	list := slices.Clone(e.prices[old])
+	price := func(i int) *int64 { return &list[int(e.units.Tier(units[i]))*e.priceTypes+int(paid[i].Type)] }
+	for i := range units {
+		*price(i) = paid[i].AmountMinor
+	}
+	for i := range units {
+		if *price(i) != paid[i].AmountMinor {
+			return nil, 0, false
+		}
+	}
+	lists, at, _ := addPriceList(e.prices, list)
+	return lists, at, len(lists) <= max(len(e.prices), priceListsMax/2)
 }

@@ -1,3 +1,100 @@
+// Package fsm is the state machine of a shard. Every hold, payment and sale is decided here. It applies the entries of
+// the shard's log in order, and the result depends on these entries alone: the package has no clock, no randomness, no
+// I/O, no goroutines, and no dependence on map order. So replicas that applied the same entries have the same state,
+// and their snapshots are equal byte for byte.
+//
+// # One log entry
+//
+// Apply processes an entry in these steps:
+//
+//  1. The hold clock advances by the entry's clock delta. The wall clock is set to the entry's time if that is later.
+//  2. Holds, unpaid orders (holdtable.go) and sessions (session.go) expire, ordered by deadline and then by id.
+//  3. Queues open and freeze, and sales open, if their time has come (queue.go).
+//  4. Free units are offered to the waitlist (waitlist.go). Delayed effects become due (outbox.go).
+//  5. Outcomes of commands whose ids are no longer valid are dropped (package dedup).
+//  6. Each command is decided and applied (commands.go). Units that it frees are offered to the waitlist before the next
+//     command runs.
+//  7. A few records of buyers, payments and effects are checked, and dropped if they are no longer needed.
+//  8. Each changed queue is published to watchers once.
+//
+// A command gets an Outcome. The deduplication table keeps it while the command's id is valid: a retry gets the same
+// outcome and changes nothing. The other fields of the result (deadline, seats, remaining limit, alternatives) describe
+// the current state. Only the replica that answers a client fills them in.
+//
+// The method of every command has four parts: look up the records, refuse in the order of holdfast.Outcomes, compute,
+// and apply all changes. It never returns between two changes.
+//
+// # Two clocks
+//
+// The hold clock is the sum of the clock deltas that leaders put into entries. It stops while there is no leader, so no
+// hold expires because of an outage. Deadlines, cool-downs and the validity of command ids are times on the hold clock.
+//
+// The wall clock is the latest leader time in an entry. It dates orders, opens and freezes queues, limits the time for
+// a capture, and says when old records may be dropped.
+//
+// # States of a unit
+//
+// A unit is a numbered seat, or one place of a general-admission section. Types call it Seat.
+//
+//	free    → held      Hold, Swap, or an offer to the waitlist
+//	held    → free      Release, Swap, or the hold expires
+//	held    → paying    BeginPayment
+//	held    → sold      Sell, if the order is free or invoiced
+//	paying  → sold      Sell, or the provider reports that the money was captured
+//	paying  → free      the hold expires after the grace period, or the provider reports a failure
+//	sold    → free      Refund with return of the seats, or an order stays unpaid
+//	free    → sold      a payment that succeeds after its hold has ended still buys the seats, if they are free
+//	free    → blocked   Block
+//	blocked → free      Unblock
+//
+// A hold is open, then paying. It is closing during the grace period after the pay deadline. With a payment
+// method that captures automatically, the buyer may have paid in the last moment: then the hold is cancelling until the
+// provider confirms that the payment is cancelled. Its units are paying in all three states.
+// A sold hold is the order: it keeps its record, id and units.
+//
+// A buyer has at most one hold that is not sold, unless the event allows more.
+//
+// # Phases
+//
+// A sale can have phases, which follow the wall clock: phases.go. A phase decides who may buy, which allocations are on
+// sale, and the limits. Package accesscode counts the uses of access codes. The inventory merges all allocations that
+// are on sale into the public one, so the rest of the package need not know about phases.
+//
+// # The queue
+//
+// An event can have a waiting room, called a queue in the code. If it does, Hold requires a session. Visitors who only
+// wait need no record. The shard stores one small header for each batch of visitors who joined (draw.Header). A
+// visitor's position follows from the seed of the draw and the visitor's queue key (holdfast.QueueKey), which the
+// visitor presents when called. Read queue.go, session.go, advancequeue.go and waitlist.go in this order; package draw
+// defines the hashes.
+//
+// # Money
+//
+// An event with Checkout rules has a record with a ledger for each payment attempt. Work at the payment provider (sync,
+// capture, void, refund), receipts and notifications are effects in the outbox. An effect is stored by the same entry
+// as its cause; workers execute it and report the result by a command. See docs/payments.md, then payment.go,
+// checkout.go, outbox.go, settlement.go and order.go in this order.
+//
+// # State and indexes
+//
+// The struct state (state.go) has everything that a snapshot stores. Its records are in containers that can be frozen
+// within microseconds (package container), so snapshots and long reads do not block Apply. Records refer to each other
+// by slot: the number of a record in its container. Slot 0 means none. All other fields of Machine are computed from
+// the state: indexes, deadlines, counters. Machine.Check computes them again and compares.
+//
+// # Impossible states
+//
+// A client's mistake gets a refusal, and the leader refuses malformed commands before they enter the log. Anything else
+// that is impossible is a bug or broken hardware: Apply panics with an *invariant.Error before replicas can diverge.
+// The owner must then stop this shard on this node; the other shards continue.
+//
+// # Where to start
+//
+// state.go and commands.go, then hold.go. Package seating picks the seats. The transcripts in testdata show each rule
+// as a readable dialogue. Uses between files run one way: see decision 61.
+//
+// Code behind faultinject.Active is a deliberate bug. A special build enables it, to see whether the tests find it.
+// Normal builds do not contain it.
 package fsm
 
 import (
@@ -6,9 +103,6 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/container"
-	"github.com/holdfast-db/holdfast/fsm/dedup"
-	"github.com/holdfast-db/holdfast/fsm/faultinject"
-	"github.com/holdfast-db/holdfast/fsm/invariant"
 	"github.com/holdfast-db/holdfast/fsm/seating"
 )
 
@@ -90,146 +184,6 @@ type Change struct {
 // NoSeat is the Seat of a Change that concerns the whole event: its sale state, description or queue.
 const NoSeat holdfast.SeatIndex = 0xFFFF_FFFF
 
-// New returns an empty machine, which expects the first entry of the shard's log.
-func New(cfg Config) *Machine {
-	outcomesMax := cfg.OutcomesMax
-	if outcomesMax == 0 {
-		outcomesMax = OutcomesMaxDefault
-	}
-	return &Machine{
-		shard:      cfg.Shard,
-		state:      state{outcomes: dedup.NewTable(outcomesMax), requests: dedup.NewRequests(), endedHolds: dedup.NewEndedHolds()},
-		eventIndex: map[holdfast.EventID]uint16{},
-	}
-}
-
-// rebuildIndexes computes all fields that a snapshot does not store, after a restore or the move of an event.
-func (m *Machine) rebuildIndexes(seed uint64) {
-	m.seed, m.rules = seed, m.state.rules
-	m.eventIndex = make(map[holdfast.EventID]uint16, len(m.state.events))
-	for place, e := range m.state.events {
-		e.index, e.holds, e.orders = uint16(place), 0, 0
-		e.dueEffects, m.announcing = 0, m.announcing || e.announcement.running()
-		e.phase = e.spec.PhaseAt(m.state.wallMs)
-		e.setRules()
-		if soldAs := e.spec.AllocationsAt(m.state.wallMs); soldAs != nil {
-			e.units.SetSpec(e.spec, soldAs)
-		} else {
-			e.units.Recompute()
-		}
-		m.eventIndex[e.id] = e.index
-	}
-	m.byBuyer = container.NewIndex(m.state.buyers.Len(), nil)
-	for slot, b := range m.state.buyers.All() {
-		m.byBuyer.Add(m.hashBuyer(b.Event, b.ID), slot)
-		m.coolDownsUntil = max(m.coolDownsUntil, b.CoolDownUntil)
-	}
-	m.orderCounts = nil
-	m.rebuildQueueIndexes()
-	m.byPayment = container.NewIndex(m.state.orders.Len(), nil)
-	for slot, o := range m.state.orders.All() {
-		if o.Kind == command.SoldByPayment {
-			m.byPayment.Add(container.Hash(m.seed, o.ref()), slot)
-		}
-	}
-	m.byHold = container.NewIndex(m.state.holds.Len(), nil)
-	m.deadlines = container.NewWheel(m.state.clock)
-	for slot, h := range m.state.holds.All() {
-		m.byHold.Add(container.HashID(m.seed, h.ID), slot)
-		if h.State == holdfast.HoldSold {
-			m.state.events[h.Event].orders++
-			m.orderCounts.count(h.Buyer)
-		} else {
-			m.state.events[h.Event].holds++
-		}
-		if h.Deadline != 0 {
-			m.deadlines.Add(slot, h.Deadline)
-		}
-	}
-	m.rebuildPaymentIndexes()
-	m.state.codes.Rebuild()
-	for id := range m.state.codes.Holds() {
-		if slot := m.findHold(id); slot != 0 {
-			m.state.holds.Edit(slot).UsesCode = true
-		}
-	}
-}
-
-// Apply applies the log entry at index. It writes the results to out if out.Answer is set. It panics with an
-// *invariant.Error if the entry is damaged or was meant for another machine; the machine must not be used afterwards.
-func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
-	e, err := command.OpenEntry(entry)
-	if err != nil {
-		invariant.Fail("entry %d: %v", index, err)
-	}
-	if index <= m.state.index {
-		invariant.Fail("entry %d came after entry %d", index, m.state.index)
-	}
-
-	if m.state.index == 0 {
-		m.seed = container.SeedFrom(entry)
-		m.state.outcomes.SetSeed(m.seed)
-		m.state.requests.SetSeed(m.seed)
-		m.state.endedHolds.SetSeed(m.seed)
-		m.state.codes.SetSeed(m.seed)
-	}
-	m.output = applyOutput{changes: m.output.changes[:0], wantResults: out.Answer, result: m.output.result}
-	out.Reset()
-	m.state.index, m.rules = index, max(e.Rules, m.state.rules) // a new leader may not know of an upgrade yet
-	m.picker.IgnoreRemoved = m.rules >= 3
-	if m.rules >= firstStoredRules {
-		m.state.rules = m.rules
-	}
-	m.state.clock += holdfast.Clock(min(e.ClockDeltaMicros, command.ClockDeltaMax))
-	m.state.wallMs = max(m.state.wallMs, e.WallMs)
-	m.expireHolds()
-	m.expireSessions()
-	m.applyDueSchedules()
-	m.offerWaitlist()
-	m.activateDelayedEffects()
-	m.state.outcomes.Expire(m.state.clock)
-	m.state.requests.Expire(m.state.clock)
-
-	m.applyCommands(e, out)
-	m.continueAnnouncements()
-	m.sweepBuyers(e.Count)
-	m.publishQueueChanges()
-	m.sweepPayments(e.Count)
-	m.sweepEffects(e.Count)
-}
-
-// applyCommands applies the commands of an entry in order. It prefetches for several commands at a time: see
-// the comment on prefetching below.
-func (m *Machine) applyCommands(e command.Entry, out *command.Output) {
-	var cmds [prefetchCommands][]byte
-	m.author = ""
-	rest := e.Commands
-	for slot := 0; slot < e.Count; {
-		n := min(len(cmds), e.Count-slot)
-		for i := range n {
-			var err error
-			if cmds[i], rest, err = command.Split(rest); err != nil {
-				invariant.Fail("entry %d, command %d: %v", m.state.index, slot+i, err)
-			}
-		}
-		m.prefetch(cmds[:n])
-		for i, cmd := range cmds[:n] {
-			for len(e.Authors) > 0 && int(e.Authors[0].Slot) <= slot+i {
-				m.author, e.Authors = e.Authors[0].Author, e.Authors[1:]
-			}
-			m.applyCommand(cmd)
-			if out.Answer {
-				out.Add(&m.output.result)
-			}
-			if len(m.offersDue) > 0 {
-				m.offerWaitlist()
-			}
-		}
-		slot += n
-	}
-	invariant.Require(len(rest) == 0, "an entry has more commands than its header says")
-}
-
 // Rules returns the version of the rules that decided the last entry. After a restore it is 0 for versions below 3.
 func (m *Machine) Rules() uint8 { return m.rules }
 
@@ -240,89 +194,32 @@ func (m *Machine) ExpiredHolds() uint64 { return m.expiredHolds }
 // fromMs converts milliseconds to the unit of the hold clock.
 func fromMs(ms uint32) holdfast.Clock { return holdfast.Clock(ms) * 1000 }
 
-// applyCommand applies one command, or answers a retry with its first outcome.
-func (m *Machine) applyCommand(cmd []byte) {
-	r := &m.output.result
-	r.Reset()
-	keyed := command.HasKey(cmd)
-	if keyed && m.answerRepeatedRequest(cmd) || len(m.state.moves) > 0 && m.refuseMoved(cmd) {
-		return
-	}
+// orderCounts has the number of orders of each buyer, indexed by the buyer's slot. Refunded and cancelled orders count,
+// too. A buyer with orders is never deleted. The counts are computed from the orders. They are not in buyerRecord,
+// because that fills a cache line.
+type orderCounts []uint32
 
-	id, fingerprint := command.IDOf(cmd), command.Fingerprint(cmd)
-	before, found, same := m.state.outcomes.Find(id, fingerprint)
-	switch validUntil := id.ValidUntil(); {
-	case validUntil < m.state.clock:
-		r.Outcome = holdfast.CommandExpired
-	case validUntil > m.state.clock.Add(holdfast.ValidityMax):
-		r.Outcome = holdfast.CommandIDInFuture
-	case found && !same && !faultinject.Active(faultinject.ReusedID):
-		r.Outcome = holdfast.CommandReused
-	case found:
-		r.Repeated = true
-		r.Outcome = m.execute(cmd, before)
-	case m.state.outcomes.Full() || keyed && m.state.requests.Full(command.KeyOf(cmd).Buyer()):
-		r.Outcome = holdfast.DedupTableFull
-	default:
-		if m.author != "" && command.Audited(cmd) {
-			r.Outcome = m.executeAudited(cmd)
-		} else {
-			r.Outcome = m.execute(cmd, undecided)
-		}
-		if faultinject.Active(faultinject.ForgottenOutcome) && r.Outcome != holdfast.OK {
-			return
-		}
-		if keyed && !m.rememberRequest(cmd, r.Outcome) {
-			r.Reset()
-			r.Outcome = holdfast.DedupTableFull
-			return
-		}
-		m.state.outcomes.Add(id, fingerprint, r.Outcome)
+func (c orderCounts) get(buyer uint32) uint32 {
+	if int(buyer) >= len(c) {
+		return 0
 	}
+	return c[buyer]
 }
 
-// Requests with an idempotency key. The ids of commands are valid for a minute, but buyers' requests can be repeated
-// hours later, by other frontends, and each repetition is a new command. So the shard also remembers the first outcome
-// by the request's key.
-
-// answerRepeatedRequest answers a command whose request was decided before, and reports whether it was. The id of the
-// command does not matter: it may be expired.
-func (m *Machine) answerRepeatedRequest(cmd []byte) bool {
-	first := m.state.requests.Find(command.KeyOf(cmd), command.EventOf(cmd))
-	if first == nil || faultinject.Active(faultinject.ForgottenKey) && !sameFaultInterval(command.IDOf(cmd), first.Command) {
-		return false
+func (c *orderCounts) count(buyer uint32) {
+	if n := int(buyer) + 1 - len(*c); n > 0 {
+		*c = append(*c, make(orderCounts, n)...)
 	}
-	r := &m.output.result
-	if first.Fingerprint != command.FingerprintWithoutID(cmd) {
-		r.Outcome = holdfast.CommandReused
-		return true
-	}
-	// The hold has the id of the first command, so the result is computed for that id.
-	m.repeated = append(m.repeated[:0], cmd...)
-	command.SetID(m.repeated, first.Command)
-	r.Repeated = true
-	r.Outcome = m.execute(m.repeated, first.Outcome)
-	return true
+	(*c)[buyer]++
 }
 
-// rememberRequest stores the outcome of a new request. It returns false if there is no room for another refusal. The
-// caller then reports that the request was not decided. This is safe, because a refused request has changed nothing.
-func (m *Machine) rememberRequest(cmd []byte, o holdfast.Outcome) bool {
-	if o != holdfast.OK && m.state.requests.FullForRefusals() {
-		return false
-	}
-	m.state.requests.Add(dedup.Request{Key: command.KeyOf(cmd), Event: command.EventOf(cmd), Command: command.IDOf(cmd),
-		Fingerprint: command.FingerprintWithoutID(cmd), Outcome: o}, m.state.clock)
-	return true
+// unmetSelection is a selection for which there are not enough units. So a larger one with the same section and tier
+// fails, too.
+type unmetSelection struct {
+	section holdfast.SectionIndex
+	tier    holdfast.TierIndex
+	count   uint8
 }
-
-// A command reads about six tables at places that depend on its ids. With a million holds almost every read waits about
-// 100 ns for main memory, and each one depends on the one before. But commands are independent of each other. So the
-// first reads of many commands are done together, in loops without other work, and the processor has several in flight
-// at once; then the reads that depend on them. Afterwards the data is in the cache when the commands run. This makes
-// holds and sales on large tables 25% faster, and costs almost nothing on small ones (BenchmarkApply).
-//
-// Prefetching has no effect on results: a wrong guess only costs one read.
 
 // prefetchCommands is the number of commands for which data is prefetched at a time. Their data, some 20 cache lines
 // each, fits into the L2 cache.
@@ -347,60 +244,132 @@ type unitRead struct {
 	unit  holdfast.SeatIndex
 }
 
-// prefetch reads the data that the commands will need first.
-func (m *Machine) prefetch(cmds [][]byte) {
-	a := &m.reads
-	a.indexReads, a.holds, a.slots, a.units = a.indexReads[:0], a.holds[:0], a.slots[:0], a.units[:0]
-	for _, cmd := range cmds {
-		m.planReads(cmd)
-	}
+// Each log entry sweeps a few buyer records and deletes those that are no longer needed. It checks one record per
+// command, to keep up with new buyers, plus a fixed number, to make progress when traffic is low.
+const (
+	sweepPerEntry   = 16
+	sweepPerCommand = 1
+)
 
-	for _, c := range a.indexReads {
-		a.checksum += c.index.Prefetch(c.hash)
+// StateView is a frozen view of a machine's state. It is created in microseconds, because it shares the machine's
+// memory: the machine copies a page of memory before it first writes to it. One goroutine at a time may read the view,
+// without a lock, until Release.
+//
+// An unreleased view costs memory for every page that the machine changes.
+type StateView struct {
+	shard holdfast.ShardID
+	state state
+	lease *container.Lease
+}
+
+// StateView freezes the current state.
+func (m *Machine) StateView() *StateView {
+	l := &container.Lease{}
+	return &StateView{shard: m.shard, state: m.state.freeze(l), lease: l}
+}
+
+// Release ends the use of the view. It may be called more than once and from any goroutine.
+func (c *StateView) Release() { c.lease.Release() }
+
+// Index returns the log index of the view.
+func (c *StateView) Index() uint64 { return c.state.index }
+
+// Clock returns the hold clock of the view.
+func (c *StateView) Clock() holdfast.Clock { return c.state.clock }
+
+// Lookups and notifications that most commands use.
+
+// event returns the event with this id; nil if the shard does not have it.
+func (m *Machine) event(id holdfast.EventID) *event {
+	if place, ok := m.eventIndex[id]; ok {
+		return m.state.events[place]
 	}
-	for _, hash := range a.holds {
-		if slot := m.byHold.Find(hash, func(uint32) bool { return true }); slot != 0 {
-			a.slots = append(a.slots, slot)
-		}
+	return nil
+}
+
+// findHold returns the slot of a hold or order; 0 if there is none.
+func (m *Machine) findHold(id holdfast.HoldID) uint32 {
+	return m.byHold.Find(container.HashID(m.seed, id), func(slot uint32) bool { return m.state.holds.At(slot).ID == id })
+}
+
+// findEventHold finds the hold that a command names. slot is 0 unless the outcome is OK.
+func (m *Machine) findEventHold(e *event, id holdfast.HoldID) (slot uint32, o holdfast.Outcome) {
+	slot = m.findHold(id)
+	if slot != 0 && m.state.holds.At(slot).Event == e.index {
+		return slot, holdfast.OK
 	}
-	for _, slot := range a.slots {
-		a.checksum += uint64(m.state.holds.At(slot).First)
+	if how, ok := m.state.endedHolds.Find(id); slot == 0 && ok {
+		return 0, how
 	}
-	for _, slot := range a.slots {
-		h := m.state.holds.At(slot)
-		if h.First == NoSeat { // an order whose units were all put back on sale
-			continue
-		}
-		a.checksum += m.state.events[h.Event].units.Prefetch(h.First)
-		a.checksum += uint64(m.state.buyers.At(h.Buyer).Units)
-		if h.State == holdfast.HoldPaying {
-			a.checksum += uint64(m.orderCounts.get(h.Buyer))
-		}
-	}
-	for _, u := range a.units {
-		a.checksum += u.event.units.Prefetch(u.unit)
+	return 0, holdfast.HoldUnknown
+}
+
+// fillEvent adds the event's id, shard and version to the result.
+func (m *Machine) fillEvent(id holdfast.EventID) {
+	if e := m.event(id); e != nil {
+		r := &m.output.result
+		r.Event, r.Shard, r.Version = e.id, m.shard, e.version
 	}
 }
 
-// planReads adds the reads for one command to the list.
-func (m *Machine) planReads(cmd []byte) {
-	a, id, hold := &m.reads, command.IDOf(cmd), command.HoldOf(cmd)
-	if index := m.state.outcomes.IndexFor(id); index != nil {
-		a.indexReads = append(a.indexReads, indexRead{index, container.HashID(m.seed, id)})
+// money returns an amount in the event's currency.
+func (e *event) money(amountMinor int64) holdfast.Money {
+	return holdfast.Money{AmountMinor: amountMinor, Currency: e.spec.Currency}
+}
+
+// tickets returns the number of units in the hold, excluding extras. Only these count towards limits.
+func (e *event) tickets(h *holdRecord) uint32 { return e.units.TicketsFrom(h.First, h.Count) }
+
+// isAccessible reports whether an allocation is the one for wheelchair spaces and companion seats.
+func (e *event) isAccessible(allocation holdfast.AllocationIndex) bool {
+	return allocation != holdfast.Public && allocation == e.spec.Accessible.Allocation
+}
+
+// phaseOpen reports whether a phase is open at wallMs. It is always true for an event without phases.
+func (e *event) phaseOpen(wallMs int64) bool {
+	return len(e.spec.Phases) == 0 || e.phase < len(e.spec.Phases) && e.spec.Phases[e.phase].Opens.UnixMs <= wallMs
+}
+
+// currentPhase returns the event's phase; nil if it has none, or the last one has ended.
+func (e *event) currentPhase() *command.Phase {
+	if e.phase >= len(e.spec.Phases) {
+		return nil
 	}
-	hash := container.HashID(m.seed, hold)
-	a.indexReads = append(a.indexReads, indexRead{&m.byHold, hash})
-	if command.KindOf(cmd) != command.KindHold {
-		a.holds = append(a.holds, hash)
+	return &e.spec.Phases[e.phase]
+}
+
+// saleRefusal returns the reason why nothing can be held while the sale is not open.
+func (e *event) saleRefusal() holdfast.Outcome {
+	switch {
+	case e.sale == holdfast.SalePaused:
+		return holdfast.EventPaused
+	case e.sale == holdfast.SaleDraft && (len(e.spec.Phases) == 0 || e.currentPhase() != nil):
+		return holdfast.EventNotOpen
+	}
+	return holdfast.EventClosed
+}
+
+// publishEventChange tells watchers about a change of the event itself.
+func (m *Machine) publishEventChange(e *event) {
+	e.revision++
+	m.output.changes = append(m.output.changes, Change{Event: e.id, Revision: e.revision, Seat: NoSeat, Sale: e.sale})
+}
+
+// markQueueChanged marks the queue as changed. Watchers are told once, at the end of the log entry.
+func (m *Machine) markQueueChanged(e *event) {
+	if e.queue != nil && !e.queue.changed {
+		e.queue.changed = true
+		m.changedQueues = append(m.changedQueues, e)
+	}
+}
+
+// markOffersDue marks an event for new offers, because units may be free.
+func (m *Machine) markOffersDue(e *event) {
+	if len(e.waitlist) == 0 || e.offersDue {
 		return
 	}
-	if e := m.event(command.EventOf(cmd)); e != nil {
-		buyer, unit, named := command.HolderOf(cmd)
-		a.indexReads = append(a.indexReads, indexRead{&m.byBuyer, m.hashBuyer(e.index, buyer)})
-		if named && int(unit) < e.units.Len() {
-			a.units = append(a.units, unitRead{e, unit})
-		}
-	}
+	e.offersDue = true
+	m.offersDue = append(m.offersDue, e)
 }
 
 // Injected faults that need more than one line. Only a build with the tag faultinject calls these functions: see

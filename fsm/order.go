@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"math"
 	"math/bits"
 	"strings"
 
@@ -274,15 +275,6 @@ func (m *Machine) enqueueRefund(payment uint32) {
 // Refunds that failed. The buyer still has to get the money: by another refund at the provider (RetryEffect), or by other
 // means, such as a bank transfer (MarkRefunded).
 
-// manualRefund is money that the organizer returned by other means. These records are never changed or deleted.
-type manualRefund struct {
-	Payment     uint32 // slot in payments
-	AtMs        int64  // wall clock
-	AmountMinor int64
-	Author      string // who recorded it: see command.Authored
-	Reference   string
-}
-
 // reportRefunds reconciles the ledger with the provider's refund total. A completed refund that later failed becomes a
 // dead-lettered refund. A refund made directly at the provider reduces the order's value, but its tickets stay valid.
 func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
@@ -318,6 +310,28 @@ func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 	return holdfast.OK
 }
 
+// deductFromPayment subtracts money that the buyer got back without the shard initiating it: from the order's value,
+// then from kept fees, then from refunds that are not requested yet. The rest is overdrawn.
+func (m *Machine) deductFromPayment(payment uint32, amount int64) {
+	p := m.state.payments.Edit(payment)
+	take := func(from *int64, most int64) {
+		n := min(amount, most)
+		*from, amount = *from-n, amount-n
+	}
+	if p.Order != 0 {
+		totals := m.editTotals(p.Order)
+		take(&totals.Remaining, totals.Remaining)
+		totals.Fee = min(totals.Fee, totals.Remaining)
+	}
+	take(&p.Kept, p.Kept)
+	onItsWay := p.EarlierRefunds
+	if p.Effect != 0 {
+		onItsWay += m.state.effects.At(p.Effect).Amount
+	}
+	take(&p.Owed, p.Owed-onItsWay)
+	p.Overdrawn += amount
+}
+
 // reopenRefund handles a refund that was reported as completed and later failed.
 func (m *Machine) reopenRefund(payment uint32, amount int64, code string) {
 	p := m.state.payments.Edit(payment)
@@ -344,29 +358,6 @@ func (m *Machine) addFailedRefund(payment uint32, amount int64, code string) {
 	}
 }
 
-// markRefunded completes a failed refund whose money the organizer returned by other means.
-func (m *Machine) markRefunded(c *command.MarkRefunded) holdfast.Outcome {
-	e := m.event(c.Event)
-	if e == nil {
-		return holdfast.EventUnknown
-	}
-	slot := m.findEffect(c.Effect)
-	if slot == 0 || m.state.effects.At(slot).Event != e.index || m.state.effects.At(slot).Kind != holdfast.EffectRefund {
-		return holdfast.EffectUnknown
-	}
-	x := *m.state.effects.At(slot)
-	if m.state.payments.At(x.Payment).Dispute == holdfast.DisputeOpened {
-		return holdfast.OrderDisputed
-	}
-	if x.State != holdfast.EffectDeadLettered {
-		return holdfast.RefundPending
-	}
-
-	m.addManualRefund(x.Payment, x.Amount, c.Reference)
-	m.completeEffect(slot)
-	return holdfast.OK
-}
-
 func (m *Machine) addManualRefund(payment uint32, amount int64, reference string) {
 	m.state.manualRefunds = append(m.state.manualRefunds, manualRefund{Payment: payment, AtMs: m.state.wallMs,
 		AmountMinor: amount, Author: m.author, Reference: strings.Clone(reference)})
@@ -387,44 +378,6 @@ func (m *Machine) refundByHand(order uint32, amount int64, reference string) {
 	m.notify(order, holdfast.NotificationRefunded)
 }
 
-func (m *Machine) fillMarkRefundedResult(c *command.MarkRefunded, _ holdfast.Outcome) {
-	m.output.result.Effect = c.Effect
-}
-
-// The amounts of an order are in its orderTotals. Most orders need no such record: see defaultTotals. Whether a record
-// exists has no effect on snapshots and results.
-
-// defaultTotals returns the totals of an order without fees, contact address and refunds. They follow from the hold's
-// amount, so no record is needed. The amount changes only when units are returned, and then editTotals has created a
-// record before.
-func defaultTotals(amount int64) orderTotals {
-	return orderTotals{Quote: command.Quote{SeatsMinor: amount, TotalMinor: amount}, Remaining: amount}
-}
-
-// totalsOf returns an order's totals.
-func (s *state) totalsOf(o *orderRecord) orderTotals {
-	if o.Totals != 0 {
-		return *s.totals.At(o.Totals)
-	}
-	return defaultTotals(s.holds.At(o.Hold).Amount)
-}
-
-// setTotals stores the totals of a new order if they differ from the default. amount is the price of the hold.
-func (s *state) setTotals(o *orderRecord, b *orderTotals, amount int64) {
-	if *b != defaultTotals(amount) {
-		o.Totals = s.totals.Add(*b)
-	}
-}
-
-// editTotals returns an order's totals for reading and writing, valid until the next order is created.
-func (m *Machine) editTotals(order uint32) *orderTotals {
-	if o := m.state.orders.At(order); o.Totals == 0 {
-		totals := m.state.totals.Add(m.state.totalsOf(o))
-		m.state.orders.Edit(order).Totals = totals
-	}
-	return m.state.totals.Edit(m.state.orders.At(order).Totals)
-}
-
 // unrefundedUnits returns the number of units that are not refunded.
 func (m *Machine) unrefundedUnits(o *orderRecord) int {
 	n := int(m.state.holds.At(o.Hold).Count)
@@ -432,4 +385,41 @@ func (m *Machine) unrefundedUnits(o *orderRecord) int {
 		n -= bits.OnesCount64(m.state.totals.At(o.Totals).RefundedUnits)
 	}
 	return n
+}
+
+// mailOrder sends the buyer a message about the order as it is now.
+func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
+	e, slot, found := m.findOrder(c.Event, c.Order)
+	if found != holdfast.OK {
+		return found
+	}
+	order := m.state.holds.At(slot).Order
+	o := m.state.orders.At(order)
+	if !m.hasAddress(e, o) && (!e.checkout.Enabled() || c.Contact == holdfast.ContactID{}) {
+		return holdfast.OrderWithoutMail
+	}
+
+	if c.Contact != (holdfast.ContactID{}) {
+		corrected := m.rules >= 3 && m.hasAddress(e, o) && m.state.totalsOf(o).Contact != c.Contact
+		totals := m.editTotals(order)
+		totals.Contact = c.Contact
+		if corrected && totals.Serial < math.MaxUint16 {
+			totals.Serial++
+		}
+	}
+	reason := mailReasons[o.State]
+	switch {
+	case e.spec.Stage == command.StageCancelled:
+		reason = holdfast.NotificationEventCancelled
+	case o.Payment != 0 && m.state.payments.At(o.Payment).Dispute == holdfast.DisputeOpened:
+		reason = holdfast.NotificationDisputed
+	}
+	m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Order: order, Event: e.index, Reason: reason, State: holdfast.EffectPending})
+	return holdfast.OK
+}
+
+// mailReasons maps each order state to the email that is sent for it.
+var mailReasons = map[holdfast.OrderState]holdfast.NotificationReason{
+	holdfast.OrderCapturing: holdfast.NotificationPaid, holdfast.OrderPaid: holdfast.NotificationPaid, holdfast.OrderUnpaid: holdfast.NotificationUnpaid,
+	holdfast.OrderRefunded: holdfast.NotificationRefunded, holdfast.OrderCancelled: holdfast.NotificationCancelled,
 }

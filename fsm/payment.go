@@ -14,53 +14,6 @@ import (
 // The table of payments: one record for each payment attempt of an event with Checkout rules, and for each unmatched
 // payment that was reported. docs/payments.md describes the transitions.
 
-// paymentRecord is one payment attempt with its ledger. The record of an order's payment is never deleted; others are
-// deleted some time after they ended: see retentionMs.
-type paymentRecord struct {
-	Hold    holdfast.HoldID
-	Buyer   holdfast.BuyerID
-	Promo   holdfast.PromoCode // the promotion code; counts as used while CountsPromo is set
-	Contact holdfast.ContactID
-
-	Quote command.Quote // fixed at the start; an unmatched payment has only the total
-
-	// The ledger, in minor units: see ledgerBalanced.
-	Captured    int64
-	Kept        int64 // fees retained on refunds
-	Owed        int64 // refunds that are not completed
-	Refunded    int64
-	ChargedBack int64
-	Overdrawn   int64 // loss: chargebacks in excess of the payment's remaining value
-
-	// EarlierRefunds is the part of Owed that belongs to refunds requested before the current one (Effect). They are
-	// still pending at the bank, or have failed: see enqueueRefund. Derived from the effects; not stored in snapshots.
-	EarlierRefunds int64
-
-	FailedRefunds    int64 // part of Owed in dead-lettered refunds. Computed; not in snapshots.
-	ManuallyRefunded int64 // part of Refunded that the organizer returned by other means. Computed; not in snapshots.
-
-	BegunMs int64 // wall clock at the start of the payment
-	EndedMs int64 // wall-clock time at which the payment ended, or 0
-
-	Order        uint32 // slot in orders; 0: the payment has no order
-	Effect       uint32 // slot in effects of the outstanding effect; 0: none, except for EarlierRefunds
-	Seats        uint32 // slot of the first chunk with the units; only if the method captures at once
-	Attempt      holdfast.Attempt
-	RestoreEpoch holdfast.RestoreEpoch // epoch in which the payment began
-
-	Event       uint16 // index in state.events
-	Prices      uint16 // index in the event's price lists
-	SeatCount   uint8  // number of units
-	State       holdfast.PaymentState
-	Capture     holdfast.CaptureMethod
-	Dispute     holdfast.DisputeState // 0: none
-	Unmatched   bool                  // not started by this shard; known only by its reference
-	CountsPromo bool                  // the payment counts as one use of Promo
-	RefBytes    uint8
-	_           [5]uint8
-	Ref         [holdfast.PaymentRefBytesMax]byte
-}
-
 // ref returns the provider's reference; empty while it is unknown.
 func (p *paymentRecord) ref() []byte { return p.Ref[:p.RefBytes] }
 
@@ -253,15 +206,6 @@ func (m *Machine) isCurrentAttempt(p *paymentRecord) bool {
 	return h.Attempt == p.Attempt && !p.Unmatched && (h.State != holdfast.HoldSold || m.state.orders.At(h.Order).State == holdfast.OrderUnpaid)
 }
 
-// chunkRecord is a link of a chain that stores data of variable length: the units of a payment, or personal data.
-
-type chunkRecord struct {
-	Next  uint32 // slot of the next chunk; 0: none
-	Bytes [chunkBytes]byte
-}
-
-const chunkBytes = 124
-
 // putChunks stores bytes and returns the slot of the first chunk; 0 for no bytes.
 func (s *state) putChunks(b []byte) (first uint32) {
 	if len(b) == 0 {
@@ -333,4 +277,150 @@ func (m *Machine) setRestoreEpoch(c *command.SetRestoreEpoch) holdfast.Outcome {
 		m.deadLetter(slot)
 	}
 	return holdfast.OK
+}
+
+// abandonAttempt ends the hold's current attempt, because the hold ends unsold or another attempt begins. If the
+// payment could still buy the seats, the same log entry puts its void into the outbox.
+func (m *Machine) abandonAttempt(h *holdRecord) {
+	slot := m.currentPayment(h)
+	if slot == 0 {
+		return
+	}
+	switch p := m.state.payments.At(slot); {
+	case p.isOpen():
+		m.voidAttempt(slot)
+	case p.Order == 0:
+		m.removePromoUse(slot)
+	}
+}
+
+// sweepEffects deletes dead-lettered receipts and notifications after retentionMs. Effects that move money are never
+// deleted.
+func (m *Machine) sweepEffects(commands int) {
+	effects := &m.state.effects
+	for range min(sweepPerEntry+sweepPerCommand*commands, effects.Slots()) {
+		if m.state.sweepEffect++; int(m.state.sweepEffect) > effects.Slots() {
+			m.state.sweepEffect = 1
+		}
+		if slot := m.state.sweepEffect; effects.Has(slot) {
+			if x := effects.At(slot); x.Payment == 0 && x.State == holdfast.EffectDeadLettered && x.LatestMs+retentionMs <= m.state.wallMs {
+				m.dropEffect(slot)
+			}
+		}
+	}
+}
+
+// The amounts of an order are in its orderTotals. Most orders need no such record: see defaultTotals. Whether a record
+// exists has no effect on snapshots and results.
+
+// defaultTotals returns the totals of an order without fees, contact address and refunds. They follow from the hold's
+// amount, so no record is needed. The amount changes only when units are returned, and then editTotals has created a
+// record before.
+func defaultTotals(amount int64) orderTotals {
+	return orderTotals{Quote: command.Quote{SeatsMinor: amount, TotalMinor: amount}, Remaining: amount}
+}
+
+// totalsOf returns an order's totals.
+func (s *state) totalsOf(o *orderRecord) orderTotals {
+	if o.Totals != 0 {
+		return *s.totals.At(o.Totals)
+	}
+	return defaultTotals(s.holds.At(o.Hold).Amount)
+}
+
+// setTotals stores the totals of a new order if they differ from the default. amount is the price of the hold.
+func (s *state) setTotals(o *orderRecord, b *orderTotals, amount int64) {
+	if *b != defaultTotals(amount) {
+		o.Totals = s.totals.Add(*b)
+	}
+}
+
+// editTotals returns an order's totals for reading and writing, valid until the next order is created.
+func (m *Machine) editTotals(order uint32) *orderTotals {
+	if o := m.state.orders.At(order); o.Totals == 0 {
+		totals := m.state.totals.Add(m.state.totalsOf(o))
+		m.state.orders.Edit(order).Totals = totals
+	}
+	return m.state.totals.Edit(m.state.orders.At(order).Totals)
+}
+
+// amountOf returns the price of a hold or order. payment is the slot of the hold's current payment.
+func (s *state) amountOf(h *holdRecord, payment uint32) int64 {
+	switch {
+	case h.State == holdfast.HoldSold:
+		return s.totalsOf(s.orders.At(h.Order)).Quote.TotalMinor
+	case payment != 0:
+		return s.payments.At(payment).Quote.TotalMinor
+	}
+	return h.Amount
+}
+
+// The use of a promotion code is counted in the same command that grants the discount, so that its limit is never
+// exceeded. A payment attempt counts one use. The use becomes free again if the attempt ends without an order; a refund
+// does not free it.
+
+func (m *Machine) findPromo(event uint16, code holdfast.PromoCode) uint32 {
+	return m.byPromo.Find(m.hashPromo(event, code), func(slot uint32) bool {
+		p := m.state.promos.At(slot)
+		return p.Code == code && p.Event == event
+	})
+}
+
+func (m *Machine) hashPromo(event uint16, code holdfast.PromoCode) uint64 {
+	return container.HashID(m.seed+uint64(event), code)
+}
+
+// promoUses returns the number of uses of a code.
+func (m *Machine) promoUses(event uint16, code holdfast.PromoCode) uint32 {
+	if slot := m.findPromo(event, code); slot != 0 {
+		return m.state.promos.At(slot).Uses
+	}
+	return 0
+}
+
+// canUsePromo reports whether a code may be used once more. mine means that the hold's current attempt already uses the
+// code; the new attempt then takes over that use.
+func (m *Machine) canUsePromo(e *event, p *command.Promo, mine bool) bool {
+	uses := m.promoUses(e.index, p.Code)
+	if mine {
+		uses--
+	}
+	return p.UsesMax == 0 || uses < p.UsesMax
+}
+
+// addPromoUse counts a use of the payment's code, if it has one.
+func (m *Machine) addPromoUse(payment uint32) {
+	p := m.state.payments.At(payment)
+	if p.CountsPromo || p.Promo == (holdfast.PromoCode{}) {
+		return
+	}
+	m.incrementPromo(p.Event, p.Promo)
+	m.state.payments.Edit(payment).CountsPromo = true
+}
+
+func (m *Machine) incrementPromo(event uint16, code holdfast.PromoCode) {
+	slot := m.findPromo(event, code)
+	if slot == 0 {
+		slot = m.state.promos.Add(promoRecord{Code: code, Event: event})
+		m.byPromo.Add(m.hashPromo(event, code), slot)
+	}
+	m.state.promos.Edit(slot).Uses++
+}
+
+// removePromoUse releases the payment's use of a promotion code, if any.
+func (m *Machine) removePromoUse(payment uint32) {
+	p := *m.state.payments.At(payment)
+	if !p.CountsPromo {
+		return
+	}
+	m.state.payments.Edit(payment).CountsPromo = false
+	m.decrementPromo(p.Event, p.Promo)
+}
+
+func (m *Machine) decrementPromo(event uint16, code holdfast.PromoCode) {
+	slot := m.findPromo(event, code)
+	if m.state.promos.Edit(slot).Uses--; m.state.promos.At(slot).Uses == 0 {
+		m.byPromo.Remove(m.hashPromo(event, code), slot)
+		m.state.promos.Remove(slot)
+	}
 }

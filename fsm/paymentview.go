@@ -288,44 +288,6 @@ func (s *state) eventLedger(event holdfast.EventID) (sum Ledger) {
 	return sum
 }
 
-// amountOf returns the price of a hold or order. payment is the slot of the hold's current payment.
-func (s *state) amountOf(h *holdRecord, payment uint32) int64 {
-	switch {
-	case h.State == holdfast.HoldSold:
-		return s.totalsOf(s.orders.At(h.Order)).Quote.TotalMinor
-	case payment != 0:
-		return s.payments.At(payment).Quote.TotalMinor
-	}
-	return h.Amount
-}
-
-// Sales adds up the holds, orders and payments of an event, which must exist. dayOf returns the date of a wall-clock
-// time.
-func (c *StateView) Sales(id holdfast.EventID, layout *command.Layout, dayOf func(ms int64) string) *sales.Tally {
-	s := &c.state
-	e := s.events[slices.IndexFunc(s.events, func(e *event) bool { return e.id == id })]
-	t := sales.NewTally(e.spec, layout, e.units.AppendStates(nil), s.wallMs)
-	t.DropOuts, t.QueueHistory = e.activity.DropOuts, e.activity.Samples()
-	for _, h := range s.holds.All() {
-		if h.Event == e.index && h.State != holdfast.HoldSold {
-			t.AddHold(e.unitsOf(h, nil), e.seatPrices(h))
-			if h.Attempt > 0 {
-				t.HoldsPaying++
-			}
-		}
-	}
-	for o := range c.Orders(id) {
-		t.AddOrder(&sales.Order{ID: o.ID, State: o.State, SoldAtMs: o.SoldAtMs, Seats: o.Seats, Prices: o.Prices,
-			Refunded: o.Refunded, LineItems: o.LineItems, RemainingMinor: o.Remaining}, dayOf(o.SoldAtMs))
-	}
-	l := s.eventLedger(id)
-	t.Balance = sales.Balance{KeptMinor: l.Kept, PendingMinor: l.Owed, ByHandMinor: l.ManuallyRefunded,
-		OutsideMinor: l.Outside, CapturingMinor: l.Capturing, OverdrawnMinor: l.Overdrawn,
-		ProviderMinor: l.Captured - (l.Refunded - l.ManuallyRefunded) - l.ChargedBack}
-	s.countProblems(e, &t.Problems)
-	return t
-}
-
 func (s *state) countProblems(e *event, n *sales.Problems) {
 	const recentMs, slowMs, triesStuck = 30 * 60_000, 2 * 60_000, 4
 	for slot, p := range s.payments.All() {

@@ -38,30 +38,6 @@ func (m *Machine) applyPhase(e *event) {
 	}
 }
 
-// phaseOpen reports whether a phase is open at wallMs. It is always true for an event without phases.
-func (e *event) phaseOpen(wallMs int64) bool {
-	return len(e.spec.Phases) == 0 || e.phase < len(e.spec.Phases) && e.spec.Phases[e.phase].Opens.UnixMs <= wallMs
-}
-
-// currentPhase returns the event's phase; nil if it has none, or the last one has ended.
-func (e *event) currentPhase() *command.Phase {
-	if e.phase >= len(e.spec.Phases) {
-		return nil
-	}
-	return &e.spec.Phases[e.phase]
-}
-
-// saleRefusal returns the reason why nothing can be held while the sale is not open.
-func (e *event) saleRefusal() holdfast.Outcome {
-	switch {
-	case e.sale == holdfast.SalePaused:
-		return holdfast.EventPaused
-	case e.sale == holdfast.SaleDraft && (len(e.spec.Phases) == 0 || e.currentPhase() != nil):
-		return holdfast.EventNotOpen
-	}
-	return holdfast.EventClosed
-}
-
 // endPhaseQueue deletes the queue of a phase that has ended, with its entries, sessions and waitlist, so that the next
 // phase can have another one. Holds stay until their deadline, and waitlist entries with an address keep their rank.
 func (m *Machine) endPhaseQueue(e *event) {
@@ -87,11 +63,6 @@ func (m *Machine) endPhaseQueue(e *event) {
 
 // An event is cancelled or postponed by a change of its description. The shard then goes through the orders by itself,
 // a few in each log entry, so the work does not depend on the process that requested it: see decision 43.
-
-// announcement is the range of order slots that a cancellation or postponement has yet to process.
-type announcement struct{ next, end uint32 }
-
-func (a announcement) running() bool { return a.next < a.end }
 
 const (
 	announceOrdersMax = 256    // orders changed per log entry
@@ -396,4 +367,44 @@ func (c *StateView) Codes(event holdfast.EventID) iter.Seq[CodeView] {
 // HoldsWithCode returns the holds and orders that use an access code, in any event.
 func (c *StateView) HoldsWithCode(code holdfast.AccessCode) map[holdfast.HoldID]bool {
 	return c.state.codes.HoldsWith(code)
+}
+
+// setSaleState changes the state of an event's sale.
+func (m *Machine) setSaleState(e *event, to holdfast.SaleState) {
+	if to == holdfast.SaleOpen {
+		e.publish()
+	}
+	e.sale = to
+	if to == holdfast.SaleClosed {
+		m.dropWaitlistEntries(e, true) // also deletes the entries' email addresses
+	}
+	if e.queue != nil && to == holdfast.SaleClosed {
+		e.queue.closedMs = m.state.wallMs
+	}
+	m.updateTurnClock(e)
+	m.markOffersDue(e)
+	m.publishEventChange(e)
+}
+
+// publish makes a draft visible to visitors. It is called when a command opens the draft's sale or queue.
+func (e *event) publish() {
+	if e.spec.Stage != command.StageDraft {
+		return
+	}
+	spec := *e.spec // copy, because views share the old spec
+	spec.Stage = command.StagePublished
+	e.spec = &spec
+	e.version++
+}
+
+// setRules computes the fields that depend on the description and the phase.
+func (e *event) setRules() {
+	var rules command.Rules
+	rules, e.queueSpec = e.spec.RulesIn(e.phase)
+	e.rules, e.checkout, e.needsSession = rules.WithDefaults(), e.spec.Checkout.WithDefaults(), e.queueSpec.Enabled
+	e.priceTypes = e.spec.PriceTypes()
+	e.audience = command.ForEveryone
+	if phase := e.currentPhase(); phase != nil {
+		e.audience = phase.Audience
+	}
 }

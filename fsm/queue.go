@@ -5,7 +5,6 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/container"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
 	"github.com/holdfast-db/holdfast/fsm/sales"
@@ -17,65 +16,6 @@ import (
 // Waiting visitors need no record. A JoinBatch command stores one draw.Header, whatever the number of its entries. An
 // entry's position follows from the draw's seed and the visitor's key; a visitor who is called proves the entry with a
 // Merkle path to the root in its header.
-
-// queueRecord is the queue of one event. It is created by OpenQueue, which commits to the draw's secret. Its slices are
-// replaced but never modified, so that views can share them.
-type queueRecord struct {
-	state  holdfast.QueueState
-	frozen bool // the participants of the draw are fixed
-	drawn  bool // the entries have their random positions; it stays true when the queue ends
-	paused bool
-
-	secret     holdfast.QueueSecret // never exposed to reads before the draw
-	commitment draw.Hash            // public hash of the secret
-	openedMs   int64                // wall clock of the OpenQueue command
-	frozenMs   int64                // wall clock when the participants were fixed; 0: not yet
-	drawnMs    int64                // wall clock of the draw; 0: not yet
-	chain      draw.Hash            // hash chain over the headers of all participants: see package draw
-	cohort     uint32               // number of participants; they have the lowest entry numbers
-	round      holdfast.BeaconRound // beacon round used for the draw; zero: none
-	fallback   bool                 // the beacon round was missing at the draw
-	seed       draw.Hash            // determines the order; zero before the draw
-
-	joined  uint32                       // number of entries
-	headers container.Array[draw.Header] // one for each JoinBatch command
-
-	calledUpTo holdfast.QueuePosition // all lower positions have been called
-	tail       holdfast.QueuePosition // one past the last position
-	history    callHistory
-
-	ceiling, rate uint32         // limits of sessions and of calls per second, set by an operator; 0: as in the rules
-	stoppedAt     holdfast.Clock // hold clock when turns and sessions were paused; 0: they are running
-	closedMs      int64          // wall clock at which the sale closed; 0: not closed
-
-	requeuedTurns    uint32 // number of missed turns
-	offers           uint64 // number of offers to the waitlist so far; part of the ids of their holds
-	waitlistArrivals uint32 // number of waitlist entries so far
-	purged           uint32 // entries deleted after the sale
-
-	// Computed from the records.
-	counts       [holdfast.QueueEntryStates]uint32 // entries with a record, by state
-	idleSessions uint32                            // number of sessions without a hold
-
-	singleJoins map[draw.Hash]holdfast.QueueNumber // see findSingleJoin
-	indexed     int                                // number of headers that singles covers
-
-	changed bool // to be published at the end of the log entry
-}
-
-// queueRules returns the event's queue rules with defaults.
-func (e *event) queueRules() command.QueueRules { return e.queueSpec.WithDefaults() }
-
-// freeze returns a view of the queue.
-func (l *queueRecord) freeze(lease *container.Lease) *queueRecord {
-	if l == nil {
-		return nil
-	}
-	c := *l
-	c.headers = l.headers.Freeze(lease)
-	c.singleJoins, c.indexed = nil, 0
-	return &c
-}
 
 // openQueue commits to the secret of the draw. The queue opens now or at its scheduled time.
 func (m *Machine) openQueue(c *command.OpenQueue) holdfast.Outcome {
@@ -368,14 +308,6 @@ func (m *Machine) setQueue(c *command.SetQueue) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// markQueueChanged marks the queue as changed. Watchers are told once, at the end of the log entry.
-func (m *Machine) markQueueChanged(e *event) {
-	if e.queue != nil && !e.queue.changed {
-		e.queue.changed = true
-		m.changedQueues = append(m.changedQueues, e)
-	}
-}
-
 // publishQueueChanges publishes the marked queues.
 func (m *Machine) publishQueueChanges() {
 	for _, e := range m.changedQueues {
@@ -387,4 +319,76 @@ func (m *Machine) publishQueueChanges() {
 		m.publishEventChange(e)
 	}
 	m.changedQueues = m.changedQueues[:0]
+}
+
+// leaveQueue ends a queue entry. A visitor who leaves before the draw is never called.
+func (m *Machine) leaveQueue(c *command.LeaveQueue) holdfast.Outcome {
+	e := m.event(c.Event)
+	switch {
+	case e == nil:
+		return holdfast.EventUnknown
+	case e.queue == nil || e.queue.state == holdfast.QueueClosed:
+		return holdfast.QueueNotOpen
+	case !e.validProof(&c.Proof):
+		return holdfast.QueueProofInvalid
+	}
+	slot := m.findBuyer(e, c.Key.Buyer())
+	state, known := m.queueStateOf(slot)
+	switch {
+	case known && state == holdfast.EntryLeft:
+		return holdfast.OK
+	case known && state == holdfast.EntryFinished:
+		return holdfast.QueueEntryUsed
+	case slot != 0 && m.state.buyers.At(slot).NewestHold != 0:
+		return holdfast.BuyerHasHold
+	}
+
+	slot = m.ensureQueueEntry(e, &c.Proof)
+	if state == holdfast.EntryAdmitted {
+		m.closeSession(e, slot)
+	}
+	m.leaveWaitlistSlot(e, slot)
+	m.setQueueState(e, slot, holdfast.EntryLeft)
+	return holdfast.OK
+}
+
+func (m *Machine) fillLeaveQueueResult(c *command.LeaveQueue, o holdfast.Outcome) {
+	switch o {
+	case holdfast.EventUnknown, holdfast.QueueNotOpen, holdfast.QueueProofInvalid:
+		return
+	case holdfast.BuyerHasHold:
+		m.fillBuyer(m.event(c.Event), c.Key.Buyer(), o)
+	}
+	m.fillQueueEntry(m.event(c.Event), &c.Proof)
+}
+
+// DrawRecord returns the public record of an event's draw, or the part of it that is public so far.
+func (c *StateView) DrawRecord(id holdfast.EventID) (*draw.Record, bool) {
+	for _, e := range c.state.events {
+		if e.id == id && e.queue != nil {
+			return e.drawRecord(), true
+		}
+	}
+	return nil, false
+}
+
+func (e *event) drawRecord() *draw.Record {
+	rules, l := e.queueRules(), e.queue
+	r := &draw.Record{Format: draw.Format, Event: e.id, Commitment: l.commitment, DrawMs: rules.DrawMs, Beacon: rules.Beacon, OpenedMs: l.openedMs}
+	if rules.Beacon.Kind != holdfast.BeaconNone {
+		r.FallbackMs = rules.FallbackMs
+	}
+	if !l.frozen {
+		return r
+	}
+	r.FrozenMs, r.Cohort, r.Chain = l.frozenMs, l.cohort, l.chain
+	for i := range uint32(l.headers.Len()) {
+		if h := l.headers.At(i); uint32(h.Base) < l.cohort {
+			r.Headers = append(r.Headers, *h)
+		}
+	}
+	if l.drawn {
+		r.Drawn, r.DrawnMs, r.Secret, r.Round, r.Fallback, r.Seed = true, l.drawnMs, draw.Revealed(l.secret), l.beaconRound(), l.fallback, l.seed
+	}
+	return r
 }

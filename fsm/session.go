@@ -348,47 +348,6 @@ func (m *Machine) effectiveState(e *event, b *buyerRecord, state holdfast.QueueE
 	return state, 0
 }
 
-// leaveQueue ends a queue entry. A visitor who leaves before the draw is never called.
-func (m *Machine) leaveQueue(c *command.LeaveQueue) holdfast.Outcome {
-	e := m.event(c.Event)
-	switch {
-	case e == nil:
-		return holdfast.EventUnknown
-	case e.queue == nil || e.queue.state == holdfast.QueueClosed:
-		return holdfast.QueueNotOpen
-	case !e.validProof(&c.Proof):
-		return holdfast.QueueProofInvalid
-	}
-	slot := m.findBuyer(e, c.Key.Buyer())
-	state, known := m.queueStateOf(slot)
-	switch {
-	case known && state == holdfast.EntryLeft:
-		return holdfast.OK
-	case known && state == holdfast.EntryFinished:
-		return holdfast.QueueEntryUsed
-	case slot != 0 && m.state.buyers.At(slot).NewestHold != 0:
-		return holdfast.BuyerHasHold
-	}
-
-	slot = m.ensureQueueEntry(e, &c.Proof)
-	if state == holdfast.EntryAdmitted {
-		m.closeSession(e, slot)
-	}
-	m.leaveWaitlistSlot(e, slot)
-	m.setQueueState(e, slot, holdfast.EntryLeft)
-	return holdfast.OK
-}
-
-func (m *Machine) fillLeaveQueueResult(c *command.LeaveQueue, o holdfast.Outcome) {
-	switch o {
-	case holdfast.EventUnknown, holdfast.QueueNotOpen, holdfast.QueueProofInvalid:
-		return
-	case holdfast.BuyerHasHold:
-		m.fillBuyer(m.event(c.Event), c.Key.Buyer(), o)
-	}
-	m.fillQueueEntry(m.event(c.Event), &c.Proof)
-}
-
 // hasOpenTurns reports whether any called visitor's turn is still running.
 func (m *Machine) hasOpenTurns(e *event) bool {
 	if e.queue == nil || e.queue.stoppedAt != 0 || len(e.queue.history.calls) == 0 {
@@ -398,29 +357,79 @@ func (m *Machine) hasOpenTurns(e *event) bool {
 	return latest.calledAt+fromMs(e.queueRules().CallMs) > m.state.clock
 }
 
-// Visitor returns the state of a buyer. The buyer must have a stored queue entry, be using the waitlist, or have holds
-// in an event without a queue.
-func (m *Machine) Visitor(id holdfast.EventID, buyer holdfast.BuyerID) (VisitorView, bool) {
+// QueueEntryView is the current state of one queue entry.
+type QueueEntryView struct {
+	Number      holdfast.QueueNumber
+	State       holdfast.QueueEntryState
+	Drawn       bool                   // Position and Ahead are valid
+	Position    holdfast.QueuePosition // current position
+	CalledUpTo  holdfast.QueuePosition // all lower positions have been called
+	Ahead       uint32                 // number of positions that will be called before this one
+	Until       holdfast.Clock         // end of the turn, session or offer; 0: none
+	MissedTurns uint8
+	Waitlist    bool   // the entry is on the waitlist
+	Rank        uint32 // number of waitlist entries ahead
+}
+
+// QueueEntry returns the state of an entry. The caller must prove ownership with the key and the Merkle path.
+func (m *Machine) QueueEntry(id holdfast.EventID, number holdfast.QueueNumber, key holdfast.QueueKey, path [][32]byte) (QueueEntryView, bool) {
 	e := m.event(id)
-	if e == nil {
-		return VisitorView{}, false
+	if e == nil || !e.validProof(&command.Proof{Number: number, Key: key, Path: path}) {
+		return QueueEntryView{}, false
 	}
-	slot := m.findBuyer(e, buyer)
-	state, queued := m.queueStateOf(slot)
-	if slot == 0 || !queued && e.queue != nil && !m.usesWaitlist(m.state.buyers.At(slot)) {
-		return VisitorView{}, false
+	l := e.queue
+	v := QueueEntryView{Number: number, CalledUpTo: l.calledUpTo, Drawn: l.drawn}
+	slot := m.findBuyer(e, key.Buyer())
+	if state, ok := m.queueStateOf(slot); ok {
+		b := m.state.buyers.At(slot)
+		v.Number, v.Position, v.MissedTurns = b.Number, b.Position, b.MissedTurns
+		v.State, v.Until = m.effectiveState(e, b, state)
+		v.Waitlist = b.Waitlist != 0
+		v.Rank = e.waitlistRank(m, b.Waitlist)
+	} else if v.Drawn {
+		v.Position = l.drawnPosition(number, key)
+		v.State, v.Until = l.turnState(v.Position, m.state.clock, e.queueRules().CallMs)
 	}
-	b := m.state.buyers.At(slot)
-	v := VisitorView{Buyer: buyer, Number: b.Number, Position: b.Position, Units: b.Units, Waitlist: b.Waitlist != 0,
-		Rank: e.waitlistRank(m, b.Waitlist)}
-	if queued {
-		var until holdfast.Clock
-		if v.State, until = m.effectiveState(e, b, state); v.State == holdfast.EntryAdmitted {
-			v.Session, v.Latest = until, b.SessionEnds
-		}
-	}
-	for hold := b.NewestHold; hold != 0; hold = m.state.holds.At(hold).Older {
-		v.Holds = append(v.Holds, m.state.holds.At(hold).ID)
+	if v.Drawn && v.Position > v.CalledUpTo {
+		v.Ahead = uint32(v.Position - v.CalledUpTo)
 	}
 	return v, true
+}
+
+// sweepBuyers continues the sweep from where the previous log entry stopped.
+func (m *Machine) sweepBuyers(commands int) {
+	buyers := &m.state.buyers
+	for range min(sweepPerEntry+sweepPerCommand*commands, buyers.Slots()) {
+		if m.state.sweepBuyer++; int(m.state.sweepBuyer) > buyers.Slots() {
+			m.state.sweepBuyer = 1
+		}
+		slot := m.state.sweepBuyer
+		if !buyers.Has(slot) {
+			continue
+		}
+		if b := buyers.At(slot); b.Units == 0 && b.NewestHold == 0 && b.Waitlist == 0 &&
+			b.CoolDownUntil <= m.state.clock && m.orderCounts.get(slot) == 0 && m.purgeQueueEntry(b) {
+			m.byBuyer.Remove(m.hashBuyer(b.Event, b.ID), slot)
+			buyers.Remove(slot)
+		}
+	}
+}
+
+// entryRetentionMs is how long queue entries can be read after the sale was closed.
+const entryRetentionMs = 24 * 60 * 60 * 1000
+
+// purgeQueueEntry reports whether a buyer's queue entry is no longer needed, and if so removes it from the counters.
+// The caller deletes the record.
+func (m *Machine) purgeQueueEntry(b *buyerRecord) bool {
+	state, ok := b.queueState()
+	if !ok {
+		return true
+	}
+	e := m.state.events[b.Event]
+	if state == holdfast.EntryAdmitted || b.Waitlist != 0 || e.sale != holdfast.SaleClosed || m.state.wallMs-e.queue.closedMs < entryRetentionMs {
+		return false
+	}
+	e.queue.counts[state]--
+	e.queue.purged++
+	return true
 }

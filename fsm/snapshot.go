@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"bytes"
-	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
@@ -12,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/container"
+	"github.com/holdfast-db/holdfast/fsm/dedup"
 	"github.com/holdfast-db/holdfast/fsm/frame"
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 	"github.com/holdfast-db/holdfast/fsm/moves"
@@ -24,73 +24,6 @@ import (
 //
 // It starts with snapshotMagic and the format number. Frames follow (package frame), with the parts in the order of the
 // constants below. A version of holdfast reads all formats up to its own and refuses newer ones.
-
-const (
-	snapshotMagic  = "holdfast snapshot\n"
-	snapshotFormat = 2
-
-	// formatWithoutQueues is the first snapshot format, which predates queues and payments.
-	formatWithoutQueues = 1
-	// firstStoredRules is the first version of the rules that snapshots contain.
-	firstStoredRules = 3
-)
-
-// The parts of a snapshot. The numbers are stored: never change them, only add new ones.
-const (
-	partMachine  uint8 = 1
-	partEvent    uint8 = 2 // one for each event
-	partHolds    uint8 = 3
-	partOrders   uint8 = 4
-	partBuyers   uint8 = 5
-	partOutcomes uint8 = 6  // the deduplication table
-	partEnded    uint8 = 7  // how the latest holds ended
-	partRequests uint8 = 8  // only if there are requests with an idempotency key
-	partAudit    uint8 = 9  // only if the audit log has records
-	partPictures uint8 = 10 // only if there are pictures
-	partQueue    uint8 = 16 // one for each event with a queue
-	partWaitlist uint8 = 17
-	partCodes    uint8 = 18 // only if there have been access codes
-	partMoves    uint8 = 61 // only if an event has moved
-
-	partActivity uint8 = 50 // precedes the part of each event that has recorded activity
-
-	partOutbox   uint8 = 32
-	partPayments uint8 = 33
-	partEffects  uint8 = 34
-	partPromos   uint8 = 35
-	partPersons  uint8 = 36
-	partChunks   uint8 = 37
-
-	partManualRefunds uint8 = 38 // only if there are manual refunds
-)
-
-var partNames = map[uint8]string{
-	partMachine:       "machine",
-	partEvent:         "event",
-	partActivity:      "activity",
-	partHolds:         "holds",
-	partOrders:        "orders",
-	partBuyers:        "buyers",
-	partOutcomes:      "memory",
-	partEnded:         "ended",
-	partRequests:      "requests",
-	partAudit:         "audit",
-	partPictures:      "pictures",
-	partQueue:         "line",
-	partWaitlist:      "returns",
-	partCodes:         "codes",
-	partMoves:         "moves",
-	partOutbox:        "outbox",
-	partPayments:      "payments",
-	partEffects:       "effects",
-	partPromos:        "promotions",
-	partPersons:       "persons",
-	partChunks:        "chunks",
-	partManualRefunds: "manual refunds",
-	frame.End:         "end",
-}
-
-func partName(part uint8) string { return cmp.Or(partNames[part], "unknown") }
 
 // WriteTo writes the snapshot and returns the number of bytes.
 func (c *StateView) WriteTo(w io.Writer) (int64, error) {
@@ -192,46 +125,6 @@ func (e *event) write(f *frame.Writer) {
 		f.U32(e.announcement.next)
 		f.U32(e.announcement.end)
 	}
-}
-
-func writeSlab[T any](f *frame.Writer, part uint8, s *container.Slab[T], write func(*T, *frame.Writer)) {
-	f.Begin(part)
-	s.Write(f, write)
-}
-
-func (h *holdRecord) write(f *frame.Writer) {
-	f.Bytes(h.ID[:])
-	f.U64(uint64(h.Deadline))
-	f.U64(uint64(h.Amount))
-	f.U32(h.Buyer)
-	f.U32(uint32(h.First))
-	f.U32(h.Order)
-	f.U32(h.Newer)
-	f.U32(h.Older)
-	f.U32(uint32(h.Attempt))
-	f.U16(h.Event)
-	f.U16(h.Prices)
-	f.U8(h.Count)
-	f.U8(uint8(h.State))
-	f.Bool(h.Extended)
-}
-
-func (b *buyerRecord) write(f *frame.Writer) {
-	f.Bytes(b.ID[:])
-	f.U64(uint64(b.CoolDownUntil))
-	f.U32(b.Units)
-	f.U32(b.NewestHold)
-	f.U16(b.Event)
-	f.U8(b.EntryState)
-	if b.EntryState == notInQueue {
-		return
-	}
-	f.U8(b.MissedTurns)
-	f.U64(uint64(b.SessionEnds))
-	f.U64(uint64(b.IdleEnds))
-	f.U32(uint32(b.Number))
-	f.U32(uint32(b.Position))
-	f.U32(b.Waitlist)
 }
 
 // Restore creates a machine from a snapshot, which must be the whole content of r. The size of the deduplication table
@@ -376,46 +269,6 @@ func readEvent(f *frame.Reader) *event {
 	return e
 }
 
-func readSlab[T any](f *frame.Reader, part uint8, s *container.Slab[T], read func(*T, *frame.Reader)) {
-	f.Begin(part)
-	s.Read(f, read)
-}
-
-func (h *holdRecord) read(f *frame.Reader) {
-	h.ID = f.ID()
-	h.Deadline = holdfast.Clock(f.U64())
-	h.Amount = int64(f.U64())
-	h.Buyer = f.U32()
-	h.First = holdfast.SeatIndex(f.U32())
-	h.Order = f.U32()
-	h.Newer = f.U32()
-	h.Older = f.U32()
-	h.Attempt = holdfast.Attempt(f.U32())
-	h.Event = f.U16()
-	h.Prices = f.U16()
-	h.Count = f.U8()
-	h.State = holdfast.HoldState(f.U8())
-	h.Extended = f.Bool()
-}
-
-func (b *buyerRecord) read(f *frame.Reader) {
-	b.ID = f.ID()
-	b.CoolDownUntil = holdfast.Clock(f.U64())
-	b.Units = f.U32()
-	b.NewestHold = f.U32()
-	b.Event = f.U16()
-	if f.Format == formatWithoutQueues {
-		return
-	}
-	if b.EntryState = f.U8(); b.EntryState == notInQueue {
-		return
-	}
-	b.MissedTurns = f.U8()
-	b.SessionEnds, b.IdleEnds = holdfast.Clock(f.U64()), holdfast.Clock(f.U64())
-	b.Number, b.Position = holdfast.QueueNumber(f.U32()), holdfast.QueuePosition(f.U32())
-	b.Waitlist = f.U32()
-}
-
 // validate checks that all references between records are valid.
 func (s *state) validate() error {
 	if int(s.sweepBuyer) > s.buyers.Slots() {
@@ -486,4 +339,99 @@ func (s *state) validHold(slot uint32, h *holdRecord) bool {
 // validDeadline reports whether the hold's deadline fits its state and is in the future.
 func (s *state) validDeadline(h *holdRecord) bool {
 	return h.Deadline > s.clock || h.Deadline == 0 && (h.State == holdfast.HoldSold || h.State == holdfast.HoldCancelling)
+}
+
+// New returns an empty machine, which expects the first entry of the shard's log.
+func New(cfg Config) *Machine {
+	outcomesMax := cfg.OutcomesMax
+	if outcomesMax == 0 {
+		outcomesMax = OutcomesMaxDefault
+	}
+	return &Machine{
+		shard:      cfg.Shard,
+		state:      state{outcomes: dedup.NewTable(outcomesMax), requests: dedup.NewRequests(), endedHolds: dedup.NewEndedHolds()},
+		eventIndex: map[holdfast.EventID]uint16{},
+	}
+}
+
+// rebuildIndexes computes all fields that a snapshot does not store, after a restore or the move of an event.
+func (m *Machine) rebuildIndexes(seed uint64) {
+	m.seed, m.rules = seed, m.state.rules
+	m.eventIndex = make(map[holdfast.EventID]uint16, len(m.state.events))
+	for place, e := range m.state.events {
+		e.index, e.holds, e.orders = uint16(place), 0, 0
+		e.dueEffects, m.announcing = 0, m.announcing || e.announcement.running()
+		e.phase = e.spec.PhaseAt(m.state.wallMs)
+		e.setRules()
+		if soldAs := e.spec.AllocationsAt(m.state.wallMs); soldAs != nil {
+			e.units.SetSpec(e.spec, soldAs)
+		} else {
+			e.units.Recompute()
+		}
+		m.eventIndex[e.id] = e.index
+	}
+	m.byBuyer = container.NewIndex(m.state.buyers.Len(), nil)
+	for slot, b := range m.state.buyers.All() {
+		m.byBuyer.Add(m.hashBuyer(b.Event, b.ID), slot)
+		m.coolDownsUntil = max(m.coolDownsUntil, b.CoolDownUntil)
+	}
+	m.orderCounts = nil
+	m.rebuildQueueIndexes()
+	m.byPayment = container.NewIndex(m.state.orders.Len(), nil)
+	for slot, o := range m.state.orders.All() {
+		if o.Kind == command.SoldByPayment {
+			m.byPayment.Add(container.Hash(m.seed, o.ref()), slot)
+		}
+	}
+	m.byHold = container.NewIndex(m.state.holds.Len(), nil)
+	m.deadlines = container.NewWheel(m.state.clock)
+	for slot, h := range m.state.holds.All() {
+		m.byHold.Add(container.HashID(m.seed, h.ID), slot)
+		if h.State == holdfast.HoldSold {
+			m.state.events[h.Event].orders++
+			m.orderCounts.count(h.Buyer)
+		} else {
+			m.state.events[h.Event].holds++
+		}
+		if h.Deadline != 0 {
+			m.deadlines.Add(slot, h.Deadline)
+		}
+	}
+	m.rebuildPaymentIndexes()
+	m.state.codes.Rebuild()
+	for id := range m.state.codes.Holds() {
+		if slot := m.findHold(id); slot != 0 {
+			m.state.holds.Edit(slot).UsesCode = true
+		}
+	}
+}
+
+// rebuildPaymentIndexes recomputes the payment indexes and derived fields, which snapshots do not store.
+func (m *Machine) rebuildPaymentIndexes() {
+	m.byRef, m.byAttempt = container.Index{}, container.NewIndex(m.state.payments.Len(), nil)
+	for slot, p := range m.state.payments.All() {
+		if p.EarlierRefunds|p.FailedRefunds|p.ManuallyRefunded != 0 { // left over from an event move; recomputed below
+			p = m.state.payments.Edit(slot)
+			p.EarlierRefunds, p.FailedRefunds, p.ManuallyRefunded = 0, 0, 0
+		}
+		m.indexPayment(slot)
+	}
+	m.byEffect, m.dueEffects, m.delayedEffects, m.deadLettered = container.NewIndex(m.state.effects.Len(), nil), container.PriorityQueue{}, container.NewWheel(m.state.clock), 0
+	for slot, x := range m.state.effects.All() {
+		m.byEffect.Add(m.hashEffect(x.ID), slot)
+		m.scheduleEffect(slot)
+		if x.Payment != 0 && m.state.payments.At(x.Payment).Effect != slot {
+			m.state.payments.Edit(x.Payment).EarlierRefunds += x.Amount
+		}
+	}
+	for _, r := range m.state.manualRefunds {
+		m.state.payments.Edit(r.Payment).ManuallyRefunded += r.AmountMinor
+	}
+	m.byPromo, m.byPerson = container.Index{}, container.Index{}
+	for slot, p := range m.state.promos.All() {
+		m.byPromo.Add(m.hashPromo(p.Event, p.Code), slot)
+	}
+	for slot, p := range m.state.persons.All() {
+		m.byPerson.Add(container.HashID(m.seed, p.Hold), slot)
+	}
 }

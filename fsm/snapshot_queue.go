@@ -12,25 +12,6 @@ import (
 
 // Queues in snapshots, and the deletion of old queue entries.
 
-// entryRetentionMs is how long queue entries can be read after the sale was closed.
-const entryRetentionMs = 24 * 60 * 60 * 1000
-
-// purgeQueueEntry reports whether a buyer's queue entry is no longer needed, and if so removes it from the counters.
-// The caller deletes the record.
-func (m *Machine) purgeQueueEntry(b *buyerRecord) bool {
-	state, ok := b.queueState()
-	if !ok {
-		return true
-	}
-	e := m.state.events[b.Event]
-	if state == holdfast.EntryAdmitted || b.Waitlist != 0 || e.sale != holdfast.SaleClosed || m.state.wallMs-e.queue.closedMs < entryRetentionMs {
-		return false
-	}
-	e.queue.counts[state]--
-	e.queue.purged++
-	return true
-}
-
 // rebuildQueueIndexes recomputes the queue indexes and counters, which snapshots do not store.
 func (m *Machine) rebuildQueueIndexes() {
 	m.idleSessions = container.NewWheel(m.state.clock)

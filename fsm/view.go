@@ -7,8 +7,8 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/container"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/seating"
 )
 
@@ -142,6 +142,29 @@ func (m *Machine) Events() []EventView {
 	return views
 }
 
+// Descriptions returns the descriptions of all events, which must not be changed. It is cheaper than Events.
+func (m *Machine) Descriptions() (all []EventView) {
+	for _, e := range m.state.events {
+		all = append(all, EventView{ID: e.id, Version: e.version, Spec: e.spec})
+	}
+	return all
+}
+
+// eventView returns the current state of an event with the prices for new holds.
+func (m *Machine) eventView(e *event) EventView {
+	v := e.view()
+	v.Prices = e.spec.PriceList(m.state.wallMs, e.units.Taken)
+	return v
+}
+
+func (e *event) view() EventView {
+	return EventView{
+		ID: e.id, Sale: e.sale, Version: e.version, Revision: e.revision, Spec: e.spec, Grown: e.units.Grown(),
+		Total: e.units.Total(), Sections: e.units.BySection(), Tiers: e.units.ByTier(), Allocations: e.units.ByDescribedAllocation(),
+		Holds: int(e.holds), Orders: int(e.orders), Waitlist: len(e.waitlist),
+	}
+}
+
 // Event returns one event.
 func (m *Machine) Event(id holdfast.EventID) (EventView, bool) {
 	if e := m.event(id); e != nil {
@@ -201,32 +224,6 @@ func (s *state) order(slot uint32) OrderView {
 	}
 	return v
 }
-
-// StateView is a frozen view of a machine's state. It is created in microseconds, because it shares the machine's
-// memory: the machine copies a page of memory before it first writes to it. One goroutine at a time may read the view,
-// without a lock, until Release.
-//
-// An unreleased view costs memory for every page that the machine changes.
-type StateView struct {
-	shard holdfast.ShardID
-	state state
-	lease *container.Lease
-}
-
-// StateView freezes the current state.
-func (m *Machine) StateView() *StateView {
-	l := &container.Lease{}
-	return &StateView{shard: m.shard, state: m.state.freeze(l), lease: l}
-}
-
-// Release ends the use of the view. It may be called more than once and from any goroutine.
-func (c *StateView) Release() { c.lease.Release() }
-
-// Index returns the log index of the view.
-func (c *StateView) Index() uint64 { return c.state.index }
-
-// Clock returns the hold clock of the view.
-func (c *StateView) Clock() holdfast.Clock { return c.state.clock }
 
 // Seats returns the state of every unit of an event, one byte each, and the event's revision.
 func (c *StateView) Seats(id holdfast.EventID) (states []byte, revision holdfast.Revision, ok bool) {
@@ -332,20 +329,6 @@ func (m *Machine) EventsWithQueue() (all []QueuedEvent) {
 	return all
 }
 
-// QueueEntryView is the current state of one queue entry.
-type QueueEntryView struct {
-	Number      holdfast.QueueNumber
-	State       holdfast.QueueEntryState
-	Drawn       bool                   // Position and Ahead are valid
-	Position    holdfast.QueuePosition // current position
-	CalledUpTo  holdfast.QueuePosition // all lower positions have been called
-	Ahead       uint32                 // number of positions that will be called before this one
-	Until       holdfast.Clock         // end of the turn, session or offer; 0: none
-	MissedTurns uint8
-	Waitlist    bool   // the entry is on the waitlist
-	Rank        uint32 // number of waitlist entries ahead
-}
-
 // VisitorView is the current state of a buyer in the queue.
 type VisitorView struct {
 	Buyer    holdfast.BuyerID
@@ -416,62 +399,60 @@ func (l *queueRecord) countEntries(called uint32) (counts [holdfast.QueueEntrySt
 	return counts
 }
 
-// QueueEntry returns the state of an entry. The caller must prove ownership with the key and the Merkle path.
-func (m *Machine) QueueEntry(id holdfast.EventID, number holdfast.QueueNumber, key holdfast.QueueKey, path [][32]byte) (QueueEntryView, bool) {
-	e := m.event(id)
-	if e == nil || !e.validProof(&command.Proof{Number: number, Key: key, Path: path}) {
-		return QueueEntryView{}, false
-	}
-	l := e.queue
-	v := QueueEntryView{Number: number, CalledUpTo: l.calledUpTo, Drawn: l.drawn}
-	slot := m.findBuyer(e, key.Buyer())
-	if state, ok := m.queueStateOf(slot); ok {
-		b := m.state.buyers.At(slot)
-		v.Number, v.Position, v.MissedTurns = b.Number, b.Position, b.MissedTurns
-		v.State, v.Until = m.effectiveState(e, b, state)
-		v.Waitlist = b.Waitlist != 0
-		v.Rank = e.waitlistRank(m, b.Waitlist)
-	} else if v.Drawn {
-		v.Position = l.drawnPosition(number, key)
-		v.State, v.Until = l.turnState(v.Position, m.state.clock, e.queueRules().CallMs)
-	}
-	if v.Drawn && v.Position > v.CalledUpTo {
-		v.Ahead = uint32(v.Position - v.CalledUpTo)
-	}
-	return v, true
-}
-
 // WakeMs returns the time of the next scheduled opening or freeze, in Unix milliseconds; 0: none. The leader must write
 // an entry then.
 func (m *Machine) WakeMs() int64 { return m.wakeMs }
 
-// DrawRecord returns the public record of an event's draw, or the part of it that is public so far.
-func (c *StateView) DrawRecord(id holdfast.EventID) (*draw.Record, bool) {
-	for _, e := range c.state.events {
-		if e.id == id && e.queue != nil {
-			return e.drawRecord(), true
+// Visitor returns the state of a buyer. The buyer must have a stored queue entry, be using the waitlist, or have holds
+// in an event without a queue.
+func (m *Machine) Visitor(id holdfast.EventID, buyer holdfast.BuyerID) (VisitorView, bool) {
+	e := m.event(id)
+	if e == nil {
+		return VisitorView{}, false
+	}
+	slot := m.findBuyer(e, buyer)
+	state, queued := m.queueStateOf(slot)
+	if slot == 0 || !queued && e.queue != nil && !m.usesWaitlist(m.state.buyers.At(slot)) {
+		return VisitorView{}, false
+	}
+	b := m.state.buyers.At(slot)
+	v := VisitorView{Buyer: buyer, Number: b.Number, Position: b.Position, Units: b.Units, Waitlist: b.Waitlist != 0,
+		Rank: e.waitlistRank(m, b.Waitlist)}
+	if queued {
+		var until holdfast.Clock
+		if v.State, until = m.effectiveState(e, b, state); v.State == holdfast.EntryAdmitted {
+			v.Session, v.Latest = until, b.SessionEnds
 		}
 	}
-	return nil, false
+	for hold := b.NewestHold; hold != 0; hold = m.state.holds.At(hold).Older {
+		v.Holds = append(v.Holds, m.state.holds.At(hold).ID)
+	}
+	return v, true
 }
 
-func (e *event) drawRecord() *draw.Record {
-	rules, l := e.queueRules(), e.queue
-	r := &draw.Record{Format: draw.Format, Event: e.id, Commitment: l.commitment, DrawMs: rules.DrawMs, Beacon: rules.Beacon, OpenedMs: l.openedMs}
-	if rules.Beacon.Kind != holdfast.BeaconNone {
-		r.FallbackMs = rules.FallbackMs
-	}
-	if !l.frozen {
-		return r
-	}
-	r.FrozenMs, r.Cohort, r.Chain = l.frozenMs, l.cohort, l.chain
-	for i := range uint32(l.headers.Len()) {
-		if h := l.headers.At(i); uint32(h.Base) < l.cohort {
-			r.Headers = append(r.Headers, *h)
+// Sales adds up the holds, orders and payments of an event, which must exist. dayOf returns the date of a wall-clock
+// time.
+func (c *StateView) Sales(id holdfast.EventID, layout *command.Layout, dayOf func(ms int64) string) *sales.Tally {
+	s := &c.state
+	e := s.events[slices.IndexFunc(s.events, func(e *event) bool { return e.id == id })]
+	t := sales.NewTally(e.spec, layout, e.units.AppendStates(nil), s.wallMs)
+	t.DropOuts, t.QueueHistory = e.activity.DropOuts, e.activity.Samples()
+	for _, h := range s.holds.All() {
+		if h.Event == e.index && h.State != holdfast.HoldSold {
+			t.AddHold(e.unitsOf(h, nil), e.seatPrices(h))
+			if h.Attempt > 0 {
+				t.HoldsPaying++
+			}
 		}
 	}
-	if l.drawn {
-		r.Drawn, r.DrawnMs, r.Secret, r.Round, r.Fallback, r.Seed = true, l.drawnMs, draw.Revealed(l.secret), l.beaconRound(), l.fallback, l.seed
+	for o := range c.Orders(id) {
+		t.AddOrder(&sales.Order{ID: o.ID, State: o.State, SoldAtMs: o.SoldAtMs, Seats: o.Seats, Prices: o.Prices,
+			Refunded: o.Refunded, LineItems: o.LineItems, RemainingMinor: o.Remaining}, dayOf(o.SoldAtMs))
 	}
-	return r
+	l := s.eventLedger(id)
+	t.Balance = sales.Balance{KeptMinor: l.Kept, PendingMinor: l.Owed, ByHandMinor: l.ManuallyRefunded,
+		OutsideMinor: l.Outside, CapturingMinor: l.Capturing, OverdrawnMinor: l.Overdrawn,
+		ProviderMinor: l.Captured - (l.Refunded - l.ManuallyRefunded) - l.ChargedBack}
+	s.countProblems(e, &t.Problems)
+	return t
 }

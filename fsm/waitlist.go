@@ -15,19 +15,6 @@ import (
 // next entry gets the units. The waitlist is ordered by queue position, so speed gives no advantage. It can be joined
 // only while no matching units are free. Buyers without a queue entry join at its end, and get their offer by mail.
 
-// waitlistEntry is one entry of an event's waitlist.
-type waitlistEntry struct {
-	Buyer    uint32 // slot in buyers
-	Position holdfast.QueuePosition
-	Arrival  uint32 // breaks ties between entries with the same position
-	Event    uint16 // index in state.events
-	Section  holdfast.SectionIndex
-	Tier     holdfast.TierIndex
-	Count    uint8
-	_        [2]uint8
-	Offer    holdfast.HoldID // id of the future hold, under which the address is stored; zero: no mail
-}
-
 // selection returns the units that the entry waits for: adjacent seats, or places of a general-admission section.
 func (r *waitlistEntry) selection(e *event) command.SeatSelection {
 	if int(r.Section) < len(e.spec.Sections) && e.spec.Sections[r.Section].General() {
@@ -171,82 +158,6 @@ func (m *Machine) leaveWaitlist(c *command.LeaveWaitlist) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// leaveWaitlistSlot removes the buyer in a slot from the waitlist, if there is an entry.
-func (m *Machine) leaveWaitlistSlot(e *event, buyer uint32) {
-	slot := m.state.buyers.At(buyer).Waitlist
-	if slot == 0 {
-		return
-	}
-	at, _ := e.findWaitlistEntry(m, slot)
-	e.waitlist = slices.Delete(e.waitlist, at, at+1)
-	m.deleteWaitlistRecord(buyer)
-	m.markQueueChanged(e)
-}
-
-// dropWaitlistEntries removes the entries that have an email address if mailed is true, and all others if it is false.
-func (m *Machine) dropWaitlistEntries(e *event, mailed bool) {
-	var buyers []uint32
-	e.waitlist = slices.DeleteFunc(e.waitlist, func(slot uint32) bool {
-		r := m.state.waitlist.At(slot)
-		if r.Offer.IsZero() == mailed {
-			return false
-		}
-		buyers = append(buyers, r.Buyer)
-		return true
-	})
-	slices.Sort(buyers) // the order of free slots is part of the state, and old logs freed them in this order
-	for _, buyer := range buyers {
-		m.deleteWaitlistRecord(buyer)
-	}
-}
-
-func (m *Machine) deleteWaitlistRecord(buyer uint32) {
-	b := m.state.buyers.Edit(buyer)
-	m.deleteUnneededPerson(m.state.waitlist.At(b.Waitlist).Offer)
-	m.state.waitlist.Remove(b.Waitlist)
-	b.Waitlist = 0
-}
-
-// usesWaitlist reports whether a buyer is on the waitlist or has a mailed offer.
-func (m *Machine) usesWaitlist(b *buyerRecord) bool {
-	return b.Waitlist != 0 || b.NewestHold != 0 && m.state.holds.At(b.NewestHold).ID.IsMailedOffer()
-}
-
-// findWaitlistEntry returns the index of an entry in the waitlist.
-func (e *event) findWaitlistEntry(m *Machine, slot uint32) (int, bool) {
-	return slices.BinarySearchFunc(e.waitlist, slot, m.compareWaitlist)
-}
-
-// compareWaitlist orders the entries of one event.
-func (m *Machine) compareWaitlist(x, y uint32) int {
-	a, b := m.state.waitlist.At(x), m.state.waitlist.At(y)
-	return cmp.Or(cmp.Compare(a.Position, b.Position), cmp.Compare(a.Arrival, b.Arrival))
-}
-
-// insertWaitlistEntry inserts an entry in order.
-func (e *event) insertWaitlistEntry(m *Machine, slot uint32) {
-	at, _ := e.findWaitlistEntry(m, slot)
-	e.waitlist = slices.Insert(e.waitlist, at, slot)
-}
-
-// waitlistRank returns the number of entries before this one; 0 for slot 0.
-func (e *event) waitlistRank(m *Machine, slot uint32) uint32 {
-	if slot == 0 {
-		return 0
-	}
-	at, _ := e.findWaitlistEntry(m, slot)
-	return uint32(at)
-}
-
-// markOffersDue marks an event for new offers, because units may be free.
-func (m *Machine) markOffersDue(e *event) {
-	if len(e.waitlist) == 0 || e.offersDue {
-		return
-	}
-	e.offersDue = true
-	m.offersDue = append(m.offersDue, e)
-}
-
 // offerWaitlist offers the free units of all marked events.
 func (m *Machine) offerWaitlist() {
 	for _, e := range m.offersDue {
@@ -259,14 +170,6 @@ func (m *Machine) offerWaitlist() {
 // unmetSelectionsMax limits how many different selections may fail in one pass through the waitlist. The remaining
 // entries wait until units become free again.
 const unmetSelectionsMax = 64
-
-// unmetSelection is a selection for which there are not enough units. So a larger one with the same section and tier
-// fails, too.
-type unmetSelection struct {
-	section holdfast.SectionIndex
-	tier    holdfast.TierIndex
-	count   uint8
-}
 
 // offerUnits goes through the waitlist once, and holds matching free units for each entry. It does nothing while the
 // sale is not open.
@@ -387,8 +290,3 @@ func offerID(event holdfast.EventID, number uint64) (id holdfast.HoldID) {
 	id[6], id[7], id[8], id[9] = byte(event>>24), byte(event>>16), byte(event>>8), byte(event)
 	return id
 }
-
-// isOffer reports whether a hold is an offer.
-func isOffer(id holdfast.HoldID) bool { return [6]byte(id[:6]) == offerPrefix || id.IsMailedOffer() }
-
-var offerPrefix = [6]byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF}

@@ -5,6 +5,7 @@ import (
 	"io"
 	"log/slog"
 	"runtime/debug"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -231,4 +232,126 @@ func (r *applier) viewExclusive(do func(machine)) (holdfast.LogPosition, error) 
 	}
 	do(r.machine)
 	return r.logPosition(), nil
+}
+
+// applyProgress signals that entries were applied. It costs nothing while no goroutine waits.
+type applyProgress struct {
+	mu      sync.Mutex
+	waiting chan struct{}
+}
+
+// changed returns a channel that is closed after the next batch of entries.
+func (p *applyProgress) changed() <-chan struct{} {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.waiting == nil {
+		p.waiting = make(chan struct{})
+	}
+	return p.waiting
+}
+
+func (p *applyProgress) notify() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.waiting != nil {
+		close(p.waiting)
+		p.waiting = nil
+	}
+}
+
+// stateHashesMax is the number of state hashes that are kept for cluster verify.
+const stateHashesMax = 16
+
+// stateHashes are the hashes of the state at the last HashState commands.
+type stateHashes struct {
+	mu     sync.Mutex
+	hashes []*stateHash    // ordered by index
+	busy   *sync.WaitGroup // counts the goroutines that compute hashes
+}
+
+type stateHash struct {
+	index uint64
+	done  chan struct{} // closed when sum is set
+	sum   [32]byte
+}
+
+// compute hashes a view in a new goroutine. If too many are still being computed, it skips this one, and the caller has
+// to repeat the HashState command.
+func (m *stateHashes) compute(index uint64, c stateView) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if len(m.hashes) == stateHashesMax {
+		select {
+		case <-m.hashes[0].done:
+			m.hashes = slices.Delete(m.hashes, 0, 1)
+		default:
+			c.Release()
+			return
+		}
+	}
+	t := &stateHash{index: index, done: make(chan struct{})}
+	m.hashes = append(m.hashes, t)
+	m.busy.Go(func() {
+		defer close(t.done)
+		defer c.Release()
+		t.sum = c.Digest()
+	})
+}
+
+func (m *stateHashes) at(index uint64) *stateHash {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, t := range m.hashes {
+		if t.index == index {
+			return t
+		}
+	}
+	return nil
+}
+
+// A state machine panics when an invariant is violated. Then its shard stops on this node only: the entry and a
+// diagnostic report are saved, the shard is disconnected from its peers, and requests are refused with the reason. No
+// later entry is applied and no snapshot is taken, so after a restart the entry is applied again. It succeeds if the
+// program was fixed. docs/operations.md describes what an operator should do.
+//
+// The Raft library has no way to stop applying entries. Its apply goroutine keeps running and skips them, because some
+// futures would otherwise never be answered. Raft is shut down when all futures are answered.
+
+// haltCause is why a shard was halted.
+type haltCause struct {
+	index, term uint64
+	entry       []byte // nil if a snapshot could not be restored
+	cause       any
+	stack       []byte
+}
+
+func (p *haltCause) toError(shard holdfast.ShardID) *holdfast.Error {
+	return &holdfast.Error{Kind: holdfast.Halted, Shard: shard,
+		Message: fmt.Sprintf("shard %d stopped on this node at entry %d: %v; other nodes may serve it", shard, p.index, p.cause)}
+}
+
+// haltReportDir is the folder in which halt reports are saved.
+const haltReportDir = "halted"
+
+// An injected fault: see package fsm/faultinject.
+
+// previousViews contains, for each applier, the state view from before the last entry. early and answered are not
+// fields, because production builds do not need them.
+var previousViews sync.Map
+
+// savePreviousView creates a view before an entry is applied. The caller holds the lock.
+func savePreviousView(r *applier) {
+	if old, ok := previousViews.Swap(r, r.machine.stateView()); ok {
+		old.(stateView).Release()
+	}
+}
+
+// previousView returns the view from before the last entry instead of the view after it.
+func previousView(r *applier, after stateView) stateView {
+	before, ok := previousViews.LoadAndDelete(r)
+	if !ok {
+		return after
+	}
+	after.Release()
+	return before.(stateView)
 }

@@ -114,3 +114,15 @@ func (q *batchQueue) drain() []Batch {
 	*q = batchQueue{}
 	return all
 }
+
+// entryLimits limit the size of an entry and the number of entries in flight.
+type entryLimits struct {
+	depth    int // maximum number of entries in flight: packed and not yet applied
+	bytes    int // maximum size of an entry's commands; a larger batch gets an entry of its own
+	commands int
+}
+
+// defaultLimits allows two entries in flight, which keeps the disks of the leader and the followers busy at the same
+// time; more would only add latency. Half a MiB is 9,500 holds of one seat, which take 7 ms to apply. Smaller entries
+// reduce the throughput, larger ones only increase the latency. BenchmarkDepth compares other values.
+var defaultLimits = entryLimits{depth: 2, bytes: 512 << 10, commands: 16 << 10}

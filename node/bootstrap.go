@@ -30,6 +30,41 @@ import (
 // Only one member writes the configuration, although the Raft library allows all of them to. If a member lost its data
 // at that moment, two members could write configurations with different ids, which Raft would treat as the same entry.
 
+// runBootstrap is the goroutine that finds a cluster or creates one.
+func (n *Node) runBootstrap(ctx context.Context) {
+	ticker := time.NewTicker(n.cfg.Timing.PeerPoll / 4)
+	defer ticker.Stop()
+	for n.storage.Identity().Cluster == "" {
+		d := nextBootstrapStep(n.configuredPeers(), n.cfg.Timing)
+		if skew := n.peers.ClockSkewError(); skew != nil && d.Founders != nil {
+			// Do not bootstrap with a skewed clock: this node could not lead, and no other member would have the first
+			// configuration.
+			d = bootstrapStep{Waiting: skew.Error()}
+		}
+		n.mu.Lock()
+		n.waitingFor = d.Waiting
+		n.mu.Unlock()
+		if d.Cluster != "" {
+			n.version.Raise(min(d.Version, n.versionMax))
+			if err := n.storage.Save(func(id *storage.Identity) {
+				id.Version = n.version.Get()
+				id.Cluster, id.RestoreEpoch, id.Founders = d.Cluster, d.RestoreEpoch, d.Founders
+			}); err != nil {
+				n.diskFailed(err)
+				return
+			}
+			n.log.Info("joined a cluster", "cluster", d.Cluster, "founder", len(d.Founders) > 0)
+			break
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+		}
+	}
+	n.bootstrapGroups(ctx)
+}
+
 // bootstrapStep is the next step of a node without a cluster.
 type bootstrapStep struct {
 	Cluster      string                // if not empty: the id of the node's cluster, to be saved

@@ -34,12 +34,12 @@
 //
 // # Failures
 //
-// A failed assertion of a state machine stops its shard on this node only (halt.go). A write error of the disk stops
+// A failed assertion of a state machine stops its shard on this node only (group.halt). A write error of the disk stops
 // the node: Failed reports it, and the process should end. A leader whose disk stalls steps down (slowdisk.go).
 //
 // Known defects of the Raft library have workarounds: a vote that is saved with two writes (#661, package storage), a
 // leadership transfer that never ends (#696, leadertasks.go), a snapshot that is installed again and again (#697,
-// snapshot.go), and late election timeouts (electiontimer.go).
+// snapshot.go), and late election timeouts (shard.go).
 //
 // # Subpackages
 //

@@ -3,11 +3,8 @@ package node
 import (
 	"cmp"
 	"context"
-	"errors"
-	"math"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -23,19 +20,6 @@ import (
 // Tasks of a shard's leader: it creates the events that the directory assigned to the shard, manages their waiting
 // rooms (queue.go), adds new nodes as learners, and transfers leadership to the preferred member or away from an
 // unhealthy one. One goroutine does all of them.
-
-// leaderTasks is the state of the goroutine that runs the leader tasks.
-type leaderTasks struct {
-	assignmentsDone int           // the directory's assignments before this index are known to be done
-	servingSince    time.Duration // Clock.Monotonic when this node began to serve; 0: it does not serve
-	lastTransfer    time.Duration // Clock.Monotonic at the last attempt to transfer leadership; 0: none
-	queues          queueTasks
-	nextZoneCheck   time.Duration               // Clock.Monotonic at which applyZoneData runs again
-	removed         map[raft.ServerID]time.Time // when this node removed members
-}
-
-// commandValidity is how long a command that a leader creates itself may wait in the queue.
-const commandValidity = 10 * time.Second
 
 // runLeaderTasks is the goroutine of the leader tasks.
 func (g *group) runLeaderTasks(ctx context.Context) {
@@ -279,97 +263,4 @@ func (g *group) preferredLeader() (s raft.Server, ok bool) {
 	}
 	peer, known := g.peers.ByID(s.ID)
 	return s, known && g.canLead(peer)
-}
-
-var errNoFollower = errors.New("no other member follows this leader")
-
-// transferLeadership transfers leadership to the first of the given voters that accepts it. Packing stops meanwhile, so
-// that no batch is refused: queued batches wait, and continue here if the transfer fails.
-func (g *group) transferLeadership(ctx context.Context, to ...raft.Server) (err error) {
-	to = slices.DeleteFunc(slices.Clone(to), func(s raft.Server) bool { return !g.isFollowing(s.ID) })
-	if len(to) == 0 {
-		return errNoFollower
-	}
-	empty := g.proposer.pause()
-	defer g.proposer.resume()
-	if err := sleep(ctx, g.timing.ElectionTimeout, empty); err != nil {
-		return err
-	}
-	for _, server := range to {
-		if err = g.awaitFuture(ctx, g.raft.LeadershipTransferToServer(server.ID, server.Address)); err == nil || g.raft.State() != raft.Leader {
-			return nil
-		}
-	}
-	// Requests a new entry. If Raft refuses it because the transfer never ended, restartIfTransferStuck will notice.
-	_ = g.proposer.awaitNextEntry(make(chan error, 1))
-	return err
-}
-
-// otherVoters returns the other voters, most recently seen first.
-func (g *group) otherVoters() (voters []raft.Server) {
-	age := map[raft.ServerID]time.Duration{}
-	for _, s := range g.servers() {
-		if s.Suffrage != raft.Voter || string(s.ID) == g.id {
-			continue
-		}
-		voters, age[s.ID] = append(voters, s), time.Duration(math.MaxInt64)
-		if peer, known := g.peers.ByID(s.ID); known {
-			age[s.ID] = peer.Age
-		}
-	}
-	slices.SortFunc(voters, func(a, b raft.Server) int { return cmp.Compare(age[a.ID], age[b.ID]) })
-	return voters
-}
-
-// awaitFuture waits for a Raft future until ctx ends. If ctx ends first, the future stays in g.futures, because stop
-// must wait for it.
-func (g *group) awaitFuture(ctx context.Context, f raft.Future) error {
-	result, answered := make(chan error, 1), make(chan struct{})
-	g.futures.add(answered)
-	go func() {
-		defer close(answered)
-		result <- f.Error()
-	}()
-	select {
-	case err := <-result:
-		return err
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-// pendingFutures are the Raft futures that are not answered yet, including those whose caller has given up.
-type pendingFutures struct {
-	mu      sync.Mutex
-	answers []<-chan struct{} // each is closed when its future is answered
-}
-
-func (a *pendingFutures) add(answered <-chan struct{}) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.answers = slices.DeleteFunc(a.answers, func(c <-chan struct{}) bool {
-		select {
-		case <-c:
-			return true
-		default:
-			return false
-		}
-	})
-	a.answers = append(a.answers, answered)
-}
-
-// waitAll waits until all futures are answered, at most for timeout.
-func (a *pendingFutures) waitAll(timeout time.Duration) {
-	a.mu.Lock()
-	answers := slices.Clone(a.answers)
-	a.mu.Unlock()
-	timer := time.NewTimer(timeout)
-	defer timer.Stop()
-	for _, answered := range answers {
-		select {
-		case <-answered:
-		case <-timer.C:
-			return
-		}
-	}
 }

@@ -2,8 +2,10 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -11,14 +13,6 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/node/storage"
 )
-
-// transferRequest is an operator's request that another member leads a shard. The leader tasks execute it, so that it
-// does not collide with an automatic transfer.
-type transferRequest struct {
-	ctx  context.Context // of the operator's call
-	to   raft.Server
-	done chan error // capacity 1
-}
 
 // Transfer transfers leadership of a shard to the member with this name, and waits until that member leads. This node
 // must lead the shard. Nothing happens if the member already leads. If another member becomes leader, the error names
@@ -116,6 +110,51 @@ func (g *group) awaitNewLeader(ctx context.Context, to raft.Server) error {
 	}
 }
 
+var errNoFollower = errors.New("no other member follows this leader")
+
+// transferLeadership transfers leadership to the first of the given voters that accepts it. Packing stops meanwhile, so
+// that no batch is refused: queued batches wait, and continue here if the transfer fails.
+func (g *group) transferLeadership(ctx context.Context, to ...raft.Server) (err error) {
+	to = slices.DeleteFunc(slices.Clone(to), func(s raft.Server) bool { return !g.isFollowing(s.ID) })
+	if len(to) == 0 {
+		return errNoFollower
+	}
+	empty := g.proposer.pause()
+	defer g.proposer.resume()
+	if err := sleep(ctx, g.timing.ElectionTimeout, empty); err != nil {
+		return err
+	}
+	for _, server := range to {
+		if err = g.awaitFuture(ctx, g.raft.LeadershipTransferToServer(server.ID, server.Address)); err == nil || g.raft.State() != raft.Leader {
+			return nil
+		}
+	}
+	// Requests a new entry. If Raft refuses it because the transfer never ended, restartIfTransferStuck will notice.
+	_ = g.proposer.awaitNextEntry(make(chan error, 1))
+	return err
+}
+
+// transferAll transfers the leadership of all shards.
+func (n *Node) transferAll() {
+	ctx, cancel := context.WithTimeout(context.Background(), 2*n.cfg.Timing.ElectionTimeout)
+	defer cancel()
+	var moving sync.WaitGroup
+	for _, s := range n.shards() {
+		g := s.currentGroup()
+		if g == nil || !g.proposer.isServing() {
+			continue
+		}
+		if others := g.otherVoters(); len(others) > 0 {
+			moving.Go(func() {
+				if err := g.transferLeadership(ctx, others...); err != nil {
+					n.log.Warn("leadership was not transferred", "shard", uint32(s.id), "error", err)
+				}
+			})
+		}
+	}
+	moving.Wait()
+}
+
 // runTransfer executes an operator's request.
 func (g *group) runTransfer(ctx context.Context, t transferRequest, now time.Duration) {
 	if t.ctx.Err() != nil {
@@ -125,23 +164,6 @@ func (g *group) runTransfer(ctx context.Context, t transferRequest, now time.Dur
 	g.log.Info("transferring leadership on an operator's request", "shard", uint32(g.shard), "to", string(t.to.ID))
 	g.tasks.lastTransfer = max(now, 1)
 	t.done <- g.transferLeadership(ctx, t.to)
-}
-
-// MemberChange is a change of a member's role in one shard.
-type MemberChange uint8
-
-const (
-	Promote MemberChange = 1 // a learner that has caught up becomes a voter
-	Demote  MemberChange = 2 // a voter becomes a learner
-	Remove  MemberChange = 3 // the member is removed from the shard's Raft configuration
-)
-
-// changeRequest is an operator's request, executed by the leader tasks: one configuration change at a time.
-type changeRequest struct {
-	ctx    context.Context
-	change MemberChange
-	id     raft.ServerID
-	done   chan error // capacity 1
 }
 
 // caughtUpEntries is how many entries a member may lack and still count as caught up: less than a second under full

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -14,10 +15,10 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/node/archive"
-	"github.com/holdfast-db/holdfast/node/disk"
+	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/node/personkeys"
 	"github.com/holdfast-db/holdfast/node/storage"
+	"github.com/holdfast-db/holdfast/node/tally"
 	"github.com/holdfast-db/holdfast/node/transport"
 	"github.com/holdfast-db/holdfast/node/upgrade"
 )
@@ -57,6 +58,24 @@ type Node struct {
 	waitingFor string // why the node has no cluster yet
 }
 
+// shard holds the running Raft group of a shard, and restarts it when the Raft library is stuck.
+type shard struct {
+	id    holdfast.ShardID
+	node  *Node
+	tally tally.Shard
+
+	mu    sync.RWMutex // guards group
+	group *group       // nil during a restart
+
+	restart chan string // capacity 1: the reason for a restart
+}
+
+func (s *shard) currentGroup() *group {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.group
+}
+
 // New returns a node that Open can start. An invalid configuration is refused with the name of the field.
 func New(cfg Config) (*Node, error) {
 	cfg = cfg.withDefaults()
@@ -87,81 +106,6 @@ func (n *Node) addShards(last int) (added []*shard) {
 	all = slices.Concat(all, added)
 	n.opened.Store(&all)
 	return added
-}
-
-// Open starts the node. It returns when the groups of all shards run on this node, even if there is no cluster yet: see
-// Ready. If Open fails, the node is closed and cannot be opened again.
-func (n *Node) Open(ctx context.Context) (err error) {
-	n.openedAt = n.cfg.Clock.Monotonic()
-	defer func() {
-		if err != nil {
-			n.closeOnce.Do(func() { n.closeErr = n.shutDown() })
-			err = &holdfast.Error{Kind: holdfast.Unavailable, Op: "node open", Message: "the node could not start", Err: errors.Join(err, n.closeErr)}
-		}
-	}()
-	if n.ctx.Err() != nil {
-		return errors.New("the node was closed and cannot be opened again")
-	}
-	if err := n.openStorageAndTransport(); err != nil {
-		return err
-	}
-	for _, s := range n.shards() {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		if err := s.open(); err != nil {
-			return err
-		}
-	}
-	for _, s := range n.shards() {
-		n.running.Go(func() { s.supervise(n.ctx) })
-	}
-	n.openTook = n.cfg.Clock.Monotonic() - n.openedAt
-	n.running.Go(func() { n.runBootstrap(n.ctx) })
-	n.running.Go(func() { n.followVersion(n.ctx) })
-	n.running.Go(func() { n.openAddedShards(n.ctx) })
-	n.running.Go(func() { n.personKeys.Run(n.ctx) })
-	n.running.Go(func() { n.personKeys.RunSync(n.ctx, keySyncRounds*n.cfg.Timing.PeerPoll, n.keySyncMembers) })
-	return nil
-}
-
-// openStorageAndTransport opens the resources shared by all Raft groups.
-func (n *Node) openStorageAndTransport() (err error) {
-	store := n.cfg.Disk
-	if store == nil {
-		if store, err = disk.OpenFolderWith(n.cfg.Dir, n.logStore); err != nil {
-			return err
-		}
-	}
-	n.storage, err = storage.Open(storage.Config{
-		Disk: store, Name: n.cfg.Name, Shards: n.cfg.Shards, Headroom: n.cfg.Headroom,
-		Archive: archive.Limits{TotalBytes: n.cfg.ArchiveBytes}, Log: n.log, Fatal: n.diskFailed,
-	})
-	if err != nil {
-		return errors.Join(err, store.Close())
-	}
-	if err := n.loadVersion(); err != nil {
-		return err
-	}
-	id := n.storage.Identity().ID
-	n.log = n.log.With("id", id)
-	n.addShards(len(n.storage.Identity().Stores) - 1) // shards added during earlier runs
-	keys, err := personkeys.Open(personkeys.Config{Disk: n.storage.Disk(), FailStop: n.storage.FailStop(), Low: n.storage.Low, Log: n.log})
-	if err != nil {
-		return err
-	}
-	n.personKeys = keys
-	n.mux, err = transport.Listen(transport.Config{
-		Network: n.cfg.Network, Address: n.cfg.RaftAddress, ID: id, Timing: n.cfg.Timing.transport(), Log: n.log,
-		Self: n.announce, RefuseVote: n.refuseVote, Locate: n.locate, ServeKeySync: n.serveKeySync, Learn: n.learnPeer,
-	})
-	if err != nil {
-		return err
-	}
-	n.mu.Lock()
-	n.peers = transport.NewPeers(n.peerInfo, n.cfg.Peers, n.mux, n.cfg.Clock, n.cfg.Timing.transport(), n.log)
-	n.mu.Unlock()
-	return nil
 }
 
 // machineKind returns the kind of state machine of a shard.
@@ -239,41 +183,6 @@ func (n *Node) configuredPeers() []transport.Peer {
 	return slices.DeleteFunc(n.peers.All(), func(p transport.Peer) bool { return !slices.Contains(n.cfg.Peers, p.Address) })
 }
 
-// runBootstrap is the goroutine that finds a cluster or creates one.
-func (n *Node) runBootstrap(ctx context.Context) {
-	ticker := time.NewTicker(n.cfg.Timing.PeerPoll / 4)
-	defer ticker.Stop()
-	for n.storage.Identity().Cluster == "" {
-		d := nextBootstrapStep(n.configuredPeers(), n.cfg.Timing)
-		if skew := n.peers.ClockSkewError(); skew != nil && d.Founders != nil {
-			// Do not bootstrap with a skewed clock: this node could not lead, and no other member would have the first
-			// configuration.
-			d = bootstrapStep{Waiting: skew.Error()}
-		}
-		n.mu.Lock()
-		n.waitingFor = d.Waiting
-		n.mu.Unlock()
-		if d.Cluster != "" {
-			n.version.Raise(min(d.Version, n.versionMax))
-			if err := n.storage.Save(func(id *storage.Identity) {
-				id.Version = n.version.Get()
-				id.Cluster, id.RestoreEpoch, id.Founders = d.Cluster, d.RestoreEpoch, d.Founders
-			}); err != nil {
-				n.diskFailed(err)
-				return
-			}
-			n.log.Info("joined a cluster", "cluster", d.Cluster, "founder", len(d.Founders) > 0)
-			break
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
-	}
-	n.bootstrapGroups(ctx)
-}
-
 // group returns the Raft group of a shard.
 func (n *Node) group(id holdfast.ShardID) (*group, error) {
 	if int(id) >= len(n.shards()) {
@@ -297,6 +206,79 @@ func (n *Node) Submit(b Batch) {
 	if err != nil {
 		go b.Done(Reply{Err: err})
 	}
+}
+
+// submit validates a batch and queues it. Package rpc has already validated it, but an invalid command would halt
+// every replica.
+func (g *group) submit(b Batch) error {
+	if err := g.checkBatch(&b); err != nil {
+		return err
+	}
+	if err := g.applier.halted.Load(); err != nil {
+		return err
+	}
+	if g.clusterVersion.Get() < upgrade.Latest {
+		if err := g.withholdNewCommands(&b); err != nil {
+			return err
+		}
+	}
+	return g.proposer.submit(b)
+}
+
+func (g *group) checkBatch(b *Batch) error {
+	count := 0
+	for rest := b.Commands; len(rest) > 0; count++ {
+		cmd, more, err := command.Split(rest)
+		if err != nil {
+			return err
+		}
+		if k := command.KindOf(cmd); !g.applier.kind.accepts(k) {
+			return invalid("commands", "shard %[2]d does not accept the command %[1]s", k, g.shard)
+		}
+		rest = more
+	}
+	switch {
+	case count == 0 || count != b.Count:
+		return invalid("commands", "the batch has %d commands, but its count is %d", count, b.Count)
+	case count > holdfast.BatchCommandsMax || len(b.Commands) > holdfast.BatchBytesMax:
+		return invalid("commands", "a batch has at most %d commands and %d bytes", holdfast.BatchCommandsMax, holdfast.BatchBytesMax)
+	case !b.Priority && g.storage.Low():
+		refused := &holdfast.Error{Kind: holdfast.Overloaded, Shard: g.shard, RetryAfter: retryAfterLowDisk,
+			Message: "the leader is short of disk space: only payments and releases are taken; nothing was attempted"}
+		if len(g.healthyVoters()) > 0 {
+			g.notifyLeaderTasks()
+			refused.Kind, refused.RetryAfter = holdfast.Unavailable, retryAfterElection
+			refused.Message = "the leader is short of disk space, and leadership is moving; nothing was attempted"
+		}
+		return refused
+	}
+	return nil
+}
+
+// retryAfterLowDisk is the retry delay on a full disk, which an operator has to fix.
+const retryAfterLowDisk = 10 * time.Second
+
+// withholdNewCommands keeps the commands that are newer than the cluster version out of the log. Their outcome is
+// holdfast.UpgradePending.
+func (g *group) withholdNewCommands(b *Batch) error {
+	allowed, withheld, err := upgrade.Withhold(b.Commands)
+	if len(withheld) == 0 {
+		return err
+	}
+	done := b.Done
+	b.Commands, b.Done = allowed, func(r Reply) {
+		if r.Err == nil {
+			var err error
+			// This leader may have learned of the upgrade late. In that case an earlier leader may already have
+			// executed the commands.
+			if r.Results, err = upgrade.Refuse(r.Results, withheld); err != nil || g.clusterVersion.Get() == upgrade.Latest {
+				r = Reply{Err: &holdfast.Error{Kind: holdfast.Unknown, Shard: g.shard, Err: err,
+					Message: "the cluster version changed during the request; repeat the request with the same ids"}}
+			}
+		}
+		done(r)
+	}
+	return nil
 }
 
 // entriesApplied is called after entries of a shard were applied. New entries of the directory may assign events to any
@@ -341,64 +323,32 @@ func (n *Node) diskFailed(err error) {
 // restarts it.
 func (n *Node) Failed() <-chan error { return n.failed }
 
-// Close transfers leadership, stops everything in the reverse order of Open, and waits. It may be called twice.
-func (n *Node) Close() error {
-	n.closeOnce.Do(func() {
-		n.transferAll()
-		n.closeErr = n.shutDown()
-	})
-	return n.closeErr
+// keySyncRounds is the time between syncs of keys to personal data, as a multiple of Timing.PeerPoll.
+const keySyncRounds = 5
+
+// PersonKeys returns this member's keys to personal data.
+func (n *Node) PersonKeys() *personkeys.Store { return n.personKeys }
+
+// keySyncMembers lists the other members of the cluster that answer.
+func (n *Node) keySyncMembers() (members []personkeys.Member) {
+	self := n.storage.Identity()
+	for _, peer := range n.peers.All() {
+		if peer.Reachable(n.cfg.Timing.PeerPoll) && peer.ID != self.ID && peer.Cluster != "" && peer.Cluster == self.Cluster {
+			members = append(members, personkeys.Member{ID: peer.ID, Dial: func() (net.Conn, error) { return n.mux.DialKeySync(peer.ID, peer.Address) }})
+		}
+	}
+	return members
 }
 
-// transferAll transfers the leadership of all shards.
-func (n *Node) transferAll() {
-	ctx, cancel := context.WithTimeout(context.Background(), 2*n.cfg.Timing.ElectionTimeout)
-	defer cancel()
-	var moving sync.WaitGroup
-	for _, s := range n.shards() {
-		g := s.currentGroup()
-		if g == nil || !g.proposer.isServing() {
-			continue
-		}
-		if others := g.otherVoters(); len(others) > 0 {
-			moving.Go(func() {
-				if err := g.transferLeadership(ctx, others...); err != nil {
-					n.log.Warn("leadership was not transferred", "shard", uint32(s.id), "error", err)
-				}
-			})
-		}
+// serveKeySync answers a sync request of another member and closes the connection.
+func (n *Node) serveKeySync(conn net.Conn, source string) error {
+	defer conn.Close()
+	peers, cluster := n.peerTable(), n.storage.Identity().Cluster
+	if peers == nil || cluster == "" {
+		return errors.New("the node is starting")
 	}
-	moving.Wait()
-}
-
-// shutDown stops everything that was started.
-func (n *Node) shutDown() (err error) {
-	n.cancel()
-	n.running.Wait()
-	var mu sync.Mutex
-	var closing sync.WaitGroup
-	for _, s := range n.shards() {
-		if g := s.currentGroup(); g != nil {
-			closing.Go(func() {
-				failed := g.close()
-				mu.Lock()
-				defer mu.Unlock()
-				err = errors.Join(err, failed)
-			})
-		}
+	if peer, ok := peers.ByID(raft.ServerID(source)); !ok || peer.Cluster != cluster {
+		return fmt.Errorf("%q is not a known member of this cluster", source)
 	}
-	closing.Wait()
-	if n.peers != nil {
-		err = errors.Join(err, n.peers.Close())
-	}
-	if n.mux != nil {
-		err = errors.Join(err, n.mux.Close())
-	}
-	if n.personKeys != nil {
-		err = errors.Join(err, n.personKeys.Close())
-	}
-	if n.storage != nil {
-		err = errors.Join(err, n.storage.Close())
-	}
-	return err
+	return n.personKeys.ServeSync(conn)
 }

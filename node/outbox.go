@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/holdfast-db/holdfast"
@@ -14,15 +13,6 @@ import (
 // Settlement workers ask the leader of a shard for effects to execute, such as captures and refunds, and the leader
 // of the directory (shard 0) for permission to call the payment provider. A leader keeps what it has granted in
 // memory, for one leader epoch.
-
-// workerGrants is what this leader has granted to workers.
-type workerGrants struct {
-	mu          sync.Mutex
-	leaderEpoch uint64
-	leases      outbox.Leases
-	budgets     outbox.Budgets    // used by the directory's leader only
-	reports     admission.Reports // frontends' latency reports; discarded when the leader epoch ends
-}
 
 // lockGrants returns the grants of the current leader epoch. The caller must unlock mu. It fails if this node does not
 // lead.

@@ -31,15 +31,6 @@ const (
 	_ = uint(admission.RecentCallDivisor - fsm.RecentCallDivisor)
 )
 
-// queueTasks is the state of the queue management. It ends with the leader epoch; the next leader resumes from the
-// replicated state.
-type queueTasks struct {
-	gauge       admission.Gauge
-	lastRead    time.Duration // Clock.Monotonic at the last reading of gauge; 0: none
-	controllers map[holdfast.EventID]*admission.Controller
-	pending     chan struct{} // closed when the last commands of manageQueues are answered; nil: there are none
-}
-
 // manageQueues is called once a second. It does not wait for the commands that it submits, and does nothing while
 // earlier ones are not answered.
 func (g *group) manageQueues(now time.Duration) {
@@ -222,11 +213,4 @@ func (g *group) logQueueResults(r Reply) {
 			g.log.Warn("a queue command was refused", "shard", uint32(g.shard), "outcome", result.Outcome.String())
 		}
 	}
-}
-
-// newCommandID returns the id for a command that this node creates itself.
-func newCommandID(clock holdfast.Clock) holdfast.CommandID {
-	var random [10]byte
-	rand.Read(random[:])
-	return holdfast.NewCommandID(clock.Add(commandValidity), random)
 }

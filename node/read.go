@@ -3,7 +3,6 @@ package node
 import (
 	"cmp"
 	"context"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -163,30 +162,5 @@ func (g *group) awaitApplied(ctx context.Context, index uint64) error {
 		case <-ctx.Done():
 			return &holdfast.Error{Kind: holdfast.Unavailable, Shard: g.shard, Message: "this node has not applied the entry yet", Err: ctx.Err()}
 		}
-	}
-}
-
-// applyProgress signals that entries were applied. It costs nothing while no goroutine waits.
-type applyProgress struct {
-	mu      sync.Mutex
-	waiting chan struct{}
-}
-
-// changed returns a channel that is closed after the next batch of entries.
-func (p *applyProgress) changed() <-chan struct{} {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.waiting == nil {
-		p.waiting = make(chan struct{})
-	}
-	return p.waiting
-}
-
-func (p *applyProgress) notify() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.waiting != nil {
-		close(p.waiting)
-		p.waiting = nil
 	}
 }

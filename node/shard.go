@@ -2,35 +2,16 @@ package node
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"log/slog"
-	"sync"
-	"sync/atomic"
+	"math/rand/v2"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/node/raftlog"
 	"github.com/holdfast-db/holdfast/node/storage"
-	"github.com/holdfast-db/holdfast/node/tally"
-	"github.com/holdfast-db/holdfast/node/transport"
-	"github.com/holdfast-db/holdfast/node/upgrade"
 )
-
-// shard holds the running Raft group of a shard, and restarts it when the Raft library is stuck.
-type shard struct {
-	id    holdfast.ShardID
-	node  *Node
-	tally tally.Shard
-
-	mu    sync.RWMutex // guards group
-	group *group       // nil during a restart
-
-	restart chan string // capacity 1: the reason for a restart
-}
 
 // supervise is the goroutine that restarts the group.
 func (s *shard) supervise(ctx context.Context) {
@@ -72,61 +53,6 @@ func (s *shard) open() error {
 	s.group = g
 	s.mu.Unlock()
 	return nil
-}
-
-func (s *shard) currentGroup() *group {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	return s.group
-}
-
-// group is a running Raft group with its state machine, proposer and leader tasks.
-type group struct {
-	shard           holdfast.ShardID
-	id              string // id of this node in the Raft configuration
-	version         string
-	tally           *tally.Shard
-	clusterVersion  *upgrade.Version
-	log             *slog.Logger
-	clock           Clock
-	timing          Timing
-	storage         *storage.Store
-	peers           *transport.Peers
-	autoReplace     bool                // see Config.AutoReplace
-	ordersPerSecond float64             // the payment provider's rate limit; 0: no limit
-	snapshotSlot    chan struct{}       // see Node.snapshotSlot
-	directoryGroup  func() *group       // returns the group of the directory
-	onApplied       func()              // called after each batch of entries
-	restart         func(reason string) // requests a restart of this group
-
-	stores        *storage.Shard
-	transport     *transport.RaftTransport
-	raft          *raft.Raft
-	applier       *applier
-	proposer      *proposer
-	feed          *changeFeed
-	tasks         leaderTasks
-	grants        workerGrants
-	futures       pendingFutures
-	lastInstalled installedSnapshot
-
-	leadership chan bool     // Raft reports whether this node leads
-	taskSignal chan struct{} // capacity 1: wakes the leader tasks
-	// transfers contains operators' requests for leadership transfers, for the leader tasks.
-	transfers chan transferRequest
-	changes   chan changeRequest // operators' requests to change members, for the leader tasks
-	opened    chan struct{}      // closed when start has set raft, or has failed
-	cancel    context.CancelFunc
-
-	reloading    sync.Mutex  // see reloadRaftConfig
-	snapshotting atomic.Bool // for status reports
-
-	stopping atomic.Bool   // stop was called
-	stopped  chan struct{} // closed when shutdown is set
-	shutdown raft.Future
-
-	running sync.WaitGroup // the group's goroutines
-	cleanup sync.WaitGroup // goroutines that may start while Raft stops: halting, hashing
 }
 
 // newGroup returns a group without stores and Raft.
@@ -226,16 +152,6 @@ func (g *group) config() *raft.Config {
 	return c
 }
 
-// reloadRaftConfig changes settings of the running Raft. ReloadConfig replaces all settings at once, so all changes
-// must go through this method.
-func (g *group) reloadRaftConfig(change func(*raft.ReloadableConfig)) error {
-	g.reloading.Lock()
-	defer g.reloading.Unlock()
-	c := g.raft.ReloadableConfig()
-	change(&c)
-	return g.raft.ReloadConfig(c)
-}
-
 // watchLeadership is the goroutine that receives leadership changes. It must not block, because Raft waits for it.
 func (g *group) watchLeadership(ctx context.Context) {
 	for {
@@ -252,102 +168,44 @@ func (g *group) watchLeadership(ctx context.Context) {
 	}
 }
 
-// notifyLeaderTasks wakes the leader tasks.
-func (g *group) notifyLeaderTasks() {
-	select {
-	case g.taskSignal <- struct{}{}:
-	default:
-	}
-}
+// The Raft library checks for a missing leader at random moments, one to two heartbeat timeouts apart, so a follower
+// may notice only after three heartbeat timeouts. A voter that has not noticed yet refuses its vote, so an election
+// succeeds only when all followers have noticed. This timer makes every follower check as soon as its election
+// timeout has passed.
 
-// submit validates a batch and queues it. Package rpc has already validated it, but an invalid command would halt
-// every replica.
-func (g *group) submit(b Batch) error {
-	if err := g.checkBatch(&b); err != nil {
-		return err
-	}
-	if err := g.applier.halted.Load(); err != nil {
-		return err
-	}
-	if g.clusterVersion.Get() < upgrade.Latest {
-		if err := g.withholdNewCommands(&b); err != nil {
-			return err
+// runElectionTimer is the goroutine that makes Raft check for its leader after the heartbeat timeout, plus up to half of
+// it at random. The random part lets one follower become a candidate before the others, because a vote takes
+// some milliseconds.
+func (g *group) runElectionTimer(ctx context.Context) {
+	for {
+		timeout := g.timing.HeartbeatTimeout + rand.N(g.timing.HeartbeatTimeout/2)
+		for left := timeout; left > 0; left = timeout - g.leaderSilence() {
+			if sleep(ctx, left, nil) != nil {
+				return
+			}
 		}
+		g.triggerElectionCheck()
 	}
-	return g.proposer.submit(b)
 }
 
-func (g *group) checkBatch(b *Batch) error {
-	count := 0
-	for rest := b.Commands; len(rest) > 0; count++ {
-		cmd, more, err := command.Split(rest)
+// leaderSilence returns for how long a follower has not heard from its leader; 0 if this node is not a follower. Unlike
+// sinceLeaderContact, it counts from the zero time if the node never had a leader.
+func (g *group) leaderSilence() time.Duration {
+	if g.raft.State() != raft.Follower {
+		return 0
+	}
+	return time.Since(g.raft.LastContact())
+}
+
+// triggerElectionCheck makes Raft check now whether its leader was silent for the heartbeat timeout. Raft does that
+// when the heartbeat timeout is shortened, so this method raises the timeout by a millisecond and then restores it.
+func (g *group) triggerElectionCheck() {
+	for _, longer := range []time.Duration{time.Millisecond, 0} {
+		err := g.reloadRaftConfig(func(c *raft.ReloadableConfig) {
+			c.HeartbeatTimeout, c.ElectionTimeout = g.timing.HeartbeatTimeout+longer, g.timing.ElectionTimeout+longer
+		})
 		if err != nil {
-			return err
+			g.log.Error("could not reset the election timer of Raft: a failover takes longer", "shard", uint32(g.shard), "error", err)
 		}
-		if k := command.KindOf(cmd); !g.applier.kind.accepts(k) {
-			return invalid("commands", "shard %[2]d does not accept the command %[1]s", k, g.shard)
-		}
-		rest = more
 	}
-	switch {
-	case count == 0 || count != b.Count:
-		return invalid("commands", "the batch has %d commands, but its count is %d", count, b.Count)
-	case count > holdfast.BatchCommandsMax || len(b.Commands) > holdfast.BatchBytesMax:
-		return invalid("commands", "a batch has at most %d commands and %d bytes", holdfast.BatchCommandsMax, holdfast.BatchBytesMax)
-	case !b.Priority && g.storage.Low():
-		refused := &holdfast.Error{Kind: holdfast.Overloaded, Shard: g.shard, RetryAfter: retryAfterLowDisk,
-			Message: "the leader is short of disk space: only payments and releases are taken; nothing was attempted"}
-		if len(g.healthyVoters()) > 0 {
-			g.notifyLeaderTasks()
-			refused.Kind, refused.RetryAfter = holdfast.Unavailable, retryAfterElection
-			refused.Message = "the leader is short of disk space, and leadership is moving; nothing was attempted"
-		}
-		return refused
-	}
-	return nil
-}
-
-// retryAfterLowDisk is the retry delay on a full disk, which an operator has to fix.
-const retryAfterLowDisk = 10 * time.Second
-
-// leaderAddress returns the client address of the leader, or "" if it is unknown or this node.
-func (g *group) leaderAddress() string {
-	if g.raft == nil {
-		return ""
-	}
-	_, id := g.raft.LeaderWithID()
-	if id == "" || string(id) == g.id {
-		return ""
-	}
-	peer, _ := g.peers.ByID(id)
-	return peer.ClientAddress
-}
-
-// stop stops the proposer and then Raft, and returns the future of Raft's shutdown. The order matters, because Raft may
-// never answer futures that are still pending when it shuts down. So stop first waits, with a timeout, until the
-// entries in flight are committed or have failed. A leader without followers steps down after its lease, and then its
-// entries fail.
-func (g *group) stop(timeout time.Duration) raft.Future {
-	if g.stopping.CompareAndSwap(false, true) {
-		g.proposer.close(timeout)
-		g.futures.waitAll(timeout)
-		g.shutdown = g.raft.Shutdown() // only the first call returns a future that waits
-		close(g.stopped)
-	}
-	<-g.stopped // not a sync.Once: in tests, virtual time stops while a goroutine waits for a mutex
-	return g.shutdown
-}
-
-// close stops the group and closes its stores. Leadership should have been transferred before.
-func (g *group) close() error {
-	over := &holdfast.Error{Kind: holdfast.Unavailable, Shard: g.shard, RetryAfter: retryAfterElection, Message: "the shard is closing on this node; nothing was attempted"}
-	g.proposer.refuseAll(over)
-	g.feed.close(over)
-	ended := g.stop(2 * g.timing.ElectionTimeout)
-	g.cancel()
-	g.running.Wait()
-	err := ended.Error() // also closes the transport
-	g.proposer.failInFlight()
-	g.cleanup.Wait()
-	return errors.Join(err, g.stores.Close())
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-db/holdfast/node/storage"
 	"github.com/holdfast-db/holdfast/node/transport"
 )
 
@@ -19,19 +18,6 @@ import (
 //
 // A leader with a slow disk transfers its leadership if a follower's disk was seen to be much faster
 // (transferIfUnhealthy). If all disks are slow, a transfer would only add the writes of an election.
-
-// lastAppend returns the duration of the latest append to any shard's log. All logs are on the same disk.
-func (n *Node) lastAppend() time.Duration {
-	var latest storage.Interval
-	for _, s := range n.shards() {
-		if g := s.currentGroup(); g != nil {
-			if one := g.stores.LastAppend(); one.Ended.After(latest.Ended) {
-				latest = one
-			}
-		}
-	}
-	return latest.Took()
-}
 
 const (
 	// stallElections is how many election timeouts an append may take before the leader steps down. Electing another

@@ -5,9 +5,6 @@ import (
 	"fmt"
 	"io"
 	"runtime/debug"
-	"slices"
-	"sync"
-	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -16,107 +13,6 @@ import (
 	"github.com/holdfast-db/holdfast/node/archive"
 	"github.com/holdfast-db/holdfast/node/disk"
 )
-
-// Snapshots are scheduled here, because the Raft library only counts entries, and an entry can contain no command or
-// thousands. A snapshot is due when the log since the last one is as large as that snapshot, so that snapshots never
-// cost more than the log itself. Limits keep a restart short.
-const (
-	snapshotBytesMin    = 64 << 20
-	snapshotCommandsMax = 1_000_000 // replaying this many after a restart takes about one CPU second
-	snapshotEntriesMax  = 200_000   // reading empty entries takes time too
-
-	// trailingBytes is the size of the older entries that stay in the log after a snapshot, for followers that are
-	// slightly behind. Followers that are further behind receive the snapshot.
-	trailingBytes      = 32 << 20
-	trailingEntriesMin = 64
-	trailingEntriesMax = 10_000
-
-	// snapshotRetry is the delay after a failure. Raft refuses snapshots during a configuration change or a leadership
-	// transfer.
-	snapshotRetry = 2 * time.Second
-
-	// reinstallWindow detects the loop of hashicorp/raft#697: Raft is considered stuck if it installs the same snapshot
-	// twice within this time.
-	reinstallWindow = time.Minute
-)
-
-// snapshotSchedule counts applied entries to decide when a snapshot is due. Only the applying goroutine counts.
-type snapshotSchedule struct {
-	mu            sync.Mutex
-	total         entryCounts // since the node was started
-	inSnapshot    entryCounts // part of total that the last snapshot contains
-	snapshotBytes int64       // size of the last snapshot
-	offset        int         // delays the first snapshot by this percentage; differs between members
-	entriesMax    uint64      // Config.SnapshotEntries
-	snapshotIndex uint64      // index of the last snapshot
-	due           chan struct{}
-}
-
-type entryCounts struct {
-	entries, commands uint64
-	bytes             int64
-}
-
-func (t *snapshotSchedule) count(commands, bytes int) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.total.entries++
-	t.total.commands += uint64(commands)
-	t.total.bytes += int64(bytes)
-	if t.isDue() {
-		select {
-		case t.due <- struct{}{}:
-		default:
-		}
-	}
-}
-
-// since returns the counts accumulated since the last snapshot.
-func (t *snapshotSchedule) since() entryCounts {
-	return entryCounts{t.total.entries - t.inSnapshot.entries, t.total.commands - t.inSnapshot.commands, t.total.bytes - t.inSnapshot.bytes}
-}
-
-// isDue reports whether a snapshot is due. The first one is due later, by offset percent, so that the replicas take
-// their snapshots at different times.
-func (t *snapshotSchedule) isDue() bool {
-	since, bytesMax := t.since(), max(int64(snapshotBytesMin), t.snapshotBytes)
-	bytesMax += bytesMax * int64(t.offset) / 100
-	more := uint64(100 + t.offset)
-	return since.bytes >= bytesMax || since.commands >= snapshotCommandsMax*more/100 || since.entries >= t.entriesMax*more/100
-}
-
-// trailing returns how many entries fit in trailingBytes, at their current average size.
-func (t *snapshotSchedule) trailing() uint64 {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	since := t.since()
-	average := since.bytes/int64(max(since.entries, 1)) + 1
-	return min(uint64(max(trailingBytes/average, trailingEntriesMin)), trailingEntriesMax, t.entriesMax/2)
-}
-
-// appliedCounts counts the log entries that were applied so far. A snapshot that is taken now covers them.
-func (t *snapshotSchedule) appliedCounts() entryCounts {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.total
-}
-
-// snapshotWritten records that a snapshot with these counts is on disk, and starts to count for the next one. After a
-// failure it is not called, so the snapshot stays due.
-func (t *snapshotSchedule) snapshotWritten(index uint64, bytes int64, held entryCounts) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if held.entries < t.inSnapshot.entries {
-		return // a snapshot from the leader was installed meanwhile
-	}
-	t.inSnapshot, t.snapshotBytes, t.snapshotIndex, t.offset = held, bytes, index, 0
-	if !t.isDue() {
-		select {
-		case <-t.due: // the snapshot is no longer due
-		default:
-		}
-	}
-}
 
 // Snapshot only creates a view, because it is called by the applying goroutine.
 func (r *applier) Snapshot() (raft.FSMSnapshot, error) {
@@ -279,12 +175,6 @@ func (g *group) snapshotInstalled(index uint64) {
 	g.lastInstalled.index, g.lastInstalled.at = index, now
 }
 
-// installedSnapshot is the last snapshot from the leader. Only the applying goroutine uses it.
-type installedSnapshot struct {
-	index uint64
-	at    time.Duration
-}
-
 // Backup opens a copy of a shard's archive that includes the entry at index, after this node has applied it. See
 // archive.Export for since.
 func (n *Node) Backup(ctx context.Context, shard holdfast.ShardID, since, index uint64) (*archive.Export, error) {
@@ -296,56 +186,6 @@ func (n *Node) Backup(ctx context.Context, shard holdfast.ShardID, since, index 
 		return nil, err
 	}
 	return g.applier.archive.Export(since)
-}
-
-// stateHashesMax is the number of state hashes that are kept for cluster verify.
-const stateHashesMax = 16
-
-// stateHashes are the hashes of the state at the last HashState commands.
-type stateHashes struct {
-	mu     sync.Mutex
-	hashes []*stateHash    // ordered by index
-	busy   *sync.WaitGroup // counts the goroutines that compute hashes
-}
-
-type stateHash struct {
-	index uint64
-	done  chan struct{} // closed when sum is set
-	sum   [32]byte
-}
-
-// compute hashes a view in a new goroutine. If too many are still being computed, it skips this one, and the caller has
-// to repeat the HashState command.
-func (m *stateHashes) compute(index uint64, c stateView) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if len(m.hashes) == stateHashesMax {
-		select {
-		case <-m.hashes[0].done:
-			m.hashes = slices.Delete(m.hashes, 0, 1)
-		default:
-			c.Release()
-			return
-		}
-	}
-	t := &stateHash{index: index, done: make(chan struct{})}
-	m.hashes = append(m.hashes, t)
-	m.busy.Go(func() {
-		defer close(t.done)
-		defer c.Release()
-		t.sum = c.Digest()
-	})
-}
-
-func (m *stateHashes) at(index uint64) *stateHash {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for _, t := range m.hashes {
-		if t.index == index {
-			return t
-		}
-	}
-	return nil
 }
 
 // Digest returns this node's hash of the state of a shard at the HashState command at index. It waits until the entry

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/node/storage"
 	"github.com/holdfast-db/holdfast/node/tally"
 )
 
@@ -244,23 +245,21 @@ func (g *group) status() ShardStatus {
 	return s
 }
 
-// servers returns the latest configuration of the group; nil if it has none.
-func (g *group) servers() []raft.Server {
-	f := g.raft.GetConfiguration()
-	if f.Error() != nil {
-		return nil
-	}
-	return slices.Clone(f.Configuration().Servers) // cloned, because the Raft library returns a shared slice
-}
-
-func (p *proposer) queued() int {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.queue.commands
-}
-
 func (t *snapshotSchedule) report(s *ShardStatus) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	s.Entries, s.Commands, s.SnapshotIndex = t.total.entries, t.total.commands, t.snapshotIndex
+}
+
+// lastAppend returns the duration of the latest append to any shard's log. All logs are on the same disk.
+func (n *Node) lastAppend() time.Duration {
+	var latest storage.Interval
+	for _, s := range n.shards() {
+		if g := s.currentGroup(); g != nil {
+			if one := g.stores.LastAppend(); one.Ended.After(latest.Ended) {
+				latest = one
+			}
+		}
+	}
+	return latest.Took()
 }

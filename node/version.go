@@ -89,29 +89,6 @@ func (n *Node) FinalizeUpgrade() error {
 	return n.saveVersion(n.versionMax)
 }
 
-// withholdNewCommands keeps the commands that are newer than the cluster version out of the log. Their outcome is
-// holdfast.UpgradePending.
-func (g *group) withholdNewCommands(b *Batch) error {
-	allowed, withheld, err := upgrade.Withhold(b.Commands)
-	if len(withheld) == 0 {
-		return err
-	}
-	done := b.Done
-	b.Commands, b.Done = allowed, func(r Reply) {
-		if r.Err == nil {
-			var err error
-			// This leader may have learned of the upgrade late. In that case an earlier leader may already have
-			// executed the commands.
-			if r.Results, err = upgrade.Refuse(r.Results, withheld); err != nil || g.clusterVersion.Get() == upgrade.Latest {
-				r = Reply{Err: &holdfast.Error{Kind: holdfast.Unknown, Shard: g.shard, Err: err,
-					Message: "the cluster version changed during the request; repeat the request with the same ids"}}
-			}
-		}
-		done(r)
-	}
-	return nil
-}
-
 // logStore returns the store for Raft logs. Builds before cluster version 3 know only Bolt, and a rollback to them must
 // stay possible.
 func (n *Node) logStore() disk.LogStore {

@@ -10,7 +10,7 @@
 //		return
 //	}
 //
-// Code of more than one line is in the file faultinject.go of the package that has the fault.
+// Code of more than one line is a function of its own in the package that has the fault.
 package faultinject
 
 // Fault is the name of one deliberate bug.

@@ -76,12 +76,13 @@ func constants(t *testing.T) map[Fault]string {
 }
 
 // TestAProductionBuildHasNoTrace searches a production binary for fault descriptions, the environment variable and the
-// functions of faultinject.go files. The binary with the tag proves that the search would find them.
+// functions that only faults call. The binary with the tag proves that the search would find them.
 func TestAProductionBuildHasNoTrace(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds the program twice, which takes some time")
 	}
 	traces := []string{Variable, "faultinject"} // the package name is part of function and file names
+	traces = append(traces, "node.wallClock.", "node.answerEarly", "node.savePreviousView", "node.previousView")
 	for _, d := range All() {
 		traces = append(traces, d.What)
 	}

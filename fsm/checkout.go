@@ -2,14 +2,210 @@ package fsm
 
 import (
 	"bytes"
-	"slices"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/container"
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
-	"github.com/holdfast-db/holdfast/fsm/seating"
 )
+
+// Checkout: a buyer begins a payment attempt for a hold, and Sell turns the hold into an order.
+
+// beginPayment fixes the amount to pay before the provider is asked for it. While the payment lasts, the hold's units
+// cannot change. The first attempt moves the deadline, if it gives the buyer more time. A further attempt voids the one
+// before and keeps the deadline. An order whose capture failed is paid again in the same way.
+func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
+	e := m.event(c.Event)
+	if e == nil {
+		return holdfast.EventUnknown
+	}
+	slot, o := m.findEventHold(e, c.Hold)
+	if o != holdfast.OK {
+		return o
+	}
+	h := m.state.holds.At(slot)
+	again := c.Attempt == h.Attempt
+	switch {
+	case m.state.buyers.At(h.Buyer).ID != c.Buyer && !faultinject.Active(faultinject.OwnerUnchecked):
+		return holdfast.HoldNotYours
+	case h.State == holdfast.HoldClosing || h.State == holdfast.HoldCancelling:
+		return holdfast.HoldInPayment
+	case h.State == holdfast.HoldSold && m.state.orders.At(h.Order).State != holdfast.OrderUnpaid:
+		return holdfast.HoldAlreadySold
+	case !again && c.Attempt != h.Attempt+1:
+		return holdfast.AttemptStale
+	case !e.checkout.Enabled() && (h.Amount == 0 || c.Amount != e.money(h.Amount)):
+		return holdfast.AmountMismatch
+	case !e.checkout.Enabled() && again && h.State == holdfast.HoldOpen: // the attempt was cancelled
+		return holdfast.AttemptOver
+	}
+	var quote command.Quote
+	if e.checkout.Enabled() {
+		if quote, o = m.checkAttempt(e, h, c, again); o != holdfast.OK {
+			return o
+		}
+	}
+
+	open, first := h.State == holdfast.HoldOpen, h.Attempt == 0
+	if e.checkout.Enabled() && !again {
+		m.beginAttempt(e, slot, c, quote)
+	}
+	m.state.holds.Edit(slot).Attempt = c.Attempt
+	if open {
+		m.state.holds.Edit(slot).State = holdfast.HoldPaying
+		m.moveUnits(e, slot, holdfast.Held, holdfast.Paying)
+	}
+	if first {
+		window := e.rules.PayWindowMs
+		if c.Capture == holdfast.CaptureAtOnce {
+			window = e.checkout.AtOnceMs
+		}
+		deadline := m.state.clock + fromMs(window)
+		if m.rules >= 1 {
+			deadline = max(deadline, m.state.holds.At(slot).Deadline)
+		}
+		m.setDeadline(slot, deadline)
+	}
+	return holdfast.OK
+}
+
+// cancelPayment ends the payment attempt at the buyer's request. The provider may still authorise or take the money, so
+// the attempt is voided and buys nothing any more. The hold is open again until its deadline. Only the first attempt of
+// a hold moves the deadline, so that a buyer cannot keep seats by beginning and cancelling payments.
+func (m *Machine) cancelPayment(c *command.CancelPayment) holdfast.Outcome {
+	e := m.event(c.Event)
+	if e == nil {
+		return holdfast.EventUnknown
+	}
+	slot, o := m.findEventHold(e, c.Hold)
+	if o != holdfast.OK {
+		return o
+	}
+	h := *m.state.holds.At(slot)
+	if o := m.checkChange(&h, c.Buyer); o != holdfast.HoldInPayment {
+		return o
+	}
+
+	if payment := m.currentPayment(&h); payment != 0 {
+		// Drop the payment's seat list, so that a late success is refunded instead of buying the seats.
+		m.state.dropChunks(m.state.payments.At(payment).Seats)
+		m.state.payments.Edit(payment).Seats = 0
+	}
+	if h.State != holdfast.HoldPaying {
+		m.expireHold(slot)
+		return holdfast.OK
+	}
+	m.abandonAttempt(&h)
+	m.moveUnits(e, slot, holdfast.Paying, holdfast.Held)
+	m.state.holds.Edit(slot).State = holdfast.HoldOpen
+	return holdfast.OK
+}
+
+// checkAttempt returns the amounts of an attempt, and OK if it may begin.
+func (m *Machine) checkAttempt(e *event, h *holdRecord, c *command.BeginPayment, again bool) (q command.Quote, o holdfast.Outcome) {
+	current := m.currentPayment(h)
+	promo := (*command.Promo)(nil)
+	if c.Promo != (holdfast.PromoCode{}) {
+		promo = e.checkout.Promo(c.Promo)
+	}
+	q = m.quote(e, h, promo, m.rules)
+	if again && current != 0 {
+		q = m.state.payments.At(current).Quote
+	}
+	known := promo != nil || c.Promo == (holdfast.PromoCode{}) || again
+	switch {
+	case known && c.Amount != e.money(q.TotalMinor):
+		return q, holdfast.AmountMismatch
+	case m.state.suspended:
+		return q, holdfast.PaymentsPaused
+	case again:
+		return q, m.repeatAttempt(current, c)
+	case c.Attempt > holdfast.AttemptsMax:
+		return q, holdfast.AttemptsExhausted
+	case known && q.TotalMinor > 0 && q.TotalMinor < e.smallestCharge(m.rules):
+		return q, holdfast.AmountTooSmall
+	case !known:
+		return q, holdfast.PromoUnknown
+	case promo != nil && h.State != holdfast.HoldSold && !m.canUsePromo(e, promo, m.countsPromo(current, c.Promo)):
+		return q, holdfast.PromoUsedUp
+	}
+	return q, holdfast.OK
+}
+
+// smallestCharge returns the minimum total of a payment, which is set by the event or by the payment provider.
+func (e *event) smallestCharge(rules uint8) int64 {
+	if rules == 0 {
+		return e.checkout.LeastMinor
+	}
+	rule, _ := e.spec.Currency.Rule()
+	return max(e.checkout.LeastMinor, rule.ChargeMin)
+}
+
+// quote returns the price of a hold. For an order that is paid again it is the order's remaining value.
+func (m *Machine) quote(e *event, h *holdRecord, promo *command.Promo, rules uint8) command.Quote {
+	if h.State == holdfast.HoldSold {
+		live := m.state.totalsOf(m.state.orders.At(h.Order)).Remaining
+		return command.Quote{SeatsMinor: live, TotalMinor: live}
+	}
+	return e.checkout.Quote(h.Amount, e.paidUnits(h, rules), promo)
+}
+
+// repeatAttempt answers a command that repeats the current attempt: OK if the contents are the same and the attempt is
+// still open.
+func (m *Machine) repeatAttempt(payment uint32, c *command.BeginPayment) holdfast.Outcome {
+	if payment == 0 {
+		return holdfast.AttemptOver
+	}
+	switch p := m.state.payments.At(payment); {
+	case p.Promo != c.Promo || p.Contact != c.Contact || p.Capture != max(c.Capture, holdfast.CaptureManual):
+		return holdfast.AttemptStale
+	case !p.isOpen():
+		return holdfast.AttemptOver
+	}
+	return holdfast.OK
+}
+
+// countsPromo reports whether the payment is counted as a use of this promotion code.
+func (m *Machine) countsPromo(payment uint32, code holdfast.PromoCode) bool {
+	return payment != 0 && m.state.payments.At(payment).CountsPromo && m.state.payments.At(payment).Promo == code
+}
+
+// beginAttempt voids the previous attempt and records the new one.
+func (m *Machine) beginAttempt(e *event, slot uint32, c *command.BeginPayment, q command.Quote) {
+	h := *m.state.holds.At(slot)
+	m.abandonAttempt(&h)
+	p := paymentRecord{
+		Hold: h.ID, Buyer: c.Buyer, Contact: c.Contact, Quote: q, Attempt: c.Attempt, Event: e.index, Prices: h.Prices, SeatCount: h.Count,
+		State: holdfast.PaymentBegun, Capture: max(c.Capture, holdfast.CaptureManual),
+	}
+	if h.State != holdfast.HoldSold {
+		p.Promo = c.Promo
+	}
+	if p.Capture == holdfast.CaptureAtOnce {
+		p.Seats = m.state.putChunks(e.encodeSeats(e.unitsOf(&h, nil)))
+	}
+	payment := m.addPayment(p)
+	m.addPromoUse(payment)
+	m.requireBalance(payment)
+}
+
+// attachPayment stores the provider's reference of a payment.
+func (m *Machine) attachPayment(c *command.AttachPayment) holdfast.Outcome {
+	e := m.event(c.Event)
+	if e == nil {
+		return holdfast.EventUnknown
+	}
+	slot := m.findAttempt(c.Hold, c.Attempt)
+	switch {
+	case slot != 0 && m.state.payments.At(slot).Event == e.index && !m.canAttachRef(slot, c.Payment):
+		return holdfast.PaymentReused
+	case slot == 0 || m.state.payments.At(slot).Event != e.index:
+		return holdfast.PaymentUnknown
+	}
+
+	m.attachRef(slot, c.Payment)
+	return holdfast.OK
+}
 
 // sell turns a hold into an order. The state of the sale does not matter: a buyer with a hold may always pay. With
 // Checkout rules, the same log entry puts the capture into the outbox.
@@ -245,226 +441,4 @@ func (m *Machine) addOrder(e *event, o orderRecord) uint32 {
 	}
 	m.leaveWaitlistSlot(e, buyer)
 	return slot
-}
-
-// Payments that the provider reports, and that no Sell has turned into an order.
-
-// reportUnmatchedPayment handles money at the provider that has no order. The payment's reference identifies it, so
-// each payment is handled once, and the payment of an order is never touched.
-func (m *Machine) reportUnmatchedPayment(c *command.ReportUnmatchedPayment) holdfast.Outcome {
-	e := m.event(c.Event)
-	if e == nil {
-		return holdfast.EventUnknown
-	}
-	payment := m.findUnmatched(c)
-	switch {
-	case c.Amount.Currency != e.spec.Currency:
-		return holdfast.AmountMismatch
-	case payment != 0 && m.state.payments.At(payment).Event != e.index:
-		return holdfast.PaymentReused
-	case !e.checkout.Enabled() || c.Mode != e.checkout.Mode || c.Account != e.checkout.Account:
-		return holdfast.PaymentAccountMismatch
-	case payment != 0 && m.isMatched(payment):
-		return holdfast.PaymentInUse
-	}
-
-	if payment == 0 {
-		payment = m.addPayment(m.unmatchedPayment(e, c))
-	}
-	m.attachRef(payment, c.Payment)
-	switch p := m.state.payments.At(payment); {
-	case p.State == holdfast.PaymentCaptured || p.State == holdfast.PaymentReturned: // handled before
-	case c.Captured:
-		m.captureUnmatched(payment, c.Amount.AmountMinor)
-	case p.State != holdfast.PaymentVoidPending:
-		m.setPaymentState(payment, holdfast.PaymentVoidPending)
-		m.enqueueEffect(payment, holdfast.EffectVoid, false)
-	}
-	return holdfast.OK
-}
-
-// unmatchedPayment builds the record for a payment that belongs to no known attempt.
-func (m *Machine) unmatchedPayment(e *event, c *command.ReportUnmatchedPayment) paymentRecord {
-	return paymentRecord{Hold: c.Hold, Attempt: c.Attempt, Event: e.index, Unmatched: true, State: holdfast.PaymentVoided, Capture: holdfast.CaptureManual,
-		Quote: command.Quote{TotalMinor: c.Amount.AmountMinor}}
-}
-
-func (m *Machine) fillUnmatchedPaymentResult(c *command.ReportUnmatchedPayment, o holdfast.Outcome) {
-	if payment := m.findUnmatched(c); payment != 0 && o == holdfast.OK {
-		if p := m.state.payments.At(payment); p.Effect != 0 {
-			m.output.result.Effect = m.state.effects.At(p.Effect).ID
-		}
-		m.fillHold(c.Hold)
-	}
-}
-
-// findUnmatched finds the reported payment: by its reference, or by its attempt if that has no reference yet.
-func (m *Machine) findUnmatched(c *command.ReportUnmatchedPayment) uint32 {
-	if slot := m.findPaymentByRef([]byte(c.Payment)); slot != 0 {
-		return slot
-	}
-	if slot := m.findAttempt(c.Hold, c.Attempt); slot != 0 && m.state.payments.At(slot).RefBytes == 0 && !m.state.payments.At(slot).isFree() {
-		return slot
-	}
-	return 0
-}
-
-// isMatched reports whether the payment has an order or can still get one.
-func (m *Machine) isMatched(payment uint32) bool {
-	p := m.state.payments.At(payment)
-	return p.isOpen() || p.Order != 0
-}
-
-// captureUnmatched records captured money without an order. It sells the same seats if possible, otherwise it enqueues
-// a refund.
-func (m *Machine) captureUnmatched(payment uint32, amount int64) {
-	p := *m.state.payments.At(payment)
-	m.dropEffect(p.Effect)
-	m.state.payments.Edit(payment).Captured = amount
-	m.setPaymentState(payment, holdfast.PaymentCaptured)
-	if !p.Unmatched { // a hold waits only for payments of its own attempts
-		m.expireWaitingHold(p.Hold, p.Attempt)
-	}
-	if m.sellFromLatePayment(payment) {
-		return
-	}
-	m.deleteUnneededPerson(p.Hold)
-	m.state.payments.Edit(payment).Owed = amount
-	m.requireBalance(payment)
-	m.enqueueRefund(payment)
-}
-
-// sellFromLatePayment sells the seats of a payment that arrived after its hold had ended, if all conditions of a new
-// hold are met: the sale is open, the seats are free and the event's rules allow this choice of seats, the buyer's
-// limit is not exceeded, and the amount is correct. The cool-down does not apply, since it is meant for holds without
-// payment.
-func (m *Machine) sellFromLatePayment(payment uint32) bool {
-	p := *m.state.payments.At(payment)
-	e := m.state.events[p.Event]
-	if p.Seats == 0 || p.Captured != p.Quote.TotalMinor || m.findHold(p.Hold) != 0 || e.sale != holdfast.SaleOpen || e.audience != command.ForEveryone {
-		return false
-	}
-	seats, types := m.state.attemptSeats(&p)
-	if slices.ContainsFunc(types, e.needsCode) { // the access code was released when the hold ended
-		return false
-	}
-	price := int64(0)
-	for i, unit := range seats {
-		price += e.prices[p.Prices][int(e.units.Tier(unit))*e.priceTypes+int(types[i])]
-	}
-	if m.rules >= 3 && price != p.Quote.SeatsMinor { // the seats have since moved to a different tier
-		return false
-	}
-	selections, tickets := e.units.Reselect(seats), e.units.Tickets(seats)
-	allocation := e.units.Allocation(seats[0])
-	buyer := m.findBuyer(e, p.Buyer)
-	if o := m.checkBuyer(e, buyer, tickets); o != holdfast.OK && o != holdfast.BuyerCoolingDown {
-		return false
-	}
-	if buyer != 0 && tickets > e.remainingLimit(m.state.buyers.At(buyer).Units) {
-		return false
-	}
-	if promo := e.checkout.Promo(p.Promo); p.Promo != (holdfast.PromoCode{}) && (promo == nil || !m.canUsePromo(e, promo, false)) {
-		return false
-	}
-	if m.picker.Pick(&e.units, &seating.Request{Allocation: allocation, Selections: selections, NoOrphans: e.rules.NoOrphans}) != holdfast.OK {
-		return false
-	}
-
-	copy(seats, m.picker.Units) // extras may have been replaced by equivalent units
-	for i, unit := range seats {
-		e.units.SetPriceType(unit, types[i])
-	}
-	if buyer == 0 {
-		buyer = m.addBuyer(e, p.Buyer)
-	}
-	slot := m.addHold(holdRecord{
-		ID: p.Hold, Deadline: m.state.clock + 1, Amount: e.price(p.Prices, seats), Buyer: buyer, Event: e.index, Prices: p.Prices,
-		Attempt: p.Attempt, Count: p.SeatCount, State: holdfast.HoldOpen,
-	})
-	m.assignUnits(e, slot, seats)
-	m.state.buyers.Edit(buyer).Units += tickets
-	m.addPromoUse(payment)
-	order := m.makeOrder(e, slot, orderRecord{Kind: command.SoldByPayment}, totalsOfPayment(&p), string(p.ref()))
-	m.state.payments.Edit(payment).Order = order
-	m.state.orders.Edit(order).Payment = payment
-	m.requireBalance(payment)
-	m.markPaid(order)
-	return true
-}
-
-// dispute records a chargeback. While it is open the ticket is suspended and refunds wait. A lost amount is taken from
-// the order's value first, then from kept fees, then from pending refunds that are not in progress.
-func (m *Machine) dispute(c *command.Dispute) holdfast.Outcome {
-	e := m.event(c.Event)
-	if e == nil {
-		return holdfast.EventUnknown
-	}
-	slot := m.findPaymentByRef([]byte(c.Payment))
-	known := slot != 0 && m.state.payments.At(slot).Event == e.index
-	switch {
-	case known && (c.Amount.Currency != e.spec.Currency || c.Amount.AmountMinor > m.state.payments.At(slot).capturedOrCapturing()):
-		return holdfast.AmountMismatch
-	case !known:
-		return holdfast.PaymentUnknown
-	}
-	p := m.state.payments.At(slot)
-	if p.State != holdfast.PaymentCaptured && p.State != holdfast.PaymentReturned {
-		return holdfast.OrderNotPaid
-	}
-	if p.Dispute == holdfast.DisputeLost || p.Dispute == c.State {
-		return holdfast.OK
-	}
-
-	m.state.payments.Edit(slot).Dispute = c.State
-	if effect := p.Effect; effect != 0 {
-		if c.State == holdfast.DisputeOpened {
-			m.deadLetter(effect)
-		} else {
-			m.requeueEffect(effect)
-		}
-	}
-	if c.State == holdfast.DisputeLost {
-		m.recordChargeback(slot, c.Amount.AmountMinor)
-	}
-	if p := m.state.payments.At(slot); p.Order != 0 && c.State == holdfast.DisputeOpened {
-		m.notify(p.Order, holdfast.NotificationDisputed)
-	}
-	m.enqueueRefund(slot)
-	m.requireBalance(slot)
-	return holdfast.OK
-}
-
-func (m *Machine) fillDisputeResult(c *command.Dispute, o holdfast.Outcome) {
-	if slot := m.findPaymentByRef([]byte(c.Payment)); slot != 0 && o == holdfast.OK {
-		m.fillHold(m.state.payments.At(slot).Hold)
-	}
-}
-
-// recordChargeback records the amount that a bank reversed.
-func (m *Machine) recordChargeback(payment uint32, amount int64) {
-	m.state.payments.Edit(payment).ChargedBack += amount
-	m.deductFromPayment(payment, amount)
-}
-
-// deductFromPayment subtracts money that the buyer got back without the shard initiating it: from the order's value,
-// then from kept fees, then from refunds that are not requested yet. The rest is overdrawn.
-func (m *Machine) deductFromPayment(payment uint32, amount int64) {
-	p := m.state.payments.Edit(payment)
-	take := func(from *int64, most int64) {
-		n := min(amount, most)
-		*from, amount = *from-n, amount-n
-	}
-	if p.Order != 0 {
-		totals := m.editTotals(p.Order)
-		take(&totals.Remaining, totals.Remaining)
-		totals.Fee = min(totals.Fee, totals.Remaining)
-	}
-	take(&p.Kept, p.Kept)
-	onItsWay := p.EarlierRefunds
-	if p.Effect != 0 {
-		onItsWay += m.state.effects.At(p.Effect).Amount
-	}
-	take(&p.Owed, p.Owed-onItsWay)
-	p.Overdrawn += amount
 }

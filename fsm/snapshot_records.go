@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 
@@ -10,7 +11,154 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/frame"
 )
 
-// Payments, effects and personal data in snapshots, since format 2.
+// The parts of a snapshot, and the format of holds, buyers, orders, payments, effects and personal data.
+
+const (
+	snapshotMagic  = "holdfast snapshot\n"
+	snapshotFormat = 2
+
+	// formatWithoutQueues is the first snapshot format, which predates queues and payments.
+	formatWithoutQueues = 1
+	// firstStoredRules is the first version of the rules that snapshots contain.
+	firstStoredRules = 3
+)
+
+// The parts of a snapshot. The numbers are stored: never change them, only add new ones.
+const (
+	partMachine  uint8 = 1
+	partEvent    uint8 = 2 // one for each event
+	partHolds    uint8 = 3
+	partOrders   uint8 = 4
+	partBuyers   uint8 = 5
+	partOutcomes uint8 = 6  // the deduplication table
+	partEnded    uint8 = 7  // how the latest holds ended
+	partRequests uint8 = 8  // only if there are requests with an idempotency key
+	partAudit    uint8 = 9  // only if the audit log has records
+	partPictures uint8 = 10 // only if there are pictures
+	partQueue    uint8 = 16 // one for each event with a queue
+	partWaitlist uint8 = 17
+	partCodes    uint8 = 18 // only if there have been access codes
+	partMoves    uint8 = 61 // only if an event has moved
+
+	partActivity uint8 = 50 // precedes the part of each event that has recorded activity
+
+	partOutbox   uint8 = 32
+	partPayments uint8 = 33
+	partEffects  uint8 = 34
+	partPromos   uint8 = 35
+	partPersons  uint8 = 36
+	partChunks   uint8 = 37
+
+	partManualRefunds uint8 = 38 // only if there are manual refunds
+)
+
+var partNames = map[uint8]string{
+	partMachine:       "machine",
+	partEvent:         "event",
+	partActivity:      "activity",
+	partHolds:         "holds",
+	partOrders:        "orders",
+	partBuyers:        "buyers",
+	partOutcomes:      "memory",
+	partEnded:         "ended",
+	partRequests:      "requests",
+	partAudit:         "audit",
+	partPictures:      "pictures",
+	partQueue:         "line",
+	partWaitlist:      "returns",
+	partCodes:         "codes",
+	partMoves:         "moves",
+	partOutbox:        "outbox",
+	partPayments:      "payments",
+	partEffects:       "effects",
+	partPromos:        "promotions",
+	partPersons:       "persons",
+	partChunks:        "chunks",
+	partManualRefunds: "manual refunds",
+	frame.End:         "end",
+}
+
+func partName(part uint8) string { return cmp.Or(partNames[part], "unknown") }
+
+func writeSlab[T any](f *frame.Writer, part uint8, s *container.Slab[T], write func(*T, *frame.Writer)) {
+	f.Begin(part)
+	s.Write(f, write)
+}
+
+func readSlab[T any](f *frame.Reader, part uint8, s *container.Slab[T], read func(*T, *frame.Reader)) {
+	f.Begin(part)
+	s.Read(f, read)
+}
+
+func (h *holdRecord) write(f *frame.Writer) {
+	f.Bytes(h.ID[:])
+	f.U64(uint64(h.Deadline))
+	f.U64(uint64(h.Amount))
+	f.U32(h.Buyer)
+	f.U32(uint32(h.First))
+	f.U32(h.Order)
+	f.U32(h.Newer)
+	f.U32(h.Older)
+	f.U32(uint32(h.Attempt))
+	f.U16(h.Event)
+	f.U16(h.Prices)
+	f.U8(h.Count)
+	f.U8(uint8(h.State))
+	f.Bool(h.Extended)
+}
+
+func (h *holdRecord) read(f *frame.Reader) {
+	h.ID = f.ID()
+	h.Deadline = holdfast.Clock(f.U64())
+	h.Amount = int64(f.U64())
+	h.Buyer = f.U32()
+	h.First = holdfast.SeatIndex(f.U32())
+	h.Order = f.U32()
+	h.Newer = f.U32()
+	h.Older = f.U32()
+	h.Attempt = holdfast.Attempt(f.U32())
+	h.Event = f.U16()
+	h.Prices = f.U16()
+	h.Count = f.U8()
+	h.State = holdfast.HoldState(f.U8())
+	h.Extended = f.Bool()
+}
+
+func (b *buyerRecord) write(f *frame.Writer) {
+	f.Bytes(b.ID[:])
+	f.U64(uint64(b.CoolDownUntil))
+	f.U32(b.Units)
+	f.U32(b.NewestHold)
+	f.U16(b.Event)
+	f.U8(b.EntryState)
+	if b.EntryState == notInQueue {
+		return
+	}
+	f.U8(b.MissedTurns)
+	f.U64(uint64(b.SessionEnds))
+	f.U64(uint64(b.IdleEnds))
+	f.U32(uint32(b.Number))
+	f.U32(uint32(b.Position))
+	f.U32(b.Waitlist)
+}
+
+func (b *buyerRecord) read(f *frame.Reader) {
+	b.ID = f.ID()
+	b.CoolDownUntil = holdfast.Clock(f.U64())
+	b.Units = f.U32()
+	b.NewestHold = f.U32()
+	b.Event = f.U16()
+	if f.Format == formatWithoutQueues {
+		return
+	}
+	if b.EntryState = f.U8(); b.EntryState == notInQueue {
+		return
+	}
+	b.MissedTurns = f.U8()
+	b.SessionEnds, b.IdleEnds = holdfast.Clock(f.U64()), holdfast.Clock(f.U64())
+	b.Number, b.Position = holdfast.QueueNumber(f.U32()), holdfast.QueuePosition(f.U32())
+	b.Waitlist = f.U32()
+}
 
 func (s *state) writePayments(f *frame.Writer) {
 	f.Begin(partOutbox)
@@ -233,36 +381,6 @@ func (s *state) readOrder(o *orderRecord, f *frame.Reader) {
 	b.Promo, b.Contact = f.ID(), f.ID()
 	if !f.Failed() && s.holds.Has(o.Hold) { // validate reports a missing hold
 		s.setTotals(o, &b, s.holds.At(o.Hold).Amount)
-	}
-}
-
-// rebuildPaymentIndexes recomputes the payment indexes and derived fields, which snapshots do not store.
-func (m *Machine) rebuildPaymentIndexes() {
-	m.byRef, m.byAttempt = container.Index{}, container.NewIndex(m.state.payments.Len(), nil)
-	for slot, p := range m.state.payments.All() {
-		if p.EarlierRefunds|p.FailedRefunds|p.ManuallyRefunded != 0 { // left over from an event move; recomputed below
-			p = m.state.payments.Edit(slot)
-			p.EarlierRefunds, p.FailedRefunds, p.ManuallyRefunded = 0, 0, 0
-		}
-		m.indexPayment(slot)
-	}
-	m.byEffect, m.dueEffects, m.delayedEffects, m.deadLettered = container.NewIndex(m.state.effects.Len(), nil), container.PriorityQueue{}, container.NewWheel(m.state.clock), 0
-	for slot, x := range m.state.effects.All() {
-		m.byEffect.Add(m.hashEffect(x.ID), slot)
-		m.scheduleEffect(slot)
-		if x.Payment != 0 && m.state.payments.At(x.Payment).Effect != slot {
-			m.state.payments.Edit(x.Payment).EarlierRefunds += x.Amount
-		}
-	}
-	for _, r := range m.state.manualRefunds {
-		m.state.payments.Edit(r.Payment).ManuallyRefunded += r.AmountMinor
-	}
-	m.byPromo, m.byPerson = container.Index{}, container.Index{}
-	for slot, p := range m.state.promos.All() {
-		m.byPromo.Add(m.hashPromo(p.Event, p.Code), slot)
-	}
-	for slot, p := range m.state.persons.All() {
-		m.byPerson.Add(container.HashID(m.seed, p.Hold), slot)
 	}
 }
 

@@ -1,0 +1,319 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/container"
+	"github.com/holdfast-db/holdfast/fsm/invariant"
+)
+
+// The table of holds and orders. A hold is in the index by id. Until it is sold it is also in the timing wheel of
+// deadlines and in its buyer's list. Only linkHold and unlinkHold change this list.
+
+// addHold adds a new hold without units.
+func (m *Machine) addHold(h holdRecord) uint32 {
+	slot := m.state.holds.Add(h)
+	m.byHold.Add(container.HashID(m.seed, h.ID), slot)
+	m.linkHold(slot)
+	return slot
+}
+
+// linkHold adds a hold to the deadlines and to its buyer's list.
+func (m *Machine) linkHold(slot uint32) {
+	h := m.state.holds.Edit(slot)
+	buyer := m.state.buyers.Edit(h.Buyer)
+	if h.Older = buyer.NewestHold; h.Older != 0 {
+		m.state.holds.Edit(h.Older).Newer = slot
+	}
+	buyer.NewestHold = slot
+	if buyer.EntryState != notInQueue {
+		m.stopIdleTimer(h)
+	}
+	m.deadlines.Add(slot, h.Deadline)
+	m.state.events[h.Event].holds++
+}
+
+// unlinkHold removes a hold from the deadlines and from its buyer's list, because it ends or is sold.
+func (m *Machine) unlinkHold(slot uint32) {
+	h := m.state.holds.Edit(slot)
+	if h.Older != 0 {
+		m.state.holds.Edit(h.Older).Newer = h.Newer
+	}
+	if h.Newer != 0 {
+		m.state.holds.Edit(h.Newer).Older = h.Older
+	} else {
+		m.state.buyers.Edit(h.Buyer).NewestHold = h.Older
+	}
+	h.Newer, h.Older = 0, 0
+	if m.deadlines.Has(slot) { // a cancelling hold has no deadline
+		m.deadlines.Remove(slot)
+	}
+	m.state.events[h.Event].holds--
+}
+
+// endHold frees the hold's units and deletes its record. EndedHolds keeps the reason.
+func (m *Machine) endHold(slot uint32, how holdfast.Outcome) {
+	h := *m.state.holds.At(slot)
+	from, _ := unitState(h.State)
+
+	m.abandonAttempt(&h)
+	if h.UsesCode {
+		m.state.codes.Return(h.ID)
+	}
+	m.unlinkHold(slot)
+	m.state.buyers.Edit(h.Buyer).Units -= m.state.events[h.Event].tickets(&h)
+	m.moveUnits(m.state.events[h.Event], slot, from, holdfast.Free)
+	m.byHold.Remove(container.HashID(m.seed, h.ID), slot)
+	m.deleteUnneededPerson(h.ID)
+	m.state.holds.Remove(slot)
+	m.state.endedHolds.Add(h.ID, how)
+	if m.rules >= 3 {
+		m.state.events[h.Event].activity.DropOuts.Add(how == holdfast.HoldExpired, h.Attempt > 0)
+	}
+	if m.state.buyers.At(h.Buyer).EntryState != notInQueue {
+		m.updateEntryAfterHold(&h, how)
+	}
+}
+
+// setDeadline changes a hold's deadline.
+func (m *Machine) setDeadline(slot uint32, deadline holdfast.Clock) {
+	m.deadlines.Remove(slot)
+	m.state.holds.Edit(slot).Deadline = deadline
+	m.deadlines.Add(slot, deadline)
+}
+
+// assignUnits gives the hold exactly these units, in this order. It may own some of them already.
+func (m *Machine) assignUnits(e *event, slot uint32, units []holdfast.SeatIndex) {
+	for _, unit := range units {
+		if e.units.Owner(unit) != slot {
+			m.moveUnit(e, unit, holdfast.Free, holdfast.Held, slot)
+		}
+	}
+	e.units.Link(units)
+	h := m.state.holds.Edit(slot)
+	h.First, h.Count = units[0], uint8(len(units))
+}
+
+// moveUnits changes the state of all units of a hold.
+func (m *Machine) moveUnits(e *event, slot uint32, from, to holdfast.SeatState) {
+	h := m.state.holds.At(slot)
+	unit := h.First
+	for range h.Count {
+		next := e.units.Next(unit)
+		m.moveUnit(e, unit, from, to, slot)
+		unit = next
+	}
+	invariant.Require(unit == NoSeat, "a hold has more units than its count")
+}
+
+// moveUnit changes the state of one unit and publishes the change.
+func (m *Machine) moveUnit(e *event, unit holdfast.SeatIndex, from, to holdfast.SeatState, slot uint32) {
+	e.units.Move(unit, from, to, slot)
+	e.revision++
+	if to == holdfast.Free {
+		m.markOffersDue(e)
+	}
+	m.output.changes = append(m.output.changes, Change{Event: e.id, Revision: e.revision, Seat: unit, State: to, Sale: e.sale})
+}
+
+// unitsOf appends the units of a hold, in the order of assignment.
+func (e *event) unitsOf(h *holdRecord, to []holdfast.SeatIndex) []holdfast.SeatIndex {
+	unit := h.First
+	for range h.Count {
+		to = append(to, unit)
+		unit = e.units.Next(unit)
+	}
+	return to
+}
+
+// fillHold adds the current data of a hold or order to the result. If it has ended, only the id is added.
+func (m *Machine) fillHold(id holdfast.HoldID) {
+	r := &m.output.result
+	r.Hold = id
+	slot := m.findHold(id)
+	if slot == 0 {
+		return
+	}
+	h := m.state.holds.At(slot)
+	e := m.state.events[h.Event]
+	r.Deadline, r.Attempt = h.Deadline, h.Attempt
+	r.Amount = e.money(m.state.amountOf(h, m.currentPayment(h)))
+	if h.State == holdfast.HoldSold && e.checkout.Enabled() {
+		r.OrderState = m.state.orders.At(h.Order).State
+	}
+	r.Seats = e.unitsOf(h, r.Seats)
+}
+
+// fillVisibleHold calls fillHold unless the outcome says that the hold is unknown or belongs to another buyer.
+func (m *Machine) fillVisibleHold(id holdfast.HoldID, o holdfast.Outcome) {
+	switch o {
+	case holdfast.EventUnknown, holdfast.HoldUnknown, holdfast.HoldNotYours:
+	default:
+		m.fillHold(id)
+	}
+}
+
+// The grace period is longer than any clock delta, so a hold cannot pass through both deadlines within one entry.
+const _ = uint(holdfast.GraceMax - holdfast.ClockDeltaMax - 1)
+
+// beginGrace starts the grace period of a hold in payment and requests the payment's current state from the provider.
+// If the attempt is over already, the hold expires at once.
+func (m *Machine) beginGrace(slot uint32) {
+	h := *m.state.holds.At(slot)
+	payment := m.currentPayment(&h)
+	if payment != 0 && !m.state.payments.At(payment).isOpen() {
+		m.expireHold(slot)
+		return
+	}
+	m.setDeadline(slot, h.Deadline.Add(holdfast.GraceMax))
+	m.state.holds.Edit(slot).State = holdfast.HoldClosing
+	if payment != 0 && !m.state.payments.At(payment).isFree() {
+		m.enqueueEffect(payment, holdfast.EffectSyncPayment, true)
+	}
+}
+
+// endGrace ends a hold after the grace period: the payment attempt is voided and the seats are free. If the payment
+// method captures at once, the seats wait for the provider's answer to the void, because the buyer may have paid.
+func (m *Machine) endGrace(slot uint32) {
+	payment := m.currentPayment(m.state.holds.At(slot))
+	if payment == 0 || m.state.payments.At(payment).Capture != holdfast.CaptureAtOnce || m.state.payments.At(payment).isFree() {
+		m.expireHold(slot)
+		return
+	}
+	m.deadlines.Remove(slot)
+	h := m.state.holds.Edit(slot)
+	h.State, h.Deadline = holdfast.HoldCancelling, 0
+	m.dropEffect(m.state.payments.At(payment).Effect)
+	m.enqueueEffect(payment, holdfast.EffectVoid, true)
+}
+
+// expireHold ends a hold at its deadline and starts the buyer's cool-down, so that buyers cannot keep seats by repeated
+// holds.
+func (m *Machine) expireHold(slot uint32) {
+	h := *m.state.holds.At(slot)
+	m.endHold(slot, holdfast.HoldExpired)
+	m.expiredHolds++
+	if h.Deadline == 0 || h.Deadline > m.state.clock { // the provider's answer ended the hold, not the deadline
+		h.Deadline = m.state.clock
+	}
+	m.coolDown(m.state.events[h.Event], h.Buyer, h.Deadline)
+}
+
+// fillBuyer adds the buyer's remaining limit to the result and, for some refusals, the existing hold or the time to
+// wait.
+func (m *Machine) fillBuyer(e *event, buyer holdfast.BuyerID, o holdfast.Outcome) {
+	var b buyerRecord
+	if slot := m.findBuyer(e, buyer); slot != 0 {
+		b = *m.state.buyers.At(slot)
+	}
+	r := &m.output.result
+	if e.rules.SeatsPerBuyer > 0 {
+		r.RemainingLimit = uint16(e.remainingLimit(b.Units))
+	}
+	switch o {
+	case holdfast.BuyerHasHold:
+		if b.NewestHold != 0 {
+			m.fillHold(m.state.holds.At(b.NewestHold).ID)
+		}
+	case holdfast.BuyerCoolingDown:
+		// rounded up, so that a retry after this time is accepted
+		r.RetryAfterMs = uint32((max(b.CoolDownUntil, m.state.clock) - m.state.clock + 999) / 1000)
+	}
+}
+
+// unitState returns the state that the units of a hold must have.
+func unitState(h holdfast.HoldState) (s holdfast.SeatState, ok bool) {
+	switch h {
+	case holdfast.HoldOpen:
+		return holdfast.Held, true
+	case holdfast.HoldPaying, holdfast.HoldClosing, holdfast.HoldCancelling:
+		return holdfast.Paying, true
+	case holdfast.HoldSold:
+		return holdfast.Sold, true
+	}
+	return 0, false
+}
+
+// Prices of seats. A hold has the price list that applied when it was made, and each of its units has a price type. Both
+// stay when the event's prices change.
+
+// seatPrices returns the price of each unit of a hold or order.
+func (e *event) seatPrices(h *holdRecord) (all []command.SeatPrice) {
+	unit := h.First
+	for range h.Count {
+		all = append(all, command.SeatPrice{Type: e.units.PriceType(unit), AmountMinor: e.unitPrice(h.Prices, unit)})
+		unit = e.units.Next(unit)
+	}
+	return all
+}
+
+// unitPrice returns the price of a unit with its price type, according to a price list.
+func (e *event) unitPrice(prices uint16, unit holdfast.SeatIndex) int64 {
+	at := int(e.units.Tier(unit))
+	if e.priceTypes > 1 {
+		at = at*e.priceTypes + int(e.units.PriceType(unit))
+	}
+	return e.prices[prices][at]
+}
+
+// price returns the sum of unitPrice.
+func (e *event) price(prices uint16, units []holdfast.SeatIndex) (amount int64) {
+	for _, unit := range units {
+		amount += e.unitPrice(prices, unit)
+	}
+	return amount
+}
+
+// paidUnits returns how many of the hold's tickets have a non-zero price. Per-seat fees apply to these.
+func (e *event) paidUnits(h *holdRecord, rules uint8) (count int) {
+	if rules < 2 {
+		return int(h.Count)
+	}
+	unit := h.First
+	for range h.Count {
+		if e.unitPrice(h.Prices, unit) > 0 && !e.units.IsExtra(unit) {
+			count++
+		}
+		unit = e.units.Next(unit)
+	}
+	return count
+}
+
+// pricesNow returns the price list for a new hold. Once the event has priceListsMax lists, a price step that would need
+// a new list is ignored.
+func (m *Machine) pricesNow(e *event) uint16 {
+	if len(e.spec.Prices.Steps) == 0 {
+		return e.currentPrices
+	}
+	lists, current, ok := addPriceList(e.prices, e.spec.PriceList(m.state.wallMs, e.units.Taken))
+	if !ok {
+		return e.currentPrices
+	}
+	e.prices = lists
+	return current
+}
+
+// extendPriceLists returns the event's price lists for a new description. In every list, new tiers and price types have
+// the prices of the description, so that existing holds can change to them.
+func extendPriceLists(e *event, spec *command.EventSpec) (lists [][]int64) {
+	types, next := spec.PriceTypes(), spec.NormalPrices()
+	for _, list := range e.prices {
+		extended := slices.Clone(next)
+		for at, price := range list {
+			extended[at/e.priceTypes*types+at%e.priceTypes] = price
+		}
+		lists = append(lists, extended)
+	}
+	return lists
+}
+
+// addPriceList adds list to lists unless it is already there, and returns its index. ok is false if there are too many
+// lists.
+func addPriceList(lists [][]int64, list []int64) (all [][]int64, at uint16, ok bool) {
+	if at := slices.IndexFunc(lists, func(l []int64) bool { return slices.Equal(l, list) }); at >= 0 {
+		return lists, uint16(at), true
+	}
+	return append(slices.Clip(lists), list), uint16(len(lists)), len(lists) < priceListsMax
+}

@@ -1,0 +1,458 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/faultinject"
+	"github.com/holdfast-db/holdfast/fsm/seating"
+)
+
+// Payments that the provider reports, and that no Sell has turned into an order.
+
+// reportUnmatchedPayment handles money at the provider that has no order. The payment's reference identifies it, so
+// each payment is handled once, and the payment of an order is never touched.
+func (m *Machine) reportUnmatchedPayment(c *command.ReportUnmatchedPayment) holdfast.Outcome {
+	e := m.event(c.Event)
+	if e == nil {
+		return holdfast.EventUnknown
+	}
+	payment := m.findUnmatched(c)
+	switch {
+	case c.Amount.Currency != e.spec.Currency:
+		return holdfast.AmountMismatch
+	case payment != 0 && m.state.payments.At(payment).Event != e.index:
+		return holdfast.PaymentReused
+	case !e.checkout.Enabled() || c.Mode != e.checkout.Mode || c.Account != e.checkout.Account:
+		return holdfast.PaymentAccountMismatch
+	case payment != 0 && m.isMatched(payment):
+		return holdfast.PaymentInUse
+	}
+
+	if payment == 0 {
+		payment = m.addPayment(m.unmatchedPayment(e, c))
+	}
+	m.attachRef(payment, c.Payment)
+	switch p := m.state.payments.At(payment); {
+	case p.State == holdfast.PaymentCaptured || p.State == holdfast.PaymentReturned: // handled before
+	case c.Captured:
+		m.captureUnmatched(payment, c.Amount.AmountMinor)
+	case p.State != holdfast.PaymentVoidPending:
+		m.setPaymentState(payment, holdfast.PaymentVoidPending)
+		m.enqueueEffect(payment, holdfast.EffectVoid, false)
+	}
+	return holdfast.OK
+}
+
+// unmatchedPayment builds the record for a payment that belongs to no known attempt.
+func (m *Machine) unmatchedPayment(e *event, c *command.ReportUnmatchedPayment) paymentRecord {
+	return paymentRecord{Hold: c.Hold, Attempt: c.Attempt, Event: e.index, Unmatched: true, State: holdfast.PaymentVoided, Capture: holdfast.CaptureManual,
+		Quote: command.Quote{TotalMinor: c.Amount.AmountMinor}}
+}
+
+func (m *Machine) fillUnmatchedPaymentResult(c *command.ReportUnmatchedPayment, o holdfast.Outcome) {
+	if payment := m.findUnmatched(c); payment != 0 && o == holdfast.OK {
+		if p := m.state.payments.At(payment); p.Effect != 0 {
+			m.output.result.Effect = m.state.effects.At(p.Effect).ID
+		}
+		m.fillHold(c.Hold)
+	}
+}
+
+// findUnmatched finds the reported payment: by its reference, or by its attempt if that has no reference yet.
+func (m *Machine) findUnmatched(c *command.ReportUnmatchedPayment) uint32 {
+	if slot := m.findPaymentByRef([]byte(c.Payment)); slot != 0 {
+		return slot
+	}
+	if slot := m.findAttempt(c.Hold, c.Attempt); slot != 0 && m.state.payments.At(slot).RefBytes == 0 && !m.state.payments.At(slot).isFree() {
+		return slot
+	}
+	return 0
+}
+
+// isMatched reports whether the payment has an order or can still get one.
+func (m *Machine) isMatched(payment uint32) bool {
+	p := m.state.payments.At(payment)
+	return p.isOpen() || p.Order != 0
+}
+
+// captureUnmatched records captured money without an order. It sells the same seats if possible, otherwise it enqueues
+// a refund.
+func (m *Machine) captureUnmatched(payment uint32, amount int64) {
+	p := *m.state.payments.At(payment)
+	m.dropEffect(p.Effect)
+	m.state.payments.Edit(payment).Captured = amount
+	m.setPaymentState(payment, holdfast.PaymentCaptured)
+	if !p.Unmatched { // a hold waits only for payments of its own attempts
+		m.expireWaitingHold(p.Hold, p.Attempt)
+	}
+	if m.sellFromLatePayment(payment) {
+		return
+	}
+	m.deleteUnneededPerson(p.Hold)
+	m.state.payments.Edit(payment).Owed = amount
+	m.requireBalance(payment)
+	m.enqueueRefund(payment)
+}
+
+// sellFromLatePayment sells the seats of a payment that arrived after its hold had ended, if all conditions of a new
+// hold are met: the sale is open, the seats are free and the event's rules allow this choice of seats, the buyer's
+// limit is not exceeded, and the amount is correct. The cool-down does not apply, since it is meant for holds without
+// payment.
+func (m *Machine) sellFromLatePayment(payment uint32) bool {
+	p := *m.state.payments.At(payment)
+	e := m.state.events[p.Event]
+	if p.Seats == 0 || p.Captured != p.Quote.TotalMinor || m.findHold(p.Hold) != 0 || e.sale != holdfast.SaleOpen || e.audience != command.ForEveryone {
+		return false
+	}
+	seats, types := m.state.attemptSeats(&p)
+	if slices.ContainsFunc(types, e.needsCode) { // the access code was released when the hold ended
+		return false
+	}
+	price := int64(0)
+	for i, unit := range seats {
+		price += e.prices[p.Prices][int(e.units.Tier(unit))*e.priceTypes+int(types[i])]
+	}
+	if m.rules >= 3 && price != p.Quote.SeatsMinor { // the seats have since moved to a different tier
+		return false
+	}
+	selections, tickets := e.units.Reselect(seats), e.units.Tickets(seats)
+	allocation := e.units.Allocation(seats[0])
+	buyer := m.findBuyer(e, p.Buyer)
+	if o := m.checkBuyer(e, buyer, tickets); o != holdfast.OK && o != holdfast.BuyerCoolingDown {
+		return false
+	}
+	if buyer != 0 && tickets > e.remainingLimit(m.state.buyers.At(buyer).Units) {
+		return false
+	}
+	if promo := e.checkout.Promo(p.Promo); p.Promo != (holdfast.PromoCode{}) && (promo == nil || !m.canUsePromo(e, promo, false)) {
+		return false
+	}
+	if m.picker.Pick(&e.units, &seating.Request{Allocation: allocation, Selections: selections, NoOrphans: e.rules.NoOrphans}) != holdfast.OK {
+		return false
+	}
+
+	copy(seats, m.picker.Units) // extras may have been replaced by equivalent units
+	for i, unit := range seats {
+		e.units.SetPriceType(unit, types[i])
+	}
+	if buyer == 0 {
+		buyer = m.addBuyer(e, p.Buyer)
+	}
+	slot := m.addHold(holdRecord{
+		ID: p.Hold, Deadline: m.state.clock + 1, Amount: e.price(p.Prices, seats), Buyer: buyer, Event: e.index, Prices: p.Prices,
+		Attempt: p.Attempt, Count: p.SeatCount, State: holdfast.HoldOpen,
+	})
+	m.assignUnits(e, slot, seats)
+	m.state.buyers.Edit(buyer).Units += tickets
+	m.addPromoUse(payment)
+	order := m.makeOrder(e, slot, orderRecord{Kind: command.SoldByPayment}, totalsOfPayment(&p), string(p.ref()))
+	m.state.payments.Edit(payment).Order = order
+	m.state.orders.Edit(order).Payment = payment
+	m.requireBalance(payment)
+	m.markPaid(order)
+	return true
+}
+
+// dispute records a chargeback. While it is open the ticket is suspended and refunds wait. A lost amount is taken from
+// the order's value first, then from kept fees, then from pending refunds that are not in progress.
+func (m *Machine) dispute(c *command.Dispute) holdfast.Outcome {
+	e := m.event(c.Event)
+	if e == nil {
+		return holdfast.EventUnknown
+	}
+	slot := m.findPaymentByRef([]byte(c.Payment))
+	known := slot != 0 && m.state.payments.At(slot).Event == e.index
+	switch {
+	case known && (c.Amount.Currency != e.spec.Currency || c.Amount.AmountMinor > m.state.payments.At(slot).capturedOrCapturing()):
+		return holdfast.AmountMismatch
+	case !known:
+		return holdfast.PaymentUnknown
+	}
+	p := m.state.payments.At(slot)
+	if p.State != holdfast.PaymentCaptured && p.State != holdfast.PaymentReturned {
+		return holdfast.OrderNotPaid
+	}
+	if p.Dispute == holdfast.DisputeLost || p.Dispute == c.State {
+		return holdfast.OK
+	}
+
+	m.state.payments.Edit(slot).Dispute = c.State
+	if effect := p.Effect; effect != 0 {
+		if c.State == holdfast.DisputeOpened {
+			m.deadLetter(effect)
+		} else {
+			m.requeueEffect(effect)
+		}
+	}
+	if c.State == holdfast.DisputeLost {
+		m.recordChargeback(slot, c.Amount.AmountMinor)
+	}
+	if p := m.state.payments.At(slot); p.Order != 0 && c.State == holdfast.DisputeOpened {
+		m.notify(p.Order, holdfast.NotificationDisputed)
+	}
+	m.enqueueRefund(slot)
+	m.requireBalance(slot)
+	return holdfast.OK
+}
+
+func (m *Machine) fillDisputeResult(c *command.Dispute, o holdfast.Outcome) {
+	if slot := m.findPaymentByRef([]byte(c.Payment)); slot != 0 && o == holdfast.OK {
+		m.fillHold(m.state.payments.At(slot).Hold)
+	}
+}
+
+// recordChargeback records the amount that a bank reversed.
+func (m *Machine) recordChargeback(payment uint32, amount int64) {
+	m.state.payments.Edit(payment).ChargedBack += amount
+	m.deductFromPayment(payment, amount)
+}
+
+// Failed payments, and the results of effects, as workers and staff report them.
+
+// failPayment records that the provider will not capture money for an attempt.
+func (m *Machine) failPayment(c *command.FailPayment) holdfast.Outcome {
+	e := m.event(c.Event)
+	if e == nil {
+		return holdfast.EventUnknown
+	}
+	slot := m.findAttempt(c.Hold, c.Attempt)
+	known := slot != 0 && m.state.payments.At(slot).Event == e.index
+	switch {
+	case known && !m.canAttachRef(slot, c.Payment):
+		return holdfast.PaymentReused
+	case !known:
+		return holdfast.PaymentUnknown
+	}
+
+	switch p := m.state.payments.At(slot); p.State {
+	case holdfast.PaymentCaptured, holdfast.PaymentReturned:
+		return holdfast.PaymentInUse
+	case holdfast.PaymentVoided, holdfast.PaymentFailed:
+		return holdfast.OK
+	}
+	m.attachRef(slot, c.Payment)
+	m.markPaymentFailed(slot)
+	return holdfast.OK
+}
+
+// markPaymentFailed ends a payment that failed. A hold that waited for it ends, and an order that it should have paid
+// becomes unpaid.
+func (m *Machine) markPaymentFailed(slot uint32) {
+	p := *m.state.payments.At(slot)
+	m.dropEffect(p.Effect)
+	m.setPaymentState(slot, holdfast.PaymentFailed)
+	if p.State == holdfast.PaymentCapturing {
+		m.markUnpaid(slot)
+		return
+	}
+	m.expireWaitingHold(p.Hold, p.Attempt)
+	m.deleteUnneededPerson(p.Hold)
+}
+
+// expireWaitingHold ends the hold of this attempt if the hold's time is over and it only waits for the payment's
+// result.
+func (m *Machine) expireWaitingHold(hold holdfast.HoldID, attempt holdfast.Attempt) {
+	slot := m.findHold(hold)
+	if slot == 0 {
+		return
+	}
+	h := m.state.holds.At(slot)
+	if h.Attempt == attempt && (h.State == holdfast.HoldClosing || h.State == holdfast.HoldCancelling) {
+		m.expireHold(slot)
+	}
+}
+
+// ackEffect records the result that a worker reports for an effect. A repeated result finds no effect and is refused.
+func (m *Machine) ackEffect(c *command.AckEffect) holdfast.Outcome {
+	e := m.event(c.Event)
+	if e == nil {
+		return holdfast.EventUnknown
+	}
+	slot := m.findEffect(c.Effect)
+	if slot == 0 || m.state.effects.At(slot).Event != e.index {
+		return holdfast.EffectUnknown
+	}
+	x := *m.state.effects.At(slot)
+	moves := c.Result == holdfast.EffectDone && (x.Kind == holdfast.EffectCapture || x.Kind == holdfast.EffectRefund)
+	switch {
+	case moves && c.Amount != e.money(x.Amount), c.Amount.AmountMinor != 0 && c.Amount.Currency != e.spec.Currency:
+		return holdfast.AmountMismatch
+	case x.Payment != 0 && !m.canAttachRef(x.Payment, c.Payment):
+		return holdfast.PaymentReused
+	case x.Kind == holdfast.EffectVoid && c.Amount.AmountMinor > 0 && c.Payment == "" && m.state.payments.At(x.Payment).RefBytes == 0:
+		return holdfast.PaymentUnknown // money was captured, but the reference of the payment is missing
+	}
+
+	if x.Payment != 0 {
+		m.attachRef(x.Payment, c.Payment)
+	}
+	switch c.Result {
+	case holdfast.EffectDone:
+		m.completeEffect(slot)
+	case holdfast.EffectFailed:
+		m.failEffect(slot, c)
+	case holdfast.EffectRetry:
+		m.retryLater(slot, c.Code)
+	case holdfast.EffectInProgress:
+		m.pollEffect(slot, c.Code)
+	}
+	if x.Kind == holdfast.EffectRefund {
+		m.enqueueRefund(x.Payment) // another refund may have waited for the provider's answer to this one
+	}
+	return holdfast.OK
+}
+
+func (m *Machine) fillAckEffectResult(c *command.AckEffect, _ holdfast.Outcome) {
+	m.output.result.Effect = c.Effect
+}
+
+// completeEffect updates the payment after an effect was done.
+func (m *Machine) completeEffect(slot uint32) {
+	x := *m.state.effects.At(slot)
+	m.dropEffect(slot)
+	if x.Payment == 0 {
+		return
+	}
+	p := m.state.payments.Edit(x.Payment)
+	switch x.Kind {
+	case holdfast.EffectCapture:
+		p.Captured = x.Amount
+		m.setPaymentState(x.Payment, holdfast.PaymentCaptured)
+		m.markPaid(p.Order)
+		if faultinject.Active(faultinject.RefundLost) {
+			break
+		}
+		m.enqueueRefund(x.Payment)
+	case holdfast.EffectVoid:
+		superseded := p.State == holdfast.PaymentVoidPending
+		m.setPaymentState(x.Payment, holdfast.PaymentVoided)
+		if !superseded {
+			m.expireWaitingHold(p.Hold, p.Attempt)
+		}
+		m.deleteUnneededPerson(p.Hold)
+	case holdfast.EffectRefund:
+		p.Owed, p.Refunded = p.Owed-x.Amount, p.Refunded+x.Amount
+		if p.Order != 0 {
+			m.notify(p.Order, holdfast.NotificationRefunded)
+		}
+		m.enqueueRefund(x.Payment)
+		m.closeReturnedPayment(x.Payment)
+	}
+	m.requireBalance(x.Payment)
+}
+
+// closeReturnedPayment marks a payment that has no order as returned once it is fully refunded.
+func (m *Machine) closeReturnedPayment(payment uint32) {
+	if p := m.state.payments.At(payment); p.Order == 0 && p.Owed == 0 && p.State == holdfast.PaymentCaptured {
+		m.setPaymentState(payment, holdfast.PaymentReturned)
+	}
+}
+
+// failEffect handles the provider's final refusal. If the query of a payment's state (EffectSyncPayment) fails, the
+// buyer has not tried to pay. A refund stays owed and is dead-lettered. A void that failed for an unknown reason is
+// dead-lettered, too.
+func (m *Machine) failEffect(slot uint32, c *command.AckEffect) {
+	switch x := *m.state.effects.At(slot); {
+	case x.Kind == holdfast.EffectSyncPayment:
+		m.dropEffect(slot)
+		m.closeUnpaidHold(x.Payment)
+	case x.Kind == holdfast.EffectCapture:
+		m.markPaymentFailed(x.Payment)
+	case x.Kind == holdfast.EffectVoid && c.Amount.AmountMinor > 0:
+		m.voidFoundCaptured(x.Payment, c.Amount.AmountMinor)
+	case x.Kind == holdfast.EffectRefund && m.state.payments.At(x.Payment).Overdrawn > 0:
+		m.settleByChargeback(slot)
+	default:
+		m.recordTry(slot, c.Code)
+		m.deadLetter(slot)
+	}
+}
+
+// closeUnpaidHold ends a hold in its grace period at once, because the buyer has not tried to pay. It has no effect if
+// the hold was sold in the meantime.
+func (m *Machine) closeUnpaidHold(payment uint32) {
+	p := m.state.payments.At(payment)
+	slot := m.findHold(p.Hold)
+	if slot == 0 {
+		return
+	}
+	if h := m.state.holds.At(slot); h.Attempt == p.Attempt && h.State == holdfast.HoldClosing {
+		m.endGrace(slot)
+	}
+}
+
+// settleByChargeback completes a refund that the provider refuses because a bank has already reversed the payment: the
+// buyer has the money.
+func (m *Machine) settleByChargeback(slot uint32) {
+	payment := m.state.effects.At(slot).Payment
+	p := m.state.payments.Edit(payment)
+	n := min(m.state.effects.At(slot).Amount, p.Overdrawn)
+	p.Owed, p.Overdrawn = p.Owed-n, p.Overdrawn-n
+	m.dropEffect(slot)
+	m.enqueueRefund(payment)
+	m.closeReturnedPayment(payment)
+	m.requireBalance(payment)
+}
+
+// voidFoundCaptured handles a void that failed because the money was captured. If the hold still has its seats, it is
+// sold; otherwise the payment is unmatched.
+func (m *Machine) voidFoundCaptured(payment uint32, amount int64) {
+	p := m.state.payments.At(payment)
+	slot := m.findHold(p.Hold)
+	if p.isOpen() && amount == p.Quote.TotalMinor && slot != 0 && m.state.holds.At(slot).State == holdfast.HoldCancelling {
+		m.sellPaid(m.state.events[p.Event], slot, payment, string(p.ref()))
+		return
+	}
+	m.captureUnmatched(payment, amount)
+}
+
+// retryEffect makes an effect due now.
+func (m *Machine) retryEffect(c *command.RetryEffect) holdfast.Outcome {
+	e := m.event(c.Event)
+	if e == nil {
+		return holdfast.EventUnknown
+	}
+	slot := m.findEffect(c.Effect)
+	if slot == 0 || m.state.effects.At(slot).Event != e.index {
+		return holdfast.EffectUnknown
+	}
+	if p := m.state.effects.At(slot).Payment; p != 0 && m.state.payments.At(p).Dispute == holdfast.DisputeOpened {
+		return holdfast.OrderDisputed
+	}
+
+	m.requeueEffect(slot)
+	return holdfast.OK
+}
+
+func (m *Machine) fillRetryEffectResult(c *command.RetryEffect, _ holdfast.Outcome) {
+	m.output.result.Effect = c.Effect
+}
+
+// markRefunded completes a failed refund whose money the organizer returned by other means.
+func (m *Machine) markRefunded(c *command.MarkRefunded) holdfast.Outcome {
+	e := m.event(c.Event)
+	if e == nil {
+		return holdfast.EventUnknown
+	}
+	slot := m.findEffect(c.Effect)
+	if slot == 0 || m.state.effects.At(slot).Event != e.index || m.state.effects.At(slot).Kind != holdfast.EffectRefund {
+		return holdfast.EffectUnknown
+	}
+	x := *m.state.effects.At(slot)
+	if m.state.payments.At(x.Payment).Dispute == holdfast.DisputeOpened {
+		return holdfast.OrderDisputed
+	}
+	if x.State != holdfast.EffectDeadLettered {
+		return holdfast.RefundPending
+	}
+
+	m.addManualRefund(x.Payment, x.Amount, c.Reference)
+	m.completeEffect(slot)
+	return holdfast.OK
+}
+
+func (m *Machine) fillMarkRefundedResult(c *command.MarkRefunded, _ holdfast.Outcome) {
+	m.output.result.Effect = c.Effect
+}

@@ -1,0 +1,436 @@
+package fsm
+
+import (
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/accesscode"
+	"github.com/holdfast-db/holdfast/fsm/audit"
+	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/container"
+	"github.com/holdfast-db/holdfast/fsm/dedup"
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/moves"
+	"github.com/holdfast-db/holdfast/fsm/pictures"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/seating"
+)
+
+// The state of a shard and its records. The files with the same topics have their methods.
+
+// state is everything that a machine must store: the content of a snapshot, of a StateView and of the state hash. All
+// other fields of Machine are computed from it.
+type state struct {
+	index  uint64         // index of the last applied entry; 0: none
+	clock  holdfast.Clock // hold clock: the sum of all clock deltas
+	wallMs int64          // wall clock: the latest time in an entry, in Unix milliseconds
+	rules  uint8          // the highest rules version of an entry; 0 while that is below firstStoredRules
+
+	pictures   pictures.Store
+	moves      moves.Table // events that have moved to or from this shard
+	events     []*event    // in the order of creation; the field Event of a record is an index into this list
+	holds      container.Slab[holdRecord]
+	orders     container.Slab[orderRecord]
+	totals     container.Slab[orderTotals] // only for orders whose totals differ from the default: see totalsOf
+	buyers     container.Slab[buyerRecord]
+	waitlist   container.Slab[waitlistEntry]
+	sweepBuyer uint32 // the last slot that the sweep has checked: see sweepBuyers
+
+	// Payments and effects of events with Checkout rules.
+	restoreEpoch holdfast.RestoreEpoch
+	suspended    bool // after a restore: no holds and payments until payments are reconciled with the provider
+	payments     container.Slab[paymentRecord]
+	effects      container.Slab[effectRecord]
+	promos       container.Slab[promoRecord] // promotion codes in use
+	codes        accesscode.Table
+	persons      container.Slab[personRecord]
+	// manualRefunds lists refunds paid outside the provider, oldest first. Staff enter each of them, so there are few.
+	manualRefunds []manualRefund
+	chunks        container.Slab[chunkRecord] // data of variable length, such as personal data
+	lastEffectID  holdfast.EffectID
+	sweepPayment  uint32 // the last slot that the sweep has checked: see sweepPayments
+	sweepEffect   uint32 // the last slot that sweepEffects has checked
+
+	outcomes   dedup.Table      // outcomes of commands whose ids are still valid
+	requests   dedup.Requests   // first outcomes of requests with an idempotency key
+	endedHolds dedup.EndedHolds // whether each recently ended hold expired or was released
+	audit      audit.Log        // what organizers and operators changed
+}
+
+// freeze returns a view of the state. It copies 8 bytes per 256 KiB and one small struct per event, and shares the
+// rest.
+func (s *state) freeze(l *container.Lease) state {
+	c := *s
+	c.events = make([]*event, len(s.events))
+	for i, e := range s.events {
+		frozen := *e
+		frozen.units = e.units.Freeze(l)
+		frozen.queue = e.queue.freeze(l)
+		c.events[i] = &frozen
+	}
+	c.holds, c.orders, c.totals, c.buyers = s.holds.Freeze(l), s.orders.Freeze(l), s.totals.Freeze(l), s.buyers.Freeze(l)
+	c.waitlist = s.waitlist.Freeze(l)
+	c.payments, c.effects, c.promos = s.payments.Freeze(l), s.effects.Freeze(l), s.promos.Freeze(l)
+	c.persons, c.chunks = s.persons.Freeze(l), s.chunks.Freeze(l)
+	c.codes = s.codes.Freeze(l)
+	c.manualRefunds = s.manualRefunds[:len(s.manualRefunds):len(s.manualRefunds)]
+	c.audit = s.audit.Freeze()
+	c.outcomes, c.requests, c.endedHolds = s.outcomes.Freeze(l), s.requests.Freeze(l), s.endedHolds.Freeze(l)
+	return c
+}
+
+// Records have a fixed size and no pointers, so that they can live in a container.Array. Fields with slots of other
+// records are 0 if there is none.
+
+// holdRecord is a hold. It exists until its units are free again; a sold hold stays as part of the order. 64 bytes: one
+// cache line.
+type holdRecord struct {
+	ID holdfast.HoldID
+	// Deadline depends on the state. Open: expiry; paying: pay deadline; closing: end of the grace period; unpaid order: end
+	// of the time to pay again; otherwise 0.
+	Deadline holdfast.Clock
+	Amount   int64 // price of its units, in minor units of the event's currency
+
+	Buyer   uint32             // slot in buyers
+	First   holdfast.SeatIndex // head of the hold's linked list of units; NoSeat if empty
+	Order   uint32             // slot in orders; 0 until the hold is sold
+	Newer   uint32             // slot of the buyer's next newer unsold hold
+	Older   uint32             // slot of the next older one; buyerRecord.NewestHold starts the list
+	Attempt holdfast.Attempt   // the current payment attempt, or the last one of an open hold; 0: none
+
+	Event    uint16 // index in state.events
+	Prices   uint16 // index in the event's price lists
+	Count    uint8  // number of units, 1 to UnitsPerHoldMax; 0 if an order has returned all
+	State    holdfast.HoldState
+	Extended bool
+	UsesCode bool // the hold uses an access code; derived
+}
+
+// orderRecord holds the fields of an order that are not in its holdRecord. Orders are never deleted, and slots are in
+// the order of sale. 88 bytes: orders take most of the memory of a long sale, so rarely used fields are in orderTotals.
+type orderRecord struct {
+	SoldAtMs int64  // wall clock
+	Hold     uint32 // slot in holds
+	Totals   uint32 // slot in totals; 0: see defaultTotals
+	Payment  uint32 // slot in payments; 0: none
+	Kind     command.SaleKind
+	RefBytes uint8 // used bytes of Ref
+	State    holdfast.OrderState
+	// CountsPromo is true if the use of the promotion code is attributed to the order. For an order with a payment, it
+	// is attributed to the payment instead.
+	CountsPromo bool
+
+	Ref [holdfast.PaymentRefBytesMax]byte
+}
+
+// orderTotals stores the amounts of an order. These records are never deleted.
+type orderTotals struct {
+	Quote         command.Quote // as of the sale
+	Remaining     int64         // value that is not refunded; for an unpaid order the amount to pay
+	Fee           int64         // part of Remaining: fees and their tax
+	RefundedUnits uint64        // bit i: the order's i-th unit was refunded, but not put back on sale
+	Promo         holdfast.PromoCode
+	Contact       holdfast.ContactID
+	Serial        uint16 // number of changes of the address
+}
+
+// ref returns the payment's reference.
+func (o *orderRecord) ref() []byte { return o.Ref[:o.RefBytes] }
+
+// buyerRecord has the state of one buyer in one event. A sweep deletes it when there are no units, holds, orders,
+// cool-down or queue entry left. 64 bytes: one cache line.
+type buyerRecord struct {
+	ID            holdfast.BuyerID
+	CoolDownUntil holdfast.Clock // no new hold before this time; 0 or past: no cool-down
+	Units         uint32         // held, in payment and sold
+	NewestHold    uint32         // slot of the newest hold that is not sold
+
+	// The buyer's queue entry: see session.go.
+	SessionEnds holdfast.Clock         // absolute session deadline, extended only by a hold; 0: no session
+	IdleEnds    holdfast.Clock         // end of the session if the buyer does nothing
+	Number      holdfast.QueueNumber   // number of the queue entry
+	Position    holdfast.QueuePosition // current position in the queue
+	Waitlist    uint32                 // slot in waitlist; 0: none
+
+	Event       uint16 // index in state.events
+	EntryState  uint8  // holdfast.QueueEntryState plus one, or notInQueue
+	MissedTurns uint8
+}
+
+// event is one event of the shard. spec and prices are replaced but never modified, so that views can share them.
+type event struct {
+	id           holdfast.EventID
+	index        uint16 // index in state.events
+	sale         holdfast.SaleState
+	version      uint32 // version of the description, from 1
+	revision     holdfast.Revision
+	spec         *command.EventSpec
+	rules        command.Rules      // from spec, with defaults
+	checkout     command.Checkout   // from spec, with defaults
+	priceTypes   int                // from spec: number of prices that each tier has
+	phase        int                // index of the current or next phase; len(Phases) if there is none
+	queueSpec    command.QueueRules // from spec: the queue rules of the phase
+	audience     command.Audience   // from spec: who may buy in the phase
+	needsSession bool               // from spec: Hold requires a session
+	queue        *queueRecord       // nil until OpenQueue
+
+	// prices has all price lists of the event, as command.EventSpec.PriceList returns them. Holds and orders keep the
+	// list that applied when they were created. currentPrices has the normal prices of the description; price steps
+	// have their own lists.
+	prices        [][]int64
+	currentPrices uint16
+
+	units seating.Inventory // states, owners and counters of all units
+
+	activity sales.Activity // for the dashboard; recorded since rules version 3
+
+	holds, orders uint32 // current counts; derived from the records
+	dueEffects    int    // derived from the records
+
+	announcement announcement
+	waitlist     []uint32 // slots in state.waitlist, in order; computed. A view may use only its length.
+	offersDue    bool     // units are free and the waitlist is not empty
+}
+
+// priceListsMax limits the price lists of an event; a further price change is an EventConflict. Lists are never
+// deleted. The limit allows one change an hour for five months and uses 2 MiB.
+const priceListsMax = 4096
+
+// announcement is the range of order slots that a cancellation or postponement has yet to process.
+type announcement struct{ next, end uint32 }
+
+func (a announcement) running() bool { return a.next < a.end }
+
+// queueRecord is the queue of one event. It is created by OpenQueue, which commits to the draw's secret. Its slices are
+// replaced but never modified, so that views can share them.
+type queueRecord struct {
+	state  holdfast.QueueState
+	frozen bool // the participants of the draw are fixed
+	drawn  bool // the entries have their random positions; it stays true when the queue ends
+	paused bool
+
+	secret     holdfast.QueueSecret // never exposed to reads before the draw
+	commitment draw.Hash            // public hash of the secret
+	openedMs   int64                // wall clock of the OpenQueue command
+	frozenMs   int64                // wall clock when the participants were fixed; 0: not yet
+	drawnMs    int64                // wall clock of the draw; 0: not yet
+	chain      draw.Hash            // hash chain over the headers of all participants: see package draw
+	cohort     uint32               // number of participants; they have the lowest entry numbers
+	round      holdfast.BeaconRound // beacon round used for the draw; zero: none
+	fallback   bool                 // the beacon round was missing at the draw
+	seed       draw.Hash            // determines the order; zero before the draw
+
+	joined  uint32                       // number of entries
+	headers container.Array[draw.Header] // one for each JoinBatch command
+
+	calledUpTo holdfast.QueuePosition // all lower positions have been called
+	tail       holdfast.QueuePosition // one past the last position
+	history    callHistory
+
+	ceiling, rate uint32         // limits of sessions and of calls per second, set by an operator; 0: as in the rules
+	stoppedAt     holdfast.Clock // hold clock when turns and sessions were paused; 0: they are running
+	closedMs      int64          // wall clock at which the sale closed; 0: not closed
+
+	requeuedTurns    uint32 // number of missed turns
+	offers           uint64 // number of offers to the waitlist so far; part of the ids of their holds
+	waitlistArrivals uint32 // number of waitlist entries so far
+	purged           uint32 // entries deleted after the sale
+
+	// Computed from the records.
+	counts       [holdfast.QueueEntryStates]uint32 // entries with a record, by state
+	idleSessions uint32                            // number of sessions without a hold
+
+	singleJoins map[draw.Hash]holdfast.QueueNumber // see findSingleJoin
+	indexed     int                                // number of headers that singles covers
+
+	changed bool // to be published at the end of the log entry
+}
+
+// queueRules returns the event's queue rules with defaults.
+func (e *event) queueRules() command.QueueRules { return e.queueSpec.WithDefaults() }
+
+// freeze returns a view of the queue.
+func (l *queueRecord) freeze(lease *container.Lease) *queueRecord {
+	if l == nil {
+		return nil
+	}
+	c := *l
+	c.headers = l.headers.Freeze(lease)
+	c.singleJoins, c.indexed = nil, 0
+	return &c
+}
+
+// callHistory records which queue positions were called recently, and statistics about the visitors. The calls slice is
+// replaced but never modified, so that views can share it.
+type callHistory struct {
+	calls         []call                 // calls whose turns have not expired, the oldest first
+	expiredBefore holdfast.QueuePosition // the turns of all positions before it have expired
+	rateCredit    uint64                 // calls that the rate limit allows now, in millionths of a call
+	rateCreditAt  holdfast.Clock         // when rateCredit was updated
+
+	// These fields are copied from the last command.AdvanceQueue, which documents them.
+	target            uint32
+	busyPermille      uint16
+	providerPerMinute uint32
+	limitedBy         holdfast.LimitedBy
+
+	totals QueueTotals
+	// Moving averages: the share of called visitors who come, the units of an order, and the share of holds that are sold.
+	showRate, unitsPerOrder, payRate average
+	sessionMeanMs                    uint32 // average length of a session; 0: none has ended
+}
+
+// QueueTotals are counters that only grow. The leader computes rates from their changes.
+type QueueTotals struct {
+	Arrived   uint64 // sessions started
+	ArrivalMs uint64 // sum of the times from call to session
+	Held      uint64 // holds that began in a session
+	Units     uint64 // total units in those holds
+	Sold      uint64 // entries whose visitor has bought
+}
+
+// call is a range of positions that were called together: from the previous call's endPosition to this one.
+type call struct {
+	endPosition holdfast.QueuePosition // the first position after the range
+	calledAt    holdfast.Clock
+	arrived     uint32 // visitors of the range who have come
+}
+
+// average is a moving average in units of 1/65536.
+type average uint32
+
+// waitlistEntry is one entry of an event's waitlist.
+type waitlistEntry struct {
+	Buyer    uint32 // slot in buyers
+	Position holdfast.QueuePosition
+	Arrival  uint32 // breaks ties between entries with the same position
+	Event    uint16 // index in state.events
+	Section  holdfast.SectionIndex
+	Tier     holdfast.TierIndex
+	Count    uint8
+	_        [2]uint8
+	Offer    holdfast.HoldID // id of the future hold, under which the address is stored; zero: no mail
+}
+
+// paymentRecord is one payment attempt with its ledger. The record of an order's payment is never deleted; others are
+// deleted some time after they ended: see retentionMs.
+type paymentRecord struct {
+	Hold    holdfast.HoldID
+	Buyer   holdfast.BuyerID
+	Promo   holdfast.PromoCode // the promotion code; counts as used while CountsPromo is set
+	Contact holdfast.ContactID
+
+	Quote command.Quote // fixed at the start; an unmatched payment has only the total
+
+	// The ledger, in minor units: see ledgerBalanced.
+	Captured    int64
+	Kept        int64 // fees retained on refunds
+	Owed        int64 // refunds that are not completed
+	Refunded    int64
+	ChargedBack int64
+	Overdrawn   int64 // loss: chargebacks in excess of the payment's remaining value
+
+	// EarlierRefunds is the part of Owed that belongs to refunds requested before the current one (Effect). They are
+	// still pending at the bank, or have failed: see enqueueRefund. Derived from the effects; not stored in snapshots.
+	EarlierRefunds int64
+
+	FailedRefunds    int64 // part of Owed in dead-lettered refunds. Computed; not in snapshots.
+	ManuallyRefunded int64 // part of Refunded that the organizer returned by other means. Computed; not in snapshots.
+
+	BegunMs int64 // wall clock at the start of the payment
+	EndedMs int64 // wall-clock time at which the payment ended, or 0
+
+	Order        uint32 // slot in orders; 0: the payment has no order
+	Effect       uint32 // slot in effects of the outstanding effect; 0: none, except for EarlierRefunds
+	Seats        uint32 // slot of the first chunk with the units; only if the method captures at once
+	Attempt      holdfast.Attempt
+	RestoreEpoch holdfast.RestoreEpoch // epoch in which the payment began
+
+	Event       uint16 // index in state.events
+	Prices      uint16 // index in the event's price lists
+	SeatCount   uint8  // number of units
+	State       holdfast.PaymentState
+	Capture     holdfast.CaptureMethod
+	Dispute     holdfast.DisputeState // 0: none
+	Unmatched   bool                  // not started by this shard; known only by its reference
+	CountsPromo bool                  // the payment counts as one use of Promo
+	RefBytes    uint8
+	_           [5]uint8
+	Ref         [holdfast.PaymentRefBytesMax]byte
+}
+
+// effectRecord is one effect. It is deleted when it is done. Dead-lettered receipts and notifications are also deleted,
+// after retentionMs.
+type effectRecord struct {
+	ID        holdfast.EffectID
+	NotBefore holdfast.Clock // earliest time of the next attempt
+	// LatestMs is a time on the wall clock. For a capture it is the latest time to capture; for a refund or debit pending at
+	// the provider, the end of the polling; for a receipt or notification, when it was dead-lettered.
+	LatestMs  int64
+	Amount    int64  // amount to capture or refund
+	Payment   uint32 // slot in payments; 0: the effect concerns only an order
+	Order     uint32 // slot in orders; 0: the payment has no order
+	Tries     uint16
+	Event     uint16 // index in state.events
+	Kind      holdfast.EffectKind
+	State     holdfast.EffectState
+	Reason    holdfast.NotificationReason // for receipts and notifications only
+	Urgent    bool                        // until the effect is done, no other buyer can buy the seats
+	CodeBytes uint8
+	_         [3]uint8
+	Code      [codeBytesMax]byte // error code of the last try
+
+	Offer holdfast.HoldID // for NotificationOffered, which has neither a payment nor an order
+}
+
+const (
+	codeBytesMax = 32
+
+	// captureWithinMs is the capture deadline, counted from the sale, if the authorisation's expiry is unknown. Most
+	// authorisations last seven days, which leaves one day for manual intervention.
+	captureWithinMs = 6 * 86_400_000
+
+	// An effect with an unknown result is retried after 1 s, 2 s, 4 s and so on up to an hour. After effectTriesMax
+	// tries, about two days, the effect is dead-lettered.
+	backoffMicros    = 1_000_000
+	backoffMicrosMax = 3_600_000_000
+	effectTriesMax   = 60
+
+	// pendingWithinMs is how long to keep polling a refund that the provider reports as pending: card schemes allow
+	// banks up to 30 days. After that it is dead-lettered.
+	pendingWithinMs = 30 * 86_400_000
+)
+
+func (x *effectRecord) lastCode() []byte { return x.Code[:x.CodeBytes] }
+
+// manualRefund is money that the organizer returned by other means. These records are never changed or deleted.
+type manualRefund struct {
+	Payment     uint32 // slot in payments
+	AtMs        int64  // wall clock
+	AmountMinor int64
+	Author      string // who recorded it: see command.Authored
+	Reference   string
+}
+
+// promoRecord is a promotion code in use.
+type promoRecord struct {
+	Code  holdfast.PromoCode
+	Uses  uint32
+	Event uint16 // index in state.events
+	_     [2]uint8
+}
+
+// personRecord refers to the personal data of a hold or order, which is encrypted before it enters the log. It is
+// deleted on request, or when the hold has ended and no late payment can still buy its seats.
+type personRecord struct {
+	Hold  holdfast.HoldID
+	First uint32 // slot of the first chunk
+	Bytes uint16
+	_     [2]uint8
+}
+
+// chunkRecord is a link of a chain that stores data of variable length: the units of a payment, or personal data.
+type chunkRecord struct {
+	Next  uint32 // slot of the next chunk; 0: none
+	Bytes [chunkBytes]byte
+}
+
+const chunkBytes = 124

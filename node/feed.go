@@ -1,0 +1,127 @@
+package node
+
+import (
+	"sync"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm"
+)
+
+// Changes is a message to a watcher: the changes since the last one, or the full state.
+type Changes struct {
+	Position holdfast.LogPosition
+	Revision holdfast.Revision // revision of the event, including these changes
+	// If Full is set, States contains the state of every unit at Revision, one byte each. It replaces everything that
+	// the watcher had.
+	Full   bool
+	States []byte
+	// Seats are the changed units, and SeatStates their latest states. Each unit appears once.
+	Seats      []holdfast.SeatIndex
+	SeatStates []holdfast.SeatState
+	Sale       holdfast.SaleState
+	Queue      *fsm.QueueView // current state; nil: the event has no waiting room
+}
+
+const (
+	// feedChanges is the number of changes that a shard keeps for its watchers: 2 MiB. A watcher that is further behind
+	// gets the full state.
+	feedChanges = 1 << 16
+	// watchInterval is the minimum time between two messages to a watcher. Changes in between are merged.
+	watchInterval = 25 * time.Millisecond
+	// watchHeartbeat is the maximum time between two messages to a watcher. It lets a page report within two seconds
+	// that the connection to the leader is lost.
+	watchHeartbeat = 500 * time.Millisecond
+	// watchTimeout is how long a watcher waits for a replica that is behind the revision that the watcher already has.
+	watchTimeout = 5 * time.Second
+)
+
+// changeFeed keeps the latest changes of a shard. The applying goroutine adds to it without waiting for watchers.
+type changeFeed struct {
+	mu       sync.RWMutex
+	ring     []fsm.Change  // has feedChanges elements; change n is at n modulo feedChanges
+	next     uint64        // number of the next change
+	updated  chan struct{} // closed and replaced at each addition
+	closeErr error         // set when the group stops
+}
+
+func newChangeFeed() *changeFeed { return &changeFeed{updated: make(chan struct{})} }
+
+// add appends the changes of one entry.
+func (f *changeFeed) add(changes []fsm.Change) {
+	if len(changes) == 0 {
+		return
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.ring == nil {
+		f.ring = make([]fsm.Change, feedChanges)
+	}
+	if over := len(changes) - feedChanges; over > 0 {
+		changes, f.next = changes[over:], f.next+uint64(over)
+	}
+	n := copy(f.ring[f.next%feedChanges:], changes)
+	copy(f.ring, changes[n:])
+	f.next += uint64(len(changes))
+	f.notify()
+}
+
+func (f *changeFeed) notify() {
+	close(f.updated)
+	f.updated = make(chan struct{})
+}
+
+// reset invalidates all kept changes. It is called when a snapshot has replaced the state machine.
+func (f *changeFeed) reset() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.next += feedChanges + 1
+	f.ring = nil
+	f.notify()
+}
+
+// close ends every watch with err.
+func (f *changeFeed) close(err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.closeErr == nil {
+		f.closeErr = err
+	}
+	f.notify()
+}
+
+// head returns the number of the next change.
+func (f *changeFeed) head() uint64 {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	return f.next
+}
+
+// since copies changes beginning with number from, as many as fit. ok is false if some of them are no longer kept.
+// changed is closed when more changes are added. Watchers share a read lock and copy a few thousand bytes at a time, so
+// that they do not delay the applying goroutine.
+func (f *changeFeed) since(from uint64, to []fsm.Change) (n int, changed <-chan struct{}, ok bool, err error) {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	switch {
+	case f.closeErr != nil:
+		return 0, nil, false, f.closeErr
+	case f.next-from > feedChanges || f.ring == nil && f.next != from:
+		return 0, f.updated, false, nil
+	}
+	n = int(min(f.next-from, uint64(len(to))))
+	if at := from % feedChanges; n > 0 {
+		n = copy(to[:n], f.ring[at:])
+	}
+	return n, f.updated, true, nil
+}
+
+// oldest returns the number of the oldest change that is kept.
+func (f *changeFeed) oldest() uint64 {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	if f.ring == nil {
+		return f.next
+	}
+	return f.next - min(f.next, feedChanges)
+}

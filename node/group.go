@@ -1,0 +1,330 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/node/admission"
+	"github.com/holdfast-db/holdfast/node/disk"
+	"github.com/holdfast-db/holdfast/node/outbox"
+	"github.com/holdfast-db/holdfast/node/storage"
+	"github.com/holdfast-db/holdfast/node/tally"
+	"github.com/holdfast-db/holdfast/node/transport"
+	"github.com/holdfast-db/holdfast/node/upgrade"
+)
+
+// group is a running Raft group with its state machine, proposer and leader tasks.
+type group struct {
+	shard           holdfast.ShardID
+	id              string // id of this node in the Raft configuration
+	version         string
+	tally           *tally.Shard
+	clusterVersion  *upgrade.Version
+	log             *slog.Logger
+	clock           Clock
+	timing          Timing
+	storage         *storage.Store
+	peers           *transport.Peers
+	autoReplace     bool                // see Config.AutoReplace
+	ordersPerSecond float64             // the payment provider's rate limit; 0: no limit
+	snapshotSlot    chan struct{}       // see Node.snapshotSlot
+	directoryGroup  func() *group       // returns the group of the directory
+	onApplied       func()              // called after each batch of entries
+	restart         func(reason string) // requests a restart of this group
+
+	stores        *storage.Shard
+	transport     *transport.RaftTransport
+	raft          *raft.Raft
+	applier       *applier
+	proposer      *proposer
+	feed          *changeFeed
+	tasks         leaderTasks
+	grants        workerGrants
+	futures       pendingFutures
+	lastInstalled installedSnapshot
+
+	leadership chan bool     // Raft reports whether this node leads
+	taskSignal chan struct{} // capacity 1: wakes the leader tasks
+	// transfers contains operators' requests for leadership transfers, for the leader tasks.
+	transfers chan transferRequest
+	changes   chan changeRequest // operators' requests to change members, for the leader tasks
+	opened    chan struct{}      // closed when start has set raft, or has failed
+	cancel    context.CancelFunc
+
+	reloading    sync.Mutex  // see reloadRaftConfig
+	snapshotting atomic.Bool // for status reports
+
+	stopping atomic.Bool   // stop was called
+	stopped  chan struct{} // closed when shutdown is set
+	shutdown raft.Future
+
+	running sync.WaitGroup // the group's goroutines
+	cleanup sync.WaitGroup // goroutines that may start while Raft stops: halting, hashing
+}
+
+// installedSnapshot is the last snapshot from the leader. Only the applying goroutine uses it.
+type installedSnapshot struct {
+	index uint64
+	at    time.Duration
+}
+
+// workerGrants is what this leader has granted to workers.
+type workerGrants struct {
+	mu          sync.Mutex
+	leaderEpoch uint64
+	leases      outbox.Leases
+	budgets     outbox.Budgets    // used by the directory's leader only
+	reports     admission.Reports // frontends' latency reports; discarded when the leader epoch ends
+}
+
+// leaderTasks is the state of the goroutine that runs the leader tasks.
+type leaderTasks struct {
+	assignmentsDone int           // the directory's assignments before this index are known to be done
+	servingSince    time.Duration // Clock.Monotonic when this node began to serve; 0: it does not serve
+	lastTransfer    time.Duration // Clock.Monotonic at the last attempt to transfer leadership; 0: none
+	queues          queueTasks
+	nextZoneCheck   time.Duration               // Clock.Monotonic at which applyZoneData runs again
+	removed         map[raft.ServerID]time.Time // when this node removed members
+}
+
+// queueTasks is the state of the queue management. It ends with the leader epoch; the next leader resumes from the
+// replicated state.
+type queueTasks struct {
+	gauge       admission.Gauge
+	lastRead    time.Duration // Clock.Monotonic at the last reading of gauge; 0: none
+	controllers map[holdfast.EventID]*admission.Controller
+	pending     chan struct{} // closed when the last commands of manageQueues are answered; nil: there are none
+}
+
+// transferRequest is an operator's request that another member leads a shard. The leader tasks execute it, so that it
+// does not collide with an automatic transfer.
+type transferRequest struct {
+	ctx  context.Context // of the operator's call
+	to   raft.Server
+	done chan error // capacity 1
+}
+
+// MemberChange is a change of a member's role in one shard.
+type MemberChange uint8
+
+const (
+	Promote MemberChange = 1 // a learner that has caught up becomes a voter
+	Demote  MemberChange = 2 // a voter becomes a learner
+	Remove  MemberChange = 3 // the member is removed from the shard's Raft configuration
+)
+
+// changeRequest is an operator's request, executed by the leader tasks: one configuration change at a time.
+type changeRequest struct {
+	ctx    context.Context
+	change MemberChange
+	id     raft.ServerID
+	done   chan error // capacity 1
+}
+
+// reloadRaftConfig changes settings of the running Raft. ReloadConfig replaces all settings at once, so all changes
+// must go through this method.
+func (g *group) reloadRaftConfig(change func(*raft.ReloadableConfig)) error {
+	g.reloading.Lock()
+	defer g.reloading.Unlock()
+	c := g.raft.ReloadableConfig()
+	change(&c)
+	return g.raft.ReloadConfig(c)
+}
+
+// notifyLeaderTasks wakes the leader tasks.
+func (g *group) notifyLeaderTasks() {
+	select {
+	case g.taskSignal <- struct{}{}:
+	default:
+	}
+}
+
+// commandValidity is how long a command that a leader creates itself may wait in the queue.
+const commandValidity = 10 * time.Second
+
+// newCommandID returns the id for a command that this node creates itself.
+func newCommandID(clock holdfast.Clock) holdfast.CommandID {
+	var random [10]byte
+	rand.Read(random[:])
+	return holdfast.NewCommandID(clock.Add(commandValidity), random)
+}
+
+// leaderAddress returns the client address of the leader, or "" if it is unknown or this node.
+func (g *group) leaderAddress() string {
+	if g.raft == nil {
+		return ""
+	}
+	_, id := g.raft.LeaderWithID()
+	if id == "" || string(id) == g.id {
+		return ""
+	}
+	peer, _ := g.peers.ByID(id)
+	return peer.ClientAddress
+}
+
+// servers returns the latest configuration of the group; nil if it has none.
+func (g *group) servers() []raft.Server {
+	f := g.raft.GetConfiguration()
+	if f.Error() != nil {
+		return nil
+	}
+	return slices.Clone(f.Configuration().Servers) // cloned, because the Raft library returns a shared slice
+}
+
+// otherVoters returns the other voters, most recently seen first.
+func (g *group) otherVoters() (voters []raft.Server) {
+	age := map[raft.ServerID]time.Duration{}
+	for _, s := range g.servers() {
+		if s.Suffrage != raft.Voter || string(s.ID) == g.id {
+			continue
+		}
+		voters, age[s.ID] = append(voters, s), time.Duration(math.MaxInt64)
+		if peer, known := g.peers.ByID(s.ID); known {
+			age[s.ID] = peer.Age
+		}
+	}
+	slices.SortFunc(voters, func(a, b raft.Server) int { return cmp.Compare(age[a.ID], age[b.ID]) })
+	return voters
+}
+
+// awaitFuture waits for a Raft future until ctx ends. If ctx ends first, the future stays in g.futures, because stop
+// must wait for it.
+func (g *group) awaitFuture(ctx context.Context, f raft.Future) error {
+	result, answered := make(chan error, 1), make(chan struct{})
+	g.futures.add(answered)
+	go func() {
+		defer close(answered)
+		result <- f.Error()
+	}()
+	select {
+	case err := <-result:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// pendingFutures are the Raft futures that are not answered yet, including those whose caller has given up.
+type pendingFutures struct {
+	mu      sync.Mutex
+	answers []<-chan struct{} // each is closed when its future is answered
+}
+
+func (a *pendingFutures) add(answered <-chan struct{}) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.answers = slices.DeleteFunc(a.answers, func(c <-chan struct{}) bool {
+		select {
+		case <-c:
+			return true
+		default:
+			return false
+		}
+	})
+	a.answers = append(a.answers, answered)
+}
+
+// waitAll waits until all futures are answered, at most for timeout.
+func (a *pendingFutures) waitAll(timeout time.Duration) {
+	a.mu.Lock()
+	answers := slices.Clone(a.answers)
+	a.mu.Unlock()
+	timer := time.NewTimer(timeout)
+	defer timer.Stop()
+	for _, answered := range answers {
+		select {
+		case <-answered:
+		case <-timer.C:
+			return
+		}
+	}
+}
+
+// stop stops the proposer and then Raft, and returns the future of Raft's shutdown. The order matters, because Raft may
+// never answer futures that are still pending when it shuts down. So stop first waits, with a timeout, until the
+// entries in flight are committed or have failed. A leader without followers steps down after its lease, and then its
+// entries fail.
+func (g *group) stop(timeout time.Duration) raft.Future {
+	if g.stopping.CompareAndSwap(false, true) {
+		g.proposer.close(timeout)
+		g.futures.waitAll(timeout)
+		g.shutdown = g.raft.Shutdown() // only the first call returns a future that waits
+		close(g.stopped)
+	}
+	<-g.stopped // not a sync.Once: in tests, virtual time stops while a goroutine waits for a mutex
+	return g.shutdown
+}
+
+// close stops the group and closes its stores. Leadership should have been transferred before.
+func (g *group) close() error {
+	over := &holdfast.Error{Kind: holdfast.Unavailable, Shard: g.shard, RetryAfter: retryAfterElection, Message: "the shard is closing on this node; nothing was attempted"}
+	g.proposer.refuseAll(over)
+	g.feed.close(over)
+	ended := g.stop(2 * g.timing.ElectionTimeout)
+	g.cancel()
+	g.running.Wait()
+	err := ended.Error() // also closes the transport
+	g.proposer.failInFlight()
+	g.cleanup.Wait()
+	return errors.Join(err, g.stores.Close())
+}
+
+// halt stops the group. It must not wait, because Raft's applying goroutine calls it, and Raft's shutdown waits for
+// that goroutine.
+func (g *group) halt(p *haltCause) {
+	err := g.applier.halted.Load()
+	g.log.Error("SHARD HALTED: an assertion failed", "shard", uint32(g.shard), "index", p.index, "term", p.term, "cause", fmt.Sprint(p.cause))
+	if err := g.saveHaltReport(p); err != nil {
+		g.log.Error("could not save the halt report", "error", err, "stack", string(p.stack))
+	}
+	g.proposer.refuseAll(err)
+	g.feed.close(err)
+	g.cleanup.Go(func() {
+		g.transport.Close()
+		<-g.opened // Raft may apply entries before NewRaft has returned
+		if g.raft != nil {
+			g.stop(g.timing.ElectionTimeout)
+		}
+	})
+}
+
+// haltReport is saved as JSON beside the entry.
+type haltReport struct {
+	Shard   holdfast.ShardID `json:"shard"`
+	Index   uint64           `json:"index"`
+	Term    uint64           `json:"term"`
+	WallMs  int64            `json:"wall_ms"`
+	Node    string           `json:"node"`
+	Version string           `json:"version"`
+	Cause   string           `json:"cause"`
+	Stack   string           `json:"stack"`
+}
+
+func (g *group) saveHaltReport(p *haltCause) error {
+	dir, err := g.storage.Disk().Dir(haltReportDir)
+	if err != nil {
+		return err
+	}
+	about, err := json.MarshalIndent(haltReport{
+		Shard: g.shard, Index: p.index, Term: p.term, WallMs: g.clock.Now().UnixMilli(), Node: g.id, Version: g.version,
+		Cause: fmt.Sprint(p.cause), Stack: string(p.stack),
+	}, "", "  ")
+	if err != nil {
+		return err
+	}
+	name := fmt.Sprintf("shard-%d-%020d", g.shard, p.index)
+	return errors.Join(disk.ReplaceFile(dir, name+".json", append(about, '\n')), disk.ReplaceFile(dir, name+".entry", p.entry))
+}

@@ -1,0 +1,132 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/node/archive"
+	"github.com/holdfast-db/holdfast/node/disk"
+	"github.com/holdfast-db/holdfast/node/personkeys"
+	"github.com/holdfast-db/holdfast/node/storage"
+	"github.com/holdfast-db/holdfast/node/transport"
+)
+
+// How a node starts and stops.
+
+// Open starts the node. It returns when the groups of all shards run on this node, even if there is no cluster yet: see
+// Ready. If Open fails, the node is closed and cannot be opened again.
+func (n *Node) Open(ctx context.Context) (err error) {
+	n.openedAt = n.cfg.Clock.Monotonic()
+	defer func() {
+		if err != nil {
+			n.closeOnce.Do(func() { n.closeErr = n.shutDown() })
+			err = &holdfast.Error{Kind: holdfast.Unavailable, Op: "node open", Message: "the node could not start", Err: errors.Join(err, n.closeErr)}
+		}
+	}()
+	if n.ctx.Err() != nil {
+		return errors.New("the node was closed and cannot be opened again")
+	}
+	if err := n.openStorageAndTransport(); err != nil {
+		return err
+	}
+	for _, s := range n.shards() {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if err := s.open(); err != nil {
+			return err
+		}
+	}
+	for _, s := range n.shards() {
+		n.running.Go(func() { s.supervise(n.ctx) })
+	}
+	n.openTook = n.cfg.Clock.Monotonic() - n.openedAt
+	n.running.Go(func() { n.runBootstrap(n.ctx) })
+	n.running.Go(func() { n.followVersion(n.ctx) })
+	n.running.Go(func() { n.openAddedShards(n.ctx) })
+	n.running.Go(func() { n.personKeys.Run(n.ctx) })
+	n.running.Go(func() { n.personKeys.RunSync(n.ctx, keySyncRounds*n.cfg.Timing.PeerPoll, n.keySyncMembers) })
+	return nil
+}
+
+// openStorageAndTransport opens the resources shared by all Raft groups.
+func (n *Node) openStorageAndTransport() (err error) {
+	store := n.cfg.Disk
+	if store == nil {
+		if store, err = disk.OpenFolderWith(n.cfg.Dir, n.logStore); err != nil {
+			return err
+		}
+	}
+	n.storage, err = storage.Open(storage.Config{
+		Disk: store, Name: n.cfg.Name, Shards: n.cfg.Shards, Headroom: n.cfg.Headroom,
+		Archive: archive.Limits{TotalBytes: n.cfg.ArchiveBytes}, Log: n.log, Fatal: n.diskFailed,
+	})
+	if err != nil {
+		return errors.Join(err, store.Close())
+	}
+	if err := n.loadVersion(); err != nil {
+		return err
+	}
+	id := n.storage.Identity().ID
+	n.log = n.log.With("id", id)
+	n.addShards(len(n.storage.Identity().Stores) - 1) // shards added during earlier runs
+	keys, err := personkeys.Open(personkeys.Config{Disk: n.storage.Disk(), FailStop: n.storage.FailStop(), Low: n.storage.Low, Log: n.log})
+	if err != nil {
+		return err
+	}
+	n.personKeys = keys
+	n.mux, err = transport.Listen(transport.Config{
+		Network: n.cfg.Network, Address: n.cfg.RaftAddress, ID: id, Timing: n.cfg.Timing.transport(), Log: n.log,
+		Self: n.announce, RefuseVote: n.refuseVote, Locate: n.locate, ServeKeySync: n.serveKeySync, Learn: n.learnPeer,
+	})
+	if err != nil {
+		return err
+	}
+	n.mu.Lock()
+	n.peers = transport.NewPeers(n.peerInfo, n.cfg.Peers, n.mux, n.cfg.Clock, n.cfg.Timing.transport(), n.log)
+	n.mu.Unlock()
+	return nil
+}
+
+// Close transfers leadership, stops everything in the reverse order of Open, and waits. It may be called twice.
+func (n *Node) Close() error {
+	n.closeOnce.Do(func() {
+		n.transferAll()
+		n.closeErr = n.shutDown()
+	})
+	return n.closeErr
+}
+
+// shutDown stops everything that was started.
+func (n *Node) shutDown() (err error) {
+	n.cancel()
+	n.running.Wait()
+	var mu sync.Mutex
+	var closing sync.WaitGroup
+	for _, s := range n.shards() {
+		if g := s.currentGroup(); g != nil {
+			closing.Go(func() {
+				failed := g.close()
+				mu.Lock()
+				defer mu.Unlock()
+				err = errors.Join(err, failed)
+			})
+		}
+	}
+	closing.Wait()
+	if n.peers != nil {
+		err = errors.Join(err, n.peers.Close())
+	}
+	if n.mux != nil {
+		err = errors.Join(err, n.mux.Close())
+	}
+	if n.personKeys != nil {
+		err = errors.Join(err, n.personKeys.Close())
+	}
+	if n.storage != nil {
+		err = errors.Join(err, n.storage.Close())
+	}
+	return err
+}

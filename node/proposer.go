@@ -1,0 +1,377 @@
+package node
+
+import (
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/faultinject"
+	"github.com/holdfast-db/holdfast/node/holdclock"
+	"github.com/holdfast-db/holdfast/node/upgrade"
+)
+
+const (
+	// maxAppendEntries is the number of entries that the Raft library sends, stores or applies at once.
+	maxAppendEntries = 7
+	// messageBytesMax is the largest message to a follower. The Raft library limits only the number of entries.
+	messageBytesMax = 8 << 20
+	// packedBytesMax is the size of the largest entry: a single batch of the maximum size.
+	packedBytesMax = holdfast.BatchBytesMax + command.EntryOverheadBytes
+
+	readersMax          = 1 << 16                // linearizable reads that wait for the next entry
+	retryAfterOverload  = 100 * time.Millisecond // retry delay if the queue is full
+	retryAfterElection  = 300 * time.Millisecond // retry delay if there is no leader
+	retryAfterDedupFull = time.Second            // retry delay if the deduplication table is full
+)
+
+const _ = uint(messageBytesMax - maxAppendEntries*packedBytesMax) // does not compile if a message can be larger
+
+// proposer packs queued batches into entries, sets their clock deltas, and proposes them to Raft. One goroutine does
+// all three, so that the clock deltas are in log order; no other code calls raft.Apply. It packs an entry whenever
+// fewer than depth entries are in flight, so that entries grow with the load.
+//
+// Every batch is answered exactly once:
+//
+//   - by the applying goroutine, when its entry comes out of the log (takeInFlight, then answerEntry);
+//   - by awaitCommits, when its proposal failed;
+//   - by setLeading or refuseAll, if it is still queued when this node stops leading: not executed;
+//   - by setDiskStalled, when the disk of this leader does not respond;
+//   - by pack, if its deadline has passed, and by propose, if this node has stopped leading since: not executed;
+//   - by failInFlight, if it is left when the group stops.
+//
+// A batch is either in the queue or in an entry in flight. mu guards both, and the code that removes it must answer it.
+type proposer struct {
+	shard   holdfast.ShardID
+	limits  entryLimits
+	tick    time.Duration
+	clock   Clock
+	leader  func() string // returns the leader's client address, for callers at the wrong node
+	raft    *raft.Raft    // set before run
+	version *upgrade.Version
+
+	mu              sync.Mutex
+	queue           batchQueue
+	readers         []chan error // linearizable reads that wait for an entry packed after their call
+	inFlight        []*entry     // entries that are packed, and neither applied nor failed; in order
+	spareEntries    []*entry     // for reuse
+	endErr          error        // set when the group stops: nothing is accepted any more
+	leaderEpoch     uint64       // increases when this node becomes leader or steps down; entries of earlier epochs are stale
+	leading         bool
+	barrierProposed bool   // the barrier is packed: the empty entry with which a leader epoch begins
+	serving         bool   // the barrier is applied: this leader accepts reads and proposes commands
+	term            uint64 // term of the barrier entry
+	paused          bool   // nothing is packed during a leadership transfer
+	diskStalled     bool   // the disk of the log does not respond
+	steppedDown     bool   // this leader gave up because of its disk, and accepts nothing until resumeLeadership
+	emptyInFlight   int    // entries in flight without commands
+	holdClock       holdclock.Clock
+	hasTimers       bool  // a timer of the state machine waits for the hold clock
+	wakeMs          int64 // wall clock in Unix ms at which an entry is due; 0: none
+	dedup           usage // usage of the deduplication table
+	load            commitLoad
+
+	transferSince time.Duration // Clock.Monotonic when a leadership transfer made Raft refuse entries; 0: it accepts them
+	retryAt       time.Duration // Clock.Monotonic until which packing backs off after Raft refused an entry
+	drained       chan struct{} // if not nil: closed when nothing is in flight
+
+	wake        chan struct{} // capacity 1: wakes the packing goroutine, because it may be able to pack an entry now
+	proposed    chan *entry   // passes entries to awaitCommits; closed when packing ends
+	stop        chan struct{} // closed by close
+	commitsDone chan struct{} // closed when awaitCommits has ended
+}
+
+type usage struct{ now, max int }
+
+// entry is one log entry of this leader.
+type entry struct {
+	data        []byte // never reused, because the Raft library keeps it
+	batches     []Batch
+	readers     []chan error
+	commands    int
+	leaderEpoch uint64
+	term        uint64
+	barrier     bool
+	answered    bool          // its batches and readers are already answered
+	queuedAt    time.Duration // on Clock.Monotonic: average time at which its commands were queued
+	packedAt    time.Duration // on Clock.Monotonic
+	committedAt time.Duration // on Clock.Monotonic
+	clockDelta  uint32
+	wallMs      int64
+	future      raft.ApplyFuture
+}
+
+func newProposer(shard holdfast.ShardID, limits entryLimits, tick time.Duration, clock Clock, leader func() string) *proposer {
+	if faultinject.Active(faultinject.WallClock) {
+		clock = wallClock{clock}
+	}
+	return &proposer{
+		shard: shard, limits: limits, tick: tick, clock: clock, leader: leader, version: new(upgrade.Version),
+		wake: make(chan struct{}, 1), proposed: make(chan *entry, limits.depth), stop: make(chan struct{}), commitsDone: make(chan struct{}),
+	}
+}
+
+// submit queues a batch, or returns why it is refused.
+func (p *proposer) submit(b Batch) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if err := p.checkReady(); err != nil {
+		return err
+	}
+	if !p.queue.hasRoom(&b) {
+		return p.newError(holdfast.Overloaded, "too many commands wait for the shard's leader; nothing was attempted", retryAfterOverload)
+	}
+	if max := p.dedup.max; max > 0 {
+		if !b.Priority {
+			max -= max / 16
+		}
+		if p.dedup.now+p.queue.commands+p.commandsInFlight()+b.Count > max {
+			return p.newError(holdfast.Overloaded, "the shard's deduplication table is full; nothing was attempted", retryAfterDedupFull)
+		}
+	}
+	if p.queue.len() == 0 {
+		p.load.queuedSince = p.clock.Monotonic()
+	}
+	p.queue.push(b)
+	p.notify()
+	return nil
+}
+
+// awaitNextEntry sends nil to c when an entry that was packed after this call is applied: then the state machine
+// includes everything that was acknowledged before. c needs room for one error. If awaitNextEntry itself fails, c is
+// not used.
+func (p *proposer) awaitNextEntry(c chan error) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if err := p.checkReady(); err != nil {
+		return err
+	}
+	if len(p.readers) >= readersMax {
+		return p.newError(holdfast.Overloaded, "too many linearizable reads wait; accept stale data, or try again", retryAfterOverload)
+	}
+	p.readers = append(p.readers, c)
+	p.notify()
+	return nil
+}
+
+// checkReady returns an error if this node cannot accept batches and reads now. The caller holds the lock.
+func (p *proposer) checkReady() error {
+	if p.endErr != nil {
+		return p.endErr
+	}
+	if !p.leading {
+		return p.notLeaderError()
+	}
+	if p.steppedDown {
+		return p.steppedDownError()
+	}
+	return nil
+}
+
+// notLeaderError names the leader, if it is known.
+func (p *proposer) notLeaderError() error {
+	if leader := p.leader(); leader != "" {
+		return &holdfast.Error{Kind: holdfast.NotLeader, Shard: p.shard, Leader: leader, Message: "another node leads the shard; nothing was attempted"}
+	}
+	return p.newError(holdfast.Unavailable, "the shard has no leader now; nothing was attempted", retryAfterElection)
+}
+
+// steppedDownError is the error while this leader has given up its leadership.
+func (p *proposer) steppedDownError() error {
+	return p.newError(holdfast.Unavailable, "the disk of the shard's leader does not respond, and another leader is being elected; nothing was attempted", retryAfterElection)
+}
+
+func (p *proposer) newError(kind holdfast.Kind, message string, after time.Duration) error {
+	return &holdfast.Error{Kind: kind, Shard: p.shard, Message: message, RetryAfter: after}
+}
+
+func (p *proposer) notify() {
+	select {
+	case p.wake <- struct{}{}:
+	default:
+	}
+}
+
+// setLeading is called for each leadership change, in order.
+func (p *proposer) setLeading(leading bool) {
+	p.mu.Lock()
+	p.leading, p.barrierProposed, p.serving, p.transferSince = leading, false, false, 0
+	var batches []Batch
+	var readers []chan error
+	if leading {
+		p.leaderEpoch++
+	} else {
+		batches, readers = p.queue.drain(), p.readers
+		p.readers = nil
+	}
+	p.mu.Unlock()
+	p.notify()
+	answerError(batches, readers, p.notLeaderError())
+}
+
+// answerError answers batches and readers with an error.
+func answerError(batches []Batch, readers []chan error, err error) {
+	for i := range batches {
+		batches[i].Done(Reply{Err: err})
+	}
+	for _, c := range readers {
+		c <- err
+	}
+}
+
+func (p *proposer) commandsInFlight() (n int) {
+	for _, e := range p.inFlight {
+		n += e.commands
+	}
+	return n
+}
+
+// isServing reports whether this node leads and has applied all entries of earlier terms.
+func (p *proposer) isServing() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.serving
+}
+
+// servingEpoch returns the current leader epoch, or an error if this node does not serve.
+func (p *proposer) servingEpoch() (uint64, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if err := p.checkReady(); err != nil {
+		return 0, err
+	}
+	if !p.serving {
+		return 0, p.newError(holdfast.Unavailable, "the shard's leader has just been elected; nothing was attempted", retryAfterElection)
+	}
+	return p.leaderEpoch, nil
+}
+
+// pause stops packing for a leadership transfer; queued batches wait. The channel is closed when nothing is in flight.
+func (p *proposer) pause() <-chan struct{} {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.paused = true
+	done := make(chan struct{})
+	if len(p.inFlight) == 0 {
+		close(done)
+	} else {
+		p.drained = done
+	}
+	return done
+}
+
+func (p *proposer) resume() {
+	p.mu.Lock()
+	p.paused = false
+	p.mu.Unlock()
+	p.notify()
+}
+
+// hasSteppedDown reports whether this leader has given up its leadership, although Raft may still consider it the
+// leader.
+func (p *proposer) hasSteppedDown() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.steppedDown
+}
+
+// resumeLeadership allows this node to lead again, unless the disk still does not respond. If it is still Raft's
+// leader, it begins with a barrier entry, as a new leader does.
+func (p *proposer) resumeLeadership() {
+	p.mu.Lock()
+	p.steppedDown = p.diskStalled
+	p.mu.Unlock()
+	p.notify()
+}
+
+func (p *proposer) queued() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.queue.commands
+}
+
+// commitLoad measures the load of the commit path between two calls of takeLoad, for the queue controller: see
+// admission.Gauge.
+type commitLoad struct {
+	queuedSince  time.Duration // Clock.Monotonic when a batch was added to the empty queue
+	commands     int           // number of applied commands; an entry without commands counts as one
+	totalLatency time.Duration // time from enqueueing to the reply, summed over all commands
+}
+
+// entryPacked estimates when the commands of an entry were queued: the average command has waited half as long as the
+// oldest.
+func (l *commitLoad) entryPacked(now time.Duration, e *entry) {
+	e.queuedAt, e.packedAt = now, now
+	if e.commands > 0 {
+		e.queuedAt -= max(now-l.queuedSince, 0) / 2
+	}
+}
+
+// entryApplied counts an applied entry.
+func (l *commitLoad) entryApplied(now time.Duration, e *entry) {
+	n := max(e.commands, 1)
+	l.commands += n
+	l.totalLatency += time.Duration(n) * max(now-e.queuedAt, 0)
+}
+
+// takeLoad returns the number of commands that were applied since the last call, and their average latency. If a
+// command in the queue or in flight has already waited longer than this average, takeLoad returns its waiting time
+// instead, because a blocked commit path completes no commands.
+func (p *proposer) takeLoad() (commands int, turnaround time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	now := p.clock.Monotonic()
+	if p.load.commands > 0 {
+		turnaround = p.load.totalLatency / time.Duration(p.load.commands)
+	}
+	commands = p.load.commands
+	p.load.commands, p.load.totalLatency = 0, 0
+	if len(p.inFlight) > 0 {
+		turnaround = max(turnaround, now-p.inFlight[0].queuedAt)
+	}
+	if p.queue.len() > 0 {
+		turnaround = max(turnaround, now-p.load.queuedSince)
+	}
+	return commands, turnaround
+}
+
+// Injected faults that need more than one line. Only a build with the tag faultinject calls these functions: see package
+// fsm/faultinject.
+
+// wallClock is an injected fault that makes the hold clock follow the wall clock, which can jump.
+type wallClock struct{ Clock }
+
+func (c wallClock) Monotonic() time.Duration { return time.Duration(c.Now().UnixNano()) }
+
+// answerEarly reports success for commands that are hardly ever refused, before they are committed. The log position is
+// a guess, so it does nothing while another entry is in flight.
+func answerEarly(p *proposer, e *entry) {
+	p.mu.Lock()
+	alone := len(p.inFlight) == 1
+	p.mu.Unlock()
+	if !alone {
+		return
+	}
+	index, slot, clock := p.raft.LastIndex()+1, uint32(0), holdfast.Clock(e.clockDelta)
+	if before, ok := lastAnswerClocks.Load(p); ok {
+		clock += before.(holdfast.Clock)
+	}
+	for i := range e.batches {
+		b := &e.batches[i]
+		at := holdfast.LogPosition{Shard: p.shard, Term: e.term, Index: index, Slot: slot, Clock: clock}
+		if slot += uint32(b.Count); !b.Priority {
+			continue
+		}
+		var results []byte
+		for range b.Count {
+			results = (&command.Result{Outcome: holdfast.OK}).Append(results)
+		}
+		b.Done(Reply{LogPosition: at, Results: results})
+		b.Done = func(Reply) {}
+	}
+}
+
+// lastAnswerClocks contains, for each proposer, the hold clock at its last answer.
+var lastAnswerClocks sync.Map
