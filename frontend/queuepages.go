@@ -109,6 +109,7 @@ func (s *Server) queuePage(w http.ResponseWriter, r *http.Request) {
 // waitingRoom returns the part of the page that is the same for all visitors.
 func (p *pageRequest) waitingRoom() page.WaitingRoomView {
 	v := page.WaitingRoomView{Frame: p.frame, Event: p.head(), Screen: page.ScreenJoin, Sale: p.sale(), Tiers: p.tiers(), Draw: p.draw()}
+	v.Phases = p.phases()
 	if p.view.Queue != nil {
 		v.Paused, v.Message = p.view.Queue.Paused, p.view.Queue.Message
 	}

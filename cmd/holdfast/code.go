@@ -268,7 +268,11 @@ func (a *app) codeRevoke() *cobra.Command {
 					hashes[i] = command.AccessCodeOf(code)
 				}
 			}
-			if err := c.PutCodes(cmd.Context(), cli.ParseEventRef(args[0]), command.CodeTerms{Revoked: true}, hashes...); err != nil {
+			err = c.PutCodes(cmd.Context(), cli.ParseEventRef(args[0]), command.CodeTerms{Revoked: true}, hashes...)
+			if errors.Is(err, holdfast.CodeInvalid) {
+				return console.Usage(cmd, "the event does not have one of these codes: correct it and repeat the command")
+			}
+			if err != nil {
 				return err
 			}
 			return a.Print(codeCountOutput{Event: args[0], Codes: len(codes)})

@@ -305,7 +305,7 @@ func TestRealHallsSellFromTheirFiles(t *testing.T) {
 	s, file := newShell(t), head+`sections:
   - name: Block D
     tier: a
-    rows: ["14 x 28, 11-13 x 25, 7-10 x 20", {row: 6, seats: "1-11, 13-19 odd", wheelchair: 13-19 odd}]
+    rows: ["14 x 28, 11-13 x 25, 7-10 x 20", {row: 6, seats: 1-11}, {row: 6, seats: 13-19 odd, wheelchair: 13-19 odd}]
   - {name: Block E, tier: a, rows: "14 x 28, 11-13 x 25, 7-10 x 20, 6 x 10"}
   - {name: Stalls, tier: a, rows: [{row: A, seats: 24, wheelchair: "1-2, 23-24"}, "B-L x 24"]}
   - {name: Upper Ring, tier: a, rows: [{rows: I-VIII roman, seats: 44}]}

@@ -91,6 +91,9 @@ func TestHallIsDrawnAsItIs(t *testing.T) {
 		v.eval("press it again", press)
 		v.until("it is reserved", `document.querySelectorAll('.plan .seat.mine').length === 1`)
 		v.shoot("hall-reserved")
+		v.open("/e/" + *event + "/seats?section=0")
+		v.until("the section is shown", `document.body.dataset.ready === 'seats'`)
+		v.standsStill()
 		v.wellBehaved()
 	}
 }

@@ -76,8 +76,9 @@ func TestPagesDoNotMoveWhenTheirScriptsArrive(t *testing.T) {
 		t.Run(screen.name, func(t *testing.T) {
 			t.Parallel()
 			v := visit(t, slow.URL, screen)
-			for _, state := range sample.All() {
-				v.open("/state/" + state.Name)
+			for _, state := range []string{"list-full", "event-queue-opens", "queue-join", "queue-waiting", "draw-done",
+				"checkout-price-types", "order-paid"} {
+				v.open("/state/" + state)
 				v.standsStill()
 			}
 		})

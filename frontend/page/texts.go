@@ -22,9 +22,14 @@ func funcs(l *locale.Locale, a *assets) template.FuncMap {
 		"decimals": holdfast.CurrencyDecimals,
 		"charge":   holdfast.Money.ProviderAmount,
 		"count":    func(n any) (string, error) { i, err := integer(n); return l.Count(i), err },
-		"clock":    formatClock,
-		"wait":     l.Wait,
-		"rfc":      formatRFC3339,
+		"clock": func(ms int64) string {
+			if days := ms / 86_400_000; days >= 2 {
+				return l.Text("{count} days", "count", fmt.Sprint(days)) // follows "opens in"
+			}
+			return formatClock(ms)
+		},
+		"wait": l.Wait,
+		"rfc":  formatRFC3339,
 		"local": func(ms int64, zone *time.Location) string {
 			if zone == nil {
 				zone = time.UTC

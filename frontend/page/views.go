@@ -136,6 +136,7 @@ type WaitingRoomView struct {
 	Screen Screen
 	Sale   Sale
 	Tiers  []Tier
+	Phases []Phase // the current and the next ones
 	// Paused is true if the organizer has paused the queue. PauseReason says why.
 	Paused      bool
 	PauseReason string

@@ -54,6 +54,7 @@ export const money = (minor, { prefix, suffix, decimals: d }) =>
 
 function clock(ms) {
   const s = Math.max(0, ms / 1000), two = n => String(n % 60 | 0).padStart(2, '0');
+  if (s >= 2 * 86400) return t('{count} days', { count: s / 86400 | 0 });
   return s >= 3600 ? `${s / 3600 | 0}:${two(s / 60)}:${two(s)}` : `${s / 60 | 0}:${two(s)}`;
 }
 

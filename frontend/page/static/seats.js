@@ -142,7 +142,8 @@ function showHall() {
   return true;
 }
 
-function showSection(index) {
+// showSection opens a section. With a height in pixels, the rest of the page stays where it is.
+function showSection(index, height) {
   const s = map.sections[index], venue = $('svg.venue'), scroller = $('.plan');
   for (const a of $$('[data-section]')) a.setAttribute('aria-current', Number(a.dataset.section) === index);
   if ($('#best-section')) $('#best-section').value = s ? index : '';
@@ -157,7 +158,7 @@ function showSection(index) {
     return $('#map-h').focus();
   }
   drawHall(s);
-  scroller.style.height = '';
+  scroller.style.height = height ? `${height}px` : '';
   const box = $(`[data-of="${index}"]`, scroller).getBBox(), title = $('#plan-h');
   zoom = 1;
   setZoom(Math.min(1.25, Math.max(0.8, (scroller.clientWidth - 4) / (box.width + 30))));
@@ -356,7 +357,8 @@ if (geometry.ok) {
   whole = map.units <= SEATS_AT_ONCE && map.sections.some(s => !s.general)
     && map.sections.every(s => s.general || s.rows.every(row => row.x));
   const section = new URLSearchParams(location.search).get('section');
-  if (section && map.sections[section]?.general === false) showSection(Number(section));
+  const height = $('svg.venue')?.getBoundingClientRect().height;
+  if (section && map.sections[section]?.general === false) showSection(Number(section), height);
   else showHall();
   document.body.dataset.ready = 'seats';
 }

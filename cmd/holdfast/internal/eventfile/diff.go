@@ -2,6 +2,7 @@ package eventfile
 
 import (
 	"fmt"
+	"hash/crc32"
 	"strings"
 	"time"
 
@@ -80,6 +81,15 @@ func fieldValues(s *command.EventSpec) (all []Difference, err error) {
 			for i, e := range n.Content {
 				walk(fmt.Sprintf("%s[%s]", field, elementName(e, i)), e)
 			}
+		case n.Kind == yaml.SequenceNode && len(n.Content) > 0 && n.Content[0].Kind == yaml.SequenceNode:
+			sum := crc32.NewIEEE() // a list of points is too long to print
+			for _, point := range n.Content {
+				for _, coordinate := range point.Content {
+					fmt.Fprintln(sum, coordinate.Value)
+				}
+			}
+			text := fmt.Sprintf("%d points (checksum %08x)", len(n.Content), sum.Sum32())
+			all = append(all, Difference{Field: field, Before: text})
 		case n.Kind == yaml.SequenceNode:
 			var values []string
 			for _, e := range n.Content {

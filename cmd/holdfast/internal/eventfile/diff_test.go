@@ -31,6 +31,12 @@ func TestDiffNamesWhatChanges(t *testing.T) {
 		t.Errorf("got  %v, %v\nwant %v", changes, err, want)
 	}
 
+	stage := func(x string) command.EventSpec { return read(text + "shapes: [{points: [[0, 0], [" + x + ", 9]]}]\n") }
+	narrow, wide := stage("5"), stage("7")
+	if changes, err := Diff(&narrow, &wide); err != nil || len(changes) != 1 || changes[0].Field != "shapes[0].points" {
+		t.Errorf("other points: %v, %v", changes, err)
+	}
+
 	// The description was written with old rules, in which Vancouver had winter time.
 	stale := read(text)
 	stale.Queue.SaleMs += 3_600_000

@@ -72,7 +72,10 @@ func (f *reader) readSections(in []sectionFile) {
 		field := fmt.Sprintf("sections[%d]", i)
 		sec := command.Section{Tier: f.tierNamed(in[i].Tier, field+".tier"), Capacity: in[i].Capacity}
 		for j := range in[i].Rows {
-			sec.Rows = append(sec.Rows, f.readRows(&in[i].Rows[j], fmt.Sprintf("%s.rows[%d]", field, j))...)
+			more := f.readRows(&in[i].Rows[j], fmt.Sprintf("%s.rows[%d]", field, j))
+			if len(more) != 1 || len(sec.Rows) == 0 || !continueRow(&sec.Rows[len(sec.Rows)-1], &more[0]) {
+				sec.Rows = append(sec.Rows, more...)
+			}
 		}
 		names := []string{in[i].Name}
 		if in[i].Names != "" {
@@ -92,6 +95,19 @@ func (f *reader) readSections(in []sectionFile) {
 			f.spec.Sections = append(f.spec.Sections, sec)
 		}
 	}
+}
+
+// continueRow appends the seats of next to a row with the same label, after an aisle, and reports whether it did.
+func continueRow(row, next *command.Row) bool {
+	if next.Label != row.Label || next.Tier != row.Tier || next.Seats == 0 ||
+		int(row.Seats)+int(next.Seats) > command.RowSeatsMax {
+		return false
+	}
+	seats, points := append(row.SeatList(), next.SeatList()...), slices.Concat(row.Points, next.Points)
+	seats[row.Seats].Aisle = true
+	*row = command.NewRow(row.Label, row.Tier, seats)
+	row.Points = points
+	return true
 }
 
 func (f *reader) readRows(in *rowFile, field string) []command.Row {
