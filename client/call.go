@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -41,10 +42,14 @@ func (c *Client) Do(ctx context.Context, event EventRef, cmds []command.Command,
 	if err != nil {
 		return nil, withOp(op, err)
 	}
+	for _, cmd := range cmds {
+		cmd.Head().Event = event.ID
+	}
+	results = slices.Grow(results[:0], len(cmds))[:len(cmds)]
 	head := cmds[0].Head()
 	for move := (moveFollower{ownID: head.ID != holdfast.CommandID{}}); ; head.ID = (holdfast.CommandID{}) {
-		if results, err = c.doAtShard(ctx, op, event, cmds, results); err != nil {
-			return nil, err
+		if err := c.send(ctx, event.Shard, cmds, results); err != nil {
+			return nil, withOp(op, err)
 		}
 		if again, err := move.follow(ctx, c, op, &event, &results[0].Result, nil); !again {
 			return results, err
@@ -52,16 +57,17 @@ func (c *Client) Do(ctx context.Context, event EventRef, cmds []command.Command,
 	}
 }
 
-func (c *Client) doAtShard(ctx context.Context, op string, event EventRef, cmds []command.Command, results []Result) ([]Result, error) {
-	l, err := c.shardConn(event.Shard)
+// send sends commands to a shard and fills in one result for each. Commands without ids get new ones. If the shard
+// refuses these as expired or too far in the future, the commands are retried once with fresh ids.
+func (c *Client) send(ctx context.Context, shard holdfast.ShardID, cmds []command.Command, results []Result) error {
+	conn, err := c.shardConn(shard)
 	if err != nil {
-		return nil, withOp(op, err)
+		return err
 	}
-	results = slices.Grow(results[:0], len(cmds))[:len(cmds)]
 	k := c.newCall(c.deadline(ctx))
 	generateIDs := cmds[0].Head().ID == holdfast.CommandID{}
 	for try := 1; ; try++ {
-		k, err = l.executeAll(ctx, k, event.ID, cmds, generateIDs, results)
+		k, err = conn.execute(ctx, k, cmds, generateIDs, results)
 		if err != nil || !generateIDs || try > 1 || !retry.OutsideValidity(results[0].Outcome) {
 			break
 		}
@@ -69,26 +75,19 @@ func (c *Client) doAtShard(ctx context.Context, op string, event EventRef, cmds 
 	if k != nil {
 		c.freeCall(k)
 	}
-	if err != nil {
-		return nil, withOp(op, err)
-	}
-	return results, nil
+	return err
 }
 
-// executeAll sends the commands once their event and ids are set, and decodes the outcomes into results. With
-// generateIDs the commands get new ids.
-func (l *shardConn) executeAll(ctx context.Context, k *call, event holdfast.EventID, cmds []command.Command, generateIDs bool, results []Result) (*call, error) {
-	var until holdfast.Clock
+// execute sends the commands and decodes their results. With generateIDs the commands get new ids.
+func (l *shardConn) execute(ctx context.Context, k *call, cmds []command.Command, generateIDs bool,
+	results []Result) (*call, error) {
 	if generateIDs {
-		var err error
-		if until, err = l.validUntil(ctx, k.deadline); err != nil {
+		validUntil, err := l.validUntil(ctx, k.deadline)
+		if err != nil {
 			return k, err
 		}
-	}
-	for _, cmd := range cmds {
-		head := cmd.Head()
-		if head.Event = event; generateIDs {
-			head.ID = newID(until).ForShard(l.shard)
+		for _, cmd := range cmds {
+			cmd.Head().ID = newID(validUntil).ForShard(l.shard)
 		}
 	}
 	if err := k.pack(cmds...); err != nil {
@@ -100,10 +99,12 @@ func (l *shardConn) executeAll(ctx context.Context, k *call, event holdfast.Even
 	}
 	rest, logPosition := k.results, k.logPosition
 	for i := range results {
+		results[i].Amount.Currency = k.currency
 		if rest, err = command.DecodeResult(rest, &results[i].Result); err != nil {
 			return k, &holdfast.Error{Kind: holdfast.Unknown, Shard: l.shard, Command: cmds[i].Head().ID, Message: "the server's answer cannot be decoded; the commands may have been executed", Err: err}
 		}
 		results[i].LogPosition = logPosition
+		k.currency = cmp.Or(results[i].Amount.Currency, k.currency)
 		logPosition.Slot++
 	}
 	if generateIDs {
@@ -249,8 +250,8 @@ func (l *shardConn) correctClock(outcome holdfast.Outcome, clock holdfast.Clock)
 // fetches a new one from the members, giving up at the deadline.
 func (l *shardConn) validUntil(ctx context.Context, deadline time.Time) (holdfast.Clock, error) {
 	for wait := (retry.Backoff{}); ; {
-		if until, fresh := l.clock.ValidUntil(time.Since(l.clockEpoch)); fresh {
-			return until, nil
+		if validUntil, fresh := l.clock.ValidUntil(time.Since(l.clockEpoch)); fresh {
+			return validUntil, nil
 		}
 		err := l.c.routes.awaitRefresh(ctx, deadline)
 		if _, fresh := l.clock.ValidUntil(time.Since(l.clockEpoch)); fresh {
@@ -351,8 +352,8 @@ func (l *shardConn) attemptUntilFinal(ctx context.Context, k *call) (*call, erro
 // attempt enqueues the call and waits for its end, until the deadline. inUse says that the caller stopped waiting and the
 // queue or a batch still refers to the call.
 func (l *shardConn) attempt(ctx context.Context, k *call) (inUse bool, err error) {
-	deadline, left := k.deadline, time.Until(k.deadline)
-	if err := ctx.Err(); err != nil || left <= 0 {
+	deadline, timeLeft := k.deadline, time.Until(k.deadline)
+	if err := ctx.Err(); err != nil || timeLeft <= 0 {
 		return false, retry.NotAttempted(err, l.lastError())
 	}
 	if err := l.enqueue(k); err != nil {
@@ -360,7 +361,7 @@ func (l *shardConn) attempt(ctx context.Context, k *call) (inUse bool, err error
 	}
 	timer := k.timer
 	for wait := retry.AnswerTimeout; ; wait = retry.LookupInterval {
-		timer.Reset(min(left, wait))
+		timer.Reset(min(timeLeft, wait))
 		select {
 		case <-k.done:
 			timer.Stop()
@@ -370,7 +371,7 @@ func (l *shardConn) attempt(ctx context.Context, k *call) (inUse bool, err error
 			return l.abandon(k, ctx.Err())
 		case <-timer.C:
 		}
-		if left = time.Until(deadline); left <= 0 {
+		if timeLeft = time.Until(deadline); timeLeft <= 0 {
 			return l.abandon(k, context.DeadlineExceeded)
 		}
 		l.c.routes.refreshAfter(retry.LookupInterval)

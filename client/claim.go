@@ -8,7 +8,6 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/client/retry"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -294,69 +293,34 @@ func (c *Client) submit(ctx context.Context, op string, event EventRef, cmd comm
 	}
 }
 
-// submitToShard sends one command to event.Shard. A command without an id gets a new one. If the shard refuses that id
-// as expired or too far in the future, the command is retried once with a fresh id.
+// submitToShard sends one command to event.Shard. A refusal is returned as a *Refusal.
 func (c *Client) submitToShard(ctx context.Context, op string, event EventRef, cmd command.Command) (answer, error) {
-	l, err := c.shardConn(event.Shard)
-	if err != nil {
+	var results [1]Result
+	if err := c.send(ctx, event.Shard, []command.Command{cmd}, results[:]); err != nil {
 		return answer{}, withOp(op, err)
 	}
-	k := c.newCall(c.deadline(ctx))
-	head, a := cmd.Head(), answer{event: event}
-	generateID := head.ID == (holdfast.CommandID{})
-	for try := 1; ; try++ {
-		k, err = l.execute(ctx, k, cmd, generateID, &a)
-		if err != nil {
-			break
-		}
-		if !generateID || try > 1 || !retry.OutsideValidity(a.Outcome) {
-			break
-		}
-	}
-	if k != nil {
-		c.freeCall(k)
-	}
-	switch {
-	case err != nil:
-		return answer{}, withOp(op, err)
-	case a.Outcome != holdfast.OK:
-		return a, newRefusal(op, head.ID, a.logPosition, &a.Result)
+	a := answer{Result: results[0].Result, logPosition: results[0].LogPosition, event: event}
+	if a.Outcome != holdfast.OK {
+		return a, newRefusal(op, cmd.Head().ID, a.logPosition, &a.Result)
 	}
 	return a, nil
-}
-
-// execute sends the command and decodes its outcome into a. With generateID the command gets a new id.
-func (l *shardConn) execute(ctx context.Context, k *call, cmd command.Command, generateID bool, a *answer) (*call, error) {
-	if generateID {
-		until, err := l.validUntil(ctx, k.deadline)
-		if err != nil {
-			return k, err
-		}
-		cmd.Head().ID = newID(until).ForShard(l.shard)
-	}
-	if err := k.pack(cmd); err != nil {
-		return k, err
-	}
-	k, err := l.callWithRetries(ctx, k)
-	if err != nil {
-		return k, err
-	}
-	a.logPosition, a.Amount.Currency = k.logPosition, k.currency
-	if _, err := command.DecodeResult(k.results, &a.Result); err != nil {
-		return k, &holdfast.Error{Kind: holdfast.Unknown, Shard: l.shard, Command: cmd.Head().ID, Message: "the server's answer cannot be decoded; the command may have been executed", Err: err}
-	}
-	if generateID {
-		l.correctClock(a.Outcome, a.logPosition.Clock)
-	}
-	if a.Amount.Currency != "" {
-		k.currency = a.Amount.Currency
-	}
-	return k, nil
 }
 
 func buyerOf(b []byte) (id holdfast.BuyerID) {
 	copy(id[:], b)
 	return id
+}
+
+func quoteOf(q *api.QuoteResponse, at *api.LogPosition) Quote {
+	quote := Quote{ClusterIdentity: ClusterIdentity{q.GetCluster(), holdfast.RestoreEpoch(q.GetRestoreEpoch())},
+		Total:   holdfast.Money{AmountMinor: q.GetTotalMinor(), Currency: holdfast.Currency(q.GetCurrency())},
+		Refused: holdfast.Outcome(q.GetRefused()), Attempt: holdfast.Attempt(q.GetAttempt()),
+		Mode: holdfast.PaymentMode(q.GetMode()), Account: q.GetAccount(), Method: holdfast.CaptureMethod(q.GetMethod()),
+		LogPosition: logPositionOf(at)}
+	for _, l := range q.GetLineItems() {
+		quote.LineItems = append(quote.LineItems, command.LineItem{Kind: holdfast.LineItemKind(l.GetKind()), AmountMinor: l.GetAmountMinor()})
+	}
+	return quote
 }
 
 func pricesOf(prices []*api.SeatPrice) []command.SeatPrice {

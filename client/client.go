@@ -184,22 +184,3 @@ func (c *Client) start(f func()) bool {
 	c.wg.Go(f)
 	return true
 }
-
-// conn returns the connection to a member, creating it on first use.
-func (c *Client) conn(address string) (*grpc.ClientConn, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.closed {
-		return nil, errClosed
-	}
-	conn, ok := c.conns[address]
-	if ok {
-		return conn, nil
-	}
-	conn, err := grpc.NewClient("passthrough:///"+address, c.dial...)
-	if err != nil {
-		return nil, invalid("endpoints", "%s: %v", address, err)
-	}
-	c.conns[address] = conn
-	return conn, nil
-}

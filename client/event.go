@@ -127,35 +127,44 @@ func (n *eventCache) find(e EventRef) (EventRef, bool) {
 }
 
 // resolve fills in an event's number and shard, from the cache or from the directory's leader.
-func (c *Client) resolve(ctx context.Context, e EventRef) (EventRef, error) {
-	e, err := c.lookUp(ctx, e)
-	if shard, moved := (*c.moved.Load())[e.ID]; moved {
-		e.Shard = shard
+func (c *Client) resolve(ctx context.Context, event EventRef) (EventRef, error) {
+	event, err := c.lookUp(ctx, event)
+	if shard, moved := (*c.moved.Load())[event.ID]; moved {
+		event.Shard = shard
 	}
-	return e, err
+	return event, err
 }
 
-func (c *Client) lookUp(ctx context.Context, e EventRef) (EventRef, error) {
-	if e.ID != 0 && e.Shard != holdfast.Directory {
-		return e, nil
+// recordMove caches an event's new shard, which then overrides the shard in any EventRef that callers pass.
+func (c *Client) recordMove(event holdfast.EventID, to holdfast.ShardID) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	moved := maps.Clone(*c.moved.Load())
+	moved[event] = to
+	c.moved.Store(&moved)
+}
+
+func (c *Client) lookUp(ctx context.Context, event EventRef) (EventRef, error) {
+	if event.ID != 0 && event.Shard != holdfast.Directory {
+		return event, nil
 	}
-	if e.ID == 0 && e.Name == "" {
-		return e, invalid("event", "the event's name or number is missing")
+	if event.ID == 0 && event.Name == "" {
+		return event, invalid("event", "the event's name or number is missing")
 	}
-	if found, ok := c.events.Load().find(e); ok {
+	if found, ok := c.events.Load().find(event); ok {
 		return found, nil
 	}
 	if _, err := c.list(ctx, nil); err != nil {
-		return e, err
+		return event, err
 	}
-	if found, ok := c.events.Load().find(e); ok {
+	if found, ok := c.events.Load().find(event); ok {
 		return found, nil
 	}
-	what := e.Name
-	if e.ID != 0 {
-		what = e.ID.String()
+	what := event.Name
+	if event.ID != 0 {
+		what = event.ID.String()
 	}
-	return e, &holdfast.Error{Kind: holdfast.NotFound, Field: "event", Message: "the event does not exist: " + what}
+	return event, &holdfast.Error{Kind: holdfast.NotFound, Field: "event", Message: "the event does not exist: " + what}
 }
 
 // Locate returns the reference with all fields set, looking up an event by name or number. An event that does not exist

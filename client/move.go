@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"time"
 
@@ -125,15 +124,6 @@ func (c *Client) MoveProgress(ctx context.Context, shard holdfast.ShardID) (uint
 		return 0, withOp("read moves", err)
 	}
 	return state.GetProgress(), nil
-}
-
-// recordMove caches an event's new shard, which then overrides the shard in any EventRef that callers pass.
-func (c *Client) recordMove(event holdfast.EventID, to holdfast.ShardID) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	moved := maps.Clone(*c.moved.Load())
-	moved[event] = to
-	c.moved.Store(&moved)
 }
 
 // moveFollower redirects the commands of one call when their event has moved to another shard.

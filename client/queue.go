@@ -283,15 +283,15 @@ func (c *Client) QueueEntry(ctx context.Context, q QueueEntryRef, opts ...ReadOp
 	for i := range q.Path {
 		path[i] = q.Path[i][:]
 	}
-	p, event, err := readQueue(ctx, c, "get queue entry", q.Event, opts, func(ctx context.Context, to api.QueueClient, how api.Consistency, event EventRef) (*api.QueueEntry, error) {
+	entry, event, err := readQueue(ctx, c, "get queue entry", q.Event, opts, func(ctx context.Context, to api.QueueClient, how api.Consistency, event EventRef) (*api.QueueEntry, error) {
 		return to.Entry(ctx, &api.QueueEntryRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how, Number: uint32(q.Number), Key: q.Key[:], Path: path})
 	})
 	if err != nil {
 		return QueueEntry{}, err
 	}
-	return QueueEntry{Event: event, Number: holdfast.QueueNumber(p.GetNumber()), State: holdfast.QueueEntryState(p.GetState()), Drawn: p.GetDrawn(),
-		Position: holdfast.QueuePosition(p.GetPosition()), CalledUpTo: holdfast.QueuePosition(p.GetCalledUpTo()), Ahead: p.GetAhead(), Until: holdfast.Clock(p.GetUntilUs()),
-		Remaining: millis(p.GetRemainingMs()), Requeues: int(p.GetRequeues()), Waitlisted: p.GetWaitlist(), WaitlistRank: p.GetWaitlistRank(), LogPosition: logPositionOf(p.GetLogPosition())}, nil
+	return QueueEntry{Event: event, Number: holdfast.QueueNumber(entry.GetNumber()), State: holdfast.QueueEntryState(entry.GetState()), Drawn: entry.GetDrawn(),
+		Position: holdfast.QueuePosition(entry.GetPosition()), CalledUpTo: holdfast.QueuePosition(entry.GetCalledUpTo()), Ahead: entry.GetAhead(), Until: holdfast.Clock(entry.GetUntilUs()),
+		Remaining: millis(entry.GetRemainingMs()), Requeues: int(entry.GetRequeues()), Waitlisted: entry.GetWaitlist(), WaitlistRank: entry.GetWaitlistRank(), LogPosition: logPositionOf(entry.GetLogPosition())}, nil
 }
 
 // Visitor reads the session and holds of a buyer. If the buyer has neither, the error is holdfast.NotFound.

@@ -237,15 +237,34 @@ func (r *routes) setMembers(members []*api.Member) {
 func (c *Client) leaderChanged(shard holdfast.ShardID) {
 	address, _ := c.routes.leader(shard)
 	c.log.Info("shard has a new leader", "shard", shard, "leader", address)
-	if l, ok := (*c.shardConns.Load())[shard]; ok {
-		l.followLeader(address)
+	if conn, ok := (*c.shardConns.Load())[shard]; ok {
+		conn.followLeader(address)
 	}
+}
+
+// conn returns the connection to a member, creating it on first use.
+func (c *Client) conn(address string) (*grpc.ClientConn, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.closed {
+		return nil, errClosed
+	}
+	conn, ok := c.conns[address]
+	if ok {
+		return conn, nil
+	}
+	conn, err := grpc.NewClient("passthrough:///"+address, c.dial...)
+	if err != nil {
+		return nil, invalid("endpoints", "%s: %v", address, err)
+	}
+	c.conns[address] = conn
+	return conn, nil
 }
 
 // shardConn returns the connection to a shard's leader, creating it on first use.
 func (c *Client) shardConn(shard holdfast.ShardID) (*shardConn, error) {
-	if l, ok := (*c.shardConns.Load())[shard]; ok {
-		return l, nil
+	if conn, ok := (*c.shardConns.Load())[shard]; ok {
+		return conn, nil
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -253,16 +272,13 @@ func (c *Client) shardConn(shard holdfast.ShardID) (*shardConn, error) {
 		return nil, errClosed
 	}
 	old := *c.shardConns.Load()
-	if l, ok := old[shard]; ok {
-		return l, nil
+	if conn, ok := old[shard]; ok {
+		return conn, nil
 	}
-	conns := make(map[holdfast.ShardID]*shardConn, len(old)+1)
-	for id, l := range old {
-		conns[id] = l
-	}
-	l := newShardConn(c, shard)
-	conns[shard] = l
+	conns := maps.Clone(old)
+	conn := newShardConn(c, shard)
+	conns[shard] = conn
 	c.shardConns.Store(&conns)
-	c.wg.Go(l.sendLoop)
-	return l, nil
+	c.wg.Go(conn.sendLoop)
+	return conn, nil
 }

@@ -50,18 +50,15 @@ func storedCode(r *http.Request, event *eventcache.Event) string {
 	return c.Value
 }
 
-// accessCode returns the credential that lets the visitor buy. It is derived from the code in the request or cookie, or
+// accessCode returns the credential that lets the visitor buy. It is derived from the access code, or
 // from the verified mail address. It is zero if the visitor has none.
-func (s *Server) accessCode(r *http.Request, v *visitor, event *eventcache.Event, code string) holdfast.AccessCode {
-	if code == "" {
-		code = storedCode(r, event)
-	}
+func (s *Server) accessCode(r *http.Request, a account, event *eventcache.Event, code string) holdfast.AccessCode {
 	if code != "" {
 		return command.AccessCodeOf(code)
 	}
 	if audience(event) == command.ForAddresses {
 		if c, err := r.Cookie(cookieMail); err == nil {
-			if address, ok := s.decryptAddress(v.account, c.Value); ok {
+			if address, ok := s.decryptAddress(a, c.Value); ok {
 				return command.AddressCodeOf(address)
 			}
 		}
@@ -84,7 +81,7 @@ func (s *Server) checkAudience(ctx context.Context, r *http.Request, v *visitor,
 		return apierror.Invalid("code", "%d characters, at most %d", len(code), codeCharsMax)
 	}
 	code = cmp.Or(code, storedCode(r, event)) // codes from the cookie also count as guesses
-	proof := s.accessCode(r, v, event, code)
+	proof := s.accessCode(r, v.account, event, code)
 	switch {
 	case proof == holdfast.AccessCode{}:
 		return refused(holdfast.CodeRequired)

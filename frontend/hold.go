@@ -127,9 +127,8 @@ func (s *Server) createHold(w http.ResponseWriter, r *http.Request) {
 // session. If it has no queue, one person can pose as many visitors, so each network can hold only a part of the free
 // seats.
 func (s *Server) claimSeats(r *http.Request, b *buyer, hold holdfast.HoldID, in *createHoldRequest) (h client.Hold, err error) {
-	v := s.visitor(r)
 	in.Code = cmp.Or(in.Code, storedCode(r, b.event))
-	in.proof = s.accessCode(r, &v, b.event, in.Code)
+	in.proof = s.accessCode(r, b.account, b.event, in.Code)
 	if in.Code != "" && b.event.Spec().Queue.Enabled {
 		if err := s.requireSession(r.Context(), b); err != nil {
 			return h, err

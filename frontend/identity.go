@@ -277,8 +277,9 @@ func anonymousKey(v *visitor, event holdfast.EventID) holdfast.QueueKey {
 
 // buyer is a visitor in one event, identified once for each request.
 type buyer struct {
-	event *eventcache.Event
-	id    holdfast.BuyerID
+	event   *eventcache.Event
+	id      holdfast.BuyerID
+	account account
 	// byToken is true if the buyer is identified only by a queue token. This gives no access to orders, since others
 	// may have the token too.
 	byToken bool
@@ -327,7 +328,7 @@ func (s *Server) identify(r *http.Request, v *visitor, event *eventcache.Event) 
 	if err != nil {
 		return buyer{}, err
 	}
-	b := buyer{event: event, id: key.Buyer(), byToken: v.token != ""}
+	b := buyer{event: event, id: key.Buyer(), account: v.account, byToken: v.token != ""}
 	if b.idempotencyKey, err = idempotencyKey(r); err != nil {
 		return buyer{}, err
 	}

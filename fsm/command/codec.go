@@ -532,6 +532,15 @@ func (r *reader) money(old holdfast.Currency) holdfast.Money {
 	return holdfast.Money{AmountMinor: amount, Currency: holdfast.Currency(code)}
 }
 
+func (r *reader) seatList(to []holdfast.SeatIndex) []holdfast.SeatIndex {
+	n := int(r.u8())
+	if n > ResultSeatsMax {
+		r.fail("result", "%d seats", n)
+		return to
+	}
+	return r.seats(to, n)
+}
+
 func (r *reader) seats(to []holdfast.SeatIndex, n int) []holdfast.SeatIndex {
 	for range n {
 		s := r.u32()

@@ -240,12 +240,12 @@ func Split(b []byte) (cmd, rest []byte, err error) {
 	if n < headerBytes || n > len(b) || n < bodyAt(b) {
 		return nil, nil, malformed("length", "%d bytes, have %d", n, len(b))
 	}
-	k := KindOf(b)
-	if n > k.bytesMax() || long != k.Long() {
-		return nil, nil, malformed("length", "a %s of %d bytes", k, n)
+	kind := KindOf(b)
+	if n > kind.bytesMax() || long != kind.Long() {
+		return nil, nil, malformed("length", "a %s of %d bytes", kind, n)
 	}
-	if HasKey(b) && !k.Keyed() {
-		return nil, nil, malformed("idempotency key", "a %s cannot have one", k)
+	if HasKey(b) && !kind.Keyed() {
+		return nil, nil, malformed("idempotency key", "a %s cannot have one", kind)
 	}
 	return b[:n:n], b[n:], nil
 }

@@ -170,8 +170,8 @@ func DecodeResult(b []byte, r *Result) (rest []byte, err error) {
 	}
 	rd := reader{b: b[2 : 2+n : 2+n]}
 	rest = b[2+n:]
-	seats, taken, near, currency := r.Seats[:0], r.Unavailable[:0], r.Alternatives[:0], r.Amount.Currency
-	*r = Result{Outcome: holdfast.Outcome(rd.u8()), Seats: seats, Unavailable: taken, Alternatives: near}
+	seats, unavailable, alternatives, currency := r.Seats[:0], r.Unavailable[:0], r.Alternatives[:0], r.Amount.Currency
+	*r = Result{Outcome: holdfast.Outcome(rd.u8()), Seats: seats, Unavailable: unavailable, Alternatives: alternatives}
 	fields := rd.u32()
 	if fields&^hasAll != 0 {
 		return nil, malformed("result", "fields %#x: the server is newer than this program", fields)
@@ -243,15 +243,6 @@ func appendSeats(b []byte, seats []holdfast.SeatIndex) []byte {
 		b = binary.LittleEndian.AppendUint32(b, uint32(s))
 	}
 	return b
-}
-
-func (r *reader) seatList(to []holdfast.SeatIndex) []holdfast.SeatIndex {
-	n := int(r.u8())
-	if n > ResultSeatsMax {
-		r.fail("result", "%d seats", n)
-		return to
-	}
-	return r.seats(to, n)
 }
 
 // Output receives the results of one log entry. Its slices are reused.
