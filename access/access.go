@@ -152,7 +152,7 @@ var commands = [256]roles{
 	command.KindPutUser:                operator | owner,
 	command.KindPutPerson:              frontends,
 	command.KindMailOrder:              frontends | owner | boxOffice | support,
-	command.KindMoveOrder:              operator | owner | boxOffice | support,
+	command.KindReseatOrder:            operator | owner | boxOffice | support,
 	command.KindReturnOrder:            frontends,
 	command.KindClaimOffer:             frontends,
 	command.KindAttachPayment:          settlements,

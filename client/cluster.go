@@ -188,14 +188,14 @@ func (c *Client) Leave(ctx context.Context, address string) error {
 }
 
 // callMember sends one request to a member, without a retry.
-func (c *Client) callMember(ctx context.Context, op, address string, tell func(context.Context, api.ClusterClient) error) error {
+func (c *Client) callMember(ctx context.Context, op, address string, send func(context.Context, api.ClusterClient) error) error {
 	conn, err := c.conn(address)
 	if err != nil {
 		return withOp(op, err)
 	}
 	ctx, cancel := context.WithDeadline(ctx, c.deadline(ctx))
 	defer cancel()
-	if err := tell(ctx, api.NewClusterClient(conn)); err != nil {
+	if err := send(ctx, api.NewClusterClient(conn)); err != nil {
 		return withOp(op, err)
 	}
 	return nil

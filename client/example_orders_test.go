@@ -32,7 +32,7 @@ func ExampleClient_CancelEvent() {
 
 	autumn := command.LocalTime{UnixMs: time.Date(2040, 9, 18, 19, 0, 0, 0, time.UTC).UnixMilli()}
 	err = errors.Join(
-		c.MoveOrder(ctx, client.MoveRequest{Event: event, Order: order.ID, From: order.Seats, To: []holdfast.SeatIndex{3}}),
+		c.ReseatOrder(ctx, client.ReseatRequest{Event: event, Order: order.ID, From: order.Seats, To: []holdfast.SeatIndex{3}}),
 		c.PostponeEvent(ctx, event, client.NewDate{Starts: autumn}),
 		c.CancelEvent(ctx, event))
 	if err != nil {

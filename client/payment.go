@@ -145,8 +145,8 @@ func (c *Client) Refund(ctx context.Context, q RefundRequest) (Refunded, error) 
 	return Refunded{State: a.OrderState, Effect: a.Effect, LogPosition: a.logPosition}, nil
 }
 
-// MoveRequest asks to move tickets of an order to different seats.
-type MoveRequest struct {
+// ReseatRequest asks to move tickets of an order to different seats.
+type ReseatRequest struct {
 	CommandID holdfast.CommandID // as in HoldRequest
 	Event     EventRef
 	Order     holdfast.OrderID
@@ -154,15 +154,15 @@ type MoveRequest struct {
 	Block     bool                 // take the old seats off sale
 }
 
-// MoveOrder moves all of the tickets or none, and mails the buyer. Tickets keep their prices, even in a different tier.
+// ReseatOrder moves all of the tickets or none, and mails the buyer. Tickets keep their prices, even in a different tier.
 // If a new seat is not free, the refusal is holdfast.SeatTaken and names it.
-func (c *Client) MoveOrder(ctx context.Context, q MoveRequest) error {
+func (c *Client) ReseatOrder(ctx context.Context, q ReseatRequest) error {
 	const op = "move order"
 	if len(q.From) == 0 || len(q.From) != len(q.To) || len(q.From) > holdfast.UnitsPerHoldMax {
 		return withOp(op, invalid("seats", "%d old and %d new seats; give one new seat for each old one", len(q.From), len(q.To)))
 	}
 	_, err := c.submit(ctx, op, q.Event,
-		&command.MoveOrder{Header: command.Header{ID: q.CommandID}, Order: q.Order, From: q.From, To: q.To, Block: q.Block})
+		&command.ReseatOrder{Header: command.Header{ID: q.CommandID}, Order: q.Order, From: q.From, To: q.To, Block: q.Block})
 	return err
 }
 

@@ -21,8 +21,8 @@ func (s *Server) newStaff() *staff.Service {
 		return nil
 	}
 	cfg := staff.Config{Client: s.cfg.Client, Identity: s.cfg.Identity, Now: s.now,
-		Seal: s.cfg.Secret.seal,
-		Open: func(purpose string, sealed []byte) ([]byte, bool) { return s.cookieKeys().Cut(sealed, purpose) },
+		AddMAC:   s.cfg.Secret.addMAC,
+		CheckMAC: func(purpose string, signed []byte) ([]byte, bool) { return s.cookieKeys().Cut(signed, purpose) },
 	}
 	if s.cfg.OIDC != nil {
 		cfg.Provider = func() (*oauth2.Config, *oidc.IDTokenVerifier, error) {
@@ -79,14 +79,14 @@ func (s *Server) forwardToCluster(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (s *Secrets) seal(purpose string, body []byte) []byte {
+func (s *Secrets) addMAC(purpose string, body []byte) []byte {
 	return s.keys(forCookies, 0).Append(body, []byte(purpose), body)
 }
 
 // DashboardLink returns a URL that signs a user in to the dashboard of the frontend at site. The link is valid for the
 // duration life. own is the certificate of an operator, or nil in a cluster without certificates.
 func (s *Secrets) DashboardLink(own *identity.Identity, site, mail string, life time.Duration) (string, error) {
-	signer := staff.Service{Config: staff.Config{Identity: own, Seal: s.seal, Now: time.Now}}
+	signer := staff.Service{Config: staff.Config{Identity: own, AddMAC: s.addMAC, Now: time.Now}}
 	link, err := signer.Link(mail, life)
 	return strings.TrimSuffix(site, "/") + dashboard.Path + "/signin/" + link, err
 }

@@ -574,7 +574,7 @@ components:
         value: {type: string, description: "find a number such that SHA-256(value ':' number), in decimal, begins with bits zero bits"}
         bits: {type: integer}
         expires_ms: {type: integer}
-        delay: {type: string, description: a ticket that is accepted instead of the work after delay_ms}
+        delay: {type: string, description: a token that is accepted instead of the work after delay_ms}
         delay_ms: {type: integer}
         site_key: {type: string}
         script: {type: string}
@@ -834,13 +834,13 @@ components:
     MailLogin:
       type: object
       additionalProperties: false
-      required: [ticket]
-      properties: {ticket: {type: string, description: to send back with the code}}
+      required: [state]
+      properties: {state: {type: string, description: to send back with the code}}
     MailCode:
       type: object
       additionalProperties: false
-      required: [ticket, code]
-      properties: {ticket: {type: string}, code: {type: string}}
+      required: [state, code]
+      properties: {state: {type: string}, code: {type: string}}
     StaffSession:
       type: object
       additionalProperties: false

@@ -108,7 +108,7 @@ func (s *Server) queuePage(w http.ResponseWriter, r *http.Request) {
 
 // waitingRoom returns the part of the page that is the same for all visitors.
 func (p *pageRequest) waitingRoom() page.WaitingRoomView {
-	v := page.WaitingRoomView{Frame: p.frame, Event: p.head(), Screen: page.ScreenJoin, Sale: p.sale(), Tiers: p.tiers(), Draw: p.draw()}
+	v := page.WaitingRoomView{Frame: p.frame, Event: p.head(), Screen: page.ScreenJoin, Sale: p.sale(), Tiers: p.tiers(), Draw: p.drawFacts()}
 	v.Phases = p.phases()
 	if p.view.Queue != nil {
 		v.Paused, v.Message = p.view.Queue.Paused, p.view.Queue.Message
@@ -207,8 +207,8 @@ func pageEntry(out *queueEntryResponse) page.QueueEntry {
 	return p
 }
 
-// draw returns the public data of the draw, or nil if the event has no draw.
-func (p *pageRequest) draw() *page.Draw {
+// drawFacts returns the public data of the draw, or nil if the event has no draw.
+func (p *pageRequest) drawFacts() *page.Draw {
 	q, rules := p.view.Queue, &p.view.Event.Spec.Queue
 	if q == nil || hexHash(q.Commitment) == "" {
 		return nil
@@ -366,7 +366,7 @@ func (s *Server) drawPage(w http.ResponseWriter, r *http.Request) {
 	if !ok {
 		return
 	}
-	d := p.draw()
+	d := p.drawFacts()
 	if d == nil {
 		s.fail(w, r, apierror.NotFound("draw: this event has not published a commitment"))
 		return

@@ -86,15 +86,15 @@ func (s *shard) compareWithRestored() {
 	}
 }
 
-func moveSeat(order holdfast.OrderID, from, to holdfast.SeatIndex) *command.MoveOrder {
-	return &command.MoveOrder{Order: order, From: []holdfast.SeatIndex{from}, To: []holdfast.SeatIndex{to}}
+func moveSeat(order holdfast.OrderID, from, to holdfast.SeatIndex) *command.ReseatOrder {
+	return &command.ReseatOrder{Order: order, From: []holdfast.SeatIndex{from}, To: []holdfast.SeatIndex{to}}
 }
 
 func TestMovedTicketsKeepTheirPrices(t *testing.T) {
 	s := newCheckout(t)
 	s.compareWithRestored()
 	order := s.paidOrder("pi_1", 10, 11)
-	s.must(holdfast.OK, &command.MoveOrder{Order: order, From: []holdfast.SeatIndex{10, 11}, To: []holdfast.SeatIndex{11, 0}, Block: true})
+	s.must(holdfast.OK, &command.ReseatOrder{Order: order, From: []holdfast.SeatIndex{10, 11}, To: []holdfast.SeatIndex{11, 0}, Block: true})
 	o, _ := s.m.Order(order)
 	equalAll(t, "seats", o.Seats, 11, 0)
 	equal(t, "old seat", s.m.event(theEvent).units.State(10), holdfast.Blocked)

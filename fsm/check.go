@@ -99,7 +99,7 @@ func (c *checker) checkOutbox(p *paymentRecord) {
 
 // checkEffects checks each effect and the order of those that are due.
 func (c *checker) checkEffects() {
-	parked, earlier, failed, manual := 0, map[uint32]int64{}, map[uint32]int64{}, map[uint32]int64{}
+	deadLettered, earlier, failed, manual := 0, map[uint32]int64{}, map[uint32]int64{}, map[uint32]int64{}
 	for slot, x := range c.state.effects.All() {
 		found := c.findEffect(x.ID)
 		c.require(found == slot, RuleIndex, "%s is in slot %d, but the index says %d", x.ID, slot, found)
@@ -122,7 +122,7 @@ func (c *checker) checkEffects() {
 			}
 		}
 		if x.State == holdfast.EffectDeadLettered {
-			parked++
+			deadLettered++
 			if x.Kind == holdfast.EffectRefund {
 				failed[x.Payment] += x.Amount
 			}
@@ -153,8 +153,8 @@ func (c *checker) checkEffects() {
 		ready++
 		return true
 	})
-	c.require(parked == c.deadLettered && ready == c.dueEffects.Len() && parked+ready+c.delayedEffects.Len() == c.state.effects.Len(), RuleOutbox,
-		"%d effects: %d due, %d delayed, %d dead-lettered, but the counter says %d", c.state.effects.Len(), ready, c.delayedEffects.Len(), parked, c.deadLettered)
+	c.require(deadLettered == c.deadLettered && ready == c.dueEffects.Len() && deadLettered+ready+c.delayedEffects.Len() == c.state.effects.Len(), RuleOutbox,
+		"%d effects: %d due, %d delayed, %d dead-lettered, but the counter says %d", c.state.effects.Len(), ready, c.delayedEffects.Len(), deadLettered, c.deadLettered)
 }
 
 // checkOrderMoney checks that the amounts and state of each order match its seats and its payment.

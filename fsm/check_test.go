@@ -16,14 +16,14 @@ func TestCheckFindsEveryInjectedFault(t *testing.T) {
 		plant func(m *Machine, e *event, slots []uint32)
 	}{
 		"a seat has no owner": {RuleOwner, func(m *Machine, e *event, slots []uint32) {
-			e.units.Move(1, holdfast.Held, holdfast.Free, slots[open])
+			e.units.Transition(1, holdfast.Held, holdfast.Free, slots[open])
 		}},
 		"a seat has another owner": {RuleOwner, func(m *Machine, e *event, slots []uint32) {
-			e.units.Move(1, holdfast.Held, holdfast.Free, slots[open])
-			e.units.Move(1, holdfast.Free, holdfast.Held, slots[paying])
+			e.units.Transition(1, holdfast.Held, holdfast.Free, slots[open])
+			e.units.Transition(1, holdfast.Free, holdfast.Held, slots[paying])
 		}},
 		"a held seat is marked as sold": {RuleOwner, func(m *Machine, e *event, slots []uint32) {
-			e.units.Move(1, holdfast.Held, holdfast.Sold, slots[open])
+			e.units.Transition(1, holdfast.Held, holdfast.Sold, slots[open])
 		}},
 		"a seat is in two chains": {RuleOwner, func(m *Machine, e *event, slots []uint32) {
 			m.state.holds.Edit(slots[paying]).First = 1
@@ -33,18 +33,18 @@ func TestCheckFindsEveryInjectedFault(t *testing.T) {
 			m.state.holds.Edit(slots[open]).Count = 3
 		}},
 		"a held seat is in no hold": {RuleOwner, func(m *Machine, e *event, slots []uint32) {
-			e.units.Move(9, holdfast.Free, holdfast.Held, slots[open])
+			e.units.Transition(9, holdfast.Free, holdfast.Held, slots[open])
 		}},
 		"the counters miss a change": {RuleConservation, func(m *Machine, e *event, slots []uint32) {
 			stale := e.units // shares the units, but keeps the old counters and indexes
 			e.units.Recompute()
-			e.units.Move(9, holdfast.Free, holdfast.Blocked, 0)
+			e.units.Transition(9, holdfast.Free, holdfast.Blocked, 0)
 			e.units = stale
 		}},
 		"the index of free seats misses a change": {RuleInventory, func(m *Machine, e *event, slots []uint32) {
 			stale := e.units
 			e.units.Recompute()
-			e.units.Move(9, holdfast.Free, holdfast.Blocked, 0)
+			e.units.Transition(9, holdfast.Free, holdfast.Blocked, 0)
 			e.units = stale
 		}},
 		"a hold is overdue": {RuleOverdue, func(m *Machine, e *event, slots []uint32) {

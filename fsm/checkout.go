@@ -53,7 +53,7 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 	m.state.holds.Edit(slot).Attempt = c.Attempt
 	if open {
 		m.state.holds.Edit(slot).State = holdfast.HoldPaying
-		m.moveUnits(e, slot, holdfast.Held, holdfast.Paying)
+		m.transitionUnits(e, slot, holdfast.Held, holdfast.Paying)
 	}
 	if first {
 		window := e.rules.PayWindowMs
@@ -96,7 +96,7 @@ func (m *Machine) cancelPayment(c *command.CancelPayment) holdfast.Outcome {
 		return holdfast.OK
 	}
 	m.abandonAttempt(&h)
-	m.moveUnits(e, slot, holdfast.Paying, holdfast.Held)
+	m.transitionUnits(e, slot, holdfast.Paying, holdfast.Held)
 	m.state.holds.Edit(slot).State = holdfast.HoldOpen
 	return holdfast.OK
 }
@@ -396,7 +396,7 @@ func (m *Machine) makeOrder(e *event, slot uint32, o orderRecord, totals orderTo
 	sold.State, sold.Deadline = holdfast.HoldSold, 0
 	order = m.addOrder(e, o)
 	m.state.holds.Edit(slot).Order = order
-	m.moveUnits(e, slot, from, holdfast.Sold)
+	m.transitionUnits(e, slot, from, holdfast.Sold)
 	return order
 }
 

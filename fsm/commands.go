@@ -57,7 +57,7 @@ var commands = [256]handler{
 	command.KindPutPerson:              handle((*command.Decoder).PutPerson, (*Machine).putPerson, nil),
 	command.KindErasePerson:            handle((*command.Decoder).ErasePerson, (*Machine).erasePerson, nil),
 	command.KindMailOrder:              handle((*command.Decoder).MailOrder, (*Machine).mailOrder, nil),
-	command.KindMoveOrder:              handle((*command.Decoder).MoveOrder, (*Machine).moveOrder, (*Machine).fillMoveResult),
+	command.KindReseatOrder:            handle((*command.Decoder).ReseatOrder, (*Machine).reseatOrder, (*Machine).fillReseatResult),
 	command.KindReturnOrder:            handle((*command.Decoder).ReturnOrder, (*Machine).returnOrder, nil),
 
 	command.KindHashState: func(m *Machine, _ []byte, _ holdfast.Outcome) holdfast.Outcome {

@@ -203,10 +203,10 @@ func (m *Machine) setSpec(e *event, spec *command.EventSpec, gap holdfast.Revisi
 	e.prices, e.currentPrices = prices, current
 	e.units.SetSpec(spec, spec.AllocationsAt(m.state.wallMs))
 	for _, unit := range append(block, blocked...) {
-		m.moveUnit(e, unit, holdfast.Free, holdfast.Blocked, 0)
+		m.transitionUnit(e, unit, holdfast.Free, holdfast.Blocked, 0)
 	}
 	for _, unit := range free {
-		m.moveUnit(e, unit, holdfast.Blocked, holdfast.Free, 0)
+		m.transitionUnit(e, unit, holdfast.Blocked, holdfast.Free, 0)
 	}
 	m.announce(e, old)
 	e.revision += gap
@@ -297,7 +297,7 @@ func (m *Machine) block(c *command.Block) holdfast.Outcome {
 
 	for _, unit := range c.Seats {
 		if e.units.State(unit) == from {
-			m.moveUnit(e, unit, from, to, 0)
+			m.transitionUnit(e, unit, from, to, 0)
 		}
 	}
 	return holdfast.OK

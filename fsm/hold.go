@@ -146,7 +146,7 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 
 	for _, unit := range m.ownUnits {
 		if !slices.Contains(m.picker.Units, unit) {
-			m.moveUnit(e, unit, holdfast.Held, holdfast.Free, slot)
+			m.transitionUnit(e, unit, holdfast.Held, holdfast.Free, slot)
 		}
 	}
 	m.assignUnits(e, slot, m.picker.Units)
@@ -371,8 +371,8 @@ func (m *Machine) transferPriceTypes(e *event) {
 	}
 }
 
-// moveOrder moves tickets of an order to different seats, in any allocation. Nothing is charged or refunded.
-func (m *Machine) moveOrder(c *command.MoveOrder) holdfast.Outcome {
+// reseatOrder moves tickets of an order to different seats, in any allocation. Nothing is charged or refunded.
+func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 	e, slot, found := m.findOrder(c.Event, c.Order)
 	switch {
 	case e == nil:
@@ -403,22 +403,22 @@ func (m *Machine) moveOrder(c *command.MoveOrder) holdfast.Outcome {
 	}
 
 	for _, unit := range c.From {
-		m.moveUnit(e, unit, holdfast.Sold, holdfast.Free, slot)
+		m.transitionUnit(e, unit, holdfast.Sold, holdfast.Free, slot)
 		if c.Block && !slices.Contains(c.To, unit) {
-			m.moveUnit(e, unit, holdfast.Free, holdfast.Blocked, 0)
+			m.transitionUnit(e, unit, holdfast.Free, holdfast.Blocked, 0)
 		}
 	}
 	m.assignUnits(e, slot, units)
 	for _, unit := range c.To {
 		e.units.SetPriceType(unit, paid[slices.Index(units, unit)].Type)
-		m.moveUnit(e, unit, holdfast.Held, holdfast.Sold, slot)
+		m.transitionUnit(e, unit, holdfast.Held, holdfast.Sold, slot)
 	}
 	e.prices, m.state.holds.Edit(slot).Prices = lists, prices
 	m.notify(h.Order, holdfast.NotificationMoved)
 	return holdfast.OK
 }
 
-func (m *Machine) fillMoveResult(c *command.MoveOrder, o holdfast.Outcome) {
+func (m *Machine) fillReseatResult(c *command.ReseatOrder, o holdfast.Outcome) {
 	if r := &m.output.result; o == holdfast.SeatTaken {
 		r.Unavailable = append(r.Unavailable, m.event(c.Event).takenTargets(c)...)
 	}
@@ -430,7 +430,7 @@ func (e *event) validSeats(seats []holdfast.SeatIndex) bool {
 }
 
 // takenTargets returns the destination seats that are neither free nor vacated by the move itself.
-func (e *event) takenTargets(c *command.MoveOrder) []holdfast.SeatIndex {
+func (e *event) takenTargets(c *command.ReseatOrder) []holdfast.SeatIndex {
 	return slices.DeleteFunc(slices.Clone(c.To), func(unit holdfast.SeatIndex) bool {
 		return e.units.State(unit) == holdfast.Free || slices.Contains(c.From, unit)
 	})

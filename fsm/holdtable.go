@@ -64,7 +64,7 @@ func (m *Machine) endHold(slot uint32, how holdfast.Outcome) {
 	}
 	m.unlinkHold(slot)
 	m.state.buyers.Edit(h.Buyer).Units -= m.state.events[h.Event].tickets(&h)
-	m.moveUnits(m.state.events[h.Event], slot, from, holdfast.Free)
+	m.transitionUnits(m.state.events[h.Event], slot, from, holdfast.Free)
 	m.byHold.Remove(container.HashID(m.seed, h.ID), slot)
 	m.deleteUnneededPerson(h.ID)
 	m.state.holds.Remove(slot)
@@ -88,7 +88,7 @@ func (m *Machine) setDeadline(slot uint32, deadline holdfast.Clock) {
 func (m *Machine) assignUnits(e *event, slot uint32, units []holdfast.SeatIndex) {
 	for _, unit := range units {
 		if e.units.Owner(unit) != slot {
-			m.moveUnit(e, unit, holdfast.Free, holdfast.Held, slot)
+			m.transitionUnit(e, unit, holdfast.Free, holdfast.Held, slot)
 		}
 	}
 	e.units.Link(units)
@@ -96,21 +96,21 @@ func (m *Machine) assignUnits(e *event, slot uint32, units []holdfast.SeatIndex)
 	h.First, h.Count = units[0], uint8(len(units))
 }
 
-// moveUnits changes the state of all units of a hold.
-func (m *Machine) moveUnits(e *event, slot uint32, from, to holdfast.SeatState) {
+// transitionUnits changes the state of all units of a hold.
+func (m *Machine) transitionUnits(e *event, slot uint32, from, to holdfast.SeatState) {
 	h := m.state.holds.At(slot)
 	unit := h.First
 	for range h.Count {
 		next := e.units.Next(unit)
-		m.moveUnit(e, unit, from, to, slot)
+		m.transitionUnit(e, unit, from, to, slot)
 		unit = next
 	}
 	invariant.Require(unit == NoSeat, "a hold has more units than its count")
 }
 
-// moveUnit changes the state of one unit and publishes the change.
-func (m *Machine) moveUnit(e *event, unit holdfast.SeatIndex, from, to holdfast.SeatState, slot uint32) {
-	e.units.Move(unit, from, to, slot)
+// transitionUnit changes the state of one unit and publishes the change.
+func (m *Machine) transitionUnit(e *event, unit holdfast.SeatIndex, from, to holdfast.SeatState, slot uint32) {
+	e.units.Transition(unit, from, to, slot)
 	e.revision++
 	if to == holdfast.Free {
 		m.markOffersDue(e)

@@ -119,7 +119,7 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 	case err != nil, len(from.state.events) != 1, from.event(move.Event) == nil, len(from.Check()) > 0, m.sharesIDs(from):
 		return holdfast.EventConflict
 	case m.state.requests.Len()+from.state.requests.Len() > m.state.requests.Max,
-		!m.state.codes.HasRoomFor(&from.state.codes), !m.HasRoom():
+		!m.state.codes.CanAddAll(&from.state.codes), !m.CanImportEvent():
 		return holdfast.EventsFull
 	}
 
@@ -170,8 +170,8 @@ func (m *Machine) sharesIDs(other *Machine) bool {
 	return false
 }
 
-// HasRoom reports whether the shard has room for one more event and one more picture.
-func (m *Machine) HasRoom() bool {
+// CanImportEvent reports whether the shard has room for one more event and one more picture.
+func (m *Machine) CanImportEvent() bool {
 	return len(m.state.events) < holdfast.EventsPerShardMax && m.state.pictures.Len() < pictures.Max
 }
 

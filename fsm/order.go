@@ -81,7 +81,7 @@ func (m *Machine) releaseOrderUnits(slot uint32, selected func(place int) bool) 
 		stay = append(stay, unit)
 	}
 	for _, unit := range gone {
-		m.moveUnit(e, unit, holdfast.Sold, holdfast.Free, slot)
+		m.transitionUnit(e, unit, holdfast.Sold, holdfast.Free, slot)
 	}
 	totals.RefundedUnits = dead
 	changed := m.state.holds.Edit(slot)

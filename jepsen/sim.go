@@ -277,12 +277,12 @@ func (s *simulation) record(p *sim.Summary) *simFailure {
 		Seed: p.Seed, Plan: p.Kind, Violations: len(p.Violations), Violation: p.Violations[0].String(), History: p.History,
 		Command: fmt.Sprintf("go run ./jepsen sim --seeds 100 --replay %s", sim.PlanFile(s.options.dir, p.Seed)),
 	}
-	told := map[string]bool{}
+	reported := map[string]bool{}
 	for _, v := range p.Violations {
-		if !told[v.Check] {
+		if !reported[v.Check] {
 			f.All = append(f.All, v.String())
 		}
-		told[v.Check] = true
+		reported[v.Check] = true
 	}
 	if s.options.failFast {
 		r.Failing = append(r.Failing, *f)

@@ -152,9 +152,9 @@ func (b *RateBudget) Grant(want Permits) (granted Permits) {
 }
 
 // GiveBack returns permits that were not used.
-func (b *RateBudget) GiveBack(acts Permits) {
+func (b *RateBudget) GiveBack(permits Permits) {
 	for c := range Class(Classes) {
-		n := uint64(min(acts[c], limitMax))
+		n := uint64(min(permits[c], limitMax))
 		b.reads.common = min(b.reads.common+n*cost[c].reads*micro, b.reads.max)
 		b.writes.common = min(b.writes.common+n*cost[c].writes*micro, b.writes.max)
 	}

@@ -21,7 +21,7 @@ func (s *moves) Get(ctx context.Context, q *api.MoveRequest) (state *api.MoveSta
 		move := m.Moves().Of(holdfast.EventID(q.GetMovedEvent()))
 		rest := move.Data[min(int(q.GetOffset()), len(move.Data)):]
 		epoch, _ := m.RestoreEpoch()
-		state = &api.MoveState{Number: uint32(move.Number), To: uint32(move.To), Full: !m.HasRoom(),
+		state = &api.MoveState{Number: uint32(move.Number), To: uint32(move.To), Full: !m.CanImportEvent(),
 			Data: rest[:min(len(rest), command.MovePartBytesMax)], RestoreEpoch: uint32(epoch), Progress: m.Moves().Progress()}
 	})
 	return state, err

@@ -135,8 +135,8 @@ func testPayments(t *testing.T, w *wire) {
 	claims(t, w, plain((*client.Client).ReportRefunds), func(q client.RefundReport) command.Command {
 		return &command.ReportRefunds{Header: head(q.CommandID, q.Event), Payment: q.Payment, Refunded: q.Refunded, RecordedMinor: q.RecordedMinor, Code: q.Code}
 	}, nothing)
-	claims(t, w, plain((*client.Client).MoveOrder), func(q client.MoveRequest) command.Command {
-		return &command.MoveOrder{Header: head(q.CommandID, q.Event), Order: q.Order, From: q.From, To: q.To, Block: q.Block}
+	claims(t, w, plain((*client.Client).ReseatOrder), func(q client.ReseatRequest) command.Command {
+		return &command.ReseatOrder{Header: head(q.CommandID, q.Event), Order: q.Order, From: q.From, To: q.To, Block: q.Block}
 	}, nothing)
 	type manual struct {
 		Event     client.EventRef

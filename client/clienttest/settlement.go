@@ -68,7 +68,7 @@ func (m *member) Effects(_ context.Context, q *api.EffectsRequest) (*api.Effects
 
 func (m *member) Payments(q *api.PaymentsRequest, stream grpc.ServerStreamingServer[api.PaymentPage]) error {
 	type taken struct {
-		cut         *fsm.StateView
+		stateView   *fsm.StateView
 		logPosition *api.LogPosition
 	}
 	t, err := read(m, q.GetShard(), q.GetConsistency(), func(machine *fsm.Machine, logPosition *api.LogPosition) (taken, error) {
@@ -77,8 +77,8 @@ func (m *member) Payments(q *api.PaymentsRequest, stream grpc.ServerStreamingSer
 	if err != nil {
 		return err
 	}
-	defer t.cut.Release()
-	return convert.Status(convert.Payments(t.cut, holdfast.EventID(q.GetEvent()), clusterName, t.logPosition, stream.Send))
+	defer t.stateView.Release()
+	return convert.Status(convert.Payments(t.stateView, holdfast.EventID(q.GetEvent()), clusterName, t.logPosition, stream.Send))
 }
 
 func (m *member) Quote(_ context.Context, q *api.QuoteRequest) (*api.QuoteResponse, error) {

@@ -140,21 +140,21 @@ func (s Site) FinishDevice(ctx context.Context, d Device) (Session, error) {
 }
 
 // BeginMail requests a sign-in code by email. The code is sent only if the address belongs to a user of an
-// organization. Pass the returned ticket to FinishMail.
-func (s Site) BeginMail(ctx context.Context, mail string) (ticket string, err error) {
-	var out struct{ Ticket string }
+// organization. Pass the returned state to FinishMail.
+func (s Site) BeginMail(ctx context.Context, mail string) (state string, err error) {
+	var out struct{ State string }
 	err = s.call(ctx, "/mail", struct {
 		Mail string `json:"mail"`
 	}{mail}, &out)
-	return out.Ticket, err
+	return out.State, err
 }
 
 // FinishMail signs in with the mailed code.
-func (s Site) FinishMail(ctx context.Context, ticket, code string) (Session, error) {
+func (s Site) FinishMail(ctx context.Context, state, code string) (Session, error) {
 	return s.session(ctx, "/mail/session", struct {
-		Ticket string `json:"ticket"`
-		Code   string `json:"code"`
-	}{ticket, code})
+		State string `json:"state"`
+		Code  string `json:"code"`
+	}{state, code})
 }
 
 func (s Site) session(ctx context.Context, path string, in any) (Session, error) {

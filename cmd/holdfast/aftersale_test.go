@@ -358,7 +358,7 @@ sections: [{name: Floor, tier: all, capacity: 2}, {name: Gallery, tier: all, cap
 	run("sam", "", "order resend hall -o json "+order, `"name": "Ann Müller"`)
 	run("sam", "", "order list hall -o xlsx", "^PK")
 	run("sam", "", "event cancel hall --yes", "may not")
-	run("operator", "", "audit list hall", `(?s)sam@example.org +mail_order.*sam@example.org +move_order[^\n]*to: \[Gallery]`)
+	run("operator", "", "audit list hall", `(?s)sam@example.org +mail_order.*sam@example.org +reseat_order[^\n]*to: \[Gallery]`)
 }
 
 // The frontends were started before the second shard existed.

@@ -229,7 +229,7 @@ func describeChange(c command.Command) (map[string]any, error) {
 		return map[string]any{"effect": c.Effect.String()}, nil
 	case *command.MarkRefunded:
 		return map[string]any{"effect": c.Effect.String(), "reference": c.Reference}, nil
-	case *command.MoveOrder:
+	case *command.ReseatOrder:
 		return map[string]any{"order": c.Order.String(), "from": c.From, "to": c.To, "block": c.Block}, nil
 	case *command.MailOrder:
 		return map[string]any{"order": c.Order.String()}, nil

@@ -297,24 +297,24 @@ type releasedOutput struct {
 func (o releasedOutput) Table(w io.Writer) { console.Row(w, o.Hold, o.State) }
 
 type holdOutput struct {
-	Hold        string           `json:"hold"`
-	Event       string           `json:"event"`
-	Buyer       string           `json:"buyer"`
-	State       string           `json:"state"`
-	Seats       []console.Seat   `json:"seats"`
-	Amount      holdfast.Money   `json:"amount"`
-	RemainingMs int64            `json:"remaining_ms"`
-	Attempt     holdfast.Attempt `json:"attempt,omitempty"`
-	Extended    bool             `json:"extended,omitempty"`
-	Allowance   int              `json:"remaining_limit,omitempty"`
-	Repeated    bool             `json:"repeated,omitempty"`
-	Shard       holdfast.ShardID `json:"shard"`
-	Index       uint64           `json:"index"`
+	Hold           string           `json:"hold"`
+	Event          string           `json:"event"`
+	Buyer          string           `json:"buyer"`
+	State          string           `json:"state"`
+	Seats          []console.Seat   `json:"seats"`
+	Amount         holdfast.Money   `json:"amount"`
+	RemainingMs    int64            `json:"remaining_ms"`
+	Attempt        holdfast.Attempt `json:"attempt,omitempty"`
+	Extended       bool             `json:"extended,omitempty"`
+	RemainingLimit int              `json:"remaining_limit,omitempty"`
+	Repeated       bool             `json:"repeated,omitempty"`
+	Shard          holdfast.ShardID `json:"shard"`
+	Index          uint64           `json:"index"`
 }
 
 func newHoldOutput(h client.Hold, layout *command.Layout) holdOutput {
 	return holdOutput{Hold: h.ID.String(), Event: h.Event.ID.String(), Buyer: h.Buyer.String(), State: h.State.String(), Seats: console.PricedSeatsOf(layout, h.Seats, h.Prices),
-		Amount: h.Amount, RemainingMs: h.Remaining.Milliseconds(), Attempt: h.Attempt, Extended: h.Extended, Allowance: h.RemainingLimit,
+		Amount: h.Amount, RemainingMs: h.Remaining.Milliseconds(), Attempt: h.Attempt, Extended: h.Extended, RemainingLimit: h.RemainingLimit,
 		Repeated: h.Repeated, Shard: h.LogPosition.Shard, Index: h.LogPosition.Index}
 }
 

@@ -22,7 +22,7 @@ func TestQueueSimulate(t *testing.T) {
 	if err := json.Unmarshal(out.Bytes(), &got); err != nil {
 		t.Fatal(err)
 	}
-	if len(got.Items) != 1 || got.Items[0].Surge != "step" || got.Items[0].Sold != got.Items[0].Units || len(got.Items[0].Samples) == 0 {
+	if len(got.Items) != 1 || got.Items[0].Scenario != "step" || got.Items[0].Sold != got.Items[0].Units || len(got.Items[0].Samples) == 0 {
 		t.Errorf("the scenario was not simulated: %.200s", out.String())
 	}
 	if svg, err := os.ReadFile(plot); err != nil || !bytes.HasPrefix(svg, []byte("<svg ")) {

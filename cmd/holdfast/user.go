@@ -209,7 +209,7 @@ func signInError(err error) error {
 func (a *app) signIn(cmd *cobra.Command, site login.Site, mail string) (login.Session, error) {
 	ctx := cmd.Context()
 	if mail != "" {
-		ticket, err := site.BeginMail(ctx, mail)
+		state, err := site.BeginMail(ctx, mail)
 		if err != nil {
 			return login.Session{}, err
 		}
@@ -218,7 +218,7 @@ func (a *app) signIn(cmd *cobra.Command, site login.Site, mail string) (login.Se
 		if err != nil && !errors.Is(err, io.EOF) {
 			return login.Session{}, err
 		}
-		return site.FinishMail(ctx, ticket, strings.TrimSpace(code))
+		return site.FinishMail(ctx, state, strings.TrimSpace(code))
 	}
 	device, err := site.BeginDevice(ctx)
 	if err != nil {

@@ -55,9 +55,9 @@ func (r roles) and(more ...holdfast.UserRole) roles { return slices.Concat(r, mo
 
 var (
 	owners        = roles{holdfast.RoleOwner}
-	sellers       = owners.and(holdfast.RoleBoxOffice)
-	helpers       = sellers.and(holdfast.RoleSupport)
-	orderReaders  = helpers.and(holdfast.RoleAuditor) // these roles see buyers' names and addresses
+	seatManagers  = owners.and(holdfast.RoleBoxOffice)
+	orderEditors  = seatManagers.and(holdfast.RoleSupport)
+	orderReaders  = orderEditors.and(holdfast.RoleAuditor) // these roles see buyers' names and addresses
 	guestReaders  = orderReaders.and(holdfast.RoleCheckIn)
 	figureReaders = orderReaders.and(holdfast.RoleViewer)
 	allStaff      = figureReaders.and(holdfast.RoleCheckIn)
@@ -84,24 +84,24 @@ func (d *Dashboard) routes() []route {
 		{"GET /shared/{link}", nil, d.sharedPage},
 		{"GET /shared/{link}/stream", nil, d.sharedStream},
 
-		{"GET /events/{event}/controls", sellers, d.controlsPage},
+		{"GET /events/{event}/controls", seatManagers, d.controlsPage},
 		{"POST /events/{event}/pause", owners, control(pauseSale)},
 		{"POST /events/{event}/resume", owners, control(resumeSale)},
 		{"POST /events/{event}/queue/pause", owners, control(pauseQueue)},
 		{"POST /events/{event}/queue/resume", owners, control(resumeQueue)},
 		{"POST /events/{event}/queue/rate", owners, control(setRate)},
 		{"POST /events/{event}/queue/message", owners, control(setMessage)},
-		{"POST /events/{event}/block", sellers, control(blockSeats)},
+		{"POST /events/{event}/block", seatManagers, control(blockSeats)},
 		{"POST /events/{event}/links", owners, control(d.createLink)},
 		{"POST /events/{event}/links/revoke", owners, control(d.revokeLink)},
 
 		{"GET /events/{event}/orders", orderReaders, d.ordersPage},
 		{"POST /events/{event}/orders", orderReaders, d.ordersPage}, // a search: POST keeps names out of URLs
 		{"GET /events/{event}/orders/{order}", orderReaders, d.orderPage},
-		{"POST /events/{event}/orders/{order}/buyer", helpers, orderForm(changeBuyer)},
-		{"POST /events/{event}/orders/{order}/move", helpers, orderForm(moveSeats)},
-		{"POST /events/{event}/orders/{order}/refund", helpers, orderForm(refundSeats)},
-		{"POST /events/{event}/orders/{order}/failed-refund", refundRepairers, orderForm(repairRefund)},
+		{"POST /events/{event}/orders/{order}/buyer", orderEditors, orderForm(changeBuyer)},
+		{"POST /events/{event}/orders/{order}/move", orderEditors, orderForm(reseat)},
+		{"POST /events/{event}/orders/{order}/refund", orderEditors, orderForm(refundSeats)},
+		{"POST /events/{event}/orders/{order}/failed-refund", refundManagers, orderForm(resolveFailedRefund)},
 		{"GET /events/{event}/date", orderReaders, d.datePage},
 		{"POST /events/{event}/date/postpone", owners, d.postpone},
 		{"POST /events/{event}/date/cancel", owners, d.cancel},
@@ -120,7 +120,7 @@ type tab struct {
 
 var tabs = []tab{
 	{"Overview", "", figureReaders},
-	{"Controls", "/controls", sellers},
+	{"Controls", "/controls", seatManagers},
 	{"Orders", "/orders", orderReaders},
 	{"Reports", "/reports", allStaff},
 	{"Postpone or cancel", "/date", owners},

@@ -113,12 +113,12 @@ func TestSignInByMail(t *testing.T) {
 	if s.mails.String() != "" {
 		t.Error("an address without a role got a code")
 	}
-	ticket := b.post("/dashboard/signin", "mail", "Anna@example.org").find(`name="ticket" value="([^"]+)"`)
-	b.post("/dashboard/signin/code", "ticket", ticket, "code", "AAAAA-BBBBB").want(403, "code is wrong", ticket)
-	b.get("/dashboard/signin/" + ticket).want(403) // a sign-in ticket must not work as a sign-in link
+	state := b.post("/dashboard/signin", "mail", "Anna@example.org").find(`name="state" value="([^"]+)"`)
+	b.post("/dashboard/signin/code", "state", state, "code", "AAAAA-BBBBB").want(403, "code is wrong", state)
+	b.get("/dashboard/signin/" + state).want(403) // a sign-in state must not work as a sign-in link
 	b.get(gala).want(401)
 	code := regexp.MustCompile(`\w{5}-\w{5}`).FindString(s.mails.String())
-	b.csrf = b.post("/dashboard/signin/code", "ticket", ticket, "code", strings.ToLower(code)).
+	b.csrf = b.post("/dashboard/signin/code", "state", state, "code", strings.ToLower(code)).
 		want(200, "Tickets sold", anna.Mail).find(`name="csrf" value="([^"]+)"`)
 	b.post("/dashboard/signout").want(401)
 }
@@ -170,8 +170,8 @@ func TestControls(t *testing.T) {
 		{"/queue/message", "message", "", "removed", `open false 40 ""`},
 	} {
 		b.post(gala+step.path, step.field, step.value).want(200, step.says)
-		q, err := s.client.Queue(t.Context(), s.event)
-		if got := fmt.Sprintf("%s %t %d %q", s.current().Sale, q.Paused, q.Rate, q.Message); err != nil || got != step.state {
+		req, err := s.client.Queue(t.Context(), s.event)
+		if got := fmt.Sprintf("%s %t %d %q", s.current().Sale, req.Paused, req.Rate, req.Message); err != nil || got != step.state {
 			t.Errorf("after %+v: %s, %v", step, got, err)
 		}
 	}

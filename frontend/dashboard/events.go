@@ -14,12 +14,12 @@ const eventsPerPage = 50
 
 // eventsPage lists the events of the person's organizations, the newest first. After a sign-in, a person
 // with one event goes straight to it.
-func (d *Dashboard) eventsPage(q *request) error {
-	all, err := d.eventsOf(q)
+func (d *Dashboard) eventsPage(req *request) error {
+	all, err := d.eventsOf(req)
 	if err != nil {
 		return err
 	}
-	before, _ := strconv.Atoi(q.FormValue("before")) // 0 means the first page
+	before, _ := strconv.Atoi(req.FormValue("before")) // 0 means the first page
 	var page struct {
 		Events []*request // one for each event, so that the template can call methods such as Home
 		Before int        // cursor for the next page; 0 on the last page
@@ -33,27 +33,27 @@ func (d *Dashboard) eventsPage(q *request) error {
 			page.Before = int(listed.ID) + 1
 			break
 		}
-		e, err := d.Client.Event(q.Context(), listed.EventRef, client.AllowStale())
+		e, err := d.Client.Event(req.Context(), listed.EventRef, client.AllowStale())
 		if err != nil && !errors.Is(err, holdfast.NotFound) {
 			return err
 		}
-		if user, ok := q.userFor(&e); ok {
+		if user, ok := req.userFor(&e); ok {
 			page.Events = append(page.Events, &request{User: user, Event: &e})
 		}
 	}
-	if len(page.Events) == 1 && q.URL.Query().Has("start") {
-		http.Redirect(q.w, q.Request, page.Events[0].Home(), http.StatusSeeOther)
+	if len(page.Events) == 1 && req.URL.Query().Has("start") {
+		http.Redirect(req.w, req.Request, page.Events[0].Home(), http.StatusSeeOther)
 		return nil
 	}
-	return q.render("events", page)
+	return req.render("events", page)
 }
 
 // eventsOf returns the events of each of the person's organizations. A cluster without certificates returns all events,
 // so the caller must filter them.
-func (d *Dashboard) eventsOf(q *request) (all []client.EventSummary, err error) {
-	for _, user := range q.users {
+func (d *Dashboard) eventsOf(req *request) (all []client.EventSummary, err error) {
+	for _, user := range req.users {
 		if err := d.as(user, func(c *client.Client) error {
-			listed, err := c.Events(q.Context())
+			listed, err := c.Events(req.Context())
 			all = append(all, listed...)
 			return err
 		}); err != nil {

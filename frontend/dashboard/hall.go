@@ -70,7 +70,7 @@ func around(p image.Point) image.Rectangle {
 }
 func pointOf(p command.Point) image.Point { return image.Pt(int(p.X/10), int(p.Y/10)) }
 
-func drawHall(s *client.Sales) (h hall) {
+func renderHall(s *client.Sales) (h hall) {
 	e, plan := &s.Event, &drawing{Name: "The hall"}
 	units := make([][]holdfast.SeatIndex, len(e.Spec.Sections))
 	for unit := range holdfast.SeatIndex(len(s.Seats)) {
@@ -90,7 +90,7 @@ func drawHall(s *client.Sales) (h hall) {
 				tile.add(image.Pt(dot%columns, dot/columns).Mul(seatWidth), s.Seats[units[i][dot*len(units[i])/dots]])
 			}
 		default:
-			drawSeats(s, units[i], plan, &tile)
+			renderSeats(s, units[i], plan, &tile)
 		}
 		if !tile.Box.Empty() {
 			tile.Box = tile.Box.Inset(min(tile.Box.Dx()-5*seatWidth, 0) / 2) // a single seat must not fill the tile
@@ -117,8 +117,8 @@ func isStrip(s *command.Section) bool {
 	return len(s.Rows[0].Points) == 0 && int(s.Rows[0].Seats) > 2*len(s.Rows)
 }
 
-// drawSeats adds the seats of a section to the plan or, if they have no positions, to its tile in centred rows.
-func drawSeats(s *client.Sales, units []holdfast.SeatIndex, plan, tile *drawing) {
+// renderSeats adds the seats of a section to the plan or, if they have no positions, to its tile in centred rows.
+func renderSeats(s *client.Sales, units []holdfast.SeatIndex, plan, tile *drawing) {
 	var box image.Rectangle
 	first, _ := s.Event.Layout.SeatLocation(units[0])
 	rows, indexes := s.Event.Spec.WrittenRows(first.Section)

@@ -41,84 +41,84 @@ func (d *Dashboard) linkOf(address string) link {
 	}
 	event, _ := holdfast.ParseEventID("evt_" + parts[3])
 	return link{Name: parts[1], Address: address, Revenue: parts[2] == "revenue", event: event,
-		URL: d.PublicURL + Path + "/shared/" + d.seal(forLinks, []byte(address))}
+		URL: d.PublicURL + Path + "/shared/" + d.sign(forLinks, []byte(address))}
 }
 
 // linksOf returns the links of the request's event.
-func (d *Dashboard) linksOf(q *request) (links []link, err error) {
-	users, err := q.Client.Users(q.Context(), q.User.Organization)
+func (d *Dashboard) linksOf(req *request) (links []link, err error) {
+	users, err := req.Client.Users(req.Context(), req.User.Organization)
 	for _, u := range users {
-		if l := d.linkOf(u.Mail); l.event == q.Event.ID {
+		if l := d.linkOf(u.Mail); l.event == req.Event.ID {
 			links = append(links, l)
 		}
 	}
 	return links, err
 }
 
-func (d *Dashboard) createLink(q *request) (string, error) {
-	name, shows := strings.Join(strings.Fields(strings.ToLower(q.PostFormValue("name"))), "-"), "seats"
+func (d *Dashboard) createLink(req *request) (string, error) {
+	name, shows := strings.Join(strings.Fields(strings.ToLower(req.PostFormValue("name"))), "-"), "seats"
 	if !linkName.MatchString(name) {
 		return "", apierror.Invalid("name", "use 1 to 40 letters from a to z, digits and spaces; no link was made")
 	}
-	if q.PostFormValue("revenue") != "" {
+	if req.PostFormValue("revenue") != "" {
 		shows = "revenue"
 	}
-	if links, err := d.linksOf(q); err != nil {
+	if links, err := d.linksOf(req); err != nil {
 		return "", err
 	} else if len(links) >= linksMax {
 		return "", apierror.Invalid("links", "an event has at most %d; revoke one first", linksMax)
 	}
-	address := fmt.Sprintf("%s.%s@%s.%d.invalid", name, strings.ToLower(rand.Text()[:12]), shows, q.Event.ID)
-	viewer := holdfast.User{Organization: q.User.Organization, Mail: address, Role: holdfast.RoleViewer}
-	return "The link is ready. Copy it below.", q.Client.PutUser(q.Context(), viewer)
+	address := fmt.Sprintf("%s.%s@%s.%d.invalid", name, strings.ToLower(rand.Text()[:12]), shows, req.Event.ID)
+	viewer := holdfast.User{Organization: req.User.Organization, Mail: address, Role: holdfast.RoleViewer}
+	return "The link is ready. Copy it below.", req.Client.PutUser(req.Context(), viewer)
 }
 
-func (d *Dashboard) revokeLink(q *request) (string, error) {
-	l := d.linkOf(q.PostFormValue("address"))
-	if l.event != q.Event.ID {
+func (d *Dashboard) revokeLink(req *request) (string, error) {
+	l := d.linkOf(req.PostFormValue("address"))
+	if l.event != req.Event.ID {
 		return "", errLink
 	}
-	removed := holdfast.User{Organization: q.User.Organization, Mail: l.Address}
-	return "The link is revoked.", q.Client.PutUser(q.Context(), removed)
+	removed := holdfast.User{Organization: req.User.Organization, Mail: l.Address}
+	return "The link is revoked.", req.Client.PutUser(req.Context(), removed)
 }
 
 // openLink checks the link of a request, and sets the request's event.
-func (d *Dashboard) openLink(q *request) (page overview, err error) {
-	address, ok := d.open(forLinks, q.PathValue("link"))
+func (d *Dashboard) openLink(req *request) (page overview, err error) {
+	address, ok := d.verify(forLinks, req.PathValue("link"))
 	if !ok {
 		return page, errLink
 	}
 	l := d.linkOf(string(address))
-	users, err := d.Client.UsersByMail(q.Context(), l.Address)
+	users, err := d.Client.UsersByMail(req.Context(), l.Address)
 	if err != nil {
 		return page, err
 	}
-	e, err := d.Client.Event(q.Context(), client.EventRef{ID: l.event})
+	e, err := d.Client.Event(req.Context(), client.EventRef{ID: l.event})
 	if err != nil {
 		return page, err
 	}
 	if !slices.ContainsFunc(users, func(u holdfast.User) bool { return u.Organization == e.Spec.Organization }) {
 		return page, errLink
 	}
-	q.Event = &e
+	req.Event = &e
 	return overview{Money: l.Revenue}, nil
 }
 
-func (d *Dashboard) sharedPage(q *request) error {
-	page, err := d.openLink(q)
+func (d *Dashboard) sharedPage(req *request) error {
+	page, err := d.openLink(req)
 	if err != nil {
 		return err
 	}
-	return d.showOverview(q, page)
+	return d.showOverview(req, page)
 }
 
-func (d *Dashboard) sharedStream(q *request) error {
-	page, err := d.openLink(q)
+func (d *Dashboard) sharedStream(req *request) error {
+	page, err := d.openLink(req)
 	if err != nil {
 		return err
 	}
-	return d.stream(q, d.sharedStreams, page, func() error {
-		_, err := d.openLink(q)
+	return d.stream(req, d.sharedStreams, page, func() error {
+		_, err := d.openLink(req)
 		return err
 	})
 }

@@ -59,23 +59,23 @@ func (c *figureCache) entry(event holdfast.EventID) *cachedFigures {
 }
 
 // figuresOf returns the latest figures of the request's event.
-func (d *Dashboard) figuresOf(q *request) (*figures, error) {
-	c := d.cache.entry(q.Event.ID)
+func (d *Dashboard) figuresOf(req *request) (*figures, error) {
+	c := d.cache.entry(req.Event.ID)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if time.Now().After(c.until) {
-		s, err := d.Client.Sales(context.WithoutCancel(q.Context()), q.Event.EventRef) // shared with other requests
+		s, err := d.Client.Sales(context.WithoutCancel(req.Context()), req.Event.EventRef) // shared with other requests
 		if c.err = err; err == nil {
-			c.figures = draw(&s)
+			c.figures = newFigures(&s)
 		}
 		c.until = time.Now().Add(report.RefreshInterval(s.Event.Orders))
 	}
 	return c.figures, c.err
 }
 
-func draw(s *client.Sales) *figures {
+func newFigures(s *client.Sales) *figures {
 	return &figures{Overview: report.NewOverview(s), Event: &s.Event, SalesCharts: salesCharts(s),
-		QueueChart: queueChart(s), Hall: drawHall(s),
+		QueueChart: queueChart(s), Hall: renderHall(s),
 		Time: timezone.In(s.AtMs, s.Event.Spec.TimeZone.Name).Format("15:04:05 MST")}
 }
 
@@ -91,28 +91,28 @@ type overview struct {
 // template's name.
 var overviewParts = []string{"status", "alerts", "totals", "sales", "queue", "breakdowns", "hall", "funnel"}
 
-func (q *request) staffOverview() overview {
+func (req *request) staffOverview() overview {
 	page := overview{Staff: true, Money: true}
-	if q.is(orderReaders) {
-		page.OrdersPath = q.Base() + "/orders"
+	if req.is(orderReaders) {
+		page.OrdersPath = req.Base() + "/orders"
 	}
 	return page
 }
 
-func (d *Dashboard) overviewPage(q *request) error {
-	return d.showOverview(q, q.staffOverview())
+func (d *Dashboard) overviewPage(req *request) error {
+	return d.showOverview(req, req.staffOverview())
 }
 
-func (d *Dashboard) overviewStream(q *request) error {
-	return d.stream(q, d.staffStreams, q.staffOverview(), func() error { return q.authorize(figureReaders) })
+func (d *Dashboard) overviewStream(req *request) error {
+	return d.stream(req, d.staffStreams, req.staffOverview(), func() error { return req.authorize(figureReaders) })
 }
 
-func (d *Dashboard) showOverview(q *request, page overview) (err error) {
-	if page.figures, err = d.figuresOf(q); err != nil {
+func (d *Dashboard) showOverview(req *request, page overview) (err error) {
+	if page.figures, err = d.figuresOf(req); err != nil {
 		return err
 	}
-	page.Stream = Path + q.URL.EscapedPath() + "/stream"
-	return q.render("overview", page)
+	page.Stream = Path + req.URL.EscapedPath() + "/stream"
+	return req.render("overview", page)
 }
 
 const (
@@ -124,13 +124,13 @@ const (
 
 // stream sends the parts of the overview as they change, until check fails or another error occurs. The browser then
 // marks its figures as stale until it reconnects.
-func (d *Dashboard) stream(q *request, limit slots, page overview, check func() error) error {
+func (d *Dashboard) stream(req *request, limit slots, page overview, check func() error) error {
 	free, err := limit.take("live pages")
 	if err != nil {
 		return err
 	}
 	defer free()
-	send, sent, checked := q.beginStream(), map[string]string{}, d.Staff.Now()
+	send, sent, checked := req.beginStream(), map[string]string{}, d.Staff.Now()
 	for tick := time.Tick(streamTick); err == nil && !d.Draining(); {
 		if now := d.Staff.Now(); now.Sub(checked) >= checkInterval {
 			if err := check(); err != nil {
@@ -142,7 +142,7 @@ func (d *Dashboard) stream(q *request, limit slots, page overview, check func() 
 			checked, page.figures = now, nil
 		}
 		before := page.figures
-		if page.figures, err = d.figuresOf(q); err == nil && page.figures != before {
+		if page.figures, err = d.figuresOf(req); err == nil && page.figures != before {
 			var changed map[string]string
 			if changed, err = d.changedParts(page, sent); err == nil {
 				err = send("message", changed)
@@ -150,7 +150,7 @@ func (d *Dashboard) stream(q *request, limit slots, page overview, check func() 
 		}
 		select {
 		case <-tick:
-		case <-q.Context().Done():
+		case <-req.Context().Done():
 			return nil
 		}
 	}
@@ -174,15 +174,15 @@ func (d *Dashboard) changedParts(page overview, sent map[string]string) (map[str
 
 // beginStream returns the function that sends one event. The stream is compressed because the seat map is large and
 // repetitive.
-func (q *request) beginStream() (send func(event string, parts map[string]string) error) {
-	q.w.Header().Set("Content-Type", "text/event-stream")
-	q.w.Header().Set("X-Accel-Buffering", "no")
-	control := http.NewResponseController(q.w)
+func (req *request) beginStream() (send func(event string, parts map[string]string) error) {
+	req.w.Header().Set("Content-Type", "text/event-stream")
+	req.w.Header().Set("X-Accel-Buffering", "no")
+	control := http.NewResponseController(req.w)
 	_ = control.SetReadDeadline(time.Time{})
-	out, flush := io.Writer(q.w), func() error { return nil }
-	if strings.Contains(q.Header.Get("Accept-Encoding"), "gzip") {
-		q.w.Header().Set("Content-Encoding", "gzip")
-		packed, _ := gzip.NewWriterLevel(q.w, gzip.BestSpeed) // the level is valid
+	out, flush := io.Writer(req.w), func() error { return nil }
+	if strings.Contains(req.Header.Get("Accept-Encoding"), "gzip") {
+		req.w.Header().Set("Content-Encoding", "gzip")
+		packed, _ := gzip.NewWriterLevel(req.w, gzip.BestSpeed) // the level is valid
 		out, flush = packed, packed.Flush
 	}
 	return func(event string, parts map[string]string) error {

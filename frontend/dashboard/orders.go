@@ -29,10 +29,10 @@ const (
 // searchTimeMax limits the search for a page, so that it answers before a proxy gives up. Tests lower it.
 var searchTimeMax = 25 * time.Second
 
-var refundRepairers = owners.and(holdfast.RoleSupport)
+var refundManagers = owners.and(holdfast.RoleSupport)
 
-func (q *request) desk() orderdesk.Desk {
-	return orderdesk.Desk{Event: q.Event, Client: q.Client, Reader: q.d.Client, Vault: q.d.Persons}
+func (req *request) desk() orderdesk.Desk {
+	return orderdesk.Desk{Event: req.Event, Client: req.Client, Reader: req.d.Client, Vault: req.d.Persons}
 }
 
 // orderView is an order for the templates.
@@ -45,27 +45,29 @@ type orderView struct {
 
 var orderTones = map[string]string{"paid": "good", "refund_failed": "bad", "disputed": "bad", "unpaid": "warn"}
 
-func (q *request) orderView(o report.Order) orderView {
+func (req *request) orderView(o report.Order) orderView {
 	state := orderdesk.State(&o.Order)
-	return orderView{Order: o, Statement: statement.New(o.Order, q.Event.Spec, q.Event.Layout),
-		Status: q.StateText(state), Tone: orderTones[state], Sold: q.Local(o.SoldAt.UnixMilli())}
+	return orderView{Order: o, Statement: statement.New(o.Order, req.Event.Spec, req.Event.Layout),
+		Status: req.StateText(state), Tone: orderTones[state], Sold: req.Local(o.SoldAt.UnixMilli())}
 }
 
 // StateText returns the display label for one of orderdesk.States.
-func (q *request) StateText(state string) string { return capital(strings.ReplaceAll(state, "_", " ")) }
-
-// Local formats a time in the venue's time zone.
-func (q *request) Local(unixMs int64) string {
-	return locale.English.Time(timezone.In(unixMs, q.Event.Spec.TimeZone.Name))
+func (req *request) StateText(state string) string {
+	return capital(strings.ReplaceAll(state, "_", " "))
 }
 
-func (d *Dashboard) ordersPage(q *request) error {
+// Local formats a time in the venue's time zone.
+func (req *request) Local(unixMs int64) string {
+	return locale.English.Time(timezone.In(unixMs, req.Event.Spec.TimeZone.Name))
+}
+
+func (d *Dashboard) ordersPage(req *request) error {
 	page := struct {
 		Query, State  string
 		States        []string
 		Orders        []orderView
 		More, Stopped bool
-	}{Query: q.PostFormValue("query"), State: q.FormValue("state"), States: orderdesk.States}
+	}{Query: req.PostFormValue("query"), State: req.FormValue("state"), States: orderdesk.States}
 	if page.State != "" && !slices.Contains(page.States, page.State) {
 		return apierror.Invalid("state", "it is one of %s", strings.Join(page.States, ", "))
 	}
@@ -74,16 +76,16 @@ func (d *Dashboard) ordersPage(q *request) error {
 		return err
 	}
 	defer free()
-	_ = http.NewResponseController(q.w).SetWriteDeadline(time.Now().Add(reportTimeMax))
-	if format := q.PostFormValue("format"); sheet.ContentTypes[format] != "" {
-		table := q.desk().Table(q.Context(), page.Query, page.State)
-		return d.sendTable(q, strings.ToLower(table.Name), format,
+	_ = http.NewResponseController(req.w).SetWriteDeadline(time.Now().Add(reportTimeMax))
+	if format := req.PostFormValue("format"); sheet.ContentTypes[format] != "" {
+		table := req.desk().Table(req.Context(), page.Query, page.State)
+		return d.sendTable(req, strings.ToLower(table.Name), format,
 			func(use func(sheet.Table) error) error { return use(table) })
 	}
 	deadline := time.Now().Add(searchTimeMax)
-	ctx, cancel := context.WithDeadline(q.Context(), deadline)
+	ctx, cancel := context.WithDeadline(req.Context(), deadline)
 	defer cancel()
-	for o, err := range orderdesk.InState(q.desk().Find(ctx, page.Query), page.State) {
+	for o, err := range orderdesk.InState(req.desk().Find(ctx, page.Query), page.State) {
 		if page.Stopped = err != nil && !time.Now().Before(deadline); page.Stopped {
 			break
 		}
@@ -93,64 +95,64 @@ func (d *Dashboard) ordersPage(q *request) error {
 		if page.More = len(page.Orders) == listedOrdersMax; page.More {
 			break
 		}
-		page.Orders = append(page.Orders, q.orderView(o))
+		page.Orders = append(page.Orders, req.orderView(o))
 	}
-	return q.render("orders", page)
+	return req.render("orders", page)
 }
 
-func (q *request) order() (report.Order, error) {
-	id, err := holdfast.ParseOrderID(q.PathValue("order"))
+func (req *request) order() (report.Order, error) {
+	id, err := holdfast.ParseOrderID(req.PathValue("order"))
 	if err != nil {
 		return report.Order{}, apierror.NotFound("order")
 	}
-	return q.desk().Order(q.Context(), id)
+	return req.desk().Order(req.Context(), id)
 }
 
-func (d *Dashboard) orderPage(q *request) error {
-	o, err := q.order()
+func (d *Dashboard) orderPage(req *request) error {
+	o, err := req.order()
 	if err != nil {
 		return err
 	}
 	page := struct {
 		orderView
-		Action, Link       string
-		CanHelp, CanRepair bool
-		LineTexts          map[holdfast.LineItemKind]string
-	}{orderView: q.orderView(o), Action: q.Base() + "/orders/" + o.ID.String(), CanHelp: q.is(helpers),
-		CanRepair: q.is(refundRepairers), LineTexts: statement.LineItemTexts}
-	if page.CanHelp {
-		page.Link = d.PublicURL + d.OrderPath(q.Event.ID, o.ID, o.Serial)
+		Action, Link              string
+		CanEdit, CanResolveRefund bool
+		LineTexts                 map[holdfast.LineItemKind]string
+	}{orderView: req.orderView(o), Action: req.Base() + "/orders/" + o.ID.String(), CanEdit: req.is(orderEditors),
+		CanResolveRefund: req.is(refundManagers), LineTexts: statement.LineItemTexts}
+	if page.CanEdit {
+		page.Link = d.PublicURL + d.OrderPath(req.Event.ID, o.ID, o.Serial)
 	}
-	return q.render("order", page)
+	return req.render("order", page)
 }
 
 // orderForm returns the handler of a form on an order's page. change returns the success message. API clients get only
 // the HTTP status.
 func orderForm(change func(*request, holdfast.OrderID) (done string, err error)) func(*request) error {
-	return func(q *request) error {
-		id, err := holdfast.ParseOrderID(q.PathValue("order"))
-		if err != nil || q.ParseForm() != nil {
+	return func(req *request) error {
+		id, err := holdfast.ParseOrderID(req.PathValue("order"))
+		if err != nil || req.ParseForm() != nil {
 			return apierror.NotFound("order")
 		}
-		done, err := change(q, id)
-		if _, program := q.bearer(); program {
+		done, err := change(req, id)
+		if _, program := req.bearer(); program {
 			return err
 		}
 		if err != nil {
-			return q.refused("/orders/"+id.String(), err)
+			return req.refused("/orders/"+id.String(), err)
 		}
-		return q.done("/orders/"+id.String(), done)
+		return req.redirectWithSuccess("/orders/"+id.String(), done)
 	}
 }
 
-func changeBuyer(q *request, id holdfast.OrderID) (string, error) {
-	err := q.desk().ChangeBuyer(q.Context(), id, q.PostFormValue("name"), q.PostFormValue("mail"))
+func changeBuyer(req *request, id holdfast.OrderID) (string, error) {
+	err := req.desk().ChangeBuyer(req.Context(), id, req.PostFormValue("name"), req.PostFormValue("mail"))
 	return "The mail is on its way.", err
 }
 
 // formSeats parses the form's "seat" fields.
-func (q *request) formSeats() (seats []holdfast.SeatIndex, err error) {
-	for _, text := range q.PostForm["seat"] {
+func (req *request) formSeats() (seats []holdfast.SeatIndex, err error) {
+	for _, text := range req.PostForm["seat"] {
 		unit, err := strconv.ParseUint(text, 10, 32)
 		if err != nil || len(seats) == holdfast.UnitsPerHoldMax {
 			return nil, apierror.Invalid("seat", "not a seat of this order")
@@ -163,41 +165,41 @@ func (q *request) formSeats() (seats []holdfast.SeatIndex, err error) {
 	return seats, nil
 }
 
-func moveSeats(q *request, id holdfast.OrderID) (string, error) {
-	seats, err := q.formSeats()
+func reseat(req *request, id holdfast.OrderID) (string, error) {
+	seats, err := req.formSeats()
 	if err != nil {
 		return "", err
 	}
 	var from []holdfast.SeatIndex
 	var to []string
-	for i, name := range q.PostForm["to"] {
+	for i, name := range req.PostForm["to"] {
 		if name = strings.TrimSpace(name); name != "" && i < len(seats) {
 			from, to = append(from, seats[i]), append(to, name)
 		}
 	}
-	return "The tickets were moved.", q.desk().Move(q.Context(), id, from, to, q.PostFormValue("block") != "")
+	return "The tickets were moved.", req.desk().Reseat(req.Context(), id, from, to, req.PostFormValue("block") != "")
 }
 
-func refundSeats(q *request, id holdfast.OrderID) (done string, err error) {
-	refund := client.RefundRequest{Event: q.Event.EventRef, Order: id, Reason: holdfast.RefundBuyer,
-		ReturnSeats: q.PostFormValue("resell") != "", ByHand: strings.TrimSpace(q.PostFormValue("reference"))}
-	if q.PostFormValue("fees") != "" {
+func refundSeats(req *request, id holdfast.OrderID) (done string, err error) {
+	refund := client.RefundRequest{Event: req.Event.EventRef, Order: id, Reason: holdfast.RefundBuyer,
+		ReturnSeats: req.PostFormValue("resell") != "", ByHand: strings.TrimSpace(req.PostFormValue("reference"))}
+	if req.PostFormValue("fees") != "" {
 		refund.Reason = holdfast.RefundOrganizer
 	}
-	if refund.Seats, err = q.formSeats(); err == nil {
-		_, err = q.Client.Refund(q.Context(), refund)
+	if refund.Seats, err = req.formSeats(); err == nil {
+		_, err = req.Client.Refund(req.Context(), refund)
 	}
 	return "The refund is recorded.", err
 }
 
-func repairRefund(q *request, _ holdfast.OrderID) (string, error) {
-	effect, err := holdfast.ParseEffectID(q.PostFormValue("effect"))
+func resolveFailedRefund(req *request, _ holdfast.OrderID) (string, error) {
+	effect, err := holdfast.ParseEffectID(req.PostFormValue("effect"))
 	if err != nil {
 		return "", err
 	}
-	if q.PostFormValue("retry") != "" {
-		return "The refund is tried again.", q.Client.RetryEffect(q.Context(), q.Event.EventRef, effect)
+	if req.PostFormValue("retry") != "" {
+		return "The refund is tried again.", req.Client.RetryEffect(req.Context(), req.Event.EventRef, effect)
 	}
-	err = q.Client.MarkRefunded(q.Context(), q.Event.EventRef, effect, strings.TrimSpace(q.PostFormValue("reference")))
+	err = req.Client.MarkRefunded(req.Context(), req.Event.EventRef, effect, strings.TrimSpace(req.PostFormValue("reference")))
 	return "Recorded: the buyer has the money.", err
 }

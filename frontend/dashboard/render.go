@@ -68,27 +68,27 @@ var parsePages = sync.OnceValue(func() map[string]*template.Template {
 })
 
 // render sends a page. Its template finds data in .Data.
-func (q *request) render(page string, data any) error {
-	return q.renderStatus(http.StatusOK, page, data)
+func (req *request) render(page string, data any) error {
+	return req.renderStatus(http.StatusOK, page, data)
 }
 
-func (q *request) renderStatus(status int, page string, data any) error {
-	if body, ok := q.d.open(cookieNotice, q.cookie(cookieNotice)); ok && json.Unmarshal(body, &q.Notice) == nil {
-		q.setCookie(cookieNotice, "", -time.Second)
+func (req *request) renderStatus(status int, page string, data any) error {
+	if body, ok := req.d.verify(cookieNotice, req.cookie(cookieNotice)); ok && json.Unmarshal(body, &req.Notice) == nil {
+		req.setCookie(cookieNotice, "", -time.Second)
 	}
-	q.Data = data
+	req.Data = data
 	var html bytes.Buffer
-	if err := q.d.pages[page].Execute(&html, q); err != nil {
+	if err := req.d.pages[page].Execute(&html, req); err != nil {
 		return err
 	}
-	q.w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	q.w.WriteHeader(status)
-	_, _ = html.WriteTo(q.w) // fails only if the browser has disconnected
+	req.w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	req.w.WriteHeader(status)
+	_, _ = html.WriteTo(req.w) // fails only if the browser has disconnected
 	return nil
 }
 
-func (d *Dashboard) static(q *request) error {
-	q.w.Header().Set("Cache-Control", "max-age=300")
-	http.ServeFileFS(q.w, q.Request, files, "static/"+q.PathValue("file"))
+func (d *Dashboard) static(req *request) error {
+	req.w.Header().Set("Cache-Control", "max-age=300")
+	http.ServeFileFS(req.w, req.Request, files, "static/"+req.PathValue("file"))
 	return nil
 }

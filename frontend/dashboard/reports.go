@@ -24,28 +24,28 @@ var reportReaders = map[string]roles{
 	"sales": figureReaders, "tickets": orderReaders, "orders": orderReaders, "guests": guestReaders,
 }
 
-func (d *Dashboard) reportsPage(q *request) error {
+func (d *Dashboard) reportsPage(req *request) error {
 	var page struct {
 		Kinds       []report.Kind
 		Sales       *client.Sales
 		Adjustments []report.Adjustment
 	}
 	page.Kinds = slices.DeleteFunc(slices.Clone(report.Kinds),
-		func(k report.Kind) bool { return !q.is(reportReaders[k.Name]) })
-	if q.is(figureReaders) {
-		s, err := q.Client.Sales(q.Context(), q.Event.EventRef)
+		func(k report.Kind) bool { return !req.is(reportReaders[k.Name]) })
+	if req.is(figureReaders) {
+		s, err := req.Client.Sales(req.Context(), req.Event.EventRef)
 		if err != nil {
 			return err
 		}
 		page.Sales, page.Adjustments = &s, report.Adjustments(s.Balance)
 	}
-	return q.render("reports", page)
+	return req.render("reports", page)
 }
 
 // withReport opens a report and passes it to the callback. It reads with the frontend's own client, because nodes do
 // not return personal data to a client that acts as a user.
-func (d *Dashboard) withReport(q *request, kind string, use func(sheet.Table) error) error {
-	if !q.is(reportReaders[kind]) {
+func (d *Dashboard) withReport(req *request, kind string, use func(sheet.Table) error) error {
+	if !req.is(reportReaders[kind]) {
 		return errRole
 	}
 	free, err := d.reports.take("reports")
@@ -53,31 +53,31 @@ func (d *Dashboard) withReport(q *request, kind string, use func(sheet.Table) er
 		return err
 	}
 	defer free()
-	_ = http.NewResponseController(q.w).SetWriteDeadline(time.Now().Add(reportTimeMax))
-	table, err := report.Open(q.Context(), d.Client, d.Persons, q.Event, kind)
+	_ = http.NewResponseController(req.w).SetWriteDeadline(time.Now().Add(reportTimeMax))
+	table, err := report.Open(req.Context(), d.Client, d.Persons, req.Event, kind)
 	if err != nil {
 		return err
 	}
 	return use(table)
 }
 
-func (d *Dashboard) download(q *request) error {
-	kind, format, _ := strings.Cut(q.PathValue("file"), ".")
+func (d *Dashboard) download(req *request) error {
+	kind, format, _ := strings.Cut(req.PathValue("file"), ".")
 	if reportReaders[kind] == nil || sheet.ContentTypes[format] == "" {
 		return apierror.NotFound("report")
 	}
-	return d.sendTable(q, kind, format, func(use func(sheet.Table) error) error { return d.withReport(q, kind, use) })
+	return d.sendTable(req, kind, format, func(use func(sheet.Table) error) error { return d.withReport(req, kind, use) })
 }
 
 // sendTable sends a table as a download. The function "with" opens the table and passes it to its callback.
-func (d *Dashboard) sendTable(q *request, kind, format string, with func(use func(sheet.Table) error) error) error {
-	file := attachment{w: q.w, name: q.Event.Name + "-" + kind + "." + format, contentType: sheet.ContentTypes[format]}
+func (d *Dashboard) sendTable(req *request, kind, format string, with func(use func(sheet.Table) error) error) error {
+	file := attachment{w: req.w, name: req.Event.Name + "-" + kind + "." + format, contentType: sheet.ContentTypes[format]}
 	err := with(func(t sheet.Table) error { return sheet.Write(&file, format, t) })
 	switch {
 	case err == nil:
 		file.begin() // an empty JSON report writes nothing, but still needs its headers
 	case file.begun:
-		d.Log.Warn("a report broke off", "event", q.Event.ID, "report", kind, "err", err)
+		d.Log.Warn("a report broke off", "event", req.Event.ID, "report", kind, "err", err)
 		panic(http.ErrAbortHandler) // abort so that the browser does not treat the partial file as complete
 	}
 	return err
@@ -104,19 +104,19 @@ func (a *attachment) Write(b []byte) (int, error) {
 }
 
 // guestsPage serves the printable guest list.
-func (d *Dashboard) guestsPage(q *request) error {
-	return d.withReport(q, "guests", func(t sheet.Table) error {
+func (d *Dashboard) guestsPage(req *request) error {
+	return d.withReport(req, "guests", func(t sheet.Table) error {
 		page := struct {
 			At      string
 			Rows    [][]any
 			Tickets int
-		}{At: locale.English.Time(timezone.In(d.Staff.Now().UnixMilli(), q.Event.Spec.TimeZone.Name))}
+		}{At: locale.English.Time(timezone.In(d.Staff.Now().UnixMilli(), req.Event.Spec.TimeZone.Name))}
 		for row, err := range t.Rows {
 			if err != nil {
 				return err
 			}
 			page.Rows, page.Tickets = append(page.Rows, row), page.Tickets+row[1].(int)
 		}
-		return q.render("guests", page)
+		return req.render("guests", page)
 	})
 }

@@ -55,31 +55,31 @@ func (d *Dashboard) handler(route route) http.HandlerFunc {
 		w.Header().Set("Cache-Control", "no-store")
 		w.Header().Set("Content-Security-Policy",
 			"default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'")
-		q := &request{Request: r, d: d, w: w}
-		if err := q.serve(route); err != nil {
-			q.fail(err)
+		req := &request{Request: r, d: d, w: w}
+		if err := req.serve(route); err != nil {
+			req.fail(err)
 		}
 	}
 }
 
-func (q *request) serve(route route) error {
+func (req *request) serve(route route) error {
 	if route.roles == nil {
-		return route.handler(q)
+		return route.handler(req)
 	}
-	if err := q.authorize(route.roles); err != nil {
+	if err := req.authorize(route.roles); err != nil {
 		return err
 	}
-	_, program := q.bearer() // other sites cannot make a browser send this header
-	if q.Method == http.MethodPost && !program &&
-		subtle.ConstantTimeCompare([]byte(q.PostFormValue("csrf")), []byte(q.CSRF())) != 1 {
+	_, program := req.bearer() // other sites cannot make a browser send this header
+	if req.Method == http.MethodPost && !program &&
+		subtle.ConstantTimeCompare([]byte(req.PostFormValue("csrf")), []byte(req.CSRF())) != 1 {
 		return errForged
 	}
-	if q.Event == nil {
-		return route.handler(q)
+	if req.Event == nil {
+		return route.handler(req)
 	}
-	return q.d.as(q.User, func(c *client.Client) error {
-		q.Client = c
-		return route.handler(q)
+	return req.d.as(req.User, func(c *client.Client) error {
+		req.Client = c
+		return route.handler(req)
 	})
 }
 
@@ -101,43 +101,43 @@ func (d *Dashboard) as(user holdfast.User, use func(*client.Client) error) error
 }
 
 // authorize finds the person and the event, and checks the person's current role.
-func (q *request) authorize(allowed roles) (err error) {
-	q.session = q.cookie(cookieSession)
-	if session, ok := q.bearer(); ok {
-		q.session = session
+func (req *request) authorize(allowed roles) (err error) {
+	req.session = req.cookie(cookieSession)
+	if session, ok := req.bearer(); ok {
+		req.session = session
 	}
-	if q.users, err = q.d.Staff.Roles(q.Context(), q.session); err != nil {
+	if req.users, err = req.d.Staff.Roles(req.Context(), req.session); err != nil {
 		return err
 	}
-	if len(q.users) == 0 {
+	if len(req.users) == 0 {
 		return errNoRole
 	}
-	q.User = q.users[0]
-	if name := q.PathValue("event"); name != "" {
-		e, err := q.d.Client.Event(q.Context(), client.Named(name))
+	req.User = req.users[0]
+	if name := req.PathValue("event"); name != "" {
+		e, err := req.d.Client.Event(req.Context(), client.Named(name))
 		if err != nil && !errors.Is(err, holdfast.NotFound) {
 			return err
 		}
-		user, ok := q.userFor(&e)
+		user, ok := req.userFor(&e)
 		if !ok {
 			return errEvent
 		}
-		q.User, q.Event = user, &e
+		req.User, req.Event = user, &e
 	}
-	if !q.is(allowed) {
+	if !req.is(allowed) {
 		return errRole
 	}
 	return nil
 }
 
 // bearer returns the session token from the Authorization header, which API clients use instead of a cookie.
-func (q *request) bearer() (session string, ok bool) {
-	return strings.CutPrefix(q.Header.Get("Authorization"), "Bearer ")
+func (req *request) bearer() (session string, ok bool) {
+	return strings.CutPrefix(req.Header.Get("Authorization"), "Bearer ")
 }
 
 // userFor returns the signed-in person's user record in the organization that owns the event.
-func (q *request) userFor(e *client.Event) (holdfast.User, bool) {
-	for _, u := range q.users {
+func (req *request) userFor(e *client.Event) (holdfast.User, bool) {
+	for _, u := range req.users {
 		if u.Organization == e.Spec.Organization {
 			return u, true
 		}
@@ -145,53 +145,55 @@ func (q *request) userFor(e *client.Event) (holdfast.User, bool) {
 	return holdfast.User{}, false
 }
 
-func (q *request) is(r roles) bool { return slices.Contains(r, q.User.Role) }
+func (req *request) is(r roles) bool { return slices.Contains(r, req.User.Role) }
 
 // CSRF returns the token of the session's forms. Other sites cannot compute it, because they cannot read the cookie.
-func (q *request) CSRF() string {
-	sum := sha256.Sum256([]byte("csrf " + q.session))
+func (req *request) CSRF() string {
+	sum := sha256.Sum256([]byte("csrf " + req.session))
 	return base64.RawURLEncoding.EncodeToString(sum[:])
 }
 
 // Base returns the path prefix of the event's dashboard pages.
-func (q *request) Base() string { return Path + "/events/" + url.PathEscape(q.Event.Name) }
+func (req *request) Base() string { return Path + "/events/" + url.PathEscape(req.Event.Name) }
 
 // Tabs returns the pages of the event that the person may open.
-func (q *request) Tabs() []tab {
-	return slices.DeleteFunc(slices.Clone(tabs), func(t tab) bool { return !q.is(t.roles) })
+func (req *request) Tabs() []tab {
+	return slices.DeleteFunc(slices.Clone(tabs), func(t tab) bool { return !req.is(t.roles) })
 }
 
 // Home returns the path of the first tab.
-func (q *request) Home() string { return q.Base() + q.Tabs()[0].Path }
+func (req *request) Home() string { return req.Base() + req.Tabs()[0].Path }
 
 // In reports whether the requested page belongs to tab t.
-func (q *request) In(t tab) bool {
-	rest := strings.TrimPrefix(q.URL.Path, "/events/"+q.Event.Name)
+func (req *request) In(t tab) bool {
+	rest := strings.TrimPrefix(req.URL.Path, "/events/"+req.Event.Name)
 	return rest == t.Path || t.Path != "" && strings.HasPrefix(rest, t.Path+"/")
 }
 
-// done redirects to path, relative to Base, after a successful form. That page shows text once.
-func (q *request) done(path, text string) error { return q.redirect(path, notice{Text: text}) }
-
-// refused redirects to path, relative to Base, after a failed form. That page shows the error once.
-func (q *request) refused(path string, err error) error {
-	return q.redirect(path, notice{Text: sentence(q.explain(err)), Failed: true})
+// redirectWithSuccess redirects to path, relative to Base, after a successful form. That page shows text once.
+func (req *request) redirectWithSuccess(path, text string) error {
+	return req.redirect(path, notice{Text: text})
 }
 
-func (q *request) redirect(path string, n notice) error {
+// refused redirects to path, relative to Base, after a failed form. That page shows the error once.
+func (req *request) refused(path string, err error) error {
+	return req.redirect(path, notice{Text: sentence(req.explain(err)), Failed: true})
+}
+
+func (req *request) redirect(path string, n notice) error {
 	const textBytesMax = 400 // errors quote input, and a cookie holds 4 KiB
 	n.Text = n.Text[:min(len(n.Text), textBytesMax)]
 	body, _ := json.Marshal(n) // cannot fail
-	q.setCookie(cookieNotice, q.d.seal(cookieNotice, body), time.Minute)
-	http.Redirect(q.w, q.Request, q.Base()+path, http.StatusSeeOther)
+	req.setCookie(cookieNotice, req.d.sign(cookieNotice, body), time.Minute)
+	http.Redirect(req.w, req.Request, req.Base()+path, http.StatusSeeOther)
 	return nil
 }
 
 // explain returns the user-facing form of an error, and logs the error if it indicates a bug.
-func (q *request) explain(err error) *apierror.Error {
-	e := q.d.Explain(err)
-	if e.Status == http.StatusInternalServerError && q.Context().Err() == nil {
-		q.d.Log.Error("a request of the dashboard failed", "route", q.Pattern, "err", err)
+func (req *request) explain(err error) *apierror.Error {
+	e := req.d.Explain(err)
+	if e.Status == http.StatusInternalServerError && req.Context().Err() == nil {
+		req.d.Log.Error("a request of the dashboard failed", "route", req.Pattern, "err", err)
 	}
 	return e
 }
@@ -205,26 +207,26 @@ func sentence(e *apierror.Error) string {
 	return capital(text)
 }
 
-func (q *request) fail(err error) {
-	e := q.explain(err)
-	if _, program := q.bearer(); program {
-		q.w.Header().Set("Content-Type", "application/json")
-		q.w.WriteHeader(e.Status)
-		_ = json.NewEncoder(q.w).Encode(map[string]any{"error": map[string]string{"code": e.Code, "message": e.Message}})
+func (req *request) fail(err error) {
+	e := req.explain(err)
+	if _, program := req.bearer(); program {
+		req.w.Header().Set("Content-Type", "application/json")
+		req.w.WriteHeader(e.Status)
+		_ = json.NewEncoder(req.w).Encode(map[string]any{"error": map[string]string{"code": e.Code, "message": e.Message}})
 		return
 	}
 	if e.Status == http.StatusUnauthorized {
-		err = q.signInPage(e.Status, signInForm{})
+		err = req.signInPage(e.Status, signInForm{})
 	} else {
-		err = q.renderStatus(e.Status, "error", sentence(e))
+		err = req.renderStatus(e.Status, "error", sentence(e))
 	}
 	if err != nil {
-		http.Error(q.w, sentence(q.explain(err)), http.StatusInternalServerError)
+		http.Error(req.w, sentence(req.explain(err)), http.StatusInternalServerError)
 	}
 }
 
-func (q *request) cookie(name string) string {
-	c, err := q.Cookie(name)
+func (req *request) cookie(name string) string {
+	c, err := req.Cookie(name)
 	if err != nil {
 		return ""
 	}
@@ -232,18 +234,18 @@ func (q *request) cookie(name string) string {
 }
 
 // setCookie sets a cookie, or deletes it if life is negative.
-func (q *request) setCookie(name, value string, life time.Duration) {
-	http.SetCookie(q.w, &http.Cookie{Name: name, Value: value, Path: Path, MaxAge: int(life / time.Second),
-		HttpOnly: true, Secure: q.d.Secure, SameSite: http.SameSiteLaxMode})
+func (req *request) setCookie(name, value string, life time.Duration) {
+	http.SetCookie(req.w, &http.Cookie{Name: name, Value: value, Path: Path, MaxAge: int(life / time.Second),
+		HttpOnly: true, Secure: req.d.Secure, SameSite: http.SameSiteLaxMode})
 }
 
-// seal signs body with a MAC and encodes it for a URL or a cookie. Any frontend can verify it with open.
-func (d *Dashboard) seal(purpose string, body []byte) string {
-	return base64.RawURLEncoding.EncodeToString(d.Staff.Seal(purpose, body))
+// sign signs body with a MAC and encodes it for a URL or a cookie. Any frontend can check it with verify.
+func (d *Dashboard) sign(purpose string, body []byte) string {
+	return base64.RawURLEncoding.EncodeToString(d.Staff.AddMAC(purpose, body))
 }
 
-func (d *Dashboard) open(purpose, text string) (body []byte, ok bool) {
+func (d *Dashboard) verify(purpose, text string) (body []byte, ok bool) {
 	raw, err := base64.RawURLEncoding.DecodeString(text)
-	body, ok = d.Staff.Open(purpose, raw)
+	body, ok = d.Staff.CheckMAC(purpose, raw)
 	return body, ok && err == nil
 }

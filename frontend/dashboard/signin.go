@@ -14,43 +14,43 @@ import (
 
 type signInForm struct {
 	ByMail, ByProvider bool
-	Ticket             string // token that is sent back with the mailed code; empty means no code was mailed yet
+	State              string // token that is sent back with the mailed code; empty means no code was mailed yet
 }
 
-func (q *request) signInPage(status int, form signInForm) error {
-	form.ByMail, form.ByProvider = q.d.Staff.Mail != nil, q.d.Staff.Provider != nil
-	return q.renderStatus(status, "signin", form)
+func (req *request) signInPage(status int, form signInForm) error {
+	form.ByMail, form.ByProvider = req.d.Staff.Mail != nil, req.d.Staff.Provider != nil
+	return req.renderStatus(status, "signin", form)
 }
 
 // signInFailed shows the form again, with the reason.
-func (q *request) signInFailed(err error) error {
-	e := q.explain(err)
-	q.Notice = notice{Text: sentence(e), Failed: true}
-	return q.signInPage(e.Status, signInForm{Ticket: q.PostFormValue("ticket")})
+func (req *request) signInFailed(err error) error {
+	e := req.explain(err)
+	req.Notice = notice{Text: sentence(e), Failed: true}
+	return req.signInPage(e.Status, signInForm{State: req.PostFormValue("state")})
 }
 
-func (d *Dashboard) mailCode(q *request) error {
+func (d *Dashboard) mailCode(req *request) error {
 	var sent staff.MailResponse
-	to, err := person.Clean(person.Person{Mail: q.PostFormValue("mail")})
+	to, err := person.Clean(person.Person{Mail: req.PostFormValue("mail")})
 	if err == nil {
-		err = d.LimitMails(q.Request, to.Mail)
+		err = d.LimitMails(req.Request, to.Mail)
 	}
 	if err == nil {
-		sent, err = d.Staff.BeginMail(q.Context(), &staff.MailRequest{Mail: to.Mail})
+		sent, err = d.Staff.BeginMail(req.Context(), &staff.MailRequest{Mail: to.Mail})
 	}
 	if err != nil {
-		return q.signInFailed(err)
+		return req.signInFailed(err)
 	}
-	return q.signInPage(http.StatusOK, signInForm{Ticket: sent.Ticket})
+	return req.signInPage(http.StatusOK, signInForm{State: sent.State})
 }
 
-func (d *Dashboard) checkCode(q *request) error {
-	proof := staff.CodeRequest{Ticket: q.PostFormValue("ticket"), Code: q.PostFormValue("code")}
-	return q.startSession(d.Staff.FinishMail(q.Context(), &proof))
+func (d *Dashboard) checkCode(req *request) error {
+	proof := staff.CodeRequest{State: req.PostFormValue("state"), Code: req.PostFormValue("code")}
+	return req.startSession(d.Staff.FinishMail(req.Context(), &proof))
 }
 
-func (d *Dashboard) checkLink(q *request) error {
-	return q.startSession(d.Staff.FinishLink(q.Context(), q.PathValue("link")))
+func (d *Dashboard) checkLink(req *request) error {
+	return req.startSession(d.Staff.FinishLink(req.Context(), req.PathValue("link")))
 }
 
 var errUnverified = apierror.New(http.StatusForbidden, "mail_unverified",
@@ -58,26 +58,26 @@ var errUnverified = apierror.New(http.StatusForbidden, "mail_unverified",
 
 // SignIn handles the callback from the sign-in provider. mail is the address that the provider has verified, or empty.
 func (d *Dashboard) SignIn(w http.ResponseWriter, r *http.Request, mail string) {
-	d.handler(route{handler: func(q *request) error {
+	d.handler(route{handler: func(req *request) error {
 		if mail == "" {
-			return q.signInFailed(errUnverified)
+			return req.signInFailed(errUnverified)
 		}
-		return q.startSession(d.Staff.NewSession(q.Context(), mail))
+		return req.startSession(d.Staff.NewSession(req.Context(), mail))
 	}})(w, r)
 }
 
 // startSession sets the session cookie and redirects to the event list.
-func (q *request) startSession(s staff.Session, err error) error {
+func (req *request) startSession(s staff.Session, err error) error {
 	if err != nil {
-		return q.signInFailed(err)
+		return req.signInFailed(err)
 	}
-	q.setCookie(cookieSession, s.Session, time.UnixMilli(s.ExpiresMs).Sub(q.d.Staff.Now()))
-	http.Redirect(q.w, q.Request, Path+"/?start", http.StatusSeeOther)
+	req.setCookie(cookieSession, s.Session, time.UnixMilli(s.ExpiresMs).Sub(req.d.Staff.Now()))
+	http.Redirect(req.w, req.Request, Path+"/?start", http.StatusSeeOther)
 	return nil
 }
 
-func (d *Dashboard) signOut(q *request) error {
-	q.setCookie(cookieSession, "", -time.Second)
-	http.Redirect(q.w, q.Request, Path+"/", http.StatusSeeOther)
+func (d *Dashboard) signOut(req *request) error {
+	req.setCookie(cookieSession, "", -time.Second)
+	http.Redirect(req.w, req.Request, Path+"/", http.StatusSeeOther)
 	return nil
 }

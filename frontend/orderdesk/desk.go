@@ -60,9 +60,9 @@ func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail s
 	return d.Client.MailOrder(ctx, d.Event.EventRef, id, d.Vault.ContactID(d.Event.ID, buyer.Mail))
 }
 
-// Move moves tickets as client.MoveOrder does. The argument to names the new seats: see Seats. The buyer's answers for
+// Reseat moves tickets as client.ReseatOrder does. The argument to names the new seats: see Seats. The buyer's answers for
 // these tickets move with them.
-func (d Desk) Move(ctx context.Context, id holdfast.OrderID, from []holdfast.SeatIndex, to []string, block bool) error {
+func (d Desk) Reseat(ctx context.Context, id holdfast.OrderID, from []holdfast.SeatIndex, to []string, block bool) error {
 	if d.Vault == nil && len(d.Event.Spec.Questions) > 0 {
 		return errNoVault
 	}
@@ -74,7 +74,7 @@ func (d Desk) Move(ctx context.Context, id holdfast.OrderID, from []holdfast.Sea
 	if err != nil {
 		return err
 	}
-	q := client.MoveRequest{Event: d.Event.EventRef, Order: id, From: from, Block: block}
+	q := client.ReseatRequest{Event: d.Event.EventRef, Order: id, From: from, Block: block}
 	if q.To, err = d.findSeats(to,
 		func(unit holdfast.SeatIndex) bool { return states.States[unit] == holdfast.Free }); err != nil {
 		return err
@@ -84,7 +84,7 @@ func (d Desk) Move(ctx context.Context, id holdfast.OrderID, from []holdfast.Sea
 			return invalid("to", "%s is %s; nothing was moved", d.Event.Layout.Label(unit), state)
 		}
 	}
-	if err := d.Client.MoveOrder(ctx, q); err != nil {
+	if err := d.Client.ReseatOrder(ctx, q); err != nil {
 		return err
 	}
 	if err := d.moveAnswers(ctx, &o, q); err != nil {
@@ -94,7 +94,7 @@ func (d Desk) Move(ctx context.Context, id holdfast.OrderID, from []holdfast.Sea
 	return nil
 }
 
-func (d Desk) moveAnswers(ctx context.Context, o *report.Order, q client.MoveRequest) error {
+func (d Desk) moveAnswers(ctx context.Context, o *report.Order, q client.ReseatRequest) error {
 	answers, moved := o.Person.Answers.List(o.Seats), false
 	for i, a := range answers {
 		if at := slices.Index(q.From, a.Seat); at >= 0 {

@@ -92,8 +92,8 @@ func TestChangesKeepTheRest(t *testing.T) {
 	d, orders, _ := newDesk(t)
 	ctx, first := t.Context(), []holdfast.SeatIndex{0}
 	for _, err := range []error{
-		d.ChangeBuyer(ctx, orders[0], "Jürgen", "jürgen"), d.Move(ctx, orders[0], first, []string{"Stalls/A/2"}, false),
-		d.Move(ctx, orders[0], first, []string{"Roof"}, false), d.Move(ctx, orders[0], first, nil, false),
+		d.ChangeBuyer(ctx, orders[0], "Jürgen", "jürgen"), d.Reseat(ctx, orders[0], first, []string{"Stalls/A/2"}, false),
+		d.Reseat(ctx, orders[0], first, []string{"Roof"}, false), d.Reseat(ctx, orders[0], first, nil, false),
 	} {
 		if !errors.Is(err, holdfast.Invalid) || strings.Contains(err.Error(), "rgen") {
 			t.Errorf("bad input: %v", err)
@@ -104,7 +104,7 @@ func TestChangesKeepTheRest(t *testing.T) {
 	for range 10 { // more than the limit on encryption keys per order
 		must(0, d.ChangeBuyer(ctx, orders[0], "", "jg@example.org"))
 	}
-	must(0, d.Move(ctx, orders[0], first, []string{"Stalls/A/5"}, false))
+	must(0, d.Reseat(ctx, orders[0], first, []string{"Stalls/A/5"}, false))
 	o := must(d.Order(ctx, orders[0]))
 	if got := fmt.Sprint(o.Person.Name, o.Seats, o.Person.Answers.List(o.Seats)); got != "Jürgen Großmann[4] [{meal 4 fish}]" {
 		t.Error(got)

@@ -42,7 +42,7 @@ func (s *Service) BeginDevice(ctx context.Context, _ *struct{}) (DeviceResponse,
 	if err != nil {
 		return DeviceResponse{}, err
 	}
-	state, err := s.seal(forDevices, time.Until(device.Expiry), sealed{Device: saved})
+	state, err := s.sign(forDevices, time.Until(device.Expiry), signedState{Device: saved})
 	return DeviceResponse{Device: state, Code: device.UserCode, URL: device.VerificationURI,
 		DirectURL: device.VerificationURIComplete, ExpiresMs: device.Expiry.UnixMilli()}, err
 }
@@ -84,7 +84,7 @@ var (
 
 // FinishDevice waits up to 20 s until the person has confirmed, and returns the session.
 func (s *Service) FinishDevice(ctx context.Context, q *DeviceRequest) (Session, error) {
-	t, ok := s.open(forDevices, q.Device)
+	t, ok := s.verify(forDevices, q.Device)
 	var device oauth2.DeviceAuthResponse
 	if s.Provider == nil || !ok || json.Unmarshal(t.Device, &device) != nil {
 		return Session{}, errDevice

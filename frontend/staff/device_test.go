@@ -95,10 +95,10 @@ func (p *provider) service(t *testing.T) *Service {
 	key := []byte("key")
 	verifier := oidc.NewVerifier(p.URL, &oidc.StaticKeySet{PublicKeys: []crypto.PublicKey{p.key.Public()}}, &oidc.Config{ClientID: clientID, SupportedSigningAlgs: []string{"ES256"}})
 	return New(Config{Client: c, Now: time.Now,
-		Seal: func(purpose string, body []byte) []byte { return mac.Append(body, key, []byte(purpose), body) },
-		Open: func(purpose string, sealed []byte) ([]byte, bool) {
-			body := sealed[:len(sealed)-mac.Size]
-			return body, string(mac.Append(nil, key, []byte(purpose), body)) == string(sealed[len(sealed)-mac.Size:])
+		AddMAC: func(purpose string, body []byte) []byte { return mac.Append(body, key, []byte(purpose), body) },
+		CheckMAC: func(purpose string, signed []byte) ([]byte, bool) {
+			body := signed[:len(signed)-mac.Size]
+			return body, string(mac.Append(nil, key, []byte(purpose), body)) == string(signed[len(signed)-mac.Size:])
 		},
 		Provider: func() (*oauth2.Config, *oidc.IDTokenVerifier, error) {
 			return &oauth2.Config{ClientID: clientID, ClientSecret: clientSecret, Scopes: []string{"openid", "email"},

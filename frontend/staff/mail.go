@@ -15,9 +15,9 @@ type MailRequest struct {
 	Mail string `json:"mail"`
 }
 
-// MailResponse holds an opaque sign-in ticket, which the client must send back with the mailed code.
+// MailResponse holds an opaque sign-in state, which the client must send back with the mailed code.
 type MailResponse struct {
-	Ticket string `json:"ticket"`
+	State string `json:"state"`
 }
 
 // BeginMail mails a code if the address belongs to staff of an organization. Other addresses get no mail, but the
@@ -39,28 +39,28 @@ func (s *Service) BeginMail(ctx context.Context, q *MailRequest) (MailResponse, 
 			return MailResponse{}, &apierror.Error{Status: http.StatusServiceUnavailable, Code: "mail_unavailable", Message: "the mail could not be sent; try again", Field: "mail"}
 		}
 	}
-	ticket, err := s.seal(purposeOf(code), codeLife, sealed{Mail: mail})
-	return MailResponse{Ticket: ticket}, err
+	state, err := s.sign(purposeOf(code), codeLife, signedState{Mail: mail})
+	return MailResponse{State: state}, err
 }
 
 // CodeRequest completes a sign-in with the mailed code.
 type CodeRequest struct {
-	Ticket string `json:"ticket"`
-	Code   string `json:"code"`
+	State string `json:"state"`
+	Code  string `json:"code"`
 }
 
 var errCode = apierror.New(http.StatusForbidden, "code_wrong", "this code is wrong or too old; check it, or ask for a new one")
 
 // FinishMail verifies a mailed code and returns a session.
 func (s *Service) FinishMail(ctx context.Context, q *CodeRequest) (Session, error) {
-	t, ok := s.open(purposeOf(q.Code), q.Ticket)
+	t, ok := s.verify(purposeOf(q.Code), q.State)
 	if !ok {
 		return Session{}, errCode
 	}
 	return s.NewSession(ctx, t.Mail)
 }
 
-// purposeOf makes the code part of its ticket's MAC. With a plain hash in the ticket, codes could be brute-forced
+// purposeOf makes the code part of its state's MAC. With a plain hash in the state, codes could be brute-forced
 // offline.
 func purposeOf(code string) string {
 	return forCodes + " " + strings.ToUpper(strings.ReplaceAll(strings.TrimSpace(code), "-", ""))

@@ -28,9 +28,9 @@ import (
 type Config struct {
 	Client   *client.Client
 	Identity *identity.Identity // this settlement frontend's certificate; nil in a cluster without TLS
-	// Seal adds a MAC, bound to purpose, to body. Open verifies and removes it, and works on any frontend.
-	Seal func(purpose string, body []byte) []byte
-	Open func(purpose string, sealed []byte) (body []byte, ok bool)
+	// AddMAC adds a MAC, bound to purpose, to body. CheckMAC verifies and removes it, and works on any frontend.
+	AddMAC   func(purpose string, body []byte) []byte
+	CheckMAC func(purpose string, signed []byte) (body []byte, ok bool)
 	// Provider returns the sign-in provider.
 	Provider func() (*oauth2.Config, *oidc.IDTokenVerifier, error)
 	Mail     func(ctx context.Context, to, subject, text string) error
@@ -52,7 +52,7 @@ const (
 	pollTime = 20 * time.Second
 )
 
-// The purposes passed to Seal, which keep one kind of token from being used as another.
+// The purposes passed to AddMAC, which keep one kind of token from being used as another.
 const (
 	forSessions = "staff session"
 	forCodes    = "staff code"
@@ -77,28 +77,28 @@ func (s *Service) Available() error {
 	return nil
 }
 
-// sealed is the state of a sign-in or a session, which the client keeps. It expires, and a MAC protects it. In a
+// signedState is the state of a sign-in or a session, which the client keeps. It expires, and a MAC protects it. In a
 // cluster with certificates it is signed too, so that edge frontends cannot forge one.
-type sealed struct {
+type signedState struct {
 	Until int64  `json:"until"` // Unix seconds
 	Mail  string `json:"mail,omitempty"`
 	// Device is the provider's response at the start of a device flow.
 	Device json.RawMessage `json:"device,omitempty"`
 }
 
-func (s *Service) seal(purpose string, life time.Duration, t sealed) (string, error) {
+func (s *Service) sign(purpose string, life time.Duration, t signedState) (string, error) {
 	t.Until = s.Now().Add(life).Unix()
 	body, err := json.Marshal(t)
 	if err != nil {
 		panic("staff: " + err.Error()) // cannot happen: only strings and numbers are encoded
 	}
-	if body = s.Seal(purpose, body); s.Identity != nil {
+	if body = s.AddMAC(purpose, body); s.Identity != nil {
 		body, err = s.Identity.SignStaffToken(body)
 	}
 	return base64.RawURLEncoding.EncodeToString(body), err
 }
 
-func (s *Service) open(purpose, text string) (t sealed, ok bool) {
+func (s *Service) verify(purpose, text string) (t signedState, ok bool) {
 	raw, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil {
 		return t, false
@@ -108,7 +108,7 @@ func (s *Service) open(purpose, text string) (t sealed, ok bool) {
 			return t, false
 		}
 	}
-	body, ok := s.Open(purpose, raw)
+	body, ok := s.CheckMAC(purpose, raw)
 	return t, ok && json.Unmarshal(body, &t) == nil && s.Now().Unix() < t.Until
 }
 
@@ -132,7 +132,7 @@ func (s *Service) NewSession(ctx context.Context, mail string) (Session, error) 
 	if len(roles) == 0 || mail == "" { // an empty address matches all users
 		return Session{}, errNoRole
 	}
-	session, err := s.seal(forSessions, sessionLife, sealed{Mail: mail})
+	session, err := s.sign(forSessions, sessionLife, signedState{Mail: mail})
 	return Session{Session: session, ExpiresMs: s.Now().Add(sessionLife).UnixMilli(), Mail: mail, Roles: roles}, err
 }
 
@@ -152,7 +152,7 @@ var errSession = apierror.New(http.StatusUnauthorized, "session_expired", "you a
 
 // Roles returns the current roles of a session's user, one per organization.
 func (s *Service) Roles(ctx context.Context, session string) ([]holdfast.User, error) {
-	t, ok := s.open(forSessions, session)
+	t, ok := s.verify(forSessions, session)
 	if !ok {
 		return nil, errSession
 	}
@@ -160,16 +160,16 @@ func (s *Service) Roles(ctx context.Context, session string) ([]holdfast.User, e
 }
 
 // Link returns a sign-in token for a mail address, which FinishLink accepts for the duration life. It uses only
-// Identity, Seal and Now from the Config.
+// Identity, AddMAC and Now from the Config.
 func (s *Service) Link(mail string, life time.Duration) (string, error) {
-	return s.seal(forLinks, life, sealed{Mail: mail})
+	return s.sign(forLinks, life, signedState{Mail: mail})
 }
 
 var errLink = apierror.New(http.StatusForbidden, "sign_in_failed", "this link is wrong or too old; ask for a new one")
 
 // FinishLink exchanges a token from Link for a session.
 func (s *Service) FinishLink(ctx context.Context, link string) (Session, error) {
-	t, ok := s.open(forLinks, link)
+	t, ok := s.verify(forLinks, link)
 	if !ok {
 		return Session{}, errLink
 	}

@@ -95,18 +95,18 @@ func (v *Visitor) call(ctx context.Context, method, path, key string, in, out an
 	for {
 		err := v.attempt(ctx, method, path, key, body, out)
 		var p *APIError
-		told := errors.As(err, &p)
-		if err == nil || told && !p.retryable() {
+		answered := errors.As(err, &p)
+		if err == nil || answered && !p.retryable() {
 			return err
 		}
 		if v.cfg.OnRetry != nil {
 			v.cfg.OnRetry(err)
 		}
 		wait := retryLeast
-		if told {
+		if answered {
 			wait = max(wait, p.RetryAfter)
 		}
-		if !told || p.Status == http.StatusServiceUnavailable {
+		if !answered || p.Status == http.StatusServiceUnavailable {
 			v.at = (v.at + 1) % len(v.cfg.Frontends)
 		}
 		timer := time.NewTimer(wait)

@@ -255,8 +255,8 @@ func (t *Table) CopyEvents(from *Table, events map[uint16]uint16) {
 	})
 }
 
-// HasRoomFor reports whether all codes of another table can be added.
-func (t *Table) HasRoomFor(other *Table) bool { return len(t.terms)+len(other.terms) <= termsMax }
+// CanAddAll reports whether all codes of another table can be added.
+func (t *Table) CanAddAll(other *Table) bool { return len(t.terms)+len(other.terms) <= termsMax }
 
 // IsEmpty reports whether there has never been a code.
 func (t *Table) IsEmpty() bool { return t.codes.Slots() == 0 }

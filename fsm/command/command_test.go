@@ -27,7 +27,7 @@ func kinds() []command.Kind {
 		command.KindAttachPayment, command.KindFailPayment, command.KindAckEffect, command.KindRefund, command.KindReportUnmatchedPayment,
 		command.KindDispute, command.KindRetryEffect, command.KindSetRestoreEpoch, command.KindPutPerson, command.KindErasePerson, command.KindMailOrder, command.KindCancelPayment,
 		command.KindReportRefunds, command.KindMarkRefunded, command.KindPutCodes, command.KindSetPriceTypes,
-		command.KindMoveOrder, command.KindReturnOrder, command.KindClaimOffer}
+		command.KindReseatOrder, command.KindReturnOrder, command.KindClaimOffer}
 }
 
 // pinnedKinds lists all kinds of commands: the number, the name, and the results of Long, Priority and Keyed. The
@@ -76,7 +76,7 @@ const pinnedKinds = `
 83 mark_refunded
 90 put_codes
 96 set_price_types keyed
-110 move_order
+110 reseat_order
 111 return_order priority
 112 claim_offer
 `
@@ -204,7 +204,7 @@ func TestThePackedFormIsPinned(t *testing.T) {
 		{"correct event", &command.CorrectEvent{Header: h, Expect: 3, Spec: spec}, "ffff" + "76000000" + "13" + head + "03000000" + packedSpec},
 		{"mail order", &command.MailOrder{Header: h, Order: [16]byte{1}, Contact: [16]byte{2}},
 			"3500" + "50" + head + "01" + strings.Repeat("00", 15) + "02" + strings.Repeat("00", 15)},
-		{"move order", &command.MoveOrder{Header: h, Order: [16]byte{1}, From: []holdfast.SeatIndex{2}, To: []holdfast.SeatIndex{3}, Block: true},
+		{"move order", &command.ReseatOrder{Header: h, Order: [16]byte{1}, From: []holdfast.SeatIndex{2}, To: []holdfast.SeatIndex{3}, Block: true},
 			"3000" + "6e" + head + "01" + strings.Repeat("00", 15) + "01" + "0102000000" + "0103000000"},
 		{"return order", &command.ReturnOrder{Header: h, Order: [16]byte{1}}, "2500" + "6f" + head + "01" + strings.Repeat("00", 15)},
 		{"claim offer", &command.ClaimOffer{Header: h, Hold: [16]byte{1}, Buyer: [16]byte{2}},
@@ -244,8 +244,8 @@ func decode(d *command.Decoder, cmd []byte) (command.Command, error) {
 		return d.CorrectEvent(cmd)
 	case command.KindMailOrder:
 		return d.MailOrder(cmd)
-	case command.KindMoveOrder:
-		return d.MoveOrder(cmd)
+	case command.KindReseatOrder:
+		return d.ReseatOrder(cmd)
 	case command.KindReturnOrder:
 		return d.ReturnOrder(cmd)
 	case command.KindClaimOffer:

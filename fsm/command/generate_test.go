@@ -197,9 +197,9 @@ func anyPaymentCommand(t *rapid.T, kind command.Kind) command.Command {
 			Mode: mode(t), Account: rapid.StringMatching(`[a-z]{0,8}`).Draw(t, "account"), Payment: ref.Draw(t, "payment")}
 	case command.KindDispute:
 		return &command.Dispute{Header: h, State: holdfast.DisputeState(rapid.Uint8Range(1, 3).Draw(t, "state")), Amount: money(t), Payment: ref.Draw(t, "payment")}
-	case command.KindMoveOrder:
+	case command.KindReseatOrder:
 		from := seats(t, 1, holdfast.UnitsPerHoldMax)
-		return &command.MoveOrder{Header: h, Order: id16(t, "order"), From: from, To: seats(t, len(from), len(from)), Block: rapid.Bool().Draw(t, "block")}
+		return &command.ReseatOrder{Header: h, Order: id16(t, "order"), From: from, To: seats(t, len(from), len(from)), Block: rapid.Bool().Draw(t, "block")}
 	case command.KindReturnOrder:
 		return &command.ReturnOrder{Header: h, Order: id16(t, "order")}
 	case command.KindClaimOffer:

@@ -54,7 +54,7 @@ const (
 	KindMarkRefunded           Kind = 83
 	KindPutCodes               Kind = 90
 	KindSetPriceTypes          Kind = 96
-	KindMoveOrder              Kind = 110
+	KindReseatOrder            Kind = 110
 	KindReturnOrder            Kind = 111
 	KindClaimOffer             Kind = 112
 )
@@ -111,7 +111,7 @@ var kinds = [256]struct {
 	KindReportRefunds:          {name: "report_refunds", check: checked((*Decoder).ReportRefunds), priority: true},
 	KindMarkRefunded:           {name: "mark_refunded", check: checked((*Decoder).MarkRefunded), audited: true},
 	KindMailOrder:              {name: "mail_order", check: checked((*Decoder).MailOrder), audited: true},
-	KindMoveOrder:              {name: "move_order", check: checked((*Decoder).MoveOrder), audited: true},
+	KindReseatOrder:            {name: "reseat_order", check: checked((*Decoder).ReseatOrder), audited: true},
 	KindReturnOrder:            {name: "return_order", check: checked((*Decoder).ReturnOrder), priority: true},
 	KindClaimOffer:             {name: "claim_offer", check: checked((*Decoder).ClaimOffer)},
 	KindPutCodes:               {name: "put_codes", check: checked((*Decoder).PutCodes), audited: true},

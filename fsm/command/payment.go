@@ -134,8 +134,8 @@ type MailOrder struct {
 	Contact holdfast.ContactID
 }
 
-// MoveOrder exchanges seats of an order for free ones, all or none. Each ticket keeps its price and its price type.
-type MoveOrder struct {
+// ReseatOrder exchanges seats of an order for free ones, all or none. Each ticket keeps its price and its price type.
+type ReseatOrder struct {
 	Header
 	Order    holdfast.OrderID
 	From, To []holdfast.SeatIndex // the ticket for seat From[i] moves to seat To[i]
@@ -281,8 +281,8 @@ func (c *MailOrder) Append(b []byte) []byte {
 }
 
 // Append appends the packed command to b.
-func (c *MoveOrder) Append(b []byte) []byte {
-	c.Kind = KindMoveOrder
+func (c *ReseatOrder) Append(b []byte) []byte {
+	c.Kind = KindReseatOrder
 	b, at := begin(b, c.Header)
 	b = append(append(b, c.Order[:]...), boolByte(c.Block))
 	return end(appendSeats(appendSeats(b, c.From), c.To), at)
@@ -307,7 +307,7 @@ type paymentDecoder struct {
 	reportRefunds          ReportRefunds
 	markRefunded           MarkRefunded
 	mailOrder              MailOrder
-	moveOrder              MoveOrder
+	reseatOrder            ReseatOrder
 	returnOrder            ReturnOrder
 	setRestoreEpoch        SetRestoreEpoch
 	putPerson              PutPerson
@@ -459,9 +459,9 @@ func (d *Decoder) MailOrder(cmd []byte) (*MailOrder, error) {
 	return c, r.done()
 }
 
-// MoveOrder decodes a MoveOrder.
-func (d *Decoder) MoveOrder(cmd []byte) (*MoveOrder, error) {
-	r, c := open(cmd, KindMoveOrder), &d.moveOrder
+// ReseatOrder decodes a ReseatOrder.
+func (d *Decoder) ReseatOrder(cmd []byte) (*ReseatOrder, error) {
+	r, c := open(cmd, KindReseatOrder), &d.reseatOrder
 	c.Header, c.Order, c.Block = r.header(), r.id16(), r.bool()
 	c.From, c.To = r.seatList(c.From[:0]), r.seatList(c.To[:0])
 	if r.err == nil && (len(c.From) == 0 || len(c.From) != len(c.To)) {

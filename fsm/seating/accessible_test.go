@@ -53,7 +53,7 @@ func setState(v *Inventory, u holdfast.SeatIndex, to holdfast.SeatState) {
 		if allowedMoves[from]>>to&1 == 0 {
 			next = holdfast.Held // a seat must be held before it is paid for or sold
 		}
-		v.Move(u, from, next, ownerIn(from, next))
+		v.Transition(u, from, next, ownerIn(from, next))
 	}
 }
 

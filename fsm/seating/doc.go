@@ -2,7 +2,7 @@
 //
 // A unit is a reserved seat or one place of a general-admission section. Inventory stores 8 bytes for each unit: its state
 // (free, held, paying, sold, blocked), the hold that owns it, and a link to the next unit of the same hold. Picker answers a
-// Request without changing the inventory; the caller then moves the picked units with Inventory.Move.
+// Request without changing the inventory; the caller then moves the picked units with Inventory.Transition.
 //
 // # Layout
 //

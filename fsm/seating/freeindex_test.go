@@ -64,7 +64,7 @@ func TestBoundsCoverEveryRun(t *testing.T) {
 	}
 	row := uint32(groupSegments + 5)
 	for _, u := range []uint32{20*row + 8, 20*row + 10, 20*row + 9} {
-		v.Move(holdfast.SeatIndex(u), holdfast.Held, holdfast.Free, 1)
+		v.Transition(holdfast.SeatIndex(u), holdfast.Held, holdfast.Free, 1)
 	}
 	for block, want := range []uint8{0, 3, 0} {
 		if got := v.free.groupMax[block]; got != want {

@@ -45,7 +45,7 @@ func TestMovePanicsOnUnexpectedState(t *testing.T) {
 					t.Errorf("no assertion failed: %v", err)
 				}
 			}()
-			v.Move(5, c.from, c.to, c.owner)
+			v.Transition(5, c.from, c.to, c.owner)
 		})
 	}
 }
@@ -55,11 +55,11 @@ func bring(v *Inventory, u holdfast.SeatIndex, to holdfast.SeatState, owner uint
 	switch to {
 	case holdfast.Free:
 	case holdfast.Blocked:
-		v.Move(u, holdfast.Free, holdfast.Blocked, 0)
+		v.Transition(u, holdfast.Free, holdfast.Blocked, 0)
 	default:
-		v.Move(u, holdfast.Free, holdfast.Held, owner)
+		v.Transition(u, holdfast.Free, holdfast.Held, owner)
 		if to != holdfast.Held {
-			v.Move(u, holdfast.Held, to, owner)
+			v.Transition(u, holdfast.Held, to, owner)
 		}
 	}
 }
@@ -98,7 +98,7 @@ func TestLinksFollowTheUnitsOfAHold(t *testing.T) {
 	}
 	units := []holdfast.SeatIndex{7, 3, 0, 12}
 	for _, u := range units {
-		v.Move(u, holdfast.Free, holdfast.Held, 1)
+		v.Transition(u, holdfast.Free, holdfast.Held, 1)
 	}
 	v.Link(units)
 	if got := follow(7); !slices.Equal(got, units) {
@@ -106,7 +106,7 @@ func TestLinksFollowTheUnitsOfAHold(t *testing.T) {
 	}
 	swapped := []holdfast.SeatIndex{12, 7}
 	for _, u := range []holdfast.SeatIndex{3, 0} {
-		v.Move(u, holdfast.Held, holdfast.Free, 1)
+		v.Transition(u, holdfast.Held, holdfast.Free, 1)
 	}
 	v.Link(swapped)
 	if got := follow(12); !slices.Equal(got, swapped) {
@@ -149,7 +149,7 @@ func TestCheckFindsEveryDamage(t *testing.T) {
 		"a unit is missing":                         func(v *Inventory) { v.units = container.Array[unit]{} },
 	} {
 		v := newInventory(t, stadium(1, 1))
-		v.Move(1, holdfast.Free, holdfast.Held, 7)
+		v.Transition(1, holdfast.Free, holdfast.Held, 7)
 		if wrong := v.Check(); len(wrong) > 0 {
 			t.Fatal(wrong)
 		}

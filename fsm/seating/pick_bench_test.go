@@ -36,7 +36,7 @@ func newInventory(tb testing.TB, spec *command.EventSpec) *Inventory {
 func (v *Inventory) hold(taken func(u uint32) bool) {
 	for u := range uint32(v.Len()) {
 		if v.State(holdfast.SeatIndex(u)) == holdfast.Free && taken(u) {
-			v.Move(holdfast.SeatIndex(u), holdfast.Free, holdfast.Held, 1)
+			v.Transition(holdfast.SeatIndex(u), holdfast.Free, holdfast.Held, 1)
 		}
 	}
 }
@@ -113,11 +113,11 @@ func BenchmarkNamed(b *testing.B) {
 		seats[1] = seats[0] + 1
 		c.Pick(v, a)
 		for _, u := range c.Units {
-			v.Move(u, holdfast.Free, holdfast.Held, 1)
+			v.Transition(u, holdfast.Free, holdfast.Held, 1)
 		}
 		v.Link(c.Units)
 		for _, u := range c.Units {
-			v.Move(u, holdfast.Held, holdfast.Free, 1)
+			v.Transition(u, holdfast.Held, holdfast.Free, 1)
 		}
 	}
 }
@@ -135,7 +135,7 @@ func BenchmarkSellThrough(b *testing.B) {
 			b.StartTimer()
 		}
 		for _, u := range c.Units {
-			v.Move(u, holdfast.Free, holdfast.Held, 1)
+			v.Transition(u, holdfast.Free, holdfast.Held, 1)
 		}
 		v.Link(c.Units)
 	}

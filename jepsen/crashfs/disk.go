@@ -126,7 +126,7 @@ func (d *Disk) Freeze() error {
 }
 
 func (d *Disk) FreezeAt(nth int, timeout time.Duration) error {
-	_, err := d.ask(request{Do: "freeze", Nth: nth, Patience: timeout})
+	_, err := d.ask(request{Do: "freeze", Nth: nth, Timeout: timeout})
 	return err
 }
 

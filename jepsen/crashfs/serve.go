@@ -19,11 +19,11 @@ import (
 // the first request sets Serve.
 type (
 	request struct {
-		Serve    *served       `json:"serve,omitempty"`
-		Do       string        `json:"do,omitempty"`       // freeze, deny, cut, resume, sync, close
-		Seed     uint64        `json:"seed,omitempty"`     // for cut: the random seed
-		Nth      int           `json:"nth,omitempty"`      // for freeze: freeze at the nth change from now; 0: now
-		Patience time.Duration `json:"patience,omitempty"` // for freeze: how long to wait for that change
+		Serve   *served       `json:"serve,omitempty"`
+		Do      string        `json:"do,omitempty"`       // freeze, deny, cut, resume, sync, close
+		Seed    uint64        `json:"seed,omitempty"`     // for cut: the random seed
+		Nth     int           `json:"nth,omitempty"`      // for freeze: freeze at the nth change from now; 0: now
+		Timeout time.Duration `json:"patience,omitempty"` // for freeze: how long to wait for that change
 	}
 	served struct {
 		Dir         string        `json:"dir"`
@@ -84,7 +84,7 @@ func (v *server) do(r request) error {
 	case r.Serve != nil:
 		return v.start(r.Serve)
 	case r.Do == "freeze" && r.Nth > 0:
-		v.store.FreezeAt(r.Nth, r.Patience)
+		v.store.FreezeAt(r.Nth, r.Timeout)
 	case r.Do == "freeze":
 		v.store.Freeze()
 	case r.Do == "deny":

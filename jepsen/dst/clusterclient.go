@@ -160,9 +160,9 @@ func (c *clusterClient) refresh() {
 				}
 				c.leader = c.leader.UpdateFromMember(leader, term)
 				c.clock.Observe(clock, w.now+time.Second)
-				told := c.routeWaiters
+				waiters := c.routeWaiters
 				c.routeWaiters = nil
-				for _, wake := range told {
+				for _, wake := range waiters {
 					wake()
 				}
 			})

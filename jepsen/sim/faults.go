@@ -12,7 +12,7 @@ import (
 )
 
 // playFaults plays the plan's faults and returns when the last has ended. told is called when a fault starts.
-func (c *Cluster) playFaults(told func(Fault)) {
+func (c *Cluster) playFaults(onFault func(Fault)) {
 	began := time.Now()
 	random := rand.New(rand.NewPCG(c.plan.Seed, 12))
 	var playing sync.WaitGroup
@@ -23,7 +23,7 @@ func (c *Cluster) playFaults(told func(Fault)) {
 				f.Node = random.IntN(Members)
 			}
 		}
-		told(f)
+		onFault(f)
 		end := c.startFault(f)
 		playing.Go(func() {
 			time.Sleep(f.For)

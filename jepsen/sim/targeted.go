@@ -10,7 +10,7 @@ func targetedKinds() []planKind {
 		{name: "partitions", lengthFactor: 1, make: repeatFaults(Isolate)},
 		{name: "clock-jumps", lengthFactor: 1, make: repeatFaults(AllWallClocksJump)},
 	}
-	for _, o := range workloadOdds {
+	for _, o := range workloadWeights {
 		kinds = append(kinds, planKind{name: o.name, lengthFactor: 1, make: func(d *planBuilder) {
 			lan(d)
 			d.Load.Clients = min(d.Load.Clients, 3)

@@ -25,9 +25,9 @@ type WorkloadPlan struct {
 	Intensity float64 // see workload.Env
 }
 
-// workloadOdds lists, for each workload, the percentage of plans that run it and its maximum intensity. The "seats"
+// workloadWeights lists, for each workload, the percentage of plans that run it and its maximum intensity. The "seats"
 // workload is omitted because raw clients cover it.
-var workloadOdds = []struct {
+var workloadWeights = []struct {
 	name      string
 	percent   int
 	intensity float64
@@ -66,7 +66,7 @@ var providerFaults = map[Kind]sandbox.FaultKind{ProviderDown: sandbox.Down, Prov
 // drawWorkloads randomly picks the workloads of a plan.
 func (p *Plan) drawWorkloads() {
 	r := rand.New(rand.NewPCG(p.Seed, 13))
-	for _, o := range workloadOdds {
+	for _, o := range workloadWeights {
 		one := WorkloadPlan{Name: o.name, Intensity: o.intensity * (0.2 + 0.8*r.Float64())}
 		if r.IntN(100) < o.percent {
 			p.Workloads = append(p.Workloads, one)

@@ -13,7 +13,7 @@ var (
 
 // TestWorkloads plays each workload alone at high intensity. The seeds of TestSimulation combine them.
 func TestWorkloads(t *testing.T) {
-	for _, o := range workloadOdds {
+	for _, o := range workloadWeights {
 		t.Run(o.name, func(t *testing.T) {
 			t.Parallel()
 			for seed := *seedFlag; seed < *seedFlag+*workloadSeedsFlag; seed++ {
@@ -35,7 +35,7 @@ func onlyWorkload(t *testing.T, kind, name string, seed uint64, length time.Dura
 		t.Fatal(err)
 	}
 	p.Load.Clients = min(p.Load.Clients, 3)
-	for _, o := range workloadOdds {
+	for _, o := range workloadWeights {
 		if o.name == name {
 			p.Workloads = []WorkloadPlan{{Name: name, Intensity: o.intensity}}
 		}

@@ -53,7 +53,7 @@ var SentBy = map[command.Kind]string{
 	command.KindReassignEvent:   "", // the workloads use one shard
 	command.KindPutCodes:        "", // the events of the workloads have no codes and no picture; the tests of fsm and node send these
 	command.KindPutPicture:      "",
-	command.KindMoveOrder:       "", // the checkers expect that holds keep their buyers and orders their seats; fsm tests these
+	command.KindReseatOrder:     "", // the checkers expect that holds keep their buyers and orders their seats; fsm tests these
 	command.KindReturnOrder:     "",
 	command.KindClaimOffer:      "",
 }

@@ -125,7 +125,7 @@ func (v *screen) watch(ctx context.Context, d *demonstration) {
 			}
 			latest = e.Revision
 			if v.terminal {
-				v.draw(ctx, d, e, rate)
+				v.render(ctx, d, e, rate)
 			} else {
 				live := &d.crowd.Live
 				v.log("sold %5d  held %5d  free %5d of %d | %5d in queue, %5d shopping | %s paid | %6.0f answers/s", e.Total.Sold, e.Total.Held+e.Total.Paying, e.Total.Free,
@@ -135,8 +135,8 @@ func (v *screen) watch(ctx context.Context, d *demonstration) {
 	})
 }
 
-// draw prints one frame.
-func (v *screen) draw(ctx context.Context, d *demonstration, e client.Event, rate float64) {
+// render prints one frame.
+func (v *screen) render(ctx context.Context, d *demonstration, e client.Event, rate float64) {
 	var b strings.Builder
 	fmt.Fprintf(&b, "holdfast demo   %s   %.1f s\n\n", d.spec.Title, time.Since(v.began).Seconds())
 	live := &d.crowd.Live

@@ -15,7 +15,7 @@ type Report struct {
 
 // Figures summarize a simulation.
 type Figures struct {
-	Surge        string  `json:"surge"`
+	Scenario     string  `json:"scenario"`
 	Seconds      int     `json:"seconds"`
 	People       int     `json:"people"`
 	Called       int     `json:"called"`
@@ -42,7 +42,7 @@ type Figures struct {
 }
 
 func (r *run) report() Report {
-	f := Figures{Surge: r.Name, Seconds: int(r.now), People: r.joined, Called: int(r.calledTotal), Arrived: int(r.arrivedTotal), NeverCame: r.missed,
+	f := Figures{Scenario: r.Name, Seconds: int(r.now), People: r.joined, Called: int(r.calledTotal), Arrived: int(r.arrivedTotal), NeverCame: r.missed,
 		FoundNothing: r.foundNothing, StillWaiting: len(r.queue) + len(r.deferred), Units: r.Units, Sold: r.sold,
 		SoldHalfS: r.soldAfter(0.5), Sold99S: r.soldAfter(0.99), Swing: r.swing(), IdleS: r.idle(), RecoveryS: r.recovery(), Burst: r.burst()}
 	var calm []float64

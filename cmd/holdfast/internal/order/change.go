@@ -82,7 +82,7 @@ none. Tickets keep their prices, also in another tier. For general admission, na
 		case len(fields) > 0:
 			return r.printChanged(r.changeBuyer(fields))
 		}
-		return r.printChanged(r.move(*from, *to, *block))
+		return r.printChanged(r.reseat(*from, *to, *block))
 	})
 }
 
@@ -112,13 +112,13 @@ func (r *orderRun) ownSeats(names []string) ([]holdfast.SeatIndex, error) {
 	return r.Seats(&o, names)
 }
 
-func (r *orderRun) move(from, to []string, block bool) error {
+func (r *orderRun) reseat(from, to []string, block bool) error {
 	seats, err := r.ownSeats(from)
 	if err != nil {
 		return err
 	}
 	if r.session == nil || len(r.Event.Spec.Questions) == 0 { // only checkout answers need the frontend
-		return r.Move(r.cmd.Context(), r.id, seats, to, block)
+		return r.Reseat(r.cmd.Context(), r.id, seats, to, block)
 	}
 	form := url.Values{"to": to}
 	for _, seat := range seats {
