@@ -35,11 +35,6 @@ func (c *Client) PutCodes(ctx context.Context, event EventRef, terms command.Cod
 	return nil
 }
 
-// RevokeCode makes an access code invalid. Holds and orders that use it stay. An unknown code is holdfast.CodeInvalid.
-func (c *Client) RevokeCode(ctx context.Context, event EventRef, code holdfast.AccessCode) error {
-	return c.PutCodes(ctx, event, command.CodeTerms{Revoked: true}, code)
-}
-
 // Codes returns all access codes of an event in the order of creation, from one consistent state. An error ends the
 // sequence; the codes before it are then incomplete.
 func (c *Client) Codes(ctx context.Context, event EventRef, opts ...ReadOption) iter.Seq2[Code, error] {

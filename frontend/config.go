@@ -201,9 +201,6 @@ type Limits struct {
 	AddressFailedPaymentsPerHour float64
 	// Frontends is how many frontends share the load (default 1).
 	Frontends int
-	// BodyBytesMax and HeaderBytesMax bound a request's body and headers (default 16 KiB each).
-	BodyBytesMax   int64
-	HeaderBytesMax int
 }
 
 func (l Limits) withDefaults() Limits {
@@ -229,12 +226,14 @@ func (l Limits) withDefaults() Limits {
 	whole(&l.SessionBurst, 20)
 	real(&l.AddressFailedPaymentsPerHour, 100)
 	whole(&l.Frontends, 1)
-	whole(&l.HeaderBytesMax, 16<<10)
-	if l.BodyBytesMax <= 0 {
-		l.BodyBytesMax = 16 << 10
-	}
 	return l
 }
+
+// Limits of one request.
+const (
+	bodyBytesMax   int64 = 16 << 10
+	headerBytesMax       = 16 << 10
+)
 
 // ConnsMaxDefault is the default of Limits.ConnsMax.
 const ConnsMaxDefault = 20_000

@@ -51,7 +51,7 @@ func New(cfg Config) (*Server, error) {
 	s.initLimiters()
 	s.metrics = newMetrics(s)
 	s.http = &http.Server{Handler: s.handler(), TLSConfig: cfg.TLS, ReadHeaderTimeout: readHeaderTimeout, ReadTimeout: cfg.readTimeout,
-		WriteTimeout: writeTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: cfg.Limits.HeaderBytesMax,
+		WriteTimeout: writeTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: headerBytesMax,
 		ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug)}
 	return s, nil
 }

@@ -137,7 +137,7 @@ func (s *Server) handler() http.Handler {
 			panic(http.ErrAbortHandler) // the connection is being closed
 		}
 		defer s.handlers.leave()
-		limit := s.cfg.Limits.BodyBytesMax
+		limit := bodyBytesMax
 		if strings.HasPrefix(r.URL.Path, clusterPath) {
 			mux.ServeHTTP(w, r) // no body limit: this is a stream, and nodes limit each command in it
 			return

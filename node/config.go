@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/internal/loopback"
 	"github.com/holdfast-db/holdfast/node/disk"
 	"github.com/holdfast-db/holdfast/node/transport"
 )
@@ -112,7 +113,7 @@ func (c Config) check() error {
 			return refuse("peers", "%q cannot be dialled by other nodes: give a host and a port", address)
 		}
 	}
-	if host, _, _ := net.SplitHostPort(c.RaftAddress); c.Network == transport.TCP() && !isLoopback(host) {
+	if host, _, _ := net.SplitHostPort(c.RaftAddress); c.Network == transport.TCP() && !loopback.Is(host) {
 		return refuse("listen-raft", "%s is reachable from other machines, but nothing protects it: give the node certificates, or use a loopback address", c.RaftAddress)
 	}
 	switch {
@@ -131,11 +132,6 @@ func (c Config) check() error {
 		return refuse("shards", "%d is not between 1 and %d", c.Shards, holdfast.ShardsMax)
 	}
 	return c.Timing.check()
-}
-
-func isLoopback(host string) bool {
-	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
 // checkName allows only characters that are safe in ids, file names and metrics.

@@ -33,6 +33,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/secretfile"
 	"github.com/holdfast-db/holdfast/frontend/settle"
 	"github.com/holdfast-db/holdfast/frontend/statement"
+	"github.com/holdfast-db/holdfast/internal/loopback"
 	"github.com/holdfast-db/holdfast/payment"
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
@@ -232,8 +233,7 @@ func isLocal(address string) bool {
 	if err != nil {
 		host = strings.Trim(address, "[]")
 	}
-	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
+	return loopback.Is(host)
 }
 
 // Background work of a frontend: payments, mails and notifications, and erasing the personal data of people who did not

@@ -19,7 +19,7 @@ type Bounded struct {
 }
 
 const (
-	buyerTimeout   = 12 * time.Second // longer than settle.CallTimeoutDefault, so that the provider's timeout comes first
+	buyerTimeout   = 12 * time.Second // longer than settle.CallTimeout, so that the provider's timeout comes first
 	webhookTimeout = 4 * time.Second  // short, since the provider repeats failed webhooks
 )
 

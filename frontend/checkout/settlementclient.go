@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -18,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 	"github.com/holdfast-db/holdfast/frontend/mac"
+	"github.com/holdfast-db/holdfast/internal/loopback"
 	"github.com/holdfast-db/holdfast/tracing"
 )
 
@@ -60,17 +60,12 @@ func NewSettlementClient(keys func() mac.Keys, addresses []string, provider Prov
 	}
 	for _, address := range addresses {
 		u, err := url.Parse(address)
-		if err != nil || u.Host == "" || u.Scheme != "https" && (u.Scheme != "http" || !isLoopback(u.Hostname())) {
+		if err != nil || u.Host == "" || u.Scheme != "https" && (u.Scheme != "http" || !loopback.Is(u.Hostname())) {
 			return nil, apierror.Invalid("settlement", "%q is not an address like https://settle-1.internal:8443; without TLS it must be on this machine", address)
 		}
 		c.addresses = append(c.addresses, strings.TrimSuffix(address, "/"))
 	}
 	return c, nil
-}
-
-func isLoopback(host string) bool {
-	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
 // attemptMessage is an Attempt in a request between frontends.

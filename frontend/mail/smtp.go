@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/frontend/show"
 	"github.com/holdfast-db/holdfast/frontend/yamlfile"
+	"github.com/holdfast-db/holdfast/internal/loopback"
 	"github.com/holdfast-db/holdfast/payment"
 )
 
@@ -138,7 +139,7 @@ func (c Config) options(timeout time.Duration) ([]gomail.Option, error) {
 		options = append(options, gomail.WithSSL(), gomail.WithTLSConfig(trust))
 		port = cmp.Or(port, gomail.DefaultPortSSL)
 	case "none":
-		if ip := net.ParseIP(c.Host); c.Host != "localhost" && (ip == nil || !ip.IsLoopback()) {
+		if !loopback.Is(c.Host) {
 			return nil, badConfig("tls", "without TLS only a server on this machine is allowed, since messages contain personal data")
 		}
 		options = append(options, gomail.WithTLSPolicy(gomail.NoTLS))

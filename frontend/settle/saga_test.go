@@ -1,9 +1,7 @@
 package settle_test
 
 import (
-	"bytes"
 	"context"
-	"io"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -12,8 +10,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
-
-func newReader(b []byte) io.Reader { return bytes.NewReader(b) }
 
 const manual, atOnce = holdfast.CaptureManual, holdfast.CaptureAtOnce
 

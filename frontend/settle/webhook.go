@@ -3,8 +3,6 @@ package settle
 import (
 	"context"
 	"errors"
-	"io"
-	"net/http"
 	"time"
 
 	"github.com/holdfast-db/holdfast"
@@ -13,41 +11,8 @@ import (
 )
 
 // A webhook is only a trigger to read the payment from the provider: webhooks may be late, duplicate or in any order.
-// The response is 200 only after the shard has committed the result, so that the provider redelivers webhooks that were
+// The frontend answers only after the shard has committed the result, so that the provider redelivers webhooks that were
 // lost.
-
-const (
-	webhookBytesMax   = 256 << 10 // Stripe's events have a few KiB
-	webhookTimeout    = 4 * time.Second
-	webhookRetryAfter = "2" // seconds
-)
-
-// WebhookHandler handles the provider's webhooks. signatureHeader names the header with the signature.
-func (w *Worker) WebhookHandler(signatureHeader string) http.Handler {
-	return http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
-		if r.Method != http.MethodPost {
-			rw.Header().Set("Allow", http.MethodPost)
-			http.Error(rw, "POST only", http.StatusMethodNotAllowed)
-			return
-		}
-		body, err := io.ReadAll(http.MaxBytesReader(rw, r.Body, webhookBytesMax))
-		if err != nil {
-			http.Error(rw, "the body cannot be read", http.StatusBadRequest)
-			return
-		}
-		ctx, cancel := context.WithTimeout(r.Context(), webhookTimeout)
-		defer cancel()
-		switch err := w.Webhook(ctx, body, r.Header.Get(signatureHeader)); {
-		case err == nil:
-			rw.WriteHeader(http.StatusOK)
-		case payment.KindOf(err) == payment.Forged && isProviderError(err):
-			http.Error(rw, "the signature is wrong", http.StatusBadRequest)
-		default:
-			rw.Header().Set("Retry-After", webhookRetryAfter)
-			http.Error(rw, "not now", http.StatusServiceUnavailable)
-		}
-	})
-}
 
 // Webhook handles one webhook. It returns nil if the result is committed or the webhook does not concern this cluster.
 // If the signature is wrong, the error is a *payment.Error of kind Forged. After any other error, the provider should

@@ -25,8 +25,7 @@ type Config struct {
 	Name     string         // process name, for logs; New appends a random suffix
 	Limits   payment.Limits // the account's rate limits; default 80 reads and 80 writes per second
 
-	EffectsAtOnce int           // effects handled at the same time for each outside service; default CallsDefault
-	CallTimeout   time.Duration // for one call to the provider; default CallTimeoutDefault
+	EffectsAtOnce int // effects handled at the same time for each outside service; default CallsDefault
 	// Handlers send receipts and notifications. Effects of kinds without a handler are left to other workers.
 	Handlers map[holdfast.EffectKind]EffectHandler
 	// ReconcileEvery is the interval at which Run reconciles all events of the account; default ReconcileEveryDefault;
@@ -45,8 +44,8 @@ type EffectHandler func(ctx context.Context, e client.Effect) error
 
 // Defaults and limits.
 const (
-	CallsDefault       = 64
-	CallTimeoutDefault = 10 * time.Second
+	CallsDefault = 64
+	CallTimeout  = 10 * time.Second // for one call to the provider
 	// Each reconciliation reads a week of payments from the provider, at the lowest priority.
 	ReconcileEveryDefault = 10 * time.Minute
 
@@ -96,7 +95,7 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 	case cfg.Name == "":
 		return nil, refuse("name", "the worker's name is missing")
 	}
-	cfg.EffectsAtOnce, cfg.CallTimeout = cmp.Or(cfg.EffectsAtOnce, CallsDefault), cmp.Or(cfg.CallTimeout, CallTimeoutDefault)
+	cfg.EffectsAtOnce = cmp.Or(cfg.EffectsAtOnce, CallsDefault)
 	cfg.ReconcileEvery = cmp.Or(cfg.ReconcileEvery, ReconcileEveryDefault)
 	cfg.Limits = withDefaults(cfg.Limits)
 	if cfg.Step == nil {
@@ -153,7 +152,7 @@ func (w *Worker) providerAccount(ctx context.Context) (string, error) {
 	if account := w.knownAccount(); account != "" {
 		return account, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, w.cfg.CallTimeout)
+	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
 	account, err := w.cfg.Provider.Account(ctx)
 	if err != nil && !payment.KindOf(err).Retryable() {
@@ -434,7 +433,7 @@ func (w *Worker) call(ctx context.Context, class payment.Class, step string, cal
 	if err := w.limiter.Wait(ctx, class); err != nil {
 		return err
 	}
-	calling, cancel := context.WithTimeout(ctx, w.cfg.CallTimeout)
+	calling, cancel := context.WithTimeout(ctx, CallTimeout)
 	err := call(calling)
 	cancel()
 	w.stats.countCall(class, err)

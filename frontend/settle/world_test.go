@@ -145,9 +145,14 @@ func (h hookTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	rec := httptest.NewRecorder()
-	in := httptest.NewRequestWithContext(r.Context(), r.Method, "/webhooks", io.NopCloser(newReader(body)))
-	in.Header = r.Header
-	worker.WebhookHandler("Stripe-Signature").ServeHTTP(rec, in)
+	ctx, cancel := context.WithTimeout(r.Context(), 4*time.Second) // as in a frontend
+	defer cancel()
+	err = worker.Webhook(ctx, body, r.Header.Get("Stripe-Signature"))
+	if failure, ok := errors.AsType[*payment.Error](err); ok && failure.Kind == payment.Forged {
+		rec.WriteHeader(http.StatusBadRequest)
+	} else if err != nil {
+		rec.WriteHeader(http.StatusServiceUnavailable)
+	}
 	h.w.mu.Lock()
 	h.w.hints[rec.Code]++
 	h.w.mu.Unlock()

@@ -52,9 +52,6 @@ func isLocalTime(s string) bool {
 	return true
 }
 
-// bytes returns how many bytes append writes.
-func (t LocalTime) bytes() int { return 8 + 1 + len(t.Local) }
-
 func (t LocalTime) append(b []byte) []byte {
 	return appendString(binary.LittleEndian.AppendUint64(b, uint64(t.UnixMs)), t.Local)
 }

@@ -14,8 +14,8 @@ func TestLocalTimeKeepsItsValue(t *testing.T) {
 		}
 		b := want.append(nil)
 		r := reader{b: b}
-		if got := r.localTime("starts"); got != want || r.done() != nil || len(b) != want.bytes() {
-			t.Errorf("got %+v, %v, %d of %d bytes; want %+v", got, r.done(), want.bytes(), len(b), want)
+		if got := r.localTime("starts"); got != want || r.done() != nil || len(b) != 8+1+len(want.Local) {
+			t.Errorf("got %+v, %v, %d of %d bytes; want %+v", got, r.done(), 8+1+len(want.Local), len(b), want)
 		}
 	}
 }

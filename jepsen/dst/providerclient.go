@@ -16,7 +16,7 @@ type providerClient struct {
 
 var _ payment.Provider = (*providerClient)(nil)
 
-const callTimeout = 10 * time.Second // settle.CallTimeoutDefault
+const callTimeout = 10 * time.Second // settle.CallTimeout
 
 // request sends a request and waits for the answer. The operation happens when the request arrives, which may be after
 // the sender has given up, or twice.

@@ -47,7 +47,7 @@ func (s *Server) createIntent(r *request) (any, *apiError) {
 			return nil, invalid("", "metadata", "Metadata keys can have up to 40 characters, and values up to 500.")
 		}
 	}
-	if len(s.data.order) >= s.cfg.PaymentsMax {
+	if len(s.data.order) >= paymentsMax {
 		return nil, errDown
 	}
 	in := &intent{

@@ -41,8 +41,6 @@ type Config struct {
 	// AuthorisedFor is how long an authorisation is valid (7 days), and ShortFor the same for
 	// pm_sandbox_shortAuthorisation (2 minutes).
 	LateAfter, RefundAfter, DisputeAfter, HangFor, AuthorisedFor, ShortFor time.Duration
-	// PaymentsMax is the maximum number of payments; more are refused with status 503. Default one million.
-	PaymentsMax int
 	// Transport sends the webhooks. Default: a private http.Transport.
 	Transport http.RoundTripper
 }
@@ -102,9 +100,6 @@ func (c *Config) setDefaults() error {
 	}
 	if c.WritesPerSecond == 0 {
 		c.WritesPerSecond = 100
-	}
-	if c.PaymentsMax <= 0 || c.PaymentsMax > paymentsMax {
-		c.PaymentsMax = paymentsMax
 	}
 	if c.Transport == nil {
 		c.Transport = http.DefaultTransport.(*http.Transport).Clone()

@@ -19,7 +19,6 @@ import (
 	"github.com/stripe/stripe-go/v76/dispute"
 	"github.com/stripe/stripe-go/v76/paymentintent"
 	"github.com/stripe/stripe-go/v76/refund"
-	"github.com/stripe/stripe-go/v76/webhook"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/payment"
@@ -47,8 +46,6 @@ type Config struct {
 	Timeout time.Duration
 	// Methods are offered for payments whose Intent names none. Default: cards.
 	Methods payment.Methods
-	// Tolerance is how old, or how far in the future, a webhook's signature may be. Default 300 s.
-	Tolerance time.Duration
 	// Transport sends the requests. Default: a private copy of http.DefaultTransport.
 	Transport http.RoundTripper
 	// Now returns the wall clock. Default time.Now.
@@ -85,9 +82,6 @@ func New(cfg Config) (*Client, error) {
 	}
 	if cfg.Timeout <= 0 {
 		cfg.Timeout = 20 * time.Second
-	}
-	if cfg.Tolerance <= 0 {
-		cfg.Tolerance = webhook.DefaultTolerance
 	}
 	if cfg.Now == nil {
 		cfg.Now = time.Now

@@ -78,7 +78,7 @@ func (c *Client) ParseWebhook(body []byte, signature string) (payment.WebhookEve
 // verify tries every secret, and returns the error of the last.
 func (c *Client) verify(body []byte, signature string, secrets []payment.Secret) (err error) {
 	for _, secret := range secrets {
-		if err = webhook.ValidatePayloadWithTolerance(body, signature, secret.Reveal(), c.cfg.Tolerance); err == nil {
+		if err = webhook.ValidatePayloadWithTolerance(body, signature, secret.Reveal(), webhook.DefaultTolerance); err == nil {
 			return nil
 		}
 	}
@@ -100,7 +100,7 @@ func (c *Client) signedInFuture(signature string) bool {
 	for part := range strings.SplitSeq(signature, ",") {
 		if t, ok := strings.CutPrefix(part, "t="); ok {
 			seconds, err := strconv.ParseInt(t, 10, 64)
-			return err == nil && time.Unix(seconds, 0).After(c.cfg.Now().Add(c.cfg.Tolerance))
+			return err == nil && time.Unix(seconds, 0).After(c.cfg.Now().Add(webhook.DefaultTolerance))
 		}
 	}
 	return false
