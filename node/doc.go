@@ -3,15 +3,17 @@
 //
 // # The path of a command
 //
-// Submit takes a Batch: encoded commands of one shard that go into the same log entry. The queue in batch.go limits how
-// much waits. One goroutine (propose.go) packs the queued batches into an entry, adds the time that has passed, and
-// proposes it. When a majority has the entry on disk, Raft calls ApplyBatch (apply.go), which applies it to the state
-// machine and passes each batch its results. A thousand commands cost one entry, and no goroutine or channel of their
-// own. An entry is in flight from its packing until it is applied or has failed.
+// Submit takes a Batch: encoded commands of one shard that go into the same log entry. Batches wait in a queue
+// (batch.go), which refuses new ones when it has too many commands or bytes. One goroutine (propose.go) packs the
+// queued batches into an entry, adds the time since the previous entry, and proposes it. When a majority has the entry
+// on disk, Raft calls ApplyBatch (apply.go), which applies it to the state machine and passes each batch its results.
+// Thousands of commands can share one entry, and the node creates no goroutine or channel per command. An entry is in
+// flight from its packing until it is applied or has failed.
 //
-// A leader epoch is a period in which this node leads a shard without interruption. It begins with an empty entry, the
-// barrier. When the barrier is applied, all entries of earlier terms are applied too. From then on the leader serves the
-// shard: it answers reads and proposes commands.
+// A leader epoch is a period in which this node leads a shard without interruption. Unlike a Raft term, it is counted
+// locally, and it also ends when the leader's disk stalls, so one term can contain several epochs. An epoch begins with
+// an empty entry, the barrier. When the barrier is applied, all entries of earlier terms are applied too. From then on
+// the leader serves the shard: it answers reads and proposes commands.
 //
 // # Guarantees
 //
@@ -20,17 +22,17 @@
 // caller must repeat them with the same ids to find out. Any other error means that they were not executed.
 // proposer.classifyRaftError decides which.
 //
-// Read waits for a log entry that was packed after the call, so its answer includes every earlier acknowledgement,
-// unless the caller accepts stale data (read.go). Watch sends changes from any replica, and the full state to watchers
-// that are too slow (watch.go). Snapshots, state hashes and seat maps are written from copy-on-write views while the
-// machine goes on.
+// Read waits for a log entry that was packed after the call, so it sees every command that was acknowledged before the
+// call. A caller that accepts stale data skips this wait (read.go). Watch sends changes from any replica, and the full
+// state to watchers that are too slow (watch.go). Snapshots, state hashes and seat maps are written from copy-on-write
+// views while the machine goes on.
 //
 // # Time
 //
-// The hold clock of a shard is the sum of the clock deltas of its entries. A delta is the time since the leader's
-// previous entry, on its monotonic clock, and at most ClockDeltaMax. So the hold clock stops while there is no leader,
-// and no failover, pause or jump of the wall clock expires a hold early. While a timer waits for the hold clock, the
-// leader writes empty entries.
+// Holds expire by the shard's hold clock, which is the sum of the clock deltas in its entries. A delta is the time
+// since the leader's previous entry, on its monotonic clock, and at most ClockDeltaMax. So the hold clock stops while
+// there is no leader, and no failover, pause or jump of the wall clock expires a hold early. While a deadline is
+// pending and no commands arrive, the leader writes empty entries to keep the clock advancing.
 //
 // # Failures
 //
@@ -45,8 +47,9 @@
 //
 // disk is the storage interface; storage holds the identity, Raft logs and snapshots of the member; archive keeps and
 // verifies all applied entries; transport connects the members; personkeys keeps the keys to personal data outside the
-// log. holdclock measures the clock deltas; admission decides how many visitors to call; outbox leases payment work;
-// raftlog passes the Raft library's messages to slog; sim is a network and disks in memory, for tests.
+// log. holdclock measures the clock deltas; admission decides how many visitors to admit from the waiting room; outbox
+// assigns pending captures, refunds and mails to workers; raftlog passes the Raft library's messages to slog; sim is a
+// network and disks in memory, for tests.
 //
 // Code behind faultinject.Active is a deliberate bug that shows whether the tests notice it. Normal builds do not
 // contain it.

@@ -409,7 +409,7 @@ func (o verifyOutput) Table(w io.Writer) {
 	if len(o.Archives) == 0 {
 		return
 	}
-	console.Row(w, "SHARD", "ENTRIES", "COMMANDS", "FROM", "TO", "SOLD", "CHECKS", "STATE HASH", "RESULT")
+	console.Row(w, "SHARD", "ENTRIES", "COMMANDS", "FROM", "TO", "SOLD", "FULL CHECKS", "STATE HASH", "RESULT")
 	for _, r := range o.Archives {
 		result := "valid"
 		if r.Error != "" {

@@ -3,11 +3,11 @@
 //	joins.go        joins that arrive together become one command: one number and one proof for each visitor
 //	token.go        the token that a visitor carries: a queue entry with its proof, a MAC and a signature
 //	signingkeys.go  the keys that sign tokens, shared through the cluster's directory
-//	position.go     where an entry stands, computed from its token and the queue's summary
+//	position.go     a visitor's position, computed from its token and the queue's summary
 //	document.go     the public state of the queue, from which browsers compute their position and next poll
-//	wait.go         the expected wait, measured from how fast visitors are called
+//	wait.go         the expected wait, measured from how fast visitors are admitted
 //	challenge.go    proofs of work, delays and captchas before joining
-//	beacon.go       public randomness for the draw
+//	beacon.go       public randomness for the draw, the lottery that orders early visitors
 //
 // Each visitor has a queue key (holdfast.QueueKey): the hash of a secret in the browser, or a keyed hash of the account. It
 // also identifies the visitor as a buyer. A key normally has one entry in a queue. Joining again at another frontend can add a

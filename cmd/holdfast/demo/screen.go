@@ -128,7 +128,7 @@ func (v *screen) watch(ctx context.Context, d *demonstration) {
 				v.render(ctx, d, e, rate)
 			} else {
 				live := &d.crowd.Live
-				v.log("sold %5d  held %5d  free %5d of %d | %5d in queue, %5d shopping | %s paid | %6.0f answers/s", e.Total.Sold, e.Total.Held+e.Total.Paying, e.Total.Free,
+				v.log("sold %5d  held %5d  free %5d of %d | %5d in queue, %5d shopping | %s paid | %6.0f responses/s", e.Total.Sold, e.Total.Held+e.Total.Paying, e.Total.Free,
 					d.spec.Units(), live.InQueue.Load(), live.Shopping.Load(), d.paid(), rate)
 			}
 		}
@@ -141,7 +141,7 @@ func (v *screen) render(ctx context.Context, d *demonstration, e client.Event, r
 	fmt.Fprintf(&b, "holdfast demo   %s   %.1f s\n\n", d.spec.Title, time.Since(v.began).Seconds())
 	live := &d.crowd.Live
 	fmt.Fprintf(&b, "buyers    %6d arrived  %6d in queue  %6d shopping\n", live.Arrived.Load(), live.InQueue.Load(), live.Shopping.Load())
-	fmt.Fprintf(&b, "answers   %6d  %6.0f/s\n", live.Answers.Load(), rate)
+	fmt.Fprintf(&b, "responses %6d  %6.0f/s\n", live.Answers.Load(), rate)
 	if l := e.Queue; l != nil {
 		fmt.Fprintf(&b, "queue     %6d entries  %6d called   %6d yet to come   %s, limited by %s\n", l.Joined, l.CalledUpTo, l.Called, l.State, l.LimitedBy)
 	}
