@@ -11,17 +11,15 @@ import "strconv"
 // An Outcome implements error, so that callers can write errors.Is(err, holdfast.SeatSold).
 type Outcome uint8
 
-// The outcomes.
 const (
 	// OK: the command took effect.
 	OK Outcome = 1
 
-	// CommandExpired: the command arrived after its validity and was not executed. Its id can never be executed again.
-	// The shard no longer knows the result of earlier attempts with this id: read the hold or order that it would have
-	// created.
+	// CommandExpired: the command's id had expired, so it was not executed and never will be. The shard no longer knows
+	// the result of earlier attempts with this id: read the hold or order that it would have created.
 	CommandExpired Outcome = 2
-	// CommandIDInFuture: the command's validity reaches further than ValidityMax past the hold clock. The shard does
-	// not remember this outcome: create a new id with the clock in the answer.
+	// CommandIDInFuture: the command's id expires more than ValidityMax after the current hold clock. The shard does
+	// not remember this outcome: create a new id from the clock in the answer.
 	CommandIDInFuture Outcome = 3
 	// CommandReused: an earlier command with the same id and different contents was executed; this one was not.
 	CommandReused Outcome = 4
@@ -70,8 +68,8 @@ const (
 	QueuePaused Outcome = 74
 	// QueueFull: the queue accepts no more entries.
 	QueueFull Outcome = 75
-	// BeaconPending: the draw needs a beacon round that the command does not contain, and the deadline for it has not
-	// passed.
+	// BeaconPending: the queue's draw needs a value from the public randomness beacon. The command has none, and it is
+	// too early to draw without it.
 	BeaconPending Outcome = 76
 	// BeaconInvalid: the command's beacon round is forged, or is not the round that the queue committed to.
 	BeaconInvalid Outcome = 77

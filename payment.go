@@ -58,7 +58,7 @@ type EffectKind uint8
 const (
 	EffectSyncPayment EffectKind = 1 // fetch the payment's state from the provider, then send Sell or ReportPaymentFailure
 	EffectCapture     EffectKind = 2 // capture the authorised payment of an order
-	EffectVoid        EffectKind = 3 // cancel a payment that will not buy anything, or whose hold is cancelling
+	EffectVoid        EffectKind = 3 // cancel an unused payment, or that of a hold being cancelled
 	EffectRefund      EffectKind = 4 // refund a payment, wholly or in part
 	EffectReceipt     EffectKind = 5 // email the buyer
 	EffectNotify      EffectKind = 6 // call the organizer's webhook
@@ -86,7 +86,7 @@ type EffectResult uint8
 
 // The results of an attempt at an effect.
 const (
-	EffectDone   EffectResult = 1 // the desired state was reached, possibly by another request
+	EffectDone   EffectResult = 1 // the work is complete, whether this attempt or another one did it
 	EffectFailed EffectResult = 2 // the provider refused permanently
 	EffectRetry  EffectResult = 3 // result unknown or temporary failure: try again later
 	// EffectInProgress: the provider has accepted a refund or a debit, and the buyer's bank has not completed it.
@@ -119,13 +119,15 @@ type PaymentState uint8
 
 // The states of a payment. The numbers are stored in snapshots and sent on the wire.
 const (
-	PaymentBegun       PaymentState = 1 // may exist at the provider; buys the seats if it is the hold's current attempt
+	PaymentBegun       PaymentState = 1 // started; the provider may or may not have created it yet
 	PaymentVoidPending PaymentState = 2 // will not be used; waiting to be cancelled at the provider
 	PaymentVoided      PaymentState = 3 // cancelled at the provider
 	PaymentFailed      PaymentState = 4 // the provider reported a permanent failure
 	PaymentCapturing   PaymentState = 5 // it paid for an order; its capture is pending
 	PaymentCaptured    PaymentState = 6 // the money was received
-	PaymentReturned    PaymentState = 7 // received without an order, and fully refunded; a refunded order's payment stays captured
+	// PaymentReturned means that money arrived without an order and was refunded in full. The payment of a refunded
+	// order stays PaymentCaptured.
+	PaymentReturned PaymentState = 7
 )
 
 var paymentStateNames = []string{"", "begun", "void_pending", "voided", "failed", "capturing", "captured", "returned"}
@@ -181,7 +183,6 @@ func (s DisputeState) String() string { return name(disputeStateNames, "dispute_
 // RefundReason says who caused a refund. It decides whether fees are refunded.
 type RefundReason uint8
 
-// The refund reasons.
 const (
 	RefundBuyer     RefundReason = 1 // the buyer asked for it; the event's rules can retain the fees
 	RefundOrganizer RefundReason = 2 // the event does not take place as sold; fees are refunded too
@@ -196,7 +197,7 @@ type LineItemKind uint8
 
 // The kinds of line items, in the order in which an order lists them.
 const (
-	LineItemSeats       LineItemKind = 1 // the tiers' prices
+	LineItemSeats       LineItemKind = 1 // the seats, at the prices of their tiers
 	LineItemDiscount    LineItemKind = 2 // from a promotion code; negative
 	LineItemFee         LineItemKind = 3
 	LineItemTax         LineItemKind = 4 // added to the total
@@ -210,9 +211,8 @@ func (k LineItemKind) String() string { return name(lineItemKindNames, "line_ite
 // NotificationReason is the reason for a receipt or a webhook notification.
 type NotificationReason uint8
 
-// The notification reasons.
 const (
-	NotificationPaid      NotificationReason = 1 // the ticket is valid
+	NotificationPaid      NotificationReason = 1 // the order is paid and its tickets are valid
 	NotificationRefunded  NotificationReason = 2 // a refund was completed
 	NotificationUnpaid    NotificationReason = 3 // the capture failed; the buyer has to pay again
 	NotificationCancelled NotificationReason = 4 // never paid; the seats were released

@@ -43,9 +43,9 @@ type QueueState uint8
 const (
 	QueueClosed QueueState = 0 // the event has no queue, or it has not opened yet
 	QueueOpen   QueueState = 1 // visitors join and will take part in the draw
-	QueueFrozen QueueState = 2 // the participants of the draw are fixed; new visitors are placed behind them
-	QueueDrawn  QueueState = 3 // the order is drawn and visitors are called
-	QueueOver   QueueState = 4 // closed for good: no joins and no calls
+	QueueFrozen QueueState = 2 // closed for the draw; new visitors go behind those who take part
+	QueueDrawn  QueueState = 3 // the order is drawn, and visitors are called when their turn comes
+	QueueOver   QueueState = 4 // closed for good: visitors can neither join nor be called
 )
 
 var queueStateNames = [...]string{"closed", "open", "frozen", "drawn", "over"}
@@ -64,10 +64,10 @@ type QueueEntryState uint8
 const (
 	EntryWaiting        QueueEntryState = 0 // not called yet
 	EntryCalled         QueueEntryState = 1 // it is the visitor's turn
-	EntryNoShow         QueueEntryState = 2 // called, but the visitor did not come in time; gets a new position on the next visit
+	EntryNoShow         QueueEntryState = 2 // missed the turn; gets a new position on the next visit
 	EntryAdmitted       QueueEntryState = 3 // has a shopping session
 	EntryRequeued       QueueEntryState = 4 // missed a turn, came back and waits at a new position
-	EntrySessionExpired QueueEntryState = 5 // the session ended without a purchase; waits behind everyone who was in the queue then
+	EntrySessionExpired QueueEntryState = 5 // the session ended without a purchase; sent to the back of the queue
 	EntryOffered        QueueEntryState = 6 // returned seats are held for the visitor
 	EntryFinished       QueueEntryState = 7 // the visitor has bought tickets
 	EntryLeft           QueueEntryState = 8 // left the queue
@@ -86,7 +86,8 @@ func (s QueueEntryState) String() string {
 	return "queue_entry_state_" + strconv.Itoa(int(s))
 }
 
-// LimitedBy says which limit currently decides how many visitors are called, to explain the waiting time.
+// LimitedBy names the limit that currently restricts how fast visitors are admitted from the queue. It helps explain
+// the waiting time.
 type LimitedBy uint8
 
 // The limits on calling visitors. The numbers are stored in logs and snapshots and sent on the wire.
@@ -95,7 +96,7 @@ const (
 	LimitedByTarget    LimitedBy = 1 // the admission controller's target for visitors who are choosing seats
 	LimitedBySlew      LimitedBy = 2 // the number of sessions rises gradually after a start or a pause
 	LimitedByCeiling   LimitedBy = 3 // the organizer's limit on sessions
-	LimitedByRate      LimitedBy = 4 // the organizer's limit on calls per second
+	LimitedByRate      LimitedBy = 4 // the organizer's limit on visitors admitted per second
 	LimitedByProvider  LimitedBy = 5 // the payment provider's rate limit
 	LimitedByStock     LimitedBy = 6 // there are too few free seats for more visitors
 	LimitedByQueue     LimitedBy = 7 // the queue is empty
@@ -121,8 +122,8 @@ type BeaconKind uint8
 // The kinds of beacons.
 const (
 	BeaconNone     BeaconKind = 0 // no beacon: visitors must trust the operator not to bias the draw
-	BeaconChain    BeaconKind = 1 // a chain of Ed25519 signatures, for draws of earlier versions
-	BeaconQuicknet BeaconKind = 2 // drand's network quicknet
+	BeaconChain    BeaconKind = 1 // a chain of Ed25519 signatures, used by older holdfast versions
+	BeaconQuicknet BeaconKind = 2 // quicknet, a network of the public randomness service drand
 )
 
 // Beacon is a public source of randomness with signed rounds. Round r is published at GenesisMs + (r-1)·PeriodMs.
@@ -134,7 +135,9 @@ type Beacon struct {
 	PublicKey [32]byte // Ed25519, for BeaconChain
 	GenesisMs int64    // Unix milliseconds
 	PeriodMs  uint32
-	Round     uint64 // the round to use; if 0 or before the freeze, the first round after the freeze is used
+	// Round is the round that the draw uses. If it is 0 or was published before the queue froze, the first round after
+	// the freeze is used instead.
+	Round uint64
 }
 
 // Quicknet returns the beacon of drand's network quicknet, which publishes a round every three seconds.
@@ -196,7 +199,8 @@ func NewOfferID(now time.Time, random [6]byte) (id HoldID) {
 	return id
 }
 
-// mailedOfferPrefix is an expiry time that no command id can have, so the ids never collide with those of other holds.
+// mailedOfferPrefix starts every id from NewOfferID. Other hold ids start with their command's expiry time, which can
+// never have this value, so the two kinds cannot collide.
 var mailedOfferPrefix = [6]byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFE}
 
 // IsMailedOffer reports whether NewOfferID made the id.

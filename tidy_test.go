@@ -81,7 +81,7 @@ var allowedImports = map[string][]string{
 	"payment/paymenttest": {"payment"},
 	"frontend/page":       {"frontend/locale", "frontend/shared"},
 	"frontend/shared":     {},
-	"node/outbox":         {"fsm", "payment"}, // payment: computes a provider's rate budget
+	"node/outbox":         {"fsm", "payment"}, // needs payment for the provider's rate budget
 	"frontend/settle":     {"timezone", "client", "payment"},
 	"frontend/person":     {"client", "frontend/secretfile"},
 	"frontend/secretfile": {"", "frontend/reload", "internal/filemode"},
@@ -112,7 +112,7 @@ var allowedImports = map[string][]string{
 	"internal/pace":       {},
 	"node/raftlog":        {},
 	"node/personkeys":     {"node/disk"},
-	"node/admission":      {""}, // not node: simulations import this package to run the admission controller alone
+	"node/admission":      {""}, // must not import node, so that simulations can run it alone
 
 	"cmd/holdfast/internal/suggest":       {},
 	"cmd/holdfast/internal/timing":        {},
@@ -122,7 +122,8 @@ var allowedImports = map[string][]string{
 	"cmd/holdfast/internal/clusterstatus": {"node/upgrade", "cmd/holdfast/internal/console"},
 }
 
-// importableByAll may be imported by every package: it imports nothing, and is one constant in a production build.
+// importableByAll is the one package that every package may import. It has no dependencies, and does nothing in a
+// production build.
 const importableByAll = "fsm/faultinject"
 
 // drandModules matches what fsm/draw needs to verify drand's signatures: see decision 37.
@@ -210,7 +211,7 @@ func checkFileCycles(fset *token.FileSet, files []*ast.File, imports types.Impor
 	if err != nil {
 		return []string{err.Error()}
 	}
-	uses := map[string]map[string]string{} // by using file and declaring file: one of the names
+	uses := map[string]map[string]string{} // uses[a][b] is a name that file a uses and file b declares
 	for id, object := range info.Uses {
 		from, to := fset.Position(id.Pos()).Filename, fset.Position(object.Pos()).Filename
 		if object.Pkg() == pkg && from != to {
@@ -221,7 +222,7 @@ func checkFileCycles(fset *token.FileSet, files []*ast.File, imports types.Impor
 		}
 	}
 	for _, start := range slices.Sorted(maps.Keys(uses)) {
-		paths := map[string]string{} // the shortest from start to each file
+		paths := map[string]string{} // the shortest chain of uses from start to each file
 		for queue := []string{start}; len(queue) > 0; queue = queue[1:] {
 			for to, name := range uses[queue[0]] {
 				if paths[to] == "" {

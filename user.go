@@ -8,8 +8,8 @@ import (
 
 // User is a staff member of an organization, as opposed to a buyer.
 type User struct {
-	Organization string   `json:"organization"` // a-z, 0-9 and -
-	Mail         string   `json:"mail"`         // lower case; it identifies the person
+	Organization string   `json:"organization"` // the organization's name, made of a-z, 0-9 and -
+	Mail         string   `json:"mail"`         // email address in lower case; identifies the user
 	Role         UserRole `json:"role"`
 }
 
@@ -19,12 +19,12 @@ type UserRole uint8
 // The roles. The numbers are stored: never change them.
 const (
 	NoRole        UserRole = 0 // not a user
-	RoleOwner     UserRole = 1 // everything
-	RoleBoxOffice UserRole = 2 // sell, block and release seats, refund
-	RoleCheckIn   UserRole = 3 // check tickets at the entrance
-	RoleViewer    UserRole = 4 // read figures
-	RoleSupport   UserRole = 5 // help buyers: read orders, refund, erase personal data
-	RoleAuditor   UserRole = 6 // read everything, payments and the audit log included
+	RoleOwner     UserRole = 1 // may do everything
+	RoleBoxOffice UserRole = 2 // may sell, block and release seats, and refund orders
+	RoleCheckIn   UserRole = 3 // may check tickets at the entrance
+	RoleViewer    UserRole = 4 // may read sales figures
+	RoleSupport   UserRole = 5 // may read orders, refund them, and erase personal data
+	RoleAuditor   UserRole = 6 // may read everything, including payments and the audit log
 )
 
 var userRoleNames = []string{"none", "owner", "box-office", "check-in", "viewer", "support", "auditor"}

@@ -14,7 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
-// haltCause returns a well-formed entry that no correct leader would propose: an assignment in a shard's log.
+// haltCause returns a well-formed log entry that halts a sales shard: it contains AssignEvent, a command that only the
+// directory can execute.
 func haltCause(c *cluster) []byte {
 	bad := &command.AssignEvent{Spec: command.EventSpec{
 		Name: "poison", Currency: "eur", Tiers: []command.Tier{{Name: "all"}}, Sections: []command.Section{{Name: "floor", Capacity: 1}},
@@ -33,7 +34,8 @@ func TestFailedAssertionHaltsOnlyItsShard(t *testing.T) {
 		leader := c.awaitLeader(faulty)
 		c.nodes[leader].Propose(faulty, haltCause(c))
 		halted := func(n *node.Node) bool { return n.Status().Shards[faulty].Role == "halted" }
-		c.await("a majority has halted", func() bool { // the third member does not learn that the entry is committed
+		// Wait for two of the three members. The third may never learn that the entry was committed, and so never halt.
+		c.await("a majority has halted", func() bool {
 			return len(slices.DeleteFunc(slices.Clone(c.nodes), func(n *node.Node) bool { return !halted(n) })) >= 2
 		})
 		for _, n := range c.nodes {
@@ -114,8 +116,8 @@ func checkEvidence(t *testing.T, c *cluster, i int, shard holdfast.ShardID) {
 	}
 }
 
-// Directory and shards accept different commands; a command in the wrong log would halt every replica. The leader
-// refuses it.
+// The directory and the sales shards accept different commands. A command in the wrong log would halt every replica, so
+// the leader must refuse it.
 func TestSubmitRefusesCommandsThatWouldHaltTheShard(t *testing.T) {
 	inCluster(t, 1, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 100, command.Rules{})

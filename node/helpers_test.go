@@ -21,7 +21,7 @@ func openShard(t testing.TB, s *storage.Store, shard holdfast.ShardID) *storage.
 	return out
 }
 
-// entry is a valid log entry without commands.
+// entry returns a valid log entry without commands.
 func entry(index, term uint64) *raft.Log {
 	return &raft.Log{Index: index, Term: term, Data: command.FinishEntry(command.BeginEntry(nil), 0, int64(index), 0)}
 }

@@ -21,13 +21,13 @@ import (
 // rooms (queue.go), adds new nodes as learners, and transfers leadership to the preferred member or away from an
 // unhealthy one. One goroutine does all of them.
 
-// runLeaderTasks is the goroutine of the leader tasks.
+// runLeaderTasks runs the tasks of the shard's leader until ctx is cancelled.
 func (g *group) runLeaderTasks(ctx context.Context) {
 	ticker, second := time.NewTicker(g.timing.PeerPoll), time.NewTicker(time.Second)
 	defer ticker.Stop()
 	defer second.Stop()
-	// After a slow append, transferIfUnhealthy compares the followers' disks with this one. It needs their
-	// acknowledgements of the same entries, which arrive soon after the append.
+	// followersAcked delays the health check after a slow append. The check compares this disk with the followers'
+	// disks, so it must wait until they have acknowledged the same entries.
 	var followersAcked <-chan time.Time
 	for {
 		checkMembers, checkQueues := false, false
@@ -130,7 +130,8 @@ func (g *group) createEvent(ctx context.Context, a directory.Assignment, clock h
 		if _, err := command.DecodeResult(r.Results, &result); err != nil {
 			return err
 		}
-		// Another caller may have created the event, and may even have changed it since.
+		// EventChanged and EventConflict are not errors here: another caller created the event first, and may have
+		// changed it since.
 		if o := result.Outcome; o != holdfast.OK && o != holdfast.EventChanged && o != holdfast.EventConflict {
 			return o
 		}
@@ -172,7 +173,8 @@ func (g *group) addLearners(ctx context.Context) {
 	servers, own := g.servers(), g.storage.Identity()
 	for _, peer := range g.peers.All()[1:] {
 		known := slices.ContainsFunc(servers, func(s raft.Server) bool { return string(s.ID) == peer.ID })
-		// A member that died just before it was removed still counts as reachable.
+		// Skip a recently removed member. If it died just before its removal, it still looks reachable and would be
+		// added again.
 		if removed := time.Since(g.tasks.removed[raft.ServerID(peer.ID)]) < 8*g.timing.PeerPoll; removed {
 			continue
 		}
@@ -180,12 +182,13 @@ func (g *group) addLearners(ctx context.Context) {
 			continue
 		}
 		g.log.Info("adding a node as a learner", "shard", uint32(g.shard), "peer", peer.ID, "address", peer.Address)
-		// Addresses in a configuration must be unique, and the old node may still be in it with this address.
+		// Append the id to the address. Raft requires unique addresses, and the node that this one replaces may still
+		// be a member with the same address.
 		at := raft.ServerAddress(peer.Address + transport.AddressSeparator + peer.ID)
 		if err := g.awaitFuture(ctx, g.raft.AddNonvoter(raft.ServerID(peer.ID), at, 0, 0)); err != nil {
 			g.log.Warn("could not add the node", "shard", uint32(g.shard), "peer", peer.ID, "error", err)
 		}
-		return // one configuration change at a time
+		return // Raft allows only one membership change at a time
 	}
 }
 
@@ -251,7 +254,8 @@ func (g *group) preferredLeader() (s raft.Server, ok bool) {
 	for _, v := range voters {
 		peer, known := g.peers.ByID(v.ID)
 		if !known && g.peers.All()[0].Zone != "" {
-			return s, false // this voter's zone is unknown here, so other leaders might choose differently
+			// Without this voter's zone, this node might pick a different preferred leader than the other members do.
+			return s, false
 		}
 		turn[v.ID] = inZone[peer.Zone]
 		inZone[peer.Zone]++

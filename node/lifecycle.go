@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/node/transport"
 )
 
-// How a node starts and stops.
+// This file starts and stops a node.
 
 // Open starts the node. It returns when the groups of all shards run on this node, even if there is no cluster yet: see
 // Ready. If Open fails, the node is closed and cannot be opened again.
@@ -71,7 +71,8 @@ func (n *Node) openStorageAndTransport() (err error) {
 	}
 	id := n.storage.Identity().ID
 	n.log = n.log.With("id", id)
-	n.addShards(len(n.storage.Identity().Stores) - 1) // shards added during earlier runs
+	// Include the shards that were added to the cluster before this restart.
+	n.addShards(len(n.storage.Identity().Stores) - 1)
 	keys, err := personkeys.Open(personkeys.Config{Disk: n.storage.Disk(), FailStop: n.storage.FailStop(), Low: n.storage.Low, Log: n.log})
 	if err != nil {
 		return err

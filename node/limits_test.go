@@ -11,7 +11,8 @@ import (
 
 func TestStrictReadsAreLimited(t *testing.T) {
 	b := newProposerFixture(t)
-	b.setLeading(true) // the barrier is not applied yet, so readers wait
+	// The new leader's first entry is never applied in this test, so every read keeps waiting.
+	b.setLeading(true)
 	c := make(chan error, readersMax)
 	for range readersMax {
 		if err := b.awaitNextEntry(c); err != nil {
@@ -27,7 +28,7 @@ func TestStrictReadsAreLimited(t *testing.T) {
 	}
 }
 
-// blockingView is a view whose hash the test can delay.
+// blockingView is a state view whose Digest method blocks until it can receive from the hash channel.
 type blockingView struct {
 	stateView
 	hash     chan struct{}

@@ -13,7 +13,9 @@ func TestLoadMeasuresLatencyFromQueueToAnswer(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for range 10 { // the oldest command waits for 4 ms until it is packed, so the average counts as 2 ms; the answer takes 6 ms
+	// Each round should count as 8 ms of latency: 2 ms in the queue (half of the oldest command's 4 ms), plus 6 ms
+	// until the entry is applied.
+	for range 10 {
 		offer(1)
 		b.clock.now += 4 * time.Millisecond
 		offer(9)

@@ -79,16 +79,19 @@ func (g *group) findVoter(name string) (raft.Server, error) {
 		}
 		return servers[at], nil
 	}
-	// A leader that was started recently may not have heard from every member of the group.
+	// If the name is in Raft's configuration, the member exists even though this leader has not heard from it. Report
+	// it as unavailable rather than unknown.
 	if slices.ContainsFunc(servers, func(s raft.Server) bool { return storage.NodeName(string(s.ID)) == name }) {
 		return refuse(holdfast.Unavailable, "%s does not answer; leadership was not transferred", name)
 	}
 	return refuse(holdfast.NotFound, "the shard's leader knows no member %q", name)
 }
 
-// awaitNewLeader waits until the next leader is known.
+// awaitNewLeader waits for the result of a leadership transfer. It returns an error unless the target server becomes
+// the leader.
 func (g *group) awaitNewLeader(ctx context.Context, to raft.Server) error {
-	ctx, cancel := context.WithTimeout(ctx, 4*g.timing.ElectionTimeout) // enough for one failed election
+	// The timeout is long enough for one election to fail and be repeated.
+	ctx, cancel := context.WithTimeout(ctx, 4*g.timing.ElectionTimeout)
 	defer cancel()
 	ticker := time.NewTicker(g.timing.HeartbeatTimeout / 10)
 	defer ticker.Stop()
@@ -99,7 +102,7 @@ func (g *group) awaitNewLeader(ctx context.Context, to raft.Server) error {
 			return nil
 		case id != "" && string(id) != g.id:
 			return g.transferError(fmt.Sprintf("leadership went to %s instead", id), nil)
-		case g.raft.State() == raft.Leader: // the proposer may not know yet that leadership was lost
+		case g.raft.State() == raft.Leader: // ask Raft directly, because the proposer's state may lag behind
 			return g.transferError("leadership was transferred, and came back", nil)
 		}
 		select {
@@ -112,8 +115,8 @@ func (g *group) awaitNewLeader(ctx context.Context, to raft.Server) error {
 
 var errNoFollower = errors.New("no other member follows this leader")
 
-// transferLeadership transfers leadership to the first of the given voters that accepts it. Packing stops meanwhile, so
-// that no batch is refused: queued batches wait, and continue here if the transfer fails.
+// transferLeadership transfers leadership to the first of the given voters that accepts it. The proposer is paused
+// meanwhile, so that Raft refuses no batch. If the transfer fails, this node proposes the queued batches as usual.
 func (g *group) transferLeadership(ctx context.Context, to ...raft.Server) (err error) {
 	to = slices.DeleteFunc(slices.Clone(to), func(s raft.Server) bool { return !g.isFollowing(s.ID) })
 	if len(to) == 0 {
@@ -129,12 +132,13 @@ func (g *group) transferLeadership(ctx context.Context, to ...raft.Server) (err 
 			return nil
 		}
 	}
-	// Requests a new entry. If Raft refuses it because the transfer never ended, restartIfTransferStuck will notice.
+	// Trigger a new log entry to probe Raft. If Raft refuses it because the failed transfer never ended,
+	// restartIfTransferStuck restarts the group.
 	_ = g.proposer.awaitNextEntry(make(chan error, 1))
 	return err
 }
 
-// transferAll transfers the leadership of all shards.
+// transferAll hands every shard that this node leads to another member.
 func (n *Node) transferAll() {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*n.cfg.Timing.ElectionTimeout)
 	defer cancel()
@@ -155,10 +159,10 @@ func (n *Node) transferAll() {
 	moving.Wait()
 }
 
-// runTransfer executes an operator's request.
+// runTransfer executes a leadership transfer that an operator requested, and sends the result to t.done.
 func (g *group) runTransfer(ctx context.Context, t transferRequest, now time.Duration) {
 	if t.ctx.Err() != nil {
-		t.done <- t.ctx.Err() // the operator's call has ended
+		t.done <- t.ctx.Err() // the request was cancelled or timed out while it was queued
 		return
 	}
 	g.log.Info("transferring leadership on an operator's request", "shard", uint32(g.shard), "to", string(t.to.ID))
@@ -200,7 +204,7 @@ func (n *Node) ChangeMember(ctx context.Context, shard holdfast.ShardID, change 
 	}
 }
 
-// changeMember executes an operator's request.
+// changeMember executes an operator's request to promote, demote or remove a member of this group.
 func (g *group) changeMember(ctx context.Context, c changeRequest) error {
 	if err := c.ctx.Err(); err != nil {
 		return err
@@ -327,5 +331,6 @@ func (n *Node) Leave(ctx context.Context) error {
 	if err := n.storage.Save(func(id *storage.Identity) { id.Left = true }); err != nil {
 		return err
 	}
-	return sleep(ctx, 2*n.cfg.Timing.PeerPoll, nil) // the others ask for this node's info once per PeerPoll
+	// The other members poll this node once per PeerPoll, so after two intervals they have seen the mark.
+	return sleep(ctx, 2*n.cfg.Timing.PeerPoll, nil)
 }

@@ -71,7 +71,8 @@ func TestTransferToUnknownMemberIsRefused(t *testing.T) {
 		c.open(leader)
 		c.await("the restarted member leads without having met the third one", func() bool {
 			if c.leader(shard) == follower {
-				_ = c.nodes[follower].Transfer(t.Context(), shard, name(leader)) // fails until the restarted member is ready
+				// Ignore the error: the transfer fails until the restarted member is ready, and await retries it.
+				_ = c.nodes[follower].Transfer(t.Context(), shard, name(leader))
 			}
 			return c.leader(shard) == leader
 		})
@@ -100,7 +101,7 @@ func TestInvalidTransfersAreRefused(t *testing.T) {
 		if got := kind(leader, 9, name(follower)); got != holdfast.NotFound {
 			t.Errorf("of an unknown shard: %v", got)
 		}
-		// A member that is cut off does not answer; at first the leader does not know this.
+		// Disconnect one member. A transfer to it must fail both before and after the leader notices that it is gone.
 		for _, other := range []int{leader, follower} {
 			c.net.Cut(name(dead), name(other))
 			c.net.Cut(name(other), name(dead))
@@ -130,7 +131,7 @@ func TestRestartedMemberIsNotAskedToLead(t *testing.T) {
 		leader := c.awaitLeader(shard)
 		gone := (leader + 1) % 3
 		c.kill(gone)
-		c.event("one", 10, command.Rules{}) // an entry that the stopped member lacks
+		c.event("one", 10, command.Rules{}) // write log entries that the stopped member misses
 		time.Sleep(22 * time.Second)
 		c.open(gone)
 		refused := 0

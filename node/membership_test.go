@@ -16,7 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/sim"
 )
 
-// join starts one more node, at an address that the others do not know. Its configuration names the first three.
+// join starts node i at an address that the running nodes do not know. The new node lists the first three nodes as its
+// peers.
 func (c *cluster) join(i int, address string) {
 	c.t.Helper()
 	for len(c.nodes) <= i {
@@ -37,7 +38,7 @@ func (c *cluster) join(i int, address string) {
 	c.nodes[i] = n
 }
 
-// wipe replaces a member's disk.
+// wipe restarts member i with a new, empty disk.
 func (c *cluster) wipe(i int) {
 	c.kill(i)
 	c.disks[i] = sim.NewDisk(uint64(100+i), 4<<30)
@@ -81,7 +82,7 @@ func (c *cluster) change(change node.MemberChange, id string) {
 	}
 }
 
-// voters returns the names of a shard's voters, according to its leader.
+// voters returns the sorted ids of a shard's voters, according to its leader.
 func (c *cluster) voters(shard holdfast.ShardID) (names []string) {
 	for _, s := range c.nodes[c.awaitLeader(shard)].Status().Shards {
 		if s.Shard == shard {
@@ -105,7 +106,8 @@ func TestTwoDisksAreReplacedInTurn(t *testing.T) {
 		if got := c.voters(shard); len(got) != 3 {
 			t.Errorf("the voters are %v", got)
 		}
-		c.kill(2) // the only member that never lost its data
+		// Kill the only member that was never wiped. The two replacements must keep the shard running.
+		c.kill(2)
 		if r, _ := c.do(shard, c.hold(shard, event, 1, 5)); r[0].Outcome != holdfast.OK {
 			t.Errorf("after the third member failed: %s", r[0].Outcome)
 		}
@@ -121,7 +123,8 @@ func TestLearnerCopiesKeysBeforeItVotes(t *testing.T) {
 		})
 		leader := c.awaitLeader(1)
 		wiped, holder := (leader+1)%3, (leader+2)%3
-		for _, i := range []int{wiped, holder} { // a majority is enough for an acknowledgement
+		// Store the key on only two of the three members, which is enough for a client to consider it saved.
+		for _, i := range []int{wiped, holder} {
 			if err := c.nodes[i].PersonKeys().Put(t.Context(), personKey(1)); err != nil {
 				t.Fatal(err)
 			}
@@ -176,7 +179,8 @@ func TestClusterGrowsAndShrinks(t *testing.T) {
 				t.Fatal(err)
 			}
 			c.change(node.Remove, id)
-			time.Sleep(5 * time.Second) // the leaders must not add the removed member again
+			// Give the leaders time to add the removed member again, which they must not do.
+			time.Sleep(5 * time.Second)
 			if got := c.voters(shard); slices.Contains(got, id) {
 				t.Errorf("the voters are %v", got)
 			}
@@ -235,7 +239,9 @@ func TestShardIsAddedToARunningCluster(t *testing.T) {
 		c.open(0)
 		c.awaitReady()
 
-		for i := range 40 { // enough entries to snapshot the directory, new shard included, and truncate its log
+		// Write enough entries that the directory takes a snapshot and truncates its log. The node that is wiped below
+		// can then learn of the new shard only from that snapshot.
+		for i := range 40 {
 			c.event(fmt.Sprint("more-", i), 1, command.Rules{})
 		}
 		old := c.nodes[1].Status().ID
@@ -246,13 +252,14 @@ func TestShardIsAddedToARunningCluster(t *testing.T) {
 		c.kill(2)
 		sell(3)
 
-		c.kill(0) // all members restart at the same time
+		// Stop the other two members as well: the new shard must survive a restart of the whole cluster.
+		c.kill(0)
 		c.kill(1)
 		for i := range 3 {
 			c.open(i)
 		}
 		sell(4)
-		time.Sleep(15 * time.Second) // until Raft sends entries to all members again
+		time.Sleep(15 * time.Second) // wait for Raft to resume replication to all members
 		c.checkReplicas(shard)
 	})
 }
@@ -347,7 +354,7 @@ func TestClusterContinuesWithTheLastMember(t *testing.T) {
 		if r, _ := c.do(shard, c.hold(shard, event, 1, 5)); r[0].Outcome != holdfast.OK {
 			t.Fatal(r[0].Outcome)
 		}
-		c.checkReplicas(shard) // the last member has everything
+		c.checkReplicas(shard) // ensures that the member to be recovered has every entry
 		recover := func(accept bool) ([]node.Recovered, error) {
 			cfg := c.config
 			cfg.Name, cfg.RaftAddress, cfg.ClientAddress = name(2), "n3:7000", "n3:8000"
@@ -384,7 +391,8 @@ func TestClusterContinuesWithTheLastMember(t *testing.T) {
 		if r, _ := c.do(shard, reconciled, c.hold(shard, event, 2, 5)); r[0].Outcome != holdfast.OK || r[1].Outcome != holdfast.SeatHeld {
 			t.Errorf("the seat that was held before: %s, %s", r[0].Outcome, r[1].Outcome)
 		}
-		c.open(0) // two members with their old data would be the majority of the old cluster
+		// Restart the two old members. They are a majority of the old cluster, but must not elect a leader.
+		c.open(0)
 		c.open(1)
 		for range 100 {
 			time.Sleep(100 * time.Millisecond)

@@ -36,18 +36,18 @@ type Node struct {
 	mux              *transport.Mux
 	peers            *transport.Peers
 	personKeys       *personkeys.Store
-	opened           atomic.Pointer[[]*shard] // see shards
+	opened           atomic.Pointer[[]*shard] // all shards, indexed by id
 	directoryChanged chan struct{}            // capacity 1: wakes openAddedShards
 	snapshotSlot     chan struct{}            // capacity 1: full while a shard takes a snapshot, so that only one does at a time
 	openedAt         time.Duration            // Clock.Monotonic when Open was called
 	openTook         time.Duration
 
-	draining   atomic.Bool // see Drain
+	draining   atomic.Bool // true while an operator keeps this node from leading; see Drain
 	started    atomic.Bool // see Started
 	version    upgrade.Version
-	versionMax uint8 // upgrade.Latest, except in tests
+	versionMax uint8 // highest cluster version that this node supports; tests lower it
 
-	failed    chan error      // capacity 1
+	failed    chan error      // capacity 1: delivers the error that stopped the node
 	ctx       context.Context // cancelled when Close begins to stop the node
 	cancel    context.CancelFunc
 	running   sync.WaitGroup
@@ -76,7 +76,7 @@ func (s *shard) currentGroup() *group {
 	return s.group
 }
 
-// New returns a node that Open can start. An invalid configuration is refused with the name of the field.
+// New returns a node that Open can start. If the configuration is invalid, the error names the field.
 func New(cfg Config) (*Node, error) {
 	cfg = cfg.withDefaults()
 	if err := cfg.check(); err != nil {
@@ -91,7 +91,7 @@ func New(cfg Config) (*Node, error) {
 	return n, nil
 }
 
-// shards returns the shards on this node by id; the first is the directory. More can be added later.
+// shards returns this node's shards, indexed by id. Shard 0 is the directory. The list grows when a shard is added.
 func (n *Node) shards() []*shard { return *n.opened.Load() }
 
 // addShards creates the missing shards up to and including last, and returns them unopened.
@@ -208,8 +208,8 @@ func (n *Node) Submit(b Batch) {
 	}
 }
 
-// submit validates a batch and queues it. Package rpc has already validated it, but an invalid command would halt
-// every replica.
+// submit validates a batch and queues it. It repeats the validation of package rpc as a safeguard, because an invalid
+// command would halt every replica.
 func (g *group) submit(b Batch) error {
 	if err := g.checkBatch(&b); err != nil {
 		return err
@@ -255,7 +255,7 @@ func (g *group) checkBatch(b *Batch) error {
 	return nil
 }
 
-// retryAfterLowDisk is the retry delay on a full disk, which an operator has to fix.
+// retryAfterLowDisk is the retry delay when the disk is nearly full. It is long because an operator has to free space.
 const retryAfterLowDisk = 10 * time.Second
 
 // withholdNewCommands keeps the commands that are newer than the cluster version out of the log. Their outcome is
@@ -269,8 +269,8 @@ func (g *group) withholdNewCommands(b *Batch) error {
 	b.Commands, b.Done = allowed, func(r Reply) {
 		if r.Err == nil {
 			var err error
-			// This leader may have learned of the upgrade late. In that case an earlier leader may already have
-			// executed the commands.
+			// If the cluster version was raised in the meantime, report an unknown outcome instead of a refusal: an
+			// earlier leader that knew of the upgrade may already have executed these commands.
 			if r.Results, err = upgrade.Refuse(r.Results, withheld); err != nil || g.clusterVersion.Get() == upgrade.Latest {
 				r = Reply{Err: &holdfast.Error{Kind: holdfast.Unknown, Shard: g.shard, Err: err,
 					Message: "the cluster version changed during the request; repeat the request with the same ids"}}
@@ -281,8 +281,8 @@ func (g *group) withholdNewCommands(b *Batch) error {
 	return nil
 }
 
-// entriesApplied is called after entries of a shard were applied. New entries of the directory may assign events to any
-// shard, and add shards.
+// entriesApplied is called after a shard has applied entries. For the directory, it wakes the goroutines that open
+// newly added shards and create newly assigned events.
 func (n *Node) entriesApplied(id holdfast.ShardID) {
 	if id != holdfast.Directory {
 		return
@@ -323,13 +323,13 @@ func (n *Node) diskFailed(err error) {
 // restarts it.
 func (n *Node) Failed() <-chan error { return n.failed }
 
-// keySyncRounds is the time between syncs of keys to personal data, as a multiple of Timing.PeerPoll.
+// keySyncRounds is the interval at which members exchange personal data keys, as a multiple of Timing.PeerPoll.
 const keySyncRounds = 5
 
-// PersonKeys returns this member's keys to personal data.
+// PersonKeys returns this member's store of encryption keys for buyers' personal data.
 func (n *Node) PersonKeys() *personkeys.Store { return n.personKeys }
 
-// keySyncMembers lists the other members of the cluster that answer.
+// keySyncMembers returns the reachable members with which this node can exchange personal data keys.
 func (n *Node) keySyncMembers() (members []personkeys.Member) {
 	self := n.storage.Identity()
 	for _, peer := range n.peers.All() {

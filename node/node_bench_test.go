@@ -24,7 +24,7 @@ func BenchmarkHolds(b *testing.B) {
 	}
 }
 
-// BenchmarkDepth compares limits of the number of entries in flight and of their size.
+// BenchmarkDepth measures holds under different limits on the number of log entries in flight and on the entry size.
 func BenchmarkDepth(b *testing.B) {
 	for _, depth := range []int{1, 2, 3, 4} {
 		for _, kib := range []int{64, 128, 256, 512, 1024} {
@@ -54,7 +54,8 @@ func benchHolds(b *testing.B, size, inFlight int, limits node.Limits) {
 	used = cpuTime(b) - used
 	b.StopTimer()
 	b.ReportMetric(float64(b.N)/elapsed.Seconds(), "op/s")
-	b.ReportMetric(float64(used.Nanoseconds())/float64(b.N), "cpu-ns/op") // all three nodes plus encoding the holds
+	// The CPU time covers all three nodes and the benchmark's own encoding of the holds.
+	b.ReportMetric(float64(used.Nanoseconds())/float64(b.N), "cpu-ns/op")
 	b.ReportMetric(float64(waits[len(waits)/2].Microseconds()), "p50-µs")
 	b.ReportMetric(float64(waits[len(waits)*99/100].Microseconds()), "p99-µs")
 	b.ReportMetric(float64(l.again), "repeats")
@@ -62,13 +63,14 @@ func benchHolds(b *testing.B, size, inFlight int, limits node.Limits) {
 	b.ReportMetric(float64(s.Commands)/float64(s.Entries), "op/entry")
 }
 
-// BenchmarkHoldsDuringSnapshots compares the latency of holds with and without snapshots being written, one after the
-// other, on all three nodes. The event has a million seats, half of them held.
+// BenchmarkHoldsDuringSnapshots compares the latency of holds with and without all three nodes continuously taking
+// snapshots. The event has a million seats, half of them held.
 func BenchmarkHoldsDuringSnapshots(b *testing.B) {
 	c := loopback(b, node.Limits{})
 	defer c.closeAll()
 	l := newLoad(b, c)
-	l.run(1_000_000, 1000, 32) // each seat is requested twice: the first hold succeeds, the second is refused
+	// Hold half of the million seats. That takes a million requests, because each seat is requested twice.
+	l.run(1_000_000, 1000, 32)
 	for _, writing := range []bool{false, true} {
 		b.Run(fmt.Sprintf("writing=%v", writing), func(b *testing.B) {
 			stop, done := make(chan struct{}), make(chan int)
@@ -101,13 +103,13 @@ func BenchmarkHoldsDuringSnapshots(b *testing.B) {
 	}
 }
 
-// commitLoad makes holds of single seats of one event. Each seat is requested by two buyers, one after the other.
+// commitLoad generates single-seat holds for one event. Each seat is requested by two buyers, one after the other.
 type commitLoad struct {
 	c      *cluster
 	event  holdfast.EventID
 	shard  holdfast.ShardID
 	leader *node.Node
-	valid  holdfast.CommandID // a command ID whose validity all commands share
+	valid  holdfast.CommandID // supplies the expiry time of every command id
 	next   uint64
 	again  int // batches that had to be repeated
 }

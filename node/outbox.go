@@ -14,8 +14,8 @@ import (
 // of the directory (shard 0) for permission to call the payment provider. A leader keeps what it has granted in
 // memory, for one leader epoch.
 
-// lockGrants returns the grants of the current leader epoch. The caller must unlock mu. It fails if this node does not
-// lead.
+// lockGrants locks and returns the leases and permits granted since this node last became leader. The caller must
+// unlock the result's mu. It fails if this node is not the leader.
 func (g *group) lockGrants() (*workerGrants, error) {
 	epoch, err := g.proposer.servingEpoch()
 	if err != nil {
@@ -41,12 +41,12 @@ type Leased struct {
 	Effects      []fsm.EffectView
 }
 
-// leaseRetryInterval is the minimum time between two searches for due effects while a worker waits. On a busy shard,
-// not every applied entry causes a search.
+// leaseRetryInterval is the minimum time between two searches for due effects while a worker waits. It keeps a busy
+// shard from searching after every applied entry.
 const leaseRetryInterval = 20 * time.Millisecond
 
-// Lease grants due effects to a worker, the most urgent first, and ends its leases on effects that the worker no longer
-// has. If none is due, it waits for one until ctx ends, and then returns none. Leases are not in the log: see
+// Lease grants due effects to a worker, the most urgent first, and releases the effects that the worker has finished.
+// If no effect is due, it waits for one, and returns an empty list when ctx ends. Leases are not stored in the log: see
 // outbox.Leases.
 func (n *Node) Lease(ctx context.Context, shard holdfast.ShardID, q outbox.Query) (Leased, error) {
 	g, err := n.group(shard)
@@ -73,7 +73,7 @@ func (n *Node) Lease(ctx context.Context, shard holdfast.ShardID, q outbox.Query
 	}
 }
 
-// leaseEffects searches once for due effects.
+// leaseEffects leases the effects that are due now to the worker that sent q. It does not wait for more.
 func (g *group) leaseEffects(q outbox.Query) (given Leased, err error) {
 	o, err := g.lockGrants()
 	if err != nil {
@@ -89,8 +89,8 @@ func (g *group) leaseEffects(q outbox.Query) (given Leased, err error) {
 	return given, err
 }
 
-// PaymentAccounts returns the accounts for which settlement workers have recently asked this member for effects of a
-// shard. It is empty unless the member leads the shard.
+// PaymentAccounts returns the payment accounts of the settlement workers that recently asked this shard for work. The
+// list is empty unless this node leads the shard.
 func (n *Node) PaymentAccounts(shard holdfast.ShardID) []holdfast.PaymentAccount {
 	g, err := n.group(shard)
 	if err != nil {

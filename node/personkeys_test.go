@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/node/sim"
 )
 
-// personKey returns a key that is unique for its number.
+// personKey returns a deterministic test key that differs for each n.
 func personKey(n int) holdfast.PersonKey {
 	k := holdfast.PersonKey{Salt: [holdfast.PersonSaltBytes]byte{byte(n)}}
 	sum := sha256.Sum256([]byte(fmt.Sprint("hold ", n)))
@@ -93,7 +93,8 @@ func TestErasedKeyIsInNoFileOfAnyMember(t *testing.T) {
 			if _, err := n.PersonKeys().Get(personKey(3).Hold, personKey(3).Salt); !errors.Is(err, holdfast.ErrErased) {
 				t.Errorf("node %d answers %v", i+1, err)
 			}
-			c.await(fmt.Sprintf("the key is in no file of node %d", i+1), func() bool { // the last node that got the erasure may still be writing
+			// Poll, because the node may still be rewriting its files after learning of the erasure.
+			c.await(fmt.Sprintf("the key is in no file of node %d", i+1), func() bool {
 				wrapped := personKey(3).Wrapped
 				return !strings.Contains(onDisk(t, n.Disk()), string(wrapped[:]))
 			})
@@ -133,7 +134,8 @@ func TestReturningMemberLearnsAboutErasures(t *testing.T) {
 	})
 }
 
-// One member alone has a key, because its Put was interrupted. After an erasure the key must not spread from there.
+// A member that missed an erasure accepts a key for the erased hold. When the members sync, the erasure must win and
+// the key must not spread.
 func TestErasureWinsOverALateKey(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		ctx, hold := t.Context(), personKey(1).Hold
@@ -145,7 +147,7 @@ func TestErasureWinsOverALateKey(t *testing.T) {
 		}
 		c.kill(0)
 		c.kill(1)
-		c.open(2) // without the other members it cannot know of the erasure
+		c.open(2) // this member runs alone, so it cannot learn of the erasure
 		if err := c.nodes[2].PersonKeys().Put(ctx, personKey(1)); err != nil {
 			t.Fatal(err)
 		}
@@ -177,7 +179,8 @@ func TestKeysAndErasuresSurviveCrashes(t *testing.T) {
 				}
 			}
 			files := onDisk(t, c.nodes[0].Disk())
-			for n := range 3 * round { // whether they were acknowledged or not
+			// Check every key of the earlier rounds, whether or not its write was acknowledged.
+			for n := range 3 * round {
 				wrapped := personKey(n).Wrapped
 				_, err := c.nodes[0].PersonKeys().Get(personKey(n).Hold, personKey(n).Salt)
 				if erased := errors.Is(err, holdfast.ErrErased); gone[n] && !erased {
@@ -188,7 +191,7 @@ func TestKeysAndErasuresSurviveCrashes(t *testing.T) {
 			}
 			living := c.nodes[0]
 			var mu sync.Mutex
-			dead := false // answers after the crash do not count
+			dead := false // set at the crash; calls that return later do not count as acknowledged
 			var calls sync.WaitGroup
 			for i := range 3 {
 				calls.Go(func() {
@@ -209,7 +212,8 @@ func TestKeysAndErasuresSurviveCrashes(t *testing.T) {
 					}
 				})
 			}
-			time.Sleep(time.Duration(round) * 400 * time.Microsecond) // so that the crash comes during a write
+			// Vary the delay, so that each round crashes at a different point of the writes.
+			time.Sleep(time.Duration(round) * 400 * time.Microsecond)
 			mu.Lock()
 			dead = true
 			mu.Unlock()

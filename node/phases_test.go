@@ -14,9 +14,9 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
-// theatre has 1,200 seats. Members buy with codes from Tuesday 10:00 to Thursday 22:00, everyone from Friday 10:00. Both
-// phases have a waiting room, which opens half an hour before. The members' seats are on sale only in the presale, and the
-// sponsor's 20 seats from Saturday on.
+// theatre returns the spec of an event with 1,200 seats. Members buy with codes from Tuesday 10:00 to Thursday 22:00,
+// and the public sale opens on Friday at 10:00. Each phase has a waiting room that opens half an hour earlier. The
+// members' seats are on sale only in the presale, and the sponsor's 20 seats from Saturday on.
 func theatre(tuesday time.Time) command.EventSpec {
 	s := command.EventSpec{Name: "hamlet", Title: "Hamlet", Currency: "eur", Queue: command.QueueRules{Enabled: true}, Rules: command.Rules{SeatsPerBuyer: 4},
 		Tiers:    []command.Tier{{Name: "Stalls", PriceMinor: 4900}, {Name: "Circle", PriceMinor: 3900}, {Name: "Balcony", PriceMinor: 1900}},
@@ -50,7 +50,7 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 		until := func(day, hour, minute int) {
 			at := tuesday.AddDate(0, 0, day).Add(time.Duration(hour)*time.Hour + time.Duration(minute)*time.Minute)
 			clock.by.Store(int64(time.Until(at)))
-			time.Sleep(3 * time.Second) // for the leader's tasks, which run every second
+			time.Sleep(3 * time.Second) // let the leader's once-a-second tasks see the new time
 		}
 		until(-1, 0, 0)
 		spec := theatre(tuesday)
@@ -79,10 +79,12 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 		state("before the members' waiting room", holdfast.QueueClosed, holdfast.SaleDraft, 1180)
 		until(0, 9, 30)
 		state("in the members' waiting room", holdfast.QueueOpen, holdfast.SaleDraft, 1180)
-		cr.join(21) // the last visitor has no code, as if a frontend had skipped the check
+		// 20 members join, plus one visitor without an access code, as if a frontend had skipped the code check.
+		cr.join(21)
 		until(0, 10, 0)
 		state("the presale", holdfast.QueueDrawn, holdfast.SaleOpen, 1180)
-		for range 60 { // each second, those who were called try to buy two seats
+		// For a minute, let the visitors whose turn has come try to buy two seats each.
+		for range 60 {
 			time.Sleep(time.Second)
 			cr.buy(codes)
 		}

@@ -29,20 +29,19 @@ import (
 	"github.com/holdfast-db/holdfast/node/storage"
 )
 
-// durability_linux_amd64_test.go keeps only what the last sync of a file has made durable. This test keeps anything
-// that a disk may have kept: the seed decides whether unsynced data is there, lost or torn. Not every stop is a power
-// failure: a killed process restarts with names and bytes that are visible but not yet durable, and must not rely on
-// them.
+// The tests in this file cut the power under a node's stores. A random seed decides whether unsynced data survives, is
+// lost or is torn; durability_linux_amd64_test.go, in contrast, always drops it. The tests also kill the process
+// without cutting the power. The next process then sees files that are not durable yet, and must not rely on them.
 
-// powerCuts is the number of power failures. A long run: go test ./node -run PowerCut -power-cuts 1000 -timeout 1h
+// For a long run, use: go test ./node -run PowerCut -power-cuts 1000 -timeout 1h
 var (
 	powerCuts  = flag.Int("power-cuts", 6, "number of power failures under a node's stores")
 	powerFirst = flag.Uint64("power-seed", 1, "seed for the moments of the power failures and for the data that survives")
 )
 
 const (
-	// powerRole tells a child process what to do: "serve" provides the file system with power failures, any other value is
-	// the folder in which the stores work.
+	// powerRole is the environment variable that tells a child process what to do. With "serve", it runs the simulated
+	// file system. Any other value is a folder in which it opens a node's stores and writes to them.
 	powerRole      = "HOLDFAST_TEST_POWER"
 	powerSeed      = "HOLDFAST_TEST_POWER_SEED"
 	powerConfirmed = "HOLDFAST_TEST_POWER_TOLD"
@@ -62,7 +61,8 @@ func TestPowerCuts(t *testing.T) {
 	}
 }
 
-// The test must notice when any single sync is missing.
+// This checks the power-cut test itself: if the file system ignores the syncs of one kind of file, the test must find a
+// lost write.
 func TestPowerCutsDetectMissingSync(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it starts many processes")
@@ -78,7 +78,8 @@ func TestPowerCutsDetectMissingSync(t *testing.T) {
 		{"names", `/$`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			err := underPowerCuts(t, c.forget, 100, 2) // most faults are found at the first power failure
+			// Allow up to 100 power cuts, although the first one usually reveals the missing sync.
+			err := underPowerCuts(t, c.forget, 100, 2)
 			if err == nil {
 				t.Error("the fault was not noticed in a hundred power failures")
 			}
@@ -93,7 +94,8 @@ func TestFirstStartSurvivesPowerCut(t *testing.T) {
 		t.Skip("it starts many processes")
 	}
 	d := powerDisk(t, "")
-	every := max(1, 24/(*powerCuts)) // a short run tests some of the changes, a long run tests each
+	// Cut the power at the nth disk operation. A short run skips some values of n; a long run tries them all.
+	every := max(1, 24/(*powerCuts))
 	for nth := 1; nth <= 60; nth += every {
 		r := rand.New(rand.NewPCG(*powerFirst, uint64(nth)))
 		told, id, dir := confirmedWrites{}, "", filepath.Join(d.Path(), fmt.Sprint("node", nth))
@@ -110,8 +112,8 @@ func TestFirstStartSurvivesPowerCut(t *testing.T) {
 	}
 }
 
-// A killed process leaves names and bytes that are visible but not durable. The next process must sync them before it
-// builds on them: a log that continues after a snapshot is useless without that snapshot.
+// A killed process leaves files that are visible but not durable. The next process must sync them before it relies on
+// them: for example, a log that continues after a snapshot is useless if that snapshot is lost.
 func TestDataFoundAtStartIsDurable(t *testing.T) {
 	model, d := filepath.Join(t.TempDir(), "node"), powerDisk(t, "")
 	p, err := openPowerStores(model)
@@ -132,7 +134,8 @@ func TestDataFoundAtStartIsDurable(t *testing.T) {
 		for kind, n := range told {
 			now[kind] = n
 		}
-		if seed%2 == 0 { // for even seeds, the process also keeps writing
+		// In half of the runs, write one more archive record before the power cut.
+		if seed%2 == 0 {
 			last := p.one.Archive.Last() + 1
 			must(t, p.one.Archive.Append(last, 1, entry(last, 1).Data))
 			must(t, p.one.Archive.Sync())
@@ -141,7 +144,7 @@ func TestDataFoundAtStartIsDurable(t *testing.T) {
 		must(t, d.Freeze())
 		_, err = d.Cut(seed)
 		must(t, errors.Join(err, d.Resume()))
-		_ = p.close() // its files no longer exist
+		_ = p.close() // may fail, because the power cut invalidated the open files
 		if err := findLostWrite(t, dir, now, &id); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 		}
@@ -229,7 +232,7 @@ func underPowerCuts(t *testing.T, loseSyncs string, cuts int, seed uint64) error
 	return nil
 }
 
-// workUntil runs the process until the nth change of the disk and kills it. With cut it also cuts the power.
+// workUntil starts a worker process and kills it at its nth disk operation. If cut is true, it also cuts the power.
 func workUntil(t *testing.T, d *crashfs.Disk, dir string, nth int, r *rand.Rand, told confirmedWrites, id *string, cut bool) (counts crashfs.Counts, err error) {
 	t.Helper()
 	frozen := make(chan error, 1)
@@ -255,12 +258,12 @@ func workUntil(t *testing.T, d *crashfs.Disk, dir string, nth int, r *rand.Rand,
 		must(t, d.Deny())
 	}
 	<-heard
-	_ = cmd.Wait() // it was killed
+	_ = cmd.Wait() // an error is expected, because the process was killed
 	must(t, errors.Join(d.Resume(), out.Close()))
 	return counts, fault
 }
 
-// readConfirmations reads the confirmations of the process until it ends.
+// readConfirmations parses the worker process's output until it ends, and records the node id and each confirmed write.
 func readConfirmations(out io.Reader, told confirmedWrites, id *string) (fault error) {
 	for lines := bufio.NewScanner(out); lines.Scan(); {
 		var kind, name string
@@ -325,7 +328,7 @@ func (p *powerStores) close() error {
 	return errors.Join(p.persons.Close(), p.one.Close(), p.storage.Close())
 }
 
-// reached returns the last index of the log, or of a snapshot beyond it.
+// reached returns the highest index in the log or the newest snapshot, followed by that snapshot's index.
 func (p *powerStores) reached() (last, snapshot uint64, err error) {
 	list, err := p.one.Snapshots.List()
 	if err != nil {
@@ -338,8 +341,8 @@ func (p *powerStores) reached() (last, snapshot uint64, err error) {
 	return max(last, snapshot), snapshot, err
 }
 
-// workUnderPowerCuts is the body of the child process. It continues from the data that it finds, like a node, and
-// prints what was confirmed.
+// workUnderPowerCuts is the body of the worker process. It opens the existing data in dir, writes more, and prints a
+// confirmation after each durable write.
 func workUnderPowerCuts(t *testing.T, dir string) {
 	var seed uint64
 	fmt.Sscan(os.Getenv(powerSeed), &seed)
@@ -365,7 +368,7 @@ func workUnderPowerCuts(t *testing.T, dir string) {
 	}
 }
 
-// doSomething does one random operation of a node on its disk, continuing from the last confirmed ones.
+// doSomething performs one random write of the kind that a node makes, and reports it to ack.
 func (p *powerStores) doSomething(t *testing.T, r *rand.Rand, told confirmedWrites, ack func(string, uint64, error)) {
 	switch r.IntN(9) {
 	case 0, 1, 2:
@@ -441,7 +444,7 @@ func powerState(at uint64) []byte {
 func findLostWrite(t *testing.T, dir string, told confirmedWrites, id *string) error {
 	t.Helper()
 	if *id == "" {
-		return nil // the process had not confirmed its identity yet
+		return nil // the process died before it confirmed any write, so nothing can be lost
 	}
 	if _, err := os.Stat(dir); err != nil {
 		return fmt.Errorf("%s is gone: %w", *id, err)

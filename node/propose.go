@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
 )
 
-// The proposer's goroutine: it packs queued batches into log entries and passes them to Raft.
+// This file contains the proposer's goroutine, which packs queued batches into log entries and passes them to Raft.
 
 // run starts the pack and awaitCommits goroutines.
 func (p *proposer) run(r *raft.Raft) {
@@ -19,7 +19,7 @@ func (p *proposer) run(r *raft.Raft) {
 	go p.awaitCommits()
 }
 
-// pack is the packing goroutine.
+// pack builds log entries from queued batches and proposes them, until the proposer stops.
 func (p *proposer) pack() {
 	defer close(p.proposed)
 	timer := time.NewTimer(p.tick)
@@ -58,7 +58,8 @@ func (p *proposer) untilNextEntry() time.Duration {
 	if p.hasTimers {
 		until = p.tick - p.holdClock.Since(now)
 	}
-	if p.wakeMs != 0 { // at most a second, because the wall clock may be changed
+	// Wake up for the next scheduled wall-clock time, and at least once a second in case the wall clock jumps.
+	if p.wakeMs != 0 {
 		until = min(until, time.UnixMilli(p.wakeMs).Sub(p.clock.Now()), time.Second)
 	}
 	return max(until, time.Millisecond)
@@ -76,7 +77,8 @@ func (p *proposer) nextEntry() (e *entry, late []Batch) {
 	if !p.leading || p.paused || p.steppedDown || len(p.inFlight) >= p.limits.depth || p.barrierProposed && !p.serving || p.retryAt > now {
 		return nil, nil
 	}
-	if !p.barrierProposed { // an empty entry: when it is applied, all entries of earlier terms are applied too
+	// A new leader first proposes a barrier: an empty entry. Once it is applied, so are all entries of earlier terms.
+	if !p.barrierProposed {
 		p.barrierProposed = true
 		e = p.newEntry()
 		e.barrier = true
@@ -108,7 +110,8 @@ func (p *proposer) nextEntry() (e *entry, late []Batch) {
 	return e, late
 }
 
-// newEntry returns an empty entry of this leader epoch.
+// newEntry returns an empty entry with the current leader epoch, term and wall time. It reuses a spare entry if
+// possible.
 func (p *proposer) newEntry() *entry {
 	e := &entry{}
 	if n := len(p.spareEntries); n > 0 {
@@ -144,7 +147,8 @@ func (p *proposer) propose(e *entry) {
 	ours := p.leading && e.leaderEpoch == p.leaderEpoch
 	e.data = data
 	p.mu.Unlock()
-	if !ours { // its clock delta belongs to an earlier leader epoch
+	// If leadership changed since the entry was built, its clock delta is no longer valid, so drop the entry.
+	if !ours {
 		p.dropEntry(e, raft.ErrNotLeader)
 		return
 	}

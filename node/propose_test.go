@@ -32,7 +32,7 @@ func newProposerFixture(t *testing.T) *proposerFixture {
 	return &proposerFixture{t: t, clock: clock, proposer: newProposer(1, defaultLimits, 250*time.Millisecond, clock, leader)}
 }
 
-// serve becomes leader and applies the barrier.
+// serve makes the proposer the leader and applies its first, empty entry, so that it can propose commands.
 func (b *proposerFixture) serve() *proposerFixture {
 	b.setLeading(true)
 	b.apply(b.pack(1)[0])
@@ -44,7 +44,7 @@ func (b *proposerFixture) batch(count int) Batch {
 	return Batch{Shard: 1, Count: count, Commands: make([]byte, 32*count), Done: func(r Reply) { b.replies = append(b.replies, r) }}
 }
 
-// pack packs all entries that are due, and fails unless their number is want.
+// pack builds all entries that are due, and fails the test unless it gets the expected number.
 func (b *proposerFixture) pack(want int) (packed []*entry) {
 	b.t.Helper()
 	for {
@@ -105,7 +105,8 @@ func TestClockDeltasMatchElapsedTime(t *testing.T) {
 	b := newProposerFixture(t)
 	b.setLeading(true)
 	barrier := b.pack(1)[0]
-	b.clock.now += time.Minute // the time until the barrier is applied must not count
+	// This minute passes before the leader's first entry is applied, so it must not advance the hold clock.
+	b.clock.now += time.Minute
 	b.apply(barrier)
 	step := func(after time.Duration) time.Duration {
 		b.clock.now += after
@@ -148,7 +149,7 @@ func TestEmptyEntriesAreWrittenWhileATimerWaits(t *testing.T) {
 	b.clock.now += 250 * time.Millisecond
 	tick := b.pack(1)[0]
 	b.clock.now += time.Second
-	b.pack(0) // only one empty entry at a time
+	b.pack(0) // no second empty entry is packed while the first is in flight
 	b.apply(tick)
 	b.pack(1)
 }
@@ -193,7 +194,8 @@ func TestFullDedupTableRefusesBatches(t *testing.T) {
 	if err := b.submit(b.batch(30)); err != nil {
 		t.Fatal(err)
 	}
-	if err := b.submit(b.batch(30)); !errors.Is(err, holdfast.Overloaded) { // 930 results, and 30 commands in the queue
+	// With 930 stored results and 30 queued commands, the deduplication table has room only for priority batches.
+	if err := b.submit(b.batch(30)); !errors.Is(err, holdfast.Overloaded) {
 		t.Errorf("a hold above its share of the table: %v", err)
 	}
 	settling := b.batch(30)
@@ -268,7 +270,8 @@ func TestEntryOfAnEarlierLeaderEpochIsNotProposed(t *testing.T) {
 	if err := b.submit(b.batch(1)); err != nil {
 		t.Fatal(err)
 	}
-	e, _ := b.nextEntry() // the leader epoch will change before this entry is proposed
+	// Build an entry, and then lose and regain leadership before proposing it.
+	e, _ := b.nextEntry()
 	b.setLeading(false)
 	b.setLeading(true)
 	b.propose(e)
@@ -293,7 +296,7 @@ func TestStuckTransferIsDetected(t *testing.T) {
 	if got := b.transferStuckFor(); got != time.Second {
 		t.Errorf("the transfer is stuck for %v, want 1 s", got)
 	}
-	b.setLeading(false) // the transfer has ended
+	b.setLeading(false) // losing leadership completes the transfer
 	b.clock.now += time.Hour
 	if got := b.transferStuckFor(); got != 0 {
 		t.Errorf("on a follower the transfer is stuck for %v", got)
@@ -351,7 +354,7 @@ func TestSnapshotsAreDueAfterEnoughEntries(t *testing.T) {
 	}
 }
 
-// Entries are applied while a snapshot waits for its turn and is written.
+// A snapshot that fails must become due again, even if more entries were applied while it was in progress.
 func TestFailedSnapshotStaysDue(t *testing.T) {
 	a := &snapshotSchedule{due: make(chan struct{}, 1), entriesMax: 100}
 	for len(a.due) == 0 {
@@ -374,7 +377,8 @@ func TestFailedSnapshotStaysDue(t *testing.T) {
 	}
 }
 
-// The Raft library may append an entry in a later term than the one in which its clock delta was measured.
+// If Raft appends an entry in a later term than the one in which it was built, its clock delta must be reset to zero:
+// another leader may have counted that time.
 func TestEntryAppendedInALaterTermHasNoClockDelta(t *testing.T) {
 	b := newProposerFixture(t)
 	b.setLeading(true)

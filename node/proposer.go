@@ -21,13 +21,14 @@ const (
 	// packedBytesMax is the size of the largest entry: a single batch of the maximum size.
 	packedBytesMax = holdfast.BatchBytesMax + command.EntryOverheadBytes
 
-	readersMax          = 1 << 16                // linearizable reads that wait for the next entry
+	readersMax          = 1 << 16                // maximum number of waiting linearizable reads
 	retryAfterOverload  = 100 * time.Millisecond // retry delay if the queue is full
 	retryAfterElection  = 300 * time.Millisecond // retry delay if there is no leader
 	retryAfterDedupFull = time.Second            // retry delay if the deduplication table is full
 )
 
-const _ = uint(messageBytesMax - maxAppendEntries*packedBytesMax) // does not compile if a message can be larger
+// This line fails to compile if maxAppendEntries entries of the largest size would exceed messageBytesMax.
+const _ = uint(messageBytesMax - maxAppendEntries*packedBytesMax)
 
 // proposer packs queued batches into entries, sets their clock deltas, and proposes them to Raft. One goroutine does
 // all three, so that the clock deltas are in log order; no other code calls raft.Apply. It packs an entry whenever
@@ -48,46 +49,46 @@ type proposer struct {
 	limits  entryLimits
 	tick    time.Duration
 	clock   Clock
-	leader  func() string // returns the leader's client address, for callers at the wrong node
-	raft    *raft.Raft    // set before run
+	leader  func() string // returns the leader's client address, to redirect callers
+	raft    *raft.Raft    // set by run
 	version *upgrade.Version
 
 	mu              sync.Mutex
 	queue           batchQueue
 	readers         []chan error // linearizable reads that wait for an entry packed after their call
 	inFlight        []*entry     // entries that are packed, and neither applied nor failed; in order
-	spareEntries    []*entry     // for reuse
-	endErr          error        // set when the group stops: nothing is accepted any more
+	spareEntries    []*entry     // finished entries, kept to avoid allocations
+	endErr          error        // set when the group stops, and returned for all later requests
 	leaderEpoch     uint64       // increases when this node becomes leader or steps down; entries of earlier epochs are stale
 	leading         bool
-	barrierProposed bool   // the barrier is packed: the empty entry with which a leader epoch begins
+	barrierProposed bool   // the barrier (the empty first entry of a new leader) has been packed
 	serving         bool   // the barrier is applied: this leader accepts reads and proposes commands
 	term            uint64 // term of the barrier entry
-	paused          bool   // nothing is packed during a leadership transfer
+	paused          bool   // true during a leadership transfer, which stops packing
 	diskStalled     bool   // the disk of the log does not respond
 	steppedDown     bool   // this leader gave up because of its disk, and accepts nothing until resumeLeadership
-	emptyInFlight   int    // entries in flight without commands
+	emptyInFlight   int    // number of entries in flight that have no commands
 	holdClock       holdclock.Clock
-	hasTimers       bool  // a timer of the state machine waits for the hold clock
+	hasTimers       bool  // a deadline is pending, so the hold clock must keep advancing
 	wakeMs          int64 // wall clock in Unix ms at which an entry is due; 0: none
 	dedup           usage // usage of the deduplication table
 	load            commitLoad
 
-	transferSince time.Duration // Clock.Monotonic when a leadership transfer made Raft refuse entries; 0: it accepts them
+	transferSince time.Duration // Clock.Monotonic since which a transfer has made Raft refuse entries, or 0
 	retryAt       time.Duration // Clock.Monotonic until which packing backs off after Raft refused an entry
-	drained       chan struct{} // if not nil: closed when nothing is in flight
+	drained       chan struct{} // created by pause; closed when no entry is in flight
 
 	wake        chan struct{} // capacity 1: wakes the packing goroutine, because it may be able to pack an entry now
 	proposed    chan *entry   // passes entries to awaitCommits; closed when packing ends
-	stop        chan struct{} // closed by close
+	stop        chan struct{} // closed to stop the packing goroutine
 	commitsDone chan struct{} // closed when awaitCommits has ended
 }
 
 type usage struct{ now, max int }
 
-// entry is one log entry of this leader.
+// entry is a log entry that this leader built, with the batches and reads that wait for it.
 type entry struct {
-	data        []byte // never reused, because the Raft library keeps it
+	data        []byte // the encoded entry; never reused, because Raft keeps the slice
 	batches     []Batch
 	readers     []chan error
 	commands    int
@@ -95,9 +96,9 @@ type entry struct {
 	term        uint64
 	barrier     bool
 	answered    bool          // its batches and readers are already answered
-	queuedAt    time.Duration // on Clock.Monotonic: average time at which its commands were queued
-	packedAt    time.Duration // on Clock.Monotonic
-	committedAt time.Duration // on Clock.Monotonic
+	queuedAt    time.Duration // estimated average Clock.Monotonic at which the commands were queued
+	packedAt    time.Duration // Clock.Monotonic when the entry was built
+	committedAt time.Duration // Clock.Monotonic when the entry was committed
 	clockDelta  uint32
 	wallMs      int64
 	future      raft.ApplyFuture
@@ -139,9 +140,9 @@ func (p *proposer) submit(b Batch) error {
 	return nil
 }
 
-// awaitNextEntry sends nil to c when an entry that was packed after this call is applied: then the state machine
-// includes everything that was acknowledged before. c needs room for one error. If awaitNextEntry itself fails, c is
-// not used.
+// awaitNextEntry arranges for nil to be sent to c once an entry packed after this call has been applied. At that point
+// the state machine includes every write acknowledged before the call. c must be buffered. If awaitNextEntry returns an
+// error, nothing is sent to c.
 func (p *proposer) awaitNextEntry(c chan error) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -170,7 +171,7 @@ func (p *proposer) checkReady() error {
 	return nil
 }
 
-// notLeaderError names the leader, if it is known.
+// notLeaderError returns the error for a request that reached a follower. It includes the leader's address, if known.
 func (p *proposer) notLeaderError() error {
 	if leader := p.leader(); leader != "" {
 		return &holdfast.Error{Kind: holdfast.NotLeader, Shard: p.shard, Leader: leader, Message: "another node leads the shard; nothing was attempted"}
@@ -178,7 +179,7 @@ func (p *proposer) notLeaderError() error {
 	return p.newError(holdfast.Unavailable, "the shard has no leader now; nothing was attempted", retryAfterElection)
 }
 
-// steppedDownError is the error while this leader has given up its leadership.
+// steppedDownError returns the error for requests that arrive after this leader stepped down because its disk stalled.
 func (p *proposer) steppedDownError() error {
 	return p.newError(holdfast.Unavailable, "the disk of the shard's leader does not respond, and another leader is being elected; nothing was attempted", retryAfterElection)
 }
@@ -194,7 +195,7 @@ func (p *proposer) notify() {
 	}
 }
 
-// setLeading is called for each leadership change, in order.
+// setLeading records that this node gained or lost leadership. It must be called for every change, in order.
 func (p *proposer) setLeading(leading bool) {
 	p.mu.Lock()
 	p.leading, p.barrierProposed, p.serving, p.transferSince = leading, false, false, 0
@@ -235,7 +236,8 @@ func (p *proposer) isServing() bool {
 	return p.serving
 }
 
-// servingEpoch returns the current leader epoch, or an error if this node does not serve.
+// servingEpoch returns the current leader epoch. It fails unless this node leads and has applied all entries of earlier
+// terms.
 func (p *proposer) servingEpoch() (uint64, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -292,8 +294,8 @@ func (p *proposer) queued() int {
 	return p.queue.commands
 }
 
-// commitLoad measures the load of the commit path between two calls of takeLoad, for the queue controller: see
-// admission.Gauge.
+// commitLoad counts applied commands and their latency between two calls of takeLoad. The waiting room's admission
+// controller uses the figures: see admission.Gauge.
 type commitLoad struct {
 	queuedSince  time.Duration // Clock.Monotonic when a batch was added to the empty queue
 	commands     int           // number of applied commands; an entry without commands counts as one
@@ -309,7 +311,7 @@ func (l *commitLoad) entryPacked(now time.Duration, e *entry) {
 	}
 }
 
-// entryApplied counts an applied entry.
+// entryApplied adds the commands of e and their latency to the totals.
 func (l *commitLoad) entryApplied(now time.Duration, e *entry) {
 	n := max(e.commands, 1)
 	l.commands += n
@@ -337,16 +339,16 @@ func (p *proposer) takeLoad() (commands int, turnaround time.Duration) {
 	return commands, turnaround
 }
 
-// Injected faults that need more than one line. Only a build with the tag faultinject calls these functions: see package
-// fsm/faultinject.
+// The rest of this file implements deliberate bugs, which test the correctness checkers. They run only in builds with
+// the tag faultinject: see package fsm/faultinject.
 
 // wallClock is an injected fault that makes the hold clock follow the wall clock, which can jump.
 type wallClock struct{ Clock }
 
 func (c wallClock) Monotonic() time.Duration { return time.Duration(c.Now().UnixNano()) }
 
-// answerEarly reports success for commands that are hardly ever refused, before they are committed. The log position is
-// a guess, so it does nothing while another entry is in flight.
+// answerEarly is an injected fault: it reports success before the commands are committed. It has to guess the log
+// position, so it does nothing while another entry is in flight.
 func answerEarly(p *proposer, e *entry) {
 	p.mu.Lock()
 	alone := len(p.inFlight) == 1
@@ -373,5 +375,5 @@ func answerEarly(p *proposer, e *entry) {
 	}
 }
 
-// lastAnswerClocks contains, for each proposer, the hold clock at its last answer.
+// lastAnswerClocks maps each proposer to the hold clock of its latest reply. answerEarly uses it to fake a reply.
 var lastAnswerClocks sync.Map

@@ -17,10 +17,10 @@ import (
 // entry at that time.
 
 const (
-	// commitSecretBefore is how long before the opening the leader commits to the secret of the draw. From then on the
-	// schedule and the randomness beacon cannot be changed.
+	// commitSecretBefore is how long before a waiting room opens the leader picks the secret of its random draw and
+	// publishes the secret's hash. From then on the schedule and the randomness beacon cannot be changed.
 	commitSecretBefore = time.Minute
-	// commandCost is the time that one more command in an entry takes: see docs/performance.md.
+	// commandCost is the processing time that each additional command adds to a log entry: see docs/performance.md.
 	commandCost = 2 * time.Microsecond
 )
 
@@ -31,8 +31,8 @@ const (
 	_ = uint(admission.RecentCallDivisor - fsm.RecentCallDivisor)
 )
 
-// manageQueues is called once a second. It does not wait for the commands that it submits, and does nothing while
-// earlier ones are not answered.
+// manageQueues submits the commands that open, draw and advance the shard's waiting rooms. It is called once a second
+// and does not wait for the results. It submits nothing while earlier commands are unanswered.
 func (g *group) manageQueues(now time.Duration) {
 	if g.shard == holdfast.Directory {
 		return
@@ -87,11 +87,12 @@ func (g *group) nextQueueCommand(e *fsm.QueuedEvent, elapsed time.Duration, busy
 		delete(g.tasks.queues.controllers, e.ID)
 		return nil
 	case queue.Commitment == [32]byte{}:
-		delete(g.tasks.queues.controllers, e.ID) // drop the controller of an earlier phase
+		// This queue has not been opened yet, so any controller is left over from an earlier sale phase.
+		delete(g.tasks.queues.controllers, e.ID)
 		if e.Rules.OpensMs == 0 || wallMs < e.Rules.OpensMs-commitSecretBefore.Milliseconds() {
 			return nil
 		}
-		// OpenQueue commits to the secret now. The state machine opens the queue later, at OpensMs.
+		// OpenQueue only fixes the secret of the random draw. The state machine opens the queue later, at OpensMs.
 		c := &command.OpenQueue{}
 		rand.Read(c.Secret[:])
 		return c
@@ -108,7 +109,7 @@ func (g *group) nextQueueCommand(e *fsm.QueuedEvent, elapsed time.Duration, busy
 	return g.advanceQueue(e, elapsed, busy, selling)
 }
 
-// isAdmitting reports whether visitors are called from a queue.
+// isAdmitting reports whether the event's queue is admitting visitors: its order is drawn and the sale is open.
 func isAdmitting(e *fsm.QueuedEvent) bool {
 	return e.Queue.State == holdfast.QueueDrawn && e.Sale == holdfast.SaleOpen
 }
@@ -117,7 +118,8 @@ func isAdmitting(e *fsm.QueuedEvent) bool {
 func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, busy float64, selling int) command.Command {
 	l := &g.tasks.queues
 	inputs := controllerInputs(e)
-	inputs.Busy, inputs.OrdersPerSecondMax = busy, g.ordersPerSecond/float64(selling) // all selling events share the provider's capacity evenly
+	// Divide the payment provider's capacity evenly among the events that are on sale.
+	inputs.Busy, inputs.OrdersPerSecondMax = busy, g.ordersPerSecond/float64(selling)
 	if o, err := g.lockGrants(); err == nil {
 		r := o.reports.Merged(g.clock.Monotonic(), e.ID)
 		o.mu.Unlock()
@@ -198,7 +200,7 @@ func (g *group) proposeQueueCommands(packed []byte, count int) {
 // logQueueResults logs refused commands, except those that another leader or a state change made unnecessary.
 func (g *group) logQueueResults(r Reply) {
 	if r.Err != nil {
-		return // the next call of manageQueues, on this or the next leader, repeats them
+		return // the next run of manageQueues, on any leader, submits the commands again
 	}
 	for rest := r.Results; len(rest) > 0; {
 		var result command.Result

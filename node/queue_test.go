@@ -45,7 +45,8 @@ type person struct {
 // browseTime is how long a visitor looks for seats.
 const browseTime = 5 * time.Second
 
-// newCrowd creates an event with a queue. The times are relative to now.
+// newCrowd creates an event with a queue and returns an empty crowd for it. The durations say how long from now the
+// queue opens, the order is drawn and the sale starts.
 func newCrowd(t *testing.T, c *cluster, places uint32, rules command.QueueRules, opens, draws, sale time.Duration) *crowd {
 	t.Helper()
 	at := func(d time.Duration) int64 { return time.Now().Add(d).UnixMilli() }
@@ -151,7 +152,7 @@ func (c *crowd) act(p *person) {
 		r := c.one(want)
 		switch r.Outcome {
 		case holdfast.OK:
-			// Sold by invoice, because the time for a payment is not tested here.
+			// Sell by invoice, which skips the payment steps that this test does not cover.
 			p.step = 2
 			if r = c.one(&command.Sell{Hold: r.Hold, SaleKind: command.SoldByInvoice, Amount: r.Amount}); r.Outcome != holdfast.OK {
 				c.t.Fatal(r.Outcome)
@@ -164,7 +165,7 @@ func (c *crowd) act(p *person) {
 	}
 }
 
-// fastest returns the highest and the mean number of calls per second between two samples.
+// fastest returns the peak and the mean number of visitors called per second between two sample indexes.
 func (c *crowd) fastest(from, to int) (most, mean float64) {
 	rate := func(a, b sample) float64 { return float64(b.served-a.served) / b.at.Sub(a.at).Seconds() }
 	for i := from; i < to; i++ {
@@ -173,7 +174,7 @@ func (c *crowd) fastest(from, to int) (most, mean float64) {
 	return most, rate(c.called[from], c.called[to])
 }
 
-// inOrder checks that no visitor got a session before those ahead in the queue were called.
+// inOrder checks that no visitor got a session before their queue position was called.
 func (c *crowd) inOrder(v fsm.QueueView) {
 	c.t.Helper()
 	for i := range c.people {
@@ -230,7 +231,7 @@ func TestFailoverKeepsAdmissionSteady(t *testing.T) {
 		for range 8 {
 			cr.join(250)
 		}
-		cr.live(80) // until the ceiling is reached
+		cr.live(80) // long enough to reach the limit on concurrent sessions
 		from := len(cr.called) - 1
 		c.kill(c.awaitLeader(cr.shard))
 		v := cr.live(20)
@@ -277,7 +278,8 @@ func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		cr.join(200)
 		cr.live(10)
-		for range 10 { // retry, because at times all admitted visitors have already left
+		// Wait until some visitor has an active session. At a given moment, all admitted visitors may have finished.
+		for range 10 {
 			if slices.ContainsFunc(cr.people, func(p person) bool { return p.step == 1 }) {
 				break
 			}
@@ -305,7 +307,7 @@ func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 		for i := range c.nodes {
 			c.kill(i)
 		}
-		time.Sleep(time.Minute) // this time must not count for sessions
+		time.Sleep(time.Minute) // the outage must not shorten the visitors' sessions
 		c.openAll()
 		c.awaitReady()
 		if now := place(inside); now.State != holdfast.EntryAdmitted || now.Until != session.Until {
@@ -335,7 +337,9 @@ func TestLeaderDrawsWithoutALateBeacon(t *testing.T) {
 		cr := newCrowd(t, c, 100, command.QueueRules{Beacon: beacon, FallbackMs: 20_000}, time.Second, 5*time.Second, 6*time.Second)
 		time.Sleep(2 * time.Second)
 		cr.join(10)
-		time.Sleep(15 * time.Second) // the randomness beacon has a value for the draw now, but no frontend submits it
+		// Wait past the time of the draw. No frontend submits the randomness beacon's value, so the queue must stay
+		// frozen.
+		time.Sleep(15 * time.Second)
 		if v, _ := cr.queueView(); v.State != holdfast.QueueFrozen || v.Round == 0 {
 			t.Errorf("before the fallback is due the queue is %s, waiting for round %d", v.State, v.Round)
 		}

@@ -18,9 +18,9 @@ import (
 // The entry belongs to the term of this leader, so the read also includes all earlier terms. All waiting reads share
 // one entry, with or without commands.
 
-// Read calls read with the state machine of a shard. read must be quick, because the shard waits for it, and must not
-// keep the machine. Unless stale is set, only the leader answers, and the answer includes everything that was
-// acknowledged before the call.
+// Read calls the callback with the state machine of a shard. The callback must be quick, because it blocks the shard,
+// and must not keep the machine. Unless stale is set, only the leader answers, and the answer includes everything that
+// was acknowledged before the call.
 func (n *Node) Read(ctx context.Context, shard holdfast.ShardID, stale bool, read func(*fsm.Machine)) (holdfast.LogPosition, error) {
 	return n.read(ctx, shard, stale, (*applier).view, func(m machine) bool {
 		seats, ok := m.(salesMachine)
@@ -59,8 +59,8 @@ func (n *Node) ReadWithView(ctx context.Context, shard holdfast.ShardID, stale b
 	return c, at, err
 }
 
-// read calls visit with the state machine. view is applier.view or applier.viewExclusive. visit returns false for the wrong
-// kind of shard.
+// read calls visit with the shard's state machine. The view argument selects the lock: applier.view or
+// applier.viewExclusive. visit returns false if the machine is not of the kind that it expects.
 func (n *Node) read(ctx context.Context, shard holdfast.ShardID, stale bool,
 	view func(*applier, func(machine)) (holdfast.LogPosition, error), visit func(machine) bool) (holdfast.LogPosition, error) {
 	g, err := n.group(shard)
@@ -119,7 +119,8 @@ func (g *group) readBarrier(ctx context.Context) error {
 	}
 	select {
 	case err := <-c:
-		if holdfast.KindOf(err) == holdfast.Unknown { // a read has no unknown outcome, because it changes nothing
+		// A read changes nothing and is always safe to retry, so report an unknown outcome as a leader change.
+		if holdfast.KindOf(err) == holdfast.Unknown {
 			return g.proposer.notLeaderError()
 		}
 		return err
@@ -128,7 +129,7 @@ func (g *group) readBarrier(ctx context.Context) error {
 	}
 }
 
-// withStaleness adds the staleness of this replica's data to a log position.
+// withStaleness returns the log position with Stale set to the time since this replica last heard from the leader.
 func (g *group) withStaleness(at holdfast.LogPosition) holdfast.LogPosition {
 	at.Stale = g.sinceLeaderContact()
 	return at

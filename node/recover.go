@@ -60,13 +60,14 @@ func Recover(ctx context.Context, cfg Config, acceptLoss bool) (shards []Recover
 // Restored is the content of a backup.
 type Restored struct {
 	Cluster string
-	Shards  []archive.State // indexed by shard id, directory first; an added shard without a snapshot is restored empty
-	Keys    []holdfast.PersonKey
-	Erased  []holdfast.HoldID
+	// Shards is indexed by shard id. A shard that has no snapshot in the backup is restored empty.
+	Shards []archive.State
+	Keys   []holdfast.PersonKey
+	Erased []holdfast.HoldID
 }
 
-// restoredTerms is added to the term in a backup. Clients may have seen later terms than the backup's, and they ignore
-// data of earlier terms.
+// restoredTerms is added to the Raft term of a backup when it is restored. Clients ignore data from terms lower than
+// one that they have seen, so the restored cluster must start well above the old cluster's last term.
 const restoredTerms = 1_000_000
 
 // Restore creates the data of a node from a backup. Its folder must be empty.
@@ -145,7 +146,7 @@ func (n *Node) recoverShard(s *shard, write bool) (one Recovered, err error) {
 	}
 	if snapshots, err := stores.Snapshots.List(); err != nil {
 		return one, err
-	} else if one.Index == 0 && len(snapshots) == 0 { // a shard that was being added
+	} else if one.Index == 0 && len(snapshots) == 0 { // the shard was still being added and has no data yet
 		return one, n.writeState(s, stores, archive.State{})
 	}
 	if _, err := stores.RepairLog(); err != nil {
@@ -176,7 +177,7 @@ func (n *Node) restoreShard(s *shard, state archive.State) (err error) {
 	return n.writeState(s, stores, state)
 }
 
-// writeState writes a state into empty stores. If it has no snapshot, the shard is empty.
+// writeState writes state as the first snapshot in empty stores. If state.Snapshot is nil, it writes an empty shard.
 func (n *Node) writeState(s *shard, stores *storage.Shard, state archive.State) error {
 	kind := n.machineKind(s.id)
 	m := kind.newMachine()
@@ -211,9 +212,9 @@ func (n *Node) writeState(s *shard, stores *storage.Shard, state archive.State) 
 	return n.appendRestoreEpoch(s.id, stores, m.Clock())
 }
 
-// appendRestoreEpoch adds an entry after the newest snapshot of a shard with events. The entry suspends holds and
-// payments, because the provider may know payment attempts that this data lacks. It also starts a new restore epoch, so
-// that new attempts get other idempotency keys.
+// appendRestoreEpoch appends a log entry after the newest snapshot of a sales shard. The entry suspends holds and
+// payments, because the provider may know of payment attempts that the restored data lacks. It also starts a new
+// restore epoch, so that new attempts do not reuse old idempotency keys.
 func (n *Node) appendRestoreEpoch(shard holdfast.ShardID, stores *storage.Shard, clock holdfast.Clock) error {
 	if shard == holdfast.Directory {
 		return nil
@@ -251,7 +252,7 @@ func (n *Node) restoreKeys(ctx context.Context, from Restored) (err error) {
 	return nil
 }
 
-// lastEntry reads the end of a shard's log.
+// lastEntry returns the last index of a shard's log and the time of its last command entry.
 func lastEntry(shard holdfast.ShardID, stores *storage.Shard) (one Recovered, err error) {
 	one.Shard = shard
 	first, err := stores.Log.FirstIndex()

@@ -77,8 +77,8 @@ func TestNodeRestartsFromSnapshot(t *testing.T) {
 	})
 }
 
-// A follower that was away until the leader had deleted the entries after its last one gets a snapshot, and its archive
-// continues from there.
+// A follower returns after the leader has deleted the log entries that it missed. It must receive a snapshot, and its
+// archive must continue from that snapshot.
 func TestReturningFollowerReceivesSnapshot(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 1000, command.Rules{ManyOpenHolds: true, SeatsPerBuyer: 1000})
@@ -96,7 +96,8 @@ func TestReturningFollowerReceivesSnapshot(t *testing.T) {
 		if s := c.nodes[away].Status().Shards[shard]; s.SnapshotIndex == 0 {
 			t.Errorf("the follower got no snapshot: %+v", s)
 		}
-		c.kill(away) // the restart checks that its archive is complete, too
+		// Restart the follower, because a node checks at startup that its archive is complete.
+		c.kill(away)
 		c.open(away)
 		c.awaitReady()
 		c.checkReplicas(shard)
@@ -209,7 +210,7 @@ func TestNodeStopsAfterDiskError(t *testing.T) {
 	})
 }
 
-// skewed is a wall clock that can be set wrong.
+// skewed is a clock whose wall time is shifted by an adjustable number of nanoseconds.
 type skewed struct {
 	node.Clock
 	by *atomic.Int64
@@ -300,7 +301,8 @@ func TestRepeatedSnapshotInstallRestartsTheGroup(t *testing.T) {
 	})
 }
 
-// A node transfers leadership before it closes: no request is left with an unknown outcome, and hardly any waits.
+// A node transfers leadership before it closes, so a rolling restart leaves no request with an unknown outcome and
+// causes only short delays.
 func TestRollingRestartAnswersEveryRequest(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 10_000, command.Rules{ManyOpenHolds: true, SeatsPerBuyer: 10_000})

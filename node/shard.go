@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/node/storage"
 )
 
-// supervise is the goroutine that restarts the group.
+// supervise restarts the shard's Raft group whenever a restart is requested, until ctx is cancelled.
 func (s *shard) supervise(ctx context.Context) {
 	for {
 		select {
@@ -38,7 +38,7 @@ func (s *shard) reopen() error {
 		return err
 	}
 	select {
-	case <-s.restart: // the old group requested another restart while it stopped
+	case <-s.restart: // discard a restart request that the old group made while it was stopping
 	default:
 	}
 	return s.open()
@@ -55,7 +55,7 @@ func (s *shard) open() error {
 	return nil
 }
 
-// newGroup returns a group without stores and Raft.
+// newGroup returns the group for a shard, without opening its stores or starting Raft.
 func (n *Node) newGroup(s *shard) *group {
 	return &group{
 		shard: s.id, id: n.storage.Identity().ID, version: n.cfg.Version, log: n.log, clock: n.cfg.Clock, timing: n.cfg.Timing,
@@ -99,7 +99,8 @@ func (n *Node) openGroup(s *shard) (*group, error) {
 	return g, nil
 }
 
-// build creates the parts of the group. snapshotOffset is in percent: see snapshotSchedule.
+// build creates the group's change feed, proposer and applier. snapshotOffset is the percentage by which this member
+// delays its first snapshot: see snapshotSchedule.
 func (g *group) build(limits entryLimits, kind machineKind, snapshotOffset, snapshotEntries int) {
 	g.feed = newChangeFeed()
 	g.proposer = newProposer(g.shard, limits, g.timing.Tick, g.clock, g.leaderAddress)
@@ -143,7 +144,7 @@ func (g *group) config() *raft.Config {
 	c.LeaderLeaseTimeout, c.CommitTimeout = g.timing.Lease, g.timing.Commit
 	c.MaxAppendEntries = maxAppendEntries
 	c.ShutdownOnRemove = false // the group shuts Raft down itself
-	// Disables the library's own snapshots: see snapshotSchedule.
+	// These large values disable the library's automatic snapshots. snapshotSchedule decides when to take one.
 	c.SnapshotInterval, c.SnapshotThreshold = 24*time.Hour, 1<<62
 	c.TrailingLogs = trailingEntriesMax
 	c.NotifyCh = g.leadership
@@ -173,9 +174,8 @@ func (g *group) watchLeadership(ctx context.Context) {
 // succeeds only when all followers have noticed. This timer makes every follower check as soon as its election
 // timeout has passed.
 
-// runElectionTimer is the goroutine that makes Raft check for its leader after the heartbeat timeout, plus up to half of
-// it at random. The random part lets one follower become a candidate before the others, because a vote takes
-// some milliseconds.
+// runElectionTimer makes Raft check for a missing leader once the leader has been silent for 1 to 1.5 heartbeat
+// timeouts. The delay is random, so that the followers do not all become candidates at once and split the vote.
 func (g *group) runElectionTimer(ctx context.Context) {
 	for {
 		timeout := g.timing.HeartbeatTimeout + rand.N(g.timing.HeartbeatTimeout/2)

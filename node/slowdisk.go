@@ -36,7 +36,8 @@ func (g *group) appendTimeout() time.Duration {
 // not lead.
 func (g *group) slowAppend() time.Duration { return g.timing.ElectionTimeout }
 
-// diskStalled is called with true when the disk of the log does not respond, and with false when it has responded.
+// diskStalled is the append watchdog's callback. stalled is true when a log append has timed out, and false when that
+// append finally completes.
 func (g *group) diskStalled(stalled bool) {
 	if g.proposer.setDiskStalled(stalled) {
 		g.log.Warn("the disk of the log does not respond: this leader steps down", "shard", uint32(g.shard))
@@ -88,9 +89,9 @@ func (g *group) canLead(peer transport.Peer) bool {
 	return peer.Reachable(g.timing.PeerPoll) && g.isFollowing(id) && !peer.DiskLow && !peer.Draining && took < g.slowAppend()
 }
 
-// isFollowing reports whether a member receives the log of this leader. Even an idle leader sends an append every one
-// to two Timing.Commit. After a restart, a member may answer polls but receive no entries for ten seconds, because
-// the Raft library delays retries to a failed follower. It could not take over leadership in time.
+// isFollowing reports whether a member has recently acknowledged an append from this leader. Even an idle leader sends
+// one at least every 2*Timing.Commit. Being reachable is not enough to take over leadership: the Raft library may send
+// a restarted member nothing for ten seconds.
 func (g *group) isFollowing(id raft.ServerID) bool {
 	return time.Since(g.transport.Acks.LastAck(id)) < g.timing.ElectionTimeout+2*g.timing.Commit
 }

@@ -14,7 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// Snapshot only creates a view, because it is called by the applying goroutine.
+// Snapshot implements raft.FSM. No entries are applied while it runs, so it only captures a view of the state, which
+// Persist writes later.
 func (r *applier) Snapshot() (raft.FSMSnapshot, error) {
 	var c stateView
 	if _, err := r.viewExclusive(func(m machine) { c = m.stateView() }); err != nil {
@@ -26,7 +27,7 @@ func (r *applier) Snapshot() (raft.FSMSnapshot, error) {
 	return &snapshot{applier: r, view: c, counts: r.schedule.appliedCounts()}, nil
 }
 
-// snapshot writes a view while the machine continues.
+// snapshot implements raft.FSMSnapshot. It writes a frozen view while the state machine keeps applying entries.
 type snapshot struct {
 	applier *applier
 	view    stateView
@@ -56,7 +57,7 @@ func (s *snapshot) Persist(sink raft.SnapshotSink) error {
 	return nil
 }
 
-// throttledView is a view that is written slowly.
+// throttledView limits the speed at which a state view is written, so that a snapshot does not delay log appends.
 type throttledView struct {
 	stateView
 	throttled func() bool
@@ -68,9 +69,8 @@ func (c throttledView) WriteTo(to io.Writer) (int64, error) {
 
 func (s *snapshot) Release() { s.view.Release() }
 
-// Restore replaces the machine. It is called when the group is opened, and later by the applying goroutine with a
-// snapshot from the leader. If that one cannot be read, the shard is halted, because the leader would only send it
-// again.
+// Restore replaces the state machine with one read from a snapshot. Raft calls it at startup, and when the leader sends
+// a snapshot. If the leader's snapshot cannot be read, the shard halts, because the leader would only send it again.
 func (r *applier) Restore(from io.ReadCloser) error {
 	if err := r.halted.Load(); err != nil {
 		return err
@@ -84,8 +84,11 @@ func (r *applier) Restore(from io.ReadCloser) error {
 		}
 		return err
 	}
-	index, timed, wakeMs, remembered := m.Index(), m.HasTimers(), m.WakeMs(), m.dedupUsage() // read before the machine is shared with other goroutines
-	if index > r.archive.Last() {                                                            // this node has no entries between the archive and the snapshot
+	// Read these values now, before other goroutines can access the machine.
+	index, timed, wakeMs, remembered := m.Index(), m.HasTimers(), m.WakeMs(), m.dedupUsage()
+	// If the snapshot is ahead of the archive, the entries in between will never arrive. Write a checkpoint from which
+	// the archive can continue.
+	if index > r.archive.Last() {
 		base := m.stateView()
 		defer base.Release()
 		if err := r.archive.WriteCheckpoint(index, base); err != nil {
@@ -160,13 +163,13 @@ func (g *group) takeSnapshot() error {
 	return g.raft.Snapshot().Error()
 }
 
-// throttled reports whether a running snapshot, and the truncation of the log after it, may be slowed down. They may
-// not while the group is closing, or when Raft installs a snapshot from the leader.
+// throttled reports whether snapshot writes and log truncation should be slowed down to leave the disk free for
+// appends. That applies only to this node's own snapshots, and not while the group is closing.
 func (g *group) throttled() bool { return g.snapshotting.Load() && !g.stopping.Load() }
 
-// snapshotInstalled is called after a snapshot from the leader was installed. The Raft library keeps log entries that
-// conflict with it (hashicorp/raft#697), so that the leader would send it forever. A restart of the group removes them:
-// see storage.Shard.RepairLog.
+// snapshotInstalled restarts the group if the same snapshot from the leader is installed twice. That happens when the
+// Raft library keeps log entries that conflict with the snapshot (hashicorp/raft#697), and it would repeat forever. The
+// restart removes those entries: see storage.Shard.RepairLog.
 func (g *group) snapshotInstalled(index uint64) {
 	now := g.clock.Monotonic()
 	if g.lastInstalled.index == index && now-g.lastInstalled.at < reinstallWindow {
@@ -175,8 +178,8 @@ func (g *group) snapshotInstalled(index uint64) {
 	g.lastInstalled.index, g.lastInstalled.at = index, now
 }
 
-// Backup opens a copy of a shard's archive that includes the entry at index, after this node has applied it. See
-// archive.Export for since.
+// Backup waits until this node has applied the entry at index, and returns an export of the shard's archive. The since
+// argument is passed to Archive.Export.
 func (n *Node) Backup(ctx context.Context, shard holdfast.ShardID, since, index uint64) (*archive.Export, error) {
 	g, err := n.group(shard)
 	if err != nil {
@@ -188,9 +191,9 @@ func (n *Node) Backup(ctx context.Context, shard holdfast.ShardID, since, index 
 	return g.applier.archive.Export(since)
 }
 
-// Digest returns this node's hash of the state of a shard at the HashState command at index. It waits until the entry
-// is applied and the hash is computed. NotFound means that there is no hash, or that it was dropped for newer ones:
-// repeat the command.
+// Digest returns the state hash that this node computed for the HashState command at the given log index. It waits
+// until the hash is ready. NotFound means that there is no such hash, or that newer ones replaced it; the caller should
+// then repeat the command.
 func (n *Node) Digest(ctx context.Context, shard holdfast.ShardID, index uint64) ([32]byte, error) {
 	g, err := n.group(shard)
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// When the next snapshot is due, and how much of the log is kept.
+// This file decides when the next snapshot is due, and how much of the log is kept after it.
 
 // Snapshots are scheduled here, because the Raft library only counts entries, and an entry can contain no command or
 // thousands. A snapshot is due when the log since the last one is as large as that snapshot, so that snapshots never
@@ -13,7 +13,7 @@ import (
 const (
 	snapshotBytesMin    = 64 << 20
 	snapshotCommandsMax = 1_000_000 // replaying this many after a restart takes about one CPU second
-	snapshotEntriesMax  = 200_000   // reading empty entries takes time too
+	snapshotEntriesMax  = 200_000   // even entries without commands take time to replay
 
 	// trailingBytes is the size of the older entries that stay in the log after a snapshot, for followers that are
 	// slightly behind. Followers that are further behind receive the snapshot.
@@ -21,8 +21,8 @@ const (
 	trailingEntriesMin = 64
 	trailingEntriesMax = 10_000
 
-	// snapshotRetry is the delay after a failure. Raft refuses snapshots during a configuration change or a leadership
-	// transfer.
+	// snapshotRetry is the delay before a failed snapshot is tried again. Failures are expected: Raft refuses snapshots
+	// during a membership change or a leadership transfer.
 	snapshotRetry = 2 * time.Second
 
 	// reinstallWindow detects the loop of hashicorp/raft#697: Raft is considered stuck if it installs the same snapshot
@@ -33,11 +33,11 @@ const (
 // snapshotSchedule counts applied entries to decide when a snapshot is due. Only the applying goroutine counts.
 type snapshotSchedule struct {
 	mu            sync.Mutex
-	total         entryCounts // since the node was started
+	total         entryCounts // everything applied since the node started
 	inSnapshot    entryCounts // part of total that the last snapshot contains
 	snapshotBytes int64       // size of the last snapshot
 	offset        int         // delays the first snapshot by this percentage; differs between members
-	entriesMax    uint64      // Config.SnapshotEntries
+	entriesMax    uint64      // number of entries after which a snapshot is due
 	snapshotIndex uint64      // index of the last snapshot
 	due           chan struct{}
 }
@@ -91,18 +91,18 @@ func (t *snapshotSchedule) appliedCounts() entryCounts {
 	return t.total
 }
 
-// snapshotWritten records that a snapshot with these counts is on disk, and starts to count for the next one. After a
-// failure it is not called, so the snapshot stays due.
+// snapshotWritten records that a snapshot covering the given counts is on disk, and starts counting toward the next
+// one. It is not called for a failed snapshot, which therefore stays due.
 func (t *snapshotSchedule) snapshotWritten(index uint64, bytes int64, held entryCounts) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if held.entries < t.inSnapshot.entries {
-		return // a snapshot from the leader was installed meanwhile
+		return // a newer snapshot from the leader was installed in the meantime
 	}
 	t.inSnapshot, t.snapshotBytes, t.snapshotIndex, t.offset = held, bytes, index, 0
 	if !t.isDue() {
 		select {
-		case <-t.due: // the snapshot is no longer due
+		case <-t.due: // discard a pending signal, because no snapshot is due any more
 		default:
 		}
 	}

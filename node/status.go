@@ -15,19 +15,19 @@ import (
 // Status is what a node knows about itself and the cluster. Computing it needs neither a leader nor a call to another
 // node.
 type Status struct {
-	Cluster  string // empty: none yet
+	Cluster  string // cluster name; empty until the node has joined one
 	Waiting  string // why there is no cluster yet
 	ID, Name string
 	Version  string
 	Uptime   time.Duration
 	Ready    bool
 	Wall     time.Time
-	Shards   []ShardStatus // the directory is the first
+	Shards   []ShardStatus // indexed by shard id; shard 0 is the directory
 	Members  []MemberStatus
 
-	ClusterVersion    uint8  // see package upgrade
+	ClusterVersion    uint8  // version that the cluster runs at; see package upgrade
 	ClusterVersionMax uint8  // newest cluster version that this build supports
-	AdminAddress      string // see Config.AdminAddress
+	AdminAddress      string // address of the node's monitoring endpoint
 
 	DiskFreeBytes uint64
 	DiskLow       bool
@@ -36,9 +36,11 @@ type Status struct {
 
 // ShardStatus describes a shard on this node.
 type ShardStatus struct {
-	Shard  holdfast.ShardID
-	Role   string // leader, follower, candidate, halted, stopped; stalled: a leader that stepped down because its disk does not respond
-	Leader string // member id; empty: none known
+	Shard holdfast.ShardID
+	// Role is leader, follower, candidate, halted, stopped or stalled. A stalled member is a leader that stepped down
+	// because its disk does not respond.
+	Role   string
+	Leader string // the leader's member id; empty if unknown
 	Term   uint64
 
 	LastIndex     uint64 // last index in the Raft log
@@ -56,12 +58,12 @@ type ShardStatus struct {
 	Halted           string   // why the shard was halted on this node
 	QueuedCommands   int
 	Syncs            uint64 // log syncs since the node started
-	Entries          uint64 // applied since the node was started
-	Commands         uint64 // applied since the node was started
+	Entries          uint64 // log entries applied since the node started
+	Commands         uint64 // commands applied since the node started
 
 	// Totals of the commands that this node has answered as the leader.
 	Answered, Refused uint64
-	CommitTime        time.Duration // time from enqueueing to the reply
+	CommitTime        time.Duration // sum of their times from enqueueing to the reply
 }
 
 // MemberStatus is what a node knows about a member, itself included.
@@ -72,22 +74,22 @@ type MemberStatus struct {
 	Reachable     bool
 	WallOffset    time.Duration // the member's wall clock minus this node's
 	Draining      bool          // an operator drains this member, so it should not lead
-	Zone          string        // see Config.Zone
+	Zone          string        // the member's availability zone; see Config.Zone
 }
 
 // Routes says which members lead the shards.
 type Routes struct {
 	Cluster string
-	Node    string // the node that answers
+	Node    string // id of the node that reports these routes
 	Members []MemberStatus
-	Shards  []Route // the directory is the first
+	Shards  []Route // indexed by shard id; shard 0 is the directory
 }
 
 // Route is the leader of one shard, as far as this node knows.
 type Route struct {
 	Shard         holdfast.ShardID
-	Leader        string // member id; empty: none known
-	LeaderAddress string // for clients
+	Leader        string // the leader's member id; empty if unknown
+	LeaderAddress string // address at which clients reach the leader
 	Term          uint64
 	Clock         holdfast.Clock // hold clock on this node
 }
@@ -187,7 +189,8 @@ func (n *Node) Routes() Routes {
 		route := Route{Shard: s.id}
 		if g := s.currentGroup(); g != nil {
 			route.Term = g.raft.CurrentTerm()
-			_, _ = g.applier.view(func(m machine) { route.Clock = m.Clock() }) // a halted shard has no clock
+			// view fails only for a halted shard, whose clock is then reported as zero.
+			_, _ = g.applier.view(func(m machine) { route.Clock = m.Clock() })
 			route.Leader, route.LeaderAddress = g.leader()
 		}
 		r.Shards = append(r.Shards, route)

@@ -27,7 +27,8 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write the data folder of this build: see docs/upgrades.md")
 
-// storedFolder names the data folder of a cluster's only member after a small sale. Each release adds one.
+// storedFolder returns the path of the fixture for a cluster version: the packed data folder of a one-member cluster
+// after a small sale. Each release adds one.
 func storedFolder(version int) string {
 	return filepath.Join("testdata", fmt.Sprintf("member-v%v.tar.gz", version))
 }
@@ -69,7 +70,7 @@ func startStoredMember(t *testing.T, file string) {
 		}
 		c.checkReplicas(1)
 	})
-	verifyArchives(t, dir) // including what this build has appended
+	verifyArchives(t, dir) // the archives now hold entries from both the earlier build and this one
 }
 
 // openFolder opens the first node on a real folder.
@@ -140,10 +141,11 @@ func verifyArchives(t *testing.T, dir string) {
 	}
 }
 
-// writeMember writes the fixture.
+// writeMember runs a small sale on a one-member cluster, and saves its data folder as this version's fixture.
 func writeMember(t *testing.T) {
 	dir := t.TempDir()
-	c := newNodes(t, 1, node.Config{Headroom: 1 << 20, ArchiveBytes: 800}) // small enough that the archive also needs snapshots
+	// ArchiveBytes is tiny so that the fixture's archive also contains checkpoints.
+	c := newNodes(t, 1, node.Config{Headroom: 1 << 20, ArchiveBytes: 800})
 	c.openFolder(dir)
 	c.awaitReady()
 	event, shard := c.event("stored", 100, command.Rules{ManyOpenHolds: true})
@@ -174,7 +176,7 @@ func writeMember(t *testing.T) {
 	pack(t, dir, storedFolder(upgrade.Latest))
 }
 
-// pack writes a folder to a compressed archive, without empty files.
+// pack deletes the lock and ballast files from dir, and writes the rest to a .tar.gz file.
 func pack(t *testing.T, dir, to string) {
 	t.Helper()
 	for _, name := range []string{"lock", "ballast"} {

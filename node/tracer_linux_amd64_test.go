@@ -16,8 +16,8 @@ import (
 // tracer runs a process and records its syncs. The content of a file or folder at the start of a sync is durable when
 // that sync has ended without an error.
 type tracer struct {
-	dir    string                             // syncs elsewhere are ignored
-	ignore func(path string, isDir bool) bool // nil: none
+	dir    string                             // only syncs inside this folder are recorded
+	ignore func(path string, isDir bool) bool // selects syncs to treat as if they never happened; may be nil
 
 	mu     sync.Mutex
 	pid    int
@@ -32,7 +32,7 @@ func newTracer(dir string, overlook func(string, bool) bool) *tracer {
 	return &tracer{dir: dir, ignore: overlook, images: map[inode]image{}, isDir: map[inode]bool{}, counts: map[string]int{}}
 }
 
-// kill ends the process.
+// kill kills the traced process.
 func (tr *tracer) kill() {
 	tr.mu.Lock()
 	defer tr.mu.Unlock()
@@ -51,7 +51,7 @@ func (tr *tracer) synced(path string) int {
 const (
 	wait4Thread  = 0x20000000 // __WNOTHREAD: children of this thread only, not those of other tests
 	wait4All     = 0x40000000 // __WALL
-	optExitKill  = 0x100000   // PTRACE_O_EXITKILL: the process ends with this one
+	optExitKill  = 0x100000   // PTRACE_O_EXITKILL: kill the traced process when the tracer exits
 	syscallTrap  = syscall.SIGTRAP | 0x80
 	callFsync    = 74
 	callDatasync = 75
@@ -73,7 +73,8 @@ func (tr *tracer) run(cmd *exec.Cmd, out io.Closer) error {
 	}
 	tr.mu.Unlock()
 	var status syscall.WaitStatus
-	if _, err := syscall.Wait4(tr.pid, &status, 0, nil); err != nil { // the process stops at its exec
+	// Wait for the initial stop, which a traced process makes when it calls exec.
+	if _, err := syscall.Wait4(tr.pid, &status, 0, nil); err != nil {
 		return err
 	}
 	if err := syscall.PtraceSetOptions(tr.pid, syscall.PTRACE_O_TRACECLONE|syscall.PTRACE_O_TRACESYSGOOD|optExitKill); err != nil {
@@ -86,9 +87,10 @@ func (tr *tracer) run(cmd *exec.Cmd, out io.Closer) error {
 	return tr.loop()
 }
 
-// loop handles stops of all threads until the process has ended.
+// loop handles the ptrace stops of all threads until the traced process has ended.
 func (tr *tracer) loop() error {
-	pending := map[int]func(){} // by thread: marks the data of its current sync as durable
+	// For each thread that is inside a sync, pending has the function to call if that sync succeeds.
+	pending := map[int]func(){}
 	for {
 		var status syscall.WaitStatus
 		tid, err := syscall.Wait4(-1, &status, wait4All|wait4Thread, nil)
@@ -111,7 +113,7 @@ func (tr *tracer) loop() error {
 			if err := tr.call(tid, pending); err != nil && !errors.Is(err, syscall.ESRCH) {
 				return err
 			}
-		case signal == syscall.SIGTRAP || signal == syscall.SIGSTOP: // a new thread
+		case signal == syscall.SIGTRAP || signal == syscall.SIGSTOP: // ptrace reports a new thread; do not forward
 		default:
 			forward = int(signal)
 		}
@@ -130,7 +132,8 @@ func (tr *tracer) call(tid int, pending map[int]func()) error {
 	if regs.Orig_rax != callFsync && regs.Orig_rax != callDatasync {
 		return nil
 	}
-	if result := int64(regs.Rax); result != -int64(syscall.ENOSYS) { // the call ends
+	// Rax is -ENOSYS on entry to a system call. Any other value is the result of a call that has finished.
+	if result := int64(regs.Rax); result != -int64(syscall.ENOSYS) {
 		if done := pending[tid]; done != nil && result == 0 {
 			done()
 		}

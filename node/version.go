@@ -67,7 +67,8 @@ func (n *Node) FinalizeUpgrade() error {
 	if n.version.Get() == n.versionMax {
 		return nil
 	}
-	if !n.Ready() { // this node's member lists may be out of date
+	// Without contact to every leader, this node's lists of members may be too old for the check below.
+	if !n.Ready() {
 		return &holdfast.Error{Kind: holdfast.Unavailable, Message: "a shard has no leader; nothing was changed"}
 	}
 	for _, s := range n.shards() {
@@ -89,8 +90,8 @@ func (n *Node) FinalizeUpgrade() error {
 	return n.saveVersion(n.versionMax)
 }
 
-// logStore returns the store for Raft logs. Builds before cluster version 3 know only Bolt, and a rollback to them must
-// stay possible.
+// logStore chooses the storage engine for Raft logs. Below cluster version 3 the default is Bolt, so that a rollback to
+// an older build, which can read only Bolt, stays possible.
 func (n *Node) logStore() disk.LogStore {
 	if id := n.storage.Identity(); id.Cluster != "" && id.Version < 3 {
 		return cmp.Or(n.cfg.LogStore, disk.Bolt)

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
 )
 
-// Watch sends the changes of an event, beginning with the revision from, until ctx ends, send fails, or the shard
-// stops on this node. It begins with the full state if from is 0 or too old. Every replica can serve it; the log
+// Watch streams an event's changes to send, starting at the given revision, until ctx ends, send fails, or the shard
+// stops on this node. If the revision is 0 or too old, it starts with the full state. Any replica can serve it; the log
 // position says how old the data is. A slow watcher gets merged changes, or the full state.
 func (n *Node) Watch(ctx context.Context, shard holdfast.ShardID, event holdfast.EventID, from holdfast.Revision, send func(Changes) error) error {
 	g, err := n.group(shard)
@@ -40,16 +40,17 @@ type watcher struct {
 	event holdfast.EventID
 	send  func(Changes) error
 
-	next        uint64            // number of the next change to read
+	next        uint64            // position in the change feed of the next change to read
 	revision    holdfast.Revision // last revision that the watcher has
 	minRevision holdfast.Revision // event's revision when the watch began; the feed must reach it
 	sale        holdfast.SaleState
 	changes     Changes                    // collected for the next message
-	slots       map[holdfast.SeatIndex]int // position of each unit in changes
+	slots       map[holdfast.SeatIndex]int // index of each seat in changes.Seats
 	chunk       [512]fsm.Change
 }
 
-// start finds the position of from in the feed. It waits for a replica that is behind, or sends the full state.
+// start positions the watcher in the change feed at the requested revision, waiting if this replica has not reached it
+// yet. For revision 0 it sends the full state.
 func (w *watcher) start(ctx context.Context, from holdfast.Revision) error {
 	if from == 0 {
 		return w.sendFullState(ctx)
@@ -66,7 +67,8 @@ func (w *watcher) start(ctx context.Context, from holdfast.Revision) error {
 			if view, found = seats.Event(w.event); found {
 				w.next, behind, w.sale = w.group.feed.head(), view.Revision < w.revision, view.Sale
 				if w.minRevision = view.Revision; w.minRevision > w.revision {
-					w.next = w.group.feed.oldest() // catchUp skips changes up to revision
+					// The watcher has missed changes. Read the feed from its start; catchUp skips those already seen.
+					w.next = w.group.feed.oldest()
 				}
 			}
 		})
@@ -82,7 +84,8 @@ func (w *watcher) start(ctx context.Context, from holdfast.Revision) error {
 	}
 }
 
-// awaitReplica waits for a replica that is behind the watcher, and returns an error after watchTimeout.
+// awaitReplica pauses briefly to let this replica catch up with the watcher. It returns an error if the deadline has
+// passed or the event has moved.
 func (w *watcher) awaitReplica(ctx context.Context, deadline time.Time, found bool) error {
 	if err := w.movedError(); err != nil {
 		return err
@@ -170,7 +173,7 @@ func (w *watcher) catchUp(ctx context.Context) (changed <-chan struct{}, err err
 	return changed, w.sendChanges()
 }
 
-// addChange collects a change. It returns false if an earlier change is missing.
+// addChange adds a change to the next message. It returns false if the revisions have a gap before this change.
 func (w *watcher) addChange(change *fsm.Change) bool {
 	if change.Event != w.event || change.Revision <= w.revision {
 		return true
@@ -224,7 +227,7 @@ func (w *watcher) queueView(m salesMachine) *fsm.QueueView {
 	return nil
 }
 
-// wait waits for the next change, and at least for watchInterval. Without a change it sends a heartbeat.
+// wait sleeps for watchInterval and then waits for the next change. If none arrives in time, it sends a heartbeat.
 func (w *watcher) wait(ctx context.Context, changed <-chan struct{}) error {
 	if err := sleep(ctx, watchInterval, nil); err != nil {
 		return err

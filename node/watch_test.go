@@ -55,7 +55,7 @@ func (e *watchedEvent) revisionAt(i int) (revision holdfast.Revision) {
 	return revision
 }
 
-// change holds free seats and releases held ones, one after the other.
+// change makes the given number of seat changes. Each one holds a free seat or releases a held one.
 func (e *watchedEvent) change(times int) {
 	e.t.Helper()
 	for range times {
@@ -144,8 +144,8 @@ func (m *seatMap) take(c client.Changes) {
 	}
 }
 
-// fallBehind separates a follower from the others until they have deleted the entries that it lacks. It gets a snapshot
-// when it is back.
+// fallBehind disconnects a follower until the others have deleted the log entries that it lacks, so that it needs a
+// snapshot to catch up.
 func (e *watchedEvent) fallBehind(follower, changes int) {
 	e.t.Helper()
 	name := func(i int) string { return fmt.Sprintf("n%d", i+1) }
@@ -215,8 +215,8 @@ func TestAWatcherSeesEverySeatAfterASnapshot(t *testing.T) {
 	})
 }
 
-// A stream that resumes at a member after a snapshot must start over, unless the watcher has seen all changes in the
-// snapshot.
+// A watch that resumes on a member that has installed a snapshot must get the full state again, unless the watcher has
+// already seen every change that the snapshot covers.
 func TestAResumedWatchStartsOverAfterASnapshot(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		e := c.watchedEvent(50)
@@ -251,7 +251,7 @@ func TestAResumedWatchStartsOverAfterASnapshot(t *testing.T) {
 			m.take(changes)
 		}
 		check(before+1, true)
-		check(installed, true) // the snapshot has no individual changes
+		check(installed, true) // this revision is known only from the snapshot, so expect the full state
 		e.change(3)
 		c.await("the follower has the last changes", func() bool { return e.revisionAt(follower) == e.last() })
 		check(before+1, true)

@@ -9,8 +9,8 @@ type Class uint8
 // The priority classes.
 const (
 	Creating      Class = 0 // create a payment: a buyer is waiting to pay
-	Fetching      Class = 1 // read a payment: seats wait for the result
-	VoidingUrgent Class = 2 // cancel a payment that may already have taken the money: its seats wait for the result
+	Fetching      Class = 1 // read a payment's state: seats stay held until it is known
+	VoidingUrgent Class = 2 // cancel a payment that may have succeeded: seats stay held until that is known
 	Capturing     Class = 3 // capture an authorised payment before it expires
 	Voiding       Class = 4
 	Refunding     Class = 5
@@ -32,8 +32,9 @@ var cost = [Classes]struct{ reads, writes uint64 }{
 
 // Limits is the request rate that a provider account allows. Zero fields take their default.
 type Limits struct {
-	ReadsPerSecond, WritesPerSecond uint32        // default 80. Stripe allows 100 of each; the rest is for retries, webhooks and the dashboard
-	Burst                           time.Duration // unused requests are saved for up to this time; default 1 s
+	// Both default to 80. Stripe allows 100 of each, which leaves room for retries, webhooks and the dashboard.
+	ReadsPerSecond, WritesPerSecond uint32
+	Burst                           time.Duration // how long unused capacity accumulates; default 1 s
 }
 
 // Average provider requests per order, including those of buyers who give up or whose card is declined. The writes are
@@ -43,7 +44,8 @@ const (
 	ReadsPerOrder  = 2.5
 )
 
-// OrdersPerSecond returns how many orders the limits allow. It does not apply the defaults.
+// OrdersPerSecond returns how many orders per second the limits allow. Zero fields count as zero, not as their
+// defaults.
 func (l Limits) OrdersPerSecond() float64 {
 	return min(float64(l.WritesPerSecond)/WritesPerOrder, float64(l.ReadsPerSecond)/ReadsPerOrder)
 }
@@ -55,7 +57,7 @@ const (
 	micro           = 1_000_000 // one request; the budget counts in millionths of a request
 	unlimited       = limitMax * 60
 	refillMax       = time.Minute
-	limitMax        = 100_000 // requests per second; far above any account's limit, and keeps products below 2^64
+	limitMax        = 100_000 // cap on requests per second; far above real limits, it prevents overflow
 	reservedDivisor = 50      // 1/50 of the rate is reserved for each class, so that none starves
 )
 
@@ -112,8 +114,8 @@ func (b *RateBudget) Refill(d time.Duration) {
 	b.writes.refill(us)
 }
 
-// refill credits the pool for us elapsed microseconds. It fills each class's reserve first; the rest goes to the shared
-// balance.
+// refill credits the pool for the given number of microseconds. It fills each class's reserve first; the rest goes to
+// the shared balance.
 func (p *pool) refill(us uint64) {
 	flow := p.rate * us
 	share := flow / reservedDivisor

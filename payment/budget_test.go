@@ -33,7 +33,8 @@ func TestUrgentClassesGetPermitsFirst(t *testing.T) {
 		t.Errorf("creates got %d of 1,000 writes", got[payment.Creating])
 	}
 	for _, c := range []payment.Class{payment.VoidingUrgent, payment.Capturing, payment.Voiding, payment.Refunding} {
-		if got[c] < 15 || got[c] > 40 { // allow for fractions of a request that the Creating class leaves unused
+		// Each class has 20 reserved writes, and may get a few more from fractions that Creating leaves unused.
+		if got[c] < 15 || got[c] > 40 {
 			t.Errorf("%v got %d, want about its floor of 20", c, got[c])
 		}
 	}

@@ -38,7 +38,7 @@ func (k Key) Check() error {
 	return err
 }
 
-// ParseKey parses what Key.String returns. A key has exactly one spelling.
+// ParseKey is the inverse of Key.String. It accepts only the exact form that String produces.
 func ParseKey(s string) (Key, error) {
 	bad := &Error{Kind: Invalid, Op: "parse key", Message: fmt.Sprintf("%.200q is not a payment key like main:1:evt_7:hold_…:1", s)}
 	parts := strings.Split(s, ":")

@@ -9,8 +9,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Methods are the types of payment methods that a shop offers, by Stripe's names. The payment form and the payment
-// itself must have the same list, so both take it from here. The zero value means cards, with Apple Pay and Google Pay.
+// Methods lists the payment method types that a shop offers, using Stripe's names. The payment form and the payment
+// itself must have the same list, so both take it from here. The zero value means cards, including Apple Pay and Google
+// Pay.
 type Methods []string
 
 const methodCard = "card"
@@ -19,11 +20,12 @@ const methodCard = "card"
 // payment-method-support (2026).
 type methodRule struct {
 	atOnce     bool   // the money is taken when the buyer confirms; others are authorised first
-	slow       bool   // the payment is confirmed after days
+	slow       bool   // the bank takes days to confirm the payment
 	currencies string // the currencies that it supports; empty means all
 }
 
-// methodRules lists methods whose form can be shown before the payment exists.
+// methodRules describes the known payment methods. It includes only those whose form can be shown before the payment is
+// created.
 var methodRules = map[string]methodRule{
 	methodCard: {}, "link": {},
 	"affirm": {currencies: "cad usd"}, "alma": {currencies: "eur"}, "amazon_pay": {currencies: "usd"}, "cashapp": {currencies: "usd"},
@@ -103,7 +105,8 @@ func (m Methods) Capture(c holdfast.Currency) holdfast.CaptureMethod {
 	return holdfast.CaptureManual
 }
 
-// Types returns the methods for a payment in a currency, with the capture method that was chosen when it began.
+// Types returns the methods that support both the currency and the capture method. If none does, it falls back to
+// cards.
 func (m Methods) Types(c holdfast.Currency, capture holdfast.CaptureMethod) []string {
 	types := slices.DeleteFunc(m.in(c), func(name string) bool { return capture != holdfast.CaptureAtOnce && methodRules[name].atOnce })
 	if len(types) == 0 {

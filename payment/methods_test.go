@@ -33,7 +33,7 @@ func TestMethodsOfOnePaymentShareACaptureMethod(t *testing.T) {
 			t.Errorf("%q in %s offers %v", c.list, c.currency, got)
 		}
 	}
-	// A payment keeps its capture method even if the configured methods change after it began.
+	// A payment that began with manual capture must not offer iDEAL, which takes the money at once.
 	if got := (Methods{"card", "ideal"}).Types("eur", holdfast.CaptureManual); !slices.Equal(got, []string{"card"}) {
 		t.Errorf("an authorised payment offers %v", got)
 	}

@@ -36,8 +36,8 @@ type Provider interface {
 	Create(ctx context.Context, in Intent) (Payment, error)
 	// Fetch reads the payment's current state, with its dispute if there is one.
 	Fetch(ctx context.Context, ref Ref) (Payment, error)
-	// Find returns the payments with this key that were created in the span, starting with the one that holds the most
-	// money. It reads every payment in the span, so use it only if the reference was lost. While the provider remembers
+	// Find returns the payments with this key that were created in the span, the furthest advanced (such as captured)
+	// first. It reads every payment in the span, so use it only if the reference was lost. While the provider remembers
 	// the key (see KeyValidFor), Create with the same Intent finds the payment in one call.
 	Find(ctx context.Context, key Key, span Span) ([]Payment, error)
 	// Capture takes the full amount of an authorised payment. It succeeds if the payment was captured before. If the
@@ -89,16 +89,15 @@ type Operation struct {
 	Payment Ref
 	Key     Key
 	Amount  holdfast.Money    // the payment's amount; for Refund: the amount to refund
-	Effect  holdfast.EffectID // for Refund, the outbox effect that requested it; each refunds once
-	// EarliestTry is the earliest time at which the operation may have been sent. If it is zero (unknown), the payment's
-	// state is read first.
+	Effect  holdfast.EffectID // for Refund: the outbox effect, which yields at most one refund
+	// EarliestTry is the earliest time at which this operation may already have been sent. If it is zero (unknown), the
+	// idempotency key may have expired, so the payment's state is read first.
 	EarliestTry time.Time
 }
 
 // Status is the state of a payment at the provider. StatusCaptured and StatusCancelled are final.
 type Status uint8
 
-// The states of a payment.
 const (
 	StatusOpen       Status = 1 // waits for the buyer; Payment.Failure says why an earlier attempt failed
 	StatusAction     Status = 2 // waits for the buyer to authenticate, for example with 3-D Secure
@@ -153,7 +152,7 @@ type RefundStatus uint8
 const (
 	RefundPending RefundStatus = 1
 	RefundDone    RefundStatus = 2
-	RefundFailed  RefundStatus = 3 // the money was returned to the organizer and is still to be refunded
+	RefundFailed  RefundStatus = 3 // the money went back to the organizer, who still owes it to the buyer
 )
 
 // Refund is one refund of a payment.
@@ -163,7 +162,7 @@ type Refund struct {
 	Amount  holdfast.Money
 	Status  RefundStatus
 	Key     Key               // the payment's key, from the refund's metadata; zero if the refund was not made by holdfast
-	Effect  holdfast.EffectID // the effect that required it; 0 if the refund was not made by holdfast
+	Effect  holdfast.EffectID // the outbox effect that requested the refund; 0 if not made by holdfast
 	Failure string            // the provider's reason for a failure
 	Created time.Time
 }
@@ -201,7 +200,7 @@ type WebhookEvent struct {
 	// cluster or restore epoch belongs to another installation.
 	Key     Key
 	Created time.Time
-	// Undecided events, such as a declined card, leave the payment open. Paid events say that it was authorised or
-	// captured. Both are only hints for deciding whether to call Fetch.
+	// Undecided is set if the event leaves the payment open, as a declined card does. Paid is set if the payment was
+	// authorised or captured. Both are only hints for deciding whether to call Fetch.
 	Undecided, Paid bool
 }

@@ -28,7 +28,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc"
 )
 
-// guarded is a server with certificates, on the first node of a cluster.
+// guarded is an RPC server that requires client certificates. It serves the first node of a test cluster.
 type guarded struct {
 	t         *testing.T
 	pipe      *bufconn.Listener
@@ -128,7 +128,9 @@ func TestEveryRoleCallsEveryRPC(t *testing.T) {
 					t.Errorf("%s has no row in package access", method)
 				}
 				if role == identity.Edge && (method == "/holdfast.v1.Events/Orders" || method == "/holdfast.v1.Events/Codes") {
-					continue // allowed for the orders of one buyer and for one access code: see TestEdgeFrontendCannotActAsOperator
+					// An edge frontend may call these only for a single buyer or access code, which the empty request
+					// below lacks. TestEdgeFrontendCannotActAsOperator covers them.
+					continue
 				}
 				if got := call(t.Context(), conn, method); (got != codes.PermissionDenied) != slices.Contains(roles, string(role)) {
 					t.Errorf("%s calls %s: %s", role, method, got)
@@ -138,7 +140,7 @@ func TestEveryRoleCallsEveryRPC(t *testing.T) {
 		if len(rpcs()) != len(rows) {
 			t.Errorf("%d RPCs, %d rows", len(rpcs()), len(rows))
 		}
-		// Without a certificate of this cluster there is no connection.
+		// A client without a certificate from this cluster's authority must not be able to connect.
 		stranger := newAuthority(t, t.TempDir())
 		for name, conn := range map[string]*grpc.ClientConn{
 			"without TLS":       g.conn(append(g.options(nil), insecureOption())...),
@@ -206,7 +208,7 @@ func TestEdgeFrontendCannotActAsOperator(t *testing.T) {
 	})
 }
 
-// A user acts through a settlement frontend, and only for their own organization.
+// A staff user acts with a signed token, which allows only what the user's role permits in their own organization.
 func TestUserTokens(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		g, ctx := guard(t, s), t.Context()

@@ -23,7 +23,7 @@ func callerOf(ctx context.Context) (access.Caller, bool) {
 	return c, ok
 }
 
-// authorize checks whether the sender may use a method. The returned context has the caller.
+// authorize checks that the caller may use the method. The returned context carries the caller, for callerOf.
 func (s *Server) authorize(ctx context.Context, method string) (context.Context, error) {
 	program, ok := identity.PeerOf(ctx)
 	if !ok {
@@ -86,7 +86,8 @@ func (s *checkedStream) RecvMsg(m any) error {
 	if err := s.ServerStream.RecvMsg(m); err != nil {
 		return err
 	}
-	// Write s.ctx only if it changes. Batch streams, which have no event, read it from two goroutines.
+	// Assign s.ctx only if it changes, to avoid a data race: batch streams never change it, but read it from two
+	// goroutines.
 	if ctx := forEventOf(s.ctx, m); ctx != s.ctx {
 		s.ctx = ctx
 	}

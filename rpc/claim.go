@@ -57,7 +57,8 @@ func (c *claims) submitToNode(ctx context.Context, d *command.Decoder, b *api.Ba
 			return err
 		}
 		author = caller.String()
-		// Both buyers and staff can send MailOrder. Record an author if staff sent it.
+		// Buyers' commands are logged without an author. Staff can send some of them too, such as MailOrder; keep the
+		// author in that case, for the audit log.
 		opened.Buyers = opened.Buyers && !(opened.Audited && caller.IsStaff())
 	}
 	if opened.Buyers {
@@ -99,7 +100,7 @@ func (c *claims) Stream(stream grpc.BidiStreamingServer[api.Batch, api.BatchResu
 		case <-stream.Context().Done():
 			return stream.Context().Err()
 		}
-		// The client has closed its side, or the server is closing: answer the accepted batches first.
+		// If the client has finished sending or the server is closing, return once every accepted batch is answered.
 		if (received == nil || closing == nil) && len(f.accepted) == 0 {
 			return last
 		}

@@ -118,8 +118,8 @@ func (s *served) dialer() grpc.DialOption {
 	})
 }
 
-// pipeConn is a connection that loses everything while its member is silent, as when a machine freezes or its cable is
-// cut. A process exit, by contrast, closes its connections.
+// pipeConn is a connection that drops all data, but stays open, while its member is marked as silent. It simulates a
+// frozen machine or a cut cable.
 type pipeConn struct {
 	net.Conn
 	address string

@@ -72,7 +72,7 @@ func reasonOf(err error) string {
 	return ""
 }
 
-// ask calls a method for shard 1 with ids of zeros, and returns the error.
+// ask calls a method with consistency c, shard 1 and all-zero ids, and returns its error.
 func ask(t *testing.T, conn *grpc.ClientConn, method protoreflect.MethodDescriptor, how protoreflect.FieldDescriptor,
 	c api.Consistency) error {
 	q := dynamicpb.NewMessage(method.Input())
@@ -80,7 +80,7 @@ func ask(t *testing.T, conn *grpc.ClientConn, method protoreflect.MethodDescript
 	for i := range q.Descriptor().Fields().Len() {
 		switch f := q.Descriptor().Fields().Get(i); {
 		case f.Number() == 1 && f.Kind() == protoreflect.Uint32Kind:
-			q.Set(f, protoreflect.ValueOfUint32(1)) // the shard
+			q.Set(f, protoreflect.ValueOfUint32(1)) // field 1 of a request is the shard number
 		case f.Kind() == protoreflect.BytesKind && !f.IsList():
 			q.Set(f, protoreflect.ValueOfBytes(make([]byte, 16)))
 		}

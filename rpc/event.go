@@ -49,7 +49,7 @@ func (s *events) List(ctx context.Context, q *api.ListEventsRequest) (*api.ListE
 		byShard[a.Shard] = append(byShard[a.Shard], a.Event)
 	}
 	for shard, events := range byShard {
-		// The events of a shard that cannot be read now are listed as drafts.
+		// Ignore the error: if a shard cannot be read now, its events are listed as unpublished.
 		_, _ = s.node.Read(ctx, shard, true, func(m *fsm.Machine) {
 			for _, id := range events {
 				title, published := m.Listing(id)
@@ -112,7 +112,7 @@ func (s *events) GetOrder(ctx context.Context, q *api.GetOrderRequest) (*api.Ord
 	return o, nil
 }
 
-// Seats reads from a state view, so that the shard can continue meanwhile.
+// Seats returns the state of every seat of an event. It reads a state view, so that it does not block the shard.
 func (s *events) Seats(ctx context.Context, q *api.SeatsRequest) (*api.SeatMap, error) {
 	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
 	if err != nil {
@@ -122,7 +122,7 @@ func (s *events) Seats(ctx context.Context, q *api.SeatsRequest) (*api.SeatMap, 
 	return convert.SeatMap(view, holdfast.EventID(q.GetEvent()), convert.LogPosition(at))
 }
 
-// Audit reads from a state view, so that the shard can continue meanwhile.
+// Audit streams a shard's audit log. For a sales shard it reads a state view, so that it does not block claims.
 func (s *events) Audit(q *api.AuditRequest, stream grpc.ServerStreamingServer[api.AuditPage]) error {
 	ctx, cancel := context.WithTimeout(stream.Context(), ordersMax)
 	defer cancel()

@@ -1,6 +1,6 @@
 package rpc
 
-// Conversions of a node's answers, for the tests.
+// Unexported conversion functions, exposed for the external test package.
 var (
 	ChangesMessage = changesMessage
 	LeaseMessage   = leaseMessage

@@ -24,7 +24,7 @@ type filler struct {
 	bools int    // number of booleans so far
 }
 
-// roundsMin is the number of values of the longest enum in a view.
+// roundsMin is the minimum number of rounds: enough to try every value of the largest enum.
 const roundsMin = holdfast.QueueEntryStates
 
 // limited holds generators for types in which only some values are valid.
@@ -66,7 +66,7 @@ func init() {
 					Count: 3, Adjacent: f.flag()},
 				{Kind: command.SelectGeneral, Section: filled[holdfast.SectionIndex](f), Count: 4}}
 		},
-		// The tests of package command check the encoding of a description.
+		// A minimal EventSpec is enough here, because package command tests the encoding of all its fields.
 		reflect.TypeFor[*command.EventSpec](): func(f *filler) any { s := filled[command.EventSpec](f); return &s },
 		reflect.TypeFor[command.EventSpec](): func(f *filler) any {
 			return command.EventSpec{Name: fmt.Sprint("name-", f.next()), Title: fmt.Sprint("title ", f.next()),
@@ -197,7 +197,8 @@ func (c coverage) note(v reflect.Value) {
 	}
 }
 
-// trace changes each field below v in turn, and records whether that changes the result of made.
+// trace changes each field of v in turn, recursively, and records whether that changes what the callback returns. A
+// field that makes no difference is lost in the conversion.
 func (c coverage) trace(f *filler, v reflect.Value, made func() any) {
 	v = inner(v)
 	before := made()
@@ -205,7 +206,8 @@ func (c coverage) trace(f *filler, v reflect.Value, made func() any) {
 		field := inner(v.Field(i))
 		_, message := field.Addr().Interface().(proto.Message)
 		switch {
-		case message || field.Type() == reflect.TypeFor[client.EventRef](): // part of the request, or created before
+		// Skip ready-made messages and event references: they are not inputs of the conversion under test.
+		case message || field.Type() == reflect.TypeFor[client.EventRef]():
 		case open(field.Type()) && limited[field.Type()] == nil:
 			c.trace(f, field, made)
 		default:
@@ -238,10 +240,10 @@ func inner(v reflect.Value) reflect.Value {
 	return v
 }
 
-// exempt is a field that no test has to use.
+// exempt identifies a struct field that is excluded from the coverage check.
 type exempt struct {
 	in     reflect.Type
-	offset uintptr // identifies the field even if it is renamed
+	offset uintptr // the field's byte offset in the struct
 }
 
 // field exempts the struct field whose address the callback returns. The why argument serves only as documentation.

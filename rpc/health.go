@@ -16,7 +16,7 @@ import (
 const (
 	healthAlive  = ""                 // the process is running
 	healthReady  = "holdfast.ready"   // the node can serve clients: see node.Ready
-	healthLeader = "holdfast.leader." // followed by a shard's number: the node leads the shard and serves it
+	healthLeader = "holdfast.leader." // plus a shard number: the node is that shard's active leader
 )
 
 // healthInterval is how often Watch checks for a change.

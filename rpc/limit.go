@@ -22,16 +22,16 @@ const (
 	connsPeerShare   = 4                              // one address may use 1/4 of the connections
 	streamsMax       = 256                            // calls on one connection; more wait in the client
 	receiveBytesMax  = holdfast.BatchBytesMax + 1<<10 // a larger message fails the call
-	sendBytesMax     = 16 << 20                       // the largest answers: an event list, and a seat map of 2 MiB
+	sendBytesMax     = 16 << 20                       // fits the largest answers: event lists and 2 MiB seat maps
 	headerBytesMax   = 16 << 10                       // larger headers fail the call
-	handshakeMax     = 5 * time.Second                // a slower connection is closed
+	handshakeMax     = 5 * time.Second                // a connection with a slower handshake is closed
 	idleMax          = 5 * time.Minute                // a connection without calls is closed
-	batchesMax       = 32                             // unanswered batches of a stream; the server reads no more until one is answered
+	batchesMax       = 32                             // unanswered batches per stream; at the limit, reading pauses
 	callMax          = 30 * time.Second               // duration of a call, even if its client allows more
 	ordersMax        = 2 * time.Minute                // duration of a call that sends a long list, such as all orders
 	windowBytes      = 4 << 20                        // flow-control window of a stream: room for several batches
 	connWindowBytes  = 16 << 20                       // flow-control window of a connection: room for several streams
-	bufferBytes      = 128 << 10                      // most batches fit into one read or write
+	bufferBytes      = 128 << 10                      // read and write buffers; large enough for most batches
 	keepaliveTime    = 30 * time.Second               // idle time before the server pings a client
 	keepaliveTimeout = 10 * time.Second               // time limit for the answer to a ping
 	keepaliveMinTime = 10 * time.Second               // a client that pings more often is disconnected
@@ -78,7 +78,7 @@ func (s *Server) unary(ctx context.Context, q any, info *grpc.UnaryServerInfo, h
 	return answer, nil
 }
 
-// stream wraps every streaming call as unary does, without the time limit.
+// stream is the interceptor for streaming calls. It does the same as Server.unary, but sets no time limit.
 func (s *Server) stream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handle grpc.StreamHandler) (err error) {
 	defer s.count(info.FullMethod, &err)
 	defer s.recoverPanic(info.FullMethod, &err)
@@ -109,7 +109,7 @@ type limitedListener struct {
 
 	mu    sync.Mutex
 	total int
-	open  map[string]int // keyed by address, without the port
+	open  map[string]int // number of open connections per remote host
 }
 
 func (l *limitedListener) Accept() (net.Conn, error) {
@@ -121,7 +121,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 		if peer := peerOf(conn); l.enter(peer) {
 			return &limitedConn{Conn: conn, leave: sync.OnceFunc(func() { l.leave(peer) })}, nil
 		}
-		_ = conn.Close() // the client sees the closed connection
+		_ = conn.Close() // over the limit: reject the connection
 	}
 }
 
@@ -129,7 +129,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 func peerOf(conn net.Conn) string {
 	host, _, err := net.SplitHostPort(conn.RemoteAddr().String())
 	if err != nil {
-		return conn.RemoteAddr().String() // a pipe in a test
+		return conn.RemoteAddr().String() // the in-memory connections of tests have no port
 	}
 	return host
 }

@@ -58,7 +58,7 @@ func TestConnectionLimit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	second := dial() // above the limit, so the next Accept closes it and waits for another
+	second := dial() // this connection exceeds the limit, so Accept must close it and keep waiting
 	defer second.Close()
 	accepted := make(chan net.Conn)
 	go func() {

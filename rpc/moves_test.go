@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// A move is interrupted, the source's leader dies, and two operators repeat the move at once. Clients with the old
-// reference wait, and then reach the new shard.
+// Moving an event to another shard is interrupted, the old shard's leader dies, and two operators retry the move at
+// once. Clients that still address the old shard must wait, and then reach the new one.
 func TestClientsFollowAnInterruptedMove(t *testing.T) {
 	inCluster(t, 3, 2, func(t *testing.T, s *served) {
 		must := func(err error) {

@@ -27,7 +27,7 @@ func personKey(hold, salt []byte) (k holdfast.PersonKey, err error) {
 	return k, fill("salt", k.Salt[:], salt)
 }
 
-// fill copies a field of fixed size.
+// fill copies a request's bytes into a fixed-size destination. If the lengths differ, the error names the field.
 func fill(field string, to, from []byte) error {
 	if copy(to, from) != len(to) || len(from) != len(to) {
 		return &holdfast.Error{Kind: holdfast.Invalid, Field: field, Message: "has the wrong size"}

@@ -110,7 +110,7 @@ func TestPersonKeyRequestsAreValidated(t *testing.T) {
 	})
 }
 
-// Encrypted personal data is stored by commands, and the key store lists the holds that have keys.
+// A buyer's encrypted personal data can be stored with a hold, and the key store then lists that hold.
 func TestPersonIsStoredAndItsHoldListed(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c, ctx := s.client(), t.Context()

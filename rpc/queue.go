@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
-// queues implements the Queue service, which only reads. Queues are changed by commands: see claims.
+// queues implements the Queue service. It does not modify queues; commands sent to the Claims service do that.
 type queues struct {
 	api.UnimplementedQueueServer
 	*Server
@@ -47,7 +47,7 @@ func (s *queues) Visitor(ctx context.Context, q *api.VisitorRequest) (*api.Queue
 	return v, nil
 }
 
-// DrawRecord reads from a state view, so that the shard can continue meanwhile.
+// DrawRecord streams the public record of a queue's draw. It reads a state view, so that it does not block the shard.
 func (s *queues) DrawRecord(q *api.DrawRecordRequest, stream grpc.ServerStreamingServer[api.DrawRecordPart]) error {
 	ctx, cancel := context.WithTimeout(stream.Context(), ordersMax)
 	defer cancel()
@@ -73,7 +73,7 @@ func (s *queues) Keys(ctx context.Context, q *api.KeysRequest) (*api.KeysRespons
 }
 
 func (s *queues) ReportLatency(ctx context.Context, q *api.LatencyReport) (*api.LatencyReported, error) {
-	// The read fails if the event is unknown or has moved to another shard.
+	// Read the queue first, only to refuse reports for an event that is unknown or has moved to another shard.
 	if _, err := s.Get(ctx, &api.GetQueueRequest{Shard: q.GetShard(), Event: q.GetEvent(), Consistency: api.Consistency_STALE}); err != nil {
 		return nil, err
 	}

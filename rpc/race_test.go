@@ -135,7 +135,8 @@ func (p *submitter) leader() *grpc.ClientConn {
 	return p.conns[p.nodes[0].Routes().Shards[p.event.Shard].LeaderAddress]
 }
 
-// submitAndCancel sends the batch and cancels the stream: at once, after the answer, or after it has closed its side.
+// submitAndCancel sends the batch and cancels the stream. cancelAt selects the moment: at once, after the answer, or
+// after closing the sending side.
 func (p *submitter) submitAndCancel(b *api.Batch, cancelAt int) {
 	leader := p.leader()
 	if leader == nil {

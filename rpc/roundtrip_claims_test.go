@@ -70,7 +70,8 @@ func testHolds(t *testing.T, w *wire) {
 		}
 		return heldBy(q.Event, q.Buyer, holdfast.HoldPaying, d)
 	})
-	// Only paid sales have an attempt, and only other sales have a promotion code and a contact.
+	// fit clears the fields that the request's sale kind does not allow. For example, only a sale by payment has an
+	// attempt, and only the other kinds have a promotion code and a contact.
 	fit := func(q client.SellRequest) client.SellRequest {
 		if q.SaleKind == command.SoldByPayment {
 			q.Promo, q.Contact = holdfast.PromoCode{}, holdfast.ContactID{}

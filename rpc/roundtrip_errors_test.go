@@ -30,7 +30,7 @@ func testRefusals(t *testing.T, w *wire) {
 		in := filled[refused](f)
 		r, q := &in.Decided.Result, in.Q
 		r.Outcome, in.Decided.LogPosition.Shard, in.Decided.LogPosition.Stale = outcome, q.Event.Shard, 0
-		r.Shard = q.Event.Shard // after EventMoved the client asks this shard
+		r.Shard = q.Event.Shard // keeps the client on the same shard if the outcome is EventMoved
 		w.decide(t, in.Decided, &command.Hold{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindHold, q.Buyer, holdfast.HoldID{}), Buyer: q.Buyer, Allocation: q.Allocation,
 			Selections: q.Selections, Code: q.Code})
 		_, err := w.client.Hold(t.Context(), q)
@@ -54,7 +54,7 @@ func testFailures(t *testing.T, w *wire) {
 	for f, in := range rounds[failed] {
 		e := in.Failure
 		e.RetryAfter += time.Hour // longer than the call may last, so that the client does not retry
-		// The error must carry the command id that the client generated and the operation that the caller invoked.
+		// The client must receive the same fields, with the server's operation and cause folded into the message.
 		want := holdfast.Error{Kind: e.Kind, Message: e.Op + ": " + e.Message + ": " + e.Err.Error(), Field: e.Field,
 			Shard: e.Shard, Leader: e.Leader, RetryAfter: e.RetryAfter}
 
@@ -85,7 +85,7 @@ func testFailures(t *testing.T, w *wire) {
 	}
 }
 
-// testApply covers ApplyEvent for an event that exists in another version.
+// testApply covers ApplyEvent when it updates an existing event.
 func testApply(t *testing.T, w *wire) {
 	type applied struct {
 		Spec          command.EventSpec
@@ -141,7 +141,8 @@ func testBatches(t *testing.T, w *wire) {
 		LogPosition holdfast.LogPosition
 	}
 	for f, in := range rounds[batch] {
-		in.LogPosition.Shard, in.LogPosition.Stale = in.Event.Shard, 0 // the leader answers
+		// Results come from the leader of the event's shard, so they are never stale.
+		in.LogPosition.Shard, in.LogPosition.Stale = in.Event.Shard, 0
 		cmds := []command.Command{&in.First, &in.Second}
 		w.answers(func(q proto.Message) ([]proto.Message, error) {
 			b := q.(*api.Batch)

@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
-// testMembers covers the state of nodes. Package client returns it as messages, so the test reads them as the command
-// line does.
+// testMembers covers node status, users and routes. The client returns status and routes as protobuf messages, so the
+// test converts them back before comparing.
 func testMembers(t *testing.T, w *wire) {
 	reads(t, w, func(n node.Status) []proto.Message { return single(rpc.StatusMessage(n)) },
 		func(ctx context.Context, c *client.Client, _ node.Status) (node.Status, error) {
@@ -34,7 +34,7 @@ func testMembers(t *testing.T, w *wire) {
 		func(ctx context.Context, c *client.Client, _ []holdfast.User) ([]holdfast.User, error) {
 			return c.UsersByMail(ctx, "a@b")
 		}, func(all []holdfast.User) []holdfast.User { return all })
-	own := newWire(t) // a separate client, because these routes have fake addresses
+	own := newWire(t) // use a separate client, because the fake routes below would break the shared one
 	own.routes, own.seen, own.traced = true, w.seen, w.traced
 	reads(t, own, func(r node.Routes) []proto.Message { return single(rpc.RoutesMessage(r)) },
 		func(ctx context.Context, c *client.Client, _ node.Routes) (r node.Routes, err error) {

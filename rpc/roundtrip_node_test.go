@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
-// observe records the messages on a real connection.
+// observe returns dial options that record which fields are set in the messages of a real connection.
 func (w *wire) observe() []grpc.DialOption {
 	note := func(m any) {
 		w.mu.Lock()
@@ -50,7 +50,7 @@ type observed struct {
 }
 
 func (s *observed) SendMsg(m any) error {
-	if _, batch := m.(*api.Batch); !batch { // batches reuse their memory
+	if _, batch := m.(*api.Batch); !batch { // skip batches, because the client reuses their memory
 		s.note(m)
 	}
 	return s.ClientStream.SendMsg(m)
@@ -88,7 +88,8 @@ func testNode(t *testing.T, w *wire) {
 	})
 }
 
-// create creates events until one has a number that differs from its shard's, and is not alone on its shard.
+// create creates events until one shares its shard with another event and has an id that differs from the shard's. The
+// test uses that event, so that mixing up ids cannot go unnoticed.
 func (p *shop) create(spec command.EventSpec) {
 	for _, name := range []string{"a", "b", "c", "d", "e", "f"} {
 		spec.Name = spec.Title + name
@@ -118,7 +119,8 @@ func machine[T any](p *shop, read func(*fsm.Machine) T) (found T) {
 	return found
 }
 
-// same compares linearizable and stale reads of the client with the expected value, apart from the log position.
+// same checks that both a linearizable and a stale read through the client return the expected value. It does not
+// compare the log position.
 func same[T any](p *shop, read func(...client.ReadOption) (T, error), logPosition func(T) holdfast.LogPosition,
 	want func(holdfast.LogPosition) T) {
 	p.Helper()
@@ -245,7 +247,8 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 		func(at holdfast.LogPosition) client.EventPayments {
 			b := client.EventPayments{ClusterIdentity: who, Event: p.event, Suspended: suspended,
 				Ledger: ledgerOf("eur", view.Ledger(p.event.ID)), LogPosition: logPositionOf(at)}
-			again, _, err := p.s.nodes[0].StateView(ctx, p.event.Shard, false) // the wall clock keeps advancing
+			// Take a fresh view for the expected wall time, which has advanced since the first view.
+			again, _, err := p.s.nodes[0].StateView(ctx, p.event.Shard, false)
 			p.must(err)
 			defer again.Release()
 			b.Wall = time.UnixMilli(again.WallMs())
@@ -371,7 +374,7 @@ func (p *shop) persons() {
 	}
 }
 
-// members reads the state of the node itself.
+// members exercises the client's membership and status calls.
 func (p *shop) members() {
 	ctx, c := p.Context(), p.c
 	p.must(c.Transfer(ctx, p.event.Shard, "n1"))

@@ -24,11 +24,11 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
-// The expected results of package client for a node's data. These functions do not use the messages, so they cannot
-// repeat a conversion's mistake.
+// The functions below build the results that the client should return for a node's data. They bypass the protobuf
+// messages, so that they cannot share a bug with the conversions under test.
 
 func logPositionOf(s holdfast.LogPosition) holdfast.LogPosition {
-	s.Slot = 0 // reads have no slot
+	s.Slot = 0 // Slot is a command's position within a log entry, so it is not sent for reads
 	return s
 }
 
@@ -72,7 +72,8 @@ func queueOf(event client.EventRef, l *fsm.QueueView, at holdfast.LogPosition) c
 		LogPosition: logPositionOf(at)}
 }
 
-// until returns the time to an instant, rounded to milliseconds as in messages.
+// until returns the hold-clock time from a log position to a later instant, truncated to milliseconds as in API
+// messages.
 func until(at holdfast.LogPosition, later holdfast.Clock) time.Duration {
 	return at.Clock.Until(later).Truncate(time.Millisecond)
 }
@@ -279,7 +280,7 @@ func testReads(t *testing.T, w *wire) {
 		Changes node.Changes
 	}
 	reads(t, w, func(f changes) []proto.Message {
-		f.Changes.Position.Stale = 0 // otherwise the client would switch to another member
+		f.Changes.Position.Stale = 0 // stale data would make the client switch to another member
 		return single(rpc.ChangesMessage(f.Changes))
 	}, func(ctx context.Context, c *client.Client, f changes) ([]client.Changes, error) {
 		return collect(c.Watch(ctx, f.Event, 0), 1)
@@ -383,7 +384,7 @@ func testPaymentReads(t *testing.T, w *wire) {
 		func(f progress) holdfast.Progress { return f.Progress })
 	type book struct {
 		Event    client.EventRef
-		Page     *api.PaymentPage // with invented values; testNode checks the real ones
+		Page     *api.PaymentPage // filled with made-up values; testNode checks a real page
 		At       holdfast.LogPosition
 		Currency holdfast.Currency
 		Ledger   fsm.Ledger

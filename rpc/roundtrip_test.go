@@ -31,7 +31,7 @@ func TestEveryFieldCrossesTheWire(t *testing.T) {
 	}
 	t.Run("a node", func(t *testing.T) { testNode(t, w) })
 	if t.Failed() {
-		return // the coverage would be incomplete
+		return // after a failure, the coverage checks below would only add false alarms
 	}
 	for _, typ := range append(messageTypes(t, api.File_holdfast_proto), messageTypes(t, api.File_persons_proto)...) {
 		w.seen.check(t, typ, notSet)

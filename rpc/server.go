@@ -30,17 +30,17 @@ type Config struct {
 	Identity *identity.Identity
 	Logger   *slog.Logger    // nil: no logging
 	Tracer   *tracing.Tracer // nil: no traces
-	ConnsMax int             // connections of clients; 0: ConnsMaxDefault
+	ConnsMax int             // maximum number of client connections; 0 means ConnsMaxDefault
 }
 
 // Server serves one node to clients.
 type Server struct {
 	node     *node.Node
-	identity *identity.Identity // nil: no certificates
+	identity *identity.Identity // nil if the server runs without TLS
 	listener net.Listener
 	log      *slog.Logger
 	grpc     *grpc.Server
-	tracer   *tracing.Tracer // nil: none
+	tracer   *tracing.Tracer // nil if tracing is off
 	calls    *prometheus.CounterVec
 
 	closing context.Context // cancelled when Close starts

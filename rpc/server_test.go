@@ -183,7 +183,7 @@ func TestServerRejectsInvalidBatches(t *testing.T) {
 		if _, err := stream.Recv(); !errors.Is(err, io.EOF) {
 			t.Errorf("the stream ended with %v", err)
 		}
-		// The valid command is accepted if it is alone.
+		// As a control, a batch with only a valid command is accepted.
 		mark := (&command.HashState{}).Append(nil)
 		if answer, err := api.NewClaimsClient(conn).Submit(t.Context(), &api.Batch{Shard: 1, Commands: mark}); err != nil || answer.GetIndex() == 0 {
 			t.Errorf("HashState returned %v, %v", answer, err)
@@ -211,7 +211,7 @@ func TestWatchDeliversChanges(t *testing.T) {
 				t.Fatal(err)
 			}
 			if len(changes.Seats) == 0 {
-				continue // a heartbeat
+				continue // skip heartbeats, which contain no seats
 			}
 			if changes.Seats[0] != 3 || changes.SeatStates[0] != holdfast.Held || changes.Revision != first.Revision+1 {
 				t.Errorf("the changes are %+v", changes)
@@ -295,7 +295,8 @@ func TestClientSurvivesMemberFailure(t *testing.T) {
 				}
 			}
 		}()
-		<-begun // otherwise the full state may already contain the first seat
+		// Wait for the watcher's initial state, so that every hold below reaches it as a change.
+		<-begun
 		for seat := range holdfast.SeatIndex(8) {
 			if seat == 4 {
 				leader := 0

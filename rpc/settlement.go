@@ -55,7 +55,7 @@ func (s *settlement) Grant(_ context.Context, q *api.GrantRequest) (*api.GrantRe
 	return convert.GrantAnswer(given), nil
 }
 
-// Effects reads from a state view, so that the shard can continue meanwhile.
+// Effects returns one page of a shard's outbox. It reads a state view, so that it does not block the shard.
 func (s *settlement) Effects(ctx context.Context, q *api.EffectsRequest) (*api.EffectsResponse, error) {
 	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
 	if err != nil {
@@ -65,7 +65,7 @@ func (s *settlement) Effects(ctx context.Context, q *api.EffectsRequest) (*api.E
 	return convert.EffectPage(view, q, convert.LogPosition(at)), nil
 }
 
-// Payments reads from a state view, so that the shard can continue meanwhile.
+// Payments streams all payments of an event. It reads a state view, so that it does not block the shard.
 func (s *settlement) Payments(q *api.PaymentsRequest, stream grpc.ServerStreamingServer[api.PaymentPage]) error {
 	ctx, cancel := context.WithTimeout(stream.Context(), ordersMax)
 	defer cancel()

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// paidConcert is an event with payment rules.
+// paidConcert creates an event that takes test-mode payments, and opens its sale.
 func (s *served) paidConcert(c *client.Client) client.EventRef {
 	s.t.Helper()
 	spec := command.EventSpec{Name: "paid", Currency: "eur", Tiers: []command.Tier{{Name: "one", PriceMinor: 1000}}, Sections: []command.Section{{Name: "Floor", Capacity: 100}},
@@ -62,7 +62,7 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 			return l
 		}
 
-		// A worker that waits for effects gets one as soon as it is decided.
+		// A worker that is already waiting gets an effect as soon as a sale creates it.
 		waiting := make(chan client.Lease, 1)
 		go func() {
 			l, _ := c.LeaseEffects(t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: "a", Number: 1, Account: "acct_1", Mode: holdfast.ModeTest,
@@ -98,7 +98,8 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 			t.Errorf("c got %d effects that are leased to b", len(l.Effects))
 		}
 		number++
-		if _, err := c.LeaseEffects(t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: "b", Number: number}); err != nil { // releases all leases
+		// A request that lists no effects in progress releases all of worker b's leases.
+		if _, err := c.LeaseEffects(t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: "b", Number: number}); err != nil {
 			t.Fatal(err)
 		}
 
@@ -114,7 +115,8 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 			t.Errorf("the order is %+v, %v", o, err)
 		}
 
-		// A new leader does not know the old leases.
+		// Lease the remaining effects to worker a, and stop the leader. The new leader knows nothing of these leases,
+		// so it gives the same effects to worker d.
 		if l := lease("a", 0); len(l.Effects) != 3 {
 			t.Errorf("a got %d of the effects that b released", len(l.Effects))
 		}

@@ -8,7 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// The client finds the leader by itself, and errors keep their kind.
+// A leadership transfer works whichever member the client contacts, and errors reach the caller with their original
+// Kind.
 func TestTransferThroughAnyMember(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c := s.client()

@@ -20,22 +20,22 @@ import (
 )
 
 // wire replaces the network between a client and a node. It encodes and decodes each message, records which fields are
-// set, and returns the answers of the running case.
+// set, and replies with the answers that the current test case provides.
 type wire struct {
 	client *client.Client
-	routes bool // the running case also answers requests for routes
+	routes bool // if true, the test case answers route requests instead of the built-in stub
 
 	mu     sync.Mutex // guards the fields below
 	answer func(proto.Message) ([]proto.Message, error)
 	asked  proto.Message // the client's last request
-	// invented says that the case fills a whole message with invented values. The message's fields then do not count as
-	// seen: testNode must set them.
+	// invented is true while a test case sends a message filled with made-up values, bypassing the server's conversion.
+	// Its fields do not count as covered, so testNode must set them.
 	invented bool
 	seen     coverage // fields that were set in messages, in commands, and in the client's results
-	traced   coverage // fields of views and requests that influence messages
+	traced   coverage // input fields that were shown to affect the resulting message
 }
 
-// shardsMax is the number of shards in the routes.
+// shardsMax is the number of shards that the fake cluster reports.
 const shardsMax = 40
 
 func newWire(t *testing.T) *wire {
@@ -115,7 +115,7 @@ type wireStream struct {
 	ctx     context.Context
 	w       *wire
 	answers chan proto.Message
-	single  bool // one request with a finite number of answers
+	single  bool // server-streaming call: it ends after the answers to its only request
 }
 
 func (s *wireStream) SendMsg(q any) error {
@@ -140,7 +140,8 @@ func (s *wireStream) RecvMsg(answer any) error {
 
 func (s *wireStream) CloseSend() error { return nil }
 
-// reads checks one read: serve converts the node's data F to messages, and the client must return what want returns.
+// reads tests one read method of the client. For each generated value of type F, serve builds the server's messages,
+// ask calls the client, and the result must equal what want returns.
 func reads[F, A any](t *testing.T, w *wire, serve func(F) []proto.Message,
 	ask func(context.Context, *client.Client, F) (A, error), want func(F) A) {
 	t.Helper()
@@ -174,7 +175,8 @@ func packed(messages []proto.Message) (all [][]byte) {
 	return all
 }
 
-// rounds fills an F until each boolean was true once and each enum has had all its values.
+// rounds yields generated values of type F, enough for each boolean to be true once and each enum to take all its
+// values.
 func rounds[F any](yield func(*filler, F) bool) {
 	for round, most := 0, roundsMin; round < most; round++ {
 		f := &filler{round: round}
@@ -210,10 +212,13 @@ func claims[Q, A any](t *testing.T, w *wire, ask func(*client.Client, context.Co
 	}
 	for f, in := range rounds[exchange] {
 		in.Decided.Result.Outcome = holdfast.OK
-		if in.Decided.Result.Repeated { // make the hold look open, or the client would send an extra read
+		// A repeated result with a payment attempt would make the client send an extra read, which this test does not
+		// answer.
+		if in.Decided.Result.Repeated {
 			in.Decided.Result.Attempt = 0
 		}
-		in.Decided.LogPosition.Shard, in.Decided.LogPosition.Stale = shardOf(reflect.ValueOf(in.Q)), 0 // the leader answers
+		// Results come from the leader of the request's shard, so they are never stale.
+		in.Decided.LogPosition.Shard, in.Decided.LogPosition.Stale = shardOf(reflect.ValueOf(in.Q)), 0
 		w.decide(t, in.Decided, sent(in.Q))
 		got, err := ask(w.client, t.Context(), in.Q)
 		if err != nil {
@@ -240,7 +245,8 @@ func shardOf(v reflect.Value) holdfast.ShardID {
 	return holdfast.Directory
 }
 
-// decide answers one command, and checks that it is the expected one, apart from a generated id.
+// decide makes the wire answer the next command with d, and check that the command equals want, apart from a generated
+// id.
 func (w *wire) decide(t *testing.T, d decided, want command.Command) {
 	w.answers(func(q proto.Message) ([]proto.Message, error) {
 		b := q.(*api.Batch)

@@ -53,7 +53,7 @@ func Parse(text, zone string) (command.LocalTime, error) {
 	return command.LocalTime{}, fmt.Errorf("%q is not a time like 2026-12-15 10:00, or 2026-12-15T10:00:00-07:00", text)
 }
 
-// Recompute converts a description's local times again if this process has newer zone data than was used before. A time
+// Recompute converts an event's local times again if this process has newer zone data than was used before. A time
 // changes only if it is in the future under both the old and the new rules. Recompute returns an updated copy and the
 // names of the changed fields. If moved is empty, there is nothing to update.
 func Recompute(spec *command.EventSpec, now time.Time) (next command.EventSpec, moved []string) {
@@ -74,7 +74,8 @@ func Recompute(spec *command.EventSpec, now time.Time) (next command.EventSpec, 
 	return next, moved
 }
 
-// instant reads wall's UTC date and time as a local time in zone, and returns that instant.
+// instant returns the moment at which clocks in zone show the date and time of wall, which is given in UTC. It fails if
+// a clock change skips or repeats that local time.
 func instant(wall time.Time, zone string) (time.Time, error) {
 	loc, err := Load(zone)
 	if err != nil {
@@ -94,7 +95,8 @@ func instant(wall time.Time, zone string) (time.Time, error) {
 	case 1:
 		return found[0], nil
 	case 0:
-		_, change := wall.Add(-24 * time.Hour).In(loc).ZoneBounds() // a clock change skips this time
+		// A clock change skips this local time. Find the change, to describe it in the error.
+		_, change := wall.Add(-24 * time.Hour).In(loc).ZoneBounds()
 		_, before := change.Add(-time.Second).In(loc).Zone()
 		return time.Time{}, fmt.Errorf("%s does not exist in %s: the clocks go forward from %s to %s", wall.Format(clock), zone,
 			change.UTC().Add(time.Duration(before)*time.Second).Format("15:04"), change.In(loc).Format("15:04"))

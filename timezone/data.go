@@ -25,7 +25,7 @@ var systemFolders = []string{"/usr/share/zoneinfo", "/usr/lib/zoneinfo", "/usr/s
 
 // data is one release of the zone rules.
 type data struct {
-	release string // like 2026f
+	release string // name of the tzdata release, such as 2026f
 	read    func(name string) ([]byte, error)
 }
 
@@ -79,13 +79,13 @@ func unpack(compressed []byte) (map[string][]byte, error) {
 	}
 }
 
-// system returns the operating system's data. Its release is empty if the folder has none, or does not name it.
+// system returns the operating system's zone data in folder. The release is empty if the folder has no version file.
 func system(folder fs.FS) *data {
 	d := &data{read: func(name string) ([]byte, error) { return fs.ReadFile(folder, name) }}
-	if text, err := fs.ReadFile(folder, "tzdata.zi"); err == nil { // Linux
+	if text, err := fs.ReadFile(folder, "tzdata.zi"); err == nil { // Linux names the release in this file's first line
 		line, _, _ := strings.Cut(string(text), "\n")
 		d.release, _ = strings.CutPrefix(line, "# version ")
-	} else if text, err := fs.ReadFile(folder, "+VERSION"); err == nil { // macOS, BSD
+	} else if text, err := fs.ReadFile(folder, "+VERSION"); err == nil { // macOS and BSD have a separate file
 		d.release = string(text)
 	}
 	d.release = strings.TrimSpace(d.release)
@@ -120,7 +120,7 @@ func Load(name string) (*time.Location, error) {
 	if loc := locations.byName[name]; loc != nil {
 		return loc, nil
 	}
-	// The zone directory also contains entries that are not zones, such as tzdata.zi.
+	// Zone names start with a capital letter. This rules out the other files in the zone folder, such as tzdata.zi.
 	if !fs.ValidPath(name) || !('A' <= name[0] && name[0] <= 'Z') {
 		return nil, unknownZone(name)
 	}

@@ -81,7 +81,7 @@ func (t *Tracer) Request(r *http.Request, route string) (_ *http.Request, end fu
 		return r, nil
 	}
 	if !sampled(ctx) {
-		ctx = r.Context() // start a new trace: the caller's span is not recorded
+		ctx = r.Context() // the caller's trace is not sampled, so start a new one
 	}
 	ctx, span := t.spans.Start(ctx, route, trace.WithSpanKind(trace.SpanKindServer))
 	return r.WithContext(ctx), func(status int) {
@@ -116,7 +116,7 @@ func (t *Tracer) Commands(ctx context.Context, packed []byte) (parent string, en
 	}
 }
 
-// Invoke implements client.Tracer: it is the gRPC interceptor of reads.
+// Invoke implements client.Tracer. It is a gRPC client interceptor that records a span for each traced read.
 func (t *Tracer) Invoke(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn,
 	invoke grpc.UnaryInvoker, opts ...grpc.CallOption) (err error) {
 	if sampled(ctx) {
@@ -128,7 +128,7 @@ func (t *Tracer) Invoke(ctx context.Context, method string, request, reply any, 
 	return invoke(ctx, method, request, reply, conn, opts...)
 }
 
-// Serve is the gRPC interceptor of a node's unary calls.
+// Serve is a gRPC server interceptor. It records a span for each unary call that has a traceparent header.
 func (t *Tracer) Serve(ctx context.Context, request any, info *grpc.UnaryServerInfo,
 	handle grpc.UnaryHandler) (_ any, err error) {
 	if parents := metadata.ValueFromIncomingContext(ctx, header); len(parents) > 0 {
@@ -142,12 +142,13 @@ func (t *Tracer) Serve(ctx context.Context, request any, info *grpc.UnaryServerI
 // Commit describes how a leader committed the batch that it has just answered.
 type Commit struct {
 	Received         time.Time
-	Replicate, Apply time.Duration // see node.Reply
+	Replicate, Apply time.Duration // time spent replicating and applying the batch's log entry
 	At               holdfast.LogPosition
 	Err              error
 }
 
-// Committed records a commit in the trace of each parent, because a batch has the commands of many requests.
+// Committed records a batch's commit in every trace listed in parents, which are traceparent headers. There can be
+// several, because a batch combines the commands of many requests.
 func (t *Tracer) Committed(parents []string, c Commit) {
 	now := time.Now()
 	steps := []time.Time{c.Received, now.Add(-c.Apply - c.Replicate), now.Add(-c.Apply), now}

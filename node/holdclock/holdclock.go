@@ -8,20 +8,22 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Clock computes the deltas of one leader from its monotonic clock.
+// Clock computes each log entry's delta: the time by which the entry advances the hold clock. It belongs to one leader,
+// whose monotonic clock supplies the now arguments.
 type Clock struct {
 	advancedTo time.Duration // the time up to which this leader has advanced the hold clock
 }
 
-// Start begins a leader epoch. The first delta counts from now, when all entries of earlier terms are applied, so that
-// no time is counted that another leader has already counted.
+// Start begins measuring at now. A new leader calls it after applying all entries of earlier terms, so that it does not
+// count time that another leader has already counted.
 func (s *Clock) Start(now time.Duration) { s.advancedTo = now }
 
 // Next returns the delta in µs for the next entry. A remainder below a microsecond is left for the following entry.
 func (s *Clock) Next(now time.Duration) uint32 {
 	step := s.Since(now) / time.Microsecond
 	if step > holdfast.ClockDeltaMax/time.Microsecond {
-		step = holdfast.ClockDeltaMax / time.Microsecond // a long pause stops the hold clock instead of expiring holds
+		// Cap the delta and drop the excess time, so that a long pause of the leader does not expire holds.
+		step = holdfast.ClockDeltaMax / time.Microsecond
 		s.advancedTo = now
 	} else {
 		s.advancedTo += step * time.Microsecond
@@ -29,12 +31,12 @@ func (s *Clock) Next(now time.Duration) uint32 {
 	return uint32(step)
 }
 
-// Since returns the time since the last delta.
+// Since returns the elapsed time that has not been added to the hold clock yet.
 func (s *Clock) Since(now time.Duration) time.Duration { return max(now-s.advancedTo, 0) }
 
-// ValidDelta returns the delta that an entry keeps when it is appended to the log: zero if the term has changed since
-// it was packed. In that case this node lost leadership and won it again, and another leader has counted the same time
-// in between.
+// ValidDelta returns step, an entry's clock delta, if the entry was built (packed) and appended to the log (taken) in
+// the same Raft term. Otherwise it returns zero: this node lost and regained leadership in between, so another leader
+// may have counted the same time.
 func ValidDelta(step uint32, packed, taken uint64) uint32 {
 	if packed != taken {
 		return 0

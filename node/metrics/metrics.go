@@ -100,7 +100,8 @@ func (c Collector) Collect(to chan<- prometheus.Metric) {
 	out.add(clock, c.Node.ClockSkew().Seconds())
 	out.add(version, float64(status.ClusterVersion))
 	out.add(versionMax, float64(status.ClusterVersionMax))
-	seen := map[string]bool{} // an event is on two shards while it moves
+	// A moving event can appear on two shards. Remember the names, so that each event is exported only once.
+	seen := map[string]bool{}
 	for _, s := range status.Shards {
 		shard := strconv.Itoa(int(s.Shard))
 		out.replica(shard, s, c.Node.Tally(s.Shard))
@@ -127,7 +128,8 @@ func (out scrape) flag(m metric, set bool, labels ...string) {
 	out.add(m, value, labels...)
 }
 
-// histogram exports the buckets from 2^first to 2^last, divided by perUnit.
+// histogram exports the buckets of h with upper bounds from 2^first to 2^last. Dividing by perUnit converts a bound to
+// the metric's unit.
 func (out scrape) histogram(m metric, h *tally.Histogram, first, last int, perUnit float64, shard string) {
 	buckets, total := map[float64]uint64{}, uint64(0)
 	for i, n := range h.Buckets[:last+1] {
@@ -165,15 +167,16 @@ type event struct {
 	queue fsm.QueueView
 }
 
-// machine exports the numbers of a shard's state machine. On the leader it returns the events that are on sale or have
-// an open queue.
+// machine exports the statistics of a shard's state machine. On the leader it also returns the events that are on sale
+// or have an open queue.
 func (out scrape) machine(shard string, s node.ShardStatus, n *node.Node) (events []event) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	var stats fsm.Stats
 	var expiredHolds uint64
 	var isSuspended bool
-	if _, err := n.Read(ctx, s.Shard, true, func(m *fsm.Machine) { // keep this short: it blocks claims
+	// Keep this callback short: the shard cannot apply commands while it runs.
+	if _, err := n.Read(ctx, s.Shard, true, func(m *fsm.Machine) {
 		stats, expiredHolds = m.Stats(), m.ExpiredHolds()
 		if _, isSuspended = m.RestoreEpoch(); s.Role != "leader" {
 			return
@@ -186,7 +189,7 @@ func (out scrape) machine(shard string, s node.ShardStatus, n *node.Node) (event
 			}
 		}
 	}); err != nil {
-		return nil // the directory, or a halted shard
+		return nil // Read fails for the directory and for a halted shard, which have no sales statistics
 	}
 	out.add(holds, float64(stats.Holds), shard)
 	out.add(expired, float64(expiredHolds), shard)

@@ -15,19 +15,18 @@ import (
 // The zero value is ready to use. It is not safe for concurrent use.
 type Budgets struct{ accounts map[string]*account }
 
-// Limits of budgets.
 const (
-	// AccountsMax limits the accounts. Requests for further accounts must wait.
+	// AccountsMax is the maximum number of provider accounts with a budget. Requests for further accounts must wait.
 	AccountsMax = 64
 	// GrantTTL is the time within which a permit must be used.
 	GrantTTL = 2 * time.Second
 	// grantRetry is the retry delay if nothing was granted.
 	grantRetry = 50 * time.Millisecond
-	// limitsValidFor is how long an account's reported rate limits stay valid. If callers report different limits, the
-	// lowest limits apply, until no caller has reported them for this time. An account without requests for this time
-	// may be removed.
+	// limitsValidFor is how long a rate limit stays in force after a caller last reported it. If callers report
+	// different limits for an account, the lowest one in force applies. An account that is idle for this long may be
+	// removed.
 	limitsValidFor = 30 * time.Second
-	// rateDefault is the rate used when no limit is set, as in payment.Limits.
+	// rateDefault is the limit in calls per second if none is set. It matches the default of payment.Limits.
 	rateDefault = 80
 )
 
@@ -73,7 +72,8 @@ func (b *Budgets) Grant(now time.Duration, q PermitRequest) Granted {
 	return g
 }
 
-// account returns the budget of an account, and creates it if necessary; nil if there are too many.
+// account returns the named account's budget, creating it if necessary. It returns nil if that would exceed
+// AccountsMax.
 func (b *Budgets) account(now time.Duration, name string, limits payment.Limits) *account {
 	limits.ReadsPerSecond, limits.WritesPerSecond = cmp.Or(limits.ReadsPerSecond, rateDefault), cmp.Or(limits.WritesPerSecond, rateDefault)
 	a := b.accounts[name]
@@ -95,7 +95,8 @@ func (b *Budgets) account(now time.Duration, name string, limits payment.Limits)
 			limits.WritesPerSecond = min(limits.WritesPerSecond, a.limits.WritesPerSecond)
 		}
 		a = &account{budget: payment.NewRateBudget(limits), limits: limits, refilledAt: now, limitsReportedAt: now}
-		a.budget.ReportLimited() // start with an empty budget
+		// ReportLimited empties the budget, so that a new budget does not start with a burst of permits.
+		a.budget.ReportLimited()
 		if b.accounts == nil {
 			b.accounts = map[string]*account{}
 		}

@@ -10,7 +10,8 @@ import (
 
 var all = payment.Limits{ReadsPerSecond: 100, WritesPerSecond: 100, Burst: time.Second}
 
-// draw asks for more captures than the budget has, every 10 ms for the given time, and counts those that are granted.
+// draw requests more capture permits than the budget allows, every 10 ms for the given duration. It returns how many
+// were granted.
 func draw(b *Budgets, from, lasting time.Duration, limits payment.Limits) (got uint32) {
 	for now := from; now < from+lasting; now += 10 * time.Millisecond {
 		got += b.Grant(now, PermitRequest{Account: "acct", Limits: limits, Want: payment.Permits{payment.Capturing: 1000}}).Permits[payment.Capturing]

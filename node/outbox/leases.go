@@ -18,7 +18,7 @@ import (
 type Leases struct {
 	held    map[holdfast.EffectID]lease
 	workers map[string]latestQuery
-	swept   time.Duration // time of the last sweep
+	swept   time.Duration // when expired leases were last removed
 }
 
 type lease struct {
@@ -32,30 +32,29 @@ type latestQuery struct {
 	account holdfast.PaymentAccount
 }
 
-// Query requests effects of a shard.
+// Query is a settlement worker's request to lease effects of a shard.
 type Query struct {
-	Worker     string // unique among workers
+	Worker     string // the worker's unique name
 	Number     uint64 // increases with each query of a worker
 	Account    string // the account that the worker can use; effects for other accounts or modes are skipped
 	Mode       holdfast.PaymentMode
 	Kinds      uint32              // a bit for each holdfast.EffectKind that the worker can execute: 1 << kind
-	Max        int                 // maximum number of additional effects; 0: only end leases
+	Max        int                 // maximum number of new leases; 0 only releases finished effects
 	InProgress []holdfast.EffectID // effects that the worker is still executing; it has finished all others
 }
 
-// Limits of leases.
 const (
 	// LeasesMax is the maximum number of effects of one shard that are leased at the same time. A search for due effects
 	// also visits the leased ones, so this limits how long a search takes. For comparison: workers that start 100 calls
 	// per second, of 10 seconds each, need 1,000 leases.
 	LeasesMax = 2048
-	// LeasesPerCallMax limits the effects of one answer.
+	// LeasesPerCallMax is the maximum number of effects that one query can lease.
 	LeasesPerCallMax = 256
 	// LeaseTTL is the duration of a lease: longer than the longest call to a provider with one retry, and short enough
 	// that another worker can take over from a dead one while the buyer is still waiting.
 	LeaseTTL = 30 * time.Second
 
-	// workersMax limits the known workers. Further workers get no effects.
+	// workersMax is the maximum number of workers that are tracked. Further workers get no effects.
 	workersMax = 1024
 )
 
@@ -65,7 +64,7 @@ func (l *Leases) Available(now time.Duration, want int) int {
 	return max(min(want, LeasesPerCallMax, LeasesMax-len(l.held)), 0)
 }
 
-// Acquire leases an effect to the worker, unless another lease on it is valid.
+// Acquire leases an effect to the worker. It returns false if the effect already has an unexpired lease.
 func (l *Leases) Acquire(now time.Duration, id holdfast.EffectID, worker string) bool {
 	if was, ok := l.held[id]; ok && now < was.until {
 		return false
@@ -77,7 +76,7 @@ func (l *Leases) Acquire(now time.Duration, id holdfast.EffectID, worker string)
 	return true
 }
 
-// ReleaseFinished ends the worker's leases on all effects that it no longer has.
+// ReleaseFinished ends all of the worker's leases, except those on the listed effects, which it is still executing.
 func (l *Leases) ReleaseFinished(worker string, have []holdfast.EffectID) {
 	for id, was := range l.held {
 		if was.worker == worker && !slices.Contains(have, id) {
@@ -86,7 +85,8 @@ func (l *Leases) ReleaseFinished(worker string, have []holdfast.EffectID) {
 	}
 }
 
-// latest records a query. It returns false if a later query of the worker was seen, or if there are too many workers.
+// latest records q as its worker's most recent query. It returns false if a newer query from that worker has already
+// arrived, or if there are too many workers.
 func (l *Leases) latest(now time.Duration, q Query) bool {
 	if last, ok := l.workers[q.Worker]; ok && q.Number < last.number || !ok && len(l.workers) >= workersMax {
 		return false
@@ -117,7 +117,7 @@ func (l *Leases) Clear() { *l = Leases{} }
 // Count returns the number of leased effects.
 func (l *Leases) Count() int { return len(l.held) }
 
-// sweep removes expired leases once a second, to free memory and to make room.
+// sweep removes expired leases, at most once a second, so that they no longer count toward LeasesMax.
 func (l *Leases) sweep(now time.Duration) {
 	if now-l.swept < time.Second {
 		return
@@ -140,9 +140,9 @@ func (l *Leases) sweep(now time.Duration) {
 // more due effects than this, the effects of the shard's other accounts may have to wait.
 const searchMax = 4 * LeasesMax
 
-// Due ends the worker's leases on effects that it no longer has, and leases the most urgent due effects that it can
-// execute. A query that was overtaken by a later one of the same worker has no effect, because its list of effects is
-// out of date.
+// Due releases the effects that the worker has finished, and leases to it the most urgent due effects that it can
+// execute. If a newer query from the same worker has already arrived, q is ignored, because q.InProgress is out of
+// date.
 func (l *Leases) Due(m *fsm.Machine, now time.Duration, q Query) (given []fsm.EffectView) {
 	if !l.latest(now, q) {
 		return nil
@@ -153,7 +153,8 @@ func (l *Leases) Due(m *fsm.Machine, now time.Duration, q Query) (given []fsm.Ef
 		return nil
 	}
 	m.DueEffects(searchMax, func(e fsm.EffectView) bool {
-		mine := e.Account == q.Account && e.Mode == q.Mode || e.Mode == 0 // mode 0: mail for an event without payments
+		// Any worker may take an effect with mode 0, which is a mail for an event without payments.
+		mine := e.Account == q.Account && e.Mode == q.Mode || e.Mode == 0
 		if q.Kinds&(1<<e.Kind) != 0 && mine && l.Acquire(now, e.ID, q.Worker) {
 			given = append(given, e)
 		}

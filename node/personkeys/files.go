@@ -29,8 +29,8 @@ import (
 type keyFiles struct {
 	dir         disk.Dir
 	erased      disk.File
-	erasedCount int       // records in erased
-	active      disk.File // the last segment
+	erasedCount int       // number of records in the file of erased holds
+	active      disk.File // the last segment, to which new keys are appended
 	number      uint32    // number of the last segment, from 1
 	records     int       // records in the last segment
 }
@@ -48,7 +48,7 @@ const (
 	keyRecordBytes    = keyBytes + 4
 	erasedRecordBytes = 16 + 4
 
-	// segmentKeysMax makes a segment about 1 MiB, which is what an erasure has to rewrite.
+	// segmentKeysMax keeps a segment file at about 1 MiB, because erasing a key rewrites its whole segment.
 	segmentKeysMax = 11_000
 )
 
@@ -67,7 +67,8 @@ func readKey(b []byte) (k holdfast.PersonKey) {
 	return k
 }
 
-// appendChecksum appends the checksum of the record at offset at. start is the file offset at which its write begins.
+// appendChecksum appends the checksum of the record b[at:] to b. start is the file offset of the write that will
+// contain the record.
 func appendChecksum(b []byte, at, start int) []byte {
 	return binary.LittleEndian.AppendUint32(b, recordChecksum(b[at:], start))
 }
@@ -89,7 +90,8 @@ func openKeyFiles(dir disk.Dir, index *keyIndex) (*keyFiles, error) {
 	for _, name := range names {
 		var number uint32
 		if strings.HasSuffix(name, disk.TempSuffix) {
-			if err := dir.Remove(name); err != nil { // it may contain keys that were erased since
+			// Remove a temporary file that a crash left behind: it may contain keys that have since been erased.
+			if err := dir.Remove(name); err != nil {
 				return nil, err
 			}
 		} else if n, _ := fmt.Sscanf(name, segmentPrefix+"%08d", &number); n == 1 && name == segmentFileName(number) {
@@ -117,7 +119,7 @@ func (f *keyFiles) openErased(index *keyIndex) error {
 	return err
 }
 
-// openSegments reads all segments. Only the last one can have been written during a crash.
+// openSegments loads all segments into index. Only the last segment may end in a write that a crash interrupted.
 func (f *keyFiles) openSegments(numbers []uint32, index *keyIndex) error {
 	if len(numbers) == 0 {
 		numbers = []uint32{1}
@@ -130,7 +132,7 @@ func (f *keyFiles) openSegments(numbers []uint32, index *keyIndex) error {
 			switch index.status(&k) {
 			case holdErased:
 				void = true
-			case keyUnknown, holdFull, indexFull: // acknowledged keys are kept even above the limits
+			case keyUnknown, holdFull, indexFull: // load every stored key, even if that exceeds the limits
 				index.add(&k, number)
 			}
 		}
@@ -152,7 +154,7 @@ func (f *keyFiles) openSegments(numbers []uint32, index *keyIndex) error {
 	return nil
 }
 
-// readSegment reads a file that must be complete.
+// readSegment calls take for each record of a segment file. An incomplete record is an error.
 func readSegment(dir disk.Dir, name string, take func(record []byte)) error {
 	data, err := readWhole(dir, name)
 	if err != nil {
@@ -204,15 +206,16 @@ func openRecords(dir disk.Dir, name, magic string, size int, take func(record []
 	return file, max(whole-magicBytes, 0) / size, nil
 }
 
-// splitRecords visits the complete records at the beginning of a file and returns their size with the magic. A later
-// record that begins a write proves that the file is damaged, and not just incomplete at its end.
+// splitRecords calls take for each valid record at the start of data, and returns the length of that valid prefix,
+// including the magic. An invalid tail is accepted as an interrupted last write. If a later write follows the invalid
+// part, the file is reported as damaged.
 func splitRecords(name string, data []byte, magic string, size int, take func(record []byte)) (whole int, err error) {
 	if len(data) < magicBytes {
 		return 0, nil
 	}
 	if string(data[:magicBytes]) != magic {
 		if len(data) == magicBytes {
-			return 0, nil // only the magic was written, and not completely
+			return 0, nil // a crash garbled the magic of a new file, so treat the file as empty
 		}
 		return 0, damagedFileError(name)
 	}
@@ -236,7 +239,7 @@ func splitRecords(name string, data []byte, magic string, size int, take func(re
 	return whole, nil
 }
 
-// addKeys appends keys durably and returns their segment.
+// addKeys appends keys to the last segment, syncs it, and returns the segment's number.
 func (f *keyFiles) addKeys(keys []holdfast.PersonKey) (segment uint32, err error) {
 	if f.records >= segmentKeysMax {
 		if err := f.nextSegment(); err != nil {
@@ -267,7 +270,7 @@ func (f *keyFiles) nextSegment() error {
 	return f.dir.Sync()
 }
 
-// addErased appends erased holds durably.
+// addErased appends the hold ids to the file of erased holds, and syncs it.
 func (f *keyFiles) addErased(holds []holdfast.HoldID) error {
 	var b []byte
 	start := magicBytes + f.erasedCount*erasedRecordBytes
@@ -282,8 +285,8 @@ func (f *keyFiles) addErased(holds []holdfast.HoldID) error {
 	return f.erased.Sync()
 }
 
-// rewriteSegment replaces a segment by a copy without the keys of erased holds. The file is replaced as a whole, so
-// each record gets the checksum that it would have as a separate write.
+// rewriteSegment replaces a segment with a copy that lacks the keys of erased holds. The replacement is atomic and
+// cannot be torn, so each record is checksummed as a separate write, which makes corruption detectable.
 func (f *keyFiles) rewriteSegment(number uint32, index *keyIndex) error {
 	name, kept := segmentFileName(number), []byte(keyMagic)
 	err := readSegment(f.dir, name, func(record []byte) {

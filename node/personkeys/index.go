@@ -14,9 +14,9 @@ import (
 type keyIndex struct {
 	mu     sync.Mutex
 	heads  map[holdfast.HoldID]int32 // the slot of a hold's newest key
-	slots  []*[slotsPerPage]keySlot  // without pointers, so that the garbage collector does not scan them
-	used   int32                     // slots that were ever used
-	free   []int32                   // slots below used that are free again
+	slots  []*[slotsPerPage]keySlot  // pages of slots; a slot has no pointers, so the GC skips the pages
+	used   int32                     // number of slots allocated so far, including freed ones
+	free   []int32                   // indexes of freed slots, for reuse
 	erased map[holdfast.HoldID]struct{}
 
 	// Holds are distributed over buckets by their hash. The digest of a bucket covers all its keys and erased holds.
@@ -25,7 +25,7 @@ type keyIndex struct {
 	counts  [buckets]int32
 }
 
-// keySlot is one key.
+// keySlot stores one key. The slots of a hold form a linked list, newest first.
 type keySlot struct {
 	key     holdfast.PersonKey
 	segment uint32 // the file that contains the key; 0: the slot is free
@@ -37,7 +37,8 @@ const (
 	noSlot       = -1
 	buckets      = 1024
 
-	// keysMax and erasedMax limit the store. A key takes about 150 bytes of memory and 96 bytes of disk.
+	// keysMax and erasedMax limit the number of keys and of erased holds. A key takes about 150 bytes of memory and 96
+	// bytes of disk.
 	keysMax   = 1 << 21
 	erasedMax = 1 << 21
 	// keysPerHoldMax limits how often a buyer can enter different personal data for one hold.
@@ -74,14 +75,14 @@ type keyStatus uint8
 
 const (
 	keyUnknown  keyStatus = iota
-	keyPresent            // stored
+	keyPresent            // the key is already stored
 	keyConflict           // another key is stored with the same salt: one of them is damaged or forged
 	holdErased            // the hold was erased
 	holdFull              // the hold has the maximum number of keys
 	indexFull
 )
 
-// status looks a key up. For an unknown key it also checks the limits.
+// status looks up k. If k is not stored and adding it would exceed a limit, it returns holdFull or indexFull.
 func (r *keyIndex) status(k *holdfast.PersonKey) keyStatus {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -102,7 +103,8 @@ func (r *keyIndex) status(k *holdfast.PersonKey) keyStatus {
 	return keyUnknown
 }
 
-// find returns the slot of a key, and the number of other keys of the hold. The caller holds r.mu.
+// find returns the slot of the key with this hold and salt. If there is none, it returns nil and the number of keys
+// that the hold has. The caller holds r.mu.
 func (r *keyIndex) find(hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte) (found *keySlot, others int) {
 	head, ok := r.heads[hold]
 	for i := head; ok && i != noSlot; i = r.slot(i).next {
@@ -114,7 +116,7 @@ func (r *keyIndex) find(hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byt
 	return nil, others
 }
 
-// get returns a key.
+// get returns the key with this hold and salt. The key is valid only if the status is keyPresent.
 func (r *keyIndex) get(hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte) (holdfast.PersonKey, keyStatus) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -159,7 +161,8 @@ func (r *keyIndex) add(k *holdfast.PersonKey, segment uint32) {
 	r.updateBucket(k.Hold, keyDigest(k), 1)
 }
 
-// erase hides the keys of a hold for good, and returns the segments that contain them.
+// erase removes a hold's keys from the index and marks the hold as erased. It returns the segment files that still
+// contain the keys.
 func (r *keyIndex) erase(hold holdfast.HoldID) (segments []uint32) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -188,8 +191,8 @@ const (
 	pagesPerCallMax = 64
 )
 
-// holdsOfEvent lists holds of an event with keys, beginning at a slot, and returns the slot for the next call; 0: no
-// more. Changes during the listing may be missed.
+// holdsOfEvent returns one page of the event's holds that have keys, starting at the given slot. next is the starting
+// slot for the following call, or 0 at the end. Concurrent changes may be missed.
 func (r *keyIndex) holdsOfEvent(event holdfast.EventID, from int32) (out []holdfast.HoldID, next int32) {
 	from -= from % slotsPerPage
 	for page := int32(0); page < pagesPerCallMax && len(out) < holdsPerCallMax; page++ {
@@ -200,7 +203,8 @@ func (r *keyIndex) holdsOfEvent(event holdfast.EventID, from int32) (out []holdf
 		}
 		for i := range r.slots[from/slotsPerPage] {
 			s := &r.slots[from/slotsPerPage][i]
-			if s.segment != 0 && s.key.Event == event && s.next == noSlot { // count each hold only at its first key
+			// A hold may have several keys. List it only once, at its oldest key, which has no next slot.
+			if s.segment != 0 && s.key.Event == event && s.next == noSlot {
 				out = append(out, s.key.Hold)
 			}
 		}
@@ -245,13 +249,14 @@ type syncBatch struct {
 	erased []holdfast.HoldID
 	keys   []holdfast.PersonKey
 	next   uint16 // the bucket with which the next request begins
-	more   bool   // further buckets differ
+	more   bool   // true if more buckets differ than fit into this batch
 }
 
-// syncBatchRecords limits the records of a batch with more than one bucket: about 1 MiB.
+// syncBatchRecords limits a sync batch to about 1 MiB. A batch with only one bucket may be larger.
 const syncBatchRecords = 8192
 
-// diff returns the records in buckets that differ from another member's, beginning at a bucket.
+// diff returns a batch with the records of the buckets whose digests differ from another member's. The comparison
+// starts at the given bucket number.
 func (r *keyIndex) diff(theirs *digests, from uint16) syncBatch {
 	out := syncBatch{next: from % buckets}
 	var chosen [buckets]bool

@@ -35,7 +35,9 @@ func FuzzSyncBatch(f *testing.F) {
 // checksum.
 func FuzzKeyFile(f *testing.F) {
 	b := []byte(keyMagic)
-	for i, start := range []int{magicBytes, magicBytes, magicBytes + 2*keyRecordBytes} { // a write of two records, and a write of one
+	// Seed the fuzzer with a file of three records. The first two belong to the same write, so they share a start
+	// offset.
+	for i, start := range []int{magicBytes, magicBytes, magicBytes + 2*keyRecordBytes} {
 		at := len(b)
 		b = appendChecksum(appendKey(b, &holdfast.PersonKey{Event: 1, Hold: holdfast.HoldID{byte(i) + 1}}), at, start)
 	}

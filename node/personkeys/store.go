@@ -15,17 +15,17 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// Store keeps the keys to personal data of one member. One goroutine makes all changes, so that changes that arrive
-// together share a sync.
+// Store keeps one member's encryption keys for personal data. A single goroutine makes all changes, so that concurrent
+// changes share one disk sync.
 type Store struct {
 	Config
 	index *keyIndex
 	files *keyFiles // used only by the Run goroutine
 
-	synced atomic.Bool // see Synced
+	synced atomic.Bool // true once the keys of the other members have been copied
 
 	requests chan changeRequest
-	stopped  chan struct{} // closed when no more changes are made
+	stopped  chan struct{} // closed when Run returns
 }
 
 // changeRequest is one change to the store. It is answered exactly once, on a buffered channel.
@@ -37,7 +37,7 @@ type changeRequest struct {
 }
 
 const (
-	requestsMax = 256 // pending changes; callers wait while it is full
+	requestsMax = 256 // capacity of the queue of changes; callers block while it is full
 	// EraseMax is the maximum number of holds in one call to Erase.
 	EraseMax = 1024
 )
@@ -63,7 +63,7 @@ func Open(cfg Config) (*Store, error) {
 	return s, nil
 }
 
-// Run applies change requests until life is cancelled. It must be running while the store is in use.
+// Run applies change requests until its context is cancelled. It must be running while the store is in use.
 func (s *Store) Run(life context.Context) {
 	defer close(s.stopped)
 	for {
@@ -80,7 +80,7 @@ func (s *Store) Run(life context.Context) {
 	}
 }
 
-// submit requests a change and waits for it.
+// submit passes a change to the Run goroutine and waits for the result.
 func (s *Store) submit(ctx context.Context, w changeRequest) error {
 	closing := &holdfast.Error{Kind: holdfast.Unavailable, Message: "the node is stopping; the request can be repeated safely"}
 	w.done = make(chan error, 1)
@@ -101,12 +101,13 @@ func (s *Store) submit(ctx context.Context, w changeRequest) error {
 	}
 }
 
-// applyBatch makes changes and answers them. Erasures come first, so that a key of the same batch is refused.
+// applyBatch applies the requests and answers each of them. Erasures go first, so that a new key is refused if the same
+// batch erases its hold.
 func (s *Store) applyBatch(batch []changeRequest) {
 	failure := s.eraseAll(batch)
 	answers := make([]error, len(batch))
 	var fresh []holdfast.PersonKey
-	pending := map[holdfast.HoldID]int{} // new keys of this batch that are not in the index yet
+	pending := map[holdfast.HoldID]int{} // number of new keys per hold in this batch, not yet in the index
 	for i, w := range batch {
 		if w.key != nil {
 			answers[i] = s.checkKey(w.key, pending[w.key.Hold], &fresh)
@@ -131,7 +132,7 @@ func (s *Store) applyBatch(batch []changeRequest) {
 	}
 }
 
-// checkKey returns why a key is refused, or appends a new key to fresh.
+// checkKey returns an error if k must be refused. Otherwise it appends k to fresh, unless k is already stored.
 func (s *Store) checkKey(k *holdfast.PersonKey, pending int, fresh *[]holdfast.PersonKey) error {
 	switch f := s.index.status(k); {
 	case f == holdErased:
@@ -203,7 +204,8 @@ func (s *Store) eraseAll(batch []changeRequest) error {
 	return nil
 }
 
-// diskFailed stops the node. A hold that is erased in memory but perhaps not on disk must not be confirmed later.
+// diskFailed stops the node after a write error. If the node kept running, it might confirm an erasure that took place
+// only in memory.
 func (s *Store) diskFailed(err error) error {
 	s.Log.Error("cannot write the keys to personal data", "error", err)
 	return &holdfast.Error{Kind: holdfast.Unavailable, Message: "this member cannot write its keys to personal data", Err: s.FailStop.Fail(err)}
@@ -212,7 +214,7 @@ func (s *Store) diskFailed(err error) error {
 // Close closes the files. Run must have ended.
 func (s *Store) Close() error { return s.files.Close() }
 
-// Put stores a key on this member. Without an error the key is on disk. For an erased hold the error wraps
+// Put stores a key on this member, and returns nil once the key is on disk. If the hold was erased, the error wraps
 // holdfast.ErrErased.
 func (s *Store) Put(ctx context.Context, k holdfast.PersonKey) error {
 	if k.Hold.IsZero() {
@@ -221,7 +223,7 @@ func (s *Store) Put(ctx context.Context, k holdfast.PersonKey) error {
 	return s.submit(ctx, changeRequest{key: &k})
 }
 
-// Get returns a key of this member.
+// Get returns this member's copy of the key with the given hold and salt.
 func (s *Store) Get(hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte) (holdfast.PersonKey, error) {
 	k, status := s.index.get(hold, salt)
 	switch status {
@@ -233,8 +235,9 @@ func (s *Store) Get(hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte) (
 	return k, &holdfast.Error{Kind: holdfast.NotFound, Message: "this member has no such key"}
 }
 
-// Erase destroys this member's keys for the given holds and refuses later ones. Without an error they are gone from the
-// disk. Members pass erasures on to each other, but only a call to every member proves that all have erased the keys.
+// Erase destroys this member's keys for the given holds, and refuses any future keys for them. It returns nil once the
+// keys are gone from the disk. Members pass erasures on to each other, but only a call to every member proves that all
+// have erased the keys.
 func (s *Store) Erase(ctx context.Context, holds []holdfast.HoldID) error {
 	if len(holds) > EraseMax {
 		return invalid("holds", "%d holds, at most %d at once", len(holds), EraseMax)
@@ -252,7 +255,8 @@ func (s *Store) Merge(ctx context.Context, keys []holdfast.PersonKey, erased []h
 	return s.submit(ctx, changeRequest{synced: keys, erase: erased})
 }
 
-// HoldsOfEvent lists holds of an event that have keys here. next is the position for the following call; 0: no more.
+// HoldsOfEvent returns one page of the event's holds that have keys on this member. next is the starting position for
+// the following call, or 0 at the end.
 func (s *Store) HoldsOfEvent(event holdfast.EventID, from uint32) (holds []holdfast.HoldID, next uint32) {
 	holds, slot := s.index.holdsOfEvent(event, int32(min(from, keysMax+slotsPerPage)))
 	return holds, uint32(slot)
@@ -260,7 +264,8 @@ func (s *Store) HoldsOfEvent(event holdfast.EventID, from uint32) (holds []holdf
 
 // All visits all keys and erased holds, in batches of about 1 MiB. It may miss changes that are made at the same time.
 func (s *Store) All(visit func(keys []holdfast.PersonKey, erased []holdfast.HoldID) error) error {
-	var sent digests // the digests of a member that has received all batches so far
+	// Reuse the sync algorithm: treat the caller as an empty member, and track the digests of the buckets sent to it.
+	var sent digests
 	for more := true; more; {
 		now := s.index.bucketDigests()
 		batch := s.index.diff(&sent, 0)

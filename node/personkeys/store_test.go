@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/node/sim"
 )
 
-// personKey returns a key that is unique for its number.
+// personKey returns a deterministic test key that differs for each n.
 func personKey(n int) holdfast.PersonKey {
 	k := holdfast.PersonKey{Salt: [holdfast.PersonSaltBytes]byte{byte(n)}}
 	sum := sha256.Sum256([]byte(fmt.Sprint("hold ", n)))
@@ -28,8 +28,8 @@ func TestDamagedKeyFileIsRefused(t *testing.T) {
 	const record = 96
 	for name, c := range map[string]struct {
 		at      int  // offset of the flipped byte, not counting the 8-byte magic
-		rewrite bool // the segment was rewritten, because personal data was erased
-		keys    int  // keys that are read; 0: the file is refused
+		rewrite bool // whether an erasure rewrites the segment first
+		keys    int  // expected number of keys; 0 if the file must be refused
 	}{
 		"in the first write":                      {at: 20},
 		"in the last write, before whole records": {at: 2*record + 20, keys: 2},
@@ -69,8 +69,7 @@ func TestDamagedKeyFileIsRefused(t *testing.T) {
 	}
 }
 
-// A store that exceeds one batch is still synced completely, and a full member can still erase keys in all its
-// segments.
+// A store that is too large for one sync batch is still copied completely.
 func TestSyncTransfersLargeStoreInBatches(t *testing.T) {
 	const many = 20_000
 	teacher, pupil := newKeyIndex(), newKeyIndex()

@@ -25,8 +25,8 @@ const (
 
 	syncRequestBytes   = 2 + buckets*8
 	syncReplyHeadBytes = 2 + 1 + 4 + 4
-	// syncBatchRecordsMax limits the records that an answer may claim. It is larger than syncBatchRecords, because an
-	// answer contains whole buckets, and a single one may exceed that.
+	// syncBatchRecordsMax is the maximum number of records accepted in a sync answer. It is larger than
+	// syncBatchRecords, because buckets are never split, and a single bucket may exceed that limit.
 	syncBatchRecordsMax = 4 * syncBatchRecords
 )
 
@@ -36,7 +36,7 @@ type Member struct {
 	Dial func() (net.Conn, error)
 }
 
-// RunSync syncs with the other members until life is cancelled. interval is the time between two syncs while all
+// RunSync syncs with the other members until its context is cancelled. interval is the time between two syncs while all
 // members agree.
 func (s *Store) RunSync(life context.Context, interval time.Duration, members func() []Member) {
 	from := map[string]uint16{} // by member id: the bucket at which the next request starts
@@ -73,7 +73,7 @@ func (s *Store) RunSync(life context.Context, interval time.Duration, members fu
 // Synced reports whether this member has copied all keys of the other members since it was started.
 func (s *Store) Synced() bool { return s.synced.Load() }
 
-// syncFrom requests and applies one batch. more reports that further buckets differ.
+// syncFrom fetches one batch of records from m and merges it. The boolean result is true if further buckets differ.
 func (s *Store) syncFrom(life context.Context, m Member, from uint16) (next uint16, more bool, err error) {
 	conn, err := m.Dial()
 	if err != nil {

@@ -27,8 +27,8 @@ func (l logger) Log(level hclog.Level, msg string, args ...any) {
 	l.Logger.Log(context.Background(), slogLevels[level], msg, args...)
 }
 
-// Info leaves out the Raft instance, which the library adds as "node" when its role changes. In JSON it would replace the
-// node's name.
+// Info drops the "node" attribute that the Raft library adds when its role changes. In JSON logs it would overwrite our
+// own "node" attribute, which holds the node's name.
 func (l logger) Info(msg string, args ...any) {
 	if len(args) >= 2 && args[0] == "node" {
 		args = args[2:]

@@ -19,10 +19,10 @@ type conn struct {
 	bytes    int       // total size of the arriving segments
 	closed   bool      // closed by this end
 	reset    bool
-	changed  chan struct{} // closed at the next change; nil: no goroutine waits
-	arrival  *time.Timer   // fires when a reader should check again; nil: there was no reader yet
+	changed  chan struct{} // closed to wake blocked readers and writers; nil if none is waiting
+	arrival  *time.Timer   // wakes a reader at the next arrival or deadline; nil until a read blocks
 
-	readBy, writeBy time.Time // deadlines
+	readBy, writeBy time.Time // read and write deadlines
 }
 
 // segment is the data of one Write. A segment without data marks the end of the stream.
@@ -57,7 +57,8 @@ func (c *conn) wait() <-chan struct{} {
 	return c.changed
 }
 
-// usable returns why this end cannot be used: it is closed, or the deadline has passed. The caller holds the lock.
+// usable returns an error if this end is closed or reset, or if the given deadline has passed. The caller holds the
+// lock.
 func (c *conn) usable(by time.Time) error {
 	switch {
 	case c.closed:
@@ -104,7 +105,7 @@ func (c *conn) read(b []byte) (n int, changed <-chan struct{}, arrival <-chan ti
 			return 0, nil, nil, io.EOF
 		default:
 			n = copy(b, first.data)
-			if c.bytes >= windowBytes { // the other end may be waiting for room
+			if c.bytes >= windowBytes { // the buffer was full, so a writer at the other end may be blocked
 				c.wake()
 			}
 			c.bytes -= n
@@ -142,7 +143,7 @@ func (c *conn) armTimer() {
 		at = c.arriving[0].at
 	}
 	if at.IsZero() {
-		c.arrival.Stop() // until something changes
+		c.arrival.Stop() // there is no arrival or deadline to wait for
 		return
 	}
 	c.arrival.Reset(time.Until(at))
@@ -165,7 +166,8 @@ func (c *conn) Write(b []byte) (n int, err error) {
 	return n, err
 }
 
-// write sends as much as there is room for. If there is none, it returns a channel to wait on and the deadline.
+// write sends as much of b as fits into the peer's buffer. If the buffer is full, it returns a channel to wait on and
+// the write deadline.
 func (c *conn) write(b []byte) (n int, changed <-chan struct{}, by time.Time, err error) {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()
@@ -177,7 +179,7 @@ func (c *conn) write(b []byte) (n int, changed <-chan struct{}, by time.Time, er
 	case err != nil:
 		return 0, nil, by, c.failed("write", err)
 	case c.peer.closed:
-		return len(b), nil, by, nil // the data is lost
+		return len(b), nil, by, nil // as in TCP, the write succeeds although the peer will never read it
 	}
 	room := windowBytes - c.peer.bytes
 	if room <= 0 {
@@ -206,7 +208,7 @@ func (c *conn) reschedule() {
 	}
 }
 
-// wakeWaiters wakes waiting goroutines.
+// wakeWaiters is like wake, but takes the lock itself.
 func (c *conn) wakeWaiters() {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()

@@ -36,8 +36,8 @@ type Faults struct {
 	SyncTime   time.Duration // duration of every sync
 	SyncJitter time.Duration // random additional duration
 	WriteError error         // returned by every write
-	SyncError  error         // returned by every sync; the data is lost in a crash
-	LoseSyncs  bool          // syncs report success without doing anything; real disks must not do this, and tests must notice it
+	SyncError  error         // returned by every sync, which then makes nothing durable
+	LoseSyncs  bool          // syncs report success, but make nothing durable
 	TearTails  bool          // in a crash, some unsynced data survives, with a corrupted end
 }
 
@@ -56,12 +56,12 @@ const (
 	SyncNames
 	Rename
 	Append   // append to a Raft log
-	SetValue // set a stable value of a Raft log
+	SetValue // write a value, such as a vote, to Raft's stable store
 	Truncate // truncate a Raft log
 )
 
-// Hook sets a function that is called at every step, in the process that executes it. The function can simulate a crash
-// by continuing with the disk that PowerOff returns.
+// Hook sets a function that is called before and after every Step. To simulate a crash at that point, the function can
+// call PowerOff.
 func (d *Disk) Hook(hook func(Step)) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -214,7 +214,7 @@ func (d *Disk) used() uint64 {
 	return used
 }
 
-// write checks for free space and write errors. The caller holds the lock.
+// write returns the injected write error, if any, or ENOSPC if the bytes do not fit. The caller holds the lock.
 func (d *Disk) write(bytes int) error {
 	if d.faults.WriteError != nil {
 		return d.faults.WriteError
@@ -241,7 +241,8 @@ func (m *mount) locked(f func(d *Disk) error) error {
 	return f(m.disk)
 }
 
-// wait sleeps for the duration of a sync. It comes before the sync, so that a crash in between loses the data.
+// wait sleeps for the simulated duration of a sync. Data becomes durable only afterwards, so a crash during the wait
+// loses it.
 func (m *mount) wait() error {
 	var pause time.Duration
 	err := m.locked(func(d *Disk) error {
@@ -274,7 +275,7 @@ func (m *mount) sync(step Step, f func(d *Disk)) error {
 	return err
 }
 
-// callHook calls the hook, without the lock.
+// callHook calls the disk's hook, if any. It releases the lock first, so that the hook can use the disk.
 func (m *mount) callHook(step Step) {
 	m.disk.mu.Lock()
 	hook := m.disk.hook
@@ -328,5 +329,5 @@ func (m *mount) Reserve(bytes uint64) error {
 	})
 }
 
-// Close ends the mount without a crash: unsynced data is still there for the next mount.
+// Close ends the mount. It does not sync, and the next Mount discards unsynced data as a crash would.
 func (m *mount) Close() error { return m.locked(func(d *Disk) error { d.mounted++; return nil }) }

@@ -24,7 +24,7 @@ func openDir(t *testing.T, d *sim.Disk) disk.Dir {
 	return dir
 }
 
-// write creates a file or appends to it, and syncs it on request.
+// write appends text to a file, creating the file if necessary. If sync is true, it also syncs the file.
 func write(t *testing.T, dir disk.Dir, name, text string, sync bool) {
 	t.Helper()
 	f, err := dir.Append(name)
@@ -232,11 +232,12 @@ func TestAHookCrashesAtAStep(t *testing.T) {
 		if got := content(t, openDir(t, found), "f"); got != want {
 			t.Errorf("crashed when the sync was done=%v: %q, want %q", done, got, want)
 		}
-		write(t, openDir(t, found), "f", "", true) // the hook has moved to this disk, and crashes it too
+		// The disk that PowerOff returned inherits the hook, so this sync triggers the hook again.
+		write(t, openDir(t, found), "f", "", true)
 	}
 }
 
-// A crash may come after the disk has written a change and before it has answered.
+// An append to the Raft log that a crash interrupts must survive either completely or not at all.
 func TestInterruptedWriteIsAtomic(t *testing.T) {
 	there := map[int]int{}
 	for seed := range uint64(20) {
@@ -267,7 +268,7 @@ func TestADamagedEntryIsReadDamaged(t *testing.T) {
 		t.Errorf("entries with commands: %v", got)
 	}
 	d.DamageLog("r", 5)
-	log, err = d.Mount().Raft("r", false) // also after a crash
+	log, err = d.Mount().Raft("r", false) // mounting again simulates a crash; the damage must persist
 	must(t, err)
 	var e raft.Log
 	must(t, log.GetLog(5, &e))

@@ -9,11 +9,11 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// dir is a folder. Changes to its names are durable after a sync. After a crash, a prefix of the later changes
-// survives, as in the journal of a file system.
+// dir is a simulated folder. Creating, renaming or removing a file becomes durable when the folder is synced. A crash
+// keeps a random prefix of the unsynced operations, as a journaling file system does.
 type dir struct {
 	seen, durable map[string]*file
-	journal       []func(names map[string]*file) // changes to names since the last sync
+	journal       []func(names map[string]*file) // directory operations since the last sync
 }
 
 // change applies a directory operation and records it in the journal.
@@ -36,7 +36,8 @@ func (f *dir) afterCrash(d *Disk) *dir {
 	return &dir{seen: names, durable: maps.Clone(names)}
 }
 
-// file is append-only except for Truncate. data and synced share memory, and shared bytes are never overwritten.
+// file is a simulated file: data is its visible content, and synced is its durable content. The two slices share
+// memory, so existing bytes must never be overwritten.
 type file struct {
 	data, synced []byte
 }

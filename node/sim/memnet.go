@@ -21,7 +21,7 @@ type Network struct {
 	random    *rand.Rand
 	listeners map[string]*listener
 	links     map[[2]string]Link
-	busy      map[[2]string]time.Time // until when a link with limited bandwidth is in use
+	busy      map[[2]string]time.Time // when each bandwidth-limited link finishes sending its queued data
 	conns     map[*conn]struct{}
 	crashes   map[string]int // number of crashes, by host
 }
@@ -32,7 +32,7 @@ type Link struct {
 	Delay  time.Duration // delay of all data
 	Jitter time.Duration // random additional delay
 	PerKiB time.Duration // time to transfer one KiB; 0: unlimited bandwidth
-	Loss   float64       // share of the data that is lost once, and arrives retransmissionTime later
+	Loss   float64       // probability that data is lost once and arrives retransmissionTime late
 }
 
 const (
@@ -50,7 +50,7 @@ func NewNetwork(seed uint64) *Network {
 	}
 }
 
-// Host returns the network as one host sees it, until the host crashes.
+// Host returns the network interface for a process on the named host. It stops working when the host crashes.
 func (n *Network) Host(name string) transport.Network {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -134,7 +134,7 @@ func (n *Network) wakeAll() {
 func (n *Network) arrival(from, to string, bytes int) time.Time {
 	link := [2]string{from, to}
 	l, at := n.links[link], time.Now()
-	if l.PerKiB > 0 { // waits for earlier data
+	if l.PerKiB > 0 { // with limited bandwidth, new data queues behind earlier data
 		if n.busy[link].After(at) {
 			at = n.busy[link]
 		}
@@ -159,11 +159,11 @@ func hostOf(address string) string {
 	return name
 }
 
-// host is a transport.Network.
+// host implements transport.Network for one process on a simulated host.
 type host struct {
 	network *Network
 	name    string
-	crashes int // number of crashes before this process
+	crashes int // the host's crash count when this process started
 }
 
 // dead reports whether the process has crashed. The caller holds the lock.
@@ -187,7 +187,7 @@ func (h host) Listen(address string) (net.Listener, error) {
 	return l, nil
 }
 
-// Dial takes one round trip, or its whole timeout over a cut link.
+// Dial connects to address after one simulated round trip. Over a cut link, it fails after the full timeout.
 func (h host) Dial(address string, timeout time.Duration) (net.Conn, error) {
 	n, to, began := h.network, hostOf(address), time.Now()
 	n.mu.Lock()
@@ -223,7 +223,7 @@ func (h host) Dial(address string, timeout time.Duration) (net.Conn, error) {
 type listener struct {
 	network  *Network
 	address  string
-	incoming chan *conn // never closed
+	incoming chan *conn // connections that wait for Accept; never closed
 	done     chan struct{}
 	closed   bool
 }

@@ -22,7 +22,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// connect opens a connection from a to b, and closes it at the end.
+// connect returns both ends of a connection from host a to host b. They are closed when the test ends.
 func connect(t *testing.T, n *sim.Network) (a, b net.Conn) {
 	t.Helper()
 	l, err := n.Host("b").Listen("b:1")
@@ -59,7 +59,8 @@ func TestBytesArriveInOrderAfterTheirDelay(t *testing.T) {
 		if passed := time.Since(began); passed < 50*time.Millisecond || passed > 3*time.Second {
 			t.Errorf("the transfer took %v", passed)
 		}
-		began = time.Now() // the other direction has no delay
+		// Only the link from a to b was slowed down, so a reply must arrive at once.
+		began = time.Now()
 		_, err := b.Write([]byte("back"))
 		must(t, err)
 		if read(t, a, 4); time.Since(began) != 0 {
@@ -72,7 +73,7 @@ func TestOverACutLinkNothingArrivesUntilItHeals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := sim.NewNetwork(1)
 		a, b := connect(t, n)
-		n.Set("a", "b", sim.Link{Cut: true}) // one way
+		n.Set("a", "b", sim.Link{Cut: true}) // cuts only the direction from a to b
 		_, err := a.Write([]byte("late"))
 		must(t, err) // the sender gets no error
 		_, err = b.Write([]byte("on time"))

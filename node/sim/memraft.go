@@ -9,7 +9,8 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 )
 
-// raftLog is the log and the stable values of a shard, as the process sees them and as a crash would leave them.
+// raftLog simulates a shard's Raft log and stable store. seen is what the process reads, and durable is what survives a
+// crash.
 type raftLog struct {
 	seen, durable *raftState
 	pending       func(*raftState) // the change that is being written; nil: none
@@ -18,7 +19,8 @@ type raftLog struct {
 	writing chan struct{}
 }
 
-// raftState must not be copied. It keeps its size up to date, because every write needs it.
+// raftState holds the entries and stable values of a Raft log. It tracks their size, because every write checks the
+// free disk space. Use clone to copy it.
 type raftState struct {
 	entries map[uint64]raft.Log
 	values  map[string][]byte
@@ -46,7 +48,7 @@ func (l *raftLog) afterCrash(d *Disk) *raftLog {
 	return found
 }
 
-// clone shares the data of the entries, which never changes.
+// clone returns a copy of s. The entries' data is shared, because it never changes.
 func (s *raftState) clone() *raftState {
 	return &raftState{maps.Clone(s.entries), maps.Clone(s.values), s.bytes}
 }
@@ -88,7 +90,8 @@ func (h *raftHandle) change(what Op, bytes int, do func(*raftState)) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = h.mount.locked(func(*Disk) error { h.log.pending = nil; return nil }) }() // the error of a crashed process does not matter
+	// Clear the pending change when the sync ends. locked fails only after a crash, when that no longer matters.
+	defer func() { _ = h.mount.locked(func(*Disk) error { h.log.pending = nil; return nil }) }()
 	return h.mount.sync(Step{Name: h.name, Op: what}, func(*Disk) { do(h.log.durable) })
 }
 

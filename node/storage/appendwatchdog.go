@@ -8,7 +8,7 @@ import (
 // AppendWatchdog reports appends to the log that take too long.
 type AppendWatchdog struct {
 	Timeout func() time.Duration     // how long an append may take
-	OnStall func(stalled bool)       // called with true when an append takes longer, and with false when it has ended
+	OnStall func(stalled bool)       // called with true at the timeout, and with false when that append ends
 	OnDone  func(took time.Duration) // called after each append
 }
 
@@ -26,7 +26,7 @@ type watchdog struct {
 	last  Interval  // the last finished append
 }
 
-// watch runs one append.
+// watch calls write, which appends to the log, and calls OnStall if it exceeds the timeout.
 func (w *watchdog) watch(write func() error) error {
 	if w.Timeout == nil {
 		return write()

@@ -27,7 +27,7 @@ type Identity struct {
 	// RestoreEpoch is when the cluster was last restored or recovered, in Unix seconds; 0: never. A member with an
 	// earlier epoch has data from before that restore.
 	RestoreEpoch holdfast.RestoreEpoch `json:"restore_epoch,omitempty"`
-	// Version is the cluster version: see package upgrade. 0: upgrade.Unrecorded.
+	// Version is the cluster version: see package upgrade. Zero is read as upgrade.Unrecorded.
 	Version uint8 `json:"version,omitempty"`
 	// Left is true if an operator has removed the node from the cluster.
 	Left bool `json:"left,omitempty"`

@@ -15,8 +15,8 @@ type logCache struct {
 	raft.LogStore
 
 	mu    sync.RWMutex
-	tail  []*raft.Log // consecutive entries
-	bytes int         // size of their data
+	tail  []*raft.Log // the newest entries, with consecutive indexes
+	bytes int         // total data size of the entries in tail
 }
 
 func newLogCache(under raft.LogStore) *logCache { return &logCache{LogStore: under} }
@@ -49,7 +49,7 @@ func (c *logCache) StoreLogs(entries []*raft.Log) error {
 	drop := 0
 	for ; c.bytes > logCacheBytes; drop++ {
 		c.bytes -= len(c.tail[drop].Data)
-		c.tail[drop] = nil // frees the entry before the array is reallocated
+		c.tail[drop] = nil // let the garbage collector free the evicted entry
 	}
 	c.tail = c.tail[drop:]
 	return nil

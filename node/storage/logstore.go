@@ -17,9 +17,9 @@ import (
 type logStore struct {
 	inner    disk.RaftStore
 	failStop *disk.FailStop
-	commits  atomic.Uint64 // changes on disk since the log was opened
+	commits  atomic.Uint64 // number of durable changes since the log was opened
 
-	throttled func() bool // whether truncating the head may be slowed down
+	throttled func() bool // reports whether to pause while deleting old entries
 	watchdog  watchdog
 }
 
@@ -41,7 +41,7 @@ func (s *logStore) index(read func() (uint64, error)) (i uint64, err error) {
 func (s *logStore) GetLog(index uint64, out *raft.Log) error {
 	err := s.inner.GetLog(index, out)
 	if errors.Is(err, raft.ErrLogNotFound) {
-		return err // normal: a leader that has truncated the entry sends a snapshot instead
+		return err // not a disk failure: the entry was truncated, and Raft sends a snapshot instead
 	}
 	if err == nil && out.Index != index {
 		err = fmt.Errorf("the entry has the index %d", out.Index)

@@ -37,7 +37,8 @@ func openFailing(t testing.TB, disk disk.Disk) (s *storage.Store, stopped chan e
 	return closeAtEnd(t, s), stopped
 }
 
-// After a failed sync, Linux drops the unwritten data and reports success for the next sync.
+// A failed sync must stop all further writes. Retrying is unsafe, because Linux drops the unwritten data and then
+// reports success for the next sync.
 func TestFirstWriteErrorStopsAllStores(t *testing.T) {
 	disk := sim.NewDisk(1, 1<<32)
 	s, stopped := openFailing(t, disk.Mount())
@@ -65,7 +66,8 @@ func TestFirstWriteErrorStopsAllStores(t *testing.T) {
 		}
 	}
 	if err := one.Log.(interface{ Uncached() raft.LogStore }).Uncached().GetLog(1, &e); err != nil {
-		t.Errorf("existing entries cannot be read: %v", err) // otherwise the Raft library would panic
+		// Reads must keep working, because the Raft library panics if it cannot read a committed entry.
+		t.Errorf("existing entries cannot be read: %v", err)
 	}
 	if err := <-stopped; !errors.Is(err, syscall.EIO) {
 		t.Errorf("stopped by %v", err)
@@ -86,7 +88,7 @@ func TestVoteIsSavedAtomically(t *testing.T) {
 			t.Fatal(err)
 		}
 		candidate, err := s.Get([]byte("LastVoteCand"))
-		if err != nil && err.Error() != "not found" { // the Raft library compares this text
+		if err != nil && err.Error() != "not found" { // the Raft library recognizes a missing key by this exact text
 			t.Fatal(err)
 		}
 		return term, string(candidate)
@@ -138,7 +140,8 @@ func (s breakableStore) DeleteRange(first, last uint64) error {
 	return s.RaftStore.DeleteRange(first, last)
 }
 
-// The Raft library reads every entry between the first and the last when it starts, and panics if one is missing.
+// A crash during truncation must leave no gap in the log: at startup the Raft library reads every entry from the first
+// to the last, and panics if one is missing.
 func TestCrashDuringTruncationLeavesNoGap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		last := rapid.Uint64Range(1, 500).Draw(t, "last")
@@ -218,7 +221,7 @@ func TestCacheMatchesTheLog(t *testing.T) {
 					t.Fatal(err)
 				}
 				last += n
-			case 2: // a new leader overwrites the tail
+			case 2: // delete the newest entries, as Raft does when they conflict with a new leader's
 				if last > 0 {
 					from := rapid.Uint64Range(1, last).Draw(t, "from")
 					if err := cached.DeleteRange(from, last); err != nil {
@@ -249,7 +252,7 @@ func TestSnapshotsComeBack(t *testing.T) {
 		s := open(t, c, "n1")
 		one := openShard(t, s, 1)
 		configuration := raft.Configuration{Servers: []raft.Server{{ID: "n1-1", Address: "n1:1"}}}
-		state := strings.Repeat("state ", 2<<20) // more than is written between two syncs
+		state := strings.Repeat("state ", 2<<20) // large enough that writing it takes several syncs
 		for index := uint64(10); index <= 40; index += 10 {
 			sink, err := one.Snapshots.Create(1, index, 2, configuration, 7, nil)
 			must(t, err)
@@ -259,7 +262,8 @@ func TestSnapshotsComeBack(t *testing.T) {
 			}
 			must(t, sink.Close())
 		}
-		abandoned, err := one.Snapshots.Create(1, 50, 2, configuration, 7, nil) // the crash comes while this snapshot is written
+		// Leave one snapshot unfinished, as a crash would.
+		abandoned, err := one.Snapshots.Create(1, 50, 2, configuration, 7, nil)
 		must(t, err)
 		fmt.Fprint(abandoned, "half")
 		closeAll(t, one, s)

@@ -11,13 +11,14 @@ import (
 	"github.com/holdfast-db/holdfast/node/storage"
 )
 
-// hashicorp/raft#697 leaves a log that continues beyond a snapshot with which it conflicts.
+// Because of hashicorp/raft#697, a log can keep entries that conflict with an installed snapshot. RepairLog must remove
+// those, and no others.
 func TestRepairRemovesEntriesThatTheSnapshotInvalidates(t *testing.T) {
 	for _, test := range []struct {
 		what        string
-		have        []uint64 // entries of term 1
+		have        []uint64 // indexes in the log before the repair, all of term 1
 		term        uint64   // term of the snapshot at index 5
-		first, last uint64   // remaining entries
+		first, last uint64   // expected index range after the repair
 	}{
 		{"the snapshot is of the log", []uint64{1, 2, 3, 4, 5, 6, 7}, 1, 1, 7},
 		{"the log is of a leader that was replaced", []uint64{1, 2, 3, 4, 5, 6, 7}, 2, 0, 0},

@@ -79,10 +79,11 @@ func (s *snapshotStore) List() ([]*raft.SnapshotMeta, error) {
 		}
 		meta, body, err := s.open(name)
 		if errors.Is(err, fs.ErrNotExist) {
-			continue // another sink has just removed it
+			continue // the snapshot was deleted after the folder was listed
 		}
 		if err != nil {
-			// Raft then uses the previous snapshot, and stops if its log does not reach back to it.
+			// Skip the damaged snapshot. Raft falls back to the previous one, and stops if the log does not reach back
+			// that far.
 			s.log.Error("a snapshot cannot be read", "file", name, "error", err)
 			continue
 		}
@@ -109,7 +110,8 @@ func (s *snapshotStore) open(name string) (*raft.SnapshotMeta, io.ReadCloser, er
 	if err != nil {
 		return nil, nil, err
 	}
-	buffered := bufio.NewReaderSize(body, int(min(disk.FileBuffer, body.Size))) // List reads only the first bytes of every file
+	// Avoid allocating a large buffer for a small file: List opens every snapshot just to read its header.
+	buffered := bufio.NewReaderSize(body, int(min(disk.FileBuffer, body.Size)))
 	meta, err := readSnapshotHeader(buffered, body.Size)
 	if err != nil {
 		body.Close()
@@ -139,7 +141,7 @@ func readSnapshotHeader(r io.Reader, size int64) (*raft.SnapshotMeta, error) {
 	return meta, nil
 }
 
-// snapshotBody is the state of an open snapshot.
+// snapshotBody reads the part of a snapshot file that follows the header.
 type snapshotBody struct {
 	io.Reader
 	io.Closer

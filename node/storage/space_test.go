@@ -26,26 +26,27 @@ func TestFullDiskRefusesHoldsBeforeRaftStops(t *testing.T) {
 		one := openShard(t, s, 1)
 		expect := func(low bool, free uint64) {
 			t.Helper()
-			time.Sleep(2300 * time.Millisecond) // two checks of the free space, with a margin
+			time.Sleep(2300 * time.Millisecond) // wait for the monitor to check the free space twice
 			if s.Low() != low || s.Free()>>20 != free {
 				t.Errorf("low is %v with %d MiB free, want %v with %d", s.Low(), s.Free()>>20, low, free)
 			}
 		}
-		expect(false, 89) // 10 MiB are the ballast file
+		expect(false, 89) // the ballast file, an emergency reserve, takes 10 of the 100 MiB
 		disk.Fill(50 << 20)
 		expect(false, 50)
 		disk.Fill(39 << 20)
 		expect(true, 39)
-		disk.Fill(45 << 20) // above the headroom, but by less than a quarter, so the disk still counts as nearly full
+		// The disk counts as nearly full until the free space is 25% above the headroom, so 45 MiB is not enough.
+		disk.Fill(45 << 20)
 		expect(true, 45)
 		disk.Fill(51 << 20)
 		expect(false, 51)
 		disk.Fill(4 << 20)
-		expect(true, 14) // the ballast file was released
+		expect(true, 14) // 4 MiB, plus 10 MiB from deleting the ballast file
 		must(t, one.Log.StoreLogs(entries(1, 3)))
 		must(t, one.Stable.SetUint64([]byte("CurrentTerm"), 2))
 		disk.Fill(80 << 20)
-		expect(false, 70) // the ballast file was created again
+		expect(false, 70) // 80 MiB, minus 10 MiB for recreating the ballast file
 
 		disk.Fill(0)
 		if err := one.Log.StoreLogs(entries(4, 5)); !errors.Is(err, syscall.ENOSPC) {
@@ -54,12 +55,13 @@ func TestFullDiskRefusesHoldsBeforeRaftStops(t *testing.T) {
 		if err := s.Failed(); !errors.Is(err, syscall.ENOSPC) {
 			t.Errorf("the node still runs: %v", err)
 		}
-		one.Close() // fails, because it cannot write pending data
+		one.Close() // the error is ignored: pending data cannot be written to the full disk
 		s.Close()
 	})
 }
 
-// The process ended when the disk was full, and must be able to save its term at the next start.
+// A node that restarts on a full disk must find and delete the ballast file of its previous run, so that it has room to
+// save its Raft term.
 func TestExistingBallastIsFoundAtStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := sim.NewDisk(1, 1<<30)
@@ -89,10 +91,11 @@ func TestBallastFileUsesSpace(t *testing.T) {
 	before, err := disk.Free()
 	must(t, err)
 	must(t, disk.Reserve(64<<20))
-	must(t, disk.Reserve(64<<20)) // the ballast file exists already
+	must(t, disk.Reserve(64<<20)) // reserving again must succeed when the ballast file already exists
 	after, err := disk.Free()
 	must(t, err)
-	if taken := int64(before) - int64(after); taken < 32<<20 { // other processes use the disk too
+	// Require only half of the 64 MiB, because other processes change the free space too.
+	if taken := int64(before) - int64(after); taken < 32<<20 {
 		t.Errorf("the ballast file takes %d bytes", taken)
 	}
 	must(t, disk.Reserve(0))

@@ -20,18 +20,20 @@ type stableStore struct {
 	inner disk.RaftStore
 	log   *logStore // counts changes and stops the node at the first error
 
-	// votedTerm is the delayed term of a vote. The Raft library saves votes from one goroutine.
+	// votedTerm holds a vote's term until the candidate arrives. It needs no lock, because the Raft library saves votes
+	// from one goroutine.
 	votedTerm   uint64
 	termPending bool
 }
 
-// Keys of the Raft library for a vote. keyVote is the key under which both values are stored.
+// The keys under which the Raft library reads and writes a vote. On disk, both values are stored together under
+// keyVote.
 const (
 	keyVotedTerm      = "LastVoteTerm"
 	keyVotedCandidate = "LastVoteCand"
 )
 
-var keyVote = []byte("Vote") // term uint64 big-endian, candidate
+var keyVote = []byte("Vote") // its value is the term (big-endian uint64) followed by the candidate
 
 func (s *stableStore) Set(key, value []byte) error {
 	if string(key) != keyVotedCandidate {
@@ -101,18 +103,19 @@ func (s *stableStore) read(f func() error) error {
 	}
 }
 
-// RaftStableStore returns the stable store of the shard as Raft should see it. opened is false while Raft is being opened.
+// RaftStableStore returns the stable store to pass to raft.NewRaft. The caller sets opened once Raft has started. From
+// then on, a failed write ends the calling goroutine: see failFastStableStore.
 func (s *Shard) RaftStableStore(opened *atomic.Bool) raft.StableStore {
 	return failFastStableStore{s.Stable, opened}
 }
 
-// failFastStableStore is the stable store as Raft sees it. The Raft library panics when it cannot save its term or
-// vote, which would end the process without a clear reason. Instead the calling goroutine ends, which is Raft's main
-// loop or one of its transport; both clean up with deferred calls. Nothing is acknowledged after that, and FailStop
-// stops the node.
+// failFastStableStore ends the calling goroutine when a write fails. If it returned the error, the Raft library would
+// panic and end the process without a clear reason. The caller is Raft's main loop or a transport goroutine, and both
+// clean up in deferred calls. Nothing is acknowledged after that, and FailStop stops the node.
 type failFastStableStore struct {
 	raft.StableStore
-	raftOpened *atomic.Bool // false while Raft is being opened: panics are recovered then, see group.start
+	// Until raftOpened is set, a failed write returns its error instead of ending the goroutine.
+	raftOpened *atomic.Bool
 }
 
 func (e failFastStableStore) Set(key, value []byte) error {

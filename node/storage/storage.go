@@ -30,7 +30,7 @@ type Store struct {
 	saving chan struct{} // semaphore held while the identity is being saved
 
 	mu       sync.Mutex
-	identity Identity // as last saved
+	identity Identity // in-memory copy of node.json
 }
 
 // Config configures a Store.
@@ -59,7 +59,8 @@ func Open(cfg Config) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := top.Sync(); err != nil { // makes the name of node.json durable, in case the process was killed before it did
+	// Sync the folder, in case an earlier process created node.json and was killed before it could sync.
+	if err := top.Sync(); err != nil {
 		return nil, fmt.Errorf("sync the node's folder: %w", err)
 	}
 	h, err := disk.MonitorSpace(cfg.Disk, cfg.Headroom, cfg.Log)
@@ -81,7 +82,8 @@ func (s *Store) Identity() Identity {
 	return s.identity.clone()
 }
 
-// Save changes the identity durably. change must not keep the identity or call the storage.
+// Save applies change to the node's identity and writes the result to disk. The callback must not keep the pointer or
+// call methods of s.
 func (s *Store) Save(change func(*Identity)) error {
 	<-s.saving
 	defer func() { s.saving <- struct{}{} }()

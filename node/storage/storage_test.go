@@ -42,7 +42,7 @@ func tryOpen(t testing.TB, c disktest.Computer, name string) (*storage.Store, er
 	return s, err
 }
 
-// entry is a valid log entry without commands.
+// entry returns a valid log entry without commands.
 func entry(index, term uint64) *raft.Log {
 	return &raft.Log{Index: index, Term: term, Data: command.FinishEntry(command.BeginEntry(nil), 0, int64(index), 0)}
 }
@@ -135,7 +135,8 @@ func TestInterruptedFirstStartContinues(t *testing.T) {
 	disktest.Each(t, func(t *testing.T, c disktest.Computer) {
 		s := open(t, c, "n1")
 		closeAll(t, s)
-		disk := c.Mount(t) // a store was created, and the crash came before it was listed
+		// Create the shard's store without listing it in node.json, as a crash between these two steps would.
+		disk := c.Mount(t)
 		log, err := disk.Raft("shard-1", true)
 		must(t, err)
 		closeAll(t, log, disk)
@@ -179,7 +180,7 @@ func TestTheLogComesBack(t *testing.T) {
 	})
 }
 
-// A change takes two syncs of a bbolt file, and one of the simulated disk.
+// Each change to the log costs two syncs with bbolt, and one with the other stores.
 func TestSyncsAreCounted(t *testing.T) {
 	disktest.Each(t, func(t *testing.T, c disktest.Computer) {
 		perChange := uint64(1)
@@ -226,7 +227,7 @@ func TestDamagedLogFileIsNamed(t *testing.T) {
 	path := filepath.Join(dir, "shard-1", "votes.db")
 	data, err := os.ReadFile(path)
 	must(t, err)
-	for at := 4096 * 2; at < len(data); at++ { // all except the two meta pages
+	for at := 4096 * 2; at < len(data); at++ { // overwrite everything after bbolt's two meta pages
 		data[at] = 0xA5
 	}
 	must(t, os.WriteFile(path, data, 0o600))

@@ -42,13 +42,14 @@ type Counts struct {
 type Shard struct {
 	mu       sync.Mutex
 	counts   Counts
-	outcomes [256]*[256]uint64 // by kind of command and outcome
+	outcomes [256]*[256]uint64 // counts, indexed by command kind and then by outcome
 }
 
-// outcomeAt is the position of the outcome in a packed result.
+// outcomeAt is the byte offset of the outcome in an encoded result.
 const outcomeAt = 2
 
-// Answered counts the commands of a valid entry with their results.
+// Answered records the latency, the number of commands and each command's outcome for a log entry that this leader has
+// answered. The entry must be well-formed.
 func (s *Shard) Answered(entry []byte, out *command.Output, took time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -88,7 +89,7 @@ func Log(log *slog.Logger, at holdfast.LogPosition, entry []byte, out *command.O
 	}
 }
 
-// Synced counts an append to the log.
+// Synced records the duration of one append to the Raft log.
 func (s *Shard) Synced(took time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

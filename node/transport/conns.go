@@ -21,8 +21,8 @@ type ownedConn struct {
 	set *connSet
 }
 
-// Read returns io.EOF after the connection was closed on this side. The Raft library logs every other error as a
-// failure, whenever a node stops.
+// Read returns io.EOF instead of net.ErrClosed. Otherwise the Raft library would log a failure at every normal
+// shutdown.
 func (c *ownedConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if errors.Is(err, net.ErrClosed) {

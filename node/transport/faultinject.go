@@ -6,7 +6,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// assumeAckAfter is how long assume waits for an answer.
+// assumeAckAfter is how long assumeAck waits for an answer.
 const assumeAckAfter = 50 * time.Millisecond
 
 // assumeAck is an injected fault: it sends entries to a follower, and reports success if the follower does not answer

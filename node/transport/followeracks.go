@@ -21,9 +21,11 @@ type followerAck struct {
 	matchIndex uint64        // the follower's last log index as of lastAck
 }
 
-// record notes the answer to an append. It ignores heartbeats, which neither wait for entries nor reach the disk.
+// record stores the timing of a successful append to a follower. It ignores heartbeats, which say nothing about the
+// follower's log or disk.
 func (a *FollowerAcks) record(id raft.ServerID, sent time.Time, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) {
-	heartbeat := len(args.Entries) == 0 && args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0 // as in the Raft library
+	// This is the same test by which the Raft library recognizes a heartbeat.
+	heartbeat := len(args.Entries) == 0 && args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0
 	if heartbeat || !resp.Success {
 		return
 	}
@@ -62,7 +64,7 @@ func (a *FollowerAcks) LastAck(id raft.ServerID) time.Time {
 	return a.last[id].lastAck
 }
 
-// Fastest returns the shortest duration of an append with entries; 0 if there was none.
+// Fastest compares each follower's latest non-empty append, and returns the shortest duration, or 0 if there is none.
 func (a *FollowerAcks) Fastest() (d time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

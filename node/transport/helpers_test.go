@@ -26,7 +26,7 @@ var started = time.Now()
 func (testClock) Now() time.Time           { return time.Now() }
 func (testClock) Monotonic() time.Duration { return time.Since(started) }
 
-// entry is a valid log entry without commands.
+// entry returns a valid log entry without commands.
 func entry(index, term uint64) *raft.Log {
 	return &raft.Log{Index: index, Term: term, Data: command.FinishEntry(command.BeginEntry(nil), 0, int64(index), 0)}
 }

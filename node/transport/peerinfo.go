@@ -14,13 +14,13 @@ import (
 type PeerInfo struct {
 	ID            string                `json:"id"`
 	Name          string                `json:"name"`
-	Cluster       string                `json:"cluster"` // empty while the node has no cluster; then it has no state either
-	Address       string                `json:"address"` // for other nodes
+	Cluster       string                `json:"cluster"` // empty until the node has joined a cluster
+	Address       string                `json:"address"` // where other nodes connect
 	ClientAddress string                `json:"client_address"`
 	Version       string                `json:"version"`
 	Zone          string                `json:"zone,omitempty"`
 	Shards        int                   `json:"shards"`
-	Expect        int                   `json:"expect"` // Config.BootstrapExpect
+	Expect        int                   `json:"expect"` // number of members needed to create the cluster
 	Peers         []string              `json:"peers"`
 	Members       []string              `json:"members,omitempty"` // addresses of the peers that recently responded
 	WallMicros    int64                 `json:"wall_us"`           // the node's wall clock when it answered
@@ -30,15 +30,15 @@ type PeerInfo struct {
 	RestoreEpoch  holdfast.RestoreEpoch `json:"restore_epoch,omitempty"`
 	KeysMissing   bool                  `json:"keys_missing,omitempty"` // the initial sync of personal-data keys is incomplete
 
-	ClusterVersion    uint8 `json:"cluster_version,omitempty"`     // see package upgrade
+	ClusterVersion    uint8 `json:"cluster_version,omitempty"`     // version in use; see package upgrade
 	ClusterVersionMax uint8 `json:"cluster_version_max,omitempty"` // newest version that the node's build supports
 }
 
-// peerInfoBytesMax limits the answer. 64 addresses with long names take about half of it.
+// peerInfoBytesMax limits the size of an encoded PeerInfo. A list of 64 long addresses takes about half of it.
 const peerInfoBytesMax = 16 << 10
 
-// requestPeerInfo tells a peer about this node and asks for its info, on a connection after the handshake. This is how
-// a member learns of nodes that its own configuration does not name.
+// requestPeerInfo sends this node's info over an established connection and returns the peer's. Sending it lets the
+// peer discover nodes that its own configuration does not list.
 func requestPeerInfo(conn io.ReadWriter, own PeerInfo) (h PeerInfo, err error) {
 	if err := writePeerInfo(conn, own); err != nil {
 		return PeerInfo{}, err

@@ -33,23 +33,23 @@ type Peers struct {
 	log    *slog.Logger
 
 	mu     sync.Mutex
-	table  map[string]*peerEntry // by address
+	table  map[string]*peerEntry // keyed by the peer's address
 	closed bool
 
 	stop    chan struct{} // closed by Close
 	once    sync.Once
-	running sync.WaitGroup // one goroutine for each address
+	running sync.WaitGroup // the polling goroutines, one per address
 }
 
 // peerEntry is a Peer with the time of its last answer.
 type peerEntry struct {
 	Peer
-	answeredAt time.Duration // on Clock.Monotonic
-	learned    bool          // found by Learn: the configuration of this node does not name it
+	answeredAt time.Duration // Clock.Monotonic at the peer's last answer
+	learned    bool          // discovered at run time rather than listed in the configuration
 }
 
 const (
-	// peersMax limits the table, so that a peer cannot fill it.
+	// peersMax limits the number of peers, so that a faulty peer cannot make the table grow without bound.
 	peersMax = 64
 	// evictAfter is how long a learned peer may be silent until it is forgotten. It may have moved to another address.
 	evictAfter = 10 * time.Minute
@@ -58,7 +58,7 @@ const (
 // NewPeers starts to poll all addresses except the node's own.
 func NewPeers(self func() PeerInfo, addresses []string, m *Mux, clock Clock, timing Timing, log *slog.Logger) *Peers {
 	p := &Peers{self: self, mux: m, clock: clock, timing: timing, log: log, table: map[string]*peerEntry{}, stop: make(chan struct{})}
-	p.mu.Lock() // an early answer waits until the table is complete
+	p.mu.Lock() // keeps the polling goroutines out of the table until it is complete
 	defer p.mu.Unlock()
 	for _, address := range addresses {
 		p.add(address, false)
@@ -85,7 +85,7 @@ func (p *Peers) Learn(info PeerInfo) {
 	p.add(info.Address, true)
 }
 
-// Close stops polling and waits, at most for one exchange.
+// Close stops polling and waits for requests in progress to finish.
 func (p *Peers) Close() error {
 	p.once.Do(func() {
 		p.mu.Lock()
@@ -97,7 +97,7 @@ func (p *Peers) Close() error {
 	return nil
 }
 
-// poll is the goroutine of one address.
+// poll repeatedly fetches the info of the peer at address, until the peer is evicted or p is closed.
 func (p *Peers) poll(address string) {
 	pause := p.timing.PeerPoll / 4 // poll faster until the peer first responds
 	for {
@@ -145,7 +145,8 @@ func (p *Peers) update(address string, h PeerInfo, sent time.Time, rtt time.Dura
 	}
 	p.table[address] = &peerEntry{answeredAt: p.clock.Monotonic(), learned: was.learned, Peer: Peer{PeerInfo: h, Known: true, RTT: rtt, Offset: h.wall().Sub(sent.Add(rtt / 2))}}
 	if h.Cluster != "" && h.Cluster == p.self().Cluster {
-		for _, other := range h.Members { // this is how members that joined later discover each other
+		// Also poll the members that this peer knows, so that nodes that joined later discover each other.
+		for _, other := range h.Members {
 			p.add(other, true)
 		}
 	}
@@ -164,7 +165,7 @@ func (p *Peers) Answering() (addresses []string) {
 	return addresses
 }
 
-// All returns this node first, and then the peers by address.
+// All returns this node, followed by its peers sorted by address.
 func (p *Peers) All() []Peer {
 	all, now := []Peer{{PeerInfo: p.self(), Known: true}}, p.clock.Monotonic()
 	p.mu.Lock()
@@ -216,8 +217,8 @@ func (p *Peers) ByID(id raft.ServerID) (Peer, bool) {
 	return Peer{}, false
 }
 
-// findOther returns the peer with this id. If the node has changed its address and has several entries, it returns the
-// one that responded last. Entries of the table are replaced, never changed.
+// findOther returns the table entry of the peer with this id, or nil. If the peer has had several addresses, it returns
+// the entry that answered last. Entries are immutable, so the result is safe to read without the lock.
 func (p *Peers) findOther(id raft.ServerID) (found *peerEntry) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -233,7 +234,7 @@ func (p *Peers) findOther(id raft.ServerID) (found *peerEntry) {
 // included. It is 0 with fewer than three members, because then it is unknown which clock is wrong.
 func (p *Peers) Skew() time.Duration {
 	var offsets []time.Duration
-	for _, peer := range p.All() { // this node has an offset of 0
+	for _, peer := range p.All() { // includes this node, with an offset of 0
 		if peer.Reachable(p.timing.PeerPoll) {
 			offsets = append(offsets, peer.Offset)
 		}

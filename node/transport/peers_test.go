@@ -18,7 +18,7 @@ import (
 // wrongClock is a clock whose wall time is off.
 type wrongClock struct {
 	transport.Clock
-	off atomic.Int64 // time.Duration
+	off atomic.Int64 // offset from the true time, in nanoseconds
 }
 
 func (c *wrongClock) Now() time.Time { return c.Clock.Now().Add(time.Duration(c.off.Load())) }
@@ -124,7 +124,8 @@ func TestSkewIsMeasuredAgainstTheMedian(t *testing.T) {
 		expect(0, 0, time.Hour)
 		all[1].clock.off.Store(int64(-300 * time.Millisecond))
 		expect(0, -300*time.Millisecond, time.Hour)
-		network.Cut("n3", "n1") // with two nodes it is unknown whose clock is wrong
+		// Leave n1 with a single peer. It then cannot tell whose clock is wrong, and must report no skew.
+		network.Cut("n3", "n1")
 		time.Sleep(10 * time.Second)
 		if skew := all[0].peers.Skew(); skew != 0 {
 			t.Errorf("with one peer the skew is %v", skew)
@@ -140,7 +141,7 @@ func TestPeerWithAnotherAddressIsIgnored(t *testing.T) {
 		liar := *all[1].hello.Load()
 		liar.Address = "elsewhere:7000"
 		all[1].hello.Store(&liar)
-		// The node may have answered before the cut.
+		// Wait until any answer that the peer gave before it changed its address is out of date.
 		time.Sleep(10 * time.Second)
 		for _, p := range all[0].peers.All()[1:] {
 			if p.Known && p.Age < 5*time.Second {

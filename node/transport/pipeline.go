@@ -6,15 +6,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// pipeline closes itself after the first answer that makes the Raft library stop reading. The library's own pipeline
-// does not: a pending send then waits forever, and with it the goroutine that replicates to that follower. Heartbeats
-// continue, so the fault stays hidden: the follower receives no entries while this node leads, and the group cannot be
-// closed (hashicorp/raft#612 describes the symptom).
+// pipeline wraps the Raft library's append pipeline and closes it when a follower refuses an append. At that point the
+// library stops reading answers, so a pending send would block forever. The follower would then get heartbeats but no
+// entries, and the group could not be closed (hashicorp/raft#612 describes the symptom).
 type pipeline struct {
 	raft.AppendPipeline
 	muted   func() bool             // reports whether the transport is muted
 	onAck   func(raft.AppendFuture) // called for every successful answer
-	answers chan raft.AppendFuture  // never closed
+	answers chan raft.AppendFuture  // answers for the Raft library to read; never closed
 	closed  chan struct{}           // closed by Close
 	once    sync.Once
 }
@@ -25,7 +24,7 @@ func newPipeline(p raft.AppendPipeline, silent func() bool, ack func(raft.Append
 	return out
 }
 
-// forward passes answers on until a refusal or until Close.
+// forward passes the follower's answers to the Raft library, until an append is refused or the pipeline is closed.
 func (p *pipeline) forward() {
 	for {
 		select {

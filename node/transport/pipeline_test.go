@@ -24,7 +24,7 @@ func TestPipelineClosesAfterRefusal(t *testing.T) {
 		defer follower.stop()
 		hears := follower.mux.Transport(1, raftlog.New(slog.New(slog.DiscardHandler)))
 		defer hears.Close()
-		go func() { // refuses every request
+		go func() { // plays a follower that refuses every append
 			for rpc := range hears.Consumer() {
 				rpc.Respond(&raft.AppendEntriesResponse{Term: 1}, nil)
 				if rpc.Command.(*raft.AppendEntriesRequest).Term == 9 {
@@ -38,7 +38,7 @@ func TestPipelineClosesAfterRefusal(t *testing.T) {
 		must(t, err)
 
 		stopped := make(chan struct{})
-		go func() { // reads answers as the Raft library does
+		go func() { // like the Raft library, stops reading at the first refusal
 			defer close(stopped)
 			for answer := range pipeline.Consumer() {
 				if !answer.Response().Success {

@@ -42,16 +42,18 @@ type Clock interface {
 
 // Config configures a Mux.
 type Config struct {
-	Network      Network
-	Address      string // listen address; also advertised to peers
-	ID           string // this node's id; connections for another id are refused
-	Timing       Timing
-	Log          *slog.Logger
-	Self         func() PeerInfo               // returns what peers are told about this node
-	Learn        func(PeerInfo)                // called with the info of each node that asks for ours; may be nil
-	RefuseVote   func() error                  // an error makes outgoing votes and pre-votes fail
-	Locate       func(id raft.ServerID) string // returns the current address of a peer, or "" if only the configuration knows it
-	ServeKeySync func(net.Conn, string) error  // answers a sync request for keys to personal data and closes the connection; nil: not served
+	Network    Network
+	Address    string // listen address; also advertised to peers
+	ID         string // this node's id; connections for another id are refused
+	Timing     Timing
+	Log        *slog.Logger
+	Self       func() PeerInfo // returns what peers are told about this node
+	Learn      func(PeerInfo)  // called with the info of each node that asks for ours; may be nil
+	RefuseVote func() error    // if it returns an error, this node does not ask for votes or pre-votes
+	// Locate returns a peer's current address, or "" to use the address in Raft's configuration.
+	Locate func(id raft.ServerID) string
+	// ServeKeySync answers a peer's request to sync personal data keys, and closes the connection. It may be nil.
+	ServeKeySync func(net.Conn, string) error
 }
 
 // Mux serves all Raft groups of a node on one listener. Each group uses the Raft library's own transport on top of it,
@@ -68,7 +70,7 @@ type Mux struct {
 	running sync.WaitGroup // the accepting goroutine, and one for each handshake
 }
 
-// Listen starts to listen. The caller must close the mux.
+// Listen returns a Mux that accepts connections on cfg.Address. The caller must close it.
 func Listen(cfg Config) (*Mux, error) {
 	listener, err := cfg.Network.Listen(cfg.Address)
 	if err != nil {
@@ -96,7 +98,7 @@ func (m *Mux) Close() error {
 
 // accept is the listener's accept loop.
 func (m *Mux) accept() {
-	const pause = 50 * time.Millisecond // after a failure, usually because there are no free file descriptors
+	const pause = 50 * time.Millisecond // delay after a failed Accept, e.g. when file descriptors run out
 	for {
 		conn, err := m.listener.Accept()
 		switch {
@@ -207,7 +209,7 @@ func (m *Mux) FetchPeerInfo(address string, clock Clock) (h PeerInfo, sent time.
 	return h, sent, clock.Monotonic() - began, err
 }
 
-// DialKeySync opens a connection for a sync of keys to personal data with the node id at address.
+// DialKeySync opens a connection for syncing personal data keys with the given node.
 func (m *Mux) DialKeySync(id, address string) (net.Conn, error) {
 	return m.dial(address, preamble{purpose: purposePersonKeys, target: id, source: m.cfg.ID}, m.cfg.Timing.RPC)
 }
@@ -223,7 +225,7 @@ type streamLayer struct {
 	mux      *Mux
 	shard    holdfast.ShardID
 	conns    connSet
-	incoming chan net.Conn // never closed: deliver and Accept watch done
+	incoming chan net.Conn // connections that wait for Accept; never closed
 	done     chan struct{} // closed by Close
 	once     sync.Once
 }
@@ -271,7 +273,7 @@ func (l *streamLayer) Dial(address raft.ServerAddress, timeout time.Duration) (n
 	return owned, nil
 }
 
-// Close closes the connections of this shard only. Later ones are refused because the shard is not served here.
+// Close closes this shard's connections and unregisters it from the Mux, which then refuses new ones for it.
 func (l *streamLayer) Close() error {
 	l.once.Do(func() {
 		close(l.done)
@@ -285,18 +287,21 @@ func (l *streamLayer) Close() error {
 	return nil
 }
 
-// RaftTransport is the Raft library's transport of one shard. It adds the id of the intended server to every dial, and
-// can suppress this node's candidacy and leadership.
+// RaftTransport wraps the Raft library's transport for one shard. It sends the intended server's id with every new
+// connection. It can also block this node's vote requests and appends, to keep the node from leading.
 type RaftTransport struct {
 	*raft.NetworkTransport
-	cfg   *Config
-	Muted func() bool // true while followers must not hear from this leader, so that they elect another one; set before Raft starts
+	cfg *Config
+	// While Muted returns true, this leader sends nothing to its followers, so that they elect another one. Set it
+	// before Raft starts.
+	Muted func() bool
 	Acks  FollowerAcks
 }
 
 var (
-	_ raft.Transport   = (*RaftTransport)(nil)
-	_ raft.WithPreVote = (*RaftTransport)(nil) // without this interface the library leaves pre-votes out, with only a warning
+	_ raft.Transport = (*RaftTransport)(nil)
+	// Without WithPreVote, the Raft library would disable pre-votes and only log a warning.
+	_ raft.WithPreVote = (*RaftTransport)(nil)
 	_ raft.WithClose   = (*RaftTransport)(nil)
 )
 
@@ -312,7 +317,7 @@ func (m *Mux) Transport(shard holdfast.ShardID, log hclog.Logger) *RaftTransport
 	})}
 }
 
-// dialAddress returns the address for streamLayer.Dial: the id, and the current address or else the configured one.
+// dialAddress returns id@host:port for streamLayer.Dial. It prefers the server's current address to the configured one.
 func (t *RaftTransport) dialAddress(id raft.ServerID, configured raft.ServerAddress) raft.ServerAddress {
 	if at := t.cfg.Locate(id); at != "" {
 		configured = raft.ServerAddress(at)
@@ -363,9 +368,9 @@ func (t *RaftTransport) RequestPreVote(id raft.ServerID, at raft.ServerAddress, 
 	return t.retryVote(func() error { return t.NetworkTransport.RequestPreVote(id, t.dialAddress(id, at), args, resp) })
 }
 
-// retryVote retries a vote request until it is sent over a working connection. The library keeps up to raftPoolMax idle
-// connections, does not notice when they break, and asks only once per election, so that a broken connection would lose
-// the vote. A voter that is asked twice gives the same answer. After the election timeout the answer has no use.
+// retryVote retries a failed vote request, at most until the election times out. The Raft library asks only once per
+// election, and may use any of raftPoolMax idle connections that broke unnoticed. Retrying is safe, because a voter
+// that is asked twice gives the same answer.
 func (t *RaftTransport) retryVote(ask func() error) (err error) {
 	began := time.Now()
 	for range raftPoolMax + 1 {

@@ -250,7 +250,7 @@ func TestPreVotePreventsNeedlessElection(t *testing.T) {
 	})
 }
 
-// Heartbeats do not wait for the disk.
+// Followers answer heartbeats without touching the disk, so slow disks must not cause an election.
 func TestSlowDiskCausesNoElection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, members := newCluster(t, 1)
@@ -303,7 +303,8 @@ func TestNodeThatLostItsDataDoesNotVoteAsTheOldOne(t *testing.T) {
 		if !wiped.log.has("a connection was refused") {
 			t.Error("no connection with the old ID was refused")
 		}
-		l.start(1) // with its data: now a majority of the members can vote
+		// Restart the old leader with its data, which restores a majority of real voters.
+		l.start(1)
 		leader(t, members, 1)
 		time.Sleep(time.Second)
 		if n := behind.groups[1].fsm.applied(); n != 1 {
@@ -327,8 +328,8 @@ func TestHaltedShardDoesNotAffectOthers(t *testing.T) {
 		if n := members[0].groups[2].fsm.applied(); n != 1 {
 			t.Errorf("the other shard has applied %d entries there, want 1", n)
 		}
-		members[0].startGroup(1)     // an operator repaired the shard
-		time.Sleep(15 * time.Second) // the Raft library backs off from a follower that fails for up to 10 s
+		members[0].startGroup(1)     // restart the shard, as an operator would after a repair
+		time.Sleep(15 * time.Second) // Raft waits up to 10 s before it retries a failed follower
 		if n := members[0].groups[1].fsm.applied(); n != 1 {
 			t.Errorf("the repaired shard has applied %d entries, want 1", n)
 		}
@@ -371,8 +372,8 @@ func TestNodeWithWrongClockIsNotElected(t *testing.T) {
 	})
 }
 
-// Pooled connections may have broken meanwhile. A candidate sends one vote request per election, and a lost vote may be
-// the only one available.
+// A vote request must succeed even if all pooled connections are broken. A candidate asks only once per election, so
+// one lost request could cost it the election.
 func TestVoteRequestsRetryBrokenConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := sim.NewNetwork(1)
@@ -391,7 +392,8 @@ func TestVoteRequestsRetryBrokenConnections(t *testing.T) {
 			for {
 				select {
 				case rpc := <-there.Consumer():
-					time.Sleep(time.Millisecond) // so that several requests are in flight, each over its own connection
+					// Answer slowly, so that concurrent requests overlap and each opens its own connection.
+					time.Sleep(time.Millisecond)
 					rpc.Respond(&raft.RequestPreVoteResponse{Granted: true}, nil)
 				case <-t.Context().Done():
 					return
@@ -402,7 +404,7 @@ func TestVoteRequestsRetryBrokenConnections(t *testing.T) {
 			return here.RequestPreVote("n2-1", "n2:7000", &raft.RequestPreVoteRequest{}, &raft.RequestPreVoteResponse{})
 		}
 		var asking sync.WaitGroup
-		for range 4 { // one more than the pool size
+		for range 4 { // four concurrent requests fill the pool of three idle connections
 			asking.Go(func() {
 				if err := ask(); err != nil {
 					t.Error(err)
@@ -425,7 +427,6 @@ func TestVoteRequestsRetryBrokenConnections(t *testing.T) {
 	})
 }
 
-// This test uses real sockets.
 func TestUnknownConnectionsAreRefused(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)

@@ -36,8 +36,8 @@ func parseSchema(text string) *schema {
 	return s
 }
 
-// supports reports whether all enumerations in a command, its kind included, have known values, and all unknown fields
-// are empty.
+// supports reports whether this version can represent cmd: its kind and all its enumeration values are known, and all
+// fields that were added later are empty.
 func (s *schema) supports(cmd any) bool {
 	v := reflect.ValueOf(cmd)
 	c, ok := s.checks.Load(v.Type())

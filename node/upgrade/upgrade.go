@@ -34,12 +34,13 @@ func (v *Version) Raise(to uint8) {
 	}
 }
 
-// placeholder is a command that every shard accepts and that changes no seat. Its id has expired.
+// placeholder stands in for a withheld command. Every shard accepts it, and it has no effect because its id has
+// expired.
 var placeholder = (&command.HashState{}).Append(nil)
 
-// Withhold replaces each packed command that version Previous does not know by a placeholder, and returns their
-// positions. A batch has the commands of many callers, so the others must still run, at the same positions. The
-// argument is not changed. A malformed command is an error.
+// Withhold returns a copy of the encoded commands in which those too new for version Previous are replaced with a
+// placeholder. It also returns their indexes. The other commands keep their positions and still run, because a batch
+// combines the commands of many callers. A malformed command is an error.
 func Withhold(commands []byte) (allowed []byte, withheld []int, err error) {
 	var d command.Decoder
 	allowed = make([]byte, 0, len(commands))

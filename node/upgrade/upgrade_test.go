@@ -35,7 +35,8 @@ func constants(t *testing.T, name, dir string) map[string][]string {
 			files = append(files, f)
 		}
 	}
-	pkg, _ := (&types.Config{Error: func(error) {}}).Check(name, fset, files, nil) // enumerations need no imports
+	// Ignore type errors from unresolved imports: the enumeration constants do not depend on them.
+	pkg, _ := (&types.Config{Error: func(error) {}}).Check(name, fset, files, nil)
 	values := map[string][]string{}
 	for _, name := range pkg.Scope().Names() {
 		if c, ok := pkg.Scope().Lookup(name).(*types.Const); ok {
@@ -77,7 +78,8 @@ func today(t *testing.T) map[string][]string {
 	return members
 }
 
-// A renamed type or field would count as new, and its commands would be refused during an upgrade.
+// Every name in previous.txt must still exist. A renamed type or field would count as new, and commands that use it
+// would be refused during an upgrade.
 func TestPreviousCommandsStillExist(t *testing.T) {
 	now := today(t)
 	if *release {

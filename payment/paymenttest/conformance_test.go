@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment/stripe"
 )
 
-// The suite runs over HTTP on loopback, as in production.
+// TestSandbox runs the conformance suite against the sandbox, over real HTTP connections.
 func TestSandbox(t *testing.T) {
 	paymenttest.Run(t, func(t *testing.T) paymenttest.Fixture {
 		s := startSandbox(t, sandbox.Config{})
@@ -31,7 +31,7 @@ func TestSandbox(t *testing.T) {
 	})
 }
 
-// The test is skipped without a key for Stripe's test mode.
+// TestStripe runs the conformance suite against Stripe's test mode. It is skipped unless a test key is configured.
 func TestStripe(t *testing.T) {
 	file := os.Getenv("HOLDFAST_STRIPE_TEST_KEY_FILE")
 	if file == "" {
@@ -68,7 +68,8 @@ func startSandbox(t testing.TB, cfg sandbox.Config) *sandbox.Server {
 	return s
 }
 
-// payer pays with the secret key and the id of a test payment method, which Stripe allows in test mode.
+// payer returns a function that confirms a payment in place of the buyer's browser. It uses the secret key and a test
+// payment method, which Stripe allows in test mode.
 func payer(secret payment.Secret, url string, transport http.RoundTripper) func(context.Context, payment.Payment, string) error {
 	client := paymentintent.Client{Key: secret.Reveal(), B: api.GetBackendWithConfig(api.APIBackend, &api.BackendConfig{
 		URL: api.String(url), MaxNetworkRetries: api.Int64(0), HTTPClient: &http.Client{Transport: transport},

@@ -47,7 +47,8 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 	_, _ = client.List(ctx, payment.Span{From: now.Add(-time.Hour), To: now}, "pi_3Mt")
 	act.EarliestTry = time.Time{}
 	_, _ = client.Refund(ctx, act)
-	// Two requests depend on answers that the mock does not give: a disputed charge, and a stored refund.
+	// The client makes two further requests only after it sees a disputed charge or a replayed refund. stripe-mock
+	// never returns those, so fake them here.
 	heard.rewrite = func(in *http.Request, body string) (string, http.Header) {
 		switch {
 		case in.Method == http.MethodGet && strings.HasPrefix(in.URL.Path, "/v1/payment_intents/"):

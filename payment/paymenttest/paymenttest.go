@@ -290,7 +290,8 @@ func testCurrencies(t *testing.T, b Fixture) {
 	}
 }
 
-// testOldOperations repeats operations whose first attempt is of unknown age.
+// testOldOperations checks that an operation is not executed twice when it is repeated so late that the provider may
+// have forgotten its idempotency key.
 func testOldOperations(t *testing.T, b Fixture) {
 	p := b.create(t, eur(40_00), holdfast.CaptureManual)
 	again, err := b.Provider.Create(t.Context(), payment.Intent{Key: p.Key, Amount: p.Amount, Capture: p.Capture, Since: b.Now().Add(-payment.KeyValidFor)})

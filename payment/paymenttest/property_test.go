@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment/stripe"
 )
 
-// world is a sandbox with random faults, workers that crash at random, a buyer, and a person who uses the provider's
-// dashboard.
+// world is the state of the property test: a sandbox with random faults, and the payments on which simulated workers, a
+// buyer and a user of the provider's dashboard act.
 type world struct {
 	*rapid.T
 	bank   *sandbox.Server
@@ -25,8 +25,8 @@ type world struct {
 // attempt is one payment key, and what the workers know about it.
 type attempt struct {
 	intent  payment.Intent
-	ref     payment.Ref                 // empty until a create was answered
-	since   map[string]time.Time        // first try of each operation
+	ref     payment.Ref                 // empty until Create has succeeded
+	since   map[string]time.Time        // when each operation was first tried, by name
 	refunds map[holdfast.EffectID]int64 // amount to refund for each effect
 	done    map[holdfast.EffectID]string
 }
@@ -82,7 +82,8 @@ func (w *world) faults(rt *rapid.T) {
 	}
 }
 
-// tries makes up to three attempts, as a worker that may crash before it gets an answer. It returns the last error.
+// tries injects random faults and calls do up to three times, like a worker that retries but may crash before it
+// succeeds. It returns the last error.
 func (w *world) tries(rt *rapid.T, do func() error) (err error) {
 	w.faults(rt)
 	for range rapid.IntRange(1, 3).Draw(rt, "tries") {
@@ -132,7 +133,7 @@ func (w *world) pay(rt *rapid.T) {
 	}
 	method := rapid.SampledFrom([]string{"pm_card_visa", "pm_card_visa_chargeDeclined", "pm_sandbox_late", "pm_sandbox_captureFail", "pm_card_refundFail", "pm_card_authenticationRequired"}).Draw(rt, "method")
 	if w.bank.Act(a.ref, sandbox.ActConfirm, sandbox.Arguments{Method: method}) != nil {
-		// The payment may wait for the buyer to authenticate.
+		// Confirming fails if the payment is waiting for the buyer to authenticate, so try that step instead.
 		_ = w.bank.Act(a.ref, sandbox.ActAuthenticate, sandbox.Arguments{})
 	}
 }
@@ -143,7 +144,8 @@ func (w *world) clerk(rt *rapid.T) {
 		return
 	}
 	act := rapid.SampledFrom([]sandbox.Act{sandbox.ActCancel, sandbox.ActRefund, sandbox.ActCapture, sandbox.ActDispute}).Draw(rt, "act")
-	_ = w.bank.Act(a.ref, act, sandbox.Arguments{AmountMinor: 5_00}) // fails if the payment's state does not allow it
+	// Ignore the error: the payment's state may not allow the randomly chosen action.
+	_ = w.bank.Act(a.ref, act, sandbox.Arguments{AmountMinor: 5_00})
 }
 
 func (a *attempt) act(w *world, name string) payment.Operation {
@@ -175,7 +177,7 @@ func (w *world) voidOnce(a *attempt) error {
 	return err
 }
 
-// answered checks a final answer against the sandbox's data.
+// answered checks that the result of a capture or void agrees with the payment's real state in the sandbox.
 func (w *world) answered(a *attempt, op string, err error, done string) {
 	e := w.entry(a.ref)
 	var failed *payment.Error
@@ -228,7 +230,8 @@ func (w *world) refundOnce(a *attempt, effect holdfast.EffectID) error {
 	return nil
 }
 
-// refusedRefund checks that a refused refund has a reason, and moved no money.
+// refusedRefund checks that the payment's state justifies the refusal of a refund, and that the same effect had not
+// succeeded before.
 func (w *world) refusedRefund(a *attempt, effect holdfast.EffectID, err error) {
 	e := w.entry(a.ref)
 	if a.done[effect] != "" {

@@ -12,7 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment/stripe"
 )
 
-// gate delays the answers to requests for refunds until enough workers have sent one.
+// gate holds back the responses to refund lookups until every worker has made one, so that all workers see the same
+// state.
 type gate struct {
 	http.RoundTripper
 	looked *sync.WaitGroup

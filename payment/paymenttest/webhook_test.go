@@ -70,7 +70,8 @@ func TestSaleFromPaymentToCapture(t *testing.T) {
 	if err != nil || done.Status != payment.StatusCaptured {
 		t.Fatalf("captured %+v, %v", done, err)
 	}
-	for h := range hints { // webhooks can arrive in any order
+	// Wait for the capture's webhook. Skip the others, which can arrive in any order.
+	for h := range hints {
 		if h.Type == "payment_intent.succeeded" {
 			break
 		}

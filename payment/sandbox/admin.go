@@ -258,7 +258,7 @@ func (s *Server) bankAnswer(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, to.String(), http.StatusSeeOther)
 }
 
-// IntentTerms are the settings of a payment that the payment form must match.
+// IntentTerms are the settings of a payment intent. The buyer's payment form must use the same values.
 type IntentTerms struct {
 	Amount                  int64
 	Currency, CaptureMethod string

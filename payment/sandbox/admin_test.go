@@ -37,7 +37,8 @@ func TestAdminAPI(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	transport := &http.Transport{DisableKeepAlives: true} // net/http repeats requests by itself on a reused connection
+	// Disable keep-alives: on a reused connection, net/http would retry a failed request and hide the injected fault.
+	transport := &http.Transport{DisableKeepAlives: true}
 	defer transport.CloseIdleConnections()
 	address := "http://" + listener.Addr().String()
 	ask := func(method, path, body string, want int) (object map[string]any) {
@@ -71,12 +72,14 @@ func TestAdminAPI(t *testing.T) {
 	if left := ask("GET", "/sandbox/faults", "", 200)["faults"].([]any); len(left) != 3 {
 		t.Errorf("the faults are %v", left)
 	}
-	for range 2 { // the connection breaks; then the answer is late, although the request was executed
+	// The first capture hits a broken connection. The second is executed, but its answer comes too late.
+	for range 2 {
 		if _, err := b.client.Capture(t.Context(), b.act(p)); payment.KindOf(err) != payment.Unknown {
 			t.Errorf("the faulty capture: %v", err)
 		}
 	}
-	got, err := b.client.Capture(t.Context(), b.act(p)) // the third fault has no effect, because the answer is stored under the key
+	// This attempt succeeds despite the third fault: the sandbox replays the answer stored under the idempotency key.
+	got, err := b.client.Capture(t.Context(), b.act(p))
 	b.must(err)
 	if got.CapturedMinor != 20_00 {
 		t.Errorf("captured %+v", got)

@@ -84,7 +84,8 @@ func parseInt(text, param string) (int64, *apiError) {
 	return n, nil
 }
 
-// intent finds the payment intent in the path. A browser also needs its client secret.
+// intent returns the payment intent whose id is in the URL path. A request from a browser must also include the
+// intent's client secret.
 func (s *Server) intent(r *request) (*intent, *apiError) {
 	in := s.data.intents[r.id]
 	secret := r.form.take("client_secret")
@@ -94,8 +95,8 @@ func (s *Server) intent(r *request) (*intent, *apiError) {
 	return in, nil
 }
 
-// visibleIntent returns an intent as the caller may see it: with the charge itself if the request expands it, and without
-// metadata for a browser.
+// visibleIntent returns a copy of the intent for the response. It embeds the latest charge if the expand parameter asks
+// for it, and hides the metadata from browsers.
 func (s *Server) visibleIntent(r *request, in *intent, prefix string) (*intent, *apiError) {
 	view := *in
 	for _, what := range r.form.takeList("expand") {
@@ -179,7 +180,8 @@ func (s *Server) move(r *request, do func(in *intent) *apiError) (any, *apiError
 	if refused != nil {
 		return nil, refused
 	}
-	if _, refused := s.visibleIntent(r, in, ""); refused != nil { // reads the expand parameter
+	// Validate the expand parameter before changing the intent.
+	if _, refused := s.visibleIntent(r, in, ""); refused != nil {
 		return nil, refused
 	}
 	if refused := do(in); refused != nil {

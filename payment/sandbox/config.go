@@ -61,7 +61,7 @@ type Webhooks struct {
 	Spread             time.Duration // maximum random delay on top, which changes the order
 	DuplicatesPerMille uint32        // events in a thousand that are sent twice
 	LostPerMille       uint32        // events in a thousand that are never sent
-	RetryAfter         time.Duration // default 1 s; doubles with each attempt, up to one hour, for three days
+	RetryAfter         time.Duration // first retry delay, default 1 s; doubles up to 1 h; retries end after 3 days
 	Timeout            time.Duration // for one delivery; default 10 s
 }
 

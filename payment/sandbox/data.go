@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// The stored objects, in Stripe's JSON of API version 2023-10-16. Fields that are not in that JSON are unexported.
+// This file defines the objects that the sandbox stores. Their exported fields match the JSON of Stripe's API version
+// 2023-10-16.
 
 type intent struct {
 	ID                 string            `json:"id"`
@@ -84,7 +85,7 @@ type refund struct {
 	Reason        *string           `json:"reason"`
 	Status        string            `json:"status"`
 
-	dueMs int64 // when its state changes next
+	dueMs int64 // Unix ms of the refund's next scheduled state change
 }
 
 type dispute struct {
@@ -111,12 +112,12 @@ const (
 	canceled     = "canceled"
 )
 
-// data is the sandbox's data, without idempotency keys and pending webhooks.
+// data holds the sandbox's payment intents, charges, refunds and disputes.
 type data struct {
 	serial    uint64
 	intents   map[string]*intent
 	order     []*intent      // in creation order
-	indexByID map[string]int // index in order, by the intent's id
+	indexByID map[string]int // maps an intent's id to its index in the order slice
 	charges   map[string]*charge
 	refunds   map[string]*refund
 	refundsOf map[string][]*refund // keyed by intent id, in order of creation
@@ -170,10 +171,10 @@ func (b *data) chargeOf(in *intent) *charge {
 	return b.charges[id]
 }
 
-// Entry is one payment as Payments returns it.
+// Entry summarizes one payment in the result of Server.Payments.
 type Entry struct {
 	Payment       string `json:"payment"`
-	Key           string `json:"key"` // from the metadata holdfast_key
+	Key           string `json:"key"` // the value of holdfast_key in the payment's metadata
 	Status        string `json:"status"`
 	Currency      string `json:"currency"`
 	AmountMinor   int64  `json:"amount"`

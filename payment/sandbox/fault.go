@@ -8,17 +8,16 @@ import (
 // FaultKind is the effect of a fault on a request.
 type FaultKind string
 
-// The faults.
 const (
 	Down        FaultKind = "down"         // the connection breaks before the request is executed
-	Unavailable FaultKind = "unavailable"  // status 503; not executed and not stored under the idempotency key
-	ErrorBefore FaultKind = "error_before" // status 500; not executed, but stored under the idempotency key
-	ErrorAfter  FaultKind = "error_after"  // status 500 although executed; stored under the idempotency key
+	Unavailable FaultKind = "unavailable"  // status 503; not executed, and a retry can succeed
+	ErrorBefore FaultKind = "error_before" // status 500; not executed, but retries with that key get the same error
+	ErrorAfter  FaultKind = "error_after"  // like ErrorBefore, but the request is executed
 	DropAfter   FaultKind = "drop_after"   // the connection breaks after the request was executed
 	Slow        FaultKind = "slow"         // executed, but the answer comes AfterMs later
 	RateLimit   FaultKind = "rate_limit"   // status 429
 	Busy        FaultKind = "busy"         // status 409, as if another request used the same payment
-	BankTimeout FaultKind = "bank_away"    // status 402: the buyer's bank does not answer; not executed, but stored under the idempotency key
+	BankTimeout FaultKind = "bank_away"    // like ErrorBefore, but status 402: the buyer's bank does not answer
 	Silent      FaultKind = "silent"       // accepts the request, and neither executes nor answers it
 )
 
@@ -29,14 +28,16 @@ func (d FaultKind) known() bool { return slices.Contains(faultKinds, d) }
 // FaultKinds returns every fault.
 func FaultKinds() []FaultKind { return slices.Clone(faultKinds) }
 
-// Fault is a requested fault. It applies to the next Count requests, or to all requests for ForMs, whichever ends
-// first. With neither it stays until SetFaults replaces it.
+// Fault is a fault to inject. It applies to the next Count requests or for ForMs milliseconds, whichever ends first. If
+// both are zero, it stays until SetFaults replaces it.
 type Fault struct {
-	Kind    FaultKind `json:"do"`
-	Op      string    `json:"op,omitempty"` // create, fetch, list, confirm, capture, cancel, refund, refunds, disputes or account; empty means all
-	Count   int       `json:"count,omitempty"`
-	ForMs   int64     `json:"for_ms,omitempty"`   // by the sandbox's clock
-	AfterMs int64     `json:"after_ms,omitempty"` // for Slow; default 30 s
+	Kind FaultKind `json:"do"`
+	// Op limits the fault to one operation: create, fetch, list, confirm, capture, cancel, refund, refunds, disputes or
+	// account. Empty means all.
+	Op      string `json:"op,omitempty"`
+	Count   int    `json:"count,omitempty"`
+	ForMs   int64  `json:"for_ms,omitempty"`   // duration, measured on the sandbox's clock
+	AfterMs int64  `json:"after_ms,omitempty"` // response delay of the Slow fault; default 30 s
 
 	untilMs int64
 }
@@ -90,7 +91,7 @@ func (s *Server) fault(op string) (FaultKind, time.Duration) {
 		switch f.Count {
 		case 0:
 		case 1:
-			f.Count = -1 // expired
+			f.Count = -1 // marks the fault as used up; 0 would mean unlimited
 		default:
 			f.Count--
 		}

@@ -16,7 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
-// raw sends a create request with a key. It returns the status, whether the answer was replayed, and the body.
+// raw sends a plain HTTP request that creates a payment with the given idempotency key. It returns the status, whether
+// the answer was replayed, and the body.
 func (b *bank) raw(key, amount string) (status int, replayed bool, body string) {
 	b.t.Helper()
 	secret, _ := b.Keys()
@@ -171,13 +172,13 @@ func TestRequestedFaults(t *testing.T) {
 		if got, err := b.client.Capture(t.Context(), b.act(p)); err != nil || got.CapturedMinor != 100_00 {
 			t.Errorf("the capture repeated: %+v, %v", got, err)
 		}
-		time.Sleep(time.Minute) // until the sandbox has answered
+		time.Sleep(time.Minute) // let the delayed request finish before closing the sandbox
 		b.must(b.Close())
 	})
 }
 
-// A simple client would handle both faults wrongly: an error although the request was executed, and a stored error
-// although it was not.
+// The provider stores a server error under the idempotency key, whether or not it executed the request. In both cases a
+// retry must succeed, and the operation must happen only once.
 func TestStoredErrorsDoNotBlockNewKeys(t *testing.T) {
 	for _, do := range []sandbox.FaultKind{sandbox.ErrorBefore, sandbox.ErrorAfter} {
 		b := open(t, sandbox.Config{})

@@ -53,10 +53,10 @@ type request struct {
 	form   *form
 	id     string // object id from the URL path
 	public bool   // made with the publishable key, from the buyer's browser
-	base   string // the sandbox's URL, as the caller wrote it
+	base   string // the sandbox's base URL, as used in this request
 }
 
-// endpoint is one method of the API. do executes it with the server's lock held, and returns the object for the answer.
+// endpoint is one method of the API. Its do function runs with the server's lock held, and returns the response object.
 type endpoint struct {
 	op     string
 	public bool // also allowed with the publishable key
@@ -128,7 +128,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, e endpoint) {
 	}
 	switch m.do {
 	case Silent:
-		<-r.Context().Done() // the caller gives up
+		<-r.Context().Done() // never answer; wait until the client disconnects
 		panic(http.ErrAbortHandler)
 	case Down:
 		panic(http.ErrAbortHandler) // closes the connection without an answer
@@ -181,8 +181,8 @@ type requestFault struct {
 	latency time.Duration
 }
 
-// executeOnce executes the request once for its idempotency key. The latency is part of the execution, so the key is in
-// use meanwhile.
+// executeOnce executes the request, or replays the answer stored under its idempotency key. The key stays reserved
+// during the simulated latency, so a concurrent retry finds it in use.
 func (s *Server) executeOnce(w http.ResponseWriter, r *http.Request, e endpoint, req *request, m requestFault) (status int, body []byte) {
 	key := ""
 	if r.Method == http.MethodPost && !req.public {
@@ -243,8 +243,8 @@ func (s *Server) begin(w http.ResponseWriter, key, asked string) (mine *storedAn
 	return nil, status, body
 }
 
-// authenticated checks the API key. The secret key allows everything; the publishable key only what the client secret
-// of one payment allows.
+// authenticated returns an error unless the request has a valid API key. The secret key works for every endpoint, and
+// the publishable key only for those that browsers use.
 func (s *Server) authenticated(r *http.Request, e endpoint, req *request) *apiError {
 	key, _, basic := r.BasicAuth()
 	if !basic {
@@ -309,7 +309,7 @@ func write(w http.ResponseWriter, status int, body []byte) {
 	_, _ = w.Write(body)
 }
 
-// form is the parameters of a request. Handlers take the ones that they know; the rest is refused.
+// form holds a request's parameters and tracks which ones the handler has read, so that unknown ones can be refused.
 type form struct {
 	values url.Values
 	taken  map[string]bool
@@ -334,7 +334,7 @@ func (f *form) takeList(name string) (list []string) {
 	return list
 }
 
-// takeMap returns the values of name[key].
+// takeMap collects all parameters of the form name[key] into a map by key.
 func (f *form) takeMap(name string) map[string]string {
 	found := map[string]string{}
 	for at := range f.values {
@@ -345,7 +345,7 @@ func (f *form) takeMap(name string) map[string]string {
 	return found
 }
 
-// rest returns an error if there are parameters that no handler took.
+// rest returns an error if the request has a parameter that the handler did not read.
 func (f *form) rest() *apiError {
 	for name := range f.values {
 		if !f.taken[name] {

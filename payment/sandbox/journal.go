@@ -21,7 +21,7 @@ type journal struct {
 	broken  error
 }
 
-// journalLine is one changed object; all other fields are nil.
+// journalLine is one line of the journal. It holds one changed object; the fields for other kinds of objects are nil.
 type journalLine struct {
 	Intent  *intent       `json:"intent,omitempty"`
 	Inner   *intentState  `json:"inner,omitempty"`
@@ -91,7 +91,7 @@ func readJournal(from io.Reader, s *Server) error {
 	for {
 		raw, err := r.ReadBytes('\n')
 		if errors.Is(err, io.EOF) {
-			return nil // the last line is incomplete: the process crashed while writing it
+			return nil // end of the journal; a partial last line, left by a crash, is ignored
 		}
 		if err != nil {
 			return err

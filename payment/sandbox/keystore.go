@@ -25,7 +25,7 @@ type storedAnswer struct {
 
 func newKeyStore() *keyStore { return &keyStore{answers: map[string]*storedAnswer{}} }
 
-// fingerprint returns the same text for identical requests only.
+// fingerprint returns a hash of a request, to detect an idempotency key that is reused for a different one.
 func fingerprint(method, path, form string) string {
 	sum := sha256.Sum256([]byte(method + "\x00" + path + "\x00" + form))
 	return hex.EncodeToString(sum[:])

@@ -9,10 +9,10 @@ type Method struct {
 	Type        string // card, ideal or sepa_debit; only cards can be authorised without being captured
 	Description string
 
-	code, decline string // not empty: confirm is declined with these codes
+	code, decline string // if set, confirming the payment is declined with these codes
 	action        bool   // the buyer has to authenticate
-	late          bool   // processing until the bank answers after LateAfter
-	lateDecline   bool   // with late: the bank's answer is a decline
+	late          bool   // the payment stays in processing for Config.LateAfter
+	lateDecline   bool   // if late is set, the payment is then declined
 	captureFails  bool
 	disputed      bool // a dispute opens once DisputeAfter has passed since the capture
 	refund        refundBehaviour

@@ -39,10 +39,10 @@ type Server struct {
 // Counts is the number of requests and webhooks since the start.
 type Counts struct {
 	Requests         uint64 `json:"requests"`
-	Limited          uint64 `json:"limited"`  // answered with status 429
-	Replayed         uint64 `json:"replayed"` // answered with a stored answer
+	Limited          uint64 `json:"limited"`  // requests refused with status 429
+	Replayed         uint64 `json:"replayed"` // requests answered from the idempotency key store
 	Faults           uint64 `json:"faults"`
-	WebhooksSent     uint64 `json:"webhooks_sent"` // answered with status 2xx
+	WebhooksSent     uint64 `json:"webhooks_sent"` // webhooks that the receiver accepted with status 2xx
 	WebhooksRepeated uint64 `json:"webhooks_repeated"`
 	WebhooksLost     uint64 `json:"webhooks_lost"`
 	WebhooksWaiting  int    `json:"webhooks_waiting"`
@@ -89,7 +89,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	end, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()
 	if web.Shutdown(end) != nil {
-		_ = web.Close() // ends requests that a fault delays
+		_ = web.Close() // abort requests that an injected fault is still delaying
 	}
 	<-failed
 	return s.Close()
@@ -113,7 +113,7 @@ func (s *Server) Keys() (secret, publishable payment.Secret) {
 	return s.cfg.SecretKey, s.cfg.PublishableKey
 }
 
-// Advance moves the sandbox's clock forward. Scheduled changes happen at their time.
+// Advance moves the sandbox's clock forward by d, and applies each change scheduled in that period at its own time.
 func (s *Server) Advance(d time.Duration) {
 	if d < 0 {
 		return
@@ -178,7 +178,7 @@ func (s *Server) locked(f func()) {
 	s.wakeUp()
 }
 
-// wakeUp wakes run. It never blocks.
+// wakeUp makes the run goroutine check for due changes and webhooks. It never blocks.
 func (s *Server) wakeUp() {
 	select {
 	case s.wake <- struct{}{}:
@@ -245,7 +245,7 @@ func (s *Server) run(ctx context.Context) {
 	}
 }
 
-// queue is ordered by due time, and by insertion for equal times.
+// queue is a priority queue ordered by due time. Items with equal times keep their insertion order.
 type queue[T any] struct {
 	items []queued[T]
 	seq   uint64
@@ -281,8 +281,10 @@ func (h *queueHeap[T]) Pop() any {
 
 // rateLimiter allows bursts of up to one second's worth of requests.
 type rateLimiter struct {
-	rate   int64 // requests per second
-	debtUs int64 // each allowed request adds 1 s / rate; at 1 s or more, requests are refused
+	rate int64 // requests per second
+	// debtUs grows by 1/rate seconds with each allowed request, and shrinks as time passes. Requests are refused while
+	// it is one second or more.
+	debtUs int64
 	lastUs int64
 }
 

@@ -82,7 +82,7 @@ func (b *bank) refund(p payment.Payment, effect holdfast.EffectID, amount int64)
 	return act
 }
 
-// paid returns a payment that was confirmed with a method.
+// paid creates a payment and confirms it with the given test payment method.
 func (b *bank) paid(method string) payment.Payment {
 	b.t.Helper()
 	p := b.create(b.intent(100_00))
@@ -214,7 +214,7 @@ func TestRefundStates(t *testing.T) {
 		}
 		want := int64(40_00)
 		if course[1] == payment.RefundFailed {
-			want = 0 // the refund failed, so the money can be refunded by another effect
+			want = 0 // a failed refund does not count, so the full amount can be refunded below
 			_, err := b.client.Refund(t.Context(), b.refund(p, 6, 100_00))
 			b.must(err)
 			want = 100_00
@@ -293,7 +293,7 @@ func TestListsArePaginated(t *testing.T) {
 			seen = append(seen, p.Ref)
 		}
 		after = page.Next
-		b.create(b.intent(10_00)) // newer payments must not shift the pages
+		b.create(b.intent(10_00)) // a payment created between two pages must not disturb the paging
 	}
 	if len(seen) < 250 || pages != 3 || seen[0] != made[249] || seen[249] != made[0] {
 		t.Errorf("%d payments in %d pages, from %s to %s", len(seen), pages, seen[0], seen[len(seen)-1])
@@ -317,7 +317,7 @@ func TestStateSurvivesRestart(t *testing.T) {
 	before, now := b.Payments(), b.Now()
 	b.must(b.Close())
 
-	// Simulates a crash while writing.
+	// Append half a line to the journal, as a crash during a write would.
 	f, err := os.OpenFile(cfg.Journal, os.O_APPEND|os.O_WRONLY, 0)
 	b.must(err)
 	_, err = f.WriteString(`{"intent":{"id":"pi_half`)

@@ -6,11 +6,10 @@ import (
 	"time"
 )
 
-// The state changes of payments, refunds and disputes. Callers hold the server's lock. save stores a change and
-// journals it, and emit sends webhooks about it.
+// This file implements the state changes of payments, refunds and disputes. Callers hold the server's lock.
 
-// confirm pays an intent with a method. If the buyer has to authenticate, base is the start of the bank page's URL, and
-// that page redirects to returnURL.
+// confirm attempts to pay an intent with method m. If m requires authentication, the buyer is sent to the simulated
+// bank page under the base URL, and from there to returnURL.
 func (s *Server) confirm(in *intent, m Method, returnURL, base string) *apiError {
 	if in.Status != needsMethod {
 		return unexpectedState(in, "confirmed")
@@ -42,7 +41,7 @@ func (s *Server) confirm(in *intent, m Method, returnURL, base string) *apiError
 	return nil
 }
 
-// authenticate handles the result of the bank page.
+// authenticate continues a payment after the buyer has passed or failed the bank's authentication.
 func (s *Server) authenticate(in *intent, ok bool) *apiError {
 	if in.Status != needsAction {
 		return unexpectedState(in, "authenticated")

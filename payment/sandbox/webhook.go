@@ -98,7 +98,8 @@ func (s *Server) deliver(ctx context.Context, d *delivery) bool {
 	}
 	r.Header.Set("Content-Type", "application/json; charset=utf-8")
 	r.Header.Set("Stripe-Signature", sign(time.Now(), d.body, d.to.Secret.Reveal()))
-	answer, err := s.cfg.Transport.RoundTrip(r) // not an http.Client, because Stripe does not follow redirects
+	// Call the transport directly: an http.Client would follow redirects, which Stripe does not.
+	answer, err := s.cfg.Transport.RoundTrip(r)
 	if err != nil {
 		return false
 	}
@@ -107,8 +108,8 @@ func (s *Server) deliver(ctx context.Context, d *delivery) bool {
 	return answer.StatusCode/100 == 2
 }
 
-// sign returns the Stripe-Signature header. Its time is the real time, because the receiver compares it with its own
-// clock.
+// sign returns the value of the Stripe-Signature header. Pass the real time rather than the sandbox's clock, because
+// the receiver compares the timestamp with its own clock.
 func sign(at time.Time, body []byte, secret string) string {
 	mac := hmac.New(sha256.New, []byte(secret))
 	fmt.Fprintf(mac, "%d.%s", at.Unix(), body)

@@ -48,7 +48,7 @@ func (i *inbox) answer(refuse int) {
 	i.refuse = refuse
 }
 
-// after returns the time from began to the arrival of each delivery, and clears the deliveries.
+// after returns how long after the given start each webhook arrived, and empties the inbox.
 func (i *inbox) after(began time.Time) (after []time.Duration) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -59,7 +59,7 @@ func (i *inbox) after(began time.Time) (after []time.Duration) {
 	return after
 }
 
-// hints parses the received webhooks, and clears them.
+// hints returns the received webhooks as parsed events, and empties the inbox.
 func (i *inbox) hints(t *testing.T, b *bank) (hints []payment.WebhookEvent) {
 	t.Helper()
 	i.mu.Lock()

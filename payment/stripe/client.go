@@ -28,7 +28,7 @@ import (
 // would not be found.
 const (
 	MetadataKey    = "holdfast_key"    // payment.Key as text
-	MetadataEffect = "holdfast_effect" // for refunds: the effect that required it, such as eff_7
+	MetadataEffect = "holdfast_effect" // on refunds: the id of the outbox effect, such as eff_7
 )
 
 // Config configures the access to a Stripe account. Only Key is required.
@@ -91,7 +91,7 @@ func New(cfg Config) (*Client, error) {
 	}
 	if cfg.Transport == nil {
 		own := http.DefaultTransport.(*http.Transport).Clone()
-		own.MaxIdleConnsPerHost = 64 // all requests go to one host, with as much concurrency as the account's limits allow
+		own.MaxIdleConnsPerHost = 64 // the default of 2 is too low, because all requests go to one host
 		// All requests share one HTTP/2 connection. Pings detect a dead one within seconds, whereas TCP would take
 		// minutes.
 		own.HTTP2 = &http.HTTP2Config{SendPingTimeout: 5 * time.Second, PingTimeout: 5 * time.Second}
@@ -104,7 +104,8 @@ func New(cfg Config) (*Client, error) {
 			Transport:     transport{cfg.Transport, cfg.Keys},
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		},
-		LeveledLogger:     &api.LeveledLogger{Level: api.LevelNull}, // the library's logs would contain buyers' input
+		// Turn off the library's logging, which would include buyers' input.
+		LeveledLogger:     &api.LeveledLogger{Level: api.LevelNull},
 		MaxNetworkRetries: api.Int64(0),
 		URL:               api.String(cfg.Backend),
 	})
@@ -116,7 +117,8 @@ func New(cfg Config) (*Client, error) {
 	}, nil
 }
 
-// transport sends requests with the current key, and without the header that has the host's name and kernel version.
+// transport sets the current API key on each request, and removes the header in which stripe-go reveals the host's name
+// and kernel version.
 type transport struct {
 	http.RoundTripper
 	keys func() (payment.Secret, []payment.Secret)

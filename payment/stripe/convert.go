@@ -49,7 +49,8 @@ func (c *Client) paymentOf(op string, in *api.PaymentIntent) (payment.Payment, e
 	if e := in.LastPaymentError; e != nil {
 		p.Failure = payment.Failure{Code: string(e.Code), Decline: string(e.DeclineCode)}
 	}
-	if charge := in.LatestCharge; charge != nil && charge.Object != "" { // the charge itself, not only its id
+	// Object is empty if Stripe sent only the charge's id instead of the full charge.
+	if charge := in.LatestCharge; charge != nil && charge.Object != "" {
 		p.RefundedMinor = fromStripe(charge.AmountRefunded, in.Currency).AmountMinor
 		if d := charge.PaymentMethodDetails; d != nil && d.Card != nil && d.Card.CaptureBefore > 0 {
 			p.CaptureBefore = time.Unix(d.Card.CaptureBefore, 0).UTC()
@@ -86,7 +87,8 @@ func refundOf(in *api.Refund) payment.Refund {
 	return r
 }
 
-// compareHeld orders payments with the same key: those that hold, or can still take, the most money come first.
+// compareHeld orders payments by how far they have advanced: captured first, cancelled last, and the oldest first among
+// equals.
 func compareHeld(a, b payment.Payment) int {
 	weight := map[payment.Status]int{
 		payment.StatusCaptured: 5, payment.StatusAuthorised: 4, payment.StatusProcessing: 3, payment.StatusAction: 2, payment.StatusOpen: 1,

@@ -13,7 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// apiError is an error of the API before its conversion to payment.Error.
+// apiError is a payment.Error that also says whether Stripe replayed it from an earlier request with the same
+// idempotency key.
 type apiError struct {
 	*payment.Error
 	replayed bool
@@ -47,19 +48,20 @@ func (c *Client) classify(ctx context.Context, op string, err error) apiError {
 			}
 		}
 	case payment.WrongAccount:
-		e.Message = "Stripe does not accept the key for this request: check the key, its permissions and the account's settings" // Stripe's message contains a part of the key
+		// Replace Stripe's message, which quotes part of the API key.
+		e.Message = "Stripe does not accept the key for this request: check the key, its permissions and the account's settings"
 	}
 	return f
 }
 
-// cause removes all details of the request from a transport error.
+// cause returns the underlying network or context error, without the request's URL or the response body.
 func cause(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	var sent *url.Error
 	if !errors.As(err, &sent) {
-		return nil // the answer was not JSON, and the error's text contains it
+		return nil // drop the error, because its text quotes the unparsable response body
 	}
 	if sent.Timeout() {
 		return context.DeadlineExceeded

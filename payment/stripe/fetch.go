@@ -15,7 +15,7 @@ import (
 const (
 	pageMax    = 100    // Stripe's maximum page size
 	pagesMax   = 10_000 // limits one Find to a million payments
-	refundsMax = 1_000  // for one payment; Stripe's own limit is far lower
+	refundsMax = 1_000  // refunds read per payment; Stripe allows far fewer
 )
 
 // Fetch reads the payment's current state.
@@ -90,7 +90,7 @@ func (c *Client) list(ctx context.Context, op string, span payment.Span, after p
 			return payment.Page{}, err
 		}
 		if intent.LatestCharge != nil && intent.LatestCharge.Disputed {
-			p.Dispute.State = holdfast.DisputeOpened // Fetch returns the dispute's state
+			p.Dispute.State = holdfast.DisputeOpened // the list lacks the dispute's real state; only Fetch reads it
 		}
 		page.Payments = append(page.Payments, p)
 	}
@@ -103,8 +103,8 @@ func (c *Client) list(ctx context.Context, op string, span payment.Span, after p
 	return page, nil
 }
 
-// Find returns the payments with this key. It reads the whole list, because Stripe cannot filter it by metadata and its
-// search is delayed.
+// Find returns the payments with this key. It scans every payment in the span, because Stripe's list API cannot filter
+// by metadata, and its search API lags behind recent changes.
 func (c *Client) Find(ctx context.Context, key payment.Key, span payment.Span) ([]payment.Payment, error) {
 	return c.find(ctx, "find", key, span)
 }
@@ -172,8 +172,8 @@ func (c *Client) refund(ctx context.Context, op, ref string) (payment.Refund, er
 // skew is the largest expected difference between Stripe's clock and ours.
 const skew = 10 * time.Minute
 
-// spanSince returns the span to search for something that was first tried at since. If since is in the future, the
-// clock that recorded it was wrong by an unknown amount, so the span covers every operation that can still be repeated.
+// spanSince returns the period in which to search for a payment that was first requested at the given time. A time in
+// the future came from a wrong clock; in that case the period reaches back by payment.KeyValidFor.
 func (c *Client) spanSince(since time.Time) payment.Span {
 	now := c.cfg.Now()
 	if since.After(now.Add(skew)) {

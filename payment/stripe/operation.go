@@ -15,7 +15,7 @@ import (
 // day.
 const keysMax = 8
 
-// operation is an operation that changes a payment, with the steps that make it repeatable by any worker at any time.
+// operation describes one change to a payment, as the callbacks that runOnce needs to retry it safely.
 type operation[T any] struct {
 	op  string
 	key string
@@ -126,7 +126,8 @@ func (c *Client) Create(ctx context.Context, in payment.Intent) (payment.Payment
 	return made, err
 }
 
-// converted converts the intent that a call returned, and says whether Stripe replayed a stored answer.
+// converted runs call and converts the resulting intent to a Payment. It also reports whether Stripe replayed a stored
+// answer.
 func (c *Client) converted(op string, call func() (*api.PaymentIntent, error)) (payment.Payment, bool, error) {
 	intent, err := call()
 	if err != nil {
@@ -203,7 +204,7 @@ func (c *Client) finish(ctx context.Context, op string, act payment.Operation, t
 	return moved, err
 }
 
-// Refund refunds a payment, once for each effect.
+// Refund refunds a payment. Repeated calls with the same act.Effect make only one refund.
 func (c *Client) Refund(ctx context.Context, act payment.Operation) (payment.Refund, error) {
 	const op = "refund"
 	if err := checkRef(op, act.Payment); err != nil {

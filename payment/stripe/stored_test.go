@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Stripe stores the idempotency keys and the metadata, so new versions of holdfast must use the same. With another key, a
-// repeated operation would move money twice. With other metadata, the payment would not be found.
+// Idempotency keys and metadata are stored at Stripe, so their format must never change. With a different key, a
+// repeated operation would move money twice. With different metadata, the payment would not be found.
 func TestMetadataKeysStoredAtStripe(t *testing.T) {
 	const name = "main:1:evt_7:hold_01020000000000000000000000000000:2"
 	key := payment.Key{Cluster: "main", RestoreEpoch: 1, Event: 7, Hold: holdfast.HoldID{1, 2}, Attempt: 2}

@@ -17,13 +17,13 @@ import (
 // KiB.
 const webhookBytesMax = 1 << 20
 
-// webhookEvent has the only fields of a webhook that are read. They are the same in every version of Stripe's API, so the
-// webhook endpoint may use any version. Fetch reads what has changed.
+// webhookEvent holds the few webhook fields that holdfast reads. They are the same in every version of Stripe's API, so
+// the webhook endpoint may use any version.
 type webhookEvent struct {
 	ID       string          `json:"id"`
 	Type     string          `json:"type"`
 	Livemode *bool           `json:"livemode"`
-	Created  json.RawMessage `json:"created"` // seconds, or RFC 3339 in events without an object
+	Created  json.RawMessage `json:"created"` // Unix seconds, or RFC 3339 in events that do not embed their object
 	Data     struct {
 		Object json.RawMessage `json:"object"`
 	} `json:"data"`
@@ -75,7 +75,7 @@ func (c *Client) ParseWebhook(body []byte, signature string) (payment.WebhookEve
 	return h, nil
 }
 
-// verify tries every secret, and returns the error of the last.
+// verify returns nil if any of the secrets validates the signature. Otherwise it returns the last error.
 func (c *Client) verify(body []byte, signature string, secrets []payment.Secret) (err error) {
 	for _, secret := range secrets {
 		if err = webhook.ValidatePayloadWithTolerance(body, signature, secret.Reveal(), webhook.DefaultTolerance); err == nil {
@@ -148,7 +148,7 @@ func (e *webhookEvent) subject() (about payment.WebhookEventKind, ref payment.Re
 		about = payment.WebhookPayment
 	}
 	if about == payment.WebhookOther || checkRef("", ref) != nil {
-		return payment.WebhookOther, "", payment.Key{} // the charge has no payment intent, so it is not from holdfast
+		return payment.WebhookOther, "", payment.Key{} // the event is not about a payment intent
 	}
 	key, _ = payment.ParseKey(object.Metadata[MetadataKey])
 	return about, ref, key

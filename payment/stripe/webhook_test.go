@@ -75,7 +75,8 @@ func TestStripeWebhooksAreParsed(t *testing.T) {
 	}
 }
 
-// The same code converts the objects in webhooks and in answers to Fetch.
+// The payment intents in the webhook fixtures have the same format as API responses, so they can test the conversion
+// that Fetch uses.
 func TestStripeObjectsAreParsed(t *testing.T) {
 	c := newClient(t, nil)
 	for name, want := range map[string]payment.Status{
@@ -151,7 +152,8 @@ func TestInvalidWebhooksAreRejected(t *testing.T) {
 	}
 }
 
-// The endpoint may have any version of Stripe's API, and the events of newer versions have other objects.
+// A webhook endpoint can be set to any version of Stripe's API. Its events must be accepted even if the embedded
+// objects have a newer format.
 func TestWebhooksOfEveryVersionAreAccepted(t *testing.T) {
 	c := newClient(t, nil)
 	old := string(fixture(t, "payment_intent.succeeded"))

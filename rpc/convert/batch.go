@@ -12,8 +12,8 @@ import (
 // OpenedBatch is what a server needs to know about a batch.
 type OpenedBatch struct {
 	Count    int  // number of commands
-	Priority bool // every command has priority: see command.Kind.Priority
-	Buyers   bool // every command is a buyer's command, which needs no author
+	Priority bool // all commands are high-priority: see command.Kind.Priority
+	Buyers   bool // all commands are of kinds that buyers send, so no author is logged
 	Audited  bool // at least one command is audited when sent by staff
 }
 

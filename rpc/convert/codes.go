@@ -38,7 +38,7 @@ func FindCode(m *fsm.Machine, q *api.CodesRequest) (*api.CodePage, error) {
 	return &api.CodePage{Codes: []*api.Code{Code(v)}}, nil
 }
 
-// Code converts an access code.
+// Code converts an access code to its API message.
 func Code(v fsm.CodeView) *api.Code {
 	c := &api.Code{Code: v.Hash[:], UsesMax: v.UsesMax, Uses: v.Uses, Phase: uint32(v.Phase), Allocation: uint32(v.Allocation),
 		PriceType: uint32(v.PriceType), Revoked: v.Revoked, Outcome: uint32(v.Outcome)}

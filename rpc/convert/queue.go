@@ -83,7 +83,8 @@ func FindQueueEntry(m *fsm.Machine, q *api.QueueEntryRequest) (*api.QueueEntry, 
 	return QueueEntry(v, m.Clock()), nil
 }
 
-// QueueEntry converts a queue entry. now is the hold clock, for the remaining time.
+// QueueEntry converts a queue entry to its API message. The remaining time is computed from now, the current hold
+// clock.
 func QueueEntry(v fsm.QueueEntryView, now holdfast.Clock) *api.QueueEntry {
 	return &api.QueueEntry{Number: uint32(v.Number), State: uint32(v.State), Drawn: v.Drawn, Position: uint32(v.Position), CalledUpTo: uint32(v.CalledUpTo),
 		Ahead: v.Ahead, UntilUs: uint64(v.Until), RemainingMs: remaining(now, v.Until), Requeues: uint32(v.MissedTurns),
@@ -103,7 +104,7 @@ func FindVisitor(m *fsm.Machine, q *api.VisitorRequest) (*api.QueueVisitor, erro
 	return Visitor(v, m.Clock()), nil
 }
 
-// Visitor converts a buyer's session. now is the hold clock, for the remaining times.
+// Visitor converts a buyer's session to its API message. Remaining times are computed from now, the current hold clock.
 func Visitor(v fsm.VisitorView, now holdfast.Clock) *api.QueueVisitor {
 	a := &api.QueueVisitor{Number: uint32(v.Number), State: uint32(v.State), Position: uint32(v.Position), SessionUs: uint64(v.Session),
 		SessionMs: remaining(now, v.Session), LatestUs: uint64(v.Latest), LatestMs: remaining(now, v.Latest),
@@ -119,7 +120,7 @@ func remaining(now, until holdfast.Clock) uint64 {
 	return uint64(now.Until(until).Milliseconds())
 }
 
-// recordPartBytes is the size of one message of a draw record.
+// recordPartBytes is the size of the chunks in which DrawRecord streams a record.
 const recordPartBytes = 64 << 10
 
 // DrawRecord sends the public record of an event's draw, in parts.
@@ -142,7 +143,7 @@ func DrawRecord(view *fsm.StateView, id holdfast.EventID, send func(*api.DrawRec
 	return nil
 }
 
-// Keys converts the frontends' public keys.
+// Keys converts the frontends' public keys to an API response.
 func Keys(keys []holdfast.FrontendKey) *api.KeysResponse {
 	a := &api.KeysResponse{}
 	for _, k := range keys {
@@ -151,7 +152,7 @@ func Keys(keys []holdfast.FrontendKey) *api.KeysResponse {
 	return a
 }
 
-// LatencyReport converts a frontend's report.
+// LatencyReport converts a frontend's latency measurements from the API message to the admission controller's type.
 func LatencyReport(q *api.LatencyReport) admission.Report {
 	return admission.Report{Holds: int(q.GetHolds()), Hold: time.Duration(q.GetHoldMs()) * time.Millisecond, Checkouts: int(q.GetCheckouts()),
 		Checkout: time.Duration(q.GetCheckoutMs()) * time.Millisecond, OrdersPerSecondMax: float64(q.GetOrdersPerMinute()) / 60,

@@ -13,14 +13,15 @@ import (
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
-// Sales computes the figures of an event. e and view must come from the same log index.
+// Sales computes an event's sales figures. e and view must come from the same log index.
 func Sales(e EventView, view *fsm.StateView, at *api.LogPosition) (*api.SalesFigures, error) {
 	layout, err := command.NewLayout(e.Spec, e.Grown)
 	if err != nil {
 		return nil, err
 	}
 	minute, day := int64(-1), ""
-	pacer := pace.Pacer{Limit: 5 * time.Second} // clients wait for ten
+	// The pacer pauses to leave CPU time for claims. It stops pausing after 5 s, because clients wait only 10 s.
+	pacer := pace.Pacer{Limit: 5 * time.Second}
 	tally := view.Sales(e.ID, layout, func(ms int64) string {
 		pacer.Step()
 		if ms/60_000 != minute {
@@ -50,11 +51,12 @@ func ReportPages(ctx context.Context, view *fsm.StateView, q *api.ReportOrdersRe
 			return err
 		}
 		pages.Step()
-		search = pace.Pacer{Limit: time.Second} // clients wait three seconds for a page
+		search = pace.Pacer{Limit: time.Second} // stop pausing after 1 s: clients wait only 3 s for a page
 		if personOf == nil {
 			return send(&api.ReportPage{Page: orders})
 		}
-		const personBytesPerPage = 1 << 20 // one buyer's data can take up to 16 KiB
+		// Split the page by size, because one buyer's personal data can take up to 16 KiB.
+		const personBytesPerPage = 1 << 20
 		for rest := orders.GetOrders(); len(rest) > 0; {
 			page, n := &api.ReportPage{}, 0
 			for size := 0; n < len(rest) && size < personBytesPerPage; n++ {

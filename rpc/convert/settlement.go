@@ -48,7 +48,7 @@ func EffectPage(view *fsm.StateView, q *api.EffectsRequest, logPosition *api.Log
 	return answer
 }
 
-// pagePayments is the number of payments in a page, so that a page is well below a stream's window.
+// pagePayments is the number of payments per page. It keeps a page well below gRPC's flow-control window.
 const pagePayments = 1000
 
 // Payments sends all payments of an event in pages. Even without payments it sends one page, with the ledger. It
@@ -91,8 +91,8 @@ func Ledger(l fsm.Ledger, currency holdfast.Currency) *api.Ledger {
 		RefundedMinor: l.Refunded, ChargedBackMinor: l.ChargedBack, OverdrawnMinor: l.Overdrawn, UnpaidMinor: l.Unpaid, OutsideMinor: l.Outside}
 }
 
-// Quote computes the price of a hold. The reason why a payment would be refused is part of the answer, not an error.
-// The caller sets the log position and the cluster.
+// Quote computes the price of a hold. If a payment for the hold would be refused, the response gives the reason and the
+// error is nil. The caller sets the log position and the cluster.
 func Quote(m *fsm.Machine, q *api.QuoteRequest) (*api.QuoteResponse, error) {
 	hold, err := ID[holdfast.HoldID]("hold", q.GetHold())
 	if err != nil {
@@ -164,7 +164,7 @@ func GrantQuery(q *api.GrantRequest) (outbox.PermitRequest, error) {
 	return ask, nil
 }
 
-// GrantAnswer converts granted permits.
+// GrantAnswer converts granted permits to an API response.
 func GrantAnswer(g outbox.Granted) *api.GrantResponse {
 	return &api.GrantResponse{Granted: g.Permits[:], ValidMs: millis(g.ValidFor), AgainMs: millis(g.RetryAfter)}
 }

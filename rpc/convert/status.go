@@ -76,7 +76,7 @@ func Failure(err error) *api.Failure {
 	return &api.Failure{Kind: uint32(e.Kind), Message: message(e), Field: e.Field, Shard: uint32(e.Shard), Leader: e.Leader, RetryAfterMs: millis(e.RetryAfter)}
 }
 
-// message returns the error's text without kind and field, which have their own fields.
+// message returns the error's text without e.Kind and e.Field, which are sent separately.
 func message(e *holdfast.Error) string {
 	text := e.Message
 	if e.Op != "" {
@@ -88,7 +88,7 @@ func message(e *holdfast.Error) string {
 	return text
 }
 
-// millis rounds up, so that a client never retries too early.
+// millis converts d to milliseconds. It rounds up, so that a client never retries too early.
 func millis(d time.Duration) uint32 {
 	return uint32(max((d+time.Millisecond-1)/time.Millisecond, 0))
 }

@@ -5,7 +5,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// Users converts the users that a request asks for.
+// Users returns the users that match the request's organization and mail filters, as an API response.
 func Users(users []holdfast.User, q *api.UsersRequest) *api.UsersResponse {
 	answer := &api.UsersResponse{}
 	for _, u := range users {

@@ -22,7 +22,7 @@ func LogPosition(s holdfast.LogPosition) *api.LogPosition {
 	return &api.LogPosition{Shard: uint32(s.Shard), Term: s.Term, Index: s.Index, ClockUs: uint64(s.Clock), StaleMs: ms}
 }
 
-// FindEvent reads an event.
+// FindEvent returns an event with its queue, or a NotFound error.
 func FindEvent(m *fsm.Machine, id holdfast.EventID) (EventView, error) {
 	e, ok := m.Event(id)
 	if !ok {
@@ -31,7 +31,8 @@ func FindEvent(m *fsm.Machine, id holdfast.EventID) (EventView, error) {
 	return EventView{EventView: e, Queue: FindQueue(m, id)}, nil
 }
 
-// Event converts an event. Do not call it under a state machine's lock, because a long description takes time.
+// Event converts an event to its API message. Do not call it while holding the state machine's lock, because encoding a
+// large event is slow.
 func Event(e EventView, logPosition *api.LogPosition) *api.Event {
 	grown := make([]uint32, 0, 2*len(e.Grown))
 	for _, g := range e.Grown {
@@ -66,7 +67,7 @@ func FindHold(m *fsm.Machine, id holdfast.HoldID, cluster string) (*api.Hold, er
 	return out, nil
 }
 
-// Hold converts a hold. now is the hold clock, for the remaining time.
+// Hold converts a hold to its API message. The remaining time is computed from now, the current hold clock.
 func Hold(h fsm.HoldView, now holdfast.Clock) *api.Hold {
 	return &api.Hold{Id: h.ID[:], Event: uint32(h.Event), Buyer: h.Buyer[:], State: uint32(h.State),
 		Seats: Seats(h.Seats), Prices: seatPrices(h.Prices), AmountMinor: h.Amount.AmountMinor, Currency: string(h.Amount.Currency),
@@ -106,10 +107,10 @@ func Order(o fsm.OrderView) *api.Order {
 	return m
 }
 
-// ordersPerPage is small, so that encoding or decoding a page occupies a core for less time than a claim takes.
+// ordersPerPage is kept small, so that encoding or decoding a page does not occupy a CPU long enough to delay claims.
 const ordersPerPage = 128
 
-// Orders sends the orders of an event in pages: all of them or, if contact is not empty, only those of that contact. It
+// Orders sends the orders of an event in pages, filtered by the request's contact and access code if they are set. It
 // returns an error if the event does not exist, or if send fails.
 func Orders(view *fsm.StateView, q *api.OrdersRequest, logPosition *api.LogPosition, send func(*api.OrderPage) error) error {
 	id, contact := holdfast.EventID(q.GetEvent()), q.GetContact()
@@ -151,8 +152,8 @@ func SeatMap(view *fsm.StateView, id holdfast.EventID, logPosition *api.LogPosit
 	return &api.SeatMap{LogPosition: logPosition, Revision: uint64(revision), States: states}, nil
 }
 
-// Events converts the list of events. The directory has only their first descriptions: listing returns the current title
-// and whether visitors may see the event.
+// Events converts the directory's events to an API response. The directory knows each event only as it was created, so
+// the listing callback supplies the current title and whether the event is published.
 func Events(all []directory.Assignment, listing func(directory.Assignment) (title string, published bool)) *api.ListEventsResponse {
 	answer := &api.ListEventsResponse{Events: make([]*api.EventSummary, 0, len(all))}
 	for _, a := range all {
