@@ -16,7 +16,7 @@ func (id KeyID) String() string { return hex.EncodeToString(id[:]) }
 // all its tokens have expired.
 type FrontendKey struct {
 	Frontend    string   `json:"frontend"`      // name of the frontend
-	Public      [32]byte `json:"-"`             // Ed25519
+	Public      [32]byte `json:"-"`             // Ed25519 public key
 	NotBeforeMs int64    `json:"not_before_ms"` // Unix milliseconds: tokens signed earlier are invalid
 	NotAfterMs  int64    `json:"not_after_ms"`  // Unix milliseconds: tokens signed later are invalid
 }

@@ -2,14 +2,16 @@ package holdfast
 
 import "time"
 
-// Limits of the whole system, with what happens when they are reached. Limits of a single package are declared there.
+// System-wide limits. A limit that concerns only one package is declared in that package.
 const (
-	// ValidityMax is how far past the hold clock a command's validity may reach. Shards remember outcomes for this
-	// long, so it bounds the deduplication table. A longer validity is refused with CommandIDInFuture.
+	// ValidityMax is the longest time for which a command id may be valid, measured on the hold clock. Shards remember
+	// outcomes for this long, so it bounds the deduplication table. A longer validity is refused with
+	// CommandIDInFuture.
 	ValidityMax = 60 * time.Second
 
-	// IdempotencyKeyLife is how long a shard remembers the first outcome of a request with an idempotency key, on the hold
-	// clock. Outages and failovers make it longer, never shorter. Afterwards a request with this key is a new one.
+	// IdempotencyKeyLife is how long a shard remembers the outcome of a request with an idempotency key. After that,
+	// the same key starts a new request. It is measured on the hold clock, so outages and failovers can only lengthen
+	// it.
 	IdempotencyKeyLife = 24 * time.Hour
 
 	// ClockDeltaMax is the most that one log entry advances the hold clock. While a shard has no leader for longer than
@@ -29,8 +31,8 @@ const (
 	// CodesPerEventMax is the maximum number of access codes of one event.
 	CodesPerEventMax = 1_000_000
 
-	// ShardsMax is the maximum number of shards, without the event directory. Each idle shard costs about 40 messages a
-	// second.
+	// ShardsMax is the maximum number of shards, not counting the event directory. Each idle shard costs about 40
+	// messages a second.
 	ShardsMax = 64
 
 	// MembersMax is the maximum number of members of a cluster. Every member has a replica of every shard.
@@ -46,7 +48,7 @@ const (
 	// CommandBytesMax is the maximum size of a packed command, header included. PutEvent may be larger.
 	CommandBytesMax = 20 << 10
 
-	// SpecBytesMax is the maximum size of an event's packed description.
+	// SpecBytesMax is the maximum size of an encoded event specification.
 	SpecBytesMax = 1 << 20
 
 	// BatchCommandsMax and BatchBytesMax limit one message from a client.

@@ -102,28 +102,29 @@ type faultInjectResult struct {
 	Faults     []faultResult       `json:"faults"`
 }
 
-// controlRun is a run of a level without any fault. It must find nothing.
+// controlRun records a run of one test level with no fault injected. Such a run must pass.
 type controlRun struct {
 	Level   string  `json:"level"`
 	Seconds float64 `json:"seconds"`
 }
 
-// faultResult says which levels detected one fault.
+// faultResult records which test levels detected an injected fault.
 type faultResult struct {
 	Fault     faultinject.Fault `json:"fault"`
 	Invariant string            `json:"invariant"`
 	What      string            `json:"what"`
-	Attempts  []attempt         `json:"attempts"` // by level, in the order in which they ran
+	Attempts  []attempt         `json:"attempts"` // one per test level, in the order in which they ran
 }
 
-// attempt is the result of one level for one fault.
+// attempt is the result of running one test level with one fault injected.
 type attempt struct {
 	Level    string  `json:"level"`
 	Detected bool    `json:"detected"`
 	Seconds  float64 `json:"seconds"`
-	Check    string  `json:"check,omitempty"`   // the check or the test that detected the fault
-	Message  string  `json:"message,omitempty"` // from the check; if the fault was not detected, what the level reported instead
-	noResult bool    // the level failed or timed out
+	Check    string  `json:"check,omitempty"` // the check or the test that detected the fault
+	// Message is the failure message of Check. If the fault was not detected, it is what the level reported instead.
+	Message  string `json:"message,omitempty"`
+	noResult bool   // the level failed or timed out
 }
 
 // faultInjector is one run of the faultinject command. A level is a kind of test, such as unit tests or a simulation:
@@ -158,7 +159,7 @@ func (b *faultInjector) run(ctx context.Context, levels []testLevel) (*faultInje
 	return &b.result, nil
 }
 
-// runFault tries the levels on one fault.
+// runFault runs the test levels that cover one fault, and records which of them detect it.
 func (b *faultInjector) runFault(ctx context.Context, row *faultCase, levels []testLevel) error {
 	f, caught := faultResult{Fault: row.fault, Attempts: []attempt{}}, false
 	for _, d := range faultinject.All() {
@@ -261,7 +262,7 @@ func (r *faultInjectResult) print(to io.Writer, form string) error {
 	return err
 }
 
-// table prints a Markdown table: which level detects which fault, after how many seconds.
+// table prints a Markdown table that shows which test level detected each fault, and how many seconds it took.
 func (r *faultInjectResult) table(to io.Writer) error {
 	fmt.Fprintf(to, "| fault | | effect | %s |\n|---|---|---|%s\n", strings.Join(levelNames(), " | "), strings.Repeat("---:|", len(levelNames())))
 	for _, f := range r.Faults {

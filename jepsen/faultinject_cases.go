@@ -29,8 +29,8 @@ type testSuite struct {
 
 // simTarget selects the "jepsen sim" plans that exercise the faulty code.
 type simTarget struct {
-	plan   string        // kind of plan; empty: each seed decides
-	length time.Duration // duration of a plan's load; 0: simLengthDefault
+	plan   string        // kind of plan; if empty, the seed chooses one
+	length time.Duration // duration of a plan's load; defaults to simLengthDefault
 }
 
 const simLengthDefault = 20 * time.Second
@@ -41,10 +41,11 @@ func (a simTarget) duration() time.Duration { return cmp.Or(a.length, simLengthD
 type processTarget struct {
 	workloads []string
 	nemeses   []string
-	snapshots int // entries between two snapshots; 0: the default of "jepsen run"
+	snapshots int // log entries between snapshots; 0 uses the default of "jepsen run"
 }
 
-// testFlags are extra flags for a package's tests. They turn off minimising and saving of failures, which take time.
+// testFlags are extra flags for a package's tests. To save time, they stop the rapid property-testing library from
+// shrinking and saving failures.
 var testFlags = map[string][]string{
 	"fsm":  {"-rapid.checks=30", "-rapid.shrinktime=0s", "-rapid.nofailfile"},
 	"node": {"-rapid.shrinktime=0s", "-rapid.nofailfile"},
@@ -63,7 +64,7 @@ func storageTests(names ...string) testSuite { return testSuite{"node/storage", 
 func drawTests(names ...string) testSuite    { return testSuite{"fsm/draw", names} }
 func settleTests(names ...string) testSuite  { return testSuite{"frontend/settle", names} }
 
-// Checks that compare answers with the log and with each other.
+// Groups of check names that several fault cases share.
 var (
 	answerChecks   = []string{"replay", "linearizable", "order", "log", "final", "durable"}
 	stateChecks    = []string{"replicas", "archive", "invariants"}

@@ -27,7 +27,7 @@ import (
 // and an environment variable names the fault. The fault is detected if one of the tests or checks that its faultCase
 // names fails. Any other failure does not count.
 
-// testLevel is one level. testLevels lists them by cost, the cheapest first.
+// testLevel is one kind of test that can detect an injected fault. testLevels lists them, cheapest first.
 type testLevel struct {
 	name string
 	// covers reports whether the level can detect the case's fault.
@@ -50,7 +50,8 @@ func testLevels() []testLevel {
 	}
 }
 
-// build builds the programs that a level runs. This program, which evaluates their output, is built without faults.
+// build compiles the programs that a test level runs, with fault injection enabled. The running program only evaluates
+// their output, and contains no injected faults itself.
 func (b *faultInjector) build(ctx context.Context, l testLevel) error {
 	root, err := cluster.Sources()
 	if err != nil {
@@ -99,7 +100,8 @@ func runProgram(ctx context.Context, dir string, f faultinject.Fault, timeout ti
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	var out, log bytes.Buffer
 	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, environment(f), &out, &log
-	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // the program then ends its child processes
+	// Interrupt the program instead of killing it, so that it can stop its own child processes.
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = 10 * time.Second
 	err = cmd.Run()
 	var exit *exec.ExitError
@@ -140,7 +142,7 @@ func runTests(ctx context.Context, b *faultInjector, rows []faultCase, f faultin
 		args = append(args, testFlags[pkg]...)
 		timeout := b.options.budget
 		if f == "" {
-			timeout *= 10 // the control run runs all tests
+			timeout *= 10 // the control run covers the tests of all faults, so it needs longer
 		}
 		out, stderr, code, err := runProgram(ctx, filepath.Join(root, pkg), f, timeout, args...)
 		if err != nil || ctx.Err() != nil {
@@ -187,8 +189,8 @@ func evaluate(rows []faultCase, f faultinject.Fault, code int, stderr string, fo
 	return s
 }
 
-// detectingCheck returns the case's check that a violation names, if any. Violations are printed as "WHERE CHECK:
-// MESSAGE".
+// detectingCheck extracts the check name from a violation of the form "WHERE CHECK: MESSAGE". It returns that name if
+// it is one of r.checks, and "" otherwise.
 func (r *faultCase) detectingCheck(says string) string {
 	head, _, _ := strings.Cut(says, ":")
 	words := strings.Fields(head)
@@ -198,10 +200,10 @@ func (r *faultCase) detectingCheck(says string) string {
 	return ""
 }
 
-// startupMax bounds the time that a level may take in addition to the budget.
+// startupMax is the time that a test level gets for starting up, in addition to its time budget.
 const startupMax = 4 * time.Minute
 
-// dstPlansPerSecondMin converts the budget into a number of plans. The real rate is higher.
+// dstPlansPerSecondMin is a low estimate of the simulation's speed, used to convert a time budget to a number of plans.
 const dstPlansPerSecondMin = 10
 
 func runDST(ctx context.Context, b *faultInjector, rows []faultCase, f faultinject.Fault) (s attempt, err error) {
@@ -244,7 +246,7 @@ func runSim(ctx context.Context, b *faultInjector, rows []faultCase, f faultinje
 	return s, nil
 }
 
-// simTargets returns the distinct plans of some cases.
+// simTargets returns the simulation targets of the given cases, without duplicates.
 func simTargets(rows []faultCase) (targets []simTarget) {
 	for _, r := range rows {
 		if r.sim != nil && !slices.Contains(targets, *r.sim) {
@@ -254,7 +256,7 @@ func simTargets(rows []faultCase) (targets []simTarget) {
 	return targets
 }
 
-// runProcesses injects faults into real processes on the given kind of disk.
+// runProcesses returns the run function of a test level that uses real processes on the given kind of disk.
 func runProcesses(disk string, targetOf func(*faultCase) *processTarget) func(context.Context, *faultInjector, []faultCase, faultinject.Fault) (attempt, error) {
 	return func(ctx context.Context, b *faultInjector, rows []faultCase, f faultinject.Fault) (s attempt, err error) {
 		self, err := os.Executable()
@@ -283,7 +285,7 @@ func runProcesses(disk string, targetOf func(*faultCase) *processTarget) func(co
 			return s, cmp.Or(err, ctx.Err())
 		}
 		var got result
-		_ = json.Unmarshal([]byte(out), &got) // without a result there are no violations
+		_ = json.Unmarshal([]byte(out), &got) // unparsable output leaves got empty, which counts as no violations
 		return evaluate(rows, f, code, stderr, got.Found), nil
 	}
 }

@@ -90,7 +90,8 @@ func isTest(t *testing.T, pkg, name string) bool {
 	return false
 }
 
-// TestOnlyExpectedChecksDetectAFault: a crash, a violation of another check, or a wrong exit code does not count.
+// A fault counts as detected only if one of its expected checks reports it. A crash, a violation of another check, or a
+// wrong exit code does not count.
 func TestOnlyExpectedChecksDetectAFault(t *testing.T) {
 	rows := []faultCase{{fault: faultinject.FeedGap, checks: []string{"feed"}}}
 	for _, c := range []struct {
@@ -132,7 +133,8 @@ func TestFailureMessage(t *testing.T) {
 	}
 }
 
-// TestLevelOrderAndControlRuns runs the command with fake levels.
+// TestLevelOrderAndControlRuns uses fake test levels to check the order in which faultinject runs them, and how it
+// handles their fault-free control runs.
 func TestLevelOrderAndControlRuns(t *testing.T) {
 	aims := func(*faultCase) bool { return true }
 	level := func(name string, catches ...faultinject.Fault) testLevel {

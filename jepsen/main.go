@@ -13,7 +13,7 @@
 //   - dst: deterministic simulation of the shard, its clients and the payment workers, in one goroutine.
 //   - sim: simulation of whole clusters in virtual time, with the product's nodes and frontends.
 //
-// go run ./jepsen lists the commands. See docs/verification.md.
+// Run "go run ./jepsen" to list the commands. See docs/verification.md.
 package main
 
 import (

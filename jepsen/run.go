@@ -158,19 +158,20 @@ type result struct {
 	Unknown    int          `json:"unknown_checks"`
 	// LongestGapMs is the longest time without an answer to any command after a fault of a single member.
 	LongestGapMs int64 `json:"longest_write_gap_ms"`
-	// LongestAnyGapMs is the same after any fault, or several at once.
+	// LongestAnyGapMs is like LongestGapMs, but covers all faults, including simultaneous ones.
 	LongestAnyGapMs int64 `json:"longest_write_gap_any_fault_ms"`
 	// StallMs is the longest time for which this process was not scheduled. Write gaps up to that length may be caused
 	// by the machine rather than the cluster.
 	StallMs int64    `json:"longest_stall_ms"`
-	Found   []string `json:"found,omitempty"` // the first violations
+	Found   []string `json:"found,omitempty"` // descriptions of the first violations; see violationsMax
 	Command string   `json:"command"`         // command line that repeats the run
 }
 
 type faultStats struct {
 	Name  string `json:"name"`
 	Times int    `json:"times"`
-	GapMs int64  `json:"longest_write_gap_ms"` // longest time without answers when injected alone
+	// GapMs is the longest time without an answer to any command when this was the only fault injected.
+	GapMs int64 `json:"longest_write_gap_ms"`
 }
 
 type notRun struct {

@@ -29,13 +29,13 @@ import (
 type clusterRun struct {
 	*runner
 	cluster      *cluster.Cluster
-	shop         *cluster.Shop // nil: no workload needs one
+	shop         *cluster.Shop // nil if no workload needs frontends
 	logReader    *cluster.LogReader
 	target       *nemesis.Target
 	pendingShops []task // workloads of the last round that used the shop; their payments are still being settled
 }
 
-// task is a workload in a round.
+// task is the run of one workload during one round.
 type task struct {
 	workload workload.Workload
 	job      workload.Job
@@ -47,8 +47,8 @@ type task struct {
 // long to verify.
 const roundsMax = 10
 
-// runCluster starts a cluster and runs up to roundsMax rounds on it. It returns the total time under load so far. healthy
-// is false if the cluster did not recover; then the run ends.
+// runCluster starts a cluster and runs up to roundsMax rounds on it. It returns the total time under load so far, and
+// whether the cluster recovered from every fault. If it did not, the whole run ends.
 func (r *runner) runCluster(ctx context.Context, done time.Duration) (_ time.Duration, healthy bool, err error) {
 	r.clusters++
 	l := &clusterRun{runner: r}
@@ -104,8 +104,8 @@ func (l *clusterRun) shutDown(ctx context.Context, healthy bool) error {
 	return errors.Join(err, os.RemoveAll(l.cluster.Dir()))
 }
 
-// runRound records one history for every workload. It returns the length of the round. healthy is false if the cluster did
-// not recover; then the round ends early.
+// runRound records one history for every workload. It returns the length of the round, and whether the cluster
+// recovered from every fault. If it did not, the round ends early.
 func (l *clusterRun) runRound(ctx context.Context, length time.Duration) (_ time.Duration, healthy bool, err error) {
 	over := make(chan struct{})
 	env := &workload.Env{Client: l.cluster.Client(), Seed: l.options.seed, Round: l.rounds, Length: length, Intensity: l.options.intensity, AnswerTimes: &workload.AnswerTimes{},
@@ -140,7 +140,7 @@ func (l *clusterRun) runRound(ctx context.Context, length time.Duration) (_ time
 		return length, false, err
 	}
 	if err := ctx.Err(); err != nil {
-		return length, false, err // interrupted: nothing to check
+		return length, false, err // the run was interrupted, so skip the checks
 	}
 	if unhealthy != nil {
 		return length, false, nil
@@ -256,7 +256,7 @@ func (l *clusterRun) workloadShop() *workload.Shop {
 		}}
 }
 
-// compareReplicas compares the state hashes of all members at one entry of every shard.
+// compareReplicas checks, for every shard, that all members have the same state hash at the same log index.
 func (l *clusterRun) compareReplicas(ctx context.Context) {
 	for shard := holdfast.Directory; shard <= cluster.Shard; shard++ {
 		at, sums, err := l.cluster.Digests(ctx, shard)
@@ -286,7 +286,7 @@ func (l *clusterRun) verifyArchives() {
 	}
 }
 
-// reportExits reports processes that ended by themselves without a disk fault.
+// reportExits records a violation for each process that exited unexpectedly.
 func (l *clusterRun) reportExits() {
 	for _, e := range l.cluster.Exits() {
 		l.addViolation("", check.Violation{Check: "exit", Message: fmt.Sprintf("%s ended by itself (%s): %s", e.Name, e.Error, e.Log)}, "")

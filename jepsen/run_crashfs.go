@@ -25,7 +25,7 @@ func runCrashfsProcess(args []string) {
 	os.Exit(exitOK)
 }
 
-// crashfsConfig parses --disk.
+// crashfsConfig converts the value of the --disk flag to the cluster's crashfs settings.
 func crashfsConfig(value string) (d cluster.CrashFS, err error) {
 	switch value {
 	case "auto":

@@ -28,7 +28,7 @@ type runner struct {
 	faults       []nemesis.Fault // faults that can be injected on this machine
 	schedule     *nemesis.Schedule
 	stall        stallMonitor
-	binary       string // used by all clusters
+	binary       string // path of the holdfast binary that all clusters run
 	crashfs      cluster.CrashFS
 	clusters     int // number of clusters started so far
 	rounds       int
@@ -44,8 +44,8 @@ type runner struct {
 }
 
 const (
-	// recoveryTimeout bounds the time until the cluster is healthy after a fault. A member that lost its disk needs all
-	// data again.
+	// recoveryTimeout is how long the cluster may take to become healthy after a fault. It allows for copying all data
+	// to a member that lost its disk.
 	recoveryTimeout = time.Minute
 	// violationsMax is how many violations the result lists. The first violation of each check is always listed.
 	violationsMax = 20
@@ -88,7 +88,7 @@ func (r *runner) run(ctx context.Context) (_ *result, err error) {
 		done, healthy, err = r.runCluster(ctx, done)
 	}
 	if err = errors.Join(err, r.shuttingDown.wait(), r.checking.wait(), ctx.Err()); err != nil {
-		return nil, err // failed or interrupted: there is no result
+		return nil, err
 	}
 	r.finish()
 	return &r.result, nil
@@ -156,7 +156,8 @@ func (r *runner) recordFaults(env *workload.Env, faults []history.Fault, length 
 		r.result.Faults++
 		r.result.FaultS += (f.Healed - f.From).Seconds()
 		gap := time.Duration(0)
-		if len(answers) > 0 { // otherwise all workloads send their requests through frontends, which is not measured
+		// Only direct cluster clients record answer times. If all workloads use frontends, no gap can be measured.
+		if len(answers) > 0 {
 			gap = answers.Gap(min(f.From, length), min(f.Until, length))
 		}
 		r.result.LongestAnyGapMs = max(r.result.LongestAnyGapMs, gap.Milliseconds())
@@ -173,7 +174,7 @@ func (r *runner) recordFaults(env *workload.Env, faults []history.Fault, length 
 	}
 }
 
-// finish completes the result.
+// finish adds the statistics of each fault to the result, and lists the faults that never ran.
 func (r *runner) finish() {
 	for _, f := range r.faults {
 		if gaps := r.gaps[f.Name]; len(gaps) > 0 {

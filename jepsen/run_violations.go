@@ -16,7 +16,8 @@ import (
 // backgroundJob runs one function at a time in the background. The zero value is ready to use.
 type backgroundJob struct{ done chan error }
 
-// start waits for the previous function, returns its error, and starts the next.
+// start waits for the previous function to finish and then starts the given one. It returns the previous function's
+// error.
 func (l *backgroundJob) start(do func() error) error {
 	err, done := l.wait(), make(chan error, 1)
 	l.done = done
@@ -72,7 +73,8 @@ func (r *runner) addViolation(where string, v check.Violation, file string) {
 	if v.Check == check.Undecided {
 		r.result.Unknown++
 	}
-	if len(r.result.Found) < violationsMax || !r.violated[v.Check] { // the first violation of each check is always printed
+	// Limit the length of the list, but always include the first violation of each check.
+	if len(r.result.Found) < violationsMax || !r.violated[v.Check] {
 		r.result.Found = append(r.result.Found, strings.TrimSpace(where+" "+v.String()))
 	}
 	r.violated[v.Check] = true

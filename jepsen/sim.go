@@ -27,7 +27,7 @@ type simOptions struct {
 	length    time.Duration
 	plan      string
 	replay    string
-	savedPlan *sim.Plan // from --replay; nil: plans are generated from seeds
+	savedPlan *sim.Plan // the plan loaded by --replay; if nil, plans are generated from seeds
 	workers   int
 	replays   int
 	failFast  bool
@@ -109,7 +109,7 @@ type simResult struct {
 	Leaders     uint64         `json:"leader_changes"`
 	Operations  int            `json:"operations"`
 	Entries     uint64         `json:"entries"`
-	Commits     uint64         `json:"commits"` // entries with commands
+	Commits     uint64         `json:"commits"` // log entries that contain commands
 	CommitsRate float64        `json:"commits_per_virtual_second"`
 	Speed       float64        `json:"virtual_seconds_per_second"`
 	// LongestGapMs is the longest time in which no command was answered after a single-member fault. It covers only
@@ -117,7 +117,7 @@ type simResult struct {
 	LongestGapMs int64              `json:"longest_write_gap_ms"`
 	GapsMs       map[sim.Kind]int64 `json:"longest_write_gap_ms_by_kind"`
 	Violations   int                `json:"violations"`
-	Failing      []simFailure       `json:"failing"` // by seed; at most failuresMax
+	Failing      []simFailure       `json:"failing"` // sorted by seed; at most failuresMax
 	Dir          string             `json:"dir"`
 
 	load time.Duration
@@ -130,7 +130,7 @@ type simFailure struct {
 	Violations  int      `json:"violations"`
 	Violation   string   `json:"violation"` // the first violation
 	All         []string `json:"all"`       // the first violation of each check
-	History     string   `json:"history"`   // file for jepsen check
+	History     string   `json:"history"`   // path of the saved history, for use with "jepsen check"
 	FailedAgain int      `json:"failed_again"`
 	Of          int      `json:"replays"`
 	Command     string   `json:"command"` // command line that repeats the plan
@@ -138,7 +138,7 @@ type simFailure struct {
 
 const failuresMax = 50
 
-// simulation is one run of sim, shared by the goroutines that feed the workers.
+// simulation is the state of one run of the sim command. The goroutines that send plans to worker processes share it.
 type simulation struct {
 	options simOptions
 	began   time.Time
@@ -221,7 +221,8 @@ func (s *simulation) play(ctx context.Context, p *sim.Player) (err error) {
 		if failed == nil {
 			continue
 		}
-		if o.failFast { // stops the other workers, too
+		// With --fail-fast, the first failure stops all workers.
+		if o.failFast {
 			s.stop()
 			return nil
 		}
@@ -298,7 +299,7 @@ func (s *simulation) addFailure(f simFailure) {
 	}
 }
 
-// finish computes the rates.
+// finish computes the durations and rates of the result, and sorts the failures by seed.
 func (r *simResult) finish(took time.Duration) *simResult {
 	r.Seconds, r.VirtualHours = took.Seconds(), r.load.Hours()
 	if r.load > 0 {

@@ -47,7 +47,8 @@ type stateView interface {
 type machineKind struct {
 	newMachine func() machine
 	restore    func(io.Reader) (machine, error)
-	accepts    func(command.Kind) bool // any other command would halt every replica
+	// accepts reports whether the machine can apply a kind of command. Proposing any other would halt every replica.
+	accepts func(command.Kind) bool
 }
 
 // salesKind is the state machine of a shard with events.
@@ -110,17 +111,19 @@ type applier struct {
 	onHalt      func(*haltCause)   // called once, by the applying goroutine
 	onRestore   func(index uint64) // called after a snapshot from the leader was installed
 
-	mu      sync.RWMutex // guards machine and term: locked for one entry at a time, and briefly by readers
+	// mu guards machine and term. It is released after each entry, so that readers need not wait for a whole batch.
+	mu      sync.RWMutex
 	machine machine
 	term    uint64 // term of the last entry
 
 	progress applyProgress // signals each change of the machine's index
 
-	halted atomic.Pointer[holdfast.Error] // why the shard was halted; nil: it was not
-	opened atomic.Bool                    // false while Raft starts up and calls Restore from another goroutine
+	halted atomic.Pointer[holdfast.Error] // why the shard was halted; nil while it is running
+	// opened is set once Raft has started. Until then, Restore calls neither onHalt nor onRestore.
+	opened atomic.Bool
 
 	output    command.Output // used by the applying goroutine only
-	noResults []any          // the results for Raft: all nil, because answerEntry answers the callers
+	noResults []any          // all-nil return value of ApplyBatch; callers get results from answerEntry
 }
 
 var _ raft.BatchingFSM = (*applier)(nil)
@@ -167,7 +170,8 @@ func (r *applier) apply(l *raft.Log) {
 		return
 	}
 	if err := r.archive.Append(l.Index, l.Term, l.Data); err != nil {
-		r.log.Error("could not archive an entry", "error", err) // FailStop stops the node
+		// Logging is enough here: on a write error, disk.FailStop stops the whole node.
+		r.log.Error("could not archive an entry", "error", err)
 	}
 	r.schedule.count(command.CountOf(l.Data), len(l.Data))
 	if e != nil {
@@ -179,14 +183,15 @@ func (r *applier) apply(l *raft.Log) {
 	}
 }
 
-// applyToMachine applies one entry. It returns a cause if an assertion of the machine fails.
+// applyToMachine applies one entry. If the state machine panics, it returns the reason for halting the shard.
 func (r *applier) applyToMachine(l *raft.Log) (at holdfast.LogPosition, halt *haltCause) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	defer func() {
 		if cause := recover(); cause != nil {
 			halt = &haltCause{index: l.Index, term: l.Term, entry: l.Data, cause: cause, stack: debug.Stack()}
-			r.halted.Store(halt.toError(r.shard)) // set before any reader can see the broken machine
+			// Mark the shard as halted before the lock is released, so that no reader sees the broken state.
+			r.halted.Store(halt.toError(r.shard))
 		}
 	}()
 	r.output.Reset()
@@ -212,7 +217,8 @@ func (r *applier) logPosition() holdfast.LogPosition {
 	return holdfast.LogPosition{Shard: r.shard, Term: r.term, Index: r.machine.Index(), Clock: r.machine.Clock()}
 }
 
-// view calls read with the machine between two entries. Several readers can run at the same time.
+// view passes the state machine to read under a read lock, so that no entry is applied meanwhile. It returns the log
+// position of that state.
 func (r *applier) view(read func(machine)) (holdfast.LogPosition, error) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -259,7 +265,7 @@ func (p *applyProgress) notify() {
 	}
 }
 
-// stateHashesMax is the number of state hashes that are kept for cluster verify.
+// stateHashesMax is the number of recent state hashes that are kept for "holdfast cluster verify".
 const stateHashesMax = 16
 
 // stateHashes are the hashes of the state at the last HashState commands.
@@ -333,10 +339,10 @@ func (p *haltCause) toError(shard holdfast.ShardID) *holdfast.Error {
 // haltReportDir is the folder in which halt reports are saved.
 const haltReportDir = "halted"
 
-// An injected fault: see package fsm/faultinject.
+// The code below implements the deliberate bug faultinject.SnapshotShort, in which a snapshot misses the last entry.
 
-// previousViews contains, for each applier, the state view from before the last entry. early and answered are not
-// fields, because production builds do not need them.
+// previousViews maps each applier to its state view from before the last entry. It is a global rather than a field of
+// applier, because only fault-injection builds use it.
 var previousViews sync.Map
 
 // savePreviousView creates a view before an entry is applied. The caller holds the lock.
@@ -346,7 +352,7 @@ func savePreviousView(r *applier) {
 	}
 }
 
-// previousView returns the view from before the last entry instead of the view after it.
+// previousView releases the given view and returns the one that savePreviousView stored, if there is one.
 func previousView(r *applier, after stateView) stateView {
 	before, ok := previousViews.LoadAndDelete(r)
 	if !ok {

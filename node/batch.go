@@ -8,15 +8,18 @@ import (
 
 // Batch is a sequence of encoded commands for one shard. They go into the same log entry, in order.
 type Batch struct {
-	Shard    holdfast.ShardID
-	Commands []byte // encoded, and checked by the caller with command.Decoder.CheckBatch; must not change until Done is called
-	Count    int    // number of commands, from CheckBatch
+	Shard holdfast.ShardID
+	// Commands are the encoded commands. The caller must validate them with command.Decoder.CheckBatch, and must not
+	// modify them until Done is called.
+	Commands []byte
+	Count    int // number of commands, from CheckBatch
 	// Priority says that every command releases seats or completes a payment. A share of the queue is reserved for these
 	// batches, and a node with a nearly full disk still accepts them. See command.Kind.Priority.
 	Priority bool
 	// Author identifies the sender of the commands and is recorded in the log entry. It is empty for buyers.
 	Author string
-	// Deadline is when the caller stops waiting. A batch that is still queued then is not executed. Zero: none.
+	// Deadline is when the caller stops waiting. A batch that is still queued then is not executed. The zero value
+	// means no deadline.
 	Deadline time.Time
 	// Done is called exactly once, from a goroutine of the node. It must not block, because the shard waits for it.
 	Done func(Reply)
@@ -35,7 +38,7 @@ type Reply struct {
 	Err error
 }
 
-// Limits of the queue. A batch above them is refused at once with Overloaded.
+// Limits of a shard's batch queue. A batch that would exceed them is refused immediately with Overloaded.
 const (
 	// queueCommandsMax and queueBytesMax are about a quarter of a second of work at the highest measured rate. Callers
 	// that would have to wait longer should retry instead.
@@ -46,9 +49,9 @@ const (
 	reservedShare = 4
 )
 
-// batchQueue contains the batches that wait to be packed, in order of arrival.
+// batchQueue holds the batches that are waiting to go into a log entry, in order of arrival.
 type batchQueue struct {
-	batches  []Batch // the queue begins at head
+	batches  []Batch // only batches[head:] are still queued
 	head     int
 	bytes    int
 	commands int
@@ -67,7 +70,8 @@ func (q *batchQueue) hasRoom(b *Batch) bool {
 }
 
 func (q *batchQueue) push(b Batch) {
-	if q.head > len(q.batches)/2 { // reuses the beginning of the array
+	// Once more than half of the slice has been consumed, move the rest to the front to reuse the space.
+	if q.head > len(q.batches)/2 {
 		n := copy(q.batches, q.batches[q.head:])
 		clear(q.batches[n:])
 		q.batches, q.head = q.batches[:n], 0
@@ -77,8 +81,8 @@ func (q *batchQueue) push(b Batch) {
 	q.commands += b.Count
 }
 
-// takeEntry removes the batches for the next entry and appends them to taken: as many as the limits allow, and at least
-// one. It appends batches whose deadline has passed to late instead.
+// takeEntry dequeues the batches for the next log entry: at least one, and as many as the limits allow. It appends them
+// to the first slice, appends batches whose deadline has passed to the second, and returns both.
 func (q *batchQueue) takeEntry(limits entryLimits, now time.Time, taken, late []Batch) (_, _ []Batch) {
 	bytes, commands := 0, 0
 	for q.len() > 0 {
@@ -102,7 +106,7 @@ func (q *batchQueue) pop() {
 	b := &q.batches[q.head]
 	q.bytes -= len(b.Commands)
 	q.commands -= b.Count
-	*b = Batch{} // frees the commands
+	*b = Batch{} // lets the garbage collector free the commands
 	if q.head++; q.head == len(q.batches) {
 		q.batches, q.head = q.batches[:0], 0
 	}

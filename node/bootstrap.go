@@ -18,8 +18,9 @@ import (
 	"github.com/holdfast-db/holdfast/node/transport"
 )
 
-// This file bootstraps a cluster. A node starts the groups of all shards at once. A group without a configuration
-// follows any leader that addresses it by its id. While the node has no cluster, it calls decide regularly:
+// This file bootstraps a cluster. A node starts the Raft groups of all shards at once. A group without a configuration
+// follows any leader that addresses it by its id. Until the node has a cluster, it periodically calls
+// nextBootstrapStep:
 //
 //   - If a peer has a cluster, the node belongs to that cluster. Either it is one of the founders, or the leader of each
 //     group adds it as a learner.
@@ -111,7 +112,8 @@ func nextBootstrapStep(all []transport.Peer, timing Timing) bootstrapStep {
 		return bootstrapStep{Waiting: "for the peers to be different nodes: two addresses lead to the same one"}
 	}
 	sum := sha256.Sum256([]byte(strings.Join(ids, "\n")))
-	return bootstrapStep{Cluster: "hf-" + hex.EncodeToString(sum[:8]), Founders: members, Version: version} // unique, because the ids contain random parts
+	// The cluster id is a hash of the founders' ids. It is unique because those contain random parts.
+	return bootstrapStep{Cluster: "hf-" + hex.EncodeToString(sum[:8]), Founders: members, Version: version}
 }
 
 // findCluster returns the cluster of the peers, if they have one.
@@ -126,7 +128,8 @@ func findCluster(self transport.PeerInfo, others []transport.Peer) (d bootstrapS
 			return bootstrapStep{Waiting: fmt.Sprintf("for the peers to be of one cluster: they name %s and %s", d.Cluster, peer.Cluster)}, true
 		}
 		if peer.RestoreEpoch > d.RestoreEpoch {
-			d.Version = 0 // a restore can go back to an earlier version
+			// This peer has seen a later restore, which may have lowered the version. Discard the versions seen so far.
+			d.Version = 0
 		}
 		if peer.RestoreEpoch >= d.RestoreEpoch {
 			d.Version = max(d.Version, peer.ClusterVersion)
@@ -153,7 +156,8 @@ func (n *Node) bootstrapGroups(ctx context.Context) {
 
 // openAddedShards is the goroutine that opens the shards that were added to the running cluster.
 func (n *Node) openAddedShards(ctx context.Context) {
-	ticker := time.NewTicker(n.cfg.Timing.PeerPoll) // poll too: installing a directory snapshot sends no signal
+	// Also poll, because n.directoryChanged is not signalled when the directory installs a snapshot.
+	ticker := time.NewTicker(n.cfg.Timing.PeerPoll)
 	defer ticker.Stop()
 	for {
 		select {
@@ -174,7 +178,8 @@ func (n *Node) openAddedShards(ctx context.Context) {
 // they all read the same list, and a member that has since lost its disk has a new id. The group's leader adds the
 // remaining members.
 func (n *Node) openAdded(ctx context.Context) error {
-	dir, first := n.shards()[holdfast.Directory].currentGroup(), [][]command.ShardMember(nil) // by shard
+	// first collects the initial members of each shard, indexed by shard id.
+	dir, first := n.shards()[holdfast.Directory].currentGroup(), [][]command.ShardMember(nil)
 	if dir == nil {
 		return nil
 	}
@@ -183,7 +188,7 @@ func (n *Node) openAdded(ctx context.Context) error {
 			first = append(first, m.(directoryMachine).FirstMembers(id))
 		}
 	}); err != nil {
-		return nil // the directory has halted on this node
+		return nil // the directory has halted on this node, so the list of shards cannot be read
 	}
 	for _, s := range n.addShards(len(first) - 1) {
 		n.log.Info("opening an added shard", "shard", uint32(s.id))

@@ -99,7 +99,8 @@ func TestAtMostOneClusterIsCreated(t *testing.T) {
 		clusters := map[string]bool{}
 		for step := range rapid.IntRange(1, 40).Draw(t, "steps") {
 			i := rapid.IntRange(0, n-1).Draw(t, "member")
-			if rapid.IntRange(0, 9).Draw(t, "event") == 0 && len(clusters) == 0 { // wiped before any cluster was founded
+			// Until a cluster exists, occasionally simulate a lost disk by giving the member a new id.
+			if rapid.IntRange(0, 9).Draw(t, "event") == 0 && len(clusters) == 0 {
 				all[i].ID = fmt.Sprintf("%s-w%d", all[i].Address[:1], step)
 				continue
 			}

@@ -18,12 +18,12 @@ import (
 	"github.com/holdfast-db/holdfast/node/sim"
 )
 
-// cluster is a cluster in one process and in virtual time, on a network and disks in memory.
+// cluster is a test cluster that runs in one process, in virtual time, with an in-memory network and disks.
 type cluster struct {
 	t      testing.TB
 	net    *sim.Network
 	disks  []*sim.Disk
-	nodes  []*node.Node // nil: not running
+	nodes  []*node.Node // an element is nil while that node is stopped
 	config node.Config  // shared by all nodes
 	tune   func(*node.Node)
 	zones  []string // zone of each member
@@ -90,8 +90,10 @@ func (c *cluster) openAll() {
 // kill simulates a power failure: the node loses its network and its disk at the same instant.
 func (c *cluster) kill(i int) {
 	c.net.Crash(fmt.Sprintf("n%d", i+1))
-	c.disks[i] = c.disks[i].PowerOff() // Raft panics when its disk fails, so the old process keeps the old disk
-	_ = c.nodes[i].Close()             // its last messages are not delivered
+	// PowerOff returns a new disk with the surviving data. The old node keeps writing to the old disk, because Raft
+	// would panic on a disk error.
+	c.disks[i] = c.disks[i].PowerOff()
+	_ = c.nodes[i].Close() // only stops the goroutines; the node is already cut off
 	c.nodes[i] = nil
 }
 
@@ -149,7 +151,7 @@ func submit(n *node.Node, shard holdfast.ShardID, cmds ...packable) node.Reply {
 	return <-reply
 }
 
-// packable is any command.
+// packable is any command that can append its encoding to a byte slice.
 type packable interface{ Append([]byte) []byte }
 
 func batch(shard holdfast.ShardID, cmds ...packable) node.Batch {
@@ -214,8 +216,7 @@ func (c *cluster) id(shard holdfast.ShardID) holdfast.CommandID {
 	return holdfast.NewCommandID(clock.Add(50*time.Second), random)
 }
 
-// event creates an event with numbered seats in rows of 100 and opens its sale. The shard's leader must create the
-// event without further commands.
+// event creates an event with numbered seats in rows of 100, waits until its shard has it, and opens its sale.
 func (c *cluster) event(name string, seats int, rules command.Rules) (holdfast.EventID, holdfast.ShardID) {
 	c.t.Helper()
 	spec := command.EventSpec{

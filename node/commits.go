@@ -15,8 +15,9 @@ import (
 
 // This file answers batches after their entry has been proposed.
 
-// takeInFlight returns the entry in flight with this data, or nil. The caller must answer it. It compares the address
-// of the data, not the content: no caller waits for an entry that was read back from the log.
+// takeInFlight removes and returns the in-flight entry with this data, or nil if there is none. The caller must answer
+// the entry. The data is matched by address, not content, since an entry that was read back from the log has no waiting
+// callers.
 func (p *proposer) takeInFlight(data []byte) *entry {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -29,7 +30,7 @@ func (p *proposer) takeInFlight(data []byte) *entry {
 	return nil
 }
 
-// removeInFlight removes an entry from those in flight.
+// removeInFlight deletes element i of p.inFlight. The caller must hold p.mu.
 func (p *proposer) removeInFlight(i int) {
 	if p.inFlight[i].commands == 0 {
 		p.emptyInFlight--
@@ -51,8 +52,8 @@ func (p *proposer) updateTimers(timed bool, wakeMs int64, remembered usage) {
 	p.hasTimers, p.wakeMs, p.dedup = timed, wakeMs, remembered
 }
 
-// answerEntry passes the results of an applied entry to its callers. Each caller gets its part of one copy of the
-// results.
+// answerEntry passes the results of an applied entry to its callers. The results are copied once, and each caller gets
+// a slice of that copy.
 func (p *proposer) answerEntry(e *entry, at holdfast.LogPosition, out *command.Output) {
 	now := p.clock.Monotonic()
 	p.mu.Lock()
@@ -62,7 +63,7 @@ func (p *proposer) answerEntry(e *entry, at holdfast.LogPosition, out *command.O
 	}
 	p.load.entryApplied(now, e)
 	p.mu.Unlock()
-	p.notify() // the next entry may be packed now
+	p.notify() // wake the proposer, which now has room for another entry in flight
 	if e.answered {
 		return
 	}
@@ -149,13 +150,15 @@ func (p *proposer) classifyRaftError(err error) error {
 	case errors.Is(err, raft.ErrLeadershipTransferInProgress):
 		p.backOff(true)
 		return p.newError(holdfast.Unavailable, "leadership of the shard is being transferred; nothing was attempted", retryAfterElection)
-	default: // leadership lost, Raft stopped, or the disk failed: the entry may be in another member's log
+	default:
+		// Leadership was lost, Raft stopped, or the disk failed. The entry may still be committed by another member.
 		return &holdfast.Error{Kind: holdfast.Unknown, Shard: p.shard, Err: err,
 			Message: "the shard lost its leader during the request, and its outcome is unknown; repeat the request with the same ids"}
 	}
 }
 
-// backOff delays packing while Raft refuses entries.
+// backOff delays the next proposal after Raft has refused an entry. If a leadership transfer was the reason, it also
+// records when the refusals began.
 func (p *proposer) backOff(transfer bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -204,7 +207,8 @@ func (p *proposer) setDiskStalled(stalled bool) (wasLeading bool) {
 		p.leaderEpoch++
 		batches, readers, p.readers = p.queue.drain(), p.readers, nil
 		for _, e := range p.inFlight {
-			if !e.answered { // cloned, because the slices are reused when the entry leaves the list
+			// Collect the unanswered entries to fail them below. Clone their slices, because recycle reuses them.
+			if !e.answered {
 				e.answered, lost = true, append(lost, entry{batches: slices.Clone(e.batches), readers: slices.Clone(e.readers)})
 			}
 		}
@@ -229,7 +233,7 @@ func (p *proposer) failInFlight() {
 	}
 }
 
-// close stops packing and waits for all proposed entries, at most for timeout.
+// close stops proposing entries, and waits up to timeout for those already proposed to commit or fail.
 func (p *proposer) close(timeout time.Duration) {
 	close(p.stop)
 	timer := time.NewTimer(timeout)

@@ -15,7 +15,8 @@ import (
 )
 
 const (
-	// ordersPerSecondMax keeps AdvanceQueue.ProviderPerMinute within its 32 bits.
+	// ordersPerSecondMax is the largest valid Config.OrdersPerSecond. It ensures that the rate per minute fits into the
+	// 32-bit field AdvanceQueue.ProviderPerMinute.
 	ordersPerSecondMax = 1_000_000
 )
 
@@ -55,12 +56,12 @@ type Config struct {
 	// can still be rolled back.
 	LogStore disk.LogStore
 
-	Logger  *slog.Logger // nil: no log
+	Logger  *slog.Logger // if nil, nothing is logged
 	Timing  Timing
-	Clock   Clock             // nil: SystemClock
-	Network transport.Network // nil: TCP without encryption, for loopback addresses only
-	Disk    disk.Disk         // nil: the folder Dir
-	Version string            // shown to operators
+	Clock   Clock             // defaults to SystemClock
+	Network transport.Network // defaults to unencrypted TCP, which is allowed only on loopback
+	Disk    disk.Disk         // defaults to the folder named by Dir
+	Version string            // build version, shown to operators
 }
 
 // withDefaults fills in defaults, adds this node to the peers and sorts them.
@@ -164,7 +165,7 @@ type Timing struct {
 	Lease time.Duration
 	// Commit is how long an idle leader waits before it sends the commit index to its followers.
 	Commit time.Duration
-	// Tick is the interval of empty entries while a timer of the state machine waits for the hold clock.
+	// Tick is how often an idle leader writes an empty entry to advance the hold clock while deadlines are pending.
 	Tick time.Duration
 	// PeerPoll is the interval at which a node asks each peer for its identity and its clock.
 	PeerPoll time.Duration
@@ -176,14 +177,14 @@ type Timing struct {
 	RebalanceInterval time.Duration
 }
 
-// DefaultTiming returns the defaults. With one second for HeartbeatTimeout and ElectionTimeout, the defaults of the
-// Raft library, a failover took 2.3 s (median). With 300 ms it took 0.6 s, and with the election timer in
-// runElectionTimer 0.4 s. No needless election was seen under full load.
+// DefaultTiming returns the default timing. The median failover took 2.3 s with the Raft library's one-second timeouts,
+// 0.6 s with 300 ms, and 0.4 s after adding runElectionTimer. These shorter timeouts caused no spurious elections under
+// full load.
 func DefaultTiming() Timing {
 	return Timing{
 		HeartbeatTimeout:  300 * time.Millisecond,
 		ElectionTimeout:   300 * time.Millisecond,
-		Lease:             300 * time.Millisecond, // half this made busy leaders step down needlessly (decision 13)
+		Lease:             300 * time.Millisecond, // at 150 ms, busy leaders stepped down needlessly (decision 13)
 		Commit:            100 * time.Millisecond,
 		Tick:              250 * time.Millisecond,
 		PeerPoll:          time.Second,

@@ -40,7 +40,8 @@ func TestInvalidConfigNamesTheField(t *testing.T) {
 			t.Errorf("%s: %v", field, err)
 		}
 	}
-	for _, address := range []string{"0.0.0.0:7000", ":7000", "[::]:7000", "127.0.0.1:0"} { // other nodes could not dial these
+	// Wildcard hosts and port 0 must be refused, because other nodes could not dial them.
+	for _, address := range []string{"0.0.0.0:7000", ":7000", "[::]:7000", "127.0.0.1:0"} {
 		c := good()
 		c.RaftAddress = address
 		if err := c.withDefaults().check(); !errors.Is(err, holdfast.Invalid) {

@@ -43,7 +43,7 @@ func TestAcknowledgedDataIsOnDisk(t *testing.T) {
 		name     string
 		plant    string
 		overlook func(path string, isDir bool) bool // selects syncs that the tracer ignores
-		lost     string                             // the loss that the test must then report; empty: none
+		lost     string                             // the data loss that the test must then report, if any
 	}{
 		{name: "as it is"},
 		{name: "bbolt without syncs", plant: "nosync", lost: "store of shard 1"},
@@ -75,7 +75,7 @@ func crashes(asItIs bool) []int {
 	if asItIs {
 		return []int{7, 60, 133}
 	}
-	return []int{60} // by then two snapshots were taken
+	return []int{60} // late enough for the process to have taken two snapshots
 }
 
 // acknowledge is the body of the traced process. It performs every kind of write that a node does, and prints each one
@@ -116,14 +116,15 @@ func acknowledge(t *testing.T, dir, fault string) {
 	}
 }
 
-// noSync is a folder whose logs are opened with bbolt's NoSync: the injected fault.
+// noSync is a deliberately broken Disk that opens its Raft logs with bbolt's NoSync option.
 type noSync struct {
 	disk.Disk
 	dir string
 }
 
 func (d noSync) Raft(name string, create bool) (disk.RaftStore, error) {
-	s, err := d.Disk.Raft(name, create) // created with syncs, so that the file and its name exist
+	// Create the store normally first, so that the file itself is durable. Then reopen it without syncs.
+	s, err := d.Disk.Raft(name, create)
 	if err != nil {
 		return nil, err
 	}
@@ -177,8 +178,8 @@ func listen(out io.Reader, acks int, tr *tracer) (said ackedWrites, fault error)
 		case strings.HasPrefix(lines.Text(), "syncs "):
 			var counted int
 			fmt.Sscan(lines.Text()[len("syncs "):], &counted)
-			// The tracer's count also includes the syncs that created the files and those after the last
-			// acknowledgement.
+			// The node must not report more syncs than the tracer saw. The tracer may see more, such as those that
+			// created the files.
 			real := tr.synced("shard-1/raft.db") + tr.synced("shard-1/votes.db") + tr.synced("shard-1/wal/00000000000000000001-0000000000000000.wal")
 			if counted > real {
 				fault = fmt.Errorf("%d syncs of the log are counted, the kernel has seen %d", counted, real)

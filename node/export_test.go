@@ -16,7 +16,7 @@ var NextBootstrapStep = nextBootstrapStep
 // Limits overrides the limits on entries. Zero values keep the defaults.
 type Limits struct{ Depth, Bytes, Commands int }
 
-// SetLimits must be called before Open.
+// SetLimits overrides the node's limits on log entries. It must be called before Open.
 func (n *Node) SetLimits(l Limits) {
 	if l.Depth > 0 {
 		n.limits.depth = l.Depth
@@ -29,7 +29,8 @@ func (n *Node) SetLimits(l Limits) {
 	}
 }
 
-// Propose replicates an entry that a correct leader would refuse. It does not wait.
+// Propose passes a raw entry to Raft without validating it, so that tests can replicate invalid entries. It does not
+// wait for the commit.
 func (n *Node) Propose(shard holdfast.ShardID, entry []byte) {
 	n.shards()[shard].currentGroup().raft.Apply(entry, 0)
 }

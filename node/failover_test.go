@@ -36,7 +36,8 @@ func TestWritesResumeSoonAfterLeaderCrash(t *testing.T) {
 	})
 }
 
-// The Raft library alone checks for a missing leader so rarely that a failover took more than 600 ms.
+// An election must start soon after the timeout. On its own, the Raft library checks for a missing leader so rarely
+// that a failover took more than 600 ms.
 func TestElectionStartsAfterElectionTimeout(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		const shard, losses = 1, 15
@@ -61,7 +62,8 @@ func TestElectionStartsAfterElectionTimeout(t *testing.T) {
 	})
 }
 
-// An isolated leader has batches in its log, in flight and queued. Each is answered once.
+// When a leader is isolated, some batches are in flight and others are still queued. Each must be answered exactly
+// once.
 func TestBatchesAreAnsweredOnceWhenLeadershipIsLost(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 1000, command.Rules{ManyOpenHolds: true, SeatsPerBuyer: 1000})
@@ -114,7 +116,8 @@ func TestBatchesAreAnsweredOnceWhenLeadershipIsLost(t *testing.T) {
 			t.Errorf("%d of %d batches have an unknown outcome: too many for this test to be useful", unknown, batches)
 		}
 		c.net.HealAll()
-		for i := range batches { // retries with the same ID, like a client
+		// Retry every hold with its original command id, as a client would. All must succeed.
+		for i := range batches {
 			if r, _ := c.do(shard, holds[i]); r[0].Outcome != holdfast.OK {
 				t.Errorf("batch %d repeated: %+v", i, r[0])
 			}
@@ -181,7 +184,7 @@ func TestFailoversNeverExpireAHoldEarly(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 1000, command.Rules{HoldTTLMs: uint32(ttl.Milliseconds()), SkipCoolDown: true})
 		r, _ := c.do(shard, c.hold(shard, event, 1, 5))
-		began := time.Now() // the hold began slightly earlier
+		began := time.Now() // slightly later than the real start of the hold
 		lives := func() bool {
 			i, found := c.leader(shard), true
 			if i >= 0 {
@@ -285,7 +288,8 @@ func TestSlowWatcherGetsFullState(t *testing.T) {
 					states[seat] = byte(ch.SeatStates[n])
 				}
 			}
-			if messages == 1 { // more changes than the feed keeps while this watcher is busy
+			// While the watcher is blocked in its first message, make more changes than the feed can keep.
+			if messages == 1 {
 				for i := range 64 * 10 {
 					h := c.hold(shard, event, 1)
 					seats := make([]holdfast.SeatIndex, 62)
@@ -335,7 +339,8 @@ func TestNodeStopsWhenItCannotSaveItsTerm(t *testing.T) {
 		leader := c.awaitLeader(shard)
 		bad, good := (leader+1)%3, (leader+2)%3
 		c.disks[bad].SetFaults(sim.Faults{SyncError: syscall.EIO})
-		must(t, c.nodes[leader].Transfer(t.Context(), shard, name(good))) // causes a vote, and so a new term to save
+		// A leadership transfer starts a new term, which the node with the failing disk must save.
+		must(t, c.nodes[leader].Transfer(t.Context(), shard, name(good)))
 		select {
 		case err := <-c.nodes[bad].Failed():
 			if !errors.Is(err, syscall.EIO) {
@@ -371,15 +376,16 @@ func (c *cluster) holder() (hold func(), shard holdfast.ShardID) {
 
 func name(i int) string { return []string{"n1", "n2", "n3", "n4", "n5"}[i] }
 
-// A stalled disk blocks Raft's main loop, which then neither steps down nor transfers leadership, while its heartbeats
-// continue.
+// A leader with a stalled disk must be replaced. The Raft library does not do that itself: its main loop is blocked,
+// but its heartbeats continue.
 func TestLeaderWithStalledDiskIsReplaced(t *testing.T) {
 	inCluster(t, 3, node.Config{Timing: node.Timing{RebalanceInterval: time.Hour}}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 1000, command.Rules{})
 		old := c.awaitLeader(shard)
 		c.disks[old].SetFaults(sim.Faults{SyncTime: 20 * time.Second})
 		began := time.Now()
-		lost := submit(c.nodes[old], shard, c.hold(shard, event, 1, 5)) // the entry is being written
+		// This command's log write hangs on the stalled disk, so its outcome must be reported as unknown.
+		lost := submit(c.nodes[old], shard, c.hold(shard, event, 1, 5))
 		if kind := holdfast.KindOf(lost.Err); kind != holdfast.Unknown {
 			t.Errorf("the command that was being written got %v", lost.Err)
 		}
@@ -436,7 +442,8 @@ func TestLeaderWithSlowDiskTransfersLeadership(t *testing.T) {
 				time.Sleep(10 * time.Millisecond)
 			}
 			began = time.Now()
-			for range 100 { // the old leader must not get leadership back
+			// Keep the load up for ten seconds, during which the old leader must not regain leadership.
+			for range 100 {
 				hold()
 				time.Sleep(100 * time.Millisecond)
 			}

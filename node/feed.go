@@ -20,7 +20,7 @@ type Changes struct {
 	Seats      []holdfast.SeatIndex
 	SeatStates []holdfast.SeatState
 	Sale       holdfast.SaleState
-	Queue      *fsm.QueueView // current state; nil: the event has no waiting room
+	Queue      *fsm.QueueView // current state of the waiting room; nil if the event has none
 }
 
 const (
@@ -41,7 +41,7 @@ type changeFeed struct {
 	mu       sync.RWMutex
 	ring     []fsm.Change  // has feedChanges elements; change n is at n modulo feedChanges
 	next     uint64        // number of the next change
-	updated  chan struct{} // closed and replaced at each addition
+	updated  chan struct{} // closed and replaced whenever changes are added, to wake watchers
 	closeErr error         // set when the group stops
 }
 
@@ -97,9 +97,9 @@ func (f *changeFeed) head() uint64 {
 	return f.next
 }
 
-// since copies changes beginning with number from, as many as fit. ok is false if some of them are no longer kept.
-// changed is closed when more changes are added. Watchers share a read lock and copy a few thousand bytes at a time, so
-// that they do not delay the applying goroutine.
+// since copies as many changes as fit into the buffer, starting at sequence number from. The result ok is false if some
+// of them are no longer kept, and the returned channel is closed when more are added. Watchers share a read lock and
+// copy only a few kilobytes at a time, so that they do not delay the applying goroutine.
 func (f *changeFeed) since(from uint64, to []fsm.Change) (n int, changed <-chan struct{}, ok bool, err error) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()

@@ -17,7 +17,7 @@ func TestWatcherNeverGetsAnOlderRevision(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 100, command.Rules{ManyOpenHolds: true})
 		follower := c.nodes[(c.awaitLeader(shard)+1)%len(c.nodes)]
-		time.Sleep(time.Second) // until the follower has the event too
+		time.Sleep(time.Second) // wait until the event has been replicated to the follower
 		view, _, err := follower.StateView(t.Context(), shard, true)
 		must(t, err)
 		var older bytes.Buffer

@@ -40,7 +40,7 @@ type group struct {
 	peers           *transport.Peers
 	autoReplace     bool                // see Config.AutoReplace
 	ordersPerSecond float64             // the payment provider's rate limit; 0: no limit
-	snapshotSlot    chan struct{}       // see Node.snapshotSlot
+	snapshotSlot    chan struct{}       // semaphore for taking snapshots, shared by all groups of the node
 	directoryGroup  func() *group       // returns the group of the directory
 	onApplied       func()              // called after each batch of entries
 	restart         func(reason string) // requests a restart of this group
@@ -56,19 +56,19 @@ type group struct {
 	futures       pendingFutures
 	lastInstalled installedSnapshot
 
-	leadership chan bool     // Raft reports whether this node leads
+	leadership chan bool     // receives true from Raft when this node becomes leader, false when it steps down
 	taskSignal chan struct{} // capacity 1: wakes the leader tasks
 	// transfers contains operators' requests for leadership transfers, for the leader tasks.
 	transfers chan transferRequest
 	changes   chan changeRequest // operators' requests to change members, for the leader tasks
-	opened    chan struct{}      // closed when start has set raft, or has failed
+	opened    chan struct{}      // closed once the raft field is set, or startup has failed
 	cancel    context.CancelFunc
 
-	reloading    sync.Mutex  // see reloadRaftConfig
-	snapshotting atomic.Bool // for status reports
+	reloading    sync.Mutex  // serialises calls of reloadRaftConfig
+	snapshotting atomic.Bool // true while a snapshot is being taken; shown in status reports
 
 	stopping atomic.Bool   // stop was called
-	stopped  chan struct{} // closed when shutdown is set
+	stopped  chan struct{} // closed once the shutdown field is set
 	shutdown raft.Future
 
 	running sync.WaitGroup // the group's goroutines
@@ -81,7 +81,7 @@ type installedSnapshot struct {
 	at    time.Duration
 }
 
-// workerGrants is what this leader has granted to workers.
+// workerGrants tracks the effect leases and rate budgets that this leader has granted to payment workers.
 type workerGrants struct {
 	mu          sync.Mutex
 	leaderEpoch uint64
@@ -93,28 +93,28 @@ type workerGrants struct {
 // leaderTasks is the state of the goroutine that runs the leader tasks.
 type leaderTasks struct {
 	assignmentsDone int           // the directory's assignments before this index are known to be done
-	servingSince    time.Duration // Clock.Monotonic when this node began to serve; 0: it does not serve
+	servingSince    time.Duration // Clock.Monotonic when this node began serving as leader, or 0
 	lastTransfer    time.Duration // Clock.Monotonic at the last attempt to transfer leadership; 0: none
 	queues          queueTasks
 	nextZoneCheck   time.Duration               // Clock.Monotonic at which applyZoneData runs again
-	removed         map[raft.ServerID]time.Time // when this node removed members
+	removed         map[raft.ServerID]time.Time // when this node removed each former member
 }
 
-// queueTasks is the state of the queue management. It ends with the leader epoch; the next leader resumes from the
-// replicated state.
+// queueTasks is the leader's in-memory state for admitting visitors from waiting rooms. It is discarded when leadership
+// ends; the next leader resumes from the replicated state.
 type queueTasks struct {
 	gauge       admission.Gauge
 	lastRead    time.Duration // Clock.Monotonic at the last reading of gauge; 0: none
 	controllers map[holdfast.EventID]*admission.Controller
-	pending     chan struct{} // closed when the last commands of manageQueues are answered; nil: there are none
+	pending     chan struct{} // closed when the last commands of manageQueues are answered; may be nil
 }
 
 // transferRequest is an operator's request that another member leads a shard. The leader tasks execute it, so that it
 // does not collide with an automatic transfer.
 type transferRequest struct {
-	ctx  context.Context // of the operator's call
+	ctx  context.Context // context of the operator's request
 	to   raft.Server
-	done chan error // capacity 1
+	done chan error // receives the result; buffered so that the sender never blocks
 }
 
 // MemberChange is a change of a member's role in one shard.
@@ -126,12 +126,12 @@ const (
 	Remove  MemberChange = 3 // the member is removed from the shard's Raft configuration
 )
 
-// changeRequest is an operator's request, executed by the leader tasks: one configuration change at a time.
+// changeRequest is an operator's request to change a member's role. The leader tasks execute these one at a time.
 type changeRequest struct {
 	ctx    context.Context
 	change MemberChange
 	id     raft.ServerID
-	done   chan error // capacity 1
+	done   chan error // receives the result; buffered so that the sender never blocks
 }
 
 // reloadRaftConfig changes settings of the running Raft. ReloadConfig replaces all settings at once, so all changes
@@ -261,10 +261,13 @@ func (g *group) stop(timeout time.Duration) raft.Future {
 	if g.stopping.CompareAndSwap(false, true) {
 		g.proposer.close(timeout)
 		g.futures.waitAll(timeout)
-		g.shutdown = g.raft.Shutdown() // only the first call returns a future that waits
+		// Keep this future for all callers: a second call of Shutdown would return one that does not wait.
+		g.shutdown = g.raft.Shutdown()
 		close(g.stopped)
 	}
-	<-g.stopped // not a sync.Once: in tests, virtual time stops while a goroutine waits for a mutex
+	// Concurrent callers wait here for the first one. A sync.Once would block them on a mutex, which stops virtual time
+	// in tests.
+	<-g.stopped
 	return g.shutdown
 }
 
@@ -276,7 +279,7 @@ func (g *group) close() error {
 	ended := g.stop(2 * g.timing.ElectionTimeout)
 	g.cancel()
 	g.running.Wait()
-	err := ended.Error() // also closes the transport
+	err := ended.Error() // waits for Raft to shut down, which also closes the transport
 	g.proposer.failInFlight()
 	g.cleanup.Wait()
 	return errors.Join(err, g.stores.Close())
@@ -294,14 +297,15 @@ func (g *group) halt(p *haltCause) {
 	g.feed.close(err)
 	g.cleanup.Go(func() {
 		g.transport.Close()
-		<-g.opened // Raft may apply entries before NewRaft has returned
+		// Wait until g.raft is set: an entry can halt the shard before raft.NewRaft has returned.
+		<-g.opened
 		if g.raft != nil {
 			g.stop(g.timing.ElectionTimeout)
 		}
 	})
 }
 
-// haltReport is saved as JSON beside the entry.
+// haltReport describes why a shard halted. It is saved as JSON next to a copy of the offending entry.
 type haltReport struct {
 	Shard   holdfast.ShardID `json:"shard"`
 	Index   uint64           `json:"index"`

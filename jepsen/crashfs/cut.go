@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Freeze blocks all further operations, as if the power had failed. Then kill the processes that use the store, call
-// Cut, wait until the processes have ended, and call Resume.
+// Freeze blocks all further operations, as if the power had failed. The caller should then kill the processes that use
+// the store, call Cut, wait until the processes have exited, and call Resume.
 func (s *Store) Freeze() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -32,7 +32,7 @@ func (s *Store) FreezeAt(nth int, timeout time.Duration) {
 	s.nth = 0
 }
 
-// Resume restores the power.
+// Resume restores the simulated power, so that operations succeed again.
 func (s *Store) Resume() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -40,8 +40,8 @@ func (s *Store) Resume() {
 	s.changed.Broadcast()
 }
 
-// Deny supports killing a process without a power failure: blocked operations fail, and so do all others until Resume.
-// No data is lost.
+// Deny makes blocked operations fail, and all new ones until Resume. Unlike Cut, it discards no data. It is used to
+// kill a process without simulating a power failure.
 func (s *Store) Deny() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -73,7 +73,7 @@ func (s *Store) Cut(seed uint64) error {
 	return failed
 }
 
-// How much of a file was written before the power failed.
+// The possible outcomes of a power failure for the unsynced changes of one file.
 const (
 	nothingKept = iota
 	allKept
@@ -82,7 +82,7 @@ const (
 	waysToKeep
 )
 
-// settleFile decides which changes of a file survive.
+// settleFile randomly decides which unsynced changes of a file survive the power failure.
 func (s *Store) settleFile(in *Inode, sector int64, r *rand.Rand) error {
 	n := len(in.changes)
 	if n == 0 {
@@ -182,14 +182,14 @@ func (c nameChange) dirs() (dirs []*Inode) {
 	return dirs
 }
 
-// renew replaces all inodes by new ones with the surviving content, so that the kernel does not use cached data of the
-// old ones.
+// renew replaces every inode with a new one that holds the surviving content, so that the kernel cannot use data that
+// it cached before the power failure.
 func (s *Store) renew() {
 	old := s.sorted()
 	s.inodes = map[uint64]*Inode{rootNumber: s.root}
 	s.renewFolder(s.root, s.root.disk)
 	for _, in := range old {
-		if in != s.root && !in.removed { // unreachable now
+		if in != s.root && !in.removed {
 			s.drop(in)
 		}
 	}

@@ -20,13 +20,13 @@ import (
 // Config configures a Disk. Dir and Command are required.
 type Config struct {
 	Dir     string   // holds the durable data; created if necessary; must not itself be on crashfs
-	Mount   string   // mount point, created if necessary; empty: a folder in Dir
+	Mount   string   // mount point, created if necessary; defaults to a folder in Dir
 	Command []string // a program that calls Serve with its standard input and output
 	Env     []string // additional environment of that program
-	// See Options.
+	// WriteBack and UnsyncedMax are passed on to the Options fields of the same names.
 	WriteBack   time.Duration
 	UnsyncedMax int64
-	LoseSyncs   string // regular expression; see Options
+	LoseSyncs   string // regular expression for Options.LoseSyncs
 }
 
 // ErrUnsupported means that this machine does not permit mounting a FUSE file system.
@@ -69,7 +69,8 @@ func Start(cfg Config) (_ *Disk, err error) {
 	}
 	d := &Disk{at: cfg.Mount, cmd: exec.Command(cfg.Command[0], cfg.Command[1:]...)}
 	d.cmd.Env, d.cmd.Stderr = append(os.Environ(), cfg.Env...), os.Stderr
-	d.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // signals of the terminal must not reach the child
+	// Give the child its own process group, so that terminal signals such as Ctrl-C do not reach it.
+	d.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if d.in, err = d.cmd.StdinPipe(); err != nil {
 		return nil, err
 	}
@@ -91,7 +92,7 @@ func Start(cfg Config) (_ *Disk, err error) {
 // Path is the mount point.
 func (d *Disk) Path() string { return d.at }
 
-// ask sends a request and waits for the answer.
+// ask sends a request to the child process and waits for its answer.
 func (d *Disk) ask(r request) (Counts, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -119,7 +120,7 @@ func (d *Disk) ask(r request) (Counts, error) {
 	return counts, nil
 }
 
-// Freeze, FreezeAt, Deny, Cut and Resume call the methods of Store with these names.
+// Freeze calls Store.Freeze in the child process. FreezeAt, Deny, Cut and Resume are forwarded in the same way.
 func (d *Disk) Freeze() error {
 	_, err := d.ask(request{Do: "freeze"})
 	return err
@@ -155,7 +156,7 @@ func (d *Disk) Close() error {
 	return errors.Join(err, d.end())
 }
 
-// exitTimeout bounds the time for the child process to end.
+// exitTimeout is how long the child process gets to exit before it is killed.
 const exitTimeout = 10 * time.Second
 
 // end waits for the child process and unmounts the file system if necessary.
@@ -175,7 +176,8 @@ func sweep() {
 		return
 	}
 	for line := range strings.Lines(string(mounts)) {
-		fields := strings.Fields(line) // source, folder, type, …
+		// The first three fields are the source ("hfj" and the server's pid), the mount point and the type.
+		fields := strings.Fields(line)
 		if len(fields) < 3 || fields[2] != "fuse."+fileSystem {
 			continue
 		}

@@ -14,7 +14,7 @@ import (
 type change struct {
 	when time.Time
 	at   int64  // offset of the data; for a truncation, the new size
-	data []byte // nil: truncation
+	data []byte // the bytes written; nil if the change is a truncation
 }
 
 func sizeOf(changes []change) (bytes int64) {
@@ -116,7 +116,7 @@ func (s *Store) Sync(in *Inode) error {
 	return s.persist(in, len(in.changes))
 }
 
-// SyncAll makes everything durable, including what Options.LoseSyncs excludes.
+// SyncAll makes everything durable, even the paths that match Options.LoseSyncs.
 func (s *Store) SyncAll() error {
 	if err := s.enter(); err != nil {
 		return err
@@ -125,7 +125,7 @@ func (s *Store) SyncAll() error {
 	return s.writeBack(time.Now())
 }
 
-// WriteBack writes changes older than Options.WriteBack. It must be called at intervals.
+// WriteBack makes changes older than Options.WriteBack durable. The caller must call it periodically.
 func (s *Store) WriteBack() error {
 	if s.options.WriteBack == 0 {
 		return nil

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// fileSystem is the type in /proc/self/mounts, after "fuse.".
+	// fileSystem is the name of the file system type. /proc/self/mounts shows it with the prefix "fuse.".
 	fileSystem = "holdfast-lossy"
 	// attributeTTL is how long the kernel may cache attributes. They change only through this mount, and after a
 	// power failure all inodes are new.
@@ -22,8 +22,8 @@ const (
 	requestBytes = 1 << 20
 )
 
-// mount mounts a store. The kernel must not cache names, since a power failure changes them. It may cache pages, since
-// they belong to inodes that become invalid.
+// mount mounts a store at the given path. The kernel must not cache file names, since a power failure can change them.
+// Caching file contents is safe, since a power failure replaces every inode.
 func mount(s *Store, at string) (*fuse.Server, error) {
 	attributes, names := attributeTTL, time.Duration(0)
 	return fs.Mount(at, &node{store: s, in: s.Root()}, &fs.Options{
@@ -63,7 +63,7 @@ var (
 	_ fs.NodeStatfser  = (*node)(nil)
 )
 
-// errno converts an error for the kernel.
+// errno converts a Go error to the error number that FUSE returns to the kernel.
 func errno(err error) syscall.Errno {
 	if err == nil {
 		return 0

@@ -72,7 +72,7 @@ func TestAMountIsAFileSystemLikeAnyOther(t *testing.T) {
 	path := filepath.Join(d.Path(), "a", "b")
 	must(t, os.MkdirAll(path, 0o755))
 	file := filepath.Join(path, "f")
-	data := bytes.Repeat([]byte("0123456789"), 300_000) // more than one FUSE request
+	data := bytes.Repeat([]byte("0123456789"), 300_000) // too large for a single FUSE request
 	must(t, os.WriteFile(file, data, 0o640))
 	got, err := os.ReadFile(file)
 	if err != nil || !bytes.Equal(got, data) {
@@ -107,7 +107,7 @@ func TestAMountIsAFileSystemLikeAnyOther(t *testing.T) {
 	}
 }
 
-// bbolt writes with pwrite and reads by mmap.
+// Data written with pwrite must be visible through mmap, because bbolt depends on that.
 func TestAMapSeesWhatIsWritten(t *testing.T) {
 	d := startDisk(t, "")
 	f, err := os.Create(filepath.Join(d.Path(), "f"))
@@ -115,7 +115,8 @@ func TestAMapSeesWhatIsWritten(t *testing.T) {
 	defer f.Close()
 	const page = 4096
 	must(t, f.Truncate(8*page))
-	mapped, err := syscall.Mmap(int(f.Fd()), 0, 16*page, syscall.PROT_READ, syscall.MAP_SHARED) // beyond the end of the file, as bbolt does
+	// Map more pages than the file has, as bbolt does.
+	mapped, err := syscall.Mmap(int(f.Fd()), 0, 16*page, syscall.PROT_READ, syscall.MAP_SHARED)
 	must(t, err)
 	defer func() { must(t, syscall.Munmap(mapped)) }()
 	for i := range 8 {
@@ -231,16 +232,17 @@ func TestNoMountIsLeftBehind(t *testing.T) {
 	d = startDisk(t, "")
 	f, err := os.Create(filepath.Join(d.Path(), "open"))
 	must(t, err)
-	must(t, d.Freeze()) // a sync would block for ever
+	// Freeze the disk first: unmounting must work even when a sync would block forever.
+	must(t, d.Freeze())
 	must(t, d.in.Close())
 	must(t, d.end())
 	if mounted(d.Path()) {
 		t.Error("forsaken: its mount is still there")
 	}
-	f.Close() // the file system is gone
+	f.Close() // may fail, since the file system is already unmounted
 }
 
-// Close leaves the files in place for debugging.
+// After Close, the files can still be inspected in the "tree" folder next to the mount point.
 func TestACloseLeavesTheFiles(t *testing.T) {
 	d := startDisk(t, "")
 	must(t, os.MkdirAll(filepath.Join(d.Path(), "a"), 0o755))

@@ -42,7 +42,7 @@ func (s *Store) create(dir *Inode, name string, mode uint32, folder bool) (*Inod
 	case len(name) > nameBytesMax:
 		return nil, syscall.ENAMETOOLONG
 	case dir.parent == nil && dir != s.root:
-		return nil, syscall.ENOENT // it was removed
+		return nil, syscall.ENOENT // dir itself has been removed
 	}
 	in, err := s.add(folder, mode)
 	if err == nil {
@@ -116,7 +116,7 @@ func (s *Store) Rename(from *Inode, name string, to *Inode, newName string, keep
 	return nil
 }
 
-// rename changes names at once, and records the change as unsynced.
+// rename applies the name changes to the visible state immediately, and records them as one unsynced change.
 func (s *Store) rename(sets ...nameSet) {
 	for _, set := range sets {
 		if old := set.dir.now[set.name]; old != nil {
@@ -137,8 +137,8 @@ func (s *Store) rename(sets ...nameSet) {
 	}
 }
 
-// writeNames makes the changes in a folder durable, with those on which they depend: earlier changes in a folder from
-// which a file was moved.
+// writeNames makes the directory operations in dir durable. If a file was moved between dir and another folder, the
+// earlier operations in that folder become durable too.
 func (s *Store) writeNames(dir *Inode) {
 	dirs, due := map[*Inode]bool{dir: true}, make([]bool, len(s.names))
 	for i, c := range slices.Backward(s.names) {

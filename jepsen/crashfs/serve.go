@@ -22,7 +22,7 @@ type (
 		Serve   *served       `json:"serve,omitempty"`
 		Do      string        `json:"do,omitempty"`       // freeze, deny, cut, resume, sync, close
 		Seed    uint64        `json:"seed,omitempty"`     // for cut: the random seed
-		Nth     int           `json:"nth,omitempty"`      // for freeze: freeze at the nth change from now; 0: now
+		Nth     int           `json:"nth,omitempty"`      // for freeze: number of changes to wait for, if any
 		Timeout time.Duration `json:"patience,omitempty"` // for freeze: how long to wait for that change
 	}
 	served struct {
@@ -34,7 +34,7 @@ type (
 	}
 	answer struct {
 		Error   string `json:"error,omitempty"`
-		NotHere bool   `json:"not_here,omitempty"` // mounting is not permitted
+		NotHere bool   `json:"not_here,omitempty"` // true if this machine does not permit mounting
 		*Counts `json:"counts,omitempty"`
 	}
 )
@@ -72,7 +72,7 @@ type server struct {
 	store  *Store
 	at     string
 	fuse   *fuse.Server
-	done   chan struct{} // closed by close
+	done   chan struct{} // closed when the server shuts down
 	closed bool
 }
 
@@ -131,7 +131,7 @@ func (v *server) writeBack(ticker *time.Ticker) {
 		case <-v.done:
 			return
 		case <-ticker.C:
-			_ = v.store.WriteBack() // fails while there is no power
+			_ = v.store.WriteBack() // an error is expected while the simulated power is off
 		}
 	}
 }
@@ -146,7 +146,8 @@ func (v *server) close() error {
 	failed := v.store.Close()
 	err := syscall.Unmount(v.at, syscall.MNT_DETACH)
 	if err != nil {
-		err = v.fuse.Unmount() // by fusermount, which has the necessary privileges
+		// Fall back to the fusermount helper, which can unmount without this process being root.
+		err = v.fuse.Unmount()
 	}
 	return errors.Join(failed, err)
 }

@@ -16,9 +16,9 @@ import (
 // Options configure a Store. Dir is required.
 type Options struct {
 	Dir string // an empty folder on a real file system
-	// WriteBack is the age at which unsynced changes are written; 0: never.
+	// WriteBack is the age at which changes become durable without a sync. Zero means never.
 	WriteBack time.Duration
-	// UnsyncedMax bounds the unsynced bytes in memory. 0: 64 MiB
+	// UnsyncedMax limits the unsynced bytes held in memory. Zero means 64 MiB.
 	UnsyncedMax int64
 	// LoseSyncs simulates lost syncs for matching paths ("a/b" for a file, "a/" for a folder, "/" for the root): such
 	// syncs are acknowledged but skipped. A power failure loses all unsynced data of such a file.
@@ -27,9 +27,9 @@ type Options struct {
 
 const (
 	unsyncedDefault = 64 << 20
-	// inodesMax bounds files and folders. Each file needs a file descriptor.
+	// inodesMax limits the number of files and folders, because each file holds a file descriptor open.
 	inodesMax = 10_000
-	// unsyncedNamesMax bounds the unsynced directory operations; after that all of them are written.
+	// unsyncedNamesMax limits the number of unsynced directory operations. Reaching it makes all of them durable.
 	unsyncedNamesMax = 10_000
 	nameBytesMax     = 255
 	// changeBytes is the memory overhead of one change, excluding its data.
@@ -42,12 +42,12 @@ type Store struct {
 
 	mu       sync.Mutex
 	power    power
-	nth      int       // number of changes until the power fails; 0: never
-	changed  sync.Cond // signals changes of power
+	nth      int       // changes left until the store freezes; 0 if no freeze is scheduled
+	changed  sync.Cond // signalled when the power field changes
 	next     uint64    // next inode number
 	root     *Inode
 	inodes   map[uint64]*Inode
-	names    []nameChange // unsynced, in order
+	names    []nameChange // unsynced directory operations, oldest first
 	unsynced int64        // bytes of unsynced changes in all files
 	counts   Counts
 }
@@ -68,7 +68,7 @@ type Counts struct {
 	Cuts       int `json:"cuts"`
 	// The fields below count the changes that were unsynced when the power failed.
 	Writes     int `json:"writes"`      // sectors with unsynced writes
-	WritesLost int `json:"writes_lost"` // sectors that lack at least one write
+	WritesLost int `json:"writes_lost"` // sectors that lost at least one write
 	Names      int `json:"names"`       // creations, removals and renamings
 	NamesLost  int `json:"names_lost"`
 }
@@ -81,7 +81,7 @@ type Inode struct {
 	created time.Time
 	removed bool
 
-	parent *Inode // nil: unlinked
+	parent *Inode // nil for the root and for unlinked inodes
 	name   string
 	opens  int
 
@@ -90,7 +90,7 @@ type Inode struct {
 	file       *os.File // files only: the durable data
 	size       int64
 	sizeOnDisk int64
-	changes    []change // unsynced, in order
+	changes    []change // unsynced writes and truncations, oldest first
 	syncLost   bool     // a sync was acknowledged but skipped
 }
 
@@ -133,7 +133,8 @@ func (s *Store) enter(inodes ...*Inode) error {
 	return s.admit(inodes...)
 }
 
-// enterChange is the variant of enter for operations that change something or make changes durable.
+// enterChange is like enter, but also counts down to the freeze that FreezeAt scheduled. Operations that modify or sync
+// data use it.
 func (s *Store) enterChange(inodes ...*Inode) error {
 	s.mu.Lock()
 	if s.nth > 0 && s.power == powered {
@@ -180,7 +181,7 @@ func (s *Store) Lookup(dir *Inode, name string) (*Inode, error) {
 	return nil, syscall.ENOENT
 }
 
-// List returns the entries of a folder, by name.
+// List returns the entries of a folder, sorted by name.
 func (s *Store) List(dir *Inode) (all []Entry, err error) {
 	if err := s.enter(dir); err != nil {
 		return nil, err
@@ -205,7 +206,7 @@ func (in *Inode) stat() Stat {
 	return Stat{Number: in.number, Folder: in.folder, Mode: in.mode, Size: in.size, Created: in.created}
 }
 
-// SetMode sets the permissions, durably.
+// SetMode sets an inode's permissions. The change is durable without a sync.
 func (s *Store) SetMode(in *Inode, mode uint32) error {
 	if err := s.enter(in); err != nil {
 		return err
@@ -225,7 +226,7 @@ func (s *Store) Open(in *Inode) error {
 	return nil
 }
 
-// Release undoes one Open. It works without power, too.
+// Release undoes one Open. It also works while the simulated power is off.
 func (s *Store) Release(in *Inode) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -312,13 +313,13 @@ func (s *Store) drop(in *Inode) {
 	delete(s.inodes, in.number)
 	if in.file != nil {
 		in.file.Close()
-		os.Remove(in.file.Name()) // a remaining file does no harm
+		os.Remove(in.file.Name()) // best effort: a leftover backing file is harmless
 	}
 	s.unsynced -= sizeOf(in.changes)
 	in.changes = nil
 }
 
-// sorted returns all inodes by number, so that a seed always has the same effect.
+// sorted returns all inodes in order of their numbers, so that the effect of a seed does not depend on map order.
 func (s *Store) sorted() []*Inode {
 	all := make([]*Inode, 0, len(s.inodes))
 	for _, in := range s.inodes {
@@ -334,7 +335,7 @@ func (s *Store) Counts() Counts {
 	return s.counts
 }
 
-// Close makes everything durable and exports it to the folder tree in Options.Dir.
+// Close makes everything durable and exports the files to the subfolder "tree" of Options.Dir.
 func (s *Store) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -93,7 +93,8 @@ func image(t testing.TB, s *Store) map[string]string {
 	return all
 }
 
-// outcomes cuts the power of many stores with the same changes and different seeds, and counts the resulting images.
+// outcomes runs the do function on 40 new stores and cuts the power of each with a different seed. It returns how often
+// each set of surviving files occurred.
 func outcomes(t *testing.T, o Options, do func(s *Store)) map[string]int {
 	t.Helper()
 	found := map[string]int{}
@@ -207,7 +208,7 @@ func TestARenameBetweenFoldersHappensInBothOrInNone(t *testing.T) {
 		a, b := folders(s)
 		must(t, s.Rename(a, "f", b, "f", false))
 	}), "a/= a/f= b/=", "a/= b/= b/f=")
-	// A sync of one folder is enough; it includes the changes on which that folder depends.
+	// Syncing only the target folder b makes the move durable, along with the earlier rename in a.
 	wantOutcomes(t, outcomes(t, Options{}, func(s *Store) {
 		a, b := folders(s)
 		must(t, s.Rename(a, "f", a, "g", false))
@@ -366,7 +367,8 @@ func TestUnsyncedDataIsBounded(t *testing.T) {
 		if len(s.inodes) > inodesMax {
 			t.Fatal("there is no end of files")
 		}
-		if i > 200 && err == nil { // real inodes each need a descriptor, so fake the rest
+		// Each real file needs a file descriptor, so fill the store up to its limit with fake inodes.
+		if i > 200 && err == nil {
 			for j := len(s.inodes); j < inodesMax; j++ {
 				s.inodes[uint64(1_000_000+j)] = &Inode{}
 			}
@@ -382,7 +384,7 @@ func TestUnsyncedDataIsBounded(t *testing.T) {
 	}
 }
 
-// An operation during a power failure is not done, and its caller gets an error only after Cut.
+// A sync that starts while the store is frozen has no effect: it blocks until Cut and then fails.
 func TestPowerCutDiscardsUnfinishedSync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStore(t, Options{LoseSyncs: regexp.MustCompile("never")})
@@ -398,7 +400,7 @@ func TestPowerCutDiscardsUnfinishedSync(t *testing.T) {
 			t.Fatal("it did not wait")
 		default:
 		}
-		in.syncLost = true // the power failure loses the unsynced data, whatever the seed
+		in.syncLost = true // makes Cut discard the unsynced data regardless of the seed
 		must(t, s.Cut(1))
 		<-ended
 		if told != syscall.EIO {

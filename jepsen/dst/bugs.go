@@ -1,6 +1,6 @@
 package dst
 
-// Bug is a deliberate bug in the simulated parts. Each must be detected, to test the checks.
+// Bug is a deliberate defect that can be injected into the simulation, to verify that the checks detect it.
 type Bug uint8
 
 const (

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// buyer is one visit: a person and the frontend that serves them.
+// buyer simulates one visit to the shop: both the person and the frontend code that serves them.
 type buyer struct {
 	w        *simulation
 	f        *coroutine
@@ -22,7 +22,7 @@ type buyer struct {
 	refs     []payment.Ref // the payments of all attempts
 }
 
-// startVisit starts a buyer.
+// startVisit starts a coroutine that acts as the buyer described by s.
 func (w *simulation) startVisit(number int, s Step) {
 	b := &buyer{w: w, step: s, random: newRandom(s.Seed, 3), frontend: w.frontends[number%len(w.frontends)]}
 	b.id = holdfast.BuyerID{byte(number%5 + 1)} // reuse ids, so that some buyers visit repeatedly
@@ -40,7 +40,8 @@ const submitAttemptsMax = 4
 
 // submit sends a command and repeats it while its outcome is unknown.
 func (b *buyer) submit(cmd command.Command) (command.Result, bool) {
-	r, unknown := request{}, holdfast.CommandID{} // after an unknown outcome, only an answer for that id is conclusive
+	// unknown is the id of the last attempt with an unknown outcome. Only an answer for that id can resolve it.
+	r, unknown := request{}, holdfast.CommandID{}
 	for range submitAttemptsMax {
 		result, failure := b.frontend.submit(b.f, &r, cmd)
 		if failure == nil {
@@ -131,7 +132,8 @@ func (b *buyer) attempt(number, last holdfast.Attempt) bool {
 	if _, ok := b.submit(&command.BeginPayment{Buyer: b.id, Hold: b.hold, Attempt: number, Amount: quote.Total, Capture: capture}); !ok || s.Scenario == LeavesBeforePayment {
 		return false
 	}
-	if b.random.IntN(12) == 0 { // a sale for less than the price
+	// Occasionally try to sell the hold for less than its price. The shard must refuse this.
+	if b.random.IntN(12) == 0 {
 		b.submit(&command.Sell{Hold: b.hold, SaleKind: command.SoldByPayment, Attempt: number, Payment: "pi_less", Mode: holdfast.ModeTest, Account: accountID,
 			Amount: holdfast.Money{AmountMinor: quote.Total.AmountMinor - 1, Currency: currency}})
 	}

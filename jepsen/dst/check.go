@@ -13,16 +13,16 @@ import (
 
 // Names of the checks, with the invariants of docs/invariants.md.
 const (
-	CheckMachine  = "machine"     // fsm.Machine.Check after every entry with an effect: I1, I2, I4, I7, I8
+	CheckMachine  = "machine"     // fsm.Machine.Check finds no violation of I1, I2, I4, I7 or I8
 	CheckTime     = "I4 clock"    // the hold clock counts no time twice, and omits none while there is a leader
 	CheckHolds    = "I4 holds"    // no hold ends before the deadline that its buyer was told; holds are complete and within the limit
-	CheckOwner    = "owner"       // only its buyer changes, releases or pays for a hold
-	CheckRepeats  = "I7 repeats"  // a repeated command has its first outcome, and is refused after its id has expired
-	CheckAnswers  = "I7 answers"  // answers agree with the log, at once and later; a request succeeds only once
+	CheckOwner    = "owner"       // only the buyer who owns a hold can change, release or pay for it
+	CheckRepeats  = "I7 repeats"  // a repeated command returns its first outcome, or is refused once its id has expired
+	CheckAnswers  = "I7 answers"  // every answer to a caller agrees with the log, and no request succeeds twice
 	CheckMoney    = "I8 money"    // no money moves without a decision of the shard; in the end the provider's records agree with the shard's
 	CheckLiveness = "liveness"    // some time after the last fault no hold, effect or payment is pending
 	CheckSnapshot = "I10 restore" // a restored machine has the same state as one that was never restored
-	CheckBounds   = "I11 bounds"  // all state is bounded
+	CheckBounds   = "I11 bounds"  // leases and other state stay within their limits
 )
 
 // checker compares the entries of the log, the state of the machine, and the answers that callers received.
@@ -32,8 +32,8 @@ type checker struct {
 	requests           map[holdfast.CommandID]*request
 	succeeded          map[*request]bool // requests with outcome OK
 	openHolds          []confirmedHold
-	countedUntil       time.Duration // true time up to which the hold clock has counted
-	leaderCountedUntil time.Duration // true time up to which the current leader's entries have counted
+	countedUntil       time.Duration // simulation time up to which the hold clock has been advanced
+	leaderCountedUntil time.Duration // the same, counting only the current leader's entries
 	permits            int
 	leaderChanges      int
 	entries            int
@@ -69,7 +69,7 @@ func (b *checker) onLeaderReady(now time.Duration) {
 	b.countedUntil = max(b.countedUntil, now)
 }
 
-// clockRounding is the rounding error of a clock step.
+// clockRounding is the rounding error tolerated when the hold clock is compared with the simulation time.
 const clockRounding = 2 * time.Microsecond
 
 // onApplied checks the entry that was just applied.
@@ -96,9 +96,8 @@ func (b *checker) onApplied(e *entry, s *shard) {
 	}
 }
 
-// checkClock compares an entry's clock step, by which it advances the hold clock, with the true time. A step covers the
-// time before the entry was made. No time may be counted twice. One leader's entries must cover all time, except that a
-// single step is bounded.
+// checkClock checks the amount by which an entry advances the hold clock (its step) against the simulation time. No
+// interval may be counted twice. A leader may not skip any time either, unless its step has reached the maximum size.
 func (b *checker) checkClock(e *entry, s *shard) {
 	if e.barrier || e.step == 0 && e.leaderLost {
 		return
@@ -277,8 +276,8 @@ func (b *checker) checkHolds(s *shard) {
 	}
 }
 
-// onAnswer compares an answer with the log. A refusal that is not in the log proves nothing if earlier attempts had
-// unknown outcomes.
+// onAnswer checks that the answer a caller received agrees with the log. A failure or an unrecorded refusal is checked
+// only on the first attempt, since an earlier attempt may still take effect.
 func (b *checker) onAnswer(w *simulation, r *request, id holdfast.CommandID, first bool, outcome holdfast.Outcome, failure *holdfast.Error) {
 	w.trace("answer", r.kind.String(), uint64(outcome), uint64(holdfast.KindOf(asError(failure))))
 	decided, known := b.decided[id]
@@ -304,7 +303,8 @@ func asError(e *holdfast.Error) error {
 	return e
 }
 
-// onCapture, onVoid and onRefund compare the provider's operations with what the shard has decided.
+// onCapture checks that the provider captures a payment only after the shard has committed the sale. onVoid and
+// onRefund check voids and refunds in the same way.
 
 func (b *checker) onCapture(w *simulation, i *storedPayment) {
 	p, ok := w.shard.machine.Attempt(i.Key.Hold, i.Key.Attempt)
@@ -329,8 +329,7 @@ func (b *checker) onRefund(w *simulation, i *storedPayment) {
 	}
 }
 
-// checkLeases and onPermit check that leases of effects, and permits for requests to the provider, stay within their
-// limits.
+// checkLeases checks that a member does not lease more effects to workers than the limits allow.
 
 func (b *checker) checkLeases(w *simulation, m *member) {
 	if m.leases.Count() > outbox.LeasesMax || m.leases.Count() > len(w.provider.intents)*4+16 {
@@ -340,7 +339,8 @@ func (b *checker) checkLeases(w *simulation, m *member) {
 
 func (b *checker) onPermit(w *simulation) {
 	b.permits++
-	rate := float64(providerLimits.ReadsPerSecond + providerLimits.WritesPerSecond + 4) // including spare budgets
+	// Allow 4 more requests per second for the spare budgets, which come on top of the provider's limits.
+	rate := float64(providerLimits.ReadsPerSecond + providerLimits.WritesPerSecond + 4)
 	if most := rate*(w.now.Seconds()+2) + float64(b.leaderChanges)*rate; float64(b.permits) > most {
 		w.fail(CheckBounds, "%d permits for provider requests were granted in %v", b.permits, w.now)
 	}

@@ -12,15 +12,15 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// clusterClient is a process's client of the cluster. It follows package client/retry, over a network that loses,
-// duplicates and delays messages.
+// clusterClient simulates one process's cluster client. It runs the real retry logic of package client/retry over a
+// network that loses, duplicates and delays messages.
 type clusterClient struct {
 	w             *simulation
 	name          string
 	random        *rand.Rand
 	leader        retry.Leader
 	clock         retry.ShardClock
-	routesAskedAt time.Duration // last request for the current leader
+	routesAskedAt time.Duration // when the members were last asked who leads
 	routeWaiters  []func()      // called when the leader is known
 	dead          bool
 
@@ -28,7 +28,7 @@ type clusterClient struct {
 }
 
 const (
-	callTimeoutDefault = 10 * time.Second // client.TimeoutDefault
+	callTimeoutDefault = 10 * time.Second // same as client.TimeoutDefault
 	retireGrace        = 100 * time.Millisecond
 )
 
@@ -44,7 +44,7 @@ type attempt struct {
 	random    *rand.Rand
 	packed    []byte
 	id        holdfast.CommandID
-	to        string // empty: not sent yet
+	to        string // name of the receiving member; empty until sent
 	ended     bool
 	abandoned bool // the caller has given up
 	failure   *holdfast.Error
@@ -69,7 +69,8 @@ func (a *attempt) end(after time.Duration, failure *holdfast.Error, results []by
 	})
 }
 
-// answer sends the results to the caller. They may be lost; then the stream breaks, or there is no answer at all.
+// answer sends the results to the caller. If the network loses them, the caller sees either a broken stream or no
+// response at all.
 func (a *attempt) answer(results []byte, clock holdfast.Clock) {
 	w := a.c.w
 	switch {
@@ -138,7 +139,7 @@ func (w *simulation) member(name string) *member {
 	return nil
 }
 
-// refresh asks every member for the leader, at most every 10 ms.
+// refresh asks every member which member is the leader. It does so at most once every 10 ms.
 func (c *clusterClient) refresh() {
 	w := c.w
 	if c.routesAskedAt != 0 && w.now-c.routesAskedAt < 10*time.Millisecond {
@@ -291,7 +292,8 @@ func (c *clusterClient) attempt(f *coroutine, a *attempt, deadline time.Duration
 			}
 		}
 		if a.to != "" && c.leader.Address != a.to && retired == 0 {
-			retired = w.now + retireGrace // another member leads; the old one has this long to answer
+			// The leader has changed. Give the old leader a short time to answer before giving up on it.
+			retired = w.now + retireGrace
 		}
 		if retired != 0 {
 			until = min(until, retired)
@@ -320,7 +322,7 @@ func (c *clusterClient) attempt(f *coroutine, a *attempt, deadline time.Duration
 	}
 }
 
-// send sends an attempt. It may be lost.
+// send passes an attempt to the simulated network, which may lose it.
 func (c *clusterClient) send(a *attempt) {
 	w := c.w
 	to, lost := a.to, w.net.lostRequests.hits(w.now, a.random)

@@ -7,13 +7,13 @@ import (
 	"time"
 )
 
-// coroutine runs a function that can wait for an answer or for a time. All coroutines share one goroutine and switch
-// only in park; iter.Pull does that without the scheduler.
+// coroutine runs a function that can block on an answer or on virtual time. Only one coroutine runs at a time, until it
+// calls park. Switching uses iter.Pull, so the Go scheduler cannot affect the order.
 type coroutine struct {
 	w        *simulation
 	name     string
 	random   *rand.Rand    // source of all the coroutine's randomness
-	deadline time.Duration // deadline for its requests; 0: none
+	deadline time.Duration // deadline for its requests, or 0 for none
 	resume   func() (struct{}, bool)
 	stop     func()
 	yield    func(struct{}) bool
@@ -82,7 +82,8 @@ func (f *coroutine) kill() {
 	}
 	f.parked++
 	f.stop()
-	if !f.finished { // it had not started
+	// A coroutine that never started has not run its deferred cleanup, so do the cleanup here.
+	if !f.finished {
 		f.finished = true
 		if f.ended != nil {
 			f.ended()

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// The defaults of jepsen dst.
+// The tests use the same plan size as the "jepsen dst" command does by default.
 const (
 	testSteps = 24
 	testSpan  = 45 * time.Second
@@ -86,7 +86,8 @@ func TestManySeeds(t *testing.T) {
 	}
 }
 
-// TestBugsAreDetectedAndMinimised injects bugs into the simulation. The checks must detect them, with small plans.
+// TestBugsAreDetectedAndMinimised injects each deliberate bug. The expected check must detect it, and the failing plan
+// must shrink to a few steps.
 func TestBugsAreDetectedAndMinimised(t *testing.T) {
 	leaders := func(s *Step) { s.Kind = []Kind{LeaderStepsDown, LeaderIsolated}[s.Seed%2] }
 	refunds := func(s *Step) { s.Kind, s.Scenario, s.ImmediateCapture = ProviderErrorAfter, RequestsRefund, false }
@@ -121,7 +122,8 @@ func TestBugsAreDetectedAndMinimised(t *testing.T) {
 	}
 }
 
-// firstFailing returns the first plan that fails with a bug. only changes each step of a plan.
+// firstFailing tries one seed after another and returns the first plan that fails with the bug injected. The optional
+// callback adjusts each step before the plan runs.
 func firstFailing(bug Bug, only func(*Step)) (plan Plan, o Result) {
 	for seed := range uint64(300) {
 		plan = NewPlan(seed, testSteps, testSpan)

@@ -75,7 +75,8 @@ func (s *shard) isolateLeader(lasts time.Duration) {
 	})
 }
 
-// killWorker makes a payment worker die after a few steps, or at its scheduled restart if that comes first.
+// killWorker makes the payment worker at the given index crash after s.Size more steps of its work, or after s.For at
+// the latest. A replacement starts after s.For.
 func (w *simulation) killWorker(place int, s Step) {
 	k := w.workers[place]
 	k.dieIn = s.Size
@@ -87,7 +88,7 @@ func (w *simulation) killWorker(place int, s Step) {
 	})
 }
 
-// killFrontend ends a frontend with its visits, and starts another.
+// killFrontend kills the frontend at the given index, including its visits in progress, and starts a replacement.
 func (w *simulation) killFrontend(place int, seed uint64) {
 	old := w.frontends[place]
 	old.dead = true

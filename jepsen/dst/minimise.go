@@ -8,8 +8,8 @@ import (
 // playsMax bounds the number of runs for minimising one plan.
 const playsMax = 3000
 
-// Minimise reduces a failing plan while it fails the same check. It removes steps (delta debugging) and simplifies the
-// rest. It returns the plan, its result, and the number of runs.
+// Minimise shrinks a failing plan for as long as it still fails the same check. It removes steps (delta debugging) and
+// simplifies the rest. It returns the smallest plan, its result, and the number of runs.
 func Minimise(p Plan, o Options) (Plan, Result, int) {
 	m := minimiser{options: o, best: Play(p, o), plan: p}
 	if m.best.Violation == nil {
@@ -67,7 +67,7 @@ func (m *minimiser) removeSteps() (smaller bool) {
 	return smaller
 }
 
-// simplifySteps simplifies single steps.
+// simplifySteps tries to replace each step with a simpler variant. It reports whether any replacement was kept.
 func (m *minimiser) simplifySteps() (smaller bool) {
 	for i := range m.plan.Steps {
 		for _, simpler := range simplerSteps(m.plan.Steps[i]) {
@@ -102,7 +102,8 @@ func simplerSteps(s Step) (all []Step) {
 		add(func(s *Step) { s.For = (s.For / 2).Truncate(time.Millisecond) })
 	}
 	if s.Kind == LostAnswers || s.Kind == LostRequests || s.Kind == DuplicatedCommands {
-		add(func(s *Step) { s.Size = 100 }) // a fault that always hits is simpler than a random one
+		// For these faults Size is a percentage. A fault that always occurs is easier to debug than a random one.
+		add(func(s *Step) { s.Size = 100 })
 	} else if s.Size > 1 {
 		add(func(s *Step) { s.Size = 1 })
 		add(func(s *Step) { s.Size = s.Size / 2 })

@@ -12,8 +12,8 @@ import (
 type Plan struct {
 	Seed          uint64 `json:"seed"`                      // seeds the plan and all other randomness
 	Seats         int    `json:"seats"`                     // seats in one row; general admission gets half as many
-	SeatsPerBuyer int    `json:"seats_per_buyer,omitempty"` // 0: no limit
-	// The event's rules.
+	SeatsPerBuyer int    `json:"seats_per_buyer,omitempty"` // purchase limit; 0 means no limit
+	// The next five fields set the sales rules of the simulated event.
 	HoldTTL        time.Duration `json:"hold_ttl"`
 	PayWindow      time.Duration `json:"pay_window"`
 	PayAgainWindow time.Duration `json:"pay_again_window"`
@@ -22,13 +22,13 @@ type Plan struct {
 	Steps          []Step        `json:"steps"` // ordered by time
 }
 
-// Step is a buyer or a fault.
+// Step is one item of a plan: the arrival of a buyer or the start of a fault.
 type Step struct {
 	At               time.Duration `json:"at"`
 	Kind             Kind          `json:"kind"`
 	Scenario         Scenario      `json:"scenario,omitempty"`          // buyers only
 	ImmediateCapture bool          `json:"immediate_capture,omitempty"` // the payment method captures at once
-	Size             int           `json:"size,omitempty"`              // a buyer's units, or a fault's severity
+	Size             int           `json:"size,omitempty"`              // a buyer's ticket count, or a fault's severity
 	For              time.Duration `json:"for,omitempty"`               // duration of a fault
 	Seed             uint64        `json:"seed"`                        // per-step seed, so that removing other steps does not affect this one
 }
@@ -116,7 +116,7 @@ func (c *Scenario) UnmarshalText(b []byte) error {
 	return nil
 }
 
-// Describe describes the step in a line.
+// Describe returns a one-line description of the step.
 func (s Step) Describe(number int) string {
 	at := fmt.Sprintf("%7.3fs  ", s.At.Seconds())
 	lasts := fmt.Sprintf(" for %.1fs", s.For.Seconds())
@@ -182,7 +182,7 @@ func (p Plan) Describe() string {
 	return b.String()
 }
 
-// NewPlan generates a plan.
+// NewPlan generates a random plan from the seed, with the given number of steps spread over span.
 func NewPlan(seed uint64, steps int, span time.Duration) Plan {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	p := Plan{Seed: seed, Seats: 2 + rng.IntN(8), SeatsPerBuyer: []int{0, 0, 3, 4}[rng.IntN(4)], ManyHolds: rng.IntN(2) == 0, KeepFees: rng.IntN(2) == 0,

@@ -10,16 +10,18 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// paymentProvider simulates the payment provider and keeps its own records. For each key there is one payment, one
-// capture, and one refund for each effect, however often a request is repeated.
+// paymentProvider simulates the payment provider and keeps its own records. Requests are idempotent: repeating one
+// never creates a second payment, capture or refund.
 type paymentProvider struct {
 	w       *simulation
 	intents []*storedPayment
 	byKey   map[payment.Key]*storedPayment
 	byRef   map[payment.Ref]*storedPayment
 
-	noAnswer, errorAfter, errorBefore, slow, limits, duplicateRequests faultWindow // faults of requests
-	webhooksLate, webhooksDuplicated, webhooksLost                     faultWindow // faults of webhooks
+	// The periods during which each kind of fault affects API requests.
+	noAnswer, errorAfter, errorBefore, slow, limits, duplicateRequests faultWindow
+	// The periods during which each kind of fault affects webhooks.
+	webhooksLate, webhooksDuplicated, webhooksLost faultWindow
 }
 
 // storedPayment is a payment in the provider's records.

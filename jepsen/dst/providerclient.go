@@ -18,8 +18,8 @@ var _ payment.Provider = (*providerClient)(nil)
 
 const callTimeout = 10 * time.Second // settle.CallTimeout
 
-// request sends a request and waits for the answer. The operation happens when the request arrives, which may be after
-// the sender has given up, or twice.
+// request simulates one call to the provider and waits for the answer. The act function runs when the request arrives.
+// Under faults it may run twice, or after the sender has given up.
 func (t *providerClient) request(op string, act func() error) (err error) {
 	b, w, random := t.b, t.b.w, t.f.random
 	w.counts.Calls++
@@ -125,7 +125,8 @@ func (t *providerClient) Void(_ context.Context, act payment.Operation) (p payme
 func (t *providerClient) Refund(_ context.Context, act payment.Operation) (r payment.Refund, err error) {
 	if t.b.w.injected == RefundRepeated {
 		t.b.w.serial++
-		act.Effect = holdfast.EffectID(1<<40 + t.b.w.serial) // looks like a new refund to the provider
+		// A new effect id makes the provider treat this retry as a new refund.
+		act.Effect = holdfast.EffectID(1<<40 + t.b.w.serial)
 	}
 	err = t.request("refund", func() (err error) {
 		r, err = t.b.refund(act)
@@ -150,7 +151,7 @@ func (t *providerClient) List(context.Context, payment.Span, payment.Cursor) (pa
 	return payment.Page{}, &payment.Error{Kind: payment.Invalid, Op: "list"}
 }
 
-// ParseWebhook is not needed, since webhooks arrive parsed.
+// ParseWebhook always fails. It is never needed, because the simulation delivers webhooks already parsed.
 func (t *providerClient) ParseWebhook([]byte, string) (payment.WebhookEvent, error) {
 	return payment.WebhookEvent{}, &payment.Error{Kind: payment.Forged, Op: "hint"}
 }

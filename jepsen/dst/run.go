@@ -11,15 +11,15 @@ import (
 // Result is the result of a plan.
 type Result struct {
 	Hash      uint64        // hash of the trace
-	Duration  time.Duration // virtual time
+	Duration  time.Duration // length of the run in virtual time
 	Counts    Counts
-	Violation *Violation // nil: none
+	Violation *Violation // nil if all checks passed
 	Trace     []string   // set if Options.Trace is true
 }
 
 type Options struct {
 	Bug   Bug  // the bug to inject
-	Trace bool // return the trace
+	Trace bool // whether to fill in Result.Trace
 }
 
 // settleTimeout bounds the time from the last fault until everything is settled. It covers the longest deadline and the

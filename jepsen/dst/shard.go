@@ -13,21 +13,21 @@ import (
 	"github.com/holdfast-db/holdfast/node/outbox"
 )
 
-// shard simulates a replicated log with its members, and the product's state machine. Only committed entries are in the
-// log. When a leader is lost, chance decides which of its entries are committed.
+// shard simulates a Raft group around the real state machine. When a leader is lost, a random choice decides which of
+// its in-flight entries are committed.
 type shard struct {
 	w         *simulation
 	random    *rand.Rand
 	members   [3]*member
 	machine   *fsm.Machine
-	reference *fsm.Machine // applies the same entries and is never restored
+	reference *fsm.Machine // never restored from a snapshot; machine is compared with it
 	index     uint64
 	output    command.Output
 
-	leader      int // -1: none
+	leader      int // index into members; -1 if there is no leader
 	leaderEpoch uint64
 	term        uint64
-	serving     bool // the leader's first entry is applied
+	serving     bool // true once the leader's first entry has been applied
 	isolated    bool // the leader has lost its followers and has not noticed yet
 	queue       []*attempt
 	inFlight    []*entry
@@ -41,17 +41,17 @@ type shard struct {
 type member struct {
 	name      string
 	down      bool
-	monotonic time.Duration // its monotonic clock at the start
+	monotonic time.Duration // offset of the member's monotonic clock from the simulation time
 	wallAhead time.Duration
 	steps     holdclock.Clock
 	leases    outbox.Leases
 	budgets   outbox.Budgets
 	leader    string // the leader, as far as this member knows
 	term      uint64
-	clock     holdfast.Clock // the latest hold clock that it knows
+	clock     holdfast.Clock // the latest hold clock value that this member has seen
 }
 
-// entry is a log entry of a leader.
+// entry is a log entry that a leader has proposed.
 type entry struct {
 	attempts    []*attempt
 	packed      []byte
@@ -61,7 +61,7 @@ type entry struct {
 	term        uint64
 	leader      int
 	leaderEpoch uint64
-	at          time.Duration // true time at which it was made
+	at          time.Duration // simulation time at which the entry was created
 	barrier     bool          // the first entry of a new leader
 	committed   bool
 	leaderLost  bool // its callers were told that the leader was lost
@@ -93,7 +93,7 @@ func (m *member) now(w *simulation) time.Duration {
 	return m.monotonic + w.now
 }
 
-// elect has a member win an election after a while.
+// elect schedules a leader election after the given delay.
 func (s *shard) elect(after time.Duration) {
 	epoch := s.leaderEpoch
 	s.w.after(after, func() {
@@ -177,7 +177,8 @@ func (s *shard) propose(e *entry) {
 	}
 }
 
-// proposeBatch makes an entry of the waiting commands, if one is due.
+// proposeBatch proposes the queued commands as one log entry. If none are queued, it proposes an empty entry when the
+// hold clock needs to advance.
 func (s *shard) proposeBatch() {
 	if s.leader < 0 || !s.serving || len(s.inFlight) >= inFlightMax {
 		return
@@ -199,7 +200,7 @@ func (s *shard) proposeBatch() {
 	s.propose(e)
 }
 
-// tick makes empty entries while a deadline on the hold clock is pending.
+// tick calls proposeBatch periodically until the leader changes, so that the hold clock advances without traffic.
 func (s *shard) tick(epoch uint64) {
 	if s.leaderEpoch != epoch || s.leader < 0 {
 		return
@@ -250,7 +251,8 @@ func (s *shard) commit(e *entry) {
 	s.proposeBatch()
 }
 
-// resubmitLater has a committed command arrive again, up to 40 s later. Its id may have expired by then.
+// resubmitLater simulates a duplicated message: it may deliver a committed command again, up to 40 s later. The
+// command's id may have expired by then.
 func (s *shard) resubmitLater(a *attempt) {
 	w := s.w
 	if !w.net.doubled.hits(w.now, s.random) {
@@ -331,7 +333,8 @@ func (s *shard) loseLeader(dies bool, after time.Duration) {
 			was.down, was.steps, was.monotonic = false, holdclock.Clock{}, time.Duration(1+random.IntN(1000))*time.Second
 		})
 	}
-	// The first entries in flight had reached a majority. Raft may commit the others later, or never.
+	// Commit a random prefix of the in-flight entries, as if it had reached a majority. The rest are committed later or
+	// never.
 	kept := random.IntN(len(flight) + 1)
 	for i, e := range flight {
 		e.leaderLost = true

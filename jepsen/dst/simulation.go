@@ -23,7 +23,7 @@ type simulation struct {
 	queue        eventQueue
 	serial       uint64
 	coroutines   []*coroutine
-	activeVisits int // buyers that have not finished
+	activeVisits int // number of buyers that have not finished
 
 	net       network
 	shard     *shard
@@ -37,7 +37,7 @@ type simulation struct {
 
 	hash       uint64 // hash of the trace
 	traceLines []string
-	keepTrace  bool // keep the trace as text
+	keepTrace  bool // whether to record traceLines
 	counts     Counts
 	violation  *Violation
 }
@@ -47,7 +47,7 @@ type Counts struct {
 	Entries  int
 	Commands int
 	Calls    int // calls to the provider
-	Faults   int // steps that are not buyers
+	Faults   int // faults injected
 	Orders   int
 }
 
@@ -69,7 +69,7 @@ func (w *simulation) fail(check, format string, args ...any) {
 	}
 }
 
-// onPanic records a failed assertion of the product.
+// onPanic records a panic from a failed assertion as a violation, and re-raises any other panic.
 func (w *simulation) onPanic(r any) {
 	if a, ok := r.(*invariant.Error); ok {
 		w.fail("assertion", "%s", a.Message)
@@ -102,13 +102,13 @@ func (a *eventQueue) Pop() any {
 	return e
 }
 
-// after schedules a function.
+// after schedules a function to run when d of virtual time has passed.
 func (w *simulation) after(d time.Duration, do func()) {
 	w.serial++
 	heap.Push(&w.queue, event{w.now + max(d, 0), w.serial, do})
 }
 
-// run advances the time up to an instant, or to the first violation.
+// run executes the scheduled events in order, up to the given time. It stops early at the first violation.
 func (w *simulation) run(until time.Duration) {
 	for w.violation == nil && len(w.queue) > 0 && w.queue[0].at <= until {
 		e := heap.Pop(&w.queue).(event)
@@ -128,7 +128,7 @@ func (w *simulation) close() {
 	}
 }
 
-// The trace is an FNV-1a hash over all events. Its text is kept only on request.
+// Parameters of the 64-bit FNV-1a hash, which summarises all events of a trace.
 
 const (
 	hashBasis = 14695981039346656037
@@ -176,12 +176,12 @@ func (w *simulation) randomFor(about uint64) *rand.Rand {
 	return newRandom(w.plan.Seed+w.randomUses[about], about)
 }
 
-// network is the state of the network between clients and members.
+// network holds the faults that currently affect messages between clients and members.
 type network struct {
 	lostAnswers, lostRequests, doubled, slow faultWindow
 }
 
-// faultWindow is a fault that lasts for a while.
+// faultWindow is a temporary fault: it is active up to the time until, with a severity of size.
 type faultWindow struct {
 	until time.Duration
 	size  int

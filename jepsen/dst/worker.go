@@ -28,10 +28,12 @@ type worker struct {
 	coroutines      []*coroutine
 	pollNumber      uint64
 	dead            bool
-	dieIn           int  // steps until it dies; 0: never
-	rateLimited     bool // the provider refused a request for its rate limit; the next request for permits reports it
-	spareBudget     *payment.RateBudget
-	spareBudgetAt   time.Duration
+	dieIn           int // calls of maybeDie left before the worker crashes; 0: never
+	// rateLimited is set when the provider rate-limits a request. The worker tells the leader when it next asks for
+	// permits.
+	rateLimited   bool
+	spareBudget   *payment.RateBudget
+	spareBudgetAt time.Duration
 }
 
 // These constants mirror those of package settle.
@@ -44,7 +46,7 @@ const (
 	spareBudgetAfter   = time.Second
 )
 
-// providerLimits are low, so that the workers reach them.
+// providerLimits are deliberately low, so that the simulation exercises rate limiting.
 var providerLimits = payment.Limits{ReadsPerSecond: 8, WritesPerSecond: 8, Burst: time.Second}
 
 // startWorker starts a worker process. A restarted worker keeps its name; life distinguishes its incarnations, so that
@@ -57,7 +59,7 @@ func (w *simulation) startWorker(place int, life uint64) {
 	w.after(time.Duration(k.random.IntN(200))*time.Millisecond, k.poll)
 }
 
-// maybeDie is called between any two steps; the process may die there.
+// maybeDie marks a point at which the worker can crash. It counts dieIn down, and kills the worker at zero.
 func (k *worker) maybeDie(f *coroutine) {
 	if k.dieIn == 0 {
 		return
@@ -115,7 +117,7 @@ func (k *worker) poll() {
 	})
 }
 
-// execute carries out one effect within its lease.
+// execute carries out one effect, such as a capture or refund. Its requests time out when the lease expires.
 func (k *worker) execute(f *coroutine, e fsm.EffectView) {
 	w := k.w
 	f.deadline = w.now + outbox.LeaseTTL
@@ -127,7 +129,8 @@ func (k *worker) execute(f *coroutine, e fsm.EffectView) {
 	k.inFlightEffects = slices.DeleteFunc(k.inFlightEffects, func(id holdfast.EffectID) bool { return id == e.ID })
 }
 
-// onWebhook processes a webhook, and reports whether the provider may stop sending it.
+// onWebhook processes a webhook in a new coroutine. When that ends, it calls answer with true if the webhook is
+// acknowledged, or with false if the provider must resend it.
 func (k *worker) onWebhook(i *storedPayment, h payment.WebhookEvent, answer func(taken bool)) {
 	taken := k.w.injected == WebhookAcknowledgedEarly
 	k.spawn(k.w.randomFor(randomPart(i.Key.Hold)+uint64(i.Key.Attempt)<<8), func(f *coroutine) {
@@ -172,8 +175,8 @@ var (
 	clusterIdentity = client.ClusterIdentity{Cluster: clusterName}
 )
 
-// awaitPermit waits for a permit from the leader's rate budget. If there is no leader for a long time, it uses the
-// spare budget.
+// awaitPermit waits until the leader's rate limiter allows one call to the provider. After spareBudgetAfter without a
+// leader, it falls back to the worker's own small spareBudget.
 func (k *worker) awaitPermit(f *coroutine, class payment.Class) error {
 	w := k.w
 	began := w.now
@@ -198,7 +201,7 @@ func (k *worker) awaitPermit(f *coroutine, class payment.Class) error {
 	return &payment.Error{Kind: payment.Limited, Op: class.String(), Message: "no permit from the provider's rate budget in time; nothing was sent"}
 }
 
-// clientEffect converts an effect to the form that clients get.
+// clientEffect converts the state machine's view of an effect to a client.Effect.
 func clientEffect(e fsm.EffectView) client.Effect {
 	x := client.Effect{ID: e.ID, Event: client.EventRef{ID: e.Event, Shard: shardID}, Kind: e.Kind, Hold: e.Hold, Attempt: e.Attempt, Payment: e.Payment,
 		Amount: holdfast.Money{Currency: e.Amount.Currency}, Total: e.Amount, Method: e.Capture, Begun: time.UnixMilli(e.BegunMs), RestoreEpoch: e.RestoreEpoch,

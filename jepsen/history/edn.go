@@ -62,7 +62,7 @@ func ednEvents(number int, o *Operation) []ednEvent {
 	return []ednEvent{invoke, {o.Return, process, kind, f, value(more)}}
 }
 
-// ednRequest returns the fields that only some kinds of operations have.
+// ednRequest formats the optional request fields of an operation, such as its seat selections, as EDN.
 func ednRequest(o *Operation) (asked string) {
 	if o.Selection != nil {
 		var wants []string

@@ -66,7 +66,7 @@ func TestTheEDNIsAHistoryOfJepsens(t *testing.T) {
 
 type keyword string
 
-// readEDN parses the subset of EDN that EDN writes.
+// readEDN parses one value from the start of s. It supports only the syntax that History.EDN produces.
 func readEDN(s string) (value any, rest string, err error) {
 	switch s = strings.TrimLeft(s, " ,"); {
 	case s == "":

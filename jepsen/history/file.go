@@ -34,14 +34,14 @@ import (
 //	{"order": …}          an order of the final state
 //	{"end": N}            last line: number of lines before it
 //
-// Times are in nanoseconds, instants count from "began". Ids are in hex. Zero fields are omitted. States and outcomes
-// are the numbers of holdfast.SeatState and holdfast.Outcome.
+// Times are in nanoseconds, and timestamps are relative to "began". Ids are in hex. Zero fields are omitted. States and
+// outcomes are the numeric values of holdfast.SeatState and holdfast.Outcome.
 const formatVersion = 2
 
 // Suffix is the file name suffix of history files.
 const Suffix = ".history.jsonl.gz"
 
-// line is a line of the file.
+// line is one JSON line of a history file. Exactly one of its fields is set.
 type line struct {
 	History *headLine       `json:"history,omitempty"`
 	Op      *opLine         `json:"op,omitempty"`
@@ -283,7 +283,7 @@ func Load(path string) (*History, error) {
 	return h, nil
 }
 
-// Decode reads what Write has written.
+// Decode reads a history in the format that History.Write produces.
 func Decode(from io.Reader) (*History, error) {
 	zip, err := gzip.NewReader(bufio.NewReader(from))
 	if err != nil {
@@ -307,7 +307,7 @@ func Decode(from io.Reader) (*History, error) {
 	}
 }
 
-// addLine adds the content of a line.
+// addLine adds the record on line n of a history file to h. Lines are counted from 0.
 func (h *History) addLine(n int, l *line) error {
 	switch {
 	case (n == 0) != (l.History != nil):

@@ -24,7 +24,8 @@ func everything() *History {
 			{Client: 1, Kind: Hold, Command: holdfast.CommandID{1}, Hold: holdfast.HoldID{1}, Buyer: holdfast.BuyerID{2}, Seats: seats, Call: 1, Return: 2,
 				Selection: &Selection{Count: 2, Section: holdfast.AnySection, Tier: 1, Adjacent: true}, Outcome: holdfast.OK, Repeated: true, Deadline: 8, LogPosition: logPosition, Committed: logPosition},
 			{Client: 2, Kind: Read, Seats: seats, Call: 3, Return: 4, Outcome: holdfast.OK, States: states, LogPosition: logPosition},
-			{Client: 3, Kind: Pay, Command: holdfast.CommandID{3}, Hold: holdfast.HoldID{1}, Attempt: 1, Call: 5}, // unknown
+			// An operation whose outcome is unknown has neither Return nor Outcome.
+			{Client: 3, Kind: Pay, Command: holdfast.CommandID{3}, Hold: holdfast.HoldID{1}, Attempt: 1, Call: 5},
 			{Client: 4, Kind: Hold, Seats: seats, Call: 5, Return: 6, Outcome: holdfast.SeatSold, Unavailable: seats[:1], LogPosition: logPosition},
 			{Client: 5, Kind: Swap, Command: holdfast.CommandID{5}, Hold: holdfast.HoldID{1}, Buyer: holdfast.BuyerID{2}, PreviousSeats: seats, Call: 7, Return: 8, Outcome: holdfast.NotEnough,
 				Selection: &Selection{Count: 1, Seats: seats[:1]}, MoreSelections: []Selection{{Count: 3, Section: 1, General: true}}, Amount: 9, LogPosition: logPosition},
@@ -98,7 +99,8 @@ func TestTheEDNHasEveryCallAndItsEnd(t *testing.T) {
 			t.Errorf("%s %d times, want %d:\n%s", want, got, n, out.String())
 		}
 	}
-	if got := strings.Count(out.String(), ":type :info"); got != 3 { // the unknown operation, and the fault
+	// Expect one :info for the operation with an unknown outcome, and two for the start and end of the fault.
+	if got := strings.Count(out.String(), ":type :info"); got != 3 {
 		t.Errorf(":info %d times", got)
 	}
 }

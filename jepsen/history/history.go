@@ -12,14 +12,14 @@ import (
 type Kind uint8
 
 const (
-	Hold    Kind = 1 // all seats or none
-	Sell    Kind = 2 // by invoice, or with a payment Attempt
+	Hold    Kind = 1 // holds all requested seats, or none
+	Sell    Kind = 2 // sells a hold, by invoice or against a payment attempt
 	Release Kind = 3
 	Read    Kind = 4 // linearizable read of the seats' states
-	Pay     Kind = 5 // begins the payment Attempt
-	Swap    Kind = 6 // replaces PreviousSeats, or changes nothing
-	Extend  Kind = 7 // extends the deadline, once
-	// Operations of organizers.
+	Pay     Kind = 5 // begins a payment attempt
+	Swap    Kind = 6 // atomically replaces a hold's seats
+	Extend  Kind = 7 // extends a hold's deadline; allowed once per hold
+	// The remaining kinds are performed by organizers rather than buyers.
 	Block    Kind = 8
 	Unblock  Kind = 9
 	SetSale  Kind = 10 // sets the state of the sale
@@ -47,20 +47,20 @@ type Operation struct {
 	// Sale is the state that SetSale requests, EventChange the change that PutEvent requests.
 	Sale        holdfast.SaleState
 	EventChange *EventChange
-	// Attempt is the number of the payment attempt of Pay and Sell; 0: by invoice.
+	// Attempt is the payment attempt number for Pay and Sell. Zero means a sale by invoice.
 	Attempt holdfast.Attempt
-	// Call and Return are instants. An operation with an unknown outcome has no Return: it may take effect at any time
-	// after Call, or never.
+	// Call and Return are the times of the request and the answer, relative to Head.Began. An operation with an unknown
+	// outcome has no Return: it may take effect at any time after Call, or never.
 	Call, Return time.Duration
-	// Outcome is the shard's decision; 0: unknown. Answered reads have OK.
+	// Outcome is the shard's decision, or zero if the client never learned it. It is OK for every answered read.
 	Outcome holdfast.Outcome
 	// Repeated is true if the answer is the remembered result of a retried command. LogPosition is then that of the
 	// retry.
 	Repeated    bool
 	Unavailable []holdfast.SeatIndex // for a refused request: the seats that were not available
 	States      []holdfast.SeatState // for a read: the states of Seats
-	Deadline    holdfast.Clock       // deadline of a hold or a payment attempt; 0: unknown
-	Amount      int64                // price of a hold in minor units; 0: unknown
+	Deadline    holdfast.Clock       // deadline of a hold or a payment attempt; 0 if unknown
+	Amount      int64                // price of a hold in minor units; 0 if unknown
 	LogPosition holdfast.LogPosition
 	// Committed is the command's first position in the log, or zero if it is not in the log. It is valid only if
 	// Final.Logged is set.
@@ -70,19 +70,19 @@ type Operation struct {
 // Selection is a request for seats that the shard chooses.
 type Selection struct {
 	Count    int
-	Section  holdfast.SectionIndex // or AnySection
-	Tier     holdfast.TierIndex    // or AnyTier
+	Section  holdfast.SectionIndex // AnySection matches every section
+	Tier     holdfast.TierIndex    // AnyTier matches every tier
 	Adjacent bool                  // only adjacent seats
 	General  bool                  // general admission
-	Seats    []holdfast.SeatIndex  `json:",omitempty"` // exactly these seats; empty: any
+	Seats    []holdfast.SeatIndex  `json:",omitempty"` // if not empty, exactly these seats are requested
 }
 
-// EventChange is an organizer's change of an event. It has no effect if the event has another version.
+// EventChange is an organizer's edit of an event. It takes effect only if the event's version equals Version.
 type EventChange struct {
-	Version uint32 // expected version
+	Version uint32
 	Price   int64
 	HoldTTL time.Duration
-	Added   []UnitBlock // appended units
+	Added   []UnitBlock // seats or general admission units to add to the event
 }
 
 // Units is the number of requested units.
@@ -131,7 +131,7 @@ type History struct {
 	Charges      []Charge
 	Refunds      []Refund
 	PersonalData []PersonalDataOp
-	Draw         *Draw // nil: none
+	Draw         *Draw // nil if the waiting room had no draw
 	Faults       []Fault
 	Final        Final
 	// Differences are the mismatches that the product's reconciliation found at the end.
@@ -142,14 +142,14 @@ type History struct {
 type Head struct {
 	Workload string
 	Seed     uint64
-	Began    time.Time     // all instants count from here
+	Began    time.Time     // all other times in the history are relative to this
 	Length   time.Duration // duration of the load
 	Layout   Layout
-	// The event's rules.
-	HoldTTL, PayWindow, CoolDown time.Duration // CoolDown is the wait after an expired hold
+	// The following fields record the event's sales rules.
+	HoldTTL, PayWindow, CoolDown time.Duration // CoolDown is a buyer's wait after a hold expires
 	Extension                    time.Duration `json:",omitempty"` // length of a hold's single extension
-	Price                        int64         `json:",omitempty"` // price of each unit; 0: not checked
-	SeatsPerBuyer                int           // 0: no limit
+	Price                        int64         `json:",omitempty"` // price of each unit; if 0, amounts are not checked
+	SeatsPerBuyer                int           // purchase limit; 0 means no limit
 	ManyHolds                    bool          // a buyer may have several open holds
 	AwaitedSettlement            bool          // payments had their full time to settle before the final state was read
 }
@@ -163,7 +163,7 @@ type UnitBlock struct {
 	Count   int
 	Section holdfast.SectionIndex
 	Tier    holdfast.TierIndex
-	General bool // general admission, without adjacent units
+	General bool // true for general admission, where adjacency does not apply
 }
 
 // Units is the total number of units.
@@ -174,12 +174,12 @@ func (h Layout) Units() (n int) {
 	return n
 }
 
-// Change is a message to a watcher.
+// Change is a seat update received by a watcher, a client that subscribes to an event's seat changes.
 type Change struct {
 	Watcher  int
 	At       time.Duration
-	First    bool              // the first message of a watch without earlier state
-	Revision holdfast.Revision // after the change
+	First    bool              // true for the first message of a watch that started from scratch
+	Revision holdfast.Revision // the event's revision after the change
 	// If Full is set, States covers all units and replaces the watcher's state. Otherwise States are the new states of
 	// Seats.
 	Full   bool
@@ -191,7 +191,7 @@ type Change struct {
 type FullRead struct {
 	Client       int
 	Call, Return time.Duration
-	Stale        bool // allowed to be outdated
+	Stale        bool // true if the client allowed a stale read
 	Revision     holdfast.Revision
 	LogPosition  holdfast.LogPosition
 	States       []holdfast.SeatState
@@ -200,7 +200,7 @@ type FullRead struct {
 // Visit is what one visitor of a shop did, and what the frontends answered.
 type Visit struct {
 	Number      int
-	QueueNumber int64  `json:"Place"` // number of the queue entry; -1: none
+	QueueNumber int64  `json:"Place"` // number of the queue entry; -1 if the visitor never joined
 	Key         string // key of the queue entry, in hex
 	Hold        holdfast.HoldID
 	Seats       []holdfast.SeatIndex // the seats that the visitor held
@@ -213,16 +213,16 @@ type Visit struct {
 	Refused     []string // unexpected refusals
 }
 
-// Draw is the public record of the draw. Hashes are in hex.
+// Draw is the public record of the lottery that orders the waiting room. Hashes are in hex.
 type Draw struct {
 	Event               holdfast.EventID
-	PublishedCommitment string // read before the first visitor joined
-	Commitment          string // as stated in the draw's record
+	PublishedCommitment string // commitment to Secret, as read before the first visitor joined
+	Commitment          string // the commitment as stated in the record after the draw
 	Secret              string
 	Chain               string // hash over all participants
 	Seed                string
 	Cohort              uint32 // number of participants; they have the lowest entry numbers
-	Beacon              string `json:",omitempty"` // signature of the beacon's round; empty: no beacon
+	Beacon              string `json:",omitempty"` // signature from the public randomness beacon, if one was used
 }
 
 // Poll records one status request for a queue entry.
@@ -230,14 +230,14 @@ type Poll struct {
 	Visit        int
 	Call, Return time.Duration
 	QueueNumber  int64 `json:"Place"`
-	Position     int64 // -1: unknown
+	Position     int64 // position in the queue; -1 if unknown
 	State        string
 }
 
-// WebHold is a request for seats over HTTP, with all its repetitions.
+// WebHold records one HTTP request for seats, including its retries.
 type WebHold struct {
 	Call, Return time.Duration
-	Error        string // empty: the seats were held
+	Error        string // empty if the hold succeeded
 }
 
 // HostileFault is the prefix of the names of faults that simulate attacks on the frontends.
@@ -269,27 +269,27 @@ type Fault struct {
 type Refund struct {
 	Order        holdfast.OrderID
 	Seats        []holdfast.SeatIndex // seats of the refunded tickets
-	ReturnSeats  bool                 // the seats are sold again
+	ReturnSeats  bool                 // whether the seats go back on sale
 	Call, Return time.Duration
-	Answer       string // ok or refused; empty: unknown
+	Answer       string // "ok" or "refused"; empty if the outcome is unknown
 }
 
-// PersonalDataOp is an operation on a person's key or data.
+// PersonalDataOp is an operation on a buyer's personal data or its encryption key.
 type PersonalDataOp struct {
 	Client    int
-	Kind      string // one of the constants below
+	Kind      string // PutKey, GetKey, AskKey, EraseKey, WriteBlob or ReadBlob
 	Hold      holdfast.HoldID
-	Key       string // which of the hold's keys, in hex
-	Value     string // the value written or read; empty: none
+	Key       string // identifies one of the hold's keys, in hex
+	Value     string // the value written or read, if any
 	Call      time.Duration
-	Return    time.Duration // 0: there was no answer
-	Answer    string        // one of the constants below
-	Member    string        // the member that AskKey asked
+	Return    time.Duration // 0 if there was no answer
+	Answer    string        // one of the Answer constants below
+	Member    string        // for AskKey: the member that was queried
 	Confirmed []string      // members that have confirmed the erasure
 	Members   int           // total number of members
 }
 
-// Values of PersonalDataOp.Kind and of answers.
+// Values of PersonalDataOp.Kind and PersonalDataOp.Answer.
 const (
 	PutKey, GetKey, AskKey, EraseKey = "put", "get", "ask", "forget"
 	WriteBlob, ReadBlob              = "write", "read"

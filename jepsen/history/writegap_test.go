@@ -15,9 +15,9 @@ func TestTheLongestTimeWithoutAnAnswer(t *testing.T) {
 	operations = append(operations, Operation{Kind: Read, Outcome: holdfast.OK, Return: 20}, Operation{Kind: Hold, Call: 25})
 	answers := AnswerTimesOf(operations)
 	for _, c := range []struct{ from, until, want time.Duration }{
-		{0, 60, 20},  // from 30 to 50
-		{10, 30, 19}, // from 11 to 30
-		{12, 20, 8},  // no answer in this range
+		{0, 60, 20},  // the longest gap is between the answers at 30 and 50
+		{10, 30, 19}, // the longest gap is from 11 to 30; the read at 20 does not count
+		{12, 20, 8},  // no answer falls in the range, so all of it is one gap
 		{32, 100, 50},
 		{31, 40, 9},
 	} {

@@ -16,7 +16,7 @@ type EventModel struct {
 	blocks        []history.UnitBlock       // set by SetLayout
 	unitsOf       map[holdfast.BuyerID]int  // units that each buyer holds or has bought
 	holds         map[holdfast.HoldID]*hold // holds that have not ended
-	deadlines     deadlineHeap              // may contain outdated entries
+	deadlines     deadlineHeap              // hold deadlines; outdated entries are skipped by expire
 	ended         map[holdfast.HoldID]holdfast.Outcome
 	coolDownUntil map[holdfast.BuyerID]holdfast.Clock
 	openHoldOf    map[holdfast.BuyerID]holdfast.HoldID
@@ -37,14 +37,14 @@ type hold struct {
 	price    int64 // unit price when the hold was created
 }
 
-// Answer is the expected answer.
+// Answer is the result that the model expects for a command.
 type Answer struct {
 	Outcome     holdfast.Outcome
 	Unavailable []holdfast.SeatIndex // all unavailable seats of a refused request
 	// Wrong says why the seats that the shard has chosen are wrong. It is empty if they are valid.
 	Wrong    string
 	Deadline holdfast.Clock // deadline of a hold or a payment attempt
-	Amount   int64          // price of the hold; 0: not checked
+	Amount   int64          // price of the hold; if 0, it is not checked
 }
 
 // NewEventModel makes an event with free seats and version 1.
@@ -75,7 +75,7 @@ func (h *EventModel) SeatStates(at holdfast.Clock, seats []holdfast.SeatIndex) [
 	return states
 }
 
-// Apply applies a command.
+// Apply applies a command to the model at the given hold clock time, and returns the expected answer.
 func (h *EventModel) Apply(at holdfast.Clock, c *history.Operation) Answer {
 	h.expire(at)
 	if c.Command.ValidUntil() < at {
@@ -175,7 +175,7 @@ func (h *EventModel) swap(c *history.Operation, on *hold) Answer {
 	return h.successAnswer(on, judged.Wrong)
 }
 
-// extend extends the deadline, once.
+// extend moves a hold's deadline later. Each hold can be extended only once.
 func (h *EventModel) extend(on *hold) Answer {
 	if on.extended {
 		return Answer{Outcome: holdfast.HoldNotExtendable}
@@ -193,8 +193,8 @@ func (h *EventModel) stateOf(s holdfast.SeatIndex) holdfast.SeatState {
 	return h.seats[s].state
 }
 
-// unavailable returns the seats that a buyer cannot have, and the outcome for the one that is least likely to become
-// free.
+// unavailable returns a refusal that lists the requested seats that are neither free nor in own. Its outcome describes
+// the seat that is least likely to become free.
 func (h *EventModel) unavailable(seats, own []holdfast.SeatIndex) (refusal Answer) {
 	worst := holdfast.Free
 	for _, s := range seats {
@@ -254,7 +254,8 @@ func (h *EventModel) expire(at holdfast.Clock) {
 		next := heap.Pop(&h.deadlines).(deadlineEntry)
 		on := next.hold
 		switch {
-		case h.holds[on.id] != on || on.state == holdfast.HoldSold || on.deadline != next.at: // stale heap entry
+		case h.holds[on.id] != on || on.state == holdfast.HoldSold || on.deadline != next.at:
+			// Skip this deadline: the hold has since ended, been sold, or got a new deadline.
 		case on.state == holdfast.HoldPaying:
 			on.state = holdfast.HoldClosing
 			h.setDeadline(on, on.deadline.Add(h.rules.Grace))
@@ -309,7 +310,8 @@ func (h *EventModel) set(on *hold, state holdfast.SeatState) {
 		s = seat{}
 	}
 	for _, at := range on.seats {
-		if int(at) < len(h.seats) { // otherwise the answer was already reported as wrong
+		// Skip seats that do not exist. The answer that assigned them has already been reported as wrong.
+		if int(at) < len(h.seats) {
 			h.seats[at] = s
 		}
 	}

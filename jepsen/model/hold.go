@@ -16,9 +16,9 @@ type HoldInput struct {
 	Attempt holdfast.Attempt
 }
 
-// HoldOutput is the answer, without the seats, which SeatModel checks.
+// HoldOutput is the answer to an operation on a hold. It omits the seats, because SeatModel checks those.
 type HoldOutput struct {
-	Outcome holdfast.Outcome // 0: unknown
+	Outcome holdfast.Outcome // zero if the client never learned the outcome
 }
 
 // holdState is the state of a hold. The zero value means that it does not exist.
@@ -32,8 +32,8 @@ type holdState struct {
 
 func (l holdState) none() bool { return l == holdState{} }
 
-// HoldModel models one hold, for a search that uses neither log positions nor the hold clock. If mayExpire is set, the
-// hold may expire at any time; EventModel checks when.
+// HoldModel models one hold for the Porcupine linearizability checker. It has no clock: if mayExpire is set, the hold
+// may expire at any moment. EventModel checks the exact expiry time.
 func HoldModel(mayExpire bool) porcupine.Model {
 	m := porcupine.NondeterministicModel{
 		Init: func() []any { return []any{holdState{}} },
@@ -83,7 +83,7 @@ func withExpiry(l holdState, mayExpire bool) []holdState {
 func (l holdState) step(in HoldInput, out HoldOutput) []any {
 	after, says := l.do(in)
 	switch {
-	case out.Outcome == 0 && after != l: // the operation may or may not have taken effect
+	case out.Outcome == 0 && after != l: // unknown outcome: the operation may or may not have taken effect
 		return []any{l, after}
 	case out.Outcome == 0, out.Outcome == holdfast.CommandExpired:
 		return []any{l}
@@ -108,7 +108,7 @@ func (l holdState) do(in HoldInput) (after holdState, says holdfast.Outcome) {
 	case in.Kind == history.Hold && l.none():
 		return holdState{state: holdfast.HoldOpen, buyer: in.Buyer}, holdfast.OK
 	case in.Kind == history.Hold:
-		return l, 0 // a hold is created only once
+		return l, 0 // no outcome is valid, since the same hold cannot be created twice
 	case l.none():
 		return l, holdfast.HoldUnknown
 	case l.ended != 0:

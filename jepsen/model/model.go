@@ -1,6 +1,6 @@
 // Package model has reference models of a seat, a hold, a counter, a register and a whole event. They are independent
-// of package fsm and small enough to be verified by reading. The first four are for a search that uses neither log
-// positions nor clocks; EventModel is for a replay in the order of the log.
+// of package fsm and small enough to be verified by reading. The first four are for linearizability checks, which use
+// neither log positions nor the hold clock. EventModel replays commands in log order.
 package model
 
 import (
@@ -13,31 +13,31 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// Rules are the rules of an event.
+// Rules are the sales rules of the modelled event. Only EventModel uses the last four fields.
 type Rules struct {
-	HoldTTL   time.Duration // 0: holds do not expire; EventModel does not support that
+	HoldTTL   time.Duration // 0 means that holds never expire, which EventModel does not support
 	PayWindow time.Duration
 	Grace     time.Duration // extra time after the pay window
 	CoolDown  time.Duration // a buyer's wait after a hold has expired
 
-	SeatsPerBuyer int           // limit on held plus sold seats; 0: no limit. EventModel only
-	ManyHolds     bool          // a buyer may have several holds at once. EventModel only
-	Extension     time.Duration // EventModel only
-	Price         int64         // price of each unit; 0: not checked. EventModel only
+	SeatsPerBuyer int           // limit on a buyer's held plus sold seats; 0: no limit
+	ManyHolds     bool          // whether a buyer may have several holds at once
+	Extension     time.Duration // time added when a hold is extended
+	Price         int64         // price of each unit; if 0, amounts are not checked
 }
 
 // SeatInput is an operation on one seat.
 type SeatInput struct {
 	Kind history.Kind
 	Hold holdfast.HoldID
-	Paid bool // a sale with a payment attempt
+	Paid bool // true for a sale against a payment attempt rather than by invoice
 	// Leaves is true if a swap does not include this seat, so the hold releases it.
 	Leaves bool
 }
 
 // SeatOutput is the answer for one seat.
 type SeatOutput struct {
-	Outcome holdfast.Outcome // 0: unknown
+	Outcome holdfast.Outcome // zero if the client never learned the outcome
 	// Denied is true if this seat was reported as unavailable. A refusal says nothing about the other seats.
 	Denied bool
 	State  holdfast.SeatState // result of a read
@@ -49,8 +49,8 @@ type seat struct {
 	owner holdfast.HoldID
 }
 
-// SeatModel models one seat, free at first. If mayExpire is set, a held seat may become free at any time; EventModel
-// checks when.
+// SeatModel models one seat, initially free, for the linearizability checker. If mayExpire is set, a held seat may
+// become free at any moment. EventModel checks the exact expiry time.
 func SeatModel(mayExpire bool) porcupine.Model {
 	m := porcupine.NondeterministicModel{
 		Init: func() []any { return []any{seat{}} },
@@ -94,7 +94,7 @@ func describe(in SeatInput, out SeatOutput) string {
 	return what + " " + short(in.Hold) + " → " + answer
 }
 
-// short returns the last digits of an id, which are random.
+// short abbreviates a hold id for display. It keeps the last three bytes, which are random.
 func short(id holdfast.HoldID) string {
 	if id == (holdfast.HoldID{}) {
 		return ""
@@ -104,7 +104,7 @@ func short(id holdfast.HoldID) string {
 
 // step returns every possible state after the operation. An empty result means that the answer is impossible.
 func step(s seat, in SeatInput, out SeatOutput) []any {
-	if out.Outcome == 0 { // the operation may or may not have taken effect
+	if out.Outcome == 0 { // unknown outcome: the operation may or may not have taken effect
 		if after, ok := applyToSeat(s, in); ok && after != s {
 			return []any{s, after}
 		}
@@ -130,7 +130,8 @@ func refusalPossible(s seat, in SeatInput, out SeatOutput) bool {
 		return wants && (!out.Denied || s.state != holdfast.Free && !(in.Kind == history.Swap && ours) && severity(s.state) <= severity(stateOf[out.Outcome]))
 	case holdfast.SeatTaken:
 		return !wants && !about && (!out.Denied || s.state != holdfast.Free && s.state != holdfast.Blocked)
-	case holdfast.NotEnough, holdfast.SoldOut, holdfast.EventPaused, holdfast.EventClosed: // unrelated to this seat
+	case holdfast.NotEnough, holdfast.SoldOut, holdfast.EventPaused, holdfast.EventClosed:
+		// These refusals do not depend on this seat's state, so any request for seats can get them.
 		return wants
 	case holdfast.BuyerOverLimit:
 		return wants
@@ -142,17 +143,18 @@ func refusalPossible(s seat, in SeatInput, out SeatOutput) bool {
 		return about && !ours
 	case holdfast.HoldNotExtendable:
 		return in.Kind == history.Extend && ours && s.state == holdfast.Held
-	case holdfast.HoldInPayment: // a seat that a swap requests need not belong to the hold
+	case holdfast.HoldInPayment:
+		// Either the hold owns this seat and is being paid for, or a swap asked for a seat outside the hold.
 		return about && (in.Kind == history.Swap && !ours || ours && s.state == holdfast.Paying)
 	case holdfast.HoldAlreadySold:
 		return about && (in.Kind == history.Swap && !ours || ours && s.state == holdfast.Sold)
 	case holdfast.AttemptStale:
 		return (in.Kind == history.Pay || in.Kind == history.Sell) && ours && s.state != holdfast.Sold
 	}
-	return false // impossible with these workloads
+	return false // the workloads never cause any other outcome
 }
 
-// stateOf returns the seat state for each outcome of a refusal.
+// stateOf maps each refusal outcome to the seat state that causes it.
 var stateOf = map[holdfast.Outcome]holdfast.SeatState{
 	holdfast.SeatSold: holdfast.Sold, holdfast.SeatInPayment: holdfast.Paying, holdfast.SeatHeld: holdfast.Held, holdfast.SeatRestricted: holdfast.Blocked,
 }

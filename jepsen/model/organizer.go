@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// Operations of organizers.
+// This file models the operations of organizers: changing the sale state, blocking seats and editing the event.
 
 // saleRefusal returns the outcome with which holds are refused while the sale is not open, or 0 if it is open.
 func (h *EventModel) saleRefusal() holdfast.Outcome {
@@ -62,12 +62,12 @@ func (h *EventModel) put(d *history.EventChange) holdfast.Outcome {
 
 // SaleInput sets the sale's state, or requests seats.
 type SaleInput struct {
-	Set holdfast.SaleState // 0: a request for seats
+	Set holdfast.SaleState // the state to set; 0 if the operation is a request for seats
 }
 
 type SaleOutput struct {
 	Unknown bool
-	Was     holdfast.SaleState // the new state, or the one that the request found
+	Was     holdfast.SaleState // the state that was set, or that a request for seats observed
 }
 
 // SaleModel models the state of a sale: a register that is open at first and cannot be changed after it was closed.

@@ -8,7 +8,7 @@ import (
 
 type RegisterInput struct {
 	Write bool
-	Value string // written value; empty: deleted
+	Value string // the value to write; empty for a deletion
 }
 
 type RegisterOutput struct {

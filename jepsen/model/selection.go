@@ -8,15 +8,15 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// SetLayout sets the blocks of adjacent units.
+// SetLayout tells the model how the units are arranged in rows and sections.
 func (h *EventModel) SetLayout(blocks []history.UnitBlock) { h.blocks = slices.Clone(blocks) }
 
 func matches(b *history.UnitBlock, w *history.Selection) bool {
 	return w.Seats == nil && b.General == w.General && (w.Section == holdfast.AnySection || w.Section == b.Section) && (w.Tier == holdfast.AnyTier || w.Tier == b.Tier)
 }
 
-// checkSelection checks a request for seats: a refusal must be justified; given seats must be free or already in the
-// hold, as many as requested, and match the request. It does not check that they are the best.
+// checkSelection checks the shard's answer to a request for seats. A refusal must be justified. Assigned seats must
+// match the request, and be free or already in the hold. It does not check that they are the best available.
 func (h *EventModel) checkSelection(c *history.Operation, own []holdfast.SeatIndex) Answer {
 	if c.Selection == nil {
 		return h.unavailable(c.Seats, own)
@@ -83,7 +83,7 @@ func (h *EventModel) checkGivenSeats(given []holdfast.SeatIndex, selections []hi
 	return ""
 }
 
-// checkSeatsOfSelection checks the seats of one selection.
+// checkSeatsOfSelection returns why the assigned seats do not satisfy one selection, or "" if they do.
 func (h *EventModel) checkSeatsOfSelection(given []holdfast.SeatIndex, w *history.Selection) string {
 	seats := slices.Sorted(slices.Values(given))
 	for i, s := range seats {

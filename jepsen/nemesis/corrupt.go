@@ -30,7 +30,8 @@ var corruptions = []Fault{
 // logFiles matches the files of both log stores.
 const logFiles = `(raft\.db|\.wal)$`
 
-// damage kills a member, changes its files, and restarts it.
+// damage returns an Inject function that kills a random member and corrupts its files that match a pattern. Healing the
+// fault restarts the member.
 func damage(with string, how func(path string, r *rand.Rand) error) func(f *Target, r *rand.Rand) (func() error, error) {
 	return func(f *Target, r *rand.Rand) (func() error, error) {
 		i := f.any(r)
@@ -65,7 +66,7 @@ func restartDamaged(f *Target, i int) error {
 	return f.Cluster.Start(i)
 }
 
-// flip flips some bits.
+// flip flips one to eight random bits in a file.
 func flip(path string, r *rand.Rand) error {
 	size, err := usedBytes(path)
 	if err != nil || size == 0 {

@@ -24,13 +24,14 @@ func needsOwnDisk(f *Target) error {
 	return nil
 }
 
-// fill fills a member's disk. The member may exit.
+// fill fills member i's disk until only the given number of bytes is free. If the member exits as a result, that is not
+// a violation.
 func fill(f *Target, i int, leave uint64) (func() error, error) {
 	f.Cluster.AllowExit(i)
 	return func() error { return f.Cluster.Unfill(i) }, f.Cluster.Fill(i, leave)
 }
 
-// syncs are slow or failing syncs, injected by strace.
+// syncs are faults that use strace to make a member's fsync calls slow or fail.
 var syncs = []Fault{
 	{Name: "slow-sync", Description: "every sync of the leader takes 30 ms longer", Unavailable: needsTracer, SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		return trace(f, f.leader(r), "delay_exit=30000")
@@ -47,7 +48,7 @@ var syncs = []Fault{
 func needsTracer(*Target) error { return cluster.CheckTracing() }
 
 func trace(f *Target, i int, inject string) (func() error, error) {
-	if !f.Cluster.Running(i) { // another fault has ended the member
+	if !f.Cluster.Running(i) { // another fault has stopped the member, so there is no process to trace
 		return nothing, nil
 	}
 	f.Cluster.AllowExit(i)

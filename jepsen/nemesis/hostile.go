@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// hostiles are clients that try to keep a frontend from serving others. They share one IP address that no regular
-// visitor uses. Meanwhile visitors must still be able to hold seats: see check.Responsive.
+// hostiles are denial-of-service attacks on the frontends. They come from one IP address that no regular visitor uses.
+// Visitors must still be able to hold seats during an attack: see check.Responsive.
 var hostiles = []Fault{
 	{Name: history.HostileFault + "connections", Description: "one address opens as many connections as it can, and sends nothing", Unavailable: needsShop,
 		Inject: attack("")},
@@ -48,7 +48,8 @@ func hangProvider(f *Target, _ *rand.Rand) (heal func() error, err error) {
 }
 
 const (
-	// hostileConns is the number of connections to each frontend. The shop's settings allow fewer.
+	// hostileConns is the number of connections that an attacker opens to each frontend. It deliberately exceeds the
+	// frontend's limit.
 	hostileConns = 700
 	// hostileByte is the time between two bytes that an attacker sends.
 	hostileByte = 500 * time.Millisecond
@@ -56,7 +57,8 @@ const (
 	hostilePause = time.Second
 )
 
-// attack opens connections that send the beginning of a request and then single bytes. Closed ones are opened again.
+// attack returns an Inject function for a Slowloris attack. Each connection sends the given start of a request, and
+// then one byte at a time. Connections that the frontend closes are reopened.
 func attack(begin string) func(*Target, *rand.Rand) (func() error, error) {
 	return func(f *Target, _ *rand.Rand) (heal func() error, err error) {
 		ctx, cancel := context.WithCancel(context.Background())
@@ -75,7 +77,7 @@ func attack(begin string) func(*Target, *rand.Rand) (func() error, error) {
 	}
 }
 
-// sendSlowly uses one connection until the frontend closes it.
+// sendSlowly opens one connection and trickles bytes into it until the frontend closes it.
 func sendSlowly(ctx context.Context, to, begin string) {
 	from := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 66, 6, 6)}, Timeout: time.Second}
 	conn, err := from.DialContext(ctx, "tcp", to)
@@ -88,7 +90,7 @@ func sendSlowly(ctx context.Context, to, begin string) {
 		if begin != "" {
 			_, err = conn.Write([]byte("x"))
 		}
-		_ = conn.SetReadDeadline(time.Now().Add(hostileByte)) // a closed connection fails below
+		_ = conn.SetReadDeadline(time.Now().Add(hostileByte)) // if this fails, so does the Read below
 		var timeout net.Error
 		if _, ended := conn.Read(make([]byte, 1)); !errors.As(ended, &timeout) || !timeout.Timeout() {
 			return

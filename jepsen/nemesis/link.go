@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/cluster"
 )
 
-// links are slow and lossy links.
+// links are faults that make network links slow or lossy.
 var links = []Fault{
 	{Name: "delay", Description: "messages between members take 20 to 120 ms in each direction", Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		return alter(f, f.between(), cluster.Link{Delay: 20 * time.Millisecond, Jitter: 100 * time.Millisecond})
@@ -69,7 +69,8 @@ func flap(f *Target, r *rand.Rand) (func() error, error) {
 	return repeatUntilHealed(50*time.Millisecond, func() error { return set(!is) }, func() error { return set(false) })
 }
 
-// repeatUntilHealed calls do at once and then at intervals until the fault is healed. Then it calls end.
+// repeatUntilHealed runs the do function immediately and then periodically. It returns a heal function that stops the
+// repetition and calls end.
 func repeatUntilHealed(every time.Duration, do, end func() error) (func() error, error) {
 	if err := do(); err != nil {
 		return end, err

@@ -32,7 +32,7 @@ var operations = []Fault{
 	}},
 }
 
-// operate returns a function that runs a command.
+// operate returns a function that runs the holdfast CLI against the cluster with the given arguments.
 func operate(f *Target, args ...string) func() error {
 	return func() error {
 		_, err := f.Cluster.Operate(args...)

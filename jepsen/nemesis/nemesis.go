@@ -19,7 +19,7 @@ type Fault struct {
 	// Unavailable returns an error if the fault cannot be injected on this machine. If the field is nil, the fault can
 	// always be injected.
 	Unavailable func(*Target) error
-	// Inject starts the fault. heal ends it completely; after that the cluster must recover by itself.
+	// Inject starts the fault and returns a function that ends it. After that the cluster must recover by itself.
 	Inject func(f *Target, r *rand.Rand) (heal func() error, err error)
 	// DurationMax is the fault's maximum duration; the minimum is half of that. It defaults to DurationDefault.
 	DurationMax time.Duration
@@ -42,7 +42,7 @@ func All() []Fault {
 // Target is the cluster into which faults are injected.
 type Target struct {
 	Cluster *cluster.Cluster
-	Shop    *cluster.Shop // nil: no workload needs one
+	Shop    *cluster.Shop // nil if no workload needs frontends
 	// DamagedArchives are members whose archives were damaged, so that holdfast archive verify may fail.
 	DamagedArchives map[int]bool
 }

@@ -46,7 +46,9 @@ var partitions = []Fault{
 		all, n := f.shuffled(r), f.Cluster.Members()
 		var ways [][2]int
 		for i := range n {
-			for away := n/4 + 1; away <= n/2; away++ { // a member and its neighbours on both sides are a majority
+			// Cut the links to members more than n/4 places away on the ring. Each member and its remaining neighbours
+			// still form a majority.
+			for away := n/4 + 1; away <= n/2; away++ {
 				ways = append(ways, linksBetween([]int{all[i]}, []int{all[(i+away)%n]})...)
 			}
 		}
@@ -92,7 +94,7 @@ func cut(f *Target, ways [][2]int) (func() error, error) {
 	return alter(f, ways, cluster.Link{Cut: true})
 }
 
-// alter changes links until the fault is healed.
+// alter applies the settings in l to the given directed links, and returns a function that resets them.
 func alter(f *Target, ways [][2]int, l cluster.Link) (func() error, error) {
 	set := func(l cluster.Link) (err error) {
 		for _, w := range ways {

@@ -23,7 +23,8 @@ var powers = []Fault{
 			if err := f.Cluster.Start(i); err != nil {
 				return nothing, err
 			}
-			time.Sleep(time.Duration(r.IntN(300)) * time.Millisecond) // hit a random point of its startup
+			// Wait a random time, so that the power fails at a random point of the member's startup.
+			time.Sleep(time.Duration(r.IntN(300)) * time.Millisecond)
 			return cutPower(f, r, i)
 		}},
 }

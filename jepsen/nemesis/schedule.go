@@ -29,7 +29,7 @@ type Schedule struct {
 	Stuck func(names []string)
 
 	random *rand.Rand
-	next   []Fault // faults of the first pass that are still to come
+	next   []Fault // faults that have not had their first turn yet
 }
 
 // Begin randomly picks the order of the first pass, in which each fault is injected once.
@@ -125,8 +125,8 @@ func (s *Schedule) inject(ctx context.Context, now func() time.Duration, faults 
 		case <-wait.C:
 		}
 	}
-	// Faults that destroy data are healed last. Their heal functions give a member an empty disk if it does not
-	// recover, and no other fault may be the cause of that.
+	// Heal the faults that destroy data last. Their heal functions wipe a member's disk if it does not recover, which
+	// must not happen merely because another fault is still active.
 	for _, last := range []bool{false, true} {
 		for i, heal := range heals {
 			if faults[i].LosesData == last {

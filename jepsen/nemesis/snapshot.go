@@ -7,9 +7,8 @@ import (
 	"time"
 )
 
-// snapshots are faults that interrupt a snapshot transfer. A member is stopped until the others have truncated their
-// logs, so that it needs a snapshot, and it or the sender is killed during the transfer. The harness has members make
-// snapshots every 2,000 entries, which is often.
+// snapshots are faults that force a snapshot transfer, or kill members while they write or receive a snapshot. The
+// harness makes members take a snapshot every 2,000 entries, so a stopped member soon needs one to catch up.
 var snapshots = []Fault{
 	{Name: "lag", Description: "a member is stopped until it needs a snapshot", SingleMember: true, DurationMax: 6 * time.Second, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		return kill(f, f.follower(r))
@@ -25,7 +24,7 @@ var snapshots = []Fault{
 			if err := f.Cluster.Start(i); err != nil {
 				return err
 			}
-			time.Sleep(wait) // hit a random point of its startup
+			time.Sleep(wait) // so that the kill lands at a random point of startup
 			f.Cluster.Kill(i)
 			return f.Cluster.Start(i)
 		}, nil

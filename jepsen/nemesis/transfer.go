@@ -27,7 +27,8 @@ var transfers = []Fault{
 
 const transferTimeout = 2 * time.Second
 
-// transfer requests one transfer. During other faults it may fail.
+// transfer asks for a shard's leadership to move to the given member. It ignores errors that concurrent faults can
+// cause.
 func transfer(f *Target, shard holdfast.ShardID, to int) error {
 	ctx, cancel := context.WithTimeout(context.Background(), transferTimeout)
 	defer cancel()
@@ -35,7 +36,8 @@ func transfer(f *Target, shard holdfast.ShardID, to int) error {
 	switch holdfast.KindOf(err) {
 	case holdfast.Unavailable, holdfast.NotLeader, holdfast.Unknown, holdfast.Overloaded, holdfast.Halted:
 		return nil
-	case holdfast.NotFound, holdfast.Invalid: // the target has restarted with an empty disk, and is a learner or unknown
+	case holdfast.NotFound, holdfast.Invalid:
+		// These errors are expected if the target lost its disk and has not become a voter again.
 		if !f.Cluster.Running(to) || !f.Cluster.AllVoters() {
 			return nil
 		}

@@ -31,7 +31,7 @@ func wipeVoter(f *Target, r *rand.Rand) (heal func() error, err error) {
 		behind, wiped = wiped, behind
 	}
 	f.Cluster.Kill(behind)
-	time.Sleep(time.Second) // entries are acknowledged meanwhile
+	time.Sleep(time.Second) // let the other two members commit entries that the stopped one lacks
 	f.Cluster.Kill(leader)
 	f.Cluster.Kill(wiped)
 	heal = func() error { return f.Cluster.Start(leader) }

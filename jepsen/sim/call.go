@@ -22,15 +22,16 @@ var (
 )
 
 const (
-	networkDelayMax = 2 * time.Millisecond // one way
+	networkDelayMax = 2 * time.Millisecond // maximum one-way delay of a call
 	// requestTimeout bounds one request of a raw client.
 	requestTimeout = time.Second
 )
 
 func sleepNetworkDelay() { time.Sleep(rand.N(networkDelayMax)) }
 
-// request calls a node. A paused node handles the request when it resumes, even if the caller has given up, so that
-// commands arrive late and twice. do must return when ctx ends or the node is closed.
+// request simulates a remote call by running the do function on node i. A paused node runs it after resuming, even if
+// the caller has given up, so commands can arrive late or twice. The function must return when ctx ends or the node is
+// closed.
 func request[T any](c *Cluster, i int, do func(ctx context.Context, n *node.Node) T) (answer T, err error) {
 	l := c.process(i)
 	sleepNetworkDelay()
@@ -86,7 +87,7 @@ func (c *Cluster) running(l *nodeProcess) bool {
 // Submit sends a batch to a node, as package rpc would.
 func (c *Cluster) Submit(i int, b node.Batch) node.Reply {
 	r, err := request(c, i, func(_ context.Context, n *node.Node) node.Reply {
-		b.Commands = slices.Clone(b.Commands) // the node keeps them, and the batch may be sent again
+		b.Commands = slices.Clone(b.Commands) // copy, because the node keeps the slice and the caller may resend it
 		reply := make(chan node.Reply, 1)
 		b.Done = func(r node.Reply) { reply <- r }
 		n.Submit(b)

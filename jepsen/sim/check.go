@@ -66,14 +66,14 @@ const (
 	idOpen   = 1<<16 - 2
 )
 
-// admin makes the header of a command that the simulation itself sends, not a client.
+// admin returns the header for one of the simulation's own commands, such as opening the sale. n makes its id unique.
 func (w *simulation) admin(clock holdfast.Clock, n uint16) command.Header {
 	var random [10]byte
 	binary.BigEndian.PutUint16(random[8:], n)
 	return command.Header{ID: holdfast.NewCommandID(clock.Add(holdfast.ValidityMax-time.Second), random), Event: w.event}
 }
 
-// submit sends a command to the leader, until it succeeds.
+// submit sends a command to each member in turn until the leader accepts it.
 func (w *simulation) submit(shard holdfast.ShardID, cmd command.Command) (result command.Result, at holdfast.LogPosition, err error) {
 	var reply node.Reply
 	err = w.await(fmt.Sprintf("shard %d decides", shard), func() bool {
@@ -139,7 +139,7 @@ func (w *simulation) check(r *Report) {
 			w.recorder.Add(c.Operation)
 		}
 	}
-	w.duplicates.Wait() // the retries above can also send duplicates
+	w.duplicates.Wait() // wait for any duplicate commands that resolve sent in the background
 	if err := w.readFinalState(r); err != nil {
 		r.violation("liveness", "the final state cannot be read: %v", err)
 	}
@@ -203,7 +203,8 @@ func (w *simulation) final(view *fsm.StateView) (f history.Final) {
 	return f
 }
 
-// compareReplicas compares the state hashes of all replicas at one entry, and checks their invariants.
+// compareReplicas checks that all replicas have the same state hash at the same log index, and that their invariants
+// hold.
 func (w *simulation) compareReplicas(r *Report) {
 	for shard := holdfast.Directory; shard <= Shard; shard++ {
 		var sums [][32]byte
@@ -212,7 +213,8 @@ func (w *simulation) compareReplicas(r *Report) {
 		clock := r.Final.Clock
 		err := w.await("all replicas have a hash at one entry", func() bool {
 			sums, at, last = w.hashes(shard, clock)
-			clock = max(clock, at.Clock) // otherwise the command id could expire while this is retried
+			// Command ids expire relative to the hold clock, so base the next attempt's id on the latest value.
+			clock = max(clock, at.Clock)
 			return last == nil
 		})
 		if err != nil {

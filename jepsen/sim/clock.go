@@ -9,7 +9,7 @@ import (
 // survive crashes.
 type clock struct {
 	start time.Time
-	drift int // parts per million
+	drift int // rate error of the monotonic clock, in parts per million
 
 	mu     sync.Mutex
 	offset time.Duration // offset of the wall clock

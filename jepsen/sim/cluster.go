@@ -33,9 +33,9 @@ type Cluster struct {
 	underLoad  bool
 	ended      sync.WaitGroup // processes that are ending
 	watching   sync.WaitGroup // goroutines that wait for processes to fail
-	errors     []string       // violations that clients do not see
+	errors     []string       // violations that the cluster detects itself, such as an unexpected exit
 	lostDisks  int            // number of disks lost so far
-	triggered  map[Kind]int   // see Report
+	triggered  map[Kind]int   // becomes Report.Triggered
 }
 
 // member is a machine, with or without a running node.
@@ -43,26 +43,26 @@ type member struct {
 	name        string
 	clock       *clock
 	disk        *memory.Disk
-	process     *nodeProcess // nil: stopped
+	process     *nodeProcess // nil while the node is stopped
 	lastProcess *nodeProcess // the current process, or the previous one if stopped
 	stops       int          // number of faults that keep it stopped
 
 	crashes  int
-	starting chan struct{} // capacity 1: held while the node is being started
+	starting chan struct{} // a semaphore, held while the node is being started
 
 	crashPoints     []*crashPoint
 	failing         int  // number of faults that make its disk fail
 	exitedOnFailure bool // the node ended because of a failing disk
-	corrupted       bool // the disk is damaged, and the node may notice
+	corrupted       bool // a fault has corrupted data on the disk
 }
 
 type nodeProcess struct {
 	node    *node.Node
-	server  *server       // nil: it never served clients
-	ending  chan struct{} // closed when it crashes or is stopped
+	server  *server       // gRPC server for clients; nil if it was never started
+	ending  chan struct{} // closed when the process crashes or is told to stop
 	ended   chan struct{} // closed when all its goroutines have ended
 	crashed atomic.Bool   // if set, errors during shutdown are expected
-	paused  chan struct{} // closed when it resumes; nil: not paused
+	paused  chan struct{} // non-nil while the process is paused; closed when it resumes
 }
 
 func nodeName(i int) string { return fmt.Sprintf("n%d", i+1) }
@@ -92,11 +92,13 @@ func (c *Cluster) defaultDiskFaults() memory.Faults {
 // an empty one.
 func (c *Cluster) startNode(i int) {
 	m := c.members[i]
-	m.starting <- struct{}{} // an earlier start may still be in progress, although its process has crashed
+	// Allow one start at a time. An earlier call may still be running even though its process has crashed.
+	m.starting <- struct{}{}
 	defer func() { <-m.starting }()
 	c.mu.Lock()
 	m.stops--
-	if last := m.lastProcess; m.stops == 0 && last != nil && !last.crashed.Load() { // the previous process may still be shutting down
+	// If the previous process is shutting down gracefully, wait until it has finished.
+	if last := m.lastProcess; m.stops == 0 && last != nil && !last.crashed.Load() {
 		c.mu.Unlock()
 		<-last.ended
 		c.mu.Lock()
@@ -120,10 +122,13 @@ func (c *Cluster) startNode(i int) {
 	defer c.mu.Unlock()
 	l := &nodeProcess{node: n, server: s, ending: make(chan struct{}), ended: make(chan struct{})}
 	switch {
-	case m.stops > 0 && opened: // it crashed or was stopped while starting
+	case m.stops > 0 && opened:
+		// The node opened, but a fault crashed or stopped the member in the meantime. End the new process.
 		l.crashed.Store(true)
 		c.endProcess(m, l)
-		if m.crashes == crashes { // otherwise its address and disk already belong to the next process
+		// After a graceful stop, wait for the process to release its address and disk. A crash has released them
+		// already.
+		if m.crashes == crashes {
 			c.mu.Unlock()
 			<-l.ended
 			c.mu.Lock()
@@ -158,10 +163,10 @@ func (c *Cluster) watchNode(i int, l *nodeProcess) {
 	}
 }
 
-// config is the configuration of a node; the caller holds the lock.
+// config returns the configuration of node i. The caller must hold c.mu.
 func (c *Cluster) config(i int) node.Config {
 	m := c.members[i]
-	crashes := m.crashes // the crash count identifies this process
+	crashes := m.crashes // lets handleDamagedEntry ignore reports from this process after it has crashed
 	cfg := node.Config{
 		Name: m.name, RaftAddress: m.name + ":7000", ClientAddress: clientAddress(i), BootstrapExpect: Members, Shards: int(Shard),
 		AutoReplace: c.plan.AutoReplace, SnapshotEntries: c.plan.Snapshot, Version: "sim", Logger: c.logger, Clock: m.clock, Network: c.network.Host(m.name), Timing: c.plan.Timing,
@@ -193,7 +198,8 @@ func (c *Cluster) crashLocked(i int) {
 	m.stops++
 	m.crashes++
 	c.network.Crash(m.name)
-	if m.lastProcess != nil { // running or shutting down
+	// Mark lastProcess rather than process, to include a process that is still shutting down.
+	if m.lastProcess != nil {
 		m.lastProcess.crashed.Store(true)
 	}
 	m.disk = m.disk.PowerOff()
@@ -220,7 +226,7 @@ func (c *Cluster) endProcess(m *member, l *nodeProcess) {
 	c.ended.Go(func() {
 		defer close(l.ended)
 		l.server.close()
-		// EIO comes only from injected disk failures. The node may be stopped before it has noticed one.
+		// Ignore EIO: it comes only from an injected disk failure, which the node may first notice in Close.
 		if err := l.node.Close(); err != nil && !l.crashed.Load() && !errors.Is(err, syscall.EIO) {
 			c.addError("%s: close: %v", m.name, err)
 		}
@@ -269,7 +275,7 @@ type linkFault struct {
 	link    memory.Link
 }
 
-// impair adds a fault to links between members; undo removes it.
+// impair applies a fault to the links between members that the predicate selects. The returned function removes it.
 func (c *Cluster) impair(link memory.Link, concerns func(from, to int) bool) (undo func()) {
 	return c.impairHosts(link, func(from, to int) bool { return from < Members && to < Members && concerns(from, to) })
 }

@@ -33,7 +33,7 @@ func (c *Cluster) playFaults(onFault func(Fault)) {
 	playing.Wait()
 }
 
-// startLoad is called when the load begins; from then on sabotaged disks lose syncs.
+// startLoad marks the start of the client load. If Sabotage.LoseSyncs is set, the disks ignore syncs from now on.
 func (c *Cluster) startLoad() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -43,7 +43,7 @@ func (c *Cluster) startLoad() {
 	}
 }
 
-// startFault starts a fault; end ends it.
+// startFault starts a fault and returns a function that ends it.
 func (c *Cluster) startFault(f Fault) (end func()) {
 	switch f.Kind {
 	case Crash:
@@ -171,7 +171,7 @@ func (c *Cluster) impairDisk(i int, change func(*memory.Faults)) (end func()) {
 	return func() { set(func(*memory.Faults) {}) }
 }
 
-// slow delays every sync.
+// slow delays every sync on member i's disk until the returned function is called.
 func (c *Cluster) slow(i int, pause time.Duration) (end func()) {
 	return c.impairDisk(i, func(f *memory.Faults) { f.SyncTime, f.SyncJitter = pause, pause })
 }
@@ -229,7 +229,7 @@ func repeat(every time.Duration, do func()) (stop func()) {
 	}
 }
 
-// jump moves wall clocks; end moves them back.
+// jump shifts the wall clocks of the given members, and returns a function that shifts them back.
 func (c *Cluster) jump(by time.Duration, members ...int) (end func()) {
 	move := func(by time.Duration) {
 		for _, i := range members {

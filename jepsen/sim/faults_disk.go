@@ -17,11 +17,12 @@ import (
 // crashPoint crashes a node at the nth matching disk step.
 type crashPoint struct {
 	kind      Kind
-	stepsLeft int // 0: the node has crashed
+	stepsLeft int // matching steps until the crash; 0 once it has happened
 	matches   func(memory.Step) bool
 }
 
-// crashAtStep adds a crash point. If the node does not reach it, it crashes when the fault ends.
+// crashAtStep makes a node crash at its f.Nth matching disk operation. If the node never gets that far, it crashes when
+// the fault ends.
 func (c *Cluster) crashAtStep(f Fault, matches func(memory.Step) bool) (end func()) {
 	m, set := c.members[f.Node], &crashPoint{f.Kind, max(f.Nth, 1), matches}
 	c.mu.Lock()
@@ -67,7 +68,7 @@ func (c *Cluster) failDisk(i int) (end func()) {
 	heal := c.impairDisk(i, func(f *memory.Faults) { f.SyncError = syscall.EIO })
 	return func() {
 		heal()
-		time.Sleep(2 * exitDelayMax) // a node that has noticed ends within that time
+		time.Sleep(2 * exitDelayMax) // give a node that noticed the failure time to exit
 		c.mu.Lock()
 		fell := c.members[i].exitedOnFailure
 		c.members[i].failing--
@@ -85,7 +86,7 @@ func (c *Cluster) handleExit(i int, l *nodeProcess, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
-	case m.process != l: // it crashed or was stopped
+	case m.process != l: // the process was already crashed or stopped, so there is nothing to do
 	case m.failing > 0:
 		m.exitedOnFailure = true
 		c.triggered[FailDisk]++
@@ -102,8 +103,8 @@ func (c *Cluster) handleExit(i int, l *nodeProcess, err error) {
 	}
 }
 
-// handleDamagedEntry ends a process that has read a damaged log entry, and replaces its disk. crashes identifies the
-// process: reports from processes that have already crashed are ignored.
+// handleDamagedEntry ends a process that has read a damaged log entry, and replaces its disk. The crashes argument is
+// the member's crash count when the process started; if the count has changed since, the report is ignored.
 func (c *Cluster) handleDamagedEntry(i, crashes int) {
 	m := c.members[i]
 	c.mu.Lock()

@@ -16,7 +16,7 @@ import (
 // whatever happens to processes and clocks. It expires late by at most the time without a leader, half a second for
 // each leader change, and 250 ms, the interval at which an idle leader advances the clock.
 
-// slack allows for the duration of commands and reads.
+// slack is the tolerance of timing checks, which covers the latency of commands and reads.
 const slack = 30 * time.Millisecond
 
 // scenario is a cluster with a sale and one client.
@@ -39,8 +39,7 @@ func runScenario(t *testing.T, ttl time.Duration, sluggish [Members]bool, scene 
 		if err := w.openSale(); err != nil {
 			t.Fatal(err)
 		}
-		// Each shard has a preferred leader; for this one it is the second member. Once it leads, leadership stays
-		// there.
+		// Wait until leadership has moved to the shard's preferred member, so that no rebalancing disturbs the test.
 		if err := w.await("the preferred member leads", func() bool { return w.cluster.leader() == preferred }); err != nil {
 			t.Fatal(err)
 		}
@@ -84,7 +83,8 @@ func (s *scenario) watch(stop chan struct{}) {
 // hold has the client hold a seat.
 func (s *scenario) hold(seat holdfast.SeatIndex) *pendingCommand {
 	s.t.Helper()
-	s.client.read([]holdfast.SeatIndex{seat}) // reads the hold clock
+	// Read first, so that the client learns the current hold clock, which it needs for command ids.
+	s.client.read([]holdfast.SeatIndex{seat})
 	h := s.client.hold([]holdfast.SeatIndex{seat})
 	s.client.do(h)
 	if h.Outcome != holdfast.OK || h.Repeated {
@@ -96,8 +96,8 @@ func (s *scenario) hold(seat holdfast.SeatIndex) *pendingCommand {
 	return h
 }
 
-// awaitFree polls until the seat is free. held is the start of the last poll that found the seat held, freed the end of
-// the first poll that found it free.
+// awaitFree polls until the hold's seat is free. It returns two times that bracket the expiry: the start of the last
+// poll that found the seat held, and the end of the first poll that found it free.
 func (s *scenario) awaitFree(h *pendingCommand) (held, freed time.Duration) {
 	for {
 		called := s.now()
@@ -163,7 +163,8 @@ func TestHoldExpiresAcrossLeaders(t *testing.T) {
 	}
 }
 
-// A leader that was paused must not count the time of the pause, which the new leader has counted.
+// A leader that resumes after a pause must not add the pause to the hold clock, because its successor has already
+// counted that time.
 func TestHoldExpiresAfterPausedLeader(t *testing.T) {
 	runScenario(t, 40*time.Second, [Members]bool{preferred: true}, func(s *scenario) {
 		h := s.hold(1)
@@ -193,8 +194,8 @@ func TestHoldClockStopsWhileAllNodesAreStopped(t *testing.T) {
 		for i := range Members {
 			ends = append(ends, s.cluster.pause(i))
 		}
-		// Sluggish leaders step down after 5 s and send heartbeats every second, so they continue to lead, as after a
-		// short stop of the processes.
+		// In this scenario a leader steps down only after 5 s without contact, and heartbeats are 1 s apart. A pause of
+		// just under 4 s therefore causes no election.
 		time.Sleep(stopped - 100*time.Millisecond)
 		for _, end := range ends {
 			end()
@@ -220,7 +221,7 @@ func TestHoldExpiresDespiteWallClockJumps(t *testing.T) {
 					time.Sleep(5 * time.Second)
 					members := map[string][]int{"leader": {s.awaitLeader()}, "follower": {(s.awaitLeader() + 1) % Members}, "all": {0, 1, 2}}[who]
 					back := s.cluster.jump(by, members...)
-					time.Sleep(12 * time.Second) // by then a leader with a wrong clock has transferred leadership
+					time.Sleep(12 * time.Second) // long enough for a leader with a wrong clock to transfer leadership
 					back()
 					s.checkEndsOnTime(h)
 				})
@@ -229,7 +230,7 @@ func TestHoldExpiresDespiteWallClockJumps(t *testing.T) {
 	}
 }
 
-// The shard gets no commands for half an hour, before and during the hold.
+// A hold must expire on time even if the shard receives no other commands for half an hour.
 func TestHoldExpiresAfterIdleTime(t *testing.T) {
 	if testing.Short() {
 		t.Skip("half an hour of virtual time takes seconds")

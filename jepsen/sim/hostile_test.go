@@ -5,9 +5,8 @@ import (
 	"time"
 )
 
-// TestHostileClientsDelayNobody attacks the frontends of a cluster without other faults. Frontends once counted
-// requests whose bodies had not arrived as requests in progress, so a few hundred of them kept everybody else from
-// being served.
+// Regression test: slow-request attacks must not delay other visitors. Frontends once counted requests whose bodies had
+// not arrived as in progress, so a few hundred of them blocked everyone else.
 func TestHostileClientsDelayNobody(t *testing.T) {
 	plan := onlyWorkload(t, "lan", "direct-sale", *seedFlag, 30*time.Second)
 	plan.Faults, plan.FrontFaults = nil, nil

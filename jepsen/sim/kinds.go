@@ -12,13 +12,12 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
-// Kinds of plans. In all of them clients contend for seats all the time and faults follow each other closely. They
-// differ in timing: a virtual second takes longer to simulate if members send more messages, and with LAN timing they
-// send 20 heartbeats a second.
+// planKind is a named recipe for generating plans. The kinds differ mainly in their Raft timing, which determines the
+// cost of a virtual second: with LAN timing, members send 20 heartbeats a second.
 
 type planKind struct {
 	name         string
-	weight       int // relative probability that a seed picks this kind; 0: only on request
+	weight       int // relative chance that a seed picks this kind; if 0, it must be requested by name
 	lengthFactor int // multiplies the requested length
 	make         func(d *planBuilder)
 }
@@ -87,7 +86,8 @@ func lan(d *planBuilder) {
 		d.Sluggish[r.IntN(Members)] = true
 	}
 	d.drift()
-	if r.IntN(2) == 0 { // the preferred member regains leadership quickly
+	// In half of the plans, move leadership back to the preferred member quickly.
+	if r.IntN(2) == 0 {
 		d.Timing.RebalanceInterval = time.Second
 	}
 	d.addFaults(1, 1)
@@ -107,13 +107,14 @@ func singleFault(d *planBuilder) {
 	for at := d.between(gapWindow, 2*gapWindow); at < d.Length; {
 		f := d.fault(kinds, at, 1)
 		at += f.For + d.between(2*gapWindow+time.Second, 3*gapWindow)
-		if f.single() && f.At+f.For+gapWindow < d.Length { // a later fault would have no commands after it
+		// Keep only single-member faults that end early enough to measure the write gap after them.
+		if f.single() && f.At+f.For+gapWindow < d.Length {
 			d.Faults = append(d.Faults, f)
 		}
 	}
 }
 
-// wanTiming is for members that are far apart. Consul has the same timeouts of five seconds by default.
+// wanTiming is the Raft timing for members in distant data centres. Its five-second timeouts match Consul's defaults.
 var wanTiming = node.Timing{
 	HeartbeatTimeout: 5 * time.Second, ElectionTimeout: 5 * time.Second, Lease: 5 * time.Second, Commit: time.Second, Tick: holdfast.ClockDeltaMax,
 	PeerPoll: 5 * time.Second, RPC: 10 * time.Second, RebalanceInterval: time.Minute,
@@ -155,8 +156,8 @@ func (d *planBuilder) drift() {
 	}
 }
 
-// addFaults fills two parallel tracks with faults, so that faults of different kinds overlap. The times argument scales
-// their duration, and rest scales the pauses between them.
+// addFaults schedules two independent sequences of faults, one from processFaults and one from otherFaults, so that
+// they can overlap. The times argument scales their duration, and rest scales the pauses between them.
 func (d *planBuilder) addFaults(times, rest time.Duration) {
 	for _, kinds := range [][]Kind{processFaults, otherFaults} {
 		for at := d.between(time.Second, 8*time.Second); at < d.Length-time.Second; {
@@ -187,7 +188,7 @@ func (d *planBuilder) addDataLoss(times time.Duration) {
 func (d *planBuilder) fault(kinds []Kind, at, times time.Duration) Fault {
 	r := d.random
 	f := Fault{At: at, For: times * d.between(100*time.Millisecond, 6*time.Second), Kind: kinds[r.IntN(len(kinds))], Node: r.IntN(Members+2) - 2}
-	if f.Node < 0 { // two of five faults hit the leader
+	if f.Node < 0 { // two of the five possible values are negative, so 40% of faults target the leader
 		f.Node = Leader
 	}
 	switch f.Kind {

@@ -29,7 +29,7 @@ func TestPlanIsDeterminedBySeed(t *testing.T) {
 		}
 	}
 	for _, k := range planKinds() {
-		if k.weight > 0 && kinds[k.name] == 0 { // others are played only on request
+		if k.weight > 0 && kinds[k.name] == 0 { // a seed never picks a kind of weight 0
 			t.Errorf("no seed of 200 is %s: %v", k.name, kinds)
 		}
 	}
@@ -42,13 +42,14 @@ func TestTriggeredFaultsTrigger(t *testing.T) {
 			t.Parallel()
 			p := newLANPlan(3, 40*time.Second)
 			p.Load.Clients, p.Load.BatchMax, p.Snapshot, p.Faults, p.Timing.RebalanceInterval = 4, 3, 30, nil, 0
-			if kind == Corrupt { // entries before a snapshot may never be read again
+			// Avoid frequent snapshots: a node might never read a corrupted entry that a snapshot covers.
+			if kind == Corrupt {
 				p.Snapshot = 0
 			}
 			for at := 3 * time.Second; at < p.Length-5*time.Second; at += 6 * time.Second {
 				p.Faults = append(p.Faults, Fault{At: at, For: 4 * time.Second, Kind: kind, Node: Leader, Nth: 3})
 				if kind == Corrupt {
-					break // a second lost disk would cost the majority
+					break // corrupt only one disk, since losing a second would destroy the majority
 				}
 			}
 			r := play(t, p)
@@ -86,7 +87,7 @@ func TestCrashPointsAreIndependent(t *testing.T) {
 }
 
 // A process that has detected corruption keeps running for a while, and may report it again after the disk has been
-// replaced.
+// replaced. That second report must be ignored.
 func TestCrashedProcessReportsNoDamage(t *testing.T) {
 	runScenario(t, 10*time.Second, [Members]bool{}, func(s *scenario) {
 		end := s.cluster.corruptDisk(Fault{Node: preferred})
@@ -141,7 +142,8 @@ func TestStartWaitsForStop(t *testing.T) {
 	})
 }
 
-// A node that is stopped transfers leadership, and saves a new term on the failing disk.
+// A leader that shuts down transfers leadership, which writes a new term to its disk. If the disk is failing at that
+// moment, the node must still stop and be able to restart.
 func TestDiskFailsWhileNodeStops(t *testing.T) {
 	runScenario(t, 10*time.Second, [Members]bool{}, func(s *scenario) {
 		heal := s.cluster.failDisk(preferred)

@@ -19,19 +19,19 @@ import (
 // same index and term have the same predecessor everywhere.
 type logRecorder struct {
 	mu      sync.Mutex
-	entries map[holdfast.ShardID]map[uint64][]recordedEntry // by index; more than one is rare
+	entries map[holdfast.ShardID]map[uint64][]recordedEntry // by shard and index; rarely more than one per index
 }
 
 type recordedEntry struct {
 	*raft.Log
-	before uint64 // term of the previous entry; 0: unknown
+	before uint64 // term of the previous entry; 0 if unknown
 }
 
 func newLogRecorder() *logRecorder {
 	return &logRecorder{entries: map[holdfast.ShardID]map[uint64][]recordedEntry{}}
 }
 
-// store records consecutive entries; before is the term of the entry in front of them.
+// store records consecutive log entries. The before argument is the term of the entry that precedes them.
 func (t *logRecorder) store(shard holdfast.ShardID, before uint64, logs []*raft.Log) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -57,7 +57,8 @@ func (t *logRecorder) log(shard holdfast.ShardID, until uint64) ([]*raft.Log, er
 	entries, term := make([]*raft.Log, until), uint64(math.MaxUint64)
 	for index := until; index > 0; index-- {
 		var at recordedEntry
-		for _, one := range t.entries[shard][index] { // pick the next entry's previous term, or else the highest
+		// Of the entries stored at this index, pick the one with the highest term that the following entry allows.
+		for _, one := range t.entries[shard][index] {
 			if one.Term <= term && (at.Log == nil || at.Term < one.Term) {
 				at = one
 			}
@@ -105,7 +106,8 @@ func (s recordingStore) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft
 
 func (s recordingStore) StoreLogs(logs []*raft.Log) error {
 	var before raft.Log
-	if err := s.RaftStore.GetLog(logs[0].Index-1, &before); err != nil { // it is the first entry, or a snapshot has replaced it
+	// The previous entry is missing at the start of the log or after a snapshot. Record its term as unknown.
+	if err := s.RaftStore.GetLog(logs[0].Index-1, &before); err != nil {
 		before.Term = 0
 	}
 	s.from.recorder.store(s.shard, before.Term, logs)
@@ -120,8 +122,8 @@ func (s recordingStore) GetLog(index uint64, l *raft.Log) error {
 	if err != nil || l.Type != raft.LogCommand {
 		return err
 	}
-	// A node that reads a damaged entry stops, and the Raft library panics, which would end the whole test. Instead the
-	// process is marked as crashed, and its remaining goroutines get the original entry.
+	// Returning a damaged entry would make the Raft library panic and end the whole test. Instead, mark the process as
+	// crashed and give its remaining goroutines the undamaged entry.
 	if _, damaged := command.OpenEntry(l.Data); damaged != nil {
 		s.from.damaged()
 		return s.from.recorder.original(s.shard, l)
@@ -129,7 +131,7 @@ func (s recordingStore) GetLog(index uint64, l *raft.Log) error {
 	return nil
 }
 
-// original returns an entry as it was first stored.
+// original overwrites l with the recorded, undamaged entry of the same index and term.
 func (t *logRecorder) original(shard holdfast.ShardID, l *raft.Log) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -142,8 +144,8 @@ func (t *logRecorder) original(shard holdfast.ShardID, l *raft.Log) error {
 	return raft.ErrLogNotFound
 }
 
-// count returns the number of the shard's entries with commands, and the number of leader changes in all groups. Each
-// leader's first entry has a new term.
+// count returns the number of entries that contain commands in the event shard's log, and the number of leader changes
+// in all shards. It detects a leader change by a change of term.
 func (t *logRecorder) count(until uint64) (commits, leaders uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -165,7 +167,8 @@ func (t *logRecorder) count(until uint64) (commits, leaders uint64) {
 			if shard != Shard || l.Type != raft.LogCommand {
 				continue
 			}
-			if e, err := command.OpenEntry(l.Data); err == nil && e.Count > 0 { // positions reports damaged entries
+			// Damaged entries are skipped here, because the positions method reports them.
+			if e, err := command.OpenEntry(l.Data); err == nil && e.Count > 0 {
 				commits++
 			}
 		}

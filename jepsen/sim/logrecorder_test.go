@@ -16,7 +16,8 @@ func TestLogRecorderFollowsTerms(t *testing.T) {
 	tape.store(shard, 0, []*raft.Log{entry(1, 1), entry(2, 2), entry(3, 2)})
 	tape.store(shard, 2, []*raft.Log{entry(3, 3)})
 	tape.store(shard, 2, []*raft.Log{entry(4, 4)})
-	tape.store(shard, 0, []*raft.Log{entry(3, 2), entry(4, 4)}) // stored by a node that was restored from a snapshot
+	// A node that was restored from a snapshot stores the same entries without knowing the previous term.
+	tape.store(shard, 0, []*raft.Log{entry(3, 2), entry(4, 4)})
 	entries, err := tape.log(shard, 4)
 	if err != nil {
 		t.Fatal(err)

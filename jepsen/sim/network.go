@@ -58,7 +58,8 @@ func serve(name string, cfg node.Config, n *node.Node) (*server, error) {
 	return s, nil
 }
 
-// close ends the server. Errors of a listener that a crash has closed are expected.
+// close stops the server and waits for it. It ignores errors, because a simulated crash may have closed the listener
+// already.
 func (s *server) close() {
 	if s != nil {
 		_ = s.rpc.Close()

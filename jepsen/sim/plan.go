@@ -19,57 +19,58 @@ type Plan struct {
 	Load   Load
 	Rules  model.Rules
 	Timing node.Timing // shared by all members
-	// Sluggish members keep their leadership for seconds after they were isolated.
+	// Sluggish marks members with long timeouts, which keep acting as leader for seconds after being isolated.
 	Sluggish    [Members]bool
-	Drift       [Members]int // how fast each monotonic clock runs, in parts per million
-	Snapshot    int          // entries between two snapshots; 0: as in production
+	Drift       [Members]int // rate error of each member's monotonic clock, in parts per million
+	Snapshot    int          // log entries between snapshots; 0 uses the production default
 	AutoReplace bool         // members that have lost their disk become voters again automatically
 	Faults      []Fault      // ordered by At
 	Workloads   []WorkloadPlan
 	FrontFaults []Fault // faults of frontends and the payment provider; ordered by At
 }
 
-// Load describes the raw clients.
+// Load configures the raw clients, which send commands to the nodes directly: see rawClient.
 type Load struct {
 	Clients    int
 	BatchMax   int // maximum number of buyers per batch
 	Seats      int
 	Think      time.Duration // mean pause between two steps of a client
 	Loss       float64       // fraction of answers that are lost
-	Duplicates float64       // fraction of batches that arrive twice, the second time up to seconds later
-	Pulse      time.Duration // command interval of an extra client that measures write gaps; 0: no such client
+	Duplicates float64       // fraction of batches that are delivered twice
+	// Pulse is the interval at which an extra client sends commands to measure outages. Zero disables that client.
+	Pulse time.Duration
 }
 
 // Kind is a kind of fault.
 type Kind string
 
-// The kinds of faults: first those of processes, then those of links, disks, clocks and leadership.
+// The kinds of faults. Size and Nth refer to the fields of Fault.
 const (
 	Crash         Kind = "crash"          // the node loses what it did not sync, and restarts
-	CrashSync     Kind = "crash-sync"     // crash at the Nth sync
-	CrashSnapshot Kind = "crash-snapshot" // crash at the Nth step of writing or installing a snapshot
+	CrashSync     Kind = "crash-sync"     // the node crashes at its Nth sync
+	CrashSnapshot Kind = "crash-snapshot" // the node crashes at the Nth disk operation on a snapshot
 	CrashAll      Kind = "crash-all"      // all nodes crash at once
 	Restart       Kind = "restart"        // graceful restart
 	Pause         Kind = "pause"          // nothing enters or leaves the node
 	Wipe          Kind = "wipe"           // the node restarts with an empty disk, as a new member
-	Corrupt       Kind = "corrupt"        // the node crashes, and a bit of its log or of a snapshot flips; if it notices, it gets an empty disk
+	Corrupt       Kind = "corrupt"        // the node crashes, and one bit of its log or a snapshot flips
 
 	Isolate           Kind = "isolate"            // no links to other members; clients still reach the node
 	Deaf              Kind = "deaf"               // the node receives nothing from other members
 	Mute              Kind = "mute"               // the node sends nothing to other members
 	Bridge            Kind = "bridge"             // the other members reach only this one
-	SlowLinks         Kind = "slow-links"         // delay of up to Size
-	NarrowLinks       Kind = "narrow-links"       // each KiB takes Size
+	SlowLinks         Kind = "slow-links"         // messages are delayed by up to Size
+	NarrowLinks       Kind = "narrow-links"       // low bandwidth: sending one KiB takes Size
 	LossLinks         Kind = "loss-links"         // a tenth of the packets is lost and sent again
 	Reset             Kind = "reset"              // all the node's connections break
 	SlowDisk          Kind = "slow-disk"          // every sync takes up to Size
 	StuckDisk         Kind = "stuck-disk"         // like SlowDisk, but up to several seconds
-	FailDisk          Kind = "fail-disk"          // syncs fail and data is lost; the node must end, and restarts afterwards
+	FailDisk          Kind = "fail-disk"          // syncs fail and lose data; the node must exit, and is restarted
 	FullDisk          Kind = "full-disk"          // the disk is almost full
 	WallClockJump     Kind = "wall-clock-jump"    // the node's wall clock jumps by Size
 	AllWallClocksJump Kind = "wall-clocks-jump"   // all wall clocks jump by Size
-	Transfers         Kind = "transfers"          // a leadership transfer every Size
-	LeaderClockJumps  Kind = "leader-clock-jumps" // every Size the leader's wall clock jumps, so that it transfers leadership
+	Transfers         Kind = "transfers"          // leadership is transferred at intervals of Size
+	LeaderClockJumps  Kind = "leader-clock-jumps" // the leader's wall clock jumps at intervals of Size
 )
 
 var processFaults = []Kind{Crash, Crash, CrashSync, CrashSync, CrashSnapshot, CrashAll, Restart, Pause, Pause}

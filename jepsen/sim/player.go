@@ -18,7 +18,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/check"
 )
 
-// Player plays plans in a worker process, which it replaces now and then. It is not safe for concurrent use.
+// Player runs plans in a worker process, which it replaces after plansMax plans or a crash. It is not safe for
+// concurrent use.
 type Player struct {
 	// Command starts a worker: a program that calls RunWorker with its standard input and file descriptor 3.
 	Command []string
@@ -32,9 +33,10 @@ type Player struct {
 }
 
 const (
-	// plansMax is the number of plans for one worker. Each may leak goroutines; see runBubble.
+	// plansMax is the number of plans after which a worker is replaced, because each plan may leak goroutines: see
+	// runBubble.
 	plansMax = 200
-	// outputMax bounds the saved output of a worker. Stacks of a hung bubble are long.
+	// outputMax limits the bytes of output kept from a worker. It leaves room for the stack dump of a hung simulation.
 	outputMax = 1 << 20
 	// stackDumpTimeout is how long a worker has for printing its stacks.
 	stackDumpTimeout = 10 * time.Second
@@ -118,10 +120,10 @@ func startWorker(command []string, n int) (*worker, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer to.Close() // the worker has its own copy
+	defer to.Close() // the child process inherits its own copy of the pipe's write end
 	w := &worker{process: exec.Command(command[0], command[1:]...), answers: make(chan Summary), output: &cappedOutput{}}
 	w.process.ExtraFiles = []*os.File{to}
-	w.process.Stdout, w.process.Stderr = w.output, w.output // package testing prints to standard output
+	w.process.Stdout, w.process.Stderr = w.output, w.output // capture both: test failures are printed to stdout
 	w.process.Env = append(os.Environ(), runtimeSettings(n)...)
 	if w.jobs, err = w.process.StdinPipe(); err == nil {
 		err = w.process.Start()
@@ -144,8 +146,8 @@ func startWorker(command []string, n int) (*worker, error) {
 	return w, nil
 }
 
-// runtimeSettings returns the Go runtime settings of the n-th worker. One core is enough for a bubble; every fourth
-// worker has two, to get other schedules.
+// runtimeSettings returns the Go runtime's environment variables for the nth worker. Most workers use one core. Every
+// fourth uses two, to vary the goroutine interleavings.
 func runtimeSettings(n int) (env []string) {
 	cores := 1
 	if n%4 == 3 {
@@ -185,13 +187,14 @@ func (w *worker) play(ctx context.Context, j Job, timeout time.Duration) (Summar
 
 // end ends a worker that has crashed, hangs or is not needed, and returns its output.
 func (w *worker) end() []byte {
-	_ = w.process.Process.Signal(syscall.SIGQUIT) // prints its stacks; an error means that it has ended
+	// SIGQUIT makes the worker print its goroutine stacks. Sending it fails only if the worker has already exited.
+	_ = w.process.Process.Signal(syscall.SIGQUIT)
 	kill := time.AfterFunc(stackDumpTimeout, func() { _ = w.process.Process.Kill() })
 	defer kill.Stop()
 	_ = w.jobs.Close()
 	for range w.answers {
 	}
-	_ = w.process.Wait() // its failure is already known
+	_ = w.process.Wait() // a killed worker always exits with an error
 	return w.output.bytes()
 }
 

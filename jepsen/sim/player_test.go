@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// TestMain turns this binary into a worker if the environment asks for that.
+// TestMain runs this binary as a worker process instead of running tests if HOLDFAST_TEST_WORKER is set.
 func TestMain(m *testing.M) {
 	out := os.NewFile(3, "answers")
 	switch os.Getenv("HOLDFAST_TEST_WORKER") {
@@ -92,7 +92,8 @@ func TestWorkerCrashIsAViolation(t *testing.T) {
 		if worker == "panics" {
 			p.Timeout = time.Minute
 		}
-		for seed := uint64(7); seed < 9; seed++ { // the second seed gets a new worker
+		// Play two seeds, to check that the Player starts a new worker after the first one has failed.
+		for seed := uint64(7); seed < 9; seed++ {
 			s, err := p.Play(t.Context(), Job{Seed: seed, Length: time.Minute})
 			if err != nil {
 				t.Fatal(err)

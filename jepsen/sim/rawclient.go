@@ -22,8 +22,8 @@ type rawClient struct {
 	number      int
 	random      *rand.Rand
 	leader      int            // the node that the client believes is the leader
-	clock       holdfast.Clock // the latest hold clock that it was told
-	count       uint64         // number of ids made
+	clock       holdfast.Clock // the latest hold clock value seen in an answer
+	count       uint64         // number of command ids generated so far
 	buyers      uint64
 	unresolved  []*pendingCommand // commands with unknown outcomes
 	recentHolds []*pendingCommand
@@ -47,7 +47,8 @@ const (
 	retryTimeout = 8 * time.Second
 )
 
-// id makes a command id. It need not be secret, so it is a number.
+// id returns a new command id. Simulated ids need not be unguessable, so it uses the client's number and a counter
+// instead of random bytes.
 func (cl *rawClient) id() holdfast.CommandID {
 	cl.count++
 	var random [10]byte
@@ -60,7 +61,7 @@ func (cl *rawClient) header() command.Header {
 	return command.Header{ID: cl.id(), Event: cl.sim.event}
 }
 
-// buyer returns a new buyer, or one of the last five.
+// buyer usually returns a new buyer id. One time in eight, it reuses one of the last five.
 func (cl *rawClient) buyer() (id holdfast.BuyerID) {
 	n := cl.buyers
 	if n == 0 || cl.random.IntN(8) != 0 {
@@ -106,7 +107,7 @@ func (cl *rawClient) pay(h *pendingCommand, attempt holdfast.Attempt) *pendingCo
 	return cl.newCommand(history.Pay, &command.BeginPayment{Header: cl.header(), Buyer: h.Buyer, Hold: h.Hold, Attempt: attempt, Amount: h.amount}, on, true)
 }
 
-// sell sells a hold whose payment attempt succeeded; attempt 0 means by invoice.
+// sell builds the command that sells a hold against the given payment attempt, or by invoice if attempt is 0.
 func (cl *rawClient) sell(h *pendingCommand, attempt holdfast.Attempt) *pendingCommand {
 	on := h.Operation
 	on.Attempt = attempt
@@ -147,7 +148,8 @@ func (cl *rawClient) send(claims []*pendingCommand) {
 	}
 	for deadline := cl.sim.now() + retryTimeout; cl.sim.now() < deadline; {
 		b.Deadline = time.Time{}
-		if cl.random.IntN(2) == 0 { // otherwise the batch may be committed after the client has given up
+		// Give only half of the batches a deadline. The others can still be committed after the client has given up.
+		if cl.random.IntN(2) == 0 {
 			b.Deadline = time.Now().Add(requestTimeout)
 		}
 		if cl.random.Float64() < cl.sim.plan.Load.Duplicates {
@@ -183,7 +185,7 @@ func (cl *rawClient) sendDuplicate(b node.Batch) {
 	if cl.random.IntN(2) == 0 {
 		after = time.Duration(cl.random.Int64N(int64(retryTimeout)))
 	}
-	b.Commands = slices.Clone(b.Commands) // replaceIDs changes them
+	b.Commands = slices.Clone(b.Commands) // copy, because replaceIDs may modify the original before this is sent
 	cl.sim.duplicates.Go(func() {
 		time.Sleep(after)
 		cl.sim.cluster.Submit(at, b)
@@ -199,7 +201,8 @@ func (cl *rawClient) resolve() {
 	open := cl.unresolved
 	cl.unresolved = nil
 	for _, c := range open {
-		if c.Command.ValidUntil() > cl.clock { // otherwise the answer would be that the id has expired
+		// Retry only while the id is valid. After that the shard would refuse it without revealing the first outcome.
+		if c.Command.ValidUntil() > cl.clock {
 			cl.do(c)
 		} else {
 			cl.unresolved = append(cl.unresolved, c)
@@ -213,7 +216,7 @@ func (cl *rawClient) replaceIDs(packed []byte) {
 		var cmd []byte
 		var err error
 		if cmd, rest, err = command.Split(rest); err != nil {
-			panic(err) // packed by this client
+			panic(err) // cannot happen: this client encoded the commands itself
 		}
 		command.SetID(cmd, cl.id())
 	}
@@ -264,7 +267,7 @@ func (cl *rawClient) applyResult(c *pendingCommand, result *command.Result, at h
 	c.decided = true
 }
 
-// read reads some seats with a strict read. Failed reads are not recorded.
+// read does a linearizable read of the given seats and records it in the history, unless it fails.
 func (cl *rawClient) read(seats []holdfast.SeatIndex) {
 	o := history.Operation{Client: cl.number, Kind: history.Read, Seats: seats, Call: cl.sim.now()}
 	if cl.sim.cluster.sabotage.StaleReads != nil {

@@ -7,13 +7,14 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// This file generates the raw clients' load. All of them want seats in the same small part of the event, which moves on
-// as time passes, so that they contend for seats as long as the load lasts.
+// This file generates the raw clients' load. To keep contention high, all clients request seats from the same small
+// range, which slides across the event during the run.
 
-// work runs a client.
+// work makes the client send a random mix of reads, holds and purchases until the given time.
 func (cl *rawClient) work(until time.Duration) {
 	for cl.sim.now() < until {
-		if len(cl.unresolved) > 0 { // resolved before anything else is sent
+		// Retry commands with unknown outcomes before sending new ones.
+		if len(cl.unresolved) > 0 {
 			cl.resolve()
 		}
 		switch n := cl.random.IntN(10); {
@@ -28,7 +29,7 @@ func (cl *rawClient) work(until time.Duration) {
 	}
 }
 
-// holdAndRelease runs a client that sends commands all the time.
+// holdAndRelease holds and releases a seat at a steady pace, so that any outage shows up as a gap in the answers.
 func (cl *rawClient) holdAndRelease(until time.Duration) {
 	for cl.sim.now() < until {
 		h := cl.hold(cl.drawSeats(1))

@@ -28,20 +28,20 @@ type Report struct {
 	Triggered         map[Kind]int // how often each conditional fault, such as a crash at a disk step, took effect
 	WorkloadHistories []*history.History
 	Counters          map[string]int // operations by workload
-	Began             time.Time      // on the bubble's clock; all other instants count from here
+	Began             time.Time      // start of the run in virtual time; other times are relative to it
 	Entries           uint64         // entries in the shard's log
-	Commits           uint64         // entries with commands
+	Commits           uint64         // log entries that contain commands
 	Leaders           uint64         // leader changes of the shard and of the directory
 	Terms             uint64
 	Virtual           time.Duration
 }
 
-// FaultRecord is a fault that was played.
+// FaultRecord describes a fault that was injected, and the outage that it caused.
 type FaultRecord struct {
-	Fault               // with Leader resolved to the actual node
+	Fault               // Node is always an actual index here, never Leader
 	Began time.Duration // since Report.Began
-	Gap   time.Duration // longest time without an answer to any command, until gapWindow after the fault
-	Alone bool          // it affected one member, and no other fault was near
+	Gap   time.Duration // longest time without any answer, during the fault or the gapWindow after it
+	Alone bool          // true if the fault hit one member and no other fault was close in time
 }
 
 func (r *Report) String() string {
@@ -82,19 +82,19 @@ type simulation struct {
 	event        holdfast.EventID
 	began        time.Time
 	clients      []*rawClient
-	opened       holdfast.Clock // when the sale opened
+	opened       holdfast.Clock // hold clock value when the sale opened
 	hashCommands uint16         // HashState commands sent so far
 	duplicates   sync.WaitGroup // duplicated batches under way
 	workloads    []workloadRun
-	client       *client.Client // used by the workloads; nil: the plan has none
-	shop         *shop          // nil: no workload needs one
+	client       *client.Client // used by the workloads; nil if the plan has none
+	shop         *shop          // nil if no workload needs frontends
 	frontFaults  []FaultRecord
 }
 
-// now is the time since the start; never 0.
+// now returns the time since the run began. It adds 1 ns because histories use zero to mean "not set".
 func (w *simulation) now() time.Duration { return time.Since(w.began) + 1 }
 
-// Run plays a plan in the current bubble and checks it.
+// Run executes a plan and checks the results. It must be called inside a testing/synctest bubble.
 func Run(p Plan, sabotage Sabotage, logger *slog.Logger) *Report {
 	w := &simulation{cluster: NewCluster(p, sabotage, logger), plan: p, recorder: &history.Recorder{}, began: time.Now()}
 	r := &Report{Plan: p, Began: w.began, Counters: map[string]int{}}

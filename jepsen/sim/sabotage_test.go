@@ -19,7 +19,7 @@ import (
 // Each case breaks a guarantee, and the named check must detect it. Whether a seed triggers the violation depends on
 // scheduling, so several may be needed.
 func TestSabotageIsDetected(t *testing.T) {
-	const seedsMax = 40 // most cases need only a few
+	const seedsMax = 40 // seeds to try before giving up; most cases need only a few
 	for _, c := range []struct {
 		name   string
 		by     string // the check that must detect the sabotage
@@ -74,8 +74,8 @@ func onlyFaults(kinds ...Kind) func(*Plan) {
 	}
 }
 
-// isolatePreferred isolates the preferred leader for longer than an election takes. It keeps its leadership for that
-// time, and clients keep asking it.
+// isolatePreferred repeatedly isolates the preferred leader for long enough that the others elect a new one. Because it
+// is marked Sluggish, it still believes that it leads, and clients keep using it.
 func isolatePreferred(p *Plan) {
 	p.Length, p.Sluggish, p.Faults = 40*time.Second, [Members]bool{preferred: true}, nil
 	for at := 13 * time.Second; at < p.Length-4*time.Second; at += 15 * time.Second {
@@ -109,7 +109,7 @@ func reportUnknownAsDone(c *Cluster, i int, b node.Batch) node.Reply {
 	return r
 }
 
-// successReply is a reply in which every command succeeds.
+// successReply fabricates a reply in which every command of the batch succeeds.
 func successReply(l *nodeProcess, b node.Batch) (r node.Reply) {
 	for rest := b.Commands; len(rest) > 0; {
 		var cmd []byte

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Like TestSabotageIsDetected, with one workload in each case.
+// Each case breaks a guarantee while one workload runs, and the named check must detect it.
 func TestSabotageIsDetectedByWorkloads(t *testing.T) {
 	const seedsMax = 200
 	for _, c := range []struct {
@@ -22,7 +22,7 @@ func TestSabotageIsDetectedByWorkloads(t *testing.T) {
 		by       string // the check that must detect the sabotage
 		workload string
 		broken   Sabotage
-		faults   func(p *Plan) // faults that make the violation likely; nil: those of the seed
+		faults   func(p *Plan) // sets faults that make the violation likely; if nil, the plan keeps its own
 	}{
 		{"disks that lose syncs lose personal data", "linearizable", "personal-data", Sabotage{LoseSyncs: true}, onlyFaults(CrashAll)},
 		{"refunds made twice", "money", "box-office", Sabotage{Provider: refundTwice.provider}, nil},
@@ -81,7 +81,8 @@ func (o providerFault) provider(p payment.Provider) payment.Provider { return br
 func (p brokenProvider) Refund(ctx context.Context, act payment.Operation) (payment.Refund, error) {
 	r, err := p.Provider.Refund(ctx, act)
 	if err == nil && p.how == refundTwice {
-		act.Effect += 1 << 40 // looks like another refund to the provider
+		// A different effect id makes the provider treat the second call as a new refund.
+		act.Effect += 1 << 40
 		_, _ = p.Provider.Refund(ctx, act)
 	}
 	return r, err

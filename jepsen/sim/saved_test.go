@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// TestSavedPlans plays plans that once found a bug. A plan does not determine the schedule, so most would not fail
-// every time even if the bug were back; each fixed bug has a test of its own, too. To add a plan, copy the file of a
-// failed run to testdata/plans and shorten it.
+// TestSavedPlans replays plans that once found a bug. Goroutine scheduling varies, so a plan may pass even if its bug
+// returns; each bug therefore also has a test of its own. To add a plan, copy the file of a failed run to
+// testdata/plans and shorten it.
 func TestSavedPlans(t *testing.T) {
 	files, err := filepath.Glob("testdata/plans/*" + planSuffix)
 	if err != nil || len(files) == 0 {

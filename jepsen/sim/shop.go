@@ -30,8 +30,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment/stripe"
 )
 
-// shop is the frontends and the payment provider. The frontends are the product's, on the simulated network; the provider
-// is the sandbox. Its webhooks are delayed, duplicated, reordered and lost.
+// shop runs real frontends on the simulated network, with the sandbox as their payment provider. The sandbox delays,
+// duplicates, reorders and loses webhooks.
 type shop struct {
 	sim       *simulation
 	provider  *sandbox.Server
@@ -89,7 +89,7 @@ func (s *shop) close() {
 		}
 	}
 	s.ended.Wait()
-	_ = s.provider.Close() // it has no journal that could fail
+	_ = s.provider.Close() // cannot fail, since this sandbox writes no journal file
 	s.webhooks.CloseIdleConnections()
 	s.visitors.CloseIdleConnections()
 }
@@ -109,14 +109,14 @@ func (s *shop) RoundTrip(r *http.Request) (*http.Response, error) {
 	return s.visitors.RoundTrip(r)
 }
 
-// forWorkloads describes the shop to workloads.
+// forWorkloads returns the addresses and callbacks through which workloads use the shop.
 func (s *shop) forWorkloads() *workload.Shop {
 	return &workload.Shop{
 		Frontends: []string{s.url(0), s.url(1)}, Provider: providerURL, Account: providerAccount, Transport: s, Beacon: &beacon,
 		Act: func(ref, act string) error {
 			err := s.provider.Act(payment.Ref(ref), sandbox.Act(act), sandbox.Arguments{})
 			if payment.KindOf(err) == payment.WrongState {
-				return nil // done by an earlier call
+				return nil // an earlier call has already made this change
 			}
 			return err
 		},
@@ -155,7 +155,7 @@ func (s *shop) reconcile(ctx context.Context, event string) (differences []strin
 	return nil, ctx.Err()
 }
 
-// sendReceipt executes a receipt effect.
+// sendReceipt stands in for mailing a receipt: it only records that the order's receipt was sent.
 func (s *shop) sendReceipt(_ context.Context, e client.Effect) error {
 	if s.sim.cluster.sabotage.SkipReceipts {
 		return nil
@@ -172,11 +172,11 @@ func (s *shop) receiptSent(order holdfast.OrderID) bool {
 	return s.receipts[order.Hold()]
 }
 
-// fail starts a fault of the provider.
+// fail makes the payment provider misbehave as f describes, until the returned function is called.
 func (s *shop) fail(f Fault) (end func()) {
 	set := func(faults ...sandbox.Fault) {
 		if err := s.provider.SetFaults(faults...); err != nil {
-			panic(err) // the table names a fault that the sandbox does not have
+			panic(err) // providerFaults contains a kind that the sandbox does not support
 		}
 	}
 	set(sandbox.Fault{Kind: providerFaults[f.Kind], AfterMs: f.Size.Milliseconds()})
@@ -189,7 +189,7 @@ const (
 	hostileConns = 2 * inFlightMax
 )
 
-// webhook is a signed webhook about a payment, as an HTTP request.
+// webhook returns the raw text of an HTTP request that delivers a correctly signed Stripe webhook.
 func (s *shop) webhook() string {
 	body, at := `{"id":"evt_1","type":"payment_intent.succeeded","livemode":false,"data":{"object":{"id":"pi_1"}}}`, time.Now().Unix()
 	code := hmac.New(sha256.New, []byte(s.secret.Reveal()))
@@ -224,7 +224,7 @@ func (s *shop) attack(host int, request func() string) (end func()) {
 						err = nil
 					}
 				}
-				_ = conn.Close() // it may be broken
+				_ = conn.Close() // the frontend may have closed the connection already
 			}
 		})
 	}
@@ -237,8 +237,8 @@ type frontendHost struct {
 	host int
 
 	mu       sync.Mutex
-	kill     context.CancelFunc // ends the process; nil: it is down
-	payments *settle.Worker     // payment worker of the process; nil: not ready yet
+	kill     context.CancelFunc // stops the frontend process; nil while it is down
+	payments *settle.Worker     // the process's payment worker; nil until it is ready
 	down     int                // how many faults keep it down
 }
 
@@ -270,7 +270,7 @@ func (f *frontendHost) start() error {
 			}
 			time.Sleep(restartPause)
 		}
-		_ = c.Close() // its connections may be broken
+		_ = c.Close() // errors are expected after a simulated crash
 	})
 	return nil
 }
@@ -310,7 +310,8 @@ func (f *frontendHost) serve(ctx context.Context, c *client.Client, network tran
 	if err != nil {
 		return err
 	}
-	const unlimited = 1 << 30 // all visitors have one address
+	// All simulated visitors share one IP address, so the per-address rate limits must be disabled.
+	const unlimited = 1 << 30
 	server, err := frontend.New(frontend.Config{
 		Name: name, Client: c, Listener: listener, Secret: frontend.NewSecrets(secretfile.Secret{1}), Persons: person.NewVault(s.masters, c), Logger: logger, FetchRound: fetchRound,
 		Payments: checkout.NewSettlement(c, provider, worker, checkout.Provider{Name: "sandbox", PublishableKey: publishable.Reveal()}),
@@ -336,7 +337,7 @@ func (f *frontendHost) serve(ctx context.Context, c *client.Client, network tran
 	return err
 }
 
-// beacon is a randomness beacon for draws, since the rounds of drand do not fit the simulated time.
+// beacon is a fake randomness beacon for the queue lottery. The real one, drand, cannot follow virtual time.
 var beacon = workload.Beacon{Signature: func(round uint64) string { return hex.EncodeToString(signRound(round)) },
 	Beacon: holdfast.Beacon{Kind: holdfast.BeaconChain, GenesisMs: bubbleStart.UnixMilli(), PeriodMs: 2000, PublicKey: [32]byte(beaconKey.Public().(ed25519.PublicKey))}}
 

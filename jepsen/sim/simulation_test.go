@@ -33,7 +33,8 @@ func logger() *slog.Logger {
 // With -artifacts its history is saved. A failed plan is repeated a few times to see how often it fails.
 func TestSimulation(t *testing.T) {
 	for _, k := range planKinds() {
-		wanted := k.weight > 0 && *planFlag == "" || k.name == *planFlag // others are played only on request
+		// Run the kind named by -plan. Without that flag, run all kinds that a seed can pick.
+		wanted := k.weight > 0 && *planFlag == "" || k.name == *planFlag
 		for seed := *seedFlag; wanted && seed < *seedFlag+*seedsFlag; seed++ {
 			t.Run(fmt.Sprintf("%s/seed=%d", k.name, seed), func(t *testing.T) {
 				began := time.Now()
@@ -49,7 +50,7 @@ func TestSimulation(t *testing.T) {
 
 func play(t *testing.T, p Plan) *Report { return RunInBubble(t, p, Sabotage{}, logger()) }
 
-// reportFailure fails the test with everything that helps to find the cause.
+// reportFailure fails the test, and logs the violations, the plan and the injected faults.
 func reportFailure(t *testing.T, r *Report) {
 	for _, v := range r.Violations {
 		t.Error(v)

@@ -15,11 +15,11 @@ type Summary struct {
 	Virtual    time.Duration  `json:"virtual"` // virtual time in total
 	Operations int            `json:"operations"`
 	Entries    uint64         `json:"entries"` // entries committed by the shard
-	Commits    uint64         `json:"commits"` // entries with commands
+	Commits    uint64         `json:"commits"` // log entries that contain commands
 	Leaders    uint64         `json:"leaders"` // leader changes of the shard and of the directory
 	Faults     map[Kind]int   `json:"faults"`
-	Triggered  map[Kind]int   `json:"struck"`             // see Report
-	Counters   map[string]int `json:"counters,omitempty"` // see Report
+	Triggered  map[Kind]int   `json:"struck"`             // copied from Report.Triggered
+	Counters   map[string]int `json:"counters,omitempty"` // copied from Report.Counters
 	// Gaps are the longest times in which no command was answered after a fault of one member alone, by kind of fault.
 	// They are measured only if a client sends commands all the time.
 	Gaps       map[Kind]time.Duration `json:"gaps,omitempty"`
@@ -41,7 +41,7 @@ func (r *Report) Summary() Summary {
 	return s
 }
 
-// History converts the report to the format of jepsen run, for jepsen check.
+// History converts the report to a history, the format that package check and "jepsen check" read.
 func (r *Report) History() *history.History {
 	h := &history.History{
 		Head: history.Head{

@@ -18,16 +18,16 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// Plans are played by child processes. Virtual time needs a testing/synctest bubble, and if a plan crashes or hangs,
-// the other plans must continue.
+// This file implements the worker processes that run plans. They are separate processes so that a plan that crashes or
+// hangs does not stop the others.
 
 // Job is a plan to play. Workers read jobs as lines of JSON and answer each with a line.
 type Job struct {
 	Seed      uint64        `json:"seed"`
 	Length    time.Duration `json:"load"`
-	Kind      string        `json:"kind,omitempty"` // kind of plan; empty: the seed chooses
-	Plan      *Plan         `json:"plan,omitempty"` // nil: generated from the seed
-	OutputDir string        `json:"keep,omitempty"` // where failures are saved; empty: nothing is saved
+	Kind      string        `json:"kind,omitempty"` // kind of plan; if empty, the seed chooses one
+	Plan      *Plan         `json:"plan,omitempty"` // if nil, the plan is generated from the seed
+	OutputDir string        `json:"keep,omitempty"` // folder in which to save failures, if any
 }
 
 func (j *Job) plan() (Plan, error) {
@@ -37,7 +37,8 @@ func (j *Job) plan() (Plan, error) {
 	return NewPlan(j.Kind, j.Seed, j.Length)
 }
 
-// RunWorker plays the jobs from in and writes summaries to out until in ends. It does not return.
+// RunWorker reads jobs from its input, runs each, and writes a summary to its output. At the end of the input it exits
+// the process.
 func RunWorker(in io.Reader, out io.Writer) { runWorker(Sabotage{}, in, out) }
 
 func runWorker(sabotage Sabotage, in io.Reader, out io.Writer) {
@@ -47,7 +48,7 @@ func runWorker(sabotage Sabotage, in io.Reader, out io.Writer) {
 	}
 	testing.Init()
 	if err := flag.CommandLine.Parse([]string{"-test.timeout=0"}); err != nil {
-		panic(err) // the flags are those of package testing
+		panic(err) // cannot happen: testing.Init has just registered this flag
 	}
 	testing.Main(func(string, string) (bool, error) { return true, nil }, []testing.InternalTest{{
 		Name: "Worker", F: func(t *testing.T) {

@@ -22,7 +22,7 @@ import (
 // WorkloadPlan selects a workload for a plan.
 type WorkloadPlan struct {
 	Name      string
-	Intensity float64 // see workload.Env
+	Intensity float64 // relative request rate; 1 is the workload's default
 }
 
 // workloadWeights lists, for each workload, the percentage of plans that run it and its maximum intensity. The "seats"
@@ -37,7 +37,7 @@ var workloadWeights = []struct {
 	{"direct-sale", 10, 0.3},
 }
 
-// Faults of frontends and of the payment provider. Node is the host.
+// Faults of frontends and of the payment provider. For these, Fault.Node is a host number on the simulated network.
 const (
 	FrontCrash Kind = "front-crash" // the frontend loses its memory and restarts
 	FrontCut   Kind = "front-cut"   // the frontend cannot reach any member
@@ -50,12 +50,12 @@ const (
 	// frontends call it.
 	HostileSilence Kind = history.HostileFault + "silent-provider"
 
-	ProviderDown  Kind = "provider-down"  // no answer
+	ProviderDown  Kind = "provider-down"  // the provider does not answer
 	ProviderLost  Kind = "provider-lost"  // requests are carried out, answers are lost
 	ProviderError Kind = "provider-500"   // requests are carried out and answered with an error
-	ProviderSlow  Kind = "provider-slow"  // answers take Size
-	ProviderLimit Kind = "provider-limit" // too many requests
-	ProviderBusy  Kind = "provider-busy"  // another request for the same payment is in progress
+	ProviderSlow  Kind = "provider-slow"  // answers are delayed by Fault.Size
+	ProviderLimit Kind = "provider-limit" // requests are refused as over the rate limit
+	ProviderBusy  Kind = "provider-busy"  // requests are refused because the payment is locked
 )
 
 var frontFaults = []Kind{FrontCrash, FrontCrash, FrontCut, FrontSlow, FrontReset}
@@ -103,7 +103,8 @@ func (p *Plan) drawFrontFaults() {
 	slices.SortStableFunc(p.FrontFaults, func(a, b Fault) int { return int(a.At - b.At) })
 }
 
-// drawAttacks randomly picks attacks on the frontends, for the workload that measures them.
+// drawAttacks adds random attacks on the frontends to the plan. It does so only if the plan runs the "direct-sale"
+// workload, which measures their effect.
 func (p *Plan) drawAttacks() {
 	if !slices.ContainsFunc(p.Workloads, func(w WorkloadPlan) bool { return w.Name == "direct-sale" }) {
 		return
@@ -169,7 +170,7 @@ func (w *simulation) closeWorkloads() {
 		w.shop.close()
 	}
 	if w.client != nil {
-		_ = w.client.Close() // its connections may be broken
+		_ = w.client.Close() // errors are expected, since faults may have broken its connections
 		time.Sleep(lingerTime)
 	}
 	w.shop, w.client = nil, nil
@@ -196,7 +197,8 @@ func (w *simulation) playFrontFaults() {
 	playing.Wait()
 }
 
-// beginFrontFault starts a fault; end ends it. It returns nil if the fault needs a shop and the plan has none.
+// beginFrontFault starts a fault of a frontend or the provider, and returns a function that ends it. It returns nil if
+// the fault needs frontends and the plan has none.
 func (w *simulation) beginFrontFault(f Fault) (end func()) {
 	toMembers := func(from, to int) bool { return from == f.Node && to < Members || to == f.Node && from < Members }
 	switch {

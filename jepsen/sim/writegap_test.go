@@ -20,17 +20,17 @@ func TestWriteGapAfterFault(t *testing.T) {
 		size time.Duration // Fault.Size; defaults to 100 ms
 	}{
 		{Crash, 2 * time.Second, 0},
-		{Restart, 300 * time.Millisecond, 0}, // leadership is transferred first
+		{Restart, 300 * time.Millisecond, 0}, // short gap: the leader transfers leadership before it stops
 		{Pause, 1500 * time.Millisecond, 0},  // the raw clients switch nodes after a second
 		{Isolate, 2 * time.Second, 0},
 		{Deaf, 2 * time.Second, 0},
 		{Mute, 2 * time.Second, 0},
-		{Bridge, 100 * time.Millisecond, 0}, // the leader reaches both followers
+		{Bridge, 100 * time.Millisecond, 0}, // no election, since the leader still reaches both followers
 		{Reset, 500 * time.Millisecond, 0},
 		{SlowLinks, 500 * time.Millisecond, 0},
 		{WallClockJump, 100 * time.Millisecond, 0},
 		{SlowDisk, time.Second, 0},
-		{StuckDisk, 1500 * time.Millisecond, 550 * time.Millisecond}, // the leader transfers leadership
+		{StuckDisk, 1500 * time.Millisecond, 550 * time.Millisecond}, // slow syncs make the leader transfer leadership
 		{StuckDisk, 1500 * time.Millisecond, lasts},                  // the leader steps down after two election timeouts
 		{FullDisk, 500 * time.Millisecond, 0},
 		{Wipe, 2 * time.Second, 0},
@@ -44,7 +44,7 @@ func TestWriteGapAfterFault(t *testing.T) {
 			for at := every; at < p.Length-every; at += every {
 				p.Faults = append(p.Faults, Fault{At: at, For: lasts, Kind: c.kind, Node: Leader, Size: size})
 				if c.kind == Wipe {
-					break // a second lost disk would cost the majority
+					break // wipe only one disk, since losing a second would destroy the majority
 				}
 			}
 			r := play(t, p)

@@ -22,7 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/node/transport"
 )
 
-// Folder is the environment variable that names the folder. Without it the node behaves normally.
+// Folder is the environment variable that holds the path of the hooks folder. If it is unset, no hooks are installed.
 const Folder = "HOLDFAST_TEST_HOOKS"
 
 const (
@@ -42,8 +42,8 @@ type Skew struct {
 
 // Routes names the proxies of a node.
 type Routes struct {
-	Peers   map[string]string `json:"peers"`   // by the peer's address
-	Clients string            `json:"clients"` // address for the node's clients
+	Peers   map[string]string `json:"peers"`   // maps a peer's address to the proxy that is dialled instead
+	Clients string            `json:"clients"` // proxy address that the node advertises to clients
 }
 
 // Install adds the hooks to a node's configuration.
@@ -121,7 +121,7 @@ type clock struct {
 	skew   Skew
 	looked time.Time
 	at     time.Time     // when skew became effective
-	gained time.Duration // accumulated difference at that time
+	gained time.Duration // drift accumulated before the current skew took effect
 }
 
 func newClock(path string) *clock {
@@ -139,7 +139,8 @@ func (c *clock) Monotonic() time.Duration {
 	return now.Sub(c.start) + gained
 }
 
-// read returns the computer's time and the current differences. If the file cannot be read, the skew stays the same.
+// read returns the real time, the drift accumulated so far, and the current skew. If the clock file cannot be read, the
+// previous skew stays in effect.
 func (c *clock) read() (now time.Time, gained time.Duration, skew Skew) {
 	now = time.Now()
 	c.mu.Lock()

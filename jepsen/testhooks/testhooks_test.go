@@ -28,7 +28,7 @@ func TestClocksFollowTheirFile(t *testing.T) {
 				t.Fatal(err)
 			}
 			time.Sleep(2 * clockEvery)
-			c.Now() // reads the file; the rate counts from here
+			c.Now() // makes the clock load the new skew now
 		}
 		differs(0, 0)
 		set(Skew{OffsetMs: -5000})
@@ -37,7 +37,7 @@ func TestClocksFollowTheirFile(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		differs(5*time.Second, 5*time.Second)
 		set(Skew{})
-		differs(5*time.Second+clockEvery, 5*time.Second+clockEvery) // the accumulated difference remains
+		differs(5*time.Second+clockEvery, 5*time.Second+clockEvery) // resetting the skew keeps the drift so far
 	})
 }
 

@@ -30,7 +30,7 @@ var boxOffice = Workload{
 				j.boxOfficeStep(random)
 				time.Sleep(100 * time.Millisecond)
 			}
-			j.setQueue(command.QueueResume, 0) // no visitor is admitted from a paused queue
+			j.setQueue(command.QueueResume, 0) // the last step may have left the queue paused
 		})
 		return j, nil
 	},
@@ -77,7 +77,8 @@ const boxOfficeTimeout = 3 * time.Second
 func (j *visitLoad) setQueue(change command.QueueChange, value uint32) {
 	ctx, cancel := context.WithTimeout(context.Background(), boxOfficeTimeout)
 	defer cancel()
-	_ = j.Client.SetQueue(ctx, j.event, change, value) // after an error the queue may stay paused until all faults are healed: see admitLatecomer
+	// Faults can make this call fail. If that leaves the queue paused, admitLatecomer resumes it at the end.
+	_ = j.Client.SetQueue(ctx, j.event, change, value)
 }
 
 // pickSold randomly picks a visitor who has bought and whose order fulfils a condition.
@@ -96,7 +97,8 @@ func (j *visitLoad) pickSold(random *rand.Rand, will func(holdfast.OrderID) bool
 	return all[random.IntN(len(all))], true
 }
 
-// disputeScript is a dispute with its remaining steps. Each is done at the provider and reported to the shard.
+// disputeScript is a payment dispute with its remaining steps. Each step is first performed at the provider and then
+// reported to the shard.
 type disputeScript struct {
 	payment string
 	amount  holdfast.Money
@@ -131,7 +133,7 @@ func (j *visitLoad) dispute(random *rand.Rand) {
 	q := &disputeScript{payment: o.Payment, amount: o.Amount, steps: []disputeStep{{"dispute", holdfast.DisputeOpened}, end}}
 	j.disputed[o.ID] = true
 	if j.runDispute(ctx, q) != nil {
-		j.openDisputes = append(j.openDisputes, q) // finished after all faults are healed
+		j.openDisputes = append(j.openDisputes, q) // Finish runs the remaining steps once the faults are healed
 	}
 }
 
@@ -166,7 +168,8 @@ func (j *visitLoad) refund(random *rand.Rand) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), boxOfficeTimeout)
 	defer cancel()
-	_ = j.Client.MailOrder(ctx, j.event, one.Order, holdfast.ContactID{}) // refused if the order has no address
+	// Exercise MailOrder as well. Its result does not matter: orders without an email address are refused.
+	_ = j.Client.MailOrder(ctx, j.event, one.Order, holdfast.ContactID{})
 	_, err := j.Client.Refund(ctx, client.RefundRequest{Event: j.event, Order: one.Order, Seats: one.Seats, ReturnSeats: one.ReturnSeats, Reason: holdfast.RefundOrganizer})
 	var no *client.Refusal
 	switch {
@@ -189,10 +192,10 @@ func (j *visitLoad) retryEffects() {
 	defer cancel()
 	for e, err := range j.Client.Effects(ctx, j.event.Shard) {
 		if err != nil {
-			return // retried in a later step
+			return // listing failed; a later call will try again
 		}
 		if isOf(e, j.event) && e.DeadLettered {
-			_ = j.Client.RetryEffect(ctx, j.event, e.ID) // another worker may have done it
+			_ = j.Client.RetryEffect(ctx, j.event, e.ID) // if this fails, a later call tries again
 		}
 	}
 }

@@ -121,7 +121,8 @@ func (v *visit) pay(hold visitor.Hold) {
 	}
 	for _, card := range cards {
 		v.record.Paid = v.record.Paid || card == goodCard || card == slowCard || card == authenticateCard && authenticates
-		for range 3 { // only failed requests are repeated; whether the buyer has paid is checked at the frontend later
+		// Try up to three times if the request fails. Whether the payment succeeded is checked later, by confirm.
+		for range 3 {
 			err := v.Pay(v.ctx, v.Shop.Provider, c, card)
 			if err == nil && card == authenticateCard && authenticates {
 				err = v.Authenticate(v.ctx, v.Shop.Provider, c, "yes")
@@ -137,7 +138,8 @@ func (v *visit) pay(hold visitor.Hold) {
 		if v.confirm(hold) {
 			return
 		}
-		if v.random.IntN(4) == 0 { // the frontend cancels the payment first
+		// One in four buyers gives up after a declined card. Releasing the hold also cancels its payment.
+		if v.random.IntN(4) == 0 {
 			_ = v.retry(func(ctx context.Context) error { return v.Release(ctx, hold.ID) })
 			v.leave("released the hold after a declined card")
 			return

@@ -2,8 +2,8 @@ package workload
 
 import "github.com/holdfast-db/holdfast/fsm/command"
 
-// SentBy says which workload sends commands of each kind. A test checks that no kind is missing here or in the table of
-// docs/verification.md.
+// SentBy maps each command kind to a workload that sends it, or to "" if none does. A test checks that no kind is
+// missing here or in the table of docs/verification.md.
 var SentBy = map[command.Kind]string{
 	command.KindHold:         "seats",
 	command.KindSwap:         "swaps",
@@ -27,9 +27,10 @@ var SentBy = map[command.Kind]string{
 	command.KindJoinWaitlist:  "box-office",
 	command.KindLeaveWaitlist: "box-office",
 
-	command.KindCancelPayment:          "checkout", // by frontends, for buyers who give up after a declined card
-	command.KindSetPriceTypes:          "checkout",
-	command.KindAttachPayment:          "checkout", // this and the next three: sent by frontends and payment workers
+	command.KindCancelPayment: "checkout", // sent when a buyer gives up after a declined card
+	command.KindSetPriceTypes: "checkout",
+	// Frontends and payment workers send the next four kinds while they process checkouts.
+	command.KindAttachPayment:          "checkout",
 	command.KindFailPayment:            "checkout",
 	command.KindAckEffect:              "checkout",
 	command.KindReportUnmatchedPayment: "checkout",
@@ -40,23 +41,28 @@ var SentBy = map[command.Kind]string{
 	command.KindRetryEffect:            "box-office",
 	command.KindMailOrder:              "box-office",
 
-	command.KindHashState:   SentByRun, // after every round
+	command.KindHashState:   SentByRun, // sent after every round to compare the replicas
 	command.KindAssignEvent: "seats",
 	command.KindPutKey:      "checkout",
 	command.KindPutUser:     "organizer",
 
-	command.KindSetRestoreEpoch: "", // has an effect in a restored shard only
-	command.KindReportRefunds:   "", // the simulated bank returns no refunds; frontend/settle tests them
-	command.KindMarkRefunded:    "",
-	command.KindAddShard:        "", // the workloads use one shard
-	command.KindMoveEvent:       "", // the workloads use one shard
-	command.KindReassignEvent:   "", // the workloads use one shard
-	command.KindPutCodes:        "", // the events of the workloads have no codes and no picture; the tests of fsm and node send these
-	command.KindPutPicture:      "",
-	command.KindReseatOrder:     "", // the checkers expect that holds keep their buyers and orders their seats; fsm tests these
-	command.KindReturnOrder:     "",
-	command.KindClaimOffer:      "",
+	command.KindSetRestoreEpoch: "", // not sent: it only affects a shard restored from a backup
+	// Not sent, because refunds never bounce in the simulation. Package frontend/settle tests these two.
+	command.KindReportRefunds: "",
+	command.KindMarkRefunded:  "",
+	// The next three are not sent, because the workloads use only one shard.
+	command.KindAddShard:      "",
+	command.KindMoveEvent:     "",
+	command.KindReassignEvent: "",
+	// Not sent, because workload events have no access codes or pictures. Packages fsm and node test these two.
+	command.KindPutCodes:   "",
+	command.KindPutPicture: "",
+	// Not sent, because the checkers assume that holds keep their buyers and orders their seats. Package fsm tests
+	// these three.
+	command.KindReseatOrder: "",
+	command.KindReturnOrder: "",
+	command.KindClaimOffer:  "",
 }
 
-// SentByRun stands for commands that the harness itself sends.
+// SentByRun is the value in SentBy for commands that the harness sends itself, outside any workload.
 const SentByRun = "(the run itself)"

@@ -23,7 +23,7 @@ func TestEveryCommandKindIsSent(t *testing.T) {
 	for n := range 256 {
 		kind := command.Kind(n)
 		if kind.String() == fmt.Sprintf("kind_%d", n) {
-			continue // no such kind
+			continue // this number is not assigned to a command kind
 		}
 		kinds++
 		by, known := SentBy[kind]

@@ -23,7 +23,7 @@ var directSale = Workload{
 		}
 		j := &directSaleLoad{eventLoad: l, http: &http.Client{Transport: e.Shop.Transport}}
 		if j.http.Transport == nil {
-			// Each visitor has connections of their own, as with a browser.
+			// Disable keep-alives so that visitors never share a connection, just as separate browsers would not.
 			j.http.Transport = &http.Transport{DisableKeepAlives: true}
 		}
 		l.startClients(directVisitors, j.visit)

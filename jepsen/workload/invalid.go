@@ -36,7 +36,7 @@ func (w *loadClient) sendInvalid(h *history.Operation) {
 	defer cancel()
 	results, err := w.Client.Do(ctx, w.event, []command.Command{one.cmd}, nil)
 	if err != nil {
-		return // no answer
+		return // without an answer there is nothing to check
 	}
 	ok := len(one.allowed) == 0 && results[0].Outcome != holdfast.OK
 	for _, may := range one.allowed {

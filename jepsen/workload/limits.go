@@ -16,7 +16,7 @@ const (
 )
 
 // limits is a workload in which several clients act as the same buyer at once and try to exceed the per-buyer limit.
-// The number of seats that a buyer may still take is checked as a counter.
+// The checker models each buyer's remaining allowance as a linearizable counter.
 var limits = Workload{
 	Name: "limits", Description: "buyers who try to exceed their limit from several clients at once",
 	Start: func(ctx context.Context, e *Env) (Job, error) {

@@ -22,8 +22,8 @@ var organizer = Workload{
 		n := 4 + int(e.Length.Seconds())/2
 		c, err := open(ctx, e, "organizer", command.EventSpec{Rules: rules, Sections: []command.Section{
 			{Name: "floor", Rows: rows(n)},
-			{Name: "circle", Rows: rows(1)},           // sells out, and grows
-			{Name: "pit", Capacity: uint32(60 + 4*n)}, // keeps its capacity, so the number of sold places can be checked against it
+			{Name: "circle", Rows: rows(1)},           // small enough to sell out; putEvent adds rows to it
+			{Name: "pit", Capacity: uint32(60 + 4*n)}, // never resized, so sales can be checked against its capacity
 			{Name: "hill", Capacity: uint32(60 + 4*n)},
 		}})
 		if err != nil {
@@ -44,7 +44,7 @@ var organizer = Workload{
 	},
 }
 
-// The event's sections.
+// Indexes of the sections in the organizer workload's event.
 const (
 	floor holdfast.SectionIndex = iota
 	circle
@@ -83,7 +83,7 @@ func (c *organizerLoad) drawHold(w *loadClient) (history.Operation, command.Comm
 	return history.Operation{Kind: history.Hold, Buyer: buyer, Selection: &selections[0], MoreSelections: selections[1:]}, cmd
 }
 
-// drawOther picks the random target of a swap.
+// drawOther randomly picks the new seats for a swap: named seats, or a request for the shard to choose.
 func (c *organizerLoad) drawOther(w *loadClient) ([]holdfast.SeatIndex, *history.Selection) {
 	if w.random.IntN(3) > 0 {
 		return c.drawSeats(w), nil
@@ -95,7 +95,7 @@ func (c *organizerLoad) drawOther(w *loadClient) ([]holdfast.SeatIndex, *history
 	return nil, &b
 }
 
-// step does one random change.
+// step performs one random organizer action. Near the end of the run it closes the sale.
 func (c *organizerLoad) step(w *loadClient) {
 	switch n := w.random.IntN(20); {
 	case w.Length-w.now() < 500*time.Millisecond:
@@ -133,17 +133,17 @@ func (c *organizerLoad) block(w *loadClient) {
 	}
 }
 
-// prices is a short list, so that holds at every price exist at the same time.
+// prices are the ticket prices that organizers choose from. There are few, so that holds at every price coexist.
 var prices = []int64{price, price + 500, price + 1000}
 
-// putEvent changes prices, rules and sections of the version that it has read. If two organizers do so at once, one is
-// refused.
+// putEvent reads the event and writes it back with changed prices, rules and sections. If two organizers do so at once,
+// the version check refuses one of them.
 func (c *organizerLoad) putEvent(w *loadClient) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	e, err := w.Client.Event(ctx, w.event)
 	if err != nil {
-		return // failed reads are not recorded
+		return // the event cannot be read right now, so skip this change
 	}
 	spec := e.Spec
 	spec.Title = fmt.Sprintf("at %v by %d", w.now(), w.number)

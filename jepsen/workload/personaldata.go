@@ -126,7 +126,8 @@ func (j *personalDataJob) addPerson(w *loadClient) {
 	j.write(w, p)
 }
 
-// record does a request and records its result. Without an answer the result is unknown.
+// record runs one personal data request and adds it to the history. If there is no answer, its result is recorded as
+// unknown.
 func (j *personalDataJob) record(client int, p *person, one history.PersonalDataOp, do func(ctx context.Context, one *history.PersonalDataOp) error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
@@ -143,7 +144,7 @@ func (j *personalDataJob) record(client int, p *person, one history.PersonalData
 	j.records = append(j.records, one)
 }
 
-// keyPrefix identifies a wrapped key.
+// keyPrefix returns the first eight bytes of an encrypted key in hex, which identify the key in the history.
 func keyPrefix(wrapped []byte) string { return hex.EncodeToString(wrapped[:min(len(wrapped), 8)]) }
 
 // applyKeyResult records the result of a client's key request.
@@ -172,7 +173,7 @@ func (j *personalDataJob) get(client int, p *person) {
 	})
 }
 
-// getFromMember reads a key from a single member, which clients never do.
+// getFromMember reads a key directly from one member, bypassing the client, to see what that member has stored.
 func (j *personalDataJob) getFromMember(client int, p *person, member string) {
 	j.record(client, p, history.PersonalDataOp{Kind: history.AskKey, Member: member}, func(ctx context.Context, one *history.PersonalDataOp) error {
 		ctx, cancel := context.WithTimeout(ctx, memberTimeout)
@@ -256,7 +257,8 @@ func (j *personalDataJob) Finish(ctx context.Context) (*history.History, error) 
 		}
 		for _, p := range j.persons {
 			if p.erased {
-				j.eraseKey(0, p, j.Client.ErasePersons) // already erased, so this changes nothing and records the final state
+				// Repeat the completed erasure, so that the history records which members have confirmed it.
+				j.eraseKey(0, p, j.Client.ErasePersons)
 			}
 		}
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// seats is a workload in which buyers contend for named seats, all in the same part of the event at a time, and buy or
-// release them. Holds do not expire, so that each seat can be checked as a register.
+// seats is a workload in which buyers compete for specific seats within a small range, and then buy or release them.
+// Holds do not expire, so each seat can be checked as a linearizable register.
 var seats = Workload{
 	Name: "seats", Description: "named seats: held, paid, sold, released and read by contending buyers",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -30,8 +30,8 @@ var expiry = Workload{
 }
 
 type seatLoadOptions struct {
-	perSecond int // seats for each second of the run
-	batch     int // buyers of one client in one batch
+	perSecond int // the event gets this many seats per second of the run
+	batch     int // holds that a client sends in one batch
 	workers   int
 	rest      time.Duration
 	expiry    bool
@@ -77,13 +77,15 @@ func (s *seatLoad) drawSeats(w *loadClient) (wanted []holdfast.SeatIndex) {
 	return wanted
 }
 
-// holdAndBuy holds seats for several buyers, and continues with those that succeeded.
+// holdAndBuy sends a batch of holds for different buyers. It then buys, releases or abandons each successful hold.
 func (s *seatLoad) holdAndBuy(w *loadClient) {
 	var operations []history.Operation
 	var cmds []command.Command
 	for range s.options.batch {
 		buyer, wanted := w.buyer(), s.drawSeats(w)
-		if s.options.expiry && w.random.IntN(4) == 0 { // use an earlier buyer, who must wait if their last hold has expired
+		// Sometimes rewind the buyer counter to reuse earlier buyers. This exercises the cool-down after an expired
+		// hold.
+		if s.options.expiry && w.random.IntN(4) == 0 {
 			w.buyers -= min(w.buyers, 1+w.random.Uint64N(20))
 		}
 		operations = append(operations, history.Operation{Kind: history.Hold, Buyer: buyer, Seats: wanted})
@@ -97,7 +99,8 @@ func (s *seatLoad) holdAndBuy(w *loadClient) {
 		}
 	}
 	if len(then) > 0 {
-		if s.options.expiry { // some buyers are too late
+		// Wait for a random time, so that some holds expire before their next command arrives.
+		if s.options.expiry {
 			w.pause(time.Duration(w.random.IntN(1000)) * time.Millisecond)
 		}
 		w.do(next, then)
@@ -116,7 +119,8 @@ func (w *loadClient) appendNextStep(h history.Operation, next []history.Operatio
 		add(history.Sell, 0, &command.Sell{Hold: h.Hold, SaleKind: command.SoldByInvoice, Amount: sum})
 	case n < 7:
 		add(history.Pay, 1, &command.BeginPayment{Buyer: h.Buyer, Hold: h.Hold, Attempt: 1, Amount: sum})
-		if n < 6 { // one in three abandons the payment
+		// Two in three buyers complete the payment that they began. The third abandons it.
+		if n < 6 {
 			add(history.Sell, 1, &command.Sell{Hold: h.Hold, SaleKind: command.SoldByPayment, Attempt: 1, Amount: sum, Payment: fmt.Sprintf("pay_%x", h.Hold[:])})
 		}
 	case n < 9:

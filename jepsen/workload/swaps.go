@@ -30,15 +30,15 @@ var swaps = Workload{
 	},
 }
 
-// drawHold randomly picks a hold of named seats. One in four buyers acts in several clients at once.
+// drawHold builds a hold request for random named seats. One in four requests uses a buyer that other clients share.
 func (s *seatLoad) drawHold(w *loadClient) (history.Operation, command.Command) {
 	buyer, seats := w.sharedBuyer(4), s.drawSeats(w)
 	return history.Operation{Kind: history.Hold, Buyer: buyer, Seats: seats},
 		&command.Hold{Buyer: buyer, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}}}
 }
 
-// sharedBuyer usually returns a new buyer. With probability 1/oneIn, it returns the buyer that all clients share during
-// the current second.
+// sharedBuyer usually returns a new buyer. With probability 1/oneIn, it returns one of eight buyers that all clients
+// share during the current second.
 func (w *loadClient) sharedBuyer(oneIn int) (buyer holdfast.BuyerID) {
 	if w.random.IntN(oneIn) > 0 {
 		return w.buyer()
@@ -99,7 +99,8 @@ func (w *loadClient) swapOrExtend(held []history.Operation, other drawOther) (st
 				then = append(then, &command.Swap{Buyer: h.Buyer, Hold: h.Hold, Selections: []command.SeatSelection{selection(*on.Selection)}})
 				break
 			}
-			if w.random.IntN(2) == 0 && on.Seats[0] != h.Seats[0] { // keeps one seat
+			// Half of the swaps keep the hold's first seat, so that the old and new seats overlap.
+			if w.random.IntN(2) == 0 && on.Seats[0] != h.Seats[0] {
 				on.Seats = append([]holdfast.SeatIndex{h.Seats[0]}, without(on.Seats, h.Seats[0])...)
 			}
 			next = append(next, on)
@@ -120,7 +121,8 @@ func (w *loadClient) swapOrExtend(held []history.Operation, other drawOther) (st
 	for _, h := range held {
 		o, answered := answers[h.Hold]
 		switch {
-		case !asked[h.Hold] || !answered: // already added to the result, or the outcome is unknown
+		case !asked[h.Hold] || !answered:
+			// Skip holds that got no command, which were kept above, and holds whose outcome is unknown.
 		case o.Outcome == holdfast.HoldExpired || o.Outcome == holdfast.HoldUnknown:
 		case o.Outcome == holdfast.OK && o.Kind == history.Swap:
 			h.Seats, h.Amount = o.Seats, o.Amount

@@ -18,14 +18,14 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// Shop is the frontends and the payment provider of a run.
+// Shop gives workloads access to the frontends and the payment provider of a run.
 type Shop struct {
 	Frontends []string          // base URLs
 	Provider  string            // base URL
-	Account   string            // the provider's account
+	Account   string            // id of the merchant's account at the provider
 	Transport http.RoundTripper // if nil, the workload creates its own
-	Beacon    *Beacon           // nil: draws use no beacon and are started by a command
-	// Act changes a payment at the provider, as a bank does.
+	Beacon    *Beacon           // if nil, the queue lottery uses no beacon and is started by a command
+	// Act triggers a bank-side action on a payment at the provider, such as "dispute".
 	Act func(payment, act string) error
 	// Payments returns the provider's payments.
 	Payments func() ([]history.Charge, error)
@@ -36,7 +36,7 @@ type Shop struct {
 // Beacon is a randomness beacon whose rounds the frontends can read.
 type Beacon struct {
 	holdfast.Beacon
-	Signature func(round uint64) string // in hex
+	Signature func(round uint64) string // returns the round's signature in hex
 }
 
 // queue is a workload in which visitors join, poll until they are admitted, and leave.
@@ -50,12 +50,12 @@ var queue = Workload{
 const (
 	holdTTL   = 5 * time.Second
 	payWindow = 5 * time.Second
-	// settleTimeout bounds the time from the last visit until all holds have ended and all payments are settled. Slow
-	// cards take 20 s.
+	// settleTimeout is how long after the last visit all holds must have ended and all payments be settled. It allows
+	// for slowCard, which takes 20 s to authorise.
 	settleTimeout = payWindow + holdfast.GraceMax + 40*time.Second
 	// admitTimeout bounds the wait of a visitor who joins after all faults were healed.
 	admitTimeout = 2 * time.Minute
-	// visitorsMax is the number of visitors at a time with intensity 1.
+	// visitorsMax is the number of concurrent visitors when Env.Intensity is 1.
 	visitorsMax = 40
 )
 
@@ -71,7 +71,7 @@ type visitLoad struct {
 	polls        []history.Poll
 	entries      []client.QueueEntryRef
 	refunds      []history.Refund
-	disputed     map[holdfast.OrderID]bool // never refunded by the workload
+	disputed     map[holdfast.OrderID]bool // orders with a dispute; the workload does not refund these
 	openDisputes []*disputeScript
 }
 
@@ -99,7 +99,7 @@ func startVisits(ctx context.Context, e *Env, name string, seatRows []command.Ro
 	if err != nil {
 		return nil, err
 	}
-	// The shard's leader also opens the queue when the sale opens, and may be first.
+	// QueueConflict is not a failure here: the shard's leader also opens the queue, and may have done so first.
 	if err := e.Client.OpenQueue(ctx, j.event); err != nil && !errors.Is(err, holdfast.QueueConflict) {
 		return nil, err
 	}
@@ -145,7 +145,7 @@ func (j *visitLoad) anyJoined() bool {
 	return len(j.polls) > 0
 }
 
-// visit is one visitor.
+// visit is the state of one simulated visitor, from joining the queue until leaving.
 type visit struct {
 	*visitLoad
 	*visitor.Visitor
@@ -182,7 +182,7 @@ func (v *visit) retry(f func(context.Context) error) error {
 		cancel()
 		var refused *visitor.APIError
 		temporary := !errors.As(err, &refused) || refused.Status >= 500 || refused.Status == http.StatusTooManyRequests ||
-			refused.Status == http.StatusNotFound && v.record.QueueNumber < 0 // the frontend does not know the new event yet
+			refused.Status == http.StatusNotFound && v.record.QueueNumber < 0 // the frontend may not know the event yet
 		if err == nil || !temporary || v.ctx.Err() != nil || v.over() {
 			if err != nil {
 				v.record.LastAnswer = err.Error()
@@ -232,16 +232,18 @@ func (v *visit) recordPoll(call time.Duration, p visitor.QueueEntry) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.polls = append(v.polls, one)
-	if p.Key != "" { // only in the answer to Join
+	// Only the answer to Join contains the entry's key. Save it, so that checkEntries can look the entry up.
+	if p.Key != "" {
 		v.record.Key = p.Key
 		v.entries = append(v.entries, entryRef(v.event, p, v.record.Key))
 	}
 }
 
-// entryRef is the proof by which a visitor's queue entry can be read from the cluster.
+// entryRef builds the reference needed to read a visitor's queue entry from the cluster: its number, its key and its
+// Merkle path.
 func entryRef(event client.EventRef, p visitor.QueueEntry, key string) client.QueueEntryRef {
 	ref := client.QueueEntryRef{Event: event, Number: holdfast.QueueNumber(p.Number)}
-	_, _ = hex.Decode(ref.Key[:], []byte(key)) // a wrong key is reported when the entry is read
+	_, _ = hex.Decode(ref.Key[:], []byte(key)) // a malformed key causes an error later, when the entry is read
 	for _, text := range p.Path {
 		var hash draw.Hash
 		_, _ = hex.Decode(hash[:], []byte(text))
@@ -267,7 +269,7 @@ func (v *visit) leave(why string) {
 	v.record.LastAnswer = why
 }
 
-// Finish waits until all payments are settled, and reads queue, orders and the provider's books.
+// Finish waits until all payments are settled, and then reads the queue, the orders and the provider's payment records.
 func (j *visitLoad) Finish(ctx context.Context) (*history.History, error) {
 	defer j.http.CloseIdleConnections()
 	for _, q := range j.openDisputes {
@@ -334,7 +336,7 @@ func (j *visitLoad) admitLatecomer(ctx context.Context) error {
 		}
 		q, failed := j.Client.Queue(ctx, j.event)
 		if failed == nil && (q.Units.Free == 0 || q.State < holdfast.QueueDrawn) {
-			return nil // sold out, or the load was over before the draw
+			return nil // no admission is expected if the event is sold out or the draw never took place
 		}
 		if ctx.Err() != nil {
 			return fmt.Errorf("a visitor who joined after all faults were healed is not admitted: %w: position %d, served %d: %+v", err, turn.Position, turn.CalledUpTo, q.QueueSummary)
@@ -343,7 +345,7 @@ func (j *visitLoad) admitLatecomer(ctx context.Context) error {
 	}
 }
 
-// drawRecord reads the public record of the draw; nil: there was no draw.
+// drawRecord reads the public record of the queue lottery. It returns nil if no draw took place.
 func (j *visitLoad) drawRecord(ctx context.Context) (*history.Draw, error) {
 	r, err := j.Client.DrawRecord(ctx, j.event)
 	if err != nil || !r.Drawn {

@@ -75,7 +75,7 @@ func (j *watchLoad) await(ctx context.Context, h *history.History) error {
 	return ctx.Err()
 }
 
-// watcher follows the event with a series of watches.
+// watcher follows an event's seat changes. It reconnects every few seconds to exercise resuming.
 type watcher struct {
 	job    *watchLoad
 	number int
@@ -95,7 +95,8 @@ func (w *watcher) seenRevision() holdfast.Revision {
 func (w *watcher) run() {
 	for w.job.ctx.Err() == nil {
 		from := holdfast.Revision(0)
-		if r := w.seenRevision(); r > 0 && w.random.IntN(5) > 0 { // otherwise it starts without state
+		// Usually resume after the last revision seen. One time in five, start from scratch instead.
+		if r := w.seenRevision(); r > 0 && w.random.IntN(5) > 0 {
 			from = r + 1
 		}
 		ctx, cancel := context.WithTimeout(w.job.ctx, time.Duration(1+w.random.IntN(5))*time.Second)

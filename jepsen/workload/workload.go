@@ -26,7 +26,7 @@ import (
 // Workload is one kind of load.
 type Workload struct {
 	Name        string
-	Description string // a short phrase
+	Description string // one-line summary of the workload
 	// Start creates the event and starts the clients. They run for e.Length, or until e.Over is closed.
 	Start     func(ctx context.Context, e *Env) (Job, error)
 	NeedsShop bool
@@ -45,17 +45,17 @@ func All() []Workload {
 	return []Workload{seats, expiry, best, generalAdmission, limits, swaps, organizer, watch, personalData, queue, checkout, boxOffice, directSale}
 }
 
-// Env is the environment of a workload.
+// Env holds the connections and settings that a workload needs to run.
 type Env struct {
 	Client      *client.Client
 	Seed        uint64
-	Round       int           // part of the events' names
+	Round       int           // number of the round; makes event names unique
 	Began       time.Time     // all instants in the history count from here
 	Length      time.Duration // duration of the load
-	Intensity   float64       // rate of requests; 1: the workload's default
-	AnswerTimes *AnswerTimes  // nil: not recorded
-	Shop        *Shop         // nil: no workload needs one
-	// Members are the client addresses of single members, by name.
+	Intensity   float64       // scales the request rate; 1 is the workload's normal rate
+	AnswerTimes *AnswerTimes  // collects the time of each answer; may be nil
+	Shop        *Shop         // nil if no workload needs frontends
+	// Members maps each member's name to its client address, for requests to one specific member.
 	Members     map[string]string
 	DialOptions []grpc.DialOption // for connections to Members
 	// Over ends the load early when it is closed. It may be nil.
@@ -100,7 +100,7 @@ type eventLoad struct {
 	working  sync.WaitGroup
 
 	mu           sync.Mutex
-	clientErrors []error // answers that are always wrong
+	clientErrors []error // answers that are wrong in any state, such as success for an invalid command
 	fullReads    []history.FullRead
 }
 
@@ -129,7 +129,7 @@ func open(ctx context.Context, e *Env, name string, spec command.EventSpec) (*ev
 	c := &eventLoad{Env: e, event: applied.EventRef, head: history.Head{
 		Workload: name, Seed: e.Seed, Began: e.Began, Length: e.Length, Layout: layoutOf(spec), ManyHolds: r.ManyOpenHolds, SeatsPerBuyer: int(r.SeatsPerBuyer),
 		HoldTTL: milliseconds(r.HoldTTLMs), PayWindow: milliseconds(r.PayWindowMs), CoolDown: milliseconds(r.CoolDownMs),
-		Extension: milliseconds(r.ExtensionMs), Price: spec.Tiers[0].PriceMinor, // the same in all tiers
+		Extension: milliseconds(r.ExtensionMs), Price: spec.Tiers[0].PriceMinor, // all tiers have the same price
 	}}
 	if r.SkipCoolDown {
 		c.head.CoolDown = 0
@@ -161,7 +161,7 @@ func layoutOf(spec command.EventSpec) (layout history.Layout) {
 	return layout
 }
 
-// rows returns rows of a hundred seats.
+// rows returns n rows of 100 seats each.
 func rows(n int) (all []command.Row) {
 	for i := range n {
 		all = append(all, command.Row{Label: fmt.Sprint(i + 1), First: 1, Seats: 100, Tier: holdfast.AnyTier})
@@ -228,8 +228,8 @@ func amount(h *history.Operation) holdfast.Money {
 }
 
 // do sends commands in one batch and records their outcomes. Commands that were not attempted are not recorded. Those
-// with unknown outcomes are repeated under the same ids. Now and then a decided batch is sent again, which must change
-// nothing.
+// with unknown outcomes are retried under the same ids. Occasionally it resends an answered batch, to check
+// deduplication.
 func (w *loadClient) do(operations []history.Operation, cmds []command.Command) []history.Operation {
 	call, reached := w.now(), false
 	for try := 0; ; try++ {
@@ -271,13 +271,13 @@ func (w *loadClient) do(operations []history.Operation, cmds []command.Command) 
 	}
 }
 
-// resend repeats a decided batch, which must get the same outcomes.
+// resend sends an already answered batch again, and checks that it gets the same outcomes.
 func (w *loadClient) resend(operations []history.Operation, cmds []command.Command) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	results, err := w.Client.Do(ctx, w.event, cmds, nil)
 	if err != nil {
-		return // no answer
+		return // without an answer there is nothing to compare
 	}
 	for i := range results {
 		if r := &results[i]; r.Outcome != operations[i].Outcome && r.Outcome != holdfast.CommandExpired || r.Outcome == operations[i].Outcome && !r.Repeated {
@@ -308,7 +308,7 @@ func (w *loadClient) setIdentity(o *history.Operation, cmd command.Command, call
 	}
 }
 
-// resolveTimeout bounds the time for resolve.
+// resolveTimeout limits how long a client retries its operations with unknown outcomes at the end of the load.
 const resolveTimeout = 15 * time.Second
 
 // resolve repeats the operations with unknown outcomes one by one. Those that stay unknown are recorded as such.
@@ -317,7 +317,8 @@ func (w *loadClient) resolve() {
 	defer cancel()
 	for _, d := range w.unresolved {
 		results, err := w.Client.Do(ctx, w.event, []command.Command{d.cmd}, nil)
-		if err == nil && results[0].Outcome != holdfast.CommandExpired { // otherwise an earlier attempt may have been decided
+		// CommandExpired does not reveal whether an earlier attempt took effect, so the outcome then stays unknown.
+		if err == nil && results[0].Outcome != holdfast.CommandExpired {
 			w.applyResult(&d.Operation, &results[0])
 		}
 		w.recorder.Add(d.Operation)
@@ -331,14 +332,14 @@ func (c *eventLoad) addError(err error) {
 	c.clientErrors = append(c.clientErrors, err)
 }
 
-// read reads some seats with a strict read.
+// read does a linearizable read of the given seats and records it in the history.
 func (w *loadClient) read(seats []holdfast.SeatIndex) {
 	o := history.Operation{Client: w.number, Kind: history.Read, Seats: seats, Call: w.now()}
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	m, err := w.Client.Seats(ctx, w.event)
 	if err != nil {
-		return // failed reads are not recorded
+		return // a failed read has no effect, so it is left out of the history
 	}
 	o.Return, o.Outcome, o.LogPosition = w.now(), holdfast.OK, m.LogPosition
 	for _, s := range o.Seats {
@@ -366,7 +367,7 @@ func (w *loadClient) readAll(stale bool) {
 	w.fullReads = append(w.fullReads, s)
 }
 
-// Finish reads seats and orders.
+// Finish reads the final seat states and orders, and returns the complete history.
 func (c *eventLoad) Finish(ctx context.Context) (*history.History, error) {
 	h := &history.History{Head: c.head, Operations: c.recorder.Operations(), FullReads: c.fullReads}
 	if len(c.clientErrors) > 0 {

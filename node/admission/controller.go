@@ -7,8 +7,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Inputs are what the leader reads before each step. Totals count from the opening of the queue; only their growth
-// matters. The letters, such as C and φ, are those of the formulas in docs/admission.md.
+// Inputs are the measurements that the leader passes to each Controller.Step. A visitor is "called" when their turn
+// comes, and "arrives" by opening a session. Totals count from the opening of the queue. Letters such as C and φ refer
+// to the formulas in docs/admission.md.
 type Inputs struct {
 	Waiting  int // visitors in the queue who have not been called
 	Called   int // C: called, not arrived, and still within their call window
@@ -17,7 +18,7 @@ type Inputs struct {
 	Browsing int // A₀: open sessions without a hold
 
 	Free     int // F: units that can be held now
-	Capacity int // all units
+	Capacity int // total units of the event
 
 	CalledTotal  uint64 // called visitors
 	ArrivedTotal uint64 // sessions opened
@@ -34,7 +35,7 @@ type Inputs struct {
 
 	// 90th-percentile latencies at the frontends over the last second; 0 if there were no such requests.
 	HoldLatency, CheckoutLatency time.Duration
-	FastestHold                  time.Duration // see Report
+	FastestHold                  time.Duration // lowest latency of a successful hold so far; 0 if unknown
 
 	Paused bool // the organizer paused the queue, or the event is not on sale
 }
@@ -42,7 +43,8 @@ type Inputs struct {
 // RecentCallDivisor defines Inputs.Recent, which covers the last 1/RecentCallDivisor of the call window.
 const RecentCallDivisor = 8
 
-// Constants of the controller. docs/admission.md shows the effect of other values.
+// Tuning constants of the controller. "The target" is Controller.Target, and "the ceiling" is the limit on open
+// sessions. docs/admission.md shows the effect of other values.
 const (
 	busyAim        = 0.5  // desired utilization of the commit path
 	busySaturated  = 0.95 // at or above this utilization, no visitor is called
@@ -53,7 +55,7 @@ const (
 	slewShare      = 0.1  // share of the target that may be admitted per second, on top of replacing departures
 
 	overcommit     = 1.2  // φ: browsing visitors allowed per hold that the free stock can satisfy
-	overcommitLast = 1.0  // φ for the last hundredth of the stock
+	overcommitLast = 1.0  // replaces overcommit when the event is nearly sold out
 	lastShare      = 0.01 // overcommitLast applies when at most this share of the units is free
 
 	startTarget = 40      // initial target, capped at startShare of the ceiling
@@ -63,8 +65,10 @@ const (
 	floorTarget = 4       // lowest target when requests are slow
 	floorShare  = 1. / 32 // lowest target, as a share of the ceiling, when only the commit path is busy
 
-	fillSeconds     = 4.  // time to close a gap to the target
-	headroomSeconds = 30. // time to close a gap to the ceiling; longer, because visitors who are admitted together also leave together
+	fillSeconds = 4. // seconds over which the number of browsing visitors is brought to the target
+	// headroomSeconds is the time over which sessions are filled up to the ceiling. It is long because visitors who are
+	// admitted together also leave together.
+	headroomSeconds = 30.
 	rateSeconds     = 10. // smoothing time constant for rates
 	busySeconds     = 4.  // smoothing time constant for utilization
 	ratioSeconds    = 90. // smoothing time constant for the estimates
@@ -78,13 +82,13 @@ const (
 	unitsPrior, unitsWeight     = 2.0, 5
 	holdsPrior, holdsWeight     = 0.9, 20
 	ordersPrior, ordersWeight   = 0.8, 100
-	arrivalPrior, arrivalWeight = 1. / 24, 20 // seconds from the call to the session, as a share of the window
+	arrivalPrior, arrivalWeight = 1. / 24, 20 // delay from call to arrival, as a share of the call window
 )
 
-// Controller decides how many visitors are called. Its fields are its whole state. The zero value is for a queue that
-// was never opened.
+// Controller decides how many waiting visitors are called from the queue. It has no state besides its fields. The zero
+// value suits a queue that has just opened.
 type Controller struct {
-	Target  float64 // B*: visitors who should be looking for seats; 0: not started
+	Target  float64 // B*: desired number of browsing visitors; 0 before the first step
 	Pending float64 // called visitors, weighted by the probability that they will still arrive
 	Carry   float64 // fraction of a visitor, carried over from the last step
 
@@ -92,19 +96,21 @@ type Controller struct {
 	Inflow  float64 // opened sessions per second, smoothed
 	Leaving float64 // sessions per second that stopped looking for seats, smoothed
 	Ending  float64 // ended sessions per second, smoothed
-	Work    float64 // commands per second, divided by the commands that one session causes; smoothed
+	Work    float64 // command rate, expressed in sessions per second; smoothed
 
 	Hold, Checkout Latency
 	Slowness       float64 // s: latency divided by its goal, for holds or checkouts, whichever is worse
 
-	Arrived, Due   float64 // decaying sums: arrived visitors, and visitors whose time to arrive has passed
+	// The following sums decay exponentially, and their ratios give the Estimates. Arrived counts the called visitors
+	// who arrived, and Due those who should have arrived by now.
+	Arrived, Due   float64
 	ArrivalSeconds float64 // seconds until arrival, summed over Arrived
-	Units, Holds   float64 // units, and the holds that contain them
-	Held, Opened   float64 // holds, and the sessions that could have got one
-	Orders, Closed float64 // orders, and the sessions that ended or have a hold
+	Units, Holds   float64 // Units/Holds estimates the units per hold
+	Held, Opened   float64 // Held/Opened estimates the holds per session
+	Orders, Closed float64 // Orders/Closed estimates the orders per session
 
 	Last   Inputs // previous step's inputs, used to compute the growth of the totals
-	Primed bool   // Last is set
+	Primed bool   // true once Last is valid
 }
 
 // Estimates describe the behaviour of visitors.
@@ -137,7 +143,7 @@ func ratio(part, whole, prior, weight, low, high float64) float64 {
 
 // Handover is the part of the replicated state from which the next leader resumes.
 type Handover struct {
-	Target  float64       // 0: no controller has run yet
+	Target  float64       // the last value of Controller.Target; 0 if no controller has run yet
 	Busy    float64       // u: utilization of the commit path
 	Session time.Duration // mean duration of a session; 0: none has ended
 }
@@ -156,13 +162,14 @@ func Resume(f Inputs, left Handover) Controller {
 	m.Held, m.Opened = float64(f.HeldTotal)*scale, arrived*scale
 	m.Orders, m.Closed = float64(f.SoldTotal)*scale, max(arrived-float64(f.Active), float64(f.SoldTotal))*scale
 
-	// With a constant rate of calls r, Recent contains the visitors of the last eighth of the window who have not
-	// arrived. Of those, r·τ are still expected.
+	// Estimate Pending from f.Recent. A called visitor counts in Recent for stay seconds on average, so the call rate
+	// is Recent/stay. Multiplying that by the mean arrival delay gives the visitors still on their way.
 	e := m.Estimates()
 	window := max(f.Window.Seconds(), 1) / RecentCallDivisor
 	stay := e.ShowUp*e.Delay*(1-math.Exp(-window/e.Delay)) + (1-e.ShowUp)*window
 	m.Pending = float64(f.Recent) / max(stay, 1e-3) * e.Delay
-	if left.Session > 0 { // Little's law
+	// By Little's law, sessions end at a rate of the open sessions divided by their mean duration.
+	if left.Session > 0 {
 		m.Ending = float64(f.Active) / max(left.Session.Seconds(), 1)
 		m.Leaving, m.Inflow, m.Work = m.Ending, m.Ending, m.Ending
 	}
@@ -195,7 +202,8 @@ func (m *Controller) updateEstimates(f *Inputs, dt float64) {
 	if !m.Primed {
 		m.Last = *f
 	}
-	m.Pending += growth(f.CalledTotal, m.Last.CalledTotal) // the state machine may have called fewer than requested
+	// Count the visitors who were actually called, which may be fewer than the last step requested.
+	m.Pending += growth(f.CalledTotal, m.Last.CalledTotal)
 	due := m.Pending * (1 - math.Exp(-dt/m.Estimates().Delay))
 	m.Pending -= due
 	arrived, held := growth(f.ArrivedTotal, m.Last.ArrivedTotal), growth(f.HeldTotal, m.Last.HeldTotal)
@@ -211,10 +219,10 @@ func (m *Controller) updateEstimates(f *Inputs, dt float64) {
 	fade(&m.Units, units)
 	fade(&m.Holds, held)
 	fade(&m.Held, held)
-	fade(&m.Opened, left) // visitors who are still looking may yet get a hold
+	fade(&m.Opened, left) // count only visitors who have finished browsing; the others may still get a hold
 	fade(&m.Orders, sold)
 	fade(&m.Closed, ended)
-	m.Due = max(m.Due, m.Arrived) // only called visitors can arrive
+	m.Due = max(m.Due, m.Arrived) // keeps the show-up rate, Arrived/Due, at or below 1
 
 	if dt == 0 {
 		return
@@ -292,9 +300,11 @@ func (m *Controller) limitCalls(f *Inputs, e Estimates, dt float64) (int, holdfa
 			allowed, why = people, by
 		}
 	}
-	replaced := m.Leaving / max(m.Slowness, 1) // while requests are slow, not every visitor who is done is replaced
+	// Admit a replacement for each visitor who finishes browsing, but fewer while requests are slow.
+	replaced := m.Leaving / max(m.Slowness, 1)
 	bound((replaced+(m.Target-browsing)/fillSeconds)*dt/e.ShowUp, holdfast.LimitedByTarget)
-	slew := max(slewShare, m.Leaving/float64(f.Browsing+1)) // quick visitors allow a faster ramp-up
+	// Limit how fast admission ramps up. The sooner visitors finish browsing, the faster it may.
+	slew := max(slewShare, m.Leaving/float64(f.Browsing+1))
 	bound((replaced+slew*m.Target)*dt/e.ShowUp, holdfast.LimitedBySlew)
 	headroom := float64(f.Ceiling) - float64(f.Active) - e.Expected
 	bound(min(headroom, (m.Ending+headroom/headroomSeconds)*dt)/e.ShowUp, holdfast.LimitedByCeiling)
@@ -317,7 +327,8 @@ func (m *Controller) limitCalls(f *Inputs, e Estimates, dt float64) (int, holdfa
 	return count, why
 }
 
-// stockRule returns how many visitors without a hold the stock allows: φ·F/û.
+// stockRule returns how many visitors may browse at once, given the free units: the number of holds that these can
+// satisfy, times an overcommit factor.
 func stockRule(f *Inputs, e Estimates) float64 {
 	phi := overcommit
 	if float64(f.Free) <= lastShare*float64(f.Capacity) {
@@ -326,5 +337,5 @@ func stockRule(f *Inputs, e Estimates) float64 {
 	return phi * float64(f.Free) / e.Units
 }
 
-// StockRule returns how many visitors without a hold the stock allows.
+// StockRule returns how many visitors may browse at once, given the number of free units.
 func (m *Controller) StockRule(f *Inputs) float64 { return stockRule(f, m.Estimates()) }

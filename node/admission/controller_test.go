@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// busyQueue is a queue in the middle of a sale.
+// busyQueue returns controller inputs that are typical for the middle of a sale.
 func busyQueue() Inputs {
 	return Inputs{
 		Waiting: 10000, Called: 80, Active: 900, Browsing: 300, Free: 5000, Capacity: 20000,
@@ -51,7 +51,7 @@ func TestShopIsNotIdleWhileSeatsAreFree(t *testing.T) {
 	arrived, owed := 0, 0.0
 	for range seconds {
 		count, _ := m.Step(f, time.Second)
-		owed += 0.3 * float64(count) // arrive, look briefly, and leave
+		owed += 0.3 * float64(count) // 30% of the called visitors arrive, and they leave within the same second
 		come := int(owed)
 		owed -= float64(come)
 		f.CalledTotal, f.ArrivedTotal, f.ArrivalMs = f.CalledTotal+uint64(count), f.ArrivedTotal+uint64(come), f.ArrivalMs+uint64(500*come)

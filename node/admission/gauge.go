@@ -20,12 +20,12 @@ type Gauge struct {
 	Base time.Duration
 }
 
-// Limits of Base. Buyers do not notice a latency below 6 ms. A path with 16 ms when idle uses a third of the 50 ms that
-// a hold may take.
+// Gauge.Base is kept between baseMin and baseMax. Buyers do not notice a latency below 6 ms, and 16 ms is already a
+// third of the 50 ms that a hold may take.
 const (
 	baseMin  = 6 * time.Millisecond
 	baseMax  = 16 * time.Millisecond
-	baseRise = 0.001 // per second
+	baseRise = 0.001 // relative upward drift of Gauge.Base per second
 )
 
 // Read returns the utilization, from 0 to 1, over a period in which the given number of commands completed. turnaround

@@ -33,10 +33,10 @@ type timedReport struct {
 
 const (
 	reportLife = 3 * time.Second
-	reportsMax = 4096 // reports of further frontends are ignored
+	reportsMax = 4096 // limit on stored reports; once it is reached, new senders are ignored
 )
 
-// Add stores a report.
+// Add stores a frontend's report for an event, replacing its previous one.
 func (r *Reports) Add(now time.Duration, event holdfast.EventID, frontend string, report Report) {
 	if r.latest == nil {
 		r.latest = map[reporter]timedReport{}
@@ -68,9 +68,9 @@ func (r *Reports) Merged(now time.Duration, event holdfast.EventID) (all Report)
 // LowerLimit returns the lower of two limits, where 0 means unlimited.
 func LowerLimit(a, b float64) float64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 
-// holdAim returns the aim for the 90th percentile of holds, in seconds. A frontend cannot see how long a request waited
-// for the CPU before its handler ran. When CPU time is short, buyers therefore see a 99th percentile of about five times
-// this aim. The aim is higher if even the fastest hold was slow, because then the network or the disks are the cause.
+// holdAim returns the target for the 90th percentile of hold latency, in seconds. The target is low because frontends
+// cannot measure how long a request waited for the CPU: under load, buyers see a 99th percentile about five times as
+// high. It is raised if even the fastest hold was slow, since the cause is then the network or the disks.
 func holdAim(fastest time.Duration) float64 {
 	if fastest == 0 {
 		return holdAimMax
@@ -78,7 +78,7 @@ func holdAim(fastest time.Duration) float64 {
 	return min(max(4*fastest.Seconds(), holdAimMin), holdAimMax)
 }
 
-// Aims for the 90th percentiles, in seconds.
+// Targets for the 90th-percentile latency of holds and checkouts, in seconds.
 const (
 	holdAimMin  = 0.010
 	holdAimMax  = 0.025
@@ -94,8 +94,9 @@ type Latency struct {
 	Base float64
 }
 
-// slowness records a reported latency (0 if there were no requests). It returns the latency divided by the larger of
-// aim and twice the base. early means that the sale has just begun; few means that admission is at its minimum.
+// slowness records a reported latency, which is 0 if there were no requests. It returns the recent median divided by
+// the larger of aim and twice l.Base, so a result above 1 means too slow. The flags tell it that load is light enough
+// to measure l.Base: early at the start of the sale, and few while admission is at its minimum.
 func (l *Latency) slowness(report time.Duration, aim float64, early, few bool, dt float64) float64 {
 	a, b, c := l.Recent[1], l.Recent[2], report.Seconds()
 	l.Recent = [3]float64{a, b, c}

@@ -17,7 +17,7 @@ func TestAdmissionStartsSmallWhateverTheCeiling(t *testing.T) {
 	}
 }
 
-// The commit path is idle: only the frontends know that buyers wait.
+// High latency reported by the frontends must reduce admission, even though the shard itself is not busy.
 func TestSlowRequestsLowerAdmissionToAFew(t *testing.T) {
 	for name, slow := range map[string]func(*Inputs){
 		"holds":     func(f *Inputs) { f.HoldLatency = 400 * time.Millisecond },

@@ -41,12 +41,12 @@ type Archive struct {
 const DirName = "archive"
 
 const (
-	flushBytes    = 256 << 10              // a buffer of this size is written at once
+	flushBytes    = 256 << 10              // the buffer is written as soon as it reaches this size
 	flushInterval = 200 * time.Millisecond // a smaller buffer is written after this time
-	bufferBytes   = 4 << 20                // Append waits while the buffer is larger
+	bufferBytes   = 4 << 20                // Append blocks while the buffer exceeds this size
 )
 
-// Open opens an archive and continues it after its last complete record.
+// Open opens an archive. New entries are appended after its last complete record.
 func Open(dir disk.Dir, shard holdfast.ShardID, shards int, limits Limits) (*Archive, error) {
 	files, err := openSegmentStore(dir, shard, shards, limits)
 	if err != nil {
@@ -113,7 +113,8 @@ func (a *Archive) NeedsCheckpoint() bool { return a.files.needsCheckpoint() }
 // Last, WriteCheckpoint must be called with that state before the next Append, because there are no entries in between.
 func (a *Archive) WriteCheckpoint(index uint64, state io.WriterTo) error {
 	gap := index > a.Last()
-	if err := a.Sync(); err != nil { // the checkpoint is durable at once, so the entries before it must be too
+	// Sync the entries first, so that a crash cannot leave a checkpoint without the entries that precede it.
+	if err := a.Sync(); err != nil {
 		return err
 	}
 	if err := a.files.writeCheckpoint(index, state); err != nil {
@@ -128,7 +129,7 @@ func (a *Archive) WriteCheckpoint(index uint64, state io.WriterTo) error {
 	return nil
 }
 
-// Close writes the pending records durably.
+// Close writes and syncs the buffered records, and closes the archive.
 func (a *Archive) Close() error {
 	a.mu.Lock()
 	a.closing = true
@@ -152,7 +153,7 @@ func (a *Archive) requestFlush() {
 func (a *Archive) runWriter() {
 	defer close(a.writerDone)
 	a.writeLoop()
-	closed := a.files.close() // without the mutex, because this waits for the disk
+	closed := a.files.close() // waits for the disk, so it must run before the mutex is taken
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.err = errors.Join(a.err, closed)

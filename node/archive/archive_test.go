@@ -25,7 +25,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/sim"
 )
 
-// sale is a shard's history. Its indexes have gaps, like those left by Raft's internal entries.
+// sale is a generated sequence of log entries for one shard. Its indexes have gaps, like those left by Raft's internal
+// entries.
 type sale struct {
 	indexes []uint64
 	entries [][]byte
@@ -141,7 +142,8 @@ func TestReplayReachesTheSameState(t *testing.T) {
 		for part := range 3 {
 			disk := c.Mount(t)
 			a, _ := openArchive(t, disk, limits)
-			s.append(t, a, 0, 300*part+100) // after a restart, entries that the archive already has are appended again
+			// Start from entry 0 each time: like a restarted node, this appends entries that the archive already has.
+			s.append(t, a, 0, 300*part+100)
 			s.base(t, a, 300*part+100)
 			s.append(t, a, 300*part+100, 300*part+300)
 			if want := s.indexes[300*part+299]; a.Last() != want {
@@ -223,12 +225,12 @@ func TestArchiveSurvivesCrashes(t *testing.T) {
 				}
 			case 4:
 				disk.Crash()
-				a.Close() // stops the goroutine; the disk accepts no more writes
+				a.Close() // only stops the writer goroutine; the crashed disk accepts no writes
 				a, _ = openArchive(t, disk.Mount(), limits)
 				if durable > 0 && a.Last() < s.indexes[durable-1] {
 					t.Fatalf("the archive ends at %d, and was synced up to %d", a.Last(), s.indexes[durable-1])
 				}
-				done = durable // Raft reapplies the entries after its last snapshot
+				done = durable // resume from the last synced entry, as Raft does after a restart
 			}
 		}
 		s.append(t, a, done, len(s.entries))
@@ -266,7 +268,8 @@ func TestArchiveKeepsSizeLimit(t *testing.T) {
 				state = max(state, size)
 			}
 		}
-		if most := int(limits.TotalBytes) + 2*state; total > most { // allow for two checkpoints
+		// The archive may exceed its size limit by at most two checkpoints.
+		if most := int(limits.TotalBytes) + 2*state; total > most {
 			t.Fatalf("after %d entries the archive has %d bytes, more than %d", n, total, most)
 		}
 	}
@@ -279,7 +282,7 @@ func TestArchiveKeepsSizeLimit(t *testing.T) {
 	}
 }
 
-// The node was away for so long that the leader sent it a snapshot.
+// A node that falls far behind receives a snapshot instead of entries. Verify must report the missing entries as a gap.
 func TestInstalledSnapshotIsAGap(t *testing.T) {
 	disk := sim.NewDisk(1, 1<<30)
 	s := newSale(4, 300)
@@ -301,8 +304,8 @@ func TestInstalledSnapshotIsAGap(t *testing.T) {
 	}
 }
 
-// An incomplete record that a restart cut off must not reappear after the next crash, in the middle of an archive that
-// continues after an installed snapshot.
+// A restart truncates an incomplete last record, and that truncation must be durable. Otherwise a second crash could
+// bring the record back, in the middle of the archive.
 func TestIncompleteRecordIsTruncated(t *testing.T) {
 	s := newSale(6, 300)
 	for seed := range uint64(20) {
@@ -312,13 +315,13 @@ func TestIncompleteRecordIsTruncated(t *testing.T) {
 			a, dir := openArchive(t, disk.Mount(), archive.Limits{})
 			crash := func() {
 				disk.Crash()
-				a.Close() // stops the goroutine; the disk accepts no more writes
+				a.Close() // only stops the writer goroutine; the crashed disk accepts no writes
 				a, dir = openArchive(t, disk.Mount(), archive.Limits{})
 			}
 			s.append(t, a, 0, 50)
 			disktest.Must(t, a.Sync())
 			s.append(t, a, 50, 100)
-			time.Sleep(time.Second) // the records are written, but not synced
+			time.Sleep(time.Second) // lets the flush timer write the records, without syncing them
 			crash()
 			s.base(t, a, 200)
 			crash()
@@ -335,8 +338,8 @@ func TestIncompleteRecordIsTruncated(t *testing.T) {
 	}
 }
 
-// A flipped bit is found anywhere in any file. At the very end of the archive it can look like a crash, and is still
-// reported.
+// Verify must detect a flipped bit anywhere in any file. In the last segment it may report a torn tail instead of an
+// error, since such damage looks like a crash.
 func TestVerifyDetectsDamage(t *testing.T) {
 	s := newSale(5, 120)
 	disk := sim.NewDisk(1, 1<<30)
@@ -395,7 +398,7 @@ func TestVerifyNamesTheFailedCommand(t *testing.T) {
 	head := command.Header{ID: holdfast.NewCommandID(s.machine(50).Clock()+1_000_000, [10]byte{1}), Event: saleEvent}
 	release := command.Release{Header: head}
 	head.ID[15]++
-	assign := command.AssignEvent{Header: head} // a directory command
+	assign := command.AssignEvent{Header: head} // only valid in the directory, so it fails an assertion here
 	b := release.Append(release.Append(command.BeginEntry(nil)))
 	b = release.Append(assign.Append(b))
 	bad := s.indexes[49] + 5
@@ -450,9 +453,11 @@ func TestVerifyDirectoryArchive(t *testing.T) {
 	}
 }
 
-// No caller may wait for a mutex during a disk write: time in a synctest bubble would stop.
+// The archive must not hold its mutex during a disk write. If it did, this test would hang, because virtual time stops
+// while a goroutine waits for a mutex.
 func TestCloseOnSlowDisk(t *testing.T) {
-	for pause := 10 * time.Millisecond; pause < 200*time.Millisecond; pause += 10 * time.Millisecond { // the buffer's timer fires at any point
+	// Vary the sync time, so that the flush timer fires at different stages of Close.
+	for pause := 10 * time.Millisecond; pause < 200*time.Millisecond; pause += 10 * time.Millisecond {
 		synctest.Test(t, func(t *testing.T) {
 			disk := sim.NewDisk(1, 1<<30)
 			a, _ := openArchive(t, disk.Mount(), archive.Limits{})

@@ -31,7 +31,7 @@ func (a *Archive) Export(since uint64) (*Export, error) {
 func (s *segmentStore) export(since, last uint64) (*Export, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	from := uint64(0) // index of the checkpoint at the beginning; 0: the beginning of the log
+	from := uint64(0) // index of the checkpoint at which the export starts; 0 for the start of the log
 	for _, c := range s.checkpoints {
 		if since == 0 || c.index <= since || from == 0 && (len(s.segments) == 0 || s.segments[0].index > 0) {
 			from = c.index
@@ -46,7 +46,9 @@ func (s *segmentStore) export(since, last uint64) (*Export, error) {
 			e.files = append(e.files, exportedFile{name, size, f})
 		}
 	}
-	segmentStarts := map[uint64]bool{last: true} // indexes at which a checkpoint can follow a gap
+	// A later checkpoint is exported only if it may bridge a gap in the entries. Such a checkpoint lies at the start of
+	// a segment or at the end of the archive.
+	segmentStarts := map[uint64]bool{last: true}
 	for i, segment := range s.segments {
 		segmentStarts[segment.index] = true
 		if i+1 == len(s.segments) || s.segments[i+1].index > from {

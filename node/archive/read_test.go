@@ -25,7 +25,7 @@ func TestReadFromAnyEntry(t *testing.T) {
 
 	gap := archive.Gap{After: s.indexes[299], From: s.indexes[399]}
 	for _, c := range []struct {
-		from int // entries that the reader has
+		from int // number of entries that the caller has already read
 		gaps []archive.Gap
 	}{{0, []archive.Gap{gap}}, {150, []archive.Gap{gap}}, {300, []archive.Gap{gap}}, {450, nil}, {600, nil}} {
 		after := uint64(0)

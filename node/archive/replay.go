@@ -22,7 +22,7 @@ type replayMachine interface {
 	sold() uint64
 }
 
-// newReplayMachine returns the machine in a snapshot, or an empty machine without one.
+// newReplayMachine restores a state machine from the snapshot. If the snapshot is nil, it returns an empty machine.
 func newReplayMachine(shard holdfast.ShardID, shards int, snapshot io.Reader) (replayMachine, error) {
 	if shard == holdfast.Directory {
 		cfg := directory.Config{Shards: shards}

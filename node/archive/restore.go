@@ -18,7 +18,7 @@ type State struct {
 	Snapshot    []byte
 }
 
-// errUntil ends a replay at a point in time.
+// errUntil stops a replay when it reaches an entry written after the requested time.
 var errUntil = errors.New("the next entry is later")
 
 // Replay verifies an archive like Verify, and returns the state after the last entry that was written at or before the

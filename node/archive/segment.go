@@ -28,9 +28,9 @@ import (
 // A checkpoint is a checksummed file: magic [8] | shard uint32 | index uint64 | snapshot of the state machine.
 const (
 	segmentMagic     = "HFSEGM01"
-	segmentSuffix    = ".seg" // the name begins with 20 digits: the index before the segment
+	segmentSuffix    = ".seg" // follows the 20-digit index of the last entry before the segment
 	checkpointMagic  = "HFBASE01"
-	checkpointSuffix = ".base" // the name begins with the checkpoint's index, in 20 digits
+	checkpointSuffix = ".base" // follows the checkpoint's 20-digit index
 
 	segmentHeadBytes    = 8 + 4 + 4 + 8 + 4 + 4
 	recordHeadBytes     = 4 + 8 + 8 + 4
@@ -67,7 +67,8 @@ type Record struct {
 	Entry       []byte
 }
 
-// append encodes the record after the one with the given chain, and returns the record's own chain.
+// append appends the encoded record to b. It takes the running checksum of the previous record, and returns the updated
+// one.
 func (r Record) append(b []byte, chain uint32) ([]byte, uint32) {
 	at := len(b)
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(r.Entry)))

@@ -39,10 +39,10 @@ type archiveFile struct {
 	bytes int64
 }
 
-// Limits are the sizes of an archive. Zero values mean the defaults.
+// Limits bounds the disk space that an archive uses. Zero fields select the defaults.
 type Limits struct {
-	SegmentBytes int64 // a segment ends with the write that reaches this size
-	TotalBytes   int64 // the newest checkpoint and the entries after it are kept even above this size
+	SegmentBytes int64 // size at which a new segment file is started
+	TotalBytes   int64 // size above which old files are deleted; the newest checkpoint and later entries stay
 }
 
 func (l Limits) withDefaults() Limits {
@@ -65,7 +65,8 @@ func openSegmentStore(dir disk.Dir, shard holdfast.ShardID, shards int, limits L
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range names { // sorted by index, because all numbers have the same number of digits
+	// The names are sorted and their indexes are zero-padded, so the files are visited in log order.
+	for _, name := range names {
 		size, err := fileSize(dir, name)
 		if err != nil {
 			return nil, err
@@ -86,7 +87,8 @@ func openSegmentStore(dir disk.Dir, shard holdfast.ShardID, shards int, limits L
 			return nil, err
 		}
 	}
-	if n := len(s.checkpoints); n > 0 && s.checkpoints[n-1].index > s.last { // a snapshot beyond the last record was restored
+	// A checkpoint beyond the last record means that the node installed a snapshot. Continue from it in a new segment.
+	if n := len(s.checkpoints); n > 0 && s.checkpoints[n-1].index > s.last {
 		s.last, s.chain = s.checkpoints[n-1].index, 0
 		if s.file != nil {
 			f := s.file
@@ -106,9 +108,9 @@ func fileSize(dir disk.Dir, name string) (int64, error) {
 	return size, errors.Join(err, f.Close())
 }
 
-// reopenLast opens the last segment after its last complete record. If not even its head is complete, the segment is
-// removed; the previous one ended with a sync. The segment is synced before use, because the process that wrote it may
-// have ended before its own sync.
+// reopenLast opens the last segment for appending after its last complete record. If even its header is incomplete, it
+// removes the segment, which is safe because the previous one was synced. It syncs the segment before use, because the
+// process that wrote it may have died before doing so.
 func (s *segmentStore) reopenLast() error {
 	n := len(s.segments) - 1
 	name := segmentName(s.segments[n].index)
@@ -151,12 +153,13 @@ type recordBatch struct {
 	chain   uint32 // running checksum up to the last record
 }
 
-// write appends records. They are durable after sync.
+// write appends a batch of records, starting a new segment if needed. They are durable only after a call to sync.
 func (s *segmentStore) write(b recordBatch) error {
 	if len(b.records) == 0 {
 		return nil
 	}
-	full := s.size >= s.limits.SegmentBytes && s.size > segmentHeadBytes // an empty segment is not replaced: the next one would have the same name
+	// A segment without records never counts as full, because its successor would get the same file name.
+	full := s.size >= s.limits.SegmentBytes && s.size > segmentHeadBytes
 	if s.file == nil || full || b.head.Before != s.last || b.head.Chain != s.chain {
 		if err := s.startSegment(b.head); err != nil {
 			return err
@@ -266,7 +269,8 @@ func (s *segmentStore) addCheckpoint(checkpoint archiveFile) (dropped []string) 
 	slices.SortFunc(s.checkpoints, func(a, b archiveFile) int { return cmp.Compare(a.index, b.index) })
 	for total := s.totalBytes(); total > s.limits.TotalBytes/4*3; {
 		switch {
-		case len(s.segments) > 1 && s.segments[1].index <= s.checkpoints[0].index: // the whole first segment precedes the checkpoint
+		case len(s.segments) > 1 && s.segments[1].index <= s.checkpoints[0].index:
+			// The oldest checkpoint covers all entries of the first segment, so a replay no longer needs that segment.
 			dropped, total = append(dropped, segmentName(s.segments[0].index)), total-s.segments[0].bytes
 			s.segments = s.segments[1:]
 		case len(s.checkpoints) > 1:

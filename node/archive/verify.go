@@ -22,7 +22,7 @@ import (
 type Report struct {
 	Shard       holdfast.ShardID
 	Segments    int
-	From        uint64 // index of the state with which the replay began; 0: an empty machine
+	From        uint64 // index of the checkpoint where the replay began; 0 for the start of the log
 	Index       uint64 // index of the last entry
 	Clock       holdfast.Clock
 	Entries     uint64 // number of replayed entries
@@ -115,7 +115,7 @@ type verifier struct {
 	report Report
 	shards int
 
-	newMachine func(snapshot []byte) (replayMachine, error) // returns an empty machine for nil
+	newMachine func(snapshot []byte) (replayMachine, error) // restores a snapshot; nil gives an empty machine
 	machine    replayMachine
 	last       uint64 // index of the last record that was read
 	term       uint64 // term of the last replayed record
@@ -124,8 +124,8 @@ type verifier struct {
 	until        time.Time // time at which the replay stops; zero: replay everything
 	atCheckpoint bool      // nothing was replayed since the last checkpoint was loaded
 
-	// State at the last successful check, and what was replayed since.
-	lastGoodState []byte // a snapshot; nil: an empty machine
+	// locateViolation uses these fields to replay from the last state that passed the invariant check.
+	lastGoodState []byte // snapshot of that state; nil for an empty machine
 	sinceCheck    []Record
 	unchecked     int // commands since the check; an entry without commands counts as one
 }
@@ -134,7 +134,7 @@ type verifier struct {
 type archiveFiles struct{ segments, checkpoints []uint64 }
 
 func listArchive(dir disk.Dir) (files archiveFiles, err error) {
-	names, err := dir.Names() // sorted by index, because all numbers have the same number of digits
+	names, err := dir.Names() // sorted by name, which is log order because the indexes are zero-padded
 	for _, name := range names {
 		if index, ok := parseFileName(name, segmentSuffix); ok {
 			files.segments = append(files.segments, index)
@@ -201,7 +201,8 @@ func (v *verifier) finish() error {
 	if n == 0 || v.files.checkpoints[n-1] <= v.machine.Index() {
 		return nil
 	}
-	if v.report.TornTail > 0 { // the entries before a checkpoint were synced before it was written
+	// Entries are synced before a later checkpoint is written, so a torn tail here means damage, not a crash.
+	if v.report.TornTail > 0 {
 		return damagedError(v.machine.Index(), "the checkpoint at entry %d exists, but the entries before it are damaged", v.files.checkpoints[n-1])
 	}
 	return v.skipTo(v.files.checkpoints[n-1])
@@ -283,7 +284,7 @@ func (v *verifier) checkContinuity(head segmentHead) error {
 	return damagedError(v.last, "the next segment continues after entry %d: a file is missing or was changed", head.Before)
 }
 
-// startAtCheckpoint begins with the oldest checkpoint after which all entries exist.
+// startAtCheckpoint starts the replay from the oldest checkpoint whose following entries are all in the archive.
 func (v *verifier) startAtCheckpoint(before uint64) error {
 	for _, index := range v.files.checkpoints {
 		if index >= before {
@@ -335,7 +336,7 @@ func (v *verifier) restoreMachine(snapshot []byte) (replayMachine, error) {
 // apply replays one entry, and compares the result with the checkpoint of the same index if there is one.
 func (v *verifier) apply(rec Record) error {
 	if rec.Index <= v.machine.Index() {
-		return nil // the checkpoint contains the entry
+		return nil // already included in the checkpoint that the replay started from
 	}
 	entry, err := command.OpenEntry(rec.Entry)
 	if err != nil {
@@ -371,7 +372,8 @@ func (v *verifier) compareCheckpoint(index uint64) error {
 		return err
 	}
 	same := sha256.Sum256(snapshot) == v.machine.digest()
-	if !same { // an earlier version may have written the same state in an earlier format
+	// An older version may have encoded the same state differently, so decode the checkpoint and compare again.
+	if !same {
 		restored, err := v.restoreMachine(snapshot)
 		if err != nil {
 			return err
@@ -400,7 +402,8 @@ func (v *verifier) checkInvariants() error {
 // one of the commands that caused it, not always the first.
 func (v *verifier) locateViolation() error {
 	if broken := v.violationsAfter(v.sinceCheck, 0); len(broken) > 0 {
-		return &VerifyError{Index: v.machine.Index(), Slot: -1, Broken: broken} // the checkpoint itself violates an invariant
+		// The starting state violates an invariant before any entry is applied.
+		return &VerifyError{Index: v.machine.Index(), Slot: -1, Broken: broken}
 	}
 	n := 1 + sort.Search(len(v.sinceCheck)-1, func(i int) bool { return len(v.violationsAfter(v.sinceCheck, i+1)) > 0 })
 	rec := v.sinceCheck[n-1]
@@ -434,7 +437,7 @@ func truncateEntry(rec Record, entry command.Entry, n int) Record {
 	for range n {
 		_, after, err := command.Split(rest)
 		if err != nil {
-			break // the machine will report the error
+			break // a malformed command is reported when the entry is applied
 		}
 		rest = after
 	}

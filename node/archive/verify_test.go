@@ -41,7 +41,7 @@ func (c *counter) snapshot() []byte {
 	return binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(nil, c.index), c.commands)
 }
 
-// The broken command is found wherever it is between two checks.
+// Invariants are checked only periodically, but Verify must still identify the exact command that broke one.
 func TestVerifyFindsTheFirstBrokenSlot(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		sizes := rapid.SliceOfN(rapid.IntRange(0, 5), 1, 30).Draw(t, "commands of entries")

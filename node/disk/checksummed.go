@@ -35,9 +35,11 @@ const TempSuffix = ".tmp"
 
 // ChecksummedWriter writes a checksummed file. Every writer must end with Commit or Discard.
 type ChecksummedWriter struct {
-	dir    Dir
-	name   string
-	temp   string // its name until Commit; unique, because Raft can write and receive the same snapshot at the same time
+	dir  Dir
+	name string
+	// temp is the file's name until Commit. It has a random part, because Raft can write and receive the same snapshot
+	// at the same time.
+	temp   string
 	file   File
 	buffer *bufio.Writer
 	sum    hash.Hash32
@@ -60,7 +62,7 @@ func (s *ChecksummedWriter) Write(b []byte) (int, error) {
 	return s.buffer.Write(b)
 }
 
-// Commit completes the file. Without an error the file is durable.
+// Commit appends the checksum and gives the file its final name. If it returns nil, the file is durable.
 func (s *ChecksummedWriter) Commit() error {
 	_, err := s.buffer.Write(binary.LittleEndian.AppendUint32(nil, s.sum.Sum32()))
 	if err == nil {

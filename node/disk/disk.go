@@ -30,8 +30,8 @@ type Disk interface {
 	Close() error
 }
 
-// RaftStore holds the log of a shard and the few values that Raft calls stable. Each change is durable when the call
-// returns. Reading a key that was never set returns raftboltdb.ErrKeyNotFound.
+// RaftStore holds a shard's Raft log, and its current term and vote. Each change is durable when the call returns.
+// Reading a key that was never set returns raftboltdb.ErrKeyNotFound.
 type RaftStore interface {
 	raft.LogStore
 	raft.StableStore
@@ -40,7 +40,7 @@ type RaftStore interface {
 	Close() error
 }
 
-// Dir is a folder.
+// Dir gives access to the files in one folder of a Disk.
 type Dir interface {
 	Names() ([]string, error) // names of the files, sorted
 	// Open opens a file for reading from its beginning. Writing to it is an error.

@@ -10,7 +10,7 @@ import (
 // success for the next sync; to go on would acknowledge data that is lost. So the first error is final for every store
 // of the member. The owner ends the process, and the restart reads what is really on disk.
 type FailStop struct {
-	Fatal func(error) // called once, in its own goroutine
+	Fatal func(error) // called with the first error, once, in its own goroutine
 
 	mu  sync.Mutex
 	err error

@@ -133,7 +133,8 @@ func checkPages(path string) (err error) {
 	if _, err := os.Stat(path); err != nil {
 		return err
 	}
-	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true)) // reading beyond the end of a truncated file is a memory fault
+	// bbolt memory-maps the file, so a truncated file causes a memory fault. Turn that into a recoverable panic.
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if r := recover(); r != nil {
 			err = fmt.Errorf("%s is damaged: move the node's data folder away and start the node again, so that it joins as a new member: %v", path, r)

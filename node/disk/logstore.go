@@ -16,16 +16,16 @@ import (
 // is opened.
 type LogStore string
 
-// The log stores. Both keep the votes in a bbolt file, whose name says which store has the log. Renaming the file
-// completes a conversion in one atomic step.
+// The available log stores. Both keep Raft's votes in a bbolt file. That file's name shows which store holds the log,
+// so renaming it completes a conversion atomically.
 const (
 	WAL  LogStore = "wal"  // raft-wal: one sync for each append
-	Bolt LogStore = "bolt" // raft-boltdb: two syncs
+	Bolt LogStore = "bolt" // raft-boltdb: two syncs for each append
 )
 
 const (
-	raftFile  = "raft.db"  // log and votes
-	votesFile = "votes.db" // votes; the log is in walDir
+	raftFile  = "raft.db"  // used by the Bolt store for both the log and the votes
+	votesFile = "votes.db" // used by the WAL store for the votes; its log is in walDir
 	walDir    = "wal"
 )
 
@@ -130,7 +130,7 @@ type walStore struct {
 
 func (walStore) SyncsPerChange() int { return 1 }
 
-// DeletesAtOnce tells package storage that the time of DeleteRange does not depend on the number of entries.
+// DeletesAtOnce is a marker method. It tells package storage that DeleteRange is fast for any number of entries.
 func (walStore) DeletesAtOnce() {}
 
 func (s walStore) Close() error { return errors.Join(s.Log.Close(), s.bolt.Close()) }

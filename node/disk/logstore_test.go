@@ -44,7 +44,8 @@ func wantEntries(t *testing.T, log raft.LogStore, first, last uint64) {
 	}
 }
 
-// Each round leaves a gap, as an installed snapshot does, and truncates both ends.
+// The log and the votes must survive conversions between the two stores. Each round also leaves a gap in the log, as an
+// installed snapshot does, and truncates both of its ends.
 func TestLogAndVotesSurviveChangesOfTheStore(t *testing.T) {
 	dir := t.TempDir()
 	for i, store := range []disk.LogStore{disk.Bolt, disk.WAL, disk.WAL, disk.Bolt, disk.WAL} {
@@ -65,7 +66,8 @@ func TestLogAndVotesSurviveChangesOfTheStore(t *testing.T) {
 	}
 }
 
-// A voter that silently lost acknowledged entries could elect a leader that lacks them.
+// Opening a log that has lost acknowledged entries must fail. Otherwise this voter could help elect a leader that lacks
+// them.
 func TestLostEntriesAreNoticed(t *testing.T) {
 	for name, damage := range map[string]func(string) error{
 		"truncated": func(path string) error { return os.Truncate(path, 200) },
@@ -84,14 +86,15 @@ func TestLostEntriesAreNoticed(t *testing.T) {
 	}
 }
 
-// The process ends after the append that fills a segment, before the next segment is recorded.
+// The log must accept appends after a crash between filling one segment and recording the next.
 func TestLogContinuesAfterAFullSegment(t *testing.T) {
 	dir, key := t.TempDir(), []byte("Segments")
 	disktest.Must(t, withLog(t, dir, disk.WAL, func(log disk.RaftStore) {
 		before, err := log.Get(key)
 		disktest.Must(t, err)
 		disktest.Must(t, log.StoreLog(&raft.Log{Index: 1, Data: make([]byte, 16<<20)}))
-		disktest.Must(t, log.DeleteRange(0, 0)) // waits for the new segment
+		// This empty deletion waits until raft-wal has started the next segment. The two lines after it undo that step.
+		disktest.Must(t, log.DeleteRange(0, 0))
 		disktest.Must(t, log.Set(key, before))
 		disktest.Must(t, os.Remove(filepath.Join(dir, "shard-1", "wal", "00000000000000000002-0000000000000001.wal")))
 	}))

@@ -41,7 +41,8 @@ func MonitorSpace(disk Disk, bytes uint64, log *slog.Logger) (*SpaceMonitor, err
 	if err != nil {
 		return nil, err
 	}
-	h.ballast = free <= h.ballastThreshold() // without room for a new ballast file, one may still exist from an earlier run
+	// If there is no room to create a ballast file, assume that an earlier run left one, so that it can be deleted.
+	h.ballast = free <= h.ballastThreshold()
 	if err := h.checkFreeSpace(); err != nil {
 		return nil, err
 	}

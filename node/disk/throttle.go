@@ -9,7 +9,7 @@ import (
 // and disk time. After each chunk it sleeps for a multiple of the chunk's duration, so it also slows down on a slow
 // disk.
 type throttle struct {
-	enabled func() bool // false while a caller waits for the work
+	enabled func() bool // returns false to skip the pauses, when a caller is waiting for the work
 	resumed time.Time
 }
 
@@ -17,7 +17,7 @@ const (
 	pauseFactor = 3 // pause length as a multiple of the chunk's duration; leaves 3/4 of the time for other work
 	pauseMax    = 50 * time.Millisecond
 
-	// throttleBytes is the size of a chunk: a few hundred µs of encoding and writing.
+	// throttleBytes is how much a throttled writer writes between pauses. That takes a few hundred microseconds.
 	throttleBytes = 256 << 10
 )
 
@@ -25,7 +25,8 @@ func NewThrottle(unhurried func() bool) *throttle {
 	return &throttle{enabled: unhurried, resumed: time.Now()}
 }
 
-// Pause is called after each chunk.
+// Pause sleeps in proportion to the time since the previous pause, if throttling is enabled. Call it after each chunk
+// of work.
 func (p *throttle) Pause() {
 	if p.enabled() {
 		time.Sleep(min(pauseFactor*time.Since(p.resumed), pauseMax))

@@ -1,8 +1,8 @@
 package simulation
 
-// This file models the state machine's admission limits (fsm/admit.go). Regardless of the leader's request, calls are
-// capped by the session limit and the free stock, and at least one visitor is called while units are free and none is
-// browsing. The limits depend only on the state. Their moving averages give each observation a weight of 1/16.
+// machineLimit models the state machine's own admission limits (fsm/admit.go). Whatever the leader requests, calls are
+// capped by the session limit and the free stock, and at least one visitor is called if units are free and no one is
+// browsing. Its moving averages give each observation a weight of 1/16.
 
 type machineLimit struct {
 	show, units float64 // averages: share of called visitors who arrive, and units per sale
@@ -46,7 +46,7 @@ func (c *machineLimit) addTurn(at float64, called int) {
 	}
 }
 
-// addArrival records the arrival of a visitor who was called at that time.
+// addArrival counts a visitor's arrival towards the turn in which the visitor was called.
 func (c *machineLimit) addArrival(called float64) {
 	for i := range c.openTurns {
 		if c.openTurns[i].at == called {

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// The layout of the picture: panels with a common time axis.
+// Dimensions of the SVG plot, which stacks panels above a common time axis.
 const (
 	plotWidth   = 900
 	plotLeft    = 70
@@ -16,18 +16,18 @@ const (
 	panelHeight = 120
 	panelGap    = 42
 	plotTop     = 56
-	plotPoints  = 300 // maximum per curve
+	plotPoints  = 300 // maximum number of points per curve
 )
 
 type curve struct {
 	name, colour string
-	peak         bool // a point of the curve covers several seconds: show their largest value, not the mean
+	peak         bool // if a point covers several samples, plot their maximum instead of their mean
 	value        func(Sample) float64
 }
 
 type panel struct {
 	title  string
-	mark   float64 // horizontal line for a target; 0: none
+	mark   float64 // value at which a horizontal target line is drawn; 0 for no line
 	curves []curve
 }
 
@@ -51,14 +51,14 @@ var panels = []panel{
 	}},
 }
 
-// holdPlotMax cuts off the latencies during a fault, so that the others remain visible.
+// holdPlotMax caps the plotted hold latency, in milliseconds, so that spikes during faults do not flatten the curve.
 const holdPlotMax = 200
 
 // Plot draws a report as SVG.
 func Plot(w io.Writer, r Report) error {
 	samples := r.Samples
 	if end := r.Figures.Sold99S; end > 0 && end*12/10 < len(samples) {
-		samples = samples[:end*12/10] // the last units are sold very slowly
+		samples = samples[:end*12/10] // omit the long tail in which the last 1% of the units is sold
 	}
 	p := plot{samples: samples, seconds: max(1, len(samples))}
 	height := plotTop + len(panels)*(panelHeight+panelGap)

@@ -25,19 +25,19 @@ type Figures struct {
 	StillWaiting int     `json:"still_waiting"`
 	Units        int     `json:"units"`
 	Sold         int     `json:"sold"`
-	SoldHalfS    int     `json:"sold_half_s"` // seconds to sell 50% (next field: 99%)
+	SoldHalfS    int     `json:"sold_half_s"` // seconds until half of the units were sold
 	Sold99S      int     `json:"sold_99_s"`
-	HoldP50      float64 `json:"hold_p50_ms"` // excludes faults and the next minute
+	HoldP50      float64 `json:"hold_p50_ms"` // median hold latency outside of faults
 	HoldP99      float64 `json:"hold_p99_ms"`
 	HoldMax      float64 `json:"hold_max_ms"`
 	ActiveMax    int     `json:"active_max"`
 	OverRule     float64 `json:"over_stock_rule_max"` // peak excess of browsing visitors over the stock limit
-	OrdersMax    float64 `json:"orders_per_s_max"`    // averaged over ten seconds
-	Swing        float64 `json:"swing"`               // see swing
-	IdleS        int     `json:"idle_s"`              // see idle
-	RecoveryS    int     `json:"recovery_s"`          // see recovery
+	OrdersMax    float64 `json:"orders_per_s_max"`    // peak order rate over any ten seconds
+	Swing        float64 `json:"swing"`               // oscillation in browsing visitors: see run.swing
+	IdleS        int     `json:"idle_s"`              // longest needless pause in admission: see run.idle
+	RecoveryS    int     `json:"recovery_s"`          // seconds to recover from the last fault
 	CalledMax    int     `json:"called_max_in_second"`
-	Burst        float64 `json:"burst"` // see burst
+	Burst        float64 `json:"burst"` // peak call rate after a fault, relative to before
 	OutOfOrder   int     `json:"out_of_order"`
 }
 

@@ -55,7 +55,8 @@ func Scenarios() []Scenario {
 		}),
 		named("returns", "a herd; every second hold is released or expires, so that most of the stock comes back at least once", func(w *Scenario) {
 			w.PayShare, w.ReleaseShare, w.Units = 0.5, 0.3, 12000
-			w.SecondsMax *= 2 // the last unit may go through many unpaid eight-minute holds
+			// Allow more time, because the last unit may go through many unpaid eight-minute holds before it is sold.
+			w.SecondsMax *= 2
 		}),
 	}
 }

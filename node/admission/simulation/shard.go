@@ -13,9 +13,9 @@ type shard struct {
 	busyNow bool
 
 	gauge      admission.Gauge
-	commands   int     // completed since the last reading
+	commands   int     // commands completed since the last call of busy
 	latencySum float64 // sum of their latencies in seconds
-	since      float64 // time of the last reading
+	since      float64 // time of the last call of busy
 	last       float64
 }
 
@@ -68,7 +68,8 @@ func (s *shard) busy() float64 {
 	if s.commands > 0 {
 		turnaround = s.latencySum / float64(s.commands)
 	}
-	if len(s.waiting) > 0 { // waiting commands count too
+	// Include the age of the oldest queued command, so that a stalled shard counts as busy.
+	if len(s.waiting) > 0 {
 		turnaround = max(turnaround, s.run.now-s.waiting[0].at)
 	}
 	s.last = s.gauge.Read(time.Duration(elapsed*float64(time.Second)), s.commands, time.Duration(turnaround*float64(time.Second)))

@@ -33,31 +33,32 @@ type Scenario struct {
 	PayShare       float64       // share of holds that are paid
 	ReleaseShare   float64       // share of the unpaid holds that are released early; the others expire
 	TTL            time.Duration // lifetime of a hold
-	Entry          time.Duration // latency of an entry
+	Entry          time.Duration // fixed time to commit one log entry
 	Command        time.Duration // additional latency per command
 	AssumedLatency time.Duration // latency per command that the leader assumes
 	Frontends      int           // number of browsing visitors that saturates the frontends' CPU; 0: no limit
 	Faults         []Fault
 	SecondsMax     int // maximum simulated time
 
-	step func(*admission.Controller, admission.Inputs) (int, holdfast.LimitedBy) // nil: the real controller; tests try worse ones
+	// step replaces Controller.Step if it is not nil. Tests use it to try deliberately worse controllers.
+	step func(*admission.Controller, admission.Inputs) (int, holdfast.LimitedBy)
 }
 
 // Flow is a stream of visitors whose join rate changes linearly.
 type Flow struct {
-	From, To           float64 // seconds
+	From, To           float64 // start and end, in seconds since the sale opened
 	Rate, RateAtTheEnd float64 // visitors per second
 }
 
-// Fault is a period with a fault.
+// Fault is a period in which the simulated shard is slow or has no leader.
 type Fault struct {
-	From, To float64 // seconds
-	Slower   float64 // multiplier for the commit latency; 0: the shard has no leader
+	From, To float64 // start and end, in seconds since the sale opened
+	Slower   float64 // multiplier for the commit latency; 0 means that the shard has no leader
 	// LosesState discards the controller's state, so the next leader resumes from the replicated state alone.
 	LosesState bool
 }
 
-// Sample is the state after one second.
+// Sample records the state of the simulation at the end of one second.
 type Sample struct {
 	Second   int     `json:"second"`
 	Busy     float64 `json:"busy"`
@@ -75,16 +76,16 @@ type Sample struct {
 	HoldP99  float64 `json:"hold_p99_ms"`
 	Why      string  `json:"why"`
 	Faulty   bool    `json:"faulty"`
-	Rule     float64 `json:"rule"` // sessions without a hold that the stock allows
+	Rule     float64 `json:"rule"` // browsing visitors allowed by Controller.StockRule
 
-	controllerRan bool // the controller ran
+	controllerRan bool
 	couldAdmit    bool // visitors waited and units were free
 }
 
 // timedEvent is a function that runs at a given time.
 type timedEvent struct {
 	at  float64
-	seq int // order of events at the same time
+	seq int // breaks ties between events at the same time
 	do  func()
 }
 
@@ -131,7 +132,7 @@ type run struct {
 	missed, left, foundNothing, released int
 	paidAt                               []float64
 
-	second  []float64 // latencies of the holds of this second, in ms
+	second  []float64 // latency of each hold in the current second, in ms
 	holds   []timedHold
 	samples []Sample
 }
@@ -232,7 +233,7 @@ func (r *run) calledRecently() (n int) {
 	return n
 }
 
-// tick runs the leader's task once a second.
+// tick simulates the leader's admission step and records a Sample. It reschedules itself every second.
 func (r *run) tick() {
 	r.at(r.now+1, r.tick)
 	facts := r.inputs()
@@ -256,7 +257,8 @@ func (r *run) tick() {
 		count, why := step(&r.controller, facts)
 		s.Called, s.Why, s.controllerRan = r.call(r.limitCalls(count)), why.String(), true
 		r.limit.addTurn(r.now, s.Called)
-		r.target = math.Round(r.controller.Target) // stored with AdvanceQueue
+		// Save the rounded target for the next leader, as a real leader does in its AdvanceQueue command.
+		r.target = math.Round(r.controller.Target)
 	}
 	e := r.controller.Estimates()
 	s.Target, s.Expected, s.Rule = r.controller.Target, e.Expected+e.ShowUp*float64(s.Called), r.controller.StockRule(&facts)
@@ -286,7 +288,7 @@ func (r *run) ordersSince(from float64) (n int) {
 	return n
 }
 
-// call calls the next visitors, beginning with requeued ones whose time has come.
+// call calls up to count waiting visitors and returns how many it called. Requeued visitors who are due go first.
 func (r *run) call(count int) (called int) {
 	for ; called < count; called++ {
 		var number int
@@ -311,7 +313,7 @@ func (r *run) call(count int) (called int) {
 	return called
 }
 
-// exponential and logNormal return random times in seconds.
+// exponential returns an exponentially distributed random duration with the given mean, in seconds.
 func (r *run) exponential(mean time.Duration) float64 { return r.rng.ExpFloat64() * mean.Seconds() }
 
 func (r *run) logNormal(mean time.Duration) float64 {

@@ -16,10 +16,10 @@ import (
 // The limits documented in docs/admission.md. Every scenario must stay within them for every seed.
 const (
 	swingMax    = 0.35 // oscillation of the number of browsing visitors, relative to its mean
-	holdMsMax   = 50.  // p99 of holds, without faults
+	holdMsMax   = 50.  // 99th-percentile hold latency in ms, outside of faults
 	idleMax     = 16   // limit on Figures.IdleS: an eighth of a call window, plus one second
-	overRuleMax = 1.5  // visitors above the stock limit: fractions are carried over, and one is always admitted
-	recoveryMax = 60   // seconds until the earlier flow is reached after a fault
+	overRuleMax = 1.5  // browsing visitors above the stock limit; allows for rounding and the minimum of one
+	recoveryMax = 60   // seconds until the arrival rate has recovered from a fault
 	burstMax    = 1.5  // calls per second after a fault, relative to the rate before it
 	ordersOver  = 1.15 // orders per second, averaged over ten seconds, relative to the provider's limit
 )

@@ -25,7 +25,8 @@ func (r *run) callVisitor(number int) {
 }
 
 func (r *run) startSession(called float64) {
-	if r.active >= r.Ceiling { // the shard asks the visitor to wait a moment
+	// At the session limit the shard refuses the visitor, who retries a second later.
+	if r.active >= r.Ceiling {
 		r.after(1, func() { r.startSession(called) })
 		return
 	}
@@ -55,7 +56,7 @@ func (r *run) units() int {
 	return 4
 }
 
-// requestHold requests a hold, and repeats the request a few times.
+// requestHold simulates a visitor's request for a hold. If too few units are free, the visitor may retry up to twice.
 func (r *run) requestHold(begun float64, units, tries int) {
 	r.shard.submit(func(ms float64) {
 		if r.Frontends > 0 { // model the frontends as a queue with 4 ms of work per request
@@ -66,7 +67,8 @@ func (r *run) requestHold(begun float64, units, tries int) {
 		switch {
 		case r.free >= units:
 			r.hold(begun, units)
-		case tries < 2 && r.rng.Float64() < 0.7: // tries again, for fewer units if fewer are left
+		case tries < 2 && r.rng.Float64() < 0.7:
+			// Most refused visitors try again, asking for fewer units if only a few are left.
 			if r.free > 0 {
 				units = min(units, r.free)
 			}
@@ -96,7 +98,8 @@ func (r *run) hold(begun float64, units int) {
 	ttl := r.TTL.Seconds()
 	switch p := r.rng.Float64(); {
 	case p < r.PayShare && pay < ttl:
-		r.after(pay, func() { // one command to begin the payment, one for the sale
+		// A purchase costs the shard two commands: one to begin the payment and one for the sale.
+		r.after(pay, func() {
 			r.shard.submit(func(float64) {
 				r.shard.submit(func(float64) {
 					r.held -= units
@@ -115,7 +118,7 @@ func (r *run) hold(begun float64, units int) {
 	}
 }
 
-// end ends a session.
+// end closes a session and updates the moving average of session durations.
 func (r *run) end(begun float64) {
 	r.active--
 	lasted := r.now - begun
@@ -125,7 +128,8 @@ func (r *run) end(begun float64) {
 	r.sessionS += (lasted - r.sessionS) / 16
 }
 
-// expire ends a hold on the hold clock, which stops while the shard has no leader.
+// expire schedules the callback for when a hold expires. Periods without a leader postpone that, because the hold clock
+// stops during them.
 func (r *run) expire(from, left float64, back func()) {
 	for _, f := range r.Faults {
 		if f.Slower == 0 && from < f.To && from+left > f.From {

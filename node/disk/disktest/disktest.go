@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/node/sim"
 )
 
-// Computer is a disk that outlives the processes that open it.
+// Computer is test storage that keeps its data across simulated restarts. Each call of Mount opens it again.
 type Computer struct {
 	Mount  func(t testing.TB) disk.Disk
 	Remove func(t testing.TB, name string) // removes a file, or the Raft log of a folder
@@ -58,7 +58,7 @@ func Must(t testing.TB, err error) {
 	}
 }
 
-// CloseAll closes in the given order and fails the test at the first error.
+// CloseAll closes its arguments in order, and fails the test at the first error.
 func CloseAll(t testing.TB, closers ...interface{ Close() error }) {
 	t.Helper()
 	for _, c := range closers {

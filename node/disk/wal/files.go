@@ -39,7 +39,7 @@ func (files) OpenWriter(dir, name string) (types.WritableFile, error) {
 	return &file{File: f}, nil
 }
 
-// file is a segment. raft-wal only appends to it.
+// file is one segment file of the log. raft-wal only ever appends to it.
 type file struct {
 	*os.File
 	zeroed int64 // offset up to which the file has been pre-filled with zeros

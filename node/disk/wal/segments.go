@@ -17,7 +17,7 @@ import (
 type segmentList struct {
 	store   raft.StableStore
 	filer   *segment.Filer
-	reached uint64 // see Log.mark
+	reached uint64 // the log must reach at least this index; read from Log.mark
 }
 
 var segmentsKey = []byte("Segments")
@@ -67,7 +67,7 @@ func (s *segmentList) Load(string) (state types.PersistentState, err error) {
 	if err := s.write(tail, entries); err != nil {
 		return state, err
 	}
-	return state, s.CommitState(state) // raft-wal deletes the old file
+	return state, s.CommitState(state) // raft-wal deletes the old file, which is no longer listed
 }
 
 func (s *segmentList) checkEnd(last uint64) error {
@@ -98,9 +98,9 @@ func (s *segmentList) read(info types.SegmentInfo) (entries []types.LogEntry, er
 	return entries, nil
 }
 
-// write creates a segment with the entries, and sets its size so that it is not full.
+// write creates a segment with the given entries. It sets the segment's size limit high enough for further appends.
 func (s *segmentList) write(info *types.SegmentInfo, entries []types.LogEntry) error {
-	const overheadBytes = 32 // more than raft-wal needs for an entry
+	const overheadBytes = 32 // upper bound on the bytes that raft-wal adds to each entry
 	size := 4096
 	for _, e := range entries {
 		size += len(e.Data) + overheadBytes

@@ -25,7 +25,7 @@ const segmentBytes = 16 << 20
 type Log struct {
 	wal *raftwal.WAL
 
-	mu sync.Mutex // held during changes
+	mu sync.Mutex // serialises appends and deletions
 	// mark is a file that records an index known to be durable. raft-wal mistakes corruption in its last file for an
 	// unfinished append and silently drops the entries from there on; the mark lets Open detect that loss. It is
 	// written after each append without a sync, so after a power failure it may be too low, but never too high.
@@ -52,7 +52,7 @@ func Open(dir string, meta raft.StableStore) (*Log, error) {
 	return l, nil
 }
 
-// readMark returns 0 if the mark is missing or incomplete.
+// readMark returns the durable index recorded in the mark file, or 0 if the file is empty or partly written.
 func (l *Log) readMark() (uint64, error) {
 	var b [16]byte
 	if _, err := l.mark.ReadAt(b[:], 0); err != nil && err != io.EOF {
@@ -105,7 +105,7 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 	return l.writeMark(entries[len(entries)-1].Index)
 }
 
-// DeleteRange removes the entries from first to last, which must be the beginning or the end of the log.
+// DeleteRange removes the entries from first to last, inclusive. The range must be a prefix or a suffix of the log.
 func (l *Log) DeleteRange(first, last uint64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -123,5 +123,5 @@ func (l *Log) deleteRange(first, last uint64) error {
 	return l.wal.DeleteRange(first, last)
 }
 
-// Close closes the files. It does not close meta.
+// Close closes the log's files. It does not close the stable store that was passed to Open.
 func (l *Log) Close() error { return errors.Join(l.wal.Close(), l.mark.Close()) }
