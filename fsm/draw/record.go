@@ -67,7 +67,7 @@ func Verify(r *Record) error {
 		return err
 	}
 	if !r.Drawn {
-		return fault("drawn", "the line is not drawn yet")
+		return fault("drawn", "the queue is not drawn yet")
 	}
 	if r.DrawnMs < r.FrozenMs {
 		return fault("drawn_ms", "drawn before it was frozen")
@@ -89,7 +89,7 @@ func Verify(r *Record) error {
 func verifyCohort(r *Record) error {
 	switch {
 	case r.FrozenMs == 0:
-		return fault("frozen_ms", "the line is not frozen yet")
+		return fault("frozen_ms", "the queue is not frozen yet")
 	case r.FrozenMs < r.DrawMs:
 		return fault("frozen_ms", "frozen before the cut-off")
 	case r.FrozenMs < r.OpenedMs:
@@ -165,7 +165,7 @@ func VerifyEntry(r *Record, number holdfast.QueueNumber, key holdfast.QueueKey, 
 		return 0, fault("place", "the path does not lead from this key, as number %d, to the root of its header", number)
 	}
 	if !r.Drawn {
-		return 0, fault("drawn", "the line is not drawn yet")
+		return 0, fault("drawn", "the queue is not drawn yet")
 	}
 	return Position(r.Seed, r.Cohort, number, key), nil
 }

@@ -214,7 +214,7 @@ func TestRefundStates(t *testing.T) {
 		}
 		want := int64(40_00)
 		if course[1] == payment.RefundFailed {
-			want = 0 // a failed refund does not count, so the full amount can be refunded below
+			// A failed refund does not count, so the full amount can still be refunded.
 			_, err := b.client.Refund(t.Context(), b.refund(p, 6, 100_00))
 			b.must(err)
 			want = 100_00

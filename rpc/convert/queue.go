@@ -48,7 +48,7 @@ func QueueSummary(v *fsm.QueueView) *api.QueueSummary {
 func QueueState(m *fsm.Machine, id holdfast.EventID) (*api.QueueState, error) {
 	v := FindQueue(m, id)
 	if v == nil {
-		return nil, notFound("line of", id)
+		return nil, notFound("queue of", id)
 	}
 	return Queue(v), nil
 }

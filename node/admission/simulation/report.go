@@ -101,7 +101,7 @@ func (r *run) swing() float64 {
 		sum, steady := 0, true
 		for _, s := range r.samples[i-half : i+half+1] {
 			sum += s.Looking
-			steady = steady && s.controllerRan && s.Why != "stock" && s.Why != "line" && !r.duringFault(float64(s.Second))
+			steady = steady && s.controllerRan && s.Why != "stock" && s.Why != "queue" && !r.duringFault(float64(s.Second))
 		}
 		if mean := float64(sum) / (2*half + 1); steady && mean > 0 {
 			off = append(off, float64(r.samples[i].Looking)/mean-1)
