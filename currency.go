@@ -13,9 +13,9 @@ import (
 type CurrencyRule struct {
 	Decimals   int   // digits after the decimal point: 0, 2 or 3
 	PerMinor   int64 // how many of Stripe's units make one minor unit: 1 or 100
-	ChargeStep int64 // minor units: a charge must be a multiple of this
-	ChargeMin  int64 // minor units: the smallest total that can be charged
-	ChargeMax  int64 // minor units: the largest total that can be charged
+	ChargeStep int64 // a charge must be a multiple of this many minor units
+	ChargeMin  int64 // the smallest total that can be charged, in minor units
+	ChargeMax  int64 // the largest total that can be charged, in minor units
 
 	// Uncharged is true if the payment provider does not support this currency. Only events without payment rules can
 	// use it.
@@ -54,8 +54,8 @@ var currencyRules = map[Currency]CurrencyRule{
 	"inr": {Decimals: 2, ChargeMin: 50, ChargeMax: 999_999_999}, "cop": {Decimals: 2, ChargeMax: 9_999_999_999},
 	"idr": {Decimals: 2, ChargeMax: 999_999_999_999}, "lbp": {Decimals: 2, ChargeMax: 999_999_999_999},
 
-	"bgn": {Decimals: 2, ChargeMin: 100, Successor: "eur"}, // Bulgaria, until the end of 2025
-	"hrk": {Decimals: 2, Successor: "eur"},                 // Croatia, until the end of 2022
+	"bgn": {Decimals: 2, ChargeMin: 100, Successor: "eur"}, // Bulgaria adopted the euro in 2026
+	"hrk": {Decimals: 2, Successor: "eur"},                 // Croatia adopted the euro in 2023
 }
 
 // twoDecimals lists the other currencies: two decimals, and no minimum charge stated by Stripe.

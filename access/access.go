@@ -48,7 +48,7 @@ type namedRole struct {
 // Caller is the sender of an RPC or command: a program, possibly acting on behalf of a user.
 type Caller struct {
 	Program identity.Name
-	User    holdfast.User // has the role NoRole if the program acts for itself
+	User    holdfast.User // User.Role is NoRole if the program is not acting on behalf of a user
 }
 
 // roleName returns the name of the user's role or, if the program acts for itself, of the program's role.
@@ -80,18 +80,20 @@ func (c Caller) String() string {
 	return string(c.Program.Role) + "/" + c.Program.Instance
 }
 
-// methods has the roles that may call each RPC.
+// methods maps each RPC to the roles that may call it.
 var methods = map[string]roles{
-	"/holdfast.v1.Claims/Submit":           frontends | users, // each command is checked against the commands table
-	"/holdfast.v1.Claims/Stream":           frontends | users,
-	"/holdfast.v1.Events/List":             frontends | users,
-	"/holdfast.v1.Events/Get":              frontends | users,
-	"/holdfast.v1.Events/Picture":          frontends | users,
-	"/holdfast.v1.Events/Seats":            frontends | users,
-	"/holdfast.v1.Events/GetHold":          frontends | users,
-	"/holdfast.v1.Events/GetOrder":         frontends | users,
-	"/holdfast.v1.Events/Orders":           frontends | users&^checkIn,  // CheckAllOrders limits edge frontends to one buyer
-	"/holdfast.v1.Events/Codes":            frontends | owner | auditor, // CheckAllCodes limits edge frontends to one code
+	"/holdfast.v1.Claims/Submit":   frontends | users, // CheckBatch also checks each command in the batch
+	"/holdfast.v1.Claims/Stream":   frontends | users,
+	"/holdfast.v1.Events/List":     frontends | users,
+	"/holdfast.v1.Events/Get":      frontends | users,
+	"/holdfast.v1.Events/Picture":  frontends | users,
+	"/holdfast.v1.Events/Seats":    frontends | users,
+	"/holdfast.v1.Events/GetHold":  frontends | users,
+	"/holdfast.v1.Events/GetOrder": frontends | users,
+	// CheckAllOrders further restricts edge frontends to the orders of one buyer at a time.
+	"/holdfast.v1.Events/Orders": frontends | users&^checkIn,
+	// CheckAllCodes further restricts edge frontends to looking up one code at a time.
+	"/holdfast.v1.Events/Codes":            frontends | owner | auditor,
 	"/holdfast.v1.Events/Watch":            frontends | users,
 	"/holdfast.v1.Events/Audit":            operator | owner | auditor,
 	"/holdfast.v1.Queue/Get":               frontends | users,
@@ -119,20 +121,21 @@ var methods = map[string]roles{
 	"/holdfast.v1.Persons/Find":            settlements,
 	"/holdfast.v1.Persons/Summary":         settlements,
 	"/holdfast.v1.Reports/Sales":           settlements | users&^checkIn,
-	"/holdfast.v1.Reports/Orders":          settlements | users&^checkIn, // personal data also needs Persons/Find
-	"/holdfast.v1.Reports/Keys":            settlements,
-	"/holdfast.v1.Settlement/Lease":        settlements,
-	"/holdfast.v1.Settlement/Grant":        settlements,
-	"/holdfast.v1.Settlement/Effects":      settlements,
-	"/holdfast.v1.Settlement/Payments":     settlements | owner | support | auditor,
-	"/holdfast.v1.Settlement/Progress":     settlements | users&^checkIn,
-	"/holdfast.v1.Settlement/Quote":        frontends | boxOffice | owner,
-	"/grpc.health.v1.Health/Check":         member | frontends,
-	"/grpc.health.v1.Health/List":          member | frontends,
-	"/grpc.health.v1.Health/Watch":         member | frontends,
+	// To see the buyers' personal data in this report, the caller also needs access to Persons/Find.
+	"/holdfast.v1.Reports/Orders":      settlements | users&^checkIn,
+	"/holdfast.v1.Reports/Keys":        settlements,
+	"/holdfast.v1.Settlement/Lease":    settlements,
+	"/holdfast.v1.Settlement/Grant":    settlements,
+	"/holdfast.v1.Settlement/Effects":  settlements,
+	"/holdfast.v1.Settlement/Payments": settlements | owner | support | auditor,
+	"/holdfast.v1.Settlement/Progress": settlements | users&^checkIn,
+	"/holdfast.v1.Settlement/Quote":    frontends | boxOffice | owner,
+	"/grpc.health.v1.Health/Check":     member | frontends,
+	"/grpc.health.v1.Health/List":      member | frontends,
+	"/grpc.health.v1.Health/Watch":     member | frontends,
 }
 
-// commands lists the roles that may send each kind of command. Sales are restricted further by the function sale.
+// commands lists the roles that may send each kind of command. checkSale restricts Sell commands further.
 var commands = [256]roles{
 	command.KindHold:                   frontends | owner | boxOffice,
 	command.KindSwap:                   frontends | owner | boxOffice,
@@ -227,8 +230,9 @@ func CheckBatch(caller Caller, d *command.Decoder, batch []byte, organizationOf 
 	return nil
 }
 
-// checkSale returns an error if the caller may not sell in this way. Sales by payment need a settlement frontend,
-// because only these ask the provider whether the payment exists. Sales by invoice need an organizer or operator.
+// checkSale returns an error if the caller may not make this kind of sale. Edge frontends may not sell against a
+// payment, because they cannot verify it with the provider. Only operators, owners and box office staff may sell by
+// invoice.
 func checkSale(caller Caller, kind command.SaleKind) error {
 	switch role := caller.role(); {
 	case kind == command.SoldByPayment && role&settlements == 0:
@@ -266,7 +270,7 @@ func checkOrganization(caller Caller, d *command.Decoder, cmd []byte, organizati
 	return CheckEvent(caller, organization)
 }
 
-// CheckAllOrders returns an error if a caller may only read the orders of one buyer at a time.
+// CheckAllOrders returns an error if the caller may not list the orders of all buyers.
 func CheckAllOrders(caller Caller) error {
 	if caller.role() == edge {
 		return denied(caller, "list the orders of all buyers")
@@ -274,7 +278,7 @@ func CheckAllOrders(caller Caller) error {
 	return nil
 }
 
-// CheckAllCodes returns an error if a caller may only look up single access codes.
+// CheckAllCodes returns an error if the caller may not list all access codes.
 func CheckAllCodes(caller Caller) error {
 	if caller.role() == edge {
 		return denied(caller, "list access codes")
@@ -298,14 +302,14 @@ func denied(caller Caller, what string) error {
 	return &holdfast.Error{Kind: holdfast.Denied, Op: "authorize", Message: fmt.Sprintf("%s may not %s; nothing was changed", caller, what)}
 }
 
-// Row is one row of the table, for documentation and tests.
+// Row is one row of the permission table, exported for documentation and tests.
 type Row struct {
 	Name     string   // an RPC, or a kind of command
 	Programs []string // names of the allowed program roles
 	People   []string
 }
 
-// Methods returns the rows of all RPCs, by name.
+// Methods returns the permissions of all RPCs, sorted by name.
 func Methods() (rows []Row) {
 	for _, name := range slices.Sorted(maps.Keys(methods)) {
 		rows = append(rows, row(name, methods[name]))
@@ -313,7 +317,7 @@ func Methods() (rows []Row) {
 	return rows
 }
 
-// Commands returns the rows of all kinds of commands, by number.
+// Commands returns the permissions of all command kinds, sorted by the kind's number.
 func Commands() (rows []Row) {
 	for kind, allowed := range commands {
 		if allowed != 0 {

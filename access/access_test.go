@@ -129,7 +129,8 @@ func TestOnlyVerifiedPaymentsBuy(t *testing.T) {
 	var d command.Decoder
 	sale := func(kind command.SaleKind, key holdfast.IdempotencyKey) []byte {
 		c := command.Sell{SaleKind: kind, Amount: holdfast.Money{Currency: "eur"}}
-		c.IdempotencyKey = key // optional field, which moves the fields after it
+		// A key shifts SaleKind in the encoded command; the access check must find it either way.
+		c.IdempotencyKey = key
 		if kind == command.SoldByPayment {
 			c.Attempt, c.Payment = 1, "pi_1"
 		}

@@ -33,10 +33,11 @@ type Config struct {
 	Address  string             // must be on loopback if Identity is nil
 	Identity *identity.Identity // nil means no TLS
 	Metrics  *prometheus.Registry
-	Ready    func() error // returns why the process cannot serve clients. If Ready itself is nil, /readyz always answers ok
-	Started  func() error // like Ready, but for /startedz
-	Recent   *RecentLog   // nil means no /debug/log
-	Log      *slog.Logger
+	// Ready returns an error while the process cannot serve clients. If the field is nil, /readyz always succeeds.
+	Ready   func() error
+	Started func() error // like Ready, but for /startedz
+	Recent  *RecentLog   // nil means no /debug/log
+	Log     *slog.Logger
 }
 
 // connsMax limits the concurrent requests for metrics and profiles. More are refused with status 429.
@@ -93,7 +94,7 @@ func handler(cfg Config) http.Handler {
 	mux := http.NewServeMux()
 	free := make(chan struct{}, connsMax)
 	// operators restricts a handler to operators; monitors may also read /metrics. TLS has already refused certificates
-	// of other roles. Without TLS the port is on loopback.
+	// of other roles. Without TLS no check is needed, because the server then listens only on loopback.
 	operators := func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if cfg.Identity != nil && (len(r.TLS.PeerCertificates) == 0 ||

@@ -167,7 +167,8 @@ func TestClusterIsRestoredFromS3(t *testing.T) {
 	kept := s.sell(t, 1, 3)
 	time.Sleep(20 * time.Millisecond)
 	between := time.Now()
-	time.Sleep(max(20*time.Millisecond, time.Until(first.Time.Add(1100*time.Millisecond)))) // names contain whole seconds
+	// Backups are named after the current second, so the next one must start over a second after the first.
+	time.Sleep(max(20*time.Millisecond, time.Until(first.Time.Add(1100*time.Millisecond))))
 	erased := s.sell(t, 2, 7)
 	m, err := backup.Create(t.Context(), s.Client, to, options)
 	if err != nil {
@@ -218,7 +219,8 @@ func TestAddedShardIsRestored(t *testing.T) {
 	}
 	time.Sleep(20 * time.Millisecond)
 	before := time.Now()
-	time.Sleep(2100 * time.Millisecond) // the directory is restored to a point up to two seconds later
+	// A restore replays the directory two seconds further than the other shards, so add the shard later than that.
+	time.Sleep(2100 * time.Millisecond)
 	if shard, err := s.AddShard(t.Context()); err != nil || shard != 2 {
 		t.Fatalf("shard %s, %v", shard, err)
 	}
@@ -328,7 +330,7 @@ func checkRestored(t *testing.T, s server, want []holdfast.SeatIndex, kept, eras
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.sell(t, 9, 9) // the seat of the lost sale
+	s.sell(t, 9, 9) // seat 9 is free again, because it was sold after the last backup
 	if got, err := s.PersonKey(t.Context(), kept, [8]byte{1}); err != nil || got != keyOf(kept) {
 		t.Errorf("the key to personal data: %v, %v", got, err)
 	}
@@ -393,7 +395,8 @@ func TestOldBackupsAreDeleted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, left := range []string{"backups/20200101T000000Z/shard-0.age", "personal/20200101T000000Z.age"} { // incomplete, and too old
+	// Plant an incomplete backup and an expired key file. Create must delete both.
+	for _, left := range []string{"backups/20200101T000000Z/shard-0.age", "personal/20200101T000000Z.age"} {
 		if err := to.Put(t.Context(), left, strings.NewReader("x")); err != nil {
 			t.Fatal(err)
 		}
@@ -402,7 +405,7 @@ func TestOldBackupsAreDeleted(t *testing.T) {
 		if _, err := backup.Create(t.Context(), s.Client, to, backup.Options{Recipient: key.Recipient(), PersonalRecipient: key.Recipient(), Keep: 2}); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(1100 * time.Millisecond) // names of backups contain whole seconds
+		time.Sleep(1100 * time.Millisecond) // backups are named after the current second, and the names must differ
 	}
 	all, err := backup.List(t.Context(), to)
 	if err != nil || len(all) != 2 || !all[0].Time.Equal(all[1].Since) {

@@ -27,11 +27,11 @@ type Options struct {
 	// PersonalRecipient is the public key to which the personal-data keys are encrypted. If it is nil, those keys are not
 	// backed up, and names and addresses are unreadable after a restore.
 	PersonalRecipient age.Recipient
-	PersonalKeep      time.Duration // how long personal-data keys are kept; 0: 7 days
-	Keep              int           // number of backups to keep; 0: all
+	PersonalKeep      time.Duration // how long to keep personal-data keys; 0 means PersonalKeepDefault
+	Keep              int           // number of backups to keep; 0 keeps all
 }
 
-// PersonalKeepDefault is how long keys to personal data are kept.
+// PersonalKeepDefault is the default retention period for backups of personal-data keys.
 const PersonalKeepDefault = 7 * 24 * time.Hour
 
 // Create makes a backup of a running cluster. It includes everything that was acknowledged before the call. Each file
@@ -110,7 +110,7 @@ func copyShards(ctx context.Context, c *client.Client, to Location, name string,
 	return files, err
 }
 
-// copyShard stores the archive of a shard. It asks followers first, because the leader has more to do.
+// copyShard stores the archive of a shard. It tries to download it from followers first, to keep load off the leader.
 func copyShard(ctx context.Context, c *client.Client, to Location, name string, shard *api.Route, since uint64, members []*api.Member, r age.Recipient) (f File, err error) {
 	f.Shard = holdfast.ShardID(shard.GetShard())
 	at, err := c.HashState(ctx, f.Shard)
@@ -162,7 +162,7 @@ func encrypt(ctx context.Context, to Location, name string, r age.Recipient, wri
 	return size, sum, nil
 }
 
-// copyKeys stores the keys to personal data.
+// copyKeys backs up the encryption keys for personal data, encrypted to the recipient r.
 func copyKeys(ctx context.Context, c *client.Client, to Location, name string, r age.Recipient) error {
 	all, err := c.ExportPersonKeys(ctx, true)
 	if err != nil {

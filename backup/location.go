@@ -131,7 +131,8 @@ func (f folder) Delete(_ context.Context, name string) error {
 	if err := os.Remove(f.path(name)); err != nil {
 		return err
 	}
-	_ = os.Remove(filepath.Dir(f.path(name))) // fails if the folder has other files
+	// Also remove the parent folder if it is now empty. Otherwise this fails harmlessly.
+	_ = os.Remove(filepath.Dir(f.path(name)))
 	return nil
 }
 
@@ -141,8 +142,8 @@ type bucket struct {
 	name, prefix string
 }
 
-// partBytes is the size of the parts of an upload, which are kept in memory. The library's default is 512 MiB for
-// uploads of unknown length. S3 allows 10,000 parts, so a file can have 160 GB.
+// partBytes is the part size of multipart uploads. Parts are buffered in memory, so the library's default of 512 MiB is
+// too large. S3 allows 10,000 parts, which limits a file to about 160 GB.
 const partBytes = 16 << 20
 
 // key returns the S3 object key for a file name.

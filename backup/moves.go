@@ -15,7 +15,8 @@ import (
 // Each shard is copied at a slightly different time, so an event that moves during a backup could end up on two shards
 // or on none. Create and Restore detect this and fail.
 
-// moveProgress returns a number that changes when an event moves. shards includes the directory.
+// moveProgress returns a number that changes whenever an event moves between shards. The shards argument is the number
+// of shards, including the directory (shard 0).
 func moveProgress(ctx context.Context, c *client.Client, shards int) (sum uint64, err error) {
 	for shard := 1; shard < shards && shards > 2; shard++ {
 		n, err := c.MoveProgress(ctx, holdfast.ShardID(shard))
@@ -59,11 +60,12 @@ func isOnOneShard(a directory.Assignment, shards []*fsm.Machine) bool {
 		to, moved := shards[at].MovedTo(a.Event)
 		switch {
 		case move.Number < number:
-			return false // the event has not arrived
+			return false // this shard was copied before the event moved to it
 		case !moved:
 			return !slices.ContainsFunc(shards, func(m *fsm.Machine) bool { return m.Moves().Of(a.Event).Number > move.Number })
 		case to == at:
-			return move.To != at // the source can send the data again
+			// The move is unfinished. The event is safe if this shard is the source, which can send the data again.
+			return move.To != at
 		}
 		at, number = to, move.Number
 	}

@@ -72,7 +72,7 @@ func Restore(ctx context.Context, from Location, m Manifest, at time.Time, key, 
 		err := withExtracted(ctx, from, m, f, key, filepath.Dir(filepath.Clean(cfg.Dir)), func(dir string) error {
 			state, err := archive.Replay(dir, until)
 			if len(out.Shards) > 0 && int(f.Shard) > out.Shards[0].Shards && errors.Is(err, holdfast.NotFound) {
-				err = nil // the shard was added later
+				err = nil // the shard did not exist yet at the restore time, so it starts empty
 			}
 			out.Shards = append(out.Shards, state)
 			return err
@@ -150,7 +150,7 @@ func extract(from io.Reader, dir string) error {
 	}
 }
 
-// download reads the file of a shard, and continues after a broken connection.
+// download is a reader for a shard's backup file. If the connection breaks, it resumes at the same offset.
 type download struct {
 	ctx      context.Context
 	from     Location
@@ -158,7 +158,7 @@ type download struct {
 	want     File
 	hash     hash.Hash
 	offset   int64
-	content  io.ReadCloser // nil: not connected
+	content  io.ReadCloser // nil while not connected
 	failures int           // failed attempts since the last byte was received
 }
 
@@ -191,7 +191,7 @@ func (d *download) Read(b []byte) (n int, err error) {
 		if d.failures++; d.failures == downloadAttempts {
 			return 0, unavailable(fmt.Errorf("%s after %d of %d bytes: %w", d.name, d.offset, d.want.Bytes, err))
 		}
-		_ = d.close() // the next attempt opens it again
+		_ = d.close() // the error does not matter: the next attempt opens a new connection
 		select {
 		case <-d.ctx.Done():
 			return 0, unavailable(d.ctx.Err())
@@ -213,7 +213,7 @@ func (d *download) close() error {
 
 // finish closes the file and compares its checksum.
 func (d *download) finish() error {
-	_ = d.close() // everything was read
+	_ = d.close() // the error does not matter: the checksum shows whether the download is complete
 	if got := hex.EncodeToString(d.hash.Sum(nil)); got != d.want.SHA256 {
 		return &holdfast.Error{Kind: holdfast.Invalid, Op: "backup", Message: fmt.Sprintf("%s is damaged: its checksum is not the one in the manifest", d.name)}
 	}

@@ -17,7 +17,7 @@ import (
 // Applied is the result of ApplyEvent.
 type Applied struct {
 	EventRef
-	Version     uint32 // version of the description; 1: the event was created
+	Version     uint32 // version of the event's description, starting at 1 for a new event
 	LogPosition holdfast.LogPosition
 }
 
@@ -26,11 +26,12 @@ type Plan struct {
 	Current Event             // the event as it is now; its ID is 0 if it does not exist yet
 	Next    command.EventSpec // the description after the change
 	Refusal *Refusal          // why ApplyEvent would refuse the change, or nil
-	// Reallocated are the held and sold seats that would belong to another allocation. Their buyers keep them.
+	// Reallocated lists the held and sold seats that would move to another allocation. Their buyers keep them.
 	Reallocated []holdfast.SeatIndex
-	// RevokedCodes counts the access codes of a draft whose phase, allocation, price type or seat would be gone.
+	// RevokedCodes counts a draft's access codes that would be revoked because the change removes their phase,
+	// allocation, price type or seat.
 	RevokedCodes int
-	// LostBlocks are the blocked seats of a draft that would be gone.
+	// LostBlocks lists a draft's blocked seats that the change would remove.
 	LostBlocks []holdfast.SeatIndex
 }
 
@@ -42,8 +43,7 @@ func (p *Plan) Changes() bool {
 	return p.IsNew() || !bytes.Equal(p.Next.Append(nil), p.Current.Spec.Append(nil))
 }
 
-// PlanEvent says what ApplyEvent would do with a description, and changes nothing. The state of the event can change
-// before ApplyEvent runs, which then decides again.
+// PlanEvent is a dry run of ApplyEvent. A later ApplyEvent may have a different result if the event changes in between.
 func (c *Client) PlanEvent(ctx context.Context, spec command.EventSpec) (Plan, error) {
 	if err := spec.ValidateNew(); err != nil {
 		return Plan{}, err
@@ -63,7 +63,8 @@ func (c *Client) PlanEvent(ctx context.Context, spec command.EventSpec) (Plan, e
 	return p, err
 }
 
-// examine fills in what a plan does to seats and codes, or why the shard refuses it. refused says that it has.
+// examine records in p how the change would affect seats and access codes, or why the shard would refuse it. Pass
+// refused=true if the shard has already refused the change.
 func (c *Client) examine(ctx context.Context, p *Plan, refused bool) error {
 	e := &p.Current
 	seats, err := c.Seats(ctx, e.EventRef)
@@ -111,10 +112,12 @@ func (m *SeatMap) taken(u holdfast.SeatIndex) bool {
 	return int(u) < len(m.States) && m.States[u] != holdfast.Free && m.States[u] != holdfast.Blocked
 }
 
-// Allocate moves seats into an allocation, or into holdfast.Public: all of them or none. It changes the event's
-// description, so a later ApplyEvent of the old one moves them back. The shard refuses with
-// holdfast.SeatTaken if buyers have some; ApplyEvent can move those. Wheelchair spaces, companion seats and extras
-// cannot move: that is holdfast.Invalid. If the description changes at the same time, the error is holdfast.EventChanged.
+// Allocate atomically moves seats into an allocation, or into holdfast.Public. This changes the event's description, so
+// applying the old description again moves them back.
+//
+// It fails with holdfast.SeatTaken if any seat is held or sold (use ApplyEvent to move those), with holdfast.Invalid
+// for wheelchair spaces, companion seats and extras, and with holdfast.EventChanged if the description changes
+// concurrently.
 func (c *Client) Allocate(ctx context.Context, event EventRef, to holdfast.AllocationIndex, seats ...holdfast.SeatIndex) error {
 	const op = "allocate"
 	e, err := c.Event(ctx, event)
@@ -138,19 +141,21 @@ func (c *Client) Allocate(ctx context.Context, event EventRef, to holdfast.Alloc
 	change := &command.CorrectEvent{Header: command.Header{Event: e.ID}, Expect: e.Version, Spec: next, KeepTaken: true}
 	_, err = c.submitToShard(ctx, op, e.EventRef, change)
 	if refused, ok := errors.AsType[*Refusal](err); ok && refused.Outcome == holdfast.SeatTaken {
-		states, _ := c.Seats(ctx, e.EventRef) // without the seats it is still a refusal
+		// Add the taken seats to the refusal. If this read fails, the refusal is returned without them.
+		states, _ := c.Seats(ctx, e.EventRef)
 		taken := e.Layout.Reallocated(&next, states.taken)
 		refused.Unavailable = taken[:min(len(taken), command.ResultSeatsMax)]
 	}
 	return err
 }
 
-// ApplyEvent creates the event with the name in spec, or changes it to this description. An identical description
-// changes nothing, so it is safe to repeat after holdfast.Unknown. A new event whose Stage is command.StageDraft is
-// private until PublishEvent; an existing event keeps its stage. A draft without holds and orders can change completely,
-// except for its name. Later, seats, tiers and price types can be added, and removed if no buyer has them; after the
-// first payment the payment account cannot change. Other changes are refused with holdfast.EventConflict. If another client changes the event at the same time,
-// the error is holdfast.EventChanged.
+// ApplyEvent creates the event named in spec, or updates it to match spec. Applying the same description twice changes
+// nothing, so it is safe to retry after holdfast.Unknown. A new event whose Stage is command.StageDraft is private
+// until PublishEvent; an existing event keeps its stage.
+//
+// In a draft without holds or orders, everything but the name can change. After that, seats, tiers and price types can
+// be added, but removed only if no buyer has them. The payment account is fixed by the first payment. Disallowed
+// changes fail with holdfast.EventConflict, and concurrent changes with holdfast.EventChanged.
 func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applied, error) {
 	const op = "apply event"
 	if err := spec.ValidateNew(); err != nil {
@@ -168,8 +173,8 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 	event := EventRef{Name: spec.Name, ID: a.Event, Shard: a.Shard}
 	c.cacheEvents(event)
 
-	// The shard's leader also creates assigned events by itself, with the same description. The second creation changes
-	// nothing.
+	// Create the event on its shard. The shard's leader may already have done so after seeing the assignment; in that
+	// case this command changes nothing.
 	put := &command.PutEvent{Header: command.Header{Event: event.ID}, Spec: spec}
 	a, err = c.submitToShard(ctx, op, event, put)
 	if a.Outcome == holdfast.EventChanged {
@@ -181,7 +186,8 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 		next := current.successor(spec)
 		a, err = c.correctEvent(ctx, op, &current, next)
 		if a.Outcome == holdfast.EventConflict && current.isUntouched() {
-			// Only the shard knows of failed payments from an earlier phase, which refer to the units.
+			// The event looks unused, but the shard may still have failed payments that refer to its seats by index.
+			// Retry with a description that keeps the existing seat indexes.
 			a, err = c.correctEvent(ctx, op, &current, next.KeepingUnits(&current.Spec))
 		}
 	}
@@ -196,15 +202,18 @@ func (c *Client) correctEvent(ctx context.Context, op string, current *Event, ne
 	a, err := c.submitToShard(ctx, op, current.EventRef, &command.CorrectEvent{Header: command.Header{Event: current.ID}, Expect: current.Version, Spec: next})
 	if refused := (*Refusal)(nil); errors.As(err, &refused) && refused.Outcome == holdfast.EventConflict {
 		p := Plan{Current: *current, Next: next}
-		p.Refusal = &Refusal{Field: "tiers", Reason: "the prices have changed too often"} // if there is no other reason
-		if c.examine(ctx, &p, true) == nil {                                              // without an explanation it is still a refusal
+		// The shard does not say why it refused. This is the default reason, used if examine finds no other.
+		p.Refusal = &Refusal{Field: "tiers", Reason: "the prices have changed too often"}
+		// If examine fails, return the refusal without an explanation.
+		if c.examine(ctx, &p, true) == nil {
 			refused.Field, refused.Reason, refused.Unavailable = p.Refusal.Field, p.Refusal.Reason, p.Refusal.Unavailable
 		}
 	}
 	return a, err
 }
 
-// conflict returns why an event that keeps its units cannot get the next description. Without a field it can.
+// conflict explains why the description cannot be changed to next while keeping the existing seat indexes. It returns
+// an empty field if the change is allowed.
 func (e *Event) conflict(next *command.EventSpec, seats *SeatMap, refused bool) (
 	field, reason string, blockingUnits []holdfast.SeatIndex) {
 	if field, reason, blockingUnits = e.Layout.Conflict(next, seats.taken); field != "" {
@@ -218,8 +227,8 @@ func (e *Event) conflict(next *command.EventSpec, seats *SeatMap, refused bool) 
 	return field, reason, nil
 }
 
-// blockingUnits returns held and sold units, if so many that the others are not enough for a removal. It changes
-// removed.
+// blockingUnits returns the held and sold units that prevent a removal because too few free units can be removed in
+// their place. The removed map gives the number of units to remove at each location, and is modified.
 func (e *Event) blockingUnits(removed map[command.SeatLocation]int, seats *SeatMap) (units []holdfast.SeatIndex) {
 	for unit := range holdfast.SeatIndex(len(seats.States)) {
 		switch at := e.Layout.RemovalKey(unit); {
@@ -252,8 +261,9 @@ func (c *Client) PublishEvent(ctx context.Context, event EventRef) error {
 	return err
 }
 
-// CancelEvent cancels a published event for good. Its sale closes and all holds end at once. The shard then refunds every
-// order with its fees and mails its buyer, whether or not this client still runs: see Progress. It is safe to repeat.
+// CancelEvent permanently cancels a published event. Its sale closes and all holds end immediately. In the background,
+// the shard then refunds every order including fees, and emails its buyer; use Progress to follow this. It is safe to
+// retry.
 func (c *Client) CancelEvent(ctx context.Context, event EventRef) error {
 	const op = "cancel event"
 	current, err := c.Event(ctx, event)
@@ -271,13 +281,13 @@ func (c *Client) CancelEvent(ctx context.Context, event EventRef) error {
 
 // NewDate is when a postponed event takes place. Use package timezone to construct the times.
 type NewDate struct {
-	Doors, Starts, Ends command.LocalTime // Starts is required
+	Doors, Starts, Ends command.LocalTime // only Starts is required
 	// RefundUntil is the deadline for buyers to return their orders themselves. If zero, only the organizer can refund.
 	RefundUntil command.LocalTime
 }
 
-// PostponeEvent gives an event a new date. Tickets stay valid, and the shard mails every buyer: see Progress. A
-// repetition with the same times changes nothing and sends no mail.
+// PostponeEvent gives an event a new date. Tickets stay valid, and every buyer is emailed; use Progress to follow this.
+// Calling it again with the same times changes nothing and sends no email.
 func (c *Client) PostponeEvent(ctx context.Context, event EventRef, to NewDate) error {
 	const op = "postpone event"
 	current, err := c.Event(ctx, event)
@@ -345,14 +355,16 @@ func (e *Event) successor(spec command.EventSpec) command.EventSpec {
 	return spec
 }
 
-// isUntouched reports whether an event that is not on sale can change completely.
+// isUntouched reports whether the event has not gone on sale and no buyer has used it, so that its description can be
+// replaced completely.
 func (e *Event) isUntouched() bool {
 	return e.Sale == holdfast.SaleDraft && (e.Queue == nil || e.Queue.Commitment == draw.Hash{}) &&
 		e.Holds == 0 && e.Orders == 0 && e.Waitlisted == 0 && len(e.Spec.RemovedUnits()) == 0
 }
 
-// fixedRule returns the first rule of the queue or of payments that cannot change, and why. Without a reason there is
-// none. refused says that the shard has refused the description: it also knows of earlier payments.
+// fixedRule returns the first field that next changes although it can no longer be changed, and the reason. The reason
+// is empty if there is no such field. Pass refused=true if the shard has already refused the change, which it may do
+// because of earlier payments that the client cannot see.
 func (e *Event) fixedRule(next *command.EventSpec, refused bool) (field, reason string) {
 	before := &e.Spec
 	if before.Stage == command.StageCancelled && next.Stage != before.Stage {

@@ -14,10 +14,11 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// AuditRecord is a change by an organizer or operator.
+// AuditRecord describes one change made by an organizer or operator.
 type AuditRecord struct {
-	Time    time.Time // the shard's wall clock
-	Author  string    // such as operator/anna; "local": a program on the member's machine, in a cluster without certificates
+	Time time.Time // when the change was made, by the shard's wall clock
+	// Author is who made the change, such as operator/anna. In a cluster without certificates it is "local".
+	Author  string
 	Outcome holdfast.Outcome
 	// Command was sent by the author. Before is a command of the same kind that would restore the previous state. It is
 	// nil if there was no previous state, or if Command is enough to understand the change.
@@ -32,7 +33,7 @@ func (c *Client) Audit(ctx context.Context, event EventRef) iter.Seq2[AuditRecor
 	const op = "audit"
 	return func(yield func(AuditRecord, error) bool) {
 		var err error
-		if event != (EventRef{}) { // the directory is shard 0
+		if event != (EventRef{}) { // the zero EventRef needs no lookup: it already refers to shard 0, the directory
 			event, err = c.resolve(ctx, event)
 		}
 		if err != nil {

@@ -11,12 +11,14 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// Package backup uses these calls. They have no time limit except ctx, because they can take minutes.
+// This file contains the calls that package backup uses. They can take minutes, so only ctx limits their duration.
 
-// BackupShard writes a shard's archive to w as a tar file: a saved state, and all log entries after it. The member at
-// this client address sends the archive once it has applied the log entry at index; use the index that HashState
-// returns. If the member still has the entry whose index is since, the archive begins there or earlier. If since is 0,
-// the archive begins at the newest saved state. BackupShard does not retry.
+// BackupShard downloads a shard's archive from the member at address, and writes it to w as a tar file. The archive
+// consists of a snapshot and all log entries after it. BackupShard does not retry.
+//
+// The arguments since and index are log indexes. The archive begins at or before `since` if the member still has that
+// entry; 0 means the newest snapshot. The member waits until it has applied the log up to `index`, which should come
+// from HashState.
 func (c *Client) BackupShard(ctx context.Context, address string, shard holdfast.ShardID, since, index uint64, w io.Writer) error {
 	const op = "backup"
 	conn, err := c.conn(address)

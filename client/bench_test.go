@@ -27,7 +27,8 @@ func floor(b *testing.B) (*clienttest.Cluster, client.EventRef) {
 	event := cluster.LoadEvent(spec)
 	stop := make(chan struct{})
 	var clock sync.WaitGroup
-	clock.Go(func() { // so that outcomes expire from the deduplication table
+	// Keep the shard's clock running, so that old outcomes expire from the deduplication table.
+	clock.Go(func() {
 		for tick := time.NewTicker(100 * time.Millisecond); ; {
 			select {
 			case <-stop:

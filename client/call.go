@@ -131,13 +131,13 @@ type call struct {
 	count    int
 	priority bool
 	deadline time.Time
-	trace    string // W3C traceparent; empty: not traced
+	trace    string // W3C traceparent header, or empty if the call is not traced
 
 	state atomic.Uint32
 	done  chan struct{} // capacity 1: receives one token when the attempt has ended
 	timer *time.Timer
 
-	// The answer, written before the token is sent to done.
+	// The following fields hold the answer. They are written before the done channel is signalled.
 	err         error                // shared with the other calls of the batch
 	results     []byte               // packed results, one for each command
 	logPosition holdfast.LogPosition // log position of the first command
@@ -146,8 +146,8 @@ type call struct {
 	currency holdfast.Currency // currency of the last amount; reused to avoid an allocation
 }
 
-// The states of an attempt. The sender changes queued to sent; the end of the attempt changes either to ended. A caller
-// that stops waiting changes either to abandoned; the goroutine that then holds the call frees it.
+// Values of call.state. An attempt normally goes from queued to sent to ended; it skips sent if it fails in the queue.
+// A caller that stops waiting sets the state to abandoned, and the sending or receiving goroutine then frees the call.
 const (
 	queued uint32 = iota
 	sent
@@ -201,9 +201,9 @@ func (c *Client) complete(k *call, from uint32, err error, results []byte, logPo
 	c.freeCall(k)
 }
 
-// batch is one message to the leader: the commands of several calls, in the order of the calls. The sender and the
-// receiver each hold a reference, because gRPC may still read the message when the answer arrives. The last release
-// returns it to the pool.
+// batch is one message to the leader, containing the commands of several calls in order. It is reference-counted,
+// because gRPC may still be reading the message when the answer arrives. It returns to the pool once both the sending
+// and the receiving goroutine have released it.
 type batch struct {
 	msg      api.Batch
 	buf      []byte
@@ -349,8 +349,8 @@ func (l *shardConn) attemptUntilFinal(ctx context.Context, k *call) (*call, erro
 	}
 }
 
-// attempt enqueues the call and waits for its end, until the deadline. inUse says that the caller stopped waiting and the
-// queue or a batch still refers to the call.
+// attempt enqueues the call and waits until it completes or its deadline passes. If inUse is true, the wait was cut
+// short and the queue or a batch still refers to k, so the caller must not reuse it.
 func (l *shardConn) attempt(ctx context.Context, k *call) (inUse bool, err error) {
 	deadline, timeLeft := k.deadline, time.Until(k.deadline)
 	if err := ctx.Err(); err != nil || timeLeft <= 0 {
@@ -378,7 +378,7 @@ func (l *shardConn) attempt(ctx context.Context, k *call) (inUse bool, err error
 	}
 }
 
-// abandon stops waiting for an attempt, unless it ends at the same moment.
+// abandon marks a queued or sent call as abandoned. If the call has just completed, it returns that result instead.
 func (l *shardConn) abandon(k *call, cause error) (inUse bool, err error) {
 	switch {
 	case k.state.CompareAndSwap(queued, abandoned):

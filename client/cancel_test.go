@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// moment is when the caller cancels its context.
+// moment is the stage of a call at which the test cancels its context.
 type moment string
 
 const (
@@ -36,9 +36,9 @@ type cancellingCaller struct {
 	when moment
 }
 
-// call tests one call that changes state. do makes the call with the given id, and returns a value that identifies the
-// answer. again is the expected refusal when the call is repeated without an id after the first was executed; nil: the
-// same answer as before.
+// call cancels and then repeats one state-changing call. The callback do makes the call with the given command id, and
+// returns a value that identifies the answer. The argument again is the refusal to expect if an executed call is
+// repeated without its id, or nil to expect the original answer.
 func (q *cancellingCaller) call(name string, shard holdfast.ShardID, again error, do func(context.Context, holdfast.CommandID) (any, error)) {
 	q.t.Helper()
 	ctx, cancel := context.WithCancel(q.t.Context())
@@ -63,7 +63,7 @@ func (q *cancellingCaller) call(name string, shard holdfast.ShardID, again error
 			q.t.Fatalf("%s: the shard got no command", name)
 		}
 		cancel()
-		err := <-failed // returns although the cluster has not answered
+		err := <-failed // the cancelled call must return even though the cluster has not answered
 		batch.Resume()
 		var failure *holdfast.Error
 		if !errors.As(err, &failure) || failure.Kind != holdfast.Unknown || !errors.Is(err, context.Canceled) || failure.Command == id {
@@ -104,7 +104,7 @@ func TestCancelledCallsCanBeRepeated(t *testing.T) {
 	}
 }
 
-// sellSeats covers the calls about events, holds, payments and orders.
+// sellSeats tests cancellation of the calls for events, holds, payments and orders.
 func (q *cancellingCaller) sellSeats() {
 	spec := hall("paid", 10, 10)
 	spec.Checkout = command.Checkout{Mode: holdfast.ModeTest, Account: "acct_1"}
@@ -171,7 +171,7 @@ func (q *cancellingCaller) sellSeats() {
 	plain("close sale", nil, func(ctx context.Context) error { return q.CloseSale(ctx, event) })
 }
 
-// settle covers the calls of settlement workers about an order.
+// settle tests cancellation of the calls that settlement workers make for an order.
 func (q *cancellingCaller) settle(event client.EventRef, sold client.Hold) {
 	lease, err := q.LeaseEffects(q.t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: "w", Number: 1, Account: "acct_1", Mode: holdfast.ModeTest,
 		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 1})
@@ -196,7 +196,7 @@ func (q *cancellingCaller) settle(event client.EventRef, sold client.Hold) {
 	})
 }
 
-// runWaitingRoom covers the calls about the waiting room, and the batch call.
+// runWaitingRoom tests cancellation of the waiting room calls and of Client.Do.
 func (q *cancellingCaller) runWaitingRoom() {
 	spec := hall("queued", 10, 10)
 	spec.Queue = command.QueueRules{Enabled: true}
@@ -297,7 +297,7 @@ func TestCancelledReadReturnsContextCanceled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancelled := grpc.WithUnaryInterceptor(func(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
 		if method == api.Events_Get_FullMethodName || method == api.Cluster_Status_FullMethodName {
-			cancel() // while the request is in flight
+			cancel() // simulates a caller that cancels while the request is in flight
 		}
 		return invoke(ctx, method, req, reply, conn, opts...)
 	})
@@ -309,7 +309,7 @@ func TestCancelledReadReturnsContextCanceled(t *testing.T) {
 		t.Errorf("a cancelled request to one member returned %v", err)
 	}
 
-	// The client waits for a leader when the caller cancels.
+	// Now cancel while the client is still looking for a leader.
 	ctx, cancel = context.WithCancel(t.Context())
 	time.AfterFunc(20*time.Millisecond, cancel)
 	unreachable, err := client.New([]string{"127.0.0.1:1"})

@@ -24,17 +24,18 @@ type HoldRequest struct {
 	// with holdfast.CommandReused.
 	IdempotencyKey string
 
-	Event      EventRef
-	Buyer      holdfast.BuyerID
-	Allocation holdfast.AllocationIndex // every unit must belong to it; 0: the units that are on sale now
+	Event EventRef
+	Buyer holdfast.BuyerID
+	// Allocation is the allocation that all requested units must belong to. 0 allows any unit that is on sale now.
+	Allocation holdfast.AllocationIndex
 	Selections []command.SeatSelection
-	Code       holdfast.AccessCode // see command.AccessCodeOf and command.AddressCodeOf; zero: none
+	Code       holdfast.AccessCode // optional; create it with command.AccessCodeOf or command.AddressCodeOf
 }
 
-// SwapRequest asks for other units in place of those that a hold has. The hold keeps its deadline.
+// SwapRequest asks to replace a hold's seats or tickets with others. The hold keeps its deadline.
 type SwapRequest struct {
-	CommandID      holdfast.CommandID // as in HoldRequest
-	IdempotencyKey string             // as in HoldRequest
+	CommandID      holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
+	IdempotencyKey string             // optional, for retries: see HoldRequest.IdempotencyKey
 	Event          EventRef
 	Buyer          holdfast.BuyerID
 	Hold           holdfast.HoldID
@@ -45,8 +46,8 @@ type SwapRequest struct {
 
 // HoldRef identifies a buyer's hold.
 type HoldRef struct {
-	CommandID      holdfast.CommandID // as in HoldRequest
-	IdempotencyKey string             // as in HoldRequest
+	CommandID      holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
+	IdempotencyKey string             // optional, for retries: see HoldRequest.IdempotencyKey
 	Event          EventRef
 	Buyer          holdfast.BuyerID
 	Hold           holdfast.HoldID
@@ -57,24 +58,24 @@ type HoldRef struct {
 
 // PaymentRequest starts a payment attempt for a hold. Send it before the payment is created at the provider.
 type PaymentRequest struct {
-	CommandID      holdfast.CommandID // as in HoldRequest
-	IdempotencyKey string             // as in HoldRequest
+	CommandID      holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
+	IdempotencyKey string             // optional, for retries: see HoldRequest.IdempotencyKey
 	Event          EventRef
 	Buyer          holdfast.BuyerID
 	Hold           holdfast.HoldID
-	Attempt        holdfast.Attempt // 1 for the first; a higher number cancels the previous attempt
+	Attempt        holdfast.Attempt // counts from 1; starting a higher attempt cancels the previous one
 	Amount         holdfast.Money   // must equal Quote.Total, or the hold's Amount for events without payment rules
-	// For events with payment rules only.
-	Capture holdfast.CaptureMethod // 0: CaptureManual
+	// The remaining fields apply only to events with payment rules.
+	Capture holdfast.CaptureMethod // defaults to CaptureManual
 	Promo   holdfast.PromoCode
-	Contact holdfast.ContactID // identifies the email address of the receipt
+	Contact holdfast.ContactID // identifies the email address that gets the receipt
 }
 
 // SellRequest turns a hold into an order. Attempt, Amount and Payment must match the hold's current payment attempt:
 // see command.Sell.
 type SellRequest struct {
-	CommandID      holdfast.CommandID // as in HoldRequest
-	IdempotencyKey string             // as in HoldRequest
+	CommandID      holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
+	IdempotencyKey string             // optional, for retries: see HoldRequest.IdempotencyKey
 	Event          EventRef
 	Hold           holdfast.HoldID
 	SaleKind       command.SaleKind
@@ -90,7 +91,7 @@ type SellRequest struct {
 	CaptureBefore time.Time
 	// Promo and Contact apply only to free and invoiced sales, and only if the event has payment rules.
 	Promo   holdfast.PromoCode
-	Contact holdfast.ContactID // identifies the receipt's email address
+	Contact holdfast.ContactID // identifies the email address that gets the receipt
 }
 
 // Hold is a set of units that is reserved for one buyer until a deadline.
@@ -109,9 +110,10 @@ type Hold struct {
 	// clock. Remaining is the time that was left until then when the shard answered.
 	Deadline  holdfast.Clock
 	Remaining time.Duration
-	Attempt   holdfast.Attempt // the current payment attempt, or the last one of an open hold; 0: none
-	// Quote is the price without a promotion code, and HasPerson says that personal data is stored. Only GetHold sets
-	// them, for an open hold of an event with payment rules, so that a checkout needs one read. Otherwise Quote is nil.
+	Attempt   holdfast.Attempt // number of the latest payment attempt, or 0 if there has been none
+	// Quote is the price without a promotion code, and HasPerson is true if the buyer's personal data is stored. They
+	// save the checkout further reads. Only GetHold sets them, and only for an open hold of an event with payment
+	// rules.
 	Quote     *Quote
 	HasPerson bool
 	// Extended says that the deadline was extended; only GetHold sets it. RemainingLimit is how many more units the
@@ -138,8 +140,8 @@ func (c *Client) Swap(ctx context.Context, q SwapRequest) (Hold, error) {
 
 // PriceTypesRequest chooses the price types of some seats of an open hold.
 type PriceTypesRequest struct {
-	CommandID      holdfast.CommandID // as in HoldRequest
-	IdempotencyKey string             // as in HoldRequest
+	CommandID      holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
+	IdempotencyKey string             // optional, for retries: see HoldRequest.IdempotencyKey
 	Event          EventRef
 	Buyer          holdfast.BuyerID
 	Hold           holdfast.HoldID
@@ -153,7 +155,7 @@ func (c *Client) SetPriceTypes(ctx context.Context, q PriceTypesRequest) (Hold, 
 	return c.holdAnswer(ctx, &a, err, q.Buyer, holdfast.HoldOpen)
 }
 
-// Extend moves the deadline of an open hold by the extension time in the event's rules. That is possible once for each hold.
+// Extend postpones the deadline of an open hold by the time set in the event's rules. A hold can be extended only once.
 func (c *Client) Extend(ctx context.Context, q HoldRef) (Hold, error) {
 	a, err := c.submit(ctx, "extend", q.Event, &command.Extend{Header: header(q.CommandID, q.IdempotencyKey, command.KindExtend, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold})
 	return c.holdAnswer(ctx, &a, err, q.Buyer, holdfast.HoldOpen)
@@ -189,8 +191,8 @@ func (c *Client) CancelPayment(ctx context.Context, q HoldRef) (Hold, error) {
 	return a.hold(q.Buyer, holdfast.HoldOpen), err
 }
 
-// Sell turns a hold into an order. Repeating it with the same contents returns the same order. A sale does not name its
-// buyer, so its idempotency key belongs to the hold.
+// Sell turns a hold into an order. Repeating it with the same contents returns the same order. The request has no buyer
+// field, so its idempotency key is scoped to the hold instead.
 func (c *Client) Sell(ctx context.Context, q SellRequest) (Order, error) {
 	a, err := c.submit(ctx, "sell", q.Event,
 		&command.Sell{Header: header(q.CommandID, q.IdempotencyKey, command.KindSell, holdfast.BuyerID(q.Hold), q.Hold), Hold: q.Hold, SaleKind: q.SaleKind, Attempt: q.Attempt, Amount: q.Amount, Payment: q.Payment,
@@ -250,7 +252,8 @@ func (c *Client) holdAnswer(ctx context.Context, a *answer, err error, buyer hol
 	if err != nil || !a.Repeated {
 		return h, err
 	}
-	if len(a.Seats) > 0 && a.Deadline != 0 && a.Attempt == 0 { // only the answer for an open hold has these fields
+	// These fields show that the hold is still open, so there is no need to read it again.
+	if len(a.Seats) > 0 && a.Deadline != 0 && a.Attempt == 0 {
 		h.State = holdfast.HoldOpen
 		return h, nil
 	}
@@ -262,7 +265,7 @@ func (c *Client) holdAnswer(ctx context.Context, a *answer, err error, buyer hol
 		return now, nil
 	case errors.As(err, &refused):
 		return Hold{}, err
-	case errors.Is(err, holdfast.NotFound): // the hold ended long ago
+	case errors.Is(err, holdfast.NotFound): // the hold ended so long ago that the shard no longer has a record of it
 		return Hold{}, &Refusal{Op: "get hold", Outcome: holdfast.HoldUnknown, Hold: a.Hold, LogPosition: a.logPosition}
 	}
 	return Hold{}, &holdfast.Error{Kind: holdfast.Unknown, Op: "get hold", Shard: a.event.Shard, Command: holdfast.CommandID(a.Hold),

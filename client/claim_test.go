@@ -68,7 +68,7 @@ func TestHoldIsPaidAndSold(t *testing.T) {
 		t.Errorf("reading the hold returned %+v, %v", read, err)
 	}
 	sale := client.SellRequest{Event: event, Hold: h.ID, SaleKind: command.SoldByPayment, Attempt: 1, Amount: holdfast.Money{AmountMinor: 5000, Currency: "eur"}, Payment: "pi_1"}
-	for range 2 { // the second time returns the same order
+	for range 2 { // repeating the sale must return the same order
 		o, err := c.Sell(ctx, sale)
 		if err != nil || o.ID != h.ID.Order() {
 			t.Fatalf("Sell returned %+v, %v", o, err)
@@ -116,7 +116,7 @@ func TestRefusalHasReasonAndDetails(t *testing.T) {
 func TestUnknownOutcomeIsFoundWithSameID(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
-	hold(t, c, event, bert, 9) // opens the stream to the leader
+	hold(t, c, event, bert, 9) // open the stream to the leader before injecting faults
 
 	cluster.DropReply(1)
 	h := hold(t, c, event, anna, 3)
@@ -150,7 +150,8 @@ func TestUnknownOutcomeStaysUnknownAfterIDExpired(t *testing.T) {
 	h := hold(t, c, event, bert, 9)
 
 	cluster.FailNext(&holdfast.Error{Kind: holdfast.Unknown}, 1)
-	cluster.Advance(2 * time.Minute) // the client does not see this, so its next id is expired
+	// The client does not notice this clock jump, so the next command id that it generates has already expired.
+	cluster.Advance(2 * time.Minute)
 	_, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(3)})
 	if !errors.Is(err, holdfast.Unknown) || errors.Is(err, holdfast.CommandExpired) {
 		t.Errorf("an expired id after an unknown attempt returned %v", err)
@@ -160,8 +161,8 @@ func TestUnknownOutcomeStaysUnknownAfterIDExpired(t *testing.T) {
 	}
 }
 
-// A repeat after the id's validity is refused, whatever the first attempt did. The message must not say that nothing
-// happened.
+// A retry with an expired command id is refused even if the first attempt was executed. The error message must
+// therefore not claim that nothing happened.
 func TestLateRepeatDoesNotClaimThatNothingHappened(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
@@ -195,11 +196,11 @@ func TestClientFollowsLeader(t *testing.T) {
 		cluster.StepDown()
 		hold(t, c, event, holdfast.BuyerID{7, byte(seat)}, seat)
 	}
-	// The stream ends without a hint, so the client has to look up the leader.
+	// These NotLeader errors do not name the new leader, so the client has to look it up.
 	cluster.StepDown()
 	cluster.FailNext(&holdfast.Error{Kind: holdfast.NotLeader}, 3)
 	hold(t, c, event, anna, 8)
-	// Reads follow the leader too.
+	// Reads must also find the new leader.
 	cluster.StepDown()
 	if e, err := c.Event(t.Context(), event); err != nil || e.Total.Held != 8 {
 		t.Errorf("reading the event returned %+v, %v", e, err)
@@ -326,7 +327,7 @@ func TestDoReturnsOneOutcomePerCommand(t *testing.T) {
 	if results[0].LogPosition.Index != results[1].LogPosition.Index || results[1].LogPosition.Slot != results[0].LogPosition.Slot+1 {
 		t.Errorf("the log positions are %+v and %+v", results[0].LogPosition, results[1].LogPosition)
 	}
-	again, err := c.Do(t.Context(), event, cmds, results) // the commands keep the ids of the first call
+	again, err := c.Do(t.Context(), event, cmds, results) // a retry: cmds still carry the ids that the first Do set
 	if err != nil || !again[0].Repeated || again[0].Hold != holdfast.HoldID(first.ID) || again[1].Outcome != holdfast.SeatHeld {
 		t.Errorf("the repeated batch returned %+v, %v", again, err)
 	}

@@ -23,7 +23,7 @@ type Client struct {
 	timeout time.Duration
 	dial    []grpc.DialOption
 	log     *slog.Logger
-	tracer  Tracer // nil: none
+	tracer  Tracer // nil if tracing is off
 
 	ctx    context.Context // cancelled by Close
 	cancel context.CancelFunc
@@ -32,13 +32,13 @@ type Client struct {
 	routes routes
 	calls  sync.Pool // pool of *call
 
-	// shardConns and events are copied on write under mu, and read without it.
+	// These caches are copy-on-write: writers hold mu, and readers need no lock.
 	shardConns atomic.Pointer[map[holdfast.ShardID]*shardConn]
 	events     atomic.Pointer[eventCache]
-	moved      atomic.Pointer[map[holdfast.EventID]holdfast.ShardID] // see recordMove
+	moved      atomic.Pointer[map[holdfast.EventID]holdfast.ShardID] // the new shard of each event that has moved
 
 	mu     sync.Mutex
-	conns  map[string]*grpc.ClientConn // keyed by address; stays open until Close
+	conns  map[string]*grpc.ClientConn // connections by member address; they stay open until Close
 	closed bool
 }
 
@@ -52,8 +52,7 @@ const TimeoutDefault = 10 * time.Second
 // WithTimeout sets the time limit of calls whose context has no deadline, instead of TimeoutDefault.
 func WithTimeout(d time.Duration) Option { return func(c *Client) { c.timeout = d } }
 
-// WithLogger sets the logger for events that no call reports, such as a change of a shard's leader. The default is no
-// logging.
+// WithLogger sets the logger for background activity, such as leader changes. By default nothing is logged.
 func WithLogger(log *slog.Logger) Option { return func(c *Client) { c.log = log } }
 
 // WithCredentials encrypts and authenticates connections: see Identity.ClientCredentials in package identity. By
@@ -62,8 +61,8 @@ func WithCredentials(c credentials.TransportCredentials) Option {
 	return WithDialOptions(grpc.WithTransportCredentials(c))
 }
 
-// WithUserToken sends a user token with every call, so that the calls have the rights of that user. source is asked for
-// each call and returns a valid token; see package client/login. It needs encrypted connections.
+// WithUserToken sends a user token with every call, so that calls have that user's permissions. The client calls source
+// for each request to get a valid token; see package client/login. This option requires TLS.
 func WithUserToken(source func(context.Context) (string, error)) Option {
 	return WithDialOptions(grpc.WithPerRPCCredentials(userToken(source)))
 }
@@ -88,7 +87,8 @@ type Tracer interface {
 		opts ...grpc.CallOption) error
 }
 
-// WithTracer continues the trace of each call's context, up to the commit on the shard's leader.
+// WithTracer enables tracing. Each call adds spans to the trace in its context, including the commit on the shard's
+// leader.
 func WithTracer(t Tracer) Option {
 	return func(c *Client) { c.tracer, c.dial = t, append(c.dial, grpc.WithChainUnaryInterceptor(t.Invoke)) }
 }
@@ -100,13 +100,13 @@ func WithDialOptions(opts ...grpc.DialOption) Option {
 
 // gRPC settings.
 const (
-	receiveBytesMax = 16 << 20 // the largest answers: an event list, and a seat map of 2 MiB
+	receiveBytesMax = 16 << 20 // fits the largest responses: the event list, and seat maps of up to 2 MiB
 	sendBytesMax    = holdfast.BatchBytesMax + 1<<10
 
 	// Fixed flow-control windows, large enough for several batches. Setting them disables gRPC's bandwidth probes.
 	streamWindowBytes = 4 << 20
 	connWindowBytes   = 8 << 20
-	bufferBytes       = 128 << 10 // most batches fit into one write
+	bufferBytes       = 128 << 10 // large enough to send most batches in one write
 
 	// The keepalive detects a dead leader on an idle connection. Servers allow one ping every 10 s.
 	keepaliveTime    = 15 * time.Second
@@ -134,7 +134,8 @@ func New(endpoints []string, opts ...Option) (*Client, error) {
 		grpc.WithReadBufferSize(bufferBytes),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: keepaliveTime, Timeout: keepaliveTimeout}),
 		grpc.WithConnectParams(grpc.ConnectParams{Backoff: connectBackoff, MinConnectTimeout: connectTimeout}),
-		grpc.WithDisableServiceConfig(), // package retry decides about retries
+		// Turn off gRPC's own retries, because package retry decides when to retry.
+		grpc.WithDisableServiceConfig(),
 		grpc.WithDisableRetry(),
 	}
 	for _, opt := range opts {

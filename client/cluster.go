@@ -48,9 +48,9 @@ func (c *Client) HashState(ctx context.Context, shard holdfast.ShardID) (holdfas
 	return a.logPosition, err
 }
 
-// Digest returns the state hash that the member at this client address computed at a log entry written by HashState. It
-// does not retry. If the member has not applied the entry yet the error is holdfast.Unavailable, if it no longer has
-// the hash holdfast.NotFound.
+// Digest returns the state hash that the member at address computed for the HashState entry at the given log index. It
+// does not retry. It returns holdfast.Unavailable if the member has not applied the entry yet, and holdfast.NotFound if
+// the member no longer has the hash.
 func (c *Client) Digest(ctx context.Context, address string, shard holdfast.ShardID, index uint64) (hash [32]byte, err error) {
 	const op = "digest"
 	conn, err := c.conn(address)
@@ -69,11 +69,11 @@ func (c *Client) Digest(ctx context.Context, address string, shard holdfast.Shar
 	return hash, nil
 }
 
-// Transfer makes a member the leader of a shard, and returns when it leads. to is the member's name. Commands in flight
-// are delayed for a moment and not lost.
+// Transfer hands the leadership of a shard to the named member, and waits until that member leads. Commands in flight
+// are briefly delayed but not lost.
 func (c *Client) Transfer(ctx context.Context, shard holdfast.ShardID, to string) error {
 	r := c.newRead(ctx, shard, nil)
-	r.wait = readTimeout // the leader answers after it has handed over
+	r.wait = readTimeout // expect a slow answer: the old leader replies only after the handover
 	_, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.TransferResponse, error) {
 		return api.NewClusterClient(conn).Transfer(ctx, &api.TransferRequest{Shard: uint32(shard), To: to})
 	})
@@ -112,9 +112,9 @@ func (c *Client) ChangeMember(ctx context.Context, change MemberChange, id strin
 	return nil
 }
 
-// AddShard adds a shard to the cluster, waits until it accepts commands, and returns its number. The shard gets the same
-// voters as the directory. All of them must answer and have caught up. It is safe to repeat the call if the error is
-// holdfast.Unknown, but that can add a second shard.
+// AddShard adds a shard to the cluster, waits until it accepts commands, and returns its number. The shard gets the
+// same voters as the directory. All of them must answer and have caught up. Retrying after holdfast.Unknown may add a
+// second shard.
 func (c *Client) AddShard(ctx context.Context) (holdfast.ShardID, error) {
 	const op = "add shard"
 	routes, err := c.Routes(ctx)
@@ -168,7 +168,8 @@ func (c *Client) FinalizeUpgrade(ctx context.Context) error {
 			return withOp(op, invalid("members", "%s runs the earlier build %s; nothing was changed: upgrade it", m.GetName(), status.GetVersion()))
 		}
 	}
-	for _, m := range members { // telling one member is enough, but the others would then lag by a second
+	// Tell every member. One would be enough, but the others would only learn of it about a second later.
+	for _, m := range members {
 		if err := c.callMember(ctx, op, m.GetClientAddress(), func(ctx context.Context, member api.ClusterClient) error {
 			_, err := member.FinalizeUpgrade(ctx, &api.FinalizeUpgradeRequest{})
 			return err

@@ -13,9 +13,9 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// Code is an access code with its uses. The cluster stores only the hash of the code.
+// Code is an access code, with its terms and usage count. The cluster stores only the hash of the code.
 type Code struct {
-	Code holdfast.AccessCode // see command.AccessCodeOf
+	Code holdfast.AccessCode // hash of the code, from command.AccessCodeOf
 	command.CodeTerms
 	Uses uint32 // number of holds and orders that use the code
 	// Outcome says whether the code could be used now: holdfast.OK, holdfast.CodeInvalid or holdfast.CodeUsedUp.
@@ -41,7 +41,7 @@ func (c *Client) Codes(ctx context.Context, event EventRef, opts ...ReadOption) 
 	return c.codes(ctx, event, nil, opts)
 }
 
-// CheckCode reads one access code. An unknown code is holdfast.NotFound.
+// CheckCode reads one access code. It returns holdfast.NotFound if the code does not exist.
 func (c *Client) CheckCode(ctx context.Context, event EventRef, code holdfast.AccessCode, opts ...ReadOption) (Code, error) {
 	for found, err := range c.codes(ctx, event, code[:], opts) {
 		return found, err

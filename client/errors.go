@@ -54,14 +54,14 @@ func newRefusal(op string, id holdfast.CommandID, logPosition holdfast.LogPositi
 		RetryAfter: time.Duration(r.RetryAfterMs) * time.Millisecond, Version: r.Version, Entry: entryStatusOf(r, logPosition)}
 }
 
-// batchError converts the error in a batch's answer.
+// batchError converts the failure in a batch's response to a *holdfast.Error.
 func batchError(f *api.Failure) *holdfast.Error {
 	return &holdfast.Error{Kind: holdfast.Kind(f.GetKind()), Message: f.GetMessage(), Field: f.GetField(), Shard: holdfast.ShardID(f.GetShard()),
 		Leader: f.GetLeader(), RetryAfter: time.Duration(f.GetRetryAfterMs()) * time.Millisecond}
 }
 
-// kindsByCode maps status codes from gRPC itself or a proxy, which do not contain a holdfast.Kind. Other codes are
-// Internal.
+// kindsByCode classifies errors that carry no holdfast.Kind because they come from gRPC itself or from a proxy. Status
+// codes that are not listed become holdfast.Internal.
 var kindsByCode = map[codes.Code]holdfast.Kind{
 	codes.Unavailable:       holdfast.Unavailable,
 	codes.DeadlineExceeded:  holdfast.Unavailable,
@@ -75,7 +75,7 @@ var kindsByCode = map[codes.Code]holdfast.Kind{
 	codes.Unauthenticated:   holdfast.Denied,
 }
 
-// contextErrors maps the codes with which gRPC reports that the caller's context ended.
+// contextErrors maps gRPC status codes to the equivalent context errors.
 var contextErrors = map[codes.Code]error{
 	codes.Canceled:         context.Canceled,
 	codes.DeadlineExceeded: context.DeadlineExceeded,
@@ -107,7 +107,8 @@ func toError(err error) *holdfast.Error {
 				e.Kind = kind
 			}
 		}
-		e.Err = nil // the server sent this error, so the caller's context has not ended
+		// Do not wrap a context error: this status came from the server, not from the caller's context.
+		e.Err = nil
 		meta := info.GetMetadata()
 		shard, _ := strconv.ParseUint(meta["shard"], 10, 32)
 		wait, _ := strconv.ParseUint(meta["retry_after_ms"], 10, 32)

@@ -17,7 +17,7 @@ import (
 type EventRef struct {
 	Name  string
 	ID    holdfast.EventID
-	Shard holdfast.ShardID // 0: look it up
+	Shard holdfast.ShardID // if 0, the client looks up the shard
 }
 
 // Named returns a reference to the event with this name.
@@ -27,7 +27,7 @@ func Named(name string) EventRef { return EventRef{Name: name} }
 type EventSummary struct {
 	EventRef
 	Title     string
-	Published bool // visitors may see it; false: a draft
+	Published bool // false for drafts, which visitors cannot see
 }
 
 // Event is an event's description and current state.
@@ -41,10 +41,10 @@ type Event struct {
 	Total    Counts          // tickets only; extras are counted in Sections and Tiers
 	// These counts are in the same order as in the description. Allocations[0] is the public allocation.
 	Sections, Tiers, Allocations []Counts
-	Prices                       []int64 // for new holds: see command.EventSpec.PriceList
+	Prices                       []int64 // current prices for new holds; use the Price method to look one up
 	Holds, Orders                int
 	Waitlisted                   int           // entries on the waitlist
-	Queue                        *QueueSummary // nil: the event has no queue
+	Queue                        *QueueSummary // nil if the event has no queue
 	LogPosition                  holdfast.LogPosition
 	// PaymentAccounts are the provider accounts for which settlement workers are running. A stale read may not have
 	// them.
@@ -56,7 +56,7 @@ func (e *Event) Price(tier holdfast.TierIndex, kind holdfast.PriceTypeIndex) int
 	return e.Prices[int(tier)*e.Spec.PriceTypes()+int(kind)]
 }
 
-// PriceStep returns the price step that applies to a tier; nil: the tier has its normal prices.
+// PriceStep returns the price step in effect for a tier, or nil if the tier has its normal prices.
 func (e *Event) PriceStep(tier holdfast.TierIndex) *command.PriceStep {
 	types := e.Spec.PriceTypes()
 	now, normal := e.Prices[int(tier)*types:][:types], e.Spec.NormalPrices()[int(tier)*types:][:types]
@@ -167,8 +167,8 @@ func (c *Client) lookUp(ctx context.Context, event EventRef) (EventRef, error) {
 	return event, &holdfast.Error{Kind: holdfast.NotFound, Field: "event", Message: "the event does not exist: " + what}
 }
 
-// Locate returns the reference with all fields set, looking up an event by name or number. An event that does not exist
-// is holdfast.NotFound.
+// Locate looks up an event by name or number, and returns a reference with all fields set. It returns holdfast.NotFound
+// if the event does not exist.
 func (c *Client) Locate(ctx context.Context, e EventRef) (EventRef, error) {
 	e, err := c.resolve(ctx, e)
 	if err != nil {
@@ -235,7 +235,7 @@ func (c *Client) evictEvent(ref EventRef) {
 func (c *Client) Event(ctx context.Context, event EventRef, opts ...ReadOption) (Event, error) {
 	e, err := c.event(ctx, event, opts)
 	if err == nil && e.Spec.Stage == command.StageDeleted {
-		c.evictEvent(e.EventRef) // its name may belong to another event by now
+		c.evictEvent(e.EventRef) // drop it from the cache, because a new event may reuse the name
 		return Event{}, &holdfast.Error{Kind: holdfast.NotFound, Op: "get event", Field: "event", Message: "the event was deleted: " + e.Name}
 	}
 	return e, err
@@ -289,7 +289,8 @@ func eventOf(op string, event EventRef, e *api.Event) (Event, error) {
 	return found, nil
 }
 
-// uncountRemoved subtracts the units that the organizer has removed. The shard counts them as blocked.
+// uncountRemoved corrects the event's counts for units that the organizer has removed, which the shard reports as
+// blocked.
 func (e *Event) uncountRemoved() {
 	for r, units := range e.Spec.RemovedUnits() {
 		counts := []*Counts{&e.Total, &e.Sections[r.Section], &e.Tiers[e.Spec.TierAt(r)]}
@@ -302,7 +303,7 @@ func (e *Event) uncountRemoved() {
 	}
 }
 
-// uncountExtras makes Total count tickets only.
+// uncountExtras subtracts extras, such as parking, from e.Total so that it counts only tickets.
 func (e *Event) uncountExtras() {
 	for _, section := range e.Spec.Extras() {
 		t, n := e.Total, e.Sections[section]
@@ -378,7 +379,7 @@ func (c *Client) PauseSale(ctx context.Context, event EventRef) error {
 	return c.setSale(ctx, "pause sale", event, holdfast.SalePaused)
 }
 
-// CloseSale ends an event's sale for good.
+// CloseSale permanently ends an event's sale.
 func (c *Client) CloseSale(ctx context.Context, event EventRef) error {
 	return c.setSale(ctx, "close sale", event, holdfast.SaleClosed)
 }
@@ -388,13 +389,13 @@ func (c *Client) setSale(ctx context.Context, op string, event EventRef, state h
 	return err
 }
 
-// Block takes free units off sale: all of them, or none if one is held or sold.
+// Block takes free units off sale. If any of them is held or sold, it blocks none.
 func (c *Client) Block(ctx context.Context, event EventRef, seats ...holdfast.SeatIndex) error {
 	_, err := c.submit(ctx, "block", event, &command.Block{Seats: seats})
 	return err
 }
 
-// Unblock puts blocked units back on sale: all of them or none.
+// Unblock atomically puts blocked units back on sale.
 func (c *Client) Unblock(ctx context.Context, event EventRef, seats ...holdfast.SeatIndex) error {
 	_, err := c.submit(ctx, "unblock", event, &command.Block{Unblock: true, Seats: seats})
 	return err

@@ -171,7 +171,7 @@ func TestDeletedDraftsFreeTheirNames(t *testing.T) {
 	if err != nil || again.ID == first.ID {
 		t.Errorf("the same name again: %+v, %v", again, err)
 	}
-	// A client that has cached the old event number must look the name up again.
+	// The other client has cached the deleted event's id. Its first read fails, and the second finds the new event.
 	if _, err := other.Event(t.Context(), client.Named("gala")); !errors.Is(err, holdfast.NotFound) {
 		t.Errorf("the old number returned %v", err)
 	}
@@ -240,7 +240,8 @@ func TestCapacityGoesDownAndUpDuringTheSale(t *testing.T) {
 	second.Label = "B"
 	spec.Sections[0].Rows = append(spec.Sections[0].Rows, second)
 	event := cluster.LoadEvent(spec)
-	if _, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(3)}); err != nil { // in row A
+	// Hold a seat in row A, so that this row cannot be removed.
+	if _, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(3)}); err != nil {
 		t.Fatal(err)
 	}
 	apply := func(rows int, places uint32) error {
@@ -281,7 +282,8 @@ func TestCapacityGoesDownAndUpDuringTheSale(t *testing.T) {
 		t.Errorf("unblocking a place that was removed: %v", err)
 	}
 	spec.Sections[0].Rows[0], spec.Sections[0].Rows[1] = spec.Sections[0].Rows[1], spec.Sections[0].Rows[0]
-	if err := apply(1, 8); err != nil { // now without row B
+	// With the rows swapped, this removes row B. That is allowed because it has no holds.
+	if err := apply(1, 8); err != nil {
 		t.Error(err)
 	}
 	free(17)

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// A small hall: one row of eight seats at 25.00 and a floor for a hundred people at 10.00.
+// concert is the event used in the examples: eight seats at 25.00 and standing room for 100 people at 10.00.
 var concert = command.EventSpec{
 	Name: "concert", Title: "The concert", Currency: "eur",
 	Tiers: []command.Tier{{Name: "seat", PriceMinor: 25_00}, {Name: "floor", PriceMinor: 10_00}},
@@ -61,7 +61,7 @@ func Example() {
 	}
 	fmt.Println("held:", hold.Seats, hold.Amount.AmountMinor, hold.Amount.Currency, "for", hold.Remaining)
 
-	// Fix the amount before you create the payment at the provider.
+	// Lock in the amount before creating the payment at the provider.
 	if _, err := c.BeginPayment(ctx, client.PaymentRequest{Event: event.EventRef, Buyer: buyer, Hold: hold.ID, Attempt: 1, Amount: hold.Amount}); err != nil {
 		log.Fatal(err)
 	}
@@ -99,7 +99,8 @@ func ExampleClient_PlanEvent() {
 	fmt.Println(c.PublishEvent(ctx, client.Named("gala")))
 
 	gala.TimeZone.Name, gala.Details.Venue.Name = "Europe/Berlin", "City Hall"
-	gala.Details.Starts = command.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"} // package timezone computes the instant
+	// Real programs use package timezone to compute UnixMs from the local time.
+	gala.Details.Starts = command.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"}
 	plan, err := c.PlanEvent(ctx, gala)
 	if err != nil {
 		log.Fatal(err)
@@ -191,7 +192,7 @@ func ExampleClient_Hold_idempotencyKey() {
 		log.Fatal(err)
 	}
 	cluster.Advance(2 * time.Minute)
-	again, err := cluster.Client().Hold(ctx, request) // another program, which does not know the first answer
+	again, err := cluster.Client().Hold(ctx, request) // retry from a new client, which never saw the first answer
 	fmt.Println("the same hold:", again.ID == first.ID, again.Seats, "for", again.Remaining, err)
 
 	cluster.Advance(3 * time.Minute)
@@ -226,7 +227,7 @@ func ExampleClient_Do() {
 	// seat_held
 }
 
-// exampleTB replaces the *testing.T that clienttest.New gets in a test.
+// exampleTB is a minimal testing.TB, which lets examples call clienttest.New without a *testing.T.
 type exampleTB struct {
 	testing.TB
 	cleanups []func()
@@ -290,7 +291,7 @@ func Example_queue() {
 	}
 	fmt.Println("the draw holds:", draw.Verify(record) == nil)
 
-	cluster.AdvanceQueue(event, 2) // normally the leader calls visitors, once a second
+	cluster.AdvanceQueue(event, 2) // admit two visitors; a real cluster does this automatically
 	if _, err := c.StartSession(ctx, entries[0]); err != nil {
 		log.Fatal(err)
 	}
@@ -306,7 +307,7 @@ func Example_queue() {
 	// bob has not come yet: true
 }
 
-// An extra has a stock of its own, and is held in the same command as the seats.
+// This example holds a parking space together with the tickets. Extras such as parking have their own stock.
 func ExampleEvent_SelectExtra() {
 	tb := &exampleTB{}
 	defer tb.cleanup()
@@ -333,7 +334,7 @@ func ExampleClient_Allocate() {
 	defer tb.cleanup()
 	cluster, spec, ctx := clienttest.New(tb, clienttest.Config{}), concert, context.Background()
 	spec.Allocations = []command.Allocation{{Name: "press"}}
-	const press = 1 // 0 is the public allocation
+	const press = 1 // named allocations are numbered from 1, because 0 is the public one
 	c, ref := cluster.Client(), cluster.LoadEvent(spec)
 	if err := c.Allocate(ctx, ref, press, 3, 4); err != nil {
 		log.Fatal(err)
@@ -343,7 +344,7 @@ func ExampleClient_Allocate() {
 	// Output: 2 seats for the press <nil>
 }
 
-// Sales returns the figures of a dashboard, all at one revision. Package frontend/report makes spreadsheets.
+// This example reads the sales figures that the dashboard shows. For spreadsheets, see package frontend/report.
 func ExampleClient_Sales() {
 	tb := &exampleTB{}
 	defer tb.cleanup()

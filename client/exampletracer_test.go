@@ -26,7 +26,7 @@ func ExampleWithTracer() {
 		log.Fatal(err)
 	}
 	defer c.Close()
-	event, err := c.ApplyEvent(context.Background(), concert) // not traced
+	event, err := c.ApplyEvent(context.Background(), concert) // not traced, because this context has no span
 	if err != nil {
 		log.Fatal(err)
 	}

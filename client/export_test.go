@@ -2,7 +2,7 @@ package client
 
 import "github.com/holdfast-db/holdfast"
 
-// SawClock makes the client use clock as the latest known time of a shard's hold clock.
+// SawClock lets tests feed the client a reading of a shard's hold clock, as if a member had sent it.
 func (c *Client) SawClock(shard holdfast.ShardID, clock holdfast.Clock) {
 	l, failure := c.shardConn(shard)
 	if failure != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// script is a member that plays prepared streams of changes, one for each watch.
+// script is a fake member that answers each Watch call with the next prepared list of changes.
 type script struct {
 	api.UnimplementedClusterServer
 	api.UnimplementedEventsServer
@@ -54,11 +54,16 @@ func TestWatchRevisionsNeverDecrease(t *testing.T) {
 	}
 	s := &script{plays: [][]*api.Changes{
 		{cut(5), changes(6, 0, 1)},
-		{cut(4)},                                // this member lags behind
-		{changes(6, 0, 1), changes(8, 0, 2, 3)}, // repeats revision 6
-		{changes(9, 60_000, 1)},                 // this member has lost its leader
-		{changes(7, 0), changes(9, 0, 1), changes(9, 0), cut(9)}, // heartbeats, an old revision, a full state that the watcher has
-		{cut(12)}, // the changes since 9 are no longer kept
+		// A member that lags behind sends an outdated full state.
+		{cut(4)},
+		// Revision 6 arrives a second time.
+		{changes(6, 0, 1), changes(8, 0, 2, 3)},
+		// A member that has lost its leader sends changes that are 60 seconds stale.
+		{changes(9, 60_000, 1)},
+		// Revision 9 is new. It comes with an outdated heartbeat, a current one, and a redundant full state.
+		{changes(7, 0), changes(9, 0, 1), changes(9, 0), cut(9)},
+		// A member that no longer has the changes after revision 9 sends the full state.
+		{cut(12)},
 	}}
 	pipe, server := bufconn.Listen(1<<16), grpc.NewServer()
 	api.RegisterEventsServer(server, s)

@@ -82,7 +82,8 @@ func (c *Client) checkMoveTarget(ctx context.Context, source *api.MoveState, to 
 	return nil
 }
 
-// completeMove runs the steps that follow the export. move is the move's state on the source shard.
+// completeMove finishes a move after the source shard has exported the event. The move argument is the state of the
+// move as read from that shard.
 func (c *Client) completeMove(ctx context.Context, source EventRef, move *api.MoveState) (err error) {
 	head, number, to := command.Header{Event: source.ID}, uint16(move.GetNumber()), holdfast.ShardID(move.GetTo())
 	send := func(shard holdfast.ShardID, step command.MoveEvent) error {
@@ -133,8 +134,8 @@ type moveFollower struct {
 	deadline time.Time
 }
 
-// follow inspects the result and the error of an attempt. If the command should be sent again with a new id, follow
-// sets the event's shard and waits a little. Otherwise it returns the final error.
+// follow handles an EventMoved result: it updates event.Shard, waits briefly, and returns again=true so that the
+// command is resent with a new id. If no retry is needed or possible, it returns the final error.
 func (f *moveFollower) follow(ctx context.Context, c *Client, op string, event *EventRef, r *command.Result, err error) (again bool, _ error) {
 	if r.Outcome != holdfast.EventMoved {
 		return false, err

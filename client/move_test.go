@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc"
 )
 
-// An operator adds a shard and moves an event there. References from before the move stay valid.
+// This example adds a shard and moves an event to it. An EventRef from before the move stays valid.
 func ExampleClient_MoveEvent() {
 	c, stop := startNode()
 	defer stop()

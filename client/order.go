@@ -14,53 +14,61 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// Order is a sold hold.
+// Order is a purchase, which is created when a hold is sold.
 type Order struct {
 	ID       holdfast.OrderID
 	Event    EventRef
-	Buyer    holdfast.BuyerID // not set by Sell
+	Buyer    holdfast.BuyerID // zero in the Order that Client.Sell returns
 	Seats    []holdfast.SeatIndex
 	Amount   holdfast.Money
 	SaleKind command.SaleKind
 	Payment  string
 	Attempt  holdfast.Attempt
-	SoldAt   time.Time // the shard's wall clock; not set by Sell
+	SoldAt   time.Time // by the shard's wall clock; zero in the Order that Client.Sell returns
 	State    holdfast.OrderState
 	// Sell does not set the fields below. Amounts are in minor units of Amount.Currency.
-	LineItems                                                 []command.LineItem
-	Refunded                                                  []holdfast.SeatIndex // the refunded part of Seats
-	Prices                                                    []command.SeatPrice  // per seat, without fees and tax
+	LineItems []command.LineItem
+	// Refunded lists the seats that have been refunded.
+	Refunded []holdfast.SeatIndex
+	// Prices has the price of each seat, without fees and tax.
+	Prices                                                    []command.SeatPrice
 	CapturedMinor, OwedMinor, RefundedMinor, ChargedBackMinor int64
-	RemainingMinor                                            int64          // Amount minus refunds and chargebacks
-	Disputed                                                  bool           // the buyer's bank disputes the payment, and the tickets are suspended
-	Deadline                                                  holdfast.Clock // for OrderUnpaid: until when the buyer can pay again
-	Promo                                                     holdfast.PromoCode
-	Contact                                                   holdfast.ContactID
-	FailedRefunds                                             []FailedRefund // included in OwedMinor
-	ManualRefunds                                             []ManualRefund // included in RefundedMinor; oldest first
-	EventVersion                                              uint32         // version of the event's description
-	LogPosition                                               holdfast.LogPosition
+	// RemainingMinor is Amount minus refunds and chargebacks.
+	RemainingMinor int64
+	// Disputed is true while the buyer's bank disputes the payment. The tickets are suspended meanwhile.
+	Disputed bool
+	// Deadline is the time until which the buyer can retry the payment of an unpaid order.
+	Deadline      holdfast.Clock
+	Promo         holdfast.PromoCode
+	Contact       holdfast.ContactID
+	FailedRefunds []FailedRefund // their amounts count towards OwedMinor
+	// ManualRefunds is sorted oldest first. The amounts count towards RefundedMinor.
+	ManualRefunds []ManualRefund
+	EventVersion  uint32 // version of the event's description
+	LogPosition   holdfast.LogPosition
 
-	// Serial counts the changes of the buyer's address. Links and ticket codes with a lower serial are out of date.
+	// Serial is incremented when the buyer's email address changes. Links and ticket codes with a lower serial are no
+	// longer valid.
 	Serial uint16
 }
 
-// FailedRefund is a refund that failed for good. The organizer has to return the money: see RetryEffect and MarkRefunded.
+// FailedRefund is a refund that failed permanently. The organizer still owes the money, and can settle it with
+// RetryEffect or MarkRefunded.
 type FailedRefund struct {
 	Effect      holdfast.EffectID
 	AmountMinor int64
-	Code        string // the provider's reason
+	Code        string // the provider's error code
 }
 
 // ManualRefund is money that the organizer returned by other means than the payment provider.
 type ManualRefund struct {
-	At          time.Time // the shard's wall clock
+	At          time.Time // when the refund was recorded, by the shard's wall clock
 	AmountMinor int64
 	Author      string // who recorded it; empty in a cluster without certificates
 	Reference   string
 }
 
-// GetOrder reads an order. An unknown id is holdfast.NotFound.
+// GetOrder reads an order. It returns holdfast.NotFound if the order does not exist.
 func (c *Client) GetOrder(ctx context.Context, event EventRef, id holdfast.OrderID, opts ...ReadOption) (Order, error) {
 	const op = "get order"
 	event, err := c.resolve(ctx, event)
@@ -80,18 +88,18 @@ func (c *Client) GetOrder(ctx context.Context, event EventRef, id holdfast.Order
 	return orderOf(event, o, logPositionOf(o.GetLogPosition())), nil
 }
 
-// Orders returns all orders of an event, from one consistent state. An error ends the sequence; the orders before it
-// are then incomplete.
+// Orders iterates over a consistent view of all orders of an event. If an error occurs, it is the last element and the
+// list is incomplete.
 func (c *Client) Orders(ctx context.Context, event EventRef, opts ...ReadOption) iter.Seq2[Order, error] {
 	return c.orders(ctx, event, nil, nil, opts)
 }
 
-// OrdersOf returns the orders of one buyer's email address, as Orders does.
+// OrdersOf is like Orders, but returns only the orders placed with the email address that contact identifies.
 func (c *Client) OrdersOf(ctx context.Context, event EventRef, contact holdfast.ContactID, opts ...ReadOption) iter.Seq2[Order, error] {
 	return c.orders(ctx, event, contact[:], nil, opts)
 }
 
-// OrdersWithCode returns the orders that were bought with an access code, as Orders does.
+// OrdersWithCode is like Orders, but returns only the orders placed with the given access code.
 func (c *Client) OrdersWithCode(ctx context.Context, event EventRef, code holdfast.AccessCode) iter.Seq2[Order, error] {
 	return c.orders(ctx, event, nil, code[:], nil)
 }

@@ -13,7 +13,7 @@ import (
 
 // AttemptRef identifies a payment attempt for a hold.
 type AttemptRef struct {
-	CommandID holdfast.CommandID // as in HoldRequest
+	CommandID holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	Event     EventRef
 	Hold      holdfast.HoldID
 	Attempt   holdfast.Attempt
@@ -39,7 +39,7 @@ func (c *Client) ReportPaymentFailure(ctx context.Context, q AttemptRef) error {
 type UnmatchedPayment struct {
 	AttemptRef
 	Amount   holdfast.Money
-	Captured bool // false: only authorised
+	Captured bool // false if the payment is only authorised
 	Mode     holdfast.PaymentMode
 	Account  string
 }
@@ -54,11 +54,11 @@ func (c *Client) ReportUnmatchedPayment(ctx context.Context, q UnmatchedPayment)
 
 // EffectReport reports the result of an effect.
 type EffectReport struct {
-	CommandID holdfast.CommandID // as in HoldRequest
+	CommandID holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	Effect    holdfast.EffectID
 	Event     EventRef
 	Result    holdfast.EffectResult
-	Payment   string         // the provider's payment id, if the shard may not know it
+	Payment   string         // the provider's payment id; needed if the shard has not recorded it yet
 	Amount    holdfast.Money // the amount that was captured or refunded
 	Code      string         // the provider's error code, shown to operators
 }
@@ -84,7 +84,7 @@ func (c *Client) RetryEffect(ctx context.Context, event EventRef, id holdfast.Ef
 
 // RefundReport says how much of a captured payment the provider has refunded: see command.ReportRefunds.
 type RefundReport struct {
-	CommandID     holdfast.CommandID // as in HoldRequest
+	CommandID     holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	Event         EventRef
 	Payment       string
 	Refunded      holdfast.Money
@@ -107,9 +107,11 @@ func (c *Client) MarkRefunded(ctx context.Context, event EventRef, refund holdfa
 	return err
 }
 
-// MailOrder sends the buyer a message about the order as it is now, with the link to the tickets. To change
-// the address, first store it with PutPerson, and pass its contact id; zero keeps the present one. An order without an
-// address is refused with holdfast.OrderWithoutMail. Another address raises Order.Serial, which revokes earlier links.
+// MailOrder emails the buyer the current state of the order and a link to the tickets. It returns
+// holdfast.OrderWithoutMail if the order has no email address.
+//
+// A zero contact uses the current address. To change the address, store the new one with PutPerson and pass its contact
+// id. This increments Order.Serial, which revokes earlier links.
 func (c *Client) MailOrder(ctx context.Context, event EventRef, id holdfast.OrderID, contact holdfast.ContactID) error {
 	_, err := c.submit(ctx, "mail order", event, &command.MailOrder{Order: id, Contact: contact})
 	return err
@@ -117,21 +119,21 @@ func (c *Client) MailOrder(ctx context.Context, event EventRef, id holdfast.Orde
 
 // RefundRequest asks for the refund of an order or of some of its seats.
 type RefundRequest struct {
-	CommandID   holdfast.CommandID // as in HoldRequest
+	CommandID   holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	Event       EventRef
 	Order       holdfast.OrderID
-	Seats       []holdfast.SeatIndex // empty: all that are not refunded yet
+	Seats       []holdfast.SeatIndex // if empty, all remaining seats are refunded
 	ReturnSeats bool                 // put the seats back on sale
 	Reason      holdfast.RefundReason
-	// ByHand marks a manual refund, which is not sent to the provider. It is the reference of the bank transfer or cash
-	// payment. At most command.ReferenceBytesMax bytes. It is stored in the log and must not name the buyer.
+	// ByHand is the reference of a refund made by bank transfer or in cash, at most command.ReferenceBytesMax bytes
+	// long. If it is set, no refund is sent to the provider. It is stored in the log, so it must not name the buyer.
 	ByHand string
 }
 
 // Refunded is the result of Refund.
 type Refunded struct {
 	State       holdfast.OrderState // the order's state after the refund
-	Effect      holdfast.EffectID   // the pending refund; 0: it waits until the payment is captured
+	Effect      holdfast.EffectID   // id of the pending refund, or 0 if the payment must be captured first
 	LogPosition holdfast.LogPosition
 }
 
@@ -175,7 +177,7 @@ func (c *Client) ReturnOrder(ctx context.Context, event EventRef, id holdfast.Or
 
 // DisputeRequest reports the state of a chargeback.
 type DisputeRequest struct {
-	CommandID holdfast.CommandID // as in HoldRequest
+	CommandID holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	Event     EventRef
 	Payment   string
 	State     holdfast.DisputeState

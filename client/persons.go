@@ -19,8 +19,8 @@ import (
 // memberTimeout is the time limit for the answer of one member.
 const memberTimeout = readTimeout
 
-// PutPersonKey stores a key on the disks of a majority of the members. Storing the same key again changes nothing. If
-// the hold's data was erased, errors.Is(err, holdfast.ErrErased) is true.
+// PutPersonKey stores an encryption key for personal data on the disks of a majority of the members. Storing the same
+// key again changes nothing. If the hold's data was erased, errors.Is(err, holdfast.ErrErased) is true.
 func (c *Client) PutPersonKey(ctx context.Context, k holdfast.PersonKey) error {
 	q := &api.PutPersonKeyRequest{Hold: k.Hold[:], Salt: k.Salt[:], Wrapped: k.Wrapped[:], Event: uint32(k.Event)}
 	answers, err := askMajority(ctx, c, func(ctx context.Context, conn *grpc.ClientConn) (*api.PersonKeyResponse, error) {
@@ -35,8 +35,8 @@ func (c *Client) PutPersonKey(ctx context.Context, k holdfast.PersonKey) error {
 	return nil
 }
 
-// PersonKey returns a key. An unknown key is holdfast.NotFound. If the hold's data was erased, errors.Is(err,
-// holdfast.ErrErased) is true.
+// PersonKey returns the encryption key for a hold's personal data. The error matches holdfast.NotFound if the key does
+// not exist, and holdfast.ErrErased if the data was erased.
 func (c *Client) PersonKey(ctx context.Context, hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte) (holdfast.PersonKey, error) {
 	k, q := holdfast.PersonKey{Hold: hold, Salt: salt}, &api.GetPersonKeyRequest{Hold: hold[:], Salt: salt[:]}
 	answers, err := askMajority(ctx, c, func(ctx context.Context, conn *grpc.ClientConn) (*api.PersonKeyResponse, error) {
@@ -86,7 +86,7 @@ func (c *Client) Person(ctx context.Context, event EventRef, hold holdfast.HoldI
 	return found.GetBlob(), nil
 }
 
-// Erasure says which members have destroyed the keys.
+// Erasure is the result of ErasePersons. It shows which members have destroyed the encryption keys.
 type Erasure struct {
 	Members []MemberErasure
 }
@@ -94,7 +94,7 @@ type Erasure struct {
 // MemberErasure says whether one member has destroyed the keys.
 type MemberErasure struct {
 	ID, Name, Address string // Address is empty if the member's client address is not known
-	Err               error  // nil: the member has destroyed the keys
+	Err               error  // nil if the member has destroyed the keys
 }
 
 // Complete reports whether every member has destroyed the keys.
@@ -143,8 +143,8 @@ func (c *Client) ErasePersons(ctx context.Context, holds []holdfast.HoldID) (Era
 	return f, nil
 }
 
-// PersonHolds returns the holds of an event that have keys for personal data, as known to a majority of the members.
-// all is false if there are more than PersonHoldsMax; the others are left out.
+// PersonHolds asks a majority of the members which holds of an event have keys for personal data. If there are more
+// than PersonHoldsMax, it truncates the list and returns all=false.
 func (c *Client) PersonHolds(ctx context.Context, event holdfast.EventID) (holds []holdfast.HoldID, all bool, err error) {
 	answers, err := askMajority(ctx, c, func(ctx context.Context, conn *grpc.ClientConn) (page [][]byte, err error) {
 		for from := uint32(0); len(page) <= PersonHoldsMax; {
@@ -245,8 +245,8 @@ type memberAnswer[T any] struct {
 	err    error
 }
 
-// askAll asks all members at the same time. Each sends one answer to the channel, which has room for all. The requests
-// continue when the caller stops waiting, so that slow members store what a majority has acknowledged.
+// askAll sends a request to all members concurrently, and returns a buffered channel that receives one answer per
+// member. The requests keep running after the caller stops waiting, so that writes also reach slow members.
 func askAll[T any](c *Client, members []*api.Member, question func(context.Context, *grpc.ClientConn) (T, error)) <-chan memberAnswer[T] {
 	answers := make(chan memberAnswer[T], len(members))
 	for i, m := range members {

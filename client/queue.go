@@ -20,8 +20,8 @@ import (
 // QueueEntryRef identifies an entry in an event's queue and proves that the caller owns it. Path is the Merkle path
 // from the leaf of Key to the root of the JoinBatch that created the entry: see package draw.
 type QueueEntryRef struct {
-	CommandID holdfast.CommandID // as in HoldRequest; ignored by reads
-	// IdempotencyKey is as in HoldRequest, for LeaveQueue and JoinWaitlist.
+	CommandID holdfast.CommandID // optional, for retries: see HoldRequest.CommandID; ignored by reads
+	// IdempotencyKey works like HoldRequest.IdempotencyKey. Only LeaveQueue and JoinWaitlist use it.
 	IdempotencyKey string
 	Event          EventRef
 	Number         holdfast.QueueNumber
@@ -35,19 +35,20 @@ func (p *QueueEntryRef) proof() command.Proof {
 
 // JoinBatchRequest adds Count visitors to a queue. Root is the Merkle root over their keys.
 type JoinBatchRequest struct {
-	CommandID holdfast.CommandID // as in HoldRequest
+	CommandID holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	Event     EventRef
 	Count     int // 1 to holdfast.JoinBatchEntriesMax
 	Root      draw.Hash
-	Once      bool // if Count is 1: rejoining returns the same number; see command.JoinBatch
+	// If Once is set and Count is 1, a visitor who joins again gets the same queue number: see command.JoinBatch.
+	Once bool
 }
 
-// JoinWaitlistRequest asks for Count adjacent seats if such seats are returned.
+// JoinWaitlistRequest puts a buyer on the waitlist for Count adjacent seats.
 type JoinWaitlistRequest struct {
 	QueueEntryRef
 	Count   int
-	Section holdfast.SectionIndex // holdfast.AnySection: any
-	Tier    holdfast.TierIndex    // holdfast.AnyTier: any
+	Section holdfast.SectionIndex // the wanted section, or holdfast.AnySection
+	Tier    holdfast.TierIndex    // the wanted tier, or holdfast.AnyTier
 
 	// WithoutEntry is for buyers who have no queue entry: Key identifies the buyer, and Offer is required.
 	WithoutEntry bool
@@ -59,8 +60,8 @@ type JoinWaitlistRequest struct {
 
 // BuyerRef identifies a buyer of an event.
 type BuyerRef struct {
-	CommandID      holdfast.CommandID // as in HoldRequest
-	IdempotencyKey string             // as in HoldRequest
+	CommandID      holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
+	IdempotencyKey string             // optional, for retries: see HoldRequest.IdempotencyKey
 	Event          EventRef
 	Buyer          holdfast.BuyerID
 }
@@ -70,7 +71,7 @@ type EntryStatus struct {
 	Number     holdfast.QueueNumber
 	Position   holdfast.QueuePosition
 	CalledUpTo holdfast.QueuePosition // entries before this position have been called
-	// Until is when the session or the turn ends if the visitor does nothing, on the shard's hold clock; 0: never.
+	// Until is the hold clock time at which an idle visitor's session or turn expires, or 0 if it does not expire.
 	Until       holdfast.Clock
 	Remaining   time.Duration // time left when the shard answered
 	LogPosition holdfast.LogPosition
@@ -92,13 +93,13 @@ type QueueSummary struct {
 	Commitment   draw.Hash
 	Chain        draw.Hash // hash over all joins that take part in the draw, once the queue is frozen
 	Seed         draw.Hash // zero before the draw; then draw.Position computes an entry's position from it
-	FrozenMs     int64     // Unix milliseconds; 0: not yet
+	FrozenMs     int64     // when joining the draw closed, in Unix milliseconds; 0 until then
 	DrawnMs      int64
-	Round        uint64 // the beacon round that the draw uses; 0: none
+	Round        uint64 // round of the randomness beacon used for the draw, or 0
 
 	Sessions   uint32             // visitors with a session
 	Browsing   uint32             // sessions without a hold
-	Called     uint32             // visitors who were called and have not come yet
+	Called     uint32             // visitors whose turn has come but who have not started a session
 	Ceiling    uint32             // maximum number of sessions
 	Waitlisted uint32             // entries on the waitlist
 	Units      Counts             // unit counts of the public allocation
@@ -112,20 +113,20 @@ type Queue struct {
 	Counts      [holdfast.QueueEntryStates]uint32 // number of entries in each holdfast.QueueEntryState; the sum is Joined
 	JoinBatches uint32                            // number of JoinBatch commands, at most holdfast.JoinBatchesMax
 	OpenedMs    int64
-	// If the beacon has not published its round by FallbackAtMs (Unix milliseconds), the draw uses the queue's secret
-	// alone.
+	// FallbackAtMs is the deadline for the randomness beacon, in Unix milliseconds. If its value is not available by
+	// then, the draw is seeded from the queue's secret alone.
 	FallbackAtMs int64
-	Fallback     bool   // the draw used the secret alone
-	Rate         uint32 // maximum visitors called per second; 0: no limit
+	Fallback     bool   // true if the draw was made without the beacon
+	Rate         uint32 // maximum visitors called per second; 0 means no limit
 
-	// State of the leader's admission controller.
+	// The following fields show the state of the leader's admission controller.
 	Target            uint32
 	Busy              float64       // utilisation of the commit path, 0 to 1
-	ProviderPerMinute uint32        // payments per minute that the provider accepts; 0: no limit
-	ShowUp            float64       // share of called visitors who come, 0 to 1
-	UnitsPerHold      float64       // mean number of units
+	ProviderPerMinute uint32        // payments per minute that the provider accepts; 0 means no limit
+	ShowUp            float64       // fraction of called visitors who start a session, 0 to 1
+	UnitsPerHold      float64       // mean number of units in a hold
 	PaidShare         float64       // share of holds that are paid, 0 to 1
-	SessionMean       time.Duration // mean duration of a session; 0: none has ended
+	SessionMean       time.Duration // mean duration of a session; 0 means none has ended
 	LogPosition       holdfast.LogPosition
 }
 
@@ -134,13 +135,13 @@ type QueueEntry struct {
 	Event        EventRef
 	Number       holdfast.QueueNumber
 	State        holdfast.QueueEntryState
-	Drawn        bool // Position and Ahead are known
+	Drawn        bool // true after the draw, when Position and Ahead become valid
 	Position     holdfast.QueuePosition
 	CalledUpTo   holdfast.QueuePosition
 	Ahead        uint32         // entries ahead that have not been called yet
-	Until        holdfast.Clock // when the turn, session or offer ends, on the hold clock; 0: never
+	Until        holdfast.Clock // when the turn, session or offer ends, on the hold clock; 0 means never
 	Remaining    time.Duration
-	Requeues     int    // number of missed turns
+	Requeues     int    // how often the visitor missed a turn and was requeued
 	Waitlisted   bool   // the entry is on the waitlist
 	WaitlistRank uint32 // number of waitlist entries ahead
 	LogPosition  holdfast.LogPosition
@@ -158,7 +159,7 @@ type Visitor struct {
 	// that were left when the shard answered.
 	Session, Latest                   holdfast.Clock
 	SessionRemaining, LatestRemaining time.Duration
-	Holds                             []holdfast.HoldID // not yet sold, newest first
+	Holds                             []holdfast.HoldID // the visitor's unsold holds, newest first
 	Units                             int               // number of units held, in payment and sold
 	Waitlisted                        bool
 	WaitlistRank                      uint32 // number of waitlist entries ahead
@@ -191,8 +192,8 @@ func (c *Client) JoinBatch(ctx context.Context, q JoinBatchRequest) (holdfast.Qu
 	return a.QueueNumber, a.logPosition, err
 }
 
-// Draw draws the order of a frozen queue. round is required if the queue's rules name a beacon. Without a beacon, or
-// when its round is overdue, the shard's leader draws automatically.
+// Draw randomly orders the entries of a frozen queue. The round argument is required if the queue's rules name a
+// randomness beacon. If there is no beacon, or its round is overdue, the shard's leader draws automatically.
 func (c *Client) Draw(ctx context.Context, event EventRef, round holdfast.BeaconRound) error {
 	_, err := c.submit(ctx, "draw", event, &command.Draw{Beacon: round})
 	return err
@@ -242,8 +243,8 @@ func (c *Client) JoinWaitlist(ctx context.Context, q JoinWaitlistRequest) (Entry
 	return entryStatusOf(&a.Result, a.logPosition), err
 }
 
-// ClaimOffer makes buyer the owner of a mailed offer, within that buyer's limits. The caller checks that the buyer has
-// the mail's link. After the first attempt to pay, it is refused with holdfast.HoldInPayment.
+// ClaimOffer assigns an emailed waitlist offer to a buyer, subject to that buyer's ticket limits. The caller must
+// verify that the buyer has the link from the email. Once payment has started, it fails with holdfast.HoldInPayment.
 func (c *Client) ClaimOffer(ctx context.Context, event EventRef, offer holdfast.HoldID, buyer holdfast.BuyerID) error {
 	_, err := c.submit(ctx, "claim offer", event, &command.ClaimOffer{Hold: offer, Buyer: buyer})
 	return err
@@ -256,7 +257,7 @@ func (c *Client) LeaveWaitlist(ctx context.Context, q BuyerRef) error {
 	return err
 }
 
-// Queue reads an event's queue. An event without one is holdfast.NotFound.
+// Queue reads an event's queue. It returns holdfast.NotFound if the event has no queue.
 func (c *Client) Queue(ctx context.Context, event EventRef, opts ...ReadOption) (Queue, error) {
 	const op = "get queue"
 	l, event, err := readQueue(ctx, c, op, event, opts, func(ctx context.Context, to api.QueueClient, how api.Consistency, event EventRef) (*api.QueueState, error) {
@@ -360,7 +361,7 @@ func readQueue[T any](ctx context.Context, c *Client, op string, event EventRef,
 	return answer, event, nil
 }
 
-// summaryOf returns nil for an event without a queue.
+// summaryOf converts a queue summary from its gRPC form. It returns nil for an event without a queue.
 func summaryOf(s *api.QueueSummary) *QueueSummary {
 	if s == nil {
 		return nil
@@ -386,10 +387,10 @@ func holdOf(b []byte) (id holdfast.HoldID) {
 type LatencyReport struct {
 	Event            EventRef
 	Frontend         string        // the frontend's name, 1 to 256 bytes
-	Holds, Checkouts uint32        // answered requests
+	Holds, Checkouts uint32        // number of hold and checkout requests answered
 	Hold, Checkout   time.Duration // 90th percentile latencies, rounded up to milliseconds
-	FastestHold      time.Duration // lowest latency of a successful hold so far; 0: unknown
-	OrdersPerMinute  uint32        // order rate that the provider's rate limit allows; 0: unknown
+	FastestHold      time.Duration // lowest latency of a successful hold so far; 0 if unknown
+	OrdersPerMinute  uint32        // order rate that the provider's rate limit allows; 0 if unknown
 }
 
 // ReportLatency sends a frontend's response times to the event's leader, which uses them to adjust admission: see

@@ -91,7 +91,8 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if at < front { // two entries can share a position, and leave another one empty
+		// Find the entry with the lowest position. This need not be 0, because the draw can leave positions empty.
+		if at < front {
 			first, front = p, at
 		}
 	}
@@ -139,7 +140,8 @@ func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 		t.Errorf("opening an open queue returned %v", err)
 	}
 	entries := joined(t, c, event, "ann", "bob", "cid")
-	if err := c.Draw(ctx, event, holdfast.BeaconRound{}); err != nil { // freezes and draws at once
+	// Draw also freezes the queue, so no separate call is needed.
+	if err := c.Draw(ctx, event, holdfast.BeaconRound{}); err != nil {
 		t.Fatal(err)
 	}
 	for _, s := range []struct {

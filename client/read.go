@@ -87,8 +87,8 @@ func (r *readAttempts) member(ctx context.Context) (address string, err error) {
 	return address, nil
 }
 
-// attempt returns the context for a call to one member. It ends after the time limit, and also when another member
-// turns out to lead the shard, because a failed leader does not report its failure.
+// attempt returns the context for a call to one member. The context ends on timeout, or as soon as another member is
+// found to be the leader, so that the read does not keep waiting for a dead one.
 func (r *readAttempts) attempt(ctx context.Context, address string) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithDeadline(ctx, earlier(r.deadline, time.Now().Add(r.timeout)))
 	if r.stale {
@@ -182,7 +182,7 @@ func receive[T any](r *readAttempts, address string, limit time.Duration, cancel
 	return next()
 }
 
-// pageStream is a list that one member sends in pages. The zero value is closed.
+// pageStream reads a list that one member streams in pages. It is safe to call close on the zero value.
 type pageStream[T any] struct {
 	next   func() (*T, error)
 	cancel context.CancelFunc
@@ -219,7 +219,7 @@ func openPages[T any](ctx context.Context, r *readAttempts, open func(context.Co
 	return s, first, err
 }
 
-// openAnyPages is openPages, but tries other members as needed. The first page is nil if the list is empty.
+// openAnyPages is like openPages, but retries with other members. The first page is nil if the list is empty.
 func openAnyPages[T any](ctx context.Context, r *readAttempts, open func(context.Context, *grpc.ClientConn) (grpc.ServerStreamingClient[T], error)) (pages pageStream[T], first *T, err error) {
 	for {
 		pages, first, err = openPages(ctx, r, open)

@@ -18,12 +18,12 @@ import (
 type Sales struct {
 	sales.Figures
 	Event Event
-	Queue *Queue       // nil: the event has no queue
+	Queue *Queue       // nil if the event has no queue
 	Seats []sales.Heat // indexed by holdfast.SeatIndex
 }
 
 // Sales reads the figures of an event's sale. Each call makes the member sum all orders while it is also serving
-// buyers, so pause between calls: see report.RefreshInterval. An unknown event is holdfast.NotFound.
+// buyers, so pause between calls: see report.RefreshInterval. It returns holdfast.NotFound if the event does not exist.
 func (c *Client) Sales(ctx context.Context, event EventRef, opts ...ReadOption) (s Sales, err error) {
 	const op = "get sales"
 	if event, err = c.resolve(ctx, event); err != nil {
@@ -52,7 +52,7 @@ func (c *Client) Sales(ctx context.Context, event EventRef, opts ...ReadOption) 
 // OrderPage has up to 1,000 orders.
 type OrderPage struct {
 	Orders  []Order
-	Persons [][]byte // if asked for, the encrypted personal data of each order; empty: there is none
+	Persons [][]byte // encrypted personal data of each order, if requested; empty for orders without any
 }
 
 // OrderPages is like Orders, but returns pages and gives the caller 20 minutes to read them. If persons is true, the
@@ -117,7 +117,7 @@ func (c *Client) FillPersonKeys(ctx context.Context, keys []holdfast.PersonKey) 
 		for m := range members {
 			answers[m] = members[m][i]
 		}
-		found, _ := mergeKeyAnswers(answers) // nil if it was erased
+		found, _ := mergeKeyAnswers(answers) // an erased key yields nil, which leaves the fields below zero
 		keys[i].Event = holdfast.EventID(found.GetEvent())
 		copy(keys[i].Wrapped[:], found.GetWrapped())
 	}

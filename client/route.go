@@ -21,7 +21,7 @@ type routes struct {
 	endpoints []string
 
 	mu             sync.Mutex
-	cluster        string   // name from the first answer; answers from other clusters are errors
+	cluster        string   // cluster name from the first answer; later answers must match it
 	members        []string // client addresses of the known members, then the endpoints
 	leaders        map[holdfast.ShardID]retry.Leader
 	inFlight       map[string]bool      // addresses with an unanswered request
@@ -100,7 +100,7 @@ func (r *routes) markUnresponsive(address string) {
 	r.unresponsiveAt[address] = time.Now()
 }
 
-// hint records the leader that a member named. A hint has no term, so any later answer replaces it.
+// hint records the leader's address from a member's redirect. The next leader lookup can override it.
 func (r *routes) hint(shard holdfast.ShardID, address string) {
 	r.mu.Lock()
 	known := r.leaders[shard]
@@ -111,7 +111,8 @@ func (r *routes) hint(shard holdfast.ShardID, address string) {
 	}
 }
 
-// refresh starts a round unless one is running or has just ended, and returns the latest round. It does not block.
+// refresh starts asking all members for their routes, unless such a round is still running or started very recently. It
+// returns the latest round without waiting for it.
 func (r *routes) refresh() *refreshRound { return r.refreshAfter(refreshInterval) }
 
 // refreshAfter is like refresh, with a custom minimum interval between rounds.
@@ -129,7 +130,7 @@ func (r *routes) refreshAfter(interval time.Duration) *refreshRound {
 		}
 	}
 	if n.waiting == 0 {
-		// All members still have an unanswered request, or the client is closed.
+		// No request was sent: every member still has an earlier one pending, or the client is closed.
 		n.err, n.done = &holdfast.Error{Kind: holdfast.Unavailable, Message: "no member answers"}, true
 		close(n.answered)
 	}
@@ -191,7 +192,7 @@ func fetchRoutes(ctx context.Context, c *Client, address string) (*api.RoutesRes
 	return answer, nil
 }
 
-// merge records a member's answer and returns the shards whose leader changed. r.mu is held.
+// merge records a member's answer and returns the shards whose leader changed. The caller must hold r.mu.
 func (r *routes) merge(from string, answer *api.RoutesResponse) (moved []holdfast.ShardID, err error) {
 	if r.cluster == "" {
 		r.cluster = answer.GetCluster()
@@ -215,7 +216,8 @@ func (r *routes) merge(from string, answer *api.RoutesResponse) (moved []holdfas
 	return moved, nil
 }
 
-// setMembers replaces the members. The endpoints come last, because they may be load balancer names. r.mu is held.
+// setMembers replaces the members. The endpoints come last, because they may be load balancer names. The caller must
+// hold r.mu.
 func (r *routes) setMembers(members []*api.Member) {
 	known := map[string]bool{"": true}
 	r.members = r.members[:0]

@@ -18,10 +18,10 @@ import (
 // Calls for settlement workers and operators: a shard's effects, the rate limits of payment providers, and the records
 // of an event's payments.
 
-// Effect is work that a shard has decided and a settlement worker carries out, such as a capture or a refund.
+// Effect is a task, such as a capture or refund, that a shard has recorded for a settlement worker to carry out.
 type Effect struct {
 	ID      holdfast.EffectID
-	Event   EventRef // Name is not set
+	Event   EventRef // only ID and Shard are set
 	Kind    holdfast.EffectKind
 	Hold    holdfast.HoldID
 	Attempt holdfast.Attempt
@@ -30,21 +30,22 @@ type Effect struct {
 	// The next fields describe the payment attempt. They help to find the payment at the provider if its id was lost.
 	Total        holdfast.Money
 	Method       holdfast.CaptureMethod
-	Begun        time.Time             // the shard's wall clock
+	Begun        time.Time             // when the attempt started, by the shard's wall clock
 	RestoreEpoch holdfast.RestoreEpoch // the epoch in which the attempt started
 	// RefundedMinor is how much of the payment had been refunded before this effect.
 	RefundedMinor int64
 
 	NotBefore    holdfast.Clock // earliest time of the next try, on the hold clock
-	Latest       time.Time      // deadline, by the shard's wall clock; zero: none
-	Urgent       bool           // seats stay unavailable until it is done
-	DeadLettered bool           // no worker tries it until RetryEffect
+	Latest       time.Time      // deadline, by the shard's wall clock; zero if none
+	Urgent       bool           // true if seats stay unavailable until the effect is done
+	DeadLettered bool           // true if workers have given up; RetryEffect resumes it
 	Tries        int
 	Code         string                      // the error code of the last try
-	Reason       holdfast.NotificationReason // for receipts and notifications
+	Reason       holdfast.NotificationReason // why the message is sent; set only for receipts and notifications
 }
 
-// ClusterIdentity is the prefix of every idempotency key at a payment provider: it says which cluster a payment belongs to.
+// ClusterIdentity identifies the cluster that a payment belongs to. It prefixes every idempotency key sent to the
+// payment provider.
 type ClusterIdentity struct {
 	Cluster      string
 	RestoreEpoch holdfast.RestoreEpoch
@@ -59,7 +60,7 @@ type LeaseRequest struct {
 	// The provider account and mode that the worker can access. It gets only the effects of events that use them.
 	Account    string
 	Mode       holdfast.PaymentMode
-	Max        int                 // maximum number of new effects; 0: only report InProgress
+	Max        int                 // maximum number of new effects; use 0 to only report InProgress
 	InProgress []holdfast.EffectID // the leased effects that the worker has not finished; all others are released
 	Wait       time.Duration       // how long to wait for an effect if none is due
 }
@@ -69,7 +70,7 @@ type LeaseRequest struct {
 type Lease struct {
 	ClusterIdentity
 	Effects     []Effect
-	ValidFor    time.Duration // counted from when the request was sent
+	ValidFor    time.Duration // duration of the lease, counted from when the request was sent
 	LogPosition holdfast.LogPosition
 }
 
@@ -129,12 +130,12 @@ type GrantRequest struct {
 	Account                         string // the provider account
 	ReadsPerSecond, WritesPerSecond uint32 // the account's rate limits at the provider
 	Burst                           time.Duration
-	Want, Unused                    []uint32 // by class: the permits wanted, and the unused ones to give back
+	Want, Unused                    []uint32 // per priority class: permits requested, and unused permits being returned
 	Limited                         bool     // the provider has rejected a request because of its rate limit
 }
 
-// Grant is the number of calls to a provider that may start now, by class, and how long the permits are valid. If there
-// are none, RetryAfter says when to ask again.
+// Grant is the result of RequestPermits. Permits is the number of provider calls allowed in each priority class within
+// the duration ValidFor. If none were granted, RetryAfter says when to ask again.
 type Grant struct {
 	Permits    []uint32
 	ValidFor   time.Duration
@@ -189,17 +190,19 @@ type Payment struct {
 	Ref     string // the provider's payment id; empty if it is not known yet
 	State   holdfast.PaymentState
 	Method  holdfast.CaptureMethod
-	Amount  holdfast.Money // fixed when the attempt started
-	// In the same currency: captured, still to be refunded, refunded, and taken back by the buyer's bank.
+	Amount  holdfast.Money // the amount to pay, fixed when the attempt started
+	// The amounts captured, still to be refunded, refunded and charged back, in minor units of Amount.Currency.
 	CapturedMinor, OwedMinor, RefundedMinor, ChargedBackMinor int64
-	ManuallyRefundedMinor                                     int64                 // part of RefundedMinor that the organizer returned by other means
-	Dispute                                                   holdfast.DisputeState // 0: none
-	Begun                                                     time.Time             // the shard's wall clock
-	Ordered                                                   bool                  // the payment belongs to an order
-	UnmatchedPayment                                          bool                  // the payment belongs to no known attempt
-	RestoreEpoch                                              holdfast.RestoreEpoch // epoch at the attempt's start
-	Effect                                                    holdfast.EffectID     // the pending effect for this payment; 0: none
-	EffectDeadLettered                                        bool
+	// ManuallyRefundedMinor is the part of RefundedMinor that the organizer paid back outside the provider.
+	ManuallyRefundedMinor int64
+	Dispute               holdfast.DisputeState // 0 if the payment is not disputed
+	Begun                 time.Time             // when the attempt started
+	Ordered               bool                  // the payment belongs to an order
+	UnmatchedPayment      bool                  // the payment belongs to no known attempt
+	RestoreEpoch          holdfast.RestoreEpoch // epoch at the attempt's start
+	// Effect is the pending effect for this payment, or 0 if there is none.
+	Effect             holdfast.EffectID
+	EffectDeadLettered bool
 }
 
 // Ledger holds the totals of an event's payments, in minor units: Captured + Capturing + Overdrawn = NetSales + Kept +
@@ -207,7 +210,7 @@ type Payment struct {
 type Ledger struct {
 	Currency    holdfast.Currency
 	Captured    int64
-	Capturing   int64 // for sold orders, capture not confirmed yet
+	Capturing   int64 // sold orders whose capture is not confirmed yet
 	NetSales    int64 // line items of paid orders that were not refunded
 	Kept        int64 // fees retained when orders were refunded
 	Owed        int64 // refunds that are not completed yet
@@ -223,14 +226,14 @@ type EventPayments struct {
 	ClusterIdentity
 	Event EventRef
 	Wall  time.Time // the shard's wall clock
-	// Suspended: no payment can start until payments are reconciled after a restore.
+	// Suspended is true after a restore, until payments are reconciled. No payment can start meanwhile.
 	Suspended   bool
 	Ledger      Ledger
 	Payments    []Payment
 	LogPosition holdfast.LogPosition
 }
 
-// paymentsMax limits the memory that Payments uses: the largest event, with two payments for each unit.
+// paymentsMax limits how many payments Payments loads into memory. It allows two for each unit of the largest event.
 const paymentsMax = 2 * holdfast.UnitsPerEventMax
 
 // Payments reads all payments of an event, from one consistent state.
@@ -302,14 +305,14 @@ type Quote struct {
 	LineItems   []command.LineItem
 	Total       holdfast.Money
 	Refused     holdfast.Outcome       // why BeginPayment would be refused, or 0
-	Attempt     holdfast.Attempt       // the hold's current payment attempt; 0: none
+	Attempt     holdfast.Attempt       // the hold's current payment attempt; 0 if none
 	Mode        holdfast.PaymentMode   // the event's mode; 0 if it has no payment rules
 	Account     string                 // the provider account that must receive the payment
 	Method      holdfast.CaptureMethod // capture method of the current attempt, or 0
 	LogPosition holdfast.LogPosition
 }
 
-// Quote returns what a hold costs with a promotion code; the zero promo means none.
+// Quote returns the price of a hold after applying a promotion code. Pass a zero promo for no code.
 func (c *Client) Quote(ctx context.Context, event EventRef, hold holdfast.HoldID, promo holdfast.PromoCode, opts ...ReadOption) (Quote, error) {
 	const op = "quote"
 	event, err := c.resolve(ctx, event)
@@ -345,7 +348,7 @@ func (c *Client) Shards(ctx context.Context) ([]holdfast.ShardID, error) {
 	}
 }
 
-// Progress counts the refunds and mails that are left for an event, from one consistent state.
+// Progress returns how many refunds and emails are still pending for an event, for example after its cancellation.
 func (c *Client) Progress(ctx context.Context, event EventRef, opts ...ReadOption) (holdfast.Progress, error) {
 	const op = "get progress"
 	event, err := c.resolve(ctx, event)

@@ -18,31 +18,33 @@ const (
 	queueCommandsMax = 1 << 16
 	queueBytesMax    = 32 << 20
 
-	// inFlightMax is how many batches may be unanswered. The leader writes two log entries to disk at a time, and one
-	// more batch waits there for the next entry. Commands that wait in the client meanwhile make the next batch larger.
+	// inFlightMax limits the number of unanswered batches. Three keep the leader busy: it writes two log entries at a
+	// time, while a third batch waits. Further commands accumulate in the client, which makes the next batch larger.
 	inFlightMax = 3
 
-	// retireGrace is how long a former leader may take to answer batches that it already has. It answers them when it
-	// steps down, unless it is unreachable. Without an answer they are repeated with the same ids.
+	// retireGrace is how long the client waits for a former leader to answer the batches already sent to it. After
+	// that, the commands are resent to the new leader with the same ids.
 	retireGrace = 100 * time.Millisecond
 )
 
-// shardConn sends the commands of all callers to the leader of one shard. One goroutine sends. For each stream, another
-// one receives.
+// shardConn sends the commands of all callers to the leader of one shard. It runs one sending goroutine, and one
+// receiving goroutine per stream.
 type shardConn struct {
-	c           *Client
-	shard       holdfast.ShardID
-	clockEpoch  time.Time // time base for clock; in the past, because clock treats 0 as "never"
+	c     *Client
+	shard holdfast.ShardID
+	// clockEpoch is the origin of the local times passed to the clock field. It lies in the past so that they are never
+	// 0, which would mean "no reading yet".
+	clockEpoch  time.Time
 	clock       retry.ShardClock
-	leaderMoved chan struct{} // capacity 1: ends a pause of the sender when the leader changes
+	leaderMoved chan struct{} // wakes sendLoop from its backoff when the leader changes; capacity 1
 
 	mu       sync.Mutex
-	changed  sync.Cond // signals the sender: work, room for a batch in flight, or close
+	changed  sync.Cond // wakes sendLoop when a call is queued, a batch is answered, or on close
 	priority callQueue // commands that release seats or complete payments: sent first, in batches of their own
 	normal   callQueue
 	commands int // total number of commands in both queues
 	bytes    int
-	stream   *leaderStream // nil: not connected
+	stream   *leaderStream // nil while not connected
 	// Set while the sender is connecting: the address being dialled, and a function that cancels the dial.
 	dialing     string
 	stopDialing context.CancelFunc
@@ -57,7 +59,7 @@ type leaderStream struct {
 	stream   grpc.BidiStreamingClient[api.Batch, api.BatchResult]
 	cancel   context.CancelFunc
 	inFlight map[uint64]*batch
-	retired  bool // no more batches are sent on it
+	retired  bool // true once no more batches may be sent on this stream
 }
 
 func newShardConn(c *Client, shard holdfast.ShardID) *shardConn {
@@ -88,7 +90,7 @@ func (l *shardConn) enqueue(k *call) error {
 	return nil
 }
 
-// sendLoop is the only sender. It ends after close.
+// sendLoop sends queued calls to the leader in batches until the shardConn is closed. No other goroutine sends.
 func (l *shardConn) sendLoop() {
 	var wait retry.Backoff
 	for l.awaitWork() {
@@ -108,7 +110,7 @@ func (l *shardConn) sendLoop() {
 			continue
 		}
 		if err := stream.stream.Send(&b.msg); err != nil {
-			l.retire(stream) // the receive loop gets the error and ends the batch
+			l.retire(stream) // receiveLoop will see the error too, and fail the batch's calls
 		}
 		b.release()
 	}
@@ -263,7 +265,7 @@ func (l *shardConn) deliver(b *batch, answer *api.BatchResult) {
 		if results, rest = retry.SplitResults(rest, k.count); results == nil {
 			err = &holdfast.Error{Kind: holdfast.Unknown, Shard: l.shard, Message: "the server's answer is too short; the commands may have been executed"}
 		}
-		count := uint32(k.count) // read first: once completed, k belongs to its caller
+		count := uint32(k.count) // k must not be accessed after complete, so copy its count first
 		l.c.complete(k, sent, err, results, logPosition)
 		logPosition.Slot += count
 	}
@@ -289,7 +291,7 @@ func (l *shardConn) streamEnded(stream *leaderStream, err error) {
 	}
 }
 
-// retire stops sending on the stream. Batches in flight can still be answered for retireGrace.
+// retire stops sending on the stream. Batches in flight get a grace period (retireGrace) to be answered.
 func (l *shardConn) retire(stream *leaderStream) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -23,7 +23,7 @@ func (c *Client) Users(ctx context.Context, organization string) ([]holdfast.Use
 	return c.users(ctx, &api.UsersRequest{Organization: organization})
 }
 
-// UsersByMail returns the organizations for which the owner of a mail address works, with the role in each.
+// UsersByMail returns one User for each organization in which this email address has a role.
 func (c *Client) UsersByMail(ctx context.Context, mail string) ([]holdfast.User, error) {
 	return c.users(ctx, &api.UsersRequest{Mail: mail})
 }

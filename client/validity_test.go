@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Retries one successful and one refused hold: after leader changes, while the shard's clock is stopped, and right up
-// to the expiry of the command ids.
+// This test retries one successful and one refused hold, and expects the original outcomes: after leader changes, while
+// the shard's clock is stopped, and just before the command ids expire.
 func TestRepeatReturnsFirstOutcomeWhileIDIsValid(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
@@ -22,7 +22,7 @@ func TestRepeatReturnsFirstOutcomeWhileIDIsValid(t *testing.T) {
 		return now
 	}
 	taken := hold(t, c, event, bert, 5)
-	until := clock().Add(30*time.Second) / 1000 * 1000 // ids have a resolution of one millisecond
+	until := clock().Add(30*time.Second) / 1000 * 1000 // round down to milliseconds, the resolution of command ids
 	made := client.HoldRequest{CommandID: holdfast.NewCommandID(until, [10]byte{1}), Event: event, Buyer: anna, Selections: wantSeats(3)}
 	refused := client.HoldRequest{CommandID: holdfast.NewCommandID(until, [10]byte{2}), Event: event, Buyer: holdfast.BuyerID{3}, Selections: wantSeats(5)}
 	both := func(when string, repeated bool) {
@@ -55,8 +55,8 @@ func TestRepeatReturnsFirstOutcomeWhileIDIsValid(t *testing.T) {
 	}
 }
 
-// A shard that was restored from a backup has an old clock. A client that was running before must adopt it, because its
-// ids reach too far into the future.
+// Restoring a shard from a backup sets its clock back. A running client must adopt the earlier clock, or the shard
+// would keep refusing its command ids as too far in the future.
 func TestClientAdoptsEarlierClockAfterRestore(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()

@@ -18,8 +18,8 @@ import (
 type Changes struct {
 	// Revision is the event's revision after these changes.
 	Revision holdfast.Revision
-	// Full: States has every unit at this revision, and replaces all earlier states. The first Changes of a watch from
-	// revision 0 are full. Later ones are full only if the members no longer have all changes in between.
+	// If Full is true, States holds the state of every unit and replaces all earlier data. This happens at the start of
+	// a watch from revision 0, and whenever the members no longer have the intermediate changes.
 	Full   bool
 	States []holdfast.SeatState
 	// Seats[i] changed to SeatStates[i], in order of revision. A unit may occur twice. If Seats and States are empty,
@@ -27,7 +27,7 @@ type Changes struct {
 	Seats       []holdfast.SeatIndex
 	SeatStates  []holdfast.SeatState
 	Sale        holdfast.SaleState
-	Queue       *QueueSummary // the current state; nil: the event has no queue
+	Queue       *QueueSummary // the current state; nil if the event has no queue
 	LogPosition holdfast.LogPosition
 }
 
@@ -58,7 +58,7 @@ func (c *Client) Watch(ctx context.Context, event EventRef, from holdfast.Revisi
 				return
 			}
 			if errors.Is(err, holdfast.NotFound) && w.stale {
-				w.stale = false // a member may not know a new event yet, but the leader does
+				w.stale = false // retry at the leader, because a follower may not know a new event yet
 				continue
 			}
 			w.stale = true
@@ -73,11 +73,12 @@ func (c *Client) Watch(ctx context.Context, event EventRef, from holdfast.Revisi
 // watchState is the state of one watch across members.
 type watchState struct {
 	readAttempts
-	next  holdfast.Revision // the next revision to deliver; 0: the full state
+	next  holdfast.Revision // the next revision to deliver, or 0 to start with the full state
 	yield func(Changes, error) bool
 }
 
-// follow delivers the changes of one member until it fails. done says that the consumer has stopped.
+// follow streams changes from one member to the consumer until an error occurs. It returns done=true if the consumer
+// has stopped iterating.
 func (w *watchState) follow(ctx context.Context) (done bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -103,7 +104,7 @@ func (w *watchState) follow(ctx context.Context) (done bool, err error) {
 		case m.GetFull() && revision+1 < w.next:
 			return false, &holdfast.Error{Kind: holdfast.Unavailable, Shard: w.shard, Message: "the member is behind the revisions already delivered"}
 		case revision+1 < w.next || revision < w.next && len(m.GetSeats()) > 0:
-			continue // already delivered
+			continue // the consumer has already seen this revision
 		}
 		w.backoff = retry.Backoff{}
 		w.next = max(w.next, revision+1)

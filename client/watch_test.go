@@ -25,7 +25,7 @@ func watch(t *testing.T, c *client.Client, event client.EventRef, from holdfast.
 	return &watcher{t: t, next: next}
 }
 
-// until applies changes up to the revision.
+// until reads and applies changes until the watcher reaches the given revision.
 func (w *watcher) until(revision holdfast.Revision) {
 	w.t.Helper()
 	for w.revision < revision {

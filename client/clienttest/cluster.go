@@ -34,11 +34,11 @@ type Config struct {
 type Cluster struct {
 	tb      testing.TB
 	members []*member
-	dialer  func(context.Context, string) (net.Conn, error) // nil: TCP
+	dialer  func(context.Context, string) (net.Conn, error) // nil if the members listen on real TCP ports
 
 	mu        sync.Mutex // guards the fields below and the state machines
 	directory *directory.Machine
-	shards    []*shard // shard 1 has index 0
+	shards    []*shard // shards[i] is shard i+1
 	index     uint64   // index of the directory's last log entry
 	leader    int      // index of the member that leads every shard
 	term      uint64
@@ -46,7 +46,7 @@ type Cluster struct {
 	drops     int               // number of batches to execute without an answer
 	stalls    int               // number of batches to ignore
 	stalled   sync.Cond         // signalled when stalls becomes 0
-	suspended []*Suspended      // batches that have not arrived yet
+	suspended []*Suspended      // SuspendNext requests whose batch has not arrived yet
 	wallAhead time.Duration     // how far the wall clock is ahead of wallStart plus the hold clock
 	watches   chan struct{}     // closed and replaced to end the running watches
 	budgets   outbox.Budgets
@@ -67,7 +67,7 @@ type member struct {
 	persons *persons
 }
 
-// shard is a state machine and the changes for its watchers.
+// shard is a shard's state machine, together with the history of changes that Watch serves.
 type shard struct {
 	machine   *fsm.Machine
 	wallAhead time.Duration
@@ -228,8 +228,8 @@ func (c *Cluster) Leader() string {
 	return c.members[c.leader].address
 }
 
-// FailNext answers the next n batches with the error, without executing them. 0 cancels an earlier FailNext. Concurrent
-// calls share batches, so make one call at a time; the same applies to DropReply and Stall.
+// FailNext makes the next n batches fail with the given error, without executing them. n=0 cancels an earlier FailNext.
+// Concurrent calls share batches, so make one call at a time; the same applies to DropReply and Stall.
 func (c *Cluster) FailNext(failure *holdfast.Error, n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -257,7 +257,7 @@ func (c *Cluster) Stall(n int) {
 	c.stalls += n
 }
 
-// AwaitStalled waits until all batches that Stall asked for have arrived.
+// AwaitStalled waits until the cluster has received all the batches that Stall told it to ignore.
 func (c *Cluster) AwaitStalled() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

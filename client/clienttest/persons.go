@@ -35,7 +35,7 @@ func (c *Cluster) SetKeyStoreDown(member int, away bool) {
 	p.down = away
 }
 
-// available returns an error while the test has made the member's key store unavailable. p.mu is held.
+// available returns an error while the test has made the member's key store unavailable. The caller must hold p.mu.
 func (p *persons) available() error {
 	if p.down {
 		return convert.Status(&holdfast.Error{Kind: holdfast.Unavailable, Message: "the test has made this member's keys unavailable"})

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
-// queueService implements the reads of package api's Queue service.
+// queueService implements the Queue gRPC service for one member.
 type queueService struct {
 	api.UnimplementedQueueServer
 	member *member
@@ -79,7 +79,7 @@ func (s *queueService) Keys(_ context.Context, q *api.KeysRequest) (*api.KeysRes
 	return convert.Keys(c.directory.Keys()), nil
 }
 
-// AdvanceQueue calls up to count visitors from an event's queue. In a real cluster the leader does this once a second.
+// AdvanceQueue admits up to count visitors from an event's queue. In a real cluster the leader does this once a second.
 func (c *Cluster) AdvanceQueue(event client.EventRef, count int) {
 	c.tb.Helper()
 	c.mu.Lock()
@@ -120,7 +120,7 @@ func (s *queueService) ReportLatency(_ context.Context, q *api.LatencyReport) (*
 	return &api.LatencyReported{}, nil
 }
 
-// Latency returns what frontends have reported for an event in the last seconds.
+// Latency returns the merged latency reports that frontends sent for an event in the last few seconds.
 func (c *Cluster) Latency(event client.EventRef) admission.Report {
 	c.mu.Lock()
 	defer c.mu.Unlock()

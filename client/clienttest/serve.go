@@ -48,7 +48,7 @@ func (m *member) Stream(stream grpc.BidiStreamingServer[api.Batch, api.BatchResu
 	}
 }
 
-// execute executes one batch. An error ends the stream. If answer and error are nil, the batch gets no answer.
+// execute runs one batch. An error ends the stream. A nil result without an error means that no answer is sent.
 func (c *Cluster) execute(m *member, d *command.Decoder, b *api.Batch) (*api.BatchResult, error) {
 	wait := c.takeSuspended(holdfast.ShardID(b.GetShard()))
 	wait.waitAt(false)
@@ -85,7 +85,7 @@ func (c *Cluster) decide(m *member, d *command.Decoder, b *api.Batch) (*api.Batc
 	return convert.Result(b, logPosition, results, nil), nil
 }
 
-// apply executes the commands as one log entry. c.mu is held.
+// apply executes the commands as one log entry. The caller must hold c.mu.
 func (c *Cluster) apply(shard holdfast.ShardID, commands []byte, opened convert.OpenedBatch) (holdfast.LogPosition, []byte) {
 	if shard != holdfast.Directory {
 		s := c.shards[shard-1]
@@ -103,7 +103,7 @@ func (c *Cluster) apply(shard holdfast.ShardID, commands []byte, opened convert.
 	return c.logPosition(shard), out.Results
 }
 
-// logPosition returns the shard's current log position. c.mu is held.
+// logPosition returns the shard's current log position. The caller must hold c.mu.
 func (c *Cluster) logPosition(shard holdfast.ShardID) holdfast.LogPosition {
 	if shard == holdfast.Directory {
 		return holdfast.LogPosition{Term: c.term, Index: c.index, Clock: c.directory.Clock()}
@@ -112,7 +112,7 @@ func (c *Cluster) logPosition(shard holdfast.ShardID) holdfast.LogPosition {
 	return holdfast.LogPosition{Shard: shard, Term: c.term, Index: machine.Index(), Clock: machine.Clock()}
 }
 
-// notLeader returns an error if this member may not answer for the shard's leader. c.mu is held.
+// notLeader returns an error if the shard does not exist or m is not its leader. The caller must hold c.mu.
 func (c *Cluster) notLeader(m *member, shard holdfast.ShardID) error {
 	switch {
 	case int(shard) > len(c.shards):
@@ -166,7 +166,7 @@ func (m *member) Get(_ context.Context, q *api.GetEventRequest) (*api.Event, err
 	})
 }
 
-// event reads an event. The cluster's lock is held.
+// event reads an event. The caller must hold the cluster's lock.
 func (m *member) event(machine *fsm.Machine, q *api.GetEventRequest) (convert.EventView, error) {
 	e, err := convert.FindEvent(machine, holdfast.EventID(q.GetEvent()))
 	e.PaymentAccounts = m.cluster.shards[q.GetShard()-1].leases.Accounts(time.Since(m.cluster.began))
@@ -266,7 +266,7 @@ func (m *member) Codes(q *api.CodesRequest, stream grpc.ServerStreamingServer[ap
 func (m *member) Watch(q *api.WatchRequest, stream grpc.ServerStreamingServer[api.Changes]) error {
 	heartbeat := time.NewTicker(500 * time.Millisecond)
 	defer heartbeat.Stop()
-	idle := false // nothing was sent for so long that a heartbeat is due
+	idle := false // true when a heartbeat is due because nothing has changed for a while
 	for next := holdfast.Revision(q.GetFrom()); ; {
 		var changed, ended chan struct{}
 		found, err := read(m, q.GetShard(), api.Consistency_STALE, func(machine *fsm.Machine, logPosition *api.LogPosition) (*api.Changes, error) {
@@ -296,8 +296,8 @@ func (m *member) Watch(q *api.WatchRequest, stream grpc.ServerStreamingServer[ap
 	}
 }
 
-// changesSince returns the changes from a revision on: the full state for 0. If there are none yet, it returns nil or,
-// if idle is set, a heartbeat.
+// changesSince returns an event's changes starting at the given revision, or its full state if the revision is 0. If
+// there are no changes yet, it returns a heartbeat if idle is true, and otherwise nil.
 func (s *shard) changesSince(id holdfast.EventID, from holdfast.Revision, logPosition *api.LogPosition, idle bool) (*api.Changes, error) {
 	e, ok := s.machine.Event(id)
 	if !ok {

@@ -16,7 +16,7 @@ import (
 // clusterName is the name of every test cluster.
 const clusterName = "clienttest"
 
-// Lease waits for new log entries if no effect is due, as a real leader does.
+// Lease hands due effects to a worker. Like a real leader, it waits for new log entries if none is due.
 func (m *member) Lease(ctx context.Context, q *api.LeaseRequest) (*api.LeaseResponse, error) {
 	ask, err := convert.LeaseQuery(q)
 	if err != nil {

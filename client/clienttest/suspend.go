@@ -47,7 +47,8 @@ func (c *Cluster) takeSuspended(shard holdfast.ShardID) *Suspended {
 	return nil
 }
 
-// waitAt blocks if the batch is to wait at this stage: before its execution, or after it.
+// waitAt blocks until Resume if the test suspended the batch at this stage. The argument names the stage: false is
+// before execution, and true is after it.
 func (s *Suspended) waitAt(executed bool) {
 	if s != nil && s.executed == executed {
 		close(s.arrived)

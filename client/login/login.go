@@ -28,19 +28,19 @@ import (
 // Site identifies a settlement frontend by its public URL, such as https://tickets.example.org.
 type Site struct {
 	URL string
-	TLS *tls.Config // nil: the system's certificate authorities
+	TLS *tls.Config // if nil, the system's certificate authorities are trusted
 }
 
 // Session is the login session of a signed-in user. It is valid for 12 hours.
 type Session struct {
 	Site      string          `json:"site"`
-	Session   string          `json:"session"` // secret
+	Session   string          `json:"session"` // the session token, which must be kept secret
 	ExpiresMs int64           `json:"expires_ms"`
 	Mail      string          `json:"mail"`
-	Roles     []holdfast.User `json:"roles"` // one for each organization
+	Roles     []holdfast.User `json:"roles"` // the user's role in each organization
 }
 
-// Error is a refusal by the site.
+// Error is an error response from the site.
 type Error struct {
 	Code    string `json:"code"`
 	Message string `json:"message"`
@@ -98,9 +98,9 @@ func (s Site) do(op string, q *http.Request) (io.ReadCloser, error) {
 	return nil, refusal.Error
 }
 
-// Report downloads a report of the event with this name. file is like tickets.csv or orders.xlsx. The site adds the
-// buyers' names, which only frontends can decrypt. A refusal is an *Error. The caller closes the result; reading it
-// fails if the report is incomplete.
+// Report downloads a report of the event with this name. The file name, such as tickets.csv or orders.xlsx, selects the
+// report and format. The site adds the buyers' names, which only frontends can decrypt. A refusal is an *Error. The
+// caller closes the result; reading it fails if the report is incomplete.
 func (s Site) Report(ctx context.Context, session Session, event, file string) (io.ReadCloser, error) {
 	path := "/dashboard/events/" + url.PathEscape(event) + "/reports/" + url.PathEscape(file)
 	q, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(s.URL, "/")+path, nil)
@@ -126,7 +126,7 @@ func (s Site) BeginDevice(ctx context.Context) (d Device, err error) {
 	return d, s.call(ctx, "/device", struct{}{}, &d)
 }
 
-// FinishDevice waits until the person has confirmed.
+// FinishDevice waits until the user has confirmed the sign-in in a browser, and returns the session.
 func (s Site) FinishDevice(ctx context.Context, d Device) (Session, error) {
 	for {
 		session, err := s.session(ctx, "/device/session", struct {
@@ -196,7 +196,7 @@ func (s Site) Options(session Session, organization string) (endpoints []string,
 	}, nil
 }
 
-// anyMember is the endpoint of a client that does not know the members yet.
+// anyMember is a placeholder endpoint that lets the site choose a member. It is used until the members are known.
 const anyMember = "any"
 
 // toMember adds metadata that tells the site which cluster member to forward the call to.

@@ -13,10 +13,11 @@ type Policy uint8
 
 // The retry policies.
 const (
-	NoRetry       Policy = iota // return the error
-	RetryAtLeader               // retry at the named leader; wait first if none is named or if redirected before
-	RetryLater                  // retry after a delay, with the leader looked up again
-	RetrySameID                 // as RetryLater, but the commands may have been executed: see FinalError
+	NoRetry Policy = iota // return the error
+	// RetryAtLeader retries at the leader named in the error. Only the first redirect is followed without a delay.
+	RetryAtLeader
+	RetryLater  // retry after a delay, with the leader looked up again
+	RetrySameID // like RetryLater, but the failed attempt may have been executed
 )
 
 // policies has the retry policy for every kind of error.
@@ -28,7 +29,7 @@ var policies = map[holdfast.Kind]Policy{
 	holdfast.Unavailable: RetryLater,
 	holdfast.Overloaded:  RetryLater,
 	holdfast.Unknown:     RetrySameID,
-	holdfast.Halted:      RetryLater, // another member may take over
+	holdfast.Halted:      RetryLater, // worth retrying, because another member may become the leader
 	holdfast.Compacted:   NoRetry,
 	holdfast.Internal:    NoRetry,
 }
@@ -65,14 +66,14 @@ type Call struct {
 	Shard holdfast.ShardID
 	ID    holdfast.CommandID // id of the first command
 
-	maybeExecuted bool // an attempt may have been executed
+	maybeExecuted bool // true once any attempt has ended with an unknown outcome
 	usedHint      bool
 	backoff       Backoff
 }
 
 // AttemptResult describes how one attempt ended.
 type AttemptResult struct {
-	Err       *holdfast.Error // nil: the shard answered
+	Err       *holdfast.Error // nil if the shard answered
 	Results   []byte          // the packed results of the answer
 	Abandoned bool            // the caller has stopped waiting, so no further attempt is possible
 }
@@ -80,9 +81,9 @@ type AttemptResult struct {
 // Action is what the client does after an attempt.
 type Action struct {
 	Kind   ActionKind
-	Err    *holdfast.Error // for ActionReturn: the error to return; nil: return the results
+	Err    *holdfast.Error // for ActionReturn: the error to return, or nil on success
 	Delay  time.Duration   // for ActionRetryLater: the time to wait
-	Leader string          // if not empty: the client address of the shard's leader, according to a member
+	Leader string          // address of the shard's leader, if the member's answer named one
 }
 
 // ActionKind says how a call continues.
@@ -90,9 +91,11 @@ type ActionKind uint8
 
 // The kinds of actions.
 const (
-	ActionReturn     ActionKind = iota // return to the caller
-	ActionRetry                        // send the commands again at once
-	ActionRetryLater                   // look up the leader, wait for Delay, send again; if there is no time for it, return FinalError
+	ActionReturn ActionKind = iota // return to the caller
+	ActionRetry                    // send the commands again at once
+	// ActionRetryLater looks up the leader and resends after Delay. If time runs out first, the call returns
+	// FinalError.
+	ActionRetryLater
 )
 
 // NextAction decides what the client does after an attempt. timeLeft returns the time until the call's deadline.
@@ -125,8 +128,8 @@ func (c *Call) NextAction(result AttemptResult, timeLeft func() time.Duration, r
 	return next
 }
 
-// FinalError returns the error for the caller when no other attempt follows err. If any attempt may have been executed,
-// that is holdfast.Unknown, whatever happened to the last one.
+// FinalError returns the error to report when the call gives up after err. If any attempt may have been executed, this
+// is holdfast.Unknown, regardless of err.
 func (c *Call) FinalError(err *holdfast.Error) *holdfast.Error {
 	if !c.maybeExecuted {
 		return err
@@ -135,10 +138,9 @@ func (c *Call) FinalError(err *holdfast.Error) *holdfast.Error {
 		Message: "the command may have been executed; repeat the request with this id to get its result"}
 }
 
-// inconclusive checks the answer to a repeated command when an earlier attempt may have been executed. If the shard
-// refused the repetition only because of its id, the result of the earlier attempt is still unknown, and inconclusive
-// returns an error. It does not wrap the outcome, so that callers do not mistake it for the command's result. expired
-// reports that the id has expired, so that another repetition cannot find out the result either.
+// inconclusive returns an error if the shard refused a retry only because of its command id. Such a refusal does not
+// reveal whether an earlier attempt was executed. The error does not wrap the outcome, so that callers cannot mistake
+// it for the command's result. If expired is true, the id has expired and further retries are pointless.
 func (c *Call) inconclusive(results []byte) (err *holdfast.Error, expired bool) {
 	for rest := results; len(rest) > 0; _, rest = SplitResults(rest, 1) {
 		if outcome := holdfast.Outcome(rest[2]); !outcome.Remembered() && outcome != holdfast.CommandReused {

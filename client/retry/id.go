@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Validity is how long a new command is valid after the latest known time of the shard's clock. Shards accept twice as
-// much, so that an id is also accepted if the shard's clock is behind that time.
+// Validity is the lifetime of a new command id, counted from the client's latest reading of the shard's clock. Shards
+// accept twice this lifetime, in case that reading is ahead of their clock.
 const Validity = 30 * time.Second
 
 // clockAgeMax is the maximum age of the clock reading from which an id is created. A new id is therefore valid for at
@@ -24,8 +24,8 @@ const (
 // may come from any monotonic clock with positive values. It is safe for concurrent use: a reader that races with an
 // update may take the old reading for a fresh one, which only makes an id expire sooner.
 type ShardClock struct {
-	clock  atomic.Uint64 // holdfast.Clock
-	seenNs atomic.Int64  // 0: never
+	clock  atomic.Uint64 // the latest reading, as a holdfast.Clock
+	seenNs atomic.Int64  // local time of that reading in nanoseconds, or 0 if there is none yet
 }
 
 // Observe records a reading of the shard's clock that was just received.
@@ -46,8 +46,8 @@ func (s *ShardClock) Reset(clock holdfast.Clock, now time.Duration) {
 	s.clock.Store(uint64(clock))
 }
 
-// ValidUntil returns the end of validity for commands created now. It returns false if the latest known time is too
-// old.
+// ValidUntil returns the expiry time for command ids created now. It returns false if the cached clock reading is
+// missing or too old.
 func (s *ShardClock) ValidUntil(now time.Duration) (holdfast.Clock, bool) {
 	seen := s.seenNs.Load()
 	if seen == 0 || now-time.Duration(seen) > clockAgeMax {
@@ -56,8 +56,8 @@ func (s *ShardClock) ValidUntil(now time.Duration) (holdfast.Clock, bool) {
 	return holdfast.Clock(s.clock.Load()).Add(Validity), true
 }
 
-// OutsideValidity reports whether a command was refused because of its id's validity, so that a new id can succeed.
-// Never use a new id if an earlier attempt may have been executed.
+// OutsideValidity reports whether a command was refused because its id has expired or expires too far in the future.
+// The command can then be resent with a new id, unless an earlier attempt may have been executed.
 func OutsideValidity(o holdfast.Outcome) bool {
 	return o == holdfast.CommandExpired || o == holdfast.CommandIDInFuture
 }

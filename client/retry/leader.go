@@ -2,11 +2,12 @@ package retry
 
 // Leader is the known leader of a shard. The zero value means unknown.
 type Leader struct {
-	Address string // client address; empty: unknown
+	Address string // client address; empty if unknown
 	Term    uint64
 }
 
-// UpdateFromHint sets the leader that another member named. A hint has no term, so any later answer replaces it.
+// UpdateFromHint returns l with the address from a member's redirect. Redirects carry no Raft term, so the term stays
+// the same and the next leader lookup can override the address.
 func (l Leader) UpdateFromHint(address string) Leader { return Leader{address, l.Term} }
 
 // UpdateFromMember records a member's answer about the leader. The highest term wins; an empty address is ignored,

@@ -70,7 +70,7 @@ func TestNextAction(t *testing.T) {
 		ends []AttemptResult
 		left time.Duration
 		do   []ActionKind
-		told holdfast.Kind // 0: success
+		told holdfast.Kind // kind of error that the caller should get, or 0 for success
 	}{
 		"an answer": {[]AttemptResult{says(holdfast.SeatSold)}, long, []ActionKind{ActionReturn}, 0},
 		"retry at the hinted leader at once, then later":  {[]AttemptResult{hint, hint, says(holdfast.OK)}, long, []ActionKind{ActionRetry, ActionRetryLater, ActionReturn}, 0},
@@ -119,7 +119,7 @@ func TestShardClockExpires(t *testing.T) {
 		t.Error("ValidUntil worked without a known clock")
 	}
 	c.Observe(1000, time.Hour)
-	c.Observe(10, time.Hour+time.Second) // an answer that arrived late
+	c.Observe(10, time.Hour+time.Second) // an older reading that arrives late must not move the clock back
 	if until, ok := c.ValidUntil(time.Hour + time.Second + clockAgeMax); !ok || until != holdfast.Clock(1000).Add(Validity) {
 		t.Errorf("valid until %d, %v", until, ok)
 	}

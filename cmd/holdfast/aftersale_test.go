@@ -30,8 +30,8 @@ import (
 
 var cancelledOrders = flag.Int("cancelled-orders", 1000, "orders in TestCancellationSurvivesAKilledFrontend")
 
-// mailingShop is a node and two frontends as processes, with a payment sandbox and a mail server. It sells the event
-// "gig".
+// mailingShop is a test fixture that sells the event "gig". It runs one node and two frontends as separate processes,
+// plus a payment sandbox and a mail server.
 type mailingShop struct {
 	*shell
 	*localcluster.Shop
@@ -91,7 +91,7 @@ func awaitCondition(t *testing.T, what string, holds func() bool) {
 	}
 }
 
-// buy buys a ticket for zorblaxN@example.org.
+// buy buys one ticket as buyer number n, whose email address is zorblax<n>@example.org.
 func (s *mailingShop) buy(n int, card string) error {
 	ctx, cancel := context.WithTimeout(s.t.Context(), 2*time.Minute)
 	defer cancel()
@@ -110,7 +110,8 @@ func (s *mailingShop) buy(n int, card string) error {
 	return err
 }
 
-// checkBooksAndPrivacy reconciles with the provider, and looks for names in logs, stored files, metrics and the feed.
+// checkBooksAndPrivacy checks that the payments match the provider's records, and that no buyer's name has leaked into
+// logs, stored files, metrics or the change feed.
 func (s *mailingShop) checkBooksAndPrivacy() {
 	report, err := s.Reconcile(s.t.Context(), s.client, client.Named("gig"))
 	if err != nil || len(report.Differences) > 0 {
@@ -118,7 +119,7 @@ func (s *mailingShop) checkBooksAndPrivacy() {
 	}
 	seen := map[string]string{"audit log": s.must("audit", "list", "gig")}
 	s.ok(filepath.WalkDir(s.dir, func(path string, _ os.DirEntry, _ error) error {
-		text, _ := os.ReadFile(path) // reading a folder fails and yields no text
+		text, _ := os.ReadFile(path) // the error is expected for folders, which have no text to search
 		seen[path] = string(text)
 		return nil
 	}))
@@ -169,7 +170,7 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 	if p.Refunded == p.Orders {
 		t.Fatal("the frontend was killed too late")
 	}
-	out := s.must("event", "cancel", "gig", "--wait") // cancel again
+	out := s.must("event", "cancel", "gig", "--wait") // cancelling again is safe, and waits for the remaining refunds
 	t.Logf("killed after %d refunds; done after %s; the provider limited %d calls\n%s", p.Refunded, time.Since(began), s.Bank.Counts().Limited-limited, out)
 
 	for _, payment := range s.Bank.Payments() {
@@ -177,7 +178,7 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 			t.Fatalf("not refunded once: %+v", payment)
 		}
 	}
-	// A mail whose sender was killed may arrive twice, with the same id.
+	// The killed frontend may cause an email to be sent twice, so count distinct recipients and message ids.
 	informed, ids := map[string]bool{}, map[string]bool{}
 	for _, mail := range s.mails.Mails() {
 		if header := mail.Message(t).Header; header.Get("Subject") == "Gig is cancelled" {
@@ -191,7 +192,7 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 	s.checkBooksAndPrivacy()
 }
 
-// device is a buyer's browser without scripts.
+// device simulates a buyer's browser with JavaScript turned off.
 type device struct {
 	t    *testing.T
 	site string
@@ -237,14 +238,16 @@ func (d *device) submit(action string, fields url.Values, want string) {
 	}
 }
 
-// awaitMail returns the text of a mail, and the path of its link.
+// awaitMail waits for an email with the given recipient and subject. It returns the body and the path of the link in
+// it.
 func awaitMail(t *testing.T, server *mailtest.Server, to, subject string) (text, link string) {
 	t.Helper()
 	awaitCondition(t, "the mail "+subject, func() bool {
 		for _, mail := range server.Mails() {
 			m := mail.Message(t)
 			if got, _ := new(mime.WordDecoder).DecodeHeader(m.Header.Get("Subject")); mail.To[0] == to && strings.Contains(got, subject) {
-				body, _ := io.ReadAll(quotedprintable.NewReader(m.Body)) // stops at an attachment
+				// Decoding may fail at an attachment, but the text before it is all that the test needs.
+				body, _ := io.ReadAll(quotedprintable.NewReader(m.Body))
 				text = string(body)
 			}
 		}
@@ -253,7 +256,8 @@ func awaitMail(t *testing.T, server *mailtest.Server, to, subject string) (text,
 	return text, regexp.MustCompile(`/[eo]/\S+\?t=[\w-]+`).FindString(text)
 }
 
-// A sold-out event is postponed. Its buyer returns the ticket, the bank rejects the refund, and the waitlist gets the seat.
+// A sold-out event is postponed, and a buyer returns a ticket. The seat must be offered to the waitlist even though the
+// bank rejects the refund.
 func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 	s := newMailingShop(t, 1)
 	s.ok(s.buy(0, "pm_card_refundFail"))
@@ -315,8 +319,8 @@ func TestCorrectedAddressRevokesTheMailedLink(t *testing.T) {
 	}
 }
 
-// A support user has no master keys and works through the site. The site sends mail even though it has no payment
-// provider.
+// A support user, who has no master keys, can manage orders through a frontend. That frontend must send emails even
+// though it has no payment provider.
 func TestSupportHelpsThroughTheSite(t *testing.T) {
 	s := newSite(t)
 	run := func(who, input, args, want string) string {
@@ -361,7 +365,7 @@ sections: [{name: Floor, tier: all, capacity: 2}, {name: Gallery, tier: all, cap
 	run("operator", "", "audit list hall", `(?s)sam@example.org +mail_order.*sam@example.org +reseat_order[^\n]*to: \[Gallery]`)
 }
 
-// The frontends were started before the second shard existed.
+// Running frontends must keep selling and refunding after the event moves to a shard that was added after they started.
 func TestOrdersAreSoldAndRefundedAfterAMoveToANewShard(t *testing.T) {
 	s := newMailingShop(t, 2)
 	s.ok(s.buy(0, "pm_card_visa"))

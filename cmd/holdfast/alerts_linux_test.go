@@ -28,15 +28,16 @@ import (
 
 var prometheusProgram = flag.String("prometheus", "", "the binary of Prometheus")
 
-// faultsEnv enables fault injection in a node process: its disk or clock misbehaves while a marker file such as n1.slow
-// exists.
+// faultsEnv is the environment variable that enables fault injection in a node process. The node's disk or clock then
+// misbehaves while a marker file such as n1.slow exists.
 const faultsEnv = "HOLDFAST_TEST_FAULTS"
 
 func init() {
 	if os.Getenv(faultsEnv) != "" {
 		installTestHooks = func(c *node.Config) error {
 			folder, err := disk.OpenFolderWith(c.Dir,
-				func() disk.LogStore { return disk.Bolt }) // faultyLog hides optional methods
+				// Use Bolt, because the faultyLog wrapper does not forward the default store's optional methods.
+				func() disk.LogStore { return disk.Bolt })
 			machine := faultyMachine{folder, node.SystemClock(), c.Name}
 			c.Disk, c.Clock = machine, machine
 			return err
@@ -89,7 +90,8 @@ func (l faultyLog) StoreLogs(entries []*raft.Log) error {
 	return l.RaftStore.StoreLogs(entries)
 }
 
-// startPrometheus runs Prometheus, and returns a function that evaluates a query. Its results are "labels value".
+// startPrometheus starts Prometheus and returns a function that runs a query. Each result is a string with the labels
+// of a series followed by its value.
 func (s *liveSale) startPrometheus(config string) (query func(string) []string) {
 	address := s.addresses(1)[0]
 	s.write("prometheus.yaml", config)
@@ -139,7 +141,8 @@ func TestDashboardsHaveDataDuringTheDemo(t *testing.T) {
 				empty = append(empty, target.Expr)
 			}
 		}
-		for _, v := range dashboard.Templating.List[1:] { // the first is the data source
+		// Also check the queries of the dashboard's variables. The first variable selects the data source and has none.
+		for _, v := range dashboard.Templating.List[1:] {
 			empty = append(empty, regexp.MustCompile(`label_values\((.*), (\w+)\)`).ReplaceAllString(v.Query,
 				"group by ($2) ($1)"))
 		}
@@ -176,8 +179,8 @@ func (d *alertDrill) firing(name string) bool {
 	return len(d.query(`ALERTS{alertstate="firing",alertname="Holdfast`+name+`"}`)) > 0
 }
 
-// expect injects a fault while the given alerts are inactive, waits for them to fire, and runs the runbook's commands
-// for them.
+// expect waits until the given alerts are inactive, injects a fault, and waits for them to fire. Then it runs the
+// commands that the runbook lists for these alerts.
 func (d *alertDrill) expect(alerts string, fault func()) {
 	d.Helper()
 	began := time.Now()
@@ -201,7 +204,8 @@ func (d *alertDrill) expect(alerts string, fault func()) {
 	d.Logf("%s: %.1f s", alerts, time.Since(began).Seconds())
 }
 
-// expectWhile is like expect, but injects faultyMachine faults and removes them afterwards.
+// expectWhile is like expect, but injects the faults by creating marker files (see faultsEnv), and removes them
+// afterwards.
 func (d *alertDrill) expectWhile(alerts string, faults ...string) {
 	d.Helper()
 	d.expect(alerts, func() {
@@ -258,7 +262,7 @@ func (d *alertDrill) normalSale() {
 		d.await("earlier alerts have ended", func() bool { return len(d.query("ALERTS")) == 0 })
 		d.slow.Store(false)
 		began := time.Now()
-		time.Sleep(12 * time.Second) // longer than any alert's "for" duration
+		time.Sleep(12 * time.Second) // long enough for any pending alert to start firing
 		d.awaitPurchases(10)
 		fired := d.query(fmt.Sprintf(`max_over_time(ALERTS{alertstate="firing"}[%dms])`, time.Since(began).Milliseconds()))
 		if len(fired) == 0 {
@@ -289,7 +293,8 @@ func (d *alertDrill) machineFaults() {
 		c := d.connect()
 		d.await("leaders have changed", func() bool {
 			for _, p := range d.nodes {
-				_ = c.Transfer(d.Context(), 0, p.name) // only the number of changes matters
+				// Some transfers may fail; the loop repeats until the alert fires.
+				_ = c.Transfer(d.Context(), 0, p.name)
 			}
 			return d.firing("LeaderChangesOften")
 		})
@@ -310,7 +315,8 @@ func (d *alertDrill) paymentFaults() {
 		})
 		d.must(d.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable}))
 	})
-	d.expect("EffectsDeadLettered SalesSuspended", func() { // simulate the entry that a restore appends
+	// Simulate a restore from backup by starting a new restore epoch, which suspends sales.
+	d.expect("EffectsDeadLettered SalesSuspended", func() {
 		d.must(d.connect().SetRestoreEpoch(d.Context(), 1, 7, false))
 		d.must(d.bank.SetFaults())
 	})
@@ -327,7 +333,8 @@ func (d *alertDrill) outages() {
 			}
 		}()
 	})
-	d.do("node drain n3") // a leader would send its damaged entry to all
+	// Make n3 a follower before damaging its log. As leader it would replicate the damaged entry to all nodes.
+	d.do("node drain n3")
 	d.expectWhile("ShardHalted NoFailureTolerance", "n3.damaged")
 	kill := func(p *liveProcess) { d.must(p.cmd.Process.Signal(syscall.SIGKILL)) }
 	d.expect("NoLeader ProcessDown RequestsFail", func() { kill(d.nodes[1]); kill(d.nodes[2]) })

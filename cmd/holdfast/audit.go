@@ -26,7 +26,8 @@ func (a *app) auditCommand() *cobra.Command {
 	return c
 }
 
-// auditOutput is one change. After has the new values, Before the previous ones as far as they are known.
+// auditOutput is one record of the audit log. After holds the new values, and Before the previous ones if they are
+// known.
 type auditOutput struct {
 	Time     time.Time      `json:"time"`
 	Author   string         `json:"author"`
@@ -40,7 +41,7 @@ type auditOutput struct {
 type auditListOutput struct {
 	Items []auditOutput `json:"items"`
 
-	layout *command.Layout // layout of the event; nil for the changes to users
+	layout *command.Layout // used to name seats; nil when listing changes to users
 }
 
 func (l auditListOutput) Table(w io.Writer) {
@@ -50,7 +51,7 @@ func (l auditListOutput) Table(w io.Writer) {
 	}
 }
 
-// summary lists the changed fields: with both values, or only by name if a value is long.
+// summary describes the changed fields with their old and new values. For long values it gives only the field's name.
 func (r auditOutput) summary(layout *command.Layout) string {
 	const valueMax = 40
 	long := func(v any) bool {
@@ -81,7 +82,7 @@ func (r auditOutput) summary(layout *command.Layout) string {
 	return strings.Join(changes, ", ")
 }
 
-// firstSeats names a few seats and counts the others.
+// firstSeats returns the labels of the first four seats, followed by the number of remaining seats.
 func firstSeats(layout *command.Layout, seats []holdfast.SeatIndex) string {
 	const namedMax = 4
 	var names []string

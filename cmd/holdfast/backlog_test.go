@@ -28,8 +28,8 @@ func (fakeProvider) Capture(ctx context.Context, act payment.Operation) (payment
 	return payment.Payment{Ref: act.Payment, Key: act.Key, Status: payment.StatusCaptured, Amount: act.Amount, CapturedMinor: act.Amount.AmountMinor}, nil
 }
 
-// BenchmarkHoldsBesideABacklog measures holds on three nodes: without payment work, with many pending captures, and
-// while these are made at rates that payment providers allow.
+// BenchmarkHoldsBesideABacklog measures hold latency on three nodes in three situations: with no payment work, with a
+// large backlog of captures, and while a worker drains that backlog at realistic provider rate limits.
 func BenchmarkHoldsBesideABacklog(b *testing.B) {
 	const backlog, places = 100_000, 200_000
 	cluster, err := localcluster.Start(b.TempDir(), 3, 1)

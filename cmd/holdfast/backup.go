@@ -242,7 +242,8 @@ func readAgeKey(flag, path string) (age.Identity, error) {
 	defer file.Close()
 	keys, err := age.ParseIdentities(file)
 	if err != nil || len(keys) != 1 {
-		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "backup", Field: flag, Message: path + " is not a file with one key"} // err may quote the key
+		// Leave err out of the message, because it may contain the secret key.
+		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "backup", Field: flag, Message: path + " is not a file with one key"}
 	}
 	return keys[0], nil
 }

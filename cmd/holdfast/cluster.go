@@ -286,8 +286,8 @@ of the other nodes in --peers, and without --bootstrap-expect.`,
 	return c
 }
 
-// awaitPromotion makes a node a voter as soon as that is possible. dead is the id of the member that the node replaces,
-// or empty. Both can have the same name.
+// awaitPromotion promotes the named node to voter as soon as possible. If the node replaces a failed member, which may
+// have the same name, pass that member's id as dead.
 func (a *app) awaitPromotion(cmd *cobra.Command, name, dead string, timeout time.Duration) error {
 	said := ""
 	for end := time.Now().Add(timeout); ; {

@@ -91,10 +91,12 @@ func (a *app) codeCreate() *cobra.Command {
 			}
 			codes := make([]string, count)
 			for i := range codes {
-				text := rand.Text() // 5 bits a character, without 0, 1, 8 and 9
+				text := rand.Text() // base32, so the 12 characters used below have 60 random bits
 				codes[i] = text[:4] + "-" + text[4:8] + "-" + text[8:12]
 			}
-			if file != "" { // write the file first, so that a write error cannot lose codes that already exist
+			// Write the file first. The cluster stores only hashes, so codes that were created but not saved would be
+			// lost.
+			if file != "" {
 				if err := writeCodes(file, codes); err != nil {
 					return &holdfast.Error{Kind: holdfast.Invalid, Op: "create codes", Field: "file", Message: "no codes were created", Err: err}
 				}
@@ -197,7 +199,7 @@ const (
 	codesBytesMax = holdfast.CodesPerEventMax * codeBytesMax
 )
 
-// readCodes reads the first column of a file. The error names the line.
+// readCodes reads access codes from the first column of a file. Errors include the line number.
 func readCodes(cmd *cobra.Command, file string) (codes []string, err error) {
 	in := cmd.InOrStdin()
 	switch file {
@@ -264,7 +266,8 @@ func (a *app) codeRevoke() *cobra.Command {
 			}
 			hashes := make([]holdfast.AccessCode, len(codes))
 			for i, code := range codes {
-				if hashes[i], err = holdfast.ParseAccessCode(code); err != nil { // not a hash from the list, but the code itself
+				// Accept either a code's hash or the code itself. Anything that does not parse as a hash is hashed.
+				if hashes[i], err = holdfast.ParseAccessCode(code); err != nil {
 					hashes[i] = command.AccessCodeOf(code)
 				}
 			}
@@ -287,7 +290,7 @@ type codeOutput struct {
 	Code       string `json:"code,omitempty"`
 	State      string `json:"state"`
 	Uses       uint32 `json:"uses"`
-	UsesMax    uint32 `json:"uses_max"` // 0: no limit
+	UsesMax    uint32 `json:"uses_max"` // 0 means no limit
 	Phase      string `json:"phase,omitempty"`
 	Allocation string `json:"allocation,omitempty"`
 	PriceType  string `json:"price_type,omitempty"`
@@ -422,7 +425,8 @@ codes in the file that --codes names, for example the one from "code create --fi
 				}
 			}
 			w := csv.NewWriter(a.Out)
-			_ = w.Write([]string{"id", "code", "state", "uses", "uses_max", "phase", "allocation", "seats", "price_type"}) // errors stay until Flush
+			// A write error is reported by w.Error after the Flush below.
+			_ = w.Write([]string{"id", "code", "state", "uses", "uses_max", "phase", "allocation", "seats", "price_type"})
 			err := a.eachCode(cmd.Context(), args[0], func(o codeOutput) error {
 				return w.Write([]string{o.ID, known[o.ID], o.State, fmt.Sprint(o.Uses), fmt.Sprint(o.UsesMax), o.Phase, o.Allocation, o.Seats, o.PriceType})
 			})
@@ -436,5 +440,3 @@ codes in the file that --codes names, for example the one from "code create --fi
 	c.Flags().StringVar(&file, "codes", "", "file with the codes themselves; - reads standard input")
 	return c
 }
-
-// Phases of a sale in "event show".

@@ -37,7 +37,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// shell runs command lines against a cluster in memory.
+// shell runs holdfast commands against an in-memory cluster.
 type shell struct {
 	t         *testing.T
 	cluster   *clienttest.Cluster
@@ -49,7 +49,8 @@ func newShell(t *testing.T) *shell {
 	return &shell{t: t, cluster: c, endpoints: strings.Join(c.Endpoints(), ",")}
 }
 
-// run returns the exit code and the output. The argument FILE is replaced by the path of a small event file.
+// run runs a holdfast command and returns its exit code, stdout and stderr. The argument "FILE" is replaced by the path
+// of a small event file.
 func (s *shell) run(args ...string) (code int, out, errs string) {
 	s.t.Helper()
 	for i := range args {
@@ -99,7 +100,7 @@ func TestEventHoldAndOrderCommands(t *testing.T) {
 	compareGolden(t, "event-list-table", s.must("event", "list"))
 	compareGolden(t, "release", s.must("hold", "release", "club", id, "--buyer", "ada", "-o", "json"))
 
-	// Sell through the client library: the command line has no command for it.
+	// Create a hold, and sell it through the client library.
 	hold = s.must("hold", "create", "club", "--buyer", "bob", "--best", "2", "--tier", "gold", "-o", "json")
 	holdID, err := holdfast.ParseHoldID(field(t, hold, "hold"))
 	if err != nil {
@@ -121,7 +122,7 @@ func TestEventHoldAndOrderCommands(t *testing.T) {
 	compareGolden(t, "audit-export", s.must("audit", "export", "club"))
 }
 
-// lines receives the output, one message per write.
+// lines is an io.Writer that sends the text of each write to the channel.
 type lines chan string
 
 func (l lines) Write(b []byte) (int, error) {
@@ -151,7 +152,7 @@ func TestEventWatchPrintsChanges(t *testing.T) {
 	stop()
 	for {
 		select {
-		case <-printed: // heartbeats
+		case <-printed: // discard further output until the command exits
 		case code := <-ended:
 			if code != exitOK {
 				t.Errorf("interrupting a watch: exit code %d", code)
@@ -173,7 +174,7 @@ func TestClusterStatusAndHealthPrintTables(t *testing.T) {
 
 func TestClusterTransfer(t *testing.T) {
 	s := newShell(t)
-	for _, to := range s.cluster.Endpoints() { // the names of these members are their addresses
+	for _, to := range s.cluster.Endpoints() { // --to takes a name, and clienttest names members by address
 		if got := field(t, s.must("cluster", "transfer", "--shard", "1", "--to", to, "-o", "json"), "leader"); got != to || s.cluster.Leader() != to {
 			t.Errorf("%s should lead; the command printed %q, and %s leads", to, got, s.cluster.Leader())
 		}
@@ -259,7 +260,7 @@ func TestUnreachableClusterExitCode(t *testing.T) {
 	}
 }
 
-// Every new kind and outcome needs a decision about its exit code.
+// This test fails if an error kind or outcome is added without a suitable exit code.
 func TestEveryKindAndOutcomeHasAnExitCode(t *testing.T) {
 	for _, k := range holdfast.Kinds() {
 		if code, ok := kindCodes[k]; !ok || exitCode(&holdfast.Error{Kind: k}) != code {
@@ -275,7 +276,8 @@ func TestEveryKindAndOutcomeHasAnExitCode(t *testing.T) {
 	for err, want := range map[error]int{
 		nil: exitOK, errors.New("x"): exitFailure, &console.UsageError{}: exitUsage, &console.CheckFailed{}: exitUnhealthy,
 		context.Canceled: exitInterrupted, &holdfast.Error{Kind: 200}: exitFailure,
-		&holdfast.Error{Kind: holdfast.Unknown, Err: context.Canceled}: exitUnavailable, // an unknown outcome is more important than the interruption
+		// An interrupted command whose outcome is unknown must report that, rather than exitInterrupted.
+		&holdfast.Error{Kind: holdfast.Unknown, Err: context.Canceled}: exitUnavailable,
 	} {
 		if got := exitCode(err); got != want {
 			t.Errorf("%v: exit code %d, want %d", err, got, want)
@@ -283,7 +285,7 @@ func TestEveryKindAndOutcomeHasAnExitCode(t *testing.T) {
 	}
 }
 
-// One damaged archive does not hide the others.
+// Verification must continue after a damaged archive and report on the remaining ones too.
 func TestArchiveVerifyReportsEveryArchive(t *testing.T) {
 	dir := t.TempDir()
 	for _, shard := range []string{"shard-1", "shard-2"} {
@@ -300,10 +302,10 @@ func TestArchiveVerifyReportsEveryArchive(t *testing.T) {
 	}
 }
 
-// volatile matches what differs between runs.
+// volatile matches ids and ports, which differ between test runs.
 var volatile = regexp.MustCompile(`(hold|ord|cmd)_[0-9a-f]{32}|127\.0\.0\.1:\d+`)
 
-// compareGolden compares with testdata/NAME.golden.
+// compareGolden masks ids and ports in got, and compares the result with testdata/NAME.golden.
 func compareGolden(t *testing.T, name, got string) {
 	t.Helper()
 	got = volatile.ReplaceAllStringFunc(got, func(s string) string {

@@ -26,7 +26,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
-// browserShell is a paidShell with a frontend, used like a browser.
+// browserShell extends paidShell with a running frontend and an HTTP client that acts as a buyer's browser.
 type browserShell struct {
 	*paidShell
 	site string
@@ -125,7 +125,7 @@ type currencyCase struct {
 // units from rules that TestCurrenciesMatchStripe checks.
 func allCurrencies() (all []currencyCase) {
 	if testing.Short() {
-		return nil // under the race detector, test only one currency of each kind
+		return nil // in short mode, only the handwritten test cases run
 	}
 	for i := range 26 * 26 * 26 {
 		code := string([]byte{'a' + byte(i/676), 'a' + byte(i/26%26), 'a' + byte(i%26)})
@@ -139,9 +139,9 @@ func allCurrencies() (all []currencyCase) {
 	return all
 }
 
-// TestAmountsInEveryCurrencyFromEventFileToRefund buys two seats in each currency and refunds one. For each kind, the expected
-// values are written out: the page shows price + fee, total = 2 × (price + fee), refund = price + fee. bank and back are these amounts in Stripe's
-// units: thousandths for kwd, whole units for jpy and mga, hundredths for all others.
+// TestAmountsInEveryCurrencyFromEventFileToRefund buys two seats in each currency and refunds one. The event page and
+// the refund must show price + fee, and the total must be twice that. The last two numbers of each case are the total
+// and the refund in Stripe's units: thousandths for kwd, whole units for jpy and mga, and hundredths otherwise.
 func TestAmountsInEveryCurrencyFromEventFileToRefund(t *testing.T) {
 	s := newBrowserShell(t)
 	for _, c := range append([]currencyCase{
@@ -169,7 +169,7 @@ func TestAmountsInEveryCurrencyFromEventFileToRefund(t *testing.T) {
 			s.mustContain("the event's page", s.ask("GET", "/e/"+name, nil), c.pagePrice)
 			hold := field(t, s.ask("POST", "/api/v1/events/"+name+"/holds", map[string]any{"seats": []int{1, 2}}), "id")
 			page := s.ask("GET", "/e/"+name+"/checkout", nil)
-			// Stripe refuses its payment form when the page states an amount that differs from the payment's.
+			// data-amount must equal the payment's amount in Stripe's units, or Stripe rejects the payment form.
 			s.mustContain("the checkout", page, c.pageTotal, fmt.Sprintf(`data-amount="%d"`, c.bank))
 			s.ask("POST", "/api/v1/holds/"+hold+"/checkout", map[string]string{"mail": "ann@example.org", "name": "Ann"})
 			entries := s.bank.Payments()

@@ -20,11 +20,11 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/visitor"
 )
 
-// reportedWithin is the limit for showing a problem in the waiting room: two seconds by design, and time for polling on a
-// busy machine.
+// reportedWithin is how soon the waiting room must show a problem: the promised two seconds, plus slack for a busy test
+// machine.
 const reportedWithin = 2*time.Second + 500*time.Millisecond
 
-// sale is a cluster with two frontends, all real processes, which sell free events.
+// sale is a test fixture that runs a cluster and two frontends as real processes. Its tickets are free.
 type sale struct {
 	t         *testing.T
 	cluster   *localcluster.Cluster
@@ -206,7 +206,8 @@ func (s *sale) token(v *visitor.Visitor) string {
 	return p.Token
 }
 
-// The numbers from two frontends have no gaps and no duplicates, and each entry is the same at both.
+// Queue numbers issued by two frontends must have no gaps or duplicates, and both frontends must report the same state
+// for an entry.
 func TestTwoFrontendsShareOneQueue(t *testing.T) {
 	s := newSale(t)
 	s.event("evening", 10)
@@ -247,7 +248,7 @@ func TestWaitingRoomShowsProblemsWithinTwoSeconds(t *testing.T) {
 
 	s.loseLeader("evening", token, 7)
 
-	// A queue is closed by hand while seats are left.
+	// Closing a queue manually must show "sale over", even though seats are left.
 	s.event("matinee", 4)
 	early := s.token(s.join("matinee", 2)[1])
 	s.must("queue", "draw", "matinee")
@@ -294,7 +295,7 @@ func (s *sale) loseLeader(event, token string, number uint32) {
 	}
 }
 
-// soldOut lets the first visitor who is called buy all seats.
+// soldOut lets the first admitted visitor buy all seats, and checks that the waiting room then reports a sellout.
 func (s *sale) soldOut(event string, people []*visitor.Visitor) {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
@@ -319,7 +320,7 @@ func (s *sale) soldOut(event string, people []*visitor.Visitor) {
 	if c, err := buyer.Checkout(ctx, visitor.NewKey(), h.ID, visitor.Buyer{Mail: "ann@example.org", Name: "Ann"}); err != nil || c.Order == "" {
 		s.t.Fatalf("%+v, %v", c, err)
 	}
-	// Visitors who choose seats see that none is free. Waiting visitors must be told by the waiting room.
+	// A visitor who is still waiting cannot see the seat map, so the waiting room itself must say "sold out".
 	outside := visitor.New(visitor.Config{Frontends: s.frontends, Event: event})
 	s.awaitAtAllFrontends("sold out", event, s.token(outside), func(p entryStatus) bool { return p.Page == "sold_out" })
 	s.until("the buyer's entry shows the purchase", 10*time.Second, func() bool {

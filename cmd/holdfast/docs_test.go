@@ -60,7 +60,7 @@ var (
 
 // documentedCommands returns the arguments of each holdfast command line of a page.
 func documentedCommands(page string) (lines [][]string) {
-	verbs := map[string]bool{} // such as "order show"
+	verbs := map[string]bool{} // the set of all subcommands, such as "order show"
 	for _, noun := range (&app{&cli.App{Console: &console.Console{}}}).rootCommand(nil).Commands() {
 		for _, verb := range noun.Commands() {
 			verbs[noun.Name()+" "+verb.Name()] = true
@@ -70,11 +70,11 @@ func documentedCommands(page string) (lines [][]string) {
 		for _, part := range separator.Split(code, -1) {
 			words := word.FindAllString(part, -1)
 			at := slices.IndexFunc(words, func(w string) bool { return w == "holdfast" || w == "./holdfast" || w == "./cmd/holdfast" })
-			// go build and go test name the package without running it.
+			// Skip commands that do not run holdfast, including "go build" and "go test" on its package.
 			if at < 0 || at > 0 && slices.ContainsFunc(words[:at], func(w string) bool { return w == "build" || w == "test" }) {
 				continue
 			}
-			if words[len(words)-1] == "&" { // runs in the background
+			if words[len(words)-1] == "&" { // a trailing & is shell syntax, not an argument
 				words = words[:len(words)-1]
 			}
 			lines = append(lines, words[at+1:])
@@ -110,7 +110,7 @@ func checkCommandLine(line []string) error {
 	root := (&app{&cli.App{Console: &console.Console{}}}).rootCommand(nil)
 	line = slices.DeleteFunc(slices.Clone(line), func(w string) bool { return strings.HasPrefix(w, "[") || strings.HasSuffix(w, "]") || w == "…" })
 	for i := range line {
-		if line[i] == "N" { // a placeholder for a number
+		if line[i] == "N" { // the docs use N as a placeholder for a number
 			line[i] = "1"
 		}
 	}
@@ -121,7 +121,8 @@ func checkCommandLine(line []string) error {
 	if cmd.HasSubCommands() && len(rest) > 0 && !strings.HasPrefix(rest[0], "-") {
 		return errors.New("there is no such command")
 	}
-	if len(rest) > 0 { // prose names a flag without its value
+	// The docs may end a command with a flag and omit its value. Add a dummy value so that it parses.
+	if len(rest) > 0 {
 		if f := cmd.Flags().Lookup(strings.TrimPrefix(rest[len(rest)-1], "--")); f != nil && f.NoOptDefVal == "" {
 			rest = append(rest, "1")
 		}
@@ -130,7 +131,7 @@ func checkCommandLine(line []string) error {
 		return err
 	}
 	args := cmd.Flags().Args()
-	if len(args) == 0 { // prose names a command without its arguments
+	if len(args) == 0 { // the docs may mention a command without its required arguments
 		return nil
 	}
 	return cmd.ValidateArgs(args)

@@ -47,9 +47,11 @@ func TestDocumentedEnumsAreComplete(t *testing.T) {
 			t.Errorf("%s is one of %v in openapi.yaml, but of %v in the program", e.field, e.values, program[e.field])
 		}
 		if e.field == "challenge" {
-			e.values = slices.DeleteFunc(e.values, func(v string) bool { return v == "work" }) // needs another field
+			// Skip "work": it requires an additional field that the minimal event file below lacks.
+			e.values = slices.DeleteFunc(e.values, func(v string) bool { return v == "work" })
 		}
-		for _, value := range e.values { // these fields have the names of the event file
+		// The API's values for identity and challenge must also be valid in an event file.
+		for _, value := range e.values {
 			if e.field != "identity" && e.field != "challenge" {
 				break
 			}
@@ -155,7 +157,9 @@ func TestDocumentedWordsExist(t *testing.T) {
 			}
 			for i := 0; i < len(parts); i += 2 {
 				for _, word := range codeWord.FindAllStringSubmatch(parts[i], -1) {
-					if examples[word[1]] || len(word[1]) > 32 && !strings.HasPrefix(word[1], "holdfast_") { // a long one is an id
+					// Skip words from the page's own examples, and very long words, which are ids unless they are
+					// metric names.
+					if examples[word[1]] || len(word[1]) > 32 && !strings.HasPrefix(word[1], "holdfast_") {
 						continue
 					}
 					checked++
@@ -177,7 +181,8 @@ func TestDocumentedWordsExist(t *testing.T) {
 
 var words = regexp.MustCompile(`[a-z0-9]+(?:[_-][a-z0-9]+)*`)
 
-// programWords returns the words in the program's names and strings, and in its other files.
+// programWords returns the set of words that occur in file paths, Go identifiers, string literals and non-Go source
+// files.
 func programWords(t *testing.T) map[string]bool {
 	all := map[string]bool{}
 	eachSource(t, func(path string, text []byte) {
@@ -278,7 +283,7 @@ func TestEveryAlarmHasAnAction(t *testing.T) {
 	for _, source := range []struct {
 		path, pattern string
 		least         int
-		code          bool // the first cell is the whole name, formatted as code
+		code          bool // true if the row must start with the exact name in backticks
 	}{
 		{"frontend/settle/differences.go", `DifferenceKind = "(\w+)"`, 13, true},
 		{"docs/settlement.md", `- alert: (\w+)`, 4, true},

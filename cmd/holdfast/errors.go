@@ -106,7 +106,7 @@ func exitCode(err error) int {
 	return exitFailure // also for error kinds that only a newer server knows
 }
 
-// errorOutput is an error as JSON.
+// errorOutput is the form in which errors are printed as JSON.
 type errorOutput struct {
 	Code           string           `json:"code"`
 	Message        string           `json:"message"`
@@ -117,7 +117,7 @@ type errorOutput struct {
 	Leader         string           `json:"leader,omitempty"`
 	Command        string           `json:"command,omitempty"`
 	Hold           string           `json:"hold,omitempty"`
-	Unavailable    []console.Seat   `json:"unavailable_seats,omitempty"` // requested, and held or sold
+	Unavailable    []console.Seat   `json:"unavailable_seats,omitempty"` // requested seats that are already taken
 	Alternatives   []console.Seat   `json:"alternatives,omitempty"`      // free seats near the requested ones
 	RemainingLimit int              `json:"remaining_limit,omitempty"`
 	RetryAfter     int64            `json:"retry_after_ms,omitempty"`

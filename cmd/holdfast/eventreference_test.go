@@ -13,7 +13,7 @@ import (
 )
 
 func TestEventFileReferenceIsCurrent(t *testing.T) {
-	// The YAML parser keeps the order of the fields.
+	// Parse the JSON schema as YAML, because yaml.Node preserves the order of the fields.
 	var doc yaml.Node
 	if err := yaml.Unmarshal(eventfile.Schema, &doc); err != nil {
 		t.Fatal(err)
@@ -57,13 +57,13 @@ Plans from pretix's editor and from spreadsheets are converted by ` + "`holdfast
 by ` + "`holdfast venue export --format pretix hall.yaml`" + `. Identifiers, colours and areas of pretix are kept.
 `
 
-// schemaPage describes the fields of a JSON schema.
+// schemaPage builds a Markdown reference page from a JSON schema.
 type schemaPage struct {
 	bytes.Buffer
 	root *yaml.Node
 }
 
-// fields writes a table of the fields of an object, and then a section for each that has fields of its own.
+// fields writes a table of an object's fields, followed by a section for each nested object.
 func (p *schemaPage) fields(at string, object *yaml.Node) {
 	var required []string
 	if list := member(object, "required"); list != nil {
@@ -129,7 +129,7 @@ func flowText(n *yaml.Node) string {
 	return strings.TrimSpace(string(text))
 }
 
-// member returns a value of a mapping, or nil.
+// member returns the value for a key of a YAML mapping, or nil if the key is missing.
 func member(n *yaml.Node, name string) *yaml.Node {
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		if n.Content[i].Value == name {

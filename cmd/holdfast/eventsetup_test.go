@@ -23,7 +23,7 @@ func (s *shell) apply(text string) (code int, errs string) {
 	return code, errs
 }
 
-// work registers a settlement worker for the test provider's account with the shard.
+// work makes the shard believe that a settlement worker is running for the account acct_sandbox.
 func (s *shell) work() {
 	s.t.Helper()
 	c := s.cluster.Client()
@@ -72,7 +72,8 @@ func TestEventThatNobodyCanPayIsNotOpened(t *testing.T) {
 	}
 }
 
-// A sale that was opened before any frontend ran can have a wrong account. It can be corrected until the first payment.
+// A wrong payment account goes unnoticed if the sale opens before any frontend runs. It must still be possible to
+// correct the account until the first payment.
 func TestAccountOfAnOpenSaleCanBeCorrected(t *testing.T) {
 	s := newShell(t)
 	s.apply(paidEvent)
@@ -131,7 +132,7 @@ func TestFolderIsPlannedAppliedAndPublished(t *testing.T) {
 	}
 	write("1.yaml", "name: hamlet-1\n"+season)
 	write("2.yaml", "name: hamlet-2\n"+season)
-	write("plan.yaml", "rows: [{row: A}]\n") // not an event file
+	write("plan.yaml", "rows: [{row: A}]\n") // a seating plan, which must not be treated as an event file
 	plan := func(want int, texts ...string) {
 		t.Helper()
 		code, out, errs := s.run("event", "plan", "-f", folder)
@@ -154,7 +155,7 @@ func TestFolderIsPlannedAppliedAndPublished(t *testing.T) {
 	s.must("event", "open", "hamlet-1")
 	s.must("event", "delete", "hamlet-2")
 
-	// If one file cannot be applied, none is.
+	// If one file in the folder is refused, none of the files may be applied.
 	write("2.yaml", "name: hamlet-2\n"+season)
 	write("1.yaml", "name: hamlet-1\n"+strings.Replace(season, "eur", "gbp", 1))
 	plan(exitUnhealthy, "hamlet-1  refuse", "hamlet-2  create", "currency  eur  gbp", "hamlet-1: currency cannot change")
@@ -166,7 +167,7 @@ func TestFolderIsPlannedAppliedAndPublished(t *testing.T) {
 	}
 }
 
-// prints runs a command line that must end with this exit code and print this text.
+// prints runs a command, and checks its exit code and that its output contains text.
 func (s *shell) prints(want int, text string, args ...string) {
 	s.t.Helper()
 	if code, out, errs := s.run(args...); code != want || !strings.Contains(out+errs, text) {
@@ -174,7 +175,7 @@ func (s *shell) prints(want int, text string, args ...string) {
 	}
 }
 
-// applies applies an event file, which must end with this exit code and print this text on stderr.
+// applies applies an event file, and checks the exit code and that stderr contains text.
 func (s *shell) applies(file string, want int, text string) {
 	s.t.Helper()
 	if code, errs := s.apply(file); code != want || !strings.Contains(errs, text) || text == "" && errs != "" {
@@ -191,7 +192,7 @@ func TestSeatsMoveBetweenAllocations(t *testing.T) {
 	s.prints(exitDenied, "row B, seat 1", "hold", "create", "gala", "--seat", "Hall/B/1")
 	s.must("hold", "create", "gala", "--seat", "Hall/A/7")
 	s.prints(exitConflict, "row A, seat 7", "event", "allocate", "gala", "Hall/A", "Hall/C", "--to", "press")
-	s.must("hold", "create", "gala", "--seat", "Hall/C/1") // the refusal moved nothing
+	s.must("hold", "create", "gala", "--seat", "Hall/C/1") // row C is still public, because the allocation was refused
 	s.prints(exitUsage, "press", "event", "allocate", "gala", "Hall/D", "--to", "pres")
 	s.applies(s.must("event", "show", "gala", "-o", "yaml"), exitOK, "")
 	s.applies(file, exitOK, "change their allocation; their buyers keep them: Hall, row A, seat 7")
@@ -211,7 +212,7 @@ func TestFreeSeatsCanChangeDuringTheSale(t *testing.T) {
 		s.prints(exitConflict, "not enough of this extra", "hold", "create", "gala", "--best", "1", "--extra", extra)
 	}
 	s.applies(s.must("event", "show", "gala", "-o", "yaml"), exitOK, "")
-	s.prints(exitOK, "version 3", "event", "show", "gala") // created, published, changed
+	s.prints(exitOK, "version 3", "event", "show", "gala") // one version each for creating, publishing and changing it
 	s.applies(strings.Replace(file, "tier: cheap", "tier: a", 1), exitConflict, "Hall, row E, seat 101")
 	s.applies(strings.Replace(file, "101-144", "1-44", 1), exitConflict, "move or refund them first")
 	s.applies(strings.Replace(file, "stock: 3", "stock: 2", 1), exitConflict, "Parking")
@@ -332,7 +333,7 @@ func TestWheelchairSpacesAreReleasedAfterSeatsWereRemoved(t *testing.T) {
 	s.prints(exitOK, "row A, seat 1", "hold", "create", "gala", "--best", "1")
 }
 
-// A theatre with Roman rows and a pit, from a list with one line per seat.
+// This test imports a theatre from a CSV file with one line per seat, and checks that the seats keep their labels.
 func TestImportedHallSellsWithItsLabels(t *testing.T) {
 	list := "section,row,seat,tier,access\n" + strings.Repeat("Pit,,,a,\n", 100)
 	for _, row := range "ABCDEFGHIJKL" {

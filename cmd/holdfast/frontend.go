@@ -94,7 +94,7 @@ The file of --settings configures sign-in, shops, captcha, codes, limits and the
 			return a.runFrontend(cmd, &f)
 		},
 	}
-	host, _ := os.Hostname() // without a host name --name is required
+	host, _ := os.Hostname() // on error the default is empty, so the user must pass --name
 	flags := c.Flags()
 	flags.StringVar(&f.Name, "name", host, "name of the frontend, unique in the cluster")
 	flags.StringVar(&f.listen, "listen", "127.0.0.1:8080", "address to listen on; without --tls-cert use loopback or a proxy that encrypts")
@@ -125,7 +125,8 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 	if err := f.readFiles(cmd); err != nil {
 		return err
 	}
-	// The reserve is for the connections to the cluster, the payment provider and the mail server.
+	// Fit the connection limit to the machine, after reserving file descriptors and memory for the frontend's own
+	// connections to the cluster, the payment provider and the mail server.
 	need := resources.Need{Files: 768, MemoryBytes: 128 << 20, Conns: f.Limits.ConnsMax, ConnsDefault: frontend.ConnsMaxDefault, ConnBytes: 32 << 10}
 	if f.Limits.ConnsMax, err = f.monitoring.limits.Fit(need, f.Logger); err != nil {
 		return err
@@ -236,10 +237,11 @@ func isLocal(address string) bool {
 	return loopback.Is(host)
 }
 
-// Background work of a frontend: payments, mails and notifications, and erasing the personal data of people who did not
-// buy.
+// The functions below start a frontend's background work: settling payments, sending emails and notifications, and
+// erasing the personal data of visitors who did not buy.
 
-// openPayments opens the payment provider and starts the worker that executes pending payment work. stop ends it.
+// openPayments connects to the payment provider and starts the settlement worker. The returned function stops the
+// worker.
 func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop func(), err error) {
 	masters := f.Secret.Set
 	if f.masterFile != "" {
@@ -320,7 +322,8 @@ func (f *frontendFlags) useSettlementFrontends(cmd *cobra.Command) error {
 	return nil
 }
 
-// openMailOutbox opens the mail server. Sign-in and order links by mail are offered only when mails are really sent.
+// openMailOutbox returns the mail sender that the flags select. It enables emailed sign-in codes and order links only
+// if that sender really delivers mail.
 func (f *frontendFlags) openMailOutbox(cmd *cobra.Command) (mail.Sender, error) {
 	way := f.mailMode
 	switch {

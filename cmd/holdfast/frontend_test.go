@@ -48,7 +48,7 @@ func secretFile(t testing.TB, mode os.FileMode) string {
 	return path
 }
 
-// runningFrontend is a frontend that runs as a command.
+// runningFrontend is a frontend that a test has started with "frontend run".
 type runningFrontend struct {
 	t       *testing.T
 	address string

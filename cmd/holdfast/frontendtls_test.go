@@ -69,7 +69,7 @@ func TestRenewedCertificateIsUsed(t *testing.T) {
 
 func TestPublicAddressWithoutTLSIsReported(t *testing.T) {
 	for _, c := range []struct {
-		listen, public string // if public is set, there is also a trusted proxy
+		listen, public string // the listen address and public URL; cases with a URL also get a trusted proxy
 		refused, warns bool
 	}{
 		{"127.0.0.1:8080", "", false, false}, {"localhost:8080", "", false, false}, {"[::1]:8080", "", false, false},

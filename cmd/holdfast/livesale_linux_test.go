@@ -35,8 +35,8 @@ const (
 	liveSecret  = "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
 )
 
-// liveSale is three nodes and two frontends as processes with certificates, and the payment sandbox. It sells the events
-// "direct" and "queued".
+// liveSale is a test fixture with three nodes and two frontends, running as processes with TLS, and a payment sandbox.
+// It sells the events "direct" and "queued".
 type liveSale struct {
 	*testing.T
 	dir              string
@@ -48,7 +48,7 @@ type liveSale struct {
 	bank             *sandbox.Server
 	bankURL          string
 	bought           atomic.Int64
-	slow             atomic.Bool // a buyer has waited more than 300 ms for seats
+	slow             atomic.Bool // set when a hold request takes longer than 300 ms
 }
 
 type liveProcess struct {
@@ -83,7 +83,7 @@ func (s *liveSale) addresses(n int) (addresses []string) {
 	return addresses
 }
 
-// newLiveFolder returns a sale without processes.
+// newLiveFolder returns a liveSale with a temporary folder, but does not start any process.
 func newLiveFolder(t *testing.T) *liveSale {
 	if testing.Short() {
 		t.Skip("starts processes")
@@ -147,7 +147,7 @@ func (s *liveSale) openBank(frontend string) {
 	s.Cleanup(serving.Wait)
 }
 
-// start runs a process until the end of the test. It waits until a frontend is ready.
+// start starts a process that runs until the test ends. For a frontend, it also waits until the process is ready.
 func (s *liveSale) start(p *liveProcess, program string, more ...string) *liveProcess {
 	log, err := os.OpenFile(filepath.Join(s.dir, p.name+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	s.must(err)
@@ -181,7 +181,7 @@ func (s *liveSale) await(what string, condition func() bool) {
 	}
 }
 
-// try runs a command line of an operator.
+// try runs a holdfast command once as an operator, and returns its output and exit code.
 func (s *liveSale) try(line string) (out string, code int) {
 	cmd := exec.Command(s.cli, strings.Fields(line)...)
 	cmd.Dir, cmd.Env = s.dir, s.env
@@ -210,7 +210,8 @@ func (s *liveSale) connect() *client.Client {
 	return c
 }
 
-// buy is one visit. Its requests alternate between the frontends. Every seventh buyer releases the seats.
+// buy simulates the visit of buyer number n, using both frontends. Every seventh buyer releases the seats instead of
+// paying.
 func (s *liveSale) buy(ctx context.Context, event string, n int, web *http.Client) error {
 	v := visitor.New(visitor.Config{Event: event, HTTP: web, Address: fmt.Sprintf("10.%d.%d.1", n%256, n/256%256),
 		Frontends: []string{"http://" + s.frontends[n%2].address, "http://" + s.frontends[1-n%2].address}})
@@ -253,8 +254,8 @@ func (s *liveSale) buy(ctx context.Context, event string, n int, web *http.Clien
 	}
 }
 
-// startBuyers buys tickets until stop is called; stop reports the failed purchases. timeout applies to one
-// purchase.
+// startBuyers keeps buying tickets in the background, with the given timeout per purchase. The returned function stops
+// the buyers and returns their errors.
 func (s *liveSale) startBuyers(timeout time.Duration) (stop func() error) {
 	running, cancel := context.WithCancel(s.Context())
 	var buyers sync.WaitGroup

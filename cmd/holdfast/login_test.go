@@ -30,11 +30,11 @@ import (
 	"github.com/holdfast-db/holdfast/identity/authority"
 )
 
-// site is a cluster with certificates and a settlement frontend that people reach by HTTPS.
+// site is a test fixture: a TLS cluster, and a settlement frontend where users sign in over HTTPS.
 type site struct {
 	t         *testing.T
 	dir       string
-	address   string // https://127.0.0.1:…
+	address   string // the frontend's base URL
 	authority *authority.Authority
 	cluster   *localcluster.Cluster
 	mails     *mailtest.Server
@@ -105,7 +105,8 @@ func (s *site) write(name, text string) {
 	}
 }
 
-// browserCertificate makes the certificate that browsers see, and adds it to those that they trust: roots.pem.
+// browserCertificate creates a new HTTPS certificate for the frontends, and adds it to roots.pem so that test clients
+// trust it.
 func browserCertificate(t *testing.T, dir string) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -123,7 +124,8 @@ func browserCertificate(t *testing.T, dir string) {
 		t.Fatal(err)
 	}
 	cert := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
-	trusted, _ := os.ReadFile(filepath.Join(dir, "roots.pem")) // missing on the first call
+	// Ignore the error: the file does not exist on the first call.
+	trusted, _ := os.ReadFile(filepath.Join(dir, "roots.pem"))
 	for _, file := range []struct {
 		name string
 		text []byte
@@ -133,7 +135,8 @@ func browserCertificate(t *testing.T, dir string) {
 			t.Fatal(err)
 		}
 		if file.name == "roots.pem" && len(trusted) > 0 {
-			time.Sleep(2 * time.Second) // wait for running visits, which trust only the earlier certificates
+			// Before switching certificates, let buyers who loaded the old roots.pem finish their visits.
+			time.Sleep(2 * time.Second)
 		}
 	}
 }
@@ -162,7 +165,7 @@ func (s *site) login(name, mail string) error {
 	if err := cmd.Start(); err != nil {
 		s.t.Fatal(err)
 	}
-	code := "AAAAA-BBBBB" // a guessed code
+	code := "AAAAA-BBBBB" // a wrong code, which is entered if no email arrives
 	for range 100 {
 		if all := s.mails.Mails(); len(all) > before {
 			text, err := io.ReadAll(all[len(all)-1].Message(s.t).Body)
@@ -228,7 +231,8 @@ func TestPeopleWorkThroughTheSite(t *testing.T) {
 		}
 	}
 
-	// Without a token the frontend forwards nothing, because the cluster would mistake the call for the frontend's own.
+	// The frontend must not forward a gRPC call without a user token, because it would run with the frontend's own
+	// permissions.
 	roots := x509.NewCertPool()
 	public, err := os.ReadFile(s.file("public.crt"))
 	if err != nil || !roots.AppendCertsFromPEM(public) {

@@ -15,8 +15,8 @@ import (
 // This test runs every membership procedure in docs/operations.md during a sale.
 func TestMembersGuideOnSeparateMachines(t *testing.T) {
 	g := newGuidedSite(t)
-	// guide finds the only command in a section of the operations guide that begins with these words. It returns the
-	// command with node in place of the documented node.
+	// guide returns the command that starts with `begin` in a section of the operations guide. It replaces the node
+	// name used in the guide (`documented`) with `node`.
 	guide := func(section, begin, documented, node string) []string {
 		t.Helper()
 		for _, args := range guideCommands(t, "operations.md", section) {
@@ -42,7 +42,7 @@ func TestMembersGuideOnSeparateMachines(t *testing.T) {
 	}
 	stop := g.startBuyers("https://10.0.0.11:8443,https://10.0.0.12:8443")
 
-	for _, n := range []string{"n2", "n1"} { // two disks are lost, one after the other
+	for _, n := range []string{"n2", "n1"} { // wipe and replace two nodes, one after the other
 		stopNode(n)
 		if err := os.RemoveAll(filepath.Join(g.dir, "data-"+n)); err != nil {
 			t.Fatal(err)
@@ -56,7 +56,7 @@ func TestMembersGuideOnSeparateMachines(t *testing.T) {
 		startNode(n, "--bootstrap-expect", "0", "--peers", "10.0.0.1:7300,10.0.0.2:7300,10.0.0.3:7300")
 		g.as(guide("Change the members", "cluster members add", "n4", n)...)
 	}
-	stopNode("n1") // two of the five members may fail
+	stopNode("n1") // with five members, the cluster must survive losing two
 	stopNode("n3")
 	g.as("event", "show", "hall")
 	startNode("n1")

@@ -19,7 +19,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc"
 )
 
-// The page pins names and labels, on which operators' dashboards and alerts depend.
+// The metrics reference must match the code. This catches renamed metrics and labels, which would break operators'
+// dashboards and alerts.
 func TestMetricReferenceIsCurrent(t *testing.T) {
 	must := func(err error) {
 		t.Helper()

@@ -23,7 +23,8 @@ import (
 	"github.com/holdfast-db/holdfast/tracing"
 )
 
-// monitoring is what nodes and frontends share: the log, traces, limits, and the port for monitoring.
+// monitoring holds the setup that nodes and frontends have in common: logging, tracing, resource limits and the admin
+// server.
 type monitoring struct {
 	listenAdmin  string
 	logFormat    string
@@ -31,12 +32,12 @@ type monitoring struct {
 	otlpEndpoint string
 	traceRatio   float64
 
-	// Set by open.
-	role     string // node or frontend
+	// The open method sets the following fields.
+	role     string // "node" or "frontend"
 	log      *slog.Logger
 	recent   *admin.RecentLog
 	limits   resources.Limits
-	tracer   *tracing.Tracer // nil: no traces
+	tracer   *tracing.Tracer // nil means no traces
 	provider *sdktrace.TracerProvider
 
 	server *admin.Server // set by serve
@@ -114,7 +115,7 @@ func (m *monitoring) serve(cfg admin.Config) (err error) {
 	return err
 }
 
-// close closes the port and sends the remaining spans.
+// close stops the admin server and flushes the remaining trace spans.
 func (m *monitoring) close() {
 	if m.server != nil {
 		m.server.Close()
@@ -122,7 +123,7 @@ func (m *monitoring) close() {
 	if m.provider != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 		defer cancel()
-		_ = m.provider.Shutdown(ctx) // a collector that is down must not delay a restart
+		_ = m.provider.Shutdown(ctx) // best effort: if the trace collector is down, the spans are dropped
 	}
 }
 

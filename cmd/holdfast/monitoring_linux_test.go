@@ -21,7 +21,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// spanCollector receives OTLP over HTTP.
+// spanCollector is a fake OpenTelemetry collector that receives spans over HTTP.
 type spanCollector struct {
 	mu    sync.Mutex
 	raw   []byte
@@ -45,7 +45,7 @@ func (c *spanCollector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// paths returns one line for each span: its trace, and the names from the root to it.
+// paths returns one line per span, with its trace id and the chain of span names from the root down to it.
 func (c *spanCollector) paths() (lines string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -118,7 +118,8 @@ func TestMonitoredSale(t *testing.T) {
 			t.Errorf("the bundle lacks %s", want)
 		}
 	}
-	// All secrets have the same digits. Nothing was redacted, so the logs themselves are clean.
+	// Look for the buyer's name and for the digits that all test secrets share. "[redacted]" is a failure too, because
+	// it means that a secret had reached a log.
 	if found := regexp.MustCompile(`(?i).{0,80}(quillfeather|00112233445566778899|PRIVATE KEY|\[redacted\])`).Find(all); found != nil {
 		t.Errorf("traces or bundle contain %q", found)
 	}
@@ -137,7 +138,9 @@ func TestTooManyOpenFilesIsNoDiskFault(t *testing.T) {
 	}
 
 	p := s.start(&liveProcess{name: "n1", args: strings.Fields(line)}, s.self)
-	s.do("cluster verify") // the deduplication table now has a timer, so entries and a snapshot follow
+	// Send a command. The node then keeps writing log entries until that command expires from the deduplication table,
+	// which triggers a snapshot that needs to open a file.
+	s.do("cluster verify")
 	s.must(unix.Prlimit(p.cmd.Process.Pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 3, Max: 3}, nil))
 	s.await("the node names the cause",
 		func() bool { return strings.Contains(s.read(s.dir+"/n1.log"), "raise the limit of open files") })

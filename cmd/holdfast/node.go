@@ -65,7 +65,7 @@ Without --identity all addresses must be on loopback, because nothing is encrypt
 			return runNode(cmd.Context(), &f, own)
 		},
 	}
-	host, _ := os.Hostname() // without a host name --name is required
+	host, _ := os.Hostname() // on error the default is empty, so the user must pass --name
 	c.Flags().StringVar(&f.Name, "name", host, "name of the node: a-z, 0-9, - and .")
 	c.Flags().StringVar(&f.Dir, "data-dir", "", "data folder")
 	c.Flags().StringVar(&f.RaftAddress, "listen-raft", "127.0.0.1:7300", "address for other nodes, as they reach it")
@@ -146,7 +146,7 @@ add" for each.`,
 
 // addOfflineFlags adds the flags of commands that change the data of a stopped node.
 func addOfflineFlags(c *cobra.Command, f *node.Config) {
-	host, _ := os.Hostname() // without a host name --name is required
+	host, _ := os.Hostname() // on error the default is empty, so the user must pass --name
 	c.Flags().StringVar(&f.Name, "name", host, "name of the node")
 	c.Flags().StringVar(&f.Dir, "data-dir", "", "data folder")
 	c.Flags().StringVar(&f.RaftAddress, "listen-raft", "127.0.0.1:7300", "address for other nodes, as they reach it")
@@ -209,8 +209,8 @@ func (f *nodeFlags) listenForClients(own *identity.Identity) (net.Listener, erro
 	return listener, nil
 }
 
-// resourceNeed returns what the node uses besides the state of its events: see docs/deployment.md. Each shard has
-// files, a cache of its log and a queue of commands, and connections to each peer in both directions.
+// resourceNeed estimates the file descriptors and memory that the node needs, excluding event data: see
+// docs/deployment.md. Each shard needs files, a log cache, a command queue, and connections to and from each peer.
 func (f *nodeFlags) resourceNeed() resources.Need {
 	shards := min(max(f.Shards, 1), holdfast.ShardsMax) + 1
 	return resources.Need{Files: 128 + shards*(64+10*len(f.Peers)), MemoryBytes: int64(64+32*shards) << 20,

@@ -13,7 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// An invoice contains fees and tax, is created once, and only when the event's rules allow it.
+// An invoice must include fees and tax. Repeating the command must not create a second order, and the event's rules
+// must allow invoices.
 func TestOrderInvoice(t *testing.T) {
 	s := newShell(t)
 	s.must("event", "apply", "-f", filepath.Join("testdata", "paid.yaml"))
@@ -21,7 +22,7 @@ func TestOrderInvoice(t *testing.T) {
 	hold := field(t, s.must("hold", "create", "paid", "--buyer", "acme", "--best", "2", "-o", "json"), "hold")
 	first := s.must("order", "invoice", "paid", hold, "-o", "json")
 	if field(t, first, "kind") != "invoiced" || field(t, first, "state") != "paid" || !strings.Contains(first, `"amount_minor": 10545`) {
-		t.Errorf("%s", first) // 98.00, and fees of 3.00 + 2.00 + 2.45
+		t.Errorf("%s", first) // want 105.45: 98.00 for the seats, plus fees of 3.00 + 2.00 + 2.45
 	}
 	if again := s.must("order", "invoice", "paid", hold, "-o", "json"); field(t, again, "order") != field(t, first, "order") {
 		t.Errorf("again: %s", again)
@@ -79,7 +80,7 @@ func TestCounterCustomerGetsTickets(t *testing.T) {
 		t.Errorf("the stored buyer: found %t, %v", found, err)
 	}
 
-	// Ann had mistyped the address.
+	// Correct the buyer's email address. The stored name must stay the same.
 	withStdin(t, "anna@example.org\n")
 	s.must("order", "mail", "paid", order, "--mail", "--master-keys-file", keys)
 	if p, _, err := person.NewVault(masters, s.client).Lookup(t.Context(), s.client, s.event, id); err != nil || p.Mail != "anna@example.org" || p.Name != "Ann" {
@@ -107,7 +108,7 @@ func withStdin(t *testing.T, text string) {
 	t.Cleanup(func() { os.Stdin = before; f.Close() })
 }
 
-// The address comes from standard input and does not appear in the output.
+// "order find" must read the email address from standard input, and must not print it.
 func TestOrderFindReadsMailFromStdin(t *testing.T) {
 	s := newPaidShell(t)
 	keys := filepath.Join(t.TempDir(), "keys")
@@ -184,7 +185,7 @@ func TestBoxOfficeAsksTheQuestions(t *testing.T) {
 	}
 	order := field(t, s.must(append(sell, tempFile(t, "{terms: yes, guest: [Ann, Bob]}"))...), "order")
 
-	withStdin(t, "ann@example.org\n") // an address that comes later keeps the answers
+	withStdin(t, "ann@example.org\n") // adding an email address later must not erase the answers
 	s.must("order", "mail", "gala", order, "--mail", "--master-keys-file", keys)
 	s.prints(exitOK, "Bob", "report", "tickets", "gala", "--master-keys-file", keys)
 

@@ -24,7 +24,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment/stripe"
 )
 
-// paidShell is a shell with an event that costs money, and a payment sandbox.
+// paidShell extends shell with a paid event and a payment sandbox.
 type paidShell struct {
 	*shell
 	client *client.Client
@@ -140,7 +140,7 @@ func TestOrderIsPaidRefundedAndReconciled(t *testing.T) {
 	compareGolden(t, "payments-status-after", stable(s.must("payments", "status", "paid", "-o", "json")))
 	compareGolden(t, "reconcile", stable(s.must("payments", "reconcile", "paid", "--payments", "sandbox", "--sandbox", s.url)))
 
-	// A refund is made directly at the provider.
+	// Make a refund directly at the provider, bypassing the cluster. Reconciliation must detect it.
 	book, err := s.client.Payments(t.Context(), s.event)
 	if err != nil {
 		t.Fatal(err)
@@ -165,7 +165,7 @@ func TestOrderIsPaidRefundedAndReconciled(t *testing.T) {
 	reconcile(exitUnhealthy, "--accept-refunds")
 	reconcile(exitOK)
 
-	// The bank returns both refunds, and the organizer sends the money by bank transfer.
+	// Both refunds now fail at the buyer's bank, so the organizer has to pay them manually.
 	if err := s.bank.Act(payment.Ref(book.Payments[0].Ref), sandbox.ActFailRefunds, sandbox.Arguments{}); err != nil {
 		t.Fatal(err)
 	}

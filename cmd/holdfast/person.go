@@ -22,7 +22,7 @@ func (a *app) personCommand() *cobra.Command {
 	return c
 }
 
-// eraseBatchSize is the number of holds in one call.
+// eraseBatchSize is the maximum number of holds in one ErasePersons call.
 const eraseBatchSize = 1000
 
 // eraseFlags select whose data to erase. Exactly one of mail, abandoned, all or a list of orders must be given.
@@ -165,7 +165,7 @@ func deleteCiphertexts(ctx context.Context, c *client.Client, event client.Event
 type erasedOutput struct {
 	Event    string         `json:"event"`
 	Holds    int            `json:"holds"`
-	Orders   []string       `json:"orders"` // one per hold, even if the hold was never sold
+	Orders   []string       `json:"orders"` // the order id of each erased hold, even if it was never sold
 	Complete bool           `json:"complete"`
 	Members  []erasedMember `json:"members"`
 }

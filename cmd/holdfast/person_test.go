@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// createPerson holds a seat with a mail address, and buys it or releases it.
+// createPerson holds a seat and stores the buyer's email address with it. Then it either buys or releases the seat.
 func createPerson(t *testing.T, s *shell, v *person.Vault, seat holdfast.SeatIndex, mail string, buys bool) holdfast.HoldID {
 	t.Helper()
 	c, ctx := s.cluster.Client(), t.Context()
@@ -95,7 +95,7 @@ func TestPersonErase(t *testing.T) {
 		t.Error("the data of another hold was erased")
 	}
 
-	// The address comes from standard input and does not appear in the output.
+	// Erase by email address. The address is read from standard input, and must not appear in the output.
 	stdin, err := os.CreateTemp(t.TempDir(), "stdin")
 	if err != nil {
 		t.Fatal(err)
@@ -113,7 +113,7 @@ func TestPersonErase(t *testing.T) {
 	if known(anna) || known(anna2) || !known(gone) {
 		t.Error("erasing by address erased the wrong holds")
 	}
-	// A key is confirmed by a majority; the third member gets it soon after.
+	// Wait for all members to agree. Storing a key waits only for a majority, so the third member may lag.
 	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(50 * time.Millisecond) {
 		code, text, errs := s.run("person", "status", "-o", "json")
 		if code == exitOK && strings.Contains(text, `"agree": true`) {

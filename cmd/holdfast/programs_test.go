@@ -26,7 +26,7 @@ func TestDemo(t *testing.T) {
 		t.Errorf("only %d checks", len(checks))
 	}
 	for _, c := range checks {
-		// The duration of an election depends on how busy the machine is.
+		// Ignore GapCheck: it limits the duration of an election, which is unpredictable on a busy test machine.
 		if c, _ := c.(map[string]any); c["ok"] != true && c["name"] != demo.GapCheck {
 			t.Errorf("%v: %v", c["name"], c["detail"])
 		}

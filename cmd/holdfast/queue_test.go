@@ -77,7 +77,7 @@ func TestQueueCommands(t *testing.T) {
 	if o := s.queueNow("queue", "resume", "club"); o.Paused {
 		t.Errorf("resumed: %+v", o)
 	}
-	s.cluster.Advance(time.Second) // the rate limit needs time to pass
+	s.cluster.Advance(time.Second) // let time pass, so that the admission rate limit allows two visitors
 	s.cluster.AdvanceQueue(client.EventRef{ID: 1, Shard: 1}, 2)
 	table := s.must("queue", "show", "club")
 	for _, want := range []string{"queue drawn", "3 entries", "2 called", "SESSIONS", "waiting", "commitment"} {

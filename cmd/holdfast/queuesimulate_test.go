@@ -33,7 +33,7 @@ func TestQueueSimulate(t *testing.T) {
 	}
 }
 
-// The pictures in docs/images must be what the program draws now.
+// The plots in docs/images must match what "queue simulate" currently generates.
 func TestScenarioPicturesAreCurrent(t *testing.T) {
 	if runtime.GOARCH != "amd64" {
 		t.Skip("on processors with fused multiply-add the last digits differ")

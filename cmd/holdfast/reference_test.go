@@ -64,7 +64,7 @@ Errors without a decision by the shard. gRPC responses carry the kind as the rea
 	current(t, "../../docs/reference/answers.md", page.Bytes())
 }
 
-// current compares a generated page with the file.
+// current fails the test if the named file differs from the generated page. With -rewrite, it updates the file first.
 func current(t *testing.T, name string, want []byte) {
 	t.Helper()
 	if *golden.Rewrite {
@@ -84,7 +84,7 @@ func current(t *testing.T, name string, want []byte) {
 // describe writes a section for each command and help topic.
 func describe(page *bytes.Buffer, c *cobra.Command) {
 	if c.Hidden {
-		return // for internal use
+		return // hidden commands are internal, and are not documented
 	}
 	if c.HasParent() && !c.HasAvailableSubCommands() {
 		about := c.Long

@@ -44,7 +44,7 @@ func BenchmarkClaimsDuringReports(b *testing.B) {
 	f := newFestival(b, c, keys, *reportOrders+*reportBuyers)
 	f.sellMany(b, cluster, keys)
 	idle := func() error { time.Sleep(5 * time.Second); return nil }
-	f.holdTimes(b, idle) // the nodes have just restarted
+	f.holdTimes(b, idle) // warm up the nodes, which sellMany has just restarted
 	for _, args := range []string{"sales fest", "tickets fest -o csv", "tickets fest -o xlsx"} {
 		b.Run(args, func(b *testing.B) {
 			cmd := exec.Command(os.Args[0], strings.Fields("report "+args+" --endpoints "+cluster.Endpoints()[0])...)
@@ -83,7 +83,7 @@ func (n *addressCounter) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// collectedKeys keeps data keys in memory.
+// collectedKeys is a fake key store that collects the encryption keys for personal data in memory.
 type collectedKeys struct {
 	person.KeyStore
 	mu  sync.Mutex
@@ -97,8 +97,8 @@ func (c *collectedKeys) PutPersonKey(_ context.Context, k holdfast.PersonKey) er
 	return nil
 }
 
-// sellMany makes the orders. It writes their data keys into the folders of the stopped nodes, because a million single
-// requests to each node would take minutes.
+// sellMany creates the benchmark's orders. It then stops the nodes and writes the orders' encryption keys directly to
+// their data folders, because sending a million keys one by one would take minutes.
 func (f *festival) sellMany(b *testing.B, cluster *localcluster.Cluster, masterKeys string) {
 	masters, err := person.ReadMasterKeys(masterKeys)
 	succeed(b, err)
@@ -140,7 +140,8 @@ func (f *festival) sellMany(b *testing.B, cluster *localcluster.Cluster, masterK
 	succeed(b, err)
 }
 
-// holdTimes lets each buyer hold and release a seat every 5 ms while work runs. It returns the times of the holds in ms.
+// holdTimes has each buyer hold and release a seat every 5 ms until work returns. It returns the hold latencies in
+// milliseconds.
 func (f *festival) holdTimes(b *testing.B, work func() error) []float64 {
 	var buyers sync.WaitGroup
 	var done atomic.Bool

@@ -62,7 +62,8 @@ func (f *festival) sell(ctx context.Context) error {
 	return err
 }
 
-// With real certificates: the audit log names the person who pressed a button, and names reach only the right roles.
+// In a TLS cluster, the audit log must name the user behind each dashboard action, and only authorized roles may see
+// buyers' names.
 func TestDashboardAndReportsWithCertificates(t *testing.T) {
 	s, ctx, secret := newSite(t), t.Context(), secretFile(t, 0o600)
 	check := func(err error) {

@@ -75,7 +75,7 @@ Exit codes:         holdfast help exit-codes`,
 	}
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		if wantsJSON(args) {
-			a.Format = console.FormatJSON // the flags after the wrong one were not parsed
+			a.Format = console.FormatJSON // parsing stopped at the bad flag, possibly before "-o json"
 		}
 		return console.Usage(cmd, "%v", err)
 	})
@@ -94,7 +94,7 @@ Exit codes:         holdfast help exit-codes`,
 	return root
 }
 
-// wantsJSON looks for "-o json" in arguments that cannot be parsed as a whole.
+// wantsJSON reports whether the raw arguments ask for JSON output. It is used when flag parsing has failed.
 func wantsJSON(args []string) bool {
 	line := strings.Join(args, " ") + " "
 	return strings.Contains(line, "-o json ") || strings.Contains(line, "-ojson ") || strings.Contains(line, "--output json ") ||

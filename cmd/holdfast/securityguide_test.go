@@ -24,14 +24,13 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/visitor"
 )
 
-// machines are network namespaces with the addresses of docs/security.md. They are connected by a bridge in a namespace
-// of its own, so that nothing else can reach them.
+// machines simulates the hosts in docs/security.md with network namespaces, connected by an isolated bridge.
 type machines struct {
 	t       *testing.T
 	prefix  string
 	dir     string
 	program string
-	kills   map[string]func() // by machine: kills the program that was started last
+	kills   map[string]func() // for each machine, a function that kills its most recent process
 	running sync.WaitGroup
 }
 
@@ -73,7 +72,7 @@ func (m *machines) ip(args ...string) {
 	}
 }
 
-// command returns a command line of holdfast on one of the machines.
+// command returns a command that runs holdfast on the given machine.
 func (m *machines) command(machine string, args ...string) *exec.Cmd {
 	cmd := exec.Command("ip", append([]string{"netns", "exec", m.prefix + machine, m.program}, args...)...)
 	cmd.Dir, cmd.Env = m.dir, append(os.Environ(), localcluster.ChildEnv+"=1")
@@ -120,7 +119,7 @@ func (m *machines) must(machine string, args ...string) {
 	}
 }
 
-// guideCommands returns the commands of a section of a file in docs, without the word holdfast.
+// guideCommands returns the arguments of each holdfast command in one section of a documentation file.
 func guideCommands(t *testing.T, file, section string) (commands [][]string) {
 	text, err := os.ReadFile("../../docs/" + file)
 	if err != nil {
@@ -141,14 +140,15 @@ func guideCommands(t *testing.T, file, section string) (commands [][]string) {
 	return commands
 }
 
-// guidedSite is the cluster of docs/security.md, on machines of its own, with an event on sale.
+// guidedSite is a cluster that was set up by following docs/security.md on simulated machines. It has one event on
+// sale.
 type guidedSite struct {
 	*machines
 	operator []string // the flags with which an operator connects
 	node     []string // the guide's command for the first node
 }
 
-// on rewrites a command for n1 or f1 so that it applies to another machine.
+// on adapts a command from the guide, written for machine n1 or f1, to the given machine.
 func (g *guidedSite) on(machine, role string, args []string) []string {
 	line := " " + strings.Join(args, " ")
 	number := machine[1:]
@@ -157,7 +157,7 @@ func (g *guidedSite) on(machine, role string, args []string) []string {
 		"/etc/holdfast/identity", "ca/"+role+"-"+machine, "/var/lib/holdfast", "data-"+machine, "/etc/holdfast/", "").Replace(line))
 }
 
-// as runs a command of an operator until it succeeds.
+// as runs a command as an operator, retrying until it succeeds.
 func (g *guidedSite) as(args ...string) {
 	g.t.Helper()
 	g.must("office", append(args, g.operator...)...)
@@ -168,7 +168,8 @@ func newGuidedSite(t *testing.T) *guidedSite {
 		"f1": "10.0.0.11", "f2": "10.0.0.12", "office": "10.0.0.100"})}
 	browserCertificate(t, g.dir)
 	g.write("secret", strings.Repeat("ab", 32)+"\n")
-	g.write("settings.yaml", "limits: {address_per_second: 1000, address_burst: 1000}\n") // all buyers have one address
+	// Raise the per-address rate limit, because all test buyers share one IP address.
+	g.write("settings.yaml", "limits: {address_per_second: 1000, address_burst: 1000}\n")
 	for _, args := range guideCommands(t, "security.md", "Set up three nodes") {
 		switch {
 		case args[0] == "node":
@@ -206,7 +207,7 @@ func TestSecurityGuideOnSeparateMachines(t *testing.T) {
 		for role, names := range map[string][]string{"member": nodes, "settlement": frontends, "operator": {"anna"}} {
 			for _, name := range names {
 				m.must("office", "ca", "issue", role, name)
-				time.Sleep(300 * time.Millisecond) // stagger them, as a human operator would
+				time.Sleep(300 * time.Millisecond) // replace the certificates one at a time, as an operator would
 			}
 		}
 	}
@@ -217,7 +218,7 @@ func TestSecurityGuideOnSeparateMachines(t *testing.T) {
 			}
 		}
 	}
-	const reload = 3 * time.Second // programs read their files every two seconds
+	const reload = 3 * time.Second // long enough for the processes to reload their files, which they do every 2 s
 	reissue()
 	for _, distribute := range []func(){copyAuthority, reissue, copyAuthority} {
 		m.must("office", "ca", "rotate")
@@ -242,7 +243,7 @@ func (m *machines) write(name, text string) {
 	}
 }
 
-// copy replaces a file, as a configuration management tool would.
+// copy copies a file and replaces the destination atomically, as a configuration management tool would.
 func (m *machines) copy(from, to string) {
 	text, err := os.ReadFile(filepath.Join(m.dir, from))
 	if err != nil {
@@ -254,10 +255,11 @@ func (m *machines) copy(from, to string) {
 	}
 }
 
-// buyersEnv has the addresses of the frontends for a process that buys tickets.
+// buyersEnv is the environment variable that makes the test binary act as ticket buyers. Its value lists the frontends'
+// URLs.
 const buyersEnv = "HOLDFAST_TEST_BUYERS"
 
-// purchases is what the buyers print at the end.
+// purchases is the summary that the buyer process prints when it exits.
 type purchases struct {
 	Bought, Failed int
 	Error          string
@@ -321,7 +323,7 @@ func buyAsChild() int {
 	return exitOK
 }
 
-// buyOne is one visit of a new buyer, with new connections.
+// buyOne makes one purchase as a new buyer, over new connections.
 func buyOne(frontends []string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()

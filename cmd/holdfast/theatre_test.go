@@ -36,8 +36,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc"
 )
 
-// TestTheatreSellsByItself sells "event example theatre" on a simulated clock. After publishing, the organizer does
-// nothing. The buyers use the pages of a real frontend, in front of a real node.
+// TestTheatreSellsByItself checks that the theatre example runs through its sale phases with no action from the
+// organizer after publishing. It uses a real frontend and node on a simulated clock.
 func TestTheatreSellsByItself(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := openTheatre(t)
@@ -56,7 +56,8 @@ func TestTheatreSellsByItself(t *testing.T) {
 
 		w.until("2027-09-14T10:00:00+02:00")
 		member.open("/queue").sees("It's your turn").submit("/queue", nil)
-		member.submit("/hold", url.Values{"count": {"5"}}).sees("Not possible.") // the presale allows four
+		// The presale allows at most four tickets, so five are refused.
+		member.submit("/hold", url.Values{"count": {"5"}}).sees("Not possible.")
 		member.submit("/hold", two).sees("Stalls, row A, seat 1", "Total €120.00")
 		child := member.find(`name="type-(\d+)"`)
 		member.submit("/checkout", url.Values{"type-" + child: {"1"}, "extra-2": {"1"}}).sees("Total €98.00")
@@ -82,14 +83,14 @@ func TestTheatreSellsByItself(t *testing.T) {
 type theatreWorld struct {
 	node.Clock
 	t       *testing.T
-	skipped atomic.Int64 // nanoseconds
+	skipped atomic.Int64 // how far the wall clock has skipped ahead, in nanoseconds
 	web     *http.Transport
 	bank    *sandbox.Server
 }
 
 func (w *theatreWorld) Now() time.Time { return time.Now().Add(time.Duration(w.skipped.Load())) }
 
-// until skips to a time, and lets some seconds pass.
+// until sets the wall clock to the given time, and waits 15 virtual seconds for scheduled changes to take effect.
 func (w *theatreWorld) until(instant string) {
 	at, err := time.Parse(time.RFC3339, instant)
 	w.must(err)
@@ -175,7 +176,7 @@ func (w *theatreWorld) has(sold, free int) {
 	}
 }
 
-// patron is a browser without scripts.
+// patron simulates a buyer's browser with JavaScript turned off.
 type patron struct {
 	*theatreWorld
 	http       *http.Client
@@ -243,7 +244,7 @@ func (p *patron) pay(form url.Values) *patron {
 	}
 	p.read(p.http.PostForm(p.find(`action="(http://bank[^"]*)"`), card))
 	p.open("/checkout")
-	time.Sleep(5 * time.Second) // for the capture
+	time.Sleep(5 * time.Second) // wait for the payment to be captured
 	p.open("/checkout").find("<h1>(Your tickets)</h1>")
 	return p
 }

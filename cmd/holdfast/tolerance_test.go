@@ -27,8 +27,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc"
 )
 
-// virtualCluster is a cluster in virtual time, on a network and disks in memory. It is changed by the commands of the
-// command line.
+// virtualCluster runs real nodes in virtual time, with an in-memory network and disks. Tests manage it with CLI
+// commands.
 type virtualCluster struct {
 	t       *testing.T
 	network *sim.Network
@@ -39,7 +39,7 @@ type virtualCluster struct {
 }
 
 type virtualMember struct {
-	host   string // the part of its addresses before the port
+	host   string // host name on the simulated network
 	disk   *sim.Disk
 	node   *node.Node
 	server *rpc.Server
@@ -64,15 +64,16 @@ func inVirtualCluster(t *testing.T, test func(*virtualCluster)) {
 		}
 		defer func() {
 			c.kill(slices.Collect(maps.Keys(c.members))...)
-			c.client.Close()        // its connections may be broken
-			time.Sleep(time.Minute) // until the last attempts to connect have ended
+			c.client.Close()        // ignore errors: the members were just killed
+			time.Sleep(time.Minute) // let pending dials time out, so that no goroutine outlives the test
 		}()
 		c.event = c.openSale("first")
 		test(c)
 	})
 }
 
-// start starts a member with its disk, or with an empty one if it is new. The first three create the cluster.
+// start starts a member on its existing disk, or on an empty disk if it is new. The first three members bootstrap the
+// cluster.
 func (c *virtualCluster) start(name, host string) {
 	c.t.Helper()
 	m := c.members[name]
@@ -103,7 +104,7 @@ func (c *virtualCluster) start(name, host string) {
 	go func() { m.served <- m.server.Serve() }()
 }
 
-// kill ends members at the same time, like a power failure.
+// kill crashes the named members simultaneously, as in a power failure.
 func (c *virtualCluster) kill(names ...string) {
 	names = slices.DeleteFunc(names, func(name string) bool { return c.members[name].node == nil })
 	for _, name := range names {
@@ -113,7 +114,7 @@ func (c *virtualCluster) kill(names ...string) {
 	}
 	for _, name := range names {
 		m := c.members[name]
-		_ = m.server.Close() // its connections are broken
+		_ = m.server.Close() // errors are expected after the simulated crash
 		<-m.served
 		_ = m.node.Close()
 		m.node = nil
@@ -152,7 +153,7 @@ func (c *virtualCluster) sell(timeout time.Duration) error {
 	return err
 }
 
-// run executes a command line. answer receives its JSON output and may be nil.
+// run executes a holdfast command, and decodes its JSON output into answer unless that is nil.
 func (c *virtualCluster) run(answer any, args ...string) error {
 	c.t.Helper()
 	var out, errs bytes.Buffer
@@ -195,7 +196,8 @@ func unready(problem string) bool {
 	return strings.HasSuffix(problem, "is not ready") || strings.HasSuffix(problem, "does not answer")
 }
 
-// checkTolerance stops as many members as "cluster health" allows, and then one more.
+// checkTolerance checks that sales survive as many member failures as "cluster health" reports, and stop after one
+// more.
 func (c *virtualCluster) checkTolerance(step string, tolerance int) {
 	c.t.Helper()
 	h, err := c.awaitHealth(tolerance, true)
@@ -228,8 +230,8 @@ func (c *virtualCluster) checkTolerance(step string, tolerance int) {
 	c.awaitHealth(tolerance, true)
 }
 
-// The steps of "Change the members" and "A node died" in docs/operations.md. After each of them the cluster survives as
-// many failures as "cluster health" prints, and not one more.
+// This test follows "Change the members" and "A node died" in docs/operations.md. After each step, the cluster must
+// survive exactly as many failures as "cluster health" reports.
 func TestFailureToleranceIsTrueAtEveryStep(t *testing.T) {
 	inVirtualCluster(t, func(c *virtualCluster) {
 		c.checkTolerance("three members", 1)

@@ -12,13 +12,14 @@ import (
 
 var baseline = flag.String("baseline", "", "the binary that .ci/build-baseline prints")
 
-// The steps of docs/upgrades.md during a sale: upgrade, roll back, upgrade again, finalize.
+// This test follows docs/upgrades.md during a sale: it upgrades, rolls back, upgrades again and finalizes.
 func TestRollingUpgradeAndRollback(t *testing.T) {
 	if *baseline == "" {
 		t.Skip("needs -baseline: see .ci/deploy")
 	}
 	s := newLiveFolder(t)
-	s.open(*baseline, "--snapshot-entries 150", "") // so that each build starts from snapshots of the other
+	// Take frequent snapshots, so that each build has to load snapshots written by the other.
+	s.open(*baseline, "--snapshot-entries 150", "")
 	stop := s.startBuyers(time.Minute)
 	s.awaitPurchases(10)
 	expect := func(line string, code int, says string) {
@@ -33,10 +34,11 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 			s.start(p, program)
 			s.do("cluster health")
 			s.awaitPurchases(8)
-			expect("cluster verify", exitOK, "") // both builds have the same state, byte for byte
+			expect("cluster verify", exitOK, "") // old and new builds must have identical state
 		}
 	}
-	// A field that the baseline does not know. Choose another one when the baseline moves.
+	// This event uses "questions", which the baseline build does not support. Pick a newer feature when the baseline is
+	// updated.
 	s.write("new.yaml", dated+"name: new\ntitle: New\ncurrency: eur\ntiers: [{name: seat, price: 0}]\n"+
 		"sections: [{name: floor, tier: seat, capacity: 10}]\nquestions: [{name: guest, label: Guest}]\n")
 	const newCommand = "event apply -f new.yaml"

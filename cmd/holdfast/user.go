@@ -152,7 +152,7 @@ func (a *app) listUsers(cmd *cobra.Command, organization string) error {
 	return a.Print(userList{users})
 }
 
-// People who work for organizations sign in at a frontend, and need no certificate.
+// This file has the commands for an organization's users, who sign in at a frontend instead of using a certificate.
 
 func (a *app) loginCommand() *cobra.Command {
 	var mail, organization string
@@ -198,7 +198,7 @@ func organizations(roles []holdfast.User) string {
 	return strings.Join(names, ", ")
 }
 
-// signInError gives a site's refusal the exit code of a denied request.
+// signInError converts an error response from the site to holdfast.Denied, so that the command exits with exitDenied.
 func signInError(err error) error {
 	if refused := (*login.Error)(nil); errors.As(err, &refused) {
 		return &holdfast.Error{Kind: holdfast.Denied, Op: "login", Message: refused.Message}

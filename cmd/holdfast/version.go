@@ -22,7 +22,7 @@ var version string
 // nextRelease is the version of the upcoming release.
 const nextRelease = "v0.1.0"
 
-// buildVersion returns the linked version, or what the Go tool has recorded about the build.
+// buildVersion returns the version set at link time, or else one derived from Go's build information.
 func buildVersion() string {
 	recorded := ""
 	if info, ok := debug.ReadBuildInfo(); ok {
@@ -31,8 +31,8 @@ func buildVersion() string {
 	return cmp.Or(version, versionOf(recorded))
 }
 
-// versionOf names a build by the version of its module. "go run", and builds outside a git checkout, record none. Before
-// the first tag, the Go tool records v0.0.0 with the time and the hash of the commit.
+// versionOf converts the module version from Go's build information to a display version. Untagged builds (v0.0.0-...)
+// and builds without a version, such as "go run", are shown as development versions of nextRelease.
 func versionOf(module string) string {
 	if commit, ok := strings.CutPrefix(module, "v0.0.0-"); ok {
 		return nextRelease + "-dev." + commit
@@ -75,7 +75,7 @@ func (o versionOutput) Table(w io.Writer) {
 	}
 }
 
-// testTags returns the tags that no production build has.
+// testTags returns the test-only build tags that this binary was built with.
 func testTags() (tags []string) {
 	if hasTestHooks {
 		tags = append(tags, "jepsen")

@@ -29,19 +29,19 @@ import (
 // the same limit.
 const ceilingDepth = 2
 
-// ceilingMax is the longest time to measure the ceiling.
+// ceilingMax limits how long the plain Raft benchmark runs.
 const ceilingMax = 5 * time.Second
 
-// ceilingReport is what the leader writes to ceilingFile.
+// ceilingReport is the result of the plain Raft benchmark. The leader process writes it to ceilingFile.
 type ceilingReport struct {
 	EntriesPerS float64 `json:"entries_per_s"`
 	EntryP50Ms  float64 `json:"entry_p50_ms"`
-	idleMs      float64 // see measureIdle
+	idleMs      float64 // CPU milliseconds per second that the group uses while idle
 }
 
 const ceilingFile = "ceiling.json"
 
-// ceiling runs the plain Raft group and returns its leader's result.
+// ceiling benchmarks a plain Raft group, whose throughput is an upper bound for holdfast's on this machine.
 func (f claimsFlags) ceiling(ctx context.Context, dir string, run claimsReport) (out ceilingReport, err error) {
 	dir = filepath.Join(dir, "ceiling")
 	measure := min(f.duration, ceilingMax)
@@ -78,7 +78,7 @@ func measureIdle(ctx context.Context, cluster *localcluster.Cluster) float64 {
 		}
 		return sum
 	}
-	timing.Sleep(ctx, 500*time.Millisecond) // until the followers have caught up
+	timing.Sleep(ctx, 500*time.Millisecond) // give the followers time to catch up and become idle
 	before, began := total(), time.Now()
 	timing.Sleep(ctx, time.Second)
 	return 1000 * (total() - before).Seconds() / time.Since(began).Seconds()
@@ -97,7 +97,7 @@ func ceilingMemberCommand() *cobra.Command {
 	var m raftMember
 	c := &cobra.Command{
 		Use:    "ceiling-member",
-		Hidden: true, // started by bench claims
+		Hidden: true, // internal: "bench claims" runs this command in child processes
 		Args:   cobra.NoArgs,
 		RunE:   func(cmd *cobra.Command, _ []string) error { return m.run(cmd.Context()) },
 	}
@@ -133,7 +133,7 @@ func (m raftMember) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Rename the complete file, so that the reader never sees half of it.
+	// Write to a temporary file and rename it, so that the parent process never reads a partial report.
 	path := filepath.Join(m.dir, ceilingFile)
 	if err := os.WriteFile(path+".new", text, 0o644); err != nil {
 		return err
@@ -164,7 +164,8 @@ func (m raftMember) open() (r *raft.Raft, closeAll func(), err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	cfg := raft.DefaultConfig() // its timeouts are longer than ours, which only lowers its idle CPU time
+	// The default timeouts are longer than holdfast's. That lowers idle CPU use, but does not affect throughput.
+	cfg := raft.DefaultConfig()
 	cfg.LocalID, cfg.Logger = raft.ServerID(m.address), log
 	cfg.SnapshotThreshold, cfg.SnapshotInterval = 1<<62, 24*time.Hour
 	var servers []raft.Server
@@ -188,10 +189,10 @@ func (m raftMember) open() (r *raft.Raft, closeAll func(), err error) {
 	}, nil
 }
 
-// proposeEntries keeps depth entries in flight and waits for the oldest.
+// proposeEntries measures throughput and latency by proposing entries continuously, with m.depth of them in flight.
 func (m raftMember) proposeEntries(r *raft.Raft) (ceilingReport, error) {
 	entry := make([]byte, m.entryBytes)
-	_, _ = crand.Read(entry) // crypto/rand never fails; random bytes cannot be compressed
+	_, _ = crand.Read(entry) // make the entry incompressible; crypto/rand never fails
 	type proposed struct {
 		at     time.Time
 		future raft.ApplyFuture

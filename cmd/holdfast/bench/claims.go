@@ -1,7 +1,7 @@
-// Package bench measures what this machine can do, with real processes.
+// Package bench benchmarks a cluster of real processes on this machine.
 //
-// "bench claims" sells one event after the other on a cluster that syncs every entry to disk. --contend sets how many
-// buyers compete for each seat. An operation is a won hold, a lost hold, or a sale.
+// "bench claims" sells one event after another on a cluster that syncs every entry to disk. --contend sets how many
+// buyers compete for each seat. Each successful hold, refused hold and sale counts as one operation.
 package bench
 
 import (
@@ -80,36 +80,40 @@ that is the ceiling.`,
 	return c
 }
 
-// claimsReport is the result. Its JSON field names must not change: figures are compared over time.
+// claimsReport is the result of "bench claims". Keep its JSON field names stable, because results are compared over
+// time.
 type claimsReport struct {
-	OpsPerS         float64 `json:"ops_per_s"`    // won holds, lost holds and sales
-	ClaimsPerS      float64 `json:"claims_per_s"` // seats held and sold
-	HoldP50Ms       float64 `json:"hold_p50_ms"`
-	HoldP99Ms       float64 `json:"hold_p99_ms"`
-	DoubleSells     int     `json:"double_sells"`
-	LostSells       int     `json:"lost_sells"` // acknowledged sales that the cluster does not have
-	Sold            int     `json:"sold"`
-	Lost            int     `json:"holds_lost"`
-	Errors          int     `json:"errors"`
-	Nodes           int     `json:"nodes"`
-	Durable         uint64  `json:"durable"` // number of log syncs on all nodes
-	Batch           int     `json:"batch"`
-	Callers         int     `json:"callers"`
-	Contend         int     `json:"contend"`
-	Pay             bool    `json:"pay"`
-	Seconds         float64 `json:"seconds"`
-	Entries         uint64  `json:"entries"`
-	CommandsPerEnt  float64 `json:"commands_per_entry"`
-	BytesPerEntry   int     `json:"bytes_per_entry"`
-	Cores           int     `json:"cores"`
-	CPUClientUs     float64 `json:"cpu_client_us_per_op"` // load generator plus client library; 0: unknown
+	OpsPerS        float64 `json:"ops_per_s"`    // counts successful holds, refused holds and sales
+	ClaimsPerS     float64 `json:"claims_per_s"` // counts seats that were held and then sold
+	HoldP50Ms      float64 `json:"hold_p50_ms"`
+	HoldP99Ms      float64 `json:"hold_p99_ms"`
+	DoubleSells    int     `json:"double_sells"`
+	LostSells      int     `json:"lost_sells"` // acknowledged sales that the cluster does not have
+	Sold           int     `json:"sold"`
+	Lost           int     `json:"holds_lost"`
+	Errors         int     `json:"errors"`
+	Nodes          int     `json:"nodes"`
+	Durable        uint64  `json:"durable"` // number of log syncs on all nodes
+	Batch          int     `json:"batch"`
+	Callers        int     `json:"callers"`
+	Contend        int     `json:"contend"`
+	Pay            bool    `json:"pay"`
+	Seconds        float64 `json:"seconds"`
+	Entries        uint64  `json:"entries"`
+	CommandsPerEnt float64 `json:"commands_per_entry"`
+	BytesPerEntry  int     `json:"bytes_per_entry"`
+	Cores          int     `json:"cores"`
+	// CPUClientUs covers the load generator and the client library. It is 0 if it could not be measured.
+	CPUClientUs     float64 `json:"cpu_client_us_per_op"`
 	CPUMembersUs    float64 `json:"cpu_members_us_per_op"`
 	CeilingOps      float64 `json:"raft_ceiling_ops_per_s,omitempty"`
-	CeilingRatio    float64 `json:"raft_ceiling_ratio,omitempty"` // ops_per_s divided by the ceiling
+	CeilingRatio    float64 `json:"raft_ceiling_ratio,omitempty"` // OpsPerS / CeilingOps
 	CeilingEntryP50 float64 `json:"raft_ceiling_entry_p50_ms,omitempty"`
-	IdleMs          float64 `json:"idle_cpu_ms_per_s,omitempty"`              // all nodes, with the directory and one shard
-	CeilingIdleMs   float64 `json:"raft_ceiling_idle_cpu_ms_per_s,omitempty"` // one plain Raft group
-	firstError      error
+	// IdleMs is the CPU use of all idle nodes together. Each runs two Raft groups: the directory and one shard.
+	IdleMs float64 `json:"idle_cpu_ms_per_s,omitempty"`
+	// CeilingIdleMs is the CPU use of one idle plain Raft group, for comparison.
+	CeilingIdleMs float64 `json:"raft_ceiling_idle_cpu_ms_per_s,omitempty"`
+	firstError    error
 }
 
 func (o claimsReport) Table(w io.Writer) {
@@ -204,13 +208,14 @@ func (f claimsFlags) measure(ctx context.Context, dir string) (out claimsReport,
 	return out, b.check(ctx, &out)
 }
 
-// resourceUsage is the nodes' counters and the CPU time so far.
+// resourceUsage is a reading of the nodes' cumulative counters and of the CPU time used.
 type resourceUsage struct {
 	syncs, entries, commands uint64
 	client, members          time.Duration
 }
 
-// measureUsage sums the syncs of all nodes. Entries and commands are those of the node that has applied the most.
+// measureUsage reads the current usage. It sums the disk syncs of all nodes, but takes the maximum for entries and
+// commands, because every node applies the same ones.
 func (b *claimsLoad) measureUsage(ctx context.Context, cluster *localcluster.Cluster) (t resourceUsage) {
 	for _, m := range clusterstatus.Survey(ctx, b.client, cluster.Endpoints()) {
 		for _, s := range m.Status.GetShards() {
@@ -274,7 +279,7 @@ func (b *claimsLoad) check(ctx context.Context, o *claimsReport) error {
 			}
 			for _, seat := range order.Seats {
 				told := e.owners[seat].Load()
-				// The seat is in two orders, or another buyer was told that it is sold.
+				// A seat is sold twice if it is in two orders, or if its sale was confirmed to a different buyer.
 				if seen[seat] || told != 0 && order.Buyer != benchBuyer(told) {
 					o.DoubleSells++
 				}

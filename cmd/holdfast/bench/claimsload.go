@@ -18,11 +18,11 @@ import (
 
 // This file generates the load for "bench claims".
 
-// Events have rows and sections like a stadium, because a lost hold searches its row and section for alternatives. They
-// are as large as an event can be.
+// The benchmark's events have the maximum size. They are laid out like a stadium for realistic costs, because a refused
+// hold searches its row and section for alternative seats.
 const (
 	benchRowSeats      = 32
-	benchRows          = 64 // per section; the last one may have fewer
+	benchRows          = 64 // rows per section; the last section may have fewer
 	benchSections      = holdfast.UnitsPerEventMax / benchRowSeats / benchRows
 	_             uint = command.SectionsMax - benchSections
 	_             uint = command.RowsMax - benchSections*benchRows
@@ -43,10 +43,10 @@ func benchSpec(number, seats int) command.EventSpec {
 	return s
 }
 
-// benchEvent is one event and the buyers who were told that they have bought.
+// benchEvent is an event of the benchmark, with a record of the sales that the cluster confirmed.
 type benchEvent struct {
 	ref    client.EventRef
-	owners []atomic.Uint32 // by seat: number of its buyer; 0: not sold
+	owners []atomic.Uint32 // the buyer's number for each seat, or 0 if it is unsold
 }
 
 // claimsLoad is the state of one run of the benchmark.
@@ -55,15 +55,15 @@ type claimsLoad struct {
 	client *client.Client
 	end    time.Time
 
-	mu        sync.Mutex // guards the fields up to failed
+	mu        sync.Mutex // guards the fields from `rng` to `failed`
 	rng       *rand.Rand
 	events    []*benchEvent // the last one is on sale
-	seats     []uint32      // shuffled seats that have not been in a window yet
+	seats     []uint32      // seats not yet offered to buyers, in random order
 	window    []uint32      // the seats that buyers currently compete for
 	handedOut int           // number of seats of the window that callers have received in this round
 	round     int           // how many times all seats of the window have been handed out
-	buyer     uint32        // number of the last buyer
-	failed    error         // why no further event could be created
+	buyer     uint32        // the most recently assigned buyer number
+	failed    error         // set if creating the next event failed
 
 	results []callerResult
 }
@@ -93,10 +93,11 @@ func (b *claimsLoad) nextEvent(ctx context.Context) error {
 	return nil
 }
 
-// nextBatch returns the seats of a caller's next batch and the number of the first buyer. The shuffled seats are
-// divided into windows, and --contend buyers want each window, each time in another order. A window is about as large
-// as all batches in flight, so that buyers compete for seats while these are being sold. No batch contains a seat
+// nextBatch returns the seats for a caller's next batch, and the number of its first buyer. No batch contains a seat
 // twice.
+//
+// To create contention, seats are taken in groups called windows, and each window is handed out --contend times in
+// different orders. Windows are small enough that the competing requests are in flight at the same time.
 func (b *claimsLoad) nextBatch(ctx context.Context, to []uint32) (event *benchEvent, seats []uint32, buyer uint32, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -123,7 +124,7 @@ func (b *claimsLoad) nextBatch(ctx context.Context, to []uint32) (event *benchEv
 	return b.events[len(b.events)-1], seats, buyer, nil
 }
 
-// run lets all callers claim until the time is up.
+// run runs all callers concurrently for the benchmark's duration.
 func (b *claimsLoad) run(ctx context.Context) {
 	b.end = time.Now().Add(b.duration)
 	b.results = make([]callerResult, b.callers)
@@ -134,7 +135,7 @@ func (b *claimsLoad) run(ctx context.Context) {
 	wg.Wait()
 }
 
-// caller is one goroutine of the load. It reuses its command structs.
+// caller is the state of one load-generating goroutine. It reuses its command structs to avoid allocations.
 type caller struct {
 	*claimsLoad
 	*callerResult
@@ -144,7 +145,7 @@ type caller struct {
 	sells   []command.Sell
 	refs    []command.Command
 	results []client.Result
-	won     []int // indexes of the won holds
+	won     []int // indexes of the holds that succeeded
 }
 
 func newCaller(b *claimsLoad, r *callerResult) *caller {
@@ -170,7 +171,7 @@ func (c *caller) run(ctx context.Context) {
 	}
 }
 
-// claim holds a batch of seats and sells those that it has won.
+// claim tries to hold a batch of seats, and then sells those that it got.
 func (c *caller) claim(ctx context.Context, event *benchEvent, buyer uint32) error {
 	c.refs = c.refs[:0]
 	for i, seat := range c.seats {
@@ -222,7 +223,7 @@ func (c *caller) claim(ctx context.Context, event *benchEvent, buyer uint32) err
 	return nil
 }
 
-// payAll begins the payments of the won holds and changes the sales to paid ones.
+// payAll sends BeginPayment for each successful hold, and adds a payment id to the prepared Sell commands.
 func (c *caller) payAll(ctx context.Context, event *benchEvent) error {
 	c.refs = c.refs[:0]
 	for i, at := range c.won {
@@ -237,7 +238,7 @@ func (c *caller) payAll(ctx context.Context, event *benchEvent) error {
 	return nil
 }
 
-// doAll sends commands that must all succeed.
+// doAll sends the commands in c.refs, and returns an error if any of them is refused.
 func (c *caller) doAll(ctx context.Context, event *benchEvent, what string) error {
 	if err := c.do(ctx, event); err != nil {
 		return err
@@ -250,7 +251,7 @@ func (c *caller) doAll(ctx context.Context, event *benchEvent, what string) erro
 	return nil
 }
 
-// do sends commands. If their outcome is unknown it repeats them with the same ids.
+// do sends the commands in c.refs. If their outcome is unknown, it retries with the same ids.
 func (c *caller) do(ctx context.Context, event *benchEvent) (err error) {
 	for range 3 {
 		c.results, err = c.client.Do(ctx, event.ref, c.refs, c.results)
@@ -261,9 +262,10 @@ func (c *caller) do(ctx context.Context, event *benchEvent) (err error) {
 	return err
 }
 
-// benchBuyer converts a number to a buyer. Each hold command has its own buyer.
+// benchBuyer derives a unique buyer id from a number.
 func benchBuyer(number uint32) (id holdfast.BuyerID) {
-	binary.BigEndian.PutUint64(id[:], uint64(number)*0x9E3779B97F4A7C15) // evenly distributed, like the hashes of real buyers
+	// Multiplicative hashing spreads the ids evenly, like real buyer ids.
+	binary.BigEndian.PutUint64(id[:], uint64(number)*0x9E3779B97F4A7C15)
 	binary.BigEndian.PutUint32(id[12:], number)
 	return id
 }

@@ -14,9 +14,9 @@ func TestRivalsWantTheSameSeatsWhileTheyChangeHands(t *testing.T) {
 		t.Fatal(err)
 	}
 	lastBuyer := uint32(0)
-	for range 3 { // three windows
+	for range 3 { // each iteration checks one window of seats
 		wanted := map[uint32]int{}
-		for range 2 * 2 { // two buyers request each of the two batches of a window
+		for range 2 * 2 { // a window has two batches, and each is handed out twice
 			_, seats, buyer, err := b.nextBatch(t.Context(), nil)
 			if err != nil || len(seats) != 10 || buyer != lastBuyer+1 {
 				t.Fatalf("%d seats from buyer %d, %v", len(seats), buyer, err)

@@ -31,7 +31,7 @@ type snapshotFlags struct {
 	dir      string
 }
 
-// snapshotMembers is the usual size of a cluster: one node can be slow or down.
+// snapshotMembers is the number of nodes in the benchmark's cluster.
 const snapshotMembers = 3
 
 // leadershipSettleTime is the wait before the measurement. Within ten seconds after the start, leadership moves to the
@@ -71,13 +71,14 @@ after it, are compared with the others. Then one node is killed and restarted, a
 	return c
 }
 
-// SnapshotsReport is the result. Its JSON field names must not change: figures are compared over time.
+// SnapshotsReport is the result of "bench snapshots". Keep its JSON field names stable, because results are compared
+// over time.
 type SnapshotsReport struct {
 	HoldP50Ms         float64 `json:"hold_p50_ms"` // while no node was taking a snapshot
 	HoldP99Ms         float64 `json:"hold_p99_ms"`
-	HoldP50SnapshotMs float64 `json:"hold_p50_snapshot_ms"` // while a node was taking one
+	HoldP50SnapshotMs float64 `json:"hold_p50_snapshot_ms"` // while any node was taking a snapshot
 	HoldP99SnapshotMs float64 `json:"hold_p99_snapshot_ms"`
-	HoldP99LeaderMs   float64 `json:"hold_p99_leader_snapshot_ms"` // while the leader was taking one
+	HoldP99LeaderMs   float64 `json:"hold_p99_leader_snapshot_ms"` // while the leader was taking a snapshot
 	HoldMaxMs         float64 `json:"hold_max_ms"`
 	Ratio             float64 `json:"ratio"` // hold_p99_snapshot_ms divided by hold_p99_ms
 	Snapshots         int     `json:"snapshots"`
@@ -86,9 +87,9 @@ type SnapshotsReport struct {
 	Claims            int     `json:"claims"`           // number of holds measured
 	ClaimsSnapshot    int     `json:"claims_snapshot"`  // holds measured during a snapshot
 	Errors            int     `json:"errors"`
-	RestartMs         float64 `json:"restart_ms"`      // until one node is ready and has applied all its entries again
-	RestartAllMs      float64 `json:"restart_all_ms"`  // restart of all nodes, up to the first acknowledged claim
-	RestartEntries    uint64  `json:"restart_entries"` // entries after the snapshot that the node had to apply again
+	RestartMs         float64 `json:"restart_ms"`      // time for one restarted follower to catch up
+	RestartAllMs      float64 `json:"restart_all_ms"`  // time from restarting all nodes to the first successful hold
+	RestartEntries    uint64  `json:"restart_entries"` // log entries that the follower replayed after its snapshot
 	RestartAllReadyMs float64 `json:"restart_all_ready_ms"`
 	Seats             int     `json:"seats"`
 	HoldsLive         uint64  `json:"holds_live"` // number of holds after all restarts
@@ -142,8 +143,8 @@ func benchSnapshots(ctx context.Context, con *console.Console, f snapshotFlags) 
 	return nil
 }
 
-// measureHolds holds most seats and measures the load. It returns the event and its shuffled seats; the first ones are
-// held.
+// measureHolds creates f.holds long-lived holds, and then measures the latency of further holds. It returns the event
+// and its shuffled seats, of which the first f.holds remain held.
 func measureHolds(ctx context.Context, con *console.Console, f snapshotFlags, cluster *localcluster.Cluster, out *SnapshotsReport) (event client.EventRef, seats []uint32, err error) {
 	c, err := client.New(cluster.Endpoints())
 	if err != nil {
@@ -174,7 +175,7 @@ func measureHolds(ctx context.Context, con *console.Console, f snapshotFlags, cl
 type restartBenchmark struct {
 	cluster *localcluster.Cluster
 	event   client.EventRef
-	seat    uint32 // a free seat
+	seat    uint32 // a free seat, which claim holds to test that the cluster is back
 }
 
 // restartFollower kills and restarts a node that is not the leader.
@@ -238,7 +239,7 @@ func (r *restartBenchmark) restartAll(ctx context.Context, out *SnapshotsReport)
 			return err
 		}
 	}
-	claimed := make(chan error, 1) // the error of the first claim
+	claimed := make(chan error, 1) // receives the result of the first hold after the restart
 	go func() {
 		err := r.claim(ctx)
 		out.RestartAllMs = milliseconds(time.Since(began))
@@ -285,7 +286,8 @@ func (r *restartBenchmark) countHolds(ctx context.Context, out *SnapshotsReport)
 func (r *restartBenchmark) awaitCaughtUp(ctx context.Context, m *localcluster.Member, applied uint64) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, localcluster.StartTimeout)
 	defer cancel()
-	c, err := client.New([]string{m.Client}) // a new client, because broken connections are retried only after a delay
+	// Use a new client: an existing one would add its reconnect delay to the measured time.
+	c, err := client.New([]string{m.Client})
 	if err != nil {
 		return err
 	}

@@ -33,7 +33,7 @@ type steadyLoad struct {
 	snapshotFlags
 	client *client.Client
 	event  client.EventRef
-	seats  []uint32 // shuffled; the first ones are held
+	seats  []uint32 // in random order; the first `holds` seats stay held throughout
 
 	mu         sync.Mutex
 	samples    []sample
@@ -41,10 +41,10 @@ type steadyLoad struct {
 	firstError error
 }
 
-// sample is one acknowledged hold.
+// sample is the start and end time of one successful hold request.
 type sample struct{ from, to time.Time }
 
-// fill opens the sale and holds the seats that stay held.
+// fill creates the event, opens its sale, and places the holds that last for the whole benchmark.
 func (s *steadyLoad) fill(ctx context.Context) error {
 	spec := benchSpec(1, s.snapshotFlags.seats)
 	spec.Rules.HoldTTLMs = fillTTLMs
@@ -62,7 +62,7 @@ func (s *steadyLoad) fill(ctx context.Context) error {
 	}
 	rng := rand.New(rand.NewPCG(1, 1))
 	rng.Shuffle(len(s.seats), func(i, j int) { s.seats[i], s.seats[j] = s.seats[j], s.seats[i] })
-	batches := make(chan []uint32) // closed after the last batch
+	batches := make(chan []uint32)
 	failed := make([]error, fillCallers)
 	var wg sync.WaitGroup
 	for i := range failed {
@@ -109,14 +109,15 @@ func (s *steadyLoad) run(ctx context.Context) {
 	share := len(free) / s.callers
 	var wg sync.WaitGroup
 	for i := range s.callers {
-		first := began.Add(time.Duration(i) * s.pace / time.Duration(s.callers)) // evenly distributed
+		// Stagger the callers' start times, so that their requests are evenly spaced.
+		first := began.Add(time.Duration(i) * s.pace / time.Duration(s.callers))
 		wg.Go(func() { s.call(ctx, free[i*share:(i+1)*share], first, began.Add(s.duration)) })
 	}
 	wg.Wait()
 }
 
-// call is one caller, which uses its seats in turn. If a hold begins late because the previous one was slow, its
-// duration counts from the planned time: otherwise a stall would hide the requests that could not be sent during it.
+// call holds and releases the given seats in turn at a fixed pace. If a hold starts late because the previous one was
+// slow, its latency is measured from the scheduled time. This avoids coordinated omission.
 func (s *steadyLoad) call(ctx context.Context, seats []uint32, due, end time.Time) {
 	var samples []sample
 	var errs []error
@@ -126,7 +127,7 @@ func (s *steadyLoad) call(ctx context.Context, seats []uint32, due, end time.Tim
 			if !timing.Sleep(ctx, early) {
 				break
 			}
-			from = time.Now() // a late timer is not the cluster's fault
+			from = time.Now() // do not count oversleeping as cluster latency
 		}
 		due = due.Add(s.pace)
 		seat := seats[i%len(seats)]
@@ -147,7 +148,7 @@ func (s *steadyLoad) call(ctx context.Context, seats []uint32, due, end time.Tim
 	}
 }
 
-// report compares the holds during snapshots with the others.
+// report fills in the latency figures, separately for holds that did and did not overlap a snapshot.
 func (s *steadyLoad) report(windows []window, out *SnapshotsReport) {
 	var calm, during, leaders []time.Duration
 	for _, one := range s.samples {
@@ -199,7 +200,7 @@ type window struct {
 	leader   bool
 }
 
-// start starts watching; stop ends it.
+// start polls each node for snapshots in the background, until the returned function is called.
 func (w *snapshotWatch) start(ctx context.Context, endpoints []string) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
@@ -212,7 +213,8 @@ func (w *snapshotWatch) start(ctx context.Context, endpoints []string) (stop fun
 	}
 }
 
-// watchMember watches one node. A snapshot that was shorter than statusInterval is detected by its index.
+// watchMember polls one node and records when it takes snapshots. A snapshot that starts and ends between two polls is
+// detected by the change in the node's snapshot index.
 func (w *snapshotWatch) watchMember(ctx context.Context, address string) {
 	var at window
 	var before *api.ShardStatus
@@ -232,7 +234,7 @@ func (w *snapshotWatch) watchMember(ctx context.Context, address string) {
 			open = false
 			w.add(at)
 		}
-		at.to = time.Now() // the snapshot lasted at least until now
+		at.to = time.Now() // extend the time window of the snapshot in progress, if any
 		last, before = looked, now
 	}
 	if open {

@@ -19,7 +19,7 @@ import (
 // evidence is the input of the audit: what the cluster and the payment provider have recorded, and what buyers were
 // told.
 type evidence struct {
-	event          client.Event // with the cluster's own counters
+	event          client.Event // includes the cluster's own seat counts
 	seats          []holdfast.SeatState
 	orders         []client.Order
 	blocked        int // seats that the demo took off sale
@@ -94,7 +94,7 @@ type auditReport struct {
 	Oversold         int          `json:"oversold"`          // seats sold beyond the capacity of their section
 	LostAcknowledged int          `json:"lost_acknowledged"` // confirmed sales that the cluster does not have, and holds that ended early
 	Unexplained      int          `json:"unexplained_orders"`
-	Joined           int          `json:"joined"` // queue entries
+	Joined           int          `json:"joined"` // number of queue entries
 	Admitted         int          `json:"admitted"`
 	PlacesLost       int          `json:"places_lost"`
 	DrawVerified     bool         `json:"draw_verified"`
@@ -117,7 +117,7 @@ func (v *auditReport) check(name string, ok bool, format string, args ...any) {
 	v.Checks = append(v.Checks, auditCheck{name, ok, fmt.Sprintf(format, args...)})
 }
 
-// auditSale compares the evidence. It is a pure function, so that tests can give it wrong evidence.
+// auditSale runs all consistency checks on the evidence. It does no I/O, so tests can feed it corrupted evidence.
 func auditSale(e evidence) auditReport {
 	v := auditReport{Capacity: e.event.Spec.Units(), Orders: len(e.orders)}
 	states := [holdfast.SeatStates]int{}
@@ -143,7 +143,8 @@ func (v *auditReport) checkQueue(e evidence) {
 		sum += int(n)
 	}
 	v.Joined, v.PlacesLost, v.DrawVerified = int(e.queue.Joined), e.lostEntries, e.drawError == nil
-	// An entry in one of these states has had a session, except that buyers can also leave while they wait.
+	// Count the entries that have had a session. This may overcount, as EntryLeft includes buyers who left while
+	// waiting.
 	for _, s := range []holdfast.QueueEntryState{holdfast.EntryAdmitted, holdfast.EntryFinished, holdfast.EntrySessionExpired, holdfast.EntryOffered, holdfast.EntryLeft} {
 		v.Admitted += int(e.queue.Counts[s])
 	}
@@ -184,7 +185,8 @@ func (v *auditReport) checkMoney(e evidence) {
 		v.Differences, e.reconciliation.Known, e.reconciliation.InProgress, v.Voided, example)
 }
 
-// checkOwners finds seats that belong to two buyers, by the orders and by what buyers were told.
+// checkOwners looks for seats sold to two buyers, in both the cluster's orders and the confirmations that buyers
+// received.
 func (v *auditReport) checkOwners(e evidence) {
 	twice, owner := map[holdfast.SeatIndex]bool{}, map[holdfast.SeatIndex]holdfast.BuyerID{}
 	claim := func(seat holdfast.SeatIndex, buyer holdfast.BuyerID) {

@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// saleEvidence returns correct evidence of a small sale: twelve buyers on a cluster in memory, who bought or let their
-// hold expire.
+// saleEvidence runs a small sale on an in-memory cluster and returns evidence that passes the audit. Each of its twelve
+// buyers either buys or abandons a hold.
 func saleEvidence(t *testing.T) evidence {
 	t.Helper()
 	cluster := clienttest.New(t, clienttest.Config{})
@@ -41,7 +41,7 @@ func saleEvidence(t *testing.T) evidence {
 			t.Fatal(err)
 		}
 		if n%3 == 2 {
-			continue // the hold expires
+			continue // every third buyer abandons the hold
 		}
 		o, err := c.Sell(t.Context(), client.SellRequest{Event: ref, Hold: h.ID, SaleKind: command.SoldByInvoice, Amount: h.Amount})
 		if err != nil {
@@ -51,7 +51,7 @@ func saleEvidence(t *testing.T) evidence {
 		e.payments = append(e.payments, client.Payment{Hold: h.ID, State: holdfast.PaymentCaptured, Ordered: true, CapturedMinor: h.Amount.AmountMinor})
 		e.reconciliation.Captured, e.reconciliation.Known = e.reconciliation.Captured+h.Amount.AmountMinor, e.reconciliation.Known+1
 	}
-	cluster.Advance(2 * time.Second) // abandoned holds expire
+	cluster.Advance(2 * time.Second) // let the abandoned holds expire
 	e.queue.Counts[holdfast.EntryFinished], e.queue.Counts[holdfast.EntrySessionExpired], e.queue.Counts[holdfast.EntryWaiting] = 8, 4, 1
 	if err := e.read(t.Context(), c, ref); err != nil {
 		t.Fatal(err)

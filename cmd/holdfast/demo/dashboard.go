@@ -12,7 +12,7 @@ import (
 // demoOrganization owns the demo's event, unless the event file names an organization.
 const demoOrganization = "harbour"
 
-// openDashboard adds an owner to the event's organization, and makes the link that signs this person in.
+// openDashboard adds an owner to the event's organization, and creates a dashboard sign-in link for that owner.
 func (d *demonstration) openDashboard(ctx context.Context) error {
 	owner := holdfast.User{Organization: d.spec.Organization, Mail: "owner@example.org", Role: holdfast.RoleOwner}
 	if err := d.client.PutUser(ctx, owner); err != nil {

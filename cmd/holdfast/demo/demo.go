@@ -24,20 +24,20 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// These rules replace those of the event file, so that a sale takes seconds.
+// These settings override the event file's rules, so that the demo's sale finishes in seconds.
 const (
 	demoHoldTTL   = 4 * time.Second
 	demoPayWindow = 5 * time.Second
 	demoSession   = 2 * time.Minute
 	demoIdle      = 5 * time.Second
-	demoCall      = 24 * time.Second // how long a called buyer may take to come; buyers poll every few seconds
-	demoCeiling   = 4000             // concurrent sessions; with more than 5000 buyers, four fifths of them
-	demoRate      = 200              // buyers called per second; with more than 6000 buyers, a thirtieth of them
+	demoCall      = 24 * time.Second // time that a buyer has to start a session once it is their turn
+	demoCeiling   = 4000             // limit on concurrent sessions; raised for more than 5000 buyers
+	demoRate      = 200              // buyers admitted per second; raised for more than 6000 buyers
 
 	// prequeueDefault is how long buyers can join the queue before the draw.
 	prequeueDefault = 2 * time.Second
 
-	// restartDelay is how long a killed process stays down, so that the others are seen to continue without it.
+	// restartDelay is how long a killed process stays down, to show that the sale continues without it.
 	restartDelay = 2 * time.Second
 
 	// writeGapMax is the longest time without an acknowledged write that the audit accepts after a fault.
@@ -61,9 +61,9 @@ type demoFlags struct {
 	mailConfig string
 	targets    string
 
-	rate          int    // buyers called per second; 0: derived from the number of buyers
-	providerLimit uint32 // reads and writes per second that the payment provider allows; 0: RaisedLimit
-	sellAll       bool   // block no seats
+	rate          int    // buyers admitted per second; if 0, derived from the number of buyers
+	providerLimit uint32 // the payment provider's requests per second; 0 means localcluster.RaisedLimit
+	sellAll       bool   // if true, blockSeats takes no seats off sale
 }
 
 func Command(out *console.Console) *cobra.Command {
@@ -115,7 +115,7 @@ that you kill are restarted.`,
 type faultReport struct {
 	Kind        string `json:"kind"`
 	Member      string `json:"member"`
-	AtMs        int64  `json:"at_ms"` // since the sale opened
+	AtMs        int64  `json:"at_ms"` // time of the fault, counted from the opening of the sale
 	WriteGapMs  int64  `json:"write_gap_ms"`
 	RestartedMs int64  `json:"restarted_at_ms,omitempty"`
 	at          time.Time
@@ -134,7 +134,7 @@ type demoReport struct {
 	Failed         map[string]int `json:"failed"`              // requests that were repeated because their outcome was unknown
 	Claims         int64          `json:"claims_acknowledged"`
 	ClaimsPerS     float64        `json:"claims_per_s"`
-	HoldP50Ms      float64        `json:"hold_p50_ms"` // without the holds that had to wait for an election
+	HoldP50Ms      float64        `json:"hold_p50_ms"` // excludes holds delayed by a leader election
 	HoldP99Ms      float64        `json:"hold_p99_ms"`
 	HoldP99AllMs   float64        `json:"hold_p99_with_faults_ms"`
 	Faults         []faultReport  `json:"faults"`
@@ -151,7 +151,7 @@ type demonstration struct {
 	demoFlags
 	console *console.Console
 	dir     string
-	keepDir bool // a process has failed, and its log is needed
+	keepDir bool // set when a process fails, so that its log is not deleted
 	cluster *localcluster.Cluster
 	shop    *localcluster.Shop
 	client  *client.Client
@@ -164,7 +164,7 @@ type demonstration struct {
 	opened  time.Time // when the sale opened
 	report  demoReport
 
-	dashboard string // link that signs the owner in
+	dashboard string // dashboard sign-in link for the event's owner
 }
 
 func runDemo(ctx context.Context, out *console.Console, f demoFlags) (err error) {
@@ -206,7 +206,7 @@ func runDemo(ctx context.Context, out *console.Console, f demoFlags) (err error)
 	return errors.Join(err, d.close())
 }
 
-// spec returns the event from the file, with the size and the short times of a demo.
+// spec reads the event file and adapts it for the demo, by resizing the venue and shortening the timeouts.
 func (f demoFlags) spec() (command.EventSpec, error) {
 	file, err := f.readEvent()
 	if err != nil {
@@ -224,7 +224,8 @@ func (f demoFlags) spec() (command.EventSpec, error) {
 		return withDefaultQueue(spec), nil
 	}
 	if f.file == "" {
-		// The arena should sell out, and no simulated buyer has a code or needs a wheelchair space.
+		// Make all seats public so that the event can sell out: simulated buyers use no access codes or wheelchair
+		// spaces.
 		spec.Allocations, spec.Accessible = nil, command.Accessible{}
 	}
 	spec.Rules.HoldTTLMs = uint32(demoHoldTTL / time.Millisecond)

@@ -24,7 +24,7 @@ import (
 
 var outageFlag = flag.Duration("outage", 8*time.Second, "how long each fault of the provider lasts in the tests with real processes")
 
-// faultySale is the demo with faults other than a killed leader.
+// faultySale runs the demo's sale while a test injects its own faults.
 type faultySale struct {
 	*demonstration
 	t    *testing.T
@@ -61,8 +61,8 @@ func newFaultySale(t *testing.T, buyers int, rush time.Duration) *faultySale {
 	return s
 }
 
-// during runs the sale and calls the bad callback to inject faults while it is in progress. Afterwards all seats must
-// be free or sold in time, all payment work must finish within timeout, and the audit must pass.
+// during runs the sale while the given callback injects faults. It then checks that abandoned seats are freed in time,
+// that all payment work finishes within timeout, and that the audit passes.
 func (s *faultySale) during(bad func(ctx context.Context) error, timeout time.Duration) {
 	s.t.Helper()
 	ctx := s.t.Context()
@@ -71,8 +71,8 @@ func (s *faultySale) during(bad func(ctx context.Context) error, timeout time.Du
 		s.t.Fatal(err)
 	}
 	gone := time.Now()
-	// All buyers have left, so every unsold seat must be free after the pay window and the grace period. The clock of
-	// holds stops while a shard has no leader: add time for elections.
+	// All buyers have left, so every unsold seat must be free after the pay window and the grace period. The slack
+	// allows for elections, during which holds do not age.
 	const slack = 5 * time.Second
 	s.await("abandoned seats are free again", time.Until(gone.Add(demoPayWindow+holdfast.GraceMax+slack)), func() (string, error) {
 		e, err := s.client.Event(ctx, s.event.EventRef)
@@ -118,8 +118,8 @@ func (s *faultySale) await(what string, within time.Duration, look func() (strin
 	}
 }
 
-// judge checks the result of the audit. Buyers may leave without an answer when a fault lasts longer than their
-// timeout.
+// judge runs the audit and fails the test if a check fails. It ignores the check that every buyer got an answer,
+// because a fault can outlast a buyer's timeout.
 func (s *faultySale) judge() {
 	s.t.Helper()
 	if err := s.audit(s.t.Context()); err != nil {
@@ -142,8 +142,8 @@ func (s *faultySale) judge() {
 	}
 }
 
-// The payment provider is down, slow, answers 500 after doing the work, drops connections, and limits the rate, in
-// turn.
+// Payments must match the sold seats after a series of provider faults: an outage, slow responses, status 500 after
+// doing the work, dropped connections, and rate limiting.
 func TestMoneyMatchesSeatsDuringProviderFaults(t *testing.T) {
 	faults := []sandbox.FaultKind{sandbox.Down, sandbox.Slow, sandbox.ErrorAfter, sandbox.DropAfter, sandbox.RateLimit}
 	outage := *outageFlag
@@ -157,7 +157,7 @@ func TestMoneyMatchesSeatsDuringProviderFaults(t *testing.T) {
 			timing.Sleep(ctx, outage)
 		}
 		return s.shop.Bank.SetFaults()
-	}, 4*outage+2*time.Minute) // failed work is repeated with growing delays, up to as long as the outage
+	}, 4*outage+2*time.Minute) // a generous timeout, because retry delays grow during the outages
 }
 
 // Frontends are killed in turn, each one second after the previous one is back.
@@ -218,7 +218,8 @@ func TestSaleEndsWhenAFrontendFails(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		return errors.Join(s.shop.Frontends[0].Kill(), process.Kill()) // only the second is unexpected
+		// Kill f1 through localcluster, which expects its exit. Kill f2 directly, which must be reported as a crash.
+		return errors.Join(s.shop.Frontends[0].Kill(), process.Kill())
 	})
 	if err == nil || !strings.Contains(err.Error(), "f2 exited unexpectedly") || !s.keepDir {
 		t.Errorf("after a crash: %v; the logs are kept: %v", err, s.keepDir)

@@ -54,8 +54,8 @@ func (d *demonstration) readMeters() meters {
 		joined: d.crowd.Record().QueueNumbers, requests: d.crowd.Live.Answers.Load(), cdn: d.crowd.Live.FromCDN.Load(), provider: d.shop.Bank.Counts()}
 }
 
-// watchBusyPart reads the meters when 90% of the seats are sold. The last seats sell only after abandoned holds expire,
-// and that unpredictable wait would inflate the cost per order.
+// watchBusyPart takes a reading of the counters when 90% of the seats are sold. The last seats sell only after
+// abandoned holds expire, and that unpredictable wait would inflate the cost per order.
 func (d *demonstration) watchBusyPart(ctx context.Context, m *measurements) {
 	ctx, stop := context.WithCancel(ctx)
 	var probing sync.WaitGroup
@@ -96,7 +96,9 @@ func (d *demonstration) readMemory(ctx context.Context) (m memory, err error) {
 	d.crowd.Disconnect()
 	for _, f := range d.shop.Frontends {
 		var text []byte
-		for range 3 { // pooled buffers of closed connections survive two GC cycles
+		// Each request forces a GC. Repeat it, because pooled connection buffers take more than one GC cycle to be
+		// freed.
+		for range 3 {
 			if text, err = download(ctx, "http://"+f.Admin+"/debug/pprof/heap?gc=1&debug=1"); err != nil {
 				return m, err
 			}
@@ -112,7 +114,8 @@ func (d *demonstration) readMemory(ctx context.Context) (m memory, err error) {
 	return m, err
 }
 
-// stateBytes replays a node's archive as soon as it has all committed entries.
+// stateBytes returns the size of the shard's state. It measures this by replaying a node's archive, once that contains
+// all committed entries.
 func (d *demonstration) stateBytes(ctx context.Context) (int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, localcluster.StartTimeout)
 	defer cancel()
@@ -160,11 +163,11 @@ func (d *demonstration) readLog() (entries int, commands map[string]int, err err
 
 // bareParts holds the CPU cost of the basic operations that make up a purchase, each measured alone on an idle shop.
 type bareParts struct {
-	RequestMs   float64 `json:"http_request_cpu_ms"` // GET /livez, at the frontend
-	SignatureMs float64 `json:"signature_cpu_ms"`    // Ed25519, as for a queue token
-	ReadMs      float64 `json:"rpc_cpu_ms"`          // a stale read, at the nodes
-	EntryMs     float64 `json:"log_entry_cpu_ms"`    // a read that needs an empty log entry, at all nodes
-	IdleMs      float64 `json:"idle_cpu_ms_per_s"`   // nodes and frontends while idle
+	RequestMs   float64 `json:"http_request_cpu_ms"` // frontend CPU for one GET /livez
+	SignatureMs float64 `json:"signature_cpu_ms"`    // CPU for one Ed25519 signature, as on a queue token
+	ReadMs      float64 `json:"rpc_cpu_ms"`          // node CPU for one stale read
+	EntryMs     float64 `json:"log_entry_cpu_ms"`    // CPU of all nodes to commit one empty log entry
+	IdleMs      float64 `json:"idle_cpu_ms_per_s"`   // CPU use of idle nodes and frontends
 
 	// The latency of GET /livez during the busy part of the sale. It shows how long any request waits for a CPU.
 	RequestP99Ms float64 `json:"http_request_p99_ms"`
@@ -198,7 +201,8 @@ func (d *demonstration) measureBareParts(ctx context.Context) (b bareParts, err 
 		ed25519.Sign(key, make([]byte, 256))
 		return nil
 	})
-	for _, address := range d.shop.Addresses { // warm up the templates, so their memory is not charged to visitors
+	// Load each page once now, so that the memory for its template is not counted as a cost per visitor.
+	for _, address := range d.shop.Addresses {
 		for _, below := range []string{"", "/queue"} {
 			if err == nil {
 				_, err = download(ctx, address+"/e/"+d.spec.Name+below)
@@ -208,8 +212,8 @@ func (d *demonstration) measureBareParts(ctx context.Context) (b bareParts, err 
 	return b, err
 }
 
-// profile writes a CPU profile of each process to dir/PROCESS-PHASE.pprof, if dir is not empty. A process that is
-// killed meanwhile has none. wait waits for the profiles.
+// profile starts writing a CPU profile of each process to dir/PROCESS-PHASE.pprof, and returns a function that waits
+// for them. It does nothing if dir is empty. A process that is killed meanwhile gets no profile.
 func (d *demonstration) profile(ctx context.Context, dir, phase string, length time.Duration) (wait func() error) {
 	if dir == "" {
 		return func() error { return nil }

@@ -22,7 +22,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// "bench minute" is the demo's sale with the crowd of a real on-sale, and with measurements instead of a screen.
+// This file implements "bench minute", which runs the demo's sale with a realistically large crowd and measures its
+// cost.
 
 type minuteFlags struct {
 	demoFlags
@@ -35,7 +36,7 @@ type minuteFlags struct {
 }
 
 const (
-	minuteBuyersMax = 1<<24 - 1 // each buyer has an address in 10.0.0.0/8
+	minuteBuyersMax = 1<<24 - 1 // each buyer needs its own IP address in 10.0.0.0/8
 	minuteSeatsMin  = 100
 	minuteSeatsMax  = 200_000
 )
@@ -122,7 +123,7 @@ func benchMinute(ctx context.Context, out *console.Console, f minuteFlags) error
 }
 
 // minuteSpec returns a hall with sections of 500 seats and standing room. It uses no recent features, so that older
-// builds can sell it. Times are short, so that abandoned seats return within the run.
+// builds can sell it. Timeouts are short, so that abandoned seats go back on sale during the run.
 func minuteSpec(seats int) (command.EventSpec, error) {
 	text := `name: minute
 title: The busiest minute
@@ -210,8 +211,10 @@ func (d *demonstration) measureSale(ctx context.Context, m *measurements, f *min
 		m.opened, profiled = d.readMeters(), d.profile(ctx, f.profiles, "sale", max(d.arrivalWindow, 20*time.Second))
 		watcher.Go(func() {
 			if d.watchBusyPart(watching, m); f.short && m.busySold > 0 {
-				_ = d.client.SetQueue(watching, d.event.EventRef, command.QueueClose, 0) // on error, the sale just runs on
-				timing.Sleep(watching, 2*time.Second)                                    // until frontends and the CDN know
+				// End a short run early by closing the queue. If that fails, the sale simply runs to its end.
+				_ = d.client.SetQueue(watching, d.event.EventRef, command.QueueClose, 0)
+				// Wait for frontends and the CDN to see the closed queue.
+				timing.Sleep(watching, 2*time.Second)
 				d.crowd.Reload()
 			}
 		})

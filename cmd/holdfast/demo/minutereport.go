@@ -23,9 +23,9 @@ type MinuteReport struct {
 	CheckoutP50Ms float64 `json:"checkout_p50_ms"`
 	CheckoutP99Ms float64 `json:"checkout_p99_ms"`
 
-	CPUPerBuyerMs     float64   `json:"product_cpu_ms_per_buyer"` // per visitor never admitted
+	CPUPerBuyerMs     float64   `json:"product_cpu_ms_per_buyer"` // cost of a visitor who only waits
 	CPUPerOrderMs     float64   `json:"product_cpu_ms_per_order"`
-	NodeCPUPerOrderMs float64   `json:"node_cpu_ms_per_order"` // the nodes' share
+	NodeCPUPerOrderMs float64   `json:"node_cpu_ms_per_order"` // the nodes' part of CPUPerOrderMs
 	CPUSeconds        float64   `json:"product_cpu_s"`
 	GeneratorShare    float64   `json:"generator_cpu_share"`
 	Bare              bareParts `json:"bare"`
@@ -104,8 +104,8 @@ func (r *MinuteReport) figures() []figure {
 	}
 }
 
-// compare adds the figures of another build. If ratioMax is not 0, a higher ratio of CPU times fails a check, and so
-// does one that could not be measured.
+// compare records the ratios between this report and that of another build. If ratioMax is positive, it also adds
+// checks that fail if a CPU time ratio exceeds ratioMax or could not be measured.
 func (r *MinuteReport) compare(other *MinuteReport, ratioMax float64) {
 	r.Against, r.Ratios = other, map[string]float64{}
 	for i, f := range r.figures() {

@@ -31,19 +31,19 @@ func (d *demonstration) runSale(ctx context.Context) error {
 	return d.audit(ctx)
 }
 
-// crowdConfig describes the buyers of the demo, who pay within moments.
+// crowdConfig returns the settings for the demo's simulated buyers, who pay almost immediately.
 func (d *demonstration) crowdConfig() crowd.Config {
 	return crowd.Config{Frontends: d.shop.Addresses, Provider: d.shop.SandboxURL, Event: d.event, Seed: d.seed, CDN: true, Eager: true,
 		PayMax: 300 * time.Millisecond, AbandonPercent: 4}
 }
 
-// earlyPercent of the buyers join the queue before the draw.
+// earlyPercent is the percentage of buyers who join the queue before the draw.
 const earlyPercent = 40
 
 func (f demoFlags) earlyBuyers() int { return f.buyers * earlyPercent / 100 }
 
-// sendBuyers lets the early buyers join, calls open, and calls faults while the others arrive. It returns when all
-// buyers have left.
+// sendBuyers lets the early buyers join the queue, and runs the `open` callback. It then runs the `faults` callback
+// while the remaining buyers arrive, and returns when all buyers have left.
 func (d *demonstration) sendBuyers(ctx context.Context, open, faults func(context.Context) error) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	try := func(step func(context.Context) error) {
@@ -90,7 +90,8 @@ func (d *demonstration) killLeader(ctx context.Context) error {
 	}
 	leader, err := d.cluster.Leader(ctx, d.client, d.event.Shard)
 	for tries := 0; err != nil && tries < 100 && timing.Sleep(ctx, 100*time.Millisecond); tries++ {
-		leader, err = d.cluster.Leader(ctx, d.client, d.event.Shard) // a busy machine can cause extra elections
+		// Try again: on a busy machine, the shard may be in the middle of an election.
+		leader, err = d.cluster.Leader(ctx, d.client, d.event.Shard)
 	}
 	if err != nil {
 		return err
@@ -128,7 +129,8 @@ func (d *demonstration) awaitSettlement(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			if effect.Kind != holdfast.EffectReceipt && effect.Kind != holdfast.EffectNotify { // the demo sends no mails and webhooks
+			// Do not wait for emails and webhooks, which do not affect the audit.
+			if effect.Kind != holdfast.EffectReceipt && effect.Kind != holdfast.EffectNotify {
 				pending++
 			}
 		}

@@ -33,12 +33,12 @@ type screen struct {
 	terminal bool
 	restore  func() // resets the terminal
 	began    time.Time
-	wg       sync.WaitGroup     // waits for the goroutine of watch
-	stop     context.CancelFunc // ends watch
+	wg       sync.WaitGroup     // tracks the goroutine that the watch method starts
+	stop     context.CancelFunc // stops that goroutine
 
 	mu       sync.Mutex
 	messages []string
-	drawn    bool // a frame is visible
+	drawn    bool // true once a full-screen frame has been drawn
 	closed   bool
 }
 
@@ -47,8 +47,8 @@ func plainScreen(a *console.Console) *screen {
 	return &screen{out: a.Err, restore: func() {}, began: time.Now(), stop: func() {}}
 }
 
-// newScreen starts the output. On a terminal it also reads the keyboard: q and Ctrl-C call quit. release resets the
-// terminal.
+// newScreen creates the progress display. On a terminal it also reads the keyboard, and calls quit when q or Ctrl-C is
+// pressed. Call the release method to restore the terminal.
 func newScreen(a *console.Console, quit func()) *screen {
 	v := plainScreen(a)
 	screen, ok := a.Err.(*os.File)
@@ -57,7 +57,7 @@ func newScreen(a *console.Console, quit func()) *screen {
 	}
 	before, err := term.MakeRaw(int(os.Stdin.Fd()))
 	if err != nil {
-		return v // without raw mode there are no single key presses: print plain lines
+		return v // the full-screen view needs raw mode, so fall back to plain lines
 	}
 	out, errs := a.Out, a.Err
 	a.Out, a.Err = crlfWriter{out}, crlfWriter{errs}
@@ -93,7 +93,7 @@ func (c crlfWriter) Write(b []byte) (int, error) {
 	return len(b), err
 }
 
-// log adds a message.
+// log shows a message, prefixed with the time since the demo started.
 func (v *screen) log(format string, args ...any) {
 	line := fmt.Sprintf("%6.1fs  %s", time.Since(v.began).Seconds(), fmt.Sprintf(format, args...))
 	v.mu.Lock()
@@ -174,7 +174,7 @@ func (v *screen) render(ctx context.Context, d *demonstration, e client.Event, r
 	fmt.Fprint(v.out, frame)
 }
 
-// paid is the total of the sales that buyers were told of.
+// paid returns the formatted total of all purchases that were confirmed to buyers.
 func (d *demonstration) paid() string {
 	return console.Money(holdfast.Money{AmountMinor: d.crowd.Live.PaidMinor.Load(), Currency: d.spec.Currency})
 }

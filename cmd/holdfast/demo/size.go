@@ -17,20 +17,21 @@ import (
 // minute. The nodes, the frontends and the buyers share its cores, and other programs may be busy, too.
 
 const (
-	// measureTime is how long the machine is measured.
+	// measureTime is the duration of the speed test in measureMachine.
 	measureTime = 300 * time.Millisecond
-	// requestsPerSeat is how many small HTTP requests per second the machine must serve for each seat of the default
-	// sale. A sold seat with its pages costs as much CPU time as about 200 such requests. The sale takes 20 seconds
-	// and uses half of the CPU time, so 200 requests / 20 s × 2 are needed for each seat.
+	// requestsPerSeat converts the machine's speed, in small HTTP requests per second, to a number of seats. Selling a
+	// seat costs as much CPU as about 200 such requests. The sale should take 20 seconds at half load, so each seat
+	// needs 200 / 20 × 2 requests per second.
 	requestsPerSeat = 20
 	seatsMin        = 300
 
-	// The buyers of a default sale are called within saleSeconds, at least demoRateMin of them a second.
+	// By default, the admission rate is chosen to admit all buyers within saleSeconds, but is at least demoRateMin per
+	// second.
 	saleSeconds = 20
 	demoRateMin = 15
 )
 
-// readEvent reads the event file.
+// readEvent reads the event file, or the built-in example if no file was given.
 func (f *demoFlags) readEvent() (eventfile.File, error) {
 	if f.file == "" {
 		return eventfile.ReadIn(nil, "event.yaml", eventfile.Example)

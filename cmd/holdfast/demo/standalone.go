@@ -15,10 +15,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// The demo without simulated buyers (--no-crowd): the same cluster, frontends and payment sandbox, open until Ctrl-C.
-// The browser tests use it too.
+// This file implements "demo --no-crowd", which runs the cluster, frontends and payment sandbox without simulated
+// buyers until Ctrl-C. The browser tests use it too.
 
-// shopOutput lists the addresses and processes. As JSON it is one line; each process that is restarted adds a line.
+// shopOutput lists the running demo's addresses and processes. In JSON format it is printed as one line, followed by a
+// processOutput line whenever a process is restarted.
 type shopOutput struct {
 	Event     string          `json:"event"` // name of the event
 	Addresses []string        `json:"addresses"`
@@ -30,7 +31,7 @@ type shopOutput struct {
 
 type processOutput struct {
 	Name    string `json:"name"`
-	Role    string `json:"role"` // member or frontend
+	Role    string `json:"role"` // "member" or "frontend"
 	Address string `json:"address"`
 	PID     int    `json:"pid"`
 }
@@ -49,7 +50,7 @@ func (o shopOutput) Table(w io.Writer) {
 // Table prints nothing: the screen has already reported the restart.
 func (processOutput) Table(io.Writer) {}
 
-// withDefaultQueue gives an event without a queue the demo's queue. All times stay as in the event file.
+// withDefaultQueue enables a queue for an event that has none, and leaves the rest of spec unchanged.
 func withDefaultQueue(spec command.EventSpec) command.EventSpec {
 	if !spec.Queue.Enabled {
 		spec.Queue = command.QueueRules{Enabled: true, CeilingMax: demoCeiling}
@@ -57,7 +58,7 @@ func withDefaultQueue(spec command.EventSpec) command.EventSpec {
 	return spec
 }
 
-// serveVisitors opens the sale and restarts processes that end, until ctx ends.
+// serveVisitors opens the sale for real visitors, and restarts any process that exits, until ctx is cancelled.
 func (d *demonstration) serveVisitors(ctx context.Context) error {
 	if err := d.printAnswer(d.describeShop()); err != nil {
 		return err

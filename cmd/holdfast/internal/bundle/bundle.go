@@ -25,7 +25,7 @@ import (
 // Config says what to collect.
 type Config struct {
 	Client     *client.Client
-	Identity   *identity.Identity // an operator's identity; nil: no TLS
+	Identity   *identity.Identity // an operator's identity; nil means no TLS
 	Endpoints  []string
 	Frontends  []string // the frontends' monitoring addresses
 	CPUSeconds int
@@ -80,7 +80,8 @@ func Write(ctx context.Context, w io.Writer, cfg Config) (r Report, err error) {
 	}
 	out := zip.NewWriter(w)
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		if !strings.HasSuffix(name, ".pprof") { // profiles contain only function names and counts
+		// Redact secrets from everything but profiles, which contain only function names and counts.
+		if !strings.HasSuffix(name, ".pprof") {
 			files[name] = sensitive.ReplaceAll(files[name], []byte("[redacted]"))
 		}
 		file, err := out.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Deflate, Modified: time.Now()})
@@ -98,7 +99,7 @@ func Write(ctx context.Context, w io.Writer, cfg Config) (r Report, err error) {
 // fetchAll asks all processes at the same time, so that their files show the same moment.
 func (cfg Config) fetchAll(ctx context.Context, targets map[string]string, r *Report) map[string][]byte {
 	paths := map[string]string{"metrics.txt": "/metrics", "log.txt": "/debug/log", "heap.pprof": "/debug/pprof/heap",
-		"goroutines.txt": "/debug/pprof/goroutine?debug=1"} // this format omits function arguments
+		"goroutines.txt": "/debug/pprof/goroutine?debug=1"} // debug=1 omits function arguments, which may be sensitive
 	if cfg.CPUSeconds > 0 {
 		paths["cpu.pprof"] = fmt.Sprint("/debug/pprof/profile?seconds=", cfg.CPUSeconds)
 	}

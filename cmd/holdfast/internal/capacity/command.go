@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/eventfile"
 )
 
-// measured has the default costs: docs/capacity.md names the command and the machine.
+// measured holds the default Costs as JSON. docs/capacity.md says how they were measured.
 //
 //go:embed measured.json
 var measured []byte

@@ -15,11 +15,11 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Costs are CPU times in milliseconds, with the names that "bench minute" prints.
+// Costs are measured CPU times in milliseconds. The JSON names match the output of "bench minute".
 type Costs struct {
 	Visitor   float64 `json:"product_cpu_ms_per_buyer"` // attributed entirely to the frontends
 	Order     float64 `json:"product_cpu_ms_per_order"`
-	NodeOrder float64 `json:"node_cpu_ms_per_order"` // the part of Order on all three nodes
+	NodeOrder float64 `json:"node_cpu_ms_per_order"` // the part of Order that the three nodes use together
 	Bare      struct {
 		Request float64 `json:"http_request_cpu_ms"`
 	} `json:"bare"`
@@ -27,15 +27,15 @@ type Costs struct {
 
 // Sale describes a sale and its crowd. All numbers must be positive.
 type Sale struct {
-	Tickets, Dates  int // tickets of each date; the dates are events that go on sale together
+	Tickets, Dates  int // tickets per event, and the number of events that go on sale together
 	Visitors        int // total across all dates
 	TicketsPerOrder float64
 	ArriveWithin    time.Duration
 	SellWithin      time.Duration // the organizer's target time to sell out
-	Shopping        time.Duration // time from a visitor's call to the order
+	Shopping        time.Duration // time from a visitor's admission to the order
 	Queue           command.QueueRules
-	ProviderLimit   int // requests per second that the account has now
-	Cores           int // per machine
+	ProviderLimit   int // the payment account's current limit, in requests per second
+	Cores           int // CPU cores per machine
 	CDN             bool
 }
 
@@ -49,7 +49,7 @@ type Plan struct {
 	Frontends int `json:"frontends"`
 	Cores     int `json:"cores"`
 
-	PollBudget      int `json:"polls_per_second"` // per queue
+	PollBudget      int `json:"polls_per_second"` // status polls per second allowed for each queue
 	InFlight        int `json:"in_flight"`
 	Ceiling         int `json:"ceiling"` // session limit per queue
 	CDNRequestsPerS int `json:"cdn_requests_per_s"`
@@ -85,7 +85,8 @@ func New(s Sale, c Costs) Plan {
 	}
 	s.Queue = s.Queue.WithDefaults()
 
-	// At the draw, every visitor polls within a quarter of a turn.
+	// Polling peaks after the draw. The budget must let every visitor poll within a quarter of the time that a turn
+	// lasts.
 	turn := time.Duration(s.Queue.CallMs) * time.Millisecond
 	p.PollBudget = max(ceil(float64(s.Visitors)/dates/min(turn/4, queue.PollLongest/2).Seconds()), queue.PollBudgetDefault)
 	shared := min(float64(p.PollBudget)*dates, float64(s.Visitors)) + p.JoinsPerS*filesPerVisit
@@ -96,7 +97,7 @@ func New(s Sale, c Costs) Plan {
 		frontendMs += shared * c.Bare.Request
 	}
 	machineMs := float64(s.Cores) * 1000 * cpuShare
-	p.Frontends = ceil(frontendMs/machineMs) + 1 // plus one spare
+	p.Frontends = ceil(frontendMs/machineMs) + 1 // add a spare, so that one frontend may fail
 
 	// Budget one core per shard leader. Every node has every shard, and after a failure one may lead them all.
 	leaderMs := p.OrdersPerS * c.NodeOrder * leaderShare
@@ -109,7 +110,8 @@ func New(s Sale, c Costs) Plan {
 	return p
 }
 
-// planJoins checks that each queue has enough batches of joins, and that the joins can wait for their batch.
+// planJoins warns if a queue would exceed its limit on join batches. It also sets the in-flight limit high enough for
+// the join requests that are waiting to be batched.
 func (p *Plan) planJoins(s *Sale) {
 	perFrontend := p.JoinsPerS / float64(p.Frontends)
 	wait, ok := queue.BatchIntervalAfter(s.ArriveWithin, p.Frontends, perFrontend/float64(s.Dates))
@@ -124,7 +126,7 @@ func (p *Plan) planAdmission(s *Sale, orders float64) {
 	p.PaymentWrites = ceil(p.OrdersPerS * payment.WritesPerOrder)
 	p.ProviderLimit = ceil(float64(p.PaymentWrites) / providerShare)
 	calls := p.OrdersPerS / orderShare / float64(s.Dates)
-	p.Ceiling = ceil(calls * s.Shopping.Seconds()) // Little's law
+	p.Ceiling = ceil(calls * s.Shopping.Seconds()) // Little's law: sessions = admission rate × session length
 	speed := math.Inf(1)
 	for _, limit := range []struct {
 		name       string
@@ -134,7 +136,7 @@ func (p *Plan) planAdmission(s *Sale, orders float64) {
 		{"queue.ceiling", float64(s.Queue.CeilingMax), calls * s.Shopping.Seconds()},
 		{"queue.rate", float64(s.Queue.RateMax), calls},
 	} {
-		if limit.have == 0 { // no limit
+		if limit.have == 0 { // 0 means unlimited
 			continue
 		}
 		if speed = min(speed, limit.have/limit.need); limit.have < limit.need {

@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// tour sells 2.4 million tickets to 14 million visitors, with round costs.
+// tour returns a test sale of 2.4 million tickets to 14 million visitors. The costs are round numbers for easy
+// arithmetic.
 func tour() (Sale, Costs) {
 	c := Costs{Visitor: 0.3, Order: 20, NodeOrder: 10}
 	c.Bare.Request = 0.05
@@ -29,7 +30,7 @@ func TestPlanOfATour(t *testing.T) {
 	if got := New(s, c); fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
-	if s.CDN = false; New(s, c).Frontends != 18 { // 550,000 requests/s need 27.5 cores more
+	if s.CDN = false; New(s, c).Frontends != 18 { // serving the CDN's 550,000 requests/s takes 27.5 more cores
 		t.Errorf("without a CDN: %+v", New(s, c))
 	}
 }

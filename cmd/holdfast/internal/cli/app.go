@@ -19,13 +19,14 @@ import (
 type App struct {
 	*console.Console
 
-	Endpoints   []string
-	Direct      bool // nodes or a certificate were given, so the session of "holdfast login" is not used
+	Endpoints []string
+	// Direct is true if endpoints or a certificate were given. The session of "holdfast login" is then ignored.
+	Direct      bool
 	Timeout     time.Duration
-	IdentityDir string             // empty: no certificates
+	IdentityDir string             // folder with the TLS certificate and key, or empty for no TLS
 	Identity    *identity.Identity // opened by OpenIdentity
 	Client      *client.Client     // created by Connect
-	Tracer      *tracing.Tracer    // set for frontends; nil: no tracing
+	Tracer      *tracing.Tracer    // set for frontends; nil means no tracing
 
 	Layout *command.Layout // the current event's layout, if known; used to name seats in errors
 }
@@ -55,7 +56,7 @@ func (a *App) Connect() (*client.Client, error) {
 	return a.Client, err
 }
 
-// OpenIdentity reads the folder of --identity. Without the flag it returns nil: the cluster is on this machine.
+// OpenIdentity loads the TLS identity from the --identity folder. It returns nil if the flag is not set.
 func (a *App) OpenIdentity(log *slog.Logger) (*identity.Identity, error) {
 	if a.IdentityDir == "" || a.Identity != nil {
 		return a.Identity, nil
@@ -68,7 +69,8 @@ func (a *App) OpenIdentity(log *slog.Logger) (*identity.Identity, error) {
 	return own, nil
 }
 
-// FetchLayout returns the layout that seat names come from. If the event cannot be read, seats are printed as numbers.
+// FetchLayout returns an event's layout, which is used to print seat names. It returns nil if the event cannot be read;
+// seats are then printed as numbers.
 func FetchLayout(ctx context.Context, c *client.Client, event client.EventRef) *command.Layout {
 	e, err := c.Event(ctx, event, client.AllowStale())
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 // MasterKeysEnv is the environment variable with the default of --master-keys-file.
 const MasterKeysEnv = "HOLDFAST_MASTER_KEYS_FILE"
 
-// ReadMail reads a mail address from standard input, so that the list of processes does not show it.
+// ReadMail reads an email address from standard input. Passing it as an argument would expose it in the process list.
 func ReadMail(in io.Reader) (string, error) {
 	mail, err := bufio.NewReader(io.LimitReader(in, 1<<10)).ReadString('\n')
 	if err != nil && !errors.Is(err, io.EOF) {
@@ -44,8 +44,8 @@ func ParseSeats(cmd *cobra.Command, e *client.Event, texts []string) (seats []ho
 	return seats, nil
 }
 
-// ParseBuyer reads a buyer: buyer_ and 32 hex digits, or any other text, which is hashed. An empty text gives a random
-// buyer.
+// ParseBuyer parses a buyer id of the form buyer_<32 hex digits>. Any other text is hashed to an id, and an empty text
+// yields a random id.
 func ParseBuyer(text string) (id holdfast.BuyerID) {
 	if text == "" {
 		_, _ = rand.Read(id[:]) // crypto/rand never fails

@@ -44,14 +44,15 @@ func SaveSession(s SavedSession) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
-	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) { // WriteFile would keep its permissions
+	// Remove any old file first, because WriteFile applies mode 0600 only to new files.
+	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return os.WriteFile(path, text, 0o600)
 }
 
-// SessionOptions returns how to connect through the frontend where the user has signed in. Without a session, endpoints
-// is nil.
+// SessionOptions returns the arguments for client.New to connect through the frontend where the user signed in. If the
+// user is not signed in, endpoints is nil.
 func (a *App) SessionOptions() (endpoints []string, options []client.Option, err error) {
 	s, err := a.Session()
 	if s == nil {
@@ -63,7 +64,7 @@ func (a *App) SessionOptions() (endpoints []string, options []client.Option, err
 // Session returns the session of "holdfast login"; nil if there is none, or the flags name nodes or a certificate.
 func (a *App) Session() (*SavedSession, error) {
 	path, err := SessionFile()
-	if a.Direct || err != nil { // without a home folder there is no session
+	if a.Direct || err != nil { // an error means that there is no home folder, and so no saved session
 		return nil, nil
 	}
 	text, err := os.ReadFile(path)

@@ -15,13 +15,15 @@ import (
 // behindMax is how many entries a healthy replica may be behind: less than one second under full load.
 const behindMax = 500
 
-// appendMax is how long a write to the log may take: twice the election timeout, after which a leader steps down.
+// appendMax is the longest that a log write may take before the disk is reported as slow. It is twice the election
+// timeout, which is also when a leader with a stalled disk steps down.
 const appendMax = 600 * time.Millisecond
 
 type Health struct {
-	Healthy          bool          `json:"healthy"`
-	Serving          bool          `json:"serving"`           // every shard has a leader
-	FailureTolerance int           `json:"failure_tolerance"` // how many nodes, any of them, can fail while every shard keeps a quorum
+	Healthy bool `json:"healthy"`
+	Serving bool `json:"serving"` // every shard has a leader
+	// FailureTolerance is the number of nodes that can fail without any shard losing its quorum.
+	FailureTolerance int           `json:"failure_tolerance"`
 	Members          int           `json:"members"`
 	Reachable        int           `json:"reachable"`
 	Shards           []shardHealth `json:"shards"`
@@ -60,8 +62,9 @@ func NewHealth(s Status) Health {
 		}
 		out.Reachable++
 	}
-	atLimit := 0              // shards that one more failure would stop
-	zones := map[string]int{} // by zone: shards that survive any single failure but not the loss of that zone
+	atLimit := 0 // number of shards that one more node failure would stop
+	// For each zone, count the shards that tolerate a node failure but not the loss of that whole zone.
+	zones := map[string]int{}
 	for i, shard := range s.Shards {
 		one := shardHealth{Shard: shard.Shard, Leader: shard.Leader, Voters: shard.Voters, HealthyVoters: len(shard.Healthy)}
 		for _, r := range shard.Replicas {
@@ -145,7 +148,7 @@ func advice(s Status) (steps []string) {
 	return steps
 }
 
-// nameOf returns the name in a member's id, which ends with a dash and a random part.
+// nameOf extracts the name from a member id of the form NAME-RANDOM.
 func nameOf(id string) string { return id[:max(0, strings.LastIndexByte(id, '-'))] }
 
 func (o Health) ToError() error {

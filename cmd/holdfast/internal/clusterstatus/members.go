@@ -14,8 +14,8 @@ type Member struct {
 	Name          string `json:"name"`
 	ClientAddress string `json:"client_address,omitempty"`
 	Reachable     bool   `json:"reachable"`
-	Voter         bool   `json:"voter"`     // in all shards
-	CaughtUp      bool   `json:"caught_up"` // in all shards
+	Voter         bool   `json:"voter"`     // true if it is a voter in every shard
+	CaughtUp      bool   `json:"caught_up"` // true if it has caught up in every shard
 	Draining      bool   `json:"draining,omitempty"`
 	Zone          string `json:"zone,omitempty"`
 }

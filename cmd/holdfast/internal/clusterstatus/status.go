@@ -1,4 +1,5 @@
-// Package clusterstatus asks all nodes of a cluster for their status and evaluates it: health, and equality of states.
+// Package clusterstatus collects the status of all nodes, evaluates the cluster's health, and checks that the replicas
+// have identical states.
 package clusterstatus
 
 import (
@@ -60,8 +61,8 @@ func Survey(ctx context.Context, c *client.Client, endpoints []string) []memberS
 	return mergeMembers(all)
 }
 
-// mergeMembers removes duplicates of nodes with two addresses, adds what others know about silent nodes, and sorts by
-// name.
+// mergeMembers returns one entry per node, sorted by name. It removes duplicates of nodes that were reached at two
+// addresses, and fills in what the others know about unreachable nodes.
 func mergeMembers(all []memberStatus) (members []memberStatus) {
 	seen := map[string]bool{}
 	for _, m := range all {
@@ -92,7 +93,7 @@ func mergeMembers(all []memberStatus) (members []memberStatus) {
 			seen[m.id] = true
 		}
 	}
-	// An endpoint that does not answer and that no member knows is an old address.
+	// Drop endpoints that do not answer and that no member knows: they are outdated addresses.
 	members = slices.DeleteFunc(members, func(m memberStatus) bool { return m.Status == nil && m.id == "" && len(known) > 0 })
 	// Add nodes that could not be asked, because their client address is unknown.
 	for id, peer := range known {
@@ -127,9 +128,10 @@ type memberOutput struct {
 	DiskLow       bool   `json:"disk_low,omitempty"`
 	Draining      bool   `json:"draining,omitempty"`
 	Zone          string `json:"zone,omitempty"`
-	LastAppendUs  int64  `json:"last_append_us,omitempty"` // duration of the last write to a log, or of the current one so far
-	WallOffsetMs  int64  `json:"wall_offset_ms"`           // offset from the median clock of all nodes that answered
-	Error         string `json:"error,omitempty"`
+	// LastAppendUs is the duration of the node's last log write, or the time spent so far on an unfinished one.
+	LastAppendUs int64  `json:"last_append_us,omitempty"`
+	WallOffsetMs int64  `json:"wall_offset_ms"` // offset from the median clock of all nodes that answered
+	Error        string `json:"error,omitempty"`
 }
 
 func (m memberOutput) lastAppend() time.Duration {
@@ -138,7 +140,7 @@ func (m memberOutput) lastAppend() time.Duration {
 
 type shardOutput struct {
 	Shard    holdfast.ShardID `json:"shard"`
-	Leader   string           `json:"leader"` // name; empty without a leader
+	Leader   string           `json:"leader"` // the leader's name, or empty if there is none
 	Term     uint64           `json:"term"`
 	Commit   uint64           `json:"commit_index"`
 	Voters   int              `json:"voters"`
@@ -147,7 +149,7 @@ type shardOutput struct {
 	Holds    uint64           `json:"holds"`
 	Replicas []replicaOutput  `json:"replicas"`
 
-	voterIDs, learnerIDs []string // according to the leader
+	voterIDs, learnerIDs []string // the shard's membership, as reported by its leader
 }
 
 type replicaOutput struct {
@@ -178,7 +180,8 @@ func New(members []memberStatus) Status {
 		for _, known := range m.Status.GetMembers() {
 			one.Draining = one.Draining || known.GetId() == m.id && known.GetDraining()
 		}
-		for _, other := range members { // a silent member's zone is known to the others
+		// Look for the zone in all members' reports, since an unreachable member cannot report its own.
+		for _, other := range members {
 			for _, known := range other.Status.GetMembers() {
 				if known.GetId() == m.id && m.id != "" {
 					one.Zone = cmp.Or(one.Zone, known.GetZone())
@@ -200,7 +203,7 @@ func New(members []memberStatus) Status {
 	return out
 }
 
-// addReplica adds one node's replica of a shard. The report with the highest term names the leader.
+// addReplica adds one node's status for a shard. If nodes disagree about the leader, the highest term wins.
 func (o *Status) addReplica(m memberStatus, s *api.ShardStatus) {
 	id := holdfast.ShardID(s.GetShard())
 	i := slices.IndexFunc(o.Shards, func(have shardOutput) bool { return have.Shard == id })

@@ -124,7 +124,7 @@ func goldenAnswer(t *testing.T, name string, v console.Answer) {
 	golden.Compare(t, filepath.Join("testdata", name+".golden"), b.String())
 }
 
-// The configuration of a node may contain an address that no member uses any more.
+// An unused address left in a node's configuration must not count as a member or as a health problem.
 func TestAddressesWithoutAnAnswerAreNoMembers(t *testing.T) {
 	members := threeMembers()
 	members[0].Status.Members = append(members[0].Status.Members[:3:3], &api.Member{RaftAddress: "127.0.0.1:7309"})

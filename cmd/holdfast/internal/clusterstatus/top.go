@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 )
 
-// Top is the activity of a cluster between two surveys.
+// Top is the output of "cluster top": the cluster's activity between two calls of Survey.
 type Top struct {
 	Shards   []shardActivity `json:"shards"` // the busiest first
 	Problems []string        `json:"problems"`
@@ -28,7 +28,7 @@ type shardActivity struct {
 	Behind   uint64           `json:"behind"` // entries that the slowest replica has not applied
 }
 
-// NewTop compares two surveys. It leaves out the counts of members that were restarted in between.
+// NewTop computes rates from two results of Survey. It ignores the counters of members that restarted in between.
 func NewTop(before, now []memberStatus) Top {
 	status := New(now)
 	top := Top{Shards: []shardActivity{}, Problems: NewHealth(status).Problems}

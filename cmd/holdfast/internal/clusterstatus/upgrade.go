@@ -13,7 +13,7 @@ import (
 type Upgrade struct {
 	ClusterVersion uint32          `json:"cluster_version"`
 	Members        []memberUpgrade `json:"members"`
-	Next           string          `json:"next"` // what the operator can do now
+	Next           string          `json:"next"` // the suggested next step for the operator
 }
 
 type memberUpgrade struct {
@@ -22,7 +22,7 @@ type memberUpgrade struct {
 	ClusterVersionMax uint32 `json:"cluster_version_max"` // 0 if the member does not respond
 }
 
-// NewUpgrade evaluates the versions of the members.
+// NewUpgrade derives the state of an upgrade from the versions that the members report.
 func NewUpgrade(members []memberStatus) (u Upgrade) {
 	var oldest, newest memberUpgrade
 	for i, m := range members {

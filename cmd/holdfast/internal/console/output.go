@@ -1,4 +1,4 @@
-// Package console prints the answers of commands as tables or JSON, and has the errors for wrong usage and failed
+// Package console prints command output as tables or JSON. It also defines the errors for invalid usage and failed
 // checks.
 package console
 
@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Answers are tables for people, or JSON for programs: one document in snake_case, with money as amount_minor and
-// currency, durations as integers in _ms, ids with their prefix, and states as words.
+// Conventions for JSON output: field names are in snake_case, money is amount_minor plus currency, durations are
+// integer fields ending in _ms, ids include their prefix, and states are strings.
 
 // Console is where a command prints its answer (Out) and its progress and errors (Err).
 type Console struct {
@@ -56,7 +56,7 @@ func (c *Console) CheckFormat(cmd *cobra.Command) error {
 	return Usage(cmd, "--output is table or json, not %q", given)
 }
 
-// Answer is what a command prints: as JSON, or with Table.
+// Answer is the result of a command. It is printed either as JSON or by its Table method.
 type Answer interface {
 	Table(w io.Writer)
 }
@@ -83,7 +83,7 @@ func PrintJSON(w io.Writer, v any) error {
 	return enc.Encode(v)
 }
 
-// PrintLine prints one of many answers as one line of JSON.
+// PrintLine prints v as a single line of JSON, for commands that stream their results.
 func PrintLine(w io.Writer, v any) error {
 	enc := json.NewEncoder(w)
 	enc.SetEscapeHTML(false)
@@ -122,7 +122,7 @@ type Seat struct {
 	PriceType string             `json:"price_type,omitempty"`
 }
 
-// SeatsOf names seats by their layout. Without a layout only their numbers are known.
+// SeatsOf looks up the label of each seat. If layout is nil, the labels stay empty.
 func SeatsOf(layout *command.Layout, seats []holdfast.SeatIndex) []Seat {
 	out := make([]Seat, len(seats))
 	for i, s := range seats {
@@ -173,7 +173,7 @@ func Minor(amount int64, c holdfast.Currency) string {
 	return Money(holdfast.Money{AmountMinor: amount, Currency: c})
 }
 
-// SeatList names seats in one line.
+// SeatList joins the names of the seats with semicolons.
 func SeatList(seats []Seat) string {
 	labels := make([]string, len(seats))
 	for i, s := range seats {

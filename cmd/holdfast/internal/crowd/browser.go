@@ -16,20 +16,21 @@ import (
 
 // This file simulates the buyers' browsers and the CDN in front of the frontends.
 
-// resource is a response. Buyers who share it also share the work of parsing it.
+// resource is an HTTP response that the simulated CDN can cache. It is parsed only once, however many buyers receive
+// it.
 type resource struct {
 	visitor.Resource
 	until    time.Time
 	document func() (*queue.Document, error)
 }
 
-// cdn is a shared cache. While one request updates a response, the others get the old one.
+// cdn simulates a CDN's cache. While one request refreshes an expired response, the others get the stale one.
 type cdn struct{ paths sync.Map }
 
 type cdnEntry struct {
 	last     atomic.Pointer[resource] // nil if the last response was not cacheable
 	updating atomic.Bool
-	private  atomic.Bool // not cacheable, so requests need not wait for each other
+	private  atomic.Bool // true if the path is not cacheable; its requests then run independently
 	first    sync.Mutex  // held while the first response is fetched
 }
 
@@ -84,13 +85,14 @@ func (b *buyer) load(ctx context.Context, path string) (*resource, error) {
 	return r, err
 }
 
-// Patterns for the assets that a page references. After the first page, a browser has cached all but the script.
+// These patterns find the assets of a page. Buyers load all assets of their first page, but only the scripts of later
+// pages, because a browser would have cached the rest.
 var (
 	allFiles = regexp.MustCompile(`(?:src|href)="(/static/[^"]+|/e/[^"]+/picture[^"]*)"`)
 	scripts  = regexp.MustCompile(`src="(/static/[^"]+)"`)
 )
 
-// loadFiles loads the files of a page. A missing file does not stop a buyer; the record counts the refusal.
+// loadFiles loads the assets of a page that match the pattern. Failures are counted, but do not stop the buyer.
 func (b *buyer) loadFiles(ctx context.Context, kind string, page *resource, names *regexp.Regexp) {
 	paths, known := b.files.Load(kind)
 	if !known {
@@ -102,7 +104,7 @@ func (b *buyer) loadFiles(ctx context.Context, kind string, page *resource, name
 	}
 }
 
-// open loads a page of the event that is made for this buyer, and its script.
+// open loads one of the event's personalized pages, bypassing the CDN, and then loads its scripts.
 func (b *buyer) open(ctx context.Context, below string) error {
 	page, err := b.fetch(ctx, b.pagePath(below))
 	if err == nil {
@@ -133,7 +135,7 @@ func (b *buyer) openSeatMap(ctx context.Context) (stop func(), err error) {
 // orderReload is the delay after which the order page reloads to show the tickets of a captured payment.
 const orderReload = 2 * time.Second
 
-// openOrder looks at the tickets. The sale is recorded already, so failures do not change the outcome.
+// openOrder loads the order page with the tickets. The sale has already been recorded, so errors are ignored.
 func (b *buyer) openOrder(ctx context.Context, order string) {
 	page, err := b.fetch(ctx, "/o/"+order)
 	if err != nil {

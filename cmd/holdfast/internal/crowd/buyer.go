@@ -14,7 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/visitor"
 )
 
-// How buyers behave. Shares are in percent of the buyers; times are short, so that a sale takes seconds.
+// These constants define how buyers behave. Each ...Share is the percentage of buyers who act as described. Delays are
+// short, so that a sale finishes in seconds.
 const (
 	pickOnMapShare        = 30 // choose seats in the front rows of the map
 	generalShare          = 20 // choose general admission
@@ -22,9 +23,9 @@ const (
 	abandonHoldShare      = 4  // close the page, so that their hold expires
 	declineShare          = 10 // have their first card declined
 	authenticateShare     = 5  // must authenticate at their bank
-	refuseShare           = 20 // of the buyers asked to authenticate: refuse and leave
+	refuseShare           = 20 // refuse to authenticate when asked, and leave
 	lateShare             = 4  // have a bank that answers late
-	closePageShare        = 10 // of those who find no seats: close the page instead of leaving the queue
+	closePageShare        = 10 // after finding no seats, close the page without leaving the queue
 	skipConfirmationShare = 5  // close the page after paying: only the webhook reports the payment
 	thinkMax              = 600 * time.Millisecond
 	retryDelayMin         = 100 * time.Millisecond // pause before a buyer looks for seats again
@@ -34,15 +35,15 @@ const (
 	hopelessWaitMin       = 3 * time.Second // minimum time before an impatient buyer leaves
 	hopelessWaitMax       = 8 * time.Second
 	firstPoll             = time.Second
-	eagerAhead            = 10 // eager buyers poll every eagerPoll once fewer than this many are ahead
+	eagerAhead            = 10 // eager buyers poll faster once fewer than this many people are ahead
 	eagerPoll             = 200 * time.Millisecond
 	reconnectDelay        = 4 * time.Second       // pause after a poll has failed
-	requestTimeout        = 30 * time.Second      // for one request, retries included
-	queueTimeout          = 2 * queue.PollLongest // for a queue that does not move
+	requestTimeout        = 30 * time.Second      // time limit for one request, including retries
+	queueTimeout          = 2 * queue.PollLongest // buyers give up if the queue does not move for this long
 )
 
-// buyerHold is a hold with the earliest time at which it may expire. The remaining time in the answer counts from when
-// the request was sent.
+// buyerHold is a hold and the earliest time at which it may expire: the time the request was sent, plus the remaining
+// time stated in the response.
 type buyerHold struct {
 	visitor.Hold
 	until time.Time
@@ -57,7 +58,7 @@ type buyer struct {
 	meant time.Time // intended time of the next click; zero if the next request directly follows a response
 }
 
-// newBuyer starts or resumes a visit.
+// newBuyer creates a buyer from its saved state and cookies, to start or resume a visit.
 func (w *Crowd) newBuyer(state waiter, cookies string) *buyer {
 	b, n := &buyer{Crowd: w, waiter: state}, state.number
 	b.rng = rand.New(&b.random)
@@ -97,13 +98,14 @@ func (b *buyer) think(ctx context.Context) {
 	timing.Sleep(ctx, time.Until(b.meant))
 }
 
-// clicked returns the moment from which the latency of the next request counts.
+// clicked returns the start time for measuring the next request's latency: the planned click time if set, otherwise
+// now.
 func (b *buyer) clicked() (at time.Time) {
 	at, b.meant = cmp.Or(b.meant, time.Now()), time.Time{}
 	return at
 }
 
-// shop is the visit of an admitted buyer, from the seat map to the order.
+// shop takes an admitted buyer from the seat map to the order, and returns how the visit ended.
 func (b *buyer) shop(ctx context.Context) outcome {
 	b.Live.Shopping.Add(1)
 	defer b.Live.Shopping.Add(-1)
@@ -129,7 +131,7 @@ func (b *buyer) shop(ctx context.Context) outcome {
 	return b.pay(ctx, hold)
 }
 
-// outcomeOfError returns the refused argument if a frontend gave a reason, and the outcome unanswered otherwise.
+// outcomeOfError returns the given outcome if err is an error response from a frontend, and `unanswered` otherwise.
 func (b *buyer) outcomeOfError(err error, refused outcome) outcome {
 	var p *visitor.APIError
 	if errors.As(err, &p) {
@@ -181,9 +183,8 @@ func (b *buyer) request(ctx context.Context, send func(context.Context) error) e
 	return err
 }
 
-// requestWrite is like request, for writes that the cluster must commit. It records when they were acknowledged,
-// because a gap between them shows how long an election took. Polls do not show it: frontends answer them without a
-// leader.
+// requestWrite is like request, but for writes that the cluster must commit. It also records when each write was
+// acknowledged, because the gaps between these times show how long the cluster was unavailable.
 func (b *buyer) requestWrite(ctx context.Context, send func(context.Context) error) error {
 	err := b.request(ctx, send)
 	if err == nil {

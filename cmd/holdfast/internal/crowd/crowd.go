@@ -1,9 +1,9 @@
 // Package crowd simulates the buyers of an on-sale, for "demo" and "bench minute". They load what browsers load, wait
 // in the queue, want the same good seats, change their minds, and pay at the sandbox.
 //
-// The load is an open loop. Buyers arrive on a schedule, however slow the shop is, and a latency counts from the
-// moment at which the buyer meant to click. A waiting buyer is its cookies and 100 bytes. Only buyers who shop, or
-// whose request is in progress, have a goroutine.
+// The load is an open loop. Buyers arrive on a schedule, however slow the shop is, and a latency counts from the moment
+// at which the buyer meant to click. A waiting buyer takes about 100 bytes of memory, plus its cookies. Only buyers who
+// shop, or whose request is in progress, have a goroutine.
 package crowd
 
 import (
@@ -29,38 +29,39 @@ type Config struct {
 	Seed      uint64
 	// CDN puts a shared cache between the buyers and the frontends. It obeys Cache-Control.
 	CDN bool
-	// Eager buyers poll several times a second when they are near the front. The last seats then sell sooner.
+	// Eager makes buyers near the front of the queue poll several times a second, so that the last seats sell sooner.
 	Eager bool
-	// A buyer needs between PayMin and PayMax for each card. AbandonPercent of the payments are never finished.
+	// Each payment attempt takes a buyer between PayMin and PayMax. AbandonPercent is the percentage of payments that
+	// are never finished.
 	PayMin, PayMax time.Duration
 	AbandonPercent int
 }
 
-// Crowd is the buyers of one sale. It is safe for concurrent use.
+// Crowd simulates the buyers of one sale. It is safe for concurrent use.
 type Crowd struct {
 	Live Counters
 
 	cfg       Config
-	frontends [][]string              // every rotation of cfg.Frontends
+	frontends [][]string              // all rotations of cfg.Frontends, to spread buyers evenly
 	rows      []frontRow              // front rows of all sections, best first
 	general   []holdfast.SectionIndex // sections with general admission
 	http      *http.Client
 	cdn       cdn
-	files     sync.Map    // kind of page → the paths of its files
-	noShared  atomic.Bool // the frontends are too old to serve the shared queue document
+	files     sync.Map    // caches the asset paths for each kind of page
+	noShared  atomic.Bool // set if the frontends are too old to serve the shared queue status
 
 	visits sync.WaitGroup
 
 	mu      sync.Mutex
 	record  Record
 	numbers map[uint32]struct{}         // queue numbers that buyers received
-	asleep  map[time.Duration]*pollSlot // waiting buyers, by the time of their next poll since epoch
+	asleep  map[time.Duration]*pollSlot // waiting buyers, keyed by the time of their next poll
 }
 
-// Counters can be read while the sale runs.
+// Counters holds live statistics, which are safe to read during the sale.
 type Counters struct {
-	Arrived, InQueue, Shopping atomic.Int64 // buyers
-	Answers, FromCDN           atomic.Int64 // requests that frontends answered, and that the CDN answered
+	Arrived, InQueue, Shopping atomic.Int64 // numbers of buyers
+	Answers, FromCDN           atomic.Int64 // requests answered by frontends and by the CDN, respectively
 	Orders, PaidMinor          atomic.Int64 // totals of confirmed sales
 }
 
@@ -81,8 +82,8 @@ func New(cfg Config) *Crowd {
 	return w
 }
 
-// Arrive lets buyers arrive at even intervals within the window. It returns when each of them is in the queue or has
-// left. Their visits go on until they end by themselves, or ctx ends and Wait is called.
+// Arrive starts the given number of buyers, evenly spread over the time window. It returns once each has joined the
+// queue or left. The buyers then continue in the background; use Wait to wait for them.
 func (w *Crowd) Arrive(ctx context.Context, buyers int, window time.Duration) {
 	var joining sync.WaitGroup
 	defer joining.Wait()
@@ -127,7 +128,7 @@ func (w *Crowd) Wait(ctx context.Context) {
 // Disconnect closes the connections that are not in use.
 func (w *Crowd) Disconnect() { w.http.CloseIdleConnections() }
 
-// Reload lets all waiting buyers poll now.
+// Reload makes all waiting buyers poll immediately.
 func (w *Crowd) Reload() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -145,7 +146,7 @@ func (w *Crowd) note(change func(r *Record)) {
 	change(&w.record)
 }
 
-// Record returns what has happened so far.
+// Record returns a copy of the results recorded so far.
 func (w *Crowd) Record() Record {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/visitor"
 )
 
-// Payments of the simulated buyers, with the sandbox's test cards. What the sandbox tells a buyer proves nothing: a
-// buyer has bought only when a frontend says so.
+// This file simulates payments with the sandbox's test cards. A purchase counts only once a frontend confirms it,
+// regardless of what the sandbox answers.
 
 // Test cards of the payment sandbox.
 const (
@@ -29,7 +29,7 @@ func (b *buyer) pay(ctx context.Context, hold buyerHold) outcome {
 	who := visitor.Buyer{Mail: fmt.Sprintf("buyer-%d@example.org", b.number), Name: fmt.Sprintf("Buyer %d", b.number)}
 	asked, sent, err := b.clicked(), time.Now(), error(nil)
 	for again := true; again; {
-		key := visitor.NewKey() // pressing the button again is a new request
+		key := visitor.NewKey() // each click on the pay button gets a new idempotency key
 		err = b.requestWrite(ctx, func(ctx context.Context) (err error) {
 			sent = time.Now()
 			c, err = b.Checkout(ctx, key, hold.ID, who)
@@ -92,7 +92,8 @@ func (b *buyer) cards() []string {
 	return []string{cardSound}
 }
 
-// leaveUnconfirmed ends the visit of a buyer who may have bought without learning of it.
+// leaveUnconfirmed records that the buyer left without knowing whether the payment succeeded, so that the audit accepts
+// an order for this hold.
 func (b *buyer) leaveUnconfirmed(hold buyerHold, how outcome) outcome {
 	if id, err := parseHoldName(hold.ID); err == nil {
 		b.mu.Lock()
@@ -102,9 +103,9 @@ func (b *buyer) leaveUnconfirmed(hold buyerHold, how outcome) outcome {
 	return how
 }
 
-// awaitConfirmation polls the payment until it is decided. The result ongoing means that another card may be tried.
+// awaitConfirmation polls until the payment succeeds or fails. It returns `ongoing` if the buyer may try another card.
 func (b *buyer) awaitConfirmation(ctx context.Context, hold buyerHold, c visitor.Checkout) outcome {
-	// After the deadline and the grace period the frontend answers that the payment was too late.
+	// Poll until the hold and its grace period have expired, by which time the frontend must give a final answer.
 	for deadline := hold.until.Add(holdfast.GraceMax + requestTimeout); ; {
 		var confirmation visitor.Confirmation
 		err := b.request(ctx, func(ctx context.Context) (err error) { confirmation, err = b.Confirm(ctx, hold.ID); return err })
@@ -130,7 +131,7 @@ func (b *buyer) awaitConfirmation(ctx context.Context, hold buyerHold, c visitor
 	}
 }
 
-// recordSale records a sale that the buyer was told of.
+// recordSale records a purchase that a frontend confirmed to the buyer.
 func (b *buyer) recordSale(hold buyerHold, c visitor.Checkout, order string) outcome {
 	id, err := parseHoldName(hold.ID)
 	name, _, _ := strings.Cut(order, ".")
@@ -151,14 +152,14 @@ func (b *buyer) recordSale(hold buyerHold, c visitor.Checkout, order string) out
 	return bought
 }
 
-// parseHoldName reads the hold from its name in the API, which ends with the event's number.
+// parseHoldName extracts the hold id from the HTTP API's form, HOLD.EVENT.
 func parseHoldName(name string) (holdfast.HoldID, error) {
 	id, _, _ := strings.Cut(name, ".")
 	return holdfast.ParseHoldID(id)
 }
 
-// checkRefusal checks the refusal of a buyer who has a hold. The only valid reason is that the hold has expired. A hold
-// may end later than the buyer was told, but never earlier.
+// checkRefusal handles a failed request about an existing hold. The only acceptable refusal is that the hold expired,
+// no earlier than promised. Any other refusal is recorded as a broken promise.
 func (b *buyer) checkRefusal(what string, hold buyerHold, err error) outcome {
 	var no *visitor.APIError
 	if !errors.As(err, &no) {

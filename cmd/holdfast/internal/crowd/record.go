@@ -17,15 +17,15 @@ const (
 	ongoing outcome = iota
 	bought
 	soldOut          // no suitable seat is left
-	gaveUp           // seats were in other buyers' carts too often
+	gaveUp           // gave up after repeatedly finding the seats held by others
 	releasedHold     // released the hold
 	abandonedHold    // left the hold to expire
 	abandonedPayment // began a payment and did not finish it
 	paidUnseen       // paid, and did not wait for the confirmation
 	paidTooLate      // the hold expired before the payment finished
-	sessionExpired   // the session had expired before the hold
+	sessionExpired   // the session expired before the buyer held any seats
 	joinRefused      // could not join the queue, and was told why
-	leftQueue        // left the queue because hardly any seat would be left
+	leftQueue        // left the queue because the chance of a ticket was low
 	entryLost        // was told that the queue entry does not exist
 	unanswered       // got no answer
 	outcomes
@@ -36,7 +36,7 @@ var outcomeNames = [outcomes]string{"still_here", "bought", "sold_out", "gave_up
 
 func (e outcome) String() string { return outcomeNames[e] }
 
-// Sale is a sale that a buyer was told of.
+// Sale is a purchase that a frontend confirmed to a buyer.
 type Sale struct {
 	Order  holdfast.OrderID
 	Buyer  holdfast.BuyerID
@@ -49,10 +49,10 @@ type Record struct {
 	Confirmed        []Sale
 	Unconfirmed      map[holdfast.HoldID]bool // holds that may have been paid without the buyer learning of it
 	BrokenPromises   []string                 // holds that ended before the time that the buyer was told
-	QueueNumbers     int                      // distinct numbers that buyers received
-	DuplicateNumbers int                      // numbers that two buyers received
-	Refused          map[string]int           // requests, by error code
-	Retried          map[string]int           // requests that were repeated, by error code
+	QueueNumbers     int                      // count of distinct queue numbers that buyers received
+	DuplicateNumbers int                      // count of queue numbers that were issued twice
+	Refused          map[string]int           // number of refused requests, by error code
+	Retried          map[string]int           // number of retried requests, by error code
 
 	Joins, Holds, Checkouts Latencies
 
@@ -72,7 +72,7 @@ func (r *Record) Endings() map[string]int {
 	return endings
 }
 
-// Answered counts the buyers who left with an order or a reason, and those who left without.
+// Answered returns how many buyers finished their visit normally, and how many left because a request got no answer.
 func (r *Record) Answered() (answered, dropped int) {
 	for _, n := range r.outcomes {
 		answered += n
@@ -92,7 +92,8 @@ func (r *Record) PaidTooLate() int { return r.outcomes[paidTooLate] }
 // Writes counts the acknowledged requests that the cluster had to commit.
 func (r *Record) Writes() int { return len(r.acks) }
 
-// gapStartMax is how long after a fault the gap may begin, because answers that were on their way still arrive.
+// gapStartMax is how long after a fault WriteGap looks for the start of the outage. Responses that were already in
+// flight keep arriving for a moment.
 const gapStartMax = 500 * time.Millisecond
 
 // WriteGap is the longest time between two acknowledged writes around a fault; 0 if none was acknowledged after it.
@@ -114,7 +115,7 @@ type sample struct{ at, took time.Duration }
 
 func sampleSince(meant time.Time) sample { return sample{meant.Sub(epoch), time.Since(meant)} }
 
-// Outside returns the requests that did not overlap a period.
+// Outside returns the samples that do not overlap the period with the given start and length.
 func (l Latencies) Outside(from time.Time, length time.Duration) Latencies {
 	at := from.Sub(epoch)
 	return slices.DeleteFunc(slices.Clone(l), func(s sample) bool { return s.at+s.took >= at && s.at <= at+length })

@@ -12,10 +12,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// How simulated buyers look for seats.
+// This file simulates how buyers look for seats.
 
-// findSeats tries the buyer's first choice, then what the event's page shows as free. It tries again when seats that
-// are held now may come back.
+// findSeats tries to hold the buyer's first choice, and then any seats that the event's page shows as free. It retries
+// a few times while other buyers' holds might still be released.
 func (b *buyer) findSeats(ctx context.Context) (buyerHold, outcome) {
 	count := []int{1, 2, 2, 2, 2, 3, 4, 4}[b.rng.IntN(8)]
 	selections := []visitor.SeatSelection{b.firstChoice(count)}
@@ -61,8 +61,8 @@ func (b *buyer) fetchAvailability(ctx context.Context) (sale availability, err e
 	return sale, err
 }
 
-// selections returns what to try with the seats that are free: adjacent seats, separate seats, general admission; fewer
-// than count when fewer are left.
+// selections returns the seat requests to try, in order: adjacent seats, separate seats, and general admission. They
+// ask for fewer than count tickets if not enough are free.
 func (s *availability) selections(count int) (wants []visitor.SeatSelection) {
 	seats := 0
 	for _, sec := range s.Sections {
@@ -91,8 +91,8 @@ func (s *availability) selections(count int) (wants []visitor.SeatSelection) {
 	return wants
 }
 
-// tryHold tries to hold a selection, and then the alternatives of the answer. The outcome is ongoing when it succeeded,
-// soldOut when the seats are sold, and gaveUp when other buyers hold them.
+// tryHold tries to hold a selection, and if refused, the alternatives that the frontend suggests. It returns `ongoing`
+// on success, soldOut if the seats are sold, and gaveUp if other buyers hold them.
 func (b *buyer) tryHold(ctx context.Context, want visitor.SeatSelection) (buyerHold, outcome) {
 	for first := true; ; first = false {
 		hold, err := b.hold(ctx, want)

@@ -27,14 +27,15 @@ type waiter struct {
 	position holdfast.QueuePosition
 	drawn    bool
 	screen   screen
-	moved    time.Duration // since epoch: when the buyer last saw the queue move
+	moved    time.Duration // when the buyer last saw the queue move, as an offset from epoch
 	ahead    int64
-	leaveAt  time.Duration // since epoch: from then on the buyer leaves if tickets are unlikely; 0: never
+	// After leaveAt (an offset from epoch), the buyer leaves if a ticket is unlikely. It is 0 for patient buyers.
+	leaveAt time.Duration
 }
 
 // screen identifies the page that the waiting room shows. When it changes, the browser reloads the page.
 type screen struct {
-	hash                     uint32 // of the page's name and the state of the sale
+	hash                     uint32 // checksum of the page's name and the sale's state
 	over, paused, leaderless bool
 }
 
@@ -42,7 +43,7 @@ func newScreen(page, sale string, paused, leaderless bool) screen {
 	return screen{crc32.ChecksumIEEE([]byte(page + " " + sale)), page == "sold_out" || page == "sale_over", paused, leaderless}
 }
 
-// arrive opens the event's page and joins the queue. due is when the buyer meant to come.
+// arrive opens the event's page and joins the queue. Latency is measured from due, the scheduled arrival time.
 func (b *buyer) arrive(ctx context.Context, due time.Time) {
 	page, err := b.load(ctx, b.pagePath(""))
 	if err != nil {
@@ -61,7 +62,8 @@ func (b *buyer) arrive(ctx context.Context, due time.Time) {
 		return
 	}
 	b.recordEntry(entry, due)
-	if page.SharedFor == 0 && b.open(ctx, "/queue") == nil { // the form of a personal page leads to another one
+	// If the event page was personalized rather than cacheable, joining takes the browser to a separate queue page.
+	if page.SharedFor == 0 && b.open(ctx, "/queue") == nil {
 		b.screen = newScreen(entry.Page, entry.Sale, false, false)
 	}
 	if b.moved = time.Since(epoch); b.chance(impatientShare) {
@@ -72,7 +74,7 @@ func (b *buyer) arrive(ctx context.Context, due time.Time) {
 }
 
 func (b *buyer) recordEntry(entry visitor.QueueEntry, due time.Time) {
-	key, _ := hex.DecodeString(entry.Key) // with a wrong key, the audit finds orders of unknown buyers
+	key, _ := hex.DecodeString(entry.Key) // an invalid key needs no check here: it would fail the audit
 	copy(b.key[:], key)
 	b.entry = holdfast.QueueNumber(entry.Number)
 	b.note(func(r *Record) {
@@ -88,7 +90,7 @@ func (b *buyer) recordEntry(entry visitor.QueueEntry, due time.Time) {
 type pollSlot struct {
 	timer   *time.Timer
 	waiters []waiter
-	cookies []string // of each waiter
+	cookies []string // cookies[i] belongs to waiters[i]
 }
 
 const slotLength = 5 * time.Millisecond
@@ -120,7 +122,7 @@ func (w *Crowd) wakeSlot(ctx context.Context, due time.Duration) {
 	}
 }
 
-// wake polls, and then sleeps again, shops or leaves.
+// wake polls the queue. Depending on the result, the buyer keeps waiting, starts shopping or leaves.
 func (b *buyer) wake(ctx context.Context) {
 	next, how := b.poll(ctx)
 	if how == ongoing && next > 0 {
@@ -137,7 +139,7 @@ func (b *buyer) wake(ctx context.Context) {
 	b.end(how)
 }
 
-// poll returns the time until the next poll; 0 if the buyer may shop now.
+// poll checks the buyer's progress in the queue. It returns the delay until the next poll, or 0 if the wait is over.
 func (b *buyer) poll(ctx context.Context) (next time.Duration, how outcome) {
 	if ctx.Err() != nil || time.Since(epoch)-b.moved > queueTimeout {
 		return 0, unanswered
@@ -168,8 +170,8 @@ func (b *buyer) poll(ctx context.Context) (next time.Duration, how outcome) {
 	return queue.Jitter(max(o.NextPoll, retryDelayMin), b.rng.Uint32()), ongoing
 }
 
-// readDocument computes the buyer's outlook from the queue's document. If the result is Called, the buyer must poll a
-// frontend.
+// readDocument fetches the queue status that all visitors share, and derives this buyer's position from it. If Called
+// is set in the result, the buyer must next ask a frontend directly.
 func (b *buyer) readDocument(ctx context.Context) (queue.Outlook, error) {
 	if b.noShared.Load() {
 		return queue.Outlook{Called: true}, nil
@@ -196,7 +198,8 @@ func (b *buyer) readDocument(ctx context.Context) (queue.Outlook, error) {
 	return o, err
 }
 
-// askFrontend polls the buyer's own entry, which starts the session. If the result is Called, the session has started.
+// askFrontend asks a frontend for the buyer's own queue entry. If it is the buyer's turn, this starts the shopping
+// session, and Called is set in the result.
 func (b *buyer) askFrontend(ctx context.Context) (queue.Outlook, error) {
 	var entry visitor.QueueEntry
 	err := b.request(ctx, func(ctx context.Context) (err error) {
@@ -217,7 +220,7 @@ func (b *buyer) askFrontend(ctx context.Context) (queue.Outlook, error) {
 		NextPoll: time.Duration(entry.NextPollMs) * time.Millisecond}, err
 }
 
-// leaveQueue gives up the queue entry, which leads back to the event's page.
+// leaveQueue leaves the queue and then loads the event's page, as a browser would.
 func (b *buyer) leaveQueue(ctx context.Context, how outcome) outcome {
 	err := b.request(ctx, b.Leave)
 	if err == nil {

@@ -76,7 +76,7 @@ func (a *app) planEvents(cmd *cobra.Command, paths []string) ([]eventfile.File, 
 	}
 	var plans []client.Plan
 	for i := range files {
-		files[i].Spec.Stage = command.StageDraft // applies only if the event is new
+		files[i].Spec.Stage = command.StageDraft // new events start as drafts; existing ones keep their stage
 		plan, err := c.PlanEvent(cmd.Context(), files[i].Spec)
 		if err != nil {
 			return nil, nil, err
@@ -96,9 +96,9 @@ type planOutput struct {
 
 type plannedEvent struct {
 	Name        string                 `json:"name"`
-	Action      string                 `json:"action"` // create, change, none or refuse
+	Action      string                 `json:"action"` // "create", "change", "none" or "refuse"
 	Changes     []eventfile.Difference `json:"changes"`
-	Orders      int                    `json:"orders"` // orders whose buyers are affected
+	Orders      int                    `json:"orders"` // number of existing orders that the change may affect
 	Holds       int                    `json:"holds"`
 	Waiting     int                    `json:"waiting"` // visitors in the waiting room
 	Field       string                 `json:"refused_field,omitempty"`
@@ -260,7 +260,7 @@ func (a *app) applyFile(ctx context.Context, f eventfile.File) (appliedEvent, er
 	return appliedEvent{Event: applied.ID.String(), Name: f.Spec.Name, Shard: applied.Shard, Version: applied.Version, Capacity: f.Spec.Capacity()}, nil
 }
 
-// storePicture stores the picture of an event's file, unless the cluster has it.
+// storePicture uploads the event's picture, unless the cluster already has it.
 func storePicture(ctx context.Context, c *client.Client, event client.EventRef, picture []byte) error {
 	if picture == nil {
 		return nil
@@ -312,7 +312,7 @@ a title, a date and a venue. Other problems that "event check" finds are printed
 				err = c.PublishEvent(cmd.Context(), ref)
 			}
 			if err == nil {
-				e, err = c.Event(cmd.Context(), ref) // its schedule may have opened the sale
+				e, err = c.Event(cmd.Context(), ref) // read it again, because publishing may have opened the sale
 			}
 			if err != nil {
 				return err

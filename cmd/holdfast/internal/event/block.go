@@ -72,7 +72,7 @@ type blockOutput struct {
 	Event   string `json:"event"`
 	Name    string `json:"name"`
 	Changed int    `json:"changed"`
-	Blocked int    `json:"blocked"` // seats of the event that are blocked now
+	Blocked int    `json:"blocked"` // total number of blocked seats after the change
 	Free    int    `json:"free"`
 }
 

@@ -185,7 +185,7 @@ type allocationCounts struct {
 	console.Counts
 }
 
-// utc returns an instant for JSON; nil if no time is set.
+// utc converts t to UTC for JSON output. It returns nil if t is not set.
 func utc(t command.LocalTime) *time.Time {
 	if !t.IsSet() {
 		return nil
@@ -202,7 +202,8 @@ func newEventOutput(e client.Event) eventOutput {
 	o.Waitlisted, o.Cancelled = e.Waitlisted, e.Spec.Stage == command.StageCancelled
 	for i, n := range e.Sections {
 		sec := &e.Spec.Sections[i]
-		if e.Spec.Tiers[sec.Tier].Extra || n == (client.Counts{}) { // or removed
+		// Skip extras, and sections whose seats have all been removed.
+		if e.Spec.Tiers[sec.Tier].Extra || n == (client.Counts{}) {
 			continue
 		}
 		o.Sections = append(o.Sections, sectionCounts{Name: sec.Name, Tier: e.Spec.Tiers[sec.Tier].Name, General: sec.General(), Counts: console.CountsOf(n)})
@@ -269,7 +270,7 @@ func (o eventOutput) Table(w io.Writer) {
 type phaseOutput struct {
 	Name     string     `json:"name"`
 	OpensAt  time.Time  `json:"opens_at"`
-	ClosesAt *time.Time `json:"closes_at"` // null: it has no end
+	ClosesAt *time.Time `json:"closes_at"` // null if the phase is open-ended
 	Audience string     `json:"audience"`
 	Open     bool       `json:"open"`
 }
@@ -346,7 +347,7 @@ func (a *app) eventSale(verb, short string, set func(*client.Client, context.Con
 	}
 }
 
-// PublishDraft publishes a draft before its sale or queue opens. It refuses one without date and venue.
+// PublishDraft publishes the event if it is still a draft. This fails if the draft lacks a date or venue.
 func PublishDraft(ctx context.Context, c *client.Client, e *client.Event) error {
 	if e.Spec.Stage != command.StageDraft {
 		return nil

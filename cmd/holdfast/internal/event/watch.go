@@ -44,7 +44,7 @@ new states; as a table there is one line per second in which something changed.`
 			w := watchPrinter{app: a}
 			for changes, err := range c.Watch(cmd.Context(), cli.ParseEventRef(args[0]), holdfast.Revision(from)) {
 				if err != nil && cmd.Context().Err() != nil {
-					return nil // interrupting is the normal end of a watch
+					return nil // Ctrl-C is the normal way to end a watch, not an error
 				}
 				if err == nil {
 					err = w.print(changes)
@@ -61,7 +61,7 @@ new states; as a table there is one line per second in which something changed.`
 	return c
 }
 
-// watchPrinter updates the seat counters from the changes that it receives.
+// watchPrinter prints the changes from a watch, and keeps running seat counts.
 type watchPrinter struct {
 	app     *app
 	states  []holdfast.SeatState // empty when the watch did not begin with the state of all seats
@@ -112,7 +112,7 @@ func (w *watchPrinter) print(c client.Changes) error {
 	return w.line(out)
 }
 
-// line prints at most one line per second, and none when nothing has changed.
+// line prints a progress line, at most once per second and only if seats have changed. A full state is always printed.
 func (w *watchPrinter) line(o changesOutput) error {
 	if !o.Full && (w.changed == 0 || time.Since(w.printed) < time.Second) {
 		return nil
@@ -127,14 +127,15 @@ func (w *watchPrinter) line(o changesOutput) error {
 	return err
 }
 
-// watchFigures prints the dashboard's figures until ctx ends: in place on a terminal, otherwise at each new revision.
+// watchFigures keeps printing the sales figures until ctx ends. On a terminal it redraws the screen; otherwise it
+// prints only when the event has changed.
 func (a *app) watchFigures(ctx context.Context, c *client.Client, event client.EventRef, once bool) error {
 	var printed holdfast.Revision
 	for {
 		s, err := c.Sales(ctx, event)
 		switch {
 		case ctx.Err() != nil:
-			return nil // interrupting is the normal end of a watch
+			return nil // Ctrl-C is the normal way to end a watch, not an error
 		case printed > 0 && holdfast.KindOf(err) == holdfast.Unavailable:
 			a.Progress("The cluster does not answer, and these figures are old. Trying again.")
 		case err != nil:

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Allocations: seats that are not on public sale.
+// This file reads and writes allocations, which are groups of seats withheld from public sale.
 
 type allocationFile struct {
 	Name    string                `yaml:"name"`
@@ -24,7 +24,7 @@ type allocationSeatsFile struct {
 	Sections string    `yaml:"sections,omitempty"`
 	Rows     string    `yaml:"rows,omitempty"`
 	Seats    labelList `yaml:"seats,omitempty"`
-	Units    string    `yaml:"units,omitempty"` // for general admission sections
+	Units    string    `yaml:"units,omitempty"` // replaces Rows and Seats in general admission sections
 }
 
 func (f *reader) readAllocations(in []allocationFile) {
@@ -41,7 +41,7 @@ func (f *reader) readAllocations(in []allocationFile) {
 	}
 }
 
-// readSpans reads one element of the list "seats" of an allocation.
+// readSpans converts one entry of an allocation's "seats" list to ranges of seats.
 func (f *reader) readSpans(in *allocationSeatsFile, field string) (spans []command.Span) {
 	q := allocationSeats{rows: in.Rows, units: f.ranges(in.Units, field+".units")}
 	if !in.Seats.IsZero() {
@@ -73,7 +73,7 @@ func (f *reader) readSpans(in *allocationSeatsFile, field string) (spans []comma
 	return spans
 }
 
-// ranges parses number ranges. Empty text yields none.
+// ranges parses comma-separated number ranges, such as "1-4, 9". It returns nil for empty text.
 func (f *reader) ranges(text, field string) []numberRange {
 	if text == "" {
 		return nil
@@ -93,10 +93,10 @@ func (f *reader) sectionNames() []string {
 	return names
 }
 
-// allocationSeats are the seats that one element of the list "seats" selects in each of its sections.
+// allocationSeats is a parsed entry of an allocation's "seats" list. It selects seats within a section.
 type allocationSeats struct {
-	rows  string         // empty: all rows
-	seats []command.Seat // nil: all seats
+	rows  string         // empty means all rows
+	seats []command.Seat // nil means all seats
 	units []numberRange
 }
 
@@ -152,8 +152,8 @@ func (q *allocationSeats) unitsIn(sec *command.Section, index holdfast.SectionIn
 	return spans, nil
 }
 
-// rowsIn returns the indexes of the rows. A text such as "A-C" means the row with exactly this label, if there is one,
-// and otherwise the rows A to C.
+// rowsIn returns the indexes of the section's rows that q selects. A text such as "A-C" means the row with exactly this
+// label, if there is one, and otherwise the rows A to C.
 func (q *allocationSeats) rowsIn(sec *command.Section) (rows []int, err error) {
 	at, all := make(map[string]int, len(sec.Rows)), make([]int, len(sec.Rows))
 	for i, row := range sec.Rows {
@@ -203,7 +203,8 @@ func formatSpans(s *command.EventSpec, spans []command.Span) (out []allocationSe
 			labels = append(labels, sec.Rows[next.Row].Label)
 		}
 		n, text := labelRun(labels)
-		// A row whose label is itself "A-C" would be found instead of the rows A to C.
+		// Do not abbreviate to a range such as "A-C" if a row has that very label, because it would be read back as
+		// that row.
 		if n > 1 && slices.ContainsFunc(sec.Rows, func(r command.Row) bool { return r.Label == text }) {
 			n, text = 1, row.Label
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// How buyers pay: account, fees, tax and promotion codes.
+// This file reads and writes the checkout block: payment account, fees, tax and promotion codes.
 
 type checkoutFile struct {
 	Mode     string      `yaml:"mode"`
@@ -40,7 +40,7 @@ type taxFile struct {
 
 type promoFile struct {
 	Code    string  `yaml:"code,omitempty"`
-	Hash    string  `yaml:"hash,omitempty"` // the cluster stores only the hash of a code
+	Hash    string  `yaml:"hash,omitempty"` // replaces Code in exported files, as the cluster stores only hashes
 	Percent percent `yaml:"percent,omitempty"`
 	Amount  string  `yaml:"amount,omitempty"`
 	Uses    uint32  `yaml:"uses,omitempty"`
@@ -65,7 +65,8 @@ func (f *reader) readCheckout(in *checkoutFile) {
 	for i := range in.Promos {
 		f.readPromo(&in.Promos[i], fmt.Sprintf("checkout.promos[%d]", i))
 	}
-	// The specification stores promotions sorted by code, so its indexes do not match the order in the file.
+	// EventSpec requires promotions sorted by code. Their indexes then differ from the file's, so validation errors are
+	// reported for the list as a whole.
 	slices.SortFunc(c.Promos, func(a, b command.Promo) int { return bytes.Compare(a.Code[:], b.Code[:]) })
 	f.fileFields["checkout.promos"] = "checkout.promos"
 }

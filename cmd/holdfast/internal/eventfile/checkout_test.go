@@ -84,7 +84,7 @@ func TestPricesOutsideTheProvidersLimitsAreRefused(t *testing.T) {
 		{"eur", "999999.99", fmt.Sprintf(paid, "0.01"), "x.yaml:2: tiers[0].price: one seat costs 1000000.00 eur with fees and tax; the payment provider charges at most 999999.99"},
 		{"isk", "999999", fmt.Sprintf(paid, "0"), ""},
 		{"isk", "1000000", fmt.Sprintf(paid, "0"), "x.yaml:2: tiers[0].price: one seat costs 1000000 isk with fees and tax; the payment provider charges at most 999999"},
-		// The smallest charge is 50 yen; an order has up to 10 seats.
+		// The provider's minimum charge is 50 yen. A price is refused if even a full order of 10 seats costs less.
 		{"jpy", "4", fmt.Sprintf(paid, "0"), "x.yaml:2: tiers[0].price: the largest order, 10 seats, costs 40 jpy with fees and tax; the payment provider charges at least 50"},
 		{"jpy", "4", fmt.Sprintf(paid, "1"), ""},
 		{"jpy", "0", fmt.Sprintf(paid, "0"), ""},
@@ -98,7 +98,7 @@ func TestPricesOutsideTheProvidersLimitsAreRefused(t *testing.T) {
 	}
 }
 
-// Card networks charge amounts with three decimals only when the last one is 0.
+// In currencies with three decimals, card networks require the last digit of an amount to be 0.
 func TestPricesWithThreeDecimalsEndInZero(t *testing.T) {
 	file := func(price, checkout string) string {
 		return "name: x\ntitle: X\ncurrency: kwd\ntiers: [{name: a, price: \"" + price + "\"}]\nsections: [{name: s, tier: a, capacity: 5}]\n" +

@@ -45,7 +45,7 @@ type contactFile struct {
 	Mail string `yaml:"mail,omitempty"`
 }
 
-// pictureFile is the name of a file, or a picture that the cluster has stored.
+// pictureFile is the "picture" field: either a file name, or the hash and size of a picture already in the cluster.
 type pictureFile struct {
 	file   string
 	SHA256 string `yaml:"sha256"`
@@ -58,7 +58,7 @@ func (p *pictureFile) UnmarshalYAML(n *yaml.Node) error {
 		p.file = n.Value
 		return nil
 	}
-	type fields pictureFile // drops the methods, to avoid recursion
+	type fields pictureFile // a type without methods, so that Decode does not call UnmarshalYAML again
 	return n.Decode((*fields)(p))
 }
 
@@ -87,14 +87,14 @@ func (f *reader) readTimeZone(name string) {
 	}
 	if _, err := timezone.Load(name); err != nil {
 		f.addError("venue.time_zone", "%v%s", err, suggest.DidYouMean(name, timezone.Names()))
-		name = "UTC" // avoids follow-up errors for every time
+		name = "UTC" // fall back to UTC, or every time field would report an error too
 	}
 	f.spec.TimeZone = command.TimeZone{Name: name, Release: timezone.Release()}
 }
 
-const pictureSideMax = 6000 // pixels
+const pictureSideMax = 6000 // maximum width and height, in pixels
 
-// readPicture decodes the whole picture, so that buyers never get a damaged one.
+// readPicture returns the hash and size of the event's picture. It decodes the whole image, to reject damaged files.
 func (f *reader) readPicture(in *pictureFile) (p command.Picture, err error) {
 	if in.file == "" {
 		hash, err := hex.DecodeString(in.SHA256)

@@ -39,9 +39,10 @@ func TestDetailsAreReadAndWritten(t *testing.T) {
 	}
 	want := command.Details{
 		Show: "hamlet", Description: "The *Danish* play.\n\nIn four acts.\n",
-		Picture:    command.Picture{Hash: sha256.Sum256(picture.Bytes()), Width: 160, Height: 90},
-		Venue:      command.Venue{Name: "Stadttheater", Address: "Theaterplatz 1, 10115 Berlin, Germany"},
-		Doors:      command.LocalTime{UnixMs: 1_804_873_500_000, Local: "2027-03-12 18:45"}, // 17:45 UTC
+		Picture: command.Picture{Hash: sha256.Sum256(picture.Bytes()), Width: 160, Height: 90},
+		Venue:   command.Venue{Name: "Stadttheater", Address: "Theaterplatz 1, 10115 Berlin, Germany"},
+		// 18:45 in Berlin is 17:45 UTC.
+		Doors:      command.LocalTime{UnixMs: 1_804_873_500_000, Local: "2027-03-12 18:45"},
 		Starts:     command.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"},
 		Ends:       command.LocalTime{UnixMs: 1_804_886_100_000},
 		Performers: []string{"Ensemble", "1984"}, Contact: command.Contact{Name: "Stadttheater", Mail: "tickets@example.org"},

@@ -14,7 +14,7 @@ import (
 
 // Difference is a field whose value changes.
 type Difference struct {
-	Field  string `json:"field"` // as in event files; list elements by name: tiers[Stalls].price
+	Field  string `json:"field"` // path in the event file, such as tiers[Stalls].price
 	Before string `json:"before,omitempty"`
 	After  string `json:"after,omitempty"`
 }
@@ -47,7 +47,8 @@ func Diff(before, after *command.EventSpec) (changes []Difference, err error) {
 	return append(changes, movedTimes(before, after)...), nil
 }
 
-// movedTimes returns the local times that are the same, but name another instant because the rules of the zone changed.
+// movedTimes returns the fields whose local time is unchanged but now means a different instant, for example because
+// the time zone's rules changed.
 func movedTimes(before, after *command.EventSpec) (changes []Difference) {
 	text := func(f command.TimeField, zone string) string {
 		return fmt.Sprintf("%s in %s = %s", *f.Local, zone, timezone.In(*f.UnixMs, "").Format(time.RFC3339))
@@ -82,7 +83,7 @@ func fieldValues(s *command.EventSpec) (all []Difference, err error) {
 				walk(fmt.Sprintf("%s[%s]", field, elementName(e, i)), e)
 			}
 		case n.Kind == yaml.SequenceNode && len(n.Content) > 0 && n.Content[0].Kind == yaml.SequenceNode:
-			sum := crc32.NewIEEE() // a list of points is too long to print
+			sum := crc32.NewIEEE() // a list of points is too long to print, so show its checksum
 			for _, point := range n.Content {
 				for _, coordinate := range point.Content {
 					fmt.Fprintln(sum, coordinate.Value)
@@ -104,7 +105,7 @@ func fieldValues(s *command.EventSpec) (all []Difference, err error) {
 	return all, nil
 }
 
-// elementName returns the name of a list's element, or its index.
+// elementName returns the name that identifies a list element in a diff, or its index if it has no name.
 func elementName(n *yaml.Node, index int) string {
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		switch n.Content[i].Value {

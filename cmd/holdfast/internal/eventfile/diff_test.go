@@ -37,7 +37,7 @@ func TestDiffNamesWhatChanges(t *testing.T) {
 		t.Errorf("other points: %v, %v", changes, err)
 	}
 
-	// The description was written with old rules, in which Vancouver had winter time.
+	// Simulate an event saved with older time zone data, in which Vancouver was an hour further behind UTC in winter.
 	stale := read(text)
 	stale.Queue.SaleMs += 3_600_000
 	changes, err = Diff(&stale, &before)

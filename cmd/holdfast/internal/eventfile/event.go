@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// eventFile is an event file. The order of the fields is the order in which Format writes them.
+// eventFile is the top-level structure of an event file. Format writes the fields in this order.
 type eventFile struct {
 	Name         string           `yaml:"name"`
 	Title        string           `yaml:"title,omitempty"`
@@ -35,7 +35,7 @@ type rulesFile struct {
 	HoldTTL       duration `yaml:"hold_ttl,omitempty"`
 	PayWindow     duration `yaml:"pay_window,omitempty"`
 	Extension     duration `yaml:"extension,omitempty"`
-	CoolDown      duration `yaml:"cool_down,omitempty"` // or noDuration
+	CoolDown      duration `yaml:"cool_down,omitempty"` // "none" (noDuration) turns the cool-down off
 	SeatsPerHold  uint8    `yaml:"seats_per_hold,omitempty"`
 	SeatsPerBuyer uint16   `yaml:"seats_per_buyer,omitempty"`
 	NoOrphans     bool     `yaml:"no_orphans,omitempty"`
@@ -56,7 +56,7 @@ func (f *reader) readEvent(in *eventFile) {
 	s := &f.spec
 	s.Name, s.Title, s.Organization, s.Currency = in.Name, in.Title, in.Organization, holdfast.Currency(in.Currency)
 	s.Rules = in.Rules.rules()
-	f.readDetails(&in.Details) // sets the time zone
+	f.readDetails(&in.Details) // must come first: it sets the time zone for all other times
 	for i, t := range in.Tiers {
 		f.readTier(t, fmt.Sprintf("tiers[%d]", i))
 	}
@@ -129,7 +129,7 @@ func (f *reader) tierNamed(name, field string) holdfast.TierIndex {
 	return 0
 }
 
-// price reads an amount in major units.
+// price parses an amount such as "49.00" and returns it in minor units.
 func (f *reader) price(text, field string) int64 {
 	minor, err := parsePrice(text, f.spec.Currency)
 	if err != nil {
@@ -138,7 +138,7 @@ func (f *reader) price(text, field string) int64 {
 	return minor
 }
 
-// optionalPrice reads an amount that is 0 when it is not in the file.
+// optionalPrice is like price, but returns 0 if the field is missing.
 func (f *reader) optionalPrice(text, field string) int64 { return f.price(cmp.Or(text, "0"), field) }
 
 // formatOptionalPrice is the inverse of optionalPrice.

@@ -12,7 +12,7 @@ var Example []byte
 //go:embed theatre.yaml
 var Theatre []byte
 
-// exampleFiles are the files that Example names. They are part of the program, so that the example works as it is printed.
+// exampleFiles embeds the files that Example refers to, so that the example can be applied without any other file.
 //
 //go:embed lighthouse.jpg
 var exampleFiles embed.FS

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Extras, such as parking, and the questions of the checkout.
+// This file reads and writes extras, such as parking, and the questions asked at checkout.
 
 type extraFile struct {
 	Name     string `yaml:"name"`

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Short forms for labels of rows and sections: A-Z, 101-124, AA-AD, I-VIII roman.
+// This file expands and abbreviates ranges of row and section labels, such as A-Z, 101-124 and I-VIII roman.
 
 // labelsMax limits how many labels one short form can expand to.
 const labelsMax = command.RowsMax
@@ -76,7 +76,8 @@ var labelSequences = []labelSequence{
 	{numberOfRoman, func(n, _ int) string { return romanOf(n) }, "roman"},
 }
 
-// romanRowsMax is the highest row number expected in Roman numerals. It makes C-D mean letters, not rows 100 to 500.
+// romanRowsMax is the longest range that may be taken for Roman numerals. Thus C-D means two lettered rows, not rows
+// 100 to 500.
 const romanRowsMax = 60
 
 // maybeRoman reports whether a range could be read as Roman numerals.
@@ -116,7 +117,7 @@ func numberOfDigits(s string) (int, bool) {
 	return int(n), err == nil && strings.Trim(s, "0123456789") == ""
 }
 
-// numberOfLetters returns A=1 … Z=26, AA=27 ….
+// numberOfLetters converts letters to a number, like spreadsheet columns: A=1, Z=26, AA=27. first is 'A' or 'a'.
 func numberOfLetters(s string, first byte) (n int, ok bool) {
 	for _, c := range []byte(s) {
 		if c < first || c > first+25 || len(s) > 4 {
@@ -160,7 +161,7 @@ func labelRun(labels []string) (n int, text string) {
 // numberRange is an inclusive range of numbers.
 type numberRange struct{ From, To uint32 }
 
-// parseRange reads 12 or 5-28.
+// parseRange parses a single number such as "12", or a range such as "5-28".
 func parseRange(text string) (numberRange, error) {
 	from, to, run := strings.Cut(text, "-")
 	if !run {

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// The phases of a sale.
+// This file reads and writes the phases of a sale, such as a presale.
 
 type phaseFile struct {
 	Name           string   `yaml:"name"`
@@ -27,8 +27,8 @@ type phaseFile struct {
 	JoinBefore     duration `yaml:"join_before,omitempty"`
 }
 
-// audience is a word, or a list of mail addresses. Format writes the hashes of addresses, because the cluster does not
-// know the addresses themselves.
+// audience says who may buy in a phase: "everyone", "codes", or a list of email addresses. Format writes hashes instead
+// of addresses, because the cluster stores only those.
 type audience []string
 
 const (
@@ -68,7 +68,7 @@ func (f *reader) readPhases(in []phaseFile) {
 		}
 		slices.Sort(out.Allocations)
 		if p.WaitingRoom || out.Audience == command.ForAddresses {
-			f.spec.Queue.Enabled = true // even without a queue block
+			f.spec.Queue.Enabled = true // such a phase needs the queue, even if the file has no queue block
 		}
 		f.spec.Phases = append(f.spec.Phases, out)
 	}

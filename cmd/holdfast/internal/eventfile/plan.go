@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// The seating plan beyond plain rows: kinds and tiers of single seats, and the drawing of the hall.
+// This file reads and writes the details of a seating plan: accessible seats, per-seat tiers, and positions on the map.
 
 // point is an x, y position in the drawing. Neighbouring seats are about 25 units apart.
 type point [2]float64
@@ -27,7 +27,7 @@ var releaseScopes = []string{command.ReleaseHouse: "house", command.ReleaseSecti
 
 const accessibleName = "accessible"
 
-// planRow returns a row without its label, with everything that the file says about its seats.
+// planRow builds a row from the file's description of its seats. The caller sets the row's label.
 func (f *reader) planRow(in *rowFile, field string) command.Row {
 	row, ok := f.plainRow(in.Seats, field+".seats")
 	if !ok {
@@ -68,7 +68,8 @@ func (f *reader) planRow(in *rowFile, field string) command.Row {
 	return row
 }
 
-// positions returns the position of each seat. Two are enough for a straight row.
+// positions returns the position of each seat. If the file gives only two points, the seats are spaced evenly between
+// them.
 func (f *reader) positions(in []point, seats int, field string) []command.Point {
 	if len(in) == 2 && seats > 2 {
 		return straight(in[0].exact(), in[1].exact(), seats)
@@ -94,7 +95,7 @@ func exactPoints(in []point) (out []command.Point) {
 	return out
 }
 
-// straight returns n positions at equal distances.
+// straight returns n evenly spaced points on the line from first to last.
 func straight(first, last command.Point, n int) []command.Point {
 	at := func(a, b int32, i int) int32 {
 		return a + int32(math.Round(float64(b-a)*float64(i)/float64(n-1)))
@@ -122,8 +123,9 @@ const (
 	rowPitch  = 300
 )
 
-// arrange gives positions to the rows of a section that have none: centred behind one another, with an aisle as wide as a
-// seat. at is the middle of the first row. turn rotates the section around it, in degrees clockwise.
+// arrange lays out the rows that have no explicit positions. Rows are centred one behind another, and aisles are one
+// seat wide. The first row is centred on the point `at`, and the section is rotated around it by `turn` degrees
+// clockwise.
 func arrange(rows []command.Row, at command.Point, turn float64) {
 	sin, cos := math.Sincos(turn * math.Pi / 180)
 	for i := range rows {
@@ -150,7 +152,7 @@ func arrange(rows []command.Row, at command.Point, turn float64) {
 func (f *reader) readShapes(in []shapeFile) {
 	for _, s := range in {
 		points := exactPoints(s.Points)
-		if len(points) == 2 { // opposite corners of a rectangle
+		if len(points) == 2 { // two points are shorthand for a rectangle with these opposite corners
 			a, b := points[0], points[1]
 			points = []command.Point{a, {X: b.X, Y: a.Y}, b, {X: a.X, Y: b.Y}}
 		}
@@ -169,7 +171,7 @@ func formatShapes(in []command.Shape) (out []shapeFile) {
 	return out
 }
 
-// readAccessible sets the wheelchair spaces and companion seats aside, in an allocation before all others.
+// readAccessible reserves the wheelchair spaces and companion seats by putting them into the event's first allocation.
 func (f *reader) readAccessible(in *accessibleFile) {
 	spans := accessibleSpans(&f.spec)
 	if len(spans) == 0 {

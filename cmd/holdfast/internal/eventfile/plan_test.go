@@ -14,7 +14,7 @@ func inHall(sections string) []byte {
 	return []byte("name: hall\ncurrency: eur\ntiers: [{name: one, price: 10}, {name: side, price: 8}]\nsections:\n" + sections)
 }
 
-// labels writes the seats of a row with their aisles.
+// labels returns a row's seat labels as one string, with | marking each aisle.
 func labels(row *command.Row) string {
 	var b strings.Builder
 	for _, s := range row.SeatList() {
@@ -28,10 +28,11 @@ func labels(row *command.Row) string {
 
 func TestRowsOfRealHalls(t *testing.T) {
 	for seats, want := range map[string]string{
-		"3":                        "1 2 3",
-		"5-7":                      "5 6 7",
-		"7-5":                      "7 6 5",
-		"1-11, 13, 15, 17":         "1 2 3 4 5 6 7 8 9 10 11 13 15 17", // issue 74 of jQuery-Seat-Charts
+		"3":   "1 2 3",
+		"5-7": "5 6 7",
+		"7-5": "7 6 5",
+		// Numbering with gaps, taken from a real venue (issue 74 of the jQuery-Seat-Charts project).
+		"1-11, 13, 15, 17":         "1 2 3 4 5 6 7 8 9 10 11 13 15 17",
 		"1-11, 13-19 odd":          "1 2 3 4 5 6 7 8 9 10 11 13 15 17 19",
 		"7-1 odd | 2-8 even":       "7 5 3 1 | 2 4 6 8",
 		"11, 12, 12A, 13":          "11 12 12A 13",
@@ -87,7 +88,8 @@ func TestPlansThatCanBeReadInTwoWays(t *testing.T) {
 	}
 }
 
-// TestPlansAreWrittenAsTheyWereRead covers what a short form or a list can say about seats.
+// TestPlansAreWrittenAsTheyWereRead checks that each way of describing seats survives a round trip through Format and
+// Read.
 func TestPlansAreWrittenAsTheyWereRead(t *testing.T) {
 	const hall = `  - name: Stalls
     tier: one
@@ -137,7 +139,8 @@ func TestSectionsAreDrawnBehindTheirFirstRow(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range []struct{ section, row, seat, x, y int }{
-		{0, 0, 0, 625, 500}, {0, 0, 1, 875, 500}, {0, 0, 2, 1375, 500}, // the aisle is as wide as a seat
+		// Seats are 250 apart, and the aisle before the third seat adds another 250.
+		{0, 0, 0, 625, 500}, {0, 0, 1, 875, 500}, {0, 0, 2, 1375, 500},
 		{0, 1, 0, 1000, 800}, {1, 1, 0, -300, 0},
 	} {
 		if got := spec.Sections[c.section].Rows[c.row].Points[c.seat]; got != (command.Point{X: int32(c.x), Y: int32(c.y)}) {

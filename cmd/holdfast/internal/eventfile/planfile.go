@@ -16,15 +16,15 @@ import (
 // seat.
 const PlanBytesMax = 32 << 20
 
-// Plan is a seating plan in a file of its own. Many events can name it as venue.plan.
+// Plan is a seating plan stored in its own file, which several events can share through their venue.plan field.
 type Plan struct {
 	Name string
-	Spec command.EventSpec // tiers without prices, sections and shapes
+	Spec command.EventSpec // only the sections, shapes and tier names are set
 	// Pretix holds the fields that only pretix uses, so that a plan can be exported back unchanged.
 	Pretix map[string]Details
 }
 
-// Details are fields of an object in another program's format.
+// Details holds the fields of an imported object that holdfast does not use, so that they can be exported again.
 type Details map[string]any
 
 // MarshalYAML implements yaml.Marshaler. It writes each object on one line.
@@ -54,7 +54,7 @@ func ReadPlan(name string, text []byte) (*Plan, error) {
 	return &Plan{Name: in.Name, Spec: f.spec, Pretix: in.Pretix}, nil
 }
 
-// readPlanFile reads the sections and shapes of a plan. Without tiers it uses those that the plan names.
+// readPlanFile parses the sections and shapes of a seating plan. If tiers is nil, it uses the tiers listed in the plan.
 func readPlanFile(name string, text []byte, tiers []command.Tier) (*reader, *planFile) {
 	f, in := &reader{name: name, root: &yaml.Node{}, fileFields: map[string]string{}}, &planFile{}
 	var doc yaml.Node
@@ -80,7 +80,7 @@ func readPlanFile(name string, text []byte, tiers []command.Tier) (*reader, *pla
 	return f, in
 }
 
-// readVenuePlan takes sections and shapes from the file that the event names.
+// readVenuePlan loads the sections and shapes from the seating plan file named in venue.plan, if any.
 func (f *reader) readVenuePlan(in *venueFile) {
 	if in == nil || in.Plan == "" {
 		return
@@ -109,7 +109,7 @@ type PlanWriter struct {
 // NewPlanWriter returns a PlanWriter that writes to out.
 func NewPlanWriter(out io.Writer) *PlanWriter { return &PlanWriter{out: out} }
 
-// Tier returns the index of a price category, which it adds if it is new. There are at most command.TiersMax.
+// Tier returns the index of the named tier, adding the tier if it is new. It fails beyond command.TiersMax tiers.
 func (p *PlanWriter) Tier(name string) (holdfast.TierIndex, error) {
 	at := slices.IndexFunc(p.spec.Tiers, func(t command.Tier) bool { return t.Name == name })
 	if at < 0 {
@@ -132,7 +132,7 @@ func (p *PlanWriter) WriteSection(s command.Section) error {
 	return p.encode(out)
 }
 
-// planParts is a part of a plan's file.
+// planParts holds the top-level fields of a plan file. Empty fields are omitted, so the file can be written piecemeal.
 type planParts struct {
 	Name     string             `yaml:"name,omitempty"`
 	Sections []sectionFile      `yaml:"sections,omitempty"`
@@ -141,7 +141,7 @@ type planParts struct {
 	Pretix   map[string]Details `yaml:"pretix,omitempty"`
 }
 
-// Close writes the other parts of the plan. Its sections are ignored.
+// Close finishes the file by writing everything except the sections, which WriteSection has already written.
 func (p *PlanWriter) Close(plan *Plan) error {
 	if !p.started {
 		return errors.New("the plan has no seats")
@@ -153,7 +153,7 @@ func (p *PlanWriter) Close(plan *Plan) error {
 	return p.encode(out)
 }
 
-// encode writes a list without indentation, so that it continues the list of the part before.
+// encode appends v to the output as YAML. Lists are not indented, so that successive calls can extend the same list.
 func (p *PlanWriter) encode(v any) error {
 	enc := yaml.NewEncoder(p.out)
 	enc.CompactSeqIndent()

@@ -40,7 +40,7 @@ func decimalsHint(c holdfast.Currency) string {
 	return fmt.Sprintf("%s has no decimals", c)
 }
 
-// formatMinor writes an amount as parsePrice reads it.
+// formatMinor formats an amount given in minor units. It is the inverse of parsePrice.
 func formatMinor(minor int64, currency holdfast.Currency) string {
 	return holdfast.Money{AmountMinor: minor, Currency: currency}.Decimal()
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Price types, such as adult and child, and price steps, such as an early bird price.
+// This file reads and writes price types, such as adult and child, and price steps, such as an early bird price.
 
 type priceTypeFile struct {
 	Name      string `yaml:"name"`
@@ -25,7 +25,7 @@ type priceStepFile struct {
 	Seats  uint32            `yaml:"seats,omitempty"`
 }
 
-// readPrices reads the price types, and all prices of the tiers except the first one.
+// readPrices reads the price types, and each tier's per-type prices and price steps. readTier reads the base price.
 func (f *reader) readPrices(types []priceTypeFile, tiers []tierFile) {
 	p := &f.spec.Prices
 	for i, t := range types {
@@ -48,7 +48,7 @@ func (f *reader) readPrices(types []priceTypeFile, tiers []tierFile) {
 	}
 }
 
-// typePrices returns the price of each type: normal, or what the file says for its name.
+// typePrices returns one price per price type. Types that are missing from byName get the normal price.
 func (f *reader) typePrices(normal int64, byName map[string]string, field string) []int64 {
 	var names []string
 	for _, t := range f.spec.Prices.Types {
@@ -91,7 +91,7 @@ func formatTier(s *command.EventSpec, tier int) tierFile {
 	return out
 }
 
-// formatTypePrices returns the prices that differ from the first one, by the name of their type.
+// formatTypePrices returns the prices that differ from the base price minor[0], keyed by price type name.
 func formatTypePrices(s *command.EventSpec, minor []int64) map[string]string {
 	byName := map[string]string{}
 	for i, m := range minor {

@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// The waiting room. Without a queue block the event has none; with an empty one, `queue: {}`, the organizer opens the
-// queue and draws by hand.
+// This file reads and writes the queue block, which configures the waiting room. An empty block, `queue: {}`, enables a
+// queue that the organizer opens and draws manually.
 
 type queueFile struct {
 	Opens     string      `yaml:"opens,omitempty"`
@@ -54,12 +54,13 @@ func (f *reader) readQueue(in *queueFile) {
 	z := &f.spec.TimeZone
 	z.QueueOpens, z.QueueDraw, z.QueueSale = opens.Local, draw.Local, sale.Local
 	if b := in.Beacon; b != nil {
-		q.Beacon, q.FallbackMs = holdfast.Quicknet(), uint32(b.Fallback) // the schema allows no other network
+		// Quicknet is the only randomness beacon that the schema allows.
+		q.Beacon, q.FallbackMs = holdfast.Quicknet(), uint32(b.Fallback)
 		f.fileFields["queue.fallback"] = "queue.beacon.fallback"
 	}
 }
 
-// formatQueue returns nil for an event without a queue.
+// formatQueue converts queue rules to the file's queue block. It returns nil for an event without a queue.
 func formatQueue(q *command.QueueRules, z *command.TimeZone) *queueFile {
 	if !q.Enabled {
 		return nil

@@ -29,7 +29,7 @@ import (
 )
 
 const (
-	// BytesMax is the size limit of an event file. A file that lists every seat of a large venue is smaller.
+	// BytesMax is the size limit of an event file. It is enough to list every seat of a large venue.
 	BytesMax = 4 << 20
 	// valuesMax limits the values in a file after its aliases are expanded: a few lines of YAML can expand enormously.
 	valuesMax  = 1 << 20
@@ -56,19 +56,19 @@ type reader struct {
 	root     *yaml.Node
 	values   int // number of values read so far
 	tooLarge bool
-	folder   fs.FS // nil: other files cannot be read
+	folder   fs.FS // where referenced files are read from; nil if there is no such folder
 	spec     command.EventSpec
 	picture  []byte
 	errs     []*fieldError
-	// fileFields maps fields of the event specification to fields of the file where their names differ: one entry of the
-	// file with names: 101-116 becomes 16 sections.
+	// fileFields maps EventSpec field paths to paths in the file, so that errors point to the right line. The paths can
+	// differ: for example, one entry with "names: 101-116" becomes 16 sections.
 	fileFields map[string]string
 }
 
-// File is an event file with the content of the files that it names.
+// File is a parsed event file, together with the picture that it refers to.
 type File struct {
 	Spec    command.EventSpec
-	Picture []byte // nil: none, or the cluster has stored it already
+	Picture []byte // nil if there is no picture, or the file refers to it only by hash
 }
 
 // Read parses an event file that names no other files. name is used in error messages.
@@ -126,7 +126,7 @@ func invalidFile(err error) error {
 	return &holdfast.Error{Kind: holdfast.Invalid, Op: "event file", Message: "the event was not changed", Err: err}
 }
 
-// errors returns the first errors of the file, by line.
+// errors returns up to errorsMax of the recorded errors, sorted by line number.
 func (f *reader) errors() error {
 	slices.SortStableFunc(f.errs, func(a, b *fieldError) int { return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Field, b.Field)) })
 	var errs []error
@@ -151,15 +151,15 @@ func (f *reader) checkSpec() {
 	f.addError(e.Field, "%s", e.Message)
 }
 
-// addError reports an error of a field such as sections[3].tier. If the file does not have the field, it names the part
-// that exists.
+// addError records an error for a field path such as sections[3].tier. If the field is missing from the file, the error
+// points to its closest existing parent.
 func (f *reader) addError(field, format string, args ...any) {
 	_, line, found := f.find(strings.FieldsFunc(field, func(r rune) bool { return strings.ContainsRune(".[]", r) }))
 	f.errs = append(f.errs, &fieldError{File: f.name, Line: line, Field: cmp.Or(found, field, "event"), Message: fmt.Sprintf(format, args...)})
 }
 
-// find follows the names of fields and the indexes of list elements as far as the file has them. It returns the last
-// value that exists, its line and its name.
+// find walks a path of field names and list indexes through the YAML document. It returns the deepest node that exists,
+// with its line number and path.
 func (f *reader) find(path []string) (n *yaml.Node, line int, field string) {
 	n, line = f.root, f.root.Line
 	for _, name := range path {
@@ -203,8 +203,7 @@ func join(field, name string) string {
 	return field + "." + name
 }
 
-// Format writes a valid specification as an event file, in short forms where possible. Read returns the same
-// specification.
+// Format writes a valid EventSpec as an event file, abbreviating ranges where possible. It is the inverse of Read.
 func Format(s *command.EventSpec) ([]byte, error) {
 	var b bytes.Buffer
 	enc := yaml.NewEncoder(&b)

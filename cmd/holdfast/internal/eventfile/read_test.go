@@ -264,7 +264,7 @@ func randomPrices(t *rapid.T, tiers int) (p command.Prices) {
 	return p
 }
 
-// randomQueue returns random queue rules, in which each one can be missing.
+// randomQueue returns random queue rules, any of which may be left unset.
 func randomQueue(t *rapid.T) command.QueueRules {
 	var at int64
 	instant := func(name string) int64 {

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Times and percentages. The schema has checked a text before it is decoded.
+// This file has the YAML types for durations and percentages. Their values are validated by the schema before decoding.
 
 // duration is a time span in milliseconds, written like 5m or 1h30m.
 type duration uint32

@@ -33,11 +33,11 @@ var formats = map[string]func(text string) error{
 
 const schemaURL = "holdfast:///event.schema.json"
 
-// compiler returns the compiler that has compiled Schema. Its Compile is not safe for concurrent use.
+// compiler returns the shared JSON schema compiler, with Schema loaded. Hold compilerLock while using it.
 var compiler = sync.OnceValue(func() *jsonschema.Compiler {
 	doc, err := jsonschema.UnmarshalJSON(bytes.NewReader(Schema))
 	if err != nil {
-		panic(err) // the schema is part of the program
+		panic(err) // the schema is embedded, so this is a programming error
 	}
 	c := jsonschema.NewCompiler()
 	c.AssertFormat()
@@ -73,9 +73,10 @@ func (f *reader) checkSchema(url string) {
 	}
 }
 
-// value returns a node as encoding/json would. Repeated fields are errors.
+// value converts a YAML node to the maps, slices and scalars that the schema validator expects. It reports duplicate
+// keys as errors.
 func (f *reader) value(n *yaml.Node, path []string) any {
-	// A few lines with aliases can expand to a huge number of values, or to a value that contains itself.
+	// Limit size and depth, because YAML aliases can expand exponentially or refer to themselves.
 	if f.values++; f.values > valuesMax || len(path) > nestingMax {
 		f.tooLarge = true
 		return nil
@@ -111,10 +112,10 @@ func (f *reader) value(n *yaml.Node, path []string) any {
 	return n.Value
 }
 
-// number matches the numbers that YAML, JSON and people read in the same way: not 010, which is 8 in YAML.
+// number matches plain decimal numbers. It rejects leading zeros, because YAML reads 010 as octal.
 var number = regexp.MustCompile(`^-?(0|[1-9][0-9_]*)(\.[0-9]+)?$`)
 
-// addSchemaError reports an error of the schema's validator, or its causes, in the words of this package.
+// addSchemaError translates a schema validation error into readable messages with line numbers, and records them.
 func (f *reader) addSchemaError(e *jsonschema.ValidationError) {
 	n, line, field := f.find(e.InstanceLocation)
 	add := func(field, format string, args ...any) {
@@ -141,7 +142,7 @@ func (f *reader) addSchemaError(e *jsonschema.ValidationError) {
 			names = append(names, s.Required...)
 		}
 		add(at, "needs either %s", strings.Join(names, " or "))
-	case *kind.AnyOf: // the last alternative is the most common one
+	case *kind.AnyOf: // report only the last alternative, which is the most commonly used form
 		f.addSchemaError(e.Causes[len(e.Causes)-1])
 	case *kind.Enum:
 		var words []string
@@ -184,7 +185,7 @@ func typeMessage(want []string, value string) string {
 	return fmt.Sprintf("%q is not a whole number", value)
 }
 
-// wordList returns "a, b and c".
+// wordList joins words in the form "a, b and c".
 func wordList(words []string) string {
 	last := len(words) - 1
 	if last < 1 {

@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// labelList holds the labels of seats in a row: a short form such as "1-11, 13-19 odd | 12A", or a list with every
-// label as it is written. In both forms | is an aisle.
+// labelList holds the seat labels of a row, either as shorthand such as "1-11, 13-19 odd | 12A" or as a list of literal
+// labels. In both forms, | marks an aisle.
 type labelList struct {
 	text   string
 	labels []string
@@ -41,7 +41,7 @@ func (l labelList) MarshalYAML() (any, error) {
 // IsZero implements yaml.IsZeroer.
 func (l labelList) IsZero() bool { return l.text == "" && l.labels == nil }
 
-// seats returns the described seats.
+// seats expands the list into individual seats.
 func (l labelList) seats() ([]command.Seat, error) {
 	sides := [][]string{nil}
 	for _, label := range l.labels {
@@ -72,10 +72,11 @@ func (l labelList) seats() ([]command.Seat, error) {
 	return seats, nil
 }
 
-// isSeatList reports whether a text can be the labels of a row. A single word is more likely a mistake.
+// isSeatList reports whether text looks like a list of seat labels. A plain word does not count, as it is probably a
+// typo.
 func isSeatList(text string) bool { return strings.ContainsAny(text, "0123456789-|,") }
 
-// splitSides expands the short form. It returns the labels between the aisles.
+// splitSides expands shorthand such as "1-3 | 4-6" into groups of labels, split at the aisles.
 func splitSides(text string) (sides [][]string, err error) {
 	parts := strings.Split(text, "|")
 	for _, side := range parts {
@@ -141,9 +142,9 @@ func numberAtEnd(label string) (prefix, digits string) {
 	return prefix, label[len(prefix):]
 }
 
-// formatSeats returns the short form if it describes exactly these seats, otherwise a list.
+// formatSeats returns the seats' labels as shorthand with ranges if possible, and otherwise as an explicit list.
 func formatSeats(seats []command.Seat) labelList {
-	plain := make([]command.Seat, len(seats)) // only labels and aisles
+	plain := make([]command.Seat, len(seats)) // a copy of the seats that keeps only labels and aisles
 	for i, s := range seats {
 		plain[i] = command.Seat{Label: s.Label, Aisle: s.Aisle && i > 0, Tier: holdfast.AnyTier}
 	}

@@ -12,11 +12,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Sections and their rows.
+// This file reads and writes sections and their rows.
 
 type sectionFile struct {
 	Name     string    `yaml:"name,omitempty"`
-	Names    string    `yaml:"names,omitempty"` // several identical sections
+	Names    string    `yaml:"names,omitempty"` // a range such as 101-116, for several identical sections
 	Tier     string    `yaml:"tier"`
 	Rows     rowList   `yaml:"rows,omitempty"`
 	At       []float64 `yaml:"at,omitempty,flow"`
@@ -27,9 +27,9 @@ type sectionFile struct {
 // rowList is a list of rows. A plain string is treated as a list of one element.
 type rowList []rowFile
 
-// rowFile is one row, several equal rows, or a short form for rows.
+// rowFile is an entry of a section's "rows" list. It describes one or more rows.
 type rowFile struct {
-	short      string               // "A-C x 18, D-F x 5-22"
+	short      string               // set if the entry is a shorthand string, such as "A-C x 18, D-F x 5-22"
 	Row        string               `yaml:"row,omitempty"`
 	Rows       string               `yaml:"rows,omitempty"`
 	Seats      labelList            `yaml:"seats"`
@@ -53,13 +53,13 @@ func (r *rowFile) UnmarshalYAML(n *yaml.Node) error {
 		r.short = n.Value
 		return nil
 	}
-	type fields rowFile // drops the methods, to avoid recursion
+	type fields rowFile // a type without methods, so that Decode does not call UnmarshalYAML again
 	return n.Decode((*fields)(r))
 }
 
 // MarshalYAML implements yaml.Marshaler. It writes each row on one line.
 func (r rowFile) MarshalYAML() (any, error) {
-	type fields rowFile // drops the methods, to avoid recursion
+	type fields rowFile // a type without methods, so that Encode does not call MarshalYAML again
 	var n yaml.Node
 	err := n.Encode(fields(r))
 	n.Style = yaml.FlowStyle
@@ -81,7 +81,8 @@ func (f *reader) readSections(in []sectionFile) {
 		if in[i].Names != "" {
 			names = f.labels(in[i].Names, field+".names")
 		}
-		// Check before allocating memory: a few lines can describe very many rows.
+		// Check the limits before copying the section for each name, because a short range can expand to very many
+		// rows.
 		if rows += len(names) * len(sec.Rows); len(f.spec.Sections)+len(names) > command.SectionsMax || rows > command.RowsMax {
 			f.addError(field, "more than %d sections, or %d rows in total", command.SectionsMax, command.RowsMax)
 			return
@@ -97,7 +98,8 @@ func (f *reader) readSections(in []sectionFile) {
 	}
 }
 
-// continueRow appends the seats of next to a row with the same label, after an aisle, and reports whether it did.
+// continueRow merges next into row, separated by an aisle, if both have the same label and tier. It reports whether it
+// merged them.
 func continueRow(row, next *command.Row) bool {
 	if next.Label != row.Label || next.Tier != row.Tier || next.Seats == 0 ||
 		int(row.Seats)+int(next.Seats) > command.RowSeatsMax {
@@ -137,7 +139,7 @@ func (f *reader) shortRows(text, field string) (rows []command.Row) {
 	return rows
 }
 
-// plainRow reads adjacent seats whose numbers count up. ok is false if the list describes other seats.
+// plainRow parses a simple row, given as a seat count or as one ascending range. It returns false for any other form.
 func (f *reader) plainRow(in labelList, field string) (row command.Row, ok bool) {
 	leadingZero := len(in.text) > 1 && in.text[0] == '0'
 	if _, err := parseRange(in.text); in.labels != nil || leadingZero || err != nil && isSeatList(in.text) {
@@ -146,7 +148,7 @@ func (f *reader) plainRow(in labelList, field string) (row command.Row, ok bool)
 	return f.rowSeats(in.text, field), true
 }
 
-// rowSeats reads the number of seats in a row (24), or their numbers (5-28).
+// rowSeats parses a seat count such as "24", or a range of seat numbers such as "5-28".
 func (f *reader) rowSeats(text, field string) (row command.Row) {
 	r, err := parseRange(text)
 	if err != nil {
@@ -214,7 +216,7 @@ func sameExceptLabel(a, b *command.Row) bool {
 	return a.First == b.First && a.Seats == b.Seats && a.Tier == b.Tier && slices.Equal(a.Runs, b.Runs) && len(a.Points) == 0 && len(b.Points) == 0
 }
 
-// formatRow returns a row without its label.
+// formatRow converts a row to its form in the event file. The caller sets the row's label.
 func formatRow(s *command.EventSpec, row *command.Row) rowFile {
 	out := rowFile{Positions: formatPoints(row.Points)}
 	if row.Tier != holdfast.AnyTier {

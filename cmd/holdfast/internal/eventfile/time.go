@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
-// Times are local times of the venue, like 2026-12-15 10:00, or have their offset from UTC.
+// A time in an event file is either local to the venue, such as 2026-12-15 10:00, or has an explicit UTC offset.
 
 // checkTime checks the form of a time. Whether it exists in the venue's time zone is checked by reader.time.
 func checkTime(text string) error {

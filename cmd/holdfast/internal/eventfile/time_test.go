@@ -19,7 +19,7 @@ queue:
 		t.Fatal(err)
 	}
 	// British Columbia has UTC-7 all year from 2026 on.
-	const ten = 1_797_354_000_000 // 17:00 UTC
+	const ten = 1_797_354_000_000 // 10:00 in Vancouver, which is 17:00 UTC
 	if q := spec.Queue; q.OpensMs != ten-3_600_000 || q.DrawMs != ten-300_000 || q.SaleMs != ten {
 		t.Errorf("got %d, %d, %d", q.OpensMs, q.DrawMs, q.SaleMs)
 	}

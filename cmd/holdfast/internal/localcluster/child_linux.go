@@ -16,7 +16,8 @@ func childAttributes() *syscall.SysProcAttr {
 // CPUTime returns the CPU time of all threads of a process; 0 when it is not known.
 func CPUTime(pid int) time.Duration {
 	var t unix.Timespec
-	if unix.ClockGettime(int32(^pid<<3|2), &t) != nil { // the clock that clock_getcpuclockid(3) returns
+	// This expression is Linux's id for the CPU clock of a process, as computed by clock_getcpuclockid(3).
+	if unix.ClockGettime(int32(^pid<<3|2), &t) != nil {
 		return 0
 	}
 	return time.Duration(t.Nano())

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// childAttributes returns nothing: only Linux can end children together with a parent that is killed.
+// childAttributes returns nil, because only Linux can kill child processes automatically when their parent dies.
 func childAttributes() *syscall.SysProcAttr { return nil }
 
 // CPUTime always returns 0; it is implemented only on Linux.

@@ -1,4 +1,4 @@
-// Package localcluster runs nodes, frontends and a payment sandbox as processes of this program on loopback.
+// Package localcluster runs nodes, frontends and a payment sandbox on this machine, for demos, benchmarks and tests.
 package localcluster
 
 import (
@@ -23,12 +23,12 @@ import (
 	"github.com/holdfast-db/holdfast/identity/authority"
 )
 
-// Cluster is a cluster of processes of this program on loopback, each with its own data folder. All processes end with
-// the one that started them.
+// Cluster is a set of holdfast child processes that listen on loopback, each with its own data folder. On Linux they
+// exit when the parent does.
 type Cluster struct {
 	Members []*Member
 	Others  []*Member   // processes that are not nodes, such as frontends
-	spawn   chan func() // executed by the one thread that starts processes; closed by Stop
+	spawn   chan func() // sends work to the OS thread that starts all processes; closed by Stop
 	threads sync.WaitGroup
 }
 
@@ -44,10 +44,10 @@ type Member struct {
 	process *exec.Cmd
 	ended   chan struct{} // closed when the process has ended
 	killed  bool          // set by Kill
-	usedCPU time.Duration // CPU time used by earlier processes of this member
+	usedCPU time.Duration // CPU time of this member's runs that have already ended
 }
 
-// Program is the holdfast binary that the processes run; empty: this program. Tests of other packages set it.
+// Program is the path of the holdfast binary to start. If it is empty, the current executable is used.
 var Program string
 
 // StartTimeout is how long a cluster may take to start and elect leaders on a busy machine.
@@ -57,20 +57,19 @@ const StartTimeout = 30 * time.Second
 type MemberConfig struct {
 	name   string
 	Dir    string
-	Raft   string   // address
-	client string   // address
-	admin  string   // address
+	Raft   string   // listen address for Raft traffic
+	client string   // listen address for clients
+	admin  string   // listen address for monitoring
 	Peers  []string // Raft addresses of all nodes
 }
 
-// Start starts a cluster with its folders and logs in dir. extra holds additional flags for "node run". The cluster has
-// no payment provider whose limits would slow down the queue.
+// Start starts a cluster with its data folders and logs in dir. The extra flags are passed to "node run".
 func Start(dir string, nodes, shards int, extra ...string) (*Cluster, error) {
 	return StartProcesses(dir, nodes, func(f MemberConfig) []string { return append(f.nodeRun(shards), extra...) })
 }
 
-// StartWithTLS starts a cluster as Start does, with certificates. own is the identity of an operator, with which
-// clients can connect. The caller closes it.
+// StartWithTLS is like Start, but enables TLS. It also returns an operator's identity for clients to connect with,
+// which the caller must close.
 func StartWithTLS(dir string, nodes, shards int) (c *Cluster, own *identity.Identity, err error) {
 	const validFor = 24 * time.Hour
 	ca, err := authority.Create(filepath.Join(dir, "ca"), "local")
@@ -119,7 +118,8 @@ func StartProcesses(dir string, nodes int, args func(MemberConfig) []string) (*C
 		c.Members = append(c.Members, &Member{Name: f.name, Dir: f.Dir, Client: f.client, Admin: f.admin, args: args(f)})
 	}
 	c.threads.Go(func() {
-		// Linux kills children when the thread that started them ends, so one thread starts them all and never exits.
+		// Linux kills a child when the thread that started it exits. So start all children from one thread that lives
+		// until Stop.
 		runtime.LockOSThread()
 		for f := range c.spawn {
 			f()
@@ -142,8 +142,8 @@ func (c *Cluster) StartProcess(name, dir string, args ...string) (*Member, error
 
 func Loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
 
-// FreePorts finds free ports below the range that the kernel uses for outgoing connections. So no connection can take
-// the port of a node that is down.
+// FreePorts finds n free ports below the kernel's ephemeral range, so that an outgoing connection cannot take the port
+// of a node while it is down.
 func FreePorts(n int) (ports []int, err error) {
 	const first, last, tries = 20000, 32000, 1000
 	var held []net.Listener
@@ -175,7 +175,7 @@ func (c *Cluster) Endpoints() []string {
 	return addresses
 }
 
-// Start starts the process of a node with its existing data folder.
+// Start starts or restarts a member's process, keeping any existing data.
 func (c *Cluster) Start(m *Member) error {
 	program := Program
 	if program == "" {
@@ -191,7 +191,7 @@ func (c *Cluster) Start(m *Member) error {
 	if err != nil {
 		return err
 	}
-	defer log.Close() // the child has its own handle
+	defer log.Close() // safe to close: the child process gets its own file descriptor
 	cmd := exec.Command(program, m.args...)
 	cmd.Env = append(os.Environ(), ChildEnv+"=1")
 	cmd.Stdout, cmd.Stderr = log, log
@@ -330,7 +330,7 @@ func (c *Cluster) Processes() []*Member {
 	return append(c.Others[:len(c.Others):len(c.Others)], c.Members...)
 }
 
-// WriteTargets writes the addresses of all processes' metrics in the format of Prometheus, unless path is empty.
+// WriteTargets writes a Prometheus service discovery file that lists all processes. It does nothing if path is empty.
 func (c *Cluster) WriteTargets(path string) error {
 	if path == "" {
 		return nil

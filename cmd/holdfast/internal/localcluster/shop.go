@@ -25,8 +25,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment/stripe"
 )
 
-// Shop is what buyers see of a local cluster: frontends, each a process of its own, and the payment sandbox, which runs
-// in this process.
+// Shop is the buyer-facing part of a local cluster: frontends in child processes, and a payment sandbox in this
+// process.
 type Shop struct {
 	Frontends  []*Member
 	Addresses  []string // frontend URLs, such as http://127.0.0.1:20001
@@ -46,13 +46,14 @@ const (
 	RaisedLimit = 4000
 )
 
-// shopSettings raises the rate limits: all buyers come from one address, this process.
+// shopSettings is the frontends' settings file. It raises the rate limits, because all simulated buyers run in one
+// process.
 const shopSettings = `theme: {name: Harbour Arena}
 limits: {frontends: 2, in_flight: 4096, session_per_second: 20, session_burst: 60}
 `
 
 // SandboxConfig makes the sandbox behave like a busy provider: some answers are late, and webhooks arrive late, twice
-// and out of order. limit is in reads and in writes per second; 0: RaisedLimit.
+// and out of order. The limit applies separately to reads and writes per second; 0 means RaisedLimit.
 func SandboxConfig(seed uint64, limit uint32) sandbox.Config {
 	limit = cmp.Or(limit, RaisedLimit)
 	return sandbox.Config{Seed: seed, Account: ShopAccount, ReadsPerSecond: limit, WritesPerSecond: limit,
@@ -78,7 +79,7 @@ func StartShop(ctx context.Context, dir string, cluster *Cluster, event string, 
 	for i := range ports {
 		s.Addresses = append(s.Addresses, "http://"+Loopback(ports[i]))
 	}
-	// One endpoint, as behind a load balancer: the provider sends each webhook to every endpoint.
+	// Register only one frontend for webhooks. With two endpoints, the provider would send every webhook to both.
 	bank.Endpoints = []sandbox.Endpoint{{URL: s.Addresses[0] + "/webhooks/stripe", Secret: payment.NewSecret(keys.webhook)}}
 	if err := s.startSandbox(bank, keys); err != nil {
 		return s, err
@@ -150,8 +151,7 @@ func (s *Shop) startSandbox(cfg sandbox.Config, keys shopKeys) (err error) {
 	return err
 }
 
-// Ready waits until all frontends serve the event. The node that a frontend asks may learn of a new event a little
-// later.
+// Ready waits until all frontends serve the event. A new event can take a moment to reach all of them.
 func (s *Shop) Ready(ctx context.Context, event string) error {
 	ctx, cancel := context.WithTimeout(ctx, StartTimeout)
 	defer cancel()
@@ -169,7 +169,7 @@ func (s *Shop) Ready(ctx context.Context, event string) error {
 }
 
 // WatchFrontends returns an error as soon as a frontend exits, because buyers would otherwise retry forever. It also
-// fails if a frontend does not answer a metrics request within silenceMax, and dumps that frontend's stacks to its log.
+// fails if a frontend does not answer a liveness probe within silenceMax, and dumps that frontend's stacks to its log.
 // It returns nil when ctx ends.
 func (s *Shop) WatchFrontends(ctx context.Context, silenceMax time.Duration) error {
 	frontends := &Cluster{Others: s.Frontends}
@@ -182,7 +182,7 @@ func (s *Shop) WatchFrontends(ctx context.Context, silenceMax time.Duration) err
 			silent := !RespondsOK(asking, "http://"+m.Admin+"/livez") && asking.Err() != nil
 			if cancel(); silent && ctx.Err() == nil {
 				m.mu.Lock()
-				_ = m.process.Process.Signal(syscall.SIGQUIT) // if this fails, only the stacks are missing
+				_ = m.process.Process.Signal(syscall.SIGQUIT) // best effort: SIGQUIT dumps the goroutine stacks
 				m.mu.Unlock()
 				timing.Sleep(ctx, time.Second) // give it time to write the stacks
 				return fmt.Errorf("%s has not answered for %v", m.Name, silenceMax)

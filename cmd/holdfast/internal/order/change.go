@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 )
 
-// printChanged takes the result of a change and prints the order if the change succeeded.
+// printChanged prints the order after a change. If the change failed with err, it returns err instead.
 func (r *orderRun) printChanged(err error) error {
 	if err != nil {
 		return err
@@ -86,7 +86,7 @@ none. Tickets keep their prices, also in another tier. For general admission, na
 	})
 }
 
-// changeBuyer reads one line of standard input for each field.
+// changeBuyer updates the given fields of the buyer's details, reading one line per field from standard input.
 func (r *orderRun) changeBuyer(fields []string) error {
 	lines, form := bufio.NewScanner(r.cmd.InOrStdin()), url.Values{}
 	for _, field := range fields {

@@ -80,7 +80,7 @@ Names and addresses are read from standard input, so that the list of processes 
 	})
 }
 
-// personalQuery reads a name or an address from standard input.
+// personalQuery reads the name or email address to search for from standard input.
 func (r *orderRun) personalQuery(mail bool) (string, error) {
 	if r.Vault == nil && r.session == nil {
 		return "", console.Usage(r.cmd, "names and addresses need --master-keys-file, or holdfast login")

@@ -77,14 +77,15 @@ the questions and sells nothing.`,
 	return c
 }
 
-// customerFlags say where the personal data of a customer at the box office comes from. It is never an argument,
-// because other users of the machine can see those.
+// customerFlags say where to read a box office customer's personal data from. The data itself is never passed as an
+// argument, because other users of the machine can see arguments.
 type customerFlags struct {
 	keys, answers       string
 	mail, skipQuestions bool
 }
 
-// store stores the customer's address, name and answers with the hold, as the checkout does. Nothing is sold yet.
+// store saves the customer's email address, name and answers with the hold, as the checkout does. It does not sell the
+// hold.
 func (f *customerFlags) store(cmd *cobra.Command, c *client.Client, e *client.Event, hold holdfast.HoldID) (
 	contact holdfast.ContactID, err error) {
 	var buyer person.Person
@@ -123,7 +124,7 @@ func (f *customerFlags) store(cmd *cobra.Command, c *client.Client, e *client.Ev
 	return contact, c.PutPerson(cmd.Context(), e.EventRef, hold, blob)
 }
 
-// answerList is one answer, or a list with one for each ticket.
+// answerList holds the answers to one checkout question: a single value, or a list with one value per ticket.
 type answerList []string
 
 func (l *answerList) UnmarshalYAML(decode func(any) error) error {
@@ -133,7 +134,8 @@ func (l *answerList) UnmarshalYAML(decode func(any) error) error {
 	return decode((*[]string)(l))
 }
 
-// readAnswers reads and checks the answers for an order of these units. Without a path there are none.
+// readAnswers reads the answers to the checkout questions from a YAML file, and validates them for the given seats. An
+// empty path means that no answers were given.
 func readAnswers(cmd *cobra.Command, path string, e *client.Event, units []holdfast.SeatIndex) (person.Answers, error) {
 	file := map[string]answerList{}
 	if path != "" {
@@ -183,7 +185,8 @@ func (a *app) invoice(cmd *cobra.Command, c *client.Client, hold holdfast.HoldID
 	if err != nil {
 		return err
 	}
-	sale.Hold, sale.SaleKind, sale.Amount = hold, command.SoldByInvoice, h.Amount // of a sold hold this is the order's total: selling again with it returns the same order
+	// If the hold is already sold, h.Amount is the order's total, so repeating the sale returns the same order.
+	sale.Hold, sale.SaleKind, sale.Amount = hold, command.SoldByInvoice, h.Amount
 	if h.State != holdfast.HoldSold {
 		q, err := c.Quote(cmd.Context(), sale.Event, hold, holdfast.PromoCode{})
 		if err != nil {

@@ -104,7 +104,8 @@ func (r *orderRun) printOrder(page string) error {
 		return err
 	}
 	if r.session != nil {
-		for found := range r.findViaDashboard(r.id.String()) { // if access is denied, print the order without its buyer
+		// Ask the frontend for the buyer's details. If that fails, print the order without them.
+		for found := range r.findViaDashboard(r.id.String()) {
 			o.Person = found.Person
 		}
 	}
@@ -163,8 +164,8 @@ type orderOutput struct {
 	Disputed         bool             `json:"disputed"`
 	Contact          string           `json:"contact,omitempty"`
 
-	FailedRefunds []failedRefundOutput `json:"failed_refunds,omitempty"` // included in owed_minor
-	ManualRefunds []manualRefundOutput `json:"manual_refunds,omitempty"` // included in refunded_minor
+	FailedRefunds []failedRefundOutput `json:"failed_refunds,omitempty"` // their amounts count towards OwedMinor
+	ManualRefunds []manualRefundOutput `json:"manual_refunds,omitempty"` // their amounts count towards RefundedMinor
 
 	Promo string `json:"promo,omitempty"`
 }
@@ -180,7 +181,7 @@ type failedRefundOutput struct {
 	Code        string `json:"code,omitempty"`
 }
 
-// manualRefundOutput is money that the organizer returned by other means.
+// manualRefundOutput is a refund that the organizer paid outside the provider, for example by bank transfer.
 type manualRefundOutput struct {
 	At          string `json:"at"`
 	AmountMinor int64  `json:"amount_minor"`

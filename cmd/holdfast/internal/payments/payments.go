@@ -381,7 +381,7 @@ func (o markedRefundedOutput) Table(w io.Writer) {
 	console.Row(w, o.Effect, "is completed: the money was returned by other means, "+o.Reference)
 }
 
-// parseEffects reads effect ids. Without any it returns the event's dead-lettered effects.
+// parseEffects parses the effect ids in args. If args is empty, it returns the event's dead-lettered effects.
 func parseEffects(cmd *cobra.Command, c *client.Client, event client.EventRef, args []string) (ids []holdfast.EffectID, err error) {
 	for _, arg := range args {
 		id, err := holdfast.ParseEffectID(arg)

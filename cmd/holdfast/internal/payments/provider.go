@@ -29,7 +29,7 @@ type ProviderFlags struct {
 	webhookFile     string
 	allowSlow       bool
 	methodNames     []string
-	Methods         payment.Methods // from methodNames, by ParseMethods
+	Methods         payment.Methods // ParseMethods sets this from methodNames
 	readsPerSecond  uint32
 	writesPerSecond uint32
 }
@@ -61,7 +61,7 @@ func (f *ProviderFlags) AddMethods(c *cobra.Command) {
 		"allow direct debits in --payment-methods; their seats are kept for days, until the bank answers")
 }
 
-// ParseMethods checks the payment methods.
+// ParseMethods validates --payment-methods and stores the result in f.Methods.
 func (f *ProviderFlags) ParseMethods(cmd *cobra.Command) (err error) {
 	if f.Methods, err = payment.ParseMethods(f.methodNames); err != nil {
 		return console.Usage(cmd, "--payment-methods: %v", err)
@@ -78,7 +78,8 @@ func (f *ProviderFlags) Limits() payment.Limits {
 	return payment.Limits{ReadsPerSecond: f.readsPerSecond, WritesPerSecond: f.writesPerSecond}
 }
 
-// CheckNoSecretKey refuses a secret key on a frontend that must not have one.
+// CheckNoSecretKey validates the flags of a frontend that delegates payments, which must not have the provider's secret
+// key.
 func (f *ProviderFlags) CheckNoSecretKey(cmd *cobra.Command) error {
 	switch {
 	case f.Name != providerStripe && f.Name != ProviderSandbox:
@@ -117,7 +118,7 @@ func (f *ProviderFlags) openKeys(webhooks bool, log *slog.Logger) (*reload.Value
 	return reload.New(log, read, files...)
 }
 
-// Open creates the provider. webhooks says whether it must verify webhooks.
+// Open creates a client for the selected provider. If webhooks is true, it also loads the secrets that verify webhooks.
 func (f *ProviderFlags) Open(cmd *cobra.Command, webhooks bool, log *slog.Logger) (payment.Provider, error) {
 	cfg := stripe.Config{Methods: f.Methods}
 	switch f.Name {

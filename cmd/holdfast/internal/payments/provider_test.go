@@ -28,7 +28,7 @@ func TestProviderKeyIsReplacedWithoutARestart(t *testing.T) {
 		}
 	}
 	write(f.keyFile, "sk_test_old")
-	write(f.webhookFile, "whsec_old\nwhsec_new\n") // both are valid while one replaces the other
+	write(f.webhookFile, "whsec_old\nwhsec_new\n") // two webhook secrets, as during a rotation
 	p, err := f.Open(&cobra.Command{}, true, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)

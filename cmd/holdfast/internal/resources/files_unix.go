@@ -4,7 +4,8 @@ package resources
 
 import "syscall"
 
-// filesMax returns the soft limit, which the Go runtime has raised as far as it can.
+// filesMax returns the soft limit on open files, or 0 if it is unknown. The Go runtime has already raised it at
+// startup.
 func filesMax() int {
 	var limit syscall.Rlimit
 	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Limits are the limits of a process; 0: not known.
+// Limits are the operating system's resource limits for a process. A zero field means that the limit is unknown.
 type Limits struct {
 	Files       int
 	MemoryBytes int64 // the cgroup's limit, or else the machine's memory
@@ -41,18 +41,18 @@ func (l Limits) LimitHeap(log *slog.Logger) {
 }
 
 // CollectLessOften lets the heap grow to five times its live size, unless GOGC is set. The limit of LimitHeap still
-// applies. It is for processes with little live data and many short requests, which each collection delays.
+// applies. Use it in processes with a small heap, where frequent garbage collection would delay requests.
 func CollectLessOften() {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(400)
 	}
 }
 
-// Need is what a process uses at most.
+// Need describes the peak resource requirements of a process.
 type Need struct {
 	Files        int   // file descriptors, excluding client connections
 	MemoryBytes  int64 // memory, excluding client connections
-	Conns        int   // configured connection limit; 0: ConnsDefault, or as many as fit
+	Conns        int   // configured connection limit; 0 means as many as fit, up to ConnsDefault
 	ConnsDefault int
 	ConnBytes    int64 // memory of one connection
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// DidYouMean returns a question with the most similar known word, or nothing when no word is similar.
+// DidYouMean returns a "did you mean" hint that names the most similar known word, or "" if none is similar.
 func DidYouMean(word string, known []string) string {
 	best, distance := "", 1+len(word)/3
 	for _, k := range known {

@@ -43,7 +43,7 @@ row. Places without numbers have neither row nor seat.`,
 				return invalidPlan(err)
 			}
 			defer closeInput()
-			// The plan is printed only if the whole file is valid.
+			// Write to a temporary file first, so that nothing is printed if the input turns out to be invalid.
 			scratch, err := os.CreateTemp("", "holdfast-plan-")
 			if err != nil {
 				return err

@@ -18,17 +18,17 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// columns are the columns of a CSV file: one line for each seat, or for each place of a general-admission section, which
-// has neither row nor seat.
+// columns lists the columns of a CSV seating plan. The file has one line per seat. General admission sections have one
+// line per ticket, with empty row and seat columns.
 var columns = []string{"section", "row", "seat", "tier", "x", "y", "aisle", "access"}
 
 var accessNames = []string{command.OrdinarySeat: "", command.WheelchairSpace: "wheelchair", command.CompanionSeat: "companion"}
 
-// ImportCSV copies a plan from CSV. It needs memory for one section only.
+// ImportCSV converts a CSV seating plan and writes it to out. It keeps only one section in memory at a time.
 func ImportCSV(in io.Reader, out *eventfile.PlanWriter) error {
 	buffered := bufio.NewReaderSize(in, 1<<16)
 	if mark, _ := buffered.Peek(3); string(mark) == "\uFEFF" {
-		_, _ = buffered.Discard(3) // Excel writes a byte order mark
+		_, _ = buffered.Discard(3) // skip the byte order mark that Excel writes
 	}
 	lines := csv.NewReader(buffered)
 	lines.ReuseRecord, lines.FieldsPerRecord = true, 0
@@ -78,11 +78,11 @@ func ImportCSV(in io.Reader, out *eventfile.PlanWriter) error {
 
 type csvImport struct {
 	out  *eventfile.PlanWriter
-	at   map[string]int // column by name
+	at   map[string]int // maps column names to their indexes
 	errs []error
 
 	sections map[string]bool // section names seen so far
-	section  command.Section // the current one; its name is empty before the first
+	section  command.Section // the section being read; its name is empty at the start
 	rows     map[string]bool // row labels seen in the current section
 	row      string
 	labels   map[string]bool // seat labels seen in the current row
@@ -156,7 +156,7 @@ func (c *csvImport) seat(record []string) error {
 	return c.describeSeat(record, command.Seat{Label: label, Tier: tier})
 }
 
-// describeSeat adds a seat with its optional columns.
+// describeSeat fills in a seat from the record's optional columns, and adds it to the current row.
 func (c *csvImport) describeSeat(record []string, seat command.Seat) error {
 	access := slices.Index(accessNames, strings.ToLower(c.text(record, "access")))
 	if access < 0 {

@@ -57,13 +57,14 @@ type pretixArea struct {
 	Text      any // an object, or a string in old plans
 }
 
-// Keys of eventfile.Plan.Pretix: the whole plan, a section, SECTION/ROW and SECTION/ROW/SEAT.
+// planKey is the key in eventfile.Plan.Pretix for details of the whole plan. The other keys have the form SECTION,
+// SECTION/ROW or SECTION/ROW/SEAT.
 const planKey = "/"
 
 func rowKey(sec *command.Section, row *command.Row) string { return sec.Name + "/" + row.Label }
 
-// ImportPretix copies a plan from pretix. access has the categories of wheelchair spaces and companion seats, because
-// plans of pretix cannot mark them.
+// ImportPretix converts a pretix seating plan and writes it to out. pretix has no marker for wheelchair spaces and
+// companion seats, so the access map says which of its categories stand for them.
 func ImportPretix(in io.Reader, access map[string]command.SeatAccess, out *eventfile.PlanWriter) error {
 	text, err := io.ReadAll(io.LimitReader(in, eventfile.PlanBytesMax+1))
 	if err != nil {
@@ -87,7 +88,7 @@ func ImportPretix(in io.Reader, access map[string]command.SeatAccess, out *event
 		}
 	}
 	zones, _ := raw["zones"].([]any)
-	alone := object{} // zones without seats, by their place in the list
+	alone := object{} // zones without seats, keyed by their index in the list of zones
 	var sections []object
 	for i, z := range typed.Zones {
 		sec := p.section(cmp.Or(z.Name, fmt.Sprintf("Zone %d", i+1)), z.Position, z.Rows)
@@ -134,7 +135,7 @@ func (p *pretixImport) tier(name string) holdfast.TierIndex {
 	return tier
 }
 
-// section reads the rows of a zone. Rows with the same number are one row, with an aisle between its parts.
+// section converts a pretix zone to a section. Rows with the same number are merged, with an aisle between the parts.
 func (p *pretixImport) section(name string, origin position, rows []pretixRow) command.Section {
 	for n, unique := 2, name; ; n++ {
 		if !slices.ContainsFunc(p.plan.Spec.Sections, func(s command.Section) bool { return s.Name == unique }) {
@@ -195,7 +196,7 @@ func (a *pretixArea) shape(origin position) command.Shape {
 		}
 	}
 	if outline = outline[:min(len(outline), command.ShapePointsMax)]; len(outline) == 0 {
-		outline = []position{{0, 0}} // a text label
+		outline = []position{{0, 0}} // an area without an outline is a text label, placed at one point
 	}
 	s := command.Shape{}
 	switch text := a.Text.(type) {
@@ -214,7 +215,7 @@ func (a *pretixArea) shape(origin position) command.Shape {
 	return s
 }
 
-// keepDetails compares the original plan with what an export would write without details, and keeps the differences.
+// keepDetails saves the fields of the original pretix plan that an export could not otherwise reproduce.
 func (p *pretixImport) keepDetails(raw object, sections []object, alone object) {
 	keep := func(key string, original, exported object, without string) {
 		details := eventfile.Details{}
@@ -313,7 +314,7 @@ func ExportPretix(plan *eventfile.Plan, out io.Writer) (general []string, err er
 	plan.Arrange()
 	spec, details := &plan.Spec, plan.Pretix
 	var zones []any
-	used := map[any]bool{} // categories
+	used := map[any]bool{} // the set of categories that have at least one seat
 	for i := range spec.Sections {
 		sec := &spec.Sections[i]
 		if sec.General() {
@@ -329,7 +330,7 @@ func ExportPretix(plan *eventfile.Plan, out io.Writer) (general []string, err er
 				moved := seat["position"]
 				merge(seat, details[rowKey(sec, row)+"/"+s.Label])
 				if at := toPosition(seat["position"]); pointOf(at.X+origin.X, at.Y+origin.Y) != row.Points[k] {
-					seat["position"] = moved // the plan has changed since the import
+					seat["position"] = moved // the seat was moved after the import, so ignore its saved position
 				}
 				used[seat["category"]] = true
 				seats = append(seats, seat)
@@ -360,7 +361,7 @@ func merge(to object, details map[string]any) object {
 	return to
 }
 
-// exportCategories returns the original categories and the new ones.
+// exportCategories returns the imported pretix categories, plus one for each tier in use that has none yet.
 func exportCategories(spec *command.EventSpec, original any, used map[any]bool) []any {
 	list, _ := original.([]any)
 	for _, t := range spec.Tiers {
@@ -372,7 +373,8 @@ func exportCategories(spec *command.EventSpec, original any, used map[any]bool) 
 	return list
 }
 
-// exportAreas keeps the original areas if the shapes of the plan are still the same. Otherwise it writes the shapes.
+// exportAreas converts the plan's shapes to pretix areas. If the shapes are unchanged since the import, it keeps the
+// original areas instead.
 func exportAreas(spec *command.EventSpec, zones []any) []any {
 	var shapes []command.Shape
 	for _, z := range zones {

@@ -20,7 +20,8 @@ const (
 // joined joins the first errorsMax errors.
 func joined(errs []error) error { return errors.Join(errs[:min(len(errs), errorsMax)]...) }
 
-// newRow describes a row. Each seat has its own tier.
+// newRow builds a row from seats that each have an explicit tier. If they all have the same tier, it becomes the row's
+// tier.
 func newRow(label string, section holdfast.TierIndex, seats []command.Seat, points []command.Point) command.Row {
 	tier := seats[0].Tier
 	if slices.ContainsFunc(seats, func(s command.Seat) bool { return s.Tier != tier }) {

@@ -54,7 +54,8 @@ func TestPlansSurviveTheWayThroughHoldfast(t *testing.T) {
 	if len(plan.Spec.Sections) != 2 || rows[0].SeatLabel(3) != "2" || !rows[0].SeatList()[3].Aisle || rows[0].SeatList()[4].Access != command.WheelchairSpace {
 		t.Errorf("the plan is not as it was drawn:\n%s", file)
 	}
-	if got := rows[0].Points[3]; got != (command.Point{X: 2200, Y: 1000}) { // zone 100, 100 and seat 120, 0
+	// The zone is at (100, 100) and the seat at (120, 0) within it. Points are in tenths of these units.
+	if got := rows[0].Points[3]; got != (command.Point{X: 2200, Y: 1000}) {
 		t.Errorf("seat 2 is at %v", got)
 	}
 }
