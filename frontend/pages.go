@@ -3,6 +3,7 @@ package frontend
 import (
 	"context"
 	_ "embed"
+	"html/template"
 	"net/http"
 	"net/url"
 	"slices"
@@ -47,6 +48,9 @@ func (p *pageRequest) head() page.EventHead { return p.headOf(&p.view.Event.Spec
 
 func (p *pageRequest) headOf(spec *command.EventSpec) page.EventHead {
 	head := page.EventHead{Name: spec.Name, Title: show.Title(spec), When: show.When(spec, p.locale), Doors: show.Clock(spec.Details.Doors, spec), Where: show.Where(spec), Zone: timezone.In(0, spec.TimeZone.Name).Location()}
+	if text := spec.Details.Description; text != "" {
+		head.About = func() template.HTML { return show.HTML(text) }
+	}
 	head.Performers, head.ContactName, head.ContactMail = spec.Details.Performers, spec.Details.Contact.Name, spec.Details.Contact.Mail
 	head.Cancelled, head.PostponedFrom = spec.Stage == command.StageCancelled, show.Date(spec.Postponed.FromMs, spec, p.locale)
 	if picture := spec.Details.Picture; picture.Width > 0 {

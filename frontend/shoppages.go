@@ -112,7 +112,7 @@ func isNewcomer(r *http.Request, event *eventcache.Event) bool {
 func (p *pageRequest) writeEvent(w io.Writer) error {
 	spec := &p.view.Event.Spec
 	d := &spec.Details
-	v := page.EventView{About: show.HTML(d.Description), Ends: show.Clock(d.Ends, spec), Performers: d.Performers, ContactName: d.Contact.Name, ContactMail: d.Contact.Mail,
+	v := page.EventView{Ends: show.Clock(d.Ends, spec), Performers: d.Performers, ContactName: d.Contact.Name, ContactMail: d.Contact.Mail,
 		Event: p.head(), Sale: p.sale(), Tiers: p.tiers(), HasQueue: spec.Queue.Enabled, PerBuyer: int(spec.Rules.SeatsPerBuyer),
 		PerHold: p.seatsPerHold(), Draw: p.drawFacts()}
 	if d.Starts.IsSet() {

@@ -58,6 +58,8 @@ type messageView struct {
 	Where      string
 	Picture    string // its URL, which is the same for all buyers; may be empty
 	Performers string
+	About      string // the event's description in Markdown; only receipts have it
+	AboutHTML  html.HTML
 	Contact    string // the organizer's name and mail address
 	Order      string
 	Seats      []string
@@ -127,6 +129,9 @@ func (t templates) compose(s *messageData, reason holdfast.NotificationReason, n
 	v.When, v.Doors, v.Where = show.When(s.Spec, tr), show.Clock(s.Spec.Details.Doors, s.Spec), show.Where(s.Spec)
 	d := &s.Spec.Details
 	v.Performers, v.Contact = strings.Join(d.Performers, ", "), strings.Trim(d.Contact.Name+", "+d.Contact.Mail, ", ")
+	if reason == holdfast.NotificationPaid {
+		v.About, v.AboutHTML = strings.TrimSpace(d.Description), show.HTML(d.Description)
+	}
 	site := ""
 	if u, err := url.Parse(link); err == nil && u.Host != "" {
 		site = u.Scheme + "://" + u.Host

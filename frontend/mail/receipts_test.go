@@ -111,6 +111,7 @@ func TestReceiptHasDateVenueAndCalendarEntry(t *testing.T) {
 	event.Spec.TimeZone.Name = "Europe/Berlin"
 	event.Spec.Details = command.Details{Venue: command.Venue{Name: "Stadttheater", Address: "Theaterplatz 1, Berlin"},
 		Doors: command.LocalTime{UnixMs: 1_804_873_500_000, Local: "2027-03-12 18:45"}, Starts: command.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"}}
+	event.Spec.Details.Description = "One interval."
 	event.Spec.Details.Picture = command.Picture{Hash: [32]byte{0xAB}, Width: 16, Height: 9}
 	if _, err := s.client.ApplyEvent(t.Context(), event.Spec); err != nil {
 		t.Fatal(err)
@@ -129,7 +130,7 @@ func TestReceiptHasDateVenueAndCalendarEntry(t *testing.T) {
 		t.Fatal(err)
 	}
 	body, _ := io.ReadAll(text)
-	for _, want := range []string{"Friday, 12 March 2027, 19:30", "Doors open at 18:45", "Stadttheater, Theaterplatz 1, Berlin"} {
+	for _, want := range []string{"Friday, 12 March 2027, 19:30", "Doors open at 18:45", "One interval.", "Stadttheater, Theaterplatz 1, Berlin"} {
 		if strings.Count(string(body), want) != 2 {
 			t.Errorf("the text and the HTML part must have %q:\n%s", want, body)
 		}

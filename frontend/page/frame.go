@@ -1,6 +1,7 @@
 package page
 
 import (
+	"html/template"
 	"time"
 
 	"github.com/holdfast-db/holdfast"
@@ -65,6 +66,9 @@ type EventHead struct {
 	Zone               *time.Location // the venue's time zone; nil means UTC
 	Cancelled          bool
 	PostponedFrom      string // the original start, formatted like When; empty unless postponed
+
+	// About renders the organizer's description, only for pages that show it. It is nil if there is no description.
+	About func() template.HTML
 
 	// Optional details that are printed on tickets.
 	Performers               []string

@@ -2,7 +2,6 @@ package page
 
 import (
 	"fmt"
-	"html/template"
 	"strconv"
 	"time"
 
@@ -66,8 +65,7 @@ type EventView struct {
 	Frame
 	Extras []Extra
 	Event  EventHead
-	// About is the organizer's text. Ends is a time of day. All of these may be empty.
-	About       template.HTML
+	// Ends is a time of day. All of these may be empty.
 	Ends        string
 	Performers  []string
 	ContactName string

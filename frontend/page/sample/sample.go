@@ -3,6 +3,7 @@
 package sample
 
 import (
+	"html/template"
 	"io"
 	"time"
 
@@ -36,7 +37,10 @@ func frame() page.Frame { return page.Frame{Nonce: Nonce, CSRF: CSRF} }
 // Head is the event of the samples.
 func Head() page.EventHead {
 	return page.EventHead{Name: "moonlight", Title: "Moonlight Serenade", When: "Saturday, 12 June 2027, 20:00", Doors: "19:00", Where: "Old Theatre, Harbour Street 4, Bristol",
-		Zone: time.FixedZone("BST", 3600), Picture: &page.Picture{URL: "/e/moonlight/picture?v=0011", Width: 1600, Height: 900}}
+		Zone: time.FixedZone("BST", 3600), Picture: &page.Picture{URL: "/e/moonlight/picture?v=0011", Width: 1600, Height: 900},
+		About: func() template.HTML {
+			return "<p>An evening with the <em>Harbour Orchestra</em>: Miller, Ellington, and a late set on the terrace.</p>"
+		}}
 }
 
 func euros(minor int64) holdfast.Money { return holdfast.Money{AmountMinor: minor, Currency: "eur"} }
@@ -117,7 +121,7 @@ func shop() []State {
 	}
 	event := func(name string, change func(*page.EventView)) State {
 		v := page.EventView{Frame: frame(), Event: Head(), Sale: open(), Tiers: Tiers(), PerHold: 8, PerBuyer: 8,
-			About: "<p>An evening with the <em>Harbour Orchestra</em>: Miller, Ellington, and a late set on the terrace.</p>", Ends: "22:30", Performers: []string{"Harbour Orchestra"},
+			Ends: "22:30", Performers: []string{"Harbour Orchestra"},
 			ContactName: "Old Theatre", ContactMail: "tickets@example.org", Calendar: "/e/moonlight/calendar.ics", OtherDates: []page.ListedEvent{second}, Structured: map[string]any{"@type": "Event"}}
 		change(&v)
 		return State{"event-" + name, func(p *page.Pages, w io.Writer) error { return p.Event(w, v) }}
