@@ -117,7 +117,7 @@ func (c *Client) FillPersonKeys(ctx context.Context, keys []holdfast.PersonKey) 
 		for m := range members {
 			answers[m] = members[m][i]
 		}
-		found, _ := mergeKeyAnswers(answers) // an erased key yields nil, which leaves the fields below zero
+		found, _ := mergeKeyAnswers(answers) // an erased key yields nil, so its fields stay zero
 		keys[i].Event = holdfast.EventID(found.GetEvent())
 		copy(keys[i].Wrapped[:], found.GetWrapped())
 	}

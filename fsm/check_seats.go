@@ -9,7 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/seating"
 )
 
-// The checker, and its rules for holds, seats, buyers, orders and events. check.go starts it.
+// This file defines the invariant checker and its rules for holds, seats, buyers, orders and events. The entry point is
+// in check.go.
 
 // Violation is a broken invariant. Rule is its name, which tests and the fault injection compare.
 type Violation struct {

@@ -121,7 +121,8 @@ func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 	return outcome
 }
 
-// canRestart reports whether an event can number its units anew, because no buyer depends on them.
+// canRestart reports whether an event's units can be renumbered from scratch, which requires that no buyer depends on
+// them.
 func (m *Machine) canRestart(e *event, next *command.EventSpec) bool {
 	deleted := next.Stage == command.StageDeleted
 	switch {
@@ -169,8 +170,8 @@ func (m *Machine) hasPayments(e *event) bool {
 	return false
 }
 
-// keepsUnits reports whether a description keeps every unit of the event, and the rules of its draw.
-// With relabel, units that no buyer has may get another label or tier, and the caller renumbers the access codes.
+// keepsUnits reports whether a description keeps every unit of the event, and the rules of its draw. If relabel is
+// true, units that are neither held nor sold may change their label or tier, and the caller renumbers the access codes.
 func (m *Machine) keepsUnits(e *event, spec *command.EventSpec, relabel bool) bool {
 	field, _ := e.spec.FixedField(spec)
 	if relabel {
@@ -186,7 +187,7 @@ func (m *Machine) keepsUnits(e *event, spec *command.EventSpec, relabel bool) bo
 }
 
 // setSpec replaces the description. A gap in the revisions makes watchers read the states of all units again: the
-// number of units may have changed. blocked are new units that start as blocked.
+// number of units may have changed. The blocked argument lists new units that start out blocked.
 func (m *Machine) setSpec(e *event, spec *command.EventSpec, gap holdfast.Revision,
 	blocked ...holdfast.SeatIndex) holdfast.Outcome {
 	prices, current, ok := addPriceList(extendPriceLists(e, spec), spec.NormalPrices())

@@ -208,7 +208,7 @@ func TestDraftTakesAnyDescription(t *testing.T) {
 	s.must(holdfast.EventConflict, &command.CorrectEvent{Expect: 1, Spec: renamed})
 
 	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{1}})
-	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{3}}) // gone with the change
+	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{3}}) // the change below removes this seat
 	s.must(holdfast.EventChanged, &command.CorrectEvent{Expect: 2, Spec: other})
 	before, _ := s.m.Event(theEvent)
 	equal(t, "version", s.must(holdfast.OK, &command.CorrectEvent{Expect: 1, Spec: other}).Version, 2)

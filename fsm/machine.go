@@ -91,7 +91,7 @@
 // # Where to start
 //
 // state.go and commands.go, then hold.go. Package seating picks the seats. The transcripts in testdata show each rule
-// as a readable dialogue. Uses between files run one way: see decision 61.
+// as a readable dialogue. Dependencies between files are acyclic: see decision 61.
 //
 // Code behind faultinject.Active is a deliberate bug. A special build enables it, to see whether the tests find it.
 // Normal builds do not contain it.

@@ -318,9 +318,10 @@ func (s *state) countProblems(e *event, n *sales.Problems) {
 	}
 }
 
-// Persons returns a function that finds the encrypted personal data of a hold or order, or nil. It finds each only
-// once. A view has no indexes, so the function reads on until it has the record, and remembers those that it passes.
-// These are few, because records are roughly in the order of sale. It calls step for each record.
+// Persons returns a lookup function for the encrypted personal data of a hold or order. The function returns nil if
+// there is none, or if the same id was looked up before. A view has no indexes, so it scans forward, calling step for
+// each record, and remembers the records that it skips. There are few of those, because records are roughly in order of
+// sale.
 func (c *StateView) Persons(step func()) func(holdfast.HoldID) []byte {
 	passed, last := map[holdfast.HoldID]uint32{}, uint32(0)
 	return func(hold holdfast.HoldID) []byte {

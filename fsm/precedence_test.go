@@ -41,12 +41,12 @@ const baseEvent = `put 0
   allocation sponsor B3-3
   rules `
 
-// changed replaces the rules of the event that house created. version is the event's expected version.
+// changed replaces the rules of the event that baseEvent created. version is the event's expected version.
 func changed(version, rules string) string {
 	return strings.Replace(baseEvent, "put 0", "put "+version, 1) + rules
 }
 
-// queuedEvent creates the same event as house, with a queue.
+// queuedEvent creates the same event as baseEvent, with a queue.
 const queuedEvent = baseEvent + "per-hold=2 per-buyer=2 ttl=1h\n  queue idle=1h session=2h"
 
 var precedenceCases = map[string][]precedenceStep{

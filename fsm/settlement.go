@@ -209,7 +209,7 @@ func (m *Machine) recordChargeback(payment uint32, amount int64) {
 	m.deductFromPayment(payment, amount)
 }
 
-// Failed payments, and the results of effects, as workers and staff report them.
+// This file handles the payment failures and effect results that workers and staff report.
 
 // failPayment records that the provider will not capture money for an attempt.
 func (m *Machine) failPayment(c *command.FailPayment) holdfast.Outcome {

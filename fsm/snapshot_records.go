@@ -334,7 +334,8 @@ func (c *chunkRecord) read(f *frame.Reader) {
 	readRaw(f, c.Bytes[:])
 }
 
-// serialFollows is a flag in the kind of a stored order. Orders without a serial keep the bytes of earlier versions.
+// serialFollows is a flag in a stored order's sale kind. It means that a serial follows. Orders without a serial are
+// encoded as in earlier versions.
 const serialFollows = 0x80
 
 // writeOrder writes the fields of format 1 and then those of format 2.

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/seating"
 )
 
-// The state of a shard and its records. The files with the same topics have their methods.
+// This file defines a shard's state and its record types. Their methods are in the file for each topic.
 
 // state is everything that a machine must store: the content of a snapshot, of a StateView and of the state hash. All
 // other fields of Machine are computed from it.
@@ -129,7 +129,7 @@ type orderTotals struct {
 	RefundedUnits uint64        // bit i: the order's i-th unit was refunded, but not put back on sale
 	Promo         holdfast.PromoCode
 	Contact       holdfast.ContactID
-	Serial        uint16 // number of changes of the address
+	Serial        uint16 // how often the buyer's email address was changed
 }
 
 // ref returns the payment's reference.

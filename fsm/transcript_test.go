@@ -87,7 +87,7 @@ func firstDifference(want, got string) string {
 	return ""
 }
 
-// transcript is a transcript that is being executed.
+// transcript holds the state of a running transcript test.
 type transcript struct {
 	t       *testing.T
 	cfg     fsm.Config

@@ -84,7 +84,7 @@ type OrderView struct {
 	FailedRefunds []FailedRefundView
 	ManualRefunds []ManualRefundView
 	EventVersion  uint32 // version of the event's description
-	Serial        uint16 // number of changes of the address
+	Serial        uint16 // how often the buyer's email address was changed
 }
 
 // Valid reports whether the order's tickets are valid for admission.

@@ -132,16 +132,16 @@ func (t *Table) Revoke(event uint16, codes []holdfast.AccessCode) bool {
 	return true
 }
 
-// Renumber prepares the codes of an event for its next description; commit then changes them. Codes for something that
-// is gone are revoked and lose their terms. ok is false if that would hit a valid code and mayRevoke is false, or if
-// the list of terms is full.
+// Renumber works out how an event's codes change under its next description. Calling commit applies the changes. Codes
+// that refer to something removed are revoked and lose their terms. ok is false if that would revoke a valid code while
+// mayRevoke is false, or if the list of terms is full.
 func (t *Table) Renumber(event uint16, to *command.Renumbering, mayRevoke bool) (commit func(), ok bool) {
 	type change struct {
 		terms uint32
 		gone  bool
 	}
 	var added []command.CodeTerms
-	changes := map[uint32]change{} // by the index of the old terms
+	changes := map[uint32]change{} // keyed by the index of the old terms
 	for _, r := range t.codes.All() {
 		if r.Event != event {
 			continue

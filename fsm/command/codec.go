@@ -153,7 +153,7 @@ func (c *CorrectEvent) append(b []byte) []byte {
 	b, at := begin(b, c.Header)
 	b = binary.LittleEndian.AppendUint32(b, c.Expect)
 	if c.KeepTaken {
-		b = append(b, 0) // a description begins with the length of its name, which is not 0
+		b = append(b, 0) // unambiguous flag: a description starts with its non-zero name length
 	}
 	b = c.Spec.Append(b)
 	return end(b, at)

@@ -171,13 +171,12 @@ type PutEvent struct {
 	Spec   EventSpec
 }
 
-// CorrectEvent changes the event's description like PutEvent, and also accepts changes that PutEvent refuses: another
-// payment account, until the first payment; other labels and tiers of units that no buyer has; and any change except of
-// the name, while the event is a draft without holds, orders and queue. Access codes and blocked units follow the
-// change: see Renumbering.
+// CorrectEvent is like PutEvent, but allows more changes. The payment account may change until the first payment.
+// Labels and tiers may change for units that are neither held nor sold. Everything but the name may change while the
+// event is a draft with no holds, orders or queue. Access codes and blocked units are carried over: see Renumbering.
 type CorrectEvent struct {
 	Header
-	Expect uint32 // as in PutEvent
+	Expect uint32 // the description version that the change is based on
 	Spec   EventSpec
 	// KeepTaken refuses the change with SeatTaken if a held or sold unit would get another allocation.
 	KeepTaken bool

@@ -169,7 +169,8 @@ func (l *Layout) WithAllocations(of []holdfast.AllocationIndex) EventSpec {
 	return next
 }
 
-// Reallocated returns the taken units whose allocation has another name in next, which must have all units.
+// Reallocated returns the held and sold units that next would move to a different allocation, compared by name. next
+// must contain every existing unit.
 func (l *Layout) Reallocated(next *EventSpec, taken func(holdfast.SeatIndex) bool) (units []holdfast.SeatIndex) {
 	before, after := l.Allocations(l.spec), l.Allocations(next)
 	for u := range holdfast.SeatIndex(len(before)) {
@@ -180,14 +181,14 @@ func (l *Layout) Reallocated(next *EventSpec, taken func(holdfast.SeatIndex) boo
 	return units
 }
 
-// Renumbering finds the units, phases, allocations and price types of an event in its next description, by their names.
-// Blocked seats and access codes follow it. It is not safe for concurrent use.
+// Renumbering maps an event's units, phases, allocations and price types to their indexes in its next description,
+// matching them by name. It is used to carry over blocked seats and access codes. It is not safe for concurrent use.
 type Renumbering struct {
 	from *Layout
 	next *EventSpec
 
-	removed map[SeatLocation]int                           // if units keep their numbers: those that next removes
-	to      *Layout                                        // otherwise: the new numbers
+	removed map[SeatLocation]int                           // units that next removes; nil if units are renumbered
+	to      *Layout                                        // the new layout; set only if units are renumbered
 	rows    map[SeatLocation]map[string]holdfast.SeatIndex // cache: for an old row, the new unit of each label
 }
 
@@ -205,11 +206,11 @@ func (l *Layout) Renumber(next *EventSpec, restart bool) *Renumbering {
 	for i, sec := range next.Sections {
 		grown = append(grown, Growth{holdfast.SectionIndex(i), sec.Capacity + uint32(len(sec.Rows))})
 	}
-	r.to, _ = NewLayout(next, grown) // grown matches
+	r.to, _ = NewLayout(next, grown) // cannot fail: grown was built from next
 	return r
 }
 
-// Unit returns the next number of a unit; false if it is gone.
+// Unit returns a unit's number in the next description, or false if the unit was removed.
 func (r *Renumbering) Unit(unit holdfast.SeatIndex) (holdfast.SeatIndex, bool) {
 	at, ok := r.from.SeatLocation(unit)
 	old := &r.from.spec.Sections[at.Section]
@@ -256,7 +257,8 @@ func (r *Renumbering) findRow(at SeatLocation) map[string]holdfast.SeatIndex {
 	return units
 }
 
-// MayLoseTerms is false if every possible code keeps its terms, so that the codes need not be read.
+// MayLoseTerms reports whether the change could invalidate an access code's terms. If not, the caller need not read the
+// codes.
 func (r *Renumbering) MayLoseTerms() bool {
 	fixed, _ := r.from.spec.FixedField(r.next)
 	moved, _ := r.from.spec.FieldOfCodes(r.next)
@@ -264,8 +266,8 @@ func (r *Renumbering) MayLoseTerms() bool {
 		slices.ContainsFunc(r.next.Prices.Types, func(t PriceType) bool { return t.Removed })
 }
 
-// Terms returns the terms of a code in the next description. If that lacks something that they name, field is where
-// it is missing, and name is its name.
+// Terms translates a code's terms to the next description. If they refer to something that was removed, field and name
+// identify it.
 func (r *Renumbering) Terms(t CodeTerms) (next CodeTerms, field, name string) {
 	s := r.from.spec
 	if i := int(t.Phase) - 1; i >= 0 && i < len(s.Phases) {

@@ -10,8 +10,8 @@ import (
 // keeps all of them at their indexes. KeepingUnits and WithoutRemoved convert between it and what the organizer writes.
 // Both copy what they change, because descriptions share their slices.
 
-// KeepingUnits returns the description s for an event that has the description old. Everything that s lacks is marked
-// as removed, and everything new is appended.
+// KeepingUnits adapts s as an update to old, so that existing indexes stay valid. Everything that s lacks is marked as
+// removed, and everything new is appended.
 func (s EventSpec) KeepingUnits(old *EventSpec) EventSpec {
 	if field, _ := old.FixedField(&s); field == "" && old.isAsWritten() {
 		return s
@@ -57,8 +57,8 @@ func (s EventSpec) KeepingUnits(old *EventSpec) EventSpec {
 	return out
 }
 
-// keepRows returns the stored rows of a section for the written ones, and the stored row and seat of each written
-// seat. It adds the rows that are gone to s.Removed.
+// keepRows merges a section's rows, as the organizer wrote them, into its stored rows. It also returns where each
+// written seat is stored, and adds dropped rows to s.Removed.
 func (s *EventSpec) keepRows(section holdfast.SectionIndex, old, written []Row) ([]Row, map[int][]SeatLocation) {
 	rows, parts, moved := slices.Clone(old), rowsByLabel(old), map[int][]SeatLocation{}
 	for i, row := range written {
@@ -68,7 +68,7 @@ func (s *EventSpec) keepRows(section holdfast.SectionIndex, old, written []Row) 
 		case same == nil:
 			same, rows = []int{len(rows)}, append(rows, row)
 		case old[same[0]].Places == nil && old[same[0]].Seats == row.Seats:
-			rows[same[0]] = row // the seats keep their positions, and may get other labels
+			rows[same[0]] = row // the seats keep their positions, but their labels may change
 		default:
 			rows, same = spreadRow(rows, same, &row)
 		}
@@ -92,9 +92,10 @@ func (s *EventSpec) keepRows(section holdfast.SectionIndex, old, written []Row) 
 	return rows, moved
 }
 
-// spreadRow puts the seats of a written row into its stored parts, by their labels. New seats become another part.
+// spreadRow distributes the seats of an organizer's row over the stored rows that make it up (parts), matching them by
+// label. New seats go into an additional stored row.
 func spreadRow(rows []Row, parts []int, written *Row) ([]Row, []int) {
-	seats, left := written.SeatList(), map[string]int{} // positions of the seats that no part has yet
+	seats, left := written.SeatList(), map[string]int{} // left: positions of the seats not yet assigned, by label
 	for position, seat := range seats {
 		left[seat.Label] = position
 	}
@@ -131,7 +132,7 @@ func (p Place) follows(other Place) bool {
 	return !p.Removed && !other.Removed && !p.Aisle && p.Position == other.Position+1
 }
 
-// keepTiers gives the tiers their old indexes. A new tier at the index of one that is gone renames it.
+// keepTiers puts the tiers back at their old indexes. A new tier at the index of a dropped one counts as a rename.
 func (s *EventSpec) keepTiers(old *EventSpec) {
 	tiers, indexes := edited(old.Tiers, func(t *Tier) { t.Removed = !t.Extra }), make([]int, len(s.Tiers))
 	for i, t := range s.Tiers {
@@ -144,7 +145,7 @@ func (s *EventSpec) keepTiers(old *EventSpec) {
 	s.setTiers(tiers, indexes)
 }
 
-// setTiers replaces the tiers. indexes has the new index of each tier; -1: it is gone.
+// setTiers replaces the tiers. indexes maps each old index to the new one, or to -1 if the tier was dropped.
 func (s *EventSpec) setTiers(tiers []Tier, indexes []int) {
 	move := func(t *holdfast.TierIndex) {
 		if *t != holdfast.AnyTier {
@@ -195,7 +196,7 @@ func (s *EventSpec) keepPriceTypes(old *EventSpec) {
 	}
 	s.setPriceTypes(types, indexes)
 
-	// A removed type costs as much as the default, in case a hold that has it gets newer prices.
+	// Give a removed type the default price, in case a hold that still uses it is repriced.
 	for k, t := range types {
 		if k > 0 && t.Removed {
 			for i := range s.Tiers {
@@ -208,12 +209,12 @@ func (s *EventSpec) keepPriceTypes(old *EventSpec) {
 	}
 }
 
-// keepsDefault reports whether the first price type is the same, perhaps with a new name. Neither list is empty.
+// keepsDefault reports whether the first price type is the same, perhaps with a new name. Both lists must be non-empty.
 func keepsDefault(old, next []PriceType) bool {
 	return follow(old, next, 0, func(_, _ PriceType) bool { return true }) == 0
 }
 
-// setPriceTypes replaces the price types. indexes has the new index of each type; -1: it is gone.
+// setPriceTypes replaces the price types. indexes maps each old index to the new one, or to -1 if the type was dropped.
 func (s *EventSpec) setPriceTypes(types []PriceType, indexes []int) {
 	s.Prices.Types = types
 	s.Prices.Steps = edited(s.Prices.Steps, func(step *PriceStep) {
@@ -262,7 +263,8 @@ func (s *EventSpec) WithoutRemoved() EventSpec {
 	return out
 }
 
-// moveSpans sets the allocations to those of another description. move returns where s has each of their units.
+// moveSpans copies the allocations of another description into s. move translates each unit's location to its location
+// in s.
 func (s *EventSpec) moveSpans(from *EventSpec, move func(SeatLocation) (SeatLocation, bool)) {
 	inParts := func(s *EventSpec, sp Span) bool {
 		return !s.Sections[sp.Section].General() && s.Sections[sp.Section].Rows[sp.Row].Places != nil
@@ -297,7 +299,8 @@ func edited[T any](list []T, edit func(*T)) []T {
 	return list
 }
 
-// without returns the elements that are not gone, and the new index of each element; -1 for those that are gone.
+// without filters out the elements for which gone is true. It also returns each element's new index, or -1 if it was
+// dropped.
 func without[T any](list []T, gone func(T) bool) (kept []T, indexes []int) {
 	for i, element := range list {
 		if indexes = append(indexes, -1); !gone(element) {
@@ -332,8 +335,8 @@ func indexOf[T named](list []T, name string) int {
 	return slices.IndexFunc(list, func(element T) bool { return element.name() == name })
 }
 
-// follow returns the index in to of element i of from; -1 if it is gone. It looks for the name. An element with a new
-// name at the same index counts as renamed if the two are alike.
+// follow finds from[i] in the slice to by name, and returns its index, or -1 if it was dropped. An element with a new
+// name at the same index counts as a rename if alike returns true.
 func follow[T named](from, to []T, i int, alike func(a, b T) bool) int {
 	at := indexOf(to, from[i].name())
 	if at < 0 && i < len(to) && indexOf(from, to[i].name()) < 0 && alike(from[i], to[i]) {

@@ -23,7 +23,9 @@ type PriceType struct {
 	PerOrderMax uint8   // how many tickets of this type an order may have; 0: no limit. The default has none.
 	TierMinor   []int64 // the price in each tier; nil for the default type
 	NeedsCode   bool    // only for holds whose access code has this type: see CodeTerms.PriceType
-	Removed     bool    // during the sale; tickets keep it. It has NeedsCode, and no code can have it.
+	// Removed marks a type that was removed during the sale. Existing tickets keep it, but it can no longer be chosen:
+	// NeedsCode is set, and no access code may unlock it.
+	Removed bool
 }
 
 // PriceStep is a price that ends at a time or when a number of seats is taken, whichever comes first.

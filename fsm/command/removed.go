@@ -19,12 +19,13 @@ type Removal struct {
 // Place says where a seat of a stored row is in the row that the organizer wrote. A stored row keeps its units. If the
 // organizer adds seats during the sale, they become another stored row with the same label. See decision 58.
 type Place struct {
-	Position uint16 // from 0
+	Position uint16 // zero-based position in the organizer's row
 	Aisle    bool   // an aisle separates the seat from the position before
 	Removed  bool   // the row no longer has the seat; it is blocked like those of a Removal
 }
 
-// Position returns where the organizer's row has a seat of this stored row; false if the seat was removed from it.
+// Position translates a seat of this stored row to its position in the organizer's row. It returns false if the seat
+// was removed.
 func (row *Row) Position(seat uint32) (uint32, bool) {
 	if row.Places == nil {
 		return seat, true
@@ -32,8 +33,8 @@ func (row *Row) Position(seat uint32) (uint32, bool) {
 	return uint32(row.Places[seat].Position), !row.Places[seat].Removed
 }
 
-// RemovedUnits returns 1 for each removed seat. For general admission it has the number of removed places at the
-// location of the section's first place.
+// RemovedUnits counts removed units by location. Each removed seat has its own entry with count 1. A general-admission
+// section has one entry, keyed by its first place.
 func (s *EventSpec) RemovedUnits() map[SeatLocation]int {
 	units := map[SeatLocation]int{}
 	for _, r := range s.Removed {
@@ -101,7 +102,8 @@ func rowsByLabel(rows []Row) map[string][]int {
 	return all
 }
 
-// joinRows returns the row that consists of some stored rows. ok is false unless they fill each position once.
+// joinRows merges the stored rows listed in parts into one row. ok is false unless they fill each position exactly
+// once.
 func joinRows(stored []Row, parts []int) (row Row, ok bool) {
 	first := &stored[parts[0]]
 	if first.Places == nil {

@@ -73,7 +73,7 @@ func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 	}
 }
 
-// anyHouse draws a description from few names, so that two of them have much in common.
+// anyHouse generates a random description from a small set of names, so that any two overlap heavily.
 func anyHouse(t *rapid.T) command.EventSpec {
 	some := func(least int, names ...string) []string {
 		return rapid.Permutation(names).Draw(t, "names")[:rapid.IntRange(least, len(names)).Draw(t, "count")]
@@ -115,7 +115,7 @@ func anyHouse(t *rapid.T) command.EventSpec {
 	return s
 }
 
-// facts returns what a description says, without its indexes.
+// facts returns a description's contents as a set of strings that do not depend on indexes.
 func facts(s command.EventSpec) map[string]bool {
 	all := map[string]bool{}
 	add := func(values ...any) { all[fmt.Sprintln(values...)] = true }

@@ -75,7 +75,7 @@ type Tier struct {
 	// Extra marks the tier of an extra, and PerOrderMax is how many of it an order may have: see EventSpec.AddExtra.
 	Extra       bool
 	PerOrderMax uint8
-	Removed     bool // during the sale; it keeps its index
+	Removed     bool // removed during the sale, but kept so that tier indexes stay valid
 }
 
 // Section is a part of the venue: rows of numbered seats, or general admission.
@@ -99,7 +99,7 @@ type Row struct {
 	Tier   holdfast.TierIndex // AnyTier: inherit the section's tier
 	Runs   []SeatRun          // custom labels and aisles; empty for a plain row
 	Points []Point            // position of each seat in the drawing of the hall; empty: not known
-	Places []Place            // of each seat, if the row lost or gained seats during the sale
+	Places []Place            // one per seat; set only if the row lost or gained seats during the sale
 }
 
 // Allocation reserves units, for example for a sponsor.
@@ -252,7 +252,7 @@ func (s *EventSpec) validateSections() error {
 		labels := make(map[string]bool, len(sec.Rows))
 		for j := range sec.Rows {
 			if sec.Rows[j].Places != nil {
-				delete(labels, sec.Rows[j].Label) // see validateParts
+				delete(labels, sec.Rows[j].Label) // parts of one row share a label; validateParts checks them
 			}
 			// Build the row's field path only on error: formatting it costs more than validating the row.
 			err := cmp.Or(validUnique(".label", sec.Rows[j].Label, labels), sec.Rows[j].validate("", len(s.Tiers)))

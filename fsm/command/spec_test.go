@@ -66,7 +66,7 @@ func TestDescriptionsSurviveTheRoundTrip(t *testing.T) {
 	})
 }
 
-// dropKept clears what is in the last block of a description.
+// dropKept clears the fields that are encoded in a description's last block: see appendKept.
 func dropKept(s *command.EventSpec) {
 	s.Tiers[0].Removed = false
 	for i := range s.Prices.Types {

@@ -10,7 +10,7 @@
 //		return
 //	}
 //
-// Code of more than one line is a function of its own in the package that has the fault.
+// Fault code longer than one line goes into a separate function in the affected package.
 package faultinject
 
 // Fault is the name of one deliberate bug.

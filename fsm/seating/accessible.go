@@ -16,7 +16,9 @@ func (v *Inventory) released(a *Request, c *zone) bool {
 	if scope == command.ReleaseNever {
 		return false
 	}
-	house, part, others := 0, 0, 0 // seats that are not sold; and the other seats of the part
+	// Count the non-accessible seats. house: unsold in the venue. part: unsold in c's section or tier. others: all in
+	// that section or tier.
+	house, part, others := 0, 0, 0
 	add := func(z *zone, units, sold int) {
 		house += units - sold
 		if scope == command.ReleaseSection && z.section == c.section || scope == command.ReleaseTier && z.tier == c.tier {

@@ -35,12 +35,13 @@ type Request struct {
 	NoOrphans     bool
 	Own           []holdfast.SeatIndex // units of the requesting hold, which count as free (Swap)
 	released      bool                 // search only accessible seats that are on general sale
-	ignoreRemoved bool                 // from the Picker
+	ignoreRemoved bool                 // copied from Picker.IgnoreRemoved
 }
 
 // Picker has the result of the last request. It reuses its slices, so that a pick allocates nothing.
 type Picker struct {
-	// IgnoreRemoved releases accessible seats although removed seats are not sold. Older rules did not.
+	// IgnoreRemoved excludes removed seats when deciding whether the venue is sold out, which releases the accessible
+	// seats. It is false under older rules versions.
 	IgnoreRemoved bool
 
 	Units        []holdfast.SeatIndex // the picked units: the named ones first, then by selection

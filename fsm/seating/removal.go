@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// Layout returns the names of the units. spec is the current description.
+// Layout returns the mapping between unit numbers and seat names. spec is the current description.
 func (v *Inventory) Layout(spec *command.EventSpec) *command.Layout {
 	layout, err := command.NewLayout(spec, v.Grown())
 	invariant.Require(err == nil, "the description does not fit the units: %v", err)

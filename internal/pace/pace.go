@@ -10,23 +10,23 @@ import (
 const (
 	headStart = 20 * time.Millisecond  // shorter computations never pause
 	burst     = 400 * time.Microsecond // work between two pauses
-	pause     = time.Millisecond       // the shortest sleep that Go's timers keep on Linux
+	pause     = time.Millisecond       // the shortest sleep that Go's timers honour on Linux
 )
 
 // pausing counts the computations of this process that are in a pause.
 var pausing atomic.Int64
 
-// Pacer paces one computation on one goroutine. It gets about a quarter of a core. Concurrent computations pause
-// longer, so that together they get little more. The zero value is ready.
+// Pacer limits one computation, on one goroutine, to about a quarter of a core. Concurrent computations pause longer,
+// so that their combined share is only slightly higher. The zero value is ready to use.
 type Pacer struct {
 	// Limit is the time after which the computation continues at full speed, to meet a deadline; 0: none.
 	Limit time.Duration
 
 	began time.Time
-	next  time.Duration // of the next pause, since began
+	next  time.Duration // when the next pause is due, measured from began
 }
 
-// Step pauses if it is time to. Call it after each small piece of work; it costs one read of the clock.
+// Step pauses if a pause is due. Call it after each small piece of work; it costs one read of the clock.
 func (p *Pacer) Step() {
 	if p.began.IsZero() {
 		p.began, p.next = time.Now(), headStart
