@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Kind says why a request failed without a decision by the shard, and so what the caller should do. The numbers are
-// sent on the wire: add new ones at the end, never change them.
+// Kind classifies a request that failed without being accepted or refused by the shard, and tells the caller what to do
+// next. The numbers are sent on the wire: add new ones at the end, and never change them.
 type Kind uint8
 
 // The kinds of errors.
@@ -58,8 +58,8 @@ func (k Kind) String() string {
 // Error makes a Kind usable as a target of errors.Is: errors.Is(err, holdfast.Unknown).
 func (k Kind) Error() string { return k.String() }
 
-// Error is the error type of all packages for requests that failed without a decision by the shard. Refusals by the
-// shard are Outcomes.
+// Error describes a failed request, such as a timeout or invalid input. All packages use it. A command that the shard
+// processed and refused, for example because a seat is taken, gets an Outcome instead.
 type Error struct {
 	Kind Kind
 	Op   string // the operation, such as "hold create"
@@ -106,8 +106,8 @@ func (e *Error) Is(target error) bool {
 	return ok && k == e.Kind
 }
 
-// MovedError returns the error for a request about an event that has moved or is moving to another shard. ask is the
-// shard that the client should try next.
+// MovedError returns the error for a request about an event that has moved or is moving to another shard. The second
+// argument is the shard that the client should try next.
 func MovedError(event EventID, ask ShardID) *Error {
 	return &Error{Kind: Unavailable, Field: "shard", Shard: ask, Message: event.String() +
 		" is moving to another shard; nothing was changed. If this lasts, repeat the command holdfast event move"}

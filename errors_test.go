@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// pinnedKinds are sent on the wire. Lines may be added, never changed.
+// pinnedKinds records the number that each error kind has on the wire. Add new lines, but never change existing ones.
 const pinnedKinds = `
 1 invalid
 2 not_found

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// try runs a program from PATH and returns all that it prints.
+// try runs a program from PATH and returns its combined stdout and stderr.
 func try(args ...string) (string, error) {
 	out, err := exec.Command(args[0], args[1:]...).CombinedOutput()
 	return string(out), err
@@ -39,7 +39,7 @@ func read(t *testing.T, path string) string {
 	return string(text)
 }
 
-// accepts reports whether the binary has the command and can parse its flags.
+// accepts reports whether the holdfast binary recognizes the subcommand and flags in args.
 func accepts(args ...string) bool {
 	out, err := try(append(append([]string{"holdfast"}, args...), "--help")...)
 	return err == nil && strings.Contains(out, "holdfast "+args[0]+" "+args[1]+" ")
@@ -55,7 +55,8 @@ func TestWrongFlagsAreFound(t *testing.T) {
 
 func TestPrometheus(t *testing.T) {
 	run(t, "promtool", "check", "rules", "--lint-fatal", "prometheus/alerts.yaml")
-	run(t, "promtool", "check", "config", "--syntax-only", "prometheus/prometheus.yaml") // TestAlerts runs it
+	// A syntax check is enough here, because TestAlerts runs Prometheus with this configuration.
+	run(t, "promtool", "check", "config", "--syntax-only", "prometheus/prometheus.yaml")
 }
 
 func TestCompose(t *testing.T) {
@@ -96,7 +97,8 @@ func TestSystemd(t *testing.T) {
 		unit := strings.NewReplacer("/usr/local/bin/holdfast", binary, "\\\n", "").Replace(read(t, path))
 		verify := func(text string) (string, error) {
 			must(t, os.WriteFile(path, []byte(text), 0o644))
-			return try("systemd-analyze", "verify", "--recursive-errors=no", path) // without the flag, a typo passes
+			// Without --recursive-errors=no, systemd-analyze exits successfully even if a setting is misspelt.
+			return try("systemd-analyze", "verify", "--recursive-errors=no", path)
 		}
 		if _, err := verify(unit + "[Service]\nProtectSytem=strict\n"); err == nil {
 			t.Error("a misspelt setting passes")

@@ -20,7 +20,7 @@ type machines struct {
 	*testing.T
 	root, user string
 	prefix     string // prefix of the namespace names
-	hosts      string // the file /etc/hosts
+	hosts      string // contents of the containers' /etc/hosts
 }
 
 func (m *machines) namespace(name string) string {
@@ -40,7 +40,8 @@ func (m *machines) command(name string, mounts map[string]string, args ...string
 	return exec.Command("ip", append([]string{"netns", "exec", m.prefix + name, "sh", "-ec", script, "sh"}, args...)...)
 }
 
-// startPod starts a pod as the kubelet would. volumes has a folder for each secret, and the folder "settings".
+// startPod starts a pod as the kubelet would. The volumes directory must contain one subdirectory per Kubernetes
+// secret, plus one named "settings".
 func (m *machines) startPod(name string, number int, pod core.PodSpec, volumes string) {
 	run(m.T, "sh", "-ec", fmt.Sprintf(`ip link add v%[3]d netns %[1]s type veth peer name eth0 netns %[2]s
 		ip -n %[1]s link set v%[3]d master br0 up; ip -n %[2]s addr add 10.0.0.%[3]d/24 dev eth0
@@ -69,7 +70,8 @@ func (m *machines) startPod(name string, number int, pod core.PodSpec, volumes s
 	cmd.Stderr = &log
 	must(m.T, cmd.Start())
 	m.Cleanup(func() {
-		_ = cmd.Process.Signal(os.Interrupt) // Wait reports an earlier exit
+		// Signal fails only if the process has already exited, and Wait checks its exit status.
+		_ = cmd.Process.Signal(os.Interrupt)
 		if err := cmd.Wait(); err != nil || m.Failed() {
 			m.Errorf("%s: %v\n%s", name, err, &log)
 		}
@@ -87,7 +89,8 @@ func (m *machines) await(command func() *exec.Cmd) {
 	}
 }
 
-// The pods of the chart form a cluster and pass their probes, with the image, flags, mounts and file modes of the chart.
+// Runs the Helm chart's pods from the real image, with the chart's flags, mounts and file modes. They must form a
+// cluster and pass their probes.
 func TestPodsRunInTheImage(t *testing.T) {
 	if *image == "" {
 		t.Skip("needs -image: see .ci/deploy")
@@ -129,7 +132,8 @@ func TestPodsRunInTheImage(t *testing.T) {
 		return m.command("hub", map[string]string{"/identity": volumes + "/anna"}, "cluster", "health",
 			"--identity=/identity", "--endpoints=10.0.0.1:7400")
 	})
-	// Outside the container, the binary uses the system's time zone data if it is newer than the embedded data.
+	// "holdfast version" prints the version of the time zone data. On the host, the binary prefers the system's data if
+	// that is newer, so different output means that the embedded data is out of date.
 	if inside, err := m.command("hub", nil, "version").Output(); err != nil ||
 		string(inside) != run(t, "holdfast", "version") {
 		t.Errorf("the zone data of the image is older than this machine's: run timezone/update.sh: %s, %v", inside, err)

@@ -20,8 +20,8 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write the base of kustomize from the chart")
 
-// decode uses the serializer of the API server. UnmarshalStrict of sigs.k8s.io/yaml would accept field names in the
-// wrong case.
+// decode parses manifests with the Kubernetes API server's own serializer. The simpler yaml.UnmarshalStrict would
+// accept wrongly capitalized field names.
 func decode(text string) (all []runtime.Object, err error) {
 	s := runtime.NewScheme()
 	if err := errors.Join(apps.AddToScheme(s), core.AddToScheme(s), networking.AddToScheme(s),
@@ -40,7 +40,8 @@ func decode(text string) (all []runtime.Object, err error) {
 	return all, nil
 }
 
-// check decodes manifests, and checks the flags and that each pod has a service, a budget and a network policy.
+// check decodes manifests and verifies that each pod has valid holdfast flags, a service, a disruption budget and a
+// network policy.
 func check(t *testing.T, text string) (pods []core.PodTemplateSpec, settings string) {
 	t.Helper()
 	objects, err := decode(text)
@@ -86,7 +87,9 @@ func TestWrongCapitalsAreFound(t *testing.T) {
 
 func TestHelm(t *testing.T) {
 	run(t, "helm", "lint", "--strict", "helm/holdfast")
-	values := filepath.Join(t.TempDir(), "values.yaml") // only numbers in files become floats
+	// Use a values file instead of --set: Helm parses numbers in files as floats, and the templates must cope with
+	// that.
+	values := filepath.Join(t.TempDir(), "values.yaml")
 	must(t, os.WriteFile(values, []byte(`
 otlpEndpoint: http://collector:4318
 imagePullSecrets: [{name: pull}]

@@ -14,13 +14,13 @@ type access struct {
 	stranger expected // a visitor without any cookie or token
 	other    expected // a visitor with their own identity and queue entry in the same event
 	token    expected // an API client with only its own queue token; zero means the same as other
-	signedIn expected // a signed-in visitor without a queue entry, in a browser that an owner used before
-	newcomer expected // a stranger, if the event requires no sign-in; zero means same as stranger
+	signedIn expected // a visitor who has no queue entry and has signed in on a browser that an owner used before
+	newcomer expected // replaces stranger for events that require no sign-in; zero means no difference
 
 	body any        // the API request body, or a function that builds it for an owner
 	form url.Values // the form fields to post; nil if the route takes no form
 
-	shows string // a kind of secret that this route shows to everybody, such as rowOfSeats
+	shows string // a key of seatOwner.secrets that is public on this route, and so is not a leak
 }
 
 func (x access) forStranger() expected { return x.stranger }
@@ -46,8 +46,8 @@ func public(status int) expected  { return expected{isPublic, status} }
 func own(status int) expected     { return expected{isOwn, status} }
 func refused(status int) expected { return expected{isRefused, status} }
 
-// is reports whether an answer has the expected status and class. A refused form has no error status: it redirects to a
-// page, and a cookie has the notice for that page.
+// is reports whether a response has the expected status and class. A refused form redirects instead of returning an
+// error status, so the refusal is detected from the notice cookie.
 func (e expected) is(got answer, isPageRoute bool) bool {
 	no := got.status >= http.StatusBadRequest
 	for _, c := range (&http.Response{Header: got.header}).Cookies() {
@@ -60,7 +60,7 @@ func (e expected) is(got answer, isPageRoute bool) bool {
 
 func everybody(e expected) access { return access{stranger: e, other: e, signedIn: e} }
 
-// Routes that the owners use themselves.
+// Routes that the test calls as the legitimate owners, to set up their holds and orders.
 const (
 	joinWaitlist   = "POST /api/v1/events/{event}/waitlist"
 	holdSeats      = "POST /api/v1/events/{event}/holds"
@@ -78,20 +78,20 @@ var (
 	payForm  = url.Values{"mail": {details.Mail}, "name": {details.Name}, "action": {"pay"}}
 )
 
-// paymentOf returns the request that a frontend without the provider's key sends to a settlement frontend about an
-// owner's payment.
+// paymentOf builds the body of an internal frontend-to-frontend request about the owner's payment.
 func paymentOf(a *accessTest, o *seatOwner) any {
 	h := a.read(o).hold
 	return map[string]any{"event": a.s.g.event.ID, "hold": h.ID.String(), "attempt": h.Attempt, "amount": h.Amount, "since_ms": a.s.now().UnixMilli()}
 }
 
-// accessTable has a row for each route of the route table.
+// accessTable lists the expected responses for every route that the server registers.
 var accessTable = map[string]access{
-	"GET /api/v1/openapi.json":          everybody(public(200)),
-	"GET /api/v1/keys":                  everybody(public(200)),
-	"GET /api/v1/events":                everybody(public(200)),
-	"GET /api/v1/events/{event}":        everybody(public(200)),
-	"GET /api/v1/events/{event}/map":    {stranger: public(200), other: public(200), signedIn: public(200), shows: rowOfSeats}, // names every row
+	"GET /api/v1/openapi.json":   everybody(public(200)),
+	"GET /api/v1/keys":           everybody(public(200)),
+	"GET /api/v1/events":         everybody(public(200)),
+	"GET /api/v1/events/{event}": everybody(public(200)),
+	// The seat map names every row, so finding an owner's row in it is not a leak.
+	"GET /api/v1/events/{event}/map":    {stranger: public(200), other: public(200), signedIn: public(200), shows: rowOfSeats},
 	"GET /api/v1/events/{event}/seats":  everybody(public(200)),
 	"GET /api/v1/events/{event}/stream": everybody(public(200)),
 	"GET /api/v1/events/{event}/draw":   everybody(public(200)),
@@ -127,20 +127,22 @@ var accessTable = map[string]access{
 	"POST /holdfast.v1.Queue/":          everybody(refused(404)),
 	"POST /holdfast.v1.Cluster/":        everybody(refused(404)),
 	"POST /holdfast.v1.Reports/":        everybody(refused(404)),
-	"GET /dashboard/":                   everybody(refused(401)), // package dashboard tests its routes with each role
-	"POST /dashboard/":                  everybody(refused(405)),
-	"POST /holdfast.v1.Settlement/":     everybody(refused(404)),
+	// Only visitors are tested here. Package dashboard tests these routes with each staff role.
+	"GET /dashboard/":               everybody(refused(401)),
+	"POST /dashboard/":              everybody(refused(405)),
+	"POST /holdfast.v1.Settlement/": everybody(refused(404)),
 
 	"GET /{$}":       everybody(public(200)),
 	"GET /e/{event}": everybody(own(200)),
 
-	// This event has no date and no picture.
+	// The next two routes return 404 because the test event has no date and no picture.
 	"GET /e/{event}/calendar.ics": everybody(refused(404)),
 	"GET /e/{event}/picture":      everybody(refused(404)),
 
 	"GET /e/{event}/queue/shared": everybody(own(200)),
 	"GET /e/{event}/queue":        everybody(own(200)),
-	"GET /e/{event}/line":         everybody(own(303)), // old address, used by links in mails of earlier versions
+	// A legacy URL that redirects, because old mails still link to it.
+	"GET /e/{event}/line":         everybody(own(303)),
 	"POST /e/{event}/code":        {stranger: refused(403), other: own(303), signedIn: own(303), form: noFields},
 	"POST /e/{event}/queue":       {stranger: refused(403), other: own(303), signedIn: own(303), form: noFields},
 	"POST /e/{event}/queue/leave": {stranger: refused(403), other: own(303), signedIn: own(303), form: noFields},

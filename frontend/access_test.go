@@ -54,12 +54,12 @@ func TestAccessTableHasNoOldRoutes(t *testing.T) {
 
 // seatOwner is a person whose data the other visitors try to reach.
 type seatOwner struct {
-	what    string // what the person has, such as "paid order"; for messages
+	what    string // describes the owner in failure messages, such as "paid order"
 	browser *browser
 	entry   client.QueueEntryRef
 	hold    holdfast.HoldID   // zero means none
 	paths   map[string]string // the values of wildcards in route patterns
-	secrets map[string]string // keyed by kind, such as mailOfOwner
+	secrets map[string]string // values that must not leak, keyed by a label such as mailOfOwner
 }
 
 // Keys of seatOwner.secrets that are used in several places.
@@ -69,7 +69,7 @@ const (
 	rowOfSeats  = "row of the seats"
 )
 
-// accessTest is an event with several owners.
+// accessTest is the fixture of TestAccess: a frontend that serves one event, and the people who own its seats.
 type accessTest struct {
 	*testing.T
 	identity command.Identity // the kind of identity that the event requires
@@ -107,8 +107,8 @@ func newAccessTest(t *testing.T, identity command.Identity) *accessTest {
 	for i, m := range methods {
 		a.buy(a.owners[i], []holdfast.SeatIndex{holdfast.SeatIndex(2 * i), holdfast.SeatIndex(2*i + 1)}, m.card)
 	}
-	// Thousands of entries before the last owner, and some after, make the owner's queue number easy to find in an
-	// answer.
+	// Pad the queue so that the last owner gets a distinctive four-digit number. A small number could appear in a
+	// response by chance and be mistaken for a leak.
 	a.enter(4000)
 	o := a.addOwner("waitlist entry")
 	a.enter(10)
@@ -149,7 +149,7 @@ func (a *accessTest) signIn(b *browser, address string) {
 	b.signInByMail(a.s, address)
 }
 
-// buy holds seats for an owner, and pays for them with a test card; without one they stay held.
+// buy holds seats for an owner and pays with the given test card. If card is empty, the seats just stay held.
 func (a *accessTest) buy(o *seatOwner, seats []holdfast.SeatIndex, card string) {
 	a.Helper()
 	o.browser.poll(a.s)
@@ -196,7 +196,7 @@ func (o *seatOwner) path(pattern string) (method, path string, ok bool) {
 // sameKey is the Idempotency-Key of all requests, to check that reusing an owner's key reveals nothing.
 const sameKey = "the-same-for-all"
 
-// call sends a request of the API about an owner's data.
+// call sends an API request from browser b, filling the wildcards in pattern with the owner's ids.
 func (a *accessTest) call(b *browser, pattern string, o *seatOwner, body any) answer {
 	a.Helper()
 	method, path, _ := o.path(pattern)
@@ -229,7 +229,7 @@ func (a *accessTest) ownersSeeTheirSecrets() {
 	}
 }
 
-// text returns an answer's status, headers and body as one text.
+// text joins a response's status, headers and body into one string that can be searched for secrets.
 func (a *accessTest) text(got answer) string {
 	return fmt.Sprintln(got.status, got.header, html.UnescapeString(string(got.body)))
 }
@@ -244,7 +244,7 @@ type owned struct {
 	errs     [4]error
 }
 
-// read returns an owner's data, without values that change with time alone.
+// read returns an owner's stored data for a before-and-after comparison. It omits values that depend on the clock.
 func (a *accessTest) read(o *seatOwner) (now owned) {
 	ctx, c, event := a.Context(), a.s.g.client, a.s.g.event
 	now.payments = len(a.money.Payments())
@@ -268,10 +268,12 @@ const stranger = "stranger"
 
 // visitorKind is a kind of visitor who tries to reach an owner's data.
 type visitorKind struct {
-	name    string
-	answer  func(access) expected
-	open    func(a *accessTest, o *seatOwner) *browser
-	ofOwner bool // has the owner's cookies; skipped without sign-in, because then the cookies alone identify the owner
+	name   string
+	answer func(access) expected
+	open   func(a *accessTest, o *seatOwner) *browser
+	// ofOwner is true if the visitor has the owner's cookies. Such visitors are skipped for events without sign-in,
+	// where the cookies alone identify the owner.
+	ofOwner bool
 	apiOnly bool
 }
 
@@ -317,7 +319,7 @@ func (a *accessTest) try(pattern string, row access) {
 	for _, o := range a.owners {
 		_, path, ok := o.path(pattern)
 		if !ok || row.other.class == isPublic && len(tried) > 0 {
-			continue // public routes are tried once
+			continue // the route does not apply to this owner, or is public and already tested
 		}
 		for _, v := range visitorKinds {
 			switch {
@@ -343,7 +345,8 @@ func (a *accessTest) tryAs(v visitorKind, o *seatOwner, pattern string, row acce
 	}
 	method, path, _ := o.path(pattern)
 	address := path
-	if strings.Contains(pattern, "{order}") && v.name != stranger { // the link of one order must not open another one
+	if strings.Contains(pattern, "{order}") && v.name != stranger {
+		// Attach a token that is valid for a different order. It must not open this one.
 		address += "?t=" + a.s.cfg.Secret.orderToken(a.s.g.event.ID, holdfast.OrderID{1}, 0)
 	}
 	var got answer
@@ -367,8 +370,8 @@ func (a *accessTest) tryAs(v visitorKind, o *seatOwner, pattern string, row acce
 	}
 }
 
-// findSecrets fails the test if a response leaks an owner's secret. It ignores secrets that were sent in the request,
-// and the kind named by shown, which is public on this route.
+// findSecrets fails the test if a response leaks an owner's secret. It ignores secrets that the request itself
+// contained, and the one secret that is public on this route (the "shown" argument).
 func (a *accessTest) findSecrets(about, sent, shown string, got answer) {
 	a.Helper()
 	text := a.text(got)

@@ -20,7 +20,7 @@ import (
 // join the waiting room. The browser keeps it in a cookie, and each request for seats contains it. The shard counts its
 // use.
 
-// cookieCode plus the event's number names the cookie that stores the visitor's access code.
+// cookieCode is the name prefix of the cookie that stores a visitor's access code. The event id is appended to it.
 const cookieCode = "hf_code_"
 
 // codeCharsMax is the maximum length of an entered access code.
@@ -66,7 +66,7 @@ func (s *Server) accessCode(r *http.Request, a account, event *eventcache.Event,
 	return holdfast.AccessCode{}
 }
 
-// wrongCode reports whether an error means that an access code was guessed wrong.
+// wrongCode reports whether err means that the visitor entered an invalid access code.
 func wrongCode(err error) bool { return errors.Is(err, holdfast.CodeInvalid) }
 
 // checkAudience refuses visitors who may not buy in the current phase. code is what the visitor has entered; if it is
@@ -80,7 +80,8 @@ func (s *Server) checkAudience(ctx context.Context, r *http.Request, v *visitor,
 	if len(code) > codeCharsMax {
 		return apierror.Invalid("code", "%d characters, at most %d", len(code), codeCharsMax)
 	}
-	code = cmp.Or(code, storedCode(r, event)) // codes from the cookie also count as guesses
+	// A cookie can be forged, so a stored code is checked and rate-limited like a typed one.
+	code = cmp.Or(code, storedCode(r, event))
 	proof := s.accessCode(r, v.account, event, code)
 	switch {
 	case proof == holdfast.AccessCode{}:

@@ -125,7 +125,8 @@ func TestRefusedHolds(t *testing.T) {
 	}
 	bob.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(403)
 	bob.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "bob@example.org", Name: "Bob"}).want(403)
-	ann.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann"}).want(503) // the frontend has no payments
+	// Ann owns the hold, so she passes the access check. She gets 503 because no payment provider is configured.
+	ann.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann"}).want(503)
 	ann.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
 	ann.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
 	ann.api(s, "GET", "/api/v1/holds/"+h.ID, nil).want(410)
@@ -146,8 +147,8 @@ func TestCodeUnlocksAnAllocation(t *testing.T) {
 	}
 }
 
-// TestIdempotencyKey repeats a request at two frontends for a minute, and expects the same hold each time. Other contents
-// under the same key are refused. After the hold was released, the answer says so.
+// TestIdempotencyKey repeats a request at two frontends for a minute, and expects the same hold each time. A different
+// request with the same key is refused. Once the hold is released, a repeat reports the release.
 func TestIdempotencyKey(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	one, two := g.serve(), g.serve()
@@ -187,7 +188,8 @@ func TestIdempotencyKey(t *testing.T) {
 func TestNewEventIsServedAtTheFirstRequest(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	s, b := g.serve(), newBrowser(t)
-	b.api(s, "GET", "/api/v1/events", nil).want(200) // now the frontend has a current list of events in its cache
+	// Make the frontend cache the event list before the new event exists.
+	b.api(s, "GET", "/api/v1/events", nil).want(200)
 	g.cluster.LoadEvent(hallSpec("matinee"))
 	b.api(s, "GET", "/api/v1/events/matinee", nil).want(200)
 	b.api(s, "GET", "/api/v1/events/night", nil).want(404)

@@ -59,7 +59,8 @@ func TestFrontendFetchesRandomness(t *testing.T) {
 		t.Fatal(err)
 	}
 	until(t, "the relay was asked", func() bool { return r.asked.Load() > 2 })
-	forged := strings.Replace(lateSignature, "88", "a8", 1) // flips the sign bit of the curve point
+	// Forge the signature by flipping its sign bit. The result is still well-formed, but does not verify.
+	forged := strings.Replace(lateSignature, "88", "a8", 1)
 	r.signature.Store(&forged)
 	failed := s.beacons.Failed() + 2
 	until(t, "the forged round is noticed", func() bool { return s.beacons.Failed() > failed })

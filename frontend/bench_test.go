@@ -55,7 +55,7 @@ func BenchmarkPoll(b *testing.B) {
 	b.ReportMetric(float64(runtime.GOMAXPROCS(0)), "cores")
 }
 
-// pollFor sends requests sequentially on one connection until the counter left reaches zero.
+// pollFor sends requests one after another on one connection, until the shared countdown reaches zero.
 func pollFor(base string, request []byte, left *atomic.Int64) error {
 	c, err := net.Dial("tcp", strings.TrimPrefix(base, "http://"))
 	if err != nil {

@@ -134,8 +134,8 @@ func (q *cancellingBrowser) handlersEnd(name string) {
 	until(q.t, name+" has left the frontend", func() bool { return q.site.gate.InFlight()+q.site.uploads.Load() == 0 })
 }
 
-// newCancellingBrowser returns a visitor of an event with two seats. The frontend's limit for concurrent requests is
-// lower than the number of cancelled ones, so a slot that is not released stops the test.
+// newCancellingBrowser returns a visitor of an event with two seats. The frontend allows only four concurrent requests,
+// so the test fails if cancelled requests leak their slots.
 func newCancellingBrowser(t *testing.T, when cancelPoint) *cancellingBrowser {
 	t.Helper()
 	g := newTestCluster(t, command.EventSpec{Name: "evening", Currency: "eur", Tiers: []command.Tier{{Name: "A"}}, Queue: command.QueueRules{Enabled: true},
@@ -147,7 +147,7 @@ func newCancellingBrowser(t *testing.T, when cancelPoint) *cancellingBrowser {
 	return q
 }
 
-// callIn gives the visitor a turn. The queue must have no other entry.
+// callIn admits the visitor from the waiting room, after checking that the retries created only one queue entry.
 func (q *cancellingBrowser) callIn() {
 	q.t.Helper()
 	g := q.site.g
@@ -160,7 +160,7 @@ func (q *cancellingBrowser) callIn() {
 	q.site.sees("the visitor is called", func(l *client.QueueSummary) bool { return l.CalledUpTo > 0 })
 }
 
-// TestCancelledRequestsCanBeRepeated covers the handlers of the API and of forms that change state.
+// TestCancelledRequestsCanBeRepeated cancels and then retries each API call and form submission that changes state.
 func TestCancelledRequestsCanBeRepeated(t *testing.T) {
 	for _, when := range []cancelPoint{inBody, inFlight, afterCommit} {
 		t.Run("API "+string(when), func(t *testing.T) { newCancellingBrowser(t, when).buyAndLeave() })
@@ -174,7 +174,7 @@ func (q *cancellingBrowser) buyAndLeave() {
 	event := "/api/v1/events/evening"
 	q.api("POST", event+"/queue", map[string]any{}, 200)
 	q.callIn()
-	q.api("GET", event+"/queue/entry", nil, 200) // opens the session
+	q.api("GET", event+"/queue/entry", nil, 200) // the first poll after admission starts the shopping session
 	h := q.api("POST", event+"/holds", createHoldRequest{Seats: []holdfast.SeatIndex{0}}, 201).hold()
 	q.api("PATCH", "/api/v1/holds/"+h.ID, createHoldRequest{Seats: []holdfast.SeatIndex{0, 1}}, 200)
 	other := newBrowser(q.t)
@@ -192,7 +192,8 @@ func (q *cancellingBrowser) buyWithForms() {
 	q.t.Helper()
 	q.post("/e/evening/queue", "/e/evening/queue", nil)
 	q.callIn()
-	q.browser.api(q.site, "GET", "/api/v1/events/evening/queue/entry", nil).want(200) // opens the session
+	// The first poll after admission starts the shopping session.
+	q.browser.api(q.site, "GET", "/api/v1/events/evening/queue/entry", nil).want(200)
 	seat := url.Values{"count": {"1"}}
 	q.post("/e/evening/seats", "/e/evening/hold", seat)
 	q.post("/e/evening/checkout", "/e/evening/release", nil)

@@ -95,7 +95,7 @@ func (s *Server) beginCheckout(w http.ResponseWriter, r *http.Request) {
 	s.json(w, http.StatusOK, s.checkoutResponse(b.event, p, s.buyerLinkToken(&b, id.Order())))
 }
 
-// checkoutResponse describes a payment. linkToken is the token in the link to its order.
+// checkoutResponse builds the API response for a payment. linkToken is the access token for the order's URL.
 func (s *Server) checkoutResponse(event *eventcache.Event, p checkout.Payment, linkToken string) checkoutResponse {
 	if p.Order != nil {
 		return checkoutResponse{Quote: p.Quote, Order: orderName(event.Ref.ID, p.Order.ID), URL: s.orderURL(event.Ref.ID, p.Order.ID, linkToken)}
@@ -106,7 +106,8 @@ func (s *Server) checkoutResponse(event *eventcache.Event, p checkout.Payment, l
 		Provider: provider.Name, PublishableKey: provider.PublishableKey, TestMode: provider.TestMode}
 }
 
-// until returns the time left until t, at least 0. Call it after the provider has answered, which may take long.
+// until returns the time left until t, or 0 if t has passed. Call it after any slow call to the payment provider, so
+// that the result is current.
 func (s *Server) until(t time.Time) time.Duration { return max(t.Sub(s.now()), 0) }
 
 func (s *Server) getPaymentStatus(w http.ResponseWriter, r *http.Request) {

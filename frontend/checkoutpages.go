@@ -97,7 +97,8 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h client.Hold) {
 	} else if err == nil && v.Promo != "" {
 		v.PromoOK = true
 	}
-	if errors.Is(err, holdfast.AmountTooSmall) { // show the page, since it has a link to choose other seats
+	if errors.Is(err, holdfast.AmountTooSmall) {
+		// Show the checkout with a notice instead of an error page, so that the buyer can choose other seats.
 		p.frame.Notice, err = &page.Notice{Kind: page.NoticeRefusal, Text: errorText(p.locale, err)}, nil
 	}
 	if err != nil {
@@ -109,7 +110,8 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h client.Hold) {
 		v.Extras, v.Questions = p.extras(h.Seats), p.questions(&v, h.Seats)
 		v.Hold.Seats = p.choices(slices.DeleteFunc(v.Hold.Seats, func(s page.Seat) bool { return s.Extra }))
 	}
-	if v.State != page.CheckoutDetails && quote.Total != h.Amount { // the attempt began with a promotion code
+	if v.State != page.CheckoutDetails && quote.Total != h.Amount {
+		// The payment in progress has a different amount, for example because of a promotion code. Show that amount.
 		v.Total, v.LineItems = h.Amount, p.lineItems(checkout.FixedQuote(h).LineItems)
 	}
 	if v.Total.AmountMinor > 0 && s.cfg.Payments != nil {
@@ -118,7 +120,8 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h client.Hold) {
 			// The attempt already has a payment, so Begin returns it instead of creating one.
 			v.Pay.ClientSecret, err = s.cfg.Payments.Begin(ctx, s.checkout.Attempt(p.event, h))
 			if errors.Is(err, checkout.ErrAttemptOver) {
-				v.State, v.Total, v.LineItems = page.CheckoutDetails, quote.Total, p.lineItems(quote.LineItems) // the form begins another attempt
+				// The attempt has failed. Show the details form again, so that the buyer can start a new one.
+				v.State, v.Total, v.LineItems = page.CheckoutDetails, quote.Total, p.lineItems(quote.LineItems)
 			} else if err != nil {
 				s.log.Warn("the checkout page cannot show the payment under way", "err", err)
 			}
@@ -172,7 +175,7 @@ func (s *Server) checkoutForm(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// extras returns the extras on offer, each with its quantity among the given units of a hold.
+// extras returns the extras on offer, such as parking, and how many of each the given held units include.
 func (p *pageRequest) extras(units []holdfast.SeatIndex) (all []page.Extra) {
 	e := p.view.Event
 	for _, section := range e.Spec.Extras() {
@@ -185,7 +188,8 @@ func (p *pageRequest) extras(units []holdfast.SeatIndex) (all []page.Extra) {
 		}
 		n := p.view.Tiers[tier]
 		x.Max = max(x.Count, min(int(e.Spec.Tiers[tier].PerOrderMax), x.Count+n.Free))
-		if n.Blocked < total(n) { // a fully blocked extra has been removed from the event
+		// Hide an extra whose units are all blocked, because it has been removed from the event.
+		if n.Blocked < total(n) {
 			all = append(all, x)
 		}
 	}
@@ -360,7 +364,7 @@ func priceTypeField(seat holdfast.SeatIndex) string {
 	return "type-" + strconv.FormatUint(uint64(seat), 10)
 }
 
-// changePriceTypes sets the price types of a submitted checkout form, if they differ from those of the hold.
+// changePriceTypes applies the price types chosen in the checkout form to the hold, if they have changed.
 func (p *pageRequest) changePriceTypes(h client.Hold) (_ client.Hold, changed bool, err error) {
 	q := client.PriceTypesRequest{Event: p.event.Ref, Buyer: h.Buyer, Hold: h.ID}
 	for i, seat := range h.Seats {
@@ -379,7 +383,7 @@ func (p *pageRequest) changePriceTypes(h client.Hold) (_ client.Hold, changed bo
 	return next, true, nil
 }
 
-// choices returns the price types from which the buyer can choose for each seat; nil if the event has none.
+// choices fills in Choices for each seat that has more than one price type, and returns the seats.
 func (p *pageRequest) choices(seats []page.Seat) []page.Seat {
 	for i := range seats {
 		if types := p.priceTypes(p.view.Event.Layout.Tier(seats[i].Index), seats); len(types) > 1 {

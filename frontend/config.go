@@ -79,7 +79,7 @@ type Config struct {
 	// Now returns the current time. If nil, the system clock is used.
 	Now func() time.Time
 
-	// Set by tests.
+	// The following fields let tests override the defaults.
 	readTimeout    time.Duration
 	beaconInterval time.Duration
 	eventsMax      int
@@ -164,11 +164,12 @@ type OIDCConfig struct {
 	ClientSecret     string // from a file; never printed
 }
 
-// ShopConfig is a shop that embeds this site and identifies its customers by signed assertions. One of the keys is set.
+// ShopConfig describes a shop that embeds this site and identifies its customers with signed assertions. Set either
+// Ed25519 or HMAC.
 type ShopConfig struct {
-	Issuer  string            // the required iss claim
-	Ed25519 ed25519.PublicKey // EdDSA
-	HMAC    []byte            // HS256, at least 32 bytes
+	Issuer  string            // must match the "iss" claim of the shop's assertions
+	Ed25519 ed25519.PublicKey // verifies assertions signed with EdDSA
+	HMAC    []byte            // verifies assertions signed with HS256; at least 32 bytes
 }
 
 // Limits are the limits of one frontend. Zero fields use their defaults. docs/frontend.md says what happens at each
@@ -229,7 +230,7 @@ func (l Limits) withDefaults() Limits {
 	return l
 }
 
-// Limits of one request.
+// Size limits for a single request.
 const (
 	bodyBytesMax   int64 = 16 << 10
 	headerBytesMax       = 16 << 10
@@ -238,7 +239,7 @@ const (
 // ConnsMaxDefault is the default of Limits.ConnsMax.
 const ConnsMaxDefault = 20_000
 
-// The timeouts of connections: long enough for a phone on a bad network.
+// Connection timeouts, chosen to be long enough for a phone on a bad network.
 const (
 	readHeaderTimeout = 5 * time.Second
 	readTimeout       = 15 * time.Second
@@ -256,7 +257,7 @@ type settings struct {
 	} `yaml:"oidc"`
 	Shops []struct {
 		Issuer      string `yaml:"issuer"`
-		Ed25519File string `yaml:"ed25519_file"` // PEM, a public key
+		Ed25519File string `yaml:"ed25519_file"` // path of a PEM-encoded public key
 		HMACFile    string `yaml:"hmac_file"`
 	} `yaml:"shops"`
 	Captcha *struct {
@@ -328,7 +329,7 @@ func (c *Config) ReadSettings(path string) error {
 	return nil
 }
 
-// readSecrets configures the services that need a secret or a key.
+// readSecrets loads the secret and key files named in the settings, and configures the services that use them.
 func (c *Config) readSecrets(s *settings) error {
 	if s.OIDC != nil {
 		secret, err := payment.ReadSecret(s.OIDC.SecretFile, "HOLDFAST_OIDC_SECRET")

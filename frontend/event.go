@@ -218,7 +218,8 @@ func (s *Server) getDraw(w http.ResponseWriter, r *http.Request) {
 // cacheable answers with a document and its ETag, or with 304 if the browser already has this version.
 func (s *Server) cacheable(w http.ResponseWriter, r *http.Request, etag string, body *shared.Body) {
 	encoded := body.Encode(w.Header(), r)
-	w.Header().Set("ETag", "W/"+etag) // weak: compressed and plain responses share it
+	// The ETag is weak (W/) because the compressed and uncompressed responses share it.
+	w.Header().Set("ETag", "W/"+etag)
 	for _, have := range strings.Split(r.Header.Get("If-None-Match"), ",") {
 		if have = strings.TrimPrefix(strings.TrimSpace(have), "W/"); have == etag || have == "*" {
 			w.WriteHeader(http.StatusNotModified)

@@ -13,7 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// dinnerSpec has two seats for 20.00 and a fee of 1.00 each, three parking spaces for 8.00, and three questions.
+// dinnerSpec returns an event with two seats (20.00 plus a 1.00 fee each), three parking spaces (8.00 each) and three
+// checkout questions.
 func dinnerSpec() command.EventSpec {
 	spec := familySpec()
 	spec.Sections[0].Rows[0].Seats, spec.Rules.SeatsPerHold, spec.Checkout.Account = 2, 2, pricedSpec().Checkout.Account
@@ -99,7 +100,8 @@ func TestExtrasAndQuestionsWithoutScripts(t *testing.T) {
 	form := url.Values{"action": {"pay"}, "mail": {"ada@example.org"}, "name": {"Ada"}, "answers.guest.0": {"Ben"}, "extra-1": {"2"}}
 	wantTexts(t, b.form(s, at, at, form), "Not enough of this extra is left", `value="Ben"`)
 	form.Set("extra-1", "1")
-	wantTexts(t, b.form(s, at, at, form), "Parking × 1", "€29.00") // the buyer sees the new total before paying
+	// The first submission only adds the parking and shows the new total. The second one tries to pay.
+	wantTexts(t, b.form(s, at, at, form), "Parking × 1", "€29.00")
 	wantTexts(t, b.form(s, at, at, form), "Please tick this box", `value="Ben"`)
 }
 

@@ -11,10 +11,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// TestEveryWayToPayLittle: a total of 0 needs no payment; a total that the provider does not charge is refused before
-// the payment begins, and the buyer can continue at once; the smallest total is paid as usual.
+// TestEveryWayToPayLittle covers very small totals. A total of 0 needs no payment. A total below the provider's minimum
+// is refused before a payment begins, so the buyer can continue at once. The minimum itself is paid as usual.
 func TestEveryWayToPayLittle(t *testing.T) {
-	spec := pricedSpec() // a seat costs 50.00 and 1.50 fees
+	spec := pricedSpec() // a seat costs 50.00 plus 1.50 in fees
 	spec.Checkout.LeastMinor = 0
 	code := func(name string, bps uint16, off int64) command.Promo {
 		return command.Promo{Code: command.PromoOf(name), Bps: bps, AmountMinor: off}
@@ -122,7 +122,9 @@ func TestBuyerContinuesAfterADeclinedCard(t *testing.T) {
 		b, h, first := declined(t)
 		b.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
 		next := b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}}).want(201).hold()
-		if money.pay(first.ClientSecret, "pm_card_visa") == 200 { // the payment may not be cancelled yet
+		// Cancellation is asynchronous, so paying for the released hold may still succeed. The money must then be
+		// returned.
+		if money.pay(first.ClientSecret, "pm_card_visa") == 200 {
 			until(t, "the late payment is returned", func() bool {
 				for _, p := range money.Payments() {
 					if strings.HasPrefix(first.ClientSecret, p.Payment) {

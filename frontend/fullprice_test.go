@@ -80,7 +80,7 @@ func TestNoPriceIsBelowTheTotal(t *testing.T) {
 	}
 }
 
-// totalOfHold returns the hold and the total that the shard asks for at the checkout.
+// totalOfHold returns the id of the browser's hold, and the total that the shard would charge for it.
 func totalOfHold(t *testing.T, g *testCluster, event client.EventRef, b *browser, s *testFrontend) (
 	holdfast.HoldID, holdfast.Money) {
 	t.Helper()
@@ -102,7 +102,7 @@ func totalOfHold(t *testing.T, g *testCluster, event client.EventRef, b *browser
 
 var priceOnPage, priceInAPI = regexp.MustCompile(`€([\d,]+\.\d\d)`), regexp.MustCompile(`"(?:price|amount)_minor":(\d+)`)
 
-// prices finds all amounts in an answer, each as "path amount".
+// prices extracts every amount of money from a response body. Each result is prefixed with the request's path.
 func prices(path string, body []byte) (found []string) {
 	for _, m := range priceOnPage.FindAllSubmatch(body, -1) {
 		found = append(found, path+" "+strings.ReplaceAll(string(m[1]), ",", ""))
@@ -124,7 +124,7 @@ func TestWaitingVisitorsSeeThatATierIsSoldOut(t *testing.T) {
 	free := func() []queue.TierStock {
 		return b.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).entry().Tiers
 	}
-	// Tier A has 20 seats, of which 2 are reserved for friends; tier B has 6 seats and 20 places.
+	// Tier A has 18 public seats: 2 of its 20 are reserved. Tier B has 6 seats plus 20 standing places.
 	until(t, "the seats are known", func() bool {
 		f := free()
 		return f[0] == queue.TierStock{PriceMinor: 5000, Free: 18} && f[1] == queue.TierStock{PriceMinor: 0, Free: 26}

@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 
 var testSecrets = NewSecrets(secretfile.Secret{1, 2, 3})
 
-// testCluster is a cluster with an event, and frontends in front of it.
+// testCluster is an in-memory cluster with one event. Its serve method starts frontends for it.
 type testCluster struct {
 	t       testing.TB
 	cluster *clienttest.Cluster
@@ -73,7 +73,7 @@ func hallSpec(name string) command.EventSpec {
 		Allocations: []command.Allocation{{Name: "friends", Spans: []command.Span{{Section: 0, Row: 1, First: 8, Last: 9}}}}}
 }
 
-// queuedSpec is hallSpec with a waiting room. Tests call draw to draw its queue.
+// queuedSpec returns hallSpec with a waiting room. Visitors can be admitted only after testCluster.draw.
 func queuedSpec(name string) command.EventSpec {
 	spec := hallSpec(name)
 	spec.Queue = command.QueueRules{Enabled: true}
@@ -101,7 +101,7 @@ func (g *testCluster) putCode(code string, terms command.CodeTerms) {
 	}
 }
 
-// draw freezes and draws the queue.
+// draw runs the lottery that puts the waiting visitors in random order.
 func (g *testCluster) draw() {
 	g.t.Helper()
 	if err := g.client.Draw(g.t.Context(), g.event, holdfast.BeaconRound{}); err != nil {
@@ -116,7 +116,7 @@ type testFrontend struct {
 	base string
 }
 
-// serve starts a frontend. change may alter its configuration.
+// serve starts a frontend. The optional callbacks modify its configuration first.
 func (g *testCluster) serve(change ...func(*Config)) *testFrontend {
 	g.t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -240,7 +240,7 @@ func (b *browser) api(s *testFrontend, method, path string, body any, headers ..
 	return a
 }
 
-// form posts a form with the page's token, as a browser without scripts does.
+// form loads a page to get its CSRF token, and then posts the fields to action, like a browser without JavaScript.
 func (b *browser) form(s *testFrontend, page, action string, fields url.Values) answer {
 	b.t.Helper()
 	return b.send(b.formRequest(s, page, action, fields))
@@ -264,7 +264,7 @@ func (b *browser) formRequest(s *testFrontend, page, action string, fields url.V
 	return r
 }
 
-// signInByMail opens a sign-in link in the browser that asked for it.
+// signInByMail signs the browser in as the given address, as if it had requested and opened a mailed sign-in link.
 func (b *browser) signInByMail(s *testFrontend, address string) {
 	b.t.Helper()
 	u, _ := url.Parse(s.base)
@@ -338,7 +338,7 @@ func (d *description) schema(pointer string) (*jsonschema.Schema, error) {
 	return s, err
 }
 
-// operation finds the description of a request, and the template of its path.
+// operation finds the OpenAPI operation that matches a request, and returns it with its path template.
 func (d *description) operation(method, path string) (template string, op map[string]any) {
 	path, _, _ = strings.Cut(path, "?")
 	parts := strings.Split(path, "/")

@@ -27,10 +27,10 @@ type createHoldRequest struct {
 	Seats      []holdfast.SeatIndex `json:"seats"`
 	General    *generalRequest      `json:"general"`
 	Extras     map[string]int       `json:"extras,omitempty"`
-	Accessible bool                 `json:"accessible"` // Best picks a wheelchair space and adjacent seats
+	Accessible bool                 `json:"accessible"` // makes Best pick a wheelchair space and adjacent seats
 	Code       string               `json:"code"`       // access code
 
-	proof holdfast.AccessCode // see Server.accessCode
+	proof holdfast.AccessCode // derived from Code or from the buyer's verified mail address
 }
 
 type bestRequest struct {
@@ -56,7 +56,8 @@ type holdResponse struct {
 	RemainingMs    int64          `json:"remaining_ms"`
 	Attempt        uint32         `json:"attempt,omitempty"`
 	RemainingLimit *int           `json:"remaining_limit,omitempty"` // how many more seats the buyer may take
-	LogIndex       uint64         `json:"log_index"`                 // shard log index of this state
+	// The shard's log index at which the hold had this state.
+	LogIndex uint64 `json:"log_index"`
 }
 
 type seatResponse struct {
@@ -68,15 +69,15 @@ type seatResponse struct {
 	Tier       string             `json:"tier"`
 	PriceType  string             `json:"price_type,omitempty"`
 	Extra      bool               `json:"extra,omitempty"`
-	PriceMinor int64              `json:"price_minor"` // the full price: see client.Event.FullPrice
+	PriceMinor int64              `json:"price_minor"` // includes fees and tax
 }
 
-// cookieHold is the cookie with the name of the browser's last hold. With it, pages find the hold, and API requests need
-// not name its event. Do not rename it: browsers would lose their holds.
+// cookieHold names the cookie that stores the id of the browser's last hold. Pages use it to find the hold, and the API
+// uses it to find the hold's event. Do not rename it: browsers would lose their holds.
 const cookieHold = "hf_hold"
 
-// parseName parses a hold or order name: prefix, id and event number. If the number is missing, the event is taken from
-// the request, or else from the browser's last hold.
+// parseName parses a hold or order name, such as "hold_<hex id>.<event number>". If the event number is missing, the
+// event is taken from the request, or else from the browser's last hold.
 func parseName(r *http.Request, prefix, text string) (id [16]byte, event string, err error) {
 	name, number, numbered := strings.Cut(text, ".")
 	digits, ok := strings.CutPrefix(name, prefix)
@@ -123,9 +124,9 @@ func (s *Server) createHold(w http.ResponseWriter, r *http.Request) {
 	s.json(w, http.StatusCreated, s.holdResponse(b.event, h, true))
 }
 
-// claimSeats applies the limits and calls claim. If the event has a queue, codes are checked only for visitors with a
-// session. If it has no queue, one person can pose as many visitors, so each network can hold only a part of the free
-// seats.
+// claimSeats calls claim after applying two protections against abuse. If the event has a queue, only admitted visitors
+// may try access codes. If it has none, each IP network may hold only a share of the free seats, because one person
+// could pose as many visitors.
 func (s *Server) claimSeats(r *http.Request, b *buyer, hold holdfast.HoldID, in *createHoldRequest) (h client.Hold, err error) {
 	in.Code = cmp.Or(in.Code, storedCode(r, b.event))
 	in.proof = s.accessCode(r, b.account, b.event, in.Code)
@@ -135,7 +136,7 @@ func (s *Server) claimSeats(r *http.Request, b *buyer, hold holdfast.HoldID, in 
 		}
 	}
 	perHold := int(b.event.Spec().Rules.WithDefaults().SeatsPerHold)
-	// The shard refuses requests for more than perHold seats.
+	// Count at most perHold seats against the network's limit, since the shard refuses larger requests anyway.
 	id, from, seats, now := b.event.Ref.ID, s.address(r), min(in.seats(), perHold), s.now()
 	limited, taken := !b.event.Spec().Queue.Enabled && (in.Best != nil || in.General != nil || len(in.Seats) > 0), 0
 	if limited {
@@ -170,7 +171,7 @@ const (
 	holdsRetry = 5 * time.Second
 )
 
-// requireSession refuses buyers who have no session in the event's queue.
+// requireSession returns an error unless the buyer has been admitted from the waiting room or has a waitlist offer.
 func (s *Server) requireSession(ctx context.Context, b *buyer) error {
 	v, err := s.cfg.Client.Visitor(ctx, b.event.Ref, b.id)
 	if errors.Is(err, holdfast.NotFound) || err == nil && v.State != holdfast.EntryAdmitted && v.State != holdfast.EntryOffered {
@@ -179,7 +180,7 @@ func (s *Server) requireSession(ctx context.Context, b *buyer) error {
 	return err
 }
 
-// seats is how many seats the request asks for. Values that are not valid are refused later.
+// seats returns how many seats the request asks for, without validating the counts.
 func (in *createHoldRequest) seats() int {
 	n := len(in.Seats)
 	if in.Best != nil {
@@ -197,7 +198,8 @@ func (s *Server) claim(ctx context.Context, b *buyer, hold holdfast.HoldID, in *
 	if err != nil {
 		return client.Hold{}, err
 	}
-	for _, name := range slices.Sorted(maps.Keys(in.Extras)) { // sorted, so that a repeated request is the same command
+	// Sort the extras, so that a retried request produces an identical command.
+	for _, name := range slices.Sorted(maps.Keys(in.Extras)) {
 		extra, err := b.event.Description().SelectExtra(name, in.Extras[name])
 		if err != nil {
 			return client.Hold{}, err
@@ -219,7 +221,9 @@ func (s *Server) claim(ctx context.Context, b *buyer, hold holdfast.HoldID, in *
 		h, err = s.checkout.Swap(ctx, client.SwapRequest{IdempotencyKey: b.idempotencyKey, Event: b.event.Ref, Buyer: b.id, Hold: hold,
 			Allocation: allocation, Selections: selections, Code: in.proof})
 	}
-	if p := &b.event.Spec().Prices; err == nil && len(p.Types)+len(p.Steps) > 0 { // prices can vary per hold
+	// With price types or price steps, a seat's price does not follow from its tier alone. Read the hold's actual
+	// prices.
+	if p := &b.event.Spec().Prices; err == nil && len(p.Types)+len(p.Steps) > 0 {
 		if now, err := s.cfg.Client.GetHold(ctx, b.event.Ref, h.ID); err == nil {
 			h.Prices = now.Prices
 		}
@@ -227,7 +231,8 @@ func (s *Server) claim(ctx context.Context, b *buyer, hold holdfast.HoldID, in *
 	return h, err
 }
 
-// selections validates what a request asks for. The shard validates it again, but only the errors here name the field.
+// selections converts the request to seat selections and validates them. The shard validates them too, but its errors
+// do not name the JSON field.
 func (in *createHoldRequest) selections() (list []command.SeatSelection, err error) {
 	if in.Best != nil {
 		selection, err := in.Best.selection()
@@ -329,7 +334,7 @@ func describeSeat(v *eventcache.View, seat holdfast.SeatIndex, price command.Sea
 	return out
 }
 
-// holdRequest identifies the buyer, and the hold that the path names.
+// holdRequest returns the buyer who sent the request, and the id of the hold in its URL path.
 func (s *Server) holdRequest(r *http.Request) (buyer, holdfast.HoldID, error) {
 	id, event, err := parseName(r, "hold_", r.PathValue("hold"))
 	if err != nil {

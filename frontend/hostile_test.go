@@ -15,7 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// behindProxy makes the address of a request depend on X-Forwarded-For.
+// behindProxy makes the frontend trust X-Forwarded-For from loopback, so that tests can simulate different IP
+// addresses.
 func behindProxy(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }
 
 // floorSpec is an event with one general-admission section and no waiting room.
@@ -85,7 +86,7 @@ func TestOneNetworkCannotHoldAnEvent(t *testing.T) {
 	}
 }
 
-// Declined cards are limited per IP address, but buyers are not. Each successful payment raises the allowance.
+// The per-IP limit counts only declined cards, not successful purchases. Each successful payment raises the allowance.
 func TestDeclinedCardsAreLimited(t *testing.T) {
 	g := newTestCluster(t, floorSpec(500))
 	money := newBank(g)
@@ -101,7 +102,8 @@ func TestDeclinedCardsAreLimited(t *testing.T) {
 		var c checkoutResponse
 		a.into(&c)
 		money.pay(c.ClientSecret, card)
-		for range 2 { // one declined card counts once
+		// Poll the result twice. A declined card must still count only once.
+		for range 2 {
 			b.api(s, "POST", "/api/v1/holds/"+h.ID+"/confirm", nil).want(200)
 		}
 		return a.status
@@ -179,8 +181,8 @@ func TestMailsToStrangersAreLimited(t *testing.T) {
 	}
 }
 
-// Instead of solving the proof-of-work challenge, visitors can wait for a delay. A program could wait for many delays at
-// once, so only a few visitors per address and minute may join in this way.
+// Visitors may wait out a delay instead of solving the proof-of-work challenge. A bot could wait out many delays in
+// parallel, so each IP address gets only a few such joins per minute.
 func TestDelaysDoNotReplaceTheWork(t *testing.T) {
 	spec := queuedSpec("evening")
 	spec.Queue.Challenge, spec.Queue.WorkBits = command.ChallengeWork, 8
@@ -219,7 +221,7 @@ func TestUnfinishedRequestsDoNotBlockOthers(t *testing.T) {
 		defer conn.Close()
 		request := "POST /api/v1/events/evening/holds HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 100\r\n\r\n{"
 		if i%2 == 0 {
-			request = request[:40] // cut within the headers
+			request = request[:40] // stop in the middle of the headers instead of the body
 		}
 		if _, err := conn.Write([]byte(request)); err != nil {
 			t.Fatal(err)
@@ -299,8 +301,8 @@ func TestCloseWaitsForHandlers(t *testing.T) {
 	}
 }
 
-// The more visitors of one network join in a minute, the more work each of them has to do, even if they fetched their
-// challenges at the same time. Other networks are not affected.
+// The proof-of-work difficulty rises with the number of joins from one network. Fetching all challenges in advance does
+// not avoid this. Other networks are not affected.
 func TestManyEntriesOfOneNetworkCostMoreWork(t *testing.T) {
 	spec := queuedSpec("evening")
 	spec.Queue.Challenge, spec.Queue.WorkBits = command.ChallengeWork, 4
@@ -315,7 +317,8 @@ func TestManyEntriesOfOneNetworkCostMoreWork(t *testing.T) {
 		return c
 	}
 	bots, early := make([]*browser, 24), make([]challenge, 24)
-	for i := range bots { // all challenges are fetched before any is answered
+	// Fetch all challenges first, while the difficulty is still low.
+	for i := range bots {
 		bots[i] = newBrowser(t)
 		early[i] = get(bots[i], "192.0.2.7")
 	}

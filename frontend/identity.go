@@ -28,8 +28,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// identityNames are the API's names for the ways to identify buyers. Each event uses only one way: with two, the same
-// person could buy twice as many seats as allowed.
+// identityNames maps each way of identifying buyers to its name in the API. An event uses only one of them, because a
+// person with two identities could buy twice the limit.
 
 var identityNames = map[command.Identity]string{command.Anonymous: "anonymous", command.ByLink: "link", command.ByAccount: "oidc", command.ByAssertion: "assertion"}
 
@@ -44,16 +44,17 @@ var identityStrength = map[command.Identity]string{
 // The names of the cookies. Scripts cannot read these cookies. Do not change the names: browsers would lose their queue
 // entries and orders.
 const (
-	cookieVisitor = "hf_visitor" // the browser's secret
-	cookieAccount = "hf_account" // a verified identity
-	cookieLink    = "hf_link"    // the browser has asked for a sign-in link
+	cookieVisitor = "hf_visitor" // a random secret that identifies the browser
+	cookieAccount = "hf_account" // the identity of the signed-in visitor
+	cookieLink    = "hf_link"    // ties a sign-in link to the browser that requested it
 	cookieToken   = "hf_place_"  // name prefix of the per-event cookie with the queue token
 	cookieRejoins = "hf_again_"  // name prefix of the per-event cookie that counts how often the browser left the queue
 )
 
 const (
 	accountLife = 12 * time.Hour
-	// visitorLife is how long a browser's secret is kept: longer than from a queue's opening to the end of its sale.
+	// visitorLife is the lifetime of the visitor cookie. It must cover the time from the opening of a queue to the end
+	// of the sale.
 	visitorLife = 30 * 24 * time.Hour
 	// tokenCookiesMax bounds the queue tokens that a browser keeps, one for each event, so that its cookies fit into a
 	// request.
@@ -107,7 +108,7 @@ type visitor struct {
 	ownSecret bool                       // the secret was chosen by an API client, and is used unchanged for every event
 	rejoins   map[holdfast.EventID]uint8 // how often the browser has left the queue, by event
 	account   account                    // has the kind command.Anonymous if not signed in
-	token     string                     // a queue token from the header Authorization
+	token     string                     // the queue token from the Authorization header, if any
 }
 
 // visitor parses the request's cookies and Authorization header.
@@ -195,8 +196,8 @@ func (s *Server) setToken(w http.ResponseWriter, r *http.Request, event holdfast
 	s.setCookie(w, name, text, visitorLife)
 }
 
-// dropToken removes the token of a queue entry that the browser has left. It also gives the browser a new key for the
-// event. With the old key, joining again would return the old entry, which is never called.
+// dropToken deletes the queue token cookie after the visitor has left the queue. It also increments the rejoin counter,
+// which changes the browser's queue key. With the old key, joining again would return the abandoned entry.
 func (s *Server) dropToken(w http.ResponseWriter, v *visitor, event holdfast.EventID) {
 	s.setCookie(w, cookieRejoins+strconv.FormatUint(uint64(event), 10), strconv.Itoa(int(v.rejoins[event]+1)), visitorLife)
 	s.dropCookie(w, tokenCookie(event))
@@ -222,10 +223,11 @@ func (s *Server) openToken(text string, event *eventcache.Event) (queue.Token, e
 	return t, err
 }
 
-// ownsToken reports whether the visitor may use a queue token to wait in the queue. API clients may use any token. In a
-// browser, the token's key must match the visitor's, because the token could come from someone else's link or from a
-// previous user. As an exception, if the event requires sign-in, a signed-out visitor may wait with any token, so that
-// mailed links work on any device. They must still sign in to buy.
+// ownsToken reports whether the visitor may wait in the queue with token t.
+//
+// API clients may use any token. In a browser, the token's key must match the visitor's, because it could come from
+// someone else's link or from a previous user. The exception is a signed-out visitor of an event that requires sign-in:
+// they may wait with any token, so that mailed links work on any device, but must sign in to buy.
 func (s *Server) ownsToken(v *visitor, event *eventcache.Event, t *queue.Token) bool {
 	if v.token != "" || event.Spec().Queue.Who != command.Anonymous && v.account.kind == command.Anonymous {
 		return true
@@ -260,8 +262,8 @@ func (s *Server) accountKey(a account, event holdfast.EventID) holdfast.QueueKey
 	return holdfast.QueueKey(h.Sum(nil))
 }
 
-// anonymousKey is the key of a browser: the hash of a secret that differs from event to event, so that a browser cannot
-// be followed across events. A secret that an API client chose is used unchanged.
+// anonymousKey derives the queue key of an anonymous visitor from the browser's secret. The event id is mixed in, so
+// that a browser cannot be tracked across events, unless an API client chose the secret itself.
 func anonymousKey(v *visitor, event holdfast.EventID) holdfast.QueueKey {
 	secret := v.secret
 	if !v.ownSecret {
@@ -275,7 +277,7 @@ func anonymousKey(v *visitor, event holdfast.EventID) holdfast.QueueKey {
 	return holdfast.QueueKey(sha256.Sum256(secret[:]))
 }
 
-// buyer is a visitor in one event, identified once for each request.
+// buyer identifies the sender of a request within one event.
 type buyer struct {
 	event   *eventcache.Event
 	id      holdfast.BuyerID
@@ -290,7 +292,7 @@ type buyer struct {
 // idempotencyKeyMax bounds the header Idempotency-Key, in bytes.
 const idempotencyKeyMax = 128
 
-// idempotencyKey reads the header by which the shard recognises a repeated request.
+// idempotencyKey returns the Idempotency-Key header, which lets the shard recognise a retried request.
 func idempotencyKey(r *http.Request) (string, error) {
 	key := r.Header.Get("Idempotency-Key")
 	if len(key) > idempotencyKeyMax {
@@ -309,8 +311,8 @@ func (s *Server) buyer(r *http.Request, event string) (buyer, error) {
 	return s.identify(r, &v, e)
 }
 
-// newBuyer is like buyer, but gives a new browser a secret. If the event has no queue, a browser's first request may
-// already hold seats.
+// newBuyer is like Server.buyer, but first sets the visitor cookie if it is missing. This is needed because, without a
+// queue, a browser's very first request may be for seats.
 func (s *Server) newBuyer(w http.ResponseWriter, r *http.Request, event string) (buyer, error) {
 	e, err := s.events.Get(r.Context(), event)
 	if err != nil {
@@ -363,7 +365,7 @@ func (s *Server) csrf(v *visitor) string {
 	return b64.EncodeToString(s.cookieKeys().Append(nil, []byte("csrf"), v.secret[:]))
 }
 
-// checkCSRF refuses a form that this site did not make for this browser.
+// checkCSRF returns an error unless the submitted CSRF token was issued to this browser.
 func (s *Server) checkCSRF(v *visitor, given string) error {
 	code, err := b64.DecodeString(given)
 	if err != nil || !v.hasSecret || !s.cookieKeys().Valid(code, []byte("csrf"), v.secret[:]) {
@@ -378,7 +380,7 @@ type queueEntry struct {
 	visitor visitor
 	token   queue.Token
 	text    string // the token as it was in the request
-	joined  bool   // this request made the entry
+	joined  bool   // true if the current request created the entry
 
 	idempotencyKey string // the request's Idempotency-Key; empty means none
 }
@@ -399,8 +401,8 @@ func (s *Server) readEntry(ctx context.Context, q *queueEntry) (client.QueueEntr
 	return entry, err
 }
 
-// confirmEntry asks the shard whether the token's entry is valid, even if the token has expired. It resets the state in
-// the token, and the next poll finds out the current one.
+// confirmEntry asks the shard whether the token's queue entry is still valid, even if the token has expired. It resets
+// the state stored in the token, so that the next poll determines it again.
 func (s *Server) confirmEntry(ctx context.Context, q *queueEntry) error {
 	entry, err := s.readEntry(ctx, q)
 	if err == nil && entry.State == holdfast.EntryLeft {
@@ -412,9 +414,9 @@ func (s *Server) confirmEntry(ctx context.Context, q *queueEntry) error {
 	return err
 }
 
-// verifyToken checks the signature of a token whose MAC was already verified. If the signing key is not in the directory,
-// the frontend that signed the token has not published its key yet, or stopped before it could. Then the shard confirms
-// the entry instead, so that the visitor does not lose it.
+// verifyToken checks the signature of a token whose MAC was already verified. The signing key can be unknown, if the
+// frontend that used it has not published it. In that case the shard confirms the entry instead, so that the visitor
+// does not lose their position.
 func (s *Server) verifyToken(ctx context.Context, q *queueEntry) error {
 	err := s.keys.Verify(ctx, &q.token, q.text)
 	if !errors.Is(err, queue.ErrSignerUnknown) {
@@ -427,8 +429,9 @@ func (s *Server) verifyToken(ctx context.Context, q *queueEntry) error {
 }
 
 const (
-	cookieMail = "hf_mail" // the verified address, encrypted
-	// mailQueueMax bounds the mails that wait to be sent. Further mails are dropped. Their queue entries are still valid.
+	cookieMail = "hf_mail" // stores the visitor's verified mail address, encrypted
+	// mailQueueMax limits the backlog of unsent recovery links. Further mails are dropped, which does not affect the
+	// visitors' positions in the waiting room.
 	mailQueueMax = 4096
 	mailSenders  = 4
 	mailTimeout  = 20 * time.Second

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// admitAll draws the queue and gives every visitor a turn.
+// admitAll runs the draw, admits the given number of visitors, and waits until the frontend has seen that.
 func (g *testCluster) admitAll(s *testFrontend, count int) {
 	g.t.Helper()
 	g.draw()
@@ -25,7 +25,8 @@ func (g *testCluster) admitAll(s *testFrontend, count int) {
 	s.sees("everybody is called", func(q *client.QueueSummary) bool { return int(q.CalledUpTo) >= count })
 }
 
-// Mallory sends a link with her own queue token. A visitor who opens it must not buy in her name: she could read the tickets.
+// An attacker, Mallory, sends a link that contains her own queue token. A victim who opens it must not end up buying
+// under her identity, which would give her the tickets.
 func TestLinkDoesNotDecideWhoBuys(t *testing.T) {
 	for _, who := range []command.Identity{command.Anonymous, command.ByLink} {
 		t.Run(identityNames[who], func(t *testing.T) {
@@ -94,10 +95,11 @@ func TestReplacingOwnQueueEntryNeedsConfirmation(t *testing.T) {
 	carol := newBrowser(t)
 	carol.signInByMail(s, "carol@example.org")
 	carol.do("GET", s.base+path(0), nil).want(303)
-	carol.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).want(401) // it is not the signed-in person's entry
+	// Carol is signed in, so someone else's link must not give her their queue entry.
+	carol.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).want(401)
 }
 
-// After another person has signed in with another kind of identity, the queue token in the browser is no longer accepted.
+// A browser's queue token stops working once someone else signs in there with a different sign-in method.
 func TestOldTokenDoesNotCountForAnotherIdentity(t *testing.T) {
 	spec := queuedSpec("evening")
 	spec.Queue.Who = command.ByLink
@@ -180,7 +182,8 @@ func TestSignInLinkWorksOnceInItsBrowser(t *testing.T) {
 		t.Errorf("the link is opened again where it was used: %s", page)
 	}
 	u, _ := url.Parse(s.base)
-	ann.http.Jar.SetCookies(u, []*http.Cookie{{Name: cookieAccount, MaxAge: -1}}) // another person uses the browser
+	// Sign out, as if another person now used the browser. The used link must not sign them in.
+	ann.http.Jar.SetCookies(u, []*http.Cookie{{Name: cookieAccount, MaxAge: -1}})
 	open(ann)
 	ann.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).want(401)
 	other.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).want(401)

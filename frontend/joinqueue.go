@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// joinQueueRequest is what a visitor sends to join.
+// joinQueueRequest is the body of a request to join the waiting room.
 type joinQueueRequest struct {
 	// Secret identifies the browser: 32 bytes in base64url or hex. If it is empty, the server creates a secret and keeps
 	// it in a cookie.
@@ -31,9 +31,8 @@ const joinTimeout = 10 * time.Second
 
 var errEntryLeft = apierror.New(http.StatusConflict, "queue_entry_left", "you left this queue; each identity has one entry here, and yours was given up")
 
-// identifyJoiner identifies the joining visitor and their existing queue entry, if any. A browser without a secret gets
-// one. known reports whether the visitor has a queue token for this event that belongs to them. The token may have
-// expired.
+// identifyJoiner identifies the joining visitor, and sets the visitor cookie if it is missing. The boolean result is
+// true if the visitor already has their own queue token for this event, even an expired one.
 func (s *Server) identifyJoiner(w http.ResponseWriter, r *http.Request, in *joinQueueRequest) (q queueEntry, known bool, err error) {
 	if q.event, err = s.events.Get(r.Context(), r.PathValue("event")); err != nil {
 		return q, false, err
@@ -75,7 +74,7 @@ func (s *Server) join(ctx context.Context, r *http.Request, q *queueEntry, known
 		return nil
 	}
 	if known {
-		// The token has expired; the shard knows whether the entry is valid.
+		// The token has expired, so ask the shard whether its entry is still valid.
 		if err := s.confirmEntry(ctx, q); err == nil || !errors.Is(err, holdfast.NotFound) && !errors.Is(err, queue.ErrTokenInvalid) {
 			return err
 		}
@@ -99,8 +98,8 @@ func (s *Server) join(ctx context.Context, r *http.Request, q *queueEntry, known
 	}
 	q.token = queue.Token{Event: q.event.Ref.ID, Number: entry.Number, Index: entry.Index, Position: queue.AsDrawn, State: queue.TokenWaiting, Key: q.token.Key, Proof: entry.Proof}
 	if earlier.State != holdfast.EntryWaiting {
-		// The visitor missed their turn, or their session expired. They keep the position recorded in the shard. The
-		// new entry only proves that the key is theirs.
+		// The shard already moved this visitor back in the queue, after a missed turn or an expired session. Keep that
+		// position. The new entry is needed only to give the token a valid proof.
 		q.token.State, q.token.Position = queue.TokenRequeued, earlier.Position
 	}
 	q.joined = true
@@ -128,7 +127,7 @@ func (s *Server) addEntry(ctx context.Context, r *http.Request, q *queueEntry) (
 // knows only visitors who have had a turn. For all others, the result has the state holdfast.EntryWaiting.
 func (s *Server) findEarlierEntry(ctx context.Context, q *queueEntry) (client.Visitor, error) {
 	if q.event.Spec().Queue.Who == command.Anonymous {
-		return client.Visitor{}, nil // a browser that lost its cookie has a new key, which the shard cannot know
+		return client.Visitor{}, nil // an anonymous visitor cannot be recognised without the cookie
 	}
 	// Stale reads are not allowed here: with an outdated answer, the visitor could lose the entry.
 	known, err := s.cfg.Client.Visitor(ctx, q.event.Ref, q.token.Key.Buyer())
@@ -150,7 +149,8 @@ func (s *Server) mayJoin(ctx context.Context, r *http.Request, q *queueEntry, in
 	}
 	address, rules := s.address(r), s.challengeRules(r, q.event)
 	if rules.WorkBits > q.event.Spec().Queue.WorkBits {
-		rules.WorkBits-- // the challenge may have become harder since the visitor got it: accept one bit less
+		// The difficulty may have risen since the visitor fetched the challenge, so accept one bit less.
+		rules.WorkBits--
 	}
 	if wait, ok := s.joinsPerAddress.Take(address); !ok {
 		return s.limitExceeded(wait, tooManyFromAddress)
@@ -185,7 +185,7 @@ func (s *Server) getChallenge(w http.ResponseWriter, r *http.Request) {
 	s.json(w, http.StatusOK, q.event.Challenger.New(&rules, q.token.Key, s.now()))
 }
 
-// joinQueue joins the queue, or returns the visitor's entry.
+// joinQueue adds the visitor to the queue, or returns their existing entry.
 func (s *Server) joinQueue(w http.ResponseWriter, r *http.Request) {
 	var in joinQueueRequest
 	if err := readJSON(r, &in); err != nil {

@@ -128,7 +128,8 @@ func (s *Server) Drain(ctx context.Context) error {
 	return s.http.Shutdown(ctx)
 }
 
-// closeTimeout is how long Close waits for handlers. Their context has ended, so they return at once.
+// closeTimeout is how long Close waits for running handlers. They normally return at once, because their context is
+// cancelled.
 const closeTimeout = 10 * time.Second
 
 // Close stops the server and waits for its goroutines. Visitors who are joining are told to retry.
@@ -140,13 +141,15 @@ func (s *Server) Close() error {
 		err = e
 	}
 	if late := s.handlers.close(closeTimeout); late != nil {
-		return errors.Join(err, late) // do not wait for background work, since these handlers may still start some
+		// Some handlers are still running and could add to s.wg, so it is not safe to wait on it.
+		return errors.Join(err, late)
 	}
 	s.wg.Wait()
 	return err
 }
 
-// boundServices limits each service to an eighth of inFlight, which is Limits.InFlightMax.
+// boundServices limits the concurrent calls to each external service to an eighth of Limits.InFlightMax, so that one
+// slow service cannot occupy all request slots.
 func boundServices(inFlight int64) externalServices {
 	o := externalServices{max: max(inFlight/8, 1)}
 	service := func(name string, timeout time.Duration, busy error) *overload.Service {

@@ -40,7 +40,7 @@ func (s *Server) address(r *http.Request) netip.Addr {
 	for i := len(hops) - 1; i >= 0; i-- {
 		hop, err := parseHop(strings.TrimSpace(hops[i]))
 		if err != nil {
-			return addr // entries further left could be forged
+			return addr // stop at a malformed entry, since those to its left cannot be trusted
 		}
 		if addr = hop; !s.trusted(addr) {
 			return addr
@@ -68,7 +68,8 @@ func (s *Server) trusted(addr netip.Addr) bool {
 }
 
 const (
-	// wrongCodesPerHour bounds the wrong access and promotion codes of one address. Each correct code allows three more.
+	// wrongCodesPerHour limits the invalid access and promotion codes from one IP address. Each valid code allows three
+	// more.
 	wrongCodesPerHour = 60
 	// unusedLinksPerHour bounds the unused sign-in links per IP address. Each used link allows three more, so many real
 	// visitors can sign in at once, but a bot cannot flood other people's mailboxes.
@@ -77,7 +78,7 @@ const (
 	// delayedJoinsPerMinute bounds, per IP address, the joins that wait out a delay instead of solving the challenge.
 	// Without it, a bot could wait out any number of delays in parallel.
 	delayedJoinsPerMinute = 10
-	// mailInterval is the time between two mails to one mailbox, after the first three.
+	// mailInterval is the minimum time between mails to one address, after an initial burst of three.
 	mailInterval = 10 * time.Minute
 	// streamsPerNetworkMin is how many streams each network may always have, even under high load.
 	streamsPerNetworkMin = 8
@@ -106,8 +107,8 @@ func (s *Server) challengeRules(r *http.Request, event *eventcache.Event) comman
 	return rules
 }
 
-// useCode calls f, which uses an access or promotion code, unless too many wrong codes came from the same network. wrong
-// reports whether f's error means that the code is wrong.
+// useCode rate-limits the guessing of access and promotion codes. It calls f, which uses the code, unless the visitor's
+// network has sent too many invalid ones. If wrong returns true for f's error, the call counts as a failed guess.
 func (s *Server) useCode(r *http.Request, code string, wrong func(error) bool, f func() error) error {
 	if code == "" {
 		return f()
@@ -134,7 +135,8 @@ func (s *Server) limitPayments(r *http.Request) error {
 	return nil
 }
 
-// paymentBegun counts a payment as failed unless it succeeds later; see limitPayments.
+// paymentBegun registers a new payment with the failed-payment limit (see limitPayments). It counts as a failure unless
+// it later succeeds.
 func (s *Server) paymentBegun(r *http.Request, event *eventcache.Event, p *checkout.Payment) {
 	switch {
 	case p.Order != nil:
@@ -159,7 +161,8 @@ func (s *Server) paymentChecked(id holdfast.HoldID, status checkout.PaymentStatu
 // it enters the gate, so that slow uploads do not count against InFlightMax.
 func (s *Server) guard(c overload.Class, next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		if c != overload.Internal && r.ContentLength != 0 { // bodies of webhooks are larger, and read by their handlers
+		// Internal requests such as webhooks may be larger, so their handlers read the body themselves.
+		if c != overload.Internal && r.ContentLength != 0 {
 			s.uploads.Add(1)
 			body, err := io.ReadAll(r.Body)
 			s.uploads.Add(-1)
@@ -214,7 +217,7 @@ func (s *Server) shed(w http.ResponseWriter, r *http.Request, c overload.Class, 
 
 var errBodyIncomplete = apierror.New(http.StatusRequestTimeout, "invalid", "the request did not arrive completely in time; nothing was changed: send it again")
 
-// bufferedBody is a request body in memory. After the last byte, Read returns end: io.EOF, or the error that
+// bufferedBody replays a request body from memory. After the last byte, Read returns io.EOF, or the error that
 // interrupted the upload.
 type bufferedBody struct {
 	*bytes.Reader

@@ -28,7 +28,8 @@ type crawler struct {
 	forms   []form
 }
 
-// form is a form with one of its buttons. The action and the names of the fields identify it.
+// form is an HTML form as submitted with one particular button. Two forms are the same if they have the same action and
+// field names.
 type form struct {
 	from, action string
 	post         bool
@@ -177,7 +178,7 @@ func (c *crawler) submit() {
 		a := c.b.send(r)
 		c.check("the form to "+f.action, f.from, a)
 		if to := a.header.Get("Location"); to != "" {
-			clear(c.visited) // the pages may look different now
+			clear(c.visited) // the submission may have changed any page, so crawl them again
 			c.follow(to, f.action)
 		}
 	}

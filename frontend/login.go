@@ -83,15 +83,16 @@ func (s *Secrets) addMAC(purpose string, body []byte) []byte {
 	return s.keys(forCookies, 0).Append(body, []byte(purpose), body)
 }
 
-// DashboardLink returns a URL that signs a user in to the dashboard of the frontend at site. The link is valid for the
-// duration life. own is the certificate of an operator, or nil in a cluster without certificates.
+// DashboardLink returns a URL that signs the user with the given mail address in to the dashboard. The URL starts with
+// site and expires after the given lifetime. The identity is an operator's certificate, or nil in a cluster without
+// certificates.
 func (s *Secrets) DashboardLink(own *identity.Identity, site, mail string, life time.Duration) (string, error) {
 	signer := staff.Service{Config: staff.Config{Identity: own, AddMAC: s.addMAC, Now: time.Now}}
 	link, err := signer.Link(mail, life)
 	return strings.TrimSuffix(site, "/") + dashboard.Path + "/signin/" + link, err
 }
 
-// newDashboard returns the organizers' pages; nil on an edge frontend.
+// newDashboard returns the organizer dashboard, or nil if this frontend does not support staff sign-in.
 func (s *Server) newDashboard() *dashboard.Dashboard {
 	if s.staff == nil {
 		return nil

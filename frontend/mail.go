@@ -35,7 +35,7 @@ func (s *Server) mailRecoveryLink(r *http.Request, q *queueEntry, token string) 
 		return // the cookie is left over from a different account
 	}
 	if _, ok := s.perMail.Take(s.cfg.Secret.contactHash(address)); !ok {
-		return // a mail was just sent: the same person joined from another device
+		return // this address has reached its mail rate limit
 	}
 	link := s.cfg.PublicURL + "/e/" + url.PathEscape(q.event.Ref.Name) + "/queue?" + url.Values{"token": {token}}.Encode()
 	l := s.locale(r)
@@ -87,13 +87,15 @@ func (s *Server) mailOrderForm(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, orderPath(event.Ref.ID, order.ID, s.linkToken(r, order)), http.StatusSeeOther)
 }
 
-// mailOrder updates the serial of the order if it changes the address, so that the visitor gets the new link.
+// mailOrder sends an order's tickets again, optionally to a new address. Changing the address revokes the old order
+// link, so it also updates order.Serial, from which the caller builds the new link.
 func (s *Server) mailOrder(r *http.Request, event *eventcache.Event, order *client.Order) error {
 	address := strings.TrimSpace(r.PostFormValue("mail"))
 	if address != "" && s.linkToken(r, *order) != s.cfg.Secret.orderToken(event.Ref.ID, order.ID, order.Serial) {
 		return &holdfast.Error{Kind: holdfast.Denied, Message: "this link is temporary, so the tickets are sent only to the address of the order"}
 	}
-	for _, key := range [][16]byte{order.ID, s.cfg.Secret.contactHash(address)} { // limits mails by order and by address
+	// Rate-limit the mails both per order and per recipient.
+	for _, key := range [][16]byte{order.ID, s.cfg.Secret.contactHash(address)} {
 		if wait, ok := s.perMail.Take(key); !ok {
 			return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: wait, Message: "a mail was just sent; check your inbox, and try again in a minute"}
 		}
@@ -122,15 +124,15 @@ const (
 	findQueueMax  = 256
 	findTimeout   = 2 * time.Minute
 	foundLinksMax = 50 // maximum number of order links in one mail
-	// foundLinkLife is how long the links in the mail work. It is short, since anybody can request the mail, and a mail
-	// may stay in a mailbox for years. The page that requests the mail states the same time.
+	// foundLinkLife is the lifetime of the links in a "find my orders" mail. It is short, because anybody can trigger
+	// the mail and it may stay in a mailbox for years. If you change it, also change the text on the request page.
 	foundLinkLife = time.Hour
 )
 
 // enabled reports whether this shop can mail links to orders.
 func (f *orderFinder) enabled() bool { return f.s.cfg.Mail != nil && f.s.cfg.Persons != nil }
 
-// request adds an address to the queue.
+// request queues a background search for the orders of a mail address. The links are then mailed to that address.
 func (f *orderFinder) request(address string, l *locale.Locale) error {
 	if !f.enabled() {
 		return apierror.NotFound("way to find orders: this shop sends no mail")
@@ -146,7 +148,7 @@ func (f *orderFinder) request(address string, l *locale.Locale) error {
 	}
 }
 
-// run serves requests until the server closes.
+// run processes the queued order searches until the server closes.
 func (f *orderFinder) run() {
 	for {
 		select {

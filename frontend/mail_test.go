@@ -14,7 +14,7 @@ import (
 // mailbox receives the mails of a test.
 type mailbox struct {
 	mu   sync.Mutex
-	sent []string // recipient, then text
+	sent []string // each entry is the recipient followed by the mail's text
 }
 
 func (m *mailbox) Send(_ context.Context, to, _, text string) error {
@@ -88,7 +88,7 @@ func TestFindOrdersByMailAddress(t *testing.T) {
 	newBrowser(t).do("GET", s.base+next, nil).want(200)
 	for _, revoked := range []string{mailed, link} {
 		newBrowser(t).do("GET", s.base+revoked, nil).want(401)
-		b.do("GET", s.base+revoked, nil).want(200) // the buyer's browser needs no link
+		b.do("GET", s.base+revoked, nil).want(200) // the buyer's own browser still has access through its cookie
 	}
 	ask("anna@example.org")
 	until(t, "the mail is sent to the new address", func() bool { return len(box.all()) > 1 })

@@ -113,8 +113,8 @@ func (s *Server) withMetrics(route string, next http.HandlerFunc) http.HandlerFu
 	}
 }
 
-// reportPanic logs and counts the panic of a handler, and aborts its response. It is needed because net/http's own
-// error log goes to the debug level, where visitors cannot flood the normal log.
+// reportPanic logs and counts a handler's panic, and aborts the response. Without it, panics would go unnoticed:
+// net/http's own errors are logged only at debug level, so that visitors cannot flood the log.
 func (s *Server) reportPanic(route string) {
 	cause := recover()
 	if cause == nil {

@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/queue"
 )
 
-// Nine visitors have the positions 0 to 8. The first five were called within 20 s, so the others wait 4 s for each position.
+// Nine visitors have positions 0 to 8. The first five are admitted within 20 s, so the estimated wait for the others is
+// 4 s per position.
 func TestQueuePositionsAndWaits(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve()
@@ -21,7 +22,8 @@ func TestQueuePositionsAndWaits(t *testing.T) {
 		crowd[i] = newBrowser(t)
 		crowd[i].join(s)
 		if i == 0 {
-			g.draw() // visitors who join after the draw keep the order in which they join
+			// Run the draw early. Later visitors are queued in arrival order, which makes their positions predictable.
+			g.draw()
 		}
 	}
 	g.cluster.AdvanceQueue(g.event, called)
@@ -30,12 +32,13 @@ func TestQueuePositionsAndWaits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	late := time.Now().Add(time.Hour) // later than everything that the frontend has observed itself
+	// Feed the estimator a known admission rate. Future timestamps make these samples supersede the real ones.
+	late := time.Now().Add(time.Hour)
 	event.Wait.Observe(late.Add(-20*time.Second), 0, queue.WaitNormal)
 	event.Wait.Observe(late, called, queue.WaitNormal)
 
 	for i, b := range crowd {
-		// An admitted visitor's session starts with the poll, not with the page load.
+		// Load the page before polling, because the poll starts an admitted visitor's session.
 		page := string(b.do("GET", s.base+"/e/evening/queue", nil).want(200).body)
 		p := b.poll(s)
 		if i < called {
@@ -73,7 +76,8 @@ func TestHoldTimeAndSeatCounts(t *testing.T) {
 		t.Errorf("three seats at 50.00 cost %v", h.Amount)
 	}
 	g.cluster.Advance(61 * time.Second)
-	const left, slow = 239_000, 5_000 // allows for the duration of the test itself
+	// 239 s of the 5-minute hold remain. Allow 5 s less, for the time that the test itself takes.
+	const left, slow = 239_000, 5_000
 	if got := b.api(s, "GET", "/api/v1/holds/"+h.ID, nil).want(200).hold(); got.RemainingMs > left || got.RemainingMs < left-slow {
 		t.Errorf("%d ms are left, want %d", got.RemainingMs, left)
 	}

@@ -56,8 +56,9 @@ func orderName(event holdfast.EventID, id holdfast.OrderID) string {
 	return id.String() + "." + strconv.FormatUint(uint64(event), 10)
 }
 
-// orderToken returns the token in the link to an order. Everyone who has the link can open the order, until a change of
-// its address raises its serial. Do not change the text that the token covers: this would invalidate all mailed links.
+// orderToken returns the access token for an order's link. Anyone with the link can open the order. Changing the
+// order's mail address increments serial, which revokes older links. Do not change the MAC's input: that would
+// invalidate all mailed links.
 func (s *Secrets) orderToken(event holdfast.EventID, id holdfast.OrderID, serial uint16) string {
 	return b64.EncodeToString(s.keys(forOrderLinks, event).Append(appendSerial(nil, serial), []byte("order link"),
 		appendSerial(id[:], serial)))
@@ -69,7 +70,8 @@ func (s *Secrets) orderTokenUntil(event holdfast.EventID, id holdfast.OrderID, s
 	return b64.EncodeToString(s.keys(forOrderLinks, event).Append(head, []byte("order link until"), head, id[:]))
 }
 
-// appendSerial leaves out serial 0, so that the links of earlier versions stay valid.
+// appendSerial appends an order's link serial number to b. It omits serial 0, so that links issued before serials
+// existed stay valid.
 func appendSerial(b []byte, serial uint16) []byte {
 	if serial == 0 {
 		return b
@@ -121,8 +123,8 @@ func (s *Server) orderURL(event holdfast.EventID, id holdfast.OrderID, token str
 	return s.cfg.PublicURL + strings.TrimSuffix(orderPath(event, id, token), "?t=")
 }
 
-// linkToken returns the token for further links to the order. If the request has a valid token, it is used again, so that
-// a link that expires never leads to one that does not expire.
+// linkToken returns the token to use in links on the order's pages. It reuses the request's token if that is valid, so
+// that a temporary link cannot be exchanged for a permanent one.
 func (s *Server) linkToken(r *http.Request, o client.Order) string {
 	t := r.FormValue("t")
 	if serial, ok := s.cfg.Secret.verifyOrderToken(t, o.Event.ID, o.ID, s.now()); ok && serial == o.Serial {
@@ -131,8 +133,8 @@ func (s *Server) linkToken(r *http.Request, o client.Order) string {
 	return s.cfg.Secret.orderToken(o.Event.ID, o.ID, o.Serial)
 }
 
-// buyerLinkToken returns the token for the link to the buyer's order. It is empty if the buyer is identified only by a
-// queue token.
+// buyerLinkToken returns the token for the link to the buyer's order. It returns "" for a buyer identified only by a
+// queue token, which must not give access to orders.
 func (s *Server) buyerLinkToken(b *buyer, id holdfast.OrderID) string {
 	if b.byToken {
 		return ""
@@ -233,7 +235,7 @@ func (s *Secrets) TicketSigner() (*ticket.Signer, error) {
 	return ticket.NewSigner(s.oldestKey(forTicketCodes, 0))
 }
 
-// ticketsOf returns an order's tickets, one for each seat that it has or had.
+// ticketsOf returns one ticket for each seat of an order, including refunded seats.
 func (s *Server) ticketsOf(v *eventcache.View, o client.Order) ([]ticketResponse, error) {
 	tickets := make([]ticketResponse, 0, len(o.Seats))
 	sold := sales.Order{Seats: o.Seats, Prices: o.Prices, LineItems: o.LineItems}
@@ -273,8 +275,8 @@ func (s *Server) orderForm(r *http.Request) (*eventcache.Event, client.Order, er
 	return event, order, err
 }
 
-// returnOffer returns the form action and the deadline with which the buyer can return an order of a postponed event.
-// Both are empty if the buyer cannot.
+// returnOffer returns the form's URL and the deadline for returning the tickets of a postponed event. Both are empty if
+// this order cannot be returned.
 func (p *pageRequest) returnOffer(o client.Order) (action, until string) {
 	spec := &p.view.Event.Spec
 	s := statement.New(o, *spec, p.view.Event.Layout)

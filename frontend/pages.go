@@ -19,8 +19,8 @@ import (
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
-// beginEventPage prepares a page of the event in the path. If the event does not exist, it writes the error and ok is
-// false.
+// beginEventPage prepares to render a page for the event named in the URL. If the event cannot be loaded, it writes an
+// error response and returns false.
 func (s *Server) beginEventPage(w http.ResponseWriter, r *http.Request) (p *pageRequest, ok bool) {
 	event, err := s.events.Get(r.Context(), r.PathValue("event"))
 	if err != nil {
@@ -134,7 +134,8 @@ func (p *pageRequest) sections() []page.Section {
 			Free: n.Free, Total: total(n), Outline: planPoints(p.view.Geometry.Outlines[i])}
 	}
 	return slices.DeleteFunc(sections, func(s page.Section) bool {
-		return spec.IsExtra(s.Index) || total(p.view.Event.Sections[s.Index]) == 0 // removed
+		// Hide extras such as parking, and removed sections, which have no seats left.
+		return spec.IsExtra(s.Index) || total(p.view.Event.Sections[s.Index]) == 0
 	})
 }
 
@@ -203,7 +204,7 @@ func (p *pageRequest) openHold(ctx context.Context) (client.Hold, bool) {
 	return h, ok
 }
 
-// lastHold is the browser's last hold, if it is in this event.
+// lastHold returns the hold id from the browser's cookie, if that hold belongs to this event.
 func (p *pageRequest) lastHold() (holdfast.HoldID, bool) {
 	c, err := p.r.Cookie(cookieHold)
 	if err != nil {
@@ -237,7 +238,9 @@ func (p *pageRequest) join() page.JoinForm {
 	if err != nil && !p.frame.IsShared() {
 		return j
 	}
-	c := p.event.Challenger.New(&rules, key, now) // on a shared page, the script fetches the visitor's own challenge
+	// A page shared by many visitors has no queue key, so this challenge is only a placeholder there. The browser later
+	// fetches its own.
+	c := p.event.Challenger.New(&rules, key, now)
 	switch rules.Challenge {
 	case command.ChallengeWork:
 		j.Challenge = page.Challenge{Kind: "work", Value: c.Value, Bits: c.Bits,

@@ -116,7 +116,8 @@ func TestReleaseForm(t *testing.T) {
 	s := g.serve()
 	b := newBrowser(t)
 	b.form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"2"}}).want(303)
-	b.form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"2"}, "section": {"2"}}).want(303) // swaps to the floor
+	// A second submission replaces the held seats with places in the Floor section.
+	b.form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"2"}, "section": {"2"}}).want(303)
 	if a := b.do("GET", s.base+"/e/evening/seats", nil).want(200); !strings.Contains(string(a.body), "Floor") {
 		t.Errorf("%s", a.body)
 	}
@@ -134,8 +135,8 @@ func TestReleaseForm(t *testing.T) {
 	}
 }
 
-// Forms need the page's token, requests from other sites are refused, and configured origins may only read, without
-// cookies.
+// Forms require the visitor's own CSRF token, and cross-site requests are refused. A configured origin may use the API,
+// but not with the visitor's cookies.
 func TestCrossSiteRequestsAreRefused(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	s := g.serve(func(c *Config) { c.Origins = []string{"https://shop.test"} })
@@ -155,10 +156,12 @@ func TestCrossSiteRequestsAreRefused(t *testing.T) {
 	foreign := other.do("GET", s.base+"/e/evening/seats", nil)
 	_, token, _ := strings.Cut(string(foreign.body), `name="csrf" value="`)
 	token, _, _ = strings.Cut(token, `"`)
-	post("/e/evening/hold", url.Values{"count": {"1"}, "csrf": {token}}).want(403) // token of another visitor
+	// Another visitor's CSRF token is refused.
+	post("/e/evening/hold", url.Values{"count": {"1"}, "csrf": {token}}).want(403)
 	in := createHoldRequest{Seats: []holdfast.SeatIndex{0}}
 	b.api(s, "POST", "/api/v1/events/evening/holds", in, "Sec-Fetch-Site", "cross-site", "Origin", "https://evil.test").want(403)
-	b.api(s, "POST", "/api/v1/events/evening/holds", in, "Sec-Fetch-Site", "cross-site", "Origin", "https://shop.test").want(403) // would be sent with cookies
+	// Even a configured origin is refused if the request relies on cookies.
+	b.api(s, "POST", "/api/v1/events/evening/holds", in, "Sec-Fetch-Site", "cross-site", "Origin", "https://shop.test").want(403)
 	guest := newBrowser(t)
 	secret := "Visitor " + strings.Repeat("ab", 32)
 	a := guest.api(s, "POST", "/api/v1/events/evening/holds", in, "Sec-Fetch-Site", "cross-site", "Origin", "https://shop.test", "Authorization", secret).want(201)

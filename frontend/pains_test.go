@@ -62,7 +62,8 @@ func TestPain06OverloadAtTheOpening(t *testing.T) {
 					t.Errorf("status %d, Retry-After %q", status, again)
 				}
 				mu.Unlock()
-				time.Sleep(10 * time.Millisecond) // without a pause, all attempts end before the first Retry-After
+				// Pause, so that the visitor does not use up all attempts while the frontend is still overloaded.
+				time.Sleep(10 * time.Millisecond)
 			}
 			t.Error("a visitor was refused in every attempt")
 		})
@@ -120,8 +121,8 @@ func TestPain07NoAdvantageForFastClicks(t *testing.T) {
 	}
 }
 
-// TestPain13BotsGainNothing: many tabs have one queue entry, only called visitors can hold seats, an expired hold is
-// followed by a pause, and more polls give no more information.
+// TestPain13BotsGainNothing checks four defences against bots: many tabs share one queue entry, only admitted visitors
+// can hold seats, an expired hold triggers a cool-down, and polling faster reveals nothing more.
 func TestPain13BotsGainNothing(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve()
@@ -165,7 +166,7 @@ func TestPain13BotsGainNothing(t *testing.T) {
 	newBrowser(t).api(f, "POST", path, createHoldRequest{Best: &bestRequest{Count: 8}}).want(201)
 }
 
-// logIndex returns the length of the shard's log. A poll that sent a command would increase it.
+// logIndex returns the shard's current log index. Tests use it to check that polls write nothing to the log.
 func (g *testCluster) logIndex() uint64 {
 	e, err := g.client.Event(g.t.Context(), g.event)
 	if err != nil {

@@ -82,10 +82,11 @@ func TestUnpaidOrderIsPaidByItsLink(t *testing.T) {
 	if b.api(s, "POST", "/api/v1/orders/"+name+"/confirm"+token, nil).want(200).into(&k); k.State != "sold" {
 		t.Errorf("%+v", k)
 	}
-	newBrowser(t).api(s, "POST", "/api/v1/orders/"+name+"/pay", nil).want(401) // without the token of the link
+	// Without the token from the order link, another browser cannot pay.
+	newBrowser(t).api(s, "POST", "/api/v1/orders/"+name+"/pay", nil).want(401)
 }
 
-// The provider's payment was cancelled while the buyer was paying.
+// If the provider's payment is cancelled during checkout, the buyer can start a new attempt.
 func TestCancelledPaymentIsFollowedByAnotherAttempt(t *testing.T) {
 	g := newTestCluster(t, pricedSpec())
 	money := newBank(g)

@@ -33,7 +33,8 @@ type bank struct {
 
 func newBank(g *testCluster) *bank {
 	g.t.Helper()
-	g.cluster.SetWall(time.Now()) // match the provider's clock: workers look up payments by start time
+	// Align the cluster's clock with the provider's, because workers look up payments by their start time.
+	g.cluster.SetWall(time.Now())
 	server, err := sandbox.New(sandbox.Config{})
 	if err != nil {
 		g.t.Fatal(err)
@@ -82,8 +83,8 @@ func pricedSpec() command.EventSpec {
 	return spec
 }
 
-// TestSeatsArePaidFor: the amount is recorded first, the buyer's browser authorises the payment, the seats are sold,
-// and then the payment is captured and the tickets become valid. Another frontend takes over in between.
+// TestSeatsArePaidFor follows a card payment: the amount is recorded, the browser authorises it, the seats are sold,
+// and the capture makes the tickets valid. The buyer switches to a second frontend halfway.
 func TestSeatsArePaidFor(t *testing.T) {
 	g := newTestCluster(t, pricedSpec())
 	money := newBank(g)
@@ -228,8 +229,8 @@ func TestEventOfAnotherPaymentModeIsNotPaid(t *testing.T) {
 	}
 }
 
-// Each status poll reads the payment once. It must not repeat the create call, which outranks captures in the
-// provider's rate budget.
+// Each status poll must cost only one read at the provider. Repeating the create call would use up rate limit that
+// captures need.
 func TestPaymentPollsCreateNoPayments(t *testing.T) {
 	g := newTestCluster(t, pricedSpec())
 	money := newBank(g)
@@ -251,7 +252,7 @@ func TestPaymentPollsCreateNoPayments(t *testing.T) {
 	}
 }
 
-// countedKeys counts the keys for personal data.
+// countedKeys wraps a client to count how many encryption keys for personal data are stored.
 type countedKeys struct {
 	*client.Client
 	put atomic.Int64
@@ -262,7 +263,8 @@ func (k *countedKeys) PutPersonKey(ctx context.Context, key holdfast.PersonKey) 
 	return k.Client.PutPersonKey(ctx, key)
 }
 
-// Retries continue the same payment attempt. They use up none of the attempts and personal-data keys that a hold may have.
+// A hold has a limited number of payment attempts and encryption keys. Retrying the checkout while the provider is down
+// must not use them up.
 func TestCheckoutRetriesWhileTheProviderIsDown(t *testing.T) {
 	g := newTestCluster(t, pricedSpec())
 	money := newBank(g)
@@ -376,13 +378,15 @@ func TestRemainingTimeExcludesTheProvidersResponseTime(t *testing.T) {
 	}
 	var k paymentStatusResponse
 	b.api(s, "POST", "/api/v1/holds/"+h.ID+"/confirm", nil).want(200).into(&k)
-	if k.State != "pending" || k.RemainingMs > 6000 { // the shard's clock did not run
+	// The shard's clock stands still in this test, so it still reports 10 s. The frontend must subtract the 4 s that
+	// this call took.
+	if k.State != "pending" || k.RemainingMs > 6000 {
 		t.Errorf("after 4 s without the shard's clock: %+v", k)
 	}
 }
 
-// After the payment window no remaining time is shown, although the hold may last for the grace period if the provider
-// does not answer.
+// Once the payment window has ended, the buyer sees no time left, even though the hold survives for a grace period
+// while the provider's answer is awaited.
 func TestNoRemainingTimeInTheGracePeriod(t *testing.T) {
 	spec := pricedSpec()
 	spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs = 10_000, 10_000

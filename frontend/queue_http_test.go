@@ -165,7 +165,7 @@ func TestFrontendDiesDuringTheSale(t *testing.T) {
 	}
 	g.cluster.AdvanceQueue(g.event, int(*w.Position-*a.Position))
 	two.sees("the second is called", func(l *client.QueueSummary) bool { return uint32(l.CalledUpTo) > *w.Position })
-	// The frontend that signed the token is gone; its key is still in the directory.
+	// The frontend that signed this token has stopped, but the other one can verify it with the published key.
 	if p := second.poll(two); p.Page != "admitted" {
 		t.Errorf("called after the frontend was stopped: %+v", p)
 	}
@@ -201,7 +201,7 @@ func TestInvalidTokensAreRefused(t *testing.T) {
 	if a := bare.api(s, "GET", path, nil, "Authorization", "Queue "+p.Token).want(401); a.code() != "token_expired" {
 		t.Errorf("an expired token: %s", a.body)
 	}
-	// The entry is valid: the shard confirms it, and the visitor gets a new token.
+	// Joining again with the expired token keeps the queue entry and returns a fresh token.
 	again := bare.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}, "Authorization", "Queue "+p.Token).entry()
 	if again.Number != p.Number || again.Token == p.Token {
 		t.Errorf("renewed: %+v", again)
@@ -242,7 +242,7 @@ func TestEventRequiresItsKindOfIdentity(t *testing.T) {
 	}
 	b.signInByMail(s, "ann@example.org")
 	p := b.join(s)
-	other := newBrowser(t) // another device, the same address
+	other := newBrowser(t) // the same person signs in on another device
 	other.signInByMail(s, "Ann@example.org")
 	if q := other.join(s); q.Number != p.Number {
 		t.Errorf("the same person has the queue numbers %d and %d", p.Number, q.Number)
@@ -304,7 +304,8 @@ func TestJoiningNeedsTheChallenge(t *testing.T) {
 	var c queue.Challenge
 	b.api(s, "GET", path+"/challenge", nil).want(200).into(&c)
 	b.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Work: "x"}}).want(403)
-	newBrowser(t).api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Work: solve(c.Value, 8)}}).want(403) // the answer to another visitor's challenge
+	// A correct solution is refused if the challenge was issued to a different visitor.
+	newBrowser(t).api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Work: solve(c.Value, 8)}}).want(403)
 	b.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Work: solve(c.Value, 8)}}).want(200)
 
 	slow := newBrowser(t)
@@ -327,7 +328,7 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 		people[i] = newBrowser(t)
 		proofs[i] = g.proof(t, people[i].join(one))
 	}
-	gone := newBrowser(t) // leaves, but keeps the token
+	gone := newBrowser(t) // this visitor leaves the queue, but keeps the token
 	left := gone.join(one)
 	text := left.Token
 	if err := g.client.LeaveQueue(t.Context(), g.proof(t, left)); err != nil {
@@ -415,7 +416,8 @@ func TestMissedCallIsRequeued(t *testing.T) {
 	g.draw()
 	s.sees("the queue is drawn", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 })
 	position := *b.poll(s).Position
-	for called := false; !called; { // visitors are called one after the other, as seats become free
+	// Advance the queue and let each turn expire, until this visitor's turn has passed too.
+	for called := false; !called; {
 		g.cluster.AdvanceQueue(g.event, 10)
 		g.cluster.Advance(command.CallMsDefault*time.Millisecond + time.Second)
 		queue, err := g.client.Queue(t.Context(), g.event)
@@ -445,7 +447,7 @@ func TestPauseAndLostLeaderAreShown(t *testing.T) {
 		t.Fatal(err)
 	}
 	until(t, "the pause is shown", func() bool { return b.poll(s).Paused })
-	g.clock.advance(2 * time.Second) // no member answers in this time
+	g.clock.advance(2 * time.Second) // to the frontend, this clock jump looks like 2 s of silence from the cluster
 	if p := b.poll(s); !p.Leaderless || p.Number != 0 {
 		t.Errorf("2 s after the last answer of the cluster: %+v", p)
 	}

@@ -29,7 +29,7 @@ type queueResponse struct {
 	OpensMs      int64  `json:"opens_ms,omitempty"`
 	DrawMs       int64  `json:"draw_ms,omitempty"`
 	Commitment   string `json:"commitment,omitempty"`
-	JoinLogHash  string `json:"join_log_hash,omitempty"` // must not change once the queue is frozen
+	JoinLogHash  string `json:"join_log_hash,omitempty"` // hash of all joins; fixed once the queue is frozen
 	Seed         string `json:"seed,omitempty"`
 }
 
@@ -64,7 +64,7 @@ type queueEntryResponse struct {
 	Ahead        int64    `json:"ahead"`    // -1 before the draw
 	CalledUpTo   uint32   `json:"called_up_to"`
 	Joined       uint32   `json:"joined"`
-	Token        string   `json:"token,omitempty"`       // only if there is a new one
+	Token        string   `json:"token,omitempty"`       // set only when the token was issued or renewed
 	Key          string   `json:"key,omitempty"`         // the entry's draw key; sent only on joining
 	BatchIndex   *uint16  `json:"batch_index,omitempty"` // index within the join batch
 	Proof        []string `json:"proof,omitempty"`
@@ -73,7 +73,7 @@ type queueEntryResponse struct {
 	WaitMinMs    int64    `json:"wait_min_ms"` // estimated wait range; both 0 if unknown
 	WaitMaxMs    int64    `json:"wait_max_ms"`
 	WaitReason   string   `json:"wait_reason,omitempty"` // why the wait grew
-	Message      string   `json:"message,omitempty"`     // from the organizer
+	Message      string   `json:"message,omitempty"`     // the organizer's announcement to waiting visitors
 	Paused       bool     `json:"paused"`
 	Leaderless   bool     `json:"leaderless"`
 	Sale         string   `json:"sale"`
@@ -88,7 +88,7 @@ type queueEntryResponse struct {
 	reason queue.WaitReason
 }
 
-// screen returns the page of the waiting room for a status.
+// screen chooses which waiting room screen to show for a queue entry's status.
 func screen(s queue.Status, v *eventcache.View) page.Screen {
 	switch s.State {
 	case holdfast.EntryAdmitted, holdfast.EntryOffered:
@@ -189,7 +189,7 @@ func (s *Server) advance(ctx context.Context, q *queueEntry) (status queue.Statu
 	}
 	switch status.State {
 	case holdfast.EntryCalled:
-		// The remaining steps rely on the token, so verify its signature. The shard verifies its inclusion proof.
+		// Starting a session requires the token's signature, not just its MAC. The shard then checks the Merkle proof.
 		if err := s.verifyToken(ctx, q); err != nil {
 			return status, false, err
 		}
@@ -238,10 +238,12 @@ func (s *Server) startSession(ctx context.Context, q *queueEntry, status queue.S
 	case holdfast.TurnMissed:
 		status.State, status.Position = holdfast.EntryRequeued, refused.Entry.Position
 	case holdfast.TurnPending:
-		if refused.Entry.Position != status.Position { // the entry was requeued earlier, but the token does not say so
+		// A different position means that the shard requeued the entry after this token was issued.
+		if refused.Entry.Position != status.Position {
 			status.State, status.Position = holdfast.EntryRequeued, refused.Entry.Position
 		} else {
-			status.State = holdfast.EntryWaiting // the cached event was newer than the leader's answer
+			// The leader says that the turn has not come yet, which overrides the cache.
+			status.State = holdfast.EntryWaiting
 		}
 	case holdfast.SessionsFull, holdfast.QueuePaused:
 		status.RetryAfter = max(refused.RetryAfter, pollCalled)
@@ -296,7 +298,8 @@ func (s *Server) queueEntryResponse(r *http.Request, q *queueEntry, status queue
 	v := q.event.Summary(s.now())
 	d, state := q.event.QueueDocument(&v, s.now(), s.cfg.Limits.PollsPerSecond), screen(status, &v)
 	if !status.Drawn {
-		d.Seed = "" // the draw came after the status was read
+		// The draw may have happened since status was computed. Ignore it, because status has no position yet.
+		d.Seed = ""
 	}
 	o, number := d.Outlook(status.Position), uint32(q.token.Number)
 	out := queueEntryResponse{Number: number, State: status.State.String(), Page: state.String(), Ahead: o.Ahead, Availability: string(o.Availability),
@@ -322,7 +325,7 @@ func (s *Server) queueEntryResponse(r *http.Request, q *queueEntry, status queue
 	return out
 }
 
-// How often visitors poll.
+// Poll intervals, depending on the state of the visitor's queue entry.
 const (
 	pollCalled     = 2 * time.Second
 	pollAdmitted   = 5 * time.Second
@@ -372,10 +375,11 @@ func (q *queueEntry) isStillWaiting() bool {
 	return q.token.State == queue.TokenWaiting && q.token.Status(q.event.Queue()).State == holdfast.EntryWaiting
 }
 
-// leave removes the visitor from the queue. If the entry is still waiting, the shard is not told: the position gets its
-// turn anyway, and admission control accounts for no-shows.
+// leave removes the visitor from the queue. For an entry that is still waiting, the shard is not told: its turn simply
+// goes unused, which admission control allows for.
 func (s *Server) leave(ctx context.Context, q *queueEntry) error {
-	recorded := !q.isStillWaiting() // before verifyToken, which may reset the token's state
+	// Check this first, because verifyToken may reset the token's state.
+	recorded := !q.isStillWaiting()
 	err := s.verifyToken(ctx, q)
 	if err == nil && recorded {
 		err = s.cfg.Client.LeaveQueue(ctx, q.ref())

@@ -64,7 +64,9 @@ func (p *pageRequest) status(ctx context.Context, q *queueEntry) (queue.Status, 
 		}
 		status.State, status.Position, status.Remaining = entry.State, entry.Position, entry.Remaining
 		if status.State == holdfast.EntryWaiting || status.State == holdfast.EntryNoShow {
-			status.State = holdfast.EntryCalled // the page's form starts the session, or shows why this is not possible
+			// Show the "your turn" screen anyway. Submitting its form starts the session, or explains why that is not
+			// possible.
+			status.State = holdfast.EntryCalled
 		}
 		return status, nil
 	}
@@ -132,8 +134,8 @@ func (s *Server) sharedQueuePage(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// sharedPage serves a page of an event that a CDN may store. render sees a request without headers and without a
-// visitor, so no visitor's data can leak to others.
+// sharedPage serves an event page that is the same for everyone, so a CDN may cache it. The render callback gets a
+// blank request without headers or cookies, so that no visitor's data can leak to others.
 func (s *Server) sharedPage(w http.ResponseWriter, r *http.Request, event *eventcache.Event, below string, l *locale.Locale, render func(*pageRequest, io.Writer) error) {
 	out, err := event.Pages.Get(l.Tag+below, func() (shared.Response, error) {
 		blank := (&http.Request{Method: http.MethodGet, URL: &url.URL{Path: "/e/" + event.Ref.Name + below}}).WithContext(r.Context())
@@ -169,8 +171,8 @@ func (s *Server) legacyQueuePage(w http.ResponseWriter, r *http.Request) {
 var errEntryNotYours = apierror.New(http.StatusForbidden, "token_invalid",
 	"this link belongs to someone else's queue entry; open it where that person is signed in, or join the queue yourself")
 
-// recoverEntry stores the token of a mailed link in the browser. Then it redirects to the queue page, so that the token
-// does not stay in the address. agreed means that the visitor agreed to replace another queue entry with this one.
+// recoverEntry stores the queue token from a mailed link in a cookie, then redirects to the queue page to remove the
+// token from the URL. If the browser already has a different entry, it is replaced only if agreed is true.
 func (p *pageRequest) recoverEntry(text string, agreed bool) {
 	token, err := p.s.openToken(text, p.event)
 	q := queueEntry{event: p.event, token: token}
@@ -234,7 +236,9 @@ func (p *pageRequest) drawFacts() *page.Draw {
 
 // joinForm joins the queue, or admits a visitor whose turn has come.
 func (s *Server) joinForm(w http.ResponseWriter, r *http.Request) {
-	if r.PostFormValue("csrf") == page.SharedCSRF { // no JavaScript, so send the visitor to a personal form
+	// A page cached for all visitors has no real CSRF token, and only browsers without JavaScript submit its form.
+	// Redirect them to a page with their own form.
+	if r.PostFormValue("csrf") == page.SharedCSRF {
 		http.Redirect(w, r, r.URL.EscapedPath(), http.StatusSeeOther)
 		return
 	}
@@ -314,8 +318,8 @@ func (s *Server) leaveForm(w http.ResponseWriter, r *http.Request) {
 	p.redirect("")
 }
 
-// delayPage lets browsers without JavaScript join: the first visit starts the delay, and the page reloads itself and joins when
-// it is over.
+// delayPage lets browsers without JavaScript join by waiting instead of solving the proof of work. The first visit
+// starts the delay. When it is over, the page reloads itself and joins.
 func (s *Server) delayPage(w http.ResponseWriter, r *http.Request) {
 	p, ok := s.beginEventPage(w, r)
 	if !ok {

@@ -24,8 +24,9 @@ func withoutLimits(c *Config) {
 	c.Limits = Limits{AddressPerSecond: 1e6, AddressBurst: 1e6, AddressJoinsPerMinute: 1e6, SessionPerSecond: 1e6, SessionBurst: 1e6, AddressFailedPaymentsPerHour: 1e6}
 }
 
-// TestManyEventsChangeWhileVisitorsBuy is for the race detector: organizers and visitors do a fixed amount of work on two
-// frontends at once. Refusals are expected, since an event may be paused or closed at any time; failures are not.
+// TestManyEventsChangeWhileVisitorsBuy gives the race detector concurrent work: organizers change events while visitors
+// buy at two frontends. Refusals are expected, since an event may be paused or closed at any time, but internal errors
+// fail the test.
 func TestManyEventsChangeWhileVisitorsBuy(t *testing.T) {
 	events, visitors := 12, 5
 	if testing.Short() {
@@ -101,7 +102,7 @@ func (g *testCluster) organize(spec command.EventSpec, sites []*testFrontend, vi
 	go func() { crowd.Wait(); close(done) }()
 	for bought := false; !bought; {
 		if spec.Queue.Enabled {
-			g.cluster.AdvanceQueue(event, visitors) // admit the visitors who joined after the changes
+			g.cluster.AdvanceQueue(event, visitors) // keep admitting visitors until all of them have finished
 		}
 		select {
 		case <-done:
@@ -121,7 +122,8 @@ func (g *testCluster) waitUntilClosed(event client.EventRef, s *testFrontend) {
 	})
 }
 
-// TestCloseWhileVisitorsArrive is for the race detector, too. Close must wait for all work that the last requests started.
+// TestCloseWhileVisitorsArrive closes a frontend under load, so that the race detector can check that Close waits for
+// all work started by the last requests.
 func TestCloseWhileVisitorsArrive(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	for range 4 {
@@ -171,7 +173,7 @@ func (v *shopper) ask(method, path string, body any) answer {
 	return a
 }
 
-// visit goes from the event's page to an order and returns its name; it is empty when the visitor was refused.
+// visit goes through a whole purchase and returns the order's name, or "" if the visitor was refused.
 func (v *shopper) visit(queued bool) (order string) {
 	api := "/api/v1/events/" + v.event
 	v.ask("GET", "/e/"+v.event, nil)
@@ -183,7 +185,7 @@ func (v *shopper) visit(queued bool) (order string) {
 	for range 50 {
 		a := v.ask("POST", api+"/holds", createHoldRequest{Seats: []holdfast.SeatIndex{v.seat}})
 		if a.status != http.StatusCreated {
-			time.Sleep(2 * time.Millisecond) // the sale may be paused
+			time.Sleep(2 * time.Millisecond) // the sale may be paused, so wait and retry
 			continue
 		}
 		hold := "/api/v1/holds/" + a.hold().ID

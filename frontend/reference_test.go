@@ -115,7 +115,7 @@ func link(ref string) string {
 	return "[" + name + "](#" + strings.ToLower(name) + ")"
 }
 
-// fields writes the fields of an object, including nested ones.
+// fields writes the Markdown documentation of a schema's fields, including nested ones.
 func fields(b *bytes.Buffer, prefix string, schema node) {
 	var required []string
 	if r := schema.get("required"); r.Node != nil {

@@ -64,14 +64,15 @@ func TestARepeatedRequestChangesNothing(t *testing.T) {
 			"new leader":  func(*rapid.T) { g.cluster.StepDown() },
 			"lost answer": func(t *rapid.T) { g.cluster.DropReply(1); w.repeat(t) },
 		})
-		g.cluster.Advance(6 * time.Minute) // ends all holds
+		g.cluster.Advance(6 * time.Minute) // let all holds expire before the next run
 	})
 }
 
 // request sends a new request.
 func (w *repeatWorld) request(t *rapid.T) {
 	r := sentRequest{buyer: rapid.IntRange(0, len(w.buyers)-1).Draw(t, "buyer"), key: fmt.Sprint("request ", len(w.sent))}
-	// Choose among two priced seats and two free ones. Only the free ones can be bought in this test.
+	// Seats 0 and 1 have a price, and 20 and 21 cost nothing. Only the latter can be bought, since this test has no
+	// payment provider.
 	seats := createHoldRequest{Seats: rapid.SliceOfNDistinct(rapid.SampledFrom([]holdfast.SeatIndex{0, 1, 20, 21}), 1, 2, rapid.ID).Draw(t, "seats")}
 	kind := "hold"
 	if len(w.holds) > 0 {
@@ -119,14 +120,15 @@ func (w *repeatWorld) repeat(t *rapid.T) {
 	var first, now struct{ ID, Order string }
 	_, _ = json.Unmarshal(r.first.body, &first), json.Unmarshal(again.body, &now)
 	ended := r.first.status < 300 && r.method != "DELETE" && (again.code() == "hold_expired" || again.code() == "hold_released")
-	// The checkout reads the hold first. If the hold has changed, a repeated request can be refused for another reason.
+	// A refused checkout may be refused with a different error when repeated, because the frontend first checks the
+	// hold's current state.
 	refused := strings.HasSuffix(r.path, "/checkout") && r.first.status >= 400 && again.status >= 400
 	if !ended && !refused && (again.status != r.first.status || again.code() != r.first.code() || first != now) {
 		t.Fatalf("%s %s of buyer %d was answered with %d %s\nand when it was repeated with %d %s", r.method, r.path, r.buyer, r.first.status, r.first.body, again.status, again.body)
 	}
 }
 
-// state describes all seats and the holds that were made.
+// state returns a snapshot of all seats and holds, for comparison before and after a repeated request.
 func (w *repeatWorld) state() (all []any) {
 	w.cluster.Machine(w.event.Shard, func(m *fsm.Machine) {
 		view := m.StateView()

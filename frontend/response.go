@@ -87,8 +87,8 @@ type errorBody struct {
 
 var internalMessage = locale.Message("an internal error occurred and was logged; it is not known whether anything was changed")
 
-// httpError translates an error to an HTTP status and a body. It leaves out the cause of the error, which does not help
-// visitors and may contain addresses of the cluster. event is the event that the request is about; 0 means none.
+// httpError translates an error to an HTTP status and a body. It omits the underlying cause, which may contain internal
+// addresses. Pass 0 as the event if the request is not about one.
 func httpError(err error, event holdfast.EventID) (status int, body errorBody) {
 	var (
 		own     *apierror.Error
@@ -197,7 +197,7 @@ func (s *Server) bytes(w http.ResponseWriter, status int, kind string, body []by
 		h.Set("Cache-Control", "no-store")
 	}
 	w.WriteHeader(status)
-	_, _ = w.Write(body) // it fails when the visitor has closed the connection
+	_, _ = w.Write(body) // fails only if the visitor has disconnected
 }
 
 // readJSON decodes a request's body. It refuses unknown fields, since a misspelt one would be ignored silently. An empty
@@ -245,9 +245,9 @@ func holdName(event holdfast.EventID, hold holdfast.HoldID) string {
 	return hold.String() + "." + strconv.FormatUint(uint64(event), 10)
 }
 
-// Responses that are pages: their language, notices and errors.
+// The rest of this file handles HTML responses: their language, notices and error pages.
 
-// pageRequest is a request for a page: the visitor, the event, and what the page's frame needs.
+// pageRequest holds the state needed to render one HTML page: the visitor, the event and the shared layout data.
 type pageRequest struct {
 	s       *Server
 	w       http.ResponseWriter
@@ -374,11 +374,12 @@ func errorSentence(l *locale.Locale, status int, message string) string {
 	return l.Text("Something went wrong. Please try again.")
 }
 
-// A notice shows the result of a form on the next page. It is in a cookie for a minute. A MAC proves that this site wrote it.
+// A notice is a flash message that shows a form's result on the next page. It travels in a short-lived cookie,
+// protected by a MAC.
 const (
 	cookieNotice = "hf_notice"
 	noticeLife   = time.Minute
-	noticeMax    = 512 // bytes
+	noticeMax    = 512 // maximum length of the text, in bytes
 )
 
 func (s *Server) setNotice(w http.ResponseWriter, kind page.NoticeKind, text string) {
@@ -415,7 +416,7 @@ var errorTitles = map[int]string{http.StatusNotFound: locale.Message("This page 
 // errorPage shows an error.
 func (s *Server) errorPage(w http.ResponseWriter, r *http.Request, status int, body errorBody) {
 	p := s.pageRequest(w, r, nil)
-	p.frame.Languages = nil // there is no such page in any language
+	p.frame.Languages = nil // error pages have no language switcher
 	title := cmp.Or(errorTitles[status], locale.Message("Something went wrong"))
 	v := page.ErrorView{Frame: p.frame, Status: status, Title: p.locale.Text(title), Message: errorSentence(p.locale, status, body.Message), Code: body.Code, RetryAfterMs: body.RetryAfterMs}
 	if status == http.StatusNotFound {
@@ -429,8 +430,8 @@ func (s *Server) errorPage(w http.ResponseWriter, r *http.Request, status int, b
 	p.write(status, func(w io.Writer) error { return s.pages.Error(w, v) })
 }
 
-// returnAddress checks an address to which a visitor is redirected: a path of this site, or an address of a configured
-// origin. Otherwise, links to this site could redirect visitors to any other site.
+// returnAddress validates a redirect target, to prevent open redirects. It accepts only a path on this site or a URL of
+// a configured origin.
 func (s *Server) returnAddress(to string) (string, error) {
 	if to == "" {
 		return "/", nil

@@ -28,7 +28,8 @@ func TestPagesAreAccessible(t *testing.T) {
 			for _, found := range v.violations() {
 				t.Errorf("%s at %s (dark: %t): %s", state.Name, s.name, s.dark, found)
 			}
-			v.faults = nil // the samples refer to servers that do not exist
+			// Ignore script errors: the sample pages refer to servers that do not exist.
+			v.faults = nil
 			v.wellBehaved()
 		}
 	}

@@ -25,7 +25,7 @@ var (
 	axe         = flag.String("axe", os.Getenv("HOLDFAST_AXE"), "path of axe.min.js, for the accessibility checks (also HOLDFAST_AXE)")
 	stepTimeout = flag.Duration("step-timeout", time.Minute, "how long one step of a test may take, such as waiting in the queue")
 
-	// chromium is one process for all tests. Each visitor has its own cookies.
+	// chromium is the context of the browser process that all tests share. Each visitor gets separate cookies.
 	chromium context.Context
 )
 
@@ -82,8 +82,8 @@ type tab struct {
 	faults []string   // exceptions of the page's scripts
 }
 
-// frontendURL returns the frontend to test: the one that -base names, one of a cluster that -binary starts, or one in this
-// process.
+// frontendURL returns the URL of the frontend to test. It uses the -base flag if set, starts a demo cluster if -binary
+// is set, and otherwise starts a frontend in this process.
 func frontendURL(t testing.TB) string {
 	switch {
 	case *base != "":
@@ -130,7 +130,8 @@ func (v *tab) openTab(parent context.Context, options ...chromedp.ContextOption)
 	if s.dark {
 		scheme = "dark"
 	}
-	if err := chromedp.Do(ctx); err != nil { // no deadline: the tab closes when the context of its first action ends
+	// Open the tab without a timeout, because chromedp closes a tab when the context of its first action ends.
+	if err := chromedp.Do(ctx); err != nil {
 		t.Fatal(err)
 	}
 	v.do("set up the tab", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
@@ -162,7 +163,7 @@ func (v *tab) listen(event any) {
 	v.faults = append(v.faults, text)
 }
 
-// do runs actions, or ends the test with a screenshot.
+// do runs browser actions. If one fails, it takes a screenshot and fails the test.
 func (v *tab) do(what string, actions ...chromedp.Action[chromedp.Void]) {
 	v.t.Helper()
 	ctx, cancel := context.WithTimeout(v.ctx, *stepTimeout)
@@ -233,7 +234,7 @@ func (v *tab) until(what, expression string) {
 	ctx, cancel := context.WithTimeout(v.ctx, *stepTimeout)
 	defer cancel()
 	for {
-		// Evaluation fails while the browser loads the next page.
+		// Errors are retried, because evaluation fails while the browser is loading the next page.
 		if holds, err := chromedp.Run(ctx, chromedp.Evaluate[bool]("Boolean("+expression+")")); err == nil && holds {
 			return
 		}

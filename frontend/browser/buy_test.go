@@ -40,8 +40,8 @@ func TestBuyTicket(t *testing.T) {
 	}
 }
 
-// When the buyer adds an extra, the page shows the new total at once, keeps what the buyer typed, and sends the
-// answers.
+// When the buyer adds an extra such as parking, the page must update the total without losing what was typed. The
+// answers to the organizer's questions must be submitted with the order.
 func TestBuyWithAnExtraAndAnswers(t *testing.T) {
 	v := visit(t, testShop(t, func(s *command.EventSpec) {
 		s.AddExtra("Parking", 800, 5, 1)

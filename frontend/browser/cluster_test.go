@@ -18,7 +18,7 @@ import (
 
 // Tests with a whole cluster: crashes, every kind of card, refunds, disputes, the waitlist, expiry.
 
-// Descriptions of small events. The method openQueue adds name, title, currency and checkout.
+// Partial event files for small test events. openQueue adds the name, title, currency and checkout settings.
 const (
 	pairFile      = "queue: {}\nrules: {hold_ttl: 5m, cool_down: 1s}\ntiers: [{name: seat, price: \"20.00\"}]\nsections: [{name: Stalls, tier: seat, rows: \"A x 2\"}]\n"
 	rowsFile      = "queue: {}\nrules: {hold_ttl: 5m, cool_down: 1s}\ntiers: [{name: seat, price: \"20.00\"}]\nsections: [{name: Stalls, tier: seat, rows: \"A-D x 10\"}]\n"
@@ -75,7 +75,8 @@ func TestFrontendCrashKeepsHold(t *testing.T) {
 	v.about("rows")
 	v.hold()
 	back := s.kill("f1")
-	v.base = s.Addresses[1] // like a load balancer would: cookies do not depend on the port
+	// Fail over to the other frontend, as a load balancer would. The session survives because cookies ignore the port.
+	v.base = s.Addresses[1]
 	v.open("/e/rows/checkout")
 	v.check("cluster-other-frontend")
 	if held := v.text("#checkout"); !strings.Contains(held, "Stalls, row A, seat 1") {
@@ -153,7 +154,8 @@ func TestCards(t *testing.T) {
 		v.payWith("pm_card_authenticationRequired", "ada@example.org")
 		v.until("the bank's page", `location.origin === '`+s.Sandbox+`'`)
 		v.do("say yes", chromedp.WaitVisible(chromedp.CSS("button[value=yes]")))
-		v.shoot("cluster-bank") // this page is served by the payment sandbox
+		// Take a screenshot only. This page belongs to the payment sandbox, so its accessibility is not checked.
+		v.shoot("cluster-bank")
 		v.do("say yes", chromedp.Click(chromedp.CSS("button[value=yes]")), chromedp.WaitVisible(chromedp.CSS(".ticket")))
 		v.wellBehaved()
 	})
@@ -308,7 +310,8 @@ func TestHoldExpiryIsShown(t *testing.T) {
 	v.wellBehaved()
 }
 
-// TestDrawIsVerifiedByBrowserAndOperator joins before a draw, and runs both verifications.
+// TestDrawIsVerifiedByBrowserAndOperator lets visitors join before the draw, then verifies the draw both in the browser
+// and on the command line.
 func TestDrawIsVerifiedByBrowserAndOperator(t *testing.T) {
 	s := startDemo(t)
 	s.openQueue("rows", rowsFile)
@@ -336,7 +339,8 @@ func TestDrawIsVerifiedByBrowserAndOperator(t *testing.T) {
 		v.wellBehaved()
 	}
 	visitors[0].check("cluster-draw")
-	for position := range positions { // two visitors may have the same position: then the queue number decides
+	// Check only the range. Positions need not be distinct, because ties are broken by queue number.
+	for position := range positions {
 		if position != "1" && position != "2" && position != "3" {
 			t.Errorf("one of three visitors has position %q", position)
 		}
@@ -387,7 +391,8 @@ func TestWaitingRoomShowsPauseAndOutage(t *testing.T) {
 	leader := s.leader("rows")
 	var resume []func()
 	within("the page shows the outage", `document.querySelector('#queue .notice')`, func() {
-		// If only the leader stops, the others elect a new one within a second, and the page has nothing to show.
+		// Stall two of the three members. If only the leader stalled, the others would replace it too quickly for the
+		// page to show an outage.
 		for _, member := range []string{leader, map[bool]string{true: "n2", false: "n1"}[leader == "n1"]} {
 			resume = append(resume, s.stall(member))
 		}

@@ -41,7 +41,7 @@ func figuresOf(m *fsm.Machine) []int64 {
 		int64(n[holdfast.Held] + n[holdfast.Paying]), int64(n[holdfast.Free]), int64(queue.Tail - queue.CalledUpTo)}
 	for i, n := range e.Tiers {
 		if slices.Max(n[:]) == 0 {
-			continue // a small demo has tiers without seats
+			continue // the dashboard omits tiers without seats, which a small demo can have
 		}
 		sold := int64(n[holdfast.Sold])
 		all = append(all, sold, int64(n[holdfast.Held]+n[holdfast.Paying]), int64(n[holdfast.Free]), sold*e.Spec.Tiers[i].PriceMinor)
@@ -66,7 +66,8 @@ func TestDashboardEqualsTheShard(t *testing.T) {
 	v.wellBehaved()
 
 	seen, compared, sold := eval[map[string][]int64](v, "seen"), map[uint64]bool{}, map[int64]bool{}
-	for _, node := range []string{"n1", "n2", "n3"} { // the node that stopped last has the full log
+	// Replay the log of every node, because only the one that stopped last is sure to have all entries.
+	for _, node := range []string{"n1", "n2", "n3"} {
 		archives, err := archive.Find(filepath.Join(dir, node))
 		if err != nil || len(archives) != 2 {
 			t.Fatal(archives, err)

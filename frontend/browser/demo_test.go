@@ -86,7 +86,7 @@ func startDemo(t testing.TB, flags ...string) *demoCluster {
 	return s
 }
 
-// listen records processes that the demo restarts.
+// listen reads the demo's output and updates s.running whenever the demo restarts a process.
 func (s *demoCluster) listen(lines *bufio.Reader) {
 	for {
 		line, err := lines.ReadBytes('\n')
@@ -184,8 +184,10 @@ func (s *demoCluster) openQueue(name, file string) {
 	if out, code := s.ask(text, "event", "apply", "-f", "-"); code != 0 {
 		s.t.Fatalf("%s\n%s", out, text)
 	}
-	s.must("queue", "open", name)         // visitors do not see a draft
-	for _, address := range s.Addresses { // frontends read the list of events every two seconds
+	// Opening the queue also makes the event visible to visitors.
+	s.must("queue", "open", name)
+	// Wait until every frontend knows the event. They refresh their event lists every two seconds.
+	for _, address := range s.Addresses {
 		s.until("the event is shown", func() bool {
 			a, err := http.Get(address + "/e/" + name)
 			if err == nil {
@@ -196,7 +198,7 @@ func (s *demoCluster) openQueue(name, file string) {
 	}
 }
 
-// sell opens an event's queue, draws its order and opens the sale.
+// sell creates an event and puts it on sale: it opens the queue, runs the draw and opens the sale.
 func (s *demoCluster) sell(name, file string) {
 	s.t.Helper()
 	s.openQueue(name, file)

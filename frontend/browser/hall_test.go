@@ -20,7 +20,8 @@ func theatre(s *command.EventSpec) {
 		var seats []command.Seat
 		var points []command.Point
 		for i := range 2 * side {
-			number, distance := 2*(side-i)-1, float64(i-side)-0.5 // from the middle, in seats
+			// distance is measured from the middle of the row, in seat widths.
+			number, distance := 2*(side-i)-1, float64(i-side)-0.5
 			if i >= side {
 				number, distance = 2*(i-side)+2, float64(i-side)+1.5
 			}
@@ -125,7 +126,7 @@ func TestSmallHallShowsAllSeatsAtOnce(t *testing.T) {
 	v.wellBehaved()
 }
 
-// standsStill fails if anything has moved since the page began to load.
+// standsStill fails the test if the browser has recorded a layout shift since the page began to load.
 func (v *tab) standsStill() {
 	v.t.Helper()
 	moved := eval[string](v, `new Promise(done => {

@@ -45,11 +45,13 @@ func TestDashboardHelpsPostponesAndCancels(t *testing.T) {
 
 	owner.open(pages + "/date")
 	submit("#postpone", "starts", "2098-09-18T20:00", "Done")
-	time.Sleep(7 * time.Second) // frontends read the description every 5 s, and this page does not reload
+	// Wait until the frontends have seen the new date. They refresh the event every 5 s.
+	time.Sleep(7 * time.Second)
 	buyer.open(tickets)
 	inspect(buyer, "postponed", "Return my tickets")
 	submit("#cancel", "confirm", s.Event, "The event is cancelled\nDone")
-	time.Sleep(7 * time.Second) // frontends read the description every 5 s, and this page does not reload
+	// Wait again, until the frontends have seen the cancellation.
+	time.Sleep(7 * time.Second)
 	buyer.open(tickets)
 	inspect(buyer, "cancelled", "Your order was refunded")
 }

@@ -58,7 +58,7 @@ func requests(suffix string) string {
 	return fmt.Sprintf(`performance.getEntriesByType('resource').filter(r => r.name.endsWith(%q)).length`, suffix)
 }
 
-// During a traffic spike, a visitor fetches only shared responses between joining and getting a turn.
+// During a traffic spike, a waiting visitor must fetch only responses that a CDN can cache for everyone.
 func TestWaitingNeedsOnlySharedResponses(t *testing.T) {
 	s := testShop(t, func(e *command.EventSpec) { e.Queue.Challenge, e.Queue.WorkBits = command.ChallengeWork, 8 })
 	s.PauseQueue()

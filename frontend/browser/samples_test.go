@@ -19,8 +19,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// serveSamples serves every sample page at /state/NAME, and at /draw?forge=FIELD the page of a draw whose record has one
-// forged field.
+// serveSamples starts a test server and returns its URL. /state/NAME serves a sample page. /draw?forge=FIELD serves the
+// draw page with that field of the draw record forged.
 func serveSamples(t testing.TB) string {
 	t.Helper()
 	skipIfExternal(t)
@@ -49,7 +49,8 @@ func serveSamples(t testing.TB) string {
 			t.Error(err)
 		}
 	})
-	mux.HandleFunc("/api/", func(w http.ResponseWriter, _ *http.Request) { // makes the scripts wait; after a 404 the checkout reloads
+	// Tell the pages' scripts to retry API calls in a minute. A 404 would make the checkout page reload.
+	mux.HandleFunc("/api/", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(http.StatusServiceUnavailable)
 		_, _ = io.WriteString(w, `{"error":{"retry_after_ms":60000}}`)
@@ -59,7 +60,7 @@ func serveSamples(t testing.TB) string {
 	return server.URL
 }
 
-// On a slow network a page is painted before its scripts arrive. They must not move anything.
+// On a slow network, a page is painted before its scripts arrive. The scripts must not shift the layout when they run.
 func TestPagesDoNotMoveWhenTheirScriptsArrive(t *testing.T) {
 	samples := serveSamples(t)
 	slow := httptest.NewServer(&httputil.ReverseProxy{
@@ -85,10 +86,10 @@ func TestPagesDoNotMoveWhenTheirScriptsArrive(t *testing.T) {
 	}
 }
 
-// A small draw with three batches of joins and a round of a random beacon, computed by package fsm/draw.
+// Parameters of the sample draw that drawRecord builds.
 const (
 	drawEvent  = 7
-	drawNumber = 10 // the visitor's queue number: the last leaf of an incomplete tree
+	drawNumber = 10 // the visitor's queue number, chosen to be the last leaf of an incomplete Merkle tree
 )
 
 var drawBatches = []int{3, 1, 7}
@@ -106,7 +107,7 @@ func drawView(forged string) page.DrawView {
 		Draw: page.Draw{Commit: text(record.Commitment), Frozen: true, Drawn: true, Entries: record.Cohort, Root: text(record.Chain), Seed: text(record.Seed), Beacon: "a test beacon"}}
 }
 
-// withQuicknet selects a valid record with a round that drand published.
+// withQuicknet is a special argument for drawRecord: instead of forging a field, it uses a real drand round.
 const withQuicknet = "quicknet"
 
 func quicknetRound1000() []byte {
@@ -147,7 +148,8 @@ func drawRecord(forged string) (r *draw.Record, path []draw.Hash) {
 	return r, path
 }
 
-// useQuicknet rebuilds the record for the given beacon round, using the signature of round 1000 as modified by change.
+// useQuicknet makes the record claim the given drand round. The signature is always the real one of round 1000, which
+// the callback may corrupt.
 func useQuicknet(r *draw.Record, round uint64, change func(signature []byte)) {
 	r.Beacon, r.Round = holdfast.Quicknet(), &holdfast.BeaconRound{Round: round}
 	copy(r.Round.Signature[:], quicknetRound1000())
@@ -156,7 +158,7 @@ func useQuicknet(r *draw.Record, round uint64, change func(signature []byte)) {
 	r.Seed = draw.Seed(holdfast.QueueSecret(r.Secret), r.Chain, r.Cohort, r.Round)
 }
 
-// forgeries change one field of a record each.
+// forgeries maps the name of a draw record's field to a function that tampers with it.
 var forgeries = map[string]func(*draw.Record){
 	"secret": func(r *draw.Record) { r.Secret[0] ^= 1 },
 	"commitment": func(r *draw.Record) { // the record is consistent, but its commitment differs from the one on the page

@@ -16,7 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
-// stripeStub stands in for Stripe.js. It keeps the options of the form, and confirmPayment waits for the test.
+// stripeStub is a fake Stripe.js. Its confirmPayment exposes the form's options in window.confirming, and stays pending
+// until the test calls done.
 const stripeStub = `window.Stripe = key => ({
   elements: options => ({ options, create: () => ({ mount() {} }), submit: async () => ({}) }),
   confirmPayment: ({ elements, clientSecret }) => new Promise(done => {
@@ -24,8 +25,8 @@ const stripeStub = `window.Stripe = key => ({
   }),
 });`
 
-// Stripe refuses every payment, cards too, if the form and the payment differ in their methods, amount, currency or time
-// of the capture.
+// The payment form and the server-side payment must agree on methods, amount, currency and capture mode. Otherwise
+// Stripe refuses the payment.
 func TestStripeFormMatchesPayment(t *testing.T) {
 	for _, c := range []struct {
 		methods payment.Methods

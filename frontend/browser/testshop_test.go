@@ -12,7 +12,7 @@ import (
 
 const eventName = "moonlight"
 
-// testShop opens a real frontend over an in-memory cluster. change may alter the event.
+// testShop starts a real frontend backed by an in-memory cluster. The optional callback modifies the event first.
 func testShop(t testing.TB, change func(*command.EventSpec), provider ...func(*checkout.Provider)) *frontendtest.Shop {
 	t.Helper()
 	skipIfExternal(t)

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Service sells holds. It is safe for concurrent use.
+// Service takes payment for held seats and turns the holds into orders. It is safe for concurrent use.
 type Service struct {
 	Client   *client.Client
 	Payments Payments      // nil means only free orders can be sold
@@ -34,7 +34,7 @@ type Payment struct {
 	Expires      time.Time // when the hold expires
 	Quote        Quote
 	ClientSecret string
-	Order        *client.Order // nil if something is left to pay
+	Order        *client.Order // set only if nothing is left to pay
 }
 
 // OwnHold reads a hold. If it belongs to another buyer, the error is holdfast.HoldNotYours.
@@ -60,7 +60,8 @@ func (s *Service) Release(ctx context.Context, q client.HoldRef) error {
 	err := s.Client.Release(ctx, q)
 	if errors.Is(err, holdfast.HoldInPayment) {
 		if _, err = s.Client.CancelPayment(ctx, client.HoldRef{Event: q.Event, Buyer: q.Buyer, Hold: q.Hold}); err == nil {
-			if q.IdempotencyKey != "" { // the original key would replay the refusal
+			// Retry with a different idempotency key. The original key would return the same refusal again.
+			if q.IdempotencyKey != "" {
 				q.IdempotencyKey += " after the payment"
 			}
 			err = s.Client.Release(ctx, q)
@@ -94,7 +95,8 @@ func (s *Service) SetPriceTypes(ctx context.Context, q client.PriceTypesRequest)
 	_, err := s.Client.SetPriceTypes(ctx, q)
 	if errors.Is(err, holdfast.HoldInPayment) {
 		if _, err = s.Client.CancelPayment(ctx, client.HoldRef{Event: q.Event, Buyer: q.Buyer, Hold: q.Hold}); err == nil {
-			if q.IdempotencyKey != "" { // the original key would replay the refusal
+			// Retry with a different idempotency key. The original key would return the same refusal again.
+			if q.IdempotencyKey != "" {
 				q.IdempotencyKey += " after the payment"
 			}
 			_, err = s.Client.SetPriceTypes(ctx, q)
@@ -106,10 +108,11 @@ func (s *Service) SetPriceTypes(ctx context.Context, q client.PriceTypesRequest)
 	return s.Client.GetHold(ctx, q.Event, q.Hold)
 }
 
-// Begin records the amount due in the shard, and then creates the provider's payment. If an attempt is under way, it
-// continues that one: its amount is fixed, and the provider's payment is the same. Only a promotion code that changes
-// the total begins another attempt. If nothing is to be paid, the seats are sold at once. A request that is repeated
-// with its idempotency key begins no second attempt: if the first has failed, the error is ErrAttemptOver.
+// Begin records the amount due in the shard, and then creates the payment at the provider. If the total is zero, the
+// seats are sold at once.
+//
+// An attempt that is already in progress is continued, unless a promotion code changes the total. Repeating a request
+// with the same idempotency key never begins a second attempt: if the first has failed, Begin returns ErrAttemptOver.
 func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer holdfast.BuyerID, id holdfast.HoldID, details Buyer, key string) (Payment, error) {
 	asked, began := s.Now(), time.Now()
 	h, err := s.OwnHold(ctx, event.Ref, buyer, id)
@@ -130,13 +133,15 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 	p.Quote = quote
 	if h.State == holdfast.HoldPaying && quote.Total != h.Amount {
 		if promoCode(details.Promo) == (holdfast.PromoCode{}) {
-			p.Quote = FixedQuote(h) // this amount includes the promotion code with which the attempt began
+			// No new promotion code was given, so keep the amount with which the attempt began.
+			p.Quote = FixedQuote(h)
 		} else if h, err = s.Client.CancelPayment(ctx, client.HoldRef{Event: event.Ref, Buyer: buyer, Hold: id}); err != nil {
 			return p, err
 		}
 		p.Hold = h
 	}
-	if h.State == holdfast.HoldOpen { // during a payment, the buyer's name and mail address cannot be changed
+	// Store the buyer's details only before the payment starts. They cannot be changed while it is in progress.
+	if h.State == holdfast.HoldOpen {
 		if err := s.storePerson(ctx, event.Description(), &h, details); err != nil {
 			return p, err
 		}
@@ -187,19 +192,19 @@ func repeatedAttempt(err error) error {
 	return err
 }
 
-// Attempt is the current attempt to pay for a hold.
+// Attempt returns the current attempt to pay for a hold.
 func (s *Service) Attempt(event *eventcache.Event, h client.Hold) Attempt {
 	spec := event.Spec()
 	return s.attempt(event, h, max(spec.Rules.WithDefaults().PayWindowMs, spec.Checkout.WithDefaults().AtOnceMs))
 }
 
-// RepaymentAttempt is the current attempt to pay an unpaid order.
+// RepaymentAttempt returns the current attempt to pay for an unpaid order.
 func (s *Service) RepaymentAttempt(event *eventcache.Event, h client.Hold) Attempt {
 	return s.attempt(event, h, event.Spec().Checkout.WithDefaults().PayAgainMs)
 }
 
-// attempt describes the current attempt. It computes Since from the time left in the payment window. The grace period may
-// have passed as well, so Since can be too early, but not too late.
+// attempt describes the hold's current payment attempt. It estimates the start time (Since) from the time left in the
+// payment window, and subtracts the longest grace period so that the estimate is never too late.
 func (s *Service) attempt(event *eventcache.Event, h client.Hold, windowMs uint32) Attempt {
 	passed := max(time.Duration(windowMs)*time.Millisecond-h.Remaining, 0)
 	a := Attempt{Event: event.Ref, Hold: h.ID, Number: h.Attempt, Amount: h.Amount, Since: s.Now().Add(-passed - holdfast.GraceMax)}

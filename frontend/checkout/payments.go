@@ -56,7 +56,7 @@ func (p Provider) Mode() holdfast.PaymentMode {
 // TestCard is a payment method of the sandbox.
 type TestCard struct{ ID, Text string }
 
-// Attempt is an attempt to pay for a hold. The shard has recorded it.
+// Attempt is one attempt to pay for a hold, already recorded in the shard.
 type Attempt struct {
 	Event  client.EventRef
 	Hold   holdfast.HoldID
@@ -65,14 +65,15 @@ type Attempt struct {
 	Since  time.Time // the attempt began at this time or later
 	// Methods are the payment methods in the buyer's payment form. The provider's payment must allow the same ones.
 	Methods payment.Methods
-	Mode    holdfast.PaymentMode // mode of the form's publishable key
+	Mode    holdfast.PaymentMode // whether the payment form uses a live or a test key
 
 	// terms caches the account, cluster and capture method if this process has just read them. It is not sent to other
 	// frontends, which read them again.
 	terms *client.Quote
 }
 
-// withTerms adds the quote that was read before the attempt began, if there is one.
+// withTerms returns a copy of the attempt that caches q and the capture method, which saves a later read from the
+// shard. If q is nil, the attempt is returned unchanged.
 func (a Attempt) withTerms(q *client.Quote, capture holdfast.CaptureMethod) Attempt {
 	if q != nil {
 		a.terms = new(*q)
@@ -91,14 +92,14 @@ type PaymentStatus struct {
 // PaymentState is the state of an attempt.
 type PaymentState uint8
 
-// The states. Frontends send each other these numbers, so do not change them.
+// The payment states. Frontends send each other these numbers, so do not change them.
 const (
 	PaymentPending PaymentState = 1 // no result yet; poll again
 	PaymentSold    PaymentState = 2 // the order exists
 	PaymentFailed  PaymentState = 3 // the attempt has failed; the buyer can begin another one while the hold lasts
 )
 
-// Errors of payments.
+// Errors that the methods of Payments return.
 var (
 	ErrUnavailable = &apierror.Error{Status: http.StatusServiceUnavailable, Code: "payments_unavailable", RetryAfter: 5 * time.Second,
 		Message: "payments are not available right now; nothing was charged, and your seats stay held until the hold expires"}

@@ -13,7 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// The organizer's questions. The frontend checks the answers, because the shard cannot read them.
+// This file validates buyers' answers to the organizer's checkout questions. The shard cannot do that, because it only
+// sees the answers encrypted.
 
 // AnswerField is the prefix of an AnswerKey in form field names and validation errors.
 const AnswerField = "answers."

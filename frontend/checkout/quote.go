@@ -69,7 +69,7 @@ func (s *Service) Quote(ctx context.Context, event *eventcache.Event, h client.H
 	return quote, nil
 }
 
-// Total returns what a hold costs without a promotion code. During a payment it is the fixed amount.
+// Total returns what a hold costs without a promotion code. Once a payment has begun, it returns that payment's amount.
 func Total(event *client.Event, h *client.Hold) holdfast.Money {
 	total, paid := h.Amount, 0
 	if h.State != holdfast.HoldOpen {
@@ -110,16 +110,18 @@ func (s *Service) Contact(event holdfast.EventID, address string) holdfast.Conta
 	return s.Persons.ContactID(event, address)
 }
 
-// storePerson stores the buyer's name and mail address with the hold, encrypted with a new key. Without a vault it stores
-// nothing, and the order can be found only by its link. If the same details are already stored, for example because a
-// request was repeated, it does nothing: the number of keys of a hold is limited.
+// storePerson stores the buyer's details with the hold, encrypted with a new key. It skips the write if the same
+// details are already stored, because a hold can have only a limited number of keys. Without a vault it stores nothing,
+// and the order can be found only through its link.
 func (s *Service) storePerson(ctx context.Context, e *client.Event, h *client.Hold, details Buyer) error {
 	answers, err := CheckAnswers(e, h.Seats, details.Answers)
 	switch {
 	case err != nil:
 		return err
 	case s.Persons == nil && answers != (person.Answers{}):
-		return ErrUnavailable // refuse the order rather than drop the buyer's consent
+		// Answers cannot be stored without a vault. They may include legal consent, so refuse the order instead of
+		// losing them.
+		return ErrUnavailable
 	case s.Persons == nil:
 		return nil
 	}

@@ -30,7 +30,7 @@ type Settlement struct {
 	refs     refCache
 }
 
-// NewSettlement makes a settlement. public is what browsers need to know about the provider.
+// NewSettlement returns a Settlement. The last argument holds the provider settings that are sent to browsers.
 func NewSettlement(c *client.Client, p payment.Provider, w *settle.Worker, public Provider) *Settlement {
 	public.TestMode = p.Mode() != holdfast.ModeLive
 	public.OrdersPerSecond = w.RateLimiter().Limits().OrdersPerSecond()
@@ -58,7 +58,9 @@ func (s *Settlement) Begin(ctx context.Context, a Attempt) (clientSecret string,
 		}
 		return "", ErrAttemptOver
 	}
-	if a.terms == nil { // possibly from another frontend, so have the shard check that the attempt exists
+	// Without cached terms, the request may have come from another frontend. Attaching the payment makes the shard
+	// verify that the attempt exists.
+	if a.terms == nil {
 		if err := s.client.AttachPayment(ctx, ref); err != nil {
 			return "", err
 		}
@@ -196,7 +198,8 @@ func buyerError(err error) error {
 		e.Message = "many people are paying right now; nothing was charged, and your seats stay held: try again"
 		e.RetryAfter = max(failure.RetryAfter, time.Second)
 	case payment.WrongAccount:
-		e = ErrUnavailable // the operator is told, and another settlement frontend may have valid keys
+		// Report a temporary failure, because another settlement frontend may have valid keys.
+		e = ErrUnavailable
 	case payment.Invalid, payment.Reused, payment.Missing, payment.WrongState:
 		e = apierror.New(http.StatusBadGateway, e.Code, "the payment provider does not accept this order, and another try will not change that; "+
 			"if anything was charged it is refunded, and your seats stay held until the hold expires: contact the organizer")

@@ -24,8 +24,7 @@ func TestRefCacheIsBounded(t *testing.T) {
 	}
 }
 
-// The cases match the table in docs/providers.md: for each kind of error, the status, whether to retry, and the
-// message.
+// For each kind of provider error, the HTTP status, retry advice and message must match the table in docs/providers.md.
 func TestProviderErrorsAreTranslatedForBuyers(t *testing.T) {
 	raw, err := os.ReadFile("../../docs/providers.md")
 	if err != nil {

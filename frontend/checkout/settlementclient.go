@@ -117,7 +117,7 @@ func (c *SettlementClient) Webhook(ctx context.Context, body []byte, signature s
 	return c.call(ctx, actionWebhook, webhookMessage{body, signature}, &SettlementResponse{})
 }
 
-// call asks one settlement frontend after the other until one answers.
+// call tries the settlement frontends in order until one answers.
 func (c *SettlementClient) call(ctx context.Context, action string, in any, out *SettlementResponse) error {
 	ctx, cancel := context.WithTimeout(ctx, settlementTimeout)
 	defer cancel()
@@ -138,7 +138,7 @@ func (c *SettlementClient) call(ctx context.Context, action string, in any, out 
 	return errors.Join(ErrUnavailable, err)
 }
 
-// callOne asks one frontend. answered is false if another frontend should be asked.
+// callOne sends the request to one frontend. It returns false if the caller should try the next frontend.
 func (c *SettlementClient) callOne(ctx context.Context, to string, body []byte, out *SettlementResponse) (answered bool, err error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, to, bytes.NewReader(body))
 	if err != nil {
@@ -183,7 +183,7 @@ func (c *SettlementClient) callOne(ctx context.Context, to string, body []byte, 
 	return answered, &apierror.Error{Status: res.StatusCode, Code: e.Code, Message: e.Message, Field: e.Field, RetryAfter: time.Duration(e.RetryAfterMs) * time.Millisecond}
 }
 
-// ErrNotSigned refuses a request that is not from a frontend of this cluster.
+// ErrNotSigned is returned for a request that was not signed by a frontend of this cluster.
 var ErrNotSigned = apierror.New(http.StatusUnauthorized, "signature_invalid", "only frontends with the same cluster secret may ask this; check the secret file and the clock")
 
 func signedParts(path, at string, body []byte) [][]byte {

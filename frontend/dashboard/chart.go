@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
-// chart is an SVG drawing of 100 × 100 that is stretched to its card. The labels are HTML, so they keep their size on
-// a phone.
+// chart is an SVG drawing of 100 × 100 units that is stretched to fill its container. The labels are HTML, so they stay
+// readable on a phone.
 type chart struct {
 	Title      string
 	Top, Half  int // labels of the vertical axis
@@ -64,7 +64,8 @@ func salesCharts(s *client.Sales) (all []chart) {
 }
 
 func barChart(s sales.Series, zone string) chart {
-	const barsAtLeast = 20 // early in a sale, leave empty space on the right
+	// Reserve room for this many bars, so that the first few bars of a sale are not stretched across the chart.
+	const barsAtLeast = 20
 	bars, per := max(len(s.Sold), barsAtLeast), strings.TrimPrefix(locale.English.Duration(s.StepMs), "1 ")
 	c := newChart("Tickets per "+per, slices.Max(s.Sold), s.FromMs, s.FromMs+int64(bars)*s.StepMs, zone)
 	width := 100 / float64(bars)

@@ -33,7 +33,8 @@ func (d *Dashboard) controlsPage(req *request) (err error) {
 	return req.render("controls", page)
 }
 
-// control returns the handler for a form on the controls page. change applies the form and returns the success message.
+// control returns the handler for a form on the controls page. The callback applies the form and returns the success
+// message.
 func control(change func(*request) (done string, err error)) func(*request) error {
 	return func(req *request) error {
 		done, err := change(req)
@@ -49,7 +50,8 @@ func pauseSale(req *request) (string, error) {
 }
 
 func resumeSale(req *request) (string, error) {
-	if req.Event.Sale == holdfast.SaleDraft { // OpenSale would publish it without the checks of "event publish"
+	// Refuse a draft event: OpenSale would publish it and bypass the checks of "holdfast event publish".
+	if req.Event.Sale == holdfast.SaleDraft {
 		return "", apierror.Invalid("sale", "it is not paused; nothing was changed")
 	}
 	return "The sale continues.", req.Client.OpenSale(req.Context(), req.Event.EventRef)

@@ -22,20 +22,20 @@ import (
 // Path is the prefix of all URL paths of the dashboard.
 const Path = "/dashboard"
 
-// Config connects a Dashboard with its frontend. Only Persons and PublicURL may be zero.
+// Config holds what a Dashboard needs from its frontend. All fields except Persons and PublicURL are required.
 type Config struct {
 	Client    *client.Client // acts as the frontend, not as a user: reads events, personal data and cached figures
 	Staff     *staff.Service
 	Persons   *person.Vault
 	PublicURL string
-	Secure    bool // browsers reach the site by TLS
+	Secure    bool // true if browsers reach the site over HTTPS
 	Log       *slog.Logger
 
-	Explain    func(error) *apierror.Error              // returns the status and the text of an error
+	Explain    func(error) *apierror.Error              // maps an error to an HTTP status and message
 	LimitMails func(r *http.Request, mail string) error // rate-limits mailed sign-in codes
-	Draining   func() bool                              // the frontend is stopping
+	Draining   func() bool                              // reports whether the frontend is stopping
 
-	OrderPath func(holdfast.EventID, holdfast.OrderID, uint16) string // see frontend.Secrets.OrderPath
+	OrderPath func(holdfast.EventID, holdfast.OrderID, uint16) string // returns the path of a buyer's order page
 }
 
 // Dashboard handles all requests below Path. It is safe for concurrent use, and has no goroutines of its own.
@@ -63,7 +63,8 @@ var (
 	allStaff      = figureReaders.and(holdfast.RoleCheckIn)
 )
 
-// route is a pattern of http.ServeMux below Path. If a handler returns an error, it has written nothing.
+// route maps an http.ServeMux pattern, relative to Path, to a handler. A handler that returns an error must not have
+// written a response.
 type route struct {
 	pattern string
 	roles   roles
@@ -96,7 +97,8 @@ func (d *Dashboard) routes() []route {
 		{"POST /events/{event}/links/revoke", owners, control(d.revokeLink)},
 
 		{"GET /events/{event}/orders", orderReaders, d.ordersPage},
-		{"POST /events/{event}/orders", orderReaders, d.ordersPage}, // a search: POST keeps names out of URLs
+		// Searches use POST to keep buyers' names out of URLs.
+		{"POST /events/{event}/orders", orderReaders, d.ordersPage},
 		{"GET /events/{event}/orders/{order}", orderReaders, d.orderPage},
 		{"POST /events/{event}/orders/{order}/buyer", orderEditors, orderForm(changeBuyer)},
 		{"POST /events/{event}/orders/{order}/move", orderEditors, orderForm(reseat)},
@@ -107,7 +109,8 @@ func (d *Dashboard) routes() []route {
 		{"POST /events/{event}/date/cancel", owners, d.cancel},
 
 		{"GET /events/{event}/reports", allStaff, d.reportsPage},
-		{"GET /events/{event}/reports/{file}", allStaff, d.download}, // see reportReaders
+		// The handler further restricts each report to the roles listed in reportReaders.
+		{"GET /events/{event}/reports/{file}", allStaff, d.download},
 		{"GET /events/{event}/guests", guestReaders, d.guestsPage},
 	}
 }
@@ -140,7 +143,7 @@ func (d *Dashboard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	http.StripPrefix(Path, d.mux).ServeHTTP(w, r)
 }
 
-// slots limits how many long requests of a kind run at a time.
+// slots is a semaphore that limits how many long-running requests of one kind are handled at once.
 type slots chan struct{}
 
 // take occupies a slot and returns the function that frees it. If none is free, it fails with status 503.

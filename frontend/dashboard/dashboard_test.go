@@ -37,7 +37,7 @@ var allowed = map[string]string{
 	"POST /links":              "owner",
 	"POST /links/revoke":       "owner",
 	"GET /reports":             anyRole,
-	"GET /reports/{file}":      readOrders, // tested with tickets.csv
+	"GET /reports/{file}":      readOrders, // the test substitutes tickets.csv for {file}
 	"GET /reports/orders.json": readOrders,
 	"GET /reports/sales.xlsx":  readFigures,
 	"GET /reports/guests.csv":  readGuests,
@@ -115,7 +115,8 @@ func TestSignInByMail(t *testing.T) {
 	}
 	state := b.post("/dashboard/signin", "mail", "Anna@example.org").find(`name="state" value="([^"]+)"`)
 	b.post("/dashboard/signin/code", "state", state, "code", "AAAAA-BBBBB").want(403, "code is wrong", state)
-	b.get("/dashboard/signin/" + state).want(403) // a sign-in state must not work as a sign-in link
+	// The form's state token alone, without the mailed code, must not work as a sign-in link.
+	b.get("/dashboard/signin/" + state).want(403)
 	b.get(gala).want(401)
 	code := regexp.MustCompile(`\w{5}-\w{5}`).FindString(s.mails.String())
 	b.csrf = b.post("/dashboard/signin/code", "state", state, "code", strings.ToLower(code)).
@@ -235,8 +236,8 @@ func TestNamesAreOnlyInReports(t *testing.T) {
 	all.want(200, "the frontend is serving", "GET /dashboard/", "sold sold").lacks("mann", "juergen")
 }
 
-// Seat 3 is sold first and seat 1 next. A hall too large for a dot per seat is drawn as tiles that show a sample of the
-// seats.
+// The heat map colours seats by how early they were sold: here seat 3 first, then seat 1. A hall too large for one dot
+// per seat is drawn as one tile per section.
 func TestHeatMap(t *testing.T) {
 	for standing, parts := range map[uint32][]string{
 		10:     {`"heat5" d="m50 100h0"`, `"heat7" d="m0 100h0"`, `"heat0" d="m25 100h0"`, ">Stalls</text>"},

@@ -21,8 +21,9 @@ func (d *Dashboard) eventsPage(req *request) error {
 	}
 	before, _ := strconv.Atoi(req.FormValue("before")) // 0 means the first page
 	var page struct {
-		Events []*request // one for each event, so that the template can call methods such as Home
-		Before int        // cursor for the next page; 0 on the last page
+		// Each event is wrapped in a request, so that the template can call methods such as Home on it.
+		Events []*request
+		Before int // cursor for the next page; 0 on the last page
 	}
 	slices.SortFunc(all, func(a, b client.EventSummary) int { return int(b.ID) - int(a.ID) })
 	for _, listed := range slices.Compact(all) {

@@ -36,7 +36,8 @@ type label struct {
 
 const (
 	seatWidth = 25
-	// A tile shows at most sampleMax evenly spaced units if it is standing room or the hall has over dotsMax seats.
+	// A hall with more than dotsMax seats is too large to draw every seat. Each section's tile then shows an evenly
+	// spaced sample of at most sampleMax seats. Standing room is always sampled.
 	dotsMax   = 30_000
 	sampleMax = 384
 
@@ -82,7 +83,8 @@ func renderHall(s *client.Sales) (h hall) {
 		tile := drawing{Name: section.Name, Sold: n.Sold, Capacity: n.Sold + n.Held + n.Paying + n.Free}
 		switch {
 		case tile.Capacity+n.Blocked == 0, len(units[i]) == 0,
-			e.Spec.IsExtra(holdfast.SectionIndex(i)): // removed, or no part of the hall
+			e.Spec.IsExtra(holdfast.SectionIndex(i)):
+			// Draw nothing for removed sections, or for extras such as parking.
 		case section.General() || len(s.Seats) > dotsMax || len(units) > largeTilesMax && isStrip(section):
 			dots := min(len(units[i]), sampleMax, dotsMax/len(units))
 			columns := int(math.Ceil(math.Sqrt(1.5 * float64(dots))))
@@ -93,7 +95,8 @@ func renderHall(s *client.Sales) (h hall) {
 			renderSeats(s, units[i], plan, &tile)
 		}
 		if !tile.Box.Empty() {
-			tile.Box = tile.Box.Inset(min(tile.Box.Dx()-5*seatWidth, 0) / 2) // a single seat must not fill the tile
+			// Pad narrow tiles to five seat widths, so that a single seat is not scaled up to fill the tile.
+			tile.Box = tile.Box.Inset(min(tile.Box.Dx()-5*seatWidth, 0) / 2)
 			h.Tiles = append(h.Tiles, tile)
 		}
 	}
@@ -112,12 +115,14 @@ func renderHall(s *client.Sales) (h hall) {
 	return h
 }
 
-// isStrip reports whether a section without positions has so few rows that a small tile must wrap them.
+// isStrip reports whether a section has no seat coordinates and is more than twice as wide as it is deep. Its rows must
+// be wrapped to fit a small tile.
 func isStrip(s *command.Section) bool {
 	return len(s.Rows[0].Points) == 0 && int(s.Rows[0].Seats) > 2*len(s.Rows)
 }
 
-// renderSeats adds the seats of a section to the plan or, if they have no positions, to its tile in centred rows.
+// renderSeats draws the seats of one section. Seats with coordinates go on the hall plan. Seats without them go on the
+// section's own tile, in centred rows.
 func renderSeats(s *client.Sales, units []holdfast.SeatIndex, plan, tile *drawing) {
 	var box image.Rectangle
 	first, _ := s.Event.Layout.SeatLocation(units[0])
@@ -136,7 +141,7 @@ func renderSeats(s *client.Sales, units []holdfast.SeatIndex, plan, tile *drawin
 		}
 	}
 	if !box.Empty() {
-		box.Min.Y, box.Max.Y = box.Min.Y-5*seatWidth/4, box.Min.Y // above the first row
+		box.Min.Y, box.Max.Y = box.Min.Y-5*seatWidth/4, box.Min.Y // place the section's label above its first row
 		plan.addLabel(tile.Name, box)
 	}
 }

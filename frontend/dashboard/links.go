@@ -12,13 +12,16 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 )
 
-// A read-only link shows the overview of one event without a sign-in. The directory stores it as a viewer with the
-// address NAME.RANDOM@SHOWS.EVENT.invalid, which can receive no mail (RFC 2606). That way every frontend can check it,
-// the audit log says who made it, and removing the user revokes it. The link is this address with a MAC. SHOWS is
-// "seats" or "revenue", and says whether the page includes amounts of money.
+// A read-only link shows the overview of one event without a sign-in.
+//
+// Each link is stored as a pseudo-user with the viewer role. That way every frontend can check it, the audit log
+// records who created it, and removing the user revokes it.
+//
+// The user's mail address is NAME.RANDOM@SHOWS.EVENT.invalid, which cannot receive mail (RFC 2606). SHOWS is "revenue"
+// if the page includes amounts of money, and "seats" otherwise. The URL contains this address and its MAC.
 
 const (
-	linksMax = 20 // per event
+	linksMax = 20 // maximum number of read-only links per event
 	forLinks = "read-only link"
 )
 
@@ -82,7 +85,7 @@ func (d *Dashboard) revokeLink(req *request) (string, error) {
 	return "The link is revoked.", req.Client.PutUser(req.Context(), removed)
 }
 
-// openLink checks the link of a request, and sets the request's event.
+// openLink verifies the read-only link in the request's URL, and sets req.Event to the event that it opens.
 func (d *Dashboard) openLink(req *request) (page overview, err error) {
 	address, ok := d.verify(forLinks, req.PathValue("link"))
 	if !ok {

@@ -46,7 +46,7 @@ type cachedFigures struct {
 	err     error
 }
 
-// entry returns the entry of an event, and evicts those that are no longer watched.
+// entry returns an event's cache entry, creating it if needed. It also evicts entries unused for a minute.
 func (c *figureCache) entry(event holdfast.EventID) *cachedFigures {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -64,7 +64,8 @@ func (d *Dashboard) figuresOf(req *request) (*figures, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if time.Now().After(c.until) {
-		s, err := d.Client.Sales(context.WithoutCancel(req.Context()), req.Event.EventRef) // shared with other requests
+		// Other requests share the result, so cancelling this request must not abort the read.
+		s, err := d.Client.Sales(context.WithoutCancel(req.Context()), req.Event.EventRef)
 		if c.err = err; err == nil {
 			c.figures = newFigures(&s)
 		}
@@ -79,12 +80,12 @@ func newFigures(s *client.Sales) *figures {
 		Time: timezone.In(s.AtMs, s.Event.Spec.TimeZone.Name).Format("15:04:05 MST")}
 }
 
-// overview is the data of the page and of its parts.
+// overview is the template data for an event's overview page.
 type overview struct {
 	*figures
 	Stream       string // URL of the stream of updates
 	OrdersPath   string // base of order links; empty if the viewer may not read orders
-	Staff, Money bool   // Staff shows the alerts; Money shows the amounts
+	Staff, Money bool   // whether to show alerts (Staff) and amounts of money (Money)
 }
 
 // overviewParts are the templates in overview.html that the stream replaces. Each is inside an element whose id is the
@@ -116,7 +117,7 @@ func (d *Dashboard) showOverview(req *request, page overview) (err error) {
 }
 
 const (
-	streamsMax = 200 // per frontend, counted separately for staff and for read-only links
+	streamsMax = 200 // open streams per frontend; staff and read-only links each get this many
 	streamTick = 250 * time.Millisecond
 	// checkInterval is how often a stream checks that its visitor still has access, and sends at least a heartbeat.
 	checkInterval = 5 * time.Second
@@ -172,8 +173,8 @@ func (d *Dashboard) changedParts(page overview, sent map[string]string) (map[str
 	return changed, nil
 }
 
-// beginStream returns the function that sends one event. The stream is compressed because the seat map is large and
-// repetitive.
+// beginStream starts a server-sent event stream and returns a function that sends one event. The stream is compressed
+// because the seat map is large and repetitive.
 func (req *request) beginStream() (send func(event string, parts map[string]string) error) {
 	req.w.Header().Set("Content-Type", "text/event-stream")
 	req.w.Header().Set("X-Accel-Buffering", "no")
@@ -182,7 +183,7 @@ func (req *request) beginStream() (send func(event string, parts map[string]stri
 	out, flush := io.Writer(req.w), func() error { return nil }
 	if strings.Contains(req.Header.Get("Accept-Encoding"), "gzip") {
 		req.w.Header().Set("Content-Encoding", "gzip")
-		packed, _ := gzip.NewWriterLevel(req.w, gzip.BestSpeed) // the level is valid
+		packed, _ := gzip.NewWriterLevel(req.w, gzip.BestSpeed) // fails only for an invalid compression level
 		out, flush = packed, packed.Flush
 	}
 	return func(event string, parts map[string]string) error {

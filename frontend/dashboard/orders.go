@@ -26,7 +26,8 @@ const (
 	listedOrdersMax = 100 // orders shown on the page; downloads are not limited
 )
 
-// searchTimeMax limits the search for a page, so that it answers before a proxy gives up. Tests lower it.
+// searchTimeMax limits how long an order search runs, so that the page responds before a proxy times out. It is a
+// variable so that tests can lower it.
 var searchTimeMax = 25 * time.Second
 
 var refundManagers = owners.and(holdfast.RoleSupport)
@@ -126,8 +127,8 @@ func (d *Dashboard) orderPage(req *request) error {
 	return req.render("order", page)
 }
 
-// orderForm returns the handler of a form on an order's page. change returns the success message. API clients get only
-// the HTTP status.
+// orderForm returns the handler for a form on an order's page. The callback applies the form and returns the success
+// message. API clients get only the HTTP status.
 func orderForm(change func(*request, holdfast.OrderID) (done string, err error)) func(*request) error {
 	return func(req *request) error {
 		id, err := holdfast.ParseOrderID(req.PathValue("order"))

@@ -42,7 +42,7 @@ var functions = template.FuncMap{
 
 var tones = map[string]string{report.OnSale: "good", report.SoldOut: "good", report.Paused: "warn"}
 
-// meter is a horizontal bar with two parts.
+// meter is a progress bar that shows Done and Held as fractions of All.
 type meter struct{ Done, Held, All int }
 
 func count(n int) string { return locale.English.Count(int64(n)) }
@@ -67,7 +67,7 @@ var parsePages = sync.OnceValue(func() map[string]*template.Template {
 	return pages
 })
 
-// render sends a page. Its template finds data in .Data.
+// render sends the named page with status 200. The data argument is available to the template as .Data.
 func (req *request) render(page string, data any) error {
 	return req.renderStatus(http.StatusOK, page, data)
 }

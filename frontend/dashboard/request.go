@@ -22,7 +22,7 @@ type request struct {
 	*http.Request
 	User   holdfast.User  // the user and their role in the event's organization
 	Event  *client.Event  // nil if the URL names no event
-	Client *client.Client // acts as User; nil without Event
+	Client *client.Client // sends commands on behalf of User; nil if Event is nil
 	Data   any            // what the handler passed to render
 	Notice notice
 
@@ -69,7 +69,8 @@ func (req *request) serve(route route) error {
 	if err := req.authorize(route.roles); err != nil {
 		return err
 	}
-	_, program := req.bearer() // other sites cannot make a browser send this header
+	// Requests with a bearer token need no CSRF check, because other sites cannot make a browser send that header.
+	_, program := req.bearer()
 	if req.Method == http.MethodPost && !program &&
 		subtle.ConstantTimeCompare([]byte(req.PostFormValue("csrf")), []byte(req.CSRF())) != 1 {
 		return errForged
@@ -85,7 +86,8 @@ func (req *request) serve(route route) error {
 
 // as runs the callback with a client that acts as the given user. The client connects lazily.
 func (d *Dashboard) as(user holdfast.User, use func(*client.Client) error) error {
-	if d.Staff.Identity == nil { // members without certificates cannot verify tokens
+	if d.Staff.Identity == nil {
+		// A cluster without certificates cannot verify user tokens, so use the frontend's own client.
 		return use(d.Client)
 	}
 	token, _, err := d.Staff.Identity.SignUser(user)
@@ -147,7 +149,8 @@ func (req *request) userFor(e *client.Event) (holdfast.User, bool) {
 
 func (req *request) is(r roles) bool { return slices.Contains(r, req.User.Role) }
 
-// CSRF returns the token of the session's forms. Other sites cannot compute it, because they cannot read the cookie.
+// CSRF returns the anti-forgery token for this session's forms. Other sites cannot compute it, because they cannot read
+// the session cookie.
 func (req *request) CSRF() string {
 	sum := sha256.Sum256([]byte("csrf " + req.session))
 	return base64.RawURLEncoding.EncodeToString(sum[:])
@@ -170,7 +173,7 @@ func (req *request) In(t tab) bool {
 	return rest == t.Path || t.Path != "" && strings.HasPrefix(rest, t.Path+"/")
 }
 
-// redirectWithSuccess redirects to path, relative to Base, after a successful form. That page shows text once.
+// redirectWithSuccess redirects to path, relative to Base, and shows text there as a one-time success message.
 func (req *request) redirectWithSuccess(path, text string) error {
 	return req.redirect(path, notice{Text: text})
 }
@@ -181,9 +184,10 @@ func (req *request) refused(path string, err error) error {
 }
 
 func (req *request) redirect(path string, n notice) error {
-	const textBytesMax = 400 // errors quote input, and a cookie holds 4 KiB
+	// Truncate the text: an error may quote long user input, and the notice must fit in a 4 KiB cookie.
+	const textBytesMax = 400
 	n.Text = n.Text[:min(len(n.Text), textBytesMax)]
-	body, _ := json.Marshal(n) // cannot fail
+	body, _ := json.Marshal(n) // marshalling a string and a bool cannot fail
 	req.setCookie(cookieNotice, req.d.sign(cookieNotice, body), time.Minute)
 	http.Redirect(req.w, req.Request, req.Base()+path, http.StatusSeeOther)
 	return nil
@@ -198,7 +202,7 @@ func (req *request) explain(err error) *apierror.Error {
 	return e
 }
 
-// sentence returns the message of an error as a sentence.
+// sentence formats an error message for display, with a capital first letter and a full stop.
 func sentence(e *apierror.Error) string {
 	text := strings.TrimSuffix(e.Message, ".") + "."
 	if e.Field != "" && e.Status == http.StatusBadRequest {

@@ -120,7 +120,7 @@ func (s *site) current() client.Event {
 	return e
 }
 
-// browser has cookies and follows redirects.
+// browser is a test HTTP client that keeps cookies and follows redirects.
 type browser struct {
 	*site
 	http http.Client

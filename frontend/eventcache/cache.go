@@ -37,7 +37,8 @@ const (
 	leaderTimeout = 1200 * time.Millisecond
 	// idleTimeout is how long an event is watched after its last request.
 	idleTimeout = 10 * time.Minute
-	// refreshInterval is how often a description is read again: prices and rules may change during the sale.
+	// refreshInterval is how often an event's description is reloaded, since prices and rules may change during the
+	// sale.
 	refreshInterval = 5 * time.Second
 	readTimeout     = 5 * time.Second
 )
@@ -219,7 +220,7 @@ func (c *Cache) EvictIdle() {
 	}
 }
 
-// Watched returns the events that are watched.
+// Watched returns all events that are currently in the cache.
 func (c *Cache) Watched() []*Event {
 	c.mu.RLock()
 	defer c.mu.RUnlock()

@@ -12,30 +12,29 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 )
 
-// Directory caches the list of the cluster's events. The list may be slightly old. If an event is missing from it, the
-// event may be new, so the list is read again; requests that wait for a missing event share one read. Names that do not
-// exist are remembered for a short time.
+// Directory caches the list of the cluster's events. A lookup of an unknown name reloads the list, because the event
+// may be new, and concurrent lookups share that reload. Names that still do not exist are cached briefly as not found.
 type Directory struct {
 	events func(context.Context, ...client.ReadOption) ([]client.EventSummary, error) // reads from the cluster
 	ctx    context.Context                                                            // cancelled when the server closes
 	now    func() time.Time
 
 	reading    chan struct{}         // a lock for reading the list from the cluster; taken before mu
-	lastRead   time.Time             // guarded by reading
+	lastRead   time.Time             // when the last read finished; guarded by the lock above
 	mu         sync.RWMutex          // guards the fields below
 	list       []client.EventSummary // ordered by id
 	listAt     time.Time             // when list was read
 	failedAt   time.Time             // when a read last failed at all members
-	failure    error                 // the error of that read; nil means a later read succeeded
+	failure    error                 // the error at failedAt; nil after a later successful read
 	reads      uint64                // how many reads were begun
 	leaderRead uint64                // sequence number of the last read answered by the leader
 	noLeaderAt time.Time             // when the leader last failed to answer
-	noLeader   error                 // the error of that read; nil means the leader answered the last read
+	noLeader   error                 // the error at noLeaderAt; nil if the leader answered the last read
 	absent     map[string]time.Time  // negative cache: unknown names and when each entry expires
 }
 
 const (
-	// listMaxAge is how old the list of events may be.
+	// listMaxAge is how long the cached list of events is used before it is reloaded.
 	listMaxAge = 2 * time.Second
 	// listTimeout bounds one read of the list. It is short, since load balancers call /readyz, which waits for the read.
 	listTimeout = 2 * time.Second
@@ -62,7 +61,7 @@ func (d *Directory) List(ctx context.Context) ([]client.EventSummary, error) {
 	}
 	defer d.unlockReading()
 	if list, err, ok := d.cached(); ok {
-		return list, err // another request read it meanwhile
+		return list, err // another request refreshed the list while this one waited for the lock
 	}
 	return d.read()
 }
@@ -78,8 +77,8 @@ func (d *Directory) lockReading(ctx context.Context) error {
 
 func (d *Directory) unlockReading() { <-d.reading }
 
-// read reads the list. It ignores the caller's cancellation, so that an aborted request does not count as a failure of
-// the cluster. The caller has called lockReading.
+// read loads the event list from the cluster. It ignores the caller's cancellation, so that an aborted request does not
+// count as a cluster failure. The caller must have called lockReading.
 func (d *Directory) read() ([]client.EventSummary, error) {
 	d.mu.Lock()
 	d.reads++
@@ -91,7 +90,8 @@ func (d *Directory) read() ([]client.EventSummary, error) {
 	fresh, noLeader := d.events(strict)
 	stop()
 	err := noLeader
-	if noLeader != nil { // the directory may have no leader: ask any member
+	// The leader did not answer, so accept a possibly stale list from any member.
+	if noLeader != nil {
 		fresh, err = d.events(ctx, client.AllowStale())
 	}
 	d.lastRead = time.Now()
@@ -114,9 +114,8 @@ func (d *Directory) read() ([]client.EventSummary, error) {
 	return d.list, nil
 }
 
-// mergeEvents adds the events that were known before to a list that was just read. Events are never deleted. If the new
-// list lacks a known event, it comes from a member that is behind, and visitors who hold seats in the event must still
-// find it.
+// mergeEvents returns the freshly read list plus any previously known events that it lacks. Events are never deleted,
+// so a missing event only means that the list came from a lagging member.
 func mergeEvents(fresh, known []client.EventSummary) []client.EventSummary {
 	all := append([]client.EventSummary{}, fresh...)
 	for _, e := range known {
@@ -179,7 +178,7 @@ func (d *Directory) Find(ctx context.Context, name string) (event client.EventSu
 	}
 	defer d.unlockReading()
 	if event, found, err := d.findSince(before, name); found || err != nil {
-		return event, err // another request read the list meanwhile
+		return event, err // another request refreshed the list while this one waited for the lock
 	}
 	time.Sleep(time.Until(d.lastRead.Add(missInterval)))
 	if _, err := d.read(); err != nil {
@@ -189,9 +188,9 @@ func (d *Directory) Find(ctx context.Context, name string) (event client.EventSu
 	return event, err
 }
 
-// findSince looks up an event in the cached list. reads is the read counter from when the lookup began:
-// holdfast.NotFound is returned only if the leader has answered a later read. If found is false and err is nil, the
-// caller must refresh the list.
+// findSince looks up an event in the cached list. The first argument is the value of d.reads when the lookup began. A
+// missing event is reported as holdfast.NotFound only if the leader has answered since then. If found is false and err
+// is nil, the caller must refresh the list.
 func (d *Directory) findSince(reads uint64, name string) (event client.EventSummary, found bool, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

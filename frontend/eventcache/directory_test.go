@@ -20,7 +20,7 @@ type catalogue struct {
 	names  []string
 	strict int           // number of linearizable reads that were answered
 	takes  time.Duration // response time
-	silent bool          // there is no leader: linearizable reads fail, and stale reads are answered
+	silent bool          // simulates a lost leader: only stale reads succeed
 }
 
 var errNoDirectory = &holdfast.Error{Kind: holdfast.Unavailable, Message: "no leader"}
@@ -57,7 +57,7 @@ func (c *catalogue) asked() int {
 	return c.strict
 }
 
-// inDirectory runs f in virtual time with a list that was just read.
+// inDirectory runs f in virtual time, with a Directory that has just loaded its event list from a fake cluster.
 func inDirectory(t *testing.T, f func(t *testing.T, c *catalogue, k *Directory)) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &catalogue{names: []string{"old"}, takes: 2 * time.Millisecond}
@@ -93,7 +93,7 @@ func TestWrongNamesCostTheDirectoryLittle(t *testing.T) {
 					at := time.Now()
 					name := "wrong"
 					if i%2 == 1 {
-						name = fmt.Sprint("wrong-", i, "-", n) // another name each time
+						name = fmt.Sprint("wrong-", i, "-", n) // a new name each time bypasses the not-found cache
 					}
 					if _, err := k.Find(t.Context(), name); !errors.Is(err, holdfast.NotFound) {
 						t.Errorf("%s: %v", name, err)
@@ -113,7 +113,8 @@ func TestWrongNamesCostTheDirectoryLittle(t *testing.T) {
 			t.Errorf("%d absent names are remembered", len(k.absent))
 		}
 
-		// A single unknown name is looked up once a second, and found soon after its event is created.
+		// Repeated requests for one unknown name cause only one cluster read per second. Once that event is created, it
+		// must be found soon.
 		time.Sleep(time.Minute)
 		before = c.asked()
 		for range 100 {
@@ -171,7 +172,7 @@ func TestCancelledRequestIsNoFailureOfTheCluster(t *testing.T) {
 	})
 }
 
-// A member that has just restarted may return an old list.
+// A member that has just restarted may return an outdated event list. Events that are already known must not disappear.
 func TestOutdatedListHidesNoEvent(t *testing.T) {
 	event := func(id holdfast.EventID, title string) client.EventSummary {
 		return client.EventSummary{EventRef: client.EventRef{ID: id}, Title: title}

@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/queue"
 )
 
-// QueueDocument returns the public state of the queue in a view of the event. pollBudget is the number of polls per
-// second that all its visitors may send together.
+// QueueDocument builds the public queue status that waiting visitors poll. pollBudget is the total number of polls per
+// second that they may send.
 func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.Document {
 	d := queue.Document{Page: "before_draw", Sale: v.Sale.String(), Leaderless: v.Leaderless, Free: v.Stock.Free,
 		Reserved: v.Stock.Held + v.Stock.Paying, Tiers: make([]queue.TierStock, len(v.Tiers))}

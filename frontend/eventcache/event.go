@@ -43,17 +43,17 @@ type Event struct {
 	sale     holdfast.SaleState
 	sections []client.Counts
 	tiers    []client.Counts
-	// Counts of unsold accessible seats. The counts above treat these seats as blocked.
+	// Unsold wheelchair and companion seats are counted here. In sections and tiers, they count as blocked.
 	accessibleBySection, accessibleByTier []client.Counts
 	clock                                 holdfast.Clock   // the shard's hold clock in its last message
-	clockShard                            holdfast.ShardID // the shard that sent it
+	clockShard                            holdfast.ShardID // the shard that sent that message
 	clockAt                               time.Time        // when that message came
 	recent                                recentChanges
 	changed                               chan struct{} // closed at the next change
 	document                              seatsDocument
 
 	leaderTimeout time.Duration
-	leaderAt      atomic.Int64 // Unix nanoseconds: when a member last heard from the leader, according to its reports
+	leaderAt      atomic.Int64 // when a member last heard from the leader, in Unix nanoseconds
 	streams       atomic.Int64
 	used          atomic.Int64 // Unix seconds of the last request
 	cancel        context.CancelFunc
@@ -64,8 +64,8 @@ type Event struct {
 type description struct {
 	client.Event
 	geometry *Geometry
-	read     client.Event // the event as it was read, for all phases
-	phase    int          // see command.EventSpec.PhaseAt
+	read     client.Event // the event as the cluster returned it, without the phase's overrides
+	phase    int          // index in Spec.Phases of the current or next phase
 	until    time.Time    // time of the next phase or other scheduled change; zero if there is none
 }
 
@@ -127,11 +127,11 @@ func (e *Event) published() bool {
 	return d.Spec.Published(max(e.sale, d.Sale), queue)
 }
 
-// Queue is the state of the event's queue; nil while it is not known.
+// Queue returns the state of the event's queue, or nil if it has not been received yet.
 func (e *Event) Queue() *client.QueueSummary { return e.summary.Load() }
 
-// follow applies the changes of the event until ctx ends. A watch switches to another member by itself. It ends only when
-// all members fail.
+// follow watches the event and applies its changes until ctx ends. A watch fails over between members by itself, so the
+// loop needs to restart it only after all members have failed.
 func (e *Event) follow(ctx context.Context, c *client.Client, now func() time.Time) {
 	for ctx.Err() == nil {
 		e.mu.RLock()
@@ -177,8 +177,8 @@ func (e *Event) watchLeader(ctx context.Context, now func() time.Time) {
 	}
 }
 
-// refresh periodically rereads the description and the number of join batches until ctx ends. It also applies the
-// description's scheduled changes.
+// refresh periodically reloads the event's description and its count of queue join batches, until ctx ends. It also
+// wakes up for scheduled changes, such as the start of the next phase.
 func (e *Event) refresh(ctx context.Context, c *client.Client, now func() time.Time) {
 	tick := time.NewTicker(refreshInterval)
 	defer tick.Stop()
@@ -220,7 +220,7 @@ func (e *Event) setDescription(event client.Event, now time.Time) {
 	}
 	d := newDescription(event, now)
 	if d.phase != before.phase && e.Joins != nil {
-		e.Joins.Reset() // each phase has its own queue
+		e.Joins.Reset() // the new phase starts with an empty queue
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -233,7 +233,7 @@ func (e *Event) setDescription(event client.Event, now time.Time) {
 	e.wake()
 }
 
-// apply applies one message of the watch.
+// apply updates the cached event with one message from the watch stream.
 func (e *Event) apply(c client.Changes, now time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -247,7 +247,7 @@ func (e *Event) apply(c client.Changes, now time.Time) {
 	e.sale = c.Sale
 	switch {
 	case c.Full:
-		// The changes before this full state are unknown, so streams must read all seats again.
+		// This message is a full snapshot. Drop the change history, so that browser streams reload all seats.
 		e.states, e.revision = c.States, c.Revision
 		e.recent = recentChanges{after: c.Revision}
 		e.recount()
@@ -304,7 +304,7 @@ func (e *Event) wake() {
 	e.changed = make(chan struct{})
 }
 
-// recount counts all seats again. e.mu is held, or e is not shared yet.
+// recount recomputes the seat counts by section and tier. The caller must hold e.mu, unless e is still being created.
 func (e *Event) recount() {
 	d := e.description.Load()
 	e.sections = make([]client.Counts, len(d.Spec.Sections))

@@ -30,7 +30,8 @@ func testEvent(t *testing.T) *Event {
 	return newEvent(event, time.Hour, noon)
 }
 
-// A stream that is too far behind starts again. It never gets only a part of the changes.
+// The change history is bounded. For a revision older than the history, ChangesSince must fail instead of returning an
+// incomplete list.
 func TestChangesSinceIsBounded(t *testing.T) {
 	b := testEvent(t)
 	b.apply(client.Changes{Revision: 10, Full: true, States: make([]holdfast.SeatState, 46)}, noon)
@@ -62,7 +63,7 @@ func TestChangesSinceIsBounded(t *testing.T) {
 	}
 }
 
-// Two seats are restricted and do not count as free.
+// The view counts only seats on public sale, so the test event's two restricted seats are not counted as free.
 func TestViewCountsPublicSeats(t *testing.T) {
 	b := testEvent(t)
 	states := make([]holdfast.SeatState, 46)

@@ -50,11 +50,12 @@ type Shape struct {
 type Tier struct {
 	Index      int    `json:"index"`
 	Name       string `json:"name"`
-	PriceMinor int64  `json:"price_minor"`         // the full price: see client.Event.FullPrice
-	Free       *int   `json:"free,omitempty"`      // not in the seat map, which does not change during the sale
+	PriceMinor int64  `json:"price_minor"`         // includes fees and tax
+	Free       *int   `json:"free,omitempty"`      // number of free seats; omitted from the static seat map
 	Extra      bool   `json:"extra,omitempty"`     // the tier of an extra, such as parking
 	PerOrder   uint8  `json:"per_order,omitempty"` // per-order limit; extras only
-	Removed    bool   `json:"removed,omitempty"`   // it only keeps its index
+	// The tier was removed, but stays listed so that indexes do not shift.
+	Removed bool `json:"removed,omitempty"`
 	// PriceTypes are the full prices of all price types, if the event has any.
 	PriceTypes []PriceType `json:"price_types,omitempty"`
 }
@@ -101,7 +102,7 @@ type Row struct {
 	Number int                `json:"number"` // first seat number; ignored if Labels is set
 	Tier   int                `json:"tier"`
 
-	Indexes []holdfast.SeatIndex `json:"indexes,omitempty"` // by seat, if the row changed during the sale
+	Indexes []holdfast.SeatIndex `json:"indexes,omitempty"` // one index per seat, if they are not consecutive
 
 	Labels      []string `json:"labels,omitempty"`      // one label per seat
 	Tiers       []int    `json:"tiers,omitempty"`       // one tier per seat, if the row mixes tiers
@@ -142,7 +143,8 @@ func newRow(row *command.Row, section holdfast.TierIndex) Row {
 	return out
 }
 
-// setIndex records the index of the seat at a position.
+// setIndex records the event-wide index of the seat at the given position in the row. If the row's indexes are
+// consecutive, only the first is stored.
 func (r *Row) setIndex(position uint32, unit holdfast.SeatIndex, consecutive bool) {
 	if position == 0 {
 		r.First = unit
@@ -168,7 +170,8 @@ func newGeometry(event client.Event, ms int64) *Geometry {
 	g := &Geometry{section: make([]uint16, units), tier: make([]uint8, units), ETag: fmt.Sprintf(`"v%d.%x"`, event.Version, priceHash(event.Prices))}
 	out := mapDocument{Event: spec.Name, Version: event.Version, Units: units, Currency: string(spec.Currency)}
 	out.Tiers = Tiers(&event)
-	var rowIndexes [][]int // in the document, by section and stored row
+	// rowIndexes[section][row] maps a row of the stored spec to its index in the JSON document.
+	var rowIndexes [][]int
 	for i := range spec.Sections {
 		sec := &spec.Sections[i]
 		out.Sections = append(out.Sections, Section{Index: i, Name: sec.Name, Tier: int(sec.Tier), General: sec.General()})
@@ -246,8 +249,8 @@ func priceHash(prices []int64) uint32 {
 	return h.Sum32()
 }
 
-// setRestricted marks the seats that are not on sale at the time ms: those of allocations that are neither in the
-// current phase nor released. Accessible seats are on sale at all times.
+// setRestricted marks the seats that the public cannot buy at Unix time ms, because their allocation is neither part of
+// the current phase nor released. Accessible seats are never restricted.
 func (g *Geometry) setRestricted(event client.Event, ms int64) {
 	soldAs := event.Spec.AllocationsAt(ms)
 	restricted := func(i int) bool { return soldAs == nil && i > 0 || soldAs != nil && soldAs[i] != holdfast.Public }
@@ -278,8 +281,8 @@ func (g *Geometry) setRestricted(event client.Event, ms int64) {
 	}
 }
 
-// publicState is a seat's state for the public. A restricted seat is blocked until it is sold, so that it neither attracts
-// buyers nor counts as free. Accessible seats show their true state: everyone may ask for them.
+// publicState returns the seat state that visitors see. An unsold restricted seat appears as blocked, so that buyers do
+// not try to select it. All other seats show their real state.
 func (g *Geometry) publicState(unit holdfast.SeatIndex, state holdfast.SeatState) holdfast.SeatState {
 	if g.restricted != nil && int(unit) < len(g.restricted) && g.restricted[unit] && state != holdfast.Sold {
 		return holdfast.Blocked
@@ -291,7 +294,7 @@ func (g *Geometry) isAccessible(unit holdfast.SeatIndex) bool {
 	return int(unit) < len(g.accessible) && g.accessible[unit]
 }
 
-// RowTier is the tier of a row: its own, or else that of its section.
+// RowTier returns the row's tier, or the section's tier if the row has none of its own.
 func RowTier(section, row holdfast.TierIndex) holdfast.TierIndex {
 	if row == holdfast.AnyTier {
 		return section
@@ -299,7 +302,7 @@ func RowTier(section, row holdfast.TierIndex) holdfast.TierIndex {
 	return row
 }
 
-// Zone returns the section and the tier of a seat; ok is false for a seat of a newer description.
+// Zone returns a seat's section and tier. It returns false if the seat was added after this Geometry was built.
 func (g *Geometry) Zone(unit holdfast.SeatIndex) (section holdfast.SectionIndex, tier holdfast.TierIndex, ok bool) {
 	if int(unit) >= len(g.section) {
 		return 0, 0, false

@@ -39,7 +39,8 @@ func (l *Latencies) Succeeded(began time.Time) {
 	}
 }
 
-// take returns the number of requests since the last call, and their 90th percentile.
+// take returns the number of requests since the last call, their 90th percentile latency, and the lowest latency of any
+// successful request so far. It clears the samples.
 func (l *Latencies) take() (count uint32, p90, fastest time.Duration) {
 	l.mu.Lock()
 	took, fastest := l.took, l.fastest
@@ -52,9 +53,11 @@ func (l *Latencies) take() (count uint32, p90, fastest time.Duration) {
 	return uint32(len(took)), took[(len(took)-1)*9/10], fastest
 }
 
-// ReportLatencies sends this frontend's request latencies to the leader of each on-sale event that has a queue, once a
-// second until the server closes. ordersPerSecond is the payment provider's limit (0 if unknown), which is divided
-// among the events with waiting visitors. The callback slowest receives the highest p90 hold latency of each second.
+// ReportLatencies sends this frontend's request latencies to the shard leaders, which use them to pace admission from
+// the waiting room. It reports once a second until the server closes.
+//
+// ordersPerSecond is the payment provider's limit (0 if unknown), which is divided among the events with waiting
+// visitors. The callback receives each second's highest p90 hold latency.
 func (c *Cache) ReportLatencies(frontend string, ordersPerSecond float64, slowest func(time.Duration)) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -71,14 +74,15 @@ func (c *Cache) ReportLatencies(frontend string, ordersPerSecond float64, slowes
 			c.wg.Go(func() {
 				ctx, cancel := context.WithTimeout(c.ctx, time.Second)
 				defer cancel()
-				_ = c.cfg.Client.ReportLatency(ctx, r) // the next report replaces a lost one
+				// Errors are ignored because the next report follows in a second.
+				_ = c.cfg.Client.ReportLatency(ctx, r)
 			})
 		}
 	}
 }
 
-// takeLatencies collects and resets the latencies of the events. waiting is the number of events with visitors queuing
-// for available seats.
+// takeLatencies collects and resets the latencies of all cached events. It also returns how many events have visitors
+// queuing for available seats, and the highest p90 hold latency.
 func (c *Cache) takeLatencies() (reports []client.LatencyReport, waiting int, slowest time.Duration) {
 	for _, e := range c.Watched() {
 		r, v := client.LatencyReport{Event: e.Ref}, e.Summary(c.cfg.Now())

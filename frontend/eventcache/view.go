@@ -20,7 +20,7 @@ type View struct {
 	Stock      Stock
 	Queue      *client.QueueSummary // nil means not known yet
 	Leaderless bool                 // the event's shard has no leader: nothing can be held or sold right now
-	SeatsKnown bool                 // the states of the seats have been read
+	SeatsKnown bool                 // false until the seat states have been received from the cluster
 }
 
 // Stock counts the seats of the public allocation.
@@ -70,7 +70,7 @@ func (e *Event) viewSummary(now time.Time) View {
 	return v
 }
 
-// tickets adds up counts by tier, without extras. The caller must hold e.mu.
+// tickets sums the per-tier counts, leaving out extras such as parking. The caller must hold e.mu.
 func (e *Event) tickets(byTier []client.Counts) (s Stock) {
 	for i, tier := range e.Spec().Tiers {
 		if !tier.Extra {
@@ -91,7 +91,7 @@ func (e *Event) Sold(seat holdfast.SeatIndex) bool {
 	return int(seat) < len(e.states) && e.states[seat] == holdfast.Sold
 }
 
-// Over reports whether admission has ended for good.
+// Over reports whether the sale or its queue has ended, so that no more visitors will be admitted.
 func (v *View) Over() bool {
 	return v.Sale == holdfast.SaleClosed || v.Queue != nil && v.Queue.State == holdfast.QueueOver
 }
@@ -107,7 +107,7 @@ func (e *Event) HoldClock(now time.Time) holdfast.Clock {
 	return e.clock.Add(min(max(now.Sub(e.clockAt), 0), staleMax))
 }
 
-// Changes are the seats that one message of the watch changed, with their public states.
+// Changes lists the seats changed by one watch message, with their new public states.
 type Changes struct {
 	Revision holdfast.Revision
 	Seats    []holdfast.SeatIndex
@@ -118,7 +118,7 @@ type Changes struct {
 // that are further behind read all seats again.
 type recentChanges struct {
 	list  []Changes         // sorted by revision
-	after holdfast.Revision // every later change is in list
+	after holdfast.Revision // the list has every change after this revision
 	seats int               // the number of changed seats in list
 }
 
@@ -161,19 +161,20 @@ func (e *Event) ChangesSince(revision holdfast.Revision) (changes []Changes, cur
 		}
 		return 0
 	})
-	// A stream that resumes from another frontend may be ahead of this one. It then waits until this one catches up.
+	// A browser that reconnects from another frontend may ask for a revision that this one has not reached. It gets an
+	// empty list, and waits for the next change.
 	return slices.Clone(e.recent.list[at:]), e.revision, e.changed, true
 }
 
-// seatsDocument is the most recent document with the states of all seats.
+// seatsDocument caches the JSON document with the states of all seats.
 type seatsDocument struct {
 	revision holdfast.Revision
 	at       time.Time
 	body     *shared.Body
 }
 
-// documentInterval is the minimum time between two documents, since it takes some milliseconds to write a million seats.
-// Streams deliver the changes in between.
+// documentInterval is the minimum time between rebuilds of the seats document, which take milliseconds for a million
+// seats. Streams deliver the changes in between.
 const documentInterval = 200 * time.Millisecond
 
 // SeatsDocument returns the document with the public states of all seats, and its revision; nil while they are not known.

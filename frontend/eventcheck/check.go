@@ -24,7 +24,7 @@ type Result struct {
 	Advice  string `json:"advice,omitempty"`  // a recommendation that does not block the sale
 }
 
-// Run checks an event. It reads the status of the cluster from endpoints, the client addresses of members.
+// Run runs all readiness checks on an event. It reads the cluster's status from the members at the given endpoints.
 func Run(ctx context.Context, c *client.Client, e *client.Event, endpoints []string, now time.Time) []Result {
 	checks := []struct {
 		name string
@@ -108,7 +108,7 @@ phases:
 	return ""
 }
 
-// wheelchairs names the tiers of numbered seats without a wheelchair space.
+// wheelchairs returns advice that lists the tiers that have numbered seats but no wheelchair space.
 func wheelchairs(stored *command.EventSpec) string {
 	all, has := stored.WithoutRemoved(), map[holdfast.TierIndex]bool{}
 	for _, sec := range all.Sections {
@@ -137,7 +137,7 @@ func mails(ctx context.Context, c *client.Client, e *client.Event) string {
 	failed, code := 0, ""
 	for effect, err := range c.Effects(ctx, e.Shard) {
 		if errors.Is(err, holdfast.Denied) {
-			return "" // only operators may read the outbox, which covers all events
+			return "" // only operators may read the outbox, so skip this check for other users
 		}
 		if err != nil {
 			return fmt.Sprintf("it is not known whether mails are sent: %v", err)
@@ -152,7 +152,8 @@ func mails(ctx context.Context, c *client.Client, e *client.Event) string {
 	return ""
 }
 
-// times compares the instants of the schedule with the current time zone rules.
+// times reports a problem if a scheduled local time no longer matches its stored timestamp, which happens when time
+// zone rules change.
 func times(s *command.EventSpec) string {
 	for _, f := range s.TimeFields() {
 		if *f.Local == "" {

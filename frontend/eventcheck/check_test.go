@@ -52,7 +52,8 @@ func TestEachProblemIsFound(t *testing.T) {
 		}
 		return strings.Join(names, ", ")
 	}
-	if got := problems(); got != "payment account" { // no frontend is running
+	// No frontend has announced the payment account yet, so only that check fails.
+	if got := problems(); got != "payment account" {
 		t.Errorf("problems without a frontend: %s", got)
 	}
 	if _, err := c.LeaseEffects(t.Context(), client.LeaseRequest{Shard: 1, Worker: "w", Number: 1, Account: "main", Mode: holdfast.ModeTest}); err != nil {
@@ -109,7 +110,9 @@ func TestOrganizerIsToldADayAndAnHourBefore(t *testing.T) {
 	}
 	now, sent := time.UnixMilli(spec.Queue.SaleMs).Add(-25*time.Hour), mailbox{}
 	w := eventcheck.Watcher{Client: c, Endpoints: cluster.Endpoints(), Sender: &sent, Logger: slog.New(slog.DiscardHandler), Now: func() time.Time { return now }}
-	for _, want := range []int{0, 1, 1, 1, 2, 2, 2} { // 25, 23, 21 … hours before the opening
+	// want is the total number of mails sent as the clock advances. One is due a day before the opening, and another an
+	// hour before it.
+	for _, want := range []int{0, 1, 1, 1, 2, 2, 2} {
 		if want == 2 && len(sent) == 1 {
 			now = time.UnixMilli(spec.Queue.SaleMs).Add(-time.Hour)
 		}

@@ -13,9 +13,9 @@ import (
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
-// Watcher checks each published event a day and an hour before each opening. If there is a problem, it logs an error and
-// sends a mail to the event's contact. Several frontends may do so: their mails have the same Message-ID, so that most
-// mail programs show one.
+// Watcher checks each published event one day and one hour before its waiting room or sale opens. It logs problems and
+// mails them to the event's contact. If several frontends run a Watcher, their mails share a Message-ID, so most mail
+// programs show only one.
 type Watcher struct {
 	Client    *client.Client
 	Endpoints []string
@@ -28,7 +28,7 @@ type Watcher struct {
 
 const watchInterval = time.Minute
 
-// before lists how long before an opening the checks run.
+// before holds the lead times of the checks: one day and one hour ahead of each opening.
 var before = []time.Duration{24 * time.Hour, time.Hour}
 
 // Run checks events until ctx ends.

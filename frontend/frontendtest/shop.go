@@ -41,8 +41,8 @@ type Shop struct {
 	paused bool
 }
 
-// New starts a shop that runs until the test ends. Visitors join the event's queue and are admitted after the next
-// tick. change may alter the provider settings sent to browsers.
+// New starts a shop that runs until the test ends. Visitors who join the queue are admitted at the next tick. The
+// optional callbacks modify the provider settings that are sent to browsers.
 func New(tb testing.TB, spec command.EventSpec, change ...func(*checkout.Provider)) *Shop {
 	tb.Helper()
 	s := &Shop{tb: tb, cluster: clienttest.New(tb, clienttest.Config{})}
@@ -72,7 +72,7 @@ func New(tb testing.TB, spec command.EventSpec, change ...func(*checkout.Provide
 	return s
 }
 
-// payments connects the checkout with the sandbox, which the browser reaches on loopback.
+// payments starts the sandbox payment provider on loopback, and returns a checkout.Payments that uses it.
 func (s *Shop) payments(change []func(*checkout.Provider)) checkout.Payments {
 	bank, err := sandbox.New(sandbox.Config{})
 	s.must(err)

@@ -44,7 +44,8 @@ func sources(t *testing.T) map[message][]string {
 			plural: func(one, many string) []string { add(one, many); return []string{one, many} }}
 		dir, kind := filepath.Base(filepath.Dir(file)), filepath.Ext(file)
 		switch {
-		case strings.Contains(filepath.ToSlash(file), "/dashboard/"): // its pages are for staff, and in English only
+		case strings.Contains(filepath.ToSlash(file), "/dashboard/"):
+			// Skip the dashboard, which is for staff and is not translated.
 		case dir == "templates" || dir == "mail" && (kind == ".html" || kind == ".txt"):
 			collect.template(read(t, file))
 		case dir == "static" && kind == ".js":
@@ -77,7 +78,8 @@ var staffOutcomes = []holdfast.Outcome{holdfast.OK, holdfast.CommandExpired, hol
 	holdfast.RefundPending, holdfast.OrderNotPaid, holdfast.OrderDisputed, holdfast.SeatNotInOrder, holdfast.EffectUnknown, holdfast.RestoreEpochStale, holdfast.SeatTaken,
 	holdfast.MoveMixesPrices}
 
-// goMessages finds the texts in calls of Text, Message and Plural, and the messages of errors.
+// goMessages extracts the translatable strings from a Go file: the arguments of Text, Message and Plural, and error
+// messages.
 func goMessages(t *testing.T, file string, add func(text, plural string)) {
 	f, err := parser.ParseFile(token.NewFileSet(), file, nil, 0)
 	if err != nil {
@@ -149,7 +151,7 @@ func placeholders(text string) []string {
 	return slices.Sorted(slices.Values(placeholder.FindAllString(text, -1)))
 }
 
-// TestCatalogues checks that every catalogue has every text of the sources, and no others.
+// TestCatalogues checks that each translation catalogue has exactly the messages that appear in the source code.
 func TestCatalogues(t *testing.T) {
 	found := sources(t)
 	if len(found) < 200 {
@@ -195,7 +197,8 @@ func TestCatalogues(t *testing.T) {
 
 func compare(a, b message) int { return strings.Compare(a.text, b.text) }
 
-// writeCatalogue writes the texts of the sources in alphabetical order, so that two branches rarely change the same lines.
+// writeCatalogue rewrites a PO file with the messages found in the source code. They are sorted to reduce merge
+// conflicts.
 func writeCatalogue(t *testing.T, file string, l *Locale, found map[message][]string) {
 	head, _, _ := strings.Cut(read(t, file), "\n\n")
 	var b bytes.Buffer

@@ -10,7 +10,7 @@ import (
 
 var currencySigns = map[holdfast.Currency]string{"eur": "€", "usd": "$", "gbp": "£", "jpy": "¥"}
 
-// Around returns what precedes and what follows an amount: the currency's symbol or code, and a no-break space.
+// Around returns the currency text to print before and after an amount, such as "€" and "" in English.
 func (l *Locale) Around(c holdfast.Currency) (before, after string) {
 	sign, known := currencySigns[c]
 	switch {
@@ -42,7 +42,7 @@ func (l *Locale) Money(m holdfast.Money) string {
 	return text + after
 }
 
-// Count groups the digits of a number: 12,345.
+// Count formats a number with thousands separators, such as 12,345.
 func (l *Locale) Count(n int64) string {
 	digits, negative := strings.CutPrefix(strconv.FormatInt(n, 10), "-")
 	if negative {
@@ -70,10 +70,10 @@ func (l *Locale) Date(t time.Time) string {
 		"year", strconv.Itoa(t.Year()), "time", t.Format("15:04"))
 }
 
-// Marks the weekday names that Date uses for translation.
+// Date translates weekday names at run time. Listing them here gets them extracted into the catalogues.
 var _ = []string{Message("Monday"), Message("Tuesday"), Message("Wednesday"), Message("Thursday"), Message("Friday"), Message("Saturday"), Message("Sunday")}
 
-// Marks the month names that Time uses for translation.
+// Time translates month and time zone names at run time. Listing them here gets them extracted into the catalogues.
 var _ = []string{Message("January"), Message("February"), Message("March"), Message("April"), Message("May"), Message("June"), Message("July"),
 	Message("August"), Message("September"), Message("October"), Message("November"), Message("December"), Message("CET"), Message("CEST")}
 

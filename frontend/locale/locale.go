@@ -28,7 +28,7 @@ type Locale struct {
 	texts        map[string]*gotext.Translation // the catalogue's entries, keyed by English text
 }
 
-// English is the language of the sources.
+// English is the language in which messages are written in the code and templates.
 var English = &Locale{Tag: "en", Name: "English", decimal: ".", group: ","}
 
 // All lists the languages of the pages. A new language needs a line here and a catalogue.
@@ -63,7 +63,7 @@ func Find(tag string) *Locale {
 	return nil
 }
 
-// Accepted returns the language that fits the header Accept-Language best, or nil if none does.
+// Accepted returns the best match for an Accept-Language header, or nil if no supported language matches.
 func Accepted(header string) *Locale {
 	wanted, _, err := language.ParseAcceptLanguage(header)
 	if err != nil || len(wanted) == 0 {
@@ -75,7 +75,8 @@ func Accepted(header string) *Locale {
 	return nil
 }
 
-// Text translates an English text. values holds name/value pairs; each value replaces {name} in the text.
+// Text translates an English text. The remaining arguments are name/value pairs: each value replaces {name} in the
+// text.
 func (l *Locale) Text(english string, values ...string) string {
 	text := english
 	if t := l.texts[english]; t != nil {
@@ -92,8 +93,8 @@ func (l *Locale) Has(english string) bool {
 	return l == English || l.texts[english] != nil && l.texts[english].IsTranslated()
 }
 
-// Plural returns a number with its noun, such as 1 ticket or 2,000 tickets. one and many are the English noun, possibly
-// with more words.
+// Plural returns a number with its translated noun, such as "1 ticket" or "2,000 tickets". The string arguments are the
+// English singular and plural.
 func (l *Locale) Plural(n int64, one, many string) string {
 	noun := many
 	if n == 1 {

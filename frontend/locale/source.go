@@ -35,7 +35,7 @@ func (l *Locale) forms(one, many string) []string {
 }
 
 var (
-	// boundary matches what can end a message: an action, a tag, which may contain actions, and the end of a line.
+	// boundary matches the tokens that can end a translatable message: a template action, an HTML tag or a newline.
 	boundary = regexp.MustCompile(`\{\{.*?\}\}|<(?:\{\{.*?\}\}|[^>{])*>|\n`)
 	// control matches the template actions that end a message. Other actions become placeholders within the message.
 	control = regexp.MustCompile(`^\{\{-? *(/\*|(if|else|end|range|with|define|block|break|continue)\b|\$\w+ *:?=)`)
@@ -46,9 +46,11 @@ var (
 	field      = regexp.MustCompile(`(?:\.|template "|\$)(\w+)`)
 )
 
-// Template translates a template of package text/template or html/template. A message is the text between two tags,
-// control actions or line ends, with {Name} in the place of the action {{money .Name}}. Texts of more than one word in an
-// action, such as {{fields "Announce" "Time left to pay"}}, are messages too. The content of code elements is not translated.
+// Template translates the source of a text/template or html/template.
+//
+// Each run of text between HTML tags, control actions or line ends is one message. Within a message, an action such as
+// {{money .Name}} becomes the placeholder {Name}. String literals of several words inside an action are translated too.
+// The content of <code> elements is not.
 func (l *Locale) Template(source string) string {
 	if l == English {
 		return source
@@ -58,7 +60,7 @@ func (l *Locale) Template(source string) string {
 
 func (t translator) template(source string) string {
 	var out strings.Builder
-	var message []string // texts and values since the last boundary; values begin with {{
+	var message []string // the pieces of the current message: literal text and {{...}} actions
 	code, from := false, 0
 	for _, at := range append(boundary.FindAllStringIndex(source, -1), []int{len(source), len(source)}) {
 		found := source[at[0]:at[1]]
@@ -86,7 +88,7 @@ func (t translator) template(source string) string {
 	return out.String()
 }
 
-// tag translates the attributes of a tag and the texts in its actions.
+// tag translates an HTML tag's user-visible attributes, and the string literals in its template actions.
 func (t translator) tag(tag string) string {
 	tag = attribute.ReplaceAllStringFunc(tag, func(found string) string {
 		m := attribute.FindStringSubmatch(found)
@@ -95,7 +97,8 @@ func (t translator) tag(tag string) string {
 	return regexp.MustCompile(`\{\{.*?\}\}`).ReplaceAllStringFunc(tag, t.action)
 }
 
-// action translates the texts in an action. Nouns with a number are translated when the page is rendered.
+// action translates the string literals in a template action. Calls to "plural" are left unchanged, because the right
+// form depends on a number known only at render time.
 func (t translator) action(action string) string {
 	if m := pluralCall.FindStringSubmatch(action); m != nil {
 		t.plural(m[1], m[2])
@@ -109,7 +112,7 @@ func (t translator) action(action string) string {
 	})
 }
 
-// message translates a sequence of texts and values, and keeps the space around it.
+// message translates one message made of literal text and template actions. It preserves the surrounding whitespace.
 func (t translator) message(parts []string) string {
 	var english strings.Builder
 	values := map[string]string{}
@@ -134,7 +137,7 @@ func (t translator) message(parts []string) string {
 		values["{"+name+"}"] = part
 		english.WriteString("{" + name + "}")
 	}
-	if letters < 2 { // a symbol, or the letter of a price category
+	if letters < 2 { // nothing to translate: just a symbol or a single letter
 		return strings.Join(parts, "")
 	}
 	whole := english.String()
@@ -152,7 +155,8 @@ var (
 	scriptPlural = regexp.MustCompile(`\bplural\(([^'()]*), '([^']*)', '([^']*)'\)`)
 )
 
-// Script translates a script: the texts in t('…') and plural(n, 'one', 'many'), and the rule that chooses a plural form.
+// Script translates JavaScript source. It replaces the strings in t('…') and plural(n, 'one', 'many') calls, and swaps
+// the English plural rule for this language's.
 func (l *Locale) Script(source string) string {
 	if l == English {
 		return source

@@ -44,7 +44,7 @@ type Sender interface {
 	Deliver(ctx context.Context, l Message) error
 }
 
-// Limits of a message.
+// Size limits of a message.
 const (
 	subjectBytesMax = 200
 	bodyBytesMax    = 256 << 10
@@ -66,8 +66,8 @@ func (l Message) check() error {
 	return nil
 }
 
-// oneLine replaces control characters, such as line breaks, which could add a header. All other characters are valid in
-// a header, since it is encoded.
+// oneLine replaces control characters such as line breaks with spaces, to prevent header injection. Other characters
+// are safe because headers are MIME-encoded.
 func oneLine(s string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {
@@ -114,8 +114,8 @@ const (
 	ByNone = "none" // send nothing
 )
 
-// Open returns the sender for a value of the flag --mail. With log and none, receipts count as sent, so that they do
-// not accumulate in the shard's outbox.
+// Open returns the Sender for a value of the --mail flag. With "log" and "none", receipts count as sent, so that they
+// do not accumulate in the shard's outbox.
 func Open(way, configFile string, log *slog.Logger) (Sender, error) {
 	switch way {
 	case BySMTP:
@@ -135,7 +135,7 @@ func Open(way, configFile string, log *slog.Logger) (Sender, error) {
 // TextSender sends plain texts, such as sign-in links.
 type TextSender struct{ Sender }
 
-// Send sends one text.
+// Send sends a plain-text mail to one recipient.
 func (p TextSender) Send(ctx context.Context, to, subject, text string) error {
 	recipient, err := person.Clean(person.Person{Mail: to})
 	if err != nil {

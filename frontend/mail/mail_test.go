@@ -159,7 +159,8 @@ func TestHeaderInjectionIsRefused(t *testing.T) {
 	}
 }
 
-// Mail servers often repeat the address in their responses. The response's code says whether to try again.
+// The SMTP status code decides whether a mail is retried. The error must not include the response text, which often
+// contains the recipient's address.
 func TestErrorsAreClassifiedWithoutAddress(t *testing.T) {
 	for _, c := range []struct {
 		verb, line string
@@ -168,7 +169,8 @@ func TestErrorsAreClassifiedWithoutAddress(t *testing.T) {
 	}{
 		{"RCPT", "550 5.1.1 <anna@example.org> is unknown", false, "550 5.1.1"},
 		{"RCPT", "450 4.2.1 <anna@example.org> is busy", true, "450 4.2.1"},
-		{"MAIL", "550 5.7.1 tickets@shop.example may not send", true, "550 5.7.1"}, // an error in our configuration
+		// A rejected sender is retried, because the operator can fix the configuration.
+		{"MAIL", "550 5.7.1 tickets@shop.example may not send", true, "550 5.7.1"},
 		{"RCPT", "550 5.7.1 anna@example.org: listed by a block list", true, "550 5.7.1"},
 		{"RCPT", "552 5.2.2 the mailbox of anna@example.org is full", true, "552 5.2.2"},
 		{"RCPT", "552 the mailbox of anna@example.org is full", true, "552"},

@@ -53,10 +53,10 @@ type messageView struct {
 	Greeting   string
 	Paragraphs []string
 	Title      string // the event's title
-	When       string // may be empty, like Doors and Where
+	When       string // When, Doors and Where may be empty
 	Doors      string
 	Where      string
-	Picture    string // its URL, which is the same for all buyers; may be empty
+	Picture    string // URL of the event's picture; may be empty
 	Performers string
 	About      string // the event's description in Markdown; only receipts have it
 	AboutHTML  html.HTML
@@ -73,7 +73,7 @@ type messageView struct {
 
 type lineItemView struct{ What, Amount string }
 
-// messageTexts has the texts for each reason. For other reasons no message is sent.
+// messageTexts holds the wording of the mail for each notification reason. Reasons that are not listed send no mail.
 var messageTexts = map[holdfast.NotificationReason]struct {
 	subject, linkText string
 	paragraphs        []string
@@ -150,7 +150,7 @@ func (t templates) compose(s *messageData, reason holdfast.NotificationReason, n
 	return l, true, nil
 }
 
-// addDetails adds the sentences that depend on more than the reason.
+// addDetails appends the paragraphs that depend on the particular order or event, such as deadlines.
 func (v *messageView) addDetails(s *messageData, reason holdfast.NotificationReason) {
 	tr := v.Locale
 	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }

@@ -49,12 +49,13 @@ func NewReceipts(cfg ReceiptsConfig) (*Receipts, error) {
 	return &Receipts{cfg: cfg, templates: t}, err
 }
 
-// Handle executes one effect: it is a settle.EffectHandler.
+// Handle sends the mail for one outbox effect. It is a settle.EffectHandler.
 func (r *Receipts) Handle(ctx context.Context, e client.Effect) error {
 	return r.Send(ctx, statement.NotificationFor(e))
 }
 
-// Send informs the buyer of an order. It does nothing if the buyer gave no address or their personal data was erased.
+// Send mails a notification to an order's buyer. It does nothing if the buyer gave no address or their personal data
+// was erased.
 func (r *Receipts) Send(ctx context.Context, o statement.Notification) error {
 	s, err := r.readMessageData(ctx, o)
 	if err != nil || s == nil {

@@ -67,7 +67,8 @@ func newShop(t *testing.T, buyer person.Person) *shop {
 
 func TestReceiptIsIdempotent(t *testing.T) {
 	s := newShop(t, anna)
-	for range 2 { // the acknowledgement of the first receipt was lost
+	// Send the same receipt twice, as a worker does if its first acknowledgement is lost.
+	for range 2 {
 		if err := s.receipts.Send(t.Context(), s.cause); err != nil {
 			t.Fatal(err)
 		}

@@ -29,14 +29,14 @@ type Config struct {
 	Host string `yaml:"host"`
 	Port int    `yaml:"port"` // default 587, or 465 with implicit TLS
 
-	// TLS is starttls, implicit or none. With starttls, the default, nothing is sent if the server does not support it.
-	// none is allowed only for a server on this machine.
+	// TLS is "starttls" (the default), "implicit" or "none". With "starttls", nothing is sent if the server does not
+	// support it. "none" is allowed only for a server on this machine.
 	TLS    string `yaml:"tls"`
 	CAFile string `yaml:"ca_file"` // certificates to trust in addition to the system's
 
 	Username     string         `yaml:"username"` // empty means no authentication
 	PasswordFile string         `yaml:"password_file"`
-	Password     payment.Secret `yaml:"-"` // instead of PasswordFile; see PasswordEnv
+	Password     payment.Secret `yaml:"-"` // set in code, as an alternative to PasswordFile
 
 	From    string        `yaml:"from"` // such as Tickets <tickets@example.org>
 	ReplyTo string        `yaml:"reply_to"`
@@ -68,7 +68,7 @@ type SMTP struct {
 	timeout time.Duration
 }
 
-// NewSMTP checks a configuration. It does not connect.
+// NewSMTP validates the configuration and returns a sender. It does not connect yet.
 func NewSMTP(c Config) (*SMTP, error) {
 	s := &SMTP{timeout: c.Timeout}
 	if s.timeout == 0 {
@@ -208,13 +208,13 @@ func isFinal(code int, enhanced string) bool {
 	}
 	subject, detail, _ := strings.Cut(strings.TrimPrefix(enhanced, "5."), ".")
 	switch subject {
-	case "1", "5", "6": // address, protocol, content
+	case "1", "5", "6": // errors in the address, protocol or content
 		return true
-	case "3": // system: the message is too large
+	case "3": // of the mail system errors, only 5.3.4 (message too large) is final
 		return detail == "4"
-	case "2": // mailbox: disabled, or the message is too large
+	case "2": // of the mailbox errors, only 5.2.1 (disabled) and 5.2.3 (message too large) are final
 		return detail == "1" || detail == "3"
-	case "": // no enhanced code: 552 is a quota, 554 mostly a policy
+	case "": // without an enhanced code, retry only 552 (over quota) and 554 (usually a policy block)
 		return code != 552 && code != 554
 	}
 	return false

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Config lists the endpoints. ReadConfig reads it from a file.
+// Config lists the organizers' webhook endpoints. ReadConfig reads it from a file.
 type Config struct {
 	Endpoints []Endpoint    `yaml:"endpoints"`
 	Timeout   time.Duration `yaml:"timeout"` // for one notification; default 10 s
@@ -31,11 +31,11 @@ type Endpoint struct {
 	SecretFiles []string `yaml:"secret_files"`
 	// Personal adds the buyer's name and email address, unless they were erased.
 	Personal bool `yaml:"personal"`
-	// AllowPrivate allows private and loopback addresses, and http.
+	// AllowPrivate permits a URL that uses plain HTTP or points to a private or loopback address.
 	AllowPrivate bool `yaml:"allow_private"`
 }
 
-// Limits of a configuration.
+// Size limits for the webhook configuration.
 const (
 	configBytesMax = 256 << 10
 	endpointsMax   = 1024
@@ -100,7 +100,7 @@ func refuse(i int, field, format string, args ...any) error {
 	return &holdfast.Error{Kind: holdfast.Invalid, Op: "notify config", Field: fmt.Sprintf("endpoints[%d].%s", i, field), Message: fmt.Sprintf(format, args...)}
 }
 
-// secretPrefix marks a secret of Standard Webhooks.
+// secretPrefix is the prefix that the Standard Webhooks specification defines for signing secrets.
 const secretPrefix = "whsec_"
 
 func readSecret(file string) ([]byte, error) {

@@ -104,12 +104,13 @@ func (w *Webhooks) Close() {
 	w.any.CloseIdleConnections()
 }
 
-// Handle executes one effect: it is a settle.EffectHandler.
+// Handle sends the webhook for one outbox effect. It is a settle.EffectHandler.
 func (w *Webhooks) Handle(ctx context.Context, e client.Effect) error {
 	return w.Send(ctx, statement.NotificationFor(e))
 }
 
-// Send informs the organizer about an order. It does nothing if no endpoint wants the event and the topic.
+// Send posts a webhook about an order to the organizer. It does nothing if no endpoint subscribes to this event and
+// topic.
 func (w *Webhooks) Send(ctx context.Context, o statement.Notification) error {
 	if len(w.endpoints) == 0 {
 		return nil
@@ -160,7 +161,7 @@ func (w *Webhooks) post(ctx context.Context, e endpoint, id string, body []byte)
 		return classifyError(err)
 	}
 	defer response.Body.Close()
-	_, _ = io.CopyN(io.Discard, response.Body, responseBytesMax) // only the status matters
+	_, _ = io.CopyN(io.Discard, response.Body, responseBytesMax) // drain the body so that the connection can be reused
 	w.cfg.Logger.Debug("notification sent", "message", id, "status", response.StatusCode)
 	code := strconv.Itoa(response.StatusCode)
 	switch {
@@ -176,7 +177,7 @@ func (w *Webhooks) post(ctx context.Context, e endpoint, id string, body []byte)
 	return sendError(payment.Unknown, code, "the endpoint refused the notification")
 }
 
-// classifyError returns an error without the endpoint's address, which may contain a token.
+// classifyError converts an HTTP client error into one that omits the endpoint's URL, which may contain a secret token.
 func classifyError(err error) error {
 	var network net.Error
 	var certificate *tls.CertificateVerificationError

@@ -77,7 +77,7 @@ type shop struct {
 	cause  statement.Notification
 }
 
-// people stores ciphertexts like a shard.
+// people is a fake of the shard's store of encrypted personal data.
 type people map[holdfast.HoldID][]byte
 
 func (p people) Person(_ context.Context, _ client.EventRef, hold holdfast.HoldID) ([]byte, error) {
@@ -187,7 +187,7 @@ func TestVerifyRefusesForgedAndOldNotifications(t *testing.T) {
 
 func second(_ string, err error) error { return err }
 
-// The example from the specification of Standard Webhooks.
+// Verify must accept the example message from the Standard Webhooks specification.
 func TestStandardWebhooksSignature(t *testing.T) {
 	header := http.Header{}
 	header.Set(headerID, "msg_p5jXN8AQM9LWM0D4loKWxJek")
@@ -257,7 +257,8 @@ func TestTimeout(t *testing.T) {
 	}
 }
 
-// The address is checked for each connection, since DNS may have changed after the configuration was read.
+// Webhooks to private IP addresses are refused unless allow_private is set. The check runs on each connection, since
+// DNS may have changed after the configuration was read.
 func TestPrivateAddressesNeedConfiguration(t *testing.T) {
 	s := newShop(t)
 	asked := false

@@ -55,7 +55,7 @@ type lineItemPayload struct {
 type seatPayload struct {
 	Seat  uint32 `json:"seat"`
 	Label string `json:"label"`
-	Live  bool   `json:"live"` // not refunded
+	Live  bool   `json:"live"` // false once the seat has been refunded
 }
 
 type buyerPayload struct {

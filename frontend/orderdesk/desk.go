@@ -20,8 +20,8 @@ type Desk struct {
 	Event *client.Event
 	// Client sends the commands. Its identity is used for permission checks and in the audit log.
 	Client *client.Client
-	// Reader reads orders, and reads and stores personal data. With a Vault it must be the client of a settlement
-	// frontend or an operator. The caller checks that the person may see and change this data.
+	// Reader reads orders, and reads and stores personal data. If Vault is set, Reader must have the settlement or
+	// operator role. It bypasses the staff member's permissions, so the caller must check those.
 	Reader *client.Client
 	Vault  *person.Vault // nil means names and addresses are not available
 }
@@ -32,7 +32,8 @@ func invalid(field, format string, args ...any) error {
 
 var errNoVault = invalid("master-keys-file", "names, addresses and answers need the master keys; nothing was changed")
 
-// Order reads an order with its buyer. An order of another event is holdfast.NotFound.
+// Order reads an order with its buyer's personal data. It returns holdfast.NotFound if the order belongs to another
+// event.
 func (d Desk) Order(ctx context.Context, id holdfast.OrderID) (o report.Order, err error) {
 	if o.Order, err = d.Reader.GetOrder(ctx, d.Event.EventRef, id); err == nil && d.Vault != nil {
 		o.Person, _, err = d.Vault.Lookup(ctx, d.Reader, d.Event.EventRef, id.Hold())
@@ -52,7 +53,8 @@ func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail s
 	}
 	buyer := o.Person
 	buyer.Name, buyer.Mail = cmp.Or(name, buyer.Name), cmp.Or(mail, buyer.Mail)
-	if buyer != o.Person { // skip unchanged data: each write uses one of the order's few encryption keys
+	// Write only if something changed, because each write uses up one of the order's limited encryption keys.
+	if buyer != o.Person {
 		if err := d.store(ctx, id, buyer); err != nil {
 			return err
 		}
@@ -60,8 +62,8 @@ func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail s
 	return d.Client.MailOrder(ctx, d.Event.EventRef, id, d.Vault.ContactID(d.Event.ID, buyer.Mail))
 }
 
-// Reseat moves tickets as client.ReseatOrder does. The argument to names the new seats: see Seats. The buyer's answers for
-// these tickets move with them.
+// Reseat moves tickets of an order to other seats, together with the buyer's answers for those tickets. The new seats
+// are named in the format that Desk.Seats accepts. See client.ReseatOrder for the other arguments.
 func (d Desk) Reseat(ctx context.Context, id holdfast.OrderID, from []holdfast.SeatIndex, to []string, block bool) error {
 	if d.Vault == nil && len(d.Event.Spec.Questions) > 0 {
 		return errNoVault
@@ -116,8 +118,8 @@ func (d Desk) store(ctx context.Context, id holdfast.OrderID, buyer person.Perso
 	return d.Reader.PutPerson(ctx, d.Event.EventRef, id.Hold(), blob)
 }
 
-// Seats finds seats of an order. A name is SECTION/ROW/NUMBER. The name of a general-admission section or of an extra
-// stands for one of its units that is not refunded.
+// Seats resolves seat names to unrefunded seats of order o. A numbered seat is written SECTION/ROW/NUMBER. The name of
+// a general-admission section or of an extra selects one of the order's units there.
 func (d Desk) Seats(o *client.Order, names []string) ([]holdfast.SeatIndex, error) {
 	return d.findSeats(names, func(unit holdfast.SeatIndex) bool {
 		return slices.Contains(o.Seats, unit) && !slices.Contains(o.Refunded, unit)

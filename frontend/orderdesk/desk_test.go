@@ -25,7 +25,8 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// newDesk returns a desk with two orders. The first used codes and needed two payment attempts.
+// newDesk returns a desk with two orders, and a second, unrelated event. The first order used a promotion code, an
+// access code and two payment attempts.
 func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other client.Event) {
 	promo, code := command.PromoOf("SPRING"), command.AccessCodeOf("FANCLUB7")
 	spec := command.EventSpec{Name: "gala", Currency: "eur", Tiers: []command.Tier{{Name: "all", PriceMinor: 25_00}},
@@ -84,7 +85,8 @@ func TestFind(t *testing.T) {
 
 	must(d.Client.ErasePersons(t.Context(), []holdfast.HoldID{o.ID.Hold()}))
 	finds(t, d, nil, "jurgen", "jg@exmaple.org")
-	d.Event = &other // may belong to another organization
+	// A desk for a different event must not find these orders, since it may belong to another organization.
+	d.Event = &other
 	finds(t, d, nil, orders[1], "zoe", "eff_1")
 }
 
@@ -99,9 +101,11 @@ func TestChangesKeepTheRest(t *testing.T) {
 			t.Errorf("bad input: %v", err)
 		}
 	}
-	must(d.Vault.ChangeMail(ctx, d.Client, d.Event.EventRef, orders[0], "jg@example.com")) // as the buyer does
+	// First change the address the way a buyer does on the order page.
+	must(d.Vault.ChangeMail(ctx, d.Client, d.Event.EventRef, orders[0], "jg@example.com"))
 
-	for range 10 { // more than the limit on encryption keys per order
+	// Repeating the same correction must not use up the order's limited encryption keys.
+	for range 10 {
 		must(0, d.ChangeBuyer(ctx, orders[0], "", "jg@example.org"))
 	}
 	must(0, d.Reseat(ctx, orders[0], first, []string{"Stalls/A/5"}, false))

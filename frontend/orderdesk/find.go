@@ -59,8 +59,9 @@ func (d Desk) Find(ctx context.Context, text string) iter.Seq2[report.Order, err
 	}
 }
 
-// findByAddress lets the shard select the orders of a complete address. It reports whether it has called yield. Only
-// events with a checkout store the hash of every address.
+// findByAddress is the fast path for a complete mail address: the shard looks up the orders by the address's hash. It
+// reports whether it called yield. It applies only to events with a checkout, because other events do not store that
+// hash for every order.
 func (d Desk) findByAddress(ctx context.Context, text string, yield func(report.Order, error) bool) (found bool) {
 	if d.Vault == nil || !d.Event.Spec.Checkout.Enabled() {
 		return false
@@ -74,7 +75,7 @@ func (d Desk) findByAddress(ctx context.Context, text string, yield func(report.
 		if err == nil {
 			o.Person, known, err = d.Vault.Lookup(ctx, d.Reader, d.Event.EventRef, o.ID.Hold())
 		}
-		if err == nil && !known { // erased
+		if err == nil && !known { // skip orders whose personal data was erased
 			continue
 		}
 		if found = true; !yield(o, err) || err != nil {
@@ -139,14 +140,15 @@ func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) 
 		}
 		q.orders[o.ID] = true
 	}
-	if err := d.findPaymentWork(ctx, &q); !errors.Is(err, holdfast.Denied) { // roles without access skip this lookup
+	// A permission error is not fatal: for roles that may not read payments, the search goes on without this lookup.
+	if err := d.findPaymentWork(ctx, &q); !errors.Is(err, holdfast.Denied) {
 		return q, err
 	}
 	return q, nil
 }
 
-// findPaymentWork finds the order of an effect, or of a payment attempt that failed. Providers' references look like
-// pi_3Mt1abc.
+// findPaymentWork adds an order to q.orders if the search text is the id of one of its outbox effects, or the
+// provider's reference (such as pi_3Mt1abc) of one of its payment attempts.
 func (d Desk) findPaymentWork(ctx context.Context, q *query) error {
 	if id, err := holdfast.ParseEffectID(q.text); err == nil {
 		for e, err := range d.Reader.Effects(ctx, d.Event.Shard) {
@@ -184,7 +186,8 @@ func (q *query) matches(o *report.Order) bool {
 // same reports whether two ids are equal and not zero.
 func same[T ~[16]byte](a, b T) bool { return a == b && a != T{} }
 
-// plainLetters replaces letters that Unicode does not split into a letter and an accent, and the comma of "Doe, Jo".
+// plainLetters maps the letters that Unicode normalization cannot simplify to ASCII. It also turns commas into spaces,
+// so that "Doe, Jo" matches "Jo Doe".
 var plainLetters = strings.NewReplacer("ß", "ss", "ø", "o", "ł", "l", "ı", "i", "đ", "d", "æ", "ae", "’", "'", ",", " ")
 
 // fold removes case and accents, because staff type what they hear on the phone.
@@ -201,7 +204,7 @@ func fold(text string) string {
 var States = []string{"capturing", "paid", "unpaid", "refunded", "cancelled", "disputed", "refund_pending",
 	"refund_failed"}
 
-// State returns the most important of the States that an order is in.
+// State returns the state to display for an order. If several apply, problems such as a failed refund take priority.
 func State(o *client.Order) string {
 	switch {
 	case len(o.FailedRefunds) > 0:

@@ -6,10 +6,11 @@ import (
 	"time"
 )
 
-// Buckets has a token bucket for each key. A bucket is stored as the time at which it is full again (the generic cell
-// rate algorithm), and full buckets are dropped. So a visitor who sends a few requests needs memory only for moments.
-// The number of buckets is bounded: at the limit, the less recently used half is dropped, and their owners get one
-// additional burst.
+// Buckets is a rate limiter with one token bucket per key.
+//
+// A bucket is stored as the time at which it will be full again (the generic cell rate algorithm). Full buckets are
+// deleted, so idle keys use no memory. If there are too many buckets, the less recently used half is deleted, which
+// gives those keys one extra burst.
 type Buckets[K comparable] struct {
 	token time.Duration // time in which one token is added
 	fill  time.Duration // time in which an empty bucket fills
@@ -23,18 +24,19 @@ type Buckets[K comparable] struct {
 }
 
 const (
-	bucketsMax   = 1 << 18 // per Buckets instance; each takes about 60 bytes
+	bucketsMax   = 1 << 18 // limit on the keys of one Buckets, at about 60 bytes per key
 	dropInterval = time.Second
 )
 
-// NewBuckets makes buckets that fill by perSecond tokens a second up to burst.
+// NewBuckets returns a limiter that allows each key the given rate and burst.
 func NewBuckets[K comparable](perSecond float64, burst int) *Buckets[K] {
 	token := max(time.Duration(float64(time.Second)/perSecond), 1)
 	return &Buckets[K]{token: token, fill: token * time.Duration(max(burst, 1)), max: bucketsMax / 2, now: time.Now,
 		current: map[K]time.Duration{}, origin: time.Now()}
 }
 
-// Take takes one token of the key's bucket. If there is none, it returns how long until there is one.
+// Take removes one token from the key's bucket. If the bucket is empty, it returns false and the time until the next
+// token.
 func (b *Buckets[K]) Take(key K) (wait time.Duration, ok bool) { return b.wait(b.take(key, 1)) }
 
 // Check reports whether Take would succeed now, and takes nothing.

@@ -30,7 +30,7 @@ func (c Class) String() string {
 	return [classes]string{"arrival", "waiter", "viewer", "buyer", "staff", "internal"}[c]
 }
 
-// Classes are the classes that can be shed.
+// Classes returns the request classes that can be refused under load.
 func Classes() []Class { return []Class{Arrival, Waiter, Viewer, Buyer} }
 
 // loadMax is the highest load, in percent of the capacity, at which a class is still admitted.
@@ -54,7 +54,8 @@ const requestsPerNetworkMin = 8
 // Enter admits or refuses a request. When an admitted request ends, call Leave. One network may use at most a quarter of
 // the free capacity, so that it cannot block others by reading its responses slowly.
 func (g *Gate) Enter(c Class, from netip.Addr) error {
-	if c >= Staff { // not counted as in flight, so slow ones cannot lock out buyers
+	// Staff and internal requests are always admitted. They are not counted, so that slow ones cannot lock out buyers.
+	if c >= Staff {
 		return nil
 	}
 	if !g.throttle.allow(c, time.Now()) {
@@ -68,7 +69,7 @@ func (g *Gate) Enter(c Class, from netip.Addr) error {
 	return g.Refuse(c)
 }
 
-// Leave ends a request.
+// Leave releases the capacity that Enter reserved for a request.
 func (g *Gate) Leave(c Class, from netip.Addr) {
 	if c >= Staff {
 		return

@@ -11,7 +11,7 @@ import (
 // Holds tracks the open holds that were made through this frontend. It limits how many seats of an event each network
 // can hold, and how many payments from each network can fail. Holds is safe for concurrent use.
 type Holds struct {
-	failures *NetworkBuckets // payments that did not succeed
+	failures *NetworkBuckets // rate-limits failed payments per network
 
 	mu     sync.Mutex // guards the fields below
 	open   map[holdfast.HoldID]*openHold
@@ -29,8 +29,8 @@ type openHold struct {
 }
 
 const (
-	// successTokens is how many more failed payments each successful one allows. Most payments of ordinary buyers
-	// succeed. With a list of stolen cards, few do.
+	// successTokens is how many extra failed payments a network earns with each successful one. This spares ordinary
+	// buyers, whose payments mostly succeed, but not someone testing stolen cards.
 	successTokens = 3
 	sweepInterval = 5 * time.Second
 )
@@ -41,9 +41,10 @@ func NewHolds(failuresPerSecond float64, failuresMax int) *Holds {
 	return &Holds{failures: NewNetworkBuckets(failuresPerSecond, failuresMax), open: map[holdfast.HoldID]*openHold{}, events: map[holdfast.EventID]*Usage{}}
 }
 
-// Take counts seats that an address is about to hold. ok is false if its networks would then hold too many; free and
-// atLeast have the same meaning as in Usage.Take. If the seats replace those of an existing hold, only the additional
-// ones count. Afterwards call Confirm if the seats were held, or else Release, with the value of taken.
+// Take counts seats against the limit of addr's networks, before they are held. It returns false if that would exceed
+// the limit; see Usage.Take for free and atLeast. When an existing hold is changed, only the additional seats count.
+//
+// Afterwards, pass the returned count to Confirm if the hold succeeded, or to Release if it failed.
 func (h *Holds) Take(event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, seats, free, atLeast int, now time.Time) (taken int, ok bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -78,7 +79,7 @@ func (h *Holds) Confirm(event holdfast.EventID, addr netip.Addr, hold holdfast.H
 		one = &openHold{event: event, addr: addr}
 		h.open[hold] = one
 	}
-	// If the buyer now has fewer seats than before, the difference is free for others.
+	// If the hold has shrunk, stop counting the surplus seats against the network's limit.
 	if surplus := one.seats + int64(taken-seats); surplus > 0 {
 		h.events[event].Release(addr, surplus)
 	}
@@ -95,13 +96,14 @@ func (h *Holds) End(hold holdfast.HoldID) {
 // MayPay reports whether an address may begin another payment. If not, it returns how long until it may.
 func (h *Holds) MayPay(addr netip.Addr) (wait time.Duration, ok bool) { return h.failures.Check(addr) }
 
-// PaymentBegun records that the payment of a hold has begun. Once the deadline until has passed, sold is called to find
-// out whether it succeeded, since the buyer may have finished at another frontend.
+// PaymentBegun records that the payment for a hold has begun. If no result is reported by the deadline, the sold
+// callback decides whether it succeeded, since the buyer may have finished at another frontend.
 func (h *Holds) PaymentBegun(event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, until, now time.Time, sold func() bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.sweepAt(now)
-	if h.open[hold] == nil { // untracked: created at another frontend, or in a queued event, which skips Take
+	// The hold is not tracked yet if another frontend created it, or if the event has a waiting room.
+	if h.open[hold] == nil {
 		h.open[hold] = &openHold{event: event, addr: addr}
 	}
 	h.open[hold].sold, h.open[hold].until = sold, until
@@ -131,7 +133,8 @@ func (h *Holds) fail(one *openHold) {
 }
 
 func (h *Holds) succeed(hold holdfast.HoldID) {
-	if one := h.open[hold]; one != nil && one.sold != nil { // a free order is not a successful payment
+	// Only real payments earn credit. A free order never begins a payment, so its sold callback is nil.
+	if one := h.open[hold]; one != nil && one.sold != nil {
 		h.failures.Credit(one.addr, successTokens)
 	}
 	h.end(hold)

@@ -15,7 +15,7 @@ import (
 type Listener struct {
 	net.Listener
 	Max   int64
-	Plain bool // plain HTTP, so that the response can be written without TLS
+	Plain bool // true without TLS; only then can the listener itself write the 503 response
 	// Trusted reports whether an address is a trusted proxy. These have no limit per network, since they forward the
 	// requests of many visitors. nil means there are no trusted proxies.
 	Trusted func(netip.Addr) bool
@@ -45,7 +45,7 @@ var refusal = func() []byte {
 // Open is the number of open connections.
 func (l *Listener) Open() int64 { return l.open.Load() }
 
-// Refused is the number of connections over the limit.
+// Refused returns how many connections were rejected for exceeding a limit.
 func (l *Listener) Refused() uint64 { return l.refused.Load() }
 
 // Accept returns the next connection within the limit.
@@ -79,7 +79,8 @@ func (l *Listener) Accept() (net.Conn, error) {
 	}
 }
 
-// peer returns the address whose networks are limited. For a trusted proxy it is zero, which has no limit.
+// peer returns the connection's remote IP address. For a trusted proxy it returns the zero address, which is exempt
+// from the per-network limit.
 func (l *Listener) peer(conn net.Conn) netip.Addr {
 	peer, err := netip.ParseAddrPort(conn.RemoteAddr().String())
 	if addr := peer.Addr().Unmap(); err == nil && (l.Trusted == nil || !l.Trusted(addr)) {

@@ -6,9 +6,8 @@ import (
 	"time"
 )
 
-// levels is the number of networks around an IPv6 address to which limits apply: its /48, /56 and /64. A customer of an
-// IPv6 provider has one of these, and can use any address in it. An IPv4 address counts as one network, which a whole
-// campus may share.
+// levels is the number of prefix lengths at which an IPv6 address is limited: /48, /56 and /64. Limiting single
+// addresses would be useless, because ISPs give each customer a whole prefix. An IPv4 address counts as one network.
 const levels = 3
 
 var prefixBits = [levels]int{48, 56, 64}
@@ -77,7 +76,7 @@ func (s *Usage) Release(addr netip.Addr, n int64) {
 // address.
 type NetworkBuckets [levels]*Buckets[netip.Prefix]
 
-// NewNetworkBuckets makes buckets that fill by perSecond tokens a second up to burst.
+// NewNetworkBuckets returns a limiter that allows each IPv4 address or IPv6 /64 the given rate and burst.
 func NewNetworkBuckets(perSecond float64, burst int) *NetworkBuckets {
 	var n NetworkBuckets
 	for i := range n {
@@ -87,18 +86,20 @@ func NewNetworkBuckets(perSecond float64, burst int) *NetworkBuckets {
 	return &n
 }
 
-// each calls f for the buckets of an address until one refuses.
+// each calls f for each network that contains addr, with that network's limiter. It stops when f returns false.
 func (n *NetworkBuckets) each(addr netip.Addr, f func(*Buckets[netip.Prefix], netip.Prefix) (time.Duration, bool)) (wait time.Duration, ok bool) {
 	list, count := networks(addr)
 	for i, network := range list[:count] {
-		if wait, ok = f(n[levels-count+i], network); !ok { // an IPv4 address has the rate of a /64
+		// For IPv4, count is 1, so the index selects the last limiter: the one used for an IPv6 /64.
+		if wait, ok = f(n[levels-count+i], network); !ok {
 			return wait, false
 		}
 	}
 	return 0, true
 }
 
-// Take takes one token for an address. If there is none, it returns how long until there is one.
+// Take removes one token from the bucket of each network that contains addr. If a bucket is empty, it returns false and
+// the time until its next token.
 func (n *NetworkBuckets) Take(addr netip.Addr) (wait time.Duration, ok bool) {
 	return n.each(addr, (*Buckets[netip.Prefix]).Take)
 }

@@ -14,7 +14,7 @@ import (
 func TestSharesLeaveSomethingForOthers(t *testing.T) {
 	const capacity = 1000
 	for _, c := range []struct {
-		address string // %x is replaced, so that each request has another address
+		address string // a template in which %x gives each request a different address
 		most    int64
 	}{{"192.0.2.1", 200}, {"2001:db8:1:1::%x", 59}, {"2001:db8:1:%x::1", 200}} {
 		var s Usage
@@ -72,7 +72,7 @@ func TestSuccessAllowsMoreFailures(t *testing.T) {
 	n.Credit(addr, 1)
 	take(true)
 	take(false)
-	n.Credit(addr, 100) // more than the burst
+	n.Credit(addr, 100) // the credit is capped at the burst of 2
 	take(true)
 	take(true)
 	take(false)

@@ -77,7 +77,7 @@ func TestThrottleShedsLowerClassesUntilBuyersAreFast(t *testing.T) {
 	now := time.Now()
 	for _, c := range []struct {
 		cpu  int
-		from Class // this class and all above are served completely
+		from Class // the lowest class that must not be throttled
 	}{{3700, Waiter}, {2900, Viewer}, {1000, Buyer}, {5000, Arrival}} {
 		var served [Staff]int
 		for range 40 {

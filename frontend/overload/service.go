@@ -19,7 +19,7 @@ type Service struct {
 	refused atomic.Uint64
 }
 
-// Do runs call, which asks the service, with a deadline. It returns Busy if too many requests wait already.
+// Do runs a call to the service with s.Timeout. It returns s.Busy instead if s.Max calls are already in progress.
 func (s *Service) Do(ctx context.Context, call func(context.Context) error) error {
 	defer s.waiting.Add(-1)
 	if s.waiting.Add(1) > s.Max {

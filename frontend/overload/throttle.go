@@ -13,7 +13,7 @@ import (
 // The throttle limits the rate of the classes below Buyer instead.
 
 const (
-	slowHold = 50 * time.Millisecond // 90th percentile
+	slowHold = 50 * time.Millisecond // holds count as slow if their p90 latency exceeds this
 	// The CPU counts as saturated if 10% of runnable goroutines wait longer than cpuWait to be scheduled.
 	cpuWait = 2 * time.Millisecond
 	// rateFloor is the lowest rate to which a class is throttled, in requests per second. Going lower would save little
@@ -26,7 +26,7 @@ type throttle struct {
 	limits  [Buyer]atomic.Pointer[rate.Limiter] // nil means no limit
 	offered [Buyer]atomic.Int64                 // requests since the last adjustment
 
-	scheduled, delayed uint64 // cumulative scheduler counts at the last reading
+	scheduled, delayed uint64 // Go scheduler totals as of the last cpuSaturated call
 }
 
 func (t *throttle) allow(c Class, now time.Time) bool {

@@ -56,7 +56,8 @@ func newAssets(prefix, themeCSS string, l *locale.Locale, served map[string]asse
 	return a, nil
 }
 
-// add hashes a file after the files that it imports, since their hashed names are part of its content.
+// add registers a static file under a name that contains its content hash. Imported files are added first, because
+// their hashed names become part of the importing file's content.
 func (a *assets) add(name, themeCSS string, depth int) error {
 	if a.urls[name] != "" {
 		return nil

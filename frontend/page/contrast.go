@@ -14,7 +14,7 @@ const (
 
 // contrastPair is a foreground and a background colour that the style sheet uses together.
 type contrastPair struct {
-	on, below string // names of CSS variables
+	on, below string // CSS variable names of the foreground and the background
 	least     float64
 }
 
@@ -56,7 +56,7 @@ func contrast(a, b string) float64 {
 // luminance is the relative luminance of a colour #rrggbb as WCAG defines it.
 func luminance(c string) float64 {
 	linear := func(hex string) float64 {
-		n, _ := strconv.ParseUint(hex, 16, 8) // Theme.check has verified the digits
+		n, _ := strconv.ParseUint(hex, 16, 8) // cannot fail: Theme.check has validated the colour
 		v := float64(n) / 255
 		if v <= 0.04045 {
 			return v / 12.92

@@ -39,7 +39,7 @@ type Link struct{ Text, URL string }
 // NoticeKind selects the look of a notice: a word, a symbol and a colour.
 type NoticeKind uint8
 
-// The kinds of notices.
+// The kinds of notice, each with its own styling.
 const (
 	NoticeInfo    NoticeKind = 0
 	NoticeSuccess NoticeKind = 1
@@ -54,7 +54,7 @@ type Notice struct {
 	Link *Link // next step; may be nil
 }
 
-// EventHead identifies an event.
+// EventHead holds the basic facts about an event that page headers and tickets show.
 type EventHead struct {
 	// Name is the event's name in URLs: /e/NAME.
 	Name  string
@@ -108,7 +108,7 @@ type Tier struct {
 	Index       holdfast.TierIndex
 	Name        string
 	Price       holdfast.Money
-	Others      []PriceType // the other price types
+	Others      []PriceType // prices other than the standard one, such as for children
 	Free, Total int
 	// Step names the early-bird price that currently applies, if any. StepUntilMs is its end in Unix milliseconds, or 0
 	// if it has no end time.
@@ -179,8 +179,8 @@ type Question struct {
 	Value, Error      string
 }
 
-// SharedCSRF takes the place of the CSRF token in pages that many visitors share. No form accepts it.
+// SharedCSRF is the placeholder CSRF token in pages that are cached for all visitors. It never passes the CSRF check.
 const SharedCSRF = "shared"
 
-// IsShared reports whether many visitors get this page.
+// IsShared reports whether the page is cached and served to all visitors, rather than rendered for one.
 func (f *Frame) IsShared() bool { return f.CSRF == SharedCSRF }

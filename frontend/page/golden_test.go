@@ -83,7 +83,8 @@ func firstDifference(want, got string) string {
 	return "the page is longer"
 }
 
-// TestPagesAreAccessibleAndSafe checks what keyboards and screen readers need, and what the Content-Security-Policy would block.
+// TestPagesAreAccessibleAndSafe checks that every page has the markup that keyboards and screen readers need, and
+// nothing that the Content-Security-Policy would block.
 func TestPagesAreAccessibleAndSafe(t *testing.T) {
 	for _, l := range locale.All {
 		t.Run(l.Tag, func(t *testing.T) { accessibleAndSafe(t, l) })
@@ -131,7 +132,7 @@ func accessibleAndSafe(t *testing.T, l *locale.Locale) {
 func unlabelled(t *testing.T, name, html string) {
 	for _, tag := range regexp.MustCompile(`<(input|select|textarea)[^>]*>`).FindAllString(html, -1) {
 		if strings.Contains(tag, `type="hidden"`) || strings.Contains(tag, `type="radio"`) || strings.Contains(tag, `type="checkbox"`) {
-			continue // these are inside their label
+			continue // hidden fields need no label; radio buttons and checkboxes are wrapped in theirs
 		}
 		id := regexp.MustCompile(` id="([^"]+)"`).FindStringSubmatch(tag)
 		if id == nil || !strings.Contains(html, `<label for="`+id[1]+`"`) {

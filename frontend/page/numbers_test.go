@@ -13,7 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/locale"
 )
 
-// The server renders numbers, and the scripts update them. These tables apply to both, in each language.
+// The server formats numbers when it renders a page, and scripts format them again when they change. The tables below
+// hold the output that both must produce.
 
 const second, minute, hour = 1000, 60_000, 3_600_000 // in milliseconds
 
@@ -22,13 +23,14 @@ var german = locale.Find("de")
 var waits = map[[2]int64]map[*locale.Locale]string{
 	{0, 0}: {locale.English: "unknown", german: "unbekannt"},
 	{1, 1}: {locale.English: "about a minute or less", german: "höchstens etwa eine Minute"}, {0, minute}: {locale.English: "about a minute or less"},
-	{minute, minute + 1}: {locale.English: "1 to 2 minutes", german: "1 bis 2 Minuten"}, {minute + 1, 2 * minute}: {locale.English: "about 2 minutes"}, // waits are rounded up
+	// Waits are rounded up to whole minutes.
+	{minute, minute + 1}: {locale.English: "1 to 2 minutes", german: "1 bis 2 Minuten"}, {minute + 1, 2 * minute}: {locale.English: "about 2 minutes"},
 	{0, 59 * minute}: {locale.English: "1 to 59 minutes"}, {59*minute + 1, hour}: {locale.English: "about 1 hour", german: "etwa 1 Stunde"},
 	{minute, hour}: {locale.English: "1 minute to 1 hour"}, {50 * minute, 70 * minute}: {locale.English: "50 minutes to 1 hour 10 minutes", german: "50 Minuten bis 1 Stunde 10 Minuten"},
 	{61 * minute, 2 * hour}: {locale.English: "1 hour 1 minute to 2 hours"}, {24 * hour, 24 * hour}: {locale.English: "about 24 hours", german: "etwa 24 Stunden"},
 }
 
-// Countdowns are rounded down.
+// clocks maps a remaining time in milliseconds to its countdown text, which is rounded down.
 var clocks = map[int64]string{
 	-second: "0:00", 0: "0:00", 999: "0:00", second: "0:01", 59_999: "0:59", minute: "1:00", 5*minute - 1: "4:59",
 	hour - 1: "59:59", hour: "1:00:00", hour + 61*second: "1:01:01", 25 * hour: "25:00:00",
@@ -109,7 +111,9 @@ func TestScriptsFormatNumbersLikeServer(t *testing.T) {
 			if text := texts[l]; text != "" {
 				_, part, _ := strings.Cut(texts[locale.English], ".")
 				before, after := l.Around(m.Currency)
-				call(text, "money", m.AmountMinor, map[string]any{"prefix": before, "suffix": after, "decimals": fmt.Sprint(len(part))}) // as in the page's data attributes
+				// The script takes the currency format as strings, which it normally reads from the page's data
+				// attributes.
+				call(text, "money", m.AmountMinor, map[string]any{"prefix": before, "suffix": after, "decimals": fmt.Sprint(len(part))})
 			}
 		}
 		cmd := exec.Command(node, "-")

@@ -99,7 +99,7 @@ func (p *Pages) List(w io.Writer, v ListView) error { return p.write(w, "list", 
 // Event writes an event's page.
 func (p *Pages) Event(w io.Writer, v EventView) error { return p.write(w, "event", &v.Frame, v) }
 
-// WaitingRoom writes the waiting room.
+// WaitingRoom renders the waiting room page.
 func (p *Pages) WaitingRoom(w io.Writer, v WaitingRoomView) error {
 	return p.write(w, "queue", &v.Frame, v)
 }
@@ -107,7 +107,7 @@ func (p *Pages) WaitingRoom(w io.Writer, v WaitingRoomView) error {
 // Seats writes the seat map.
 func (p *Pages) Seats(w io.Writer, v SeatsView) error { return p.write(w, "seats", &v.Frame, v) }
 
-// Checkout writes the checkout.
+// Checkout renders the checkout page.
 func (p *Pages) Checkout(w io.Writer, v CheckoutView) error {
 	return p.write(w, "checkout", &v.Frame, v)
 }
@@ -115,7 +115,7 @@ func (p *Pages) Checkout(w io.Writer, v CheckoutView) error {
 // Order writes an order with its tickets.
 func (p *Pages) Order(w io.Writer, v OrderView) error { return p.write(w, "order", &v.Frame, v) }
 
-// Waitlist writes the waitlist for returned tickets.
+// Waitlist renders the page on which visitors join the waitlist for returned tickets.
 func (p *Pages) Waitlist(w io.Writer, v WaitlistView) error {
 	return p.write(w, "waitlist", &v.Frame, v)
 }

@@ -87,7 +87,8 @@ func TestUserInputIsEscaped(t *testing.T) {
 
 func TestTemplateErrorWritesNothing(t *testing.T) {
 	p := newPages(t, Config{})
-	p.pages[locale.English]["find"] = p.pages[locale.English]["draw"] // a template that does not fit FindView
+	// Force a template error by swapping in a template that needs fields FindView lacks.
+	p.pages[locale.English]["find"] = p.pages[locale.English]["draw"]
 	var b bytes.Buffer
 	if err := p.Find(&b, FindView{}); err == nil || b.Len() > 0 {
 		t.Errorf("error %v, and %d bytes were written", err, b.Len())
@@ -249,7 +250,7 @@ func TestStaticFilesAreCachedForever(t *testing.T) {
 	}
 }
 
-// TestScriptImportsResolve follows the imports like a browser.
+// TestScriptImportsResolve checks that every file imported by a served script can be fetched.
 func TestScriptImportsResolve(t *testing.T) {
 	p := newPages(t, Config{Prefix: "/s/"})
 	imported := regexp.MustCompile(`(?:from|import) '\./([^']+)'`)
@@ -321,7 +322,8 @@ func TestVenueMapOfDrawnHall(t *testing.T) {
 	square := func(x, y int32) []Point { return []Point{{x, y}, {x + 4000, y}, {x + 4000, y + 1000}, {x, y + 1000}} }
 	sections := []Section{{Name: "Stalls", Outline: square(0, 2000)}, {Name: "Floor", General: true}}
 	v := venueMap(sections, []Shape{{"Stage", square(0, 0)}, {"Floor", square(0, 4000)}})
-	// The drawing is 4,000 wide with half a seat on each side, so the scale is 900 / 4500 = 0.2.
+	// The hall is 4000 units wide, plus a margin of 250 on each side. The SVG is 900 wide, so the scale is 900 / 4500 =
+	// 0.2.
 	if v.Width != 900 || v.Height != 1100 || len(v.Areas) != 1 || v.Areas[0].X != 450 || len(v.Shapes) != 2 || v.Shapes[1].Path != "M50 850L850 850L850 1050L50 1050Z" {
 		t.Errorf("%+v", v)
 	}

@@ -8,7 +8,7 @@ import (
 // PolicyOptions lists what a page's Content-Security-Policy must allow.
 type PolicyOptions struct {
 	Nonce   string   // same as Frame.Nonce; empty on shared pages, where a nonce would be public
-	Pay     Pay      // for a checkout; zero elsewhere
+	Pay     Pay      // the payment provider to allow; set only on checkout pages
 	Captcha []string // origins of the captcha provider, for scripts, frames and requests
 	// Ancestors are the origins that may embed the page in a frame; empty means none.
 	Ancestors []string

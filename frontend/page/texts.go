@@ -24,7 +24,9 @@ func funcs(l *locale.Locale, a *assets) template.FuncMap {
 		"count":    func(n any) (string, error) { i, err := integer(n); return l.Count(i), err },
 		"clock": func(ms int64) string {
 			if days := ms / 86_400_000; days >= 2 {
-				return l.Text("{count} days", "count", fmt.Sprint(days)) // follows "opens in"
+				// This is a separate message because it follows "opens in", which changes the word's form in some
+				// languages.
+				return l.Text("{count} days", "count", fmt.Sprint(days))
 			}
 			return formatClock(ms)
 		},
@@ -51,7 +53,7 @@ func funcs(l *locale.Locale, a *assets) template.FuncMap {
 	}
 }
 
-// integer converts the integer types of the views.
+// integer converts a value of any integer type to int64, so that templates can pass any numeric field.
 func integer(n any) (int64, error) { return strconv.ParseInt(fmt.Sprint(n), 10, 64) }
 
 // formatClock formats a remaining time as 4:59 or 1:02:03. It rounds down, so that a countdown never shows too much
@@ -64,10 +66,11 @@ func formatClock(ms int64) string {
 	return fmt.Sprintf("%d:%02d", s/60, s%60)
 }
 
-// formatRFC3339 is the machine-readable value of a time element.
+// formatRFC3339 formats Unix milliseconds for the datetime attribute of a <time> element.
 func formatRFC3339(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
 
-// dataURL returns a data: URL for an SVG document. Scripts in an SVG document do not run in an img element.
+// dataURL returns a data: URL for an SVG document. Marking it as safe is fine, because browsers do not run an SVG's
+// scripts inside an <img> element.
 func dataURL(svg []byte) template.URL {
 	return template.URL("data:image/svg+xml;base64," + base64.StdEncoding.EncodeToString(svg))
 }

@@ -90,7 +90,8 @@ var (
 	fontStack = regexp.MustCompile(`^[A-Za-z0-9 ,"'-]{1,200}$`)
 )
 
-// check accepts only colours and font names, since a style sheet could send data to other servers.
+// check validates the theme. Its values are copied into the style sheet, so only plain colours and font names are
+// accepted: arbitrary CSS could leak data to other servers.
 func (t Theme) check() error {
 	if len(t.Name) > holdfast.NameBytesMax {
 		return configError("theme.name", fmt.Sprintf("longer than %d bytes", holdfast.NameBytesMax))

@@ -19,7 +19,7 @@ const (
 	stageFar       = 94.0 // distance from the far edge of the stage to the first arc
 	stageNear      = 34.0 // distance from the near edge of the stage to the first arc
 	stageHalf      = 0.2  // half the angle of the stage, in radians
-	shapesMax      = 60   // with more sections the page shows the list only
+	shapesMax      = 60   // above this many sections, the page lists them without a map
 	blockNameRunes = 44   // character budget shared by the section names on one arc
 )
 
@@ -46,8 +46,8 @@ type VenueArea struct {
 type VenueShape struct {
 	Section            Section
 	Name               string // shortened to fit
-	Small              bool   // uses small letters to fit
-	Large              bool   // has room for larger letters on a phone
+	Small              bool   // the name needs a smaller font to fit
+	Large              bool   // the name has room for a larger font on a phone
 	Path               string
 	X, Y, NameY, NoteY int
 }
@@ -65,7 +65,9 @@ func venueMap(sections []Section, shapes []Shape) *Venue {
 		perArc = 5
 	}
 	arcs := (len(sections) + perArc - 1) / perArc
-	centre := 8 - (arcRadius-stageFar)*math.Cos(stageHalf) // puts the ends of the stage at the top
+	// centre is the y coordinate of the arcs' common centre, chosen so that the stage starts 8 units below the top
+	// edge.
+	centre := 8 - (arcRadius-stageFar)*math.Cos(stageHalf)
 	v := &Venue{Width: venueWidth, StageX: venueWidth / 2, StageY: int(centre+arcRadius-(stageFar+stageNear)/2) + 9}
 	v.Stage = sector(centre, arcRadius-stageFar, arcRadius-stageNear, -stageHalf, stageHalf)
 	for i, s := range sections {
@@ -161,7 +163,8 @@ func bounds(points []Point) (low, high Point) {
 	return low, high
 }
 
-// sector returns the SVG path of a block between two radii and two angles, measured from straight down.
+// sector returns the SVG path of a ring segment between two radii and two angles. Angles are in radians, measured from
+// straight down.
 func sector(centre, inner, outer, from, to float64) string {
 	at := func(r, angle float64) string {
 		return fmt.Sprintf("%.1f %.1f", venueWidth/2+r*math.Sin(angle), centre+r*math.Cos(angle))

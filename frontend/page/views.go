@@ -88,7 +88,7 @@ type EventView struct {
 	PerBuyer, PerHold int
 }
 
-// Phase is a part of the sale.
+// Phase is one stage of the sale, such as a members' presale.
 type Phase struct {
 	Name              string
 	OpensMs, ClosesMs int64 // Unix time in milliseconds; ClosesMs is 0 if there is no end
@@ -105,7 +105,7 @@ type Screen uint8
 const (
 	ScreenJoin        Screen = 0  // not in the queue: the form to join
 	ScreenBeforeDraw  Screen = 1  // in the queue; the draw or the sale has not started
-	ScreenWaiting     Screen = 2  // has a position
+	ScreenWaiting     Screen = 2  // in the queue, with a known position
 	ScreenTurn        Screen = 3  // the visitor's turn has come; they must start within CallRemainingMs
 	ScreenAdmitted    Screen = 4  // may choose seats
 	ScreenRequeued    Screen = 5  // missed the turn; moved back a little
@@ -119,7 +119,7 @@ const (
 // Availability estimates whether tickets will be left when it is the visitor's turn.
 type Availability uint8
 
-// The estimates of the availability.
+// Values of Availability.
 const (
 	AvailabilityUnknown  Availability = 0
 	AvailabilityLikely   Availability = 1
@@ -134,12 +134,12 @@ type WaitingRoomView struct {
 	Screen Screen
 	Sale   Sale
 	Tiers  []Tier
-	Phases []Phase // the current and the next ones
+	Phases []Phase // the current and upcoming phases of the sale
 	// Paused is true if the organizer has paused the queue. PauseReason says why.
 	Paused      bool
 	PauseReason string
 	Join        JoinForm // shown on ScreenJoin and ScreenLeft, or if SignIn is set
-	// SignIn is true if the entry was opened by a link, and the visitor must sign in with Join to buy.
+	// SignIn is true if the visitor opened their queue entry from a mailed link, and must still sign in before buying.
 	SignIn bool
 	Entry  QueueEntry
 	Draw   *Draw
@@ -173,7 +173,7 @@ func (a Availability) String() string {
 
 // QueueEntry is a visitor's entry in the queue.
 type QueueEntry struct {
-	Number uint32 // in order of arrival, from 0
+	Number uint32 // arrival number, starting at 0
 	// Drawn is true once the draw has taken place. Position is valid only then.
 	Drawn    bool
 	Position uint32
@@ -186,8 +186,9 @@ type QueueEntry struct {
 	Availability         Availability
 	// DelayReason says why the waiting time has grown; may be empty.
 	DelayReason string
-	DelayCode   string // the wait_reason value of the queue document
-	// Key is the key in the draw, in hex. It is set if the script can compute the entry from the queue's document.
+	DelayCode   string // machine-readable form of DelayReason
+	// Key is the visitor's queue key, in hex. It is set only if the page's script can compute the visitor's position
+	// itself, from this key and the public queue document.
 	Key string
 	// CallRemainingMs is the time left to enter the shop on ScreenTurn. SessionRemainingMs is the time left to choose
 	// seats and pay.
@@ -196,9 +197,10 @@ type QueueEntry struct {
 	NextPollMs int64
 }
 
-// Draw is the public data about the draw of a queue's order.
+// Draw holds the public data about the lottery that orders the queue.
 type Draw struct {
-	// Commit is the commitment to the secret, in hex.
+	// Commit is the hash of the draw's secret, in hex. It is published in advance, so that the secret cannot be changed
+	// later.
 	Commit string
 	// AtInMs is the time until the draw, and AtMs its Unix time in milliseconds. Both are 0 if the organizer starts it
 	// manually.
@@ -242,8 +244,8 @@ type SeatsView struct {
 // SeatRequest is a request for the best available seats.
 type SeatRequest struct {
 	Count   int
-	Tier    holdfast.TierIndex    // or AnyTier
-	Section holdfast.SectionIndex // or AnySection
+	Tier    holdfast.TierIndex    // holdfast.AnyTier means no preference
+	Section holdfast.SectionIndex // holdfast.AnySection means no preference
 	Code    string
 }
 
@@ -306,13 +308,13 @@ type Pay struct {
 	PublishableKey string
 	// Slow is true if one of the payment methods takes days to confirm.
 	Slow bool
-	// TestMode: no money is charged, and the page says so.
+	// TestMode is true if no real money is charged. The page then shows a note.
 	TestMode bool
 	// SandboxURL is the sandbox's address for browsers, without a slash at the end. Methods are its test cards.
 	SandboxURL string
 	Methods    []SandboxMethod
-	// ClientSecret identifies the payment attempt in progress, for CheckoutPaying: the page then shows the card form
-	// again. Without JavaScript, the form posts to the sandbox directly. If it is empty, the page polls for the result.
+	// ClientSecret identifies the payment in progress in the CheckoutPaying state. If it is set, the page shows the
+	// card form for that payment. If it is empty, the page only polls for the result.
 	ClientSecret string
 	// FormMethods are the payment methods that Stripe's form offers. They must equal the methods with which the
 	// payment was created, or Stripe refuses it.
@@ -351,7 +353,8 @@ type OrderView struct {
 	FailedRefund holdfast.Money
 	Mail         string // masked, such as a…@example.org; may be empty
 	MailAgain    string // form action to resend the tickets; empty if unavailable
-	// Return is the form action that returns the tickets of a postponed event, until ReturnUntil; empty means none.
+	// Return is the URL of the form that returns the tickets of a postponed event, and ReturnUntil is the deadline.
+	// Both are empty if the tickets cannot be returned.
 	Return, ReturnUntil string
 	Tickets             []Ticket
 	// PayAgain is the form action that starts a new payment for an unpaid order. It is available for
@@ -422,9 +425,9 @@ type DrawView struct {
 
 // OwnEntry is what a visitor needs to verify their own queue entry. Only its owner may see the key.
 type OwnEntry struct {
-	Number uint32   // in order of arrival, from 0
-	Key    string   // in hex
-	Path   []string // audit path in hex, from the leaf to the root
+	Number uint32   // arrival number, starting at 0
+	Key    string   // the visitor's queue key, in hex
+	Path   []string // Merkle proof in hex, from the leaf to the root
 }
 
 // ConfirmView asks the visitor to confirm an action. The button sends the fields to Action.

@@ -18,7 +18,7 @@ type Answers struct {
 
 // Answer is one answer.
 type Answer struct {
-	Question string             // command.Question.Name
+	Question string             // the Name of the command.Question that is answered
 	Seat     holdfast.SeatIndex // the ticket's seat, or WholeOrder
 	Value    string             // the text, the choice, or Yes
 }
@@ -26,16 +26,17 @@ type Answer struct {
 const (
 	// WholeOrder is the Seat value of an answer that applies to the whole order.
 	WholeOrder holdfast.SeatIndex = 0xFFFF_FFFF
-	// Yes is the value of a consent that was given.
+	// Yes is the Value of an answer in which the buyer ticked a consent checkbox.
 	Yes = "yes"
 
 	answersBytesMax = 15 << 10
 )
 
-// Format prints no personal data, whatever the verb.
+// Format implements fmt.Formatter. It prints a placeholder instead of the answers.
 func (Answers) Format(s fmt.State, _ rune) { _, _ = io.WriteString(s, hidden) }
 
-// CleanAnswer returns a text in the form that is stored. ok is false unless it is one printable line of at most 200 bytes.
+// CleanAnswer normalizes the whitespace of an answer. It returns false unless the result is one printable line of at
+// most 200 bytes.
 func CleanAnswer(text string) (clean string, ok bool) {
 	clean = strings.TrimSpace(strings.Map(plainSpace, text))
 	return clean, plausibleName(clean)

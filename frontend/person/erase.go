@@ -78,7 +78,8 @@ func AbandonedHolds(ctx context.Context, c *client.Client, event client.EventRef
 		if max--; max < 0 {
 			break
 		}
-		// These reads are linearizable. A hold that is sold between them is found as an order.
+		// Look for the hold first and then for its order. Both reads are linearizable, so a concurrent sale cannot be
+		// missed.
 		_, err := c.GetHold(ctx, event, hold)
 		if errors.Is(err, holdfast.NotFound) {
 			_, err = c.GetOrder(ctx, event, hold.Order())
@@ -92,8 +93,8 @@ func AbandonedHolds(ctx context.Context, c *client.Client, event client.EventRef
 	return withoutPayments(ctx, c, event, abandoned)
 }
 
-// onWaitlist reports whether a hold's data key belongs to a waitlist entry or offer. Recently created keys also count,
-// because the key is stored before the entry is.
+// onWaitlist reports whether the personal data stored under a hold id belongs to a waitlist entry or offer. A recently
+// created waitlist id always counts, because its encryption key is stored before the entry itself.
 func onWaitlist(ctx context.Context, c *client.Client, event client.EventRef, hold holdfast.HoldID) (bool, error) {
 	if !hold.IsMailedOffer() {
 		return false, nil

@@ -49,7 +49,7 @@ func (b *safeBuffer) text() string {
 	return b.Buffer.String()
 }
 
-// world is a cluster of three members with real folders, and everything that it logs.
+// world is a three-member test cluster that writes to real directories and captures all log output.
 type world struct {
 	dir     string
 	said    safeBuffer // all log output, plus text that the test appends
@@ -181,7 +181,7 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 	}
 }
 
-// lease leases effects like a settlement worker.
+// lease takes pending effects of the given kinds from the outbox, as a settlement worker would.
 func (w *world) lease(t *testing.T, event client.EventRef, kinds ...holdfast.EffectKind) []client.Effect {
 	t.Helper()
 	lease, err := w.client.LeaseEffects(t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: fmt.Sprint(kinds), Kinds: kinds, Account: "sandbox", Mode: holdfast.ModeTest, Max: 10, Wait: 5 * time.Second})
@@ -236,7 +236,8 @@ func buy(t *testing.T, w *world, vault *person.Vault, buyer person.Person) (even
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range 30 { // enough entries for a snapshot
+	// Append enough log entries to trigger a snapshot, so that snapshot files are searched for leaks too.
+	for range 30 {
 		if _, err := w.client.HashState(ctx, event.Shard); err != nil {
 			t.Fatal(err)
 		}
@@ -249,7 +250,8 @@ func buy(t *testing.T, w *world, vault *person.Vault, buyer person.Person) (even
 	return event, blob, h.ID.Order()
 }
 
-// tellAll sends the receipt and the notification, including to servers that repeat the address in their refusal.
+// tellAll sends the receipt mail and the webhook. It also sends them to servers that refuse them with an error quoting
+// the buyer's address, which must not reach the logs.
 func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, receipt, note client.Effect) {
 	t.Helper()
 	server, book := mailtest.New(t), statement.NewOrderReader(w.client)

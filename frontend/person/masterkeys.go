@@ -75,8 +75,8 @@ func (m *MasterKeys) current() *derivedKeys {
 	return d
 }
 
-// derive derives the keys. Do not change the three texts: personal data would become unreadable, and orders could not be
-// found by email address.
+// derive computes the keys from the secrets. Do not change its three "holdfast ... v1" labels: personal data would
+// become unreadable, and orders could not be found by email address.
 func derive(set *secretfile.Set) *derivedKeys {
 	d := &derivedKeys{from: set, contact: deriveKey(set.Secrets[0], "holdfast contact v1")}
 	for _, secret := range set.Secrets {
@@ -93,7 +93,8 @@ func derive(set *secretfile.Set) *derivedKeys {
 func deriveKey(secret secretfile.Secret, info string) []byte {
 	key, err := hkdf.Key(sha256.New, secret[:], nil, info, 32)
 	if err != nil {
-		panic("person: HKDF cannot give 32 bytes: " + err.Error()) // it fails only for more than 255 hashes
+		// Unreachable: HKDF-SHA256 fails only for outputs longer than 8,160 bytes.
+		panic("person: HKDF cannot give 32 bytes: " + err.Error())
 	}
 	return key
 }
@@ -109,5 +110,5 @@ func newGCM(key []byte) (cipher.AEAD, error) {
 	return cipher.NewGCM(block)
 }
 
-// Format prints no keys, whatever the verb.
+// Format implements fmt.Formatter. It prints a placeholder instead of the keys.
 func (m *MasterKeys) Format(s fmt.State, _ rune) { _, _ = io.WriteString(s, "(master keys)") }

@@ -34,10 +34,10 @@ type Person struct {
 // hidden is printed instead of personal data.
 const hidden = "(person)"
 
-// Format prints no personal data, whatever the verb.
+// Format implements fmt.Formatter. It prints a placeholder instead of the personal data.
 func (p Person) Format(s fmt.State, _ rune) { _, _ = io.WriteString(s, hidden) }
 
-// LogValue logs no personal data.
+// LogValue implements slog.LogValuer. It logs a placeholder instead of the personal data.
 func (p Person) LogValue() slog.Value { return slog.StringValue(hidden) }
 
 // MarshalJSON returns an error, so that personal data is not written by accident. Write the fields one by one.
@@ -45,11 +45,11 @@ func (p Person) MarshalJSON() ([]byte, error) {
 	return nil, errors.New("personal data must not be written as JSON by accident: write the fields one by one")
 }
 
-// Size limits. The largest person fits holdfast.PersonBytesMax when encrypted.
+// Size limits of a Person's fields, chosen so that the encrypted record always fits in holdfast.PersonBytesMax.
 const (
-	mailBytesMax = 254 // RFC 5321, 4.5.3.1.3, without the angle brackets
+	mailBytesMax = 254 // longest valid address (RFC 5321, 4.5.3.1.3)
 	nameBytesMax = 200
-	tagBytesMax  = 35 // RFC 5646, 4.4.1
+	tagBytesMax  = 35 // room for a language tag (RFC 5646, 4.4.1)
 )
 
 // Clean returns the person in the form that is stored, or an error that names the invalid field but does not contain
@@ -67,12 +67,13 @@ func Clean(p Person) (Person, error) {
 	return p, nil
 }
 
-// plausibleName accepts one printable line. Zero-width joiners are allowed because some scripts need them in names.
+// plausibleName reports whether s is one printable line within the size limit. Zero-width joiners are allowed because
+// some writing systems need them in names.
 func plausibleName(s string) bool {
 	return len(s) <= nameBytesMax && printable(strings.NewReplacer("\u200c", "", "\u200d", "").Replace(s))
 }
 
-// plainSpace replaces no-break and other wide or narrow spaces, which come with copied text.
+// plainSpace maps Unicode spaces, such as the no-break spaces in pasted text, to an ASCII space.
 func plainSpace(r rune) rune {
 	if unicode.Is(unicode.Zs, r) {
 		return ' '
@@ -93,7 +94,9 @@ func plausibleMail(s string) bool {
 		return false
 	}
 	if strings.ContainsAny(s, " \t,;:<>()[]\\\"") || strings.Contains(domain, "@") {
-		return false // quoted local parts are hardly used, and mail servers parse them differently
+		// These characters are legal only in quoted addresses, which are rare and which mail servers parse
+		// inconsistently.
+		return false
 	}
 	for label := range strings.SplitSeq(domain, ".") {
 		if label == "" || len(label) > 63 || label[0] == '-' || label[len(label)-1] == '-' {
@@ -114,9 +117,9 @@ func refuse(field, format string, args ...any) error {
 	return &holdfast.Error{Kind: holdfast.Invalid, Op: "person", Field: field, Message: fmt.Sprintf(format, args...)}
 }
 
-// The plaintext: version uint8, then mail, name, language and answers, each prefixed by its length as uint16, then
-// zeros up to a multiple of padBytes. The padding hides the length of the address. Older builds can read a record only
-// if it omits the fields that were added later.
+// Before encryption, a Person is encoded as a version byte followed by mail, name, language and answers, each prefixed
+// by a uint16 length. Zero padding to a multiple of padBytes hides the length of the address. Older builds can read a
+// record only if it omits the fields that were added later.
 const (
 	plainVersion = 1
 	padBytes     = 128

@@ -74,7 +74,8 @@ func TestErasureMakesCiphertextsUnreadable(t *testing.T) {
 	v, c, _ := vault(t)
 	ctx := t.Context()
 	var copies [][]byte
-	for _, mail := range []string{"ana@example.org", "anna@example.org"} { // the first has a typing error
+	// The buyer corrects a typo, which leaves two encrypted copies for the same hold.
+	for _, mail := range []string{"ana@example.org", "anna@example.org"} {
 		blob, err := v.Encrypt(ctx, event, hold, person.Person{Mail: mail})
 		if err != nil {
 			t.Fatal(err)
@@ -137,7 +138,8 @@ func TestReplaceMasterKey(t *testing.T) {
 	if _, err := wrong.Decrypt(t.Context(), event, hold, blob); err == nil {
 		t.Error("the data was decrypted without its master key")
 	}
-	for _, same := range []string{strings.Repeat("01", 32), strings.Repeat("\x01", 32)} { // in hex, and as raw bytes
+	// The same secret must work whether the file holds it in hex or as raw bytes.
+	for _, same := range []string{strings.Repeat("01", 32), strings.Repeat("\x01", 32)} {
 		m, err := person.ParseMasterKeys([]byte(same))
 		if err != nil {
 			t.Fatal(err)
@@ -231,7 +233,7 @@ func TestEncryptDecryptRoundTrip(t *testing.T) {
 	})
 }
 
-// anyKey returns the same key for every request.
+// anyKey is a fake KeyStore that returns the last stored key, whichever key is requested.
 type anyKey struct{ kept holdfast.PersonKey }
 
 func (k *anyKey) PutPersonKey(_ context.Context, kept holdfast.PersonKey) error {

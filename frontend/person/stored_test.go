@@ -24,7 +24,7 @@ type storedPerson struct {
 	Contact []byte `json:"contact"`
 }
 
-// oneKey stores the last key.
+// oneKey is a fake KeyStore that keeps only the last key stored.
 type oneKey struct{ kept holdfast.PersonKey }
 
 func (o *oneKey) PutPersonKey(_ context.Context, k holdfast.PersonKey) error { o.kept = k; return nil }

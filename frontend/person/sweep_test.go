@@ -53,7 +53,7 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 	}
 	pay(voiding)
 	pay(failed)
-	cluster.Advance(10 * time.Minute) // both attempts have ended, and their payments are being cancelled
+	cluster.Advance(10 * time.Minute) // let both payment attempts time out, which starts their cancellation
 	if err := c.ReportPaymentFailure(ctx, client.AttemptRef{Event: event, Hold: failed.ID, Attempt: 1}); err != nil {
 		t.Fatal(err)
 	}

@@ -51,7 +51,7 @@ const (
 // ciphertext for the shard's log. The key is stored first, since a ciphertext in the log would be unreadable without
 // it.
 func (v *Vault) Encrypt(ctx context.Context, event holdfast.EventID, hold holdfast.HoldID, p Person) (blob []byte, err error) {
-	// A customer at the box office may answer questions without giving an address.
+	// Skip validation if p has only answers, since a box office customer need not give an address.
 	if p == (Person{}) || p != (Person{Answers: p.Answers}) {
 		if p, err = Clean(p); err != nil {
 			return nil, err
@@ -90,8 +90,8 @@ func (v *Vault) Decrypt(ctx context.Context, event holdfast.EventID, hold holdfa
 	return v.open(event, stored, blob)
 }
 
-// DecryptPage returns the buyer of each order, with one request for all keys. A buyer is zero if there is none, or if
-// the key is gone: erased, or lost with a restore.
+// DecryptPage returns the buyer of each order in the page, fetching all keys in one request. An entry is the zero
+// Person if the order has no personal data, or its key was erased or lost in a restore.
 func (v *Vault) DecryptPage(ctx context.Context, c *client.Client, page client.OrderPage) ([]Person, error) {
 	var keys []holdfast.PersonKey
 	var orders []int // for each key, the index of its order
@@ -126,7 +126,7 @@ func unreadable(hold holdfast.HoldID, message string) error {
 	return &holdfast.Error{Kind: holdfast.Internal, Op: "open person", Message: hold.String() + ": " + message}
 }
 
-// open decrypts a ciphertext that keyOf has accepted.
+// open decrypts blob with the stored data key. The caller must have validated blob's format with keyOf.
 func (v *Vault) open(event holdfast.EventID, stored holdfast.PersonKey, blob []byte) (Person, error) {
 	broken := func(message string) (Person, error) { return Person{}, unreadable(stored.Hold, message) }
 	if stored.Event != event {
@@ -191,8 +191,8 @@ func (v *Vault) ChangeMail(ctx context.Context, c *client.Client, event client.E
 	return v.ContactID(event.ID, p.Mail), c.PutPerson(ctx, event, order.Hold(), blob)
 }
 
-// ContactID is a keyed hash of an email address, by which an event's orders are found. It differs between events, so
-// that the log does not reveal who buys for several. It is zero if mail is not an address.
+// ContactID returns a keyed hash of an email address, used to look up an event's orders. The hash differs between
+// events, so that a buyer cannot be tracked across them. It is zero for an invalid address.
 func (v *Vault) ContactID(event holdfast.EventID, mail string) (contact holdfast.ContactID) {
 	if mail = normalMail(mail); !plausibleMail(mail) {
 		return contact
@@ -204,8 +204,8 @@ func (v *Vault) ContactID(event holdfast.EventID, mail string) (contact holdfast
 	return contact
 }
 
-// associatedData binds a ciphertext to its event, hold and salt. Do not change the purposes: all personal data would
-// become unreadable.
+// associatedData returns the AEAD data that binds a ciphertext to its event, hold and salt. Do not change the purpose
+// strings that callers pass: all personal data would become unreadable.
 func associatedData(purpose string, k *holdfast.PersonKey) []byte {
 	b := binary.LittleEndian.AppendUint32([]byte(purpose), uint32(k.Event))
 	return append(append(b, k.Hold[:]...), k.Salt[:]...)

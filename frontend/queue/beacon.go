@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// DrandRelays are the public HTTP relays of drand, run by several organizations.
+// DrandRelays are the default HTTP endpoints of drand, a public source of verifiable random numbers.
 var DrandRelays = []string{"https://api.drand.sh", "https://api2.drand.sh", "https://api3.drand.sh", "https://drand.cloudflare.com"}
 
 // CheckRelay validates the URL of a drand relay.
@@ -34,7 +34,7 @@ func CheckRelay(address string) error {
 }
 
 const (
-	// beaconInterval is how often the relays are asked for a round that a draw waits for.
+	// beaconInterval is how often the relays are polled while a draw is waiting for its random value.
 	beaconInterval = time.Second
 	// beaconRefresh is how often an event's description is read again.
 	beaconRefresh = time.Minute
@@ -45,8 +45,8 @@ const (
 
 var errNoRound = errors.New("the round is not published yet")
 
-// fetchRound asks the relays one after the other for a round of quicknet, until one gives a valid one. It returns
-// errNoRound if the round is not published yet.
+// fetchRound fetches one round of drand's quicknet beacon, trying the relays in order until one returns a valid result.
+// It returns errNoRound if the round is not published yet.
 func fetchRound(ctx context.Context, relays []string, round uint64) (holdfast.BeaconRound, error) {
 	var failures []error
 	for _, relay := range relays {
@@ -100,11 +100,12 @@ func askRelay(ctx context.Context, relay string, round uint64) (r holdfast.Beaco
 	return r, nil
 }
 
-// Fetch returns a published round of a beacon. Simulations have their own beacon.
+// Fetch returns a published round of a randomness beacon. Simulations provide one to replace drand.
 type Fetch func(ctx context.Context, beacon *holdfast.Beacon, round uint64) (holdfast.BeaconRound, error)
 
-// Beacons fetches the rounds that draws wait for, and submits them. Members of the cluster connect to no outside
-// service, so the frontends do this. The shard verifies the round and uses it once, however many frontends submit it.
+// Beacons fetches the public random values (beacon rounds) that queue draws need, and submits them to the shards.
+// Frontends do this because cluster members never connect to outside services. The shard verifies each round and
+// ignores duplicates.
 type Beacons struct {
 	Relays   []string // drand relay URLs; if empty, this frontend submits no rounds
 	Fetch    Fetch    // if nil, rounds are fetched from Relays
@@ -113,12 +114,12 @@ type Beacons struct {
 	Log      *slog.Logger
 	Interval time.Duration // 0 means one second
 
-	queues map[holdfast.EventID]*beaconQueue // used by Run alone
+	queues map[holdfast.EventID]*beaconQueue // accessed only by the Run goroutine, so it needs no lock
 	drawn  atomic.Uint64                     // draws that were made with a round that this frontend submitted
 	failed atomic.Uint64                     // failed attempts, excluding rounds that were not yet published
 }
 
-// beaconQueue is an event whose draw may need a round.
+// beaconQueue tracks an event whose draw may still need a random value from its beacon.
 type beaconQueue struct {
 	event    client.EventRef
 	readAt   time.Time // when the description was read
@@ -130,10 +131,10 @@ type beaconQueue struct {
 // Drawn counts the draws that were made with a round from this frontend.
 func (b *Beacons) Drawn() uint64 { return b.drawn.Load() }
 
-// Failed counts the attempts to submit a round that failed.
+// Failed returns how many attempts to fetch or submit a beacon round have failed.
 func (b *Beacons) Failed() uint64 { return b.failed.Load() }
 
-// Run submits rounds until ctx ends.
+// Run fetches and submits the beacon rounds for pending draws until ctx ends.
 func (b *Beacons) Run(ctx context.Context) {
 	if len(b.Relays) == 0 {
 		return
@@ -155,8 +156,8 @@ func (b *Beacons) Run(ctx context.Context) {
 	}
 }
 
-// refresh finds the events whose draw is still to come. Descriptions can change, so they are read again now and then; the
-// beacon of an open queue does not change.
+// refresh updates b.queues, the events whose draw is still to come. It reloads their descriptions periodically, because
+// an event's beacon can change until its queue opens.
 func (b *Beacons) refresh(ctx context.Context) {
 	events, err := b.Events(ctx)
 	if err != nil {

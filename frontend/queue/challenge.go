@@ -48,13 +48,13 @@ type Challenge struct {
 // ChallengeAnswer is what the visitor sends to join: Work for a proof of work, Captcha for a captcha, Delay for a
 // wait token.
 type ChallengeAnswer struct {
-	Challenge string `json:"challenge"` // the challenge's value
+	Challenge string `json:"challenge"` // echoes Challenge.Value
 	Work      string `json:"work"`
 	Captcha   string `json:"captcha"`
 	Delay     string `json:"delay"`
 }
 
-// The errors of Challenger.Check. After each of them, the visitor is not in the queue.
+// Errors returned by Challenger.Check. Each means that the visitor has not joined the queue.
 var (
 	// ErrChallengeUnavailable: the captcha provider does not answer, or refuses the shop's own request.
 	ErrChallengeUnavailable = &apierror.Error{Status: http.StatusServiceUnavailable, Code: "challenge_unavailable", Field: "challenge", RetryAfter: 2 * time.Second,
@@ -66,10 +66,11 @@ var (
 )
 
 const (
-	// challengeEpoch is the length of an epoch. A challenge is valid in its own epoch and in the next one.
+	// Time is divided into epochs of length challengeEpoch. A challenge is valid in the epoch in which it was issued,
+	// and in the next one.
 	challengeEpoch = 2 * time.Minute
-	// The delay that replaces a proof of work lasts delayPerBit for each bit above delayFreeBits. This is several times
-	// what a phone needs for the work, so that the work stays the better choice.
+	// A visitor may wait instead of doing the proof of work: delayPerBit for each bit of difficulty above
+	// delayFreeBits. That is several times longer than the work takes on a phone, so waiting is never a shortcut.
 	delayPerBit   = 3 * time.Second
 	delayFreeBits = 12
 	delayMin      = 10 * time.Second
@@ -93,7 +94,8 @@ func (c *Challenger) New(rules *command.QueueRules, key holdfast.QueueKey, now t
 		delay := delayFor(int(rules.WorkBits))
 		out.Delay, out.DelayMs = c.waitToken(key, now.Add(delay)), delay.Milliseconds()
 	case c.Captcha != nil:
-		out.SiteKey, out.Script = c.Captcha.SiteKey, c.Captcha.Script // no wait token: bots could just wait
+		// A captcha has no waiting alternative, because bots would simply wait.
+		out.SiteKey, out.Script = c.Captcha.SiteKey, c.Captcha.Script
 	}
 	return out
 }
@@ -135,8 +137,8 @@ func (c *Challenger) Check(ctx context.Context, rules *command.QueueRules, key h
 
 func epochAt(now time.Time) int64 { return now.Unix() / int64(challengeEpoch/time.Second) }
 
-// workValue is the text that a proof of work begins with. A visitor cannot know it before the epoch begins, and cannot
-// use it for another key.
+// workValue returns the challenge text for a proof of work. It is a MAC of the queue key and the epoch, so it cannot be
+// predicted or reused by another visitor.
 func (c *Challenger) workValue(key holdfast.QueueKey, epoch int64) string {
 	return hex.EncodeToString(c.Keys().Append(nil, c.workMessage(key, epoch)))
 }
@@ -155,7 +157,8 @@ func ValidProofOfWork(value, answer string, zeros int) bool {
 	return bits.LeadingZeros64(binary.BigEndian.Uint64(sum[:])) >= zeros
 }
 
-// checkWork checks an answer to a challenge of this epoch or the one before.
+// checkWork reports whether answer solves a proof-of-work challenge that was issued to this key in the current or
+// previous epoch.
 func (c *Challenger) checkWork(key holdfast.QueueKey, value, answer string, zeros int, now time.Time) bool {
 	tag, err := hex.DecodeString(value)
 	if err != nil || hex.EncodeToString(tag) != value {
@@ -198,8 +201,8 @@ func (c *Challenger) CheckDelay(key holdfast.QueueKey, token string, now time.Ti
 	return max(0, from.Sub(now)), true
 }
 
-// Captcha is a captcha provider. The widget's response is verified by one POST to VerifyURL with secret, response and
-// remoteip, answered by {"success": true}: the form that hCaptcha, Turnstile and reCAPTCHA share.
+// Captcha configures a captcha provider. hCaptcha, Turnstile and reCAPTCHA all work, because they share one protocol: a
+// POST to VerifyURL with the fields secret, response and remoteip returns {"success": true}.
 type Captcha struct {
 	VerifyURL string
 	Secret    string // from a file; never printed
@@ -214,7 +217,8 @@ const (
 	captchaBytesMax = 64 << 10
 )
 
-// verify asks the provider. If the provider does not answer, the visitor is told to retry, not refused.
+// verify checks a visitor's captcha response with the provider. If the provider does not answer, it returns
+// ErrChallengeUnavailable, so that the visitor retries.
 func (c *Captcha) verify(ctx context.Context, response, address string) (bool, error) {
 	if response == "" || len(response) > 8<<10 {
 		return false, nil

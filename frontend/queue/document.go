@@ -17,21 +17,21 @@ type Document struct {
 	Sale       string `json:"sale"`
 	Paused     bool   `json:"paused"`
 	Leaderless bool   `json:"leaderless"`
-	Message    string `json:"message,omitempty"` // from the organizer
+	Message    string `json:"message,omitempty"` // the organizer's announcement to waiting visitors
 
-	Commitment   string `json:"commitment,omitempty"` // identifies the queue; each phase has its own
+	Commitment   string `json:"commitment,omitempty"` // hash of the draw's secret; changes with each phase's queue
 	JoinLogHash  string `json:"join_log_hash,omitempty"`
-	Seed         string `json:"seed,omitempty"` // in hex; empty before the draw
+	Seed         string `json:"seed,omitempty"` // the draw's seed in hex; empty before the draw
 	DrawnEntries uint32 `json:"drawn_entries"`
 	Joined       uint32 `json:"joined"`
 	CalledUpTo   uint32 `json:"called_up_to"`
 
-	CallsMinPerS float64    `json:"calls_min_per_s"` // how fast the queue moves; both 0 means unknown
+	CallsMinPerS float64    `json:"calls_min_per_s"` // range of admissions per second; both 0 if unknown
 	CallsMaxPerS float64    `json:"calls_max_per_s"`
 	WaitReason   WaitReason `json:"wait_reason,omitempty"`
 
 	Free     int         `json:"free"`
-	Reserved int         `json:"reserved"` // held or in payment
+	Reserved int         `json:"reserved"` // seats that are held or being paid for
 	Tiers    []TierStock `json:"tiers"`
 
 	// The poll interval is one second per PollStep people ahead, clamped to [PollMinMs, PollMaxMs]. Without a position
@@ -51,32 +51,35 @@ const (
 	// PollBudgetDefault is the default limit on polls per second, summed over all visitors of a queue.
 	PollBudgetDefault = 5000
 	// PollLongest caps the poll interval regardless of the budget, so that visitors notice the end of a sale in time.
-	PollLongest  = 5 * time.Minute
-	pollShortest = 500 * time.Millisecond // so that short queues show an outage within two seconds
+	PollLongest = 5 * time.Minute
+	// pollShortest is the minimum poll interval, low enough for visitors to see an outage within two seconds.
+	pollShortest = 500 * time.Millisecond
 	// pollStepMin keeps visitors near the front polling often while the queue's speed is still unknown.
 	pollStepMin = 200
 )
 
 // PlanPolls sets the poll intervals so that all waiting visitors together send at most budget polls per second. It
-// exceeds the budget only if intervals would be longer than PollLongest, or visitors would miss their turn. turn is how
-// long a visitor has to enter the shop once it is their turn. untilDraw is 0 if the time of the draw is unknown or
-// past.
+// exceeds the budget only to keep intervals within PollLongest, or to keep visitors from missing their turn.
+//
+// The turn argument is how long a called visitor has to enter the shop. untilDraw is 0 if the time of the draw is
+// unknown or past.
 func (d *Document) PlanPolls(budget int, turn, untilDraw time.Duration) {
-	// The back of the queue gets half of the budget.
+	// Half of the budget goes to visitors far from the front, who all poll at the longest interval.
 	half := float64(budget) / 2
 	longest := min(float64(d.Joined-min(d.Joined, d.CalledUpTo))/half, PollLongest.Seconds())
-	if d.Seed == "" { // before the draw, any visitor could end up first
+	// Before the draw, any visitor could end up first, so everyone must poll again soon after it.
+	if d.Seed == "" {
 		longest = min(longest, (untilDraw + turn/4).Seconds())
 	}
 	longest = max(longest, pollShortest.Seconds())
-	// The front gets the other half. Its total poll rate is the sum of min(1/shortest, step/ahead) up to ahead =
-	// step·longest, which equals step·(1 + ln(longest/shortest)); solve that for step. step must also be large enough
-	// that a visitor polls again before half of the people ahead have had their turn.
+	// The other half goes to visitors near the front, who poll every ahead/step seconds. Together they send step·(1 +
+	// ln(longest/shortest)) polls per second, which gives the first term below. The second term makes a visitor poll
+	// again before half of the people ahead have been admitted.
 	step := max(half/(1+math.Log(longest/pollShortest.Seconds())), 2*d.CallsMaxPerS, pollStepMin)
 	d.PollMinMs, d.PollMaxMs, d.PollStep = pollShortest.Milliseconds(), int64(longest*1000), int64(step)
 }
 
-// Position returns the drawn position of an entry; false before the draw.
+// Position returns the position that the draw gave to an entry. It returns false before the draw.
 func (d *Document) Position(number holdfast.QueueNumber, key holdfast.QueueKey) (holdfast.QueuePosition, bool) {
 	seed, err := hex.DecodeString(d.Seed)
 	if err != nil || len(seed) != len(draw.Hash{}) {
@@ -94,9 +97,11 @@ type Outlook struct {
 	NextPoll         time.Duration // callers add jitter with Jitter
 }
 
-// Outlook computes the outlook of a position. Before the draw it ignores the position.
+// Outlook estimates the wait, the chance of tickets and the next poll time for a visitor at the given position. Before
+// the draw, the position is ignored.
 func (d *Document) Outlook(position holdfast.QueuePosition) Outlook {
-	if d.Seed == "" { // on average half of the entries are drawn before this one
+	// Positions are unknown before the draw, so assume that half of the visitors will be ahead.
+	if d.Seed == "" {
 		return Outlook{Ahead: -1, NextPoll: time.Duration(d.PollMaxMs) * time.Millisecond,
 			Availability: EstimateAvailability(d.Free, d.Reserved, uint64(d.Joined/2))}
 	}

@@ -18,7 +18,8 @@ import (
 // commit, with a number and the Merkle path that proves it, or with an error that says when to retry.
 type JoinBatcher struct {
 	event holdfast.EventID
-	// joinBatch commits one batch. If id is not zero, it repeats the command with this id, whose outcome is unknown.
+	// joinBatch commits one batch to the shard. Pass a zero id for a new command, or an earlier id to retry that
+	// command.
 	joinBatch func(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error)
 	ctx       context.Context // cancelled when the server closes
 	wg        *sync.WaitGroup // the server's WaitGroup
@@ -30,11 +31,11 @@ type JoinBatcher struct {
 	recent  recentEntries
 	stats   JoinStats
 
-	lastBatch time.Time     // when the last command began; used by run alone
+	lastBatch time.Time     // when the last batch was sent; accessed only by the run goroutine
 	batches   atomic.Uint32 // how many batches the queue has so far, from all frontends
 }
 
-// JoinStats counts what one frontend did for one queue.
+// JoinStats counts the joins that this frontend has handled for one queue.
 type JoinStats struct {
 	Waiting int    // joins that wait for their batch
 	Batches uint64 // batches committed
@@ -83,7 +84,8 @@ func NewJoinBatcher(ctx context.Context, wg *sync.WaitGroup, c *client.Client, e
 		}}
 }
 
-// Join returns the key's entry: a new one, the one that is being committed, or a recent one.
+// Join adds a visitor's key to the queue and returns its entry. If the key has joined here recently or is joining right
+// now, it returns that entry instead of adding another.
 func (j *JoinBatcher) Join(ctx context.Context, key holdfast.QueueKey) (Entry, error) {
 	j.mu.Lock()
 	if entry, ok := j.recent.find(key); ok {
@@ -128,9 +130,9 @@ func (j *JoinBatcher) Stats() JoinStats {
 	return stats
 }
 
-// batchIntervals are the minimum times between two batches of one frontend. They grow as the queue approaches
-// holdfast.JoinBatchesMax. The shard keeps a record of each batch, so their number is limited, and people who arrive one
-// by one over hours must not use it up.
+// batchIntervals gives the minimum time between one frontend's batches, depending on how many batches the queue already
+// has. A queue can have only holdfast.JoinBatchesMax of them, so the interval grows near that limit. Otherwise,
+// visitors who trickle in one by one would exhaust it.
 var batchIntervals = []struct {
 	below    uint32
 	interval time.Duration
@@ -160,13 +162,13 @@ func BatchIntervalAfter(d time.Duration, frontends int, perSecond float64) (inte
 	return interval, false
 }
 
-// run commits batches until no join waits.
+// run commits batches until there are no more pending joins.
 func (j *JoinBatcher) run() {
 	for pause := time.Duration(0); ; {
 		if wait := max(batchInterval(j.batches.Load()), pause) - time.Since(j.lastBatch); wait > 0 {
 			select {
 			case <-time.After(wait):
-			case <-j.ctx.Done(): // the commit fails, and the visitors get its error
+			case <-j.ctx.Done(): // on shutdown, go on: the commit below fails and reports the error to the visitors
 			}
 		}
 		j.lastBatch = time.Now()
@@ -254,14 +256,14 @@ func (j *JoinBatcher) commitOnce(count int, root [32]byte) (holdfast.QueueNumber
 	}
 }
 
-// Remove drops a key that left the queue, so that it can join again.
+// Remove forgets the cached entry of a visitor who left the queue, so that the same key can join again.
 func (j *JoinBatcher) Remove(key holdfast.QueueKey) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	delete(j.recent.byKey, key)
 }
 
-// Reset forgets all entries, because their queue has ended and another one follows.
+// Reset clears the cached entries and the batch count. Call it when a new sale phase starts a new queue.
 func (j *JoinBatcher) Reset() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -269,12 +271,13 @@ func (j *JoinBatcher) Reset() {
 	j.batches.Store(0)
 }
 
-// recentEntries remembers the entries that this frontend committed, so that a second tab, a reload or a repeated
-// request finds the same one. It is a cache: at another frontend, or after an eviction, the same key joins again and
-// gains nothing by it. If both entries are made before the draw, they get the same position. An entry that is made
-// after the draw is further back. A key can have only one session.
+// recentEntries caches the entries that this frontend committed, so that a second tab, a reload or a retry gets the
+// same one.
+//
+// A cache miss creates a duplicate entry, which gives no advantage. Before the draw, entries with the same key get the
+// same position. After it, the new entry is further back. A key can have only one session.
 type recentEntries struct {
-	batches [][]holdfast.QueueKey // oldest first
+	batches [][]holdfast.QueueKey // the keys of each batch, oldest batch first
 	byKey   map[holdfast.QueueKey]recentEntry
 }
 

@@ -123,7 +123,8 @@ func TestBatchIsCommittedOnceAfterLostAnswers(t *testing.T) {
 	})
 }
 
-// A visitor joins with the same key from two tabs at once, again later, and after the first request was cancelled.
+// Joining with the same key yields one entry: from two tabs at once, again later, or after the first request was
+// cancelled.
 func TestJoiningTwiceMakesOneEntry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &fakeShard{gate: make(chan struct{})}

@@ -2,8 +2,8 @@ package queue
 
 import "github.com/holdfast-db/holdfast/fsm/draw"
 
-// merkleTree is the Merkle tree of one batch of joins. It keeps all levels, so that the path of each entry is read without
-// hashing again. It equals the tree of package draw: a node without a neighbour is moved up to the next level.
+// merkleTree is the Merkle tree of one batch of joins. It keeps all levels, so that proofs need no further hashing. As
+// in package draw, a node without a sibling moves up a level unchanged.
 type merkleTree struct{ levels [][]draw.Hash }
 
 func newMerkleTree(leaves []draw.Hash) *merkleTree {

@@ -11,7 +11,7 @@ import (
 // Status is what a frontend knows of a queue entry.
 type Status struct {
 	State      holdfast.QueueEntryState
-	Drawn      bool // Position is known
+	Drawn      bool // true once the draw has taken place and Position is valid
 	Position   holdfast.QueuePosition
 	Remaining  time.Duration // time left of the turn or the session; 0 means no end, or unknown
 	Hold       holdfast.HoldID

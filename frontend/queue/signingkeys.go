@@ -27,13 +27,13 @@ type SigningKeys struct {
 	mu        sync.RWMutex // guards the fields below
 	own       *Signer
 	public    map[holdfast.KeyID]holdfast.FrontendKey
-	readAt    time.Time // when public was read
+	readAt    time.Time // when the public keys were last loaded
 	published bool      // this frontend's key is in the directory
 
 	reading chan struct{} // a lock, held while the directory is read because of an unknown key
 }
 
-// Signer is one key of a frontend. Frontends create it when they start, and never store it.
+// Signer is a frontend's Ed25519 key for signing queue tokens. The private key exists only in memory.
 type Signer struct {
 	ID      holdfast.KeyID
 	Public  ed25519.PublicKey
@@ -110,7 +110,7 @@ func (k *SigningKeys) publish(ctx context.Context, s *Signer) error {
 	return k.read(ctx)
 }
 
-// read reads the keys of all frontends.
+// read reloads the public keys of all frontends from the cluster's directory.
 func (k *SigningKeys) read(ctx context.Context) error {
 	keys, err := k.client.Keys(ctx, client.AllowStale())
 	if err != nil {
@@ -126,7 +126,8 @@ func (k *SigningKeys) read(ctx context.Context) error {
 	return nil
 }
 
-// readSince reads the keys, unless another request has read them since the given time. A cancelled request stops waiting.
+// readSince reloads the public keys, unless another request has done so since the given time. It gives up if ctx ends
+// while another reload is in progress.
 func (k *SigningKeys) readSince(ctx context.Context, since time.Time) error {
 	ctx, cancel := context.WithTimeout(ctx, keyTimeout)
 	defer cancel()

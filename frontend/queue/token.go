@@ -40,7 +40,7 @@ type Token struct {
 // only a hint.
 type TokenState uint8
 
-// The states. Do not change the numbers, since visitors have tokens that contain them.
+// The token states. Do not change the numbers, since they are stored in tokens that visitors already have.
 const (
 	TokenWaiting    TokenState = 1
 	TokenAdmitted   TokenState = 2 // has a shopping session
@@ -48,7 +48,7 @@ const (
 	TokenWaitlisted TokenState = 4 // waits in the queue and on the waitlist
 )
 
-// AsDrawn says that the shard did not move the entry from its drawn position.
+// AsDrawn is the Token.Position of an entry that was never requeued, and so still has the position given by the draw.
 const AsDrawn = ^holdfast.QueuePosition(0)
 
 const (
@@ -56,7 +56,7 @@ const (
 	// TokenLife is how long a token is accepted. Polls renew it once half of this time has passed, so it expires only
 	// for visitors who do not poll.
 	TokenLife = 10 * time.Minute
-	// proofMax bounds the path in a token: batches have at most 4,096 = 2¹² entries.
+	// proofMax is the maximum length of a token's Merkle proof: a batch has at most 2¹² = 4,096 entries.
 	proofMax = 12
 
 	payloadMin   = 4 + 4 + 4 + 2 + 1 + 32 + 8 + 8 + 8 + len(holdfast.KeyID{}) + 1
@@ -64,7 +64,7 @@ const (
 	tokenTextMax = len(tokenPrefix) + (payloadMax+mac.Size+ed25519.SignatureSize)*4/3 + 8
 )
 
-// ErrTokenInvalid says that a text is not a token of the event, or was altered.
+// ErrTokenInvalid is returned for a queue token that is malformed, altered or meant for another event.
 var ErrTokenInvalid = apierror.New(http.StatusUnauthorized, "token_invalid", "this is not a queue token of this event; join the queue, or send the token that you were given")
 
 var b64 = base64.RawURLEncoding
@@ -87,8 +87,7 @@ func (t *Token) append(b []byte) []byte {
 	return b
 }
 
-// decode reads a payload whose MAC was already verified, so a frontend of this cluster wrote it. It still refuses
-// malformed payloads.
+// decode parses a token's payload into t and reports whether it is well-formed. The caller must have verified the MAC.
 func (t *Token) decode(b []byte) bool {
 	if len(b) < payloadMin || len(b) > payloadMax {
 		return false

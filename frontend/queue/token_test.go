@@ -95,7 +95,8 @@ func TestTokenCannotChooseItsKey(t *testing.T) {
 	if got, err := OpenToken(cut, key, 7); err != nil || got.Number != 41 {
 		t.Error("a token without its signature must still allow polls")
 	}
-	// A signature of the same key over another kind of message is refused.
+	// A signature over the bare payload, without the prefix that signedMessage adds, must be refused even with the
+	// right key.
 	payload := tk.append(nil)
 	forged := tokenPrefix + b64.EncodeToString(payload) + "." + b64.EncodeToString(key.Append(nil, payload)) + "." + b64.EncodeToString(ed25519.Sign(by.private, payload))
 	if verifySignature(forged, by.Public) {

@@ -45,8 +45,8 @@ func (r WaitReason) Text() string {
 	}[r]
 }
 
-// rateWindows are the spans over which the rate is measured. The slowest rate gives the upper end of the range, the fastest
-// the lower end.
+// rateWindows are the periods over which the admission rate is measured. The slowest of the rates gives the longest
+// estimated wait, and the fastest gives the shortest.
 var rateWindows = []time.Duration{20 * time.Second, time.Minute, 5 * time.Minute}
 
 const (
@@ -63,8 +63,8 @@ const (
 	waitMax = 24 * time.Hour
 )
 
-// Observe records how many entries have had their turn so far. stopped is why the queue is not moving, or WaitNormal if
-// it is.
+// Observe records how many entries have had their turn so far. The last argument says why the queue has stopped, or is
+// WaitNormal if it is moving.
 func (e *WaitEstimator) Observe(now time.Time, called uint64, stopped WaitReason) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -72,7 +72,7 @@ func (e *WaitEstimator) Observe(now time.Time, called uint64, stopped WaitReason
 		if called >= e.samples[n-1].called {
 			return
 		}
-		e.samples = e.samples[:0] // the number fell, so this is a new queue
+		e.samples = e.samples[:0] // the count went down, so a new queue has started: drop the old samples
 	}
 	if stopped != WaitNormal {
 		// Samples that span a stop would distort the rate, so start measuring again afterwards.
@@ -137,12 +137,12 @@ func (e *WaitEstimator) Rates(now time.Time) (slow, fast float64, reason WaitRea
 	if !ok || fast <= 0 {
 		return 0, 0, reason
 	}
-	// The lower end is the slower of this rate and lastRate, but at least a twentieth of the fastest
-	// rate.
+	// Keep the slow rate at or above a twentieth of the fast one, so that a brief stall does not produce an absurdly
+	// long estimate.
 	return max(min(slow, e.lastRate), fast/20), fast, reason
 }
 
-// Jitter adds up to ±20% jitter to an interval.
+// Jitter varies an interval by up to ±20%. The low 16 bits of spread select the amount.
 func Jitter(d time.Duration, spread uint32) time.Duration {
 	return d*4/5 + time.Duration(uint64(d)*2/5*uint64(spread&0xFFFF)>>16)
 }

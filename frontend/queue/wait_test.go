@@ -37,7 +37,7 @@ func TestWaitGrowsOnlyWithAReason(t *testing.T) {
 	var o WaitEstimator
 	at, served := noon, 0.0
 	const mine = 20_000
-	var due time.Time // the end of the last estimate
+	var due time.Time // the admission time that the previous estimate predicted
 	for _, phase := range []struct {
 		rate    float64
 		seconds int

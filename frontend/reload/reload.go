@@ -25,7 +25,8 @@ type Value[T any] struct {
 // checkInterval is the minimum time between two checks for changed files.
 const checkInterval = time.Second
 
-// New reads the value for the first time. read gets the last value, or nil; it must not modify that value.
+// New loads the initial value by calling read with nil. On later reloads, read receives the previous value, which it
+// must not modify.
 func New[T any](log *slog.Logger, read func(last *T) (*T, error), files ...string) (*Value[T], error) {
 	v := &Value[T]{read: read, files: files, log: log}
 	v.seen, _ = v.state() // a missing file is reported by the call to read
@@ -57,7 +58,8 @@ func (v *Value[T]) Check() {
 	if err == nil {
 		next, err = v.read(v.current.Load())
 	}
-	if err != nil { // perhaps the files are being written: the next check tries again
+	// The files may be only half written. Keep the old value and try again at the next check.
+	if err != nil {
 		v.log.Error("changed files cannot be used; what was read before stays in use", "files", v.files, "err", err)
 		return
 	}

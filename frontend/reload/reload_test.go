@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/reload"
 )
 
-// A changed file is used. While it is missing or cannot be read, the last value stays.
+// A changed file is reloaded. While it is missing or unreadable, Get keeps returning the previous value.
 func TestChangedFilesAreRead(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "value")
 	write := func(text string) {

@@ -81,7 +81,7 @@ var (
 		command.SoldByPayment: "payment", command.SoldFree: "free", command.SoldByInvoice: "invoice"}
 )
 
-// row returns the cells of buyerColumns, then middle, then those of amountColumns.
+// row builds one report row: the buyer's columns, then the given cells, then the amount columns.
 func (o *Order) row(e *client.Event, a sales.Amounts, middle ...any) []any {
 	ms, phase := o.SoldAt.UnixMilli(), ""
 	if len(e.Spec.Phases) > 0 {
@@ -102,7 +102,7 @@ func appendMoney(row []any, e *client.Event, amounts ...int64) []any {
 var errEventGrew = &holdfast.Error{Kind: holdfast.Unavailable, Op: "report",
 	Message: "seats were added to the event while the report began: try again"}
 
-// rowsOf returns the rows of each order.
+// rowsOf turns a sequence of orders into a sequence of table rows, using the callback to build each order's rows.
 func rowsOf(e *client.Event, orders iter.Seq2[Order, error], rows func(*Order) [][]any) iter.Seq2[[]any, error] {
 	units := e.Spec.Units()
 	return func(yield func([]any, error) bool) {

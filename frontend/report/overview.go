@@ -24,15 +24,15 @@ type Overview struct {
 
 	Breakdowns []Breakdown `json:"-"`
 	Queue      *Queue      `json:"queue,omitempty"`
-	Funnel     []Count     `json:"funnel"`           // how many reached each step
-	Reasons    []Count     `json:"drop_out_reasons"` // the most frequent first
+	Funnel     []Count     `json:"funnel"`           // how many people reached each step of the purchase
+	Reasons    []Count     `json:"drop_out_reasons"` // why people did not buy, most frequent reason first
 	Alerts     []Alert     `json:"alerts"`
 }
 
 // Breakdown divides the seats by tier, price type or phase, or lists the extras.
 type Breakdown struct {
 	By     string
-	Shared bool // the rows compete for the same free seats
+	Shared bool // true if the rows share the same free seats, so their Free counts overlap
 	Rows   []Row
 }
 
@@ -125,7 +125,7 @@ func (o *Overview) addBreakdowns(s *client.Sales) {
 	o.Breakdowns = slices.DeleteFunc(all, func(b Breakdown) bool { return len(b.Rows) == 0 })
 }
 
-// freeInPhase returns how many of the free seats a phase offers; 0 after its end.
+// freeInPhase returns how many of the free seats are on offer in a sale phase, or 0 if the phase has ended.
 func freeInPhase(s *client.Sales, phase int) (free int) {
 	spec := &s.Event.Spec
 	if phase < spec.PhaseAt(s.AtMs) {
@@ -165,7 +165,7 @@ func (o *Overview) addFunnel(s *client.Sales) {
 }
 
 func alerts(s *client.Sales) []Alert {
-	const unpaidAtLeast = 5 // fewer unpaid orders could be coincidence
+	const unpaidAtLeast = 5 // minimum number of recent unpaid orders for an alert; fewer could be coincidence
 	all, p, rules := []Alert{}, s.Problems, s.Event.Spec.Checkout
 	account := holdfast.PaymentAccount{Name: rules.Account, Mode: rules.Mode}
 	// A new leader does not yet know which payment accounts are connected, so recent sales also count as evidence.

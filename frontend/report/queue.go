@@ -52,7 +52,8 @@ func newQueue(s *client.Sales) *Queue {
 	if calls := int64(now.Called - before.Called); calls > 0 && Status(&s.Event) == OnSale && !state.Paused {
 		q.WaitExpectedMs = int64(q.Waiting) * min(60_000, s.AtMs-state.DrawnMs) / calls
 	}
-	probes := min(int64(now.Called), 100) // sample evenly spaced positions
+	// Estimate the waiting times from up to 100 evenly spaced queue positions.
+	probes := min(int64(now.Called), 100)
 	for i := range probes {
 		position := uint32((i + 1) * int64(now.Called) / probes)
 		joined := max(h.reached(position, func(s sales.Sample) uint32 { return s.Tail }), state.DrawnMs)
@@ -75,7 +76,7 @@ func (h history) at(ms int64) (last sales.Sample) {
 	return last
 }
 
-// reached returns when a counter reached n.
+// reached returns the time at which the given counter reached n, interpolating between samples.
 func (h history) reached(n uint32, counter func(sales.Sample) uint32) (ms int64) {
 	for i, s := range h {
 		if ms = s.AtMs; counter(s) < n {

@@ -115,7 +115,8 @@ func TestReportsOfASale(t *testing.T) {
 	must(s.client.SetPriceTypes(ctx, client.PriceTypesRequest{Event: s.event, Buyer: family.Buyer, Hold: family.Hold,
 		Seats: []command.SeatPriceType{{Seat: 1, Type: 1}}}))
 	s.buy(family, "Zander", person.Answer{Question: "diet", Seat: 1, Value: "no nuts"})
-	s.cluster.SetWall(time.Date(2026, 1, 1, 23, 30, 0, 0, time.UTC)) // the next day in Berlin
+	// 23:30 UTC is already 2 January in Berlin, so the following sales belong to a second day.
+	s.cluster.SetWall(time.Date(2026, 1, 1, 23, 30, 0, 0, time.UTC))
 	friends := s.buy(s.hold(seats(2, 3, 4)), "Ärzte")
 	for seat, back := range map[holdfast.SeatIndex]bool{3: false, 4: true} {
 		must(s.client.Refund(ctx, client.RefundRequest{Event: s.event, Order: friends, Seats: []holdfast.SeatIndex{seat},
@@ -161,8 +162,8 @@ adjustment|refunds not completed||||120.00
 payout|before the provider's fees||||336.60`)
 }
 
-// Buyer names must match their orders across pages, even when long answers shorten a page. Claims made while the report
-// is being read must not affect it.
+// A report that spans several pages must pair each order with the right buyer, even when long answers shorten a page.
+// Changes made while it is being read must not appear in it.
 func TestOrdersAreFromOneState(t *testing.T) {
 	const orders = 1100
 	s, long := newTheatre(t), slices.Repeat([]person.Answer{{Question: "diet", Value: strings.Repeat("x", 200)}}, 70)
@@ -203,7 +204,9 @@ func TestDropOutsAndAlerts(t *testing.T) {
 	refund := must(s.client.Refund(ctx, client.RefundRequest{Event: s.event, Order: order, Reason: holdfast.RefundOrganizer}))
 	must(0, s.client.ReportEffect(ctx, client.EffectReport{Event: s.event, Effect: refund.Effect, Result: holdfast.EffectFailed,
 		Amount: holdfast.Money{AmountMinor: 26_40, Currency: "eur"}}))
-	for i := range 10 { // during payment, 4 holds expire and 1 is released; before payment, 3 and 2
+	// Abandon ten holds. Five begin a payment: four of them expire and one is released. Of the other five, three expire
+	// and two are released.
+	for i := range 10 {
 		h := s.hold(pit)
 		if i < 5 {
 			s.beginPayment(h, holdfast.CaptureManual)

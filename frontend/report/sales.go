@@ -42,7 +42,7 @@ func Open(ctx context.Context, c *client.Client, vault *person.Vault, e *client.
 	return sheet.Table{}, &holdfast.Error{Kind: holdfast.NotFound, Field: "report", Message: "there is no such report"}
 }
 
-// salesTable writes totals as plain values, because most XLSX readers do not evaluate formulas.
+// salesTable builds the sales report. Totals are plain values, because most XLSX readers do not evaluate formulas.
 func salesTable(s *client.Sales) sheet.Table {
 	var rows [][]any
 	currency := string(s.Event.Spec.Currency)

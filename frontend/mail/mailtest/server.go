@@ -38,7 +38,7 @@ type Server struct {
 
 	mu    sync.Mutex
 	mails []Mail
-	verb  map[string]string // responses that replace the usual one, by verb
+	verb  map[string]string // replies set by SetReply, keyed by SMTP command
 	conns map[net.Conn]bool
 	stuck chan struct{} // if not nil, new connections get no response until this channel is closed
 }
@@ -156,13 +156,13 @@ func (s *Server) accept() {
 	}
 }
 
-// session is one connection.
+// session is the state of one SMTP connection.
 type session struct {
 	server        *Server
 	conn          net.Conn
 	text          *textproto.Conn
 	mail          Mail
-	authenticated bool // authenticated
+	authenticated bool
 }
 
 func (s *session) reply(line string) { _ = s.text.PrintfLine("%s", line) }

@@ -7,13 +7,13 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/page"
 )
 
-// Seats is the seat map for a visitor whose turn it is.
+// Seats returns a sample seat map for a visitor who has been admitted.
 func Seats() page.SeatsView {
 	return page.SeatsView{Frame: frame(), Event: Head(), Sale: open(), Tiers: Tiers(), Sections: Sections(), Revision: 90_211, PerHold: 6, RemainingLimit: -1,
 		SessionRemainingMs: 840_000, Request: page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection}}
 }
 
-// Checkout is the checkout of a hold with a fee and a tax.
+// Checkout returns a sample checkout page with a fee and a tax.
 func Checkout() page.CheckoutView {
 	return page.CheckoutView{Frame: frame(), Event: Head(), Hold: hold(), Total: euros(18_200),
 		LineItems: []page.LineItem{{Text: "Stalls", Count: 2, Amount: euros(17_800)}, {Text: "Service fee", Amount: euros(400)}, {Text: "VAT 7 %", Amount: euros(1191), Note: "included in the total"}},

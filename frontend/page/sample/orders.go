@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/page"
 )
 
-// QR is an image that looks like a QR code.
+// QR returns a placeholder SVG that looks like a QR code but encodes nothing.
 func QR() []byte {
 	var b strings.Builder
 	b.WriteString(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="-1 -1 27 27" shape-rendering="crispEdges"><path d="`)
@@ -29,7 +29,7 @@ func eye(x, y, size int) bool {
 	return x < size && y < size || x >= 25-size && y < size || x < size && y >= 25-size
 }
 
-// Order is a paid order with its tickets.
+// Order returns a sample page of a paid order with its tickets.
 func Order() page.OrderView {
 	v := page.OrderView{Frame: frame(), Event: Head(), Order: holdfast.OrderID{0x12, 0x34, 15: 0xff}, Mail: "a…@example.org", MailAgain: "/o/evt_7-12/mail?t=x", BoughtMs: instant,
 		LineItems: []page.LineItem{{Text: "Stalls", Count: 2, Amount: euros(17_800)}, {Text: "Service fee", Amount: euros(400)}}, Total: euros(18_200), Refunded: euros(0), FailedRefund: euros(0)}

@@ -34,7 +34,7 @@ func All() []State {
 
 func frame() page.Frame { return page.Frame{Nonce: Nonce, CSRF: CSRF} }
 
-// Head is the event of the samples.
+// Head returns the event that all sample pages show.
 func Head() page.EventHead {
 	return page.EventHead{Name: "moonlight", Title: "Moonlight Serenade", When: "Saturday, 12 June 2027, 20:00", Doors: "19:00", Where: "Old Theatre, Harbour Street 4, Bristol",
 		Zone: time.FixedZone("BST", 3600), Picture: &page.Picture{URL: "/e/moonlight/picture?v=0011", Width: 1600, Height: 900},
@@ -45,7 +45,8 @@ func Head() page.EventHead {
 
 func euros(minor int64) holdfast.Money { return holdfast.Money{AmountMinor: minor, Currency: "eur"} }
 
-// instant is fixed, so that the golden files do not change.
+// instant is the timestamp used in all samples, in Unix milliseconds. It is fixed so that the golden files do not
+// change.
 const instant = 1_812_700_800_000 // 11 June 2027, 08:00 UTC
 
 func open() page.Sale {
@@ -92,7 +93,7 @@ func hold() page.Hold {
 	return page.Hold{ID: "hold_7_00112233445566778899aabbccddeeff", State: holdfast.HoldOpen, Seats: seats(), Total: euros(17800), RemainingMs: 252_000}
 }
 
-// DrawFacts is the public data about the draw.
+// DrawFacts returns sample data about the waiting room's lottery, from before or after the draw.
 func DrawFacts(drawn bool) *page.Draw {
 	d := &page.Draw{Commit: "5b6f0e6e2f5c0d1d2f2f6a3c9f2f1f0f8d1d7a3a4b5c6d7e8f90a1b2c3d4e5f6", AtInMs: 754_000, AtMs: instant}
 	if drawn {

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/page"
 )
 
-// Waiting is a queue entry with people ahead and behind.
+// Waiting returns a sample entry in the middle of the queue.
 func Waiting() page.QueueEntry {
 	return page.QueueEntry{Number: 30_117, Drawn: true, Position: 8123, Ahead: 2311, CalledUpTo: 5811, Joined: 51_402,
 		WaitMinMs: 8 * 60_000, WaitMaxMs: 13 * 60_000, Availability: page.AvailabilityPossible, NextPollMs: 4000}
