@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/staff"
 )
 
-// route is one pattern of http.ServeMux with its handler. Under load, requests of less important classes are refused
-// first.
+// route is one pattern of http.ServeMux with its handler. class is the route's priority: an overloaded server refuses
+// requests of low priority first.
 type route struct {
 	pattern string
 	class   overload.Class
@@ -67,7 +67,7 @@ func (s *Server) apiRoutes() []route {
 	}
 }
 
-// clusterRoutes forward the gRPC calls of staff who have signed in.
+// clusterRoutes returns the routes that forward gRPC calls of signed-in staff to the cluster.
 func (s *Server) clusterRoutes() (routes []route) {
 	for _, service := range []string{"Claims", "Events", "Queue", "Cluster", "Settlement", "Reports"} {
 		routes = append(routes, route{"POST " + clusterPath + service + "/", overload.Internal, s.forwardToCluster})
@@ -134,16 +134,18 @@ func (s *Server) handler() http.Handler {
 	})))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !s.handlers.enter() {
-			panic(http.ErrAbortHandler) // the connection is being closed
+			panic(http.ErrAbortHandler) // the server is shutting down: abort the request without a response
 		}
 		defer s.handlers.leave()
 		limit := bodyBytesMax
 		if strings.HasPrefix(r.URL.Path, clusterPath) {
-			mux.ServeHTTP(w, r) // no body limit: this is a stream, and nodes limit each command in it
+			// A forwarded gRPC stream gets no body size limit. The nodes limit the size of each command in it.
+			mux.ServeHTTP(w, r)
 			return
 		}
 		if strings.HasPrefix(r.URL.Path, "/webhooks/") || strings.HasPrefix(r.URL.Path, checkout.SettlementPath) {
-			limit = max(limit, checkout.MessageBytesMax) // their handlers have limits of their own
+			// Webhooks and settlement requests may be larger than other requests. Their handlers check the size too.
+			limit = max(limit, checkout.MessageBytesMax)
 		}
 		r.Body = http.MaxBytesReader(w, r.Body, limit)
 		s.setHeaders(w, r)
@@ -172,7 +174,8 @@ func allowedMethods(known *http.ServeMux, r *http.Request) string {
 func (s *Server) setHeaders(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("X-Content-Type-Options", "nosniff")
-	h.Set("Referrer-Policy", "same-origin") // links to orders are secrets
+	// The URL of an order page contains a secret token, so it must not reach other sites in the Referer header.
+	h.Set("Referrer-Policy", "same-origin")
 	if s.cfg.secure() {
 		h.Set("Strict-Transport-Security", "max-age=31536000")
 	}
@@ -185,8 +188,8 @@ func (s *Server) setHeaders(w http.ResponseWriter, r *http.Request) {
 	h.Set("Permissions-Policy", "camera=(), microphone=(), geolocation=()")
 }
 
-// allowOrigin lets pages of the configured origins use the API. They send their token in Authorization; browsers do not send
-// cookies for them.
+// allowOrigin sets the CORS headers if the request comes from one of Config.Origins, and reports whether it does. Pages
+// of those origins authenticate with the Authorization header, not with cookies.
 func (s *Server) allowOrigin(h http.Header, r *http.Request) (allowed bool) {
 	h.Add("Vary", "Origin")
 	origin := r.Header.Get("Origin")

@@ -49,7 +49,7 @@ func TestWrongMethodIsAnsweredWithAllow(t *testing.T) {
 	b.do("HEAD", s.base+"/api/v1/events/evening", nil).want(200)
 }
 
-// cuttableConn is the connection to the cluster. The test can cut it.
+// cuttableConn dials the cluster and tracks the connections, so that a test can cut them to simulate an outage.
 type cuttableConn struct {
 	mu    sync.Mutex
 	cut   bool
@@ -97,7 +97,8 @@ func TestReadyzWithoutTheCluster(t *testing.T) {
 	b.do("GET", s.base+"/readyz", nil).want(200)
 	b.api(s, "GET", "/api/v1/events/evening", nil).want(200)
 	w.set(true)
-	g.clock.advance(3 * time.Second) // the cached list is old, and reading it again fails
+	// Let the cached event list go stale. Refreshing it fails, but the frontend must still report ready.
+	g.clock.advance(3 * time.Second)
 	b.do("GET", s.base+"/readyz", nil).want(200)
 	began := time.Now()
 	var all sync.WaitGroup

@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// arenaSpec has a row of a real handball arena: seats 1 to 11, then wheelchair spaces with the numbers 13, 15, 17 and 19;
-// and a row with odd numbers on the left of the aisle and even ones on the right.
+// arenaSpec returns an event with two irregularly numbered rows. The first has seats 1 to 11, then wheelchair spaces
+// 13, 15, 17 and 19. The second has odd numbers left of the aisle and even numbers right of it.
 func arenaSpec(name string) command.EventSpec {
 	var first, second []command.Seat
 	for _, label := range strings.Fields("1 2 3 4 5 6 7 8 9 10 11") {
@@ -50,7 +50,7 @@ func TestRealHallsSellWithTheirSeatLabels(t *testing.T) {
 	for _, c := range []struct {
 		what string
 		in   createHoldRequest
-		want []string // nil if the request must be refused
+		want []string // the expected seats, or nil if the request must be refused
 	}{
 		{"a wheelchair space without asking for it", createHoldRequest{Seats: []holdfast.SeatIndex{12}}, nil},
 		{"a wheelchair space", createHoldRequest{Seats: []holdfast.SeatIndex{12}, Accessible: true}, []string{"Block D, row 6, seat 15"}},
@@ -88,7 +88,8 @@ func TestPagesShowThePlanAsItWasChangedDuringTheSale(t *testing.T) {
 	first.Tiers = append(first.Tiers, command.Tier{Name: "Cheap", PriceMinor: 500})
 	first.Sections = append(first.Sections, command.Section{Name: "Terrace", Tier: 1, Capacity: 9})
 	g, next := newTestCluster(t, first), arenaSpec("handball")
-	row := &next.Sections[0].Rows[1] // loses the seats 4 and 6, and gets seat 7
+	// In the new plan, remove seats 4 and 6 from the second row and add seat 7.
+	row := &next.Sections[0].Rows[1]
 	*row = command.NewRow("7", holdfast.AnyTier, append([]command.Seat{{Label: "7"}}, row.SeatList()[:4]...))
 	if _, err := g.client.ApplyEvent(t.Context(), next); err != nil {
 		t.Fatal(err)

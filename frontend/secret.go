@@ -30,14 +30,15 @@ type keyID struct {
 	event   holdfast.EventID
 }
 
-// derivedKeys are the keys for one purpose, newest first; the first key signs. before has the same keys, but begins with
-// the second newest. It is used until all frontends know the newest secret.
+// derivedKeys holds the keys for one purpose in two orders. In each list the first key signs and all keys verify. The
+// list "newest" starts with the newest key. The list "before" starts with the second newest, and is used until the
+// newest secret has had time to reach all frontends.
 type derivedKeys struct{ newest, before mac.Keys }
 
 // SecretEnv is the environment variable with the cluster secrets. It is used if no file is given.
 const SecretEnv = "HOLDFAST_SECRET"
 
-// NewSecrets uses secrets that do not change.
+// NewSecrets returns Secrets for a fixed list of secrets, oldest first.
 func NewSecrets(secrets ...secretfile.Secret) *Secrets {
 	set := &secretfile.Set{Secrets: secrets}
 	return &Secrets{set: func() *secretfile.Set { return set }}
@@ -56,12 +57,13 @@ func (s *Secrets) Set() *secretfile.Set { return s.set() }
 // purpose says what a derived key is for.
 type purpose string
 
-// The purposes. Do not change these texts: existing links, cookies, tokens and tickets would become invalid.
+// These strings are inputs to the key derivation. Changing one would invalidate existing links, cookies, tokens or
+// tickets.
 const (
-	forAccounts    purpose = "account"     // queue keys of accounts: the same account has the same queue entry
+	forAccounts    purpose = "account"     // derives a signed-in visitor's queue key from their account
 	forQueueTokens purpose = "poll"        // MACs of queue tokens
 	forCookies     purpose = "cookie"      // MACs of cookies
-	forChallenges  purpose = "work"        // challenges
+	forChallenges  purpose = "work"        // MACs of proof-of-work challenges
 	forContacts    purpose = "contact"     // keyed hashes of mail addresses
 	forOrderLinks  purpose = "ticket"      // MACs of order links
 	forTicketCodes purpose = "ticket code" // seeds of the keys that sign tickets
@@ -79,8 +81,8 @@ func (s *Secrets) keys(p purpose, event holdfast.EventID) mac.Keys {
 	return keys.newest
 }
 
-// oldestKey returns the key of the oldest secret. It stays the same when a newer secret is added. Accounts and ticket
-// codes need this, since they must not change.
+// oldestKey returns the key derived from the oldest secret, which stays the same when a newer secret is added. It is
+// for values that must never change, such as ticket codes and the queue keys of accounts.
 func (s *Secrets) oldestKey(p purpose, event holdfast.EventID) []byte {
 	_, keys := s.derivedKeys(keyID{p, event})
 	return keys.newest[len(keys.newest)-1]
@@ -107,7 +109,7 @@ func (s *Secrets) derivedKeys(id keyID) (*secretfile.Set, derivedKeys) {
 	if s.from != set {
 		s.from, s.derived = set, map[keyID]derivedKeys{}
 	}
-	s.derived[id] = keys // the map has at most one entry for each purpose and event
+	s.derived[id] = keys // this cache needs no eviction: it has one entry per purpose and event
 	return set, keys
 }
 
@@ -116,7 +118,8 @@ func deriveKey(secret secretfile.Secret, id keyID) []byte {
 	info := append([]byte("holdfast frontend v1 "+string(id.purpose)+"\x00"), binary.LittleEndian.AppendUint32(nil, uint32(id.event))...)
 	key, err := hkdf.Key(sha256.New, secret[:], nil, string(info), sha256.Size)
 	if err != nil {
-		panic("frontend: HKDF cannot give 32 bytes: " + err.Error()) // it fails only for more than 255 hashes
+		// Unreachable: HKDF fails only if the requested key is longer than 255 times the hash size.
+		panic("frontend: HKDF cannot give 32 bytes: " + err.Error())
 	}
 	return key
 }
@@ -127,5 +130,5 @@ func (s *Secrets) contactHash(address string) (hash [16]byte) {
 	return hash
 }
 
-// SettlementKeys sign the requests between frontends about payments.
+// SettlementKeys returns the keys with which frontends sign their payment requests to each other.
 func (s *Secrets) SettlementKeys() mac.Keys { return s.keys(forSettlement, 0) }

@@ -61,7 +61,7 @@ type Server struct {
 
 	events   *eventcache.Cache
 	beacons  queue.Beacons
-	keys     *queue.SigningKeys // set by Open
+	keys     *queue.SigningKeys // keys for signing queue tokens; set by Open
 	checkout checkout.Service
 
 	tickets *ticket.Signer
@@ -70,7 +70,7 @@ type Server struct {
 	finder  orderFinder
 	mails   chan email
 
-	dashboard *dashboard.Dashboard // nil on edge frontends
+	dashboard *dashboard.Dashboard // nil on edge frontends, which serve only buyers
 
 	http         *http.Server
 	listener     *overload.Listener
@@ -85,10 +85,10 @@ type Server struct {
 
 	perAddress      *overload.NetworkBuckets
 	joinsPerAddress *overload.NetworkBuckets
-	wrongCodes      *overload.NetworkBuckets // access and promotion codes
+	wrongCodes      *overload.NetworkBuckets // limits wrong guesses of access and promotion codes
 	delayedJoins    *overload.NetworkBuckets
 	waitlistJoins   *overload.NetworkBuckets
-	unusedLinks     *overload.NetworkBuckets // mailed sign-in links
+	unusedLinks     *overload.NetworkBuckets // limits sign-in links that are mailed but not used
 	streamUsage     overload.Usage
 	holds           *overload.Holds
 	perBuyer        *overload.Buckets[holdfast.BuyerID]
@@ -98,7 +98,7 @@ type Server struct {
 	ctx      context.Context // cancelled by Close
 	cancel   context.CancelFunc
 	handlers handlers
-	wg       sync.WaitGroup // background work
+	wg       sync.WaitGroup // tracks background goroutines
 	draining atomic.Bool
 	served   chan error
 }
@@ -128,7 +128,7 @@ func (h *handlers) leave() {
 	}
 }
 
-// close rejects new handlers and waits for the running ones to finish. longest is the timeout.
+// close rejects new handlers and waits for the running ones to finish, up to the given timeout.
 func (h *handlers) close(longest time.Duration) error {
 	h.mu.Lock()
 	if h.ended == nil {
@@ -169,7 +169,7 @@ func (o *externalServices) all() []*overload.Service {
 // signIn verifies identities: by an OpenID Connect provider, a shop's assertion, or a mailed link.
 type signIn struct {
 	s             *Server
-	discoveryLock chan struct{} // a lock for reading the provider's configuration
+	discoveryLock chan struct{} // serializes fetching the provider's OIDC discovery document
 	oidc          atomic.Pointer[oidcProvider]
 }
 

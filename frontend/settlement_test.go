@@ -54,7 +54,8 @@ func TestFrontendSellsWithoutTheProvidersKey(t *testing.T) {
 	if b.api(s, "POST", "/api/v1/holds/"+h.ID+"/confirm", nil).want(200).into(&k); k.State != "sold" {
 		t.Errorf("%+v", k)
 	}
-	large := strings.Repeat("x", 200<<10) // larger than any form
+	// A webhook above the size limit for forms must still be forwarded, and fail only the signature check.
+	large := strings.Repeat("x", 200<<10)
 	if a := b.do("POST", s.base+"/webhooks/stripe", map[string]string{"id": "evt_1", "data": large}, "Stripe-Signature", "t=1,v1=00").want(400); a.code() != "payment_forged" {
 		t.Errorf("%s", a.body)
 	}

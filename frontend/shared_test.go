@@ -27,7 +27,8 @@ func wantShared(t *testing.T, a answer) {
 	}
 }
 
-// The shared queue document gives each visitor the same status as a personal poll, and is identical on all frontends.
+// Visitors can compute their status from the cacheable queue summary. The result must match that of a personal poll,
+// and all frontends must serve the same summary.
 func TestVisitorsComputeTheirEntryFromTheDocument(t *testing.T) {
 	const path = "/api/v1/events/evening/queue"
 	g := newTestCluster(t, queuedSpec("evening"))
@@ -100,7 +101,8 @@ func TestPagesAreSharedInARushAndHaveNothingPersonal(t *testing.T) {
 	if wantShared(t, a); bytes.Contains(a.body, []byte("private")) || !strings.Contains(a.header.Get("Vary"), "Cookie") {
 		t.Errorf("%v\n%s", a.header, a.body)
 	}
-	// Without JavaScript, submitting the shared form only redirects to a personal form.
+	// The cached event page has no personal CSRF token, so submitting its form does not join the queue. It redirects to
+	// the queue page, whose form does.
 	b.form(s, "/e/evening", "/e/evening/queue", url.Values{})
 	b.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).want(401)
 	b.form(s, "/e/evening/queue", "/e/evening/queue", url.Values{})

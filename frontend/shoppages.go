@@ -18,9 +18,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// The pages of events, seats and orders.
+// This file serves the shop's HTML pages for events, seats and orders.
 
-// listedEventsMax bounds the events on the list page, since the frontend watches each of them.
+// listedEventsMax limits the events on the list page, because the frontend must subscribe to changes of each one.
 const listedEventsMax = 50
 
 func (s *Server) listPage(w http.ResponseWriter, r *http.Request) {
@@ -177,7 +177,8 @@ func (s *Server) pictureFile(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	kind := http.DetectContentType(picture)
-	if !strings.HasPrefix(kind, "image/") { // only organizers can store pictures, and the command line checks them
+	// Never serve an upload that is not an image. This is a safeguard: uploads are validated too.
+	if !strings.HasPrefix(kind, "image/") {
 		s.fail(w, r, apierror.NotFound("picture"))
 		return
 	}
@@ -259,8 +260,8 @@ func bestForm(r *http.Request) bestRequest {
 	return in
 }
 
-// holdFormRequest converts the form to a hold request for the best available seats, or general admission if the
-// section, or every section of the event, has no numbered seats.
+// holdFormRequest converts the submitted form to a hold request. It asks for general admission if the chosen section,
+// or the whole event, has no numbered seats. Otherwise it asks for the best available seats.
 func (p *pageRequest) holdFormRequest() *createHoldRequest {
 	best, code := bestForm(p.r), p.r.PostFormValue("code")
 	sections := p.view.Event.Spec.Sections

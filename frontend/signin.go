@@ -46,10 +46,10 @@ func (i *signIn) provider(ctx context.Context) (*oidcProvider, error) {
 	}
 	scopes := []string{oidc.ScopeOpenID}
 	if i.s.cfg.Mail != nil {
-		scopes = append(scopes, "email") // the address to which the link to the queue entry is mailed
+		scopes = append(scopes, "email") // request the mail address, to send visitors a link to their queue entry
 	}
 	failures := &failureCounter{}
-	// The provider's keys are read again when they change, so this context must outlive the request.
+	// Use the server's context, not the request's: the OIDC library keeps it to refresh the provider's keys later.
 	p, err := oidc.NewProvider(oidc.ClientContext(i.s.ctx, &http.Client{Timeout: signInTimeout, Transport: failures}), c.Issuer)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errSignInUnavailable, err)
@@ -66,7 +66,7 @@ var (
 	errSignIn            = apierror.New(http.StatusForbidden, "sign_in_failed", "the sign-in failed, or was begun in another browser or too long ago; begin it again")
 )
 
-// cookieSignIn contains the state of a sign-in under way.
+// cookieSignIn names the cookie that holds the state of a sign-in in progress. It expires after signInLife.
 const (
 	cookieSignIn = "hf_signin"
 	signInLife   = 10 * time.Minute
@@ -74,8 +74,8 @@ const (
 	signInTimeout = 5 * time.Second
 )
 
-// begin sends the browser to the provider. State, nonce and verifier go into one cookie with a MAC, since another frontend may
-// get the callback.
+// begin redirects the browser to the OIDC provider. It stores the state, nonce and PKCE verifier in a MAC-protected
+// cookie, because a different frontend may receive the callback.
 func (i *signIn) begin(w http.ResponseWriter, r *http.Request) {
 	var p *oidcProvider
 	err := i.s.external.signIn.Do(r.Context(), func(ctx context.Context) (err error) {
@@ -102,7 +102,7 @@ func (i *signIn) begin(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, oauth.AuthCodeURL(state, oidc.Nonce(nonce), oauth2.S256ChallengeOption(verifier)), http.StatusSeeOther)
 }
 
-// callback handles the provider's answer.
+// callback handles the redirect back from the OIDC provider.
 func (i *signIn) callback(w http.ResponseWriter, r *http.Request) {
 	var a account
 	var address, to string
@@ -110,7 +110,8 @@ func (i *signIn) callback(w http.ResponseWriter, r *http.Request) {
 		a, address, to, err = i.finish(r.WithContext(ctx))
 		return err
 	})
-	if !errors.Is(err, errSignInUnavailable) { // otherwise keep the cookie, so that the visitor can load the page again
+	// Keep the cookie only if the provider is down, so that the visitor can retry by reloading the page.
+	if !errors.Is(err, errSignInUnavailable) {
 		i.s.dropCookie(w, cookieSignIn)
 	}
 	if err != nil {
@@ -128,8 +129,8 @@ func (i *signIn) callback(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, to, http.StatusSeeOther)
 }
 
-// finish completes a sign-in. It returns the account, its mail address if the provider has verified one, and to, the
-// page to which the visitor returns.
+// finish completes a sign-in. It returns the account, its mail address if the provider has verified one, and the URL to
+// redirect the visitor to.
 func (i *signIn) finish(r *http.Request) (a account, address, to string, err error) {
 	c, err := r.Cookie(cookieSignIn)
 	if err != nil {
@@ -162,7 +163,8 @@ func (i *signIn) finish(r *http.Request) (a account, address, to string, err err
 	idToken, _ := granted.Extra("id_token").(string)
 	failures := p.failures.Load()
 	id, err := p.verifier.Verify(r.Context(), idToken)
-	if err != nil && p.failures.Load() != failures { // the provider's keys could not be read
+	// If a request to the provider failed during Verify, report an outage: the token itself may be valid.
+	if err != nil && p.failures.Load() != failures {
 		return a, "", "", fmt.Errorf("%w: %w", errSignInUnavailable, err)
 	}
 	if err != nil || subtle.ConstantTimeCompare([]byte(id.Nonce), []byte(parts[1])) != 1 {
@@ -193,8 +195,9 @@ func (i *signIn) refusal(err error) error {
 	return fmt.Errorf("%w: %w", errSignIn, err)
 }
 
-// checkAssertion checks a shop's assertion: a JWT with iss, sub, aud (the event's name, or "holdfast") and exp. The shop's key
-// decides the algorithm, not the token.
+// checkAssertion verifies a JWT with which an external shop vouches for a visitor's identity. The JWT needs the claims
+// iss, sub, aud (the event's name, or "holdfast") and exp. The algorithm follows from the shop's configured key, never
+// from the token.
 func (s *Server) checkAssertion(text, event string) (account, error) {
 	for _, shop := range s.cfg.Shops {
 		method, key := jwt.SigningMethodEdDSA.Alg(), any(shop.Ed25519)
@@ -304,7 +307,7 @@ func linkSecret(r *http.Request) []byte {
 	return secret[:]
 }
 
-// mailLink mails a sign-in link. The response is the same for every address, so it leaks nothing.
+// mailLink mails a sign-in link. The response is the same for every address, so it does not reveal who is a customer.
 func (i *signIn) mailLink(w http.ResponseWriter, r *http.Request) {
 	v := i.s.visitor(r)
 	if err := i.s.checkCSRF(&v, r.PostFormValue("csrf")); err != nil {
@@ -312,7 +315,8 @@ func (i *signIn) mailLink(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if r.PostFormValue("t") != "" {
-		i.byLink(w, r) // the visitor has confirmed a link from an earlier version; see byLink
+		// A form with a token is not a request for a link: it comes from the confirmation page that byLink shows.
+		i.byLink(w, r)
 		return
 	}
 	address, err := parseAddress(r.PostFormValue("mail"))
@@ -369,8 +373,8 @@ func (i *signIn) readLink(r *http.Request) (a account, bound, ok bool) {
 	return a, bound, (bound || keys.Valid(raw[body:], raw[:body])) && i.s.now().Unix() <= int64(binary.LittleEndian.Uint64(raw))
 }
 
-// byLink signs in a visitor who opened a mailed link. Links from earlier versions work in any browser, so the visitor
-// must confirm them.
+// byLink signs in a visitor who opened a mailed link. Links mailed by older releases are not bound to a browser, so for
+// those it first shows a confirmation page.
 func (i *signIn) byLink(w http.ResponseWriter, r *http.Request) {
 	to, err := i.s.returnAddress(r.FormValue("to"))
 	if err != nil {
@@ -379,10 +383,11 @@ func (i *signIn) byLink(w http.ResponseWriter, r *http.Request) {
 	}
 	a, bound, ok := i.readLink(r)
 	if !ok {
-		if v := i.s.visitor(r); v.account != a || a.kind == command.Anonymous { // not signed in by this link yet
+		// Show the error unless the visitor is already signed in to the link's account, as after a second click.
+		if v := i.s.visitor(r); v.account != a || a.kind == command.Anonymous {
 			i.s.setErrorNotice(w, r, errLink, 0)
 		}
-		http.Redirect(w, r, to, http.StatusSeeOther) // that page has a form to request a new link
+		http.Redirect(w, r, to, http.StatusSeeOther) // the target page has a form to request a new link
 		return
 	}
 	address, known := i.s.decryptAddress(a, r.FormValue("m"))

@@ -24,14 +24,14 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// issuer is a sign-in provider that signs in every browser with the identity that the test sets.
+// issuer is a fake OIDC provider that signs in every browser with the identity that the test sets.
 type issuer struct {
 	*httptest.Server
 	key     *rsa.PrivateKey
 	subject string
-	nonce   string // used instead of the requested nonce
+	nonce   string // if set, ID tokens contain this nonce instead of the requested one
 	mail    string // the account's mail address
-	checked bool   // the provider has verified the address
+	checked bool   // whether ID tokens mark the address as verified
 	codes   map[string]url.Values
 	fault   atomic.Pointer[http.HandlerFunc] // if set, handles token and key requests
 }
@@ -83,7 +83,8 @@ func newIssuer(t *testing.T) *issuer {
 	return i
 }
 
-// signIn leads a browser through the provider, and returns the last response.
+// signIn runs the OIDC flow, starting at the first frontend and returning to the second. It returns the callback's
+// response.
 func (i *issuer) signIn(b *browser, from, back *testFrontend) answer {
 	a := b.do("GET", from.base+"/signin/oidc?to=/e/evening/queue", nil).want(303)
 	to, _ := url.Parse(a.header.Get("Location"))
@@ -132,8 +133,8 @@ func TestAccountHasOneQueueEntry(t *testing.T) {
 	}
 }
 
-// A visitor without cookies returns to the same entry by the mailed link, at another frontend and after the draw. An
-// admitted visitor only has to sign in.
+// A visitor who has lost their cookies gets their queue entry back through the mailed link, even at another frontend
+// and after the draw. For a visitor who is already admitted, signing in is enough.
 func TestAccountReturnsWithoutCookies(t *testing.T) {
 	provider := newIssuer(t)
 	spec := queuedSpec("evening")
@@ -151,14 +152,15 @@ func TestAccountReturnsWithoutCookies(t *testing.T) {
 		provider.signIn(b, s, s).want(303)
 		return b
 	}
-	signedIn("mallory", "victim@example.org", one).join(one) // claims the address, which the provider has not verified
+	// Mallory claims an address that the provider has not verified. No mail may be sent to it.
+	signedIn("mallory", "victim@example.org", one).join(one)
 	provider.checked = true
 	ann := signedIn("ann", "ann@example.org", one)
 	p := ann.join(one)
 	until(t, "the link is mailed", func() bool { return len(box.all()) == 1 })
 	g.draw()
 	two.sees("the queue is drawn", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 })
-	// The address cookie of another account is not used.
+	// Carol presents a mail address cookie that was issued for another account. The frontend must ignore it.
 	carol := signedIn("carol", "carol@example.org", two)
 	u, _ := url.Parse(two.base)
 	carol.http.Jar.SetCookies(u, []*http.Cookie{{Name: cookieMail, Value: two.encryptAddress(two.newAccount(command.ByAccount, "another"), "ann@example.org")}})
@@ -249,7 +251,8 @@ func TestTamperedSignInIsRefused(t *testing.T) {
 		c.PublicURL, c.OIDC = "http://shop.test", &OIDCConfig{Issuer: provider.URL, ClientID: "tickets", ClientSecret: "s3"}
 	})
 	b := newBrowser(t)
-	b.do("GET", s.base+"/signin/oidc/callback?code=c1&state=x", nil).want(403) // a sign-in that was never started
+	// A callback is refused if this browser never started a sign-in.
+	b.do("GET", s.base+"/signin/oidc/callback?code=c1&state=x", nil).want(403)
 	a := b.do("GET", s.base+"/signin/oidc", nil).want(303)
 	to, _ := url.Parse(a.header.Get("Location"))
 	provider.codes["c1"] = to.Query()

@@ -93,7 +93,9 @@ func TestSilentServicesDelayOnlyWhoNeedsThem(t *testing.T) {
 			ctx, stop := context.WithCancel(t.Context())
 			var waiting sync.WaitGroup
 			t.Cleanup(func() { stop(); waiting.Wait() })
-			var requests []func() // prepare the requests now: their form pages are refused under load
+			// Prepare all requests before sending any: preparing one loads a form page, which would be refused under
+			// load.
+			var requests []func()
 			for i := range 60 {
 				b, r := need(i)
 				requests = append(requests, func() {

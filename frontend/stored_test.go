@@ -96,7 +96,7 @@ func storedOrder(n int) holdfast.OrderID {
 	return holdfast.OrderID(holdfast.NewCommandID(holdfast.Clock(50*time.Second/time.Microsecond), [10]byte{9, byte(n)}))
 }
 
-// prepare creates the orders, the queue entry and the signing key that the requests need.
+// prepare creates the orders, the queue entry and the signing key that the fixture's requests refer to.
 func (f *stored) prepare(t *testing.T, g *testCluster) {
 	t.Helper()
 	must := func(err error) {
@@ -160,7 +160,7 @@ func storedBrowser(b byte) string {
 	return "hf_visitor=" + b64.EncodeToString(secret[:])
 }
 
-// ordersStored returns requests that open orders.
+// ordersStored returns the fixture's requests that access orders through links, tokens and cookies.
 func ordersStored(s *testFrontend) []storedRequest {
 	link := s.cfg.Secret.OrderPath(1, storedOrder(0), 0)
 	_, token, _ := strings.Cut(link, "?")
@@ -176,8 +176,8 @@ func ordersStored(s *testFrontend) []storedRequest {
 	}
 }
 
-// queueEntriesStored returns requests with queue tokens: in a cookie, in a mailed link that is opened a day later, and
-// with a signature.
+// queueEntriesStored returns the fixture's requests that present a queue token: in a cookie, in a day-old mailed link,
+// and in the Authorization header.
 func (f *stored) queueEntriesStored(s *testFrontend, by *queue.Signer) []storedRequest {
 	place := func(event holdfast.EventID, issued time.Time) string {
 		tk := queue.Token{Event: event, Position: queue.AsDrawn, State: queue.TokenWaiting, Key: holdfast.QueueKey(f.PlaceKey)}
@@ -193,7 +193,7 @@ func (f *stored) queueEntriesStored(s *testFrontend, by *queue.Signer) []storedR
 	}
 }
 
-// formsStored returns a form submission and a request with a notice cookie.
+// formsStored returns the fixture's requests that use a CSRF token or a notice cookie.
 func formsStored(s *testFrontend) []storedRequest {
 	v := visitor{secret: [32]byte{7}, hasSecret: true}
 	form := url.Values{"csrf": {s.csrf(&v)}, "mail": {"none"}}.Encode()
@@ -208,7 +208,8 @@ func formsStored(s *testFrontend) []storedRequest {
 	}
 }
 
-// signInsStored returns requests with verified identities, answers to challenges, and a signature between frontends.
+// signInsStored returns the fixture's requests that use a sign-in, a solved challenge, or the signature with which
+// frontends authenticate to each other.
 func signInsStored(t *testing.T, s *testFrontend, at time.Time) []storedRequest {
 	account := func(address string) (cookie string, key holdfast.QueueKey) {
 		a := s.newAccount(command.ByLink, address)

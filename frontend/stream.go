@@ -13,9 +13,9 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/overload"
 )
 
-// A stream sends the changes of an event to a browser as server-sent events. Their ids are revisions: a browser that comes
-// back with Last-Event-ID, here or at another frontend, continues where it was. Streams share the event's recent changes; one
-// that is too far behind gets the event "reset" and reads all seats again.
+// This file streams seat, sale and queue changes to browsers as server-sent events. Each message's id is the event's
+// revision, so a browser can resume at any frontend with Last-Event-ID. A browser that is too far behind gets a "reset"
+// message and must reload all seats.
 
 const (
 	// streamPause is the minimum time between two writes to one stream; changes in between are combined.
@@ -31,7 +31,8 @@ const (
 	streamLife = 15 * time.Minute
 )
 
-// seatsEvent has the changed seats, newest last: pairs of a seat's index and its state.
+// seatsEvent is the message that reports seat changes. Each element of Seats is a seat index and its new state, oldest
+// change first.
 type seatsEvent struct {
 	Revision holdfast.Revision `json:"revision"`
 	Seats    [][2]uint32       `json:"seats"`
@@ -69,7 +70,8 @@ func (s *Server) streamEvent(w http.ResponseWriter, r *http.Request) {
 	h.Set("Cache-Control", "no-store")
 	h.Set("X-Accel-Buffering", "no")
 	w.WriteHeader(http.StatusOK)
-	defer s.gate.Suspend(from)() // streams have their own limit
+	// An open stream does not count toward the limit on requests in flight; streams are limited separately.
+	defer s.gate.Suspend(from)()
 	st := &stream{s: s, event: event, control: http.NewResponseController(w), w: w, at: after, seats: r.FormValue("seats") != "no"}
 	if !resumes {
 		_, st.at, _, _ = event.ChangesSince(0)
@@ -99,7 +101,7 @@ type stream struct {
 	w       http.ResponseWriter
 	control *http.ResponseController
 	at      holdfast.Revision // the last revision that was sent
-	seats   bool              // the browser wants the states of seats
+	seats   bool              // whether to send seat changes
 	sale    string            // the last sale state sent
 	queue   queueResponse     // the last queue state sent
 	buf     []byte
@@ -156,8 +158,8 @@ func sleep(r *http.Request, d time.Duration) bool {
 	}
 }
 
-// addState adds the state of the sale and that of the queue, each only if it has changed. If both is true, it always adds
-// them.
+// addState buffers a message each for the sale's and the queue's state, if that state has changed. With both=true it
+// buffers them even if they are unchanged.
 func (st *stream) addState(both bool) {
 	v := st.event.Summary(st.s.now())
 	if sale := v.Sale.String(); both || sale != st.sale {
@@ -170,7 +172,7 @@ func (st *stream) addState(both bool) {
 	}
 }
 
-// addSeats adds all changes as one event.
+// addSeats buffers one message that combines all the given seat changes.
 func (st *stream) addSeats(changes []eventcache.Changes) {
 	var e seatsEvent
 	for _, c := range changes {
@@ -193,7 +195,8 @@ func (st *stream) add(name string, revision holdfast.Revision, v any) {
 }
 
 func (st *stream) flush() bool {
-	_ = st.control.SetWriteDeadline(time.Now().Add(streamWriteTimeout)) // connections of tests may have no deadline
+	// Ignore the error: some ResponseWriters in tests do not support deadlines.
+	_ = st.control.SetWriteDeadline(time.Now().Add(streamWriteTimeout))
 	_, err := st.w.Write(st.buf)
 	if err == nil {
 		err = st.control.Flush()

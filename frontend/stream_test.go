@@ -15,7 +15,8 @@ import (
 // sse is one server-sent event.
 type sse struct{ name, id, data string }
 
-// listen reads a stream until its context ends.
+// listen opens the event's stream. It returns a channel of the messages, and a function that closes the stream. last is
+// the Last-Event-ID to send, if any.
 func listen(t *testing.T, s *testFrontend, query, last string) (<-chan sse, context.CancelFunc) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -130,6 +131,6 @@ func TestStreamOutlivesTheReadTimeout(t *testing.T) {
 	if err := s.Drain(ctx); err != nil {
 		t.Errorf("draining: %v", err)
 	}
-	for range events { // until it ends
+	for range events { // wait until the server closes the stream
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// joinWaitlistRequest says which seats a visitor wants, if some are returned.
+// joinWaitlistRequest describes the seats that a visitor wants to be offered when other buyers return theirs.
 type joinWaitlistRequest struct {
 	Count   int  `json:"count"`
 	Tier    *int `json:"tier"`
@@ -29,14 +29,14 @@ type joinWaitlistRequest struct {
 type waitlistResponse struct {
 	Joined bool   `json:"joined"`
 	Rank   uint32 `json:"rank"`            // people ahead on the list
-	Token  string `json:"token,omitempty"` // a new queue token; polls with it report an offer
+	Token  string `json:"token,omitempty"` // new queue token; the visitor polls with it to learn of an offer
 }
 
 // waitlistJoinsPerMinute bounds how many mail addresses one IP address can add to waitlists.
 const waitlistJoinsPerMinute = 10
 
-// waitlistVisitor identifies the sender of an API request: by a queue token if there is one, otherwise like a buyer. In
-// the second case the entry has only a key, and no token.
+// waitlistVisitor identifies the sender of a waitlist API request by their queue token. Without a token, it derives the
+// queue key from the visitor's identity, and sets only that key in the result's token.
 func (s *Server) waitlistVisitor(r *http.Request) (queueEntry, error) {
 	q, err := s.queueEntry(r)
 	if errors.Is(err, errTokenMissing) && q.text == "" {
@@ -90,7 +90,9 @@ func (s *Server) addToWaitlist(w http.ResponseWriter, r *http.Request, q *queueE
 		}
 	}
 	_, err = s.cfg.Client.JoinWaitlist(ctx, join)
-	if queued && errors.Is(err, holdfast.UpgradePending) { // the offer then appears only in the waiting room
+	// A cluster that is not fully upgraded cannot mail offers. Join without the address: this visitor will see the
+	// offer on the waiting room page.
+	if queued && errors.Is(err, holdfast.UpgradePending) {
 		join.Offer, join.Person = holdfast.HoldID{}, nil
 		_, err = s.cfg.Client.JoinWaitlist(ctx, join)
 	}
@@ -98,13 +100,16 @@ func (s *Server) addToWaitlist(w http.ResponseWriter, r *http.Request, q *queueE
 		return out, err
 	}
 	if queued {
-		if q.token.State != queue.TokenAdmitted { // polls of admitted visitors ask the shard anyway
+		// Mark the token as waitlisted, so that polls ask the shard for offers. Polls with an admitted token already
+		// do.
+		if q.token.State != queue.TokenAdmitted {
 			q.token.State = queue.TokenWaitlisted
 		}
 		out.Token = s.issueToken(w, r, q)
 	}
 	v, err := s.cfg.Client.Visitor(ctx, q.event.Ref, q.token.Key.Buyer())
-	if errors.Is(err, holdfast.NotFound) { // a repeated request, after the entry has ended
+	// Not an error: this can be a retry of a join whose waitlist entry has since been removed.
+	if errors.Is(err, holdfast.NotFound) {
 		err = nil
 	}
 	out.Joined, out.Rank = v.Waitlisted, v.WaitlistRank
@@ -128,7 +133,7 @@ func standingSection(spec *command.EventSpec, tier *int) (section *int) {
 	return section
 }
 
-// addAddress encrypts the address that gets the offer.
+// addAddress validates the mail address for waitlist offers, and stores it in join, encrypted.
 func (s *Server) addAddress(r *http.Request, join *client.JoinWaitlistRequest, address string) error {
 	if s.cfg.Persons == nil {
 		return errTokenMissing
@@ -172,7 +177,8 @@ func (s *Server) removeFromWaitlist(ctx context.Context, q *queueEntry) error {
 	}
 	err := s.cfg.Client.LeaveWaitlist(ctx, client.BuyerRef{IdempotencyKey: q.idempotencyKey, Event: q.event.Ref,
 		Buyer: q.token.Key.Buyer()})
-	if errors.Is(err, holdfast.QueueNotOpen) { // the event has no queue, and its waitlist is empty
+	// QueueNotOpen means that the event has neither a queue nor waitlist entries, so there is nothing to leave.
+	if errors.Is(err, holdfast.QueueNotOpen) {
 		return nil
 	}
 	return err
@@ -220,7 +226,7 @@ func (s *Server) waitlistForm(w http.ResponseWriter, r *http.Request) {
 	}
 	q, err := p.waitlistVisitor()
 	if err != nil {
-		p.redirectError(err, "/queue") // the queue page shows the sign-in options
+		p.redirectError(err, "/queue") // the visitor must sign in first, which the queue page offers
 		return
 	}
 	if r.PostFormValue("action") == "leave" {
@@ -259,8 +265,8 @@ func (s *Server) offerPage(w http.ResponseWriter, r *http.Request) {
 	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Confirm(w, v) })
 }
 
-// offerForm gives the offer to this browser's buyer. The link does not sign anyone in: otherwise someone who forwards
-// it could see the order that the recipient pays for.
+// offerForm transfers a mailed waitlist offer to the buyer using this browser. It does not sign the browser in as the
+// original buyer, who could otherwise forward the link and then see the recipient's order.
 func (s *Server) offerForm(w http.ResponseWriter, r *http.Request) {
 	p, ok := s.beginEventForm(w, r)
 	if !ok {

@@ -82,7 +82,7 @@ func decodeHex(t *testing.T, text string) []byte {
 	return secret[:]
 }
 
-// Tokens signed by the old key stay valid at all frontends while the new key signs.
+// After a frontend rotates its signing key, all frontends still accept queue tokens signed with the old key.
 func TestKeysAreRenewedWithOverlap(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	one, two := g.serve(), g.serve()
@@ -122,8 +122,8 @@ func TestKeysAreRenewedWithOverlap(t *testing.T) {
 	}
 }
 
-// A frontend stopped before its signing key was in the directory. Its visitors are admitted by other frontends, since
-// the shard confirms their entries. Unknown entries are refused.
+// A frontend crashes before it has published its token signing key. Other frontends cannot verify its tokens, so they
+// ask the shard: visitors whose queue entry exists are admitted, and others are refused.
 func TestEntryOutlivesAnUnpublishedSigningKey(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve()

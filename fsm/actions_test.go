@@ -26,7 +26,7 @@ func TestEveryStateHasAnAction(t *testing.T) {
 			continue
 		}
 		if strings.HasPrefix(cells[0], "`") {
-			continue // the name of an alarm: TestEveryAlarmHasAnAction checks these
+			continue // this row describes an alarm; TestEveryAlarmHasAnAction checks those
 		}
 		rows[len(cells)]++
 		for _, name := range namedCommand.FindAllStringSubmatch(line, -1) {
@@ -111,7 +111,8 @@ func actInQueue(t *testing.T, state, name string) {
 		equal(t, "state of the entry", q.entryView(0).State, holdfast.EntryLeft)
 	case "StartSession":
 		r := q.entry(0, &command.StartSession{Proof: q.proof(0)})[0]
-		if r.Outcome != holdfast.OK && r.Outcome != holdfast.TurnMissed { // TurnMissed gives the visitor a new position
+		// TurnMissed counts as progress too, because it puts the visitor back in the queue at a new position.
+		if r.Outcome != holdfast.OK && r.Outcome != holdfast.TurnMissed {
 			t.Errorf("%s", r.Outcome.String())
 		}
 	case "Hold":

@@ -14,16 +14,17 @@ import (
 // visitor is called while the queue or the sale is paused. While seats are free and no visitor is active, at least one
 // is called.
 
-// callsMax limits the number of recent calls. Time is divided into intervals of 1/128 of a turn. The calls of one
-// interval are stored as one call at the end of the interval, so that no turn is shortened.
+// callsMax limits the length of the call history. A turn, the time that a called visitor has to show up, is divided
+// into 128 intervals, and the calls of each interval are merged into one record. The record gets the interval's end
+// time, so that merging never shortens a turn.
 const callsMax = 130
 
 const (
 	averageUnit   = 1 << 16
-	averageWeight = 16 // a new value counts 1/16
+	averageWeight = 16 // each new sample has a weight of 1/16 in the moving average
 )
 
-// add updates the average with the sample of/in.
+// add updates the moving average with one sample: the first argument divided by the second.
 func (a *average) add(of, in uint32) {
 	next := int64(of) * averageUnit / int64(in)
 	*a = average(int64(*a) + (next-int64(*a))/averageWeight)
@@ -32,13 +33,14 @@ func (a *average) add(of, in uint32) {
 // scale returns the average times n.
 func (a average) scale(n uint32) uint32 { return uint32(uint64(a) * uint64(n) / averageUnit) }
 
-// newCallHistory starts with estimates: every visitor comes, takes two units, and 70% pay.
+// newCallHistory returns a history with initial estimates: every called visitor shows up, an order has two tickets, and
+// 70% pay.
 func newCallHistory(clock holdfast.Clock) callHistory {
 	return callHistory{rateCreditAt: clock, showRate: averageUnit, unitsPerOrder: 2 * averageUnit, payRate: averageUnit * 7 / 10}
 }
 
-// activeLimits returns the largest number of sessions and the largest number of calls per second (0: no limit). An
-// operator's value replaces that of the rules.
+// activeLimits returns the maximum number of concurrent sessions, and the maximum number of visitors called per second
+// (0 for no limit). Values set by an operator override the event's rules.
 func (l *queueRecord) activeLimits(rules *command.QueueRules) (ceiling, rate uint32) {
 	ceiling, rate = rules.CeilingMax, rules.RateMax
 	if l.ceiling != 0 {
@@ -50,7 +52,8 @@ func (l *queueRecord) activeLimits(rules *command.QueueRules) (ceiling, rate uin
 	return ceiling, rate
 }
 
-// turnClock returns the clock on which turns expire. It stops while the queue or the sale is paused.
+// turnClock returns the time to use when checking whether a visitor's turn has expired. While the queue or the sale is
+// paused, that is the time at which the pause began.
 func (l *queueRecord) turnClock(clock holdfast.Clock) holdfast.Clock {
 	if l.stoppedAt != 0 {
 		return l.stoppedAt
@@ -71,7 +74,7 @@ func (l *queueRecord) turnState(p holdfast.QueuePosition, clock holdfast.Clock, 
 	return holdfast.EntryNoShow, 0
 }
 
-// findCall returns the index of a position's call; -1 if it is not among the recent ones.
+// findCall returns the index in p.calls of the call that included the queue position, or -1 if there is none.
 func (p *callHistory) findCall(position holdfast.QueuePosition) int {
 	if position < p.expiredBefore {
 		return -1
@@ -79,7 +82,7 @@ func (p *callHistory) findCall(position holdfast.QueuePosition) int {
 	return slices.IndexFunc(p.calls, func(c call) bool { return c.endPosition > position })
 }
 
-// recordArrival counts a visitor who came after a call.
+// recordArrival counts a visitor who showed up after being called from the queue.
 func (p *callHistory) recordArrival(position holdfast.QueuePosition, clock holdfast.Clock) {
 	p.totals.Arrived++
 	if at := p.findCall(position); at >= 0 {
@@ -89,8 +92,8 @@ func (p *callHistory) recordArrival(position holdfast.QueuePosition, clock holdf
 	}
 }
 
-// recordCall marks all positions less than before as called. It first drops expired calls and updates the average of
-// visitors who come.
+// recordCall records that all queue positions below the given one have been called. It first drops expired calls, which
+// updates the average show-up rate.
 func (p *callHistory) recordCall(before holdfast.QueuePosition, clock holdfast.Clock, callMs uint32) {
 	p.expireCalls(clock, callMs)
 	slot := fromMs(callMs)/128 + 1
@@ -101,7 +104,8 @@ func (p *callHistory) recordCall(before holdfast.QueuePosition, clock holdfast.C
 		return
 	}
 	p.calls = append(p.calls, call{endPosition: before, calledAt: at})
-	if len(p.calls) > callsMax { // the length of a turn was changed: merge the oldest calls
+	// The history can overflow only after the turn length was changed. Make room by merging the two oldest calls.
+	if len(p.calls) > callsMax {
 		p.calls[1].arrived += p.calls[0].arrived
 		p.calls = p.calls[1:]
 	}
@@ -121,7 +125,7 @@ func (p *callHistory) expireCalls(clock holdfast.Clock, callMs uint32) {
 	p.calls = p.calls[over:]
 }
 
-// expectedArrivals returns how many called visitors have a valid turn and have not come.
+// expectedArrivals returns how many called visitors have not shown up yet but still have time to.
 func (l *queueRecord) expectedArrivals(clock holdfast.Clock, callMs uint32) (n uint32) {
 	last := l.history.expiredBefore
 	for i := range l.history.calls {
@@ -134,8 +138,8 @@ func (l *queueRecord) expectedArrivals(clock holdfast.Clock, callMs uint32) (n u
 	return n
 }
 
-// RecentCallDivisor says when called visitors who have not come are no longer expected: after 1/RecentCallDivisor of
-// their turn. Pages near the front of the queue poll every few seconds, so most visitors come soon or not at all.
+// RecentCallDivisor sets how long a called visitor is expected to show up: for the first 1/RecentCallDivisor of their
+// turn. Pages near the front of the queue poll every few seconds, so most visitors show up soon or not at all.
 const RecentCallDivisor = 8
 
 // recentlyCalled returns how many called visitors have not come, but are still expected: see RecentCallDivisor.
@@ -159,7 +163,7 @@ func (p *callHistory) recordSession(ms uint32) {
 	p.sessionMeanMs = uint32(int64(p.sessionMeanMs) + (int64(ms)-int64(p.sessionMeanMs))/averageWeight)
 }
 
-// advanceQueue calls the next positions.
+// advanceQueue calls the next visitors in the queue, which allows them to start shopping.
 func (m *Machine) advanceQueue(c *command.AdvanceQueue) holdfast.Outcome {
 	e := m.event(c.Event)
 	switch {
@@ -243,8 +247,8 @@ func peopleForStock(c seating.Counts, units average) uint32 {
 	return uint32(min(people, 1<<31))
 }
 
-// updateTurnClock stops turns and sessions while the queue is paused or the sale is not open. Afterwards they continue
-// with the time that they had left.
+// updateTurnClock freezes the deadlines of turns and sessions while the queue is paused or the sale is not open. On
+// resuming, each continues with the time that it had left.
 func (m *Machine) updateTurnClock(e *event) {
 	l := e.queue
 	if l == nil {

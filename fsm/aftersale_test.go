@@ -14,7 +14,7 @@ import (
 
 // Tests of seat changes, manual refunds, cancelled and postponed events, and emailed waitlist offers.
 
-// capturingOrder sells seats to a buyer with an email address.
+// capturingOrder sells seats to a buyer with an email address, and returns the order before its payment is captured.
 func (s *shard) capturingOrder(ref string, seats ...holdfast.SeatIndex) holdfast.OrderID {
 	r := s.hold(1, seats...)
 	quote, _ := s.m.Quote(theEvent, r.Hold, holdfast.PromoCode{})
@@ -191,7 +191,8 @@ func TestPostponementInformsAndLetsBuyersReturn(t *testing.T) {
 	s.must(holdfast.OK, &command.ReturnOrder{Order: early})
 	s.must(holdfast.OK, &command.ReturnOrder{Order: early})
 	s.hold(2, 0)
-	s.wait(5000) // the wall clock advances a second with each entry
+	// Pass the 10 s deadline for returns. The wait takes several log entries, and each adds a second to the wall clock.
+	s.wait(5000)
 	s.must(holdfast.ReturnNotAllowed, &command.ReturnOrder{Order: late})
 	refunds, mails := s.finishEffects()
 	equal(t, "refunds", fmt.Sprint(refunds), "map[early:5000]")
@@ -283,7 +284,8 @@ func TestWaitlistBesideAQueue(t *testing.T) {
 	s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
 	s.must(holdfast.OK, &command.JoinBatch{Count: 1, Root: draw.Root([]draw.Hash{draw.Leaf(theEvent, key)})})
 	s.must(holdfast.OK, &command.Draw{})
-	s.must(holdfast.SessionRequired, s.joinByMail(2, 2)) // a visitor waits for these seats
+	// Joining the waitlist by mail is refused while seats are free and a visitor in the queue is waiting for them.
+	s.must(holdfast.SessionRequired, s.joinByMail(2, 2))
 	s.must(holdfast.OK, &command.Block{Seats: both})
 	late, queued := s.joinByMail(2, 2), s.joinByMail(1, 2)
 	queued.WithoutEntry = false

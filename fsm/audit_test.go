@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// authored applies one entry. authors has the author of each command; "" means that a buyer sent it.
+// authored applies cmds as one log entry. authors[i] is the author of cmds[i], or "" if a buyer sent it.
 func (s *shard) authored(authors []string, cmds ...command.Command) {
 	s.Helper()
 	b := command.BeginEntry(nil)
@@ -54,7 +54,7 @@ func TestAuditLogHasAuthorAndStateBefore(t *testing.T) {
 		&command.SetSale{State: holdfast.SalePaused},
 		&command.Release{Buyer: buyerNo(1)}, // buyers' commands are not audited
 		&command.PutEvent{Expect: 1, Spec: renamed},
-		&command.PutEvent{Expect: 9, Spec: other}, // refused
+		&command.PutEvent{Expect: 9, Spec: other}, // refused, because the event's version is not 9
 		&command.OpenQueue{Secret: secret},
 		&command.SetQueue{Change: command.QueueCeiling, Value: 7})
 

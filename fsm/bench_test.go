@@ -19,17 +19,18 @@ const (
 	benchSeats    = 1 << 20
 	benchRowSeats = 32
 	benchEntry    = 1000
-	benchStep     = 2000 // µs
+	benchStep     = 2000 // microseconds between log entries
 	benchValidMs  = 30_000
 )
 
-// crowd packs commands into entries and computes the clock at which each entry will be applied.
+// crowd builds a benchmark's workload: it packs commands into log entries, and tracks the clock at which each entry
+// will be applied.
 type crowd struct {
 	random  *rand.Rand
 	index   uint64
 	clock   holdfast.Clock
 	step    uint32 // µs between entries
-	validMs uint32 // validity of the command IDs
+	validMs uint32 // how long each command id is valid
 	entries [][]byte
 	packing []byte
 	packed  int
@@ -107,7 +108,7 @@ func open(b *testing.B) *Machine {
 	return m
 }
 
-// run applies all entries to a new machine in each iteration. The entries before index from are not measured.
+// run applies all entries to a new machine in each benchmark iteration. c.entries[:from] are setup and are not timed.
 func (c *crowd) run(b *testing.B, from int, answer bool) {
 	c.finish()
 	out := command.Output{Answer: answer}
@@ -273,7 +274,8 @@ func BenchmarkHeap(b *testing.B) {
 			if i < holds {
 				held = append(held, command.Release{Buyer: hold.Buyer, Hold: holdfast.HoldID(hold.ID)})
 			} else {
-				seat = holdfast.SeatIndex(c.random.IntN(holds)) // already held
+				// Pick a seat that is already held, so that this hold is refused.
+				seat = holdfast.SeatIndex(c.random.IntN(holds))
 			}
 			hold.Selections = []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{seat}}}
 			c.add(hold)
@@ -281,7 +283,8 @@ func BenchmarkHeap(b *testing.B) {
 		}
 		before := heap()
 		view := m.StateView()
-		for i, at := range c.random.Perm(holds)[:holds/2] { // random order, to touch nearly every page of holds, buyers and units
+		// Release half of the holds in random order, so that nearly every page shared with the view must be copied.
+		for i, at := range c.random.Perm(holds)[:holds/2] {
 			c.add(&held[at])
 			if i%2 == 0 {
 				c.add(&command.HashState{})

@@ -11,10 +11,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
 )
 
-// The table of buyers. There is a record for each buyer of an event from the first hold or queue entry until it is no
-// longer needed.
+// This file manages buyer records. A buyer has one record per event, created with their first hold or queue entry.
 
-// findBuyer returns the slot of a buyer's record; 0 if there is none.
+// findBuyer returns the slot of a buyer's record, or 0 if there is none.
 func (m *Machine) findBuyer(e *event, id holdfast.BuyerID) uint32 {
 	return m.byBuyer.Find(m.hashBuyer(e.index, id), func(slot uint32) bool {
 		b := m.state.buyers.At(slot)
@@ -22,12 +21,13 @@ func (m *Machine) findBuyer(e *event, id holdfast.BuyerID) uint32 {
 	})
 }
 
-// hashBuyer includes the event, because a buyer has one record per event.
+// hashBuyer returns the hash for the byBuyer index. It includes the event's index (place), because a buyer has one
+// record per event.
 func (m *Machine) hashBuyer(place uint16, id holdfast.BuyerID) uint64 {
 	return container.HashID(m.seed+uint64(place), id)
 }
 
-// addBuyer adds a record.
+// addBuyer creates a buyer's record for the event and returns its slot.
 func (m *Machine) addBuyer(e *event, id holdfast.BuyerID) uint32 {
 	slot := m.state.buyers.Add(buyerRecord{ID: id, Event: e.index})
 	m.byBuyer.Add(m.hashBuyer(e.index, id), slot)
@@ -82,16 +82,16 @@ func (m *Machine) coolDown(e *event, buyer uint32, expiredAt holdfast.Clock) {
 	m.coolDownUntil(buyer, expiredAt+fromMs(e.rules.CoolDownMs))
 }
 
-// coolDownAfterRelease blocks new holds of a buyer after a release. The longer the hold lasted, the longer the block:
-// after half of the hold's time it is half of the cool-down, in whole seconds. So buyers cannot keep seats longer by
-// releasing and holding them again, and a buyer who releases at once does not wait.
+// coolDownAfterRelease blocks a buyer's new holds after they release one, so that they cannot keep seats by releasing
+// and holding them again. The block is proportional to the hold time used: releasing halfway costs half the cool-down,
+// rounded down to whole seconds.
 func (m *Machine) coolDownAfterRelease(e *event, h *holdRecord) {
 	all := uint64(e.rules.HoldTTLMs)
 	if h.Extended {
 		all += uint64(e.rules.ExtensionMs)
 	}
 	left := uint64(max(h.Deadline, m.state.clock)-m.state.clock) / 1000
-	passed := all - min(left, all) // left can exceed the full hold time if the rules have changed
+	passed := all - min(left, all) // the min prevents an underflow if the hold time was shortened meanwhile
 	seconds := uint64(e.rules.CoolDownMs) * passed / max(all, 1) / 1000
 	m.coolDownUntil(h.Buyer, m.state.clock+holdfast.Clock(seconds)*1_000_000)
 }
@@ -103,7 +103,7 @@ func (m *Machine) coolDownUntil(buyer uint32, until holdfast.Clock) {
 	}
 }
 
-// Personal data of holds and orders.
+// findPerson returns the slot of the personal data stored for a hold or order, or 0 if there is none.
 
 func (m *Machine) findPerson(hold holdfast.HoldID) uint32 {
 	return m.byPerson.Find(container.HashID(m.seed, hold), func(slot uint32) bool { return m.state.persons.At(slot).Hold == hold })
@@ -136,7 +136,8 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 		return holdfast.EventUnknown
 	}
 	slot, _ := m.findEventHold(e, c.Hold)
-	if c.Hold.IsMailedOffer() { // an offer that cannot be emailed would only keep seats from the next buyer
+	// Once the address is erased, a waitlist offer cannot be mailed and would only block seats. Remove the entry.
+	if c.Hold.IsMailedOffer() {
 		if i := slices.IndexFunc(e.waitlist, func(r uint32) bool { return m.state.waitlist.At(r).Offer == c.Hold }); i >= 0 {
 			m.leaveWaitlistSlot(e, m.state.waitlist.At(e.waitlist[i]).Buyer)
 		}
@@ -166,8 +167,8 @@ func (m *Machine) deleteUnneededPerson(hold holdfast.HoldID) {
 	}
 }
 
-// findLateCapture returns the slot of a payment that could still buy the seats of an ended hold: its method captures at
-// once, and the provider has not confirmed its void. It returns 0 if there is none.
+// findLateCapture returns the slot of a payment that could still buy the seats of an ended hold, or 0. Such a payment
+// uses a method that charges immediately, and the provider has not yet confirmed its cancellation.
 func (m *Machine) findLateCapture(hold holdfast.HoldID) uint32 {
 	for attempt := holdfast.Attempt(1); attempt <= holdfast.AttemptsMax; attempt++ {
 		slot := m.findAttempt(hold, attempt)
@@ -204,7 +205,8 @@ func (m *Machine) notify(order uint32, topic holdfast.NotificationReason) {
 	}
 }
 
-// hasAddress reports whether an order's buyer can get mails. Sales without Checkout rules store no contact id.
+// hasAddress reports whether an order's buyer has a mail address. Events without Checkout rules store no contact id, so
+// for those it looks for stored personal data.
 func (m *Machine) hasAddress(e *event, o *orderRecord) bool {
 	if e.checkout.Enabled() {
 		return m.state.totalsOf(o).Contact != holdfast.ContactID{}
@@ -212,9 +214,9 @@ func (m *Machine) hasAddress(e *event, o *orderRecord) bool {
 	return m.rules >= 3 && m.findPerson(m.state.holds.At(o.Hold).ID) != 0
 }
 
-// Buyers' entries in the waitlist. waitlist.go has the commands and the offers.
+// The functions below maintain waitlist entries. The waitlist's commands and offers are in waitlist.go.
 
-// leaveWaitlistSlot removes the buyer in a slot from the waitlist, if there is an entry.
+// leaveWaitlistSlot removes a buyer's waitlist entry, if there is one. buyer is the slot of the buyer's record.
 func (m *Machine) leaveWaitlistSlot(e *event, buyer uint32) {
 	slot := m.state.buyers.At(buyer).Waitlist
 	if slot == 0 {
@@ -237,7 +239,9 @@ func (m *Machine) dropWaitlistEntries(e *event, mailed bool) {
 		buyers = append(buyers, r.Buyer)
 		return true
 	})
-	slices.Sort(buyers) // the order of free slots is part of the state, and old logs freed them in this order
+	// Delete in the order of the buyers' slots, as earlier releases did. The order decides how slots are reused, so
+	// replaying an old log depends on it.
+	slices.Sort(buyers)
 	for _, buyer := range buyers {
 		m.deleteWaitlistRecord(buyer)
 	}
@@ -260,19 +264,19 @@ func (e *event) findWaitlistEntry(m *Machine, slot uint32) (int, bool) {
 	return slices.BinarySearchFunc(e.waitlist, slot, m.compareWaitlist)
 }
 
-// compareWaitlist orders the entries of one event.
+// compareWaitlist orders the waitlist entries in slots x and y by queue position, and then by arrival.
 func (m *Machine) compareWaitlist(x, y uint32) int {
 	a, b := m.state.waitlist.At(x), m.state.waitlist.At(y)
 	return cmp.Or(cmp.Compare(a.Position, b.Position), cmp.Compare(a.Arrival, b.Arrival))
 }
 
-// insertWaitlistEntry inserts an entry in order.
+// insertWaitlistEntry adds an entry's slot to e.waitlist, keeping the list sorted.
 func (e *event) insertWaitlistEntry(m *Machine, slot uint32) {
 	at, _ := e.findWaitlistEntry(m, slot)
 	e.waitlist = slices.Insert(e.waitlist, at, slot)
 }
 
-// waitlistRank returns the number of entries before this one; 0 for slot 0.
+// waitlistRank returns how many waitlist entries are ahead of the one in slot. It returns 0 if slot is 0 (no entry).
 func (e *event) waitlistRank(m *Machine, slot uint32) uint32 {
 	if slot == 0 {
 		return 0
@@ -281,7 +285,7 @@ func (e *event) waitlistRank(m *Machine, slot uint32) uint32 {
 	return uint32(at)
 }
 
-// isOffer reports whether a hold is an offer.
+// isOffer reports whether a hold was created to offer seats to someone on the waitlist.
 func isOffer(id holdfast.HoldID) bool { return [6]byte(id[:6]) == offerPrefix || id.IsMailedOffer() }
 
 var offerPrefix = [6]byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF}

@@ -160,7 +160,8 @@ func TestCodeForTheFullPriceSellsWithoutAPayment(t *testing.T) {
 // refuses it.
 func TestRefundDoesNotWaitForAPendingOne(t *testing.T) {
 	for name, answer := range map[string]holdfast.EffectResult{"pending": holdfast.EffectInProgress, "refused": holdfast.EffectFailed} {
-		for _, late := range []bool{false, true} { // the second refund is requested before or after the answer to the first
+		// If late is set, the second refund is requested only after the provider has answered the first.
+		for _, late := range []bool{false, true} {
 			t.Run(name, func(t *testing.T) {
 				s := newCheckout(t)
 				r := s.hold(1, 1, 2)

@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// Check recomputes everything that can be computed from the records, and returns the differences. It takes about 0.1 s
-// for a million units.
+// Check verifies the machine's invariants: it recomputes counters and indexes from the records, and returns every
+// violation. It takes about 0.1 s for a million seats.
 func (m *Machine) Check() []Violation {
 	c := &checker{Machine: m}
 	c.checkHolds()
@@ -80,7 +80,7 @@ func (c *checker) checkOutbox(p *paymentRecord) {
 			ok = kind == holdfast.EffectSyncPayment || kind == 0
 		case holdfast.HoldCancelling:
 			ok = kind == holdfast.EffectVoid && p.Capture == holdfast.CaptureAtOnce
-		case holdfast.HoldOpen: // all of the hold's payment attempts have ended
+		case holdfast.HoldOpen: // ok stays false: an open hold must not have a payment in progress
 		default:
 			ok = kind == 0 && current
 		}
@@ -161,13 +161,13 @@ func (c *checker) checkEffects() {
 func (c *checker) checkOrderMoney() {
 	for slot, o := range c.state.orders.All() {
 		if !c.state.holds.Has(o.Hold) || int(c.state.holds.At(o.Hold).Event) >= len(c.state.events) {
-			continue // checkOrders reports it
+			continue // skip orders with a broken reference; checkOrders reports them
 		}
 		h := c.state.holds.At(o.Hold)
 		rules := c.state.events[h.Event].checkout.Enabled()
 		c.require(o.State >= holdfast.OrderCapturing && o.State <= holdfast.OrderCancelled, RuleMoney, "%s is in the unknown state %d", h.ID.Order(), o.State)
 		if o.Totals != 0 && !c.state.totals.Has(o.Totals) {
-			continue // checkOrders reports it
+			continue // checkOrders reports the missing totals record
 		}
 		b := c.state.totalsOf(o)
 		live := int(h.Count) - bits.OnesCount64(b.RefundedUnits)
@@ -195,9 +195,10 @@ func (c *checker) checkOrderMoney() {
 	}
 }
 
-// checkPromos recounts the uses of promotion codes and the chunks of variable data.
+// checkPromos recounts the uses of promotion codes. It also checks personal data, and the number of chunks that store
+// variable-length data.
 func (c *checker) checkPromos() {
-	uses := map[promoRecord]uint32{} // only for lookups: map order has no effect
+	uses := map[promoRecord]uint32{} // this map is never iterated, so the check stays deterministic
 	for _, p := range c.state.payments.All() {
 		if p.CountsPromo {
 			uses[promoRecord{Code: p.Promo, Event: p.Event}]++

@@ -12,7 +12,7 @@ import (
 // This file defines the invariant checker and its rules for holds, seats, buyers, orders and events. The entry point is
 // in check.go.
 
-// Violation is a broken invariant. Rule is its name, which tests and the fault injection compare.
+// Violation describes a broken invariant. Rule is one of the Rule constants.
 type Violation struct {
 	Rule   string
 	Detail string
@@ -26,7 +26,7 @@ const (
 	RuleOwner        = "I1 one owner"               // each taken unit belongs to one hold, in a matching state
 	RuleConservation = "I2 conservation"            // the counters equal a recount
 	RuleOverdue      = "I4 time-boxed"              // no deadline is in the past
-	RuleDedup        = "I7 memory within validity"  // the deduplication table has only outcomes of valid ids
+	RuleDedup        = "I7 memory within validity"  // the deduplication table has no expired command ids
 	RulePayment      = "I8 one order a payment"     // a payment reference belongs to one order
 	RuleMoney        = "I8 money equals seats"      // every ledger adds up, and the states of order and payment fit together
 	RuleOutbox       = "outbox"                     // the outbox has exactly the effects that the payments' states need
@@ -114,7 +114,7 @@ func (c *checker) checkChain(e *event, slot uint32, h *holdRecord) {
 
 // checkUnits recounts all units by state and owner.
 func (c *checker) checkUnits() {
-	inChains := make([]uint32, len(c.state.events)) // units of all holds, by event
+	inChains := make([]uint32, len(c.state.events)) // for each event, the number of units that its holds contain
 	for _, h := range c.state.holds.All() {
 		if int(h.Event) < len(inChains) {
 			inChains[h.Event] += uint32(h.Count)
@@ -224,7 +224,7 @@ func (c *checker) checkOrders() {
 	c.require(c.byPayment.Len() == paid, RuleIndex, "%d paid orders, but %d payments in the index", paid, c.byPayment.Len())
 }
 
-// checkEvents checks each event against its description.
+// checkEvents checks that each event's rules, prices and counters agree with its spec and its holds.
 func (c *checker) checkEvents() {
 	holds, orders := make([]uint32, len(c.state.events)), make([]uint32, len(c.state.events))
 	for _, h := range c.state.holds.All() {

@@ -10,7 +10,7 @@ import (
 
 // TestCheckFindsEveryInjectedFault injects one fault at a time into a machine with all kinds of records.
 func TestCheckFindsEveryInjectedFault(t *testing.T) {
-	const open, paying, sold = 0, 1, 2 // indexes in slots
+	const open, paying, sold = 0, 1, 2 // positions of the open, paying and sold hold in the slots argument below
 	for name, c := range map[string]struct {
 		rule  string
 		plant func(m *Machine, e *event, slots []uint32)
@@ -36,7 +36,9 @@ func TestCheckFindsEveryInjectedFault(t *testing.T) {
 			e.units.Transition(9, holdfast.Free, holdfast.Held, slots[open])
 		}},
 		"the counters miss a change": {RuleConservation, func(m *Machine, e *event, slots []uint32) {
-			stale := e.units // shares the units, but keeps the old counters and indexes
+			// This shallow copy sees the seat change below but keeps the old counters, so restoring it makes them
+			// wrong.
+			stale := e.units
 			e.units.Recompute()
 			e.units.Transition(9, holdfast.Free, holdfast.Blocked, 0)
 			e.units = stale

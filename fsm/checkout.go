@@ -11,9 +11,9 @@ import (
 
 // Checkout: a buyer begins a payment attempt for a hold, and Sell turns the hold into an order.
 
-// beginPayment fixes the amount to pay before the provider is asked for it. While the payment lasts, the hold's units
-// cannot change. The first attempt moves the deadline, if it gives the buyer more time. A further attempt voids the one
-// before and keeps the deadline. An order whose capture failed is paid again in the same way.
+// beginPayment starts a payment attempt: it locks the amount and the hold's seats before the provider is contacted. The
+// first attempt may extend the hold's deadline. A later attempt voids the previous one and keeps the deadline. The same
+// command is used to pay again for an order whose capture failed.
 func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -36,7 +36,8 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 		return holdfast.AttemptStale
 	case !e.checkout.Enabled() && (h.Amount == 0 || c.Amount != e.money(h.Amount)):
 		return holdfast.AmountMismatch
-	case !e.checkout.Enabled() && again && h.State == holdfast.HoldOpen: // the attempt was cancelled
+	// The command repeats an attempt, but the hold is open again, so that attempt must have been cancelled.
+	case !e.checkout.Enabled() && again && h.State == holdfast.HoldOpen:
 		return holdfast.AttemptOver
 	}
 	var quote command.Quote
@@ -101,7 +102,7 @@ func (m *Machine) cancelPayment(c *command.CancelPayment) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// checkAttempt returns the amounts of an attempt, and OK if it may begin.
+// checkAttempt returns the price breakdown for a payment attempt, and OK if the attempt may begin.
 func (m *Machine) checkAttempt(e *event, h *holdRecord, c *command.BeginPayment, again bool) (q command.Quote, o holdfast.Outcome) {
 	current := m.currentPayment(h)
 	promo := (*command.Promo)(nil)
@@ -141,7 +142,8 @@ func (e *event) smallestCharge(rules uint8) int64 {
 	return max(e.checkout.LeastMinor, rule.ChargeMin)
 }
 
-// quote returns the price of a hold. For an order that is paid again it is the order's remaining value.
+// quote returns the price of a hold. For an order that is being paid again after a failed capture, it returns the
+// order's remaining value.
 func (m *Machine) quote(e *event, h *holdRecord, promo *command.Promo, rules uint8) command.Quote {
 	if h.State == holdfast.HoldSold {
 		live := m.state.totalsOf(m.state.orders.At(h.Order)).Remaining
@@ -207,8 +209,8 @@ func (m *Machine) attachPayment(c *command.AttachPayment) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// sell turns a hold into an order. The state of the sale does not matter: a buyer with a hold may always pay. With
-// Checkout rules, the same log entry puts the capture into the outbox.
+// sell turns a hold into an order. It works even if the sale is paused or closed, since a buyer with a hold may always
+// pay. If the event has Checkout rules, it also enqueues the capture of the payment.
 func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -247,11 +249,11 @@ func (m *Machine) paysUnpaidOrder(h *holdRecord, c *command.Sell) bool {
 	return m.state.orders.At(h.Order).State == holdfast.OrderUnpaid && c.SaleKind == command.SoldByPayment
 }
 
-// checkSale returns OK if the hold may be sold in this way.
+// checkSale returns OK if the Sell command c is valid for the hold, and otherwise the reason for refusing it.
 func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment uint32) holdfast.Outcome {
 	paid, rules := c.SaleKind == command.SoldByPayment, e.checkout.Enabled()
-	// An attempt with a zero total never reaches the provider. If money is reported for it anyway, the money is
-	// refunded.
+	// free is true for an attempt with nothing to pay. A paid sale of such an attempt is refused below, so that any
+	// money reported for it gets refunded.
 	free := payment != 0 && m.state.payments.At(payment).isFree() && m.state.payments.At(payment).Captured == 0
 	promo := e.checkout.Promo(c.Promo)
 	known := promo != nil || c.Promo == (holdfast.PromoCode{})
@@ -269,7 +271,8 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment ui
 		return holdfast.AmountMismatch
 	case paid && !rules && m.findOrderByPayment([]byte(c.Payment)) != 0, paid && rules && !m.canAttachRef(payment, c.Payment):
 		return holdfast.PaymentReused
-	case known && c.SaleKind == command.SoldFree && total != 0, paid && free: // the kind of sale does not fit the price
+	// Refuse a free sale if something is due, and a paid sale if nothing is.
+	case known && c.SaleKind == command.SoldFree && total != 0, paid && free:
 		return holdfast.PaymentRequired
 	case !known:
 		return holdfast.PromoUnknown
@@ -363,7 +366,8 @@ func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.
 	case payment != 0:
 		p := *m.state.payments.At(payment)
 		totals, o.CountsPromo = totalsOfPayment(&p), p.CountsPromo
-		m.state.payments.Edit(payment).CountsPromo = false // the order counts the code's use from now on
+		// The order has taken over the use of the promotion code, so dropping the payment must not release it.
+		m.state.payments.Edit(payment).CountsPromo = false
 		m.dropEffect(p.Effect)
 		m.dropPayment(payment)
 	case c.Promo != (holdfast.PromoCode{}):
@@ -387,7 +391,8 @@ func (m *Machine) makeOrder(e *event, slot uint32, o orderRecord, totals orderTo
 	copy(o.Ref[:], ref)
 	totals.Remaining, totals.Fee = totals.Quote.TotalMinor, totals.Quote.FeeMinor
 	if taxed := totals.Quote.SeatsMinor - totals.Quote.DiscountMinor + totals.Quote.FeeMinor; taxed > 0 {
-		totals.Fee += proportionalShare(totals.Quote.TaxMinor, totals.Quote.FeeMinor, taxed) // plus the tax on the fees
+		// Add the share of the tax that falls on the fees.
+		totals.Fee += proportionalShare(totals.Quote.TaxMinor, totals.Quote.FeeMinor, taxed)
 	}
 	m.state.setTotals(&o, &totals, h.Amount)
 
@@ -419,10 +424,10 @@ func (m *Machine) repeatSale(e *event, h *holdRecord, c *command.Sell) holdfast.
 	return holdfast.HoldAlreadySold
 }
 
-// The table of orders. Orders are never deleted. A paid order is in the index by the payment's reference, so that a
-// payment cannot buy two orders.
+// The functions below maintain the order table. Orders are never deleted. Paid orders are indexed by their payment
+// reference, so that one payment cannot buy two orders.
 
-// findOrderByPayment returns the slot of the order with this payment; 0 if there is none.
+// findOrderByPayment returns the slot of the order with this payment, or 0 if there is none.
 func (m *Machine) findOrderByPayment(ref []byte) uint32 {
 	return m.byPayment.Find(container.Hash(m.seed, ref), func(slot uint32) bool { return bytes.Equal(m.state.orders.At(slot).ref(), ref) })
 }

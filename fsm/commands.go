@@ -66,8 +66,8 @@ var commands = [256]handler{
 	},
 }
 
-// handler executes a packed command and returns its outcome. For a retry, decided is the first outcome: then the
-// handler changes nothing and only fills in the result from the current state.
+// handler executes an encoded command and returns its outcome. For a retry, the caller passes the original outcome as
+// the last argument. The handler then changes nothing, and only fills in the result from the current state.
 type handler func(m *Machine, cmd []byte, decided holdfast.Outcome) holdfast.Outcome
 
 // undecided is passed to a handler for a command that has no outcome yet.
@@ -92,7 +92,7 @@ func handle[C any](decode func(*command.Decoder, []byte) (*C, error), execute fu
 	}
 }
 
-// withHold adds the hold that the command names to the result.
+// withHold wraps a handler so that the result also describes the hold that the command refers to.
 func withHold(next handler) handler {
 	return func(m *Machine, cmd []byte, decided holdfast.Outcome) holdfast.Outcome {
 		outcome := next(m, cmd, decided)
@@ -103,7 +103,7 @@ func withHold(next handler) handler {
 	}
 }
 
-// withEvent adds the event that the command names to the result.
+// withEvent wraps a handler so that the result also describes the event that the command refers to.
 func withEvent(next handler) handler {
 	return func(m *Machine, cmd []byte, decided holdfast.Outcome) holdfast.Outcome {
 		outcome := next(m, cmd, decided)
@@ -142,7 +142,8 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 	}
 	m.output = applyOutput{changes: m.output.changes[:0], wantResults: out.Answer, result: m.output.result}
 	out.Reset()
-	m.state.index, m.rules = index, max(e.Rules, m.state.rules) // a new leader may not know of an upgrade yet
+	// Never go back to older rules: a new leader may write an old version before it learns of an upgrade.
+	m.state.index, m.rules = index, max(e.Rules, m.state.rules)
 	m.picker.IgnoreRemoved = m.rules >= 3
 	if m.rules >= firstStoredRules {
 		m.state.rules = m.rules
@@ -274,12 +275,12 @@ func (m *Machine) applyCommand(cmd []byte) {
 	}
 }
 
-// Requests with an idempotency key. The ids of commands are valid for a minute, but buyers' requests can be repeated
-// hours later, by other frontends, and each repetition is a new command. So the shard also remembers the first outcome
-// by the request's key.
+// The next functions deduplicate requests by idempotency key. A command id is valid for only a minute, but a buyer may
+// repeat a request hours later, as a new command with a new id. So the shard also stores each request's first outcome
+// under its key.
 
-// answerRepeatedRequest answers a command whose request was decided before, and reports whether it was. The id of the
-// command does not matter: it may be expired.
+// answerRepeatedRequest answers a command whose idempotency key already has a stored outcome, and reports whether it
+// did. It ignores the command's id, which may even have expired.
 func (m *Machine) answerRepeatedRequest(cmd []byte) bool {
 	first := m.state.requests.Find(command.KeyOf(cmd), command.EventOf(cmd))
 	if first == nil || faultinject.Active(faultinject.ForgottenKey) && !sameFaultInterval(command.IDOf(cmd), first.Command) {
@@ -290,7 +291,7 @@ func (m *Machine) answerRepeatedRequest(cmd []byte) bool {
 		r.Outcome = holdfast.CommandReused
 		return true
 	}
-	// The hold has the id of the first command, so the result is computed for that id.
+	// Build the result with the original command's id, because a hold's id is that of the command that created it.
 	m.repeated = append(m.repeated[:0], cmd...)
 	command.SetID(m.repeated, first.Command)
 	r.Repeated = true
@@ -298,8 +299,9 @@ func (m *Machine) answerRepeatedRequest(cmd []byte) bool {
 	return true
 }
 
-// rememberRequest stores the outcome of a new request. It returns false if there is no room for another refusal. The
-// caller then reports that the request was not decided. This is safe, because a refused request has changed nothing.
+// rememberRequest stores the outcome of a new request under its idempotency key. It returns false if the outcome is a
+// refusal and the table has no room for more refusals. The caller can then safely report the request as undecided,
+// since a refusal changes nothing.
 func (m *Machine) rememberRequest(cmd []byte, o holdfast.Outcome) bool {
 	if o != holdfast.OK && m.state.requests.FullForRefusals() {
 		return false
@@ -317,7 +319,7 @@ func (m *Machine) rememberRequest(cmd []byte, o holdfast.Outcome) bool {
 //
 // Prefetching has no effect on results: a wrong guess only costs one read.
 
-// prefetch reads the data that the commands will need first.
+// prefetch loads the data that the commands will need into the CPU cache.
 func (m *Machine) prefetch(cmds [][]byte) {
 	a := &m.reads
 	a.indexReads, a.holds, a.slots, a.units = a.indexReads[:0], a.holds[:0], a.slots[:0], a.units[:0]
@@ -338,7 +340,7 @@ func (m *Machine) prefetch(cmds [][]byte) {
 	}
 	for _, slot := range a.slots {
 		h := m.state.holds.At(slot)
-		if h.First == NoSeat { // an order whose units were all put back on sale
+		if h.First == NoSeat { // nothing to prefetch: all seats of this order were returned
 			continue
 		}
 		a.checksum += m.state.events[h.Event].units.Prefetch(h.First)
@@ -352,7 +354,7 @@ func (m *Machine) prefetch(cmds [][]byte) {
 	}
 }
 
-// planReads adds the reads for one command to the list.
+// planReads adds the memory locations that cmd will need to m.reads, for prefetch to load.
 func (m *Machine) planReads(cmd []byte) {
 	a, id, hold := &m.reads, command.IDOf(cmd), command.HoldOf(cmd)
 	if index := m.state.outcomes.IndexFor(id); index != nil {
@@ -378,7 +380,8 @@ func (m *Machine) executeAudited(cmd []byte) holdfast.Outcome {
 	before := m.undoCommand(cmd)
 	outcome := m.execute(cmd, undecided)
 	record := &audit.Record{Index: m.state.index, WallMs: m.state.wallMs, Author: m.author, Outcome: outcome, Command: bytes.Clone(cmd), Before: before}
-	if command.KindOf(cmd) == command.KindOpenQueue { // anyone who reads the secret before the draw can predict the order
+	// Keep the draw's secret out of the audit log: anyone who read it could predict the queue order.
+	if command.KindOf(cmd) == command.KindOpenQueue {
 		if c, err := m.decoder.OpenQueue(cmd); err == nil {
 			record.Command = packed(&command.OpenQueue{Header: c.Header, Secret: redactedSecret})
 		}

@@ -20,8 +20,8 @@ import (
 const SecretBytes = 32
 
 const (
-	secretsMax   = 16       // limits how often a secret can be replaced
-	fileBytesMax = 64 << 10 // leaves room for comments in the file
+	secretsMax   = 16       // most secrets that one file may contain
+	fileBytesMax = 64 << 10 // largest file size; generous, to allow for comments
 	// PropagationDelay is the time between adding a secret to the file and its first use to sign and encrypt. Within this
 	// time, all frontends must get the new file: a frontend without the new secret would refuse what others sign with it.
 	PropagationDelay = 5 * time.Minute
@@ -30,7 +30,7 @@ const (
 // Secret is one secret. Printing it reveals nothing.
 type Secret [SecretBytes]byte
 
-// String keeps the secret out of logs of the configuration.
+// String returns a placeholder, so that logging a configuration does not reveal the secret.
 func (Secret) String() string { return "(secret)" }
 
 // GoString redacts the secret for %#v.
@@ -42,7 +42,8 @@ func (Secret) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte("(secret)")) }
 // Set is the secrets of a file, oldest first. The newest one signs and encrypts, and all of them verify and decrypt.
 type Set struct {
 	Secrets []Secret
-	Changed time.Time // when the file was changed; zero means the newest secret is in use at once
+	// Changed is when the file last changed. If it is zero, the newest secret is used without PropagationDelay.
+	Changed time.Time
 }
 
 // Newest is the index of the secret that signs and encrypts at the time now. For PropagationDelay after a change, it is
@@ -103,8 +104,9 @@ func (s *Set) has(secret Secret) bool {
 	return false
 }
 
-// Open reads the secrets of a file, which must be readable only by its owner, and reads them again when the file
-// changes. Without a file they come from an environment variable. field is the setting that names the file, for errors.
+// Open returns a function that yields the current secrets of the file at path, and picks up changes to the file. Only
+// the file's owner may have read access. If path is empty, the secrets come from the named environment variable. field
+// is the name of the path's setting, for error messages.
 func Open(path, variable, field string, log *slog.Logger) (get func() *Set, err error) {
 	fail := func(message string, err error) error {
 		return &holdfast.Error{Kind: holdfast.Invalid, Op: "read secrets", Field: field, Message: message, Err: err}

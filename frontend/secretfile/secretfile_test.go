@@ -22,7 +22,7 @@ func TestSecretIsNotPrinted(t *testing.T) {
 	}
 }
 
-// Errors name the line, and never contain a secret.
+// Parse skips comments and blank lines. Its errors give the line number and never contain a secret.
 func TestParse(t *testing.T) {
 	s, err := Parse([]byte("# old\n" + line(1) + "\n\n" + line(2) + "\n"))
 	if err != nil || len(s.Secrets) != 2 || s.Secrets[1][0] != 2 {

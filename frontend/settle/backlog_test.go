@@ -17,12 +17,12 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// counting is a provider that accepts every capture and counts them.
+// counting is a fake payment provider that accepts and counts all captures.
 type counting struct {
 	payment.Provider
 	mu       sync.Mutex
 	captured map[payment.Ref]int
-	seconds  map[int64]int // calls by second
+	seconds  map[int64]int // number of calls in each second
 	latency  time.Duration
 }
 
@@ -97,7 +97,8 @@ func TestBacklogDrainsAtRateLimit(t *testing.T) {
 			}
 		}
 		for second, n := range bank.seconds {
-			if n > 2*rate+rate/4 { // the calls of one second, a saved burst of another second, and a tolerance
+			// Allow one second's rate, as much again for a burst of saved-up permits, and a tolerance.
+			if n > 2*rate+rate/4 {
 				t.Errorf("in second %d there were %d calls", second, n)
 			}
 		}

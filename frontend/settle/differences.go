@@ -6,26 +6,26 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// The ways in which the provider and a shard can disagree about a payment, and how each is resolved. docs/actions.md
-// lists all kinds.
+// This file defines the ways in which the provider and a shard can disagree about a payment, and how each is resolved.
+// docs/actions.md lists them for operators.
 
 // DifferenceKind says how the provider and the shard differ.
 type DifferenceKind string
 
 // The kinds of differences.
 const (
-	ChargedUnknown      DifferenceKind = "charged_unknown"       // money was captured for a payment that the shard does not know
-	AuthorisedUnknown   DifferenceKind = "authorised_unknown"    // money is authorised for a payment that the shard does not know
-	ChargedAfterEnd     DifferenceKind = "charged_after_end"     // money was captured by an attempt that has ended
-	AuthorisedAfterEnd  DifferenceKind = "authorised_after_end"  // money is authorised by an attempt that has ended
-	SoldUnpaid          DifferenceKind = "sold_unpaid"           // an order counts as paid, but the money was not captured
+	ChargedUnknown      DifferenceKind = "charged_unknown"       // captured, but the shard does not know the payment
+	AuthorisedUnknown   DifferenceKind = "authorised_unknown"    // authorised, but the shard does not know the payment
+	ChargedAfterEnd     DifferenceKind = "charged_after_end"     // captured, although the payment attempt has ended
+	AuthorisedAfterEnd  DifferenceKind = "authorised_after_end"  // authorised, although the payment attempt has ended
+	SoldUnpaid          DifferenceKind = "sold_unpaid"           // the order counts as paid, but nothing was captured
 	AmountDiffers       DifferenceKind = "amount_differs"        // the payment and attempt amounts differ
 	CapturedDiffers     DifferenceKind = "captured_differs"      // the captured amounts differ
-	RefundedOutside     DifferenceKind = "refunded_outside"      // more was refunded than the shard knows
-	RefundMissing       DifferenceKind = "refund_missing"        // less was refunded than the shard knows
+	RefundedOutside     DifferenceKind = "refunded_outside"      // the provider refunded more than the shard recorded
+	RefundMissing       DifferenceKind = "refund_missing"        // the provider refunded less than the shard recorded
 	DisputeDiffers      DifferenceKind = "dispute_differs"       // the dispute states differ
 	MissingAtProvider   DifferenceKind = "missing_at_provider"   // the provider does not know the payment of an order
-	EffectDeadLettered  DifferenceKind = "effect_dead_lettered"  // payment work was given up after many attempts
+	EffectDeadLettered  DifferenceKind = "effect_dead_lettered"  // a task such as a refund has failed for good
 	OrderWithoutPayment DifferenceKind = "order_without_payment" // a paid order has no payment
 )
 
@@ -52,16 +52,16 @@ var repairable = []DifferenceKind{ChargedUnknown, AuthorisedUnknown, ChargedAfte
 type Difference struct {
 	Kind          DifferenceKind
 	Payment       payment.Ref
-	Hold          holdfast.HoldID // equals the order's id
+	Hold          holdfast.HoldID // the hold being paid for; its order has the same id
 	Attempt       holdfast.Attempt
-	Shard         holdfast.PaymentState // 0 means the shard does not know the payment
-	Provider      payment.Status        // 0 means the provider does not know the payment
-	ShardMinor    int64                 // expected by the shard
-	ProviderMinor int64                 // captured and not refunded at the provider
+	Shard         holdfast.PaymentState // state in the shard; 0 if the payment is unknown there
+	Provider      payment.Status        // status at the provider; 0 if the payment is unknown there
+	ShardMinor    int64                 // amount that the shard expects, in minor currency units
+	ProviderMinor int64                 // amount captured and not refunded, according to the provider
 	Currency      holdfast.Currency
 	Effect        holdfast.EffectID
 	Repair        string // suggested fix
-	Repaired      bool   // the payment was synced
+	Repaired      bool   // true if the provider's state has now been reported to the shard
 
 	captured int64 // captured amount according to the shard
 }
@@ -106,11 +106,11 @@ func compareStates(known *client.Payment, p *payment.Payment) DifferenceKind {
 	case holdfast.PaymentCaptured, holdfast.PaymentReturned:
 		return compareCaptured(known, p)
 	}
-	return "" // started, void pending or capturing: work is in progress
+	return "" // in all other states the payment is still being processed, so a mismatch is expected
 }
 
-// unexpectedMoney returns the kind charged if the payment holds captured money, authorised if it holds an
-// authorisation, and "" otherwise.
+// unexpectedMoney classifies a payment that should hold no money. It returns its "authorised" argument if p is
+// authorised, its "charged" argument if p has captured money that was not refunded, and "" otherwise.
 func unexpectedMoney(p *payment.Payment, charged, authorised DifferenceKind) DifferenceKind {
 	switch {
 	case p.Status == payment.StatusAuthorised:

@@ -11,17 +11,19 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Each effect is handled by calls to the provider and an acknowledgement through the log. If a method returns an error,
-// nothing was acknowledged: the lease expires, and the next attempt starts from the log.
+// This file executes effects: it calls the provider, and then acknowledges the effect by reporting the result to the
+// shard. If a method returns an error, nothing was acknowledged, and the effect is retried after its lease expires.
 
 // paymentKey identifies an attempt's payment at the provider.
 func paymentKey(id client.ClusterIdentity, event holdfast.EventID, hold holdfast.HoldID, attempt holdfast.Attempt) payment.Key {
 	return payment.Key{Cluster: id.Cluster, RestoreEpoch: id.RestoreEpoch, Event: event, Hold: hold, Attempt: attempt}
 }
 
-// Handle handles one effect. It returns nil once the result is committed, or if the effect is obsolete.
+// Handle executes one effect, such as a capture or a refund. It returns nil once the shard has committed the result, or
+// if the effect is obsolete.
 func (c *Executor) Handle(ctx context.Context, e client.Effect, id client.ClusterIdentity) error {
-	id.RestoreEpoch = cmp.Or(e.RestoreEpoch, id.RestoreEpoch) // the key must stay the same after a restore
+	// Prefer the epoch stored in the effect, so that the payment's key does not change after a restore from backup.
+	id.RestoreEpoch = cmp.Or(e.RestoreEpoch, id.RestoreEpoch)
 	a := attempt{Event: e.Event, Key: paymentKey(id, e.Event.ID, e.Hold, e.Attempt), Ref: payment.Ref(e.Payment), Total: e.Total, Capture: e.Method, Begun: e.Begun}
 	switch e.Kind {
 	case holdfast.EffectSyncPayment:
@@ -65,7 +67,7 @@ func (c *Executor) syncPayment(ctx context.Context, e client.Effect, a attempt) 
 	case result.Order == nil && !result.Failed && !result.Unmatched:
 		return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectRetry, Code: result.Refused.String()})
 	}
-	return nil // the command that was sent has completed the effect
+	return nil // no acknowledgement is needed: the command that syncAttempt sent has completed the effect
 }
 
 func (c *Executor) capture(ctx context.Context, e client.Effect, a attempt) error {
@@ -95,7 +97,8 @@ func (c *Executor) voidAfterDecline(ctx context.Context, e client.Effect, a atte
 	if err == nil || payment.KindOf(err) == payment.Missing {
 		return c.ackFailed(ctx, e, "", 0, code)
 	}
-	return c.ackRetry(ctx, e, err) // if it was captured after all, the next attempt finds out
+	// The void failed, so retry the effect. If the payment was captured after all, the retry will see that.
+	return c.ackRetry(ctx, e, err)
 }
 
 // isCancelled reports whether the payment was cancelled, so that nothing can be captured.
@@ -104,12 +107,13 @@ func isCancelled(err error) bool {
 	return errors.As(err, &failure) && failure.Payment != nil && failure.Payment.Status == payment.StatusCancelled
 }
 
-// void cancels the attempt's payment. If money was captured, it acknowledges the amount.
+// void cancels the attempt's payment. If it is too late because the money has been captured, void reports a failure
+// with the captured amount to the shard.
 func (c *Executor) void(ctx context.Context, e client.Effect, a attempt) error {
 	keepsSeats := e.Urgent && a.Capture == holdfast.CaptureAtOnce
 	if a.Ref == "" || keepsSeats {
-		// The payment may exist without a known reference, if its creator stopped before reporting it or is creating it
-		// now.
+		// Ask the provider for the payment. It may exist even if its reference is unknown here: the frontend that
+		// creates it may have crashed, or may not have reported it yet.
 		p, err := c.fetchPayment(ctx, a)
 		if payment.KindOf(err) == payment.Missing {
 			return c.ackDone(ctx, e, "", 0)
@@ -120,7 +124,7 @@ func (c *Executor) void(ctx context.Context, e client.Effect, a attempt) error {
 		}
 		a.Ref = p.Ref
 		if keepsSeats && p.Status == payment.StatusProcessing {
-			// The buyer has paid in time, for example by direct debit. The seats wait for the bank.
+			// The buyer paid in time with a slow method such as direct debit. Keep the seats until the bank decides.
 			return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectInProgress, Payment: string(p.Ref), Code: p.Status.String()})
 		}
 	}
@@ -141,15 +145,16 @@ func (c *Executor) void(ctx context.Context, e client.Effect, a attempt) error {
 		if left := p.CapturedMinor - p.RefundedMinor; left > 0 {
 			return c.ackFailed(ctx, e, string(a.Ref), left, "captured")
 		}
-		return c.ackDone(ctx, e, string(a.Ref), 0) // the captured money was refunded completely
+		// Everything that was captured has been refunded, which is as good as a void.
+		return c.ackDone(ctx, e, string(a.Ref), 0)
 	case isFinal(kind):
 		return c.ackFailed(ctx, e, string(a.Ref), 0, errorCode(err))
 	}
 	return c.ackRetry(ctx, e, err)
 }
 
-// refund reads the payment's refunds before it makes one. Idempotency keys are not enough: the provider forgets them
-// after a day, and a refund may be pending for weeks.
+// refund makes the effect's refund, unless the provider already lists it. An idempotency key alone would not prevent a
+// double refund: the provider forgets keys after a day, and a refund may be pending for weeks.
 func (c *Executor) refund(ctx context.Context, e client.Effect, a attempt) error {
 	r, byHand, err := c.findRefund(ctx, e, a)
 	switch {
@@ -208,7 +213,7 @@ func (c *Executor) findRefund(ctx context.Context, e client.Effect, a attempt) (
 	return own, !stands && total >= e.RefundedMinor+e.Amount.AmountMinor, nil
 }
 
-// ackDone, ackFailed and ackRetry acknowledge an effect with a result.
+// ackDone tells the shard that the effect succeeded. moved is the amount captured or refunded, in minor units.
 
 func (c *Executor) ackDone(ctx context.Context, e client.Effect, ref string, moved int64) error {
 	return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectDone, Payment: ref, Amount: holdfast.Money{AmountMinor: moved}})

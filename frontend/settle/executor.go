@@ -23,7 +23,8 @@ type Executor struct {
 	Call    func(ctx context.Context, class payment.Class, step string, call func(context.Context) error) error
 	Command func(ctx context.Context, step string, send func(context.Context) error) error
 
-	Account  func(context.Context) (string, error) // the provider's account whose payments are handled
+	// Account returns the id of the provider account whose payments this executor handles.
+	Account  func(context.Context) (string, error)
 	Identity func(context.Context, holdfast.ShardID) (client.ClusterIdentity, error)
 	Now      func() time.Time // wall clock
 

@@ -25,7 +25,8 @@ var (
 
 var errDied = errors.New("the process died here")
 
-// dying makes the worker crash when it reaches the step for the nth time. An empty step stands for any step.
+// dying makes the worker crash when it reaches the named step for the nth time; "" matches any step. The returned
+// function reports whether the crash has happened.
 func (w *world) dying(step string, nth int) (died func() bool) {
 	var mu sync.Mutex
 	count, dead := 0, false
@@ -119,7 +120,8 @@ func TestCrashAfterEveryStep(t *testing.T) {
 				inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
 					died := w.dying(step, nth+1)
 					w.everyEnding()
-					// Every step is reached at least once. Whether it is reached a second time can depend on chance.
+					// Wait up to ten minutes for the crash. It may not happen if nth > 0, since not every run repeats
+					// the step.
 					for range 600 {
 						if died() {
 							break
@@ -145,24 +147,26 @@ func (w *world) everyEnding() {
 	w.t.Helper()
 	paid := w.must(w.begin(1, 2, manual))
 	w.pay(paid, "pm_card_visa")
-	w.must(w.begin(2, 1, manual)) // leaves without paying
+	w.must(w.begin(2, 1, manual)) // buyer 2 leaves without paying
 	declined := w.must(w.begin(3, 1, manual))
 	w.pay(declined, "pm_sandbox_captureFail")
 	late := w.must(w.begin(4, 1, manual))
 	w.pay(late, "pm_sandbox_late")
-	w.must(w.begin(5, 1, atOnce))                                          // leaves without paying
-	w.pay(w.must(w.begin(8, 1, manual)), "pm_card_authenticationRequired") // does not return from 3-D Secure
+	w.must(w.begin(5, 1, atOnce)) // buyer 5 leaves without paying
+	// Buyer 8 is asked for 3-D Secure authentication and never completes it.
+	w.pay(w.must(w.begin(8, 1, manual)), "pm_card_authenticationRequired")
 	cancelled := w.must(w.begin(6, 1, manual))
 	if err := w.bank.Act(cancelled.paying.Ref, sandbox.ActCancel, sandbox.Arguments{}); err != nil {
 		w.t.Fatal(err)
 	}
-	// Two attempts: the first is paid after the second has replaced it.
+	// Buyer 7 starts a second payment attempt, and then pays both the first and the second.
 	twice := w.must(w.begin(7, 1, atOnce))
 	first := twice.paying
 	if err := w.attempt(w.ctx, &twice, 2, atOnce); err != nil {
 		w.t.Fatal(err)
 	}
-	_ = w.bank.Act(first.Ref, sandbox.ActConfirm, sandbox.Arguments{Method: "pm_card_visa"}) // a worker may have cancelled it
+	// Ignore the error: a worker may have cancelled the first payment already.
+	_ = w.bank.Act(first.Ref, sandbox.ActConfirm, sandbox.Arguments{Method: "pm_card_visa"})
 	// Sync before the webhook arrives, as a returning buyer would. It can fail if the test has crashed the worker.
 	_, _ = w.worker.Sync(w.ctx, first.Ref, twice.quote.ClusterIdentity)
 	w.pay(twice, "pm_card_visa")
@@ -201,7 +205,7 @@ func TestMoneyMatchesSeatsUnderRandomFaults(t *testing.T) {
 	}
 }
 
-// schedule runs buyers and faults for some minutes.
+// schedule runs twelve random buyers while it injects random faults.
 func (w *world) schedule(r *rand.Rand) {
 	ctx, stop := context.WithTimeout(w.ctx, 6*time.Minute)
 	defer stop()
@@ -234,7 +238,7 @@ type plan struct {
 	thinks   time.Duration // delay before paying; may exceed the payment window
 	method   string        // if empty, the buyer leaves without paying
 	attempts int
-	returns  bool // returns to the shop after paying
+	returns  bool // whether the buyer returns to the shop after paying, which triggers a sync
 	refunds  bool
 }
 
@@ -255,7 +259,7 @@ func drawBuyer(r *rand.Rand, buyer byte) plan {
 	return p
 }
 
-// buyer executes a plan as far as the faults allow.
+// buyer plays one buyer who follows the plan p, and gives up if an injected fault gets in the way.
 func (w *world) buyer(p plan) {
 	time.Sleep(p.comes)
 	b, err := w.begin(p.buyer, p.places, p.capture)
@@ -270,7 +274,8 @@ func (w *world) buyer(p plan) {
 	if p.method == "" {
 		return
 	}
-	// The bank may refuse if the payment was cancelled meanwhile. Otherwise both attempts are paid.
+	// Pay the latest attempt, and also the first if there were several. Errors are ignored, because a worker may have
+	// cancelled either payment.
 	_ = w.bank.Act(b.paying.Ref, sandbox.ActConfirm, sandbox.Arguments{Method: p.method})
 	if p.attempts > 1 {
 		_ = w.bank.Act(first, sandbox.ActConfirm, sandbox.Arguments{Method: p.method})
@@ -281,7 +286,8 @@ func (w *world) buyer(p plan) {
 		w.mu.Unlock()
 		if worker != nil {
 			ctx, cancel := context.WithTimeout(w.ctx, 10*time.Second)
-			_, _ = worker.Sync(ctx, b.paying.Ref, b.quote.ClusterIdentity) // a failed sync is repeated by a worker
+			// Ignore the error: if this sync fails, a worker syncs the payment later.
+			_, _ = worker.Sync(ctx, b.paying.Ref, b.quote.ClusterIdentity)
 			cancel()
 		}
 	}

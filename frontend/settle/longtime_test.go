@@ -75,9 +75,9 @@ func TestPendingRefundIsFollowed(t *testing.T) {
 	}
 }
 
-// TestLostResponseIsNotRepeated: the provider executes an operation, but the worker stops before it gets the response.
-// The next worker starts after the key is forgotten. The cluster's wall clock may have been hours ahead when the
-// payment was created.
+// The provider executes an operation, but the worker crashes before it gets the response. The next worker starts after
+// the provider has forgotten the idempotency key, and must not repeat the operation. This must also hold if the
+// cluster's clock is hours ahead.
 func TestLostResponseIsNotRepeated(t *testing.T) {
 	for _, ahead := range []time.Duration{0, 10 * time.Hour} {
 		for _, step := range []string{"after capture", "after void", "after refund"} {

@@ -117,7 +117,8 @@ func begunBefore(w *world, buyer byte) (begun, error) {
 	return b, err
 }
 
-// TestFindPaymentWithoutReference: the frontend stops between creating the payment and reporting it.
+// A worker must find a payment whose reference the shard never learned, because the frontend crashed right after
+// creating the payment.
 func TestFindPaymentWithoutReference(t *testing.T) {
 	for name, late := range map[string]time.Duration{"while its key is remembered": 0, "after a day": 25 * time.Hour} {
 		t.Run(name, func(t *testing.T) {
@@ -139,7 +140,7 @@ func TestFindPaymentWithoutReference(t *testing.T) {
 					t.Fatal(err)
 				}
 				if late > 0 {
-					w.halt() // no worker for a day
+					w.halt() // stop the worker, so that the payment stays unprocessed during the sleep below
 				}
 				w.pay(begun{paying: p}, "pm_card_visa")
 				time.Sleep(late)
@@ -149,7 +150,7 @@ func TestFindPaymentWithoutReference(t *testing.T) {
 				w.settled(20 * time.Minute)
 				want := holdfast.OrderPaid
 				if late > 0 {
-					want = 0 // the payment window had expired
+					want = 0 // no order is expected: the payment was found after the time to pay had run out
 				}
 				if o := w.order(begun{hold: h}); o.State != want {
 					t.Errorf("the order is %v, want %v", o.State, want)
@@ -185,7 +186,7 @@ func TestEffectsOfOtherAccountsAreIgnored(t *testing.T) {
 	})
 }
 
-// TestReconcileFindsEveryDifference causes each kind of difference.
+// The test provokes each kind of mismatch between provider and shard, and checks that Reconcile reports it.
 func TestReconcileFindsEveryDifference(t *testing.T) {
 	paid := func(w *world) begun {
 		b := w.must(w.begin(1, 1, manual))
@@ -257,7 +258,9 @@ func TestReconcileFindsEveryDifference(t *testing.T) {
 				}
 				w.await("the difference is gone", 5*time.Minute, func() bool {
 					r, err := w.worker.Reconcile(w.ctx, w.event, settleSpan)
-					if err == nil && len(r.Differences) == 1 && r.Differences[0].Kind == settle.EffectDeadLettered { // the refund that failed
+					// If only the failed refund is left, resolve it as an organizer would: mark it as paid by bank
+					// transfer.
+					if err == nil && len(r.Differences) == 1 && r.Differences[0].Kind == settle.EffectDeadLettered {
 						if err := w.client.MarkRefunded(w.ctx, w.event, r.Differences[0].Effect, "transfer 7"); err != nil {
 							t.Error(err)
 						}

@@ -16,7 +16,7 @@ import (
 // account's limits, so that payments continue.
 type RateLimiter struct {
 	client     *client.Client
-	account    func() string // empty means not known yet
+	account    func() string // returns the provider account's id, or "" if it is not known yet
 	limits     payment.Limits
 	ctx        context.Context // cancelled by Close
 	cancel     context.CancelFunc
@@ -26,9 +26,9 @@ type RateLimiter struct {
 	waiting        [payment.Classes][]chan struct{} // each channel is closed when its call is permitted
 	spare          payment.Permits                  // prefetched permits
 	spareUntil     [payment.Classes]time.Time
-	running        bool                // the run goroutine is active
-	limited        bool                // ReportLimited was called; the next request for permits says so
-	reserve        *payment.RateBudget // used while the directory is unavailable
+	running        bool                // true while a goroutine is executing run
+	limited        bool                // set by ReportLimited, and passed on with the next request for permits
+	reserve        *payment.RateBudget // local fallback budget, used while the directory is unavailable
 	reserveUpdated time.Time           // when reserve was last refilled
 }
 
@@ -36,7 +36,7 @@ const (
 	// reserveDivisor sizes the fallback budget. While the directory is unavailable, each process uses a tenth of the
 	// limits, so that ten processes stay within them.
 	reserveDivisor = 10
-	// grantTimeout is how long the directory may take before the reserve is used.
+	// grantTimeout is how long to wait for permits from the directory before using the local fallback budget.
 	grantTimeout = time.Second
 	// waitingMax limits the waiting callers of each class.
 	waitingMax = 4096
@@ -78,7 +78,7 @@ func withDefaults(l payment.Limits) payment.Limits {
 	return l
 }
 
-// Wait returns when a call of the class is permitted.
+// Wait blocks until the rate limit permits one provider call of the given class.
 func (g *RateLimiter) Wait(ctx context.Context, class payment.Class) error {
 	granted := make(chan struct{})
 	g.mu.Lock()
@@ -157,10 +157,10 @@ func (g *RateLimiter) spareMax() uint32 {
 	return min(g.limits.ReadsPerSecond/200, g.limits.WritesPerSecond/200, 16)
 }
 
-// reserveInterval is the time between two checks of the reserve.
+// reserveInterval is how long to wait before asking the local fallback budget for permits again.
 const reserveInterval = 100 * time.Millisecond
 
-// countWaiting counts the waiting callers. If there are none, run must return.
+// countWaiting returns the number of waiting callers in each class. If there are none, ok is false and run must exit.
 func (g *RateLimiter) countWaiting() (want payment.Permits, limited, ok bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -186,7 +186,8 @@ func (g *RateLimiter) takeFromReserve(want payment.Permits, limited bool) paymen
 	return g.reserve.Grant(want)
 }
 
-// distribute hands permits to waiting callers, keeps some as spares for the duration valid, and returns the rest.
+// distribute hands permits to waiting callers, keeps some as spares, and returns the rest. valid is how long the spares
+// may be used.
 func (g *RateLimiter) distribute(permits payment.Permits, valid time.Duration) (unused payment.Permits) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -211,7 +212,7 @@ func (g *RateLimiter) returnPermits(unused payment.Permits) {
 	_, _ = g.requestPermits(client.GrantRequest{Unused: unused[:]})
 }
 
-// requestPermits asks the directory. While the account is not known, only the reserve can be used.
+// requestPermits asks the directory for permits. It fails with errNoAccount while the provider account is unknown.
 func (g *RateLimiter) requestPermits(q client.GrantRequest) (client.Grant, error) {
 	if q.Account = g.account(); q.Account == "" {
 		return client.Grant{}, errNoAccount

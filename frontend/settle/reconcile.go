@@ -29,18 +29,20 @@ type Report struct {
 	InProgress    int       // payments with work in progress
 	OldestWaiting time.Time // start of the oldest attempt whose seats or money wait for the provider; zero means none
 	Ledger        client.Ledger
-	Captured      int64 // at the provider, minor units
+	Captured      int64 // total captured at the provider, in minor currency units
 	Refunded      int64
-	Manually      int64 // refunded by the organizer by other means; part of Ledger.Refunded
-	Differences   []Difference
+	// Manually is the part of Ledger.Refunded that the organizer paid back without the provider.
+	Manually    int64
+	Differences []Difference
 }
 
 // ReconcileOptions selects the payments to compare.
 type ReconcileOptions struct {
 	// Since is how far back to list the provider's payments (default one week). The range is extended to cover the
 	// oldest payment in the shard.
-	Since  time.Duration
-	Repair bool // report payments with repairable differences to the shard
+	Since time.Duration
+	// Repair fixes the differences that can be fixed by reporting the provider's state to the shard.
+	Repair bool
 	// AcceptRefunds records refunds that were made at the provider directly. They reduce the value of their orders, whose
 	// tickets stay valid.
 	AcceptRefunds bool
@@ -53,7 +55,7 @@ const (
 	rechecksMax  = 10_000          // limit on rechecks; further differences are reported as first found
 )
 
-// Reconcile compares the payments of one event.
+// Reconcile compares the provider's and the shard's records of one event's payments, and reports the differences.
 func (w *Worker) Reconcile(ctx context.Context, event client.EventRef, options ReconcileOptions) (Report, error) {
 	event, err := w.client().Locate(ctx, event)
 	if err != nil {
@@ -196,7 +198,8 @@ func (b *shardRecords) compare(listed []payment.Payment, r *Report) (found []Dif
 		if known != nil {
 			seen[known] = true
 		}
-		// The provider's list does not contain the state of disputes: the second check reads it.
+		// The provider's list does not show whether a dispute is open or won. Flag the payment as a possible
+		// difference, so that recheck fetches it individually.
 		if known != nil && known.Dispute != 0 && known.Dispute != holdfast.DisputeLost && p.Dispute.State != 0 {
 			found = append(found, newDifference(DisputeDiffers, known, p))
 			continue
@@ -246,7 +249,8 @@ func appendDifference(found []Difference, known *client.Payment, p *payment.Paym
 	return append(found, newDifference(kind, known, p))
 }
 
-// recheck reads each payment with a difference again from both sides.
+// recheck reads the payments of the given differences again, from the shard and from the provider, and returns the
+// differences that persist.
 func (w *Worker) recheck(ctx context.Context, event client.EventRef, first []Difference) (found []Difference, err error) {
 	b, err := w.readShardRecords(ctx, event)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
-// refusingProvider returns one error for every capture, void and refund, as long as it is set.
+// refusingProvider fails every capture, void and refund with an error of the stored kind, unless that kind is 0.
 type refusingProvider struct {
 	payment.Provider
 	kind  atomic.Uint32
@@ -96,7 +96,7 @@ func TestCaptureWaitsForValidKeys(t *testing.T) {
 	})
 }
 
-// Organizers' servers accept notifications and never answer. Captures do not wait for them.
+// Captures must not be delayed by notifications that hang because the organizer's server never responds.
 func TestSilentServiceDoesNotDelayCaptures(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
 		w.halt()
@@ -109,7 +109,8 @@ func TestSilentServiceDoesNotDelayCaptures(t *testing.T) {
 		}}
 		w.event = w.cluster.LoadEvent(concert(func(s *command.EventSpec) { s.Name, s.Checkout.Notify = "notified", true }))
 		w.start()
-		for buyer := range byte(17) { // one more than the worker handles at a time
+		// The worker handles 16 effects at a time, so 17 hanging notifications could occupy all of its slots.
+		for buyer := range byte(17) {
 			b := w.must(w.begin(buyer+1, 1, manual))
 			w.pay(b, "pm_card_visa")
 			w.await("the order is paid", 3*time.Second, func() bool { return w.order(b).State == holdfast.OrderPaid })
@@ -128,7 +129,8 @@ func TestFinalRefusalIsDeadLetteredAtOnce(t *testing.T) {
 		if _, err := w.client.Refund(t.Context(), client.RefundRequest{Event: w.event, Order: b.hold.ID.Order(), ReturnSeats: true, Reason: holdfast.RefundBuyer}); err != nil {
 			t.Fatal(err)
 		}
-		unpaid := w.must(w.begin(2, 1, manual)) // its void is refused too
+		// This buyer never pays. The provider also refuses the resulting void, which must be dead-lettered too.
+		unpaid := w.must(w.begin(2, 1, manual))
 		w.await("both effects are dead-lettered", 10*time.Minute, func() bool {
 			dead := map[holdfast.EffectKind]bool{}
 			for e, err := range w.client.Effects(w.ctx, w.event.Shard) {

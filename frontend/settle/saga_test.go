@@ -61,8 +61,8 @@ func TestAbandonedPaymentReleasesSeats(t *testing.T) {
 			e, err := w.client.Event(w.ctx, w.event)
 			return err == nil && e.Total.Free == w.capacity
 		})
-		// Expect the payment window, a tick or two, and the provider's response time. There is no grace period, since
-		// the buyer did not try to pay.
+		// The seats must be released right after the 180 s payment window; 2 s are allowed for processing. There is no
+		// grace period, since the buyer did not try to pay.
 		if took := time.Since(began); took < 180*time.Second || took > 180*time.Second+2*time.Second {
 			t.Errorf("the seats were released after %v", took)
 		}
@@ -74,8 +74,8 @@ func TestAbandonedPaymentReleasesSeats(t *testing.T) {
 	})
 }
 
-// TestPaymentAtDeadline: the buyer pays after a worker has read the unpaid payment at the deadline, and before it
-// reports that. Whichever comes first, the payment of an order must not be cancelled.
+// At the deadline, a worker sees that the payment is unpaid. The buyer pays before the worker reports this to the
+// shard. If the buyer gets an order, its payment must not be cancelled.
 func TestPaymentAtDeadline(t *testing.T) {
 	for _, capture := range []holdfast.CaptureMethod{manual, atOnce} {
 		inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
@@ -87,9 +87,9 @@ func TestPaymentAtDeadline(t *testing.T) {
 					owed.Store(true)
 				case step == "after fetch" && owed.Load() && !paid.Swap(true):
 					w.pay(b, "pm_card_visa")
-					time.Sleep(5 * time.Second) // a webhook arrives
+					time.Sleep(5 * time.Second) // give the payment's webhook time to arrive
 				case step == "begin capture":
-					time.Sleep(10 * time.Second) // other effects are handled first
+					time.Sleep(10 * time.Second) // delay the capture, so that any other effect runs before it
 				}
 				return ctx.Err()
 			})
@@ -126,7 +126,8 @@ func TestAttemptWithoutPaymentEnds(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// The frontend stops here, before it creates the payment.
+		// Simulate a frontend that records the attempt in the shard, and crashes before it creates the payment at the
+		// provider.
 		if _, err := w.client.BeginPayment(t.Context(), client.PaymentRequest{Event: w.event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: q.Total}); err != nil {
 			t.Fatal(err)
 		}
@@ -273,12 +274,12 @@ func TestDisputeBeforeCaptureIsAcknowledged(t *testing.T) {
 		w.halt()
 		w.onStep(func(ctx context.Context, step string) error {
 			if step == "begin capture" {
-				time.Sleep(20 * time.Second) // other effects are handled first
+				time.Sleep(20 * time.Second) // delay the capture, so that the dispute is reported before it
 			}
 			return ctx.Err()
 		})
 		w.start()
-		time.Sleep(3 * time.Second) // the dispute is opened
+		time.Sleep(3 * time.Second) // wait until the sandbox has opened the dispute
 		if err := w.bank.Act(b.paying.Ref, sandbox.ActLoseDispute, sandbox.Arguments{}); err != nil {
 			t.Fatal(err)
 		}
@@ -297,7 +298,7 @@ func TestWonDisputeIsNotReopened(t *testing.T) {
 				if err := w.bank.Act(b.paying.Ref, sandbox.ActWinDispute, sandbox.Arguments{}); err != nil {
 					t.Error(err)
 				}
-				time.Sleep(3 * time.Second) // meanwhile another worker reports the new state
+				time.Sleep(3 * time.Second) // delay this stale report until the win has been reported
 			}
 			return ctx.Err()
 		})
@@ -314,7 +315,8 @@ func TestWonDisputeIsNotReopened(t *testing.T) {
 func TestSecondPaymentForSoldSeatsIsRefunded(t *testing.T) {
 	inWorld(t, sandbox.Config{LateAfter: time.Minute}, func(t *testing.T, w *world) {
 		first := w.must(w.begin(1, 2, atOnce))
-		w.pay(first, "pm_sandbox_late") // the bank answers after a minute, and the provider cannot cancel until then
+		// With this test method the bank answers after a minute, and the payment cannot be cancelled until then.
+		w.pay(first, "pm_sandbox_late")
 		second := first
 		if err := w.attempt(t.Context(), &second, 2, atOnce); err != nil {
 			t.Fatal(err)

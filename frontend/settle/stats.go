@@ -15,7 +15,9 @@ type Stats struct {
 	Effects [holdfast.EffectNotify + 1]EffectStats // indexed by effect kind
 	Calls   [payment.Classes]CallStats             // provider calls, indexed by class
 
-	Done, Failed, Retried, Unacknowledged atomic.Uint64 // acknowledgements by result; Unacknowledged: did not reach the log
+	// Done, Failed and Retried count effect results that the shard accepted. Unacknowledged counts results that could
+	// not be committed to its log.
+	Done, Failed, Retried, Unacknowledged atomic.Uint64
 
 	UnmatchedPayments  atomic.Uint64 // captured or authorised money without an order, reported to the shard
 	UnreportedPayments atomic.Uint64 // unmatched payments whose report the shard refused; an operator must act
@@ -24,22 +26,26 @@ type Stats struct {
 	// bad signature, deferred ones got status 503, and ignored ones were not about a payment.
 	WebhooksHandled, WebhooksForeign, WebhooksForged, WebhooksDeferred, WebhooksIgnored atomic.Uint64
 
-	Reconciled        atomic.Int64 // time of the last complete reconciliation, Unix milliseconds
-	Differences       atomic.Int64 // found by the last complete reconciliation; anything but 0 needs an operator
-	WaitingSeconds    atomic.Int64 // age of the oldest payment attempt that waits for the provider, as of the last reconciliation
+	Reconciled atomic.Int64 // time of the last complete reconciliation, Unix milliseconds
+	// Differences counts the mismatches that the last complete reconciliation found. Each needs an operator.
+	Differences atomic.Int64
+	// WaitingSeconds is the age of the oldest attempt that was waiting for the provider at the last reconciliation.
+	WaitingSeconds    atomic.Int64
 	ReconcileFailures atomic.Uint64
 }
 
 // EffectStats holds the counters for one kind of effect.
 type EffectStats struct {
-	Acknowledged, Abandoned atomic.Uint64 // Abandoned: ended without an acknowledgement, and is repeated
-	Nanos                   atomic.Uint64 // total duration
+	// Executions of an effect that ended with and without an acknowledgement. An abandoned effect is retried.
+	Acknowledged, Abandoned atomic.Uint64
+	Nanos                   atomic.Uint64 // total execution time
 }
 
 // CallStats counts one class of calls to the provider.
 type CallStats struct {
 	OK, Refused, Unknown, Limited atomic.Uint64
-	Denied                        atomic.Uint64 // the provider does not accept the keys or the account's settings: needs an operator
+	// Denied counts calls that failed because of the API keys or the account's settings. An operator must fix those.
+	Denied atomic.Uint64
 }
 
 func (s *Stats) countEffect(kind holdfast.EffectKind, d time.Duration, err error) {

@@ -20,18 +20,18 @@ import (
 type attempt struct {
 	Event   client.EventRef
 	Key     payment.Key
-	Ref     payment.Ref    // empty means not known
-	Total   holdfast.Money // fixed when the attempt began
+	Ref     payment.Ref    // the provider's id of the payment; empty if unknown
+	Total   holdfast.Money // amount to pay, fixed when the attempt began
 	Capture holdfast.CaptureMethod
-	Begun   time.Time // the shard's wall clock; zero means not known
+	Begun   time.Time // start of the attempt by the shard's wall clock; zero if unknown
 }
 
 func (a attempt) operation(e client.Effect) payment.Operation {
 	if faultinject.Active(faultinject.EffectTwice) {
 		e.ID += holdfast.EffectID(e.Tries) << 32
 	}
-	// The provider may have forgotten the idempotency key of an earlier try. The payment's age is an upper bound on the
-	// age of any try.
+	// EarliestTry is used to decide whether the provider may have forgotten the idempotency key. No try can be older
+	// than the payment attempt, so its start is a safe value.
 	return payment.Operation{Payment: a.Ref, Key: a.Key, Amount: e.Amount, Effect: e.ID, EarliestTry: a.Begun}
 }
 
@@ -39,18 +39,20 @@ func (a attempt) ref() client.AttemptRef {
 	return client.AttemptRef{Event: a.Event, Hold: a.Key.Hold, Attempt: a.Key.Attempt, Payment: string(a.Ref)}
 }
 
-// SyncResult is the result of a sync.
+// SyncResult describes a payment after Sync has read it from the provider and reported it to the shard.
 type SyncResult struct {
-	Payment   payment.Payment
-	Order     *client.Order    // the order that the payment bought, in this sync or an earlier one
-	Pending   bool             // the provider has not decided yet
-	Failed    bool             // the attempt failed and nothing was charged
-	Unmatched bool             // there is money but no order: the shard refunds it, or still sells the seats
+	Payment payment.Payment
+	Order   *client.Order // the order that the payment bought, in this sync or an earlier one
+	Pending bool          // the provider has not decided yet
+	Failed  bool          // the attempt failed and nothing was charged
+	// Unmatched means that the buyer paid but got no order. The shard sells the seats if it still can, and otherwise
+	// returns the money.
+	Unmatched bool
 	Refused   holdfast.Outcome // why the shard refused to sell
 }
 
-// Sync reads the payment ref and reports it to its shard. It returns ErrForeignPayment if the payment's key belongs to
-// another cluster.
+// Sync reads a payment from the provider and reports its state to the shard. It returns ErrForeignPayment if the
+// payment belongs to another cluster.
 func (c *Executor) Sync(ctx context.Context, ref payment.Ref, id client.ClusterIdentity) (SyncResult, error) {
 	p, err := c.fetchPayment(ctx, attempt{Ref: ref})
 	if err != nil {
@@ -68,7 +70,7 @@ var ErrForeignPayment = errors.New("the payment belongs to another cluster, or t
 func (c *Executor) syncAttempt(ctx context.Context, a attempt) (SyncResult, error) {
 	p, err := c.fetchPayment(ctx, a)
 	if payment.KindOf(err) == payment.Missing {
-		// The provider has no payment for this attempt, and the idempotency key of its creation is no longer in use.
+		// The provider has no payment for this attempt, and none will be created any more, so the attempt has failed.
 		return c.failAttempt(ctx, a, SyncResult{})
 	}
 	if err != nil {
@@ -141,7 +143,8 @@ func (c *Executor) applyPayment(ctx context.Context, a attempt, p payment.Paymen
 
 // sell sells the seats, or reports the payment as unmatched.
 func (c *Executor) sell(ctx context.Context, a attempt, available holdfast.Money, p payment.Payment, result SyncResult) (SyncResult, error) {
-	if result.Order = c.sold(ctx, a); result.Order != nil { // the browser and the webhook race to report the payment
+	// The order may exist already, because both the buyer's browser and the webhook report the payment.
+	if result.Order = c.sold(ctx, a); result.Order != nil {
 		return result, nil
 	}
 	account, err := c.Account(ctx)
@@ -173,7 +176,7 @@ func (c *Executor) sell(ctx context.Context, a attempt, available holdfast.Money
 		c.Stats.UnmatchedPayments.Add(1)
 		c.Log.Warn("a payment has no order; it is refunded unless the seats can still be sold", "payment", string(a.Ref),
 			"event", a.Key.Event.String(), "hold", a.Key.Hold.String(), "refused", result.Refused.String(), "captured", p.Status == payment.StatusCaptured)
-	case errors.Is(err, holdfast.PaymentInUse): // an order uses the payment after all
+	case errors.Is(err, holdfast.PaymentInUse): // not an error: the payment belongs to an order after all
 		err = nil
 	case errors.As(err, &refused) && !temporaryRefusals[refused.Outcome]:
 		// The shard refuses the report. Reconciliation lists the payment until an operator has dealt with it.
@@ -215,10 +218,9 @@ func (c *Executor) failAttempt(ctx context.Context, a attempt, result SyncResult
 	return result, err
 }
 
-// reportDispute reports the state of a dispute, and repeats this until the provider's state does not change meanwhile.
-// This is necessary because two workers may report in the wrong order, and the shard cannot tell which state is newer.
-// Later changes cause a webhook. If the shard does not know yet that the payment was captured, it refuses the report,
-// and the caller tries again.
+// reportDispute reports a dispute's state to the shard, reads it from the provider again, and repeats until it is
+// unchanged. This is needed because two workers' reports may arrive out of order, and the shard cannot tell which is
+// newer. If the shard has not recorded the capture yet, it refuses the report, and the caller must retry.
 func (c *Executor) reportDispute(ctx context.Context, a attempt, p payment.Payment) error {
 	for {
 		err := c.Command(ctx, "dispute", func(ctx context.Context) error {
@@ -230,7 +232,7 @@ func (c *Executor) reportDispute(ctx context.Context, a attempt, p payment.Payme
 		case errors.As(err, &refused) && !temporaryRefusals[refused.Outcome] && refused.Outcome != holdfast.OrderNotPaid:
 			c.Log.Warn("the shard refused the state of a dispute", "payment", string(a.Ref), "refused", refused.Outcome.String())
 			return nil
-		case err != nil, p.Dispute.State == holdfast.DisputeLost: // a lost dispute cannot change again
+		case err != nil, p.Dispute.State == holdfast.DisputeLost: // a lost dispute is final, so skip the re-read
 			return err
 		}
 		reported := p.Dispute
@@ -251,7 +253,7 @@ func (c *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEve
 	}
 	p, err := c.fetchPayment(ctx, attempt{Ref: webhook.Payment})
 	if payment.KindOf(err) == payment.Missing {
-		return ErrForeignPayment // the webhook is for another account or mode
+		return ErrForeignPayment // an unknown payment belongs to another account, or to the other of test and live mode
 	} else if err != nil {
 		return err
 	}
@@ -282,7 +284,8 @@ func (c *Executor) checkRefunds(ctx context.Context, a attempt, p payment.Paymen
 	if order.Payment != string(a.Ref) || refundedOf(p, order.CapturedMinor) >= recorded {
 		return nil
 	}
-	if p, err = c.fetchPayment(ctx, a); err != nil || refundedOf(p, order.CapturedMinor) >= recorded { // refunds may have been completed since the first call
+	// Fetch the payment again: p is older than the order, so a refund that completed in between would look failed.
+	if p, err = c.fetchPayment(ctx, a); err != nil || refundedOf(p, order.CapturedMinor) >= recorded {
 		return err
 	}
 	return c.reportRefunds(ctx, a.Event, p, order.CapturedMinor, recorded)
@@ -300,7 +303,7 @@ func refundedOf(p payment.Payment, recordedCaptured int64) int64 {
 func (c *Executor) reportRefunds(ctx context.Context, event client.EventRef, p payment.Payment, captured, recorded int64) error {
 	q := client.RefundReport{Event: event, Payment: string(p.Ref), Refunded: holdfast.Money{AmountMinor: refundedOf(p, captured), Currency: p.Amount.Currency}, RecordedMinor: recorded}
 	if q.Refunded.AmountMinor < recorded {
-		var refunds []payment.Refund // newest first
+		var refunds []payment.Refund // the provider lists the newest refund first
 		err := c.Call(ctx, payment.Fetching, "refunds", func(ctx context.Context) (err error) {
 			refunds, err = c.Provider.Refunds(ctx, p.Ref)
 			return err
@@ -319,8 +322,8 @@ func (c *Executor) reportRefunds(ctx context.Context, event client.EventRef, p p
 	return c.Command(ctx, "report refunds", func(ctx context.Context) error { return c.Cluster.ReportRefunds(ctx, q) })
 }
 
-// resolveEvent returns the event of a payment's key, or ErrForeignPayment if the key is not of this cluster since its
-// last restore.
+// resolveEvent returns the event that a payment's key names. It returns ErrForeignPayment if the key was made by
+// another cluster, or by this one before its last restore.
 func (c *Executor) resolveEvent(ctx context.Context, key payment.Key) (client.EventRef, error) {
 	if key.IsZero() {
 		return client.EventRef{}, ErrForeignPayment

@@ -23,10 +23,10 @@ func (w *Worker) Webhook(ctx context.Context, body []byte, signature string) err
 	case kind == payment.Forged:
 		w.stats.WebhooksForged.Add(1)
 		return err
-	case kind == payment.WrongAccount: // live/test mode mismatch
+	case kind == payment.WrongAccount: // a live-mode webhook reached a test-mode worker, or the reverse
 		w.stats.WebhooksForeign.Add(1)
 		return nil
-	case err != nil: // wrong configuration
+	case err != nil:
 		w.stats.WebhooksDeferred.Add(1)
 		w.log.Error("a webhook cannot be read: check the configuration of the provider", "error", err)
 		return err
@@ -49,10 +49,11 @@ func (w *Worker) Webhook(ctx context.Context, body []byte, signature string) err
 	return nil
 }
 
-// soldTimeout keeps a member that does not answer from delaying a sale.
+// soldTimeout limits the optional order lookup in sold, so that an unresponsive node does not delay a sale.
 const soldTimeout = 500 * time.Millisecond
 
-// sold implements Executor.Sold. A stale read is enough, because a payment never pays for more than one order.
+// sold returns the order that the payment has paid for, or nil if none is found. A stale read is enough: a payment's
+// order never changes, and after nil the caller just sends the sale again.
 func (w *Worker) sold(ctx context.Context, event client.EventRef, key payment.Key, ref payment.Ref) *client.Order {
 	ctx, cancel := context.WithTimeout(ctx, soldTimeout)
 	defer cancel()
@@ -69,13 +70,13 @@ func (w *Worker) Identity(ctx context.Context, shard holdfast.ShardID) (client.C
 	return w.identity(ctx, shard)
 }
 
-// identity returns the cluster's name and restore epoch from the last lease of the shard's effects, or asks the shard
-// if there was none.
+// identity returns the cluster's name and restore epoch. It uses the values cached from the shard's last lease
+// response, and asks the shard only if there are none.
 func (w *Worker) identity(ctx context.Context, shard holdfast.ShardID) (client.ClusterIdentity, error) {
 	if id, ok := w.identities.Load(shard); ok {
 		return id.(client.ClusterIdentity), nil
 	}
-	// Without Max, this leases no effects, and returns only the name and the epoch.
+	// A lease request with Max left at 0 leases no effects, but its response still contains the cluster's identity.
 	lease, err := w.client().LeaseEffects(ctx, client.LeaseRequest{Shard: shard, Worker: w.name + "/identity"})
 	if err != nil {
 		return client.ClusterIdentity{}, err

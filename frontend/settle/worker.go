@@ -25,7 +25,8 @@ type Config struct {
 	Name     string         // process name, for logs; New appends a random suffix
 	Limits   payment.Limits // the account's rate limits; default 80 reads and 80 writes per second
 
-	EffectsAtOnce int // effects handled at the same time for each outside service; default CallsDefault
+	// EffectsAtOnce limits the effects that run concurrently for each external service. Zero means CallsDefault.
+	EffectsAtOnce int
 	// Handlers send receipts and notifications. Effects of kinds without a handler are left to other workers.
 	Handlers map[holdfast.EffectKind]EffectHandler
 	// ReconcileEvery is the interval at which Run reconciles all events of the account; default ReconcileEveryDefault;
@@ -38,30 +39,34 @@ type Config struct {
 	Step func(ctx context.Context, step string) error
 }
 
-// EffectHandler handles an effect that does not concern the provider. It is called at least once per effect. If it
-// returns an error for which payment.KindOf(err).Again() is false, the effect has failed for good.
+// EffectHandler executes an effect that does not need the payment provider, such as sending a receipt. It may be called
+// more than once for the same effect. After an error, the effect is retried if payment.KindOf(err).Again() is true.
 type EffectHandler func(ctx context.Context, e client.Effect) error
 
 // Defaults and limits.
 const (
 	CallsDefault = 64
-	CallTimeout  = 10 * time.Second // for one call to the provider
-	// Each reconciliation reads a week of payments from the provider, at the lowest priority.
+	CallTimeout  = 10 * time.Second // timeout of one call to the provider
+	// ReconcileEveryDefault is the default for Config.ReconcileEvery. Each run lists a week of the provider's payments.
 	ReconcileEveryDefault = 10 * time.Minute
 
-	leaseWait       = 5 * time.Second        // long-poll time of a lease request
-	leaseTimeout    = 10 * time.Second       // timeout of a whole lease request
-	leaseInterval   = 50 * time.Millisecond  // pause between lease requests while busy, so that one covers several acknowledgements
-	gatherInterval  = 250 * time.Millisecond // pause after a small lease, to batch the next effects into fewer log entries
-	shardsInterval  = 2 * time.Second        // how often to check for new shards
-	commandTimeout  = 10 * time.Second       // timeout of one command to the shard
-	nameBytesMax    = 128                    // length limit of Config.Name
-	accountInterval = 2 * time.Second        // retry interval for looking up the provider's account
-	startTimeout    = 2 * time.Second        // how long New waits for the first account lookup
-	errorPause      = time.Second            // backoff after a cluster error
+	leaseWait    = 5 * time.Second  // long-poll time of a lease request
+	leaseTimeout = 10 * time.Second // timeout of a whole lease request
+	// leaseInterval is the pause between lease requests while busy. It lets several effects finish per request.
+	leaseInterval = 50 * time.Millisecond
+	// gatherInterval is the pause after a lease of only a few effects. It lets more accumulate, so that their results
+	// share log entries.
+	gatherInterval  = 250 * time.Millisecond
+	shardsInterval  = 2 * time.Second  // how often to check for new shards
+	commandTimeout  = 10 * time.Second // timeout of one command to the shard
+	nameBytesMax    = 128              // length limit of Config.Name
+	accountInterval = 2 * time.Second  // retry interval for looking up the provider's account
+	startTimeout    = 2 * time.Second  // how long New waits for the first account lookup
+	errorPause      = time.Second      // backoff after a cluster error
 )
 
-// Worker handles effects. It is safe for concurrent use.
+// Worker leases effects (background tasks such as captures, refunds and mails) from the shards and executes them. It is
+// safe for concurrent use.
 type Worker struct {
 	cfg      Config
 	log      *slog.Logger
@@ -74,10 +79,10 @@ type Worker struct {
 
 	deniedLogged atomic.Int64 // when logDenied last logged an error, in Unix seconds
 
-	accountLock chan struct{}          // a lock for asking the provider for the account
-	account     atomic.Pointer[string] // the provider's account, whose payments are handled; nil means not known yet
+	accountLock chan struct{}          // lets one goroutine at a time look up the account
+	account     atomic.Pointer[string] // id of the provider account; nil until it has been looked up
 
-	identities sync.Map // client.ClusterIdentity by holdfast.ShardID, from the last lease
+	identities sync.Map // maps each ShardID to the ClusterIdentity of its last lease response
 }
 
 // New returns a worker. It asks the provider which account the API keys belong to, so that payments of other accounts
@@ -138,7 +143,7 @@ func (w *Worker) knownAccount() string {
 	return ""
 }
 
-// providerAccount returns the account. It asks the provider unless it has answered before.
+// providerAccount returns the id of the provider account. It asks the provider once and caches the answer.
 func (w *Worker) providerAccount(ctx context.Context) (string, error) {
 	if account := w.knownAccount(); account != "" {
 		return account, nil
@@ -195,10 +200,11 @@ func (w *Worker) Close() { w.limiter.Close() }
 type service struct {
 	worker string // worker name sent in this service's lease requests
 	kinds  []holdfast.EffectKind
-	slots  chan struct{} // one token for each effect being handled
+	slots  chan struct{} // semaphore that limits the effects running concurrently
 }
 
-// splitByService returns the payment provider, and one service for each handler.
+// splitByService groups the effect kinds by the external service that they need: one group for the payment provider,
+// and one for each configured handler.
 func (w *Worker) splitByService() []service {
 	all := []service{{worker: w.name, kinds: []holdfast.EffectKind{holdfast.EffectSyncPayment, holdfast.EffectCapture, holdfast.EffectVoid, holdfast.EffectRefund}}}
 	for _, kind := range slices.Sorted(maps.Keys(w.cfg.Handlers)) {
@@ -246,7 +252,7 @@ func (w *Worker) Run(ctx context.Context) error {
 type inFlightEffects struct {
 	mu          sync.Mutex
 	effects     map[holdfast.EffectID]bool
-	lastRequest uint64        // number of the last request for effects
+	lastRequest uint64        // sequence number of the latest lease request
 	removed     chan struct{} // signals that an effect was removed; capacity 1
 }
 
@@ -260,13 +266,14 @@ func (h *inFlightEffects) ids() []holdfast.EffectID {
 	return ids
 }
 
-// nextRequest returns the number of a new request. Numbers increase across restarts of the process.
+// nextRequest returns the sequence number for a new lease request. It is based on the time, so that it keeps increasing
+// after a restart.
 func (h *inFlightEffects) nextRequest() uint64 {
 	h.lastRequest = max(h.lastRequest+1, uint64(time.Now().UnixNano()))
 	return h.lastRequest
 }
 
-// add returns false if the effect is already in flight.
+// add marks an effect as in flight. It returns false if it already was.
 func (h *inFlightEffects) add(id holdfast.EffectID) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -287,7 +294,7 @@ func (h *inFlightEffects) remove(id holdfast.EffectID) {
 	}
 }
 
-// handleShard handles the effects of one shard that need a service, until ctx ends.
+// handleShard leases and executes one shard's effects for the service s, until ctx ends.
 func (w *Worker) handleShard(ctx context.Context, shard holdfast.ShardID, s service) {
 	h := &inFlightEffects{effects: map[holdfast.EffectID]bool{}, removed: make(chan struct{}, 1)}
 	var handlers sync.WaitGroup
@@ -310,7 +317,9 @@ func (w *Worker) handleShard(ctx context.Context, shard holdfast.ShardID, s serv
 		lease, err := w.lease(ctx, shard, s, h, free)
 		leased = len(lease.Effects)
 		if w.cfg.Provider == nil && errors.Is(err, holdfast.Denied) {
-			return // an edge frontend leaves mails to settlement frontends
+			// Edge frontends have no provider and may not lease effects. Stop: a settlement frontend will send the
+			// mails.
+			return
 		}
 		if err != nil {
 			if ctx.Err() == nil {
@@ -331,19 +340,21 @@ func (w *Worker) handleShard(ctx context.Context, shard holdfast.ShardID, s serv
 	}
 }
 
-// shardCapacity is how many effects of one shard may be leased: as many as can start long before their leases expire.
+// shardCapacity returns how many effects of one shard the worker may lease at once. It is at most four seconds' worth
+// of provider calls, so that leases do not expire while effects wait for the rate limit.
 func (w *Worker) shardCapacity() int {
 	soon := int(min(w.cfg.Limits.ReadsPerSecond, w.cfg.Limits.WritesPerSecond)) * 4
 	return min(w.cfg.EffectsAtOnce, max(soon, 1))
 }
 
-// lease requests effects. If an effect finishes meanwhile, a new request replaces this one, because each request tells
-// the leader which effects the worker still has. Otherwise a postponed effect could be due and still count as leased.
+// lease long-polls the shard's leader for effects. The request lists the effects that this worker is still executing,
+// and is abandoned when one of them finishes. Otherwise the leader would regard that effect as leased, and would not
+// hand it out for a retry.
 func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, s service, h *inFlightEffects, free int) (client.Lease, error) {
 	ctx, cancel := context.WithTimeout(ctx, leaseTimeout)
 	defer cancel()
 	select {
-	case <-h.removed: // clear the signal: this request already reflects the removal
+	case <-h.removed: // discard an old signal: only effects that finish from now on should interrupt the request
 	default:
 	}
 	answered := make(chan struct{})

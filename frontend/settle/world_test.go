@@ -41,11 +41,12 @@ type world struct {
 	stop   func()         // stops the worker and waits until it has ended
 	step   func(ctx context.Context, step string) error
 	hints  map[int]int // number of webhooks by response status
-	online bool        // webhooks reach the worker
+	online bool        // if false, webhook deliveries fail
 
-	leaping chan struct{} // set while leap moves the cluster's clocks; closed at its end
+	leaping chan struct{} // non-nil while leap is advancing the clocks; closed when it is done
 
-	// Configuration of workers that start later. By default they never reconcile, so that repairs do not hide errors.
+	// These settings apply from the next call of start. Reconciliation is off by default, since its repairs could hide
+	// bugs.
 	handlers       map[holdfast.EffectKind]settle.EffectHandler
 	reconcileEvery time.Duration
 }
@@ -53,7 +54,8 @@ type world struct {
 // inWorld runs a test in a synctest bubble. The cluster's clocks follow the bubble's time.
 func inWorld(t *testing.T, cfg sandbox.Config, test func(t *testing.T, w *world)) {
 	synctest.Test(t, func(t *testing.T) {
-		time.Sleep(time.Until(time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC))) // start of clienttest's wall clock
+		// Advance the bubble's fake time to the date at which the test cluster's wall clock starts.
+		time.Sleep(time.Until(time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)))
 		w := &world{t: t, ctx: t.Context(), hints: map[int]int{}, online: true, reconcileEvery: -1}
 		w.cluster = clienttest.New(t, clienttest.Config{})
 		w.client = w.cluster.Client()
@@ -145,7 +147,8 @@ func (h hookTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	rec := httptest.NewRecorder()
-	ctx, cancel := context.WithTimeout(r.Context(), 4*time.Second) // as in a frontend
+	// Use the same timeout as the frontend's webhook handler.
+	ctx, cancel := context.WithTimeout(r.Context(), 4*time.Second)
 	defer cancel()
 	err = worker.Webhook(ctx, body, r.Header.Get("Stripe-Signature"))
 	if failure, ok := errors.AsType[*payment.Error](err); ok && failure.Kind == payment.Forged {
@@ -159,7 +162,7 @@ func (h hookTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return rec.Result(), nil
 }
 
-// start starts a worker, like a new process.
+// start starts a fresh worker, as if a new process had been launched.
 func (w *world) start() {
 	w.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -254,7 +257,7 @@ func (w *world) attempt(ctx context.Context, b *begun, number holdfast.Attempt, 
 	return w.client.AttachPayment(ctx, client.AttemptRef{Event: w.event, Hold: b.hold.ID, Attempt: number, Payment: string(b.paying.Ref)})
 }
 
-// offline delivers the webhooks in transit, and blocks further ones.
+// offline waits for the webhooks in transit to arrive, and then blocks further ones.
 func (w *world) offline() {
 	time.Sleep(2 * time.Second)
 	w.mu.Lock()

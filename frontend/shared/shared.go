@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// ForOneSecond is the Cache-Control of documents that change during a sale. Browsers revalidate every time, and shared
-// caches once a second.
+// ForOneSecond is the Cache-Control header for responses that change during a sale. A CDN may cache them for one
+// second; browsers must revalidate every time.
 const ForOneSecond = "public, max-age=0, s-maxage=1"
 
 // Body is the content of a response. It does not change, and is safe for concurrent use.
@@ -33,7 +33,7 @@ func NewBody(plain []byte) *Body {
 	})}
 }
 
-// Encode returns the bytes for a request, and sets the headers that describe their encoding.
+// Encode returns the body, gzipped if the request accepts that, and sets the matching headers in h.
 func (b *Body) Encode(h http.Header, r *http.Request) []byte {
 	h.Add("Vary", "Accept-Encoding")
 	if !acceptsGzip(r.Header.Get("Accept-Encoding")) {
@@ -55,17 +55,17 @@ func acceptsGzip(header string) bool {
 	return false
 }
 
-// Response is a page or a document.
+// Response is a rendered page or JSON document, as stored in a Cache.
 type Response struct {
 	Body   []byte
 	Policy string // the Content-Security-Policy of a page
 }
 
-// maxAge is how long a frontend reuses a response. It is small compared with the second for which a CDN caches it.
+// maxAge is how long a Cache reuses a response. It is short, because a CDN adds up to another second of staleness.
 const maxAge = 50 * time.Millisecond
 
-// Cache keeps responses for maxAge. It never drops a key, so visitors must not choose the keys. The zero value is ready
-// to use and safe for concurrent use.
+// Cache reuses each response for maxAge. Entries are never evicted, so keys must not come from visitor input. The zero
+// value is ready to use and safe for concurrent use.
 type Cache struct {
 	mu      sync.Mutex
 	entries map[string]entry

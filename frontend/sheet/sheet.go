@@ -20,7 +20,7 @@ import (
 // The supported output formats.
 const (
 	CSV  = "csv"  // RFC 4180 in UTF-8 with a byte order mark, for spreadsheets
-	XLSX = "xlsx" // needs a writable temporary folder
+	XLSX = "xlsx" // Excel workbook; writing one needs a writable temporary folder
 	JSON = "json" // JSON Lines; amount fields end in _minor, and text is written unchanged
 )
 
@@ -31,10 +31,10 @@ var ContentTypes = map[string]string{
 	JSON: "application/jsonl",
 }
 
-// Table is a list of rows that is read once.
+// Table is the input of Write. Its rows are streamed, and iterated only once.
 type Table struct {
 	Name    string   // worksheet name; at most 28 characters
-	Columns []string // in snake_case
+	Columns []string // column names, in snake_case
 	// Rows have one cell for each column: a string, int, holdfast.Money, time.Time in the zone to show, or nil.
 	Rows iter.Seq2[[]any, error]
 }
@@ -67,7 +67,8 @@ func Text(cell any) string {
 }
 
 func writeCSV(w io.Writer, t Table) error {
-	if _, err := io.WriteString(w, "\ufeff"); err != nil { // without it Excel misreads umlauts
+	// Start with a byte order mark. Without it, Excel does not read the file as UTF-8.
+	if _, err := io.WriteString(w, "\ufeff"); err != nil {
 		return err
 	}
 	out := csv.NewWriter(w)
@@ -95,7 +96,8 @@ func writeCSV(w io.Writer, t Table) error {
 	return out.Error()
 }
 
-// converted matches the texts that spreadsheets read as a number, date or time. None contains a quote.
+// converted matches text that a spreadsheet would turn into a number, date or time. Matching text never contains a
+// quote, so keepText can wrap it in quotes without escaping.
 var converted = regexp.MustCompile(`(?i)^([ (.$€£]*\d[-+\d .,:/%e)]*( [ap]|[ap]m)?|` +
 	`\d+[-. /]*` + month + `[-\d. /]*|` + month + `[-. /]*\d+)$`)
 
@@ -104,14 +106,16 @@ const month = `(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]{0,6}`
 // keepText escapes a CSV cell so that spreadsheets treat it as text. Quotes alone do not stop a spreadsheet from
 // converting it.
 func keepText(text string) string {
-	const digitsShown = 11 // longer numbers are shown with an exponent
+	const digitsShown = 11 // spreadsheets show longer numbers in scientific notation
 	switch trimmed := strings.TrimLeft(text, " "); {
 	case trimmed == "":
-	case strings.ContainsAny(trimmed[:1], "=+-@\t\r\n"): // see OWASP, "CSV Injection"
+	// The text would be run as a formula. A leading apostrophe prevents that (see OWASP, "CSV Injection").
+	case strings.ContainsAny(trimmed[:1], "=+-@\t\r\n"):
 		return "'" + text
-	case text[0] != '0' && len(text) <= digitsShown && strings.Trim(text, "0123456789") == "": // safe as a number
+	// A short integer without a leading zero looks the same as a number, so it needs no escaping.
+	case text[0] != '0' && len(text) <= digitsShown && strings.Trim(text, "0123456789") == "":
 	case strings.EqualFold(text, "true"), strings.EqualFold(text, "false"),
-		// Names, ids and addresses skip the slow match.
+		// The ContainsAny checks avoid running the slow regular expression on names, ids and mail addresses.
 		strings.ContainsAny(text, "0123456789") && !strings.ContainsAny(text, "_@") && converted.MatchString(text):
 		return `="` + text + `"`
 	}
@@ -119,7 +123,8 @@ func keepText(text string) string {
 }
 
 func writeJSON(w io.Writer, t Table) error {
-	keys := make([][]byte, len(t.Columns)) // without the closing quote
+	// keys holds the column names as JSON strings without the closing quote, so that "_minor" can be appended.
+	keys := make([][]byte, len(t.Columns))
 	for i, name := range t.Columns {
 		quoted, _ := json.Marshal(name) // cannot fail for a string
 		keys[i] = quoted[:len(quoted)-1]

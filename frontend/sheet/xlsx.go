@@ -20,10 +20,11 @@ import (
 	"github.com/holdfast-db/holdfast/internal/pace"
 )
 
-// A worksheet states its size and the widths of its columns before the first row, and some readers read no further
-// than that size. So the rows go to a temporary file first.
+// XLSX is written in two passes. A worksheet must declare its size and column widths before its first row, so the rows
+// are first measured and spooled to a temporary file.
 
-// rowsPerSheet is Excel's limit without the heading. Further rows continue on another worksheet. Tests lower it.
+// rowsPerSheet is Excel's row limit minus the header row. Further rows go on another worksheet. It is a variable so
+// that tests can lower it.
 var rowsPerSheet = excelize.TotalRows - 1
 
 // value is a cell in the temporary file.
@@ -44,7 +45,8 @@ func valueOf(cell any) value {
 		format := strings.TrimSuffix("#,##0."+strings.Repeat("0", decimals), ".")
 		return value{Number: float64(v.AmountMinor) / math.Pow10(decimals), Format: format}
 	case time.Time:
-		const unixEpochDay = 25569 // spreadsheets count days from 1899-12-30 and have no time zones
+		// Spreadsheets store local time as days since 1899-12-30. This is 1970-01-01 on that scale.
+		const unixEpochDay = 25569
 		_, offset := v.Zone()
 		return value{Number: unixEpochDay + float64(v.Unix()+int64(offset))/86400, Format: "yyyy-mm-dd hh:mm:ss"}
 	case string:
@@ -59,13 +61,14 @@ func valueOf(cell any) value {
 type workbook struct {
 	file    *excelize.File
 	columns []string
-	widths  []int          // in characters
+	widths  []int          // column widths, in characters
 	styles  map[string]int // style ids, keyed by number format
 	pacer   pace.Pacer
 }
 
 func writeXLSX(w io.Writer, t Table) (err error) {
-	// Without a temporary folder excelize reports no error, and keeps all rows in memory.
+	// Fail if there is no writable temporary folder. excelize needs one too, and would silently keep all rows in memory
+	// without it.
 	spool, err := os.CreateTemp("", "holdfast-sheet-")
 	if err != nil {
 		return &holdfast.Error{Kind: holdfast.Invalid, Field: "format", Err: err,
@@ -90,7 +93,7 @@ func writeXLSX(w io.Writer, t Table) (err error) {
 		}
 		count -= rowsPerSheet
 	}
-	// By itself excelize would collect the whole archive in memory.
+	// Give excelize a zip writer that streams to w. Its own would buffer the whole archive in memory.
 	archive := zip.NewWriter(w)
 	archive.RegisterCompressor(zip.Deflate, func(w io.Writer) (io.WriteCloser, error) {
 		compressor, err := flate.NewWriter(w, flate.BestSpeed)
@@ -146,7 +149,7 @@ func (b *workbook) addSheet(name string, rows *gob.Decoder, count int) error {
 	values, cells := make([]value, len(b.columns)), make([]any, len(b.columns))
 	for n := range count {
 		b.pacer.Step()
-		clear(values) // gob leaves out fields that are zero
+		clear(values) // gob does not transmit zero fields, so they would keep the previous row's values
 		if err := rows.Decode(&values); err != nil {
 			return err
 		}

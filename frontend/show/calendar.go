@@ -59,7 +59,7 @@ func Calendar(spec *command.EventSpec, address string, version uint32, changed t
 	if d.Doors.IsSet() {
 		text("DESCRIPTION", "Doors: "+Clock(d.Doors, spec))
 	}
-	if site.Host != "" { // tests and demos may have no public address
+	if site.Host != "" { // omit the URL if no public address is configured, as in tests and demos
 		line("URL", address)
 	}
 	line("END", "VEVENT")
@@ -67,7 +67,8 @@ func Calendar(spec *command.EventSpec, address string, version uint32, changed t
 	return []byte(b.String())
 }
 
-// writeFolded writes a line in parts of at most 75 bytes. Continuations begin with a space.
+// writeFolded folds a line as iCalendar requires: into parts of at most 75 bytes, each continuation starting with a
+// space.
 func writeFolded(b *strings.Builder, line string) {
 	for most := 75; len(line) > most; most = 74 {
 		n := most

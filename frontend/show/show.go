@@ -35,7 +35,7 @@ func VenueTime(t command.LocalTime, zone string) time.Time {
 	return at
 }
 
-// When returns the date and the time of the start: Friday, 12 March 2027, 19:30. It is empty if none is set.
+// When formats the event's start, such as "Friday, 12 March 2027, 19:30". It returns "" if no start is set.
 func When(spec *command.EventSpec, l *locale.Locale) string {
 	if !spec.Details.Starts.IsSet() {
 		return ""
@@ -43,7 +43,7 @@ func When(spec *command.EventSpec, l *locale.Locale) string {
 	return l.Date(VenueTime(spec.Details.Starts, spec.TimeZone.Name))
 }
 
-// Clock returns the time of day of a time in the event's schedule; empty if none is set.
+// Clock formats t as the time of day at the venue, such as "19:30". It returns "" if t is not set.
 func Clock(t command.LocalTime, spec *command.EventSpec) string {
 	if !t.IsSet() {
 		return ""
@@ -68,8 +68,8 @@ func IsOver(spec *command.EventSpec, now time.Time) bool {
 	return ends != 0 && now.UnixMilli() > ends
 }
 
-// Group returns events by show: the shows ordered by their first date, and the dates in order. Events without a date
-// come last.
+// Group groups events that are dates of the same show. Each group is sorted by date, and the groups by their first
+// date. Events without a date come last.
 func Group[E any](events []E, specOf func(E) *command.EventSpec) (shows [][]E) {
 	events = slices.Clone(events)
 	starts := func(e E) int64 { return cmp.Or(specOf(e).Details.Starts.UnixMs, math.MaxInt64) }
@@ -95,7 +95,8 @@ func Date(unixMs int64, spec *command.EventSpec, l *locale.Locale) string {
 	return l.Date(timezone.In(unixMs, spec.TimeZone.Name))
 }
 
-// PicturePath returns the path of an event's picture. It has the picture's hash, so that browsers may keep it forever.
+// PicturePath returns the URL path of an event's picture. It includes the picture's hash, so browsers can cache it
+// forever.
 func PicturePath(spec *command.EventSpec) string {
 	return fmt.Sprintf("/e/%s/picture?v=%x", spec.Name, spec.Details.Picture.Hash[:12])
 }

@@ -15,8 +15,8 @@ type Offer struct {
 	Available bool
 }
 
-// StructuredData returns the event as schema.org describes it, for search engines. It is nil without date or venue,
-// which search engines require. picture may be empty.
+// StructuredData returns the event in schema.org format, for search engines. It returns nil if the event lacks a date
+// or a venue, since both are required. picture is a URL and may be empty.
 func StructuredData(spec *command.EventSpec, url, picture string, offers []Offer) map[string]any {
 	d := &spec.Details
 	if !d.Starts.IsSet() || d.Venue.Name == "" {

@@ -15,8 +15,8 @@ import (
 
 // DeviceResponse tells the user where to confirm an OAuth device-flow sign-in.
 type DeviceResponse struct {
-	Device    string `json:"device"`     // to send in a DeviceRequest
-	Code      string `json:"code"`       // for the person to enter or compare
+	Device    string `json:"device"`     // opaque state that the client sends back in a DeviceRequest
+	Code      string `json:"code"`       // short code that the user confirms on the provider's page
 	URL       string `json:"url"`        // page on which the user enters Code
 	DirectURL string `json:"direct_url"` // URL with Code filled in; may be empty
 	ExpiresMs int64  `json:"expires_ms"`
@@ -25,7 +25,7 @@ type DeviceResponse struct {
 var errProvider = &apierror.Error{Status: http.StatusServiceUnavailable, Code: "sign_in_unavailable", RetryAfter: 2 * time.Second,
 	Message: "the sign-in provider does not answer, or does not allow programs to sign in people (device flow); sign in with a code by mail"}
 
-// BeginDevice begins a sign-in at the provider.
+// BeginDevice starts an OAuth device-flow sign-in at the provider.
 func (s *Service) BeginDevice(ctx context.Context, _ *struct{}) (DeviceResponse, error) {
 	if s.Provider == nil {
 		return DeviceResponse{}, errNotConfigured
@@ -47,9 +47,9 @@ func (s *Service) BeginDevice(ctx context.Context, _ *struct{}) (DeviceResponse,
 		DirectURL: device.VerificationURIComplete, ExpiresMs: device.Expiry.UnixMilli()}, err
 }
 
-// deviceAuth sends the first request of the device flow. RFC 8628 section 3.1 wants the client's credentials in it, which
-// golang.org/x/oauth2 v0.38.0 leaves out. Providers accept them in the header or in the body, as in RFC 6749 section
-// 2.3.1.
+// deviceAuth sends the first request of the device flow, and adds the client secret, which RFC 8628 section 3.1
+// requires but golang.org/x/oauth2 v0.38.0 omits. Providers differ in where they expect it, so deviceAuth tries the
+// header first and then the body.
 func deviceAuth(ctx context.Context, provider *oauth2.Config) (*oauth2.DeviceAuthResponse, error) {
 	inHeader := context.WithValue(ctx, oauth2.HTTPClient, &http.Client{Transport: basicAuth{provider.ClientID, provider.ClientSecret}})
 	device, err := provider.DeviceAuth(inHeader)

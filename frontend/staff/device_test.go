@@ -25,12 +25,12 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/mac"
 )
 
-// provider is a sign-in provider with the device flow. Like npm's oidc-provider, it wants the client's credentials in every
-// request, in one place only.
+// provider is a fake OIDC provider that supports the device flow. Like npm's oidc-provider, it requires the client's
+// credentials in every request, in either the header or the body but not both.
 type provider struct {
 	*httptest.Server
 	key       *ecdsa.PrivateKey
-	inHeader  bool        // wants the credentials in the header, else in the body
+	inHeader  bool        // expect the credentials in the header instead of the body
 	confirmed atomic.Bool // the user has confirmed the sign-in
 	claims    map[string]any
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 )
 
-// MemberHeader is the header with the address of the member that a call is for; empty means any member.
+// MemberHeader names the HTTP header that selects the cluster member to forward a call to, by its address. Without the
+// header, any member is used.
 const MemberHeader = "Holdfast-Member"
 
 // newForwarder returns the proxy that forwards staff gRPC calls to cluster members. Members authorize each call by the
@@ -76,7 +77,7 @@ func (s *Service) Forward(w http.ResponseWriter, r *http.Request) error {
 	case !slices.Contains(members, member):
 		return apierror.NotFound("member")
 	}
-	// Streams last longer than the timeouts of the server.
+	// Remove the HTTP server's deadlines, because a gRPC stream may stay open for much longer.
 	control := http.NewResponseController(w)
 	_ = control.SetReadDeadline(time.Time{})
 	_ = control.SetWriteDeadline(time.Time{})

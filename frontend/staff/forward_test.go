@@ -30,7 +30,8 @@ func TestStatusOfRefusedCallsArrivesAsTrailer(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := io.Copy(io.Discard, answer.Body); err != nil { // trailers follow the body
+		// Read the whole body: trailers are available only afterwards.
+		if _, err := io.Copy(io.Discard, answer.Body); err != nil {
 			t.Fatal(err)
 		}
 		answer.Body.Close()

@@ -31,7 +31,7 @@ func (s *Service) BeginMail(ctx context.Context, q *MailRequest) (MailResponse, 
 	if err != nil {
 		return MailResponse{}, err
 	}
-	code := rand.Text()[:10] // 50 bits: too many to guess in 15 minutes
+	code := rand.Text()[:10] // 10 base32 characters are 50 bits, too many to guess before the code expires
 	code = code[:5] + "-" + code[5:]
 	if len(roles) > 0 {
 		text := fmt.Sprintf("Your code is %s\n\nIt is valid for 15 minutes. If you did not ask for it, ignore this mail.\n", code)
@@ -60,8 +60,8 @@ func (s *Service) FinishMail(ctx context.Context, q *CodeRequest) (Session, erro
 	return s.NewSession(ctx, t.Mail)
 }
 
-// purposeOf makes the code part of its state's MAC. With a plain hash in the state, codes could be brute-forced
-// offline.
+// purposeOf returns a MAC purpose that includes the mailed code, so that the sign-in state verifies only with the right
+// code. Storing a plain hash of the code in the state would let the client brute-force it offline.
 func purposeOf(code string) string {
 	return forCodes + " " + strings.ToUpper(strings.ReplaceAll(strings.TrimSpace(code), "-", ""))
 }

@@ -37,7 +37,7 @@ type Config struct {
 	Now      func() time.Time
 }
 
-// Service signs in people. It is safe for concurrent use.
+// Service signs in staff and forwards their calls to the cluster. It is safe for concurrent use.
 type Service struct {
 	Config
 	forwarder http.Handler
@@ -129,7 +129,7 @@ func (s *Service) NewSession(ctx context.Context, mail string) (Session, error) 
 	if err != nil {
 		return Session{}, err
 	}
-	if len(roles) == 0 || mail == "" { // an empty address matches all users
+	if len(roles) == 0 || mail == "" { // reject an empty address, for which UsersByMail returns all users
 		return Session{}, errNoRole
 	}
 	session, err := s.sign(forSessions, sessionLife, signedState{Mail: mail})
@@ -159,8 +159,8 @@ func (s *Service) Roles(ctx context.Context, session string) ([]holdfast.User, e
 	return s.Client.UsersByMail(ctx, t.Mail)
 }
 
-// Link returns a sign-in token for a mail address, which FinishLink accepts for the duration life. It uses only
-// Identity, AddMAC and Now from the Config.
+// Link returns a sign-in token for a mail address, to be passed to FinishLink. life is how long the token is valid.
+// Link uses only Identity, AddMAC and Now from the Config.
 func (s *Service) Link(mail string, life time.Duration) (string, error) {
 	return s.sign(forLinks, life, signedState{Mail: mail})
 }

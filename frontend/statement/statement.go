@@ -27,7 +27,7 @@ type Statement struct {
 	Spec           *command.EventSpec
 	Version        uint32
 	Order          holdfast.OrderID
-	Serial         uint16 // see client.Order
+	Serial         uint16 // incremented each time the tickets are reissued
 	State          holdfast.OrderState
 	Disputed       bool
 	PaidExternally bool // paid outside the payment provider, for example by invoice
@@ -44,14 +44,14 @@ type Statement struct {
 type Seat struct {
 	Unit  holdfast.SeatIndex
 	Label string // such as "Stalls, row C, seat 12", with the price type in parentheses if the event has any
-	Live  bool   // not refunded
+	Live  bool   // false once the seat has been refunded
 	Extra bool   // an extra, such as parking, rather than a ticket
 
-	// Parts of the Label of a numbered seat. Suffix has the price type.
+	// The parts of a numbered seat's Label, kept so that LabelIn can translate it. Suffix contains the price type.
 	Section, Row, Number, Suffix string
 }
 
-// LabelIn returns the label in a language.
+// LabelIn returns the seat's label in the language l.
 func (s Seat) LabelIn(l *locale.Locale) string {
 	if s.Row == "" {
 		return s.Label
@@ -108,7 +108,7 @@ func NewOrderReader(c *client.Client) *OrderReader {
 	return &OrderReader{client: c, now: time.Now, events: map[client.EventRef]cachedEvent{}}
 }
 
-// Statement reads an order.
+// Statement reads an order and its event, and returns the order's statement.
 func (b *OrderReader) Statement(ctx context.Context, ref client.EventRef, id holdfast.OrderID) (Statement, error) {
 	order, err := b.client.GetOrder(ctx, ref, id)
 	if err != nil {
@@ -116,7 +116,7 @@ func (b *OrderReader) Statement(ctx context.Context, ref client.EventRef, id hol
 	}
 	event, err := b.event(ctx, ref, false)
 	if err == nil && event.Version < order.EventVersion {
-		event, err = b.event(ctx, ref, true) // the cached event may lack new seats or a new date
+		event, err = b.event(ctx, ref, true) // bypass the cache: its version of the event is out of date
 	}
 	if err != nil {
 		return Statement{}, err
@@ -208,7 +208,7 @@ func New(o client.Order, spec command.EventSpec, layout *command.Layout) Stateme
 // Notification identifies an order and the reason why its buyer or organizer is notified.
 type Notification struct {
 	Effect holdfast.EffectID
-	Event  client.EventRef // its id and shard must be set
+	Event  client.EventRef // Event.ID and Event.Shard must be set
 	Order  holdfast.OrderID
 	Reason holdfast.NotificationReason
 }

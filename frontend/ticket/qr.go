@@ -16,8 +16,8 @@ const quietZone = 4
 // svgCodeMax limits the length of the encoded text. Ticket codes have 155 characters.
 const svgCodeMax = 512
 
-// WriteSVG writes a QR code in black on white, which scanners need whatever the page's colours are. It stays readable
-// if up to a quarter is damaged. Screen readers read the label.
+// WriteSVG writes code as a QR code in SVG. It is always black on white, as scanners require, and stays readable if up
+// to a quarter is damaged. label is the text for screen readers.
 func WriteSVG(w io.Writer, code, label string) error {
 	if len(code) == 0 || len(code) > svgCodeMax {
 		return &holdfast.Error{Kind: holdfast.Invalid, Op: "draw ticket", Field: "code", Message: fmt.Sprintf("the code must have 1 to %d characters", svgCodeMax)}
@@ -44,5 +44,5 @@ func WriteSVG(w io.Writer, code, label string) error {
 	return err
 }
 
-// escape escapes a text for an attribute.
+// escape makes text safe to use in an XML attribute.
 var escape = strings.NewReplacer("&", "&amp;", `"`, "&quot;", "<", "&lt;", ">", "&gt;")

@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/statement"
 )
 
-// Ticket is the content of a code.
+// Ticket is the data encoded in a ticket's QR code.
 type Ticket struct {
 	Event  holdfast.EventID
 	Order  holdfast.OrderID
@@ -39,9 +39,12 @@ type Ticket struct {
 const (
 	prefix  = "HFT"
 	version = 1
-	domain  = "holdfast ticket v1\x00" // Do not change this text: all tickets would become invalid.
+	// domain is prepended to the signed data. Changing it would invalidate all tickets.
+	domain = "holdfast ticket v1\x00"
 
-	versionVoucher = 2 // the same format; scanners that do not know vouchers refuse it
+	// versionVoucher marks the code of an extra, such as parking. The format is the same, but the different version
+	// keeps older scanners from accepting it as a ticket.
+	versionVoucher = 2
 
 	keyIDBytes = 4
 	bodyBytes  = 1 + keyIDBytes + 4 + 16 + 4 + 2
@@ -56,7 +59,7 @@ type Signer struct {
 	id  [keyIDBytes]byte
 }
 
-// KeyID identifies a public key in codes.
+// KeyID returns the short id by which a ticket code names the key that signed it.
 func KeyID(public ed25519.PublicKey) (id [keyIDBytes]byte) {
 	sum := sha256.Sum256(public)
 	copy(id[:], sum[:])
@@ -101,7 +104,7 @@ type SeatCode struct {
 	Code  string
 }
 
-// ErrOrderNotValid means that an order's tickets have no codes at the moment.
+// ErrOrderNotValid is returned by Codes for an order whose tickets are not currently valid.
 var ErrOrderNotValid = errors.New("the order is not paid or is disputed, so its tickets are not valid")
 
 // Codes returns the codes of an order's seats that were not refunded, or ErrOrderNotValid.
@@ -124,7 +127,7 @@ type Verifier struct {
 	keys map[[keyIDBytes]byte]ed25519.PublicKey
 }
 
-// keysMax limits the keys of a verifier: the current one, and some from before.
+// keysMax limits the number of public keys, current and retired, that a Verifier accepts.
 const keysMax = 64
 
 // NewVerifier returns a verifier for codes that were signed with one of these keys.
@@ -177,13 +180,14 @@ func decode(code string) ([]byte, error) {
 		return nil, ErrNoTicket
 	}
 	b, err := encoding.DecodeString(rest)
-	if err != nil || len(b) != codeBytes || b[0] != version && b[0] != versionVoucher || encoding.EncodeToString(b) != rest { // reject non-canonical encodings
+	// Encoding b again and comparing rejects non-canonical spellings, so that each ticket has exactly one code.
+	if err != nil || len(b) != codeBytes || b[0] != version && b[0] != versionVoucher || encoding.EncodeToString(b) != rest {
 		return nil, ErrNoTicket
 	}
 	return b, nil
 }
 
-// OrderOf returns the order that a code names, for a search. It does not verify the code.
+// OrderOf extracts the order id from a ticket code, to look up the order. It does not verify the signature.
 func OrderOf(code string) (holdfast.OrderID, error) {
 	b, err := decode(code)
 	if err != nil {

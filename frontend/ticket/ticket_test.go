@@ -44,7 +44,7 @@ var example = ticket.Ticket{Event: 7, Order: holdfast.OrderID{1, 2, 3}, Seat: 47
 
 // Buyers keep printed codes for months, so the code of a ticket must not change.
 func TestStoredCodeIsUnchanged(t *testing.T) {
-	const want = "HFTAE" // version 1 in base32, then the key's id
+	const want = "HFTAE" // the prefix "HFT", followed by the version byte 1 in base32
 	code := signer(t, 1).Code(example)
 	if !strings.HasPrefix(code, want) || len(code) != 155 || strings.Trim(code, "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567") != "" {
 		t.Errorf("the code is %s, %d characters", code, len(code))

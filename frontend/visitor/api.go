@@ -38,7 +38,7 @@ func (v *Visitor) Join(ctx context.Context) (QueueEntry, error) {
 	return p, err
 }
 
-// QueueEntry reads the entry. If it is the visitor's turn, this starts the session.
+// QueueEntry polls the visitor's queue entry. If it is the visitor's turn, this starts their shopping session.
 func (v *Visitor) QueueEntry(ctx context.Context) (QueueEntry, error) {
 	var p QueueEntry
 	err := v.call(ctx, http.MethodGet, v.event("/queue/entry"), "", nil, &p)
@@ -132,7 +132,7 @@ type Seat struct {
 	Label string `json:"label"`
 }
 
-// Hold reserves seats. key comes from NewKey.
+// Hold reserves seats. key is an idempotency key from NewKey.
 func (v *Visitor) Hold(ctx context.Context, key string, w SeatSelection) (Hold, error) {
 	var h Hold
 	return h, v.call(ctx, http.MethodPost, v.event("/holds"), key, w, &h)
@@ -225,7 +225,7 @@ func (v *Visitor) Pay(ctx context.Context, provider string, c Checkout, method s
 	return v.post(ctx, provider+"/v1/payment_intents/"+intent+"/confirm", c.Publishable, form)
 }
 
-// Authenticate answers 3-D Secure in the sandbox with yes or no.
+// Authenticate completes the sandbox's 3-D Secure challenge. answer is "yes" or "no".
 func (v *Visitor) Authenticate(ctx context.Context, provider string, c Checkout, answer string) error {
 	intent, _, ok := cutSecret(c.ClientSecret)
 	if !ok {

@@ -11,11 +11,12 @@ import (
 	"time"
 )
 
-// What a browser does besides calling the API: it keeps cookies, loads pages and files, and follows streams.
+// This file simulates what a browser does besides calling the API: keeping cookies, loading pages and following
+// streams.
 
-// Resource is a page, a file or a document.
+// Resource is a response that Get has loaded, such as a page or a static file.
 type Resource struct {
-	Body      []byte        // not decompressed; files and seat maps arrive gzipped
+	Body      []byte        // raw bytes as received; static files and seat maps are still gzipped
 	SharedFor time.Duration // how long a CDN may cache it; 0 if not cacheable
 }
 
@@ -26,7 +27,7 @@ func (v *Visitor) Get(ctx context.Context, path string) (Resource, error) {
 	return r, err
 }
 
-// sharedFor reads Cache-Control as a shared cache does (RFC 9111).
+// sharedFor returns how long a CDN may cache a response with these headers (RFC 9111), or 0 if it may not.
 func sharedFor(h http.Header) time.Duration {
 	control := h.Get("Cache-Control")
 	if !strings.Contains(control, "public") || h.Get("Set-Cookie") != "" {
@@ -63,7 +64,7 @@ func (v *Visitor) FollowSeats(ctx context.Context) (stop func()) {
 // Cookies returns the browser's cookies as the value of a Cookie header.
 func (v *Visitor) Cookies() string { return v.cfg.Cookies }
 
-// keepCookies stores the cookies of a response. All cookies of a frontend have the path /.
+// keepCookies stores the cookies of a response. It ignores their paths, because frontends always use "/".
 func (v *Visitor) keepCookies(res *http.Response) {
 	for _, c := range res.Cookies() {
 		kept := slices.DeleteFunc(strings.Split(v.cfg.Cookies, "; "), func(old string) bool {

@@ -29,9 +29,9 @@ type Config struct {
 	HTTP      *http.Client // may be shared by many visitors; nil means http.DefaultClient
 	// Address is sent as X-Forwarded-For, as if a proxy were in front of the frontends; empty means no header.
 	Address string
-	// Browser identifies the visitor by cookies, which pages need, instead of the header Authorization.
+	// Browser makes the visitor authenticate with cookies, as HTML pages require, instead of the Authorization header.
 	Browser bool
-	// Cookies continues an earlier visit of a browser: see Visitor.Cookies.
+	// Cookies is the initial Cookie header. Set it to the result of Visitor.Cookies to resume an earlier visit.
 	Cookies string
 	// OnRetry is called with the error of each attempt that is repeated; may be nil.
 	OnRetry func(error)
@@ -51,7 +51,7 @@ func New(cfg Config) *Visitor {
 		cfg.HTTP = http.DefaultClient
 	}
 	if cfg.Browser {
-		return &Visitor{cfg: cfg} // a frontend chooses the secret
+		return &Visitor{cfg: cfg} // a browser gets its secret from the frontend, in a cookie
 	}
 	var secret [32]byte
 	rand.Read(secret[:])
@@ -194,7 +194,8 @@ func parseAPIError(res *http.Response, text []byte) error {
 	p := &APIError{Status: res.StatusCode}
 	if err := json.Unmarshal(text, &parsed); err != nil {
 		p.Message = "the response is not JSON"
-		if seconds, err := strconv.Atoi(res.Header.Get("Retry-After")); err == nil { // error pages have no JSON body
+		// An HTML error page has no error code, but a Retry-After header shows that the frontend is overloaded.
+		if seconds, err := strconv.Atoi(res.Header.Get("Retry-After")); err == nil {
 			p.Code, p.RetryAfter = "overloaded", time.Duration(seconds)*time.Second
 		}
 		return p
@@ -208,7 +209,7 @@ func parseAPIError(res *http.Response, text []byte) error {
 // SwitchFrontend sends the next requests to another frontend, as a load balancer may do at any time.
 func (v *Visitor) SwitchFrontend() { v.at = (v.at + 1) % len(v.cfg.Frontends) }
 
-// event returns a path below the visitor's event.
+// event returns the API path of the visitor's event, with the given suffix appended.
 func (v *Visitor) event(below string) string {
 	return "/api/v1/events/" + url.PathEscape(v.cfg.Event) + below
 }

@@ -20,32 +20,32 @@ type Table struct {
 	// terms are shared by codes that were created together. The list only grows, so that frozen copies can share it.
 	terms []command.CodeTerms
 
-	// Computed by Rebuild. A frozen copy does not have these fields.
+	// The fields below are for lookups. They are not stored in snapshots or frozen copies; see Rebuild.
 	seed   uint64
-	byCode container.Index // slots in codes, by event and code
-	byHold container.Index // slots in uses, by hold
-	counts []uint32        // codes of each event
+	byCode container.Index // finds a slot in t.codes by event and code
+	byHold container.Index // finds a slot in t.uses by hold id
+	counts []uint32        // number of codes, indexed by event
 }
 
 type record struct {
 	Code    holdfast.AccessCode
-	Uses    uint32 // number of records in uses
-	Terms   uint32 // index in terms
+	Uses    uint32 // number of holds and orders that use the code
+	Terms   uint32 // index in Table.terms
 	Event   uint16
 	Revoked bool
 	_       uint8
 }
 
-// use says that a hold or order uses a code.
+// use records that a hold or order uses an access code.
 type use struct {
 	Hold holdfast.HoldID
-	Code uint32 // slot in codes
+	Code uint32 // slot in Table.codes
 }
 
-// termsMax limits the list of terms, which only grows.
+// termsMax limits the length of Table.terms, from which nothing is ever removed.
 const termsMax = 1 << 20
 
-// Code is a code with its uses.
+// Code describes an access code: its hash, its terms and how often it is used.
 type Code struct {
 	Hash holdfast.AccessCode
 	command.CodeTerms
@@ -62,7 +62,7 @@ func (t *Table) hash(event uint16, code holdfast.AccessCode) uint64 {
 	return container.HashID(t.seed+uint64(event), code)
 }
 
-// Find returns the slot of a code; 0 if the event does not have it.
+// Find returns the slot of a code, or 0 if the event does not have it.
 func (t *Table) Find(event uint16, code holdfast.AccessCode) uint32 {
 	if t.codes.Len() == 0 {
 		return 0
@@ -104,7 +104,7 @@ func (t *Table) Put(event uint16, terms command.CodeTerms, codes []holdfast.Acce
 	}
 
 	if !same {
-		terms.Seats = slices.Concat(terms.Seats) // the decoder reuses its memory; nil if there are none
+		terms.Seats = slices.Concat(terms.Seats) // copy the slice, because the command decoder reuses its memory
 		t.terms = append(t.terms, terms)
 	}
 	for _, code := range codes {
@@ -174,7 +174,7 @@ func sameTerms(a, b *command.CodeTerms) bool {
 		slices.Equal(a.Seats, b.Seats)
 }
 
-// UsedBy returns the slot of the code that a hold uses; 0 if there is none.
+// UsedBy returns the slot of the code that a hold uses, or 0 if there is none.
 func (t *Table) UsedBy(hold holdfast.HoldID) uint32 {
 	if slot := t.findUse(hold); slot != 0 {
 		return t.uses.At(slot).Code
@@ -207,7 +207,7 @@ func (t *Table) Return(hold holdfast.HoldID) {
 	t.uses.Remove(slot)
 }
 
-// Holds returns the holds and orders that use a code.
+// Holds returns the ids of all holds and orders that use any access code.
 func (t *Table) Holds() iter.Seq[holdfast.HoldID] {
 	return func(yield func(holdfast.HoldID) bool) {
 		for _, u := range t.uses.All() {
@@ -229,7 +229,8 @@ func (t *Table) Event(event uint16) iter.Seq[Code] {
 	}
 }
 
-// Freeze returns a copy that stays as it is now, until l is released. Only At, Event and the Write methods work on it.
+// Freeze returns a read-only copy that is unaffected by later changes, and valid until l is released. It has no
+// indexes, so methods that need them, such as Find, do not work on it.
 func (t *Table) Freeze(l *container.Lease) Table {
 	return Table{codes: t.codes.Freeze(l), uses: t.uses.Freeze(l), terms: t.terms[:len(t.terms):len(t.terms)]}
 }
@@ -237,7 +238,7 @@ func (t *Table) Freeze(l *container.Lease) Table {
 // CopyEvents copies codes and their uses from another table. events maps the old index of each event to copy to its new
 // index. The caller must call Rebuild afterwards.
 func (t *Table) CopyEvents(from *Table, events map[uint16]uint16) {
-	terms := map[uint32]uint32{} // maps old indexes to new ones
+	terms := map[uint32]uint32{} // maps an index in from.terms to its index in t.terms
 	slots := t.codes.CopyFrom(&from.codes, func(r *record) (copied bool) {
 		if r.Event, copied = events[r.Event]; !copied {
 			return false
@@ -271,7 +272,8 @@ func (t *Table) Write(f *frame.Writer) {
 		f.U8(terms.Phase)
 		f.U8(uint8(terms.Allocation))
 		f.U16(uint16(len(terms.Seats)))
-		f.U16(uint16(terms.PriceType)) // older versions used these 16 bits as part of the seat count
+		// These 16 bits were the upper half of the seat count in older snapshots, which therefore read as price type 0.
+		f.U16(uint16(terms.PriceType))
 		for _, u := range terms.Seats {
 			f.U32(uint32(u))
 		}
@@ -312,7 +314,8 @@ func (t *Table) Read(f *frame.Reader) {
 	t.uses.Read(f, func(u *use, f *frame.Reader) { u.Hold, u.Code = f.ID(), f.U32() })
 }
 
-// Validate checks the references of a table that was read. units returns the number of units of an event; 0: unknown.
+// Validate checks the references in a table that was read from a snapshot. The units callback returns an event's number
+// of seats and standing places, or 0 if the event does not exist.
 func (t *Table) Validate(units func(event uint16) int) error {
 	for slot, r := range t.codes.All() {
 		size := units(r.Event)
@@ -353,8 +356,8 @@ func (t *Table) index(slot uint32) {
 	t.counts[r.Event]++
 }
 
-// Check recounts the uses of each code and returns a message for each difference. exists reports whether there is a hold
-// or order.
+// Check recounts the uses of each code and returns a message for each mismatch. The exists callback reports whether a
+// hold or order with the given id exists.
 func (t *Table) Check(exists func(holdfast.HoldID) bool) (wrong []string) {
 	uses := make(map[uint32]uint32, t.uses.Len()) // keyed by the code's slot
 	for slot, u := range t.uses.All() {
@@ -374,7 +377,7 @@ func (t *Table) Check(exists func(holdfast.HoldID) bool) (wrong []string) {
 	return wrong
 }
 
-// HoldsWith returns the holds and orders that use a code. It needs no index, so it works on a frozen copy.
+// HoldsWith returns the holds and orders that use the given code. It needs no index, so it works on a frozen copy.
 func (t *Table) HoldsWith(code holdfast.AccessCode) map[holdfast.HoldID]bool {
 	holds := map[holdfast.HoldID]bool{}
 	for _, u := range t.uses.All() {

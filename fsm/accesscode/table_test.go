@@ -27,7 +27,7 @@ func TestUsesAreCounted(t *testing.T) {
 	table.Use(second, holdNo(1)) // replaces the hold's first code
 	table.Use(first, holdNo(2))
 	table.Return(holdNo(2))
-	table.Return(holdNo(3)) // this hold uses no code
+	table.Return(holdNo(3)) // must do nothing, since hold 3 uses no code
 	if a, b := table.At(first), table.At(second); a.Uses != 0 || b.Uses != 1 || !b.UsedUp() || table.UsedBy(holdNo(1)) != second || table.UsedBy(holdNo(2)) != 0 {
 		t.Errorf("got %+v and %+v", a, b)
 	}

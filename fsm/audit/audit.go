@@ -1,5 +1,5 @@
-// Package audit keeps the latest changes of a shard that organizers and operators made: who changed what, when, and what
-// it was before.
+// Package audit keeps a shard's audit log: the latest changes made by organizers and operators, with the author, the
+// time and the previous value of each.
 package audit
 
 import (
@@ -10,16 +10,16 @@ import (
 // Record is one command with its author. It does not change once it is in a log.
 type Record struct {
 	Index   uint64 // index of the log entry
-	WallMs  int64  // time of the entry
-	Author  string // see command.Authored
+	WallMs  int64  // wall-clock time of the log entry, in Unix milliseconds
+	Author  string // who sent the command, such as "operator/anna"
 	Outcome holdfast.Outcome
-	Command []byte // packed, without the length: see command.Split
+	Command []byte // the encoded command, without its length prefix
 	// Before is a command that would restore the previous state. It is nil if there was none, or if Command alone shows
 	// what changed.
 	Before []byte
 }
 
-// Log has the latest records, oldest first. The archive of each member has all of them.
+// Log holds the latest records, oldest first. Older changes can be found in each node's archive.
 type Log struct {
 	records []*Record
 	bytes   int
@@ -31,7 +31,7 @@ const (
 	BytesMax   = 8 << 20
 
 	authorBytesMax = 255
-	recordOverhead = 128 // approximate memory of a record without its texts
+	recordOverhead = 128 // approximate bytes per record, excluding Author, Command and Before
 )
 
 // Compile-time check: the largest record fits into a log.
@@ -39,7 +39,7 @@ const _ = uint(BytesMax - 2*(holdfast.SpecBytesMax+1<<10) - recordOverhead)
 
 func (r *Record) bytes() int { return recordOverhead + len(r.Author) + len(r.Command) + len(r.Before) }
 
-// Add adds a record.
+// Add appends a record, and drops the oldest ones if the log exceeds its limits.
 func (l *Log) Add(r *Record) {
 	l.records = append(l.records, r)
 	l.bytes += r.bytes()
@@ -52,7 +52,7 @@ func (l *Log) Add(r *Record) {
 // Records returns all records, oldest first. They must not be changed.
 func (l *Log) Records() []*Record { return l.records }
 
-// Freeze returns a view that does not change.
+// Freeze returns a read-only copy of the log that later calls of Add do not affect.
 func (l *Log) Freeze() Log {
 	return Log{records: l.records[:len(l.records):len(l.records)], bytes: l.bytes}
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// TestLookingAheadSeesWhatDecodingGives compares the IDs read from an encoded command with the original ones.
+// The functions that peek at ids in an encoded command, such as HoldOf, must return the ids that were encoded.
 func TestLookingAheadSeesWhatDecodingGives(t *testing.T) {
 	head := Header{ID: holdfast.CommandID{1, 2, 3}, Event: 7}
 	t.Run("without a key", func(t *testing.T) { testLookingAhead(t, head) })

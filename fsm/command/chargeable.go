@@ -9,8 +9,9 @@ import (
 
 // This file refuses prices that the payment provider cannot charge, because buyers could not pay for their seats.
 
-// ValidateNew checks a description that an organizer submits now. It is stricter than Validate, which also accepts old
-// descriptions in logs and snapshots: these stay valid when a currency is withdrawn or the provider's limits change.
+// ValidateNew checks an event description that an organizer submits now. It is stricter than Validate, which also
+// accepts old descriptions in logs and snapshots: these stay valid when a currency is withdrawn or the provider's
+// limits change.
 func (s *EventSpec) ValidateNew() error {
 	if err := s.Validate(); err != nil {
 		return err
@@ -30,7 +31,8 @@ func (s *EventSpec) ValidateNew() error {
 	return s.validateLimits()
 }
 
-// validateLimits refuses tiers that are too expensive for any order, or too cheap for the largest order.
+// validateLimits checks each price against the provider's charge limits. One seat must not cost more than the maximum
+// charge, and the largest allowed order must reach the minimum.
 func (s *EventSpec) validateLimits() error {
 	rule, _ := s.Currency.Rule()
 	seats, dearest := int64(s.Rules.WithDefaults().SeatsPerHold), int64(0)

@@ -14,32 +14,32 @@ import (
 // Mode and Account, and whether there are Checkout rules at all, are fixed when the sale opens. Other changes apply to
 // payments that begin later.
 type Checkout struct {
-	Mode    holdfast.PaymentMode // 0: no Checkout rules
+	Mode    holdfast.PaymentMode // test or live; 0 disables all Checkout rules
 	Account string               // label of the provider's account; payments of other accounts are refused
 
 	FeeName          string // optional label for the fees
 	FeePerUnitMinor  int64
 	FeePerOrderMinor int64
-	FeeBps           uint16 // basis points of the seat total after the discount
+	FeeBps           uint16 // percentage fee on the discounted seat total, in basis points
 	KeepFees         bool   // refunds at the buyer's request do not include fees
 	TaxBps           uint16 // tax rate in basis points
 	TaxIncluded      bool   // prices and fees include the tax
 
 	LeastMinor int64  // smallest total that the provider charges
-	PayAgainMs uint32 // time to pay again after a failed capture; 0: PayAgainMsDefault
-	AtOnceMs   uint32 // pay window of methods that capture at once; 0: AtOnceMsDefault
+	PayAgainMs uint32 // time to pay again after a failed capture; 0 means PayAgainMsDefault
+	AtOnceMs   uint32 // time to pay with methods that charge immediately; 0 means AtOnceMsDefault
 
 	Invoices bool // the organizer may sell by invoice
-	Notify   bool // the organizer's webhook gets notifications
+	Notify   bool // send order notifications to the organizer's webhook
 	Promos   []Promo
 }
 
 // Promo is a promotion code: a discount on the seats by percentage or amount.
 type Promo struct {
 	Code        holdfast.PromoCode
-	Bps         uint16 // discount in basis points; 0: AmountMinor applies
-	AmountMinor int64  // at most the price of the seats; 0: Bps applies
-	UsesMax     uint32 // number of holds and orders that may use it; 0: no limit
+	Bps         uint16 // discount in basis points; if 0, AmountMinor is used instead
+	AmountMinor int64  // fixed discount in minor units, capped at the price of the seats
+	UsesMax     uint32 // number of holds and orders that may use it; 0 means no limit
 }
 
 // Limits and defaults of Checkout.
@@ -64,7 +64,7 @@ func (c Checkout) WithDefaults() Checkout {
 	return c
 }
 
-// Promo returns the rules of a code; nil if there is none.
+// Promo returns the promotion with the given code, or nil if there is none.
 func (c *Checkout) Promo(code holdfast.PromoCode) *Promo {
 	for i := range c.Promos {
 		if c.Promos[i].Code == code {
@@ -78,10 +78,10 @@ func (c *Checkout) Promo(code holdfast.PromoCode) *Promo {
 // seats have no fee, including when the discount makes them free.
 type Quote struct {
 	SeatsMinor       int64 // sum of the tier prices
-	DiscountMinor    int64 // subtracted from the seats
+	DiscountMinor    int64 // subtracted from SeatsMinor
 	FeeMinor         int64
-	TaxMinor         int64 // added on top of the discounted seats and the fees
-	TaxIncludedMinor int64 // included in the prices; not added
+	TaxMinor         int64 // tax that is added on top of the discounted seats and the fees
+	TaxIncludedMinor int64 // tax that is already contained in the prices
 	TotalMinor       int64
 }
 
@@ -91,8 +91,8 @@ type LineItem struct {
 	AmountMinor int64 // negative for a discount
 }
 
-// LineItems returns the line items that are not 0, in the order of their kinds. Without LineItemTaxIncluded their sum
-// is the total.
+// LineItems returns the line item for the seats, followed by all others that are not zero. They add up to the total,
+// except for LineItemTaxIncluded, which is only informational.
 func (q Quote) LineItems() (lines []LineItem) {
 	for _, l := range []LineItem{{holdfast.LineItemSeats, q.SeatsMinor}, {holdfast.LineItemDiscount, -q.DiscountMinor}, {holdfast.LineItemFee, q.FeeMinor},
 		{holdfast.LineItemTax, q.TaxMinor}, {holdfast.LineItemTaxIncluded, q.TaxIncludedMinor}} {
@@ -103,7 +103,8 @@ func (q Quote) LineItems() (lines []LineItem) {
 	return lines
 }
 
-// Quote returns the price of units whose tier prices add up to seatsMinor. promo may be nil.
+// Quote computes an order's discount, fees, tax and total. seatsMinor is the sum of the seat prices, and units is the
+// number of seats that incur the per-seat fee. promo may be nil.
 func (c *Checkout) Quote(seatsMinor int64, units int, promo *Promo) Quote {
 	q := Quote{SeatsMinor: seatsMinor}
 	if promo != nil {
@@ -127,10 +128,11 @@ func (c *Checkout) Quote(seatsMinor int64, units int, promo *Promo) Quote {
 	return q
 }
 
-// part returns amount × of / whole, rounded half up.
+// part returns a fraction of an amount, amount*of/whole, rounded half up.
 func part(amount, of, whole int64) int64 { return (2*amount*of + whole) / (2 * whole) }
 
-// Compile-time check that part cannot overflow: seats with fees are below 2^45, and twice BpsMax is below 2^15.
+// Compile-time check that the multiplication in func part cannot overflow: an order's total with fees is below 2^45,
+// and 2*BpsMax is below 2^15.
 const _ = uint((1<<45)/((3*holdfast.UnitsPerHoldMax+1)*PriceMinorMax) - 1)
 
 func (c *Checkout) validate() error {
@@ -184,7 +186,7 @@ func (c *Checkout) validatePromos() error {
 	return nil
 }
 
-// appendBlock appends the rules as a block of an event description, if there are any: see queuerules.go.
+// appendBlock encodes the rules, if enabled, as an optional block of an EventSpec. queuerules.go describes the format.
 func (c *Checkout) appendBlock(b []byte) []byte {
 	if !c.Enabled() {
 		return b
@@ -210,7 +212,7 @@ func (c *Checkout) blockBytes() int {
 
 const promoBytes = 16 + 2 + 8 + 4
 
-// Compile-time check: the length of the largest block fits into its field.
+// Compile-time check that the largest encoded Checkout fits the block's 16-bit length field.
 const _ = uint(1<<16 - 1 - promoBytes*PromosMax - 128 - 2*holdfast.NameBytesMax)
 
 func (c *Checkout) appendBody(b []byte) []byte {
@@ -234,7 +236,7 @@ func (c *Checkout) appendBody(b []byte) []byte {
 		b = binary.LittleEndian.AppendUint64(b, uint64(p.AmountMinor))
 		b = binary.LittleEndian.AppendUint32(b, p.UsesMax)
 	}
-	if c.FeeName != "" { // optional: earlier versions did not write the name
+	if c.FeeName != "" { // omit an empty name, to keep the encoding of releases that had no such field
 		b = appendString(b, c.FeeName)
 	}
 	return b

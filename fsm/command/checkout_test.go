@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// priced returns an event with all payment rules.
+// priced returns an event with Checkout rules that include fees, tax and promotions.
 func priced() command.EventSpec {
 	s := wide(1, 1)
 	s.Checkout = command.Checkout{
@@ -109,13 +109,15 @@ func TestQuotesRoundEachLineItemHalfUp(t *testing.T) {
 	}{
 		{"only seats", command.Checkout{}, 5000, 2, nil, command.Quote{SeatsMinor: 5000, TotalMinor: 5000}},
 		{"fees of all kinds", command.Checkout{FeePerUnitMinor: 100, FeePerOrderMinor: 50, FeeBps: 250}, 5010, 2, nil,
-			command.Quote{SeatsMinor: 5010, FeeMinor: 200 + 50 + 125, TotalMinor: 5385}}, // 2.5 % of 5010 is 125.25
+			// The fee is 2*100 for the seats, 50 for the order, and 2.5% of 5010 = 125.25, rounded to 125.
+			command.Quote{SeatsMinor: 5010, FeeMinor: 200 + 50 + 125, TotalMinor: 5385}},
 		{"half a minor unit is rounded up", command.Checkout{FeeBps: 50}, 100, 1, nil, command.Quote{SeatsMinor: 100, FeeMinor: 1, TotalMinor: 101}},
 		{"less than half is rounded down", command.Checkout{FeeBps: 49}, 100, 1, nil, command.Quote{SeatsMinor: 100, TotalMinor: 100}},
 		{"tax on top of seats and fees", command.Checkout{FeePerOrderMinor: 100, TaxBps: 1900}, 1000, 1, nil,
 			command.Quote{SeatsMinor: 1000, FeeMinor: 100, TaxMinor: 209, TotalMinor: 1309}},
 		{"tax contained", command.Checkout{FeePerOrderMinor: 100, TaxBps: 1900, TaxIncluded: true}, 1000, 1, nil,
-			command.Quote{SeatsMinor: 1000, FeeMinor: 100, TaxIncludedMinor: 176, TotalMinor: 1100}}, // 1100*19/119 = 175.63
+			// The 19% tax contained in 1100 is 1100*19/119 = 175.63, rounded to 176.
+			command.Quote{SeatsMinor: 1000, FeeMinor: 100, TaxIncludedMinor: 176, TotalMinor: 1100}},
 		{"50 % off an odd amount", command.Checkout{}, 4999, 1, half, command.Quote{SeatsMinor: 4999, DiscountMinor: 2500, TotalMinor: 2499}},
 		{"a fixed discount", command.Checkout{TaxBps: 1000}, 5000, 1, tenEuro, command.Quote{SeatsMinor: 5000, DiscountMinor: 1000, TaxMinor: 400, TotalMinor: 4400}},
 		{"a discount larger than the price, so no fee", command.Checkout{FeePerOrderMinor: 300}, 900, 1, tenEuro, command.Quote{SeatsMinor: 900, DiscountMinor: 900}},

@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// The following functions read ids from a packed command without decoding it, for prefetching. They do not validate the
-// command. If it has no such id, the result is zero.
+// The following functions read ids from an encoded command without decoding it, for prefetching. They do not validate
+// the command. If it has no such id, the result is zero.
 
 // HoldOf returns the hold that a command is about. For a Hold command it is the command's own id.
 func HoldOf(cmd []byte) holdfast.HoldID {
@@ -31,24 +31,25 @@ func HoldOf(cmd []byte) holdfast.HoldID {
 
 // SaleKindOf returns the kind of sale of a Sell command.
 func SaleKindOf(cmd []byte) SaleKind {
-	if KindOf(cmd) == KindSell && len(cmd) > bodyAt(cmd)+16 { // the sale kind follows the hold's id
+	if KindOf(cmd) == KindSell && len(cmd) > bodyAt(cmd)+16 { // the sale kind is the byte after the 16-byte hold id
 		return SaleKind(cmd[bodyAt(cmd)+16])
 	}
 	return 0
 }
 
-// HolderOf returns the buyer of a Hold command, and the first unit that its first selection names. named is false if
-// that selection names no units.
+// HolderOf returns the buyer of an encoded Hold command, and the first seat of its first selection. The last result is
+// false if that selection does not list specific seats.
 func HolderOf(cmd []byte) (buyer holdfast.BuyerID, unit holdfast.SeatIndex, named bool) {
 	body := bodyAt(cmd)
-	want := body + 16 + 2 // after the allocation and the number of selections
+	// The first selection starts after the buyer id (16 bytes), the allocation (1) and the selection count (1).
+	want := body + 16 + 2
 	if len(cmd) < want+6 || KindOf(cmd) != KindHold {
 		return buyer, 0, false
 	}
 	return holdfast.BuyerID(cmd[body:]), holdfast.SeatIndex(binary.LittleEndian.Uint32(cmd[want+2:])), SelectionKind(cmd[want]) == SelectSeats
 }
 
-// Append appends the packed command to b. It does not validate c; decoding does.
+// Append appends the command's binary encoding to b. It does not validate c; decoding does.
 func (c *Hold) Append(b []byte) []byte {
 	c.Kind = KindHold
 	b, at := begin(b, c.Header)
@@ -57,7 +58,7 @@ func (c *Hold) Append(b []byte) []byte {
 	return end(appendCode(appendSelections(b, c.Selections), c.Code), at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *Swap) Append(b []byte) []byte {
 	c.Kind = KindSwap
 	b, at := begin(b, c.Header)
@@ -67,13 +68,13 @@ func (c *Swap) Append(b []byte) []byte {
 	return end(appendCode(appendSelections(b, c.Selections), c.Code), at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *Extend) Append(b []byte) []byte {
 	c.Kind = KindExtend
 	return appendBuyerHold(b, c.Header, c.Buyer, c.Hold)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *Release) Append(b []byte) []byte {
 	c.Kind = KindRelease
 	b, at := begin(b, c.Header)
@@ -91,7 +92,7 @@ func appendBuyerHold(b []byte, h Header, buyer holdfast.BuyerID, hold holdfast.H
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *BeginPayment) Append(b []byte) []byte {
 	c.Kind = KindBeginPayment
 	b, at := begin(b, c.Header)
@@ -107,7 +108,7 @@ func (c *BeginPayment) Append(b []byte) []byte {
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *Sell) Append(b []byte) []byte {
 	c.Kind = KindSell
 	b, at := begin(b, c.Header)
@@ -131,19 +132,19 @@ func (c *Sell) Append(b []byte) []byte {
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *CancelPayment) Append(b []byte) []byte {
 	c.Kind = KindCancelPayment
 	return appendBuyerHold(b, c.Header, c.Buyer, c.Hold)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *PutEvent) Append(b []byte) []byte {
 	c.Kind = KindPutEvent
 	return (&CorrectEvent{Header: c.Header, Expect: c.Expect, Spec: c.Spec}).append(b)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *CorrectEvent) Append(b []byte) []byte {
 	c.Kind = KindCorrectEvent
 	return c.append(b)
@@ -159,7 +160,7 @@ func (c *CorrectEvent) append(b []byte) []byte {
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *AssignEvent) Append(b []byte) []byte {
 	c.Kind = KindAssignEvent
 	b, at := begin(b, c.Header)
@@ -167,7 +168,7 @@ func (c *AssignEvent) Append(b []byte) []byte {
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *SetSale) Append(b []byte) []byte {
 	c.Kind = KindSetSale
 	b, at := begin(b, c.Header)
@@ -175,7 +176,7 @@ func (c *SetSale) Append(b []byte) []byte {
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *Block) Append(b []byte) []byte {
 	c.Kind = KindBlock
 	b, at := begin(b, c.Header)
@@ -187,7 +188,7 @@ func (c *Block) Append(b []byte) []byte {
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *HashState) Append(b []byte) []byte {
 	c.Kind = KindHashState
 	b, at := begin(b, c.Header)
@@ -261,10 +262,10 @@ type Decoder struct {
 	paymentDecoder
 	setPriceTypes SetPriceTypes
 
-	holdSeats, swapSeats []holdfast.SeatIndex // memory for the Seats of the last decoded selections
+	holdSeats, swapSeats []holdfast.SeatIndex // reused buffers behind the Seats of decoded selections
 }
 
-// Hold decodes a Hold.
+// Hold decodes a Hold command from its binary form.
 func (d *Decoder) Hold(cmd []byte) (*Hold, error) {
 	r, c := open(cmd, KindHold), &d.hold
 	c.Header = r.header()
@@ -275,7 +276,7 @@ func (d *Decoder) Hold(cmd []byte) (*Hold, error) {
 	return c, r.done()
 }
 
-// Swap decodes a Swap.
+// Swap decodes a Swap command from its binary form.
 func (d *Decoder) Swap(cmd []byte) (*Swap, error) {
 	r, c := open(cmd, KindSwap), &d.swap
 	c.Header = r.header()
@@ -287,14 +288,14 @@ func (d *Decoder) Swap(cmd []byte) (*Swap, error) {
 	return c, r.done()
 }
 
-// Extend decodes an Extend.
+// Extend decodes an Extend command from its binary form.
 func (d *Decoder) Extend(cmd []byte) (*Extend, error) {
 	r, c := open(cmd, KindExtend), &d.extend
 	c.Header, c.Buyer, c.Hold = r.header(), r.id16(), r.id16()
 	return c, r.done()
 }
 
-// Release decodes a Release.
+// Release decodes a Release command from its binary form.
 func (d *Decoder) Release(cmd []byte) (*Release, error) {
 	r, c := open(cmd, KindRelease), &d.release
 	c.Header, c.Buyer, c.Hold = r.header(), r.id16(), r.id16()
@@ -304,7 +305,7 @@ func (d *Decoder) Release(cmd []byte) (*Release, error) {
 	return c, r.done()
 }
 
-// BeginPayment decodes a BeginPayment.
+// BeginPayment decodes a BeginPayment command from its binary form.
 func (d *Decoder) BeginPayment(cmd []byte) (*BeginPayment, error) {
 	r, c := open(cmd, KindBeginPayment), &d.beginPayment
 	c.Header, c.Buyer, c.Hold = r.header(), r.id16(), r.id16()
@@ -326,14 +327,14 @@ func (d *Decoder) BeginPayment(cmd []byte) (*BeginPayment, error) {
 	return c, r.done()
 }
 
-// CancelPayment decodes a CancelPayment.
+// CancelPayment decodes a CancelPayment command from its binary form.
 func (d *Decoder) CancelPayment(cmd []byte) (*CancelPayment, error) {
 	r, c := open(cmd, KindCancelPayment), &d.cancel
 	c.Header, c.Buyer, c.Hold = r.header(), r.id16(), r.id16()
 	return c, r.done()
 }
 
-// Sell decodes a Sell. Its Payment and Account share the memory of cmd.
+// Sell decodes a Sell command from its binary form. Payment and Account point into cmd.
 func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
 	r, c := open(cmd, KindSell), &d.sell
 	c.Header, c.Hold = r.header(), r.id16()
@@ -376,14 +377,14 @@ func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
 	return c, r.done()
 }
 
-// PutEvent decodes a PutEvent. The caller may keep its Spec.
+// PutEvent decodes a PutEvent command from its binary form. The Spec field stays valid after later calls.
 func (d *Decoder) PutEvent(cmd []byte) (*PutEvent, error) {
 	r, c := open(cmd, KindPutEvent), &d.putEvent
 	c.Header, c.Expect, c.Spec = r.header(), r.u32(), r.spec()
 	return c, r.done()
 }
 
-// CorrectEvent decodes a CorrectEvent. The caller may keep its Spec.
+// CorrectEvent decodes a CorrectEvent command from its binary form. The Spec field stays valid after later calls.
 func (d *Decoder) CorrectEvent(cmd []byte) (*CorrectEvent, error) {
 	r := open(cmd, KindCorrectEvent)
 	c := &CorrectEvent{Header: r.header(), Expect: r.u32()}
@@ -394,7 +395,7 @@ func (d *Decoder) CorrectEvent(cmd []byte) (*CorrectEvent, error) {
 	return c, r.done()
 }
 
-// AssignEvent decodes an AssignEvent. The caller may keep its Spec.
+// AssignEvent decodes an AssignEvent command from its binary form. The Spec field stays valid after later calls.
 func (d *Decoder) AssignEvent(cmd []byte) (*AssignEvent, error) {
 	r, c := open(cmd, KindAssignEvent), &d.assignEvent
 	c.Header = r.header()
@@ -402,7 +403,7 @@ func (d *Decoder) AssignEvent(cmd []byte) (*AssignEvent, error) {
 	return c, r.done()
 }
 
-// SetSale decodes a SetSale.
+// SetSale decodes a SetSale command from its binary form.
 func (d *Decoder) SetSale(cmd []byte) (*SetSale, error) {
 	r, c := open(cmd, KindSetSale), &d.setSale
 	c.Header = r.header()
@@ -413,7 +414,7 @@ func (d *Decoder) SetSale(cmd []byte) (*SetSale, error) {
 	return c, r.done()
 }
 
-// Block decodes a Block.
+// Block decodes a Block command from its binary form.
 func (d *Decoder) Block(cmd []byte) (*Block, error) {
 	r, c := open(cmd, KindBlock), &d.block
 	c.Header = r.header()
@@ -426,14 +427,15 @@ func (d *Decoder) Block(cmd []byte) (*Block, error) {
 	return c, r.done()
 }
 
-// HashState decodes a HashState.
+// HashState decodes a HashState command from its binary form.
 func (d *Decoder) HashState(cmd []byte) (*HashState, error) {
 	r, c := open(cmd, KindHashState), &d.hashState
 	c.Header = r.header()
 	return c, r.done()
 }
 
-// reader reads the fields of a command. After the first error all fields are zero, and done returns the error.
+// reader reads the fields of an encoded command. After the first error, all reads return zero and done reports the
+// error.
 type reader struct {
 	b   []byte
 	err error
@@ -463,7 +465,7 @@ func (r *reader) take(n int) []byte {
 	return b
 }
 
-// zeros replaces missing fields; it is as long as the longest field.
+// zeros is what a reader returns for a field that it cannot read. It is as long as the longest field.
 var zeros [256]byte
 
 func (r *reader) header() Header {
@@ -514,7 +516,8 @@ func (r *reader) view(field string, max int) string {
 	return s
 }
 
-// money reads an amount. If the currency equals old, it reuses old and allocates nothing.
+// money reads an amount and its currency. old is the previously decoded currency; if they match, that string is reused
+// to avoid an allocation.
 func (r *reader) money(old holdfast.Currency) holdfast.Money {
 	amount := int64(r.u64())
 	code := r.take(3)
@@ -555,7 +558,8 @@ func (r *reader) seats(to []holdfast.SeatIndex, n int) []holdfast.SeatIndex {
 	return to
 }
 
-// selections appends what it decodes to selections, and the named units to seats.
+// selections decodes a list of seat selections, appending to the two given buffers. seats is the backing store for each
+// selection's Seats.
 func (r *reader) selections(selections []SeatSelection, seats []holdfast.SeatIndex) ([]SeatSelection, []holdfast.SeatIndex) {
 	n := int(r.u8())
 	if r.err == nil && (n == 0 || n > SelectionsMax) {

@@ -8,34 +8,34 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// PutCodes creates access codes, or updates the terms of existing ones. An existing code keeps its uses. With Revoked
-// it only revokes the codes, and all of them must exist.
+// PutCodes creates access codes, or updates the terms of existing ones without resetting their use counts. If Revoked
+// is set, it revokes the codes instead, and all of them must exist.
 type PutCodes struct {
 	Header
 	CodeTerms
-	Codes []holdfast.AccessCode // 1 to CodesPerCommandMax
+	Codes []holdfast.AccessCode // 1 to CodesPerCommandMax codes
 }
 
 // CodeTerms defines what an access code unlocks, and its limits.
 type CodeTerms struct {
-	// UsesMax limits the holds and orders that use the code; 0: no limit. A hold that ends without an order no longer
-	// counts.
+	// UsesMax limits the holds and orders that use the code; 0 means no limit. A hold that ends without an order no
+	// longer counts.
 	UsesMax uint32
 	// Phase restricts the code to one phase, numbered from 1. Zero means any phase.
 	Phase uint8
 	// Allocation is the allocation that the code unlocks. With Public, the code buys only what is on sale in the phase.
 	Allocation holdfast.AllocationIndex
-	// PriceType is the price type that the code unlocks and gives to the seats of its hold; 0: none.
+	// PriceType is a price type that the code unlocks. It is applied to seats held with the code. Zero means none.
 	PriceType holdfast.PriceTypeIndex
 	// Seats, if not empty, lists the only units that the code can buy.
-	Seats   []holdfast.SeatIndex // at most UnitsPerHoldMax
+	Seats   []holdfast.SeatIndex // at most UnitsPerHoldMax seats
 	Revoked bool
 }
 
 // CodesPerCommandMax is the number of codes that fit in one command.
 const CodesPerCommandMax = 1000
 
-// Compile-time check: the largest PutCodes is short enough.
+// Compile-time check that the largest PutCodes command fits in CommandBytesMax.
 const _ = uint(holdfast.CommandBytesMax - 2 - headerBytes - 11 - 4*holdfast.UnitsPerHoldMax - CodesPerCommandMax*len(holdfast.AccessCode{}))
 
 // AccessCodeOf returns the hash of an access code. Case, spaces and dashes do not matter. The hash keeps codes out of
@@ -55,7 +55,7 @@ func accessHash(kind, text string) holdfast.AccessCode {
 	return holdfast.AccessCode(sum[:16])
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *PutCodes) Append(b []byte) []byte {
 	c.Kind = KindPutCodes
 	b, at := begin(b, c.Header)
@@ -68,13 +68,13 @@ func (c *PutCodes) Append(b []byte) []byte {
 	for i := range c.Codes {
 		b = append(b, c.Codes[i][:]...)
 	}
-	if c.PriceType != 0 { // optional: earlier versions did not write it
+	if c.PriceType != 0 { // omit a zero value, to keep the encoding of releases that had no such field
 		b = append(b, byte(c.PriceType))
 	}
 	return end(b, at)
 }
 
-// PutCodes decodes a PutCodes.
+// PutCodes decodes a PutCodes command from its binary form.
 func (d *Decoder) PutCodes(cmd []byte) (*PutCodes, error) {
 	r, c := open(cmd, KindPutCodes), &d.putCodes
 	c.Header, c.Codes = r.header(), c.Codes[:0]

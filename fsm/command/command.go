@@ -26,8 +26,8 @@ type Header struct {
 	Kind  Kind
 	ID    holdfast.CommandID
 	Event holdfast.EventID // 0 for commands without an event
-	// IdempotencyKey makes the shard answer a repeated request with the first outcome, whatever ID the repetition has.
-	// Zero: none. Only buyers' commands can have one: see Kind.Keyed.
+	// IdempotencyKey, if not zero, identifies a request across retries: a retry gets the original outcome even if its
+	// ID differs. Only buyers' commands can have one; see Kind.Keyed.
 	IdempotencyKey holdfast.IdempotencyKey
 }
 
@@ -37,7 +37,7 @@ func (h *Header) Head() *Header { return h }
 // Command is a pointer to one of the command structs.
 type Command interface {
 	Head() *Header
-	// Append appends the packed command.
+	// Append appends the encoded command.
 	Append(b []byte) []byte
 }
 
@@ -46,24 +46,30 @@ type SelectionKind uint8
 
 // The kinds of selections.
 const (
-	SelectSeats   SelectionKind = 1 // exactly these units
+	SelectSeats   SelectionKind = 1 // exactly the seats listed in Seats
 	SelectBest    SelectionKind = 2 // the best Count free seats of a section or tier
 	SelectGeneral SelectionKind = 3 // any Count places of a general-admission section
 	// SelectWheelchair takes one wheelchair space and Count-1 companion seats beside it. The command must name the
 	// allocation of the accessible seats.
 	SelectWheelchair SelectionKind = 4
-	// SelectExtra sets how many units of an extra the hold has; Count may be 0. A Hold needs seats as well.
+	// SelectExtra sets the hold's quantity of an extra, such as parking, to Count, which may be 0. A hold cannot
+	// consist of extras alone.
 	SelectExtra SelectionKind = 5
 )
 
 // SeatSelection is one part of what a Hold or Swap command asks for.
 type SeatSelection struct {
-	Kind     SelectionKind
-	Seats    []holdfast.SeatIndex  // SelectSeats: 1 to UnitsPerHoldMax
-	Section  holdfast.SectionIndex // SelectBest, SelectWheelchair: AnySection for all sections; SelectGeneral, SelectExtra: the section
-	Tier     holdfast.TierIndex    // SelectBest, SelectWheelchair: AnyTier for all tiers
-	Count    uint8                 // all but SelectSeats: 1 to UnitsPerHoldMax
-	Adjacent bool                  // SelectBest: only adjacent seats in one row
+	Kind SelectionKind
+	// Seats lists 1 to UnitsPerHoldMax seats. Only SelectSeats uses it.
+	Seats []holdfast.SeatIndex
+	// Section is the section to choose from. SelectBest and SelectWheelchair also accept AnySection.
+	Section holdfast.SectionIndex
+	// Tier restricts SelectBest and SelectWheelchair to one price tier, unless it is AnyTier.
+	Tier holdfast.TierIndex
+	// Count is how many to choose, at most UnitsPerHoldMax. SelectSeats does not need it.
+	Count uint8
+	// Adjacent makes SelectBest choose only seats that are side by side in one row.
+	Adjacent bool
 }
 
 // SelectionsMax limits the selections of one Hold.
@@ -73,13 +79,14 @@ const SelectionsMax = 8
 type Hold struct {
 	Header
 	Buyer      holdfast.BuyerID
-	Allocation holdfast.AllocationIndex // the units must belong to it; Public: the units that are on sale now
+	Allocation holdfast.AllocationIndex // the allocation to take seats from; Public means those on sale now
 	Selections []SeatSelection
-	Code       holdfast.AccessCode // access code, or the hash of the buyer's mail address; zero: none
+	Code       holdfast.AccessCode // access code, or the hash of the buyer's mail address; zero means none
 }
 
-// Swap replaces the units of a hold by the selected ones, or changes nothing. The deadline stays. The selection may
-// include units of the hold. Extras that are not mentioned are kept. If only extras are selected, the seats are kept.
+// Swap atomically replaces a hold's seats with the selected ones, which may overlap with the current seats. The
+// deadline does not change. Extras that are not mentioned are kept, and if only extras are selected, the seats are
+// kept.
 type Swap struct {
 	Header
 	Buyer      holdfast.BuyerID
@@ -89,7 +96,7 @@ type Swap struct {
 	Code       holdfast.AccessCode // new access code for the hold; zero keeps the current one
 }
 
-// Extend moves the deadline of an open hold once, by the event's extension time.
+// Extend postpones the deadline of an open hold by the event's extension time. A hold can be extended only once.
 type Extend struct {
 	Header
 	Buyer holdfast.BuyerID
@@ -114,12 +121,12 @@ type BeginPayment struct {
 	Buyer   holdfast.BuyerID
 	Hold    holdfast.HoldID
 	Attempt holdfast.Attempt
-	Amount  holdfast.Money // must equal the hold's price; with Checkout rules, the total of its quote
+	Amount  holdfast.Money // must equal the hold's price, including any fees, tax and discount
 
-	// Only for events with Checkout rules.
-	Capture holdfast.CaptureMethod // 0: CaptureManual
+	// The following fields apply only to events with Checkout rules.
+	Capture holdfast.CaptureMethod // 0 means CaptureManual
 	Promo   holdfast.PromoCode
-	Contact holdfast.ContactID // address for the receipt
+	Contact holdfast.ContactID // identifies the mail address for the receipt
 }
 
 // CancelPayment ends the hold's payment attempt, so that the buyer can change or release the seats. The attempt is
@@ -138,7 +145,7 @@ type SaleKind uint8
 const (
 	SoldByPayment SaleKind = 1 // paid through an attempt started by BeginPayment
 	SoldFree      SaleKind = 2 // the total is 0: no payment
-	SoldByInvoice SaleKind = 3 // outside the system: box office or invoice
+	SoldByInvoice SaleKind = 3 // paid outside the system, at the box office or by invoice
 )
 
 // Sell turns the hold into an order. For SoldByPayment the hold must be in payment, and Attempt and Amount must equal
@@ -155,16 +162,16 @@ type Sell struct {
 	// Mode and Account identify the payment account. Paid sales of events with Checkout rules need them.
 	Mode    holdfast.PaymentMode
 	Account string
-	// CaptureBeforeMs is when the authorisation ends, on the provider's clock in Unix milliseconds; 0: not known.
+	// CaptureBeforeMs is when the authorisation ends, on the provider's clock in Unix milliseconds; 0 means not known.
 	CaptureBeforeMs int64
 
 	// Promo and Contact are for free and invoiced sales. A paid sale has those of its payment attempt.
 	Promo   holdfast.PromoCode
-	Contact holdfast.ContactID // address for the receipt
+	Contact holdfast.ContactID // identifies the mail address for the receipt
 }
 
-// PutEvent creates the event or changes its description. Expect is the description version that the change is based on;
-// 0 for a new event.
+// PutEvent creates the event or changes its description. Expect is the event description version that the change is
+// based on; 0 for a new event.
 type PutEvent struct {
 	Header
 	Expect uint32
@@ -192,14 +199,14 @@ type SetSale struct {
 type Block struct {
 	Header
 	Unblock bool
-	Seats   []holdfast.SeatIndex // 1 to UnitsPerBlockMax
+	Seats   []holdfast.SeatIndex // 1 to UnitsPerBlockMax seats
 }
 
 // HashState makes every replica compute its state hash at this entry.
 type HashState struct{ Header }
 
-// AssignEvent assigns a number and a shard to the event's name, once. Repeating it with the same name and description
-// gives the same result.
+// AssignEvent asks the directory to give a new event an id and a shard. Repeating it with the same spec returns the
+// same result.
 type AssignEvent struct {
 	Header
 	Spec EventSpec
@@ -208,11 +215,11 @@ type AssignEvent struct {
 const (
 	headerBytes = 1 + 16 + 4 // kind, id, event
 	keyBytes    = len(holdfast.IdempotencyKey{})
-	// hasKey is the bit of the kind that says that an idempotency key follows the header.
+	// hasKey is a flag bit in the encoded kind byte. If it is set, an idempotency key follows the header.
 	hasKey = 0x80
 )
 
-// bodyAt returns where the body of a command begins.
+// bodyAt returns the offset of an encoded command's body, which follows the header and any idempotency key.
 func bodyAt(cmd []byte) int {
 	if cmd[0]&hasKey != 0 {
 		return headerBytes + keyBytes
@@ -222,7 +229,7 @@ func bodyAt(cmd []byte) int {
 
 const longLengthMarker = 0xFFFF
 
-// Split returns the first packed command of b without its length, and the rest of b. It checks the length against the
+// Split returns the first encoded command of b without its length, and the rest of b. It checks the length against the
 // kind's limit and that the header is complete.
 func Split(b []byte) (cmd, rest []byte, err error) {
 	if len(b) < 2 {
@@ -249,7 +256,8 @@ func Split(b []byte) (cmd, rest []byte, err error) {
 	return b[:n:n], b[n:], nil
 }
 
-// begin appends an empty length and the header. end fills in the length.
+// begin starts encoding a command: it appends a length placeholder and the header. It also returns the placeholder's
+// offset, which the caller passes to func end.
 func begin(b []byte, h Header) ([]byte, int) {
 	at := len(b)
 	if h.Kind.Long() {

@@ -105,7 +105,7 @@ func TestKindsKeepTheirNumbersAndNames(t *testing.T) {
 	}
 }
 
-// TestEveryKindIsTested reads the source code: the generators must cover every command kind.
+// The random command generators must cover every Kind constant. The test finds the constants by parsing kind.go.
 func TestEveryKindIsTested(t *testing.T) {
 	f, err := parser.ParseFile(token.NewFileSet(), "kind.go", nil, 0)
 	if err != nil {
@@ -354,7 +354,8 @@ func TestCommandsSurviveTheRoundTrip(t *testing.T) {
 	})
 }
 
-// TestSetIDChangesNothingElse: clients use SetID to send an expired command again.
+// SetID must change only the id of an encoded command. Clients rely on this when they resend a command whose id has
+// expired.
 func TestSetIDChangesNothingElse(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c, id := anyCommand(t), holdfast.CommandID(id16(t, "new id"))
@@ -389,7 +390,7 @@ func TestAppendSetsTheKind(t *testing.T) {
 	}
 }
 
-// TestDecodersTakeTheirOwnKindOnly tries each decoder on each kind.
+// Each Decoder method must refuse commands of every kind but its own.
 func TestDecodersTakeTheirOwnKindOnly(t *testing.T) {
 	var d command.Decoder
 	methods := map[command.Kind]func([]byte) error{
@@ -432,7 +433,7 @@ func TestDecodedCommandsShareNoMemory(t *testing.T) {
 	}
 	hold, _, _ := command.Split((&command.Hold{Selections: want(1, 2)}).Append(nil))
 	swap, _, _ := command.Split((&command.Swap{Selections: want(3, 4)}).Append(nil))
-	for range 2 { // the second time, the decoder reuses its slices
+	for range 2 { // run twice, because the decoder reuses its buffers only from the second round on
 		h, err := d.Hold(hold)
 		if err != nil {
 			t.Fatal(err)

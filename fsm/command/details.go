@@ -21,7 +21,7 @@ type Details struct {
 
 // Picture identifies the event's picture. PutPicture stores its content, so that reading an event does not send it.
 type Picture struct {
-	Hash          [32]byte // SHA-256 of the file; zero: no picture
+	Hash          [32]byte // SHA-256 of the file; zero means no picture
 	Width, Height uint16
 }
 
@@ -38,10 +38,11 @@ const (
 	PerformersMax       = 64
 )
 
-// Compile-time check: the block's length fits into its field.
+// Compile-time check that the largest encoded Details fit the block's 16-bit length field.
 const _ = uint(1<<16 - 1 - DescriptionBytesMax - (PerformersMax+8)*(1+DetailBytesMax) - 1024)
 
-// MissingFields returns the fields that an event needs before it can be published, as event files name them.
+// MissingFields lists the fields that must still be set before the event can be published, by their names in the event
+// file.
 func (s *EventSpec) MissingFields() (fields []string) {
 	for _, f := range []struct {
 		name    string
@@ -136,7 +137,7 @@ func (d *Details) isEmpty() bool {
 		!d.Doors.IsSet() && !d.Starts.IsSet() && !d.Ends.IsSet() && len(d.Performers) == 0
 }
 
-// appendBlock appends the details as a block of an event description, if there are any: see queuerules.go.
+// appendBlock encodes non-empty details as an optional block of an EventSpec. queuerules.go describes the format.
 func (d *Details) appendBlock(b []byte) []byte {
 	if d.isEmpty() {
 		return b
@@ -193,20 +194,20 @@ func (r *reader) details() (d Details) {
 // PutPicture stores the picture that the event's description names by its hash. Events with the same picture share it.
 type PutPicture struct {
 	Header
-	Data []byte // 1 to PictureBytesMax
+	Data []byte // the image file, 1 to PictureBytesMax bytes
 }
 
 // PictureBytesMax is the maximum size of a picture.
 const PictureBytesMax = 512 << 10
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *PutPicture) Append(b []byte) []byte {
 	c.Kind = KindPutPicture
 	b, at := begin(b, c.Header)
 	return end(append(b, c.Data...), at)
 }
 
-// PutPicture decodes a PutPicture. Its Data shares the memory of cmd.
+// PutPicture decodes a PutPicture command from its binary form. The Data field points into cmd.
 func (d *Decoder) PutPicture(cmd []byte) (*PutPicture, error) {
 	r, c := open(cmd, KindPutPicture), &d.picture
 	c.Header = r.header()

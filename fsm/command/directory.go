@@ -7,7 +7,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Commands of the directory: keys of frontends, users of organizations, shards, and moves of events between them.
+// This file defines the cluster-level commands: they manage frontends' keys, organizations' users and shards, and move
+// events between shards.
 
 // PutKey publishes a frontend's public key, or changes the validity of a published one; a validity in the past revokes
 // it. Publishing the same key again changes nothing.
@@ -16,14 +17,14 @@ type PutKey struct {
 	Key holdfast.FrontendKey
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *PutKey) Append(b []byte) []byte {
 	c.Kind = KindPutKey
 	b, at := begin(b, c.Header)
 	return end(AppendKey(b, &c.Key), at)
 }
 
-// AppendKey appends a packed key to b.
+// AppendKey appends an encoded key to b.
 func AppendKey(b []byte, k *holdfast.FrontendKey) []byte {
 	b = append(b, k.Public[:]...)
 	b = binary.LittleEndian.AppendUint64(b, uint64(k.NotBeforeMs))
@@ -31,7 +32,7 @@ func AppendKey(b []byte, k *holdfast.FrontendKey) []byte {
 	return appendString(b, k.Frontend)
 }
 
-// PutKey decodes a PutKey. The caller may keep its Key.
+// PutKey decodes a PutKey command from its binary form. The Key field stays valid after later calls.
 func (d *Decoder) PutKey(cmd []byte) (*PutKey, error) {
 	r, c := open(cmd, KindPutKey), &d.putKey
 	c.Header = r.header()
@@ -39,7 +40,7 @@ func (d *Decoder) PutKey(cmd []byte) (*PutKey, error) {
 	return c, r.done()
 }
 
-// DecodeKey decodes a packed key, which must be all of b.
+// DecodeKey decodes an encoded key. Trailing bytes in b are an error.
 func DecodeKey(b []byte) (holdfast.FrontendKey, error) {
 	r := reader{b: b}
 	k := r.key()
@@ -70,19 +71,19 @@ type PutUser struct {
 	User holdfast.User
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *PutUser) Append(b []byte) []byte {
 	c.Kind = KindPutUser
 	b, at := begin(b, c.Header)
 	return end(AppendUser(b, c.User), at)
 }
 
-// AppendUser appends a packed user to b.
+// AppendUser appends an encoded user to b.
 func AppendUser(b []byte, u holdfast.User) []byte {
 	return append(appendString(appendString(b, u.Organization), u.Mail), byte(u.Role))
 }
 
-// PutUser decodes a PutUser.
+// PutUser decodes a PutUser command from its binary form.
 func (d *Decoder) PutUser(cmd []byte) (*PutUser, error) {
 	r, c := open(cmd, KindPutUser), &d.putUser
 	c.Header = r.header()
@@ -90,7 +91,7 @@ func (d *Decoder) PutUser(cmd []byte) (*PutUser, error) {
 	return c, r.done()
 }
 
-// DecodeUser decodes a packed user, which must be all of b.
+// DecodeUser decodes an encoded user. Trailing bytes in b are an error.
 func DecodeUser(b []byte) (holdfast.User, error) {
 	r := reader{b: b}
 	u := r.user()
@@ -123,7 +124,7 @@ func (r *reader) user() (u holdfast.User) {
 type AddShard struct {
 	Header
 	Shard   holdfast.ShardID // must be the current shard count plus 1, or the command does nothing
-	Members []ShardMember    // the first voters of the shard, at most holdfast.MembersMax
+	Members []ShardMember    // the shard's initial Raft voters, at most holdfast.MembersMax
 }
 
 // ShardMember is a member in the first Raft configuration of a shard.
@@ -131,14 +132,14 @@ type ShardMember struct{ ID, Address string }
 
 const addressBytesMax = 255
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *AddShard) Append(b []byte) []byte {
 	c.Kind = KindAddShard
 	b, at := begin(b, c.Header)
 	return end(AppendShardMembers(append(b, byte(c.Shard)), c.Members), at)
 }
 
-// AppendShardMembers appends packed members to b.
+// AppendShardMembers appends encoded members to b.
 func AppendShardMembers(b []byte, members []ShardMember) []byte {
 	b = append(b, byte(len(members)))
 	for _, m := range members {
@@ -147,7 +148,7 @@ func AppendShardMembers(b []byte, members []ShardMember) []byte {
 	return b
 }
 
-// AddShard decodes an AddShard. The caller may keep its Members.
+// AddShard decodes an AddShard command from its binary form. The Members field stays valid after later calls.
 func (d *Decoder) AddShard(cmd []byte) (*AddShard, error) {
 	r, c := open(cmd, KindAddShard), &d.addShard
 	c.Header = r.header()
@@ -158,7 +159,7 @@ func (d *Decoder) AddShard(cmd []byte) (*AddShard, error) {
 	return c, r.done()
 }
 
-// DecodeShardMembers decodes packed members, which must be all of b.
+// DecodeShardMembers decodes encoded members. Trailing bytes in b are an error.
 func DecodeShardMembers(b []byte) ([]ShardMember, error) {
 	r := reader{b: b}
 	members := r.shardMembers()
@@ -187,7 +188,7 @@ func (r *reader) shardMembers() (members []ShardMember) {
 type MoveEvent struct {
 	Header
 	Step   MoveStep
-	Number uint16           // the event's first move has number 1
+	Number uint16           // sequence number of this move among the event's moves, starting at 1
 	To     holdfast.ShardID // the destination shard
 	Offset uint32           // for MoveReceive: position of Data in the exported event
 	Data   []byte           // for MoveReceive: 1 to MovePartBytesMax bytes
@@ -198,16 +199,16 @@ type MoveStep uint8
 
 // The steps, in their order.
 const (
-	MoveExport  MoveStep = 1 // the source removes the event and keeps it as bytes
-	MoveReceive MoveStep = 2 // the target stores a part of these bytes
-	MoveImport  MoveStep = 3 // the target adds the event
-	MoveFinish  MoveStep = 4 // the source deletes the bytes, and sends clients to the target
+	MoveExport  MoveStep = 1 // the source shard serializes the event and stops serving it
+	MoveReceive MoveStep = 2 // the target shard stores one chunk of the serialized event
+	MoveImport  MoveStep = 3 // the target shard loads the event from the chunks
+	MoveFinish  MoveStep = 4 // the source shard deletes its copy and redirects clients to the target
 )
 
 // MovePartBytesMax limits the Data of a MoveEvent.
 const MovePartBytesMax = 256 << 10
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *MoveEvent) Append(b []byte) []byte {
 	c.Kind = KindMoveEvent
 	b, at := begin(b, c.Header)
@@ -215,7 +216,7 @@ func (c *MoveEvent) Append(b []byte) []byte {
 	return end(append(b, c.Data...), at)
 }
 
-// MoveEvent decodes a MoveEvent. Its Data shares the memory of cmd.
+// MoveEvent decodes a MoveEvent command from its binary form. The Data field points into cmd.
 func (d *Decoder) MoveEvent(cmd []byte) (*MoveEvent, error) {
 	r := open(cmd, KindMoveEvent)
 	c := &MoveEvent{Header: r.header(), Step: MoveStep(r.u8())}
@@ -238,18 +239,18 @@ func (d *Decoder) MoveEvent(cmd []byte) (*MoveEvent, error) {
 // later one.
 type ReassignEvent struct {
 	Header
-	Number uint16 // as in MoveEvent
+	Number uint16 // sequence number of the move; see MoveEvent.Number
 	To     holdfast.ShardID
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *ReassignEvent) Append(b []byte) []byte {
 	c.Kind = KindReassignEvent
 	b, at := begin(b, c.Header)
 	return end(appendMove(b, c.Number, c.To), at)
 }
 
-// ReassignEvent decodes a ReassignEvent.
+// ReassignEvent decodes a ReassignEvent command from its binary form.
 func (d *Decoder) ReassignEvent(cmd []byte) (*ReassignEvent, error) {
 	r := open(cmd, KindReassignEvent)
 	c := &ReassignEvent{Header: r.header()}

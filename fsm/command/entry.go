@@ -48,7 +48,7 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// BeginEntry starts an entry in b[:0]. Append packed commands to the result, then call FinishEntry.
+// BeginEntry starts an entry in b[:0]. Append encoded commands to the result, then call FinishEntry.
 func BeginEntry(b []byte) []byte { return BeginEntryWithRules(b, RulesVersion) }
 
 // BeginEntryWithRules is BeginEntry for an entry that is replayed by the rules of an earlier version.
@@ -68,8 +68,8 @@ func FinishEntry(b []byte, clockDeltaMicros uint32, wallMs int64, count int) []b
 	return binary.LittleEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
 }
 
-// Authored says who sent the commands of an entry from position Slot on, until the next Authored. Author is empty for
-// commands of buyers.
+// Authored names the sender of a run of commands in a log entry. The run starts at the command with index Slot and ends
+// where the next Authored starts. Author is empty for buyers' commands.
 type Authored struct {
 	Slot   uint32
 	Author string // at most AuthorBytesMax
@@ -115,9 +115,9 @@ func splitAuthors(b []byte) (commands []byte, authors []Authored, err error) {
 	return commands, authors, nil
 }
 
-// Entry is a decoded header with the packed commands.
+// Entry is a log entry whose header is decoded, while its commands are still encoded.
 type Entry struct {
-	Rules            uint8 // see RulesVersion
+	Rules            uint8 // version of the rules under which the entry is applied; see RulesVersion
 	ClockDeltaMicros uint32
 	WallMs           int64
 	Count            int
@@ -165,7 +165,8 @@ func OpenEntry(b []byte) (Entry, error) {
 // RulesOf returns the version of the rules of a valid entry.
 func RulesOf(entry []byte) uint8 { return entry[2] }
 
-// CommandsOf returns a valid entry from its first command on. Other bytes follow the last command.
+// CommandsOf returns a valid entry without its header. The result starts with the commands, and still includes the
+// authors and the checksum.
 func CommandsOf(entry []byte) []byte { return entry[entryHeaderBytes:] }
 
 // CountOf returns the number of commands in a valid entry.

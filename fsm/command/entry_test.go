@@ -44,7 +44,7 @@ func TestEntriesSurviveTheRoundTrip(t *testing.T) {
 	})
 }
 
-// TestAnyDamageToAnEntryIsSeen flips every bit of an entry, and truncates it at every length.
+// OpenEntry must reject an entry in which any one bit is flipped, or which is truncated to any length.
 func TestAnyDamageToAnEntryIsSeen(t *testing.T) {
 	b := command.BeginEntry(nil)
 	b = (&command.SetSale{State: holdfast.SaleOpen}).Append(b)
@@ -103,7 +103,8 @@ func TestTheEntryIsPinned(t *testing.T) {
 	if command.ClockDeltaMax != 500_000 {
 		t.Errorf("StepMax is %d µs", command.ClockDeltaMax)
 	}
-	if got := command.Fingerprint([]byte("123456789")); got != 0xE3069283 { // the standard check value of CRC-32C
+	// The expected value is the published CRC-32C checksum of "123456789".
+	if got := command.Fingerprint([]byte("123456789")); got != 0xE3069283 {
 		t.Errorf("fingerprints changed: %#x", got)
 	}
 }

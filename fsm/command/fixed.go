@@ -8,9 +8,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// FixedField returns the first field that next must not change because existing units depend on it, and the reason.
-// Both are empty if every unit of s keeps its position and tier: tiers, sections and rows may be appended and general
-// admission may grow; title, prices, rules and allocations may change freely.
+// FixedField checks whether the spec s can be updated to next without renumbering or redefining existing seats. It
+// returns the first field that prevents this and the reason, or two empty strings. Tiers, sections and rows may be
+// appended, and general admission may grow. Title, prices, rules and allocations may change freely.
 func (s *EventSpec) FixedField(next *EventSpec) (field, reason string) {
 	switch {
 	case next.Name != s.Name:
@@ -42,8 +42,8 @@ func (s *EventSpec) FixedField(next *EventSpec) (field, reason string) {
 	return "", ""
 }
 
-// FieldOfCodes returns the first phase or allocation that next moves, renames or removes, and why that is impossible if the
-// event has access codes. Codes refer to phases and allocations by number.
+// FieldOfCodes returns the first phase or allocation that the updated spec (next) moves, renames or removes, with an
+// error text. Such a change would break access codes, which refer to phases and allocations by index.
 func (s *EventSpec) FieldOfCodes(next *EventSpec) (field, reason string) {
 	for i := range s.Phases {
 		if i >= len(next.Phases) || next.Phases[i].Name != s.Phases[i].Name {
@@ -77,9 +77,9 @@ func (s *Section) fixedField(next *Section) (field, reason string) {
 	return "", ""
 }
 
-// Conflict is like FixedField, but takes into account which units are held or sold. Other units may change their label
-// or tier, and a tier without buyers may be renamed. blockingUnits lists up to ResultSeatsMax taken units that next
-// would change.
+// Conflict is like FixedField, but lets seats that are neither held nor sold change their label or tier, and lets a
+// tier without buyers be renamed. blockingUnits lists up to ResultSeatsMax held or sold seats that the update would
+// change.
 func (l *Layout) Conflict(next *EventSpec, taken func(holdfast.SeatIndex) bool) (field, reason string, blockingUnits []holdfast.SeatIndex) {
 	s := l.spec
 	if field, reason = s.FixedField(next); field == "" {
@@ -102,7 +102,7 @@ func (l *Layout) Conflict(next *EventSpec, taken func(holdfast.SeatIndex) bool) 
 	return field, "buyers have seats whose label or tier would change: move or refund them first, or keep these seats as they are", blockingUnits
 }
 
-// relabelled returns a copy of the description with tier names, seat labels and seat tiers taken from next.
+// relabelled returns a copy of s that has the tier names, seat labels and seat tiers of the updated spec (next).
 func (s EventSpec) relabelled(next *EventSpec) *EventSpec {
 	s.Tiers, s.Sections = slices.Clone(s.Tiers), slices.Clone(s.Sections)
 	for i := range min(len(s.Tiers), len(next.Tiers)) {
@@ -142,8 +142,8 @@ func (l *Layout) Allocations(spec *EventSpec) []holdfast.AllocationIndex {
 	return of
 }
 
-// WithAllocations is the inverse of Allocations: it returns a description in which unit i belongs to allocation of[i].
-// Allocations whose units are the same keep their spans.
+// WithAllocations is the inverse of Allocations: it returns an event description in which unit i belongs to allocation
+// of[i]. Allocations whose units are the same keep their spans.
 func (l *Layout) WithAllocations(of []holdfast.AllocationIndex) EventSpec {
 	next, before := *l.spec, l.Allocations(l.spec)
 	spans, changed := map[holdfast.AllocationIndex][]Span{}, map[holdfast.AllocationIndex]bool{}
@@ -192,8 +192,8 @@ type Renumbering struct {
 	rows    map[SeatLocation]map[string]holdfast.SeatIndex // cache: for an old row, the new unit of each label
 }
 
-// Renumber compares the layout's description with next. With restart, the units of next are numbered from the
-// beginning, as in a draft. Otherwise they keep their numbers.
+// Renumber returns the mapping from the layout's spec to an updated spec. If restart is true, all seats are numbered
+// afresh, as is done for a draft. Otherwise they keep their indexes.
 func (l *Layout) Renumber(next *EventSpec, restart bool) *Renumbering {
 	r := &Renumbering{from: l, next: next, rows: map[SeatLocation]map[string]holdfast.SeatIndex{}}
 	if !restart {
@@ -231,7 +231,8 @@ func (r *Renumbering) Unit(unit holdfast.SeatIndex) (holdfast.SeatIndex, bool) {
 	return unit, ok && exists && there.Seat == at.Seat
 }
 
-// findRow returns the new units of an old row by their labels. For general admission the first place has the label "".
+// findRow finds a row of the old spec in the updated one, and returns the new index of each of its seats, keyed by seat
+// label. For general admission it returns the index of the first place under the key "".
 func (r *Renumbering) findRow(at SeatLocation) map[string]holdfast.SeatIndex {
 	units, old := map[string]holdfast.SeatIndex{}, &r.from.spec.Sections[at.Section]
 	section := follow(r.from.spec.Sections, r.next.Sections, int(at.Section), func(a, b Section) bool {

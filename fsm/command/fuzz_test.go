@@ -73,7 +73,7 @@ func FuzzDecoder(f *testing.F) {
 	for _, seed := range seedCommands() {
 		f.Add(seed)
 	}
-	var d command.Decoder // shared by all inputs, because state left by one must not affect the next
+	var d command.Decoder // reuse one decoder, to detect state that leaks from one input to the next
 	f.Fuzz(func(t *testing.T, b []byte) {
 		count, err := d.CheckBatch(b)
 		if err != nil {
@@ -132,7 +132,8 @@ func FuzzOpenEntry(f *testing.F) {
 		f.Add(b)
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		for _, b := range [][]byte{b, seal(b)} { // unchanged, and with a valid checksum
+		// Also try the input with a valid checksum appended, since random bytes would rarely get past that check.
+		for _, b := range [][]byte{b, seal(b)} {
 			e, err := command.OpenEntry(b)
 			if err != nil {
 				if fieldOf(err) != "entry" {

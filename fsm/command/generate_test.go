@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Generators of random values for package rapid. To draw a value means to choose it at random. All values are valid, and
-// include the limits.
+// This file has random generators for property tests with package rapid. They produce only valid values, including
+// those at the limits.
 
 func id16(t *rapid.T, label string) [16]byte {
 	return [16]byte(rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(t, label))
@@ -38,7 +38,7 @@ func seats(t *rapid.T, least, most int) []holdfast.SeatIndex {
 	return rapid.SliceOfN(seat, least, most).Draw(t, "seats")
 }
 
-// wants draws 1 to SelectionsMax selections with at most UnitsPerHoldMax units in total.
+// wants randomly generates 1 to SelectionsMax selections with at most UnitsPerHoldMax units in total.
 func wants(t *rapid.T) (selections []command.SeatSelection) {
 	left, n := holdfast.UnitsPerHoldMax, rapid.IntRange(1, command.SelectionsMax).Draw(t, "wants")
 	for i := range n {
@@ -79,7 +79,7 @@ func sell(t *rapid.T) *command.Sell {
 	return c
 }
 
-// anyCommand draws a command of any kind.
+// anyCommand generates a random command of any kind.
 func anyCommand(t *rapid.T) command.Command {
 	switch kind := rapid.SampledFrom(kinds()).Draw(t, "kind"); kind {
 	case command.KindHold:
@@ -171,7 +171,7 @@ func maybeID(t *rapid.T, label string) (id [16]byte) {
 	return id
 }
 
-// anyPaymentCommand draws a command for payments, orders or effects.
+// anyPaymentCommand generates a random command for payments, orders or effects.
 func anyPaymentCommand(t *rapid.T, kind command.Kind) command.Command {
 	ref := rapid.StringMatching(`[!-~]{1,64}`)
 	maybeRef, effect := rapid.StringMatching(`[!-~]{0,64}`), rapid.Uint64()
@@ -224,7 +224,7 @@ func anyPaymentCommand(t *rapid.T, kind command.Kind) command.Command {
 	}
 }
 
-// checkout draws payment rules, or none.
+// checkout randomly generates payment rules, or none.
 func checkout(t *rapid.T) (c command.Checkout) {
 	if c.Mode = mode(t); c.Mode == 0 {
 		return c
@@ -253,7 +253,8 @@ func allocation(t *rapid.T) holdfast.AllocationIndex {
 	return holdfast.AllocationIndex(rapid.Uint8().Draw(t, "allocation"))
 }
 
-// spec draws a description with reserved seats, general admission, rows with their own tier, and allocations.
+// spec generates a random event description with reserved seats, general admission, rows with their own tier, and
+// allocations.
 func spec(t *rapid.T) command.EventSpec {
 	name := rapid.StringMatching(`[a-zäß ]{1,20}`)
 	s := command.EventSpec{
@@ -329,7 +330,7 @@ func spec(t *rapid.T) command.EventSpec {
 	return s
 }
 
-// extras adds an extra and questions, and makes price types need a code.
+// extras randomly adds an extra and checkout questions to s, and makes some price types require an access code.
 func extras(t *rapid.T, s *command.EventSpec) {
 	if rapid.Bool().Draw(t, "extra") {
 		s.AddExtra("parking in the yard behind the house", 800, rapid.Uint32Range(1, 99).Draw(t, "stock"), rapid.Uint8Range(1, 63).Draw(t, "per order"))
@@ -350,7 +351,7 @@ func extras(t *rapid.T, s *command.EventSpec) {
 	}
 }
 
-// removed marks some units as removed.
+// removed marks a random selection of the event's seats and standing places as removed.
 func removed(t *rapid.T, s *command.EventSpec) {
 	for i := range s.Sections {
 		sec := &s.Sections[i]
@@ -383,7 +384,7 @@ func localTimes(t *rapid.T, s *command.EventSpec) {
 	}
 }
 
-// anyPlan gives a row other labels, aisles, tiers and positions.
+// anyPlan returns the row with random seat labels, aisles, tiers and positions.
 func anyPlan(t *rapid.T, row command.Row, tier *rapid.Generator[holdfast.TierIndex]) command.Row {
 	seats := row.SeatList()
 	for i := range seats {
@@ -428,7 +429,7 @@ func accessible(t *rapid.T, s *command.EventSpec) {
 	}
 }
 
-// prices draws price types and steps, or none.
+// prices randomly generates price types and steps, or none.
 func prices(t *rapid.T, tiers int) (p command.Prices) {
 	amounts := func(n int) []int64 {
 		return rapid.SliceOfN(rapid.Int64Range(0, command.PriceMinorMax), n, n).Draw(t, "prices")
@@ -496,7 +497,7 @@ func apart(sp command.Span, allocations []command.Allocation) bool {
 	return true
 }
 
-// result draws a result in which any field may be absent.
+// result generates a random result in which any field may be absent.
 func result(t *rapid.T) command.Result {
 	maybe := func(label string) bool { return rapid.Bool().Draw(t, label) }
 	r := command.Result{

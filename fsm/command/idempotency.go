@@ -34,7 +34,8 @@ func KeyOf(cmd []byte) holdfast.IdempotencyKey { return holdfast.IdempotencyKey(
 // FingerprintWithoutID is like Fingerprint, but without the command's id and event, because each repetition of a
 // request has a new id.
 func FingerprintWithoutID(cmd []byte) uint32 {
-	if KindOf(cmd) == KindJoinWaitlist { // each retry re-encrypts the email address, so leave that out too
+	// Each retry of a JoinWaitlist has a new offer id and a newly encrypted address, so leave those out too.
+	if KindOf(cmd) == KindJoinWaitlist {
 		if c, err := new(Decoder).JoinWaitlist(cmd); err == nil && c.Person != nil {
 			cmd = cmd[:len(cmd)-len(c.Offer)-2-len(c.Person)]
 		}

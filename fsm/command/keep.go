@@ -6,9 +6,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// During a sale, holds and orders refer to units, tiers and price types by number. The stored description therefore
-// keeps all of them at their indexes. KeepingUnits and WithoutRemoved convert between it and what the organizer writes.
-// Both copy what they change, because descriptions share their slices.
+// An EventSpec has two forms. The written form is what the organizer submits. The stored form also keeps removed seats,
+// tiers and price types at their old indexes, because holds and orders refer to them by index. KeepingUnits converts
+// written to stored, and WithoutRemoved converts back. Both copy slices before changing them, since specs share slices.
 
 // KeepingUnits adapts s as an update to old, so that existing indexes stay valid. Everything that s lacks is marked as
 // removed, and everything new is appended.
@@ -20,8 +20,8 @@ func (s EventSpec) KeepingUnits(old *EventSpec) EventSpec {
 	s.keepPriceTypes(old)
 	out := s
 	out.Sections, out.Removed = nil, nil
-	sections := make([]holdfast.SectionIndex, len(s.Sections)) // index in out
-	seats := make([]map[int][]SeatLocation, len(s.Sections))   // location in out, by row and position
+	sections := make([]holdfast.SectionIndex, len(s.Sections)) // for each section of s, its index in the result
+	seats := make([]map[int][]SeatLocation, len(s.Sections))   // for each seat of s, its location in the result
 	for i := range holdfast.SectionIndex(len(old.Sections)) {
 		before := &old.Sections[i]
 		after, at := Section{Name: before.Name, Tier: before.Tier}, indexOf(s.Sections, before.Name)
@@ -29,7 +29,8 @@ func (s EventSpec) KeepingUnits(old *EventSpec) EventSpec {
 			after, sections[at] = s.Sections[at], i
 		}
 		switch {
-		case at >= 0 && after.General() != before.General(): // FixedField refuses this
+		// A switch between seating and general admission is not merged here; FixedField refuses it later.
+		case at >= 0 && after.General() != before.General():
 		case after.Capacity < before.Capacity:
 			out.Removed = append(out.Removed, Removal{Section: i, Units: before.Capacity - after.Capacity})
 			after.Capacity = before.Capacity
@@ -107,7 +108,8 @@ func spreadRow(rows []Row, parts []int, written *Row) ([]Row, []int) {
 			if places[i], list[i].Access = (Place{Removed: true}), OrdinarySeat; kept {
 				places[i], list[i] = Place{Position: uint16(position), Aisle: seats[position].Aisle}, seats[position]
 			}
-			// The shard treats consecutive units as neighbours, unless there is an aisle.
+			// Mark an aisle between stored seats that are no longer side by side, or the shard would sell them as
+			// adjacent.
 			list[i].Aisle = i > 0 && !places[i].follows(places[i-1]) && !places[i-1].follows(places[i])
 			if len(written.Points) > 0 {
 				points = append(points, written.Points[position])
@@ -127,7 +129,7 @@ func spreadRow(rows []Row, parts []int, written *Row) ([]Row, []int) {
 	return append(rows, part(added)), append(parts, len(rows))
 }
 
-// follows reports whether a seat is directly after another one.
+// follows reports whether p is the seat right after the other one, with no aisle between them.
 func (p Place) follows(other Place) bool {
 	return !p.Removed && !other.Removed && !p.Aisle && p.Position == other.Position+1
 }
@@ -161,7 +163,8 @@ func (s *EventSpec) setTiers(tiers []Tier, indexes []int) {
 	})
 }
 
-// editTiers calls edit with each reference to a tier, in copies of the sections and price steps.
+// editTiers calls edit on every tier index in the sections and price steps. It clones their slices first, since other
+// specs may share them.
 func (s *EventSpec) editTiers(edit func(*holdfast.TierIndex)) {
 	s.Sections = edited(s.Sections, func(sec *Section) {
 		edit(&sec.Tier)
@@ -173,8 +176,8 @@ func (s *EventSpec) editTiers(edit func(*holdfast.TierIndex)) {
 	s.Prices.Steps = edited(s.Prices.Steps, func(step *PriceStep) { edit(&step.Tier) })
 }
 
-// keepPriceTypes gives the price types their old indexes. If the default changes places with another type, it does
-// nothing: FixedField refuses that.
+// keepPriceTypes reorders the price types of s so that each keeps its index from the old spec. It does nothing if a
+// different type has become the default, which FixedField refuses later.
 func (s *EventSpec) keepPriceTypes(old *EventSpec) {
 	before, written := old.Prices.Types, s.Prices.Types
 	if len(before) == 0 || len(written) > 0 && !keepsDefault(before, written) {
@@ -224,7 +227,8 @@ func (s *EventSpec) setPriceTypes(types []PriceType, indexes []int) {
 
 func (s *EventSpec) isAsWritten() bool { return len(s.Removed) == 0 && s.appendKept(nil) == nil }
 
-// WithoutRemoved returns the description as the organizer wrote it. Its indexes differ from those of s.
+// WithoutRemoved returns the spec as the organizer wrote it, without the seats, tiers and price types that are marked
+// as removed. Indexes in the result may differ from those in s.
 func (s *EventSpec) WithoutRemoved() EventSpec {
 	if s.isAsWritten() {
 		return *s
@@ -257,7 +261,7 @@ func (s *EventSpec) WithoutRemoved() EventSpec {
 	})
 	out.setTiers(without(s.Tiers, func(t Tier) bool { return t.Removed && !used[t.Name] }))
 	if types, indexes := without(out.Prices.Types, func(t PriceType) bool { return t.Removed }); indexes != nil {
-		indexes[0] = 0 // price steps have a default price even without types
+		indexes[0] = 0 // keep each step's default price, even if all price types were removed
 		out.setPriceTypes(types, indexes)
 	}
 	return out
@@ -310,7 +314,7 @@ func without[T any](list []T, gone func(T) bool) (kept []T, indexes []int) {
 	return kept, indexes
 }
 
-// reindexed returns a list of the given size with each price at its new index.
+// reindexed returns a slice of the given size in which prices[i] is at indexes[i]. Prices with index -1 are dropped.
 func reindexed(prices []int64, indexes []int, size int) []int64 {
 	out := make([]int64, size)
 	for i, at := range indexes {
@@ -321,7 +325,7 @@ func reindexed(prices []int64, indexes []int, size int) []int64 {
 	return out
 }
 
-// named is a part of a description that organizers identify by its name.
+// named is a part of an event description that organizers identify by its name.
 type named interface{ name() string }
 
 func (t Tier) name() string       { return t.Name }

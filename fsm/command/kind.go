@@ -124,7 +124,7 @@ func checked[C any, P interface {
 	return func(d *Decoder, cmd []byte) (Command, error) { return decode(d, cmd) }
 }
 
-// Decode decodes a command of any kind, as Split returned it.
+// Decode decodes a command of any kind. cmd must not include the length prefix; see Split.
 func Decode(cmd []byte) (Command, error) { return new(Decoder).Decode(cmd) }
 
 // Decode decodes a command of any kind. The result is valid until the decoder's next call.

@@ -22,7 +22,7 @@ type Layout struct {
 	runs []run // ordered by first unit
 }
 
-// run is a row, or general-admission places that were added together.
+// run is a range of consecutive seat indexes: one row, or general-admission places that were added together.
 type run struct {
 	first   holdfast.SeatIndex
 	count   uint32
@@ -31,11 +31,12 @@ type run struct {
 	place   uint32 // for general admission: number of the first place in its section, from 0
 }
 
-// NewLayout computes the layout of a validated description. It returns an error if grown does not match the
-// description. The layout keeps spec, which must not change afterwards.
+// NewLayout computes the seat numbering of a validated spec. grown lists the additions of rows and places in order; it
+// is an error if they do not add up to the section sizes in spec. The layout keeps a reference to spec, which must not
+// change afterwards.
 func NewLayout(spec *EventSpec, grown []Growth) (*Layout, error) {
 	l := &Layout{spec: spec}
-	had := make([]uint32, len(spec.Sections)) // rows or places of each section so far
+	had := make([]uint32, len(spec.Sections)) // for each section, how many rows or places are numbered so far
 	unit := uint32(0)
 	for _, g := range grown {
 		if int(g.Section) >= len(spec.Sections) {
@@ -67,14 +68,14 @@ func NewLayout(spec *EventSpec, grown []Growth) (*Layout, error) {
 	return l, nil
 }
 
-// SeatLocation says where a unit is.
+// SeatLocation identifies a seat or standing place by section, row and position.
 type SeatLocation struct {
 	Section holdfast.SectionIndex
 	Row     int    // row of the section, from 0; 0 for general admission
 	Seat    uint32 // position in the row, or in the section for general admission, from 0
 }
 
-// SeatLocation returns where a unit is; false if it does not exist.
+// SeatLocation returns the section, row and position for a seat index, or false if there is no such seat.
 func (l *Layout) SeatLocation(unit holdfast.SeatIndex) (SeatLocation, bool) {
 	i, found := slices.BinarySearchFunc(l.runs, unit, func(r run, u holdfast.SeatIndex) int { return int(r.first) - int(u) })
 	if !found {
@@ -87,7 +88,7 @@ func (l *Layout) SeatLocation(unit holdfast.SeatIndex) (SeatLocation, bool) {
 	return SeatLocation{r.section, r.row, r.place + uint32(unit-r.first)}, true
 }
 
-// Unit returns the number of the unit at a location; false if there is none.
+// Unit returns the seat index for a location, or false if there is no such seat.
 func (l *Layout) Unit(p SeatLocation) (holdfast.SeatIndex, bool) {
 	for i := range l.runs {
 		r := &l.runs[i]
@@ -98,13 +99,13 @@ func (l *Layout) Unit(p SeatLocation) (holdfast.SeatIndex, bool) {
 	return 0, false
 }
 
-// Tier returns the price category of a unit that exists.
+// Tier returns the price tier of a seat, which must exist.
 func (l *Layout) Tier(unit holdfast.SeatIndex) holdfast.TierIndex {
 	p, _ := l.SeatLocation(unit)
 	return l.spec.TierAt(p)
 }
 
-// TierAt returns the price category at a location that exists.
+// TierAt returns the price tier of the seat at p, which must exist.
 func (s *EventSpec) TierAt(p SeatLocation) holdfast.TierIndex {
 	sec := &s.Sections[p.Section]
 	if sec.General() {
@@ -113,7 +114,8 @@ func (s *EventSpec) TierAt(p SeatLocation) holdfast.TierIndex {
 	return sec.Rows[p.Row].seatTier(p.Seat, sec.Tier)
 }
 
-// seatTier returns the price category of the seat at a position from 0. section is the category of the row's section.
+// seatTier returns the price tier of the seat at a zero-based position. It falls back to the row's tier, and then to
+// the section's tier, which the caller passes in.
 func (row *Row) seatTier(position uint32, section holdfast.TierIndex) holdfast.TierIndex {
 	tier := section
 	if row.Tier != holdfast.AnyTier {

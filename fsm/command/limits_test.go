@@ -111,7 +111,7 @@ func TestDecodersRefuse(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		cmd   []byte
-		field string // empty: accepted
+		field string // the field that the error must name; empty if the command is valid
 	}{
 		{"an idempotency key for a kind without", append([]byte{1 + 20 + 100, 0, 0x80 | byte(command.KindBlock)}, make([]byte, 120)...), "idempotency key"},
 		{"an idempotency key of zeros", emptyKey(&command.Release{}), "idempotency key"},
@@ -215,7 +215,8 @@ func TestTheLargestDescriptionFitsABatch(t *testing.T) {
 	s := wide(command.SpansMax, command.RowsMax)
 	over := len(s.Append(nil)) - holdfast.SpecBytesMax
 	s.Allocations[0].Spans = s.Allocations[0].Spans[over/12+1:]
-	s.Title = strings.Repeat("x", holdfast.SpecBytesMax-len(s.Append(nil))) // exactly the maximum size
+	// Pad the title so that the encoded spec has exactly the maximum size.
+	s.Title = strings.Repeat("x", holdfast.SpecBytesMax-len(s.Append(nil)))
 	tooLong := s
 	tooLong.Title += "x"
 	if n := len(s.Append(nil)); n != holdfast.SpecBytesMax {
@@ -232,7 +233,7 @@ func TestTheLargestDescriptionFitsABatch(t *testing.T) {
 	}
 }
 
-// wide returns a description with rows of one seat. Each of the first rows has its own allocation span.
+// wide returns a spec with the given number of one-seat rows and allocation spans. Each span covers one row.
 func wide(spans, rows int) command.EventSpec {
 	s := command.EventSpec{Name: "wide", Currency: "eur", Tiers: []command.Tier{{Name: "t"}}, Sections: []command.Section{{Name: "s"}}}
 	for i := range rows {

@@ -7,14 +7,14 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// LocalTime is a time in an event's schedule. Organizers write the local time of the venue. Its instant depends on the
-// time zone's rules, which governments change, so the description keeps both: newer zone data gives a new instant. The
-// zero value means that no time is set.
+// LocalTime is a time in an event's schedule. It stores both the venue's local time, as the organizer wrote it, and the
+// resulting Unix time. If the time zone's rules change, the Unix time can then be recomputed. The zero value means that
+// no time is set.
 type LocalTime struct {
-	// UnixMs is the instant. The state machine uses only this.
+	// UnixMs is the time in Unix milliseconds. The state machine uses only this field.
 	UnixMs int64
-	// Local is the time as the organizer wrote it: 2026-12-15 10:00, or with seconds. It is empty if the organizer
-	// wrote an instant, with its offset from UTC. New zone data never moves such a time.
+	// Local is the time as the organizer wrote it, such as "2026-12-15 10:00", optionally with seconds. It is empty if
+	// the organizer gave an explicit UTC offset; UnixMs is then never recomputed.
 	Local string
 }
 
@@ -26,7 +26,7 @@ const (
 // IsSet reports whether there is a time.
 func (t LocalTime) IsSet() bool { return t != (LocalTime{}) }
 
-// validate checks the time. The error names field.
+// validate checks the time. field is the name to use for it in errors.
 func (t LocalTime) validate(field string) error {
 	if !t.IsSet() {
 		return nil
@@ -62,8 +62,9 @@ func (r *reader) localTime(field string) LocalTime {
 
 // TimeZone is the time zone of an event's venue, with the details needed to convert its local times again.
 type TimeZone struct {
-	Name string // IANA name, like America/Vancouver; empty: the event has no local times
-	// Release of the zone data that converted the local times, like 2026f. Programs with newer data convert them again.
+	Name string // IANA name, like America/Vancouver; empty means the event has no local times
+	// Release is the version of the time zone database, such as 2026f, with which the local times were converted. A
+	// program with a newer database converts them again.
 	Release string
 	// QueueOpens, QueueDraw and QueueSale are the local times of QueueRules.OpensMs, DrawMs and SaleMs: see LocalTime.Local.
 	QueueOpens, QueueDraw, QueueSale string
@@ -71,11 +72,11 @@ type TimeZone struct {
 
 const zoneReleaseBytesMax = 16
 
-// TimeField points to one time value in a description.
+// TimeField points to one time value in an event description.
 type TimeField struct {
 	Field  string // name in the event file
 	UnixMs *int64
-	Local  *string // as in LocalTime
+	Local  *string // the local time as text; see LocalTime.Local
 }
 
 // TimeFields returns pointers to all times in the schedule, so that newer zone data can be applied to them.

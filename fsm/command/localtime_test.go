@@ -22,7 +22,7 @@ func TestLocalTimeKeepsItsValue(t *testing.T) {
 
 func TestLocalTimeRefusesOtherForms(t *testing.T) {
 	for _, bad := range []LocalTime{
-		{Local: "2026-12-15 10:00"}, // without an instant
+		{Local: "2026-12-15 10:00"}, // invalid because UnixMs is missing
 		{UnixMs: -1},
 		{UnixMs: InstantMsMax + 1},
 		{UnixMs: 1, Local: "2026-12-15T10:00"},

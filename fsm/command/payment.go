@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Commands about payments, orders and effects, with their packed form.
+// This file defines the commands for payments, orders and effects, and their binary encoding.
 
 // AttachPayment stores the provider's reference of a payment attempt as soon as it is known. A reference can belong to
 // one attempt only.
@@ -34,7 +34,7 @@ type AckEffect struct {
 	Header
 	Effect  holdfast.EffectID
 	Result  holdfast.EffectResult
-	Payment string         // the reference, if it is not attached yet; optional
+	Payment string         // optional; the provider's payment id, in case the shard does not have it yet
 	Amount  holdfast.Money // the amount captured or refunded
 	Code    string         // human-readable error code; at most CodeBytesMax
 }
@@ -48,7 +48,7 @@ type Refund struct {
 	Order       holdfast.OrderID
 	Reason      holdfast.RefundReason
 	ReturnSeats bool                 // put the seats back on sale now, without waiting for the bank
-	Seats       []holdfast.SeatIndex // empty: all that are not refunded
+	Seats       []holdfast.SeatIndex // the seats to refund; empty means all that are not refunded yet
 	// ByHand marks a manual refund. It is the reference of the bank transfer or cash payment, at most ReferenceBytesMax
 	// bytes. If it is empty, the refund goes through the payment provider.
 	ByHand string
@@ -88,9 +88,9 @@ type RetryEffect struct {
 type ReportRefunds struct {
 	Header
 	Payment  string
-	Refunded holdfast.Money // includes pending refunds, excludes failed ones
-	// RecordedMinor is what the shard had recorded as refunded by the provider when the provider was asked. If the record
-	// has changed since, the command is refused, so that a difference is never corrected twice.
+	Refunded holdfast.Money // total refunded; includes pending refunds but not failed ones
+	// RecordedMinor is the refunded total that the sender read from the shard before asking the provider. The command
+	// is refused if the shard's total has changed since, so that a difference is never corrected twice.
 	RecordedMinor int64
 	Code          string // the provider's failure reason, for display; at most CodeBytesMax
 }
@@ -98,7 +98,7 @@ type ReportRefunds struct {
 // MarkRefunded records that the organizer returned the money of a failed refund by other means, such as a bank transfer.
 type MarkRefunded struct {
 	Header
-	Effect    holdfast.EffectID // the refund
+	Effect    holdfast.EffectID // id of the failed refund's effect
 	Reference string            // the transfer's reference, for display; 1 to ReferenceBytesMax
 }
 
@@ -117,7 +117,7 @@ type SetRestoreEpoch struct {
 type PutPerson struct {
 	Header
 	Hold holdfast.HoldID
-	Blob []byte // 1 to PersonBytesMax
+	Blob []byte // the encrypted data, 1 to PersonBytesMax bytes
 }
 
 // ErasePerson deletes the personal data of a hold or order.
@@ -148,13 +148,13 @@ type ReturnOrder struct {
 	Order holdfast.OrderID
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *AttachPayment) Append(b []byte) []byte {
 	c.Kind = KindAttachPayment
 	return appendAttempt(b, c.Header, c.Hold, c.Attempt, c.Payment)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *FailPayment) Append(b []byte) []byte {
 	c.Kind = KindFailPayment
 	return appendAttempt(b, c.Header, c.Hold, c.Attempt, c.Payment)
@@ -168,7 +168,7 @@ func appendAttempt(b []byte, h Header, hold holdfast.HoldID, attempt holdfast.At
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *AckEffect) Append(b []byte) []byte {
 	c.Kind = KindAckEffect
 	b, at := begin(b, c.Header)
@@ -180,7 +180,7 @@ func (c *AckEffect) Append(b []byte) []byte {
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *Refund) Append(b []byte) []byte {
 	c.Kind = KindRefund
 	b, at := begin(b, c.Header)
@@ -193,7 +193,7 @@ func (c *Refund) Append(b []byte) []byte {
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *ReportUnmatchedPayment) Append(b []byte) []byte {
 	c.Kind = KindReportUnmatchedPayment
 	b, at := begin(b, c.Header)
@@ -206,7 +206,7 @@ func (c *ReportUnmatchedPayment) Append(b []byte) []byte {
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *Dispute) Append(b []byte) []byte {
 	c.Kind = KindDispute
 	b, at := begin(b, c.Header)
@@ -216,7 +216,7 @@ func (c *Dispute) Append(b []byte) []byte {
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *RetryEffect) Append(b []byte) []byte {
 	c.Kind = KindRetryEffect
 	b, at := begin(b, c.Header)
@@ -224,7 +224,7 @@ func (c *RetryEffect) Append(b []byte) []byte {
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *ReportRefunds) Append(b []byte) []byte {
 	c.Kind = KindReportRefunds
 	b, at := begin(b, c.Header)
@@ -235,7 +235,7 @@ func (c *ReportRefunds) Append(b []byte) []byte {
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *MarkRefunded) Append(b []byte) []byte {
 	c.Kind = KindMarkRefunded
 	b, at := begin(b, c.Header)
@@ -244,7 +244,7 @@ func (c *MarkRefunded) Append(b []byte) []byte {
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *SetRestoreEpoch) Append(b []byte) []byte {
 	c.Kind = KindSetRestoreEpoch
 	b, at := begin(b, c.Header)
@@ -253,7 +253,7 @@ func (c *SetRestoreEpoch) Append(b []byte) []byte {
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *PutPerson) Append(b []byte) []byte {
 	c.Kind = KindPutPerson
 	b, at := begin(b, c.Header)
@@ -263,7 +263,7 @@ func (c *PutPerson) Append(b []byte) []byte {
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *ErasePerson) Append(b []byte) []byte {
 	c.Kind = KindErasePerson
 	b, at := begin(b, c.Header)
@@ -271,7 +271,7 @@ func (c *ErasePerson) Append(b []byte) []byte {
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *MailOrder) Append(b []byte) []byte {
 	c.Kind = KindMailOrder
 	b, at := begin(b, c.Header)
@@ -280,7 +280,7 @@ func (c *MailOrder) Append(b []byte) []byte {
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *ReseatOrder) Append(b []byte) []byte {
 	c.Kind = KindReseatOrder
 	b, at := begin(b, c.Header)
@@ -288,14 +288,14 @@ func (c *ReseatOrder) Append(b []byte) []byte {
 	return end(appendSeats(appendSeats(b, c.From), c.To), at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *ReturnOrder) Append(b []byte) []byte {
 	c.Kind = KindReturnOrder
 	b, at := begin(b, c.Header)
 	return end(append(b, c.Order[:]...), at)
 }
 
-// paymentDecoder is the part of Decoder for these commands.
+// paymentDecoder holds the structs that a Decoder reuses for the commands in this file.
 type paymentDecoder struct {
 	attachPayment          AttachPayment
 	failPayment            FailPayment
@@ -313,10 +313,10 @@ type paymentDecoder struct {
 	putPerson              PutPerson
 	erasePerson            ErasePerson
 
-	refundSeats []holdfast.SeatIndex // memory for the Seats of the last decoded refund
+	refundSeats []holdfast.SeatIndex // reused buffer behind the Seats of a decoded Refund
 }
 
-// AttachPayment decodes an AttachPayment. Its Payment shares the memory of cmd.
+// AttachPayment decodes an AttachPayment command from its binary form. The Payment field points into cmd.
 func (d *Decoder) AttachPayment(cmd []byte) (*AttachPayment, error) {
 	r, c := open(cmd, KindAttachPayment), &d.attachPayment
 	c.Header, c.Hold, c.Attempt, c.Payment = r.header(), r.id16(), r.attempt(), r.view("payment", holdfast.PaymentRefBytesMax)
@@ -326,14 +326,14 @@ func (d *Decoder) AttachPayment(cmd []byte) (*AttachPayment, error) {
 	return c, r.done()
 }
 
-// FailPayment decodes a FailPayment. Its Payment shares the memory of cmd.
+// FailPayment decodes a FailPayment command from its binary form. The Payment field points into cmd.
 func (d *Decoder) FailPayment(cmd []byte) (*FailPayment, error) {
 	r, c := open(cmd, KindFailPayment), &d.failPayment
 	c.Header, c.Hold, c.Attempt, c.Payment = r.header(), r.id16(), r.attempt(), r.view("payment", holdfast.PaymentRefBytesMax)
 	return c, r.done()
 }
 
-// AckEffect decodes an AckEffect. Its Payment and Code share the memory of cmd.
+// AckEffect decodes an AckEffect command from its binary form. Payment and Code point into cmd.
 func (d *Decoder) AckEffect(cmd []byte) (*AckEffect, error) {
 	r, c := open(cmd, KindAckEffect), &d.ackEffect
 	c.Header, c.Effect, c.Result = r.header(), holdfast.EffectID(r.u64()), holdfast.EffectResult(r.u8())
@@ -345,7 +345,7 @@ func (d *Decoder) AckEffect(cmd []byte) (*AckEffect, error) {
 	return c, r.done()
 }
 
-// Refund decodes a Refund.
+// Refund decodes a Refund command from its binary form.
 func (d *Decoder) Refund(cmd []byte) (*Refund, error) {
 	r, c := open(cmd, KindRefund), &d.refund
 	c.Header, c.Order, c.Reason, c.ReturnSeats = r.header(), r.id16(), holdfast.RefundReason(r.u8()), r.bool()
@@ -364,7 +364,8 @@ func (d *Decoder) Refund(cmd []byte) (*Refund, error) {
 	return c, r.done()
 }
 
-// ReportUnmatchedPayment decodes a ReportUnmatchedPayment. Its Payment and Account share the memory of cmd.
+// ReportUnmatchedPayment decodes a ReportUnmatchedPayment command from its binary form. Payment and Account point into
+// cmd.
 func (d *Decoder) ReportUnmatchedPayment(cmd []byte) (*ReportUnmatchedPayment, error) {
 	r, c := open(cmd, KindReportUnmatchedPayment), &d.reportUnmatchedPayment
 	c.Header, c.Hold, c.Attempt, c.Amount = r.header(), r.id16(), r.attempt(), r.money(c.Amount.Currency)
@@ -382,7 +383,7 @@ func (d *Decoder) ReportUnmatchedPayment(cmd []byte) (*ReportUnmatchedPayment, e
 	return c, r.done()
 }
 
-// Dispute decodes a Dispute. Its Payment shares the memory of cmd.
+// Dispute decodes a Dispute command from its binary form. The Payment field points into cmd.
 func (d *Decoder) Dispute(cmd []byte) (*Dispute, error) {
 	r, c := open(cmd, KindDispute), &d.dispute
 	c.Header, c.State, c.Amount = r.header(), holdfast.DisputeState(r.u8()), r.money(c.Amount.Currency)
@@ -397,14 +398,14 @@ func (d *Decoder) Dispute(cmd []byte) (*Dispute, error) {
 	return c, r.done()
 }
 
-// RetryEffect decodes a RetryEffect.
+// RetryEffect decodes a RetryEffect command from its binary form.
 func (d *Decoder) RetryEffect(cmd []byte) (*RetryEffect, error) {
 	r, c := open(cmd, KindRetryEffect), &d.retryEffect
 	c.Header, c.Effect = r.header(), holdfast.EffectID(r.u64())
 	return c, r.done()
 }
 
-// ReportRefunds decodes a ReportRefunds. Its Payment and Code share the memory of cmd.
+// ReportRefunds decodes a ReportRefunds command from its binary form. Payment and Code point into cmd.
 func (d *Decoder) ReportRefunds(cmd []byte) (*ReportRefunds, error) {
 	r, c := open(cmd, KindReportRefunds), &d.reportRefunds
 	c.Header, c.Refunded = r.header(), r.money(c.Refunded.Currency)
@@ -420,7 +421,7 @@ func (d *Decoder) ReportRefunds(cmd []byte) (*ReportRefunds, error) {
 	return c, r.done()
 }
 
-// MarkRefunded decodes a MarkRefunded. Its Reference shares the memory of cmd.
+// MarkRefunded decodes a MarkRefunded command from its binary form. The Reference field points into cmd.
 func (d *Decoder) MarkRefunded(cmd []byte) (*MarkRefunded, error) {
 	r, c := open(cmd, KindMarkRefunded), &d.markRefunded
 	c.Header, c.Effect, c.Reference = r.header(), holdfast.EffectID(r.u64()), r.view("reference", ReferenceBytesMax)
@@ -430,14 +431,14 @@ func (d *Decoder) MarkRefunded(cmd []byte) (*MarkRefunded, error) {
 	return c, r.done()
 }
 
-// SetRestoreEpoch decodes a SetRestoreEpoch.
+// SetRestoreEpoch decodes a SetRestoreEpoch command from its binary form.
 func (d *Decoder) SetRestoreEpoch(cmd []byte) (*SetRestoreEpoch, error) {
 	r, c := open(cmd, KindSetRestoreEpoch), &d.setRestoreEpoch
 	c.Header, c.RestoreEpoch, c.Reconciled = r.header(), holdfast.RestoreEpoch(r.u32()), r.bool()
 	return c, r.done()
 }
 
-// PutPerson decodes a PutPerson. Its Blob shares the memory of cmd.
+// PutPerson decodes a PutPerson command from its binary form. The Blob field points into cmd.
 func (d *Decoder) PutPerson(cmd []byte) (*PutPerson, error) {
 	r, c := open(cmd, KindPutPerson), &d.putPerson
 	c.Header, c.Hold = r.header(), r.id16()
@@ -445,21 +446,21 @@ func (d *Decoder) PutPerson(cmd []byte) (*PutPerson, error) {
 	return c, r.done()
 }
 
-// ErasePerson decodes an ErasePerson.
+// ErasePerson decodes an ErasePerson command from its binary form.
 func (d *Decoder) ErasePerson(cmd []byte) (*ErasePerson, error) {
 	r, c := open(cmd, KindErasePerson), &d.erasePerson
 	c.Header, c.Hold = r.header(), r.id16()
 	return c, r.done()
 }
 
-// MailOrder decodes a MailOrder.
+// MailOrder decodes a MailOrder command from its binary form.
 func (d *Decoder) MailOrder(cmd []byte) (*MailOrder, error) {
 	r, c := open(cmd, KindMailOrder), &d.mailOrder
 	c.Header, c.Order, c.Contact = r.header(), r.id16(), r.id16()
 	return c, r.done()
 }
 
-// ReseatOrder decodes a ReseatOrder.
+// ReseatOrder decodes a ReseatOrder command from its binary form.
 func (d *Decoder) ReseatOrder(cmd []byte) (*ReseatOrder, error) {
 	r, c := open(cmd, KindReseatOrder), &d.reseatOrder
 	c.Header, c.Order, c.Block = r.header(), r.id16(), r.bool()
@@ -470,7 +471,7 @@ func (d *Decoder) ReseatOrder(cmd []byte) (*ReseatOrder, error) {
 	return c, r.done()
 }
 
-// ReturnOrder decodes a ReturnOrder.
+// ReturnOrder decodes a ReturnOrder command from its binary form.
 func (d *Decoder) ReturnOrder(cmd []byte) (*ReturnOrder, error) {
 	r, c := open(cmd, KindReturnOrder), &d.returnOrder
 	c.Header, c.Order = r.header(), r.id16()

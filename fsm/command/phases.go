@@ -16,13 +16,15 @@ const (
 	tagAllocations uint8 = 8
 )
 
-// Phase is a part of an event's sale: who may buy which seats, and when. Phases follow each other by the shard's wall
-// clock, without a command. Between them nothing is on sale. Without phases an event has a single sale for everyone,
-// which a command or QueueRules.SaleMs opens.
+// Phase is a period of an event's sale, such as a presale. It defines who may buy which seats. Phases start and end
+// automatically by the shard's wall clock, and nothing is on sale between them. An event without phases has a single
+// sale for everyone.
 type Phase struct {
-	Name     string
-	Opens    LocalTime
-	Closes   LocalTime // if unset: when the next phase or its waiting room opens, or never for the last phase
+	Name  string
+	Opens LocalTime
+	// Closes is optional. By default a phase ends when the next phase or its waiting room opens, and the last phase
+	// never ends.
+	Closes   LocalTime
 	Audience Audience
 	// Addresses has the mail addresses that may buy, if the audience is ForAddresses: hashes by AddressCodeOf, in
 	// ascending order.
@@ -33,16 +35,16 @@ type Phase struct {
 	// buyer's seats for the event, including those from earlier phases.
 	SeatsPerOrder  uint8
 	SeatsPerPerson uint16
-	// WaitingRoom: visitors queue by the rules in EventSpec.Queue. They may join JoinMs before the phase opens. The draw
-	// takes place when it opens.
+	// WaitingRoom makes visitors queue for this phase, under the rules in EventSpec.Queue. Their order is drawn when
+	// the phase opens.
 	WaitingRoom bool
-	JoinMs      uint32 // default 1,800,000
+	JoinMs      uint32 // how long before Opens visitors may join the queue; 0 means 30 minutes
 }
 
 // Audience says who may buy in a phase.
 type Audience uint8
 
-// The audiences.
+// The groups of buyers to which a phase can be open.
 const (
 	ForEveryone  Audience = 0
 	ForCodes     Audience = 1 // holders of an access code
@@ -67,7 +69,7 @@ func (p *Phase) BeginsMs() int64 {
 	return p.Opens.UnixMs - int64(p.JoinMs)
 }
 
-// PhaseEndMs returns when a phase ends; 0: never.
+// PhaseEndMs returns when phase i ends, in Unix milliseconds, or 0 if it never ends.
 func (s *EventSpec) PhaseEndMs(i int) int64 {
 	if s.Phases[i].Closes.UnixMs == 0 && i+1 < len(s.Phases) {
 		return s.Phases[i+1].BeginsMs()
@@ -119,10 +121,10 @@ func (s *EventSpec) AllocationName(a holdfast.AllocationIndex) string {
 	return s.Allocations[a-1].Name
 }
 
-// AllocationsAt maps each allocation, starting with Public, to the allocation under which its units are sold at time
-// ms. Allocations on sale in the current phase map to Public, and released allocations are treated like the public one.
-// If the phase does not sell the public allocation, it maps to an index past the last one, which no buyer can request.
-// nil means that each allocation maps to itself.
+// AllocationsAt returns, for each allocation, which allocation a buyer must request at time ms to get its seats.
+// Allocations on sale in the current phase map to Public, and released ones are treated like Public. If the phase does
+// not sell the public seats, Public maps to an out-of-range index that no buyer can request. A nil result means that
+// each allocation maps to itself.
 func (s *EventSpec) AllocationsAt(ms int64) []holdfast.AllocationIndex {
 	offered := []holdfast.AllocationIndex{holdfast.Public}
 	if phase := s.PhaseAt(ms); phase < len(s.Phases) && len(s.Phases[phase].Allocations) > 0 {
@@ -149,8 +151,8 @@ func (s *EventSpec) AllocationsAt(ms int64) []holdfast.AllocationIndex {
 	return soldAs
 }
 
-// NextChangeMs returns the next time after ms at which a phase or its waiting room opens, a phase ends, or an allocation
-// is released; 0: none.
+// NextChangeMs returns the next time after ms at which a phase or its waiting room opens, a phase ends, or an
+// allocation is released; 0 means none.
 func (s *EventSpec) NextChangeMs(ms int64) (next int64) {
 	at := func(when int64) {
 		if when > ms && (next == 0 || when < next) {
@@ -265,7 +267,7 @@ func (s *EventSpec) appendPhases(b []byte) []byte {
 	return b
 }
 
-// Compile-time check: the largest block with phases fits into its length field.
+// Compile-time check that the largest encoded list of phases fits the block's 16-bit length field.
 const _ = uint(0xFFFF - 1 - PhasesMax*(1+holdfast.NameBytesMax+2*(8+1+len(localTimeForm))+12+1+AllocationsMax) - PhaseAddressesMax*len(holdfast.AccessCode{}))
 
 func (p *Phase) append(b []byte) []byte {

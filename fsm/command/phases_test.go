@@ -54,7 +54,8 @@ func putCodes(t *rapid.T) *command.PutCodes {
 	c := &command.PutCodes{Header: header(t, command.KindPutCodes), Codes: []holdfast.AccessCode{{1}, id16(t, "code")}}
 	c.Codes[1][15] |= 1
 	if c.Revoked = rapid.Bool().Draw(t, "revoked"); !c.Revoked {
-		c.UsesMax, c.Phase, c.Allocation, c.Seats = rapid.Uint32().Draw(t, "uses"), rapid.Uint8().Draw(t, "phase"), allocation(t), slices.Concat(seats(t, 0, 64)) // nil if there are none
+		// slices.Concat turns an empty seat list into nil, so that it compares equal to the decoded command's.
+		c.UsesMax, c.Phase, c.Allocation, c.Seats = rapid.Uint32().Draw(t, "uses"), rapid.Uint8().Draw(t, "phase"), allocation(t), slices.Concat(seats(t, 0, 64))
 		c.PriceType = holdfast.PriceTypeIndex(rapid.Uint8Max(3).Draw(t, "price type"))
 	}
 	return c
@@ -96,7 +97,9 @@ func TestPhasesFollowTheClock(t *testing.T) {
 		phase    int
 		soldAs   []holdfast.AllocationIndex
 	}{
-		{0, 5_000, 0, []holdfast.AllocationIndex{3, 0, 2}}, // only the members' seats are on sale: the public ones are withheld
+		// In the presale, the members' allocation (1) is sold as public (0), and the public one maps to the unusable
+		// index 3.
+		{0, 5_000, 0, []holdfast.AllocationIndex{3, 0, 2}},
 		{5_000, 10_000, 0, []holdfast.AllocationIndex{3, 0, 2}},
 		{19_999, 20_000, 0, []holdfast.AllocationIndex{3, 0, 2}},
 		{20_000, 27_000, 1, nil},
@@ -125,7 +128,8 @@ func TestPhasesNameTheField(t *testing.T) {
 		field string
 		set   func(*command.EventSpec)
 	}{
-		{"phases[1].opens", func(s *command.EventSpec) { s.Phases[1].Opens.UnixMs = 22_999 }}, // its waiting room would open before 20 s
+		// Invalid: this phase's waiting room opens 3 s earlier, just before the first phase closes at 20 s.
+		{"phases[1].opens", func(s *command.EventSpec) { s.Phases[1].Opens.UnixMs = 22_999 }},
 		{"", func(s *command.EventSpec) { s.Phases[1].Opens.UnixMs = 23_000 }},
 		{"phases[0].opens", func(s *command.EventSpec) { s.Phases[0].Opens = command.LocalTime{} }},
 		{"phases[0].closes", func(s *command.EventSpec) { s.Phases[0].Closes.UnixMs = 10_000 }},

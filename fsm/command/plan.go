@@ -11,18 +11,19 @@ import (
 )
 
 // The seating plan: seats with any labels, aisles, wheelchair spaces, and where everything is in the hall. Most rows
-// are plain: adjacent seats whose numbers count up from Row.First. Everything else is encoded in the description's
-// tagPlan block.
+// are plain: adjacent seats whose numbers count up from Row.First. Everything else is encoded in the event
+// description's tagPlan block.
 
-// SeatRun is a part of a row whose labels count in steps: 1 to 11, 2 to 20 in steps of 2, or 12A alone.
+// SeatRun describes consecutive seats with regular labels, such as 1 to 11 or 2, 4, ... 20. An irregular label such as
+// 12A is a run of one seat.
 type SeatRun struct {
 	Seats  uint16
 	Prefix string // text before the number in each label
 	First  uint16 // number of the first seat
-	Step   int8   // increment between seat numbers; 0: one seat labelled Prefix
+	Step   int8   // increment between seat numbers; 0 for a single seat whose label is just Prefix
 	Aisle  bool   // an aisle separates the first seat from the one before it
 	Access SeatAccess
-	Tier   holdfast.TierIndex // AnyTier: inherit the row's tier
+	Tier   holdfast.TierIndex // AnyTier means inherit the row's tier
 }
 
 // SeatAccess is a seat's accessibility category.
@@ -35,8 +36,8 @@ const (
 	CompanionSeat   SeatAccess = 2 // beside a wheelchair space, for a companion
 )
 
-// Point is a position in the drawing of the hall: X to the right and Y downward, in tenths of a unit. Neighbouring
-// seats are about 25 units apart, as in plans of other programs.
+// Point is a position on the seat map. X grows to the right and Y downward. Both are in tenths of a drawing unit;
+// neighbouring seats are about 25 drawing units apart.
 type Point struct{ X, Y int32 }
 
 // Shape is an area of the hall's drawing that is not a seat, such as the stage. If its text is the name of a
@@ -49,14 +50,14 @@ type Shape struct {
 // Accessible says how wheelchair spaces and companion seats are sold. Buyers who need them ask for Allocation, without
 // a code or proof. Other buyers get these seats only after all other seats in the scope given by Release are sold.
 type Accessible struct {
-	Allocation holdfast.AllocationIndex // the allocation of all accessible seats; 0: the event has none
+	Allocation holdfast.AllocationIndex // the allocation of all accessible seats; 0 means the event has none
 	Release    ReleaseScope
 }
 
 // ReleaseScope is the part of the venue that must sell out before its accessible seats go on general sale.
 type ReleaseScope uint8
 
-// The scopes.
+// Accessible seats can be released when the whole venue, their section or their tier has sold out, or never.
 const (
 	ReleaseHouse   ReleaseScope = 0
 	ReleaseSection ReleaseScope = 1
@@ -68,7 +69,7 @@ const (
 const (
 	ShapesMax      = 1024
 	ShapePointsMax = 255
-	// CoordinateMax allows drawings of a million units in each direction.
+	// CoordinateMax limits the X and Y of a Point. It corresponds to a million drawing units.
 	CoordinateMax = 10_000_000
 )
 
@@ -77,10 +78,10 @@ type Seat struct {
 	Label  string
 	Aisle  bool // an aisle separates it from the seat before
 	Access SeatAccess
-	Tier   holdfast.TierIndex // AnyTier: inherit the row's tier
+	Tier   holdfast.TierIndex // AnyTier means inherit the row's tier
 }
 
-// NewRow describes a row of 1 to RowSeatsMax seats in the shortest form.
+// NewRow builds a Row from 1 to RowSeatsMax seats, compressing regularly numbered seats into runs.
 func NewRow(label string, tier holdfast.TierIndex, seats []Seat) Row {
 	row := Row{Label: label, Seats: uint16(len(seats)), Tier: tier}
 	for i := range seats {
@@ -97,7 +98,8 @@ func NewRow(label string, tier holdfast.TierIndex, seats []Seat) Row {
 	return row
 }
 
-// extend adds a single seat to the run if it continues the run, in steps of 1 or 2.
+// extend adds one seat to r if it has the same attributes and continues r's numbering, in steps of 1 or 2. It reports
+// whether it did.
 func (r *SeatRun) extend(next *SeatRun) bool {
 	if next.Aisle || next.Step == 0 || r.Step == 0 || next.Prefix != r.Prefix || next.Access != r.Access || next.Tier != r.Tier {
 		return false
@@ -111,14 +113,15 @@ func (r *SeatRun) extend(next *SeatRun) bool {
 	return true
 }
 
-// splitLabel separates the number at the end of a label. step is 0 if there is none.
+// splitLabel splits a seat label such as "L12" into a prefix and a trailing number. step is 0 if there is no such
+// number.
 func splitLabel(label string) (prefix string, number uint16, step int8) {
 	at := len(label)
 	for at > 0 && label[at-1] >= '0' && label[at-1] <= '9' {
 		at--
 	}
 	for at < len(label)-1 && label[at] == '0' {
-		at++ // leading zeros belong to the prefix
+		at++ // move leading zeros to the prefix, so that a label such as "08" can be rebuilt
 	}
 	n, err := strconv.ParseUint(label[at:], 10, 16)
 	if err != nil {
@@ -134,7 +137,7 @@ func (r *SeatRun) label(i uint32) string {
 	return r.Prefix + strconv.Itoa(int(r.First)+int(i)*int(r.Step))
 }
 
-// SeatLabel returns the label of the seat at a position from 0.
+// SeatLabel returns the label of the seat at a zero-based position in the row.
 func (row *Row) SeatLabel(position uint32) string {
 	if len(row.Runs) == 0 {
 		return strconv.FormatUint(uint64(row.First)+uint64(position), 10)
@@ -168,14 +171,14 @@ func (row *Row) SeatList() []Seat {
 			seats = append(seats, Seat{Label: r.label(n), Aisle: r.Aisle && n == 0, Access: r.Access, Tier: r.Tier})
 		}
 	}
-	for len(seats) < int(row.Seats) { // a plain row
+	for len(seats) < int(row.Seats) { // only for a row without Runs, whose seats count up from row.First
 		seats = append(seats, Seat{Label: row.SeatLabel(uint32(len(seats))), Tier: holdfast.AnyTier})
 	}
 	return seats
 }
 
-// keepsSeats reports whether next has the same seats with the same labels and tiers in the same order. Aisles, positions
-// and accessible seats may differ.
+// keepsSeats reports whether the updated row (next) has the same seat labels and tiers in the same order. Aisles,
+// positions and accessibility may differ.
 func (row *Row) keepsSeats(next *Row) bool {
 	if next.Label != row.Label || next.Seats != row.Seats || next.Tier != row.Tier {
 		return false
@@ -277,7 +280,7 @@ func (s *EventSpec) validatePlan() error {
 
 // validateAccessible rejects accessible seats that are outside the accessible allocation, where anyone could buy them.
 func (s *EventSpec) validateAccessible() error {
-	inside := map[[2]int][]Span{} // keyed by section and row
+	inside := map[[2]int][]Span{} // the accessible allocation's spans, keyed by section and row
 	if a := s.Accessible.Allocation; a != 0 {
 		for _, span := range s.Allocations[a-1].Spans {
 			at := [2]int{int(span.Section), int(span.Row)}

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// seatsOf describes a row by the labels of its seats; | is an aisle.
+// seatsOf parses a space-separated list of seat labels, in which "|" marks an aisle.
 func seatsOf(labels string) (seats []Seat) {
 	aisle := false
 	for _, label := range strings.Fields(labels) {
@@ -23,7 +23,8 @@ func seatsOf(labels string) (seats []Seat) {
 }
 
 func TestRowsHaveAnyLabels(t *testing.T) {
-	for labels, runs := range map[string]int{ // expected number of seat runs; 0 for a plain row
+	// The map gives the number of SeatRuns expected for each row. A consecutively numbered row needs none.
+	for labels, runs := range map[string]int{
 		"5 6 7":                               0,
 		"7":                                   0,
 		"1 2 3 4 5 6 7 8 9 10 11 13 15 17 19": 2, // a real arena's row with wheelchair spaces
@@ -31,7 +32,7 @@ func TestRowsHaveAnyLabels(t *testing.T) {
 		"11 12 12A 13":                        3,
 		"L2 L1 | M | R1 R2":                   3,
 		"08 09 10 11":                         2,
-		"99999 100000":                        2, // numbers above 65535 are text
+		"99999 100000":                        2, // numbers above 65535 are stored as text, one run each
 		"I II III":                            3,
 	} {
 		seats := seatsOf(labels)

@@ -20,7 +20,7 @@ type Prices struct {
 // PriceType is one price type.
 type PriceType struct {
 	Name        string
-	PerOrderMax uint8   // how many tickets of this type an order may have; 0: no limit. The default has none.
+	PerOrderMax uint8   // most tickets of this type per order; 0 means no limit, and is required for the default type
 	TierMinor   []int64 // the price in each tier; nil for the default type
 	NeedsCode   bool    // only for holds whose access code has this type: see CodeTerms.PriceType
 	// Removed marks a type that was removed during the sale. Existing tickets keep it, but it can no longer be chosen:
@@ -28,12 +28,13 @@ type PriceType struct {
 	Removed bool
 }
 
-// PriceStep is a price that ends at a time or when a number of seats is taken, whichever comes first.
+// PriceStep is an early-bird price for one tier. It ends at a given time or once enough seats are taken, whichever
+// comes first.
 type PriceStep struct {
 	Name      string
 	Tier      holdfast.TierIndex
 	Until     LocalTime
-	Seats     uint32  // the step ends once this many seats of the tier are taken; 0: no limit
+	Seats     uint32  // the step ends once this many seats of the tier are taken; 0 means no limit
 	TypeMinor []int64 // price of each type; one price if there are no types
 }
 
@@ -43,17 +44,18 @@ const (
 	PriceStepsMax = 64
 )
 
-// Compile-time check: the largest block fits into the field for its length.
+// Compile-time check that the largest encoded Prices fit the block's 16-bit length field.
 const _ = uint(1<<16 - 1 - PriceTypesMax*(2+holdfast.NameBytesMax+8*TiersMax) - PriceStepsMax*(34+holdfast.NameBytesMax+8*PriceTypesMax))
 
 // PriceTypes returns the number of prices that each tier has, at least 1.
 func (s *EventSpec) PriceTypes() int { return max(1, len(s.Prices.Types)) }
 
-// PriceList returns the price of each type in each tier. The price of a type is at tier × PriceTypes() + type. taken
-// returns how many seats of a tier are held, in payment or sold.
+// PriceList returns all prices in effect at wallMs, indexed by tier*PriceTypes() + type. The taken callback returns how
+// many seats of a tier are held, being paid for, or sold.
 func (s *EventSpec) PriceList(wallMs int64, taken func(holdfast.TierIndex) uint32) []int64 {
 	list := s.NormalPrices()
-	for i := len(s.Prices.Steps) - 1; i >= 0; i-- { // backwards, so that the first step that has not ended decides
+	// Go backwards, so that a tier's earliest active step overwrites its later ones.
+	for i := len(s.Prices.Steps) - 1; i >= 0; i-- {
 		if step := &s.Prices.Steps[i]; (!step.Until.IsSet() || wallMs < step.Until.UnixMs) && (step.Seats == 0 || taken(step.Tier) < step.Seats) {
 			copy(list[int(step.Tier)*s.PriceTypes():], step.TypeMinor)
 		}
@@ -61,7 +63,7 @@ func (s *EventSpec) PriceList(wallMs int64, taken func(holdfast.TierIndex) uint3
 	return list
 }
 
-// NormalPrices is PriceList without steps.
+// NormalPrices is like PriceList, but ignores early-bird steps.
 func (s *EventSpec) NormalPrices() []int64 {
 	list := make([]int64, 0, len(s.Tiers)*s.PriceTypes())
 	for i := range s.Tiers {
@@ -73,7 +75,7 @@ func (s *EventSpec) NormalPrices() []int64 {
 	return list
 }
 
-// eachPrice calls visit with every price of the description and its field, until visit returns an error.
+// eachPrice calls visit with every price of the event description and its field, until visit returns an error.
 func (s *EventSpec) eachPrice(visit func(field string, minor int64) error) error {
 	for i := range s.Tiers {
 		if err := visit(fmt.Sprintf("tiers[%d].price", i), s.Tiers[i].PriceMinor); err != nil {
@@ -139,10 +141,10 @@ func (s *EventSpec) validatePrices() error {
 	})
 }
 
-// needsCodeBit stores PriceType.NeedsCode in the byte of PerOrderMax.
+// needsCodeBit is set in the encoded PerOrderMax byte if the price type has NeedsCode.
 const needsCodeBit = 0x80
 
-// appendPrices appends the block, if there are price types or steps.
+// appendPrices encodes the price types and steps, if there are any, as an optional block of the spec.
 func (s *EventSpec) appendPrices(b []byte) []byte {
 	p := &s.Prices
 	if len(p.Types) == 0 && len(p.Steps) == 0 {
@@ -170,7 +172,7 @@ func (s *EventSpec) appendPrices(b []byte) []byte {
 	return b
 }
 
-// prices reads the block of an event with this number of tiers.
+// prices decodes the block that appendPrices writes. tiers is the event's number of tiers.
 func (r *reader) prices(tiers int) (p Prices) {
 	amounts := func(n int) (minor []int64) {
 		for range r.count("prices", n, max(TiersMax, PriceTypesMax)) {
@@ -207,7 +209,7 @@ type SetPriceTypes struct {
 	Header
 	Buyer holdfast.BuyerID
 	Hold  holdfast.HoldID
-	Seats []SeatPriceType // 1 to UnitsPerHoldMax
+	Seats []SeatPriceType // 1 to UnitsPerHoldMax seats
 }
 
 // SeatPriceType is the price type of one seat.
@@ -216,7 +218,7 @@ type SeatPriceType struct {
 	Type holdfast.PriceTypeIndex
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *SetPriceTypes) Append(b []byte) []byte {
 	c.Kind = KindSetPriceTypes
 	b, at := begin(b, c.Header)
@@ -230,7 +232,7 @@ func (c *SetPriceTypes) Append(b []byte) []byte {
 	return end(b, at)
 }
 
-// SetPriceTypes decodes a SetPriceTypes.
+// SetPriceTypes decodes a SetPriceTypes command from its binary form.
 func (d *Decoder) SetPriceTypes(cmd []byte) (*SetPriceTypes, error) {
 	r, c := open(cmd, KindSetPriceTypes), &d.setPriceTypes
 	c.Header, c.Buyer, c.Hold, c.Seats = r.header(), r.id16(), r.id16(), c.Seats[:0]

@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Commands of the waiting room, with their packed form.
+// This file defines the waiting room's commands and their binary encoding.
 
 // OpenQueue opens the queue, at the time in the event's rules or at once. It contains the secret of the draw, whose
 // hash is published before visitors can join. Repeating it with the same secret changes nothing.
@@ -19,7 +19,7 @@ type OpenQueue struct {
 // result has the number of the first entry; the others follow in the order of the leaves.
 type JoinBatch struct {
 	Header
-	Count uint16 // 1 to JoinBatchEntriesMax
+	Count uint16 // number of entries, 1 to JoinBatchEntriesMax
 	Root  [32]byte
 	// Once makes a batch of one entry idempotent for the life of the queue: if a batch with this root exists, the
 	// result is that entry's number. A new batch is refused with QueueFull if the queue has JoinOnceBatchesMax batches.
@@ -30,7 +30,7 @@ type JoinBatch struct {
 // a scheduled freeze nor a beacon, the cut-off is this command itself.
 type Draw struct {
 	Header
-	Beacon holdfast.BeaconRound // public random value of the event's beacon; zero: none
+	Beacon holdfast.BeaconRound // public randomness that seeds the draw; zero if there is none
 }
 
 // Proof shows that a queue entry belongs to the owner of a key: the path leads from the key's leaf to the root of the
@@ -38,37 +38,38 @@ type Draw struct {
 type Proof struct {
 	Number holdfast.QueueNumber
 	Key    holdfast.QueueKey
-	Path   [][32]byte // at most PathMax
+	Path   [][32]byte // Merkle path of at most PathMax hashes
 }
 
-// StartSession starts the session of a called entry. It returns OK again while the session lasts.
+// StartSession starts the shopping session of a visitor who has been called from the queue. Repeating it during the
+// session returns OK.
 type StartSession struct {
 	Header
 	Proof
 }
 
-// AdvanceQueue calls the next Count positions, or fewer if the event's rules or the free seats do not allow more. The
-// other fields do not affect the calls. They are values of the leader's admission controller, stored for the next
-// leader.
+// AdvanceQueue calls the next Count visitors from the queue, or fewer if the event's rules or the free seats do not
+// allow more. The other fields only save the state of the leader's admission controller, so that a new leader can
+// continue from it.
 type AdvanceQueue struct {
 	Header
 	Count             uint32
 	Target            uint32             // the controller's target number of visitors without a hold
 	BusyPermille      uint16             // share of time that the leader spends on commands, in 1/1000
-	ProviderPerMinute uint32             // payments that the provider accepts; 0: unknown
+	ProviderPerMinute uint32             // the payment provider's capacity in payments per minute; 0 if unknown
 	LimitedBy         holdfast.LimitedBy // the limit that determined Count
 }
 
 // QueueChange is the kind of a SetQueue command.
 type QueueChange uint8
 
-// The kinds of changes.
+// The changes that SetQueue can make.
 const (
-	QueuePause   QueueChange = 1 // no calls and no new sessions
+	QueuePause   QueueChange = 1 // stops calling visitors and starting sessions
 	QueueResume  QueueChange = 2
-	QueueCeiling QueueChange = 3 // at most Value sessions at a time; 0: the limit of the event's rules
-	QueueRate    QueueChange = 4 // at most Value calls per second; 0: the limit of the event's rules
-	QueueFreeze  QueueChange = 5 // fixes the participants of the draw, if no time is scheduled
+	QueueCeiling QueueChange = 3 // limits concurrent sessions to Value; 0 restores the event's own limit
+	QueueRate    QueueChange = 4 // limits visitors called per second to Value; 0 restores the event's own limit
+	QueueFreeze  QueueChange = 5 // closes entry to the draw, if no time is scheduled for that
 	QueueClose   QueueChange = 6 // ends the queue for good
 	QueueMessage QueueChange = 7 // shows Message to waiting visitors
 )
@@ -80,8 +81,8 @@ const MessageBytesMax = 255
 type SetQueue struct {
 	Header
 	Change  QueueChange
-	Value   uint32 // for QueueCeiling and QueueRate
-	Message string // for QueueMessage: one line of text; empty: none
+	Value   uint32 // the new limit, for QueueCeiling and QueueRate
+	Message string // one line of text, for QueueMessage; empty clears the message
 }
 
 // LeaveQueue ends a queue entry and its session.
@@ -90,15 +91,14 @@ type LeaveQueue struct {
 	Proof
 }
 
-// JoinWaitlist adds a queue entry to the waitlist for returned seats: Count adjacent units of the public allocation,
-// optionally of a section or tier. If the entry is on the waitlist already, the command changes what it waits for, and
-// the entry keeps its rank.
+// JoinWaitlist puts a visitor on the waitlist for Count adjacent public seats, optionally in a given section or tier.
+// If the visitor is already on the list, it updates their request and keeps their rank.
 type JoinWaitlist struct {
 	Header
 	Proof
-	Section holdfast.SectionIndex // AnySection: any
-	Tier    holdfast.TierIndex    // AnyTier: any
-	Count   uint8                 // 1 to UnitsPerHoldMax
+	Section holdfast.SectionIndex // the wanted section, or AnySection
+	Tier    holdfast.TierIndex    // the wanted tier, or AnyTier
+	Count   uint8                 // number of seats, 1 to UnitsPerHoldMax
 
 	// WithoutEntry is for buyers who have no queue entry. Only the Key of the Proof is used, and Offer is required.
 	WithoutEntry bool
@@ -122,7 +122,7 @@ type LeaveWaitlist struct {
 	Buyer holdfast.BuyerID
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *OpenQueue) Append(b []byte) []byte {
 	c.Kind = KindOpenQueue
 	b, at := begin(b, c.Header)
@@ -130,19 +130,19 @@ func (c *OpenQueue) Append(b []byte) []byte {
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *JoinBatch) Append(b []byte) []byte {
 	c.Kind = KindJoinBatch
 	b, at := begin(b, c.Header)
 	b = binary.LittleEndian.AppendUint16(b, c.Count)
 	b = append(b, c.Root[:]...)
-	if c.Once { // optional: earlier versions did not write it
+	if c.Once { // omit the flag if false, to keep the encoding of releases that had no such field
 		b = append(b, 1)
 	}
 	return end(b, at)
 }
 
-// Append appends the packed command to b. Without a beacon round it has no body.
+// Append appends the command's binary encoding to b. Without a beacon round it has no body.
 func (c *Draw) Append(b []byte) []byte {
 	c.Kind = KindDraw
 	b, at := begin(b, c.Header)
@@ -154,14 +154,14 @@ func (c *Draw) Append(b []byte) []byte {
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *StartSession) Append(b []byte) []byte {
 	c.Kind = KindStartSession
 	b, at := begin(b, c.Header)
 	return end(appendProof(b, &c.Proof), at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *AdvanceQueue) Append(b []byte) []byte {
 	c.Kind = KindAdvanceQueue
 	b, at := begin(b, c.Header)
@@ -173,7 +173,7 @@ func (c *AdvanceQueue) Append(b []byte) []byte {
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *SetQueue) Append(b []byte) []byte {
 	c.Kind = KindSetQueue
 	b, at := begin(b, c.Header)
@@ -185,14 +185,14 @@ func (c *SetQueue) Append(b []byte) []byte {
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *LeaveQueue) Append(b []byte) []byte {
 	c.Kind = KindLeaveQueue
 	b, at := begin(b, c.Header)
 	return end(appendProof(b, &c.Proof), at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *JoinWaitlist) Append(b []byte) []byte {
 	c.Kind = KindJoinWaitlist
 	b, at := begin(b, c.Header)
@@ -207,14 +207,14 @@ func (c *JoinWaitlist) Append(b []byte) []byte {
 	return end(b, at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *ClaimOffer) Append(b []byte) []byte {
 	c.Kind = KindClaimOffer
 	b, at := begin(b, c.Header)
 	return end(append(append(b, c.Hold[:]...), c.Buyer[:]...), at)
 }
 
-// Append appends the packed command to b.
+// Append appends the command's binary encoding to b.
 func (c *LeaveWaitlist) Append(b []byte) []byte {
 	c.Kind = KindLeaveWaitlist
 	b, at := begin(b, c.Header)
@@ -246,7 +246,7 @@ type queueCommands struct {
 	claimOffer    ClaimOffer
 }
 
-// OpenQueue decodes an OpenQueue.
+// OpenQueue decodes an OpenQueue command from its binary form.
 func (d *Decoder) OpenQueue(cmd []byte) (*OpenQueue, error) {
 	r, c := open(cmd, KindOpenQueue), &d.queue.open
 	c.Header = r.header()
@@ -257,7 +257,7 @@ func (d *Decoder) OpenQueue(cmd []byte) (*OpenQueue, error) {
 	return c, r.done()
 }
 
-// JoinBatch decodes a JoinBatch.
+// JoinBatch decodes a JoinBatch command from its binary form.
 func (d *Decoder) JoinBatch(cmd []byte) (*JoinBatch, error) {
 	r, c := open(cmd, KindJoinBatch), &d.queue.joinBatch
 	c.Header = r.header()
@@ -272,7 +272,7 @@ func (d *Decoder) JoinBatch(cmd []byte) (*JoinBatch, error) {
 	return c, r.done()
 }
 
-// Draw decodes a Draw.
+// Draw decodes a Draw command from its binary form.
 func (d *Decoder) Draw(cmd []byte) (*Draw, error) {
 	r, c := open(cmd, KindDraw), &d.queue.draw
 	c.Header, c.Beacon = r.header(), holdfast.BeaconRound{}
@@ -287,7 +287,7 @@ func (d *Decoder) Draw(cmd []byte) (*Draw, error) {
 	return c, r.done()
 }
 
-// StartSession decodes a StartSession.
+// StartSession decodes a StartSession command from its binary form.
 func (d *Decoder) StartSession(cmd []byte) (*StartSession, error) {
 	r, c := open(cmd, KindStartSession), &d.queue.startSession
 	c.Header = r.header()
@@ -295,7 +295,7 @@ func (d *Decoder) StartSession(cmd []byte) (*StartSession, error) {
 	return c, r.done()
 }
 
-// AdvanceQueue decodes an AdvanceQueue.
+// AdvanceQueue decodes an AdvanceQueue command from its binary form.
 func (d *Decoder) AdvanceQueue(cmd []byte) (*AdvanceQueue, error) {
 	r, c := open(cmd, KindAdvanceQueue), &d.queue.advance
 	c.Header = r.header()
@@ -307,7 +307,7 @@ func (d *Decoder) AdvanceQueue(cmd []byte) (*AdvanceQueue, error) {
 	return c, r.done()
 }
 
-// SetQueue decodes a SetQueue.
+// SetQueue decodes a SetQueue command from its binary form.
 func (d *Decoder) SetQueue(cmd []byte) (*SetQueue, error) {
 	r, c := open(cmd, KindSetQueue), &d.queue.set
 	c.Header = r.header()
@@ -327,7 +327,7 @@ func (d *Decoder) SetQueue(cmd []byte) (*SetQueue, error) {
 	return c, r.done()
 }
 
-// LeaveQueue decodes a LeaveQueue.
+// LeaveQueue decodes a LeaveQueue command from its binary form.
 func (d *Decoder) LeaveQueue(cmd []byte) (*LeaveQueue, error) {
 	r, c := open(cmd, KindLeaveQueue), &d.queue.leave
 	c.Header = r.header()
@@ -335,7 +335,7 @@ func (d *Decoder) LeaveQueue(cmd []byte) (*LeaveQueue, error) {
 	return c, r.done()
 }
 
-// JoinWaitlist decodes a JoinWaitlist.
+// JoinWaitlist decodes a JoinWaitlist command from its binary form.
 func (d *Decoder) JoinWaitlist(cmd []byte) (*JoinWaitlist, error) {
 	r, c := open(cmd, KindJoinWaitlist), &d.queue.joinWaitlist
 	c.Header = r.header()
@@ -353,7 +353,7 @@ func (d *Decoder) JoinWaitlist(cmd []byte) (*JoinWaitlist, error) {
 	return c, r.done()
 }
 
-// ClaimOffer decodes a ClaimOffer.
+// ClaimOffer decodes a ClaimOffer command from its binary form.
 func (d *Decoder) ClaimOffer(cmd []byte) (*ClaimOffer, error) {
 	r, c := open(cmd, KindClaimOffer), &d.queue.claimOffer
 	c.Header, c.Hold, c.Buyer = r.header(), r.id16(), r.id16()
@@ -372,7 +372,7 @@ func (r *reader) person() (blob []byte) {
 	return blob
 }
 
-// LeaveWaitlist decodes a LeaveWaitlist.
+// LeaveWaitlist decodes a LeaveWaitlist command from its binary form.
 func (d *Decoder) LeaveWaitlist(cmd []byte) (*LeaveWaitlist, error) {
 	r, c := open(cmd, KindLeaveWaitlist), &d.queue.leaveWaitlist
 	c.Header = r.header()

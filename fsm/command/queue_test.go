@@ -71,7 +71,7 @@ func proof(t *rapid.T) command.Proof {
 	return p
 }
 
-// queueCommand draws a queue command; nil if the kind is not one.
+// queueCommand generates a random queue command; nil if the kind is not one.
 func queueCommand(t *rapid.T, kind command.Kind) command.Command {
 	switch kind {
 	case command.KindOpenQueue:
@@ -120,7 +120,7 @@ func queueCommand(t *rapid.T, kind command.Kind) command.Command {
 	return nil
 }
 
-// queueRules draws valid rules, or none.
+// queueRules randomly generates valid rules, or none.
 func queueRules(t *rapid.T) (l command.QueueRules) {
 	if !rapid.Bool().Draw(t, "line") {
 		return l
@@ -240,7 +240,7 @@ func TestInvalidQueueCommandsAreRefused(t *testing.T) {
 
 func TestQueueRuleErrorsNameTheField(t *testing.T) {
 	for _, c := range []struct {
-		field  string // empty: valid
+		field  string // the field that the error must name; empty if the rules are valid
 		change func(l *command.QueueRules)
 	}{
 		{"", func(l *command.QueueRules) {}},
@@ -269,7 +269,8 @@ func TestQueueRuleErrorsNameTheField(t *testing.T) {
 		{"queue.beacon.genesis", func(l *command.QueueRules) { l.Beacon.GenesisMs = 0 }},
 		{"queue.beacon.period", func(l *command.QueueRules) { l.Beacon.PeriodMs = command.PeriodMsMin - 1 }},
 		{"queue.beacon.round", func(l *command.QueueRules) { l.Beacon.Round = command.RoundMax + 1 }},
-		{"queue.beacon.round", func(l *command.QueueRules) { l.Beacon.Round = 2 }}, // published at the cut-off, not after it
+		// Invalid: round 2 is published exactly when entry to the draw closes, but it must come later.
+		{"queue.beacon.round", func(l *command.QueueRules) { l.Beacon.Round = 2 }},
 		{"", func(l *command.QueueRules) { l.Beacon.Round = 3 }},
 	} {
 		s := command.EventSpec{Name: "gala", Currency: "eur", Tiers: []command.Tier{{Name: "t"}}, Sections: []command.Section{{Name: "s", Capacity: 1}}}
@@ -281,7 +282,7 @@ func TestQueueRuleErrorsNameTheField(t *testing.T) {
 			t.Errorf("want an error for field %q: %v", c.field, err)
 		}
 		if !s.Queue.Enabled || s.Queue.Beacon.Kind == holdfast.BeaconNone {
-			continue // a disabled queue is not encoded
+			continue // skip the decoding check: the fields of a disabled queue or beacon are not encoded
 		}
 		if _, decoded := command.DecodeSpec(s.Append(nil)); (decoded == nil) != (err == nil) {
 			t.Errorf("Validate returns %v, DecodeSpec %v", err, decoded)
@@ -349,8 +350,8 @@ func TestASecretDoesNotPrint(t *testing.T) {
 	}
 }
 
-// Quicknet's genesis time and period cannot be changed. Otherwise an event could choose a round that is already
-// published.
+// An event must not override the genesis time or period of Quicknet, the public drand beacon. Otherwise it could base
+// its draw on a round that is already published.
 func TestQuicknetHasFixedTimes(t *testing.T) {
 	spec := command.EventSpec{Name: "evening", Currency: "eur", Tiers: []command.Tier{{Name: "seat", PriceMinor: 100}},
 		Sections: []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 3, Tier: holdfast.AnyTier}}}}}

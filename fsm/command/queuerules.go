@@ -34,33 +34,32 @@ const (
 // session. If a field is zero, its default applies.
 type QueueRules struct {
 	Enabled bool
-	// OpensMs, DrawMs and SaleMs are when visitors may join, when the participants of the draw are fixed, and when the
-	// sale opens: in Unix milliseconds of the shard's wall clock. 0 means that a command decides; for OpensMs it is
-	// OpenQueue.
+	// OpensMs is when visitors may start joining, DrawMs is when entry to the draw closes, and SaleMs is when the sale
+	// opens, all in Unix milliseconds. Zero means that the step is triggered by a command instead.
 	OpensMs, DrawMs, SaleMs int64
 
-	CeilingMax uint32 // sessions at a time; default 2,000
-	RateMax    uint32 // calls per second; 0: no limit
-	SessionMs  uint32 // longest session; default 900,000
-	IdleMs     uint32 // idle time after which a session ends; default 240,000
-	CallMs     uint32 // length of a turn, in which the visitor must respond; default 120,000
-	OfferMs    uint32 // how long returned seats are held for a waitlist entry; default 600,000
+	CeilingMax uint32 // maximum concurrent sessions; default 2,000
+	RateMax    uint32 // maximum visitors called per second; 0 means no limit
+	SessionMs  uint32 // maximum length of a session; default 15 minutes
+	IdleMs     uint32 // idle time after which a session ends; default 4 minutes
+	CallMs     uint32 // time that a called visitor has to respond; default 2 minutes
+	OfferMs    uint32 // how long seats offered to the waitlist stay reserved; default 10 minutes
 
 	Who       Identity
 	Challenge Challenge
-	WorkBits  uint8 // ChallengeWork: leading zero bits of the proof of work
+	WorkBits  uint8 // difficulty of ChallengeWork, as the number of leading zero bits
 
 	Beacon     holdfast.Beacon // public source of randomness for the draw
-	FallbackMs uint32          // time after which the draw proceeds without a missing beacon round; default 600,000
+	FallbackMs uint32          // how long to wait for the beacon before drawing without it; default 10 minutes
 }
 
-// Identity says what identifies a visitor.
+// Identity is the method by which the queue tells one visitor from another.
 type Identity uint8
 
-// The identities.
+// The ways to identify a visitor.
 const (
-	Anonymous   Identity = 0 // a browser
-	ByLink      Identity = 1 // an email address that received a link
+	Anonymous   Identity = 0 // no sign-in; each browser counts as one visitor
+	ByLink      Identity = 1 // an email address, verified by a mailed link
 	ByAccount   Identity = 2 // an account of an OIDC provider
 	ByAssertion Identity = 3 // an account of the shop that embeds the waiting room
 )
@@ -68,7 +67,7 @@ const (
 // Challenge says what a visitor must do before joining.
 type Challenge uint8
 
-// The challenges.
+// The kinds of challenges that deter bots from joining the queue.
 const (
 	ChallengeNone    Challenge = 0
 	ChallengeWork    Challenge = 1 // a proof of work
@@ -203,7 +202,7 @@ func (l *QueueRules) bodyBytes() int {
 	return fixed + 32 + 8 + 4 + 8
 }
 
-// appendBlocks appends the blocks of a description.
+// appendBlocks encodes the optional parts of the spec, each as a tagged block.
 func (s *EventSpec) appendBlocks(b []byte) []byte {
 	if l := &s.Queue; l.Enabled {
 		b = append(b, tagQueue)
@@ -251,7 +250,7 @@ func (l *QueueRules) append(b []byte) []byte {
 	return b
 }
 
-// blocks reads the blocks of a description up to the end of the input.
+// blocks decodes the optional blocks that appendBlocks writes, up to the end of the input.
 func (r *reader) blocks(s *EventSpec) {
 	last := uint8(0)
 	for r.err == nil && len(r.b) > 0 {

@@ -8,20 +8,21 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Removal marks units that the organizer has taken out of the plan during the sale. Units keep their numbers, so the
-// description still has them, but they are blocked, and cannot be unblocked.
+// Removal marks a row or standing places that the organizer deleted during the sale. They stay in the spec so that seat
+// indexes do not shift, but they are blocked, and a Block command cannot unblock them.
 type Removal struct {
 	Section holdfast.SectionIndex
-	Row     uint16 // 0 for general admission
-	Units   uint32 // the whole row, or a number of places
+	Row     uint16 // index of the removed row; 0 for general admission
+	Units   uint32 // number of seats in the row, or of standing places removed
 }
 
-// Place says where a seat of a stored row is in the row that the organizer wrote. A stored row keeps its units. If the
-// organizer adds seats during the sale, they become another stored row with the same label. See decision 58.
+// Place gives a stored seat's position in the row as the organizer wrote it. The two can differ because a stored row
+// never changes its size: seats added during the sale go into another stored row with the same label. See decision 58
+// in docs/decisions.
 type Place struct {
 	Position uint16 // zero-based position in the organizer's row
 	Aisle    bool   // an aisle separates the seat from the position before
-	Removed  bool   // the row no longer has the seat; it is blocked like those of a Removal
+	Removed  bool   // the organizer deleted this seat, so it stays blocked
 }
 
 // Position translates a seat of this stored row to its position in the organizer's row. It returns false if the seat
@@ -67,8 +68,8 @@ func (l *Layout) RemovalKey(unit holdfast.SeatIndex) SeatLocation {
 	return at
 }
 
-// WrittenRows returns the rows of a section as the organizer wrote them. indexes has the index in rows for each stored
-// row; -1 if the row was removed. Row.Position translates the seats.
+// WrittenRows returns the rows of a section as the organizer wrote them. indexes[i] is the position of stored row i in
+// the result, or -1 if that row was removed. Use Row.Position to translate seat positions.
 func (s *EventSpec) WrittenRows(section holdfast.SectionIndex) (rows []Row, indexes []int) {
 	stored := s.Sections[section].Rows
 	parts := rowsByLabel(stored)
@@ -141,7 +142,8 @@ func joinRows(stored []Row, parts []int) (row Row, ok bool) {
 	return row, !slices.Contains(seats, Seat{})
 }
 
-// validateParts checks the rows that have Places. Each row must be valid by itself.
+// validateParts checks that the stored rows with Places can be joined into valid rows. Each stored row must have been
+// validated first.
 func (s *Section) validateParts(field string, tiers int) error {
 	if !slices.ContainsFunc(s.Rows, func(r Row) bool { return r.Places != nil }) {
 		return nil
@@ -204,7 +206,8 @@ func (r *reader) removed() (all []Removal) {
 	return all
 }
 
-// appendKept appends the block with the removed tiers and price types, one bit each, and the Places of rows.
+// appendKept encodes what KeepingUnits adds to a spec: bitmaps of the removed tiers and price types, and the rows'
+// Places.
 func (s *EventSpec) appendKept(b []byte) []byte {
 	var tiers, types uint64
 	for i := range s.Tiers {

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// venueSpec has two sections with rows and 100 places.
+// venueSpec returns an event with two seated sections and a floor with 100 standing places.
 func venueSpec() command.EventSpec {
 	row := func(label string) command.Row {
 		return command.Row{Label: label, First: 1, Seats: 10, Tier: holdfast.AnyTier}
@@ -39,7 +39,8 @@ func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 	rows[2].Label = "D"
 	next.Sections = []command.Section{{Name: "box", Capacity: 4}, next.Sections[2], next.Sections[0]}
 	next.Sections[1].Capacity = 70
-	next.Allocations[0].Spans = []command.Span{{Section: 2, Row: 1, Last: 3}, {Section: 1, Last: 9}} // still row C, and the floor
+	// The allocation still covers row C and the floor, now under their new indexes.
+	next.Allocations[0].Spans = []command.Span{{Section: 2, Row: 1, Last: 3}, {Section: 1, Last: 9}}
 	merged := next.KeepingUnits(&old)
 	if err := merged.Validate(); err != nil {
 		t.Fatal(err)
@@ -54,7 +55,7 @@ func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 		t.Errorf("the allocation has %+v, want %+v", merged.Allocations[0].Spans[0], want)
 	}
 
-	// Reapplying the description that the organizer sees must change nothing.
+	// Reapplying the event description that the organizer sees must change nothing.
 	visible := merged.WithoutRemoved()
 	if visible.Units() != next.Units() || len(visible.Sections) != 3 || visible.Sections[1].Capacity != 70 {
 		t.Errorf("without the removed units: %+v", visible.Sections)

@@ -12,10 +12,10 @@ import (
 //	length uint16 | outcome uint8 | fields uint32 | the present fields in the order of the bits
 type Result struct {
 	Outcome  holdfast.Outcome
-	Repeated bool // the command is a retry, and this is its first outcome
+	Repeated bool // the command was a retry, and Outcome is that of the original
 
-	Hold     holdfast.HoldID // the hold of the command, or the existing hold that prevents it
-	Deadline holdfast.Clock  // expiry of the hold or pay deadline
+	Hold     holdfast.HoldID // the hold that the command acted on, or the existing hold that made it fail
+	Deadline holdfast.Clock  // when the hold expires, or the time to pay ends
 	Amount   holdfast.Money  // the hold's fixed total
 	Seats    []holdfast.SeatIndex
 	Attempt  holdfast.Attempt
@@ -27,13 +27,13 @@ type Result struct {
 	RemainingLimit uint16
 	// RetryAfterMs is the time until a retry can succeed, for example the end of a cool-down.
 	RetryAfterMs uint32
-	// Event, Shard and Version belong to commands about events: number, shard and version of the description.
+	// Commands that manage events return the event's id, its shard, and the version of its spec.
 	Event   holdfast.EventID
 	Shard   holdfast.ShardID
 	Version uint32
-	// QueueNumber, Position and CalledUpTo belong to queue commands: the number of the entry, or of the first one of a
-	// JoinBatch; its position; and the position up to which visitors have been called. Zero is a valid value, so use
-	// the command and outcome to tell which are set.
+	// Queue commands return these fields. QueueNumber identifies the entry (for JoinBatch, the first one), Position is
+	// its place in the queue, and CalledUpTo is how far visitors have been called. Zero is a valid value, so only the
+	// command and outcome tell which are set.
 	QueueNumber holdfast.QueueNumber
 	Position    holdfast.QueuePosition
 	CalledUpTo  holdfast.QueuePosition
@@ -50,7 +50,7 @@ func (r *Result) Reset() {
 	*r = Result{Seats: r.Seats[:0], Unavailable: r.Unavailable[:0], Alternatives: r.Alternatives[:0]}
 }
 
-// Presence bits, in the order of Result's fields.
+// These bits mark which fields are present in an encoded Result.
 const (
 	hasRepeated = 1 << iota
 	hasHold
@@ -96,7 +96,7 @@ func (r *Result) fields() (bits uint32) {
 	return bits
 }
 
-// Append appends the packed result to b.
+// Append appends the encoded result to b.
 func (r *Result) Append(b []byte) []byte {
 	at, fields := len(b), r.fields()
 	b = append(b, 0, 0, byte(r.Outcome))
@@ -159,7 +159,7 @@ func (r *Result) Append(b []byte) []byte {
 	return b
 }
 
-// DecodeResult decodes the first packed result of b into r, whose slices it reuses, and returns the rest.
+// DecodeResult decodes the first encoded result of b into r, whose slices it reuses, and returns the rest.
 func DecodeResult(b []byte, r *Result) (rest []byte, err error) {
 	if len(b) < 7 {
 		return nil, malformed("result", "%d bytes", len(b))
@@ -247,9 +247,9 @@ func appendSeats(b []byte, seats []holdfast.SeatIndex) []byte {
 
 // Output receives the results of one log entry. Its slices are reused.
 type Output struct {
-	// Answer requests results. Replicas without a waiting client leave it false and save the work.
+	// Answer tells the machine to encode results. Replicas with no client waiting leave it false, to save that work.
 	Answer  bool
-	Results []byte   // packed, in the order of the commands
+	Results []byte   // the encoded results, in the order of the commands
 	Ends    []uint32 // Ends[i] is where the result of command i ends in Results
 }
 

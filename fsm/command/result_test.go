@@ -72,7 +72,8 @@ func TestThePackedResultIsPinned(t *testing.T) {
 	}
 }
 
-// TestResultsHaveOneForm: empty fields must be absent, and no bytes may be missing or left over.
+// Each Result has exactly one encoding. The decoder must reject explicitly encoded empty fields, and missing or extra
+// bytes.
 func TestResultsHaveOneForm(t *testing.T) {
 	for name, packed := range map[string]string{
 		"nothing":                               "",

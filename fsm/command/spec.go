@@ -12,33 +12,34 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// EventSpec describes an event: its seats, prices and rules. Units are numbered in the order of the description: by
-// section, row and seat. Units that an update adds get the next numbers after all existing ones, so that a unit never
-// changes its number.
+// EventSpec describes an event: its seats, prices and rules. Units (seats and standing places) are numbered in the
+// order of their section, row and position. Units added by an update are numbered after all existing ones, so that
+// numbers never change.
 type EventSpec struct {
 	Name     string // unique in the cluster: lower-case letters, digits and dashes
 	Title    string
 	Currency holdfast.Currency
 	Rules    Rules
-	Tiers    []Tier    // 1 to TiersMax
-	Sections []Section // 1 to SectionsMax
+	Tiers    []Tier    // 1 to TiersMax price tiers
+	Sections []Section // 1 to SectionsMax sections
 	// Allocations are sets of units that are not on public sale. The first has AllocationIndex 1.
 	Allocations []Allocation
-	Queue       QueueRules // waiting room rules; zero: no waiting room
-	Phases      []Phase    // parts of the sale, in order; none: one sale for everyone
-	Checkout    Checkout   // how the event takes money; zero: not through the shard
-	Prices      Prices     // price types and steps; zero: one price for each tier
+	Queue       QueueRules // waiting room rules; zero means no waiting room
+	Phases      []Phase    // periods of the sale, in order; if empty, there is one sale for everyone
+	Checkout    Checkout   // fees, tax and payment account; if zero, the shard does not manage payments
+	Prices      Prices     // price types and early-bird steps; if zero, each tier has one price
 	Questions   []Question // asked at the checkout
 	// Accessible and Shapes belong to the seating plan: see plan.go.
 	Accessible Accessible
 	Shapes     []Shape
-	// Organization owns the event: its users may see and change it. Empty: only operators may. It cannot be changed.
+	// Organization is the event's owner, and cannot be changed. Its users may see and edit the event. If it is empty,
+	// only operators may.
 	Organization string
 	TimeZone     TimeZone // the venue's time zone
 	Details      Details  // what buyers read about the show
 	Stage        Stage
-	Removed      []Removal // in the order of sections and rows
-	// WaitlistOfferMs is how long an emailed waitlist offer lasts; 0: WaitlistOfferMsDefault.
+	Removed      []Removal // rows and places deleted during the sale, sorted by section and row
+	// WaitlistOfferMs is how long an emailed waitlist offer lasts; 0 means WaitlistOfferMsDefault.
 	WaitlistOfferMs uint32
 	Postponed       Postponement
 }
@@ -48,9 +49,9 @@ type Rules struct {
 	HoldTTLMs     uint32 // length of a hold; default 300,000
 	PayWindowMs   uint32 // time to pay after BeginPayment; default 600,000
 	ExtensionMs   uint32 // what Extend adds to the deadline; default 120,000
-	CoolDownMs    uint32 // wait after an expired hold, shorter after a released one; default 30,000
-	SeatsPerHold  uint8  // largest hold; default 8
-	SeatsPerBuyer uint16 // held and sold units per buyer; 0: no limit
+	CoolDownMs    uint32 // delay before a buyer can hold again after a hold expires; default 30,000
+	SeatsPerHold  uint8  // maximum seats in one hold; default 8
+	SeatsPerBuyer uint16 // maximum seats, held plus sold, per buyer; 0 means no limit
 	NoOrphans     bool   // refuse a selection that needlessly strands a single free seat
 	ManyOpenHolds bool   // allow several open holds per buyer
 	SkipCoolDown  bool
@@ -72,7 +73,8 @@ const TimeMsMax = 86_400_000
 type Tier struct {
 	Name       string
 	PriceMinor int64
-	// Extra marks the tier of an extra, and PerOrderMax is how many of it an order may have: see EventSpec.AddExtra.
+	// Extra marks a tier that sells an add-on, such as parking, instead of tickets. PerOrderMax limits its quantity per
+	// order. See EventSpec.AddExtra.
 	Extra       bool
 	PerOrderMax uint8
 	Removed     bool // removed during the sale, but kept so that tier indexes stay valid
@@ -82,7 +84,7 @@ type Tier struct {
 type Section struct {
 	Name string
 	Tier holdfast.TierIndex
-	// Rows, best first. Empty for general admission.
+	// Rows are ordered from best to worst. A general-admission section has none.
 	Rows []Row
 	// Capacity of a general-admission section; 0 for one with rows.
 	Capacity uint32
@@ -96,30 +98,30 @@ type Row struct {
 	Label  string
 	First  uint16 // number of the first seat; 0 if there are Runs
 	Seats  uint16
-	Tier   holdfast.TierIndex // AnyTier: inherit the section's tier
+	Tier   holdfast.TierIndex // AnyTier means inherit the section's tier
 	Runs   []SeatRun          // custom labels and aisles; empty for a plain row
 	Points []Point            // position of each seat in the drawing of the hall; empty: not known
 	Places []Place            // one per seat; set only if the row lost or gained seats during the sale
 }
 
-// Allocation reserves units, for example for a sponsor.
+// Allocation is a set of seats kept off public sale, for example for a sponsor.
 type Allocation struct {
 	Name  string
 	Spans []Span
 	Owner string // who sells or uses the units; optional
-	// Release is when the units that are not sold go on general sale; not set: never.
+	// Release, if set, is when the allocation's unsold seats go on general sale.
 	Release LocalTime
 }
 
-// Span is a range of units: seats First to Last of a row, by position from 0; or places First to Last of a
-// general-admission section, from 0, with Row 0. The spans of an event must not overlap.
+// Span is an inclusive range of seats in one row, by zero-based position. In a general-admission section it is a range
+// of places, and Row is 0. The spans of an event must not overlap.
 type Span struct {
 	Section     holdfast.SectionIndex
 	Row         uint16
 	First, Last uint32
 }
 
-// Limits of a description.
+// Limits of an event description.
 const (
 	TiersMax       = 64
 	SectionsMax    = 4096
@@ -133,7 +135,7 @@ const (
 // Compile-time check: the total of a hold cannot overflow.
 const _ = uint64(math.MaxInt64) / holdfast.UnitsPerHoldMax / PriceMinorMax
 
-// Units returns the number of units.
+// Units returns the total number of seats and general-admission places.
 func (s *EventSpec) Units() int {
 	n := 0
 	for i := range s.Sections {
@@ -165,7 +167,7 @@ func (r Rules) WithDefaults() Rules {
 	return r
 }
 
-// Validate checks the description. The error names the invalid field.
+// Validate checks the event description. The error names the invalid field.
 func (s *EventSpec) Validate() error {
 	if err := validName("name", s.Name, true); err != nil {
 		return err
@@ -378,7 +380,7 @@ func invalid(field, format string, args ...any) error {
 	return &holdfast.Error{Kind: holdfast.Invalid, Op: "event", Field: field, Message: fmt.Sprintf(format, args...)}
 }
 
-// Append appends the packed description to b.
+// Append appends the encoded description to b.
 func (s *EventSpec) Append(b []byte) []byte {
 	b = appendString(b, s.Name)
 	b = appendString(b, s.Title)
@@ -423,7 +425,7 @@ func (s *EventSpec) Append(b []byte) []byte {
 	return s.appendBlocks(b)
 }
 
-// packedBytes returns how many bytes Append writes.
+// encodedBytes returns how many bytes Append writes.
 func (s *EventSpec) packedBytes() int {
 	n := 3 + len(s.Name) + len(s.Title) + len(s.Currency) + 4*4 + 1 + 2 + 3 + 3*2
 	for i := range s.Tiers {
@@ -441,14 +443,14 @@ func (s *EventSpec) packedBytes() int {
 	return n + s.blocksBytes()
 }
 
-// DecodeSpec decodes and validates a packed description, which must be all of b.
+// DecodeSpec decodes and validates an encoded description. Trailing bytes in b are an error.
 func DecodeSpec(b []byte) (EventSpec, error) {
 	r := reader{b: b}
 	s := r.spec()
 	return s, r.done()
 }
 
-// spec reads a description and validates it.
+// spec reads an event description and validates it.
 func (r *reader) spec() (s EventSpec) {
 	s.Name = r.text("name", holdfast.NameBytesMax)
 	s.Title = r.text("title", holdfast.NameBytesMax)
@@ -479,8 +481,8 @@ func (r *reader) spec() (s EventSpec) {
 	return s
 }
 
-// count returns n, the number of elements that follow. It refuses more than max, or more than the remaining bytes can
-// contain, before memory is allocated.
+// count validates a decoded element count n and returns it. It fails and returns 0 if n exceeds max or the remaining
+// bytes, so that corrupt input cannot cause a large allocation.
 func (r *reader) count(field string, n, max int) int {
 	if r.err == nil && (n > max || n > len(r.b)) {
 		r.fail(field, "%d, at most %d", n, max)

@@ -31,7 +31,9 @@ func TestDescriptionsSurviveTheRoundTrip(t *testing.T) {
 			t.Fatal("encoding it again gives other bytes")
 		}
 		cut := rapid.IntRange(0, len(packed)-1).Draw(t, "cut")
-		shorter, whole := want, false // trailing blocks are optional, so truncating between them is valid
+		// Truncated input is valid if the cut falls between optional blocks. Drop them one by one to find out if it
+		// does.
+		shorter, whole := want, false
 		for _, drop := range []func(){
 			func() { dropKept(&shorter) },
 			func() { shorter.Removed = nil },
@@ -79,7 +81,7 @@ func dropKept(s *command.EventSpec) {
 	}
 }
 
-// withoutPlan decodes a description and removes its seating plan.
+// withoutPlan decodes an event description and removes its seating plan.
 func withoutPlan(t *rapid.T, packed []byte) command.EventSpec {
 	s, err := command.DecodeSpec(packed)
 	if err != nil {
@@ -124,7 +126,7 @@ func TestDefaultsFillWhatIsZero(t *testing.T) {
 func TestValidateNamesTheField(t *testing.T) {
 	long := strings.Repeat("x", holdfast.NameBytesMax+1)
 	for _, c := range []struct {
-		field  string // empty: still valid
+		field  string // the field that the error must name; empty if the spec stays valid
 		change func(s *command.EventSpec)
 	}{
 		{"", func(s *command.EventSpec) {}},
@@ -148,10 +150,12 @@ func TestValidateNamesTheField(t *testing.T) {
 		{"venue.time_zone", func(s *command.EventSpec) { s.TimeZone.Name = "Europe\n" }},
 		{"venue.time_zone", func(s *command.EventSpec) { s.TimeZone.Release = "2026f" }},
 		{"queue.sale", func(s *command.EventSpec) {
-			s.TimeZone = command.TimeZone{Name: "Europe/Berlin", QueueSale: "2026-12-15 10:00"} // without an instant
+			// Invalid: there is a local time, but Queue.SaleMs is not set.
+			s.TimeZone = command.TimeZone{Name: "Europe/Berlin", QueueSale: "2026-12-15 10:00"}
 		}},
 		{"queue.sale", func(s *command.EventSpec) {
-			s.Queue, s.TimeZone.QueueSale = command.QueueRules{Enabled: true, SaleMs: 1}, "2026-12-15 10:00" // without a zone
+			// Invalid: there is a local time, but no time zone.
+			s.Queue, s.TimeZone.QueueSale = command.QueueRules{Enabled: true, SaleMs: 1}, "2026-12-15 10:00"
 		}},
 		{"rules.hold_ttl", func(s *command.EventSpec) { s.Rules.HoldTTLMs = command.TimeMsMax + 1 }},
 		{"rules.pay_window", func(s *command.EventSpec) { s.Rules.PayWindowMs = command.TimeMsMax + 1 }},
@@ -177,7 +181,8 @@ func TestValidateNamesTheField(t *testing.T) {
 		{"sections[0]", func(s *command.EventSpec) { s.Sections[0].Capacity = 1 }},
 		{"sections[1]", func(s *command.EventSpec) { s.Sections[1].Capacity = 0 }},
 		{"sections[1].capacity", func(s *command.EventSpec) { s.Sections[1].Capacity = holdfast.UnitsPerEventMax + 1 }},
-		{"sections", func(s *command.EventSpec) { s.Sections[1].Capacity = holdfast.UnitsPerEventMax }}, // together with the seats, too many units
+		// This capacity is valid alone, but with the other section's seats the event exceeds its limit.
+		{"sections", func(s *command.EventSpec) { s.Sections[1].Capacity = holdfast.UnitsPerEventMax }},
 		{"", func(s *command.EventSpec) {
 			s.Sections[1].Capacity = uint32(holdfast.UnitsPerEventMax - s.Units() + int(s.Sections[1].Capacity))
 		}},
@@ -254,7 +259,7 @@ func TestCountsAreCheckedBeforeMemoryIsTaken(t *testing.T) {
 	s.Sections[0] = command.Section{Name: "s", Capacity: 0x01020304}
 	b := s.Append(nil)
 	at := bytes.Index(b, []byte{4, 3, 2, 1}) + 4
-	b[at], b[at+1] = 0xFF, 0xFF // 65,535 rows, but only two bytes follow
+	b[at], b[at+1] = 0xFF, 0xFF // overwrite the row count with 65,535, although only two bytes follow
 	if n := testing.AllocsPerRun(10, func() {
 		if _, err := command.DecodeSpec(b); fieldOf(err) != "rows" {
 			t.Fatalf("%v", err)

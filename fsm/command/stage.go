@@ -9,10 +9,10 @@ import (
 // Stage is where an event is in its lifecycle.
 type Stage uint8
 
-// The stages.
+// The stages of an event's lifecycle.
 const (
-	// StageUnset is the stage of descriptions that predate stages. Visitors see the event as soon as its sale or queue
-	// is open or scheduled.
+	// StageUnset marks events created before stages were introduced. Visitors see such an event as soon as its sale or
+	// queue is open or scheduled.
 	StageUnset Stage = 0
 	// StageDraft: visitors do not see the event, and its schedule does not start.
 	StageDraft Stage = 1
@@ -53,17 +53,17 @@ func (r *reader) stage() Stage {
 	return s
 }
 
-// Tags of blocks: see queuerules.go.
+// These tags identify optional blocks in an encoded EventSpec. queuerules.go describes the block format.
 const (
 	tagWaitlist  uint8 = 20
 	tagPostponed uint8 = 21
 )
 
-// Postponement says that an event has a new date. When a description changes it, the shard informs all buyers. Times
-// are Unix milliseconds.
+// Postponement records that an event has a new date. When an update changes this value, the shard notifies all buyers.
+// Times are Unix milliseconds.
 type Postponement struct {
-	FromMs        int64 // the previous start; 0: the event was not postponed
-	RefundUntilMs int64 // until then buyers can return their orders with ReturnOrder; 0: they cannot
+	FromMs        int64 // the previous start; 0 means the event was not postponed
+	RefundUntilMs int64 // deadline for buyers to return their orders; 0 means no returns
 }
 
 // WaitlistOfferMsDefault is how long returned seats are held for a buyer who learns of them by mail.

@@ -32,14 +32,14 @@ type Array[T any] struct {
 	count  uint32 // number of items
 	shift  uint8  // a page has 1<<shift items
 
-	frozen    bool      // this is a frozen view
-	viewCount uint64    // number of views so far
+	frozen    bool      // true for a read-only view returned by Freeze
+	viewCount uint64    // number of Freeze calls so far
 	views     []viewRef // views that may still be in use, oldest first
-	pool      *Pool[T]  // source of new pages and destination of discarded ones; nil: the garbage collector
+	pool      *Pool[T]  // recycles pages; if nil, pages are allocated normally
 }
 
-// leaf has 64 pages. made is the number of views that existed when the leaf or page was created: views with a higher
-// number share it.
+// leaf groups 64 pages. The generation of a leaf or page is the array's viewCount when it was created. Views with a
+// higher number share it, so it must be copied before a write.
 type leaf[T any] struct {
 	generation uint64
 	pages      [leafPages]page[T]
@@ -50,9 +50,9 @@ type page[T any] struct {
 	items      []T // the items in use; the capacity is a whole page
 }
 
-// viewRef is a view that shares pages.
+// viewRef tracks a frozen view that may still share pages with the array.
 type viewRef struct {
-	number uint64 // number of the view, from 1
+	number uint64 // sequence number of the view, starting at 1
 	lease  *Lease
 }
 
@@ -159,7 +159,7 @@ func (p *Array[T]) copyShared(k uint32) {
 	}
 }
 
-// newestView returns the number of the newest view that is not released; 0 if there is none.
+// newestView returns the number of the newest view that is not released, or 0 if there is none.
 func (p *Array[T]) newestView() uint64 {
 	if p.views == nil {
 		return 0
@@ -181,7 +181,7 @@ func (p *Array[T]) dropReleased() {
 	}
 }
 
-// newPage returns a page without items; its memory is zero.
+// newPage returns an empty slice with one page of zeroed capacity.
 func (p *Array[T]) newPage() []T {
 	if p.pool != nil {
 		return p.pool.Take(1 << p.shift)[:0]

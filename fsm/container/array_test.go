@@ -119,7 +119,7 @@ func TestPagesAreCopiedOnlyWhileShared(t *testing.T) {
 	}
 }
 
-// TestViewIsReadWhileTheOwnerWrites finds data races when run with -race.
+// One goroutine reads a frozen view while another writes to the array. Run with -race to detect data races.
 func TestViewIsReadWhileTheOwnerWrites(t *testing.T) {
 	var p Array[uint64]
 	const items = 40_000
@@ -143,7 +143,8 @@ func TestViewIsReadWhileTheOwnerWrites(t *testing.T) {
 		for i := range uint32(items) {
 			*p.Edit(i) += items
 		}
-		p.Grow(p.Len() + 1000) // item i of the next view must again be item 0 plus i
+		// Also grow the array. The new items continue the consecutive values that the reader expects in the next view.
+		p.Grow(p.Len() + 1000)
 		for i := uint32(items); i < uint32(p.Len()); i++ {
 			*p.Edit(i) = uint64(i) + *p.At(0)
 		}

@@ -25,16 +25,16 @@ import (
 // The zero value is empty and ready.
 type Index struct {
 	current hashTable
-	old     hashTable // during growth: the cells that are not moved yet
-	moved   uint32    // during growth: the first home position in old that has not been migrated
+	old     hashTable // while growing, the previous table with the cells not yet moved
+	moved   uint32    // while growing, the position in the old table up to which cells have been moved
 	count   int
-	pool    *Pool[uint64] // source and destination of pages; nil: the garbage collector
+	pool    *Pool[uint64] // recycles pages; if nil, pages are allocated normally
 }
 
 // hashTable has cells of 8 bytes: the upper 32 bits of the hash and the slot, or 0 for an empty cell.
 type hashTable struct {
-	pages [][]uint64 // nil: all cells are empty
-	size  uint32     // number of home positions, excluding overflow cells; 0: no table
+	pages [][]uint64 // allocated on first write; a nil page has only empty cells
+	size  uint32     // number of home positions, excluding overflow cells; 0 means no table
 }
 
 const (
@@ -42,8 +42,8 @@ const (
 	// cache.
 	cellPage       = IndexPageBytes / 8
 	IndexPageBytes = 16 << 10
-	// cellsMovedPerAdd is the least number of cells that each Add moves during growth. Until all are moved, the old
-	// table may fill up by another 1/cellsMovedPerAdd.
+	// cellsMovedPerAdd is the minimum number of cells that each Add moves to the new table while the index grows. The
+	// old table can therefore gain at most 1/cellsMovedPerAdd of its size before the move is complete.
 	cellsMovedPerAdd = 16
 	// tableSizeMin is the size of the smallest table.
 	tableSizeMin = cellPage
@@ -57,7 +57,8 @@ func NewIndex(records int, spare *Pool[uint64]) Index {
 	return Index{current: hashTable{size: tableSize(records)}, pool: spare}
 }
 
-// Find returns the slot with this hash for which same returns true; 0 if there is none.
+// Find returns the slot of the record with this hash, or 0 if there is none. Hashes can collide, so the callback must
+// confirm that a candidate slot has the wanted key.
 func (x *Index) Find(hash uint64, same func(slot uint32) bool) uint32 {
 	slot, _ := x.tableFor(hash).find(hash, same)
 	return slot
@@ -69,7 +70,7 @@ func (x *Index) Prefetch(hash uint64) uint64 {
 	return t.at(t.home(hash))
 }
 
-// Add adds a slot. Its key must not be in the index yet.
+// Add indexes a record's slot under the hash of its key. The key must not be in the index yet.
 func (x *Index) Add(hash uint64, slot uint32) {
 	if slot == 0 {
 		invariant.Fail("slot 0 means none and cannot be indexed")
@@ -125,7 +126,8 @@ func (x *Index) tableFor(hash uint64) *hashTable {
 	return &x.current
 }
 
-// moveCells moves the next cells to the new table. It stops only at a cell that is in its home position.
+// moveCells does one step of growth: it moves a few cells from the old table to the new one. It stops only at a cell
+// that is empty or in its home position, so that no probe sequence is split between the tables.
 func (x *Index) moveCells() {
 	for n := 0; ; n++ {
 		cell := x.old.at(x.moved)
@@ -171,7 +173,7 @@ func (t *hashTable) home(hash uint64) uint32 {
 	return uint32(hash >> 32 * uint64(t.size) >> 32)
 }
 
-// find returns the slot with this hash for which same returns true, and the position of its cell.
+// find returns the first slot with this hash that the callback accepts, and the position of its cell.
 func (t *hashTable) find(hash uint64, same func(slot uint32) bool) (slot, at uint32) {
 	hash >>= 32
 	i := t.home(hash << 32)
@@ -193,7 +195,7 @@ func (t *hashTable) find(hash uint64, same func(slot uint32) bool) (slot, at uin
 	return 0, 0
 }
 
-// insert puts a cell into its place in the order and moves the following cells to the right.
+// insert adds a cell in hash order, shifting the following cells to the right.
 func (t *hashTable) insert(cell uint64, spare *Pool[uint64]) {
 	for i := t.home(cell); ; {
 		page := t.page(i, spare)
@@ -209,7 +211,8 @@ func (t *hashTable) insert(cell uint64, spare *Pool[uint64]) {
 	}
 }
 
-// remove deletes the cell at i. The following cells move left, up to an empty cell or one at its home.
+// remove deletes the cell at i, and closes the gap by shifting later cells left. It stops at a cell that is empty or
+// already in its home position.
 func (t *hashTable) remove(i uint32) {
 	for {
 		next := t.at(i + 1)

@@ -13,7 +13,7 @@ import (
 func TestIndexAgainstAMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		x := Index{pool: &Pool[uint64]{}}
-		hashes := map[uint32]uint64{} // keyed by slot
+		hashes := map[uint32]uint64{} // the model: the hash of each slot that should be in the index
 		next := uint32(1)
 		draw := rapid.OneOf(
 			rapid.Uint64(),

@@ -35,10 +35,10 @@ func (a Priority) Before(b Priority) bool {
 	return a.ID < b.ID
 }
 
-// weight determines the shape of the treap: a node is heavier than its children.
+// weight returns a pseudo-random heap key for the treap. No node has a greater weight than its parent.
 func (a Priority) weight() uint64 { return mix(a.ID^0x9E37_79B9_7F4A_7C15, 0xD6E8_FEB8_6659_FD93) }
 
-// Add adds a slot.
+// Add inserts a slot with the given priority.
 func (r *PriorityQueue) Add(slot uint32, at Priority) {
 	if int(slot) >= r.nodes.Len() {
 		r.nodes.Grow(int(slot) + 1)
@@ -81,7 +81,7 @@ func (r *PriorityQueue) Remove(slot uint32, at Priority) {
 	r.count--
 }
 
-// split divides a tree into the nodes before a priority and the others.
+// split divides a subtree in two: the nodes that sort before the given priority, and the rest.
 func (r *PriorityQueue) split(tree uint32, at Priority) (before, after uint32) {
 	if tree == 0 {
 		return 0, 0

@@ -12,7 +12,7 @@ import (
 // Slot 0 is never used: it means none. The zero value is empty and ready. Array describes the rules about pointers,
 // goroutines and the validity of what At and Edit return.
 type Slab[T any] struct {
-	records Array[T] // starts with slot 1
+	records Array[T] // slot n is at index n-1
 	// next is slotInUse for occupied slots. For a free slot it links to the next one in the stack of free slots, or is
 	// 0 at the bottom.
 	next  Array[uint32]
@@ -64,7 +64,8 @@ func (s *Slab[T]) Remove(slot uint32) {
 
 // Has reports whether the slot has a record.
 func (s *Slab[T]) Has(slot uint32) bool {
-	return slot-1 < uint32(s.next.Len()) && *s.next.At(slot - 1) == slotInUse // slot 0 wraps around and is out of range
+	// Slot 0 needs no special case: slot-1 underflows and fails the range check.
+	return slot-1 < uint32(s.next.Len()) && *s.next.At(slot - 1) == slotInUse
 }
 
 // Len returns the number of records.
@@ -84,8 +85,8 @@ func (s *Slab[T]) All() iter.Seq2[uint32, *T] {
 	}
 }
 
-// CopyFrom adds records of another slab, in the order of their slots. keep gets a copy of each record, may change it,
-// and says whether to add it. The result has the new slot for each old one; 0 if the record was not added.
+// CopyFrom copies records from another slab, in slot order. The keep callback gets a copy of each record, may change
+// it, and returns whether to add it. The result maps each old slot to its new one, or to 0 if the record was skipped.
 func (s *Slab[T]) CopyFrom(from *Slab[T], keep func(*T) bool) (slots []uint32) {
 	slots = make([]uint32, from.Slots()+1)
 	var record T
@@ -113,7 +114,7 @@ func (s *Slab[T]) Freeze(l *Lease) Slab[T] {
 	return Slab[T]{records: s.records.Freeze(l), next: s.next.Freeze(l), free: s.free, inUse: s.inUse}
 }
 
-// Write writes each slot's value in next, followed by its record if the slot is in use.
+// Write writes the slab to a snapshot: for each slot, either its free-list link or the in-use marker and its record.
 func (s *Slab[T]) Write(f *frame.Writer, write func(*T, *frame.Writer)) {
 	f.U32(uint32(s.Slots()))
 	f.U32(s.free)

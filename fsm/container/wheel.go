@@ -20,9 +20,9 @@ import (
 type Wheel struct {
 	buckets []uint32         // first slot of each bucket; allocated at the first Add
 	links   Array[wheelLink] // indexed by slot
-	now     holdfast.Clock   // all earlier deadlines have been returned
+	now     holdfast.Clock   // the time up to which Due has returned all deadlines
 	count   int
-	due     []dueEntry // scratch memory of Due
+	due     []dueEntry // buffer that Due reuses between calls
 }
 
 // NewWheel returns an empty wheel that starts at a time of the hold clock.
@@ -30,7 +30,7 @@ func NewWheel(clock holdfast.Clock) Wheel { return Wheel{now: clock} }
 
 type wheelLink struct {
 	at         holdfast.Clock
-	next, prev uint32 // slots; 0: none
+	next, prev uint32 // neighbouring slots in the bucket's linked list, or 0
 	inUse      bool
 }
 
@@ -50,7 +50,7 @@ const _ = uint(bucketMicros*bucketsMax - 2*holdfast.ClockDeltaMax/1000)
 
 func bucketOf(at holdfast.Clock) uint32 { return uint32(at / bucketMicros % bucketsMax) }
 
-// Add adds a slot with its deadline, which must be after the last call of Due.
+// Add sets a deadline for a slot. It must be later than the clock passed to the last call of Due.
 func (w *Wheel) Add(slot uint32, at holdfast.Clock) {
 	if w.buckets == nil {
 		w.buckets = make([]uint32, bucketsMax)
@@ -70,7 +70,7 @@ func (w *Wheel) Add(slot uint32, at holdfast.Clock) {
 	w.count++
 }
 
-// Remove removes a slot.
+// Remove cancels a slot's deadline. The slot must have one.
 func (w *Wheel) Remove(slot uint32) {
 	if !w.Has(slot) {
 		invariant.Fail("slot %d has no deadline to remove", slot)
@@ -129,5 +129,5 @@ func (w *Wheel) Has(slot uint32) bool {
 // Deadline returns the slot's deadline.
 func (w *Wheel) Deadline(slot uint32) holdfast.Clock { return w.links.At(slot).at }
 
-// Len returns the number of slots.
+// Len returns the number of slots that have a deadline.
 func (w *Wheel) Len() int { return w.count }

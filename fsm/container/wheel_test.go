@@ -75,7 +75,9 @@ func TestWheelAgainstAModel(t *testing.T) {
 				for i, slot := range got {
 					w.Remove(slot)
 					delete(want, slot)
-					if i%3 == 0 { // like a payment deadline that is followed by the grace period
+					// Give some expired slots a new deadline at once, as the machine does when it starts a payment's
+					// grace period.
+					if i%3 == 0 {
 						want[slot] = clock + 15_000_000
 						w.Add(slot, want[slot])
 					}

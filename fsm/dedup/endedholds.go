@@ -17,7 +17,7 @@ type EndedHolds struct {
 	ring     container.Array[endedHold]
 	next     uint32                      // position in the ring that is written next
 	seed     uint64                      // hash seed; set before the first Add
-	indexes  [indexesMax]container.Index // one for each part of the ring: positions plus one, by hold id
+	indexes  [indexesMax]container.Index // one per part of the ring; maps a hold id to its ring position plus one
 	oldIndex container.Index             // index of the part that is being overwritten
 	pool     *container.Pool[uint64]
 }
@@ -36,7 +36,7 @@ const (
 
 func NewEndedHolds() EndedHolds { return EndedHolds{pool: &container.Pool[uint64]{}} }
 
-// SetSeed sets the seed of the hashes, before the first Add.
+// SetSeed sets the hash seed. It must be called before the first Add.
 func (e *EndedHolds) SetSeed(seed uint64) { e.seed = seed }
 
 // Add stores how a hold ended.
@@ -70,12 +70,12 @@ func (e *EndedHolds) Find(id holdfast.HoldID) (holdfast.Outcome, bool) {
 // Len returns the number of holds.
 func (e *EndedHolds) Len() int { return e.ring.Len() }
 
-// Freeze returns a view that only Write may read.
+// Freeze returns a read-only copy for a snapshot. Only Write may be called on it.
 func (e *EndedHolds) Freeze(l *container.Lease) EndedHolds {
 	return EndedHolds{ring: e.ring.Freeze(l), next: e.next}
 }
 
-// Write writes the holds, oldest first, so that the position in memory has no effect on the snapshot.
+// Write writes the holds to a snapshot, oldest first, so that the bytes do not depend on where the ring starts.
 func (e *EndedHolds) Write(f *frame.Writer) {
 	n := uint32(e.ring.Len())
 	f.U32(n)

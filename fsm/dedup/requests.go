@@ -23,23 +23,23 @@ type Requests struct {
 	PerBuyerMax int // maximum number of requests stored for one buyer
 
 	records        container.Slab[Request]
-	oldest, newest uint32 // slots; 0: there are none
-	refused        int    // requests that were refused
+	oldest, newest uint32 // slots at the two ends of the list; 0 if it is empty
+	refused        int    // number of stored requests whose outcome is a refusal
 
-	// Computed from the records.
+	// The fields below are for lookups, and are not stored in snapshots.
 	seed    uint64
 	index   container.Index
 	byBuyer map[uint64]int // number of requests, by IdempotencyKey.Buyer
 }
 
-// Request is a request that was decided.
+// Request records the outcome of a request with an idempotency key.
 type Request struct {
 	Key         holdfast.IdempotencyKey
 	Event       holdfast.EventID
-	Command     holdfast.CommandID // the first command of the request
+	Command     holdfast.CommandID // id of the command that first carried the request
 	Fingerprint uint32             // checksum of the contents: see command.FingerprintWithoutID
 	Outcome     holdfast.Outcome
-	seconds     uint32 // hold clock at which the request arrived, rounded up
+	seconds     uint32 // arrival time on the hold clock, in seconds, rounded up
 	newer       uint32 // slot of the next request; 0 for the newest
 }
 
@@ -57,7 +57,7 @@ func NewRequests() Requests {
 	return Requests{Max: RequestsMax, PerBuyerMax: RequestsPerBuyerMax, byBuyer: map[uint64]int{}}
 }
 
-// SetSeed sets the seed of the hashes, before the first Add.
+// SetSeed sets the hash seed. It must be called before the first Add.
 func (q *Requests) SetSeed(seed uint64) { q.seed = seed }
 
 // Len returns the number of requests.
@@ -74,7 +74,7 @@ func (q *Requests) find(key holdfast.IdempotencyKey, event holdfast.EventID) uin
 	})
 }
 
-// Find returns the first request with a key; nil: there was none, or it was too long ago.
+// Find returns the request stored under an idempotency key, or nil if there is none or it has expired.
 func (q *Requests) Find(key holdfast.IdempotencyKey, event holdfast.EventID) *Request {
 	if slot := q.find(key, event); slot != 0 {
 		return q.records.At(slot)
@@ -87,7 +87,8 @@ func (q *Requests) Full(buyer uint64) bool {
 	return q.Len() >= q.Max || q.byBuyer[buyer] >= q.PerBuyerMax
 }
 
-// FullForRefusals reports whether only requests that succeed can be added.
+// FullForRefusals reports whether refused requests have used up their half of the table. If so, only successful
+// requests can be added.
 func (q *Requests) FullForRefusals() bool { return q.refused >= q.Max/2 }
 
 // Add stores a new request. The table must not be full.
@@ -158,12 +159,12 @@ func (q *Requests) Expire(clock holdfast.Clock) {
 	}
 }
 
-// Freeze returns a view that only Len and Write may read.
+// Freeze returns a read-only copy for a snapshot. Only Len and Write may be called on it.
 func (q *Requests) Freeze(l *container.Lease) Requests {
 	return Requests{records: q.records.Freeze(l), oldest: q.oldest}
 }
 
-// Write writes the requests, oldest first, so that the slots have no effect on the snapshot.
+// Write writes the requests to a snapshot, oldest first, so that the bytes do not depend on their slots.
 func (q *Requests) Write(f *frame.Writer) {
 	f.U32(uint32(q.Len()))
 	for slot := q.oldest; slot != 0; slot = q.records.At(slot).newer {

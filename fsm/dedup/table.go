@@ -33,26 +33,27 @@ type Table struct {
 	count int    // outcomes in all windows
 	seed  uint64 // hash seed; set before the first Add
 
-	// windows is a ring: the window of a span is at span % windowsMax. Spans before oldest are over.
+	// windows is a ring buffer, indexed by span % windowsMax. All spans before the one in the field oldest have
+	// expired.
 	windows []window
 	oldest  uint64
 
-	lastWindowLen int    // outcomes in the window that was dropped last
+	lastWindowLen int    // size of the last dropped window; a size hint for new indexes
 	newestSpan    uint64 // span of the newest window
 	entryPool     *container.Pool[entry]
 	indexPool     *container.Pool[uint64]
 }
 
-// window has the outcomes of the commands whose ids expire in one span.
+// window holds the outcomes of all commands whose ids expire in the same 256 ms span.
 type window struct {
-	span    uint64 // valid if there are entries
+	span    uint64 // the span's number; meaningless while the window is empty
 	entries container.Array[entry]
-	index   container.Index // positions in entries plus one
+	index   container.Index // maps a command id to its position in entries plus one
 }
 
 // entry is what is stored for one command.
 type entry struct {
-	rest        [idRestBytes]byte // the id without the span
+	rest        [idRestBytes]byte // the command id without its first five bytes, which are the span
 	outcome     holdfast.Outcome
 	fingerprint uint32
 }
@@ -64,7 +65,7 @@ const (
 
 	// entryBytes is the size of an entry, and about the size of its share of the index.
 	entryBytes = 16
-	// Each pool keeps as many spare pages as are in use, and spareBytes more.
+	// spareBytes limits the page pools: each keeps at most as much memory as is in use, plus this amount.
 	spareBytes = 4 << 20
 )
 
@@ -81,7 +82,7 @@ func NewTable(max int) Table {
 	}
 }
 
-// SetSeed sets the seed of the hashes, before the first Add.
+// SetSeed sets the hash seed. It must be called before the first Add.
 func (m *Table) SetSeed(seed uint64) { m.seed = seed }
 
 // Len returns the number of outcomes.
@@ -107,7 +108,7 @@ func (m *Table) Find(id holdfast.CommandID, fingerprint uint32) (outcome holdfas
 	return e.outcome, true, e.fingerprint == fingerprint
 }
 
-// IndexFor returns the index that Find searches for an id; nil if there is none.
+// IndexFor returns the index that Find searches for an id, or nil if there is none.
 func (m *Table) IndexFor(id holdfast.CommandID) *container.Index {
 	span := spanOf(id)
 	if span-m.oldest >= windowsMax {
@@ -156,7 +157,7 @@ func (m *Table) Expire(clock holdfast.Clock) {
 	}
 }
 
-// Freeze returns a view that only Write may read.
+// Freeze returns a read-only copy for a snapshot. Only Write may be called on it.
 func (m *Table) Freeze(l *container.Lease) Table {
 	c := Table{Max: m.Max, count: m.count, oldest: m.oldest, windows: make([]window, windowsMax)}
 	for i := range m.windows {
@@ -167,12 +168,12 @@ func (m *Table) Freeze(l *container.Lease) Table {
 	return c
 }
 
-// spanOf returns the span in which an id expires.
+// spanOf returns the number of the 256 ms span in which an id expires. It is stored in the id's first five bytes.
 func spanOf(id holdfast.CommandID) uint64 {
 	return uint64(id[0])<<32 | uint64(id[1])<<24 | uint64(id[2])<<16 | uint64(id[3])<<8 | uint64(id[4])
 }
 
-// spanAt returns the span of an instant.
+// spanAt returns the number of the 256 ms span that contains the given time.
 func spanAt(clock holdfast.Clock) uint64 { return uint64(clock) / 1000 / spanMs }
 
 // Write writes the windows by span, with the outcomes in the order of arrival.
@@ -220,8 +221,8 @@ func (m *Table) Read(f *frame.Reader, clock holdfast.Clock) {
 	}
 }
 
-// Check compares the counters and the index with the lists. stale lists wrong counters, and windows whose ids are not
-// valid at clock. lost lists outcomes that Find cannot find.
+// Check verifies the table and returns two lists of problems. The first has wrong counters, and windows whose ids are
+// not valid at clock. The second has stored outcomes that Find fails to return.
 func (m *Table) Check(clock holdfast.Clock) (stale, lost []string) {
 	count, first, last := 0, spanAt(clock), spanAt(clock.Add(holdfast.ValidityMax))
 	for i := range m.windows {

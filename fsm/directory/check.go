@@ -26,11 +26,11 @@ const (
 	ruleCounters     = "counters"     // the counters equal a recount
 	ruleKeys         = "keys"         // the keys are valid, ordered and unique
 	ruleUsers        = "users"        // the users are valid, ordered and unique
-	ruleShards       = "shards"       // the first members of added shards are valid
+	ruleShards       = "shards"       // each added shard has a valid list of initial members
 	ruleLimits       = "limits"
 )
 
-// Check recomputes everything from the assignments and returns the differences.
+// Check verifies the directory's invariants and returns every violation.
 func (m *Machine) Check() []Violation {
 	var found []Violation
 	broken := func(rule, format string, args ...any) {

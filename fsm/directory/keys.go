@@ -8,11 +8,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// The public keys of frontends, with which they check each other's signatures.
+// This file stores the frontends' public keys, with which they verify each other's signatures.
 
 // putKey adds a key or changes its validity. Expired keys are removed.
 func (m *Machine) putKey(key holdfast.FrontendKey) command.Result {
-	keys := make([]holdfast.FrontendKey, 0, len(m.keys)+1) // views share the old list
+	keys := make([]holdfast.FrontendKey, 0, len(m.keys)+1) // build a new slice, because views still read the old one
 	for _, k := range m.keys {
 		if k.NotAfterMs > m.wallMs && k.Public != key.Public {
 			keys = append(keys, k)
@@ -29,7 +29,7 @@ func (m *Machine) putKey(key holdfast.FrontendKey) command.Result {
 	return command.Result{Outcome: holdfast.OK}
 }
 
-// byPublic orders keys.
+// byPublic orders frontend keys by the bytes of their public key.
 func byPublic(a, b holdfast.FrontendKey) int { return bytes.Compare(a.Public[:], b.Public[:]) }
 
 // Keys returns the keys that were valid at the last PutKey. The slice is never modified.

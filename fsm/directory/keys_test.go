@@ -25,7 +25,7 @@ func (d *driver) putKey(k holdfast.FrontendKey) holdfast.Outcome {
 func TestAKeyIsKnownUntilItExpires(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}
 	first, next := frontendKey(1, 0, 5), frontendKey(2, 2, 1_000_000)
-	for _, k := range []holdfast.FrontendKey{next, first, first} { // a repetition has no effect
+	for _, k := range []holdfast.FrontendKey{next, first, first} { // putting the same key twice must not duplicate it
 		if o := d.putKey(k); o != holdfast.OK {
 			t.Fatal(o)
 		}
@@ -33,13 +33,14 @@ func TestAKeyIsKnownUntilItExpires(t *testing.T) {
 	if keys := d.m.Keys(); len(keys) != 2 || keys[0] != first || keys[1] != next {
 		t.Errorf("both keys are valid, but the directory has %+v", keys)
 	}
-	for range 5 { // each entry advances the wall clock by a millisecond
+	// Let the first key expire. It is valid for 5 ms, and each entry advances the wall clock by 1 ms.
+	for range 5 {
 		d.apply()
 	}
 	if o := d.putKey(next); o != holdfast.OK || len(d.m.Keys()) != 1 || d.m.Keys()[0] != next {
 		t.Errorf("%s: after the first key expired, the directory has %+v", o, d.m.Keys())
 	}
-	next.NotAfterMs = d.m.WallMs() // a key is revoked by ending its validity
+	next.NotAfterMs = d.m.WallMs() // revoke the second key by ending its validity now
 	if o := d.putKey(next); o != holdfast.OK || len(d.m.Keys()) != 0 {
 		t.Errorf("%s: after a key was revoked, the directory has %+v", o, d.m.Keys())
 	}
@@ -88,7 +89,7 @@ func TestKeysAreInTheSnapshot(t *testing.T) {
 	}
 }
 
-// Snapshots of format 1 have no keys, users or audit records, and those of format 2 no users or audit records.
+// Restore must read the older snapshot formats. Format 2 lacks users and audit records, and format 1 also lacks keys.
 func TestOldSnapshotsAreRead(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}
 	d.assign(spec("a", 1))
@@ -98,7 +99,7 @@ func TestOldSnapshotsAreRead(t *testing.T) {
 	}
 	// The old formats lack the 4-byte counts of keys, users and audit records.
 	for format, missing := range map[uint32]int{1: 12, 2: 8} {
-		old := bytes.Clone(b.Bytes()[:b.Len()-4-missing]) // without the checksum
+		old := bytes.Clone(b.Bytes()[:b.Len()-4-missing]) // cut off those counts and the 4-byte checksum
 		binary.LittleEndian.PutUint32(old[4:], format)
 		old = binary.LittleEndian.AppendUint32(old, crc32.Checksum(old, castagnoli))
 		m, err := Restore(Config{Shards: 1}, bytes.NewReader(old))

@@ -14,7 +14,7 @@ import (
 // snapshots.
 const SpecsBytesMax = 256 << 20
 
-// Compile-time check: the largest description fits.
+// Compile-time check that a single spec of maximum size fits within SpecsBytesMax.
 const _ = uint(SpecsBytesMax - holdfast.SpecBytesMax)
 
 // Config configures a directory Machine.
@@ -26,7 +26,7 @@ type Config struct {
 type Assignment struct {
 	Event holdfast.EventID
 	Shard holdfast.ShardID
-	Spec  *command.EventSpec // the first description; read only
+	Spec  *command.EventSpec // the spec that the event was created with; must not be modified
 	Moves uint16             // how often the event has moved to another shard
 }
 
@@ -34,17 +34,17 @@ type Assignment struct {
 type Machine struct {
 	shards int
 
-	index  uint64         // index of the last applied entry; 0: none
-	clock  holdfast.Clock // sum of all clock deltas
-	wallMs int64          // latest time in an entry
+	index  uint64         // index of the last applied entry; 0 means none
+	clock  holdfast.Clock // the hold clock: elapsed time, summed over all applied entries
+	wallMs int64          // latest wall-clock time of any applied entry, in Unix milliseconds
 
-	assigned []Assignment            // an event's number is its index plus 1; views share the elements
+	assigned []Assignment            // indexed by event id minus 1; shared with views
 	keys     []holdfast.FrontendKey  // ordered by public key; replaced, never modified
 	users    []holdfast.User         // ordered by organization and mail address; replaced, never modified
-	added    [][]command.ShardMember // first members of the shards that were added later; elements are never modified
+	added    [][]command.ShardMember // initial members of each shard created by AddShard; append-only
 	audit    audit.Log               // audit log of changes to users
 
-	// Computed from assigned:
+	// The next three fields are derived from the assignments.
 	byName    map[string]holdfast.EventID
 	events    []int // number of events of each shard; shard 1 is at index 0
 	specBytes int   // total size of all packed descriptions
@@ -128,7 +128,8 @@ func (m *Machine) execute(cmd []byte) command.Result {
 	}
 }
 
-// assign assigns a number and a shard to the event, unless its name has them already. A deleted event loses its name.
+// assign gives a new event an id and a shard, unless its name is already assigned. For a spec marked as deleted, it
+// frees the name instead.
 func (m *Machine) assign(spec command.EventSpec) command.Result {
 	if spec.Stage == command.StageDeleted {
 		return m.freeName(&spec)
@@ -207,7 +208,7 @@ func (m *Machine) add(a Assignment, specBytes int) {
 // Index returns the log index of the last entry applied.
 func (m *Machine) Index() uint64 { return m.index }
 
-// Clock returns the sum of all clock deltas.
+// Clock returns the hold clock: the elapsed time, summed over all applied log entries.
 func (m *Machine) Clock() holdfast.Clock { return m.clock }
 
 // WallMs returns the wall clock in Unix milliseconds.

@@ -23,7 +23,7 @@ func spec(name string, places uint32) command.EventSpec {
 	}
 }
 
-// driver applies entries to a machine, and keeps them.
+// driver applies log entries to a machine, and records them so that tests can replay them.
 type driver struct {
 	t       testing.TB
 	m       *Machine
@@ -203,7 +203,7 @@ func TestASnapshotIsTheState(t *testing.T) {
 		}
 		step(rapid.IntRange(0, 6).Draw(rt, "before"))
 		view, snapshot := d.m.StateView(), bytes.Buffer{}
-		step(2) // a state view must not change while the machine continues
+		step(2) // apply more entries, which must not affect the view taken above
 		n, err := view.WriteTo(&snapshot)
 		if err != nil || n != int64(snapshot.Len()) {
 			rt.Fatalf("WriteTo returned %d, wrote %d: %v", n, snapshot.Len(), err)

@@ -7,10 +7,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// A cluster is created with a number of shards, and more can be added. The directory stores the first members of an added
-// shard. Each of them creates its Raft group with this configuration.
+// This file handles shards that are added to a running cluster. The directory stores each one's initial members, so
+// that they all bootstrap its Raft group with the same configuration.
 
-// addShard adds a shard, unless it exists.
+// addShard adds the shard if it has the next free number, and otherwise does nothing. The result has the shard count.
 func (m *Machine) addShard(c *command.AddShard) command.Result {
 	if int(c.Shard) == m.shards+1 {
 		m.added = append(m.added, c.Members)

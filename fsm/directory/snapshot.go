@@ -60,7 +60,7 @@ func (c *StateView) Index() uint64 { return c.index }
 // Clock returns the clock of the view.
 func (c *StateView) Clock() holdfast.Clock { return c.clock }
 
-// Release does nothing. A view of the directory costs no memory.
+// Release does nothing, because a directory view holds no resources.
 func (c *StateView) Release() {}
 
 // Digest returns the SHA-256 of the snapshot.
@@ -98,7 +98,7 @@ func (c *StateView) WriteTo(w io.Writer) (int64, error) {
 		b = append(b, 0, 0, 0, 0)
 		b = a.Spec.Append(b)
 		binary.LittleEndian.PutUint32(b[at:], uint32(len(b)-at-4))
-		if len(b) >= 64<<10 { // about a dozen small descriptions per write
+		if len(b) >= 64<<10 { // flush every 64 KiB, to keep the buffer small
 			if err := flush(); err != nil {
 				return total, err
 			}

@@ -13,7 +13,7 @@ import (
 
 // putUser adds, changes or removes a user.
 func (m *Machine) putUser(u holdfast.User) command.Result {
-	users := slices.Clone(m.users) // views share the old list
+	users := slices.Clone(m.users) // copy, because views still read the old slice
 	at, found := slices.BinarySearchFunc(users, u, byUser)
 	switch {
 	case found && u.Role == holdfast.NoRole:
@@ -45,7 +45,7 @@ func (m *Machine) undoCommand(cmd []byte) []byte {
 	return packed
 }
 
-// Audit returns the latest changes of users, oldest first. They must not be changed.
+// Audit returns the latest audit records of user changes, oldest first. The caller must not modify them.
 func (m *Machine) Audit() []*audit.Record {
 	latest := m.audit.Freeze()
 	return latest.Records()

@@ -48,7 +48,7 @@ const (
 	tagCommitment = 4
 )
 
-// Leaf returns the leaf of a key in an event's queue.
+// Leaf returns the Merkle leaf hash of a visitor's queue key.
 func Leaf(event holdfast.EventID, key holdfast.QueueKey) Hash {
 	b := binary.BigEndian.AppendUint32([]byte{tagLeaf}, uint32(event))
 	return sha256.Sum256(append(b, key[:]...))
@@ -70,7 +70,7 @@ func Root(leaves []Hash) Hash {
 	return node(&left, &right)
 }
 
-// Path returns the hashes that lead from a leaf to the root, beginning with the leaf's neighbour.
+// Path returns the Merkle proof for leaves[index]: the sibling hashes from that leaf up to the root.
 func Path(leaves []Hash, index int) []Hash {
 	if len(leaves) == 1 {
 		return nil
@@ -85,20 +85,21 @@ func Path(leaves []Hash, index int) []Hash {
 // leftSubtreeSize returns the number of leaves in the left subtree of n leaves: the largest power of two below n.
 func leftSubtreeSize(n int) int { return 1 << (bits.Len(uint(n-1)) - 1) }
 
-// Includes reports whether the path leads from the leaf with this index, of count leaves, to the root.
+// Includes verifies a Merkle proof. It reports whether path proves that leaf is at the given index in the tree with
+// this root. count is the tree's number of leaves.
 func Includes(root Hash, count, index uint32, leaf Hash, path []Hash) bool {
 	if index >= count {
 		return false
 	}
 	is := leaf
-	at, last := index, count-1 // at the current level: index of the node and of the last node
+	at, last := index, count-1 // indexes of the current node and of the last node on its level
 	for i := range path {
 		if last == 0 {
-			return false // longer than the height of the tree
+			return false // the root is reached, but the path has hashes left
 		}
 		if at&1 == 1 || at == last {
 			is = node(&path[i], &is)
-			for at&1 == 0 && at != 0 { // a last node without a neighbour moves up one level
+			for at&1 == 0 && at != 0 { // skip the levels on which the rightmost node has no sibling
 				at, last = at>>1, last>>1
 			}
 		} else {
@@ -111,7 +112,7 @@ func Includes(root Hash, count, index uint32, leaf Hash, path []Hash) bool {
 
 // Header is the shard's record of one JoinBatch command.
 type Header struct {
-	Base  holdfast.QueueNumber // number of its first entry
+	Base  holdfast.QueueNumber // queue number of the batch's first entry
 	Count uint32
 	Root  Hash
 }
@@ -130,7 +131,8 @@ func Extend(chain Hash, h *Header) Hash {
 	return sha256.Sum256(append(b, h.Root[:]...))
 }
 
-// Commitment returns the public hash of a secret before the draw.
+// Commitment returns the hash of the draw's secret. It is published in advance, so that the secret cannot be swapped
+// later.
 func Commitment(event holdfast.EventID, secret holdfast.QueueSecret) Hash {
 	b := binary.BigEndian.AppendUint32([]byte{tagCommitment}, uint32(event))
 	return sha256.Sum256(append(b, secret[:]...))
@@ -155,8 +157,8 @@ func lotteryNumber(seed Hash, key holdfast.QueueKey) uint64 {
 	return binary.BigEndian.Uint64(h.Sum(nil))
 }
 
-// Position returns the position of an entry. The entries with numbers below cohort took part in the draw, and have
-// random positions. The position of a later entry is its number. Entries with the same position are called together.
+// Position returns an entry's position in the queue. cohort is the number of entries that took part in the draw; those
+// get random positions. A later entry's position is its number. Entries with the same position are called together.
 func Position(seed Hash, cohort uint32, number holdfast.QueueNumber, key holdfast.QueueKey) holdfast.QueuePosition {
 	if uint32(number) >= cohort {
 		if faultinject.Active(faultinject.Overtaking) {
@@ -205,8 +207,8 @@ func ValidRound(b *holdfast.Beacon, r *holdfast.BeaconRound) bool {
 	return ed25519.Verify(b.PublicKey[:], message[:], r.Signature[:])
 }
 
-// RoundFor returns the beacon round for a queue that was frozen at this time: the round in the beacon's description, or
-// the first one after the freeze if that is later. It returns 0 without a beacon.
+// RoundFor returns the beacon round that seeds a draw whose entry closed at frozenMs. That is the configured round or
+// the first one published after frozenMs, whichever is later. It returns 0 if there is no beacon.
 func RoundFor(b *holdfast.Beacon, frozenMs int64) uint64 {
 	if b.Kind == holdfast.BeaconNone {
 		return 0
