@@ -115,7 +115,7 @@ func (id CommandID) String() string { return "cmd_" + hex.EncodeToString(id[:]) 
 // command ids differ. The first half identifies the buyer, so that a shard can limit how many keys each buyer uses.
 type IdempotencyKey [16]byte
 
-// Buyer returns the part that is the same in all keys of a buyer.
+// Buyer returns the first half of the key, which identifies the buyer.
 func (k IdempotencyKey) Buyer() uint64 { return binary.LittleEndian.Uint64(k[:]) }
 
 // HoldID identifies a hold. It is the id of the command that created the hold, so it is never used twice. String prints
@@ -194,7 +194,7 @@ type SeatState uint8
 const (
 	Free    SeatState = 0
 	Held    SeatState = 1
-	Paying  SeatState = 2 // its hold is in payment
+	Paying  SeatState = 2 // held, and the buyer has started to pay
 	Sold    SeatState = 3
 	Blocked SeatState = 4 // the organizer took it off sale
 )
@@ -243,7 +243,7 @@ const (
 	SaleDraft  SaleState = 0 // created, but not on sale yet
 	SaleOpen   SaleState = 1
 	SalePaused SaleState = 2 // no new holds; existing holds can still be paid
-	SaleClosed SaleState = 3 // final
+	SaleClosed SaleState = 3 // the sale has ended and cannot be reopened
 )
 
 var saleStateNames = [...]string{"draft", "open", "paused", "closed"}

@@ -75,10 +75,10 @@ func TestHoldAndOrderShareID(t *testing.T) {
 	}
 }
 
-// The validity is rounded down to milliseconds, so it is never longer than requested. Ids with a later validity sort
-// later.
+// A command ID stores its expiry time, rounded down to milliseconds so that it is never later than requested. IDs sort
+// by that time.
 func TestCommandIDContainsValidity(t *testing.T) {
-	const clockMax = 1<<48*1000 - 1 // six bytes of milliseconds: 8,900 years
+	const clockMax = 1<<48*1000 - 1 // the latest time that fits in an ID: 2^48 ms, about 8,900 years
 	rapid.Check(t, func(t *rapid.T) {
 		until := holdfast.Clock(rapid.Uint64Range(0, clockMax).Draw(t, "until"))
 		random := [10]byte(rapid.SliceOfN(rapid.Byte(), 10, 10).Draw(t, "random"))
@@ -114,7 +114,7 @@ func TestClockArithmetic(t *testing.T) {
 	}
 }
 
-// The numbers are stored in snapshots, the names are used in every API.
+// The numbers and names of states must never change: snapshots store the numbers, and the APIs expose the names.
 func TestStatesKeepTheirNumbersAndNames(t *testing.T) {
 	var got []string
 	add := func(n uint8, s fmt.Stringer) { got = append(got, fmt.Sprintf("%d %s", n, s)) }

@@ -13,7 +13,7 @@ import (
 // Tests for the most common complaints about other ticketing systems, as far as the rules of a shard can prevent them.
 // Tests with the same number in their names are about the same complaint.
 
-// queue is a sale with a queue. Each visitor joined in a batch of one.
+// queue is a test shard whose event has a waiting room. Each visitor joins with a separate JoinBatch command.
 type queue struct {
 	*shard
 	people int
@@ -33,7 +33,8 @@ func newQueue(t testing.TB, rules command.QueueRules, people int) *queue {
 	spec.Queue = rules
 	q.must(holdfast.OK, &command.PutEvent{Expect: 1, Spec: spec})
 	q.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
-	q.join(min(people, 1)) // only the first visitor takes part in the draw; the others join behind
+	// Only the first visitor joins before the draw. The others line up behind, which makes the order predictable.
+	q.join(min(people, 1))
 	q.must(holdfast.OK, &command.Draw{})
 	q.join(people - q.people)
 	return q
@@ -60,7 +61,7 @@ func (q *queue) queueView() QueueView {
 	return v
 }
 
-// admitUntil advances the queue once a second until person i is called, and returns the seconds.
+// admitUntil advances the queue once a second until person i is called, and returns how many seconds that took.
 func (q *queue) admitUntil(i int) (seconds int) {
 	q.Helper()
 	for ; q.entryView(i).State == holdfast.EntryWaiting || q.entryView(i).State == holdfast.EntryRequeued; seconds++ {
@@ -218,7 +219,8 @@ func TestPain10_YourOwnHoldDoesNotBlockYou(t *testing.T) {
 	h := q.must(holdfast.OK, holdBy(queueKey(0), 1, 2))
 	r := q.must(holdfast.BuyerHasHold, holdBy(queueKey(0), 1, 2))
 	equal(t, "the hold that the refusal names", r.Hold, h.Hold)
-	q.redeem(holdfast.OK, 0) // the buyer keeps the session
+	// The refused hold must not have ended the buyer's session.
+	q.redeem(holdfast.OK, 0)
 	q.must(holdfast.OK, &command.Swap{Buyer: queueKey(0).Buyer(), Hold: h.Hold, Selections: seatsWanted(2, 3)})
 	q.must(holdfast.OK, &command.Release{Buyer: queueKey(0).Buyer(), Hold: h.Hold})
 	q.must(holdfast.OK, holdBy(queueKey(0), 1, 2))
@@ -231,7 +233,8 @@ func TestPain12_WaitlistFollowsQueueOrderAndShowsRank(t *testing.T) {
 	q.must(holdfast.WaitlistNotNeeded, &command.JoinWaitlist{Proof: q.proof(4), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2})
 	q.blockAllBut(1, 2)
 	h := q.must(holdfast.OK, holdBy(queueKey(0), 1, 2))
-	for _, i := range []int{4, 2, 5} { // the order of the requests does not matter, only the position in the queue
+	// Join the waitlist out of order: ranks must follow the queue positions, not the order of these requests.
+	for _, i := range []int{4, 2, 5} {
 		q.must(holdfast.OK, &command.JoinWaitlist{Proof: q.proof(i), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2})
 	}
 	equal(t, "waitlist rank of person 2", q.entryView(2).Rank, 0)
@@ -239,7 +242,8 @@ func TestPain12_WaitlistFollowsQueueOrderAndShowsRank(t *testing.T) {
 
 	q.must(holdfast.OK, &command.Release{Buyer: queueKey(0).Buyer(), Hold: h.Hold})
 	equal(t, "person 2 after the release", q.entryView(2).State, holdfast.EntryOffered)
-	q.must(holdfast.SeatHeld, holdBy(queueKey(0), 1)) // a buyer with a session cannot take the seats before the waitlist
+	// The released seats are now held for person 2, so even a buyer with a session cannot take them.
+	q.must(holdfast.SeatHeld, holdBy(queueKey(0), 1))
 	q.wait(11_000)
 	equal(t, "person 2 after the offer expired", q.entryView(2).State, holdfast.EntrySessionExpired)
 	equal(t, "person 4 after the offer to person 2 expired", q.entryView(4).State, holdfast.EntryOffered)
@@ -301,7 +305,8 @@ func TestPain13_PollingForReturnsGetsNothing(t *testing.T) {
 	q.blockAllBut(1)
 	h := q.must(holdfast.OK, holdBy(queueKey(0), 1))
 	q.must(holdfast.OK, &command.JoinWaitlist{Proof: q.proof(2), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 1})
-	// The release and the other buyer's hold are adjacent commands of one entry.
+	// Another buyer tries to grab the seat right after its release, in the same log entry. The waitlist must still get
+	// it first.
 	r := q.entry(0, &command.Release{Buyer: queueKey(0).Buyer(), Hold: h.Hold}, holdBy(queueKey(1), 1))
 	equal(t, "the polling buyer's hold", r[1].Outcome, holdfast.SeatHeld)
 	equal(t, "the first person on the waitlist", q.entryView(2).State, holdfast.EntryOffered)

@@ -27,7 +27,8 @@ func (m *Machine) Listing(id holdfast.EventID) (title string, published bool) {
 
 // putEvent creates an event or changes its description. An unchanged description is accepted and keeps its version.
 func (m *Machine) putEvent(c *command.PutEvent) holdfast.Outcome {
-	spec := c.Spec // the decoder reuses c, but not the memory that the description points to
+	// Copy the description, because the decoder reuses c. A shallow copy is enough: the slices are not reused.
+	spec := c.Spec
 	e := m.event(c.Event)
 	switch {
 	case e == nil:
@@ -135,7 +136,8 @@ func (m *Machine) canRestart(e *event, next *command.EventSpec) bool {
 	return !m.hasPayments(e) && (deleted || len(e.spec.RemovedUnits()) == 0)
 }
 
-// restart drops the units and prices of an event, and returns the new numbers of its blocked units.
+// restart discards the event's units and prices, so that they can be rebuilt from the description next. It returns the
+// units that must be blocked again afterwards, by their new numbers.
 func (e *event) restart(next *command.EventSpec, numbers *command.Renumbering) (blocked []holdfast.SeatIndex) {
 	for unit := range holdfast.SeatIndex(e.units.Len()) {
 		if e.units.State(unit) == holdfast.Blocked {
@@ -218,7 +220,7 @@ func (m *Machine) setSpec(e *event, spec *command.EventSpec, gap holdfast.Revisi
 	return holdfast.OK
 }
 
-// putPicture stores the picture that the event's description names.
+// putPicture stores an event's picture. Its hash must match the one in the event's description.
 func (m *Machine) putPicture(c *command.PutPicture) holdfast.Outcome {
 	e := m.event(c.Event)
 	switch {
@@ -262,7 +264,8 @@ func (m *Machine) setSale(c *command.SetSale) holdfast.Outcome {
 		if e.sale == holdfast.SaleDraft {
 			return e.saleRefusal()
 		}
-		to = holdfast.SaleDraft // the next phase opens the sale
+		// No phase is open now, so put the sale back into draft. It opens automatically with the next phase.
+		to = holdfast.SaleDraft
 	}
 
 	m.setSaleState(e, to)
@@ -270,8 +273,8 @@ func (m *Machine) setSale(c *command.SetSale) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// block takes free units off sale, or puts blocked ones back on sale: all or none. Units in the wanted state are
-// accepted.
+// block takes free units off sale, or puts blocked ones back on sale. It changes all of them or none. Units that are
+// already in the target state are skipped without an error.
 func (m *Machine) block(c *command.Block) holdfast.Outcome {
 	from, to := holdfast.Free, holdfast.Blocked
 	if c.Unblock {
@@ -324,7 +327,7 @@ func belongsToHold(s holdfast.SeatState) bool {
 // redactedSecret replaces the secret of a draw in the audit log.
 var redactedSecret = holdfast.QueueSecret(bytes.Repeat([]byte{0xFF}, len(holdfast.QueueSecret{})))
 
-// packed returns the packed form of a command without its length, like command.Split.
+// packed returns the binary encoding of c without its length prefix.
 func packed(c command.Command) []byte {
 	cmd, _, err := command.Split(c.Append(nil))
 	invariant.Require(err == nil, "a command of the audit log cannot be packed: %v", err)
@@ -359,7 +362,8 @@ func (m *Machine) undoCommand(cmd []byte) []byte {
 	return packed(old)
 }
 
-// queueSetting returns the command that sets the current value of a setting; nil if there is none.
+// queueSetting returns a command that would restore the current value of the queue setting affected by change, or nil
+// if there is no such command.
 func (e *event) queueSetting(change command.QueueChange) command.Command {
 	switch q := e.queue; change {
 	case command.QueueMessage:

@@ -269,7 +269,8 @@ func TestRemovedUnitsStayBlocked(t *testing.T) {
 		s.must(want, &command.CorrectEvent{Expect: version, Spec: spec})
 	}
 	row := command.Removal{Section: 1, Row: 1, Units: 10}
-	change(1, holdfast.EventConflict, row, command.Removal{Section: 2, Units: 20}) // one place is held
+	// Removing all 20 places of the floor must fail, because unit 59 is held.
+	change(1, holdfast.EventConflict, row, command.Removal{Section: 2, Units: 20})
 	change(1, holdfast.OK, row, command.Removal{Section: 2, Units: 2})
 	equalAll(t, "states", s.states(30, 39, 55, 56, 57, 58, 59), holdfast.Blocked, holdfast.Blocked, holdfast.Free, holdfast.Blocked, holdfast.Blocked, holdfast.Blocked, holdfast.Held)
 	s.must(holdfast.SelectionInvalid, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{30}})

@@ -68,7 +68,8 @@ func describeState(m *Machine) string {
 	life, suspended := m.RestoreEpoch()
 	event, _ := m.Event(theEvent)
 	queue, _ := m.Queue(theEvent)
-	event.Spec = nil // covered by the byte comparison
+	// Leave the description out of the text. The test already covers it by comparing snapshot bytes.
+	event.Spec = nil
 	fmt.Fprintf(&b, "index %d, clock %d, wall clock %d, life %d, %t\n%+v\n%+v\n%+v\n", m.Index(), m.Clock(), m.WallMs(), life, suspended, event, queue, m.Ledger(theEvent))
 	states, _, _ := c.Seats(theEvent)
 	fmt.Fprintf(&b, "%v\n", states)

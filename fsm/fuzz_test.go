@@ -98,11 +98,11 @@ func FuzzApply(f *testing.F) {
 			was := command.IDOf(cmd)
 			command.SetID(cmd, holdfast.NewCommandID(valid, [10]byte(was[6:])))
 			if command.KindOf(cmd).Directory() {
-				return // the shard never gets directory commands
+				return // skip this input: directory commands never reach this state machine
 			}
 			if command.KindOf(cmd) == command.KindPutEvent {
 				if put, _ := d.PutEvent(cmd); put.Spec.Units() > 10_000 {
-					return // valid, but slow
+					return // skip this input: such a large event would slow the fuzzer down
 				}
 			}
 		}
@@ -112,7 +112,8 @@ func FuzzApply(f *testing.F) {
 		opening = (&command.PutEvent{Header: of(102), Spec: queued}).Append(opening)
 		opening = (&command.SetSale{Header: of(103), State: holdfast.SaleOpen}).Append(opening)
 		opening = (&command.OpenQueue{Header: of(104), Secret: holdfast.QueueSecret{1}}).Append(opening)
-		for n := range 3 { // all but the first join after the draw, so their positions equal their numbers
+		// Three visitors join. The draw takes place right after the first, so the queue is in the order of arrival.
+		for n := range 3 {
 			opening = (&command.JoinBatch{Header: of(byte(105 + n)), Count: 1, Root: draw.Leaf(2, keyOf(fmt.Sprint(n)))}).Append(opening)
 			opening = (&command.Draw{Header: of(byte(110 + n))}).Append(opening)
 		}
@@ -125,7 +126,8 @@ func FuzzApply(f *testing.F) {
 		if len(out.Ends) != count {
 			t.Fatalf("%d commands, %d results", count, len(out.Ends))
 		}
-		for range 4 { // until all holds have expired and all commands were repeated
+		// Apply the same batch four more times while the clock advances, to cover retries and expiring holds.
+		for range 4 {
 			m.Apply(m.Index()+1, command.FinishEntry(append(command.BeginEntry(nil), batch...), step, 1, count), &out)
 			for _, v := range m.Check() {
 				t.Error(v)

@@ -20,7 +20,7 @@ func panics(f func()) (yes bool) {
 	return false
 }
 
-// scrambledID returns IDs whose order differs from the order of their slots.
+// scrambledID derives a hold ID from a slot number, such that consecutive slots do not get IDs in sorted order.
 func scrambledID(slot uint32) (id holdfast.HoldID) {
 	binary.BigEndian.PutUint32(id[:], slot*2654435761)
 	return id

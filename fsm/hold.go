@@ -142,7 +142,9 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	m.transferPriceTypes(e)
 	m.applyCodePrice(e, code, m.codeOf(slot))
 	amount := e.price(h.Prices, m.picker.Units)
-	more := e.units.Tickets(m.picker.Units) - e.tickets(h) // may underflow; adding it to Units wraps back
+	// more is the change in the number of tickets. A negative change wraps around, which still gives the right result
+	// when it is added to the buyer's unsigned count.
+	more := e.units.Tickets(m.picker.Units) - e.tickets(h)
 
 	for _, unit := range m.ownUnits {
 		if !slices.Contains(m.picker.Units, unit) {
@@ -159,7 +161,8 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// swapRequest builds the request of a swap. code is the slot of the access code that the hold will use; 0: none. The hold's own units count as free while it is open; h may be nil.
+// swapRequest builds the seat picker's request for a swap. If h is an open hold, its own units count as free; h may be
+// nil. code is the slot of the access code that the hold will use, or 0.
 func (m *Machine) swapRequest(e *event, h *holdRecord, c *command.Swap, code uint32) seating.Request {
 	m.ownUnits = m.ownUnits[:0]
 	if h != nil && h.State == holdfast.HoldOpen {
@@ -176,7 +179,8 @@ func (m *Machine) fillSwapResult(c *command.Swap, o holdfast.Outcome) {
 		return
 	}
 	slot, outcome := m.findEventHold(e, c.Hold)
-	ended := slot == 0 && outcome != holdfast.HoldUnknown // an ended hold reveals only its id, so no owner check
+	// A hold that has ended needs no ownership check, because the result then contains only its ID.
+	ended := slot == 0 && outcome != holdfast.HoldUnknown
 	var h *holdRecord
 	if slot != 0 && m.state.buyers.At(m.state.holds.At(slot).Buyer).ID == c.Buyer {
 		h = m.state.holds.At(slot)
@@ -193,7 +197,7 @@ func (m *Machine) fillSwapResult(c *command.Swap, o holdfast.Outcome) {
 	m.fillSeats(e, &request, o)
 }
 
-// extend moves the deadline of an open hold once.
+// extend postpones the deadline of an open hold. Each hold can be extended only once.
 func (m *Machine) extend(c *command.Extend) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -276,7 +280,7 @@ func (e *event) validSelections(allocation holdfast.AllocationIndex, selections 
 	return true
 }
 
-// isNamed reports whether a selection names the unit.
+// isNamed reports whether any of the selections lists the unit explicitly.
 func isNamed(selections []command.SeatSelection, unit holdfast.SeatIndex) bool {
 	return slices.ContainsFunc(selections, func(w command.SeatSelection) bool { return slices.Contains(w.Seats, unit) })
 }

@@ -9,10 +9,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// The table of holds and orders. A hold is in the index by id. Until it is sold it is also in the timing wheel of
-// deadlines and in its buyer's list. Only linkHold and unlinkHold change this list.
+// This file maintains the table of holds and orders. Every hold is indexed by its ID. An unsold hold is also in the
+// timing wheel of deadlines, and in its buyer's linked list, which only linkHold and unlinkHold change.
 
-// addHold adds a new hold without units.
+// addHold stores and indexes a new hold, and returns its slot. The caller assigns the units afterwards.
 func (m *Machine) addHold(h holdRecord) uint32 {
 	slot := m.state.holds.Add(h)
 	m.byHold.Add(container.HashID(m.seed, h.ID), slot)
@@ -20,7 +20,7 @@ func (m *Machine) addHold(h holdRecord) uint32 {
 	return slot
 }
 
-// linkHold adds a hold to the deadlines and to its buyer's list.
+// linkHold starts a hold's expiry timer and adds the hold to its buyer's linked list.
 func (m *Machine) linkHold(slot uint32) {
 	h := m.state.holds.Edit(slot)
 	buyer := m.state.buyers.Edit(h.Buyer)
@@ -35,7 +35,8 @@ func (m *Machine) linkHold(slot uint32) {
 	m.state.events[h.Event].holds++
 }
 
-// unlinkHold removes a hold from the deadlines and from its buyer's list, because it ends or is sold.
+// unlinkHold stops a hold's expiry timer and removes the hold from its buyer's linked list. It is called when the hold
+// ends or is sold.
 func (m *Machine) unlinkHold(slot uint32) {
 	h := m.state.holds.Edit(slot)
 	if h.Older != 0 {
@@ -47,13 +48,14 @@ func (m *Machine) unlinkHold(slot uint32) {
 		m.state.buyers.Edit(h.Buyer).NewestHold = h.Older
 	}
 	h.Newer, h.Older = 0, 0
-	if m.deadlines.Has(slot) { // a cancelling hold has no deadline
+	if m.deadlines.Has(slot) { // false in state HoldCancelling, which has no deadline
 		m.deadlines.Remove(slot)
 	}
 	m.state.events[h.Event].holds--
 }
 
-// endHold frees the hold's units and deletes its record. EndedHolds keeps the reason.
+// endHold frees the hold's units and deletes its record. It stores how the hold ended in state.endedHolds, to answer
+// later commands for it.
 func (m *Machine) endHold(slot uint32, how holdfast.Outcome) {
 	h := *m.state.holds.At(slot)
 	from, _ := unitState(h.State)
@@ -155,7 +157,8 @@ func (m *Machine) fillVisibleHold(id holdfast.HoldID, o holdfast.Outcome) {
 	}
 }
 
-// The grace period is longer than any clock delta, so a hold cannot pass through both deadlines within one entry.
+// Compile-time check: the grace period is longer than the largest clock step. One log entry therefore cannot pass both
+// a hold's payment deadline and the end of its grace period.
 const _ = uint(holdfast.GraceMax - holdfast.ClockDeltaMax - 1)
 
 // beginGrace starts the grace period of a hold in payment and requests the payment's current state from the provider.
@@ -174,8 +177,9 @@ func (m *Machine) beginGrace(slot uint32) {
 	}
 }
 
-// endGrace ends a hold after the grace period: the payment attempt is voided and the seats are free. If the payment
-// method captures at once, the seats wait for the provider's answer to the void, because the buyer may have paid.
+// endGrace runs when a hold's grace period is over. Normally it voids the payment attempt and frees the seats. If the
+// payment method captures immediately, the buyer may already have paid, so the seats stay reserved until the provider
+// has answered the void.
 func (m *Machine) endGrace(slot uint32) {
 	payment := m.currentPayment(m.state.holds.At(slot))
 	if payment == 0 || m.state.payments.At(payment).Capture != holdfast.CaptureAtOnce || m.state.payments.At(payment).isFree() {
@@ -195,7 +199,8 @@ func (m *Machine) expireHold(slot uint32) {
 	h := *m.state.holds.At(slot)
 	m.endHold(slot, holdfast.HoldExpired)
 	m.expiredHolds++
-	if h.Deadline == 0 || h.Deadline > m.state.clock { // the provider's answer ended the hold, not the deadline
+	// The cool-down normally starts at the deadline. If the provider's answer ended the hold instead, it starts now.
+	if h.Deadline == 0 || h.Deadline > m.state.clock {
 		h.Deadline = m.state.clock
 	}
 	m.coolDown(m.state.events[h.Event], h.Buyer, h.Deadline)
@@ -218,7 +223,7 @@ func (m *Machine) fillBuyer(e *event, buyer holdfast.BuyerID, o holdfast.Outcome
 			m.fillHold(m.state.holds.At(b.NewestHold).ID)
 		}
 	case holdfast.BuyerCoolingDown:
-		// rounded up, so that a retry after this time is accepted
+		// Round up to whole milliseconds, so that a retry after this delay is not too early.
 		r.RetryAfterMs = uint32((max(b.CoolDownUntil, m.state.clock) - m.state.clock + 999) / 1000)
 	}
 }
@@ -236,8 +241,8 @@ func unitState(h holdfast.HoldState) (s holdfast.SeatState, ok bool) {
 	return 0, false
 }
 
-// Prices of seats. A hold has the price list that applied when it was made, and each of its units has a price type. Both
-// stay when the event's prices change.
+// The functions below compute seat prices. A hold keeps the price list from when it was created, and each of its units
+// keeps its price type, even if the event's prices change later.
 
 // seatPrices returns the price of each unit of a hold or order.
 func (e *event) seatPrices(h *holdRecord) (all []command.SeatPrice) {
@@ -258,7 +263,7 @@ func (e *event) unitPrice(prices uint16, unit holdfast.SeatIndex) int64 {
 	return e.prices[prices][at]
 }
 
-// price returns the sum of unitPrice.
+// price returns the total price of the units in the given price list, in minor units.
 func (e *event) price(prices uint16, units []holdfast.SeatIndex) (amount int64) {
 	for _, unit := range units {
 		amount += e.unitPrice(prices, unit)
@@ -295,8 +300,8 @@ func (m *Machine) pricesNow(e *event) uint16 {
 	return current
 }
 
-// extendPriceLists returns the event's price lists for a new description. In every list, new tiers and price types have
-// the prices of the description, so that existing holds can change to them.
+// extendPriceLists returns copies of the event's price lists, extended with the tiers and price types that spec adds.
+// Old prices are unchanged. This lets existing holds switch to a new tier or price type.
 func extendPriceLists(e *event, spec *command.EventSpec) (lists [][]int64) {
 	types, next := spec.PriceTypes(), spec.NormalPrices()
 	for _, list := range e.prices {

@@ -9,9 +9,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// Timers of a queue. instants_test.go explains the method.
+// These tests check that queue timers fire at the same moment after a snapshot restore. instants_test.go explains the
+// method.
 
-// queueHistory starts recording after the draw, and gives the first three visitors their turn.
+// queueHistory creates a drawn queue of eight visitors, starts recording its log entries, and calls the first three
+// visitors.
 func queueHistory(t *testing.T) (*history, *queue) {
 	q := newQueue(t, command.QueueRules{CallMs: 2500, IdleMs: 2000, SessionMs: 5000, OfferMs: 1500}, 8)
 	h := record(q.shard)

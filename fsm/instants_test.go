@@ -22,8 +22,8 @@ type history struct {
 type moment struct {
 	index    uint64
 	entry    []byte
-	seen     string // what the function seen returned after the entry
-	snapshot []byte // after the entry
+	seen     string // observable output after the entry, as formatted by the function seen
+	snapshot []byte // the machine's snapshot after the entry
 }
 
 func record(s *shard) *history {
@@ -62,7 +62,7 @@ func (h *history) restoreEverywhere() {
 	}
 }
 
-// pass applies an entry without commands.
+// pass lets time pass, by applying a log entry without commands.
 func (h *history) pass(stepMicros uint32, wallMs int64) {
 	h.index++
 	h.packed = command.FinishEntry(command.BeginEntry(nil), stepMicros, wallMs, 0)
@@ -71,7 +71,8 @@ func (h *history) pass(stepMicros uint32, wallMs int64) {
 	h.applied()
 }
 
-// at advances the hold clock to an instant. The state must change exactly there, not a microsecond earlier.
+// at advances the hold clock to instant. It checks that the value returned by state changes exactly then, and not a
+// microsecond earlier.
 func (h *history) at(what string, instant holdfast.Clock, state func() any) {
 	h.Helper()
 	for h.m.Clock()+1 < instant {

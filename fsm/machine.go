@@ -108,7 +108,7 @@ import (
 
 // Config has the settings of a machine. They must be the same on every replica of the shard.
 type Config struct {
-	Shard       holdfast.ShardID // number of the shard; part of results
+	Shard       holdfast.ShardID // the shard's number, which is reported in command results
 	OutcomesMax int              // size of the deduplication table; 0: OutcomesMaxDefault
 }
 
@@ -123,26 +123,26 @@ type Machine struct {
 	// state has everything that a snapshot stores. All fields below are computed from it.
 	state state
 
-	eventIndex     map[holdfast.EventID]uint16 // positions in state.events
-	byHold         container.Index             // slots in holds, by the hold's id
-	byBuyer        container.Index             // slots in buyers, by event and buyer id
-	orderCounts    orderCounts                 // orders of each buyer
-	byPayment      container.Index             // slots in orders, by payment reference; paid orders only
-	idleSessions   container.Wheel             // slots of buyers with a session but no hold, by the end of the session
+	eventIndex     map[holdfast.EventID]uint16 // maps an event ID to its index in state.events
+	byHold         container.Index             // finds a slot in state.holds by hold ID
+	byBuyer        container.Index             // finds a slot in state.buyers by event and buyer ID
+	orderCounts    orderCounts                 // number of orders of each buyer
+	byPayment      container.Index             // finds a paid order's slot by payment reference
+	idleSessions   container.Wheel             // expiry timers of sessions that have no hold, by buyer slot
 	wakeMs         int64                       // next scheduled change on the wall clock; 0: none
-	deadlines      container.Wheel             // slots of holds and unpaid orders, by deadline
+	deadlines      container.Wheel             // expiry timers of holds and unpaid orders, by hold slot
 	coolDownsUntil holdfast.Clock              // end of the last cool-down of any buyer
-	byRef          container.Index             // slots in payments, by the provider's reference
-	byAttempt      container.Index             // slots in payments, by hold and attempt; without unmatched payments
-	byEffect       container.Index             // slots in effects, by id
-	byPromo        container.Index             // slots in promos, by event and code
-	byPerson       container.Index             // slots in persons, by hold id
+	byRef          container.Index             // finds a slot in state.payments by the provider's reference
+	byAttempt      container.Index             // finds a slot in state.payments by hold and attempt (unless Unmatched)
+	byEffect       container.Index             // finds a slot in state.effects by effect ID
+	byPromo        container.Index             // finds a slot in state.promos by event and promotion code
+	byPerson       container.Index             // finds a slot in state.persons by hold ID
 	dueEffects     container.PriorityQueue     // slots of the effects that are due, the most urgent first
 	delayedEffects container.Wheel             // slots of the effects that are due later
 	deadLettered   int                         // number of dead-lettered effects
-	announcing     bool                        // whether any event may have an announcement in progress
+	announcing     bool                        // true while orders of a cancelled or postponed event may need work
 
-	expiredHolds uint64 // see ExpiredHolds
+	expiredHolds uint64 // number of holds that expired since New or Restore
 
 	seed uint64 // hash seed: see container.SeedFrom
 
@@ -160,7 +160,7 @@ type Machine struct {
 	changedQueues []*event             // queues to publish at the end of the entry
 	offersDue     []*event             // events with free units to offer to their waitlist
 	unmet         []unmetSelection     // waitlist selections that could not be satisfied
-	repeated      []byte               // the command of a repeated request
+	repeated      []byte               // copy of a retried command, with the ID of its first attempt
 	activated     []uint32             // slots of the effects that became due
 }
 
@@ -168,7 +168,7 @@ type Machine struct {
 type applyOutput struct {
 	changes       []Change
 	hashRequested bool
-	wantResults   bool           // a client waits for the results
+	wantResults   bool           // true if a client is waiting for this replica's results
 	result        command.Result // the current command's result; filled in only if wantResults
 }
 
@@ -184,7 +184,8 @@ type Change struct {
 // NoSeat is the Seat of a Change that concerns the whole event: its sale state, description or queue.
 const NoSeat holdfast.SeatIndex = 0xFFFF_FFFF
 
-// Rules returns the version of the rules that decided the last entry. After a restore it is 0 for versions below 3.
+// Rules returns the rules version under which the last log entry was applied. Snapshots do not store versions below 3,
+// so after restoring such a snapshot it returns 0.
 func (m *Machine) Rules() uint8 { return m.rules }
 
 // ExpiredHolds returns how many holds have expired since the machine was created or restored. The count can differ
@@ -194,9 +195,9 @@ func (m *Machine) ExpiredHolds() uint64 { return m.expiredHolds }
 // fromMs converts milliseconds to the unit of the hold clock.
 func fromMs(ms uint32) holdfast.Clock { return holdfast.Clock(ms) * 1000 }
 
-// orderCounts has the number of orders of each buyer, indexed by the buyer's slot. Refunded and cancelled orders count,
-// too. A buyer with orders is never deleted. The counts are computed from the orders. They are not in buyerRecord,
-// because that fills a cache line.
+// orderCounts holds each buyer's number of orders, including refunded and cancelled ones, indexed by buyer slot. A
+// buyer with orders is never deleted. The counts are derived from the orders, and kept outside buyerRecord so that it
+// still fits in one cache line.
 type orderCounts []uint32
 
 func (c orderCounts) get(buyer uint32) uint32 {
@@ -213,8 +214,8 @@ func (c *orderCounts) count(buyer uint32) {
 	(*c)[buyer]++
 }
 
-// unmetSelection is a selection for which there are not enough units. So a larger one with the same section and tier
-// fails, too.
+// unmetSelection records a waitlist request that failed for lack of free units. Larger requests for the same section
+// and tier would fail too, so they can be skipped.
 type unmetSelection struct {
 	section holdfast.SectionIndex
 	tier    holdfast.TierIndex
@@ -231,7 +232,7 @@ type prefetchList struct {
 	holds      []uint64 // hashes of hold ids that probably exist
 	slots      []uint32 // slots of these holds
 	units      []unitRead
-	checksum   uint64 // sum of the data read, so that the compiler keeps the reads
+	checksum   uint64 // sum of the prefetched values; stops the compiler from optimizing the reads away
 }
 
 type indexRead struct {
@@ -277,7 +278,7 @@ func (c *StateView) Index() uint64 { return c.state.index }
 // Clock returns the hold clock of the view.
 func (c *StateView) Clock() holdfast.Clock { return c.state.clock }
 
-// Lookups and notifications that most commands use.
+// The helpers below look up records and notify watchers. Most command handlers use them.
 
 // event returns the event with this id; nil if the shard does not have it.
 func (m *Machine) event(id holdfast.EventID) *event {
@@ -363,7 +364,7 @@ func (m *Machine) markQueueChanged(e *event) {
 	}
 }
 
-// markOffersDue marks an event for new offers, because units may be free.
+// markOffersDue notes that units of the event may have become free and should be offered to its waitlist.
 func (m *Machine) markOffersDue(e *event) {
 	if len(e.waitlist) == 0 || e.offersDue {
 		return
@@ -372,8 +373,8 @@ func (m *Machine) markOffersDue(e *event) {
 	m.offersDue = append(m.offersDue, e)
 }
 
-// Injected faults that need more than one line. Only a build with the tag faultinject calls these functions: see
-// package fsm/faultinject.
+// The code below implements deliberate bugs that the tests must detect. It is used only in builds with the tag
+// faultinject: see package fsm/faultinject.
 
 // leaderTick is the longest time between two entries of an active leader.
 const leaderTick holdfast.Clock = 250_000
@@ -395,7 +396,7 @@ func freeOnly(e *event, selections []command.SeatSelection) []command.SeatSelect
 	return selections
 }
 
-// unitsBeforeEntry returns the buyer's units without those of holds from the current entry.
+// unitsBeforeEntry returns the buyer's number of units, ignoring holds that the current log entry created.
 func unitsBeforeEntry(m *Machine, e *event, b *buyerRecord) uint32 {
 	units := b.Units
 	for slot := b.NewestHold; slot != 0; slot = m.state.holds.At(slot).Older {

@@ -20,7 +20,7 @@ type shard struct {
 	ids   uint64 // serial number for command IDs
 	out   command.Output
 
-	packed   []byte // the last entry
+	packed   []byte // the most recent log entry, encoded
 	oldRules bool   // entries have rules version 0, as in old logs
 	applied  func() // called after each entry; may be nil
 
@@ -31,7 +31,8 @@ const theEvent = holdfast.EventID(7)
 
 func newShard(t testing.TB) *shard {
 	s := &shard{TB: t, m: New(Config{Shard: 3})}
-	s.entry(1000) // the clock of a real shard is never 0
+	// Advance the clock, because a real shard never runs commands at clock 0.
+	s.entry(1000)
 	return s
 }
 
@@ -80,7 +81,8 @@ func (s *shard) entry(stepMs uint32, cmds ...command.Command) []command.Result {
 	s.out.Answer = true
 	s.packed = command.FinishEntry(b, stepMs*1000, int64(s.index)*1000, len(cmds))
 	if s.oldRules {
-		s.m.state.rules = 0 // as if the entries that created the event were old too
+		// The machine never lowers its rules version by itself, so undo what the setup entries have set.
+		s.m.state.rules = 0
 		body := s.packed[:len(s.packed)-command.ChecksumBytes]
 		body[2] = 0
 		s.packed = binary.LittleEndian.AppendUint32(body, crc32.Checksum(body, crc32.MakeTable(crc32.Castagnoli)))
@@ -397,19 +399,23 @@ func TestRequestIsNotEvictedByOthers(t *testing.T) {
 	s.must(holdfast.SeatHeld, keyed(2, 1, 1))
 	s.must(holdfast.SeatHeld, keyed(2, 2, 1))
 	s.must(holdfast.SeatHeld, keyed(2, 3, 1))
-	s.must(holdfast.DedupTableFull, keyed(2, 4, 2)) // the buyer has used three keys
+	// Buyer 2 has reached the limit of three keys per buyer.
+	s.must(holdfast.DedupTableFull, keyed(2, 4, 2))
 	s.must(holdfast.SeatHeld, keyed(3, 1, 1))
 	undecided := keyed(3, 2, 1)
-	s.must(holdfast.DedupTableFull, undecided) // refused requests may fill only half of the table
+	// This request would be refused with SeatHeld, but refusals may fill only half of the table.
+	s.must(holdfast.DedupTableFull, undecided)
 	undecided.ID = s.newID(30_000)
 	undecided.Selections = wantSeats(3, 2).Selections
-	s.must(holdfast.OK, undecided) // the key was not stored with DedupTableFull, so the request can still succeed
+	// DedupTableFull did not store the key, so the same key can still be used to hold a free seat.
+	s.must(holdfast.OK, undecided)
 	s.must(holdfast.OK, keyed(4, 1, 4))
 	s.must(holdfast.OK, keyed(5, 1, 5))
 	s.must(holdfast.DedupTableFull, keyed(6, 1, 6))
 	equal(t, "seats that are free", s.states(6)[0], holdfast.Free)
 	equal(t, "the oldest request repeated", s.must(holdfast.OK, keyed(1, 1, 1)).Repeated, true)
-	s.must(holdfast.OK, wantSeats(6, 6)) // without a key
+	// A request without an idempotency key succeeds even though the table is full.
+	s.must(holdfast.OK, wantSeats(6, 6))
 }
 
 func TestFullDedupTableRefusesCommands(t *testing.T) {

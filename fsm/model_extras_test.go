@@ -7,9 +7,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// The model's implementation of extras, and of price types that access codes unlock.
+// This file adds two features to the reference model: extras (such as parking), and price types that need an access
+// code.
 
-// noAllocation is the allocation of extras.
+// noAllocation is a placeholder allocation for extras, which belong to no real allocation.
 const noAllocation holdfast.AllocationIndex = 200
 
 func (e *modelEvent) extra(u holdfast.SeatIndex) bool { return e.spec.Tiers[e.units[u].tier].Extra }
@@ -18,7 +19,8 @@ func (e *modelEvent) tickets(units []holdfast.SeatIndex) []holdfast.SeatIndex {
 	return slices.DeleteFunc(slices.Clone(units), e.extra)
 }
 
-// pickAll picks the seats of a request, or keeps those of the hold, and then the extras.
+// pickAll picks the requested seats, and then the requested extras. A request for extras only keeps the hold's current
+// seats.
 func (e *modelEvent) pickAll(code holdfast.AccessCode, a modelSelection) modelPick {
 	var extras, seats []command.SeatSelection
 	changed := map[int]bool{}

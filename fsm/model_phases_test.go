@@ -8,7 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// The model's phases, allocations and access codes. It counts the uses of a code by looking at all holds.
+// This file adds sale phases, allocations and access codes to the reference model. The model counts the uses of a code
+// by scanning all holds.
 
 // phaseAt returns the index of the phase that is open at a time, or else of the next one.
 func phaseAt(spec *command.EventSpec, ms int64) (index int) {
@@ -43,7 +44,7 @@ func (e *modelEvent) current() *command.Phase {
 	return &e.spec.Phases[e.phase]
 }
 
-// inPhase reports whether the sale may be open.
+// inPhase reports whether one of the event's phases is open now. It is always true for an event without phases.
 func (m *model) inPhase(e *modelEvent) bool {
 	return len(e.spec.Phases) == 0 || e.current() != nil && e.current().Opens.UnixMs <= m.wallMs
 }
@@ -79,7 +80,7 @@ func queueOf(spec *command.EventSpec, phase int) command.QueueRules {
 	return queue
 }
 
-// sameQueue reports whether a new description keeps the rules to which an open queue has committed.
+// sameQueue reports whether spec leaves the draw rules unchanged. It is always true before the queue is opened.
 func (m *model) sameQueue(e *modelEvent, spec *command.EventSpec) bool {
 	next, before := queueOf(spec, e.phase), e.queueSpec()
 	return e.queue == nil || sameDraw(&next, &before)
@@ -231,7 +232,8 @@ func (m *model) codeOf(id holdfast.HoldID) (code holdfast.AccessCode) {
 	return code
 }
 
-// counted returns the code if its uses are counted. Uses of an email address hash are not.
+// counted returns code if it is one of the event's access codes, whose uses are counted. For anything else, such as the
+// hash of an email address, it returns the zero code.
 func (e *modelEvent) counted(code holdfast.AccessCode) holdfast.AccessCode {
 	if _, known := e.codes[code]; known {
 		return code
@@ -300,7 +302,9 @@ func (s *transcript) phase(spec *command.EventSpec, args []string) command.Phase
 		case "on":
 			for _, name := range strings.Split(value, ",") {
 				at := slices.IndexFunc(spec.Allocations, func(a command.Allocation) bool { return a.Name == name })
-				p.Allocations = append(p.Allocations, holdfast.AllocationIndex(at+1)) // unknown names give 0 (public)
+				// Named allocations are numbered from 1. An unknown name has at == -1, which gives 0, the public
+				// allocation.
+				p.Allocations = append(p.Allocations, holdfast.AllocationIndex(at+1))
 			}
 		case "per-order":
 			p.SeatsPerOrder = uint8(number(s.t, value))
@@ -315,7 +319,8 @@ func (s *transcript) phase(spec *command.EventSpec, args []string) command.Phase
 	return p
 }
 
-// accessCode takes the last word of a command if it is a code or a mail address.
+// accessCode parses an optional last argument of the form code=… or address=…. It returns the access code and the
+// remaining arguments.
 func accessCode(args []string) (holdfast.AccessCode, []string) {
 	last := len(args) - 1
 	if code, ok := strings.CutPrefix(args[last], "code="); ok {

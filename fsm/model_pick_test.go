@@ -10,7 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/seating"
 )
 
-// The model's seats: where each unit is, and which units a selection gets. It finds them by trying every possibility.
+// This file implements seat layout and seat selection for the reference model. It selects seats by trying every
+// possibility.
 
 type modelEvent struct {
 	id        holdfast.EventID
@@ -115,7 +116,7 @@ func (e *modelEvent) general(u holdfast.SeatIndex) bool {
 	return len(e.spec.Sections[e.units[u].section].Rows) == 0
 }
 
-// put changes the state of units. Each actual change raises the revision.
+// put sets the state and the owning hold of the units. Each unit that changes state increments the event's revision.
 func (e *modelEvent) put(units []holdfast.SeatIndex, h *modelHold, state holdfast.SeatState) {
 	for _, u := range units {
 		if e.units[u].state != state {
@@ -232,7 +233,8 @@ func (e *modelEvent) pickNamed(a modelSelection) modelPick {
 		}
 	}
 	if len(refusals) > 0 {
-		return modelPick{outcome: slices.Min(refusals)} // the precedence of these four refusals follows their numbers
+		// Of these refusals, the one with the lowest numeric value takes precedence.
+		return modelPick{outcome: slices.Min(refusals)}
 	}
 	return modelPick{holdfast.OK, a.named()}
 }

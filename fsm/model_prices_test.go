@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Prices in the model.
+// This file implements prices for the reference model.
 
 // modelPrice is the key of a price: a tier and a price type.
 type modelPrice struct {
@@ -17,7 +17,7 @@ type modelPrice struct {
 
 func (e *modelEvent) kinds() int { return max(1, len(e.spec.Prices.Types)) }
 
-// normalPrices returns all prices without steps.
+// normalPrices returns the base price of each tier and price type, ignoring price steps.
 func (e *modelEvent) normalPrices() map[modelPrice]int64 {
 	prices := map[modelPrice]int64{}
 	for i, t := range e.spec.Tiers {
@@ -100,8 +100,8 @@ func (m *model) setPriceTypes(e *modelEvent, c *command.SetPriceTypes) holdfast.
 	return holdfast.OK
 }
 
-// swapKinds returns the price types after a swap: a kept unit keeps its type, and the types of the others pass to the new
-// units in order.
+// swapKinds returns each unit's price type after a swap. Units that stay in the hold keep their type. New units inherit
+// the types of the released units, in order.
 func (h *modelHold) swapKinds(units []holdfast.SeatIndex) map[holdfast.SeatIndex]holdfast.PriceTypeIndex {
 	kinds := map[holdfast.SeatIndex]holdfast.PriceTypeIndex{}
 	var left []holdfast.PriceTypeIndex

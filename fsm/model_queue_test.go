@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// The model's queue. Unlike the machine, the model knows all keys in each Merkle tree. So it can look up the owner of a
-// queue entry instead of verifying a proof.
+// This file implements the waiting room for the reference model. Unlike the machine, the model knows every visitor's
+// key, so it looks up the owner of a queue entry instead of verifying a Merkle proof.
 
 type modelQueue struct {
 	state                       holdfast.QueueState
@@ -313,7 +313,8 @@ func (m *model) setQueue(e *modelEvent, c *command.SetQueue) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// drawnQueue returns the refusal of commands that need a drawn queue, or OK.
+// drawnQueue returns OK if the event's queue has been drawn and is usable, and otherwise the reason to refuse a
+// command.
 func (e *modelEvent) drawnQueue() holdfast.Outcome {
 	switch l := e.queue; {
 	case e.sale == holdfast.SaleClosed:
@@ -488,7 +489,7 @@ func (m *model) holdEnded(h *modelHold, how holdfast.Outcome) {
 	}
 }
 
-// sessionHolds counts the first hold of a session.
+// sessionHolds adds a new hold to the queue's statistics, if its buyer has a session and no other hold.
 func (m *model) sessionHolds(h *modelHold) {
 	l := h.event.queue
 	if l == nil || l.visitors[h.buyer] == nil || l.visitors[h.buyer].state != holdfast.EntryAdmitted || len(m.liveHolds(h.event, h.buyer)) > 0 {
@@ -799,7 +800,7 @@ func (m *model) finish() {
 	}
 }
 
-// fillQueue fills in the result fields that belong to an outcome.
+// fillQueue fills in the result of a queue command. Which fields are set depends on the command and its outcome.
 func (m *model) fillQueue(e *modelEvent, c command.Command, r *command.Result) {
 	tellEvent := func() {
 		if e != nil {

@@ -31,11 +31,11 @@ type model struct {
 
 	events     map[holdfast.EventID]*modelEvent
 	holds      map[holdfast.HoldID]*modelHold // open holds and orders
-	made, sold int                            // number of holds made and sold so far, to order them
+	made, sold int                            // serial numbers of the latest hold and the latest sale, used for sorting
 	ended      map[holdfast.HoldID]holdfast.Outcome
 	remembered map[holdfast.CommandID]modelOutcome
 	requests   map[modelKey]modelRequest
-	trees      map[[32]byte][]holdfast.QueueKey // the keys behind each Merkle root of the queues
+	trees      map[[32]byte][]holdfast.QueueKey // the visitors' keys in each join batch, by the batch's Merkle root
 }
 
 type modelOutcome struct {
@@ -156,7 +156,8 @@ func (m *model) decide(c command.Command) (r command.Result) {
 		return command.Result{Outcome: holdfast.DedupTableFull}
 	default:
 		r.Outcome = m.execute(c)
-		defer m.offerWaitlist() // the result describes the state before new offers
+		// Make waitlist offers only after fillResult, because the result must show the state before them.
+		defer m.offerWaitlist()
 		m.remembered[id] = modelOutcome{packed, r.Outcome}
 		if key.key != (holdfast.IdempotencyKey{}) {
 			m.requests[key] = modelRequest{id, contents, r.Outcome}
@@ -427,7 +428,7 @@ func (m *model) putEvent(e *modelEvent, c *command.PutEvent) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// sameDraw reports whether the rules that opening the queue committed to are unchanged.
+// sameDraw reports whether a and b agree on the rules that cannot change once the queue is open.
 func sameDraw(a, b *command.QueueRules) bool {
 	x, y := *a, *b
 	for _, l := range []*command.QueueRules{&x, &y} {
@@ -554,8 +555,8 @@ func countOf(selections []command.SeatSelection) (n int) {
 	return n
 }
 
-// fillResult fills in the result fields that belong to an outcome. For a repeated command they describe the current
-// state.
+// fillResult fills in the details of a command's result, depending on its outcome. For a retried command they describe
+// the current state, not that of the first attempt.
 func (m *model) fillResult(c command.Command, r *command.Result) {
 	e := m.events[c.Head().Event]
 	switch c := c.(type) {
@@ -584,7 +585,9 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 		}
 		var own []holdfast.SeatIndex
 		h, found := m.findHold(e, c.Hold)
-		if found != holdfast.HoldUnknown && (h == nil || h.buyer == c.Buyer) { // the command may have been refused before its buyer was checked
+		// Show a live hold only to its owner. Check that here, because the swap may have been refused before its own
+		// ownership check.
+		if found != holdfast.HoldUnknown && (h == nil || h.buyer == c.Buyer) {
 			m.fillHoldUnlessUnknown(c.Hold, r)
 		}
 		code := e.counted(c.Code)
@@ -656,7 +659,7 @@ func (m *model) fillBuyer(e *modelEvent, buyer holdfast.BuyerID, r *command.Resu
 	}
 }
 
-// timed reports whether anything depends on the hold clock.
+// timed reports whether any timer is running on the hold clock, such as the expiry of a hold.
 func (m *model) timed() bool {
 	for _, h := range m.holds {
 		if h.state != holdfast.HoldSold {

@@ -58,7 +58,8 @@ func (m *Machine) exportEvent(e *event, move moves.Move) holdfast.Outcome {
 	}
 
 	m.publishQueueChanges()
-	e.revision++ // a skipped revision makes watchers read the event again, so they learn that it has moved
+	// Skip a revision. The gap makes watchers reload the event, and so discover that it has moved.
+	e.revision++
 	m.publishEventChange(e)
 
 	old, others := m.state, slices.DeleteFunc(slices.Clone(m.state.events), func(x *event) bool { return x == e })
@@ -97,14 +98,15 @@ func (m *Machine) hasRefundEffects(e *event) bool {
 	return false
 }
 
-// receivePart stores a part of an exported event.
+// receivePart appends one chunk of an exported event to the data that the target shard has received so far.
 func (m *Machine) receivePart(move moves.Move, c *command.MoveEvent) holdfast.Outcome {
 	switch at := int(c.Offset); {
 	case at > len(move.Data), at+len(c.Data) > moves.DataBytesMax:
 		return holdfast.EventChanged
 	case bytes.HasPrefix(move.Data[at:], c.Data):
 		return holdfast.OK
-	case at < len(move.Data): // the stored bytes differ, so they date from before a cluster restore
+	case at < len(move.Data):
+		// Different bytes are already stored at this offset. They date from before a cluster restore, so discard them.
 		move.Data = slices.Clip(move.Data[:at])
 	}
 	move.Data = append(move.Data, c.Data...)
@@ -125,7 +127,8 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 
 	m.state.lastEffectID = max(m.state.lastEffectID, from.state.lastEffectID)
 	for slot, x := range from.state.effects.All() {
-		if from.state.restoreEpoch != m.state.restoreEpoch { // the cluster was restored during the move
+		// If the cluster was restored during the move, an operator must check each effect before it runs.
+		if from.state.restoreEpoch != m.state.restoreEpoch {
 			from.deadLetter(slot)
 		}
 		if m.findEffect(x.ID) != 0 {
@@ -206,13 +209,15 @@ func (m *Machine) refuseMoved(cmd []byte) (refused bool) {
 	case !moved && id.Shard() == m.shard && before != holdfast.EventMoved:
 		return false
 	case id.Shard() != m.shard, id.ValidUntil() < m.state.clock, found && before != holdfast.EventMoved:
-		r.Outcome = holdfast.CommandExpired // the command may have run before the move
+		// The command may have run before the move, so do not tell the client to send it to the new shard.
+		r.Outcome = holdfast.CommandExpired
 	case id.ValidUntil() > m.state.clock.Add(holdfast.ValidityMax):
 		r.Outcome = holdfast.CommandIDInFuture
 	case !found && m.state.outcomes.Full():
 		r.Outcome = holdfast.DedupTableFull
 	default:
-		if r.Outcome, r.Shard = holdfast.EventMoved, to; !moved { // the event has moved here since the first attempt
+		// Redirect the client. If the event has arrived here since the first attempt, redirect it to this shard.
+		if r.Outcome, r.Shard = holdfast.EventMoved, to; !moved {
 			r.Shard = m.shard
 		}
 		if !found {
@@ -222,7 +227,7 @@ func (m *Machine) refuseMoved(cmd []byte) (refused bool) {
 	return true
 }
 
-// withoutEvents returns the fields of the state that belong to no event.
+// withoutEvents returns a new state with the shard-wide fields of s, but without any events or their records.
 func (s *state) withoutEvents() state {
 	return state{
 		index: s.index, clock: s.clock, wallMs: s.wallMs, restoreEpoch: s.restoreEpoch, lastEffectID: s.lastEffectID,
@@ -265,7 +270,8 @@ func (s *state) takeEvents(from *state, events ...*event) {
 	s.requests.CopyEvents(&from.requests, ids, from.clock, s.clock)
 }
 
-// copyRecords gives the records new slots. linkHolds and linkPayments then update the remaining references.
+// copyRecords copies the events' records into new slots of the target state. linkHolds and linkPayments later update
+// the references that still point to old slots.
 func (c *eventCopy) copyRecords() {
 	from, to := c.from, c.to
 	renumber := func(event *uint16) (copied bool) {
@@ -304,7 +310,8 @@ func (c *eventCopy) linkHolds() {
 	}
 }
 
-// firstOrderFrom returns the new slot of the first copied order at or after an old slot, or the end of the table.
+// firstOrderFrom translates a position in the old orders table to the new table. It returns the new slot of the first
+// copied order at or after slot old, or the slot past the end if there is none.
 func (c *eventCopy) firstOrderFrom(old uint32) uint32 {
 	for _, slot := range c.orders[min(int(old), len(c.orders)):] {
 		if slot != 0 {
@@ -362,8 +369,8 @@ func (c *eventCopy) convertQueueTimes(q *queueRecord) {
 	}
 }
 
-// time converts a time from one hold clock to the other, so that a move does not shorten a buyer's deadline. 0 means
-// none. Times before the start of the new clock become its first microsecond.
+// time converts t from the source shard's hold clock to the target's, keeping the time that remains until t. Zero (no
+// deadline) stays zero. A time that would fall before the start of the target's clock becomes 1.
 func (c *eventCopy) time(t holdfast.Clock) holdfast.Clock {
 	if t == 0 {
 		return 0

@@ -97,7 +97,8 @@ func factsOf(m *Machine, event holdfast.EventID) string {
 		add(len(lines), o)
 	}
 	for p := range view.Payments(event) {
-		p.Effect = min(p.Effect, 1) // the id may change
+		// A move may renumber effects, so record only whether the payment has one.
+		p.Effect = min(p.Effect, 1)
 		add(p)
 	}
 	if q, ok := m.Queue(event); ok {
@@ -107,7 +108,8 @@ func factsOf(m *Machine, event holdfast.EventID) string {
 	return strings.Join(lines, "\n")
 }
 
-// A random sale with queue, waitlist and payments moves between two shards with different clocks.
+// The test moves a random sale, with a queue, a waitlist and payments, between two shards whose clocks differ. Reads
+// must return the same data before and after.
 func TestMovesChangeNothingThatReadersSee(t *testing.T) {
 	moved := 0
 	for seed := range uint64(24) {
@@ -161,7 +163,8 @@ func TestNoCommandIsExecutedTwiceAcrossMoves(t *testing.T) {
 
 	equal(t, "move back", move(to, from), holdfast.OK)
 	from.must(holdfast.EventMoved, late)
-	from.must(holdfast.OK, &command.MoveEvent{Step: command.MoveExport, Number: 1, To: 4}) // a stale retry
+	// A late retry of the first move's export step must not remove the event again.
+	from.must(holdfast.OK, &command.MoveEvent{Step: command.MoveExport, Number: 1, To: 4})
 	equalAll(t, "seats", from.states(0, 5), holdfast.Held, holdfast.Blocked)
 }
 

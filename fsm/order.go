@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// What happens to an order after the sale: failed captures, refunds, and the return of seats.
+// This file handles what happens to an order after the sale: failed captures, refunds, and the return of seats.
 
 // findOrder finds the order that a command names. slot is the slot of the order's hold.
 func (m *Machine) findOrder(id holdfast.EventID, order holdfast.OrderID) (e *event, slot uint32, o holdfast.Outcome) {
@@ -42,7 +42,9 @@ func (m *Machine) markUnpaid(payment uint32) {
 	m.state.holds.Edit(o.Hold).Deadline = m.state.clock + fromMs(e.checkout.PayAgainMs)
 	m.deadlines.Add(o.Hold, m.state.holds.At(o.Hold).Deadline)
 	if p := m.state.payments.Edit(payment); p.CountsPromo {
-		p.CountsPromo, o.CountsPromo = false, true // the order keeps the promo use until it is cancelled
+		// Transfer the use of the promotion code from the failed payment to the order, which keeps it until it is
+		// cancelled.
+		p.CountsPromo, o.CountsPromo = false, true
 	}
 	m.notify(order, holdfast.NotificationUnpaid)
 }
@@ -272,8 +274,8 @@ func (m *Machine) enqueueRefund(payment uint32) {
 	}
 }
 
-// Refunds that failed. The buyer still has to get the money: by another refund at the provider (RetryEffect), or by other
-// means, such as a bank transfer (MarkRefunded).
+// The functions below handle failed refunds. The buyer must still get the money, either through another refund at the
+// provider (RetryEffect) or by other means, such as a bank transfer (MarkRefunded).
 
 // reportRefunds reconciles the ledger with the provider's refund total. A completed refund that later failed becomes a
 // dead-lettered refund. A refund made directly at the provider reduces the order's value, but its tickets stay valid.
@@ -296,7 +298,9 @@ func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 	switch {
 	case p.State != holdfast.PaymentCaptured && p.State != holdfast.PaymentReturned:
 		return holdfast.OrderNotPaid
-	case direct > 0 && p.Owed > 0: // the difference may be a refund whose result is not known yet
+	case direct > 0 && p.Owed > 0:
+		// The provider reports more than the ledger has. The excess may be one of our own pending refunds, so wait for
+		// its result.
 		return holdfast.RefundPending
 	}
 
@@ -310,8 +314,9 @@ func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// deductFromPayment subtracts money that the buyer got back without the shard initiating it: from the order's value,
-// then from kept fees, then from refunds that are not requested yet. The rest is overdrawn.
+// deductFromPayment accounts for money that went back to the buyer without the shard requesting it, such as a
+// chargeback. It takes the amount from the order's value, then from kept fees, then from refunds that are not requested
+// yet. Any remainder is recorded as Overdrawn.
 func (m *Machine) deductFromPayment(payment uint32, amount int64) {
 	p := m.state.payments.Edit(payment)
 	take := func(from *int64, most int64) {
@@ -341,7 +346,8 @@ func (m *Machine) reopenRefund(payment uint32, amount int64, code string) {
 	if missing == 0 {
 		return
 	}
-	m.setPaymentState(payment, holdfast.PaymentCaptured) // undoes PaymentReturned if there is no order
+	// A fully refunded payment without an order is in state PaymentReturned. Undo that, because money is owed again.
+	m.setPaymentState(payment, holdfast.PaymentCaptured)
 	m.addFailedRefund(payment, missing, code)
 }
 
@@ -364,8 +370,8 @@ func (m *Machine) addManualRefund(payment uint32, amount int64, reference string
 	m.state.payments.Edit(payment).ManuallyRefunded += amount
 }
 
-// refundByHand completes a new refund without the provider. For an order without a payment, only the audit log has the
-// reference.
+// refundByHand records a refund that the organizer paid outside the provider. If the order has no payment record, the
+// reference (of a bank transfer, for example) is kept only in the audit log.
 func (m *Machine) refundByHand(order uint32, amount int64, reference string) {
 	if amount == 0 {
 		return
@@ -387,7 +393,7 @@ func (m *Machine) unrefundedUnits(o *orderRecord) int {
 	return n
 }
 
-// mailOrder sends the buyer a message about the order as it is now.
+// mailOrder sends the buyer an email about the order's current state.
 func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 	e, slot, found := m.findOrder(c.Event, c.Order)
 	if found != holdfast.OK {

@@ -213,7 +213,8 @@ func (m *Machine) requeueEffect(slot uint32) {
 	x := m.state.effects.Edit(slot)
 	x.State, x.Tries, x.NotBefore = holdfast.EffectPending, 0, m.state.clock
 	if x.Kind == holdfast.EffectRefund || x.Kind == holdfast.EffectVoid {
-		x.LatestMs = 0 // restart the pendingWithinMs polling period
+		// Clear the polling deadline, so that pollEffect starts a new period of pendingWithinMs.
+		x.LatestMs = 0
 	}
 	m.scheduleEffect(slot)
 }

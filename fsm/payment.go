@@ -17,7 +17,7 @@ import (
 // ref returns the provider's reference; empty while it is unknown.
 func (p *paymentRecord) ref() []byte { return p.Ref[:p.RefBytes] }
 
-// refundedByProvider returns the completed refunds that the provider made.
+// refundedByProvider returns the amount refunded through the provider, which excludes manual refunds.
 func (p *paymentRecord) refundedByProvider() int64 { return p.Refunded - p.ManuallyRefunded }
 
 // isFree reports whether the total is 0: then the provider is not involved.
@@ -61,7 +61,8 @@ func (m *Machine) hashAttempt(hold holdfast.HoldID, attempt holdfast.Attempt) ui
 // currentPayment returns the slot of the payment of the hold's current attempt; 0 if there is none. An open hold has no
 // current attempt: its last one was cancelled.
 func (m *Machine) currentPayment(h *holdRecord) uint32 {
-	if h.Attempt == 0 || h.State == holdfast.HoldOpen || m.byAttempt.Len() == 0 { // fast path without Checkout rules
+	// The byAttempt test is a shortcut: a shard without payment records can skip the lookup.
+	if h.Attempt == 0 || h.State == holdfast.HoldOpen || m.byAttempt.Len() == 0 {
 		return 0
 	}
 	return m.findAttempt(h.ID, h.Attempt)
@@ -219,7 +220,7 @@ func (s *state) putChunks(b []byte) (first uint32) {
 	return first
 }
 
-// readChunks appends n bytes from a chain.
+// readChunks reads n bytes from the linked chunks that start at slot first, and appends them to the given slice.
 func (s *state) readChunks(first uint32, n int, to []byte) []byte {
 	for at := first; n > 0; at = s.chunks.At(at).Next {
 		take := min(n, chunkBytes)
@@ -313,9 +314,9 @@ func (m *Machine) sweepEffects(commands int) {
 // The amounts of an order are in its orderTotals. Most orders need no such record: see defaultTotals. Whether a record
 // exists has no effect on snapshots and results.
 
-// defaultTotals returns the totals of an order without fees, contact address and refunds. They follow from the hold's
-// amount, so no record is needed. The amount changes only when units are returned, and then editTotals has created a
-// record before.
+// defaultTotals returns the totals of a simple order: one with no fees, contact address or refunds. Such an order needs
+// no orderTotals record, because everything follows from its hold's amount. Returning units changes that amount, so
+// editTotals must create a record first.
 func defaultTotals(amount int64) orderTotals {
 	return orderTotals{Quote: command.Quote{SeatsMinor: amount, TotalMinor: amount}, Remaining: amount}
 }
@@ -335,7 +336,8 @@ func (s *state) setTotals(o *orderRecord, b *orderTotals, amount int64) {
 	}
 }
 
-// editTotals returns an order's totals for reading and writing, valid until the next order is created.
+// editTotals returns a writable pointer to an order's totals, creating the record if needed. The pointer is valid until
+// the next order is created.
 func (m *Machine) editTotals(order uint32) *orderTotals {
 	if o := m.state.orders.At(order); o.Totals == 0 {
 		totals := m.state.totals.Add(m.state.totalsOf(o))

@@ -17,10 +17,10 @@ import (
 type randomQueuePayments struct {
 	randomPayments
 	entered int            // number of people who tried to join the queue
-	people  []int          // indexed by queue number
+	people  []int          // the person who owns each queue number
 	pending []int          // people whose JoinBatch has no result yet
-	offers  uint64         // number of waitlist offers that were added to holds
-	was     map[string]int // counts what happened, by description
+	offers  uint64         // number of waitlist offers already added to randomPayments.holds
+	was     map[string]int // how often each kind of situation occurred, by name
 	before  map[holdfast.HoldID]holdRecord
 }
 
@@ -90,13 +90,13 @@ func (r *randomQueuePayments) command(s *shard) command.Command {
 		} else if e.queue.paused {
 			return &command.SetQueue{Change: command.QueueResume}
 		}
-	case 12: // refunds, so that seats stay available
+	case 12: // refund a random order, so that the event does not stay sold out
 		for _, o := range s.m.state.orders.All() {
 			if h := s.m.state.holds.At(o.Hold); h.Count > 0 && r.IntN(3) == 0 {
 				return &command.Refund{Order: h.ID.Order(), Reason: holdfast.RefundOrganizer, ReturnSeats: true}
 			}
 		}
-	case 17, 18, 19: // a new restore epoch pauses payments; resume them soon
+	case 17, 18, 19: // if a restore has suspended payments, resume them, so that the run does not stall
 		if life, paused := s.m.RestoreEpoch(); paused && r.IntN(3) == 0 {
 			return &command.SetRestoreEpoch{RestoreEpoch: life, Reconciled: true}
 		}
@@ -104,9 +104,12 @@ func (r *randomQueuePayments) command(s *shard) command.Command {
 	c := r.randomPayments.command(s)
 	switch c := c.(type) {
 	case *command.Hold:
-		r.holds = r.holds[:len(r.holds)-1] // randomQueuePayments.after adds the hold if the command succeeds
+		// Drop the hold ID that randomPayments.command just recorded. The method after records it only if the hold
+		// succeeds.
+		r.holds = r.holds[:len(r.holds)-1]
 		c.Buyer = r.proof().Key.Buyer()
-		for range 8 { // prefer a buyer with an idle session, who may hold seats
+		// Try a few times to find a buyer who has a session but no hold, so that the command can succeed.
+		for range 8 {
 			if slot := s.m.findBuyer(s.m.event(theEvent), c.Buyer); slot != 0 && s.m.idleSessions.Has(slot) {
 				break
 			}
@@ -117,7 +120,8 @@ func (r *randomQueuePayments) command(s *shard) command.Command {
 			c.Capture = holdfast.CaptureAtOnce
 		}
 	case *command.ReportUnmatchedPayment:
-		for _, p := range s.m.state.payments.All() { // often a payment that was captured after its hold ended
+		// Often turn the report into a late capture: one for a real attempt whose hold has already ended.
+		for _, p := range s.m.state.payments.All() {
 			if p.Seats != 0 && p.Order == 0 && p.Captured == 0 && !p.isFree() && s.m.findHold(p.Hold) == 0 && r.IntN(2) == 0 {
 				c.Hold, c.Attempt, c.Amount, c.Captured, c.Payment = p.Hold, p.Attempt, eur(p.Quote.TotalMinor), true, fmt.Sprintf("pi_%x_%d", p.Hold[12:], p.Attempt)
 			}

@@ -68,7 +68,7 @@ func (r *randomPayments) command(s *shard) command.Command {
 		if len(v.Seats) > 0 && r.IntN(2) == 0 {
 			c.Seats = v.Seats[:1+r.IntN(len(v.Seats))]
 		} else if r.IntN(8) == 0 {
-			c.Seats = []holdfast.SeatIndex{0} // probably a seat of another order
+			c.Seats = []holdfast.SeatIndex{0} // seat 0 is probably not in this order, which tests the refusal
 		}
 		return c
 	case 14, 15:
@@ -91,7 +91,8 @@ func (r *randomPayments) command(s *shard) command.Command {
 	}
 }
 
-// reportRefunds reports failed refunds of a payment, or a refund at the provider. Some reports are out of date.
+// reportRefunds builds a ReportRefunds command. Its total may be below the ledger's (a refund failed) or above it (a
+// refund was made directly at the provider). Some reports are deliberately out of date.
 func (r *randomPayments) reportRefunds(s *shard, ref string) command.Command {
 	c := &command.ReportRefunds{Payment: ref, Refunded: eur(0), RecordedMinor: r.Int64N(3) / 2, Code: "card closed"}
 	if p, ok := s.m.Payment(ref); ok && r.IntN(8) > 0 {
@@ -134,19 +135,21 @@ func (r *randomPayments) ack(s *shard) command.Command {
 // bank adds up captures, refunds and lost disputes from the commands and their outcomes. It shares no code with the
 // machine's ledger, so that each can be checked against the other.
 type bank struct {
-	owed                           map[holdfast.EffectID]EffectView // effects, as the machine listed them
+	owed                           map[holdfast.EffectID]EffectView // the effects seen in the machine's outbox, by ID
 	counted                        map[string]bool                  // keys already passed to once
 	captured, refunded, chargeback int64
 }
 
-// once reports whether this is the first call with this text. So a repeated command is not counted twice.
+// once returns true only the first time it is called with a given key. The bank uses it to avoid counting a repeated
+// command twice.
 func (b *bank) once(what string) bool {
 	again := b.counted[what]
 	b.counted[what] = true
 	return !again
 }
 
-// see records a command that took effect. It reads only the capture method of an attempt from the machine.
+// see updates the bank's totals for a successful command. To stay independent, it asks the machine only for an
+// attempt's capture method.
 func (b *bank) see(m *Machine, c command.Command) {
 	switch c := c.(type) {
 	case *command.AckEffect:

@@ -50,7 +50,7 @@ func TestCapturesFollowTheirAuthorisations(t *testing.T) {
 	}
 }
 
-// paidBy returns a Sell that names the payment account.
+// paidBy returns a Sell command for a paid hold, with the test payment account filled in.
 func paidBy(r command.Result, attempt holdfast.Attempt, ref string) *command.Sell {
 	c := paid(r, attempt, ref)
 	c.Mode, c.Account = holdfast.ModeTest, "acct"
@@ -294,7 +294,8 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 	}
 }
 
-// TestUnbalancedLedgerStopsTheMachine: an assertion checks the ledger at each change, without a call of Check.
+// TestUnbalancedLedgerStopsTheMachine: corrupts a payment's ledger. The next change to that payment must panic, even if
+// Machine.Check is never called.
 func TestUnbalancedLedgerStopsTheMachine(t *testing.T) {
 	s := newCheckout(t)
 	r := s.order(1, "pi_1")

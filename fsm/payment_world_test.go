@@ -31,7 +31,7 @@ type intent struct {
 	atOnce   bool
 	refunded int64
 	lost     int64 // lost in a dispute, in minor units
-	byHand   int64 // refunded manually by the organizer
+	byHand   int64 // amount that the organizer refunded outside the provider
 }
 
 // job is an effect that a worker has fetched from the outbox.
@@ -51,7 +51,7 @@ type scene struct {
 	jobs     []job
 	owes     map[holdfast.EffectID]bool // the jobs whose effects are still in the outbox
 	rival    bool                       // the second buyer has made a hold
-	returned bool                       // the bank has returned the refund
+	returned bool                       // the bank has bounced a completed refund
 	refund   bool                       // the organizer has made a refund
 	dispute  holdfast.DisputeState
 
@@ -68,13 +68,13 @@ type play struct {
 	dispute  bool
 	expiry   bool // authorisations may expire at the provider
 	cancel   bool // the buyer may cancel the payment
-	returns  bool // the bank may return a completed refund, once
+	returns  bool // the bank may bounce a completed refund, once
 	states   int  // minimum number of states; fewer means that the exploration has lost coverage
 
 	// Injected faults. plant changes the machine after each step; the others change what the workers do.
 	plant    func(m *Machine)
 	early    bool // a worker captures before the Sell
-	revives  bool // a payment attempt that is void pending is sold
+	revives  bool // a payment attempt can still buy the seat while it is being voided
 	careless bool // refunds are made without an idempotency key, so that a retry refunds again
 }
 
@@ -84,7 +84,7 @@ type explorer struct {
 	hold   holdfast.HoldID
 	scenes []scene
 	index  map[string]int
-	back   [][]int // each state's predecessors via worker or clock steps
+	back   [][]int // for each state, the states that lead to it by a step of a worker or the clock
 	ends   []int
 	faults []string
 	seen   map[string]int // counts the states of orders, holds and payments that were reached, by name
@@ -243,7 +243,7 @@ func (x *explorer) returnedRefunds(from scene, try func(free bool, name string, 
 		try(false, fmt.Sprintf("report refunds, recorded %d", recorded), func() bool {
 			p, ok := x.m.Payment(ref(1))
 			if !ok || p.Ledger.Owed > 0 && in.refunded > recorded {
-				return false // a worker waits for the result of the pending refund
+				return false // workers do not report while the result of a refund is still unknown
 			}
 			x.ask(&command.ReportRefunds{Payment: ref(1), RecordedMinor: recorded, Refunded: eur(in.refunded)})
 			return true
@@ -254,7 +254,8 @@ func (x *explorer) returnedRefunds(from scene, try func(free bool, name string, 
 			if j.kind != holdfast.EffectRefund || j.made || x.ask(&command.MarkRefunded{Effect: j.id, Reference: "transfer"}) != holdfast.OK {
 				return false
 			}
-			x.s.jobs = slices.Delete(x.s.jobs, i, i+1) // workers do not get dead-lettered refunds
+			// The refund was dead-lettered, so no worker will execute it. Remove its job.
+			x.s.jobs = slices.Delete(x.s.jobs, i, i+1)
 			x.s.intents[1].byHand += j.amount
 			return true
 		})
@@ -269,7 +270,8 @@ func (x *explorer) setProviderState(a holdfast.Attempt, status uint8) {
 	i.status, i.seen, i.atOnce = status, i.seen|1<<status, x.attempts[a-1] == holdfast.CaptureAtOnce
 }
 
-// hint sends the command of a worker that saw a payment in the given state, which may be out of date.
+// hint simulates a worker that has seen the payment in the given state, possibly long ago, and sends the matching
+// command to the machine.
 func (x *explorer) hint(a holdfast.Attempt, status uint8) bool {
 	switch status {
 	case cancelled:
@@ -307,7 +309,7 @@ func (x *explorer) do(i int) bool {
 	switch j.kind {
 	case holdfast.EffectSyncPayment:
 		if j.result = 1; in.status == unconfirmed {
-			j.result = 2 // the buyer has not confirmed the payment
+			j.result = 2 // report failure, because the buyer has not confirmed the payment
 		}
 	case holdfast.EffectCapture:
 		j.result = 1
@@ -502,7 +504,7 @@ func (x *explorer) fault(at int, format string, args ...any) {
 	x.faults = append(x.faults, fmt.Sprintf(format, args...)+"\n\tafter "+strings.Join(way, ", "))
 }
 
-// checkState checks the invariants of every state.
+// checkState checks the invariants that must hold in every state, final or not.
 func (x *explorer) checkState(at int) {
 	for _, v := range x.m.Check() {
 		x.fault(at, "%s", v)

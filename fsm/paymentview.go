@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/sales"
 )
 
-// Reads about money: quotes, payments, effects, and the ledger of an event.
+// This file has the read-only queries about money: quotes, payments, effects, and the ledger of an event.
 
 // EffectView is the current state of an effect.
 type EffectView struct {
@@ -46,13 +46,13 @@ type PaymentView struct {
 	Payment      string // the provider's reference; empty while it is unknown
 	State        holdfast.PaymentState
 	Capture      holdfast.CaptureMethod
-	Amount       holdfast.Money // fixed at the start; for an unmatched payment the reported amount
+	Amount       holdfast.Money // the quoted total or, for an unmatched payment, the reported amount
 	Order        holdfast.OrderID
-	BegunMs      int64 // wall clock
+	BegunMs      int64 // when the attempt began, in Unix milliseconds
 	Unmatched    bool  // the payment belongs to no known attempt
 	Dispute      holdfast.DisputeState
 	Effect       holdfast.EffectID // the outstanding effect; 0: none
-	DeadLettered bool              // Effect is dead-lettered
+	DeadLettered bool              // the outstanding effect has failed and is no longer retried
 	Ledger       Ledger
 }
 
@@ -62,14 +62,14 @@ type PaymentView struct {
 //	Captured + Capturing + Overdrawn = NetSales + Kept + Owed + Refunded + ChargedBack
 type Ledger struct {
 	Captured    int64
-	Capturing   int64 // sold, but the capture is not acknowledged
+	Capturing   int64 // amount of sales whose capture the provider has not confirmed yet
 	NetSales    int64 // value of paid orders that is not refunded
 	Kept        int64 // fees retained on refunds
 	Owed        int64 // refunds that are not completed
 	Refunded    int64
 	ChargedBack int64
 	Overdrawn   int64 // chargebacks in excess of the payment's remaining value
-	Unpaid      int64 // value of orders whose capture failed; not part of a payment
+	Unpaid      int64 // value of orders whose capture failed; not part of the equation
 	Outside     int64 // value of orders that were sold by invoice or without Checkout rules
 
 	ManuallyRefunded int64 // part of Refunded: money that the organizer returned by other means
@@ -81,7 +81,7 @@ type QuoteView struct {
 	Total     holdfast.Money
 	Mode      holdfast.PaymentMode // 0: the event has no Checkout rules
 	Account   string
-	TooSmall  bool                   // below the provider's minimum
+	TooSmall  bool                   // Total is below the smallest amount that the provider can charge
 	Capture   holdfast.CaptureMethod // capture method of the current attempt, or 0
 }
 
@@ -132,7 +132,7 @@ func (m *Machine) Effects(from holdfast.EffectID, max int) (views []EffectView) 
 	return m.state.effectsFrom(from, max)
 }
 
-// Effect returns one effect.
+// Effect returns the outbox effect with this ID, and whether it exists.
 func (m *Machine) Effect(id holdfast.EffectID) (EffectView, bool) {
 	if slot := m.findEffect(id); slot != 0 {
 		return m.state.effect(slot), true
@@ -161,11 +161,11 @@ func (m *Machine) RestoreEpoch() (holdfast.RestoreEpoch, bool) {
 	return m.state.restoreEpoch, m.state.suspended
 }
 
-// Ledger returns the sums of an event. It visits all payments and orders: use StateView.Ledger where commands must not
-// wait.
+// Ledger returns the money totals of an event. It scans all payments and orders, which delays commands;
+// StateView.Ledger does not.
 func (m *Machine) Ledger(event holdfast.EventID) Ledger { return m.state.eventLedger(event) }
 
-// Ledger returns the sums of an event.
+// Ledger returns the money totals of an event.
 func (c *StateView) Ledger(event holdfast.EventID) Ledger { return c.state.eventLedger(event) }
 
 // Effects returns up to max effects ordered by id, starting at from.
@@ -176,7 +176,8 @@ func (c *StateView) Effects(from holdfast.EffectID, max int) []EffectView {
 // Payments returns the payments of an event, for reconciliation.
 func (c *StateView) Payments(event holdfast.EventID) iter.Seq[PaymentView] {
 	return func(yield func(PaymentView) bool) {
-		failed := map[uint32]holdfast.EffectID{} // earlier refunds that are dead-lettered, by payment
+		// failed maps a payment's slot to a dead-lettered refund other than the payment's current effect.
+		failed := map[uint32]holdfast.EffectID{}
 		for slot, x := range c.state.effects.All() {
 			if x.Payment != 0 && x.State == holdfast.EffectDeadLettered && c.state.payments.At(x.Payment).Effect != slot {
 				failed[x.Payment] = x.ID
@@ -229,7 +230,9 @@ func (s *state) effect(slot uint32) EffectView {
 		p := s.payments.At(x.Payment)
 		v.Hold, v.Attempt, v.RestoreEpoch, v.Payment, v.Capture = p.Hold, p.Attempt, p.RestoreEpoch, string(p.ref()), p.Capture
 		v.BegunMs, v.Refunded = p.BegunMs, p.refundedByProvider()+p.EarlierRefunds
-		if p.Effect != slot { // x is an earlier refund: subtract it, and add the later one
+		// v.Refunded must total all refunds except x. If x is not the payment's current effect, it was counted in
+		// EarlierRefunds: subtract it, and add the current effect instead.
+		if p.Effect != slot {
 			v.Refunded -= x.Amount
 			if p.Effect != 0 {
 				v.Refunded += s.effects.At(p.Effect).Amount
@@ -303,7 +306,8 @@ func (s *state) countProblems(e *event, n *sales.Problems) {
 		}
 	}
 	for slot, x := range s.effects.All() {
-		atBank := x.isPendingAtBank() // if so, the tries are status polls, not failures
+		// A refund that is pending at the bank is not stuck: its tries count status polls, not failures.
+		atBank := x.isPendingAtBank()
 		switch stuck := x.State == holdfast.EffectDeadLettered || x.Tries >= triesStuck && !atBank; {
 		case x.Event != e.index || !stuck:
 		case x.Kind == holdfast.EffectRefund:
@@ -364,7 +368,8 @@ func (s *state) failedRefundsOf(payment uint32) (views []FailedRefundView) {
 	if p.Effect != 0 {
 		add(s.effects.At(p.Effect))
 	}
-	for slot, x := range s.effects.All() { // only if an earlier refund failed, too
+	// If the current effect does not account for the whole failed amount, search the outbox for earlier failed refunds.
+	for slot, x := range s.effects.All() {
 		if left == 0 {
 			break
 		}
@@ -377,7 +382,7 @@ func (s *state) failedRefundsOf(payment uint32) (views []FailedRefundView) {
 
 // ManualRefundView is a refund that the organizer paid outside the payment provider.
 type ManualRefundView struct {
-	AtMs        int64 // wall clock
+	AtMs        int64 // when the refund was recorded, in Unix milliseconds
 	AmountMinor int64
 	Author      string // who recorded it; empty in a cluster without certificates
 	Reference   string

@@ -88,7 +88,8 @@ func TestBuyerOfALatePaymentGetsAReceipt(t *testing.T) {
 func TestUnneededPersonalDataIsDeleted(t *testing.T) {
 	s := newCheckout(t, func(spec *command.EventSpec) { spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs = 5_000, 5_000 })
 	r := s.hold(1, 1)
-	s.must(holdfast.OK, begin(r, 1)) // a late card payment cannot buy the seats
+	// Pay by card. Unlike a method that captures at once, it cannot buy the seats after the hold has expired.
+	s.must(holdfast.OK, begin(r, 1))
 	s.must(holdfast.OK, &command.PutPerson{Hold: r.Hold, Blob: []byte("ann")})
 	s.wait(5_000 + 15_000)
 	equal(t, "pending voids", len(s.m.Effects(1, 9)), 1)

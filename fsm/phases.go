@@ -42,7 +42,8 @@ func (m *Machine) applyPhase(e *event) {
 // phase can have another one. Holds stay until their deadline, and waitlist entries with an address keep their rank.
 func (m *Machine) endPhaseQueue(e *event) {
 	m.dropWaitlistEntries(e, false)
-	for i, slot := range e.waitlist { // positions mean nothing in the next queue
+	// Positions in the old queue are meaningless in the next one, so keep the waitlist's order in Arrival instead.
+	for i, slot := range e.waitlist {
 		r := m.state.waitlist.Edit(slot)
 		r.Position, r.Arrival = 0, uint32(i)
 	}
@@ -72,7 +73,8 @@ const (
 	announceBacklogMax = 1024
 )
 
-// announce starts an announcement if the new description cancels or postpones the event.
+// announce checks whether the new description cancels or postpones the event. If so, it starts an announcement: a
+// gradual pass over all orders that notifies their buyers and, for a cancellation, refunds them.
 func (m *Machine) announce(e *event, old *command.EventSpec) {
 	switch {
 	case old.Stage == command.StageCancelled:
@@ -81,7 +83,8 @@ func (m *Machine) announce(e *event, old *command.EventSpec) {
 		m.setSaleState(e, holdfast.SaleClosed)
 		for unit := range holdfast.SeatIndex(e.units.Len()) {
 			if s := e.units.State(unit); s == holdfast.Held || s == holdfast.Paying {
-				m.endHold(e.units.Owner(unit), holdfast.HoldReleased) // money that still arrives is refunded
+				// End the hold even if its buyer is paying. A payment that completes later is refunded.
+				m.endHold(e.units.Owner(unit), holdfast.HoldReleased)
 			}
 		}
 	case e.spec.Postponed == old.Postponed:
@@ -123,7 +126,8 @@ func (m *Machine) continueAnnouncements() {
 	}
 }
 
-// announceTo handles one order. It returns false if the order has no tickets for the event.
+// announceTo notifies one order's buyer of the postponement or cancellation, and refunds the order if the event is
+// cancelled. It returns false if the order has no valid tickets for the event.
 func (m *Machine) announceTo(e *event, order uint32) bool {
 	o := *m.state.orders.At(order)
 	h := m.state.holds.At(o.Hold)
@@ -134,7 +138,8 @@ func (m *Machine) announceTo(e *event, order uint32) bool {
 		m.notify(order, holdfast.NotificationPostponed)
 		return true
 	}
-	// The refund of a disputed payment is recorded too. It waits for the bank's decision, and a chargeback replaces it.
+	// Record the refund even if the payment is disputed. It then waits for the bank's decision, and is not paid out if
+	// a chargeback returns the money.
 	all, _ := m.selectRefundUnits(e, h, &o, &command.Refund{})
 	m.refundUnits(e, o.Hold, all, holdfast.RefundOrganizer)
 	m.updateRefundedOrder(o.Hold)
@@ -158,7 +163,8 @@ func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
 	}
 	refund := command.Refund{Header: c.Header, Order: c.Order, Reason: holdfast.RefundOrganizer, ReturnSeats: true}
 	for place, unit := range e.unitsOf(m.state.holds.At(slot), nil) {
-		if m.state.totalsOf(o).RefundedUnits>>place&1 == 0 { // seats refunded earlier stay off sale
+		// Skip seats that were refunded earlier: listing them would put them back on sale.
+		if m.state.totalsOf(o).RefundedUnits>>place&1 == 0 {
 			refund.Seats = append(refund.Seats, unit)
 		}
 	}
@@ -188,7 +194,7 @@ func (m *Machine) putCodes(c *command.PutCodes) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// codeOutcome says whether a code could be used in a phase.
+// codeOutcome returns OK if the access code can be used in the given phase, and otherwise the reason why not.
 func codeOutcome(c *accesscode.Code, phase int) holdfast.Outcome {
 	switch {
 	case c.Revoked || c.Phase != 0 && int(c.Phase) != phase+1:
@@ -199,9 +205,11 @@ func codeOutcome(c *accesscode.Code, phase int) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// checkAccess decides whether seats may be held in the current phase with an access code (zero: none). A request that
-// names an allocation comes from staff and needs no code. current is the slot of the code that the buyer's hold uses
-// already; 0: none. The result is the slot of the code whose use the hold must count; 0: none.
+// checkAccess decides whether a buyer may hold seats in the current phase. code is the buyer's access code, or zero.
+// Staff requests for a specific allocation need no code.
+//
+// current is the slot of the code that the hold already uses, and slot is that of the code it will use. Both are 0 if
+// there is no such code.
 func (m *Machine) checkAccess(e *event, allocation holdfast.AllocationIndex, code holdfast.AccessCode, current uint32) (slot uint32, o holdfast.Outcome) {
 	limited := e.audience != command.ForEveryone && (allocation == holdfast.Public || e.isAccessible(allocation))
 	switch {
@@ -376,7 +384,8 @@ func (m *Machine) setSaleState(e *event, to holdfast.SaleState) {
 	}
 	e.sale = to
 	if to == holdfast.SaleClosed {
-		m.dropWaitlistEntries(e, true) // also deletes the entries' email addresses
+		// A closed sale makes no more offers, so delete the whole waitlist, including its email addresses.
+		m.dropWaitlistEntries(e, true)
 	}
 	if e.queue != nil && to == holdfast.SaleClosed {
 		e.queue.closedMs = m.state.wallMs

@@ -21,12 +21,12 @@ import (
 
 type precedenceStep struct {
 	want  holdfast.Outcome
-	ask   string // the command
+	ask   string // the command under test, in transcript syntax
 	setup string // commands that run first and must succeed; may contain "wait 1s"
 }
 
-// baseEvent creates an event with two priced rows, a row that costs nothing, and general admission. Each ladder appends
-// the event's rules.
+// baseEvent is a transcript command that creates an event with two priced rows, a free row, and general admission. Each
+// test case appends its own rules.
 const baseEvent = `put 0
   tier std 1000
   tier free 0
@@ -62,7 +62,8 @@ var precedenceCases = map[string][]precedenceStep{
 		{holdfast.EventPaused, "hold ann A9", "open\npause"},
 		{holdfast.EventClosed, "evt_3 hold ann A9", strings.Replace(baseEvent, "put", "evt_3 put", 1) + "\nevt_3 close"},
 		{holdfast.SelectionInvalid, "hold ann A9 and best 9", "open"},
-		// One hold expires while another is open, so its buyer has a hold, is cooling down, and is at the limit.
+		// The setup gives ann two holds and lets one expire. Three refusals then apply to her at once: she has a hold,
+		// is cooling down, and is at her seat limit.
 		{holdfast.HoldTooLarge, "hold ann best 9", "hold ann A1\nwait 1s\nkept = hold ann A2\nextend ann kept\nwait 1s\n" +
 			changed("1", "cool-down=1h per-buyer=1 per-hold=8 no-orphans")},
 		{holdfast.BuyerHasHold, "hold ann B3", ""},
@@ -268,7 +269,8 @@ var precedenceCases = map[string][]precedenceStep{
 		{holdfast.BuyerHasHold, "join-waitlist ann 2", ""},
 		{holdfast.BuyerOverLimit, "join-waitlist ben 2", changed("1", "per-hold=2 per-buyer=1 ttl=1h\n  queue idle=1h session=2h")},
 		{holdfast.WaitlistNotNeeded, "join-waitlist ben 2", changed("2", "per-hold=2 per-buyer=2 ttl=1h\n  queue idle=1h session=2h")},
-		{holdfast.OK, "join-waitlist ben 2 in ring", ""}, // the ring's only unit is not free
+		// Section "ring" does not have two free units, so ben may join the waitlist for it.
+		{holdfast.OK, "join-waitlist ben 2 in ring", ""},
 	},
 	"leave waitlist": {
 		{holdfast.EventUnknown, "evt_2 leave-waitlist ann", ""},
@@ -349,14 +351,16 @@ func TestPrecedenceOfEveryOutcome(t *testing.T) {
 	t.Run("full shard", func(t *testing.T) {
 		reached[holdfast.EventsFull] += fillShard(t)
 	})
-	reached[holdfast.KeysFull]++ // KeysFull and UsersFull are outcomes of the directory, whose own tests cover them
+	// Mark the outcomes that other tests cover as reached. KeysFull and UsersFull are tested in package directory.
+	reached[holdfast.KeysFull]++
 	reached[holdfast.UsersFull]++
 	reached[holdfast.UpgradePending]++ // returned by the leader, not the machine: see package node/upgrade
-	reached[holdfast.PicturesFull]++   // see TestPicturesAreLimited
-	reached[holdfast.EventMoved]++     // see TestNoCommandIsExecutedTwiceAcrossMoves
+	reached[holdfast.PicturesFull]++   // covered by TestPicturesAreLimited
+	reached[holdfast.EventMoved]++     // covered by TestNoCommandIsExecutedTwiceAcrossMoves
 	reached[holdfast.EventNotMovable]++
 	for _, o := range order {
-		if reached[o] == 0 && !fsm.IsPaymentRefusal(o) { // TestPaymentRefusalsAreInOrder covers these
+		// Payment refusals are exempt, because TestPaymentRefusalsAreInOrder covers them.
+		if reached[o] == 0 && !fsm.IsPaymentRefusal(o) {
 			t.Errorf("no case reaches %s", o.String())
 		}
 	}
@@ -411,7 +415,8 @@ func fillQueue(t *testing.T) reached {
 	do(&command.PutEvent{Spec: spec}, &command.SetSale{State: holdfast.SaleOpen}, &command.OpenQueue{Secret: holdfast.QueueSecret{1}}, &command.Draw{})
 	three := leavesOf(1, []holdfast.QueueKey{key(0), key(1), key(2)})
 	cmds := []command.Command{&command.JoinBatch{Count: 3, Root: draw.Root(three)}}
-	for i := 3; i < holdfast.JoinBatchesMax+2; i++ { // each is a tree with one leaf, whose path is empty
+	// Fill the queue with batches of one visitor each. Their proofs need no Merkle path.
+	for i := 3; i < holdfast.JoinBatchesMax+2; i++ {
 		cmds = append(cmds, &command.JoinBatch{Count: 1, Root: draw.Leaf(1, key(i))})
 	}
 	do(cmds...)
@@ -419,7 +424,8 @@ func fillQueue(t *testing.T) reached {
 	first := command.Proof{Key: key(0), Path: draw.Path(three, 0)}
 	do(&command.StartSession{Proof: first}, &command.Hold{Buyer: key(0).Buyer(), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}})
 	cmds = []command.Command{&command.JoinWaitlist{Proof: command.Proof{Number: 1, Key: key(1), Path: draw.Path(three, 1)}, Count: 1}}
-	for i := holdfast.JoinBatchesMax + 1; i >= 3; i-- { // in reverse, so that each is inserted at the front of the waitlist
+	// Join in reverse queue order, so that each visitor is inserted near the front of the waitlist.
+	for i := holdfast.JoinBatchesMax + 1; i >= 3; i-- {
 		cmds = append(cmds, &command.JoinWaitlist{Proof: command.Proof{Number: holdfast.QueueNumber(i), Key: key(i)}, Count: 1})
 	}
 	do(cmds...)

@@ -29,7 +29,7 @@ func (s *shard) setChildren(h command.Result, seats ...holdfast.SeatIndex) comma
 // seats incur a fee.
 func TestFeesOfOrdersWithFreeSeats(t *testing.T) {
 	s := newFamilySale(t, command.Checkout{FeePerUnitMinor: 100, FeePerOrderMinor: 50})
-	h := s.hold(1, 10, 11) // row B, silver
+	h := s.hold(1, 10, 11) // two seats in the silver tier, where children are free
 	equal(t, "price with a child", s.setChildren(h, 11).Amount, eur(3000))
 	quote, _ := s.m.Quote(theEvent, h.Hold, holdfast.PromoCode{})
 	equal(t, "total", quote.Total, eur(3150))

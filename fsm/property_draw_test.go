@@ -66,8 +66,8 @@ func drawSpec(t *rapid.T) command.EventSpec {
 	return s
 }
 
-// drawPhases adds phases to one in three events, and release dates to their allocations. The wall clock of the tests
-// spans two seconds.
+// drawPhases gives one in three events random sale phases and allocation release dates. The times are close together,
+// because the tests' wall clock covers only two seconds.
 func drawPhases(t *rapid.T, s *command.EventSpec) {
 	if s.Phases = nil; !often(t, "phases", 1, 3) {
 		return
@@ -227,7 +227,8 @@ func drawAllocations(t *rapid.T, s *command.EventSpec) (allocations []command.Al
 		allocations = append(allocations, a)
 	}
 	s.Allocations = allocations
-	for s.Validate() != nil { // spans overlap: remove the last ones
+	// Random spans may overlap, which is invalid. Remove spans from the end until the description is valid.
+	for s.Validate() != nil {
 		last := &allocations[len(allocations)-1]
 		if len(last.Spans) == 0 {
 			allocations = allocations[:len(allocations)-1]
@@ -235,7 +236,7 @@ func drawAllocations(t *rapid.T, s *command.EventSpec) (allocations []command.Al
 			continue
 		}
 		if last.Spans = last.Spans[:len(last.Spans)-1]; len(last.Spans) == 0 {
-			last.Spans = nil // the decoder returns nil, not an empty slice
+			last.Spans = nil // use nil, so that the description stays equal after encoding and decoding
 		}
 	}
 	return allocations
@@ -246,11 +247,12 @@ func (d *driver) command(t *rapid.T) command.Command {
 	if len(d.past) > 0 && often(t, "repeat", 1, 8) {
 		return d.past[len(d.past)-1-uniform(min(len(d.past), 60)).Draw(t, "back")]
 	}
-	if c := d.keyed; c != nil && often(t, "repeat a request", 1, 8) { // with another command ID
+	// Sometimes resend the last command that had an idempotency key, under a new command ID.
+	if c := d.keyed; c != nil && often(t, "repeat a request", 1, 8) {
 		return withID(c, d.headerUntil(0, one(t, "valid until", 0, d.model.clock.Add(1_000_000_000))).ID)
 	}
 	c := d.fresh(t)
-	c.Append(nil) // sets the kind
+	c.Append(nil) // encoding sets c.Head().Kind, which the next line needs
 	if c.Head().Kind.Keyed() && often(t, "keyed", 1, 4) {
 		c.Head().IdempotencyKey = holdfast.IdempotencyKey{1, 15: byte(uniform(30).Draw(t, "key"))}
 		d.keyed = c
@@ -267,7 +269,7 @@ func (d *driver) command(t *rapid.T) command.Command {
 	return c
 }
 
-// fresh draws a command of any kind with a new ID.
+// fresh generates a random command of any kind, with a new ID.
 func (d *driver) fresh(t *rapid.T) command.Command {
 	id := one(t, "event", d.model.eventIDs()...)
 	e := d.model.events[id]
@@ -333,7 +335,7 @@ func (d *driver) buyer(t *rapid.T) holdfast.BuyerID {
 	return buyerNo(uniform(buyers).Draw(t, "buyer"))
 }
 
-// hold draws a hold and a buyer: usually a live hold and its own buyer. It sets event to the hold's event.
+// hold picks a random hold and buyer: usually a live hold and its owner. It sets *event to the hold's event.
 func (d *driver) hold(t *rapid.T, event *holdfast.EventID) (holdfast.BuyerID, holdfast.HoldID) {
 	var live, other []holdfast.HoldID
 	for id, h := range d.model.holds {
@@ -408,7 +410,7 @@ func (d *driver) sell(t *rapid.T, header command.Header, id holdfast.HoldID) *co
 	return c
 }
 
-// put draws a new event or a change of an existing one.
+// put generates a PutEvent command that creates an event or changes an existing one.
 func (d *driver) put(t *rapid.T, h command.Header) *command.PutEvent {
 	if often(t, "new event", 1, 6) {
 		h.Event = one[holdfast.EventID](t, "new", 0, 7, 9, 11)
@@ -467,7 +469,8 @@ func (d *driver) put(t *rapid.T, h command.Header) *command.PutEvent {
 	case "not":
 		d.makeInvalid(t, s, section)
 	}
-	if s.Validate() != nil { // the event is larger than allowed
+	// The random change may have made the event too large. If so, send the unchanged description instead.
+	if s.Validate() != nil {
 		return &command.PutEvent{Header: h, Expect: e.version, Spec: copied(&e.spec)}
 	}
 	return c
@@ -532,7 +535,7 @@ func (d *driver) allocation(t *rapid.T, e *modelEvent) holdfast.AllocationIndex 
 	return holdfast.Public
 }
 
-// unit draws a seat index; one in 200 is past the last unit.
+// unit returns a generator of random seat indexes. One in 200 is out of range.
 func (d *driver) unit(e *modelEvent) *rapid.Generator[holdfast.SeatIndex] {
 	return rapid.Custom(func(t *rapid.T) holdfast.SeatIndex {
 		if often(t, "beyond", 1, 200) {
@@ -549,7 +552,7 @@ func (d *driver) selections(t *rapid.T, e *modelEvent) (selections []command.Sea
 			if extras := e.spec.Extras(); len(extras) > 0 {
 				selections = append(selections, command.SeatSelection{Kind: command.SelectExtra, Section: one(t, "extra", extras...), Count: between[uint8](t, "count", 0, 3)})
 			}
-		case "row": // adjacent seats
+		case "row": // select up to four consecutive seats
 			first := d.unit(e).Draw(t, "first")
 			w := command.SeatSelection{Kind: command.SelectSeats}
 			for i := range holdfast.SeatIndex(between(t, "count", 1, 4)) {
@@ -559,7 +562,7 @@ func (d *driver) selections(t *rapid.T, e *modelEvent) (selections []command.Sea
 				w.Seats = w.Seats[:1]
 			}
 			selections = append(selections, w)
-		case "seats": // any seats, rarely with a duplicate
+		case "seats": // select up to four random seats, occasionally with a duplicate
 			seats := rapid.SliceOfN(d.unit(e), 1, 4).Draw(t, "seats")
 			if often(t, "distinct", 9, 10) {
 				slices.Sort(seats)
@@ -588,7 +591,8 @@ func (d *driver) selections(t *rapid.T, e *modelEvent) (selections []command.Sea
 	return selections
 }
 
-// section draws a section, usually of the requested kind; -1 if the event has none.
+// section returns a random section index: usually of a general-admission section if general is true, and of a seated
+// one otherwise. It returns -1 if the event has no such section.
 func (d *driver) section(t *rapid.T, e *modelEvent, general bool) int {
 	if often(t, "any section", 1, 30) {
 		return between(t, "section", 0, len(e.spec.Sections))

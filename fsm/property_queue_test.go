@@ -16,13 +16,14 @@ import (
 
 var peopleNames = []string{"p0", "p1", "p2", "p3", "p4", "p5", "p6", "p7", "p8", "p9", "p10", "p11"}
 
-// drawQueueRules draws the rules of a queue, or none.
+// drawQueueRules generates random waiting room rules. Half of the time the waiting room is disabled.
 func drawQueueRules(t *rapid.T) (l command.QueueRules) {
 	if often(t, "no line", 1, 2) {
 		return l
 	}
 	last := int64(0)
-	instant := func(what string) int64 { // never before the previous instant
+	// instant returns a random time that is no earlier than the previous one, or 0 for "not scheduled".
+	instant := func(what string) int64 {
 		ms := one[int64](t, what, 0, 0, 1, 700, 1500)
 		if ms == 0 {
 			return 0
@@ -41,7 +42,8 @@ func drawQueueRules(t *rapid.T) (l command.QueueRules) {
 	return l
 }
 
-// fast opens the queue and draws it at once, so that most runs reach the commands after the draw.
+// fast usually opens the event's queue and holds its lottery right away, so that most runs get to test the commands
+// that need a drawn queue.
 func (d *driver) fast(t *rapid.T, id holdfast.EventID) {
 	if !d.model.events[id].spec.Queue.Enabled || often(t, "slow", 1, 4) {
 		return
@@ -55,7 +57,7 @@ func (d *driver) fast(t *rapid.T, id holdfast.EventID) {
 	}
 }
 
-// enter draws a JoinBatch with some of the people.
+// enter generates a JoinBatch command for one to six random people.
 func (d *driver) enter(t *rapid.T, id holdfast.EventID) command.Command {
 	var tree []holdfast.QueueKey
 	for range between(t, "joiners", 1, 6) {
@@ -66,7 +68,7 @@ func (d *driver) enter(t *rapid.T, id holdfast.EventID) command.Command {
 	return &command.JoinBatch{Header: d.header(id), Count: uint16(len(tree)), Root: root}
 }
 
-// proof draws the proof of a queue entry, usually a valid one.
+// proof returns the proof of a random queue entry. Occasionally the proof is invalid.
 func (d *driver) proof(t *rapid.T, id holdfast.EventID) command.Proof {
 	p := command.Proof{Key: keyOf(one(t, "person", peopleNames...)), Number: holdfast.QueueNumber(uniform(20).Draw(t, "number"))}
 	e := d.model.events[id]
@@ -101,7 +103,7 @@ func proofsOf(m *model, e *modelEvent) (proofs []command.Proof) {
 	return proofs
 }
 
-// queueCommand draws a queue command of the given kind.
+// queueCommand generates a random queue command of the given kind.
 func (d *driver) queueCommand(t *rapid.T, id holdfast.EventID, kind string) command.Command {
 	h, e := d.header(id), d.model.events[id]
 	switch kind {
@@ -144,7 +146,7 @@ func (d *driver) queueCommand(t *rapid.T, id holdfast.EventID, kind string) comm
 	}
 }
 
-// visitorOf draws a buyer for a hold. If the event has a queue, it is usually a buyer with a session.
+// visitorOf picks a random buyer for a hold. If the event has a queue, it is usually a buyer with a session.
 func (d *driver) visitorOf(t *rapid.T, e *modelEvent) holdfast.BuyerID {
 	if e == nil || e.queue == nil || often(t, "a stranger", 1, 20) {
 		return d.buyer(t)

@@ -26,7 +26,7 @@ import (
 // Entries per run: enough for a hold to be paid for, or to expire and pass its cool-down.
 const (
 	entriesOfARun      = "100"
-	entriesOfAShortRun = "25" // with -short, for the race detector
+	entriesOfAShortRun = "25" // used with -short, to keep runs under the race detector fast
 )
 
 func TestMain(m *testing.M) {
@@ -77,15 +77,15 @@ type driver struct {
 	answering *fsm.Machine // returns results; restored from time to time
 	silent    *fsm.Machine // a replica that returns no results and is never restored
 	singly    *fsm.Machine // gets each command in its own entry
-	singles   uint64       // log index of singly
+	singles   uint64       // last log index applied to the machine d.singly
 
 	out    command.Output
 	serial uint64            // makes command IDs unique
-	past   []command.Command // commands of all entries, for repetitions
+	past   []command.Command // all commands so far, from which retries are picked
 	keyed  command.Command   // the last command with an idempotency key
 	seen   map[holdfast.EventID]*mirror
 
-	cuts []frozen // views of the silent machine, which must not change when it continues
+	cuts []frozen // views taken of d.silent; later entries must not change them
 
 	reached reached
 }
@@ -148,8 +148,8 @@ func (d *driver) idle(t *rapid.T) {
 	d.verify(t)
 }
 
-// apply draws the commands of one entry and applies them to all machines. The model executes each command before the
-// next is drawn.
+// apply generates count commands and applies them to all machines as one log entry. The model executes each command
+// before the next is generated.
 func (d *driver) apply(t *rapid.T, step uint32, count int, draw func() command.Command) {
 	wall := int64(1_900_000_000_000) + int64(between(t, "wall", 0, 2000))
 	d.model.begin(d.model.index+uint64(between(t, "index", 1, 2)), step, wall)
@@ -181,7 +181,7 @@ func (d *driver) apply(t *rapid.T, step uint32, count int, draw func() command.C
 	d.compare(t, cmds, got, want)
 }
 
-// checkNear checks that the alternatives of a refused Hold can be held.
+// checkNear checks that the alternative seats suggested for a refused Hold can really be held.
 func (d *driver) checkNear(t *rapid.T, c command.Command, r command.Result) {
 	hold, ok := c.(*command.Hold)
 	if !ok || len(r.Alternatives) == 0 || slices.ContainsFunc(hold.Selections, func(w command.SeatSelection) bool { return w.Kind != command.SelectSeats }) {
@@ -189,7 +189,9 @@ func (d *driver) checkNear(t *rapid.T, c command.Command, r command.Result) {
 	}
 	e := d.model.events[hold.Event]
 	if len(e.codes[hold.Code].Seats) > 0 {
-		return // alternatives ignore an access code's seat restriction
+		// Skip the check: this code is limited to certain seats, which the suggested alternatives do not take into
+		// account.
+		return
 	}
 	pick := e.pick(e.ask(e.unlocked(hold.Allocation, hold.Code), []command.SeatSelection{{Kind: command.SelectSeats, Seats: r.Alternatives}}, nil))
 	if pick.outcome != holdfast.OK || len(r.Alternatives) != countOf(hold.Selections) {
@@ -257,7 +259,7 @@ func digest(m *fsm.Machine) [32]byte {
 	return c.Digest()
 }
 
-// compare compares results one by one.
+// compare fails the test if any command's result differs from the expected one.
 func (d *driver) compare(t *rapid.T, cmds []command.Command, got, want []command.Result) {
 	if len(got) != len(want) {
 		t.Fatalf("%d commands, %d results", len(want), len(got))
@@ -276,7 +278,8 @@ func formatCommand(c command.Command) string {
 	return fmt.Sprintf("%s %+v", command.KindOf(c.Append(nil)[2:]), reflect.ValueOf(c).Elem().Interface())
 }
 
-// follow updates the mirrors from the changes alone and compares them with the model.
+// follow acts as a watcher: it rebuilds each event's state from the published changes alone, and compares it with the
+// model.
 func (d *driver) follow(t *rapid.T, changes []fsm.Change) {
 	for _, c := range changes {
 		w := d.seen[c.Event]
@@ -341,9 +344,11 @@ func (d *driver) observe(t *rapid.T, m *fsm.Machine) {
 		got, ok := m.Event(id)
 		d.checkNumbers(t, e, got)
 		d.observeQueue(t, m, e)
-		got.Grown = nil // compared by checkNumbers
+		got.Grown = nil // checkNumbers has verified this field, so leave it out of the comparison
 		hasQueue := m == d.singly && e.spec.Queue.Enabled
-		if hasQueue { // queue changes raise the revision once per entry, so this machine, with more entries, has a higher one
+		// Ignore the revision of d.singly. Queue changes raise it once per log entry, and that machine gets more
+		// entries than the model.
+		if hasQueue {
 			got.Revision = e.revision
 		}
 		must("event", got, view)
@@ -469,7 +474,8 @@ func (d *driver) restore(t *rapid.T) {
 	for _, v := range restored.Check() {
 		t.Errorf("restored: %s", v)
 	}
-	d.model.marked = false // HashRequested is about the last entry, which the restored machine did not apply
+	// Snapshots do not store the HashRequested flag, so the model must expect it to be false now.
+	d.model.marked = false
 	d.answering = restored
 	d.observe(t, restored)
 }
@@ -486,6 +492,7 @@ func (d *driver) header(event holdfast.EventID) command.Header {
 func (d *driver) headerUntil(event holdfast.EventID, until holdfast.Clock) command.Header {
 	d.serial++
 	var random [10]byte
-	binary.BigEndian.PutUint64(random[:], d.serial*0x9E3779B97F4A7C15) // spread the IDs, so that they are not sorted
+	// Scramble the serial number, so that IDs are not generated in sorted order.
+	binary.BigEndian.PutUint64(random[:], d.serial*0x9E3779B97F4A7C15)
 	return command.Header{ID: holdfast.NewCommandID(until, random), Event: event}
 }

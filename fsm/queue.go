@@ -17,7 +17,8 @@ import (
 // entry's position follows from the draw's seed and the visitor's key; a visitor who is called proves the entry with a
 // Merkle path to the root in its header.
 
-// openQueue commits to the secret of the draw. The queue opens now or at its scheduled time.
+// openQueue creates the event's queue and publishes a hash of the draw's secret, so that the secret cannot be changed
+// later. Visitors can join at once, or from the scheduled opening time.
 func (m *Machine) openQueue(c *command.OpenQueue) holdfast.Outcome {
 	e := m.event(c.Event)
 	switch {
@@ -46,7 +47,7 @@ func (m *Machine) openQueue(c *command.OpenQueue) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// joinQueue adds a batch of entries.
+// joinQueue adds a batch of visitors to the event's queue.
 func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 	e := m.event(c.Event)
 	switch {
@@ -83,8 +84,8 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// findSingleJoin returns the queue number that the visitor of a JoinBatch with Once already has, if any. The index is
-// built lazily, so queues without such batches do not pay for it.
+// findSingleJoin detects a repeated join. If c has Once set and its visitor has joined before, it returns the visitor's
+// queue number. The index is built lazily, so it costs nothing in queues that never use Once.
 func (l *queueRecord) findSingleJoin(c *command.JoinBatch) (number holdfast.QueueNumber, found bool) {
 	if !c.Once {
 		return 0, false
@@ -102,8 +103,8 @@ func (l *queueRecord) findSingleJoin(c *command.JoinBatch) (number holdfast.Queu
 	return number, found
 }
 
-// fillJoinBatchResult adds the number of the first entry. It finds the batch by its root, so that it also works for a
-// retry.
+// fillJoinBatchResult adds the queue number of the batch's first visitor to the result. It looks the batch up by its
+// Merkle root, so that a retry gets the same number.
 func (m *Machine) fillJoinBatchResult(c *command.JoinBatch, o holdfast.Outcome) {
 	r, e := &m.output.result, m.event(c.Event)
 	if e == nil {
@@ -145,7 +146,7 @@ func (m *Machine) applySchedule(e *event) {
 	}
 }
 
-// freezeCohort fixes the participants of the draw.
+// freezeCohort closes the list of visitors who take part in the draw. Later arrivals queue behind them.
 func (m *Machine) freezeCohort(e *event) {
 	e.queue.state = holdfast.QueueFrozen
 	e.queue.frozen, e.queue.frozenMs = true, m.state.wallMs
@@ -249,7 +250,8 @@ func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// fillDrawResult adds the time until the draw can proceed without the beacon round.
+// fillDrawResult fills in the result of a Draw. If the beacon round is still missing, RetryAfterMs says when the draw
+// may proceed without it.
 func (m *Machine) fillDrawResult(c *command.Draw, o holdfast.Outcome) {
 	m.fillEvent(c.Event)
 	if e := m.event(c.Event); o == holdfast.BeaconPending && e.queue.state == holdfast.QueueFrozen {
@@ -282,7 +284,8 @@ func (m *Machine) setQueue(c *command.SetQueue) holdfast.Outcome {
 	case c.Change == command.QueueFreeze && e.queue.state == holdfast.QueueClosed:
 		return holdfast.QueueNotOpen
 	case c.Change == command.QueueFreeze && (e.queueSpec.DrawMs != 0 || e.queue.state == holdfast.QueueDrawn):
-		return holdfast.QueueConflict // the time of the freeze was announced, or the draw is over
+		// A queue cannot be frozen by hand if it has a scheduled cut-off, or has already been drawn.
+		return holdfast.QueueConflict
 	}
 
 	l := e.queue
@@ -308,7 +311,7 @@ func (m *Machine) setQueue(c *command.SetQueue) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// publishQueueChanges publishes the marked queues.
+// publishQueueChanges notifies watchers of each queue that markQueueChanged has flagged.
 func (m *Machine) publishQueueChanges() {
 	for _, e := range m.changedQueues {
 		e.queue.changed = false

@@ -93,8 +93,8 @@ func randomQueue(t testing.TB) (*queue, []uint32) {
 	return q, []uint32{q.m.findBuyer(e, queueKey(0).Buyer()), q.m.findBuyer(e, queueKey(1).Buyer()), q.m.findBuyer(e, queueKey(3).Buyer())}
 }
 
-// TestBuyerRecordFitsACacheLine also checks that waiting visitors need no record. A record is created only when the
-// visitor first sends a command.
+// TestBuyerRecordFitsACacheLine checks the sizes of the queue's records, and that joining the queue creates no buyer
+// record. That record is created only by the visitor's first command.
 func TestBuyerRecordFitsACacheLine(t *testing.T) {
 	equal(t, "bytes of a visitor", unsafe.Sizeof(buyerRecord{}), 64)
 	equal(t, "bytes of a header", unsafe.Sizeof(draw.Header{}), 40)
@@ -111,7 +111,7 @@ func TestQueueEntriesAreKeptForADayAfterTheSale(t *testing.T) {
 	q, _ := randomQueue(t)
 	q.must(holdfast.OK, &command.LeaveWaitlist{Buyer: queueKey(3).Buyer()})
 	q.must(holdfast.OK, &command.LeaveWaitlist{Buyer: queueKey(5).Buyer()})
-	q.wait(400_000) // until holds and sessions have ended
+	q.wait(400_000) // long enough for all holds and sessions to expire
 	q.must(holdfast.OK, &command.SetSale{State: holdfast.SaleClosed})
 	closed := q.m.WallMs()
 	at := func(wallMs int64) {
@@ -177,7 +177,8 @@ func TestQueueSurvivesASnapshot(t *testing.T) {
 	for _, v := range m.Check() {
 		t.Error(v)
 	}
-	for range 800 { // the hold expires, its seats are offered twice, the session ends
+	// Run both machines for 400 s. In that time the hold expires, its seats are offered twice, and the session ends.
+	for range 800 {
 		q.entry(500)
 		m.Apply(q.index, q.packed, &command.Output{})
 	}
@@ -221,7 +222,8 @@ func TestSchedulesFollowTheWallClock(t *testing.T) {
 	s := newShard(t)
 	spec := hall()
 	spec.Queue = command.QueueRules{Enabled: true, OpensMs: 20_000, DrawMs: 30_000, SaleMs: 40_000}
-	s.must(holdfast.OK, &command.PutEvent{Spec: spec}) // each entry advances the wall clock by a second
+	// The test shard advances the wall clock by one second per entry, so the scheduled times are still in the future.
+	s.must(holdfast.OK, &command.PutEvent{Spec: spec})
 	equal(t, "the next scheduled time", s.m.WakeMs(), 40_000)
 	s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
 	equal(t, "the next scheduled time", s.m.WakeMs(), 20_000)
@@ -330,7 +332,8 @@ func TestInconsistentQueueSnapshotIsRefused(t *testing.T) {
 	}
 }
 
-// Single-visitor join batches cannot fill a queue, and those already accepted stay idempotent at the limit.
+// The number of JoinBatch commands with Once is limited, so that they cannot fill the queue. At the limit, repeating an
+// accepted join must still succeed.
 func TestJoinsWithOwnBatchesAreLimited(t *testing.T) {
 	s := newCheckout(t, func(spec *command.EventSpec) { spec.Queue.Enabled = true })
 	s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})

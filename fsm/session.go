@@ -72,7 +72,8 @@ func (e *event) validProof(p *command.Proof) bool {
 	return draw.Includes(h.Root, h.Count, uint32(p.Number-h.Base), draw.Leaf(e.id, p.Key), p.Path)
 }
 
-// drawnPosition returns the position of an entry without a record.
+// drawnPosition computes the position that the draw gave to a queue entry. It applies until the visitor has a buyer
+// record, which stores the current position.
 func (l *queueRecord) drawnPosition(number holdfast.QueueNumber, key holdfast.QueueKey) holdfast.QueuePosition {
 	return draw.Position(l.seed, l.cohort, number, key)
 }
@@ -113,7 +114,9 @@ func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 	case l.counts[holdfast.EntryAdmitted] >= ceiling:
 		return holdfast.SessionsFull
 	case !known && slot != 0 && m.state.buyers.At(slot).NewestHold != 0 && len(e.spec.Phases) > 0:
-		return holdfast.BuyerHasHold // a hold from an earlier phase; its end would wrongly end the new session
+		// The buyer still has a hold from an earlier phase. Refuse, because the end of that hold would also end the new
+		// session.
+		return holdfast.BuyerHasHold
 	}
 
 	m.openSession(e, m.ensureQueueEntry(e, &c.Proof), position)
@@ -171,7 +174,7 @@ func (m *Machine) openSession(e *event, slot uint32, position holdfast.QueuePosi
 	}
 }
 
-// startIdleTimer starts the expiry of a session without a hold.
+// startIdleTimer starts the timer that ends a session while its visitor has no hold.
 func (m *Machine) startIdleTimer(e *event, slot uint32) {
 	m.idleSessions.Add(slot, m.state.buyers.At(slot).sessionDeadline())
 	e.queue.idleSessions++
@@ -186,7 +189,8 @@ func (m *Machine) requireSession(e *event, slot uint32) holdfast.Outcome {
 		return holdfast.SessionRequired
 	}
 	b := m.state.buyers.Edit(slot)
-	b.IdleEnds = max(b.IdleEnds, m.state.clock+fromMs(e.queueRules().IdleMs)) // never earlier: the rules may have changed
+	// Use max, so that the deadline does not move earlier if the organizer has shortened IdleMs.
+	b.IdleEnds = max(b.IdleEnds, m.state.clock+fromMs(e.queueRules().IdleMs))
 	return holdfast.OK
 }
 
@@ -223,7 +227,7 @@ func (m *Machine) requeue(e *event, slot uint32) {
 	m.setQueueState(e, slot, holdfast.EntryRequeued)
 }
 
-// stopIdleTimer stops the expiry of a session, because the visitor has a hold.
+// stopIdleTimer stops the session's timer when its visitor gets a hold. The hold's deadline applies instead.
 func (m *Machine) stopIdleTimer(h *holdRecord) {
 	if m.idleSessions.Has(h.Buyer) {
 		m.idleSessions.Remove(h.Buyer)
@@ -271,8 +275,9 @@ func (m *Machine) finishQueueEntry(h *holdRecord) {
 	m.setQueueState(e, h.Buyer, holdfast.EntryFinished)
 }
 
-// expireSessions ends expired sessions, ordered by time and then by buyer. The timing wheel may have an earlier time
-// than the buyer record; the time in the record applies. While the queue or the sale is paused, no session expires.
+// expireSessions ends expired sessions, ordered by time and then by buyer. A timer may fire early, because activity
+// extends only the deadline in the buyer record, so that deadline is checked again. No session expires while the queue
+// or the sale is paused.
 func (m *Machine) expireSessions() {
 	m.expired = m.idleSessions.Due(m.state.clock, m.expired[:0], func(slot uint32) holdfast.HoldID { return holdfast.HoldID(m.state.buyers.At(slot).ID) })
 	ends := m.expired[:0]
@@ -361,7 +366,7 @@ func (m *Machine) hasOpenTurns(e *event) bool {
 type QueueEntryView struct {
 	Number      holdfast.QueueNumber
 	State       holdfast.QueueEntryState
-	Drawn       bool                   // Position and Ahead are valid
+	Drawn       bool                   // whether the draw has taken place; only then are Position and Ahead valid
 	Position    holdfast.QueuePosition // current position
 	CalledUpTo  holdfast.QueuePosition // all lower positions have been called
 	Ahead       uint32                 // number of positions that will be called before this one
@@ -396,7 +401,8 @@ func (m *Machine) QueueEntry(id holdfast.EventID, number holdfast.QueueNumber, k
 	return v, true
 }
 
-// sweepBuyers continues the sweep from where the previous log entry stopped.
+// sweepBuyers checks a few buyer records and deletes those that are no longer needed. Each call continues where the
+// previous one stopped.
 func (m *Machine) sweepBuyers(commands int) {
 	buyers := &m.state.buyers
 	for range min(sweepPerEntry+sweepPerCommand*commands, buyers.Slots()) {

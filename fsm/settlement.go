@@ -9,7 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/seating"
 )
 
-// Payments that the provider reports, and that no Sell has turned into an order.
+// The functions below handle unmatched payments: money that the provider reports, but that no Sell has turned into an
+// order.
 
 // reportUnmatchedPayment handles money at the provider that has no order. The payment's reference identifies it, so
 // each payment is handled once, and the payment of an order is never touched.
@@ -35,7 +36,7 @@ func (m *Machine) reportUnmatchedPayment(c *command.ReportUnmatchedPayment) hold
 	}
 	m.attachRef(payment, c.Payment)
 	switch p := m.state.payments.At(payment); {
-	case p.State == holdfast.PaymentCaptured || p.State == holdfast.PaymentReturned: // handled before
+	case p.State == holdfast.PaymentCaptured || p.State == holdfast.PaymentReturned: // already recorded; nothing to do
 	case c.Captured:
 		m.captureUnmatched(payment, c.Amount.AmountMinor)
 	case p.State != holdfast.PaymentVoidPending:
@@ -84,7 +85,8 @@ func (m *Machine) captureUnmatched(payment uint32, amount int64) {
 	m.dropEffect(p.Effect)
 	m.state.payments.Edit(payment).Captured = amount
 	m.setPaymentState(payment, holdfast.PaymentCaptured)
-	if !p.Unmatched { // a hold waits only for payments of its own attempts
+	// If the payment belongs to a known attempt, its hold may still be waiting for the result. End that hold.
+	if !p.Unmatched {
 		m.expireWaitingHold(p.Hold, p.Attempt)
 	}
 	if m.sellFromLatePayment(payment) {
@@ -107,14 +109,16 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 		return false
 	}
 	seats, types := m.state.attemptSeats(&p)
-	if slices.ContainsFunc(types, e.needsCode) { // the access code was released when the hold ended
+	// Do not sell at a price that needs an access code: the hold gave up its code when it ended.
+	if slices.ContainsFunc(types, e.needsCode) {
 		return false
 	}
 	price := int64(0)
 	for i, unit := range seats {
 		price += e.prices[p.Prices][int(e.units.Tier(unit))*e.priceTypes+int(types[i])]
 	}
-	if m.rules >= 3 && price != p.Quote.SeatsMinor { // the seats have since moved to a different tier
+	// Do not sell if the price no longer matches, which happens when seats have moved to another tier.
+	if m.rules >= 3 && price != p.Quote.SeatsMinor {
 		return false
 	}
 	selections, tickets := e.units.Reselect(seats), e.units.Tickets(seats)
@@ -133,7 +137,8 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 		return false
 	}
 
-	copy(seats, m.picker.Units) // extras may have been replaced by equivalent units
+	// Use the picker's units: the seats are the same, but an extra may now be a different unit of the same kind.
+	copy(seats, m.picker.Units)
 	for i, unit := range seats {
 		e.units.SetPriceType(unit, types[i])
 	}
@@ -282,7 +287,8 @@ func (m *Machine) ackEffect(c *command.AckEffect) holdfast.Outcome {
 	case x.Payment != 0 && !m.canAttachRef(x.Payment, c.Payment):
 		return holdfast.PaymentReused
 	case x.Kind == holdfast.EffectVoid && c.Amount.AmountMinor > 0 && c.Payment == "" && m.state.payments.At(x.Payment).RefBytes == 0:
-		return holdfast.PaymentUnknown // money was captured, but the reference of the payment is missing
+		// The void found that money was captured, which cannot be recorded without the payment's reference.
+		return holdfast.PaymentUnknown
 	}
 
 	if x.Payment != 0 {
@@ -299,7 +305,8 @@ func (m *Machine) ackEffect(c *command.AckEffect) holdfast.Outcome {
 		m.pollEffect(slot, c.Code)
 	}
 	if x.Kind == holdfast.EffectRefund {
-		m.enqueueRefund(x.Payment) // another refund may have waited for the provider's answer to this one
+		// A payment's refunds are requested one at a time, so start the next one if any is waiting.
+		m.enqueueRefund(x.Payment)
 	}
 	return holdfast.OK
 }
@@ -350,9 +357,9 @@ func (m *Machine) closeReturnedPayment(payment uint32) {
 	}
 }
 
-// failEffect handles the provider's final refusal. If the query of a payment's state (EffectSyncPayment) fails, the
-// buyer has not tried to pay. A refund stays owed and is dead-lettered. A void that failed for an unknown reason is
-// dead-lettered, too.
+// failEffect handles an effect that failed permanently. A failed status query (EffectSyncPayment) means that the buyer
+// never tried to pay. A failed refund is dead-lettered, and the money stays owed. A void that failed for an unknown
+// reason is also dead-lettered.
 func (m *Machine) failEffect(slot uint32, c *command.AckEffect) {
 	switch x := *m.state.effects.At(slot); {
 	case x.Kind == holdfast.EffectSyncPayment:

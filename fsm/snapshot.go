@@ -173,7 +173,7 @@ func readHead(r io.Reader) (format uint32, err error) {
 	return format, nil
 }
 
-// read is the inverse of write. It returns the seed for the machine's hashes.
+// read decodes the state from a snapshot. It returns the seed for the machine's hash indexes.
 func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 	f.Begin(partMachine)
 	seed = container.SeedFrom(f.Payload())
@@ -410,7 +410,8 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 func (m *Machine) rebuildPaymentIndexes() {
 	m.byRef, m.byAttempt = container.Index{}, container.NewIndex(m.state.payments.Len(), nil)
 	for slot, p := range m.state.payments.All() {
-		if p.EarlierRefunds|p.FailedRefunds|p.ManuallyRefunded != 0 { // left over from an event move; recomputed below
+		// These sums are recomputed below. After an event move they still have their old values, so reset them first.
+		if p.EarlierRefunds|p.FailedRefunds|p.ManuallyRefunded != 0 {
 			p = m.state.payments.Edit(slot)
 			p.EarlierRefunds, p.FailedRefunds, p.ManuallyRefunded = 0, 0, 0
 		}

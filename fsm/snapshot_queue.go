@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/frame"
 )
 
-// Queues in snapshots, and the deletion of old queue entries.
+// This file writes queues and waitlists to snapshots, reads them back, and rebuilds their indexes.
 
 // rebuildQueueIndexes recomputes the queue indexes and counters, which snapshots do not store.
 func (m *Machine) rebuildQueueIndexes() {
@@ -128,9 +128,9 @@ func (r *waitlistEntry) write(f *frame.Writer) {
 // offerFollows is a flag in the stored seat count of a waitlist entry. It means that an offer id follows.
 const offerFollows = 0x80
 
-// readQueues is the inverse of writeQueues.
+// readQueues reads the queues and the waitlist that writeQueues wrote to a snapshot.
 func (s *state) readQueues(f *frame.Reader) {
-	last := -1 // index of the last event with a queue
+	last := -1 // event index of the previous queue; queues must be stored in ascending order
 	for f.BeginEither(partQueue, partWaitlist) == partQueue {
 		place := int(f.U16())
 		if place <= last || place >= len(s.events) || !s.events[place].spec.Queue.Enabled {
@@ -243,7 +243,7 @@ func (r *waitlistEntry) read(f *frame.Reader) {
 	}
 }
 
-// validateQueues checks the references between records, as validate does.
+// validateQueues checks that queue and waitlist records refer only to records that exist.
 func (s *state) validateQueues() error {
 	for slot, b := range s.buyers.All() {
 		state, ok := b.queueState()

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/frame"
 )
 
-// The parts of a snapshot, and the format of holds, buyers, orders, payments, effects and personal data.
+// This file lists the parts of a snapshot, and encodes holds, buyers, orders, payments, effects and personal data.
 
 const (
 	snapshotMagic  = "holdfast snapshot\n"
@@ -19,28 +19,28 @@ const (
 
 	// formatWithoutQueues is the first snapshot format, which predates queues and payments.
 	formatWithoutQueues = 1
-	// firstStoredRules is the first version of the rules that snapshots contain.
+	// firstStoredRules is the lowest rules version that is written to snapshots. Older versions are not stored.
 	firstStoredRules = 3
 )
 
 // The parts of a snapshot. The numbers are stored: never change them, only add new ones.
 const (
 	partMachine  uint8 = 1
-	partEvent    uint8 = 2 // one for each event
+	partEvent    uint8 = 2 // written once per event
 	partHolds    uint8 = 3
 	partOrders   uint8 = 4
 	partBuyers   uint8 = 5
 	partOutcomes uint8 = 6  // the deduplication table
 	partEnded    uint8 = 7  // how the latest holds ended
-	partRequests uint8 = 8  // only if there are requests with an idempotency key
-	partAudit    uint8 = 9  // only if the audit log has records
-	partPictures uint8 = 10 // only if there are pictures
-	partQueue    uint8 = 16 // one for each event with a queue
+	partRequests uint8 = 8  // omitted if no idempotency keys are stored
+	partAudit    uint8 = 9  // omitted if the audit log is empty
+	partPictures uint8 = 10 // omitted if there are no pictures
+	partQueue    uint8 = 16 // written once per event that has a queue
 	partWaitlist uint8 = 17
-	partCodes    uint8 = 18 // only if there have been access codes
-	partMoves    uint8 = 61 // only if an event has moved
+	partCodes    uint8 = 18 // omitted if no access code was ever created
+	partMoves    uint8 = 61 // omitted if no event has moved
 
-	partActivity uint8 = 50 // precedes the part of each event that has recorded activity
+	partActivity uint8 = 50 // written before partEvent if the event has recorded activity
 
 	partOutbox   uint8 = 32
 	partPayments uint8 = 33
@@ -49,7 +49,7 @@ const (
 	partPersons  uint8 = 36
 	partChunks   uint8 = 37
 
-	partManualRefunds uint8 = 38 // only if there are manual refunds
+	partManualRefunds uint8 = 38 // omitted if there are no manual refunds
 )
 
 var partNames = map[uint8]string{
@@ -338,7 +338,7 @@ func (c *chunkRecord) read(f *frame.Reader) {
 // encoded as in earlier versions.
 const serialFollows = 0x80
 
-// writeOrder writes the fields of format 1 and then those of format 2.
+// writeOrder writes an order to a snapshot: first the fields of snapshot format 1, then those that format 2 added.
 func (s *state) writeOrder(o *orderRecord, f *frame.Writer) {
 	b := s.totalsOf(o)
 	f.U64(uint64(o.SoldAtMs))
@@ -380,12 +380,13 @@ func (s *state) readOrder(o *orderRecord, f *frame.Reader) {
 	b := orderTotals{Quote: readQuote(f), Serial: serial}
 	b.Remaining, b.Fee, b.RefundedUnits = int64(f.U64()), int64(f.U64()), f.U64()
 	b.Promo, b.Contact = f.ID(), f.ID()
-	if !f.Failed() && s.holds.Has(o.Hold) { // validate reports a missing hold
+	// A damaged snapshot may lack the order's hold. Skip the totals then; validate reports the error later.
+	if !f.Failed() && s.holds.Has(o.Hold) {
 		s.setTotals(o, &b, s.holds.At(o.Hold).Amount)
 	}
 }
 
-// validatePayments checks the references between records, as validate does.
+// validatePayments checks that payments, effects and related records refer only to records that exist.
 func (s *state) validatePayments() error {
 	if int(s.sweepPayment) > s.payments.Slots() || int(s.sweepEffect) > s.effects.Slots() {
 		return fmt.Errorf("the sweeps are at payment %d and effect %d", s.sweepPayment, s.sweepEffect)

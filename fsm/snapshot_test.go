@@ -205,7 +205,8 @@ func TestRestoreOfFullEndedHolds(t *testing.T) {
 	}
 }
 
-// TestSnapshotIsWrittenWhileTheMachineContinues checks the written bytes, and finds data races when run with -race.
+// TestSnapshotIsWrittenWhileTheMachineContinues writes snapshots in the background while the machine applies more
+// entries. Each snapshot must show the state at the time its view was taken. Run it with -race to find data races.
 func TestSnapshotIsWrittenWhileTheMachineContinues(t *testing.T) {
 	s, r := aRandomSale(t, 9, 100)
 	var readers sync.WaitGroup
@@ -411,7 +412,7 @@ func fuzzSums(f *testing.F, whole []byte) {
 		for i, x := range xor {
 			b[head+(int(at)+i)%(len(b)-head)] ^= x
 		}
-		// The frame boundaries stay; FuzzRestore covers changed lengths.
+		// Undo any changes to the frames' length fields. FuzzRestore already covers corrupt lengths.
 		at32 := head
 		var frames [][]byte
 		for i, f := range framesOf(whole) {

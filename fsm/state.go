@@ -22,21 +22,21 @@ type state struct {
 	index  uint64         // index of the last applied entry; 0: none
 	clock  holdfast.Clock // hold clock: the sum of all clock deltas
 	wallMs int64          // wall clock: the latest time in an entry, in Unix milliseconds
-	rules  uint8          // the highest rules version of an entry; 0 while that is below firstStoredRules
+	rules  uint8          // highest rules version applied so far, or 0 if it is below firstStoredRules
 
 	pictures   pictures.Store
 	moves      moves.Table // events that have moved to or from this shard
-	events     []*event    // in the order of creation; the field Event of a record is an index into this list
+	events     []*event    // in order of creation; each record's Event field is an index into this slice
 	holds      container.Slab[holdRecord]
 	orders     container.Slab[orderRecord]
 	totals     container.Slab[orderTotals] // only for orders whose totals differ from the default: see totalsOf
 	buyers     container.Slab[buyerRecord]
 	waitlist   container.Slab[waitlistEntry]
-	sweepBuyer uint32 // the last slot that the sweep has checked: see sweepBuyers
+	sweepBuyer uint32 // the last slot that sweepBuyers has checked
 
 	// Payments and effects of events with Checkout rules.
 	restoreEpoch holdfast.RestoreEpoch
-	suspended    bool // after a restore: no holds and payments until payments are reconciled with the provider
+	suspended    bool // set by a restore; blocks holds and payments until reconciliation with the provider
 	payments     container.Slab[paymentRecord]
 	effects      container.Slab[effectRecord]
 	promos       container.Slab[promoRecord] // promotion codes in use
@@ -46,7 +46,7 @@ type state struct {
 	manualRefunds []manualRefund
 	chunks        container.Slab[chunkRecord] // data of variable length, such as personal data
 	lastEffectID  holdfast.EffectID
-	sweepPayment  uint32 // the last slot that the sweep has checked: see sweepPayments
+	sweepPayment  uint32 // the last slot that sweepPayments has checked
 	sweepEffect   uint32 // the last slot that sweepEffects has checked
 
 	outcomes   dedup.Table      // outcomes of commands whose ids are still valid
@@ -55,8 +55,8 @@ type state struct {
 	audit      audit.Log        // what organizers and operators changed
 }
 
-// freeze returns a view of the state. It copies 8 bytes per 256 KiB and one small struct per event, and shares the
-// rest.
+// freeze returns a read-only, copy-on-write view of the state. It is cheap: it copies one pointer per 256 KiB of
+// records, and one small struct per event.
 func (s *state) freeze(l *container.Lease) state {
 	c := *s
 	c.events = make([]*event, len(s.events))
@@ -77,8 +77,8 @@ func (s *state) freeze(l *container.Lease) state {
 	return c
 }
 
-// Records have a fixed size and no pointers, so that they can live in a container.Array. Fields with slots of other
-// records are 0 if there is none.
+// The record types below have a fixed size and no pointers, so that they can be stored in a container.Array. They refer
+// to each other by slot number, where 0 means none.
 
 // holdRecord is a hold. It exists until its units are free again; a sold hold stays as part of the order. 64 bytes: one
 // cache line.
@@ -89,11 +89,11 @@ type holdRecord struct {
 	Deadline holdfast.Clock
 	Amount   int64 // price of its units, in minor units of the event's currency
 
-	Buyer   uint32             // slot in buyers
+	Buyer   uint32             // the buyer's slot in state.buyers
 	First   holdfast.SeatIndex // head of the hold's linked list of units; NoSeat if empty
-	Order   uint32             // slot in orders; 0 until the hold is sold
+	Order   uint32             // slot in state.orders; 0 until the hold is sold
 	Newer   uint32             // slot of the buyer's next newer unsold hold
-	Older   uint32             // slot of the next older one; buyerRecord.NewestHold starts the list
+	Older   uint32             // slot of the buyer's next older unsold hold
 	Attempt holdfast.Attempt   // the current payment attempt, or the last one of an open hold; 0: none
 
 	Event    uint16 // index in state.events
@@ -101,18 +101,18 @@ type holdRecord struct {
 	Count    uint8  // number of units, 1 to UnitsPerHoldMax; 0 if an order has returned all
 	State    holdfast.HoldState
 	Extended bool
-	UsesCode bool // the hold uses an access code; derived
+	UsesCode bool // whether the hold uses an access code; derived from state.codes
 }
 
 // orderRecord holds the fields of an order that are not in its holdRecord. Orders are never deleted, and slots are in
 // the order of sale. 88 bytes: orders take most of the memory of a long sale, so rarely used fields are in orderTotals.
 type orderRecord struct {
-	SoldAtMs int64  // wall clock
-	Hold     uint32 // slot in holds
-	Totals   uint32 // slot in totals; 0: see defaultTotals
-	Payment  uint32 // slot in payments; 0: none
+	SoldAtMs int64  // time of the sale, in Unix milliseconds
+	Hold     uint32 // slot in state.holds of the hold that was sold
+	Totals   uint32 // slot in state.totals; 0 if defaultTotals applies
+	Payment  uint32 // slot in state.payments; 0 if the order has no payment record
 	Kind     command.SaleKind
-	RefBytes uint8 // used bytes of Ref
+	RefBytes uint8 // length of the payment reference in Ref
 	State    holdfast.OrderState
 	// CountsPromo is true if the use of the promotion code is attributed to the order. For an order with a payment, it
 	// is attributed to the payment instead.
@@ -123,7 +123,7 @@ type orderRecord struct {
 
 // orderTotals stores the amounts of an order. These records are never deleted.
 type orderTotals struct {
-	Quote         command.Quote // as of the sale
+	Quote         command.Quote // price breakdown at the time of the sale
 	Remaining     int64         // value that is not refunded; for an unpaid order the amount to pay
 	Fee           int64         // part of Remaining: fees and their tax
 	RefundedUnits uint64        // bit i: the order's i-th unit was refunded, but not put back on sale
@@ -140,7 +140,7 @@ func (o *orderRecord) ref() []byte { return o.Ref[:o.RefBytes] }
 type buyerRecord struct {
 	ID            holdfast.BuyerID
 	CoolDownUntil holdfast.Clock // no new hold before this time; 0 or past: no cool-down
-	Units         uint32         // held, in payment and sold
+	Units         uint32         // number of tickets that the buyer holds, is paying for, or has bought
 	NewestHold    uint32         // slot of the newest hold that is not sold
 
 	// The buyer's queue entry: see session.go.
@@ -148,7 +148,7 @@ type buyerRecord struct {
 	IdleEnds    holdfast.Clock         // end of the session if the buyer does nothing
 	Number      holdfast.QueueNumber   // number of the queue entry
 	Position    holdfast.QueuePosition // current position in the queue
-	Waitlist    uint32                 // slot in waitlist; 0: none
+	Waitlist    uint32                 // slot in state.waitlist; 0 if the buyer is not on the waitlist
 
 	Event       uint16 // index in state.events
 	EntryState  uint8  // holdfast.QueueEntryState plus one, or notInQueue
@@ -163,18 +163,18 @@ type event struct {
 	version      uint32 // version of the description, from 1
 	revision     holdfast.Revision
 	spec         *command.EventSpec
-	rules        command.Rules      // from spec, with defaults
-	checkout     command.Checkout   // from spec, with defaults
-	priceTypes   int                // from spec: number of prices that each tier has
+	rules        command.Rules      // the current phase's rules, with defaults filled in
+	checkout     command.Checkout   // spec.Checkout with defaults filled in
+	priceTypes   int                // number of price types in spec, such as adult and child
 	phase        int                // index of the current or next phase; len(Phases) if there is none
-	queueSpec    command.QueueRules // from spec: the queue rules of the phase
-	audience     command.Audience   // from spec: who may buy in the phase
-	needsSession bool               // from spec: Hold requires a session
+	queueSpec    command.QueueRules // the current phase's waiting room rules
+	audience     command.Audience   // who may buy in the current phase
+	needsSession bool               // whether buyers must pass the waiting room before they can hold seats
 	queue        *queueRecord       // nil until OpenQueue
 
-	// prices has all price lists of the event, as command.EventSpec.PriceList returns them. Holds and orders keep the
-	// list that applied when they were created. currentPrices has the normal prices of the description; price steps
-	// have their own lists.
+	// prices holds every price list that the event has had, in the format of command.EventSpec.PriceList. Holds and
+	// orders keep the list from when they were created. currentPrices is the index of the list with the current base
+	// prices; price steps have their own lists.
 	prices        [][]int64
 	currentPrices uint16
 
@@ -182,12 +182,14 @@ type event struct {
 
 	activity sales.Activity // for the dashboard; recorded since rules version 3
 
-	holds, orders uint32 // current counts; derived from the records
-	dueEffects    int    // derived from the records
+	holds, orders uint32 // number of unsold holds and of orders; derived from the records
+	dueEffects    int    // number of the event's outbox effects that are due; derived from the records
 
 	announcement announcement
-	waitlist     []uint32 // slots in state.waitlist, in order; computed. A view may use only its length.
-	offersDue    bool     // units are free and the waitlist is not empty
+	// waitlist lists the event's slots in state.waitlist, by rank. It is derived from the records. A StateView may read
+	// only its length.
+	waitlist  []uint32
+	offersDue bool // whether the event is listed in Machine.offersDue
 }
 
 // priceListsMax limits the price lists of an event; a further price change is an EventConflict. Lists are never
@@ -218,36 +220,36 @@ type queueRecord struct {
 	fallback   bool                 // the beacon round was missing at the draw
 	seed       draw.Hash            // determines the order; zero before the draw
 
-	joined  uint32                       // number of entries
+	joined  uint32                       // number of queue entries issued so far
 	headers container.Array[draw.Header] // one for each JoinBatch command
 
 	calledUpTo holdfast.QueuePosition // all lower positions have been called
 	tail       holdfast.QueuePosition // one past the last position
 	history    callHistory
 
-	ceiling, rate uint32         // limits of sessions and of calls per second, set by an operator; 0: as in the rules
+	ceiling, rate uint32         // operator's limits on sessions and on calls per second; 0 uses the event's rules
 	stoppedAt     holdfast.Clock // hold clock when turns and sessions were paused; 0: they are running
 	closedMs      int64          // wall clock at which the sale closed; 0: not closed
 
 	requeuedTurns    uint32 // number of missed turns
-	offers           uint64 // number of offers to the waitlist so far; part of the ids of their holds
+	offers           uint64 // number of waitlist offers so far; used to build their hold IDs
 	waitlistArrivals uint32 // number of waitlist entries so far
 	purged           uint32 // entries deleted after the sale
 
-	// Computed from the records.
-	counts       [holdfast.QueueEntryStates]uint32 // entries with a record, by state
+	// The remaining fields are derived, and are not stored in snapshots.
+	counts       [holdfast.QueueEntryStates]uint32 // queue entries per state; counts only those with a buyer record
 	idleSessions uint32                            // number of sessions without a hold
 
-	singleJoins map[draw.Hash]holdfast.QueueNumber // see findSingleJoin
-	indexed     int                                // number of headers that singles covers
+	singleJoins map[draw.Hash]holdfast.QueueNumber // queue numbers by batch root; built lazily by findSingleJoin
+	indexed     int                                // number of headers already scanned into singleJoins
 
-	changed bool // to be published at the end of the log entry
+	changed bool // whether watchers must be notified at the end of the log entry
 }
 
 // queueRules returns the event's queue rules with defaults.
 func (e *event) queueRules() command.QueueRules { return e.queueSpec.WithDefaults() }
 
-// freeze returns a view of the queue.
+// freeze returns a read-only copy of the queue that later changes do not affect.
 func (l *queueRecord) freeze(lease *container.Lease) *queueRecord {
 	if l == nil {
 		return nil
@@ -281,17 +283,17 @@ type callHistory struct {
 // QueueTotals are counters that only grow. The leader computes rates from their changes.
 type QueueTotals struct {
 	Arrived   uint64 // sessions started
-	ArrivalMs uint64 // sum of the times from call to session
+	ArrivalMs uint64 // total time that visitors took from being called to starting a session
 	Held      uint64 // holds that began in a session
 	Units     uint64 // total units in those holds
-	Sold      uint64 // entries whose visitor has bought
+	Sold      uint64 // visitors who completed a purchase
 }
 
 // call is a range of positions that were called together: from the previous call's endPosition to this one.
 type call struct {
 	endPosition holdfast.QueuePosition // the first position after the range
 	calledAt    holdfast.Clock
-	arrived     uint32 // visitors of the range who have come
+	arrived     uint32 // number of visitors in the range who have started a session
 }
 
 // average is a moving average in units of 1/65536.
@@ -299,7 +301,7 @@ type average uint32
 
 // waitlistEntry is one entry of an event's waitlist.
 type waitlistEntry struct {
-	Buyer    uint32 // slot in buyers
+	Buyer    uint32 // the buyer's slot in state.buyers
 	Position holdfast.QueuePosition
 	Arrival  uint32 // breaks ties between entries with the same position
 	Event    uint16 // index in state.events
@@ -307,7 +309,9 @@ type waitlistEntry struct {
 	Tier     holdfast.TierIndex
 	Count    uint8
 	_        [2]uint8
-	Offer    holdfast.HoldID // id of the future hold, under which the address is stored; zero: no mail
+	// Offer is the ID that the offered hold will get. The buyer's email address is stored under this ID. It is zero if
+	// the buyer is not notified by email.
+	Offer holdfast.HoldID
 }
 
 // paymentRecord is one payment attempt with its ledger. The record of an order's payment is never deleted; others are
@@ -318,7 +322,7 @@ type paymentRecord struct {
 	Promo   holdfast.PromoCode // the promotion code; counts as used while CountsPromo is set
 	Contact holdfast.ContactID
 
-	Quote command.Quote // fixed at the start; an unmatched payment has only the total
+	Quote command.Quote // price breakdown when the attempt began; an unmatched payment has only a total
 
 	// The ledger, in minor units: see ledgerBalanced.
 	Captured    int64
@@ -339,8 +343,8 @@ type paymentRecord struct {
 	EndedMs int64 // wall-clock time at which the payment ended, or 0
 
 	Order        uint32 // slot in orders; 0: the payment has no order
-	Effect       uint32 // slot in effects of the outstanding effect; 0: none, except for EarlierRefunds
-	Seats        uint32 // slot of the first chunk with the units; only if the method captures at once
+	Effect       uint32 // slot in state.effects of the current effect, or 0; earlier refunds may still be pending
+	Seats        uint32 // slot in state.chunks where the list of units starts; set only for CaptureAtOnce
 	Attempt      holdfast.Attempt
 	RestoreEpoch holdfast.RestoreEpoch // epoch in which the payment began
 
@@ -349,7 +353,7 @@ type paymentRecord struct {
 	SeatCount   uint8  // number of units
 	State       holdfast.PaymentState
 	Capture     holdfast.CaptureMethod
-	Dispute     holdfast.DisputeState // 0: none
+	Dispute     holdfast.DisputeState // 0 if the payment was never disputed
 	Unmatched   bool                  // not started by this shard; known only by its reference
 	CountsPromo bool                  // the payment counts as one use of Promo
 	RefBytes    uint8
@@ -378,7 +382,7 @@ type effectRecord struct {
 	_         [3]uint8
 	Code      [codeBytesMax]byte // error code of the last try
 
-	Offer holdfast.HoldID // for NotificationOffered, which has neither a payment nor an order
+	Offer holdfast.HoldID // the hold offered to a waitlisted buyer; set only for NotificationOffered
 }
 
 const (
@@ -403,8 +407,8 @@ func (x *effectRecord) lastCode() []byte { return x.Code[:x.CodeBytes] }
 
 // manualRefund is money that the organizer returned by other means. These records are never changed or deleted.
 type manualRefund struct {
-	Payment     uint32 // slot in payments
-	AtMs        int64  // wall clock
+	Payment     uint32 // slot in state.payments of the refunded payment
+	AtMs        int64  // when the refund was recorded, in Unix milliseconds
 	AmountMinor int64
 	Author      string // who recorded it: see command.Authored
 	Reference   string
@@ -422,12 +426,12 @@ type promoRecord struct {
 // deleted on request, or when the hold has ended and no late payment can still buy its seats.
 type personRecord struct {
 	Hold  holdfast.HoldID
-	First uint32 // slot of the first chunk
+	First uint32 // slot in state.chunks where the encrypted data starts
 	Bytes uint16
 	_     [2]uint8
 }
 
-// chunkRecord is a link of a chain that stores data of variable length: the units of a payment, or personal data.
+// chunkRecord is one node of a linked list that stores variable-length data: the units of a payment, or personal data.
 type chunkRecord struct {
 	Next  uint32 // slot of the next chunk; 0: none
 	Bytes [chunkBytes]byte

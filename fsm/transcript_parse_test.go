@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// The parser of the transcripts. A line that it does not understand fails the test.
+// This file parses the transcripts in testdata. A line that cannot be parsed fails the test.
 
 // parse parses one command and the indented lines below it. The returned label is "h1: " for a line that begins with
 // "h1 = ", and otherwise empty.
@@ -98,12 +98,13 @@ func (s *transcript) parse(line string, below []string) (label string, c command
 	return label, c
 }
 
-// hold returns the hold ID of a label; an unknown ID if the label was never used.
+// hold returns the hold ID that a label stands for. For an unused label it returns an ID that matches no hold.
 func (s *transcript) hold(label string) holdfast.HoldID {
 	if id, ok := s.ids[label]; ok {
 		return holdfast.HoldID(id)
 	}
-	if n, ok := strings.CutPrefix(label, "offer"); ok { // an offer of evt_1
+	// The label "offerN" stands for the hold of the Nth waitlist offer of event 1.
+	if n, ok := strings.CutPrefix(label, "offer"); ok {
 		id := holdfast.HoldID{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 9: 1, 15: byte(number(s.t, n))}
 		s.names[holdfast.CommandID(id)] = label
 		return id
@@ -142,7 +143,7 @@ func (s *transcript) units(event holdfast.EventID, names []string) (units []hold
 	return units
 }
 
-// wants parses "sponsor: A1 A2 and best 2 in stalls of vip adjacent and general 3 floor".
+// wants parses a seat request, such as "sponsor: A1 A2 and best 2 in stalls of vip adjacent and general 3 floor".
 func (s *transcript) wants(event holdfast.EventID, words []string) (allocation holdfast.AllocationIndex, selections []command.SeatSelection) {
 	var spec command.EventSpec
 	if e := s.model.events[event]; e != nil {
@@ -253,9 +254,9 @@ func (s *transcript) spec(lines []string) command.EventSpec {
 				}
 				spec.Prices.Types = append(spec.Prices.Types, t)
 			}
-		case "needs-code": // applies to the last price type
+		case "needs-code": // the price type declared last requires an access code
 			spec.Prices.Types[len(spec.Prices.Types)-1].NeedsCode = true
-		case "extra": // name, price, stock, limit per order
+		case "extra": // arguments: name, price, stock, limit per order
 			spec.AddExtra(args[0], int64(number(s.t, args[1])), uint32(number(s.t, args[2])), uint8(number(s.t, args[3])))
 		case "step":
 			step := command.PriceStep{Name: "early", Tier: s.tier(&spec, args[0])}

@@ -221,7 +221,7 @@ func (s *paymentTranscript) buyer(name string) holdfast.BuyerID {
 
 func has(words []string, word string) bool { return slices.Contains(words, word) }
 
-// command parses a line. Missing words at the end are empty.
+// command parses one transcript line into a command. Omitted trailing arguments are treated as empty strings.
 func (s *paymentTranscript) command(verb string, words []string) command.Command {
 	at := func(i int) string { return append(words, "", "", "", "")[i] }
 	attempt := func(i int) holdfast.Attempt {

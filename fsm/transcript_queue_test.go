@@ -136,7 +136,8 @@ func (s *transcript) parseJoinBatch(h command.Header, names []string) *command.J
 
 var beaconKey = ed25519.NewKeyFromSeed(make([]byte, 32))
 
-// chainOf returns a beacon chain that starts with the transcript.
+// chainOf returns a test randomness beacon that starts at the transcript's start time and publishes a round every
+// periodMs.
 func chainOf(periodMs uint32) holdfast.Beacon {
 	return holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: [32]byte(beaconKey.Public().(ed25519.PublicKey)), GenesisMs: transcriptStart, PeriodMs: periodMs}
 }

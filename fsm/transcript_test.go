@@ -107,7 +107,7 @@ func newTranscript(t *testing.T, cfg fsm.Config) *transcript {
 		wallMs: transcriptStart, tickets: map[string]ticket{}}
 }
 
-// run executes a transcript and returns it with the current output.
+// run executes a transcript and returns its text with the actual output in place of the expected output.
 func (s *transcript) run(source string) string {
 	var out strings.Builder
 	for _, block := range strings.Split(strings.TrimSpace(source), "\n\n") {
@@ -207,7 +207,8 @@ func (s *transcript) apply(step time.Duration, lines []string) (answers []answer
 
 func sameResult(a, b command.Result) bool {
 	for _, r := range []*command.Result{&a, &b} {
-		r.Seats, r.Unavailable, r.Alternatives = slices.Concat(r.Seats), slices.Concat(r.Unavailable), slices.Concat(r.Alternatives) // nil when empty
+		// Concat turns empty slices into nil, so that DeepEqual treats the two alike.
+		r.Seats, r.Unavailable, r.Alternatives = slices.Concat(r.Seats), slices.Concat(r.Unavailable), slices.Concat(r.Alternatives)
 	}
 	return reflect.DeepEqual(a, b)
 }
@@ -389,7 +390,7 @@ func (s *transcript) show() string {
 	return b.String()
 }
 
-// id returns the command ID of a label, or a new one without a label.
+// id returns the command ID for a label. If the label is empty or new, it creates an ID with the given validity.
 func (s *transcript) id(label string, valid time.Duration) holdfast.CommandID {
 	if id, ok := s.ids[label]; ok && label != "" {
 		return id

@@ -12,13 +12,13 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/seating"
 )
 
-// Reads of a machine's current state. The caller may keep the results. Spec and Grown of an EventView are shared and
-// must not be modified.
+// This file has the read-only queries of a machine's state. Callers may keep the results, but must not modify
+// EventView.Spec or EventView.Grown, which are shared.
 
 // Stats counts a machine's records.
 type Stats struct {
 	Events          int
-	Holds           int // open, in payment or closing
+	Holds           int // holds that are not sold yet
 	Orders          int
 	Payments        int // payment attempts and unmatched payments
 	Effects         int // due and delayed effects
@@ -33,16 +33,16 @@ type EventView struct {
 	Sale        holdfast.SaleState
 	Version     uint32 // version of the description
 	Revision    holdfast.Revision
-	Spec        *command.EventSpec // read only
-	Grown       []command.Growth   // how the units of Spec are numbered: see command.NewLayout; read only
+	Spec        *command.EventSpec // shared with the machine; must not be modified
+	Grown       []command.Growth   // order in which units were added, for command.NewLayout; must not be modified
 	Total       seating.Counts
-	Sections    []seating.Counts // in the order of the description
-	Tiers       []seating.Counts // in the order of the description
-	Allocations []seating.Counts // Public first
-	Prices      []int64          // for new holds, as in command.EventSpec.PriceList
+	Sections    []seating.Counts // unit counts per section, indexed like Spec.Sections
+	Tiers       []seating.Counts // unit counts per tier, indexed like Spec.Tiers
+	Allocations []seating.Counts // unit counts per allocation; index 0 is holdfast.Public
+	Prices      []int64          // the prices that a new hold would get: see command.EventSpec.PriceList
 	Holds       int              // holds that are not sold
 	Orders      int
-	Waitlist    int // number of entries
+	Waitlist    int // number of buyers on the waitlist
 }
 
 // HoldView is the current state of a hold or order.
@@ -70,10 +70,10 @@ type OrderView struct {
 	SaleKind command.SaleKind
 	Payment  string
 	Attempt  holdfast.Attempt
-	SoldAtMs int64 // wall clock
+	SoldAtMs int64 // time of the sale, in Unix milliseconds
 
 	State         holdfast.OrderState
-	LineItems     []command.LineItem   // as of the sale; the sum is Amount
+	LineItems     []command.LineItem   // price breakdown at the time of the sale; adds up to Amount
 	Refunded      []holdfast.SeatIndex // refunded seats among Seats
 	Promo         holdfast.PromoCode
 	Contact       holdfast.ContactID
@@ -110,7 +110,8 @@ func (m *Machine) WallMs() int64 { return m.state.wallMs }
 // Changes returns the changes of the last Apply in order. They are valid until the next one.
 func (m *Machine) Changes() []Change { return m.output.changes }
 
-// HashRequested reports whether the last entry had a HashState command: then the owner must compute the state hash now.
+// HashRequested reports whether the last log entry contained a HashState command. If so, the caller must compute the
+// state hash before it applies the next entry.
 func (m *Machine) HashRequested() bool { return m.output.hashRequested }
 
 // HasTimers reports whether something depends on the hold clock: a deadline, a delayed effect, a stored outcome, the
@@ -165,7 +166,7 @@ func (e *event) view() EventView {
 	}
 }
 
-// Event returns one event.
+// Event returns the current state of an event, or false if the shard does not have it.
 func (m *Machine) Event(id holdfast.EventID) (EventView, bool) {
 	if e := m.event(id); e != nil {
 		return m.eventView(e), true
@@ -173,7 +174,7 @@ func (m *Machine) Event(id holdfast.EventID) (EventView, bool) {
 	return EventView{}, false
 }
 
-// Hold returns a hold or an order.
+// Hold returns the current state of a hold, even if it is sold. It returns false if the hold is unknown or has ended.
 func (m *Machine) Hold(id holdfast.HoldID) (HoldView, bool) {
 	slot := m.findHold(id)
 	if slot == 0 {
@@ -187,12 +188,12 @@ func (m *Machine) Hold(id holdfast.HoldID) (HoldView, bool) {
 	}, true
 }
 
-// OutcomeOf returns how a hold ended: HoldExpired or HoldReleased. Only the latest holds are known.
+// OutcomeOf returns how a hold ended: HoldExpired or HoldReleased. Only recently ended holds are remembered.
 func (m *Machine) OutcomeOf(id holdfast.HoldID) (holdfast.Outcome, bool) {
 	return m.state.endedHolds.Find(id)
 }
 
-// Order returns an order.
+// Order returns the current state of an order, or false if there is no such order.
 func (m *Machine) Order(id holdfast.OrderID) (OrderView, bool) {
 	slot := m.findHold(id.Hold())
 	if slot == 0 || m.state.holds.At(slot).State != holdfast.HoldSold {
@@ -264,8 +265,8 @@ func (c *StateView) Currency(id holdfast.EventID) (holdfast.Currency, bool) {
 	return "", false
 }
 
-// QueueView is the current state of an event's queue. The numbers of called and missing visitors are estimates:
-// positions without a record are not known individually.
+// QueueView is the current state of an event's queue. The numbers of called visitors and no-shows are estimates,
+// because the shard does not track visitors individually until they respond.
 type QueueView struct {
 	State   holdfast.QueueState
 	Paused  bool
@@ -278,40 +279,41 @@ type QueueView struct {
 	Cohort     uint32   // number of participants; 0 until they are fixed
 	Chain      [32]byte // hash chain over the participants: see package draw
 	Round      uint64   // the beacon round expected or used for the draw; 0: none
-	FallbackAt int64    // wall clock from which the draw can proceed without this round; 0: never
-	Fallback   bool     // the round was missing at the draw
-	Seed       [32]byte // zero before the draw
+	FallbackAt int64    // when the draw may proceed without that round, in Unix milliseconds; 0: never
+	Fallback   bool     // the draw was made without the beacon round, which was late
+	Seed       [32]byte // random seed that determines the order; zero before the draw
 
-	Issued      uint32                            // number of entries
-	JoinBatches uint32                            // JoinBatch commands, at most JoinBatchesMax
+	Issued      uint32                            // number of queue entries issued so far
+	JoinBatches uint32                            // number of accepted JoinBatch commands, at most JoinBatchesMax
 	CalledUpTo  holdfast.QueuePosition            // all lower positions have been called
 	Tail        holdfast.QueuePosition            // one past the last position
 	Counts      [holdfast.QueueEntryStates]uint32 // entries by state; the sum is Issued
 
 	Sessions uint32 // number of live sessions
 	Browsing uint32 // sessions without a hold
-	Called   uint32 // called visitors with a valid turn who have not come
-	Ceiling  uint32 // limit of sessions
-	Rate     uint32 // calls per second; 0: no limit
+	Called   uint32 // visitors whose turn it is, but who have not started a session yet
+	Ceiling  uint32 // maximum number of concurrent sessions
+	Rate     uint32 // maximum number of visitors called per second; 0: no limit
 
 	Units    seating.Counts // unit counts of the public allocation
 	Waitlist uint32         // entries on the waitlist
 
 	Totals         QueueTotals
-	CalledRecently uint32 // part of Called that is still expected to come
+	CalledRecently uint32 // those of Called who were called so recently that they are still expected
 
-	// Inputs of the leader's admission controller: its own last values and recent averages.
+	// The remaining fields feed the leader's admission controller: the values that it last submitted, and recent
+	// averages.
 	Target            uint32
 	BusyPermille      uint16
 	ProviderPerMinute uint32
 	LimitedBy         holdfast.LimitedBy
 	ShowPermille      uint32 // share of called visitors who came
-	UnitsPerHoldMilli uint32 // average units of an order, in 1/1000
+	UnitsPerHoldMilli uint32 // average number of units per order, times 1,000
 	PayPermille       uint32 // share of holds that were sold
 	SessionMeanMs     uint32 // average length of a session
 }
 
-// QueuedEvent is an event with a queue in its description.
+// QueuedEvent is an event that is configured to have a waiting room.
 type QueuedEvent struct {
 	ID    holdfast.EventID
 	Sale  holdfast.SaleState
@@ -319,7 +321,7 @@ type QueuedEvent struct {
 	Queue QueueView
 }
 
-// EventsWithQueue returns the events with a queue in their description, in the order of creation.
+// EventsWithQueue returns the non-draft events that are configured to have a waiting room, in order of creation.
 func (m *Machine) EventsWithQueue() (all []QueuedEvent) {
 	for _, e := range m.state.events {
 		if e.queueSpec.Enabled && e.spec.Stage != command.StageDraft {
@@ -335,10 +337,10 @@ type VisitorView struct {
 	Number   holdfast.QueueNumber
 	State    holdfast.QueueEntryState
 	Position holdfast.QueuePosition
-	Session  holdfast.Clock    // end of the session if the buyer does nothing; 0: there is none, or a hold extends it
+	Session  holdfast.Clock    // when the session expires if the buyer does nothing; 0 without a session
 	Latest   holdfast.Clock    // absolute session deadline, unless a hold extends it
 	Holds    []holdfast.HoldID // holds that are not sold, the newest first
-	Units    uint32            // held, in payment and sold
+	Units    uint32            // number of tickets that the buyer holds, is paying for, or has bought
 	Waitlist bool
 	Rank     uint32 // number of waitlist entries ahead
 }

@@ -36,7 +36,9 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	if state, known := m.queueStateOf(slot); known && isFinal(state) {
 		return holdfast.QueueEntryUsed
 	}
-	if e.audience != command.ForEveryone { // offers need no access code, so they would bypass the restriction
+	// There is no waitlist during a restricted presale: offers need no access code, so they would bypass the
+	// restriction.
+	if e.audience != command.ForEveryone {
 		return holdfast.CodeRequired
 	}
 	entry := waitlistEntry{Event: e.index, Section: c.Section, Tier: c.Tier, Count: c.Count, Offer: c.Offer}
@@ -117,7 +119,8 @@ func (m *Machine) putWaitlistEntry(e *event, entry waitlistEntry) {
 		return
 	case e.queue != nil:
 		if e.queue.waitlistArrivals == 0 {
-			e.queue.waitlistArrivals = entry.Arrival // keep new entries behind those that predate this queue
+			// Continue the numbering of waitlist entries from before this queue, so that new entries rank behind them.
+			e.queue.waitlistArrivals = entry.Arrival
 		}
 		entry.Position, entry.Arrival = b.Position, e.queue.waitlistArrivals
 		if b.EntryState == notInQueue {
@@ -158,7 +161,7 @@ func (m *Machine) leaveWaitlist(c *command.LeaveWaitlist) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// offerWaitlist offers the free units of all marked events.
+// offerWaitlist offers free units to the waitlist of each event that markOffersDue has flagged.
 func (m *Machine) offerWaitlist() {
 	for _, e := range m.offersDue {
 		e.offersDue = false
@@ -199,7 +202,8 @@ func (m *Machine) offerUnits(e *event) {
 	}
 }
 
-// makeOffer holds the picked units for a buyer. id is zero unless the offer is mailed.
+// makeOffer holds the picked units for a buyer on the waitlist. For an emailed offer, id is the hold ID to use;
+// otherwise it is zero, and an ID is generated.
 func (m *Machine) makeOffer(e *event, buyer uint32, id holdfast.HoldID) {
 	count, prices := uint32(len(m.picker.Units)), m.pricesNow(e)
 	lastsMs := e.queueRules().OfferMs
@@ -273,7 +277,8 @@ func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// nextOfferID returns the id of an offer that is not mailed. The queue of each phase counts its offers from 1.
+// nextOfferID generates the hold ID for an offer that is not emailed. Each phase's queue numbers its offers from 1, so
+// since rules version 3 the ID also includes the phase.
 func (m *Machine) nextOfferID(e *event) holdfast.HoldID {
 	e.queue.offers++
 	if m.rules < 3 {

@@ -18,7 +18,8 @@ func ExampleIdentity_ClientCredentials() {
 		panic(err)
 	}
 	defer os.RemoveAll(dir)
-	// Usually done once by an operator: holdfast ca init, holdfast ca issue edge shop
+	// Create an authority and a certificate. An operator normally does this once, with "holdfast ca init" and "holdfast
+	// ca issue edge shop".
 	ca, err := authority.Create(dir, "tickets.example.org")
 	if err != nil {
 		panic(err)

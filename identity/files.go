@@ -26,10 +26,10 @@ const (
 	RevokedFile = "revoked.crl" // revocation lists in PEM; optional
 )
 
-// fileBytesMax limits each file.
+// fileBytesMax is the maximum size of each of these files.
 const fileBytesMax = 1 << 20
 
-// files is the content of an identity's folder at one time. A changed folder is read into a new value.
+// files is an immutable, parsed copy of the files in an identity's folder. Each reload creates a new value.
 type files struct {
 	raw     [4][]byte // raw contents of the four files, to detect changes
 	name    Name

@@ -42,7 +42,8 @@ type creds struct {
 }
 
 func (c creds) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	return finish(context.Background(), c.identity.server(raw, c.roles)) // gRPC has set a deadline
+	// The context needs no timeout, because gRPC has already set a deadline on the connection.
+	return finish(context.Background(), c.identity.server(raw, c.roles))
 }
 
 func (c creds) ClientHandshake(ctx context.Context, _ string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {

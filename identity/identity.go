@@ -19,18 +19,19 @@ type Identity struct {
 	current atomic.Pointer[files]
 
 	mu    sync.Mutex
-	conns map[*conn]struct{} // open, with a verified peer
+	conns map[*conn]struct{} // open connections whose peer has been verified
 
 	stop    chan struct{}
 	once    sync.Once
 	running sync.WaitGroup
 }
 
-// reloadInterval is how often the files are read. A revocation closes open connections after this time at the latest.
+// reloadInterval is how often the certificate files are reread. It is also the longest delay before a new revocation
+// list closes open connections.
 const reloadInterval = 2 * time.Second
 
-// Load reads the files of a folder, and again whenever they change, until Close. If changed files are not valid, the
-// previous ones stay in use and the log says why.
+// Load reads the certificate files in dir, and reloads them whenever they change until Close is called. If the changed
+// files are invalid, it logs why and keeps using the previous ones.
 func Load(dir string, log *slog.Logger) (*Identity, error) {
 	first, err := readFiles(dir)
 	if err != nil {
@@ -72,7 +73,8 @@ func (i *Identity) reloadLoop() {
 		next, err := readFiles(i.dir)
 		switch {
 		case err != nil && err.Error() != lastErr:
-			lastErr = err.Error() // logged once; often only one of two files has been replaced so far
+			// Log each error only once. It is often temporary: the key has been replaced, but the certificate not yet.
+			lastErr = err.Error()
 			i.log.Warn("changed certificate files are not valid; the previous ones stay in use", "dir", i.dir, "error", err)
 		case err == nil && !next.equal(i.current.Load()):
 			lastErr = ""

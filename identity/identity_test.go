@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/identity/authority"
 )
 
-// site is an authority with a folder for identities.
+// site is a test certificate authority, with a folder for the certificates that it issues.
 type site struct {
 	*authority.Authority
 	t   *testing.T
@@ -121,7 +121,8 @@ func TestOnlyMembersOfTheClusterConnect(t *testing.T) {
 	}
 }
 
-// A renewed certificate is used without a restart, and connections stay open. A revoked one closes them.
+// A renewed certificate takes effect without a restart, and leaves connections open. Revoking a certificate closes the
+// connections that use it.
 func TestRenewAndRevoke(t *testing.T) {
 	site := newSite(t, "tickets.example.org")
 	n1, _ := site.issue(identity.Member, "n1", time.Hour)
@@ -164,7 +165,8 @@ func TestRenewAndRevoke(t *testing.T) {
 	}
 }
 
-// Programs receive their new files one at a time, so every pair must still be able to connect after each step.
+// During a CA key rotation, programs receive their new files one at a time. Every pair of programs must still be able
+// to connect after each step.
 func TestRotateAuthority(t *testing.T) {
 	site := newSite(t, "tickets.example.org")
 	var dirs []string
@@ -182,7 +184,7 @@ func TestRotateAuthority(t *testing.T) {
 		}
 	}
 	for _, want := range []authority.Step{authority.Trusted, authority.Signs, authority.Finished} {
-		a, err := authority.Open(site.dir) // reopen it, as the CLI does
+		a, err := authority.Open(site.dir) // reopen the authority for each step, as the CLI does
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,7 +14,7 @@ import (
 type Role string
 
 const (
-	Member     Role = "member"     // a node
+	Member     Role = "member"     // a node of the Raft cluster
 	Edge       Role = "edge"       // a frontend for buyers, without the payment provider's secret key
 	Settlement Role = "settlement" // a frontend that moves money and sends mail
 	Operator   Role = "operator"   // the command line and automation
@@ -32,7 +32,7 @@ func Roles() []Role { return []Role{Member, Edge, Settlement, Operator} }
 type Name struct {
 	Cluster  string // the SPIFFE trust domain: a-z, 0-9, - . _
 	Role     Role
-	Instance string // for a member, the node's name
+	Instance string // distinguishes programs with the same role; for a member, the node's name
 }
 
 // String returns the name in SPIFFE form.
@@ -40,7 +40,7 @@ func (n Name) String() string {
 	return "spiffe://" + n.Cluster + "/" + string(n.Role) + "/" + n.Instance
 }
 
-// NewName checks the parts of a name. The error says which one is wrong.
+// NewName validates the parts and combines them into a Name. The error says which part is invalid.
 func NewName(cluster string, role Role, instance string) (Name, error) {
 	if _, err := spiffeid.TrustDomainFromString(cluster); err != nil || strings.Contains(cluster, "/") {
 		return Name{}, fmt.Errorf("%q is not a cluster name: use a-z, 0-9, - . and _, for example tickets.example.org", cluster)

@@ -7,11 +7,12 @@ import (
 	"time"
 )
 
-// Sessions and sign-in links of staff are signed with a certificate. The cluster secret is not enough, because edge
-// frontends have it too. The format is DER and not a JWT, so that a chain of certificates fits into a cookie.
+// staffToken is the signed content of a staff session or sign-in link. It is signed with a certificate's key rather
+// than the cluster secret, which the less trusted edge frontends also know. It is encoded as DER rather than as a JWT,
+// so that the certificate chain fits into a cookie.
 type staffToken struct {
 	Text, Chain, Signature []byte
-	At                     int64 // Unix seconds
+	At                     int64 // time of signing, in Unix seconds
 }
 
 // StaffTokenLife is how long VerifyStaffToken accepts a signature, even after its certificate has expired.

@@ -92,7 +92,7 @@ func methodOf(cert *x509.Certificate) (jwt.SigningMethod, error) {
 	return nil, errors.New("the key of this certificate cannot sign user tokens: use ECDSA P-256, Ed25519 or RSA")
 }
 
-// chainMax limits the certificates that come with a signature.
+// chainMax is the maximum length of the certificate chain in a token.
 const chainMax = 5
 
 // certsOf reads the certificate chain in a token's header.

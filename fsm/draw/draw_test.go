@@ -42,7 +42,8 @@ func leaves(keys []holdfast.QueueKey) (leaves []draw.Hash) {
 	return leaves
 }
 
-// TestHashesAreWhatTheDocumentationSays computes the hashes from manually assembled bytes.
+// TestHashesAreWhatTheDocumentationSays builds the input of each hash by hand, as the documentation specifies it, and
+// compares the result with the package's hash.
 func TestHashesAreWhatTheDocumentationSays(t *testing.T) {
 	k, k2 := key(1), key(2)
 	sum := func(parts ...[]byte) draw.Hash { return sha256.Sum256(bytes.Join(parts, nil)) }
@@ -164,7 +165,8 @@ func TestPositionsAreUniform(t *testing.T) {
 	}
 }
 
-// TestArrivalDoesNotHelp: the first to join before the cut-off get no better positions than the last.
+// TestArrivalDoesNotHelp: among the visitors who join before the draw's cut-off time, early arrivals get no better
+// positions than late ones.
 func TestArrivalDoesNotHelp(t *testing.T) {
 	const cohort, seeds = 2_000, 100
 	first, last := 0.0, 0.0
@@ -175,8 +177,8 @@ func TestArrivalDoesNotHelp(t *testing.T) {
 			last += float64(draw.Position(seed, cohort, holdfast.QueueNumber(cohort-1-i), key(cohort-1-i)))
 		}
 	}
-	// first and last are sums of 10,000 uniform positions. Relative to the number of visitors, the standard deviation
-	// is 0.29 % for each mean and 0.41 % for their difference. The limit is four times that.
+	// first and last each add up 10,000 random positions. The difference between their means has a standard deviation
+	// of 0.41 % of the queue length. Allow four standard deviations.
 	if diff := (first - last) / (100 * seeds) / cohort; diff > 0.0165 || diff < -0.0165 {
 		t.Errorf("the first to join are %.2f %% of the queue behind the last", 100*diff)
 	}
@@ -190,7 +192,8 @@ func TestTiesGoByNumber(t *testing.T) {
 	for i := range cohort {
 		all = append(all, draw.Entry{Number: holdfast.QueueNumber(i), Key: key(i)})
 	}
-	for i := range 20 { // join after the cut-off
+	// Add 20 visitors who joined too late to take part in the draw.
+	for i := range 20 {
 		all = append(all, draw.Entry{Number: cohort + holdfast.QueueNumber(i), Key: key(1000 + i)})
 	}
 	twice := draw.Entry{Number: 250, Key: key(10)}
@@ -225,7 +228,8 @@ func TestTiesGoByNumber(t *testing.T) {
 			ties++
 		}
 	}
-	if ties < cohort/4 { // about a third of them share a position by chance
+	// About a third of the entries should tie by chance. With far fewer, the test would not exercise the tie-break.
+	if ties < cohort/4 {
 		t.Errorf("%d ties among %d", ties, cohort)
 	}
 	if sorted[len(sorted)-1].Number != cohort+19 {

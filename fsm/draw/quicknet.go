@@ -26,7 +26,9 @@ const SignatureBytes = 48
 
 func validQuicknetRound(r *holdfast.BeaconRound) bool {
 	if r.Previous != [64]byte{} || [64 - SignatureBytes]byte(r.Signature[SignatureBytes:]) != [64 - SignatureBytes]byte{} {
-		return false // the seed depends on every byte, so unused bytes must be zero
+		// Quicknet does not use these bytes, but they go into the seed. Require zeros, so that they cannot be used to
+		// steer the draw.
+		return false
 	}
 	raw, err := hex.DecodeString(quicknetKey)
 	var key bls.PublicKey[bls.KeyG2SigG1]

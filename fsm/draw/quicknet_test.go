@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// quicknetRounds are rounds that drand published.
+// quicknetRounds maps round numbers to real signatures (in hex), as published by the drand randomness beacon.
 var quicknetRounds = map[uint64]string{
 	1000:       "b44679b9a59af2ec876b1a6b1ad52ea9b1615fc3982b19576350f93447cb1125e342b73a8dd2bacbe47e4b6b63ed5e39",
 	1001:       "b33bf3667cbd5a82de3a24b4e0e9fe5513cc1a0e840368c6e31f5fcfa79bea03f73896b25883abf2853d10337fb8fa41",
@@ -62,8 +62,8 @@ func TestForgedRoundsOfQuicknetAreRefused(t *testing.T) {
 	}
 }
 
-// x and x plus the order of the field are the same coordinate. Both fit the encoding of some points, and the library
-// must accept the first one only: otherwise a round would have two valid signatures, and two results.
+// Coordinates are taken modulo the field order, so x and x + order describe the same curve point. The BLS library must
+// reject the second form. Otherwise a round would have two valid signatures, and the draw two possible results.
 func TestPointsHaveOneEncoding(t *testing.T) {
 	order, _ := new(big.Int).SetString("1a0111ea397fe69a4b1ba7b6434bacd764774b84f38512bf6730d2a0f6b0f6241eabfffeb153ffffb9feffffffffaaab", 16)
 	for p := bls12381.G1Generator(); ; p.Add(p, bls12381.G1Generator()) {
@@ -72,7 +72,7 @@ func TestPointsHaveOneEncoding(t *testing.T) {
 		text[0] &= 0x1f
 		x := new(big.Int).SetBytes(text)
 		if x.Add(x, order).BitLen() > 381 {
-			continue // too large to encode
+			continue // x + order does not fit into the encoding; try the next point
 		}
 		x.FillBytes(text)
 		text[0] |= flags
@@ -84,7 +84,8 @@ func TestPointsHaveOneEncoding(t *testing.T) {
 }
 
 func TestDrawWithQuicknetCanBeVerified(t *testing.T) {
-	secret, at := holdfast.QueueSecret{1, 2, 3}, int64(1_692_806_363_000) // one second before round 1000
+	// The queue freezes one second before round 1000 is published, so the draw must use that round.
+	secret, at := holdfast.QueueSecret{1, 2, 3}, int64(1_692_806_363_000)
 	round := quicknetRound(t, 1000, quicknetRounds[1000])
 	r := &draw.Record{Format: draw.Format, Event: event, Commitment: draw.Commitment(event, secret), Beacon: holdfast.Quicknet(), FallbackMs: 600_000, OpenedMs: at - 1000,
 		FrozenMs: at, Chain: draw.Start(event), Drawn: true, DrawnMs: at + 2000, Secret: draw.Revealed(secret), Round: round}
@@ -104,7 +105,8 @@ func TestDrawWithQuicknetCanBeVerified(t *testing.T) {
 	if r.Seed = draw.Seed(secret, r.Chain, 0, r.Round); draw.Verify(r) == nil {
 		t.Error("a later round is accepted")
 	}
-	r.Beacon.GenesisMs -= 3000 // then round 1001 would be the right one
+	// Forge the beacon's start time, so that round 1001 appears to be the first round after the freeze.
+	r.Beacon.GenesisMs -= 3000
 	if draw.Verify(r) == nil {
 		t.Error("other times are accepted")
 	}

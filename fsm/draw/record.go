@@ -14,23 +14,23 @@ import (
 // The page in the browser uses its JSON form, whose names and meaning are stable. Hashes, keys and signatures are in
 // lower-case hex, times in Unix milliseconds.
 type Record struct {
-	Format int              // 1
-	Event  holdfast.EventID // a number in JSON
+	Format int // version of the record format
+	Event  holdfast.EventID
 
-	// Published before the first visitor joined.
+	// These fields are published before the first visitor joins.
 	Commitment Hash
-	DrawMs     int64           // scheduled freeze; 0: by command
+	DrawMs     int64           // scheduled cut-off for entering the draw; 0 if a command freezes the queue
 	Beacon     holdfast.Beacon // BeaconNone: the draw uses no public randomness
-	FallbackMs uint32          // time after which the draw proceeds without a missing round
-	OpenedMs   int64           // time of the commitment
+	FallbackMs uint32          // how long the draw waits for a late beacon round
+	OpenedMs   int64           // when the commitment was published
 
-	// The participants.
-	FrozenMs int64    // 0: not frozen
+	// These fields describe the visitors who take part in the draw.
+	FrozenMs int64    // when the list of participants was closed; 0 while it is open
 	Cohort   uint32   // number of participants
 	Chain    Hash     // hash chain over the headers of the participants
 	Headers  []Header // one for each batch of participants
 
-	// The inputs of the draw.
+	// These fields are set when the draw is made.
 	Drawn    bool
 	DrawnMs  int64
 	Secret   Revealed
@@ -39,10 +39,10 @@ type Record struct {
 	Seed     Hash
 }
 
-// Revealed is a secret after its publication.
+// Revealed is the secret of a draw once it has been made public.
 type Revealed [32]byte
 
-// Format is the version of a record.
+// Format is the current version of the Record format.
 const Format = 1
 
 // Fault says why a record is not a valid proof. Field is the invalid field.
@@ -85,7 +85,8 @@ func Verify(r *Record) error {
 	return nil
 }
 
-// verifyCohort checks that the hash chain was computed from the headers.
+// verifyCohort checks the record's list of participants: it was frozen at a valid time, and its hash chain matches the
+// batch headers.
 func verifyCohort(r *Record) error {
 	switch {
 	case r.FrozenMs == 0:
@@ -146,11 +147,12 @@ func verifyRound(r *Record) error {
 	return nil
 }
 
-// VerifyEntry checks that the entry with this key took part, and returns its position. Use Verify for the record
-// itself.
+// VerifyEntry checks that the queue entry with this number and key took part in the draw, and returns its position. It
+// does not check the record itself: call Verify for that.
 func VerifyEntry(r *Record, number holdfast.QueueNumber, key holdfast.QueueKey, path []Hash) (holdfast.QueuePosition, error) {
 	low, high := 0, len(r.Headers)
-	for low < high { // finds the first header that begins after the number
+	// Binary search for the first batch that starts after number. The entry must be in the batch before it.
+	for low < high {
 		if mid := (low + high) / 2; r.Headers[mid].Base > number {
 			high = mid
 		} else {
@@ -170,7 +172,7 @@ func VerifyEntry(r *Record, number holdfast.QueueNumber, key holdfast.QueueKey, 
 	return Position(r.Seed, r.Cohort, number, key), nil
 }
 
-// The JSON form.
+// The following types define how a Record is encoded as JSON.
 
 type recordJSON struct {
 	Format     int          `json:"format"`
@@ -214,7 +216,7 @@ type roundJSON struct {
 	Signature string `json:"signature"`
 }
 
-// MarshalJSON returns the JSON form.
+// MarshalJSON encodes the record as JSON, with hashes, keys and signatures in hex.
 func (r *Record) MarshalJSON() ([]byte, error) {
 	j := recordJSON{Format: r.Format, Event: uint32(r.Event), Commitment: hex.EncodeToString(r.Commitment[:]), OpenedMs: r.OpenedMs, DrawMs: r.DrawMs,
 		FrozenMs: r.FrozenMs, Cohort: r.Cohort, Chain: hex.EncodeToString(r.Chain[:]), Headers: make([]headerJSON, 0, len(r.Headers)), Drawn: r.Drawn}
@@ -233,7 +235,8 @@ func (r *Record) MarshalJSON() ([]byte, error) {
 		if r.Round != nil {
 			j.Round = &roundJSON{r.Round.Round, hex.EncodeToString(r.Round.Previous[:]), hex.EncodeToString(r.Round.Signature[:])}
 			if r.Beacon.Kind == holdfast.BeaconQuicknet {
-				j.Round.Previous, j.Round.Signature = "", j.Round.Signature[:2*SignatureBytes] // as drand publishes it
+				// Match the format that drand publishes: no previous signature, and no zero padding.
+				j.Round.Previous, j.Round.Signature = "", j.Round.Signature[:2*SignatureBytes]
 			}
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// TestEveryTestThatThePageNamesIsThere: docs/draw.md refers to these tests as evidence.
+// TestEveryTestThatThePageNamesIsThere: checks that every test cited in docs/draw.md exists.
 func TestEveryTestThatThePageNamesIsThere(t *testing.T) {
 	page, err := os.ReadFile("../../docs/draw.md")
 	if err != nil {
@@ -41,7 +41,7 @@ func TestEveryTestThatThePageNamesIsThere(t *testing.T) {
 	}
 }
 
-// Attempts to get a better position in a draw. docs/draw.md names each test.
+// The tests below try to cheat their way to a better position in a draw. docs/draw.md cites each of them.
 
 // lastJoiner returns the hash over everyone who joined, for a queue of 1,000 visitors of whom the last has key k. The
 // seed of the draw depends on this hash.
@@ -78,7 +78,8 @@ func TestBeaconPreventsSteeringTheDraw(t *testing.T) {
 	for round := range uint64(rounds) {
 		var best holdfast.QueueKey
 		at := holdfast.QueuePosition(1000)
-		for try := range 200 { // choose the key that is best if the guess is right
+		// The attacker tries 200 keys, and keeps the one that would rank best with the guessed beacon value.
+		for try := range 200 {
 			k := key(int(round)*1000 + try)
 			if p := draw.Position(draw.Seed(secret, lastJoiner(k), 1000, guess), 1000, 999, k); p < at {
 				best, at = k, p
@@ -104,7 +105,8 @@ func TestWithoutTheSecretNoKeyIsBetter(t *testing.T) {
 		for i := range 4000 {
 			sum += int(draw.Position(seed, 10_000, holdfast.QueueNumber(i), make(i)))
 		}
-		if mean := sum / 4000; mean < 4770 || mean > 5230 { // five standard deviations of 46
+		// The expected mean is 5,000, with a standard deviation of 46. Allow five standard deviations.
+		if mean := sum / 4000; mean < 4770 || mean > 5230 {
 			t.Errorf("keys that are %s have position %d of 10,000 on average", name, mean)
 		}
 	}

@@ -19,7 +19,7 @@ type Fault string
 // Variable is the environment variable that selects a fault in a build with the tag faultinject. Empty: no fault.
 const Variable = "HOLDFAST_FAULT"
 
-// The faults.
+// These are the faults that can be injected. The function All describes each of them.
 const (
 	DoubleSell       Fault = "double-sell"
 	OwnerUnchecked   Fault = "owner-unchecked"

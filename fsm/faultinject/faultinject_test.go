@@ -81,7 +81,8 @@ func TestAProductionBuildHasNoTrace(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds the program twice, which takes some time")
 	}
-	traces := []string{Variable, "faultinject"} // the package name is part of function and file names
+	// Search for the package name too: it would appear in the binary's function and file names.
+	traces := []string{Variable, "faultinject"}
 	traces = append(traces, "node.wallClock.", "node.answerEarly", "node.savePreviousView", "node.previousView")
 	for _, d := range All() {
 		traces = append(traces, d.What)

@@ -15,7 +15,8 @@ func Active(f Fault) bool { return f == selected }
 
 var selected = parse(Fault(os.Getenv(Variable)))
 
-// parse panics on an unknown name: otherwise a run without a fault would count as a fault that no test caught.
+// parse returns f, and panics if f is not a known fault. Otherwise a misspelled name would inject nothing, and be
+// reported as a bug that the tests missed.
 func parse(f Fault) Fault {
 	if f != "" && !slices.ContainsFunc(All(), func(d Described) bool { return d.Fault == f }) {
 		panic(Variable + " names the unknown fault " + string(f))

@@ -42,7 +42,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // Writer packs fields into frames. After the first error it writes nothing, and Finish returns the error.
 type Writer struct {
 	w       io.Writer
-	frame   []byte // the current frame with its header; empty: none
+	frame   []byte // the frame being built, including its header; empty if no frame is open
 	part    uint8
 	written int64
 	sum     uint32 // checksum of all bytes written
@@ -53,7 +53,7 @@ func NewWriter(w io.Writer) *Writer {
 	return &Writer{w: w, frame: make([]byte, 0, HeadBytes+payloadBytesMax+SumBytes)}
 }
 
-// Begin starts a part.
+// Begin flushes the current frame and starts the given part (section) of the snapshot.
 func (f *Writer) Begin(part uint8) {
 	f.flush()
 	f.part = part
@@ -83,7 +83,7 @@ func (f *Writer) Bool(v bool) {
 	}
 }
 
-// Bytes writes bytes within a record.
+// Bytes appends b to the current record.
 func (f *Writer) Bytes(b []byte) { f.frame = append(f.frame, b...) }
 
 // Long writes any number of bytes, as several records if necessary.
@@ -133,12 +133,12 @@ type Reader struct {
 	rest        []byte // unread payload of the current frame
 	part        uint8  // the part being read
 	Format      uint32 // format number of the snapshot; the caller sets it
-	alternative uint8  // a second part that BeginEither accepts; 0: none
+	alternative uint8  // while BeginEither runs, the other acceptable part number; otherwise 0
 	partName    func(part uint8) string
-	read        int64  // bytes of complete frames
-	sum         uint32 // checksum of these bytes
+	read        int64  // total size of the frames read so far, in bytes
+	sum         uint32 // running checksum of the frames read so far
 	err         error
-	zeros       [TakeMax]byte // returned in place of missing fields
+	zeros       [TakeMax]byte // what Take returns after an error
 }
 
 func NewReader(r io.Reader, names func(part uint8) string) *Reader {
@@ -153,7 +153,7 @@ func (f *Reader) Fail(format string, args ...any) {
 	}
 }
 
-// Begin starts the next part, which must be the given one.
+// Begin starts reading the next part of the snapshot. It records an error if that is not the expected part.
 func (f *Reader) Begin(part uint8) {
 	if len(f.rest) > 0 {
 		f.Fail("%d unexpected bytes at the end of a part", len(f.rest))
@@ -162,7 +162,7 @@ func (f *Reader) Begin(part uint8) {
 	f.next()
 }
 
-// BeginEither starts the next part, which must be one of two, and returns it.
+// BeginEither is like Begin, but accepts either of two parts. It returns the one that it found.
 func (f *Reader) BeginEither(one, other uint8) uint8 {
 	if len(f.rest) > 0 {
 		f.Fail("%d unexpected bytes at the end of a part", len(f.rest))
@@ -280,7 +280,8 @@ func (f *Reader) Long(n int) (b []byte) {
 	return b
 }
 
-// Count reads a number that must be at most max. what names the counted things in the error.
+// Count reads a number of items, and records an error if it exceeds max. The parameter what names the items in the
+// error message.
 func (f *Reader) Count(what string, max int) int {
 	n := f.U32()
 	if uint64(n) > uint64(max) {

@@ -12,15 +12,15 @@ type Error struct {
 
 func (e *Error) Error() string { return "assertion failed: " + e.Message }
 
-// Require stops the machine unless ok. The arguments allocate memory even if ok is true: on hot paths pass none, or
-// write if !ok { Fail(…) }.
+// Require panics with an *Error if ok is false. Passing args allocates even if ok is true, so hot paths should pass
+// none, or use if !ok { Fail(…) }.
 func Require(ok bool, format string, args ...any) {
 	if !ok {
 		Fail(format, args...)
 	}
 }
 
-// Fail stops the machine.
+// Fail stops the state machine by panicking with an *Error.
 func Fail(format string, args ...any) {
 	panic(&Error{Message: fmt.Sprintf(format, args...)})
 }

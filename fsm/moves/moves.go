@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/frame"
 )
 
-// Limits of a table.
+// Max limits the number of moves in a Table, and DataBytesMax the size of one exported event.
 const (
 	Max          = holdfast.ShardsMax * holdfast.EventsPerShardMax // one move for each event of a cluster
 	DataBytesMax = math.MaxInt32

@@ -17,7 +17,7 @@ const Max = 128
 
 // Store holds pictures keyed by the SHA-256 of their content. Changes to a Store do not affect copies of it.
 type Store struct {
-	byHash map[[32]byte][]byte // replaced at each change, never modified
+	byHash map[[32]byte][]byte // copy-on-write: each change replaces the whole map
 }
 
 // Len returns the number of pictures.

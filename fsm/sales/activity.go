@@ -12,8 +12,8 @@ type Activity struct {
 	DropOuts DropOuts
 	Message  string // the organizer's message to the waiting room
 
-	earlier []Sample // oldest first; replaced at each change, never modified
-	latest  Sample   // zero: none
+	earlier []Sample // older samples, oldest first; copy-on-write
+	latest  Sample   // the newest sample; zero if there is none
 }
 
 // DropOuts counts the holds that ended without an order.
@@ -24,7 +24,7 @@ type DropOuts struct {
 	NotPaid   uint64 `json:"not_paid"`  // expired after a payment had begun
 }
 
-// Add counts one hold.
+// Add counts one abandoned hold in the matching category.
 func (d *DropOuts) Add(expired, paymentBegun bool) {
 	switch {
 	case expired && paymentBegun:
@@ -40,9 +40,9 @@ func (d *DropOuts) Add(expired, paymentBegun bool) {
 
 // Sample is the state of a queue at one time. The numbers count from the opening of the queue.
 type Sample struct {
-	AtMs     int64  `json:"at_ms"`    // wall clock
-	Tail     uint32 `json:"tail"`     // positions given out
-	Called   uint32 `json:"called"`   // positions called
+	AtMs     int64  `json:"at_ms"`    // when the sample was taken, in Unix milliseconds
+	Tail     uint32 `json:"tail"`     // number of queue positions assigned
+	Called   uint32 `json:"called"`   // number of positions whose turn has come
 	Admitted uint32 `json:"admitted"` // sessions started
 }
 

@@ -9,7 +9,7 @@ import (
 
 // Figures describe the sale of an event at one revision. They contain no personal data.
 type Figures struct {
-	AtMs int64 `json:"at_ms"` // the shard's wall clock
+	AtMs int64 `json:"at_ms"` // time of the figures, in Unix milliseconds on the shard's wall clock
 
 	// Each non-empty breakdown adds up to Total, except that Days omits held seats. Extras are not tickets: their units
 	// are counted only in their own tiers, and their amounts appear under a final price type named "extras".
@@ -17,9 +17,9 @@ type Figures struct {
 	Tiers      []Group `json:"tiers"`
 	PriceTypes []Group `json:"price_types,omitempty"`
 	Phases     []Group `json:"phases,omitempty"`
-	Days       []Group `json:"days,omitempty"` // days with sales, in the venue's zone; named like 2027-03-12
+	Days       []Group `json:"days,omitempty"` // one per day with sales (venue's time zone), named like 2027-03-12
 
-	Timeline       Series `json:"timeline"` // from the first order to the last
+	Timeline       Series `json:"timeline"` // seats sold over time, from the first order to the last
 	LastHour       Series `json:"last_hour"`
 	SoldLastMinute int    `json:"sold_last_minute"`
 
@@ -37,8 +37,8 @@ type Group struct {
 	Refunded     int    `json:"refunded"` // part of Sold: refunded, and not put back on sale
 	Held         int    `json:"held"`     // includes seats in payment
 	RevenueMinor int64  `json:"revenue_minor"`
-	FeesMinor    int64  `json:"fees_minor"` // part of the revenue
-	TaxMinor     int64  `json:"tax_minor"`  // part of the revenue, whether it was added or included
+	FeesMinor    int64  `json:"fees_minor"` // fees included in RevenueMinor
+	TaxMinor     int64  `json:"tax_minor"`  // tax in RevenueMinor, whether added to prices or included in them
 }
 
 // Kept returns the number of sold units that are not refunded.
@@ -85,7 +85,7 @@ type Problem struct {
 	Orders []string `json:"orders,omitempty"` // ids of up to five affected orders
 }
 
-// Add counts one case. order is zero if the case has none.
+// Add counts one occurrence of the problem. order is the affected order, or zero if there is none.
 func (p *Problem) Add(order holdfast.OrderID) {
 	const ordersMax = 5
 	if p.Count++; len(p.Orders) < ordersMax && !order.Hold().IsZero() && !slices.Contains(p.Orders, order.String()) {
@@ -109,7 +109,8 @@ const (
 // Lengths that are not listed double.
 var widen = map[int64]int{1000: 5, 5000: 3, minuteMs: 5, 5 * minuteMs: 3, 60 * minuteMs: 3}
 
-// add counts seats at a time, and merges intervals if there would be too many.
+// add records that seats were sold at time ms. If the series would get too long, it first merges its intervals into
+// wider ones.
 func (s *Series) add(ms int64, seats int) {
 	if s.StepMs == 0 {
 		s.FromMs, s.StepMs = ms/1000*1000, 1000
@@ -152,7 +153,7 @@ func PhaseOf(spec *command.EventSpec, ms int64) (phase int) {
 // Tally adds up the holds and orders of an event. It is not safe for concurrent use.
 type Tally struct {
 	Figures
-	Seats []Heat // indexed by unit
+	Seats []Heat // heat map value of each unit
 
 	spec    *command.EventSpec
 	layout  *command.Layout
@@ -160,7 +161,8 @@ type Tally struct {
 	tickets []Amounts
 }
 
-// NewTally begins a tally at a time of the wall clock. states has the state of each unit, and becomes Seats.
+// NewTally returns an empty tally as of nowMs. states holds one holdfast.SeatState per unit; the tally reuses and
+// modifies that slice as its Seats field.
 func NewTally(spec *command.EventSpec, layout *command.Layout, states []byte, nowMs int64) *Tally {
 	t := &Tally{spec: spec, layout: layout, Seats: states}
 	t.AtMs, t.LastHour = nowMs, Series{FromMs: (nowMs/minuteMs - 59) * minuteMs, StepMs: minuteMs, Sold: make([]int, 60)}

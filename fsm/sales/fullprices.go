@@ -14,7 +14,8 @@ func (o *Order) FullPrices(spec command.EventSpec, layout *command.Layout) []int
 			tickets++
 		}
 	}
-	if len(o.LineItems) == 0 { // sold without checkout rules
+	// An order sold without checkout rules has no fees, tax or discount to distribute.
+	if len(o.LineItems) == 0 {
 		return prices
 	}
 	spec.Checkout.FeePerOrderMinor /= max(tickets, 1)

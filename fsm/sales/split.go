@@ -28,10 +28,10 @@ type Order struct {
 // Tax = Total.
 type Amounts struct {
 	Price       int64
-	Discount    int64 // negative
+	Discount    int64 // zero or negative, so that it can be added to Price
 	Fees        int64
-	Tax         int64 // added to price and fees
-	TaxIncluded int64 // part of price and fees
+	Tax         int64 // tax charged on top of Price and Fees
+	TaxIncluded int64 // tax already contained in Price and Fees
 	Total       int64
 	Revenue     int64 // what is left of Total after refunds and chargebacks; 0 while the order is unpaid
 }

@@ -63,7 +63,7 @@ func (v *Inventory) pickWheelchair(units []holdfast.SeatIndex, a *Request, w *co
 	for c := from; c < to; c++ {
 		z := &g.zones[c]
 		if least <= count && z.section != section {
-			break // prefer a match in an earlier section
+			break // an earlier section had a match, and earlier sections are preferred
 		}
 		if !z.matches(w) {
 			continue
@@ -82,8 +82,9 @@ func (v *Inventory) pickWheelchair(units []holdfast.SeatIndex, a *Request, w *co
 	return units
 }
 
-// wheelchairRun returns the first run of count free seats in a segment with the fewest wheelchair spaces, but at least
-// one. Without such a run, wheelchairs is more than count.
+// wheelchairRun searches segment s for count adjacent free seats that include a wheelchair space. It returns the start
+// of the first run that uses the fewest such spaces, and their number. If there is no run, wheelchairs is greater than
+// count.
 func (v *Inventory) wheelchairRun(s, count uint32) (first, wheelchairs uint32) {
 	wheelchairs = count + 1
 	end := v.geometry.segmentEnd(s)

@@ -64,7 +64,7 @@ func TestWheelchairSpacesComeWithCompanionsBesideThem(t *testing.T) {
 		sold    []holdfast.SeatIndex
 		section holdfast.SectionIndex
 		count   uint8
-		want    []holdfast.SeatIndex // nil: sold out
+		want    []holdfast.SeatIndex // the expected seats; nil if the request must be refused as sold out
 	}{
 		{"one person alone takes the first space", nil, any, 1, []holdfast.SeatIndex{4}},
 		{"one companion", nil, any, 2, []holdfast.SeatIndex{4, 5}},
@@ -86,7 +86,9 @@ func TestWheelchairSpacesComeWithCompanionsBesideThem(t *testing.T) {
 }
 
 func TestAccessibleSeatsAreReleasedWhenTheScopeIsSold(t *testing.T) {
-	for release, want := range map[command.ReleaseScope][]holdfast.SeatIndex{ // after the sale of the stalls' ordinary seats
+	// For each release scope, want lists the accessible seats that a regular buyer gets once the ordinary stalls seats
+	// are sold.
+	for release, want := range map[command.ReleaseScope][]holdfast.SeatIndex{
 		command.ReleaseHouse: nil, command.ReleaseNever: nil, command.ReleaseSection: {5, 6}, command.ReleaseTier: {5, 6},
 	} {
 		v := inventoryOf(t, accessibleHouse(release))
@@ -135,7 +137,9 @@ func TestNobodyElseGetsAccessibleSeats(t *testing.T) {
 				continue
 			}
 			for u := range holdfast.SeatIndex(v.Len()) {
-				inScope := release == command.ReleaseHouse || (u < 10) == (got < 10) // each section has its own tier
+				// Units below 10 are the stalls. Each section has its own tier, so one comparison covers both the
+				// section and the tier scope.
+				inScope := release == command.ReleaseHouse || (u < 10) == (got < 10)
 				if !slices.Contains(accessibleUnits, u) && inScope && v.State(u) != holdfast.Sold || release == command.ReleaseNever {
 					t.Fatalf("release %d: a buyer got the accessible seat %d while seat %d is %s", release, got, u, v.State(u))
 				}

@@ -7,8 +7,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Extras is the allocation of extras, such as parking. No request can name it, and the counts by allocation leave it
-// out. So a search for seats never finds an extra, and an event with programmes left can be sold out.
+// Extras is a pseudo-allocation for items that are not tickets, such as parking. Requests cannot name it, and
+// per-allocation counts omit it. A seat search therefore never finds an extra, and unsold extras do not keep an event
+// from being sold out.
 const Extras holdfast.AllocationIndex = 0xFF
 
 // IsExtra reports whether a unit is an extra rather than a ticket.
@@ -47,7 +48,7 @@ func SelectedTickets(selections []command.SeatSelection) (count uint32) {
 	return count
 }
 
-// SelectsExtra reports whether a selection sets the number of an extra.
+// SelectsExtra reports whether any of the selections specifies a quantity for the given extra.
 func SelectsExtra(selections []command.SeatSelection, extra holdfast.SectionIndex) bool {
 	return slices.ContainsFunc(selections, func(w command.SeatSelection) bool {
 		return w.Kind == command.SelectExtra && w.Section == extra

@@ -11,16 +11,16 @@ import (
 // It is computed from the units and is not part of a snapshot.
 type freeIndex struct {
 	bits       []uint64
-	segmentMax []uint8 // indexed by position in geometry.order
-	groupMax   []uint8 // indexed by segment group
-	zoneMax    []uint8 // indexed by zone
+	segmentMax []uint8 // upper bound on each segment's longest free run, indexed like geometry.order
+	groupMax   []uint8 // upper bound on each segment group's longest free run
+	zoneMax    []uint8 // upper bound on each zone's longest free run
 }
 
 const (
 	// groupSegments is the number of segments that share a bound: about the square root of the rows of a large section.
 	groupSegments = 64
 
-	// runLengthMax limits the bounds: no request is for more adjacent units.
+	// runLengthMax caps the run lengths that the index tracks. No request can ask for more adjacent units.
 	runLengthMax = holdfast.UnitsPerHoldMax
 )
 
@@ -65,7 +65,8 @@ func (f *freeIndex) scan(from, to uint32, flip uint64) uint32 {
 	return min(w*64+uint32(bits.TrailingZeros64(word)), to)
 }
 
-// runStart returns the first unit of the run of free units that ends at u, but no unit before from.
+// runStart scans backwards from u and returns the start of its run of free units. The result is never less than the
+// parameter from.
 func (f *freeIndex) runStart(u, from uint32) uint32 {
 	for u > from {
 		w, last := (u-1)/64, (u-1)%64
@@ -89,13 +90,14 @@ func (f *freeIndex) longestRun(from, to, enough uint32) (length uint32) {
 	return length
 }
 
-// markFree sets the bit of a unit in segment s and raises the bounds above it.
+// markFree marks unit u of segment s as free, and raises the run-length bounds of the segment, its group and its zone
+// as needed.
 func (v *Inventory) markFree(u, s uint32) {
 	f, g := &v.free, v.geometry
 	f.set(u)
 	from, to := g.segments[s].first, g.segmentEnd(s)
 	if uint32(f.segmentMax[g.segments[s].orderIndex]) >= min(to-from, runLengthMax) {
-		return // the bounds cannot become higher
+		return // the segment's bound is already at its maximum
 	}
 	begin := f.runStart(u, max(from, u-min(u, runLengthMax)))
 	end := f.nextTaken(u+1, min(to, u+runLengthMax))
@@ -111,7 +113,8 @@ func (v *Inventory) raiseBounds(s uint32, run uint8) {
 	}
 }
 
-// computeBounds computes the bounds above segment s from its bits.
+// computeBounds measures the longest free run in segment s, and raises the bounds of the segment, its group and its
+// zone to that length.
 func (v *Inventory) computeBounds(s uint32) {
 	v.raiseBounds(s, uint8(v.free.longestRun(v.geometry.segments[s].first, v.geometry.segmentEnd(s), runLengthMax)))
 }
@@ -141,9 +144,9 @@ func (f *freeIndex) lowerGroupBound(group, from, to uint32) {
 	f.groupMax[group] = slices.Max(f.segmentMax[from:to])
 }
 
-// longestRunInZone returns the first segment of a zone with the longest run of free units and the length of this run.
-// Only runs longer than the parameter more count, and a run of length enough ends the search. length is 0 if there is
-// no such run.
+// longestRunInZone returns the length of the zone's longest run of free units, and the first segment that has such a
+// run. It ignores runs with length <= more, and stops searching once length >= enough. It returns length 0 if no run
+// qualifies.
 func (v *Inventory) longestRunInZone(zoneNo int, more, enough uint32) (length, seg uint32) {
 	f, c := &v.free, &v.geometry.zones[zoneNo]
 	if uint32(f.zoneMax[zoneNo]) <= more {

@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestBitScansAgainstLoops compares the bit searches with loops over units.
+// TestBitScansAgainstLoops compares the bitmap searches with naive loops that test one unit at a time.
 func TestBitScansAgainstLoops(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := freeIndex{bits: rapid.SliceOfN(rapid.Custom(drawBits), 1, 6).Draw(t, "bits")}

@@ -19,10 +19,10 @@ type geometry struct {
 	grown          []command.Growth
 	rows           []row     // ordered by first unit
 	segments       []segment // ordered by first unit, with a sentinel at the end
-	zones          []zone    // ordered by key
+	zones          []zone    // sorted by zoneKey
 	zoneKeys       []uint32  // the zoneKey of each zone, for binary search
-	order          []uint32  // segments, zone by zone, within a zone front to back
-	segmentNear    []uint32  // the segment of every stride-th unit
+	order          []uint32  // segment indexes, grouped by zone and sorted front to back within each zone
+	segmentNear    []uint32  // segmentNear[i] is the segment that contains unit i*stride
 	units          uint32
 	tiers          int
 	generalSection []bool // whether each section is general admission
@@ -52,8 +52,8 @@ func (s *unitSet) add(u, units uint32) {
 }
 
 type row struct {
-	first        uint32 // first unit
-	firstSegment uint32 // first segment
+	first        uint32 // index of the row's first unit
+	firstSegment uint32 // index of the row's first segment in geometry.segments
 	ordinal      uint32 // number of the row within its section, from 0
 	count        uint16 // number of units
 	section      holdfast.SectionIndex
@@ -78,11 +78,12 @@ type zone struct {
 }
 
 const (
-	// stride is a compromise: a smaller one needs more memory, a larger one more steps. 16 needs 250 KB for a million
-	// units, and rows have about this length.
+	// stride is the number of units per entry of geometry.segmentNear. A smaller value needs more memory, and a larger
+	// one slows lookups down. 16 is about the length of a row, and needs 250 KB for a million units.
 	stride = 16
 
-	// generalRowUnits divides general admission into rows, so that a search can skip full ones.
+	// generalRowUnits is the length of the artificial rows into which general admission is divided, so that a search
+	// can skip full rows.
 	generalRowUnits = command.RowSeatsMax
 )
 
@@ -92,7 +93,8 @@ const _ = uint(math.MaxUint16 - command.RowSeatsMax)
 // newGeometry numbers the units of a validated description. old is the event's geometry before the update, or nil: its
 // units keep their numbers, and new units get the next numbers, section by section. For soldAs see Inventory.SetSpec.
 func newGeometry(spec *command.EventSpec, old *geometry, soldAs []holdfast.AllocationIndex) *geometry {
-	var grown []command.Growth // what was added, in order; it determines the unit numbers
+	// grown lists the rows and places in the order they were added to the event, which determines the unit numbers.
+	var grown []command.Growth
 	if old != nil {
 		grown = slices.Clone(old.grown)
 	}
@@ -107,7 +109,8 @@ func newGeometry(spec *command.EventSpec, old *geometry, soldAs []holdfast.Alloc
 	return buildGeometry(spec, grown, soldAs)
 }
 
-// restoreGeometry rebuilds the geometry from a snapshot. It reports whether grown matches the description.
+// restoreGeometry rebuilds the geometry from a snapshot. It returns false if the list of added rows and places (grown)
+// does not add up to the section sizes in spec.
 func restoreGeometry(spec *command.EventSpec, grown []command.Growth) (*geometry, bool) {
 	for _, g := range grown {
 		if int(g.Section) >= len(spec.Sections) || g.Count == 0 || g.Count > holdfast.UnitsPerEventMax {
@@ -141,7 +144,7 @@ func sectionSizes(grown []command.Growth, sections int) []uint32 {
 	return size
 }
 
-// appendGrowth appends an addition, or combines it with the last one if that is in the same section.
+// appendGrowth appends g to grown. If the last element is for the same section, it merges the two instead.
 func appendGrowth(grown []command.Growth, g command.Growth) []command.Growth {
 	if n := len(grown); n > 0 && grown[n-1].Section == g.Section {
 		grown[n-1].Count += g.Count
@@ -212,14 +215,14 @@ func (g *geometry) numberRows(spec *command.EventSpec) [][]uint32 {
 
 // assignAllocations returns the allocation of every unit.
 func (g *geometry) assignAllocations(spec *command.EventSpec, bySection [][]uint32) []holdfast.AllocationIndex {
-	allocation := make([]holdfast.AllocationIndex, g.units) // all zero: Public
+	allocation := make([]holdfast.AllocationIndex, g.units) // units start as holdfast.Public, the zero value
 	for i, a := range spec.Allocations {
 		for _, span := range a.Spans {
 			rows := bySection[span.Section]
 			if !g.generalSection[span.Section] {
 				rows = rows[span.Row : span.Row+1]
 			}
-			begin := uint32(0) // place within the section of the row's first unit
+			begin := uint32(0) // offset of the current row's first unit, counted like span.First
 			for _, r := range rows {
 				if begin > span.Last {
 					break

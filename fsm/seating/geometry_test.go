@@ -25,7 +25,7 @@ func TestUnitsKeepTheirNumbers(t *testing.T) {
 			h := newPlainHouse(versions...)
 			for u := range plainBefore.units {
 				was, is := plainBefore.units[u], h.units[u]
-				was.allocation = is.allocation // allocations may change
+				was.allocation = is.allocation // ignore the allocation, which an update may change
 				if was != is {
 					t.Fatalf("unit %d was %+v, is %+v", u, was, is)
 				}
@@ -50,7 +50,9 @@ func samePlaces(t *rapid.T, g *geometry, h *plainHouse) {
 		row := g.rowOf(unit)
 		got := plainUnit{section: int(g.section(unit)), row: int(row.ordinal), position: u - int(row.first), general: g.generalSection[row.section],
 			tier: g.tier(unit), allocation: g.allocation(unit), aisle: g.afterAisle.has(uint32(unit))}
-		if got.general { // general admission has rows only internally
+		// The geometry splits general admission into artificial rows and the reference does not, so ignore row and
+		// position.
+		if got.general {
 			got.row, got.position = plain.row, plain.position
 		}
 		if got != plain {

@@ -26,8 +26,8 @@ type Inventory struct {
 	free       freeIndex
 }
 
-// unit is the stored state of one unit. State and link are together because a change of state reads both, and in a
-// large event these reads take most of the time.
+// unit is the stored state of one seat or general-admission place. Its two fields share a struct to save cache misses:
+// every state change reads both, and in a large event those reads take most of the time.
 type unit struct {
 	// packed has the unit's state in the low stateBits and the slot of its hold or order above them; the slot is 0 for
 	// a free or blocked unit.
@@ -63,7 +63,7 @@ func pack(s holdfast.SeatState, owner uint32) uint32 {
 	return owner<<stateBits | uint32(s)
 }
 
-// allowedMoves has a bit for each state to which a unit may change.
+// allowedMoves[from] is a bit set of the states that a unit may enter from that state.
 var allowedMoves = [holdfast.SeatStates]uint8{
 	holdfast.Free:    1<<holdfast.Held | 1<<holdfast.Blocked,
 	holdfast.Held:    1<<holdfast.Free | 1<<holdfast.Paying | 1<<holdfast.Sold,
@@ -181,7 +181,7 @@ func (v *Inventory) Transition(u holdfast.SeatIndex, from, to holdfast.SeatState
 	}
 }
 
-// Link stores the order of the units of one hold. All must belong to it already.
+// Link chains the units of one hold into a linked list, in the given order. The hold must already own all of them.
 func (v *Inventory) Link(units []holdfast.SeatIndex) {
 	for i, u := range units {
 		next := uint32(0)
@@ -218,7 +218,8 @@ func (v *Inventory) Grown() []command.Growth { return v.geometry.grown }
 
 // Next returns the next unit of the same hold, or fsm.NoSeat after the last one.
 func (v *Inventory) Next(u holdfast.SeatIndex) holdfast.SeatIndex {
-	return holdfast.SeatIndex(v.units.At(uint32(u)).next&linkMask - 1) // the stored 0 becomes noSeat
+	// Links are stored plus one. The last unit stores 0, which wraps around to noSeat.
+	return holdfast.SeatIndex(v.units.At(uint32(u)).next&linkMask - 1)
 }
 
 // PriceType returns the price type that the buyer chose for the unit; 0 for a unit without a hold.
@@ -234,10 +235,10 @@ func (v *Inventory) SetPriceType(u holdfast.SeatIndex, t holdfast.PriceTypeIndex
 	}
 }
 
-// noSeat has the value of fsm.NoSeat.
+// noSeat marks the end of a hold's list of units. It must equal fsm.NoSeat.
 const noSeat holdfast.SeatIndex = 0xFFFF_FFFF
 
-// Total returns the counts of all units.
+// Total returns the number of units in each state, for the whole event.
 func (v *Inventory) Total() (sum Counts) {
 	for c := range v.zoneCounts {
 		sum.add(&v.zoneCounts[c])
@@ -245,7 +246,7 @@ func (v *Inventory) Total() (sum Counts) {
 	return sum
 }
 
-// BySection returns the counts of each section.
+// BySection returns the number of units in each state, per section.
 func (v *Inventory) BySection() []Counts {
 	sums := make([]Counts, len(v.geometry.generalSection))
 	for c := range v.zoneCounts {
@@ -254,7 +255,7 @@ func (v *Inventory) BySection() []Counts {
 	return sums
 }
 
-// ByTier returns the counts of each price tier.
+// ByTier returns the number of units in each state, per price tier.
 func (v *Inventory) ByTier() []Counts {
 	sums := make([]Counts, v.geometry.tiers)
 	for c := range v.zoneCounts {
@@ -273,7 +274,8 @@ func (v *Inventory) Taken(t holdfast.TierIndex) (count uint32) {
 	return count
 }
 
-// ByAllocation returns the counts of each allocation from which units are sold now; the first is holdfast.Public.
+// ByAllocation returns the number of units in each state, per allocation under which they are currently sold. Index 0
+// is holdfast.Public.
 func (v *Inventory) ByAllocation() []Counts {
 	sums := make([]Counts, v.geometry.allocations)
 	for c := range v.zoneCounts {
@@ -363,7 +365,7 @@ func (v *Inventory) Write(f *frame.Writer) {
 
 func (v *Inventory) Read(f *frame.Reader, spec *command.EventSpec) {
 	var grown []command.Growth
-	units := uint64(0) // rows or places; every row has at least one unit
+	units := uint64(0) // lower bound on the number of units: a whole row counts as one
 	for range f.Count("growth steps", holdfast.UnitsPerEventMax) {
 		g := command.Growth{Section: holdfast.SectionIndex(f.U16()), Count: f.U32()}
 		if units += uint64(g.Count); units > holdfast.UnitsPerEventMax {

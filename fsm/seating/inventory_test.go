@@ -13,7 +13,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestMovePanicsOnUnexpectedState tries moves that are bugs in the caller.
+// TestMovePanicsOnUnexpectedState checks that Transition panics on state changes that only a buggy caller would
+// request.
 func TestMovePanicsOnUnexpectedState(t *testing.T) {
 	const free, held, paying, sold, blocked = holdfast.Free, holdfast.Held, holdfast.Paying, holdfast.Sold, holdfast.Blocked
 	for _, c := range []struct {
@@ -50,7 +51,7 @@ func TestMovePanicsOnUnexpectedState(t *testing.T) {
 	}
 }
 
-// bring moves a free unit into a state through valid moves.
+// bring puts a free unit into the given state, using only valid transitions.
 func bring(v *Inventory, u holdfast.SeatIndex, to holdfast.SeatState, owner uint32) {
 	switch to {
 	case holdfast.Free:

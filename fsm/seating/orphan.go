@@ -24,7 +24,9 @@ func (v *Inventory) wouldBeOrphan(r *row, u, side int64) bool {
 	if !v.freeInRow(r, u) {
 		return false
 	}
-	taken, other := uint32(u+1), uint32(u) // units to check for a preceding aisle
+	// An aisle is recorded on the seat that follows it. taken and other are the seats to look up for an aisle on each
+	// side of u: towards the seats being taken, and away from them.
+	taken, other := uint32(u+1), uint32(u)
 	if side > 0 {
 		taken, other = other, taken
 	}
@@ -37,8 +39,8 @@ func (v *Inventory) freeInRow(r *row, u int64) bool {
 	return u >= int64(r.first) && u < int64(r.first)+int64(r.count) && v.free.has(uint32(u))
 }
 
-// breaksOrphanRule reports whether the named units, which are already picked, break the rule. If so, Alternatives has
-// for each row the nearest seats that do not break it.
+// breaksOrphanRule reports whether the seats that the buyer chose leave an avoidable single free seat. They must
+// already be picked. If so, it sets Alternatives to the nearest acceptable seats in each row.
 func (c *Picker) breaksOrphanRule(v *Inventory, a *Request) (broken bool) {
 	c.sortNamed(a)
 	for rest := c.sortedNamed; len(rest) > 0; {

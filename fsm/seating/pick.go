@@ -31,23 +31,24 @@ import (
 // Request asks for the units of one hold.
 type Request struct {
 	Allocation    holdfast.AllocationIndex
-	Selections    []command.SeatSelection // validated: they name existing units, sections and tiers, and no unit twice
+	Selections    []command.SeatSelection // must refer to existing units, sections and tiers, and to no unit twice
 	NoOrphans     bool
 	Own           []holdfast.SeatIndex // units of the requesting hold, which count as free (Swap)
 	released      bool                 // search only accessible seats that are on general sale
 	ignoreRemoved bool                 // copied from Picker.IgnoreRemoved
 }
 
-// Picker has the result of the last request. It reuses its slices, so that a pick allocates nothing.
+// Picker chooses the units for requests, and holds the result of the last one. It reuses its slices, so that picking
+// allocates nothing.
 type Picker struct {
 	// IgnoreRemoved excludes removed seats when deciding whether the venue is sold out, which releases the accessible
 	// seats. It is false under older rules versions.
 	IgnoreRemoved bool
 
-	Units        []holdfast.SeatIndex // the picked units: the named ones first, then by selection
+	Units        []holdfast.SeatIndex // the picked units; explicitly requested ones come first
 	Unavailable  []holdfast.SeatIndex // named units that the buyer cannot have
 	Alternatives []holdfast.SeatIndex // suggested units in place of the named ones
-	sortedNamed  []holdfast.SeatIndex // scratch: the named units in order
+	sortedNamed  []holdfast.SeatIndex // scratch buffer: the explicitly requested units, sorted
 }
 
 // Pick picks the units for all selections; no unit is picked twice. The outcome is OK or the reason for the refusal.
@@ -162,7 +163,7 @@ func (c *Picker) pickNamed(v *Inventory, a *Request) holdfast.Outcome {
 	return refusal
 }
 
-// pickAny picks the units for a selection that names no units.
+// pickAny picks the units for a selection that asks for a quantity rather than for specific seats.
 func (c *Picker) pickAny(v *Inventory, a *Request, w *command.SeatSelection) holdfast.Outcome {
 	before := len(c.Units)
 	switch w.Kind {
@@ -183,8 +184,8 @@ func (c *Picker) pickAny(v *Inventory, a *Request, w *command.SeatSelection) hol
 	return v.shortage(a, w, c.Units[:before])
 }
 
-// shortage returns the refusal of a selection that cannot be met: NotEnough if units in holds of other buyers may
-// become free and would be enough, otherwise SoldOut. chosen are the units that earlier selections of the request got.
+// shortage chooses the refusal for a selection that cannot be met. It is NotEnough if the selection could succeed once
+// other buyers' holds end, and otherwise SoldOut. chosen lists the units already picked for this request.
 func (v *Inventory) shortage(a *Request, w *command.SeatSelection, chosen []holdfast.SeatIndex) holdfast.Outcome {
 	var fit, others int
 	from, to := v.geometry.zonesFor(a.Allocation, w.Section)
@@ -264,13 +265,13 @@ func (v *Inventory) pickBest(units []holdfast.SeatIndex, a *Request, w *command.
 	return units
 }
 
-// bestRow returns the first row with the longest run of free seats for a selection. The parameters bound the run
-// length: runs below least are ignored, and lengths are capped at most.
+// bestRow returns the first row with the longest run of free seats for a selection, and the length of that run. It
+// ignores runs with length < least, and treats all runs with length >= most as equally good.
 func (v *Inventory) bestRow(a *Request, w *command.SeatSelection, least, most uint32) (length, row uint32) {
 	zones, segments := v.geometry.zones, v.geometry.segments
 	from, to := v.geometry.zonesFor(a.Allocation, w.Section)
 	for best := least - 1; from < to && best < most; {
-		// A section has one zone per tier, and any of them may contain the frontmost row.
+		// Search all zones of this section (one per tier), because any of them may contain the frontmost row.
 		before := best
 		for section := zones[from].section; from < to && zones[from].section == section; from++ {
 			if uint32(v.free.zoneMax[from]) <= before || !zones[from].matches(w) || a.released && !v.released(a, &zones[from]) {
@@ -285,15 +286,16 @@ func (v *Inventory) bestRow(a *Request, w *command.SeatSelection, least, most ui
 	return length, row
 }
 
-// twiceMiddle returns the sum of the row's first and last unit number.
+// twiceMiddle returns the row's midpoint times two. Doubling keeps it an integer when the midpoint is between two
+// seats.
 func (r *row) twiceMiddle() uint32 { return 2*r.first + uint32(r.count) - 1 }
 
 // runTarget describes the run of seats that a search in a row looks for.
 type runTarget struct {
 	allocation  holdfast.AllocationIndex
-	tier        holdfast.TierIndex // or AnyTier
+	tier        holdfast.TierIndex // the required tier, or AnyTier
 	count       uint32
-	twiceMiddle uint32 // twice the wanted middle, which can be between two units
+	twiceMiddle uint32 // the preferred midpoint of the run, doubled so that it is an integer
 	noOrphans   bool   // prefer a run that leaves no single free seat
 }
 
@@ -302,7 +304,7 @@ type seatRun struct {
 	found     bool
 	first     uint32
 	orphans   bool   // the run leaves a single free seat
-	offCenter uint32 // twice the distance between its middle and the wanted middle
+	offCenter uint32 // distance from the run's midpoint to the preferred one, doubled
 }
 
 // bestRunInRow finds the best run of free seats in a row.
@@ -387,7 +389,7 @@ func (c *Picker) suggestNear(v *Inventory, a *Request, u holdfast.SeatIndex) {
 	}
 }
 
-// twiceNamedMiddle returns the sum of the first and the last named unit in a row.
+// twiceNamedMiddle returns the midpoint of the seats that the buyer chose in row r, doubled so that it is an integer.
 func (c *Picker) twiceNamedMiddle(r *row) uint32 {
 	from, _ := slices.BinarySearch(c.sortedNamed, holdfast.SeatIndex(r.first))
 	to, _ := slices.BinarySearch(c.sortedNamed, holdfast.SeatIndex(r.first+uint32(r.count)))

@@ -9,7 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// stadium describes sections of rows of 20 seats, with one tier.
+// stadium returns an event description with the given number of sections and rows per section. Each row has 20 seats,
+// all in one tier.
 func stadium(sections, rows int) *command.EventSpec {
 	spec := &command.EventSpec{Name: "final", Currency: "eur", Tiers: []command.Tier{{Name: "all", PriceMinor: 5000}}}
 	for s := range sections {

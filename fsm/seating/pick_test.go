@@ -18,7 +18,7 @@ import (
 //
 // A row whose line begins with 2 is of tier 1, any other of tier 0.
 
-// drawn is an inventory made from a drawing.
+// drawn is a test inventory built from an ASCII drawing of the seats.
 type drawn struct {
 	v     *Inventory
 	spec  *command.EventSpec
@@ -63,7 +63,7 @@ func drawHouse(tb testing.TB, lines ...string) *drawn {
 	return d
 }
 
-// marks returns the mark of each unit.
+// marks returns the drawing as one string, with one character per unit.
 func (d *drawn) marks() string { return marks(d.lines) }
 
 func marks(lines []string) string { return strings.ReplaceAll(strings.Join(lines, ""), "2", "") }
@@ -110,7 +110,7 @@ func TestBestSeats(t *testing.T) {
 		want command.SeatSelection
 		n    uint8
 		rows []string
-		get  []string // rows with * for the chosen units, or an outcome
+		get  []string // expected result: the rows with * at the picked seats, or the name of a refusal
 	}{
 		{"the front row, in the middle", any, 2, []string{"......", "......"}, []string{"..**..", "......"}},
 		{"at equal distance, the lower number", any, 1, []string{"......"}, []string{"..*..."}},
@@ -154,8 +154,8 @@ func TestBestSeats(t *testing.T) {
 	}
 }
 
-// TestRefusalsAndAlternatives selects unavailable seats. named, taken and nearBy mark with * the selected, the
-// unavailable and the suggested seats.
+// TestRefusalsAndAlternatives requests seats that are unavailable. Each case has three drawings, in which * marks the
+// requested seats (named), the unavailable ones (taken) and the suggested ones (nearBy).
 func TestRefusalsAndAlternatives(t *testing.T) {
 	const notForYou, sold, paying, held = holdfast.SeatRestricted, holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld
 	for _, c := range []struct {
@@ -246,7 +246,7 @@ func TestGeneralAdmissionPicksTheFirstPlaces(t *testing.T) {
 	}
 }
 
-// TestPickAllocatesNothing repeats all kinds of selections.
+// TestPickAllocatesNothing checks that a reused Picker allocates no memory, for several kinds of selection.
 func TestPickAllocatesNothing(t *testing.T) {
 	v := newInventory(t, stadium(3, 200))
 	v.hold(scattered(3))

@@ -60,7 +60,7 @@ func moveAbout(t *rapid.T, v *Inventory, h *plainHouse) {
 	}
 }
 
-// ownerIn returns an owner for a move if the state before or after it needs one.
+// ownerIn returns the owner to pass to Transition: hold 1 if either state needs an owner, and otherwise 0.
 func ownerIn(from, to holdfast.SeatState) uint32 {
 	if pack(from, 1) == pack(from, 0) && pack(to, 1) == pack(to, 0) {
 		return 0
@@ -85,7 +85,7 @@ func sameUnits(a []holdfast.SeatIndex, b []int) bool {
 	return slices.EqualFunc(a, b, func(u holdfast.SeatIndex, p int) bool { return int(u) == p })
 }
 
-// drawSpec draws a description; drawUpdate draws an extension of it.
+// drawSpec generates a random event description.
 func drawSpec(t *rapid.T) *command.EventSpec {
 	spec := &command.EventSpec{Name: "concert", Currency: "eur"}
 	for i := range rapid.IntRange(1, 3).Draw(t, "tiers") {
@@ -135,7 +135,7 @@ func drawTier(t *rapid.T, tiers []command.Tier) holdfast.TierIndex {
 
 func drawRows(t *rapid.T, tiers []command.Tier, have, least int) (rows []command.Row) {
 	if rapid.IntRange(0, 9).Draw(t, "deep") == 0 {
-		// More rows than one group of the free index has.
+		// Occasionally generate enough rows to span several segment groups of the free index.
 		seats := rapid.IntRange(1, 3).Draw(t, "few seats")
 		for i := range 3*groupSegments + seats {
 			rows = append(rows, command.Row{Label: fmt.Sprint(have + i), First: 1, Tier: holdfast.AnyTier, Seats: uint16(seats + i%2)})
@@ -165,7 +165,8 @@ func drawRows(t *rapid.T, tiers []command.Tier, have, least int) (rows []command
 	return rows
 }
 
-// drawAllocations gives each row, or section without rows, a few spans of at most two allocations.
+// drawAllocations creates up to two allocations, and assigns random seat ranges of each row or general-admission
+// section to them.
 func drawAllocations(t *rapid.T, spec *command.EventSpec) {
 	spec.Allocations = nil
 	for i := range rapid.IntRange(0, 2).Draw(t, "allocations") {
@@ -190,7 +191,7 @@ func drawAllocations(t *rapid.T, spec *command.EventSpec) {
 	}
 }
 
-// drawAsk draws selections that name existing units, each at most once.
+// drawAsk generates a random valid request: it names only existing units, each at most once.
 func drawAsk(t *rapid.T, spec *command.EventSpec, h *plainHouse, own []holdfast.SeatIndex) *Request {
 	a := &Request{Own: own, NoOrphans: rapid.Bool().Draw(t, "no orphans"),
 		Allocation: holdfast.AllocationIndex(rapid.IntRange(0, len(spec.Allocations)).Draw(t, "allocation"))}

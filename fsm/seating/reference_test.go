@@ -15,7 +15,7 @@ import (
 // plainUnit is the location of one unit.
 type plainUnit struct {
 	section, row, position int  // in general admission the row is 0
-	general, aisle         bool // aisle: an aisle precedes the unit
+	general, aisle         bool // whether the unit is general admission, and whether an aisle precedes it
 	tier                   holdfast.TierIndex
 	allocation             holdfast.AllocationIndex
 }
@@ -29,7 +29,7 @@ type plainHouse struct {
 	gone  []bool // units that are already chosen, which do not count as free
 }
 
-// newPlainHouse numbers the units of a description and its later versions.
+// newPlainHouse builds the reference inventory from successive versions of an event description, oldest first.
 func newPlainHouse(versions ...*command.EventSpec) *plainHouse {
 	h := &plainHouse{}
 	for _, spec := range versions {
@@ -329,7 +329,7 @@ func (h *plainHouse) near(a *Request, named []int, missed int) []int {
 	return nil
 }
 
-// drawn prints the units of every row, for messages.
+// drawn formats the units of every row, for test failure messages.
 func (h *plainHouse) drawn() string {
 	var b strings.Builder
 	for s, rows := range h.rows {

@@ -19,17 +19,22 @@ func (v *Inventory) IsTaken(u holdfast.SeatIndex) bool { return v.Owner(u) != 0 
 // PlanRemoval returns the units to block and to unblock when the event's removals change from spec.Removed to next. ok
 // is false if held or sold units prevent a removal.
 func (v *Inventory) PlanRemoval(spec, next *command.EventSpec) (block, free []holdfast.SeatIndex, ok bool) {
-	before, more := spec.RemovedUnits(), next.RemovedUnits() // more: the units that are still to be removed
+	// more starts as the number of units that next removes from each row or section. The units that are already removed
+	// are subtracted below.
+	before, more := spec.RemovedUnits(), next.RemovedUnits()
 	if v.Len() == 0 || len(before) == 0 && len(more) == 0 {
 		return nil, nil, true
 	}
-	blocked := map[command.SeatLocation]int{} // units that the organizer had blocked before
+	// blocked counts the units that the organizer has blocked, as opposed to those that are blocked because they were
+	// removed.
+	blocked := map[command.SeatLocation]int{}
 	for p, units := range before {
 		more[p] -= units
 		blocked[p] -= units
 	}
 	partOf := v.Layout(spec).RemovalKey
-	for unit := holdfast.SeatIndex(v.Len()); unit > 0; { // highest-numbered units first
+	// Go backwards, so that the highest-numbered free units are removed first.
+	for unit := holdfast.SeatIndex(v.Len()); unit > 0; {
 		unit--
 		switch p := partOf(unit); v.State(unit) {
 		case holdfast.Free:
@@ -52,7 +57,8 @@ func (v *Inventory) PlanRemoval(spec, next *command.EventSpec) (block, free []ho
 	return block, free, true
 }
 
-// CanUnblock reports whether unblocking these units leaves enough blocked units to cover the event's removals.
+// CanUnblock reports whether the units may be unblocked. Removed seats are stored as blocked units, so each row or
+// section must keep at least as many blocked units as were removed from it.
 func (v *Inventory) CanUnblock(spec *command.EventSpec, units []holdfast.SeatIndex) bool {
 	removed := spec.RemovedUnits()
 	if len(removed) == 0 {

@@ -39,7 +39,8 @@ const (
 	validFor = 10 * 365 * 24 * time.Hour
 	// backdate is subtracted from NotBefore, to tolerate clocks that are behind.
 	backdate = 5 * time.Minute
-	// crlValidFor only tells readers when to expect a new list. holdfast uses a list until it is replaced.
+	// crlValidFor sets the NextUpdate field of revocation lists. holdfast ignores that field, and uses a list until it
+	// is replaced.
 	crlValidFor = 10 * 365 * 24 * time.Hour
 )
 
@@ -81,10 +82,11 @@ func newSigner(cluster string, after time.Time) (s signer, err error) {
 	}
 	now := time.Now()
 	template := &x509.Certificate{
-		SerialNumber:          serialNumber(),
-		Subject:               pkix.Name{CommonName: cluster + " authority, " + now.UTC().Format(time.DateTime)},
-		URIs:                  []*url.URL{{Scheme: "spiffe", Host: cluster}},
-		NotBefore:             later(now.Add(-backdate), after.Add(time.Second)), // times in certificates are whole seconds
+		SerialNumber: serialNumber(),
+		Subject:      pkix.Name{CommonName: cluster + " authority, " + now.UTC().Format(time.DateTime)},
+		URIs:         []*url.URL{{Scheme: "spiffe", Host: cluster}},
+		// Add a full second, because certificates store times in whole seconds.
+		NotBefore:             later(now.Add(-backdate), after.Add(time.Second)),
 		NotAfter:              now.Add(validFor),
 		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 		BasicConstraintsValid: true,
@@ -135,7 +137,8 @@ const (
 	Finished Step = 3 // the old key is deleted
 )
 
-// Rotate does the next step in replacing the authority's key. Between two steps, every program needs the new files.
+// Rotate performs the next step of replacing the authority's key. Distribute the new files to every program before
+// calling it again.
 func (a *Authority) Rotate() (Step, error) {
 	revoked, err := a.revoked()
 	if err != nil {
@@ -218,7 +221,8 @@ func (a *Authority) Issue(role identity.Role, instance, dir string, validFor tim
 	if err != nil {
 		return nil, err
 	}
-	// First write it to the folder of issued certificates: a certificate that is missing there cannot be revoked.
+	// Record the certificate in the issued folder before handing it out, because only recorded certificates can be
+	// revoked.
 	if err := writePEM(a.issuedPath(cert.SerialNumber), 0o644, "CERTIFICATE", der); err != nil {
 		return nil, err
 	}
@@ -230,7 +234,8 @@ func (a *Authority) Issue(role identity.Role, instance, dir string, validFor tim
 			return nil, err
 		}
 	}
-	// A program that reads between the two writes finds a key without its certificate, and tries again later.
+	// The key and the certificate are not replaced atomically. A program that reloads between the two writes sees a
+	// mismatch, and tries again later.
 	if err := writeKey(filepath.Join(dir, identity.KeyFile), key); err != nil {
 		return nil, err
 	}
@@ -239,8 +244,8 @@ func (a *Authority) Issue(role identity.Role, instance, dir string, validFor tim
 
 // Issued is a certificate that the authority has issued.
 type Issued struct {
-	Serial  string // hexadecimal
-	Name    string // in SPIFFE form
+	Serial  string // serial number, in hexadecimal
+	Name    string // the owner, as spiffe://CLUSTER/ROLE/INSTANCE
 	Expires time.Time
 	Revoked bool
 }
@@ -312,7 +317,8 @@ func (a *Authority) revoked() (all []x509.RevocationListEntry, err error) {
 	}
 }
 
-// writeRevoked writes one list for each key. All have the same entries: serial numbers are unique.
+// writeRevoked writes one revocation list per signing key. All lists can have the same entries, because serial numbers
+// are unique across keys.
 func (a *Authority) writeRevoked(entries []x509.RevocationListEntry) error {
 	now := time.Now()
 	var lists bytes.Buffer

@@ -46,7 +46,8 @@ func Check(h *history.History) []Violation {
 		_, owners := ordersAndOwners(h.Final)
 		return slices.Concat(owners, Money(h), QueueFairness(h))
 	}
-	if len(h.WebHolds) > 0 { // requests made over HTTP are not recorded as operations
+	// An HTTP workload records no operations, so only its response times can be checked.
+	if len(h.WebHolds) > 0 {
 		return Responsive(h)
 	}
 	rules, seen := Rules(&h.Head), slices.Clone(h.Operations)
@@ -161,8 +162,8 @@ func searchParts(rules model.Rules, operations []history.Operation) (parts []sea
 		parts = append(parts, searchPart{fmt.Sprintf("seat %d", s), seat, ops})
 	}
 	for h, ops := range byHold(operations) {
-		// If only the creation of a hold is recorded, this model allows any answer. The models of its seats check the
-		// answer.
+		// Skip holds whose only operation is their creation. The hold model accepts any answer to that, and the seat
+		// models already check it.
 		if len(ops) > 1 || ops[0].Input.(model.HoldInput).Kind != history.Hold {
 			parts = append(parts, searchPart{h.String(), life, ops})
 		}
@@ -194,7 +195,9 @@ func bySeat(operations []history.Operation) map[holdfast.SeatIndex][]porcupine.O
 		}
 		for j, s := range about {
 			out := model.SeatOutput{Outcome: o.Outcome, Denied: slices.Contains(o.Unavailable, s)}
-			if o.Repeated { // a retry lists the seats unavailable at retry time, not at the original decision
+			// A retry lists the seats that are unavailable now, not those that caused the original refusal. The cause
+			// is certain only if a single seat was requested.
+			if o.Repeated {
 				out.Denied = len(o.Seats) == 1 && j == 0
 			}
 			if o.Kind == history.Read {

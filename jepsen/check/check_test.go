@@ -9,7 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/model"
 )
 
-// These tests check the checks: a correct history passes, and each mutation of it is detected by the named check.
+// These tests verify the checkers themselves: a correct history must pass, and each corrupted version must fail the
+// expected check.
 
 type seats = []holdfast.SeatIndex
 
@@ -151,8 +152,8 @@ func TestSearchIsStrictWithoutExpiry(t *testing.T) {
 	}
 }
 
-// rich returns a history with everything that clean lacks: best available seats, a limit, general admission, watchers,
-// and reads of all seats.
+// rich returns a correct history with the features that clean() omits: best-available seats, a per-buyer limit, general
+// admission, watchers, and reads of all seats.
 func rich() *history.History {
 	h := &history.History{Head: history.Head{
 		Layout:  history.Layout{{First: 0, Count: 4}, {First: 4, Count: 2, Section: 1, General: true}},

@@ -80,7 +80,9 @@ func generalAdmissionParts(h *history.History) (parts []searchPart) {
 		for section, units := range inSections(o, sectionOf) {
 			p := general[section]
 			var refusals []holdfast.Outcome
-			if len(o.MoreSelections) == 0 && o.Selection != nil && o.Selection.Section == section { // otherwise the answer does not say which selection was refused
+			// A refusal counts against this section only if the request had no other selection that could have caused
+			// it.
+			if len(o.MoreSelections) == 0 && o.Selection != nil && o.Selection.Section == section {
 				refusals = []holdfast.Outcome{holdfast.NotEnough, holdfast.SoldOut}
 			}
 			if one, ok := counterOperation(o, units, refusals...); ok && p != nil {
@@ -106,8 +108,8 @@ func unitsTaken(o *history.Operation) int {
 	return 0
 }
 
-// inSections returns the units that an operation takes from each section, by its seats or, if they are unknown, by its
-// request.
+// inSections returns how many units an operation takes from each section. It counts the operation's seats or, if those
+// are unknown, the requested quantities.
 func inSections(o *history.Operation, sectionOf func(holdfast.SeatIndex) holdfast.SectionIndex) map[holdfast.SectionIndex]int {
 	units := map[holdfast.SectionIndex]int{}
 	count := func(seats []holdfast.SeatIndex, each int) {
@@ -129,12 +131,12 @@ func inSections(o *history.Operation, sectionOf func(holdfast.SeatIndex) holdfas
 			}
 		}
 	}
-	delete(units, holdfast.AnySection) // numbered seats have no counter
+	delete(units, holdfast.AnySection) // ignore numbered seats: only general admission is checked as a counter
 	return units
 }
 
-// counterOperation converts an operation to one on a counter. ok is false if its answer says nothing about the counter,
-// such as a refusal for another reason.
+// counterOperation translates o into an operation of the counter model. ok is false if o's answer says nothing about
+// the counter, for example if it was refused for another reason.
 func counterOperation(o *history.Operation, takes int, refusals ...holdfast.Outcome) (one porcupine.Operation, ok bool) {
 	switch o.Kind {
 	case history.Hold, history.Release, history.Swap:

@@ -23,7 +23,8 @@ func Feeds(h *history.History) (found []Violation) {
 		f.compare(fmt.Sprintf("a read of client %d (stale: %v)", s.Client, s.Stale), s.Revision, s.States)
 	}
 	for number, w := range f.watchers {
-		// A higher revision is possible, since holds may have expired after the final state was read.
+		// Each watcher must reach the final revision. It may be beyond it, because holds can expire after the final
+		// state was read.
 		if w.revision < h.Final.Revision {
 			f.found = append(f.found, Violation{"feed", fmt.Sprintf("watcher %d reached revision %d, the final one is %d", number, w.revision, h.Final.Revision)})
 		}
@@ -58,7 +59,8 @@ func (f *feedChecker) apply(c *history.Change) {
 		w = &watcherState{}
 		f.watchers[c.Watcher] = w
 	}
-	if c.First { // another member may answer the new watch, with an older state
+	// A new watch starts from scratch, because it may be served by a member that is further behind.
+	if c.First {
 		*w = watcherState{}
 	}
 	if w.states == nil && !c.Full {
@@ -92,7 +94,7 @@ func (f *feedChecker) apply(c *history.Change) {
 // compare checks seat states against those that other watchers and reads saw at the same revision.
 func (f *feedChecker) compare(who string, at holdfast.Revision, states []holdfast.SeatState) {
 	if at == 0 {
-		return // nothing was read
+		return // revision 0 means that no state was recorded, so there is nothing to compare
 	}
 	for f.grows && len(states) > 0 && states[len(states)-1] == holdfast.Free {
 		states = states[:len(states)-1]

@@ -50,20 +50,22 @@ func organized() *history.History {
 		put, late,
 		told(op(4, history.Hold, 5, 4, seats{7}, 71*ms, 24, holdfast.OK), 71*ms, time.Hour/2, 20),
 		op(9, history.Unblock, 0, 0, seats{3}, 76*ms, 25, holdfast.OK),
-		// One named seat and two places of general admission.
+		// Buyer 5 holds one specific seat and two general-admission places in a single request.
 		told(with(op(5, history.Hold, 6, 5, seats{3, 4, 5}, 81*ms, 26, holdfast.OK), func(o *history.Operation) {
 			o.Selection, o.MoreSelections = &history.Selection{Count: 1, Seats: seats{3}}, []history.Selection{pit(2)}
 		}), 81*ms, time.Hour/2, 60),
 		with(op(6, history.Hold, 7, 6, nil, 86*ms, 27, holdfast.NotEnough), func(o *history.Operation) {
 			o.Selection, o.MoreSelections = &history.Selection{Count: 1, Seats: seats{8}}, []history.Selection{pit(2)}
 		}),
-		// The hold's own places count as free, so a buyer with two places can get three.
+		// Buyer 5 swaps to all three general-admission places. That succeeds because the two already in the hold count
+		// as free.
 		told(with(swap(6, seats{3, 4, 5}, seats{4, 5, 6}, 91*ms, 28, holdfast.OK), func(o *history.Operation) {
 			b := pit(3)
 			o.Selection, o.Buyer = &b, buyer(5)
 		}), 81*ms, time.Hour/2, 60),
 		told(swap(5, seats{7}, seats{7, 8}, 96*ms, 29, holdfast.OK), 71*ms, time.Hour/2, 40),
-		// The buyer asks for seats in exchange for places; the swap is refused and the hold keeps its places.
+		// Buyer 5 tries to swap the general-admission places for four seats. Too few are free, so the hold stays
+		// unchanged.
 		with(swap(6, seats{4, 5, 6}, nil, 101*ms, 30, holdfast.NotEnough), func(o *history.Operation) {
 			o.Selection, o.Buyer = &history.Selection{Count: 4, Tier: holdfast.AnyTier}, buyer(5)
 		}),

@@ -84,7 +84,8 @@ func QueueFairness(h *history.History) (found []Violation) {
 		}
 		owner[p.QueueNumber], place[p.Visit] = p.Visit, p.QueueNumber
 		if p.State != waiting && p.State != admitted {
-			deferred[p.Visit] = true // after a missed turn the position can change
+			// This visitor may have missed a turn and been moved, so exempt them from the position checks.
+			deferred[p.Visit] = true
 		}
 	}
 	return append(append(found, checkDraw(h, deferred)...), checkOvertaking(h.Polls, deferred)...)

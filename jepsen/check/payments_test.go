@@ -23,7 +23,7 @@ func shop() *history.History {
 	seed := hmac.New(sha256.New, secret)
 	seed.Write(append(append([]byte{}, chain...), 0, 0, 0, 2))
 	told := hex.EncodeToString(commitment[:])
-	// The draw puts the first key at position 1 and the second at position 0.
+	// Search for two keys such that the draw puts keys[0] at position 1 and keys[1] at position 0.
 	var keys [2]string
 	for n := byte(0); keys[0] == "" || keys[1] == ""; n++ {
 		key := bytes.Repeat([]byte{n}, 32)

@@ -72,7 +72,8 @@ func (ps *personalDataChecker) checkKey(p *history.PersonalDataOp) string {
 	if p.Return == 0 {
 		return ""
 	}
-	// wanted: the erasure was requested. gone: enough members confirmed it. own: p.Member confirmed it.
+	// Find out how far the key's erasure had got at the time of p: requested (wanted), confirmed by enough members
+	// (gone), or confirmed by p.Member itself (own).
 	wanted, gone, own := false, false, false
 	for _, f := range ps.erasures[p.Hold] {
 		wanted = wanted || f.Call <= p.Return

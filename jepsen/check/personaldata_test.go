@@ -71,8 +71,8 @@ func TestEveryMutationOfAPersonalDataHistoryIsCaught(t *testing.T) {
 	}
 }
 
-// The member that lost its disk may have been part of the majority that stored the key. So only answers before the loss
-// must find the key.
+// A member that loses its disk may have been part of the majority that stored a key. The checker must therefore accept
+// "not found" after a disk loss.
 func TestAKeyMayBeMissedWhileALostDiskIsFilledAgain(t *testing.T) {
 	h := private()
 	h.PersonalData[2].Answer, h.PersonalData[2].Value = history.AnswerNotFound, ""

@@ -32,7 +32,8 @@ func replay(rules model.Rules, blocks []history.UnitBlock, operations []history.
 	slices.SortFunc(run, compareLogOrder)
 	slices.SortStableFunc(fullReads, func(a, b history.FullRead) int { return cmp.Compare(a.LogPosition.Index, b.LogPosition.Index) })
 	units := len(final.Seats)
-	if len(blocks) > 0 { // final.Seats also has seats that were added during the run
+	// Take the initial number of units from the layout, because final.Seats includes seats added during the run.
+	if len(blocks) > 0 {
 		units = 0
 		for _, b := range blocks {
 			units += b.Count
@@ -107,7 +108,9 @@ func indexOf(o *history.Operation) uint64 {
 
 func replayCommand(eventModel *model.EventModel, o *history.Operation) (found []Violation) {
 	if o.Selection != nil && o.Unknown() && o.Seats == nil {
-		return nil // the outcome is unknown, but the final state shows that the command was refused
+		// The client got no answer, but the final state shows that the command took no seats. There is nothing to
+		// replay.
+		return nil
 	}
 	want := eventModel.Apply(o.Committed.Clock, o)
 	differs := func(what string, got, want any) {
@@ -122,7 +125,8 @@ func replayCommand(eventModel *model.EventModel, o *history.Operation) (found []
 	if o.Outcome != want.Outcome {
 		differs("outcome", o.Outcome, want.Outcome)
 	}
-	if o.Repeated { // the answer's other fields reflect the state at retry time
+	// For a retry, only the outcome can be compared. The other fields describe the state at the time of the retry.
+	if o.Repeated {
 		return found
 	}
 	if o.LogPosition != o.Committed {
@@ -151,7 +155,7 @@ func replayRead(eventModel *model.EventModel, o *history.Operation) (found []Vio
 	return found
 }
 
-// name describes an operation.
+// name describes an operation for use in violation messages.
 func name(o *history.Operation) string {
 	if o.Hold == (holdfast.HoldID{}) {
 		return fmt.Sprintf("a %s of client %d", o.Kind, o.Client)

@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// holdTimeMax is how long a visitor may wait for seats while hostile clients attack the frontends. On a busy computer
-// the limit is twice the longest wait without any fault.
+// holdTimeMax is how long a hold request may take while hostile clients attack the frontends. On a slow machine,
+// Responsive raises the limit to twice the slowest request outside any fault.
 const holdTimeMax = time.Second
 
 // recoveryTime is how long other faults may still delay visitors after those faults were healed.

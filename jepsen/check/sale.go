@@ -32,7 +32,7 @@ func sale(h *history.History) (p searchPart, ok bool) {
 			out.Was = holdfast.SalePaused
 		case holdfast.EventClosed:
 			out.Was = holdfast.SaleClosed
-		case holdfast.CommandExpired: // refused whatever the state of the sale
+		case holdfast.CommandExpired: // this refusal says nothing about the state of the sale
 			continue
 		}
 		switch {
@@ -57,9 +57,9 @@ func sale(h *history.History) (p searchPart, ok bool) {
 	return p, ok
 }
 
-// withoutImplied takes requests that found the sale in the same state. It removes each request that began before
-// another one and returned after it: an order that explains the other request also explains the removed one. Otherwise
-// the search over many waiting buyers would not end.
+// withoutImplied drops redundant requests, to keep the linearizability search feasible. All given requests saw the same
+// sale state. A request whose time span contains that of another is redundant, because both can be linearized at the
+// same instant.
 func withoutImplied(asked []porcupine.Operation) (some []porcupine.Operation) {
 	slices.SortFunc(asked, func(a, b porcupine.Operation) int {
 		return cmp.Or(cmp.Compare(b.Call, a.Call), cmp.Compare(a.Return, b.Return))

@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// Many buyers wait for an answer while the sale is paused and resumed. Every subset of them gives another possible
-// order, so a search that tries all of them does not end.
+// Many requests are pending while the sale is paused and resumed. They can be ordered in exponentially many ways, but
+// the check must still finish.
 func TestSaleSearchEndsWithManyPendingOperations(t *testing.T) {
 	const crowd, changes = 60, 12
 	h := &history.History{}
@@ -29,7 +29,8 @@ func TestSaleSearchEndsWithManyPendingOperations(t *testing.T) {
 		}
 		h.Operations = append(h.Operations, o)
 	}
-	for i := range changes { // a later request has an impossible answer, so all orders are tried
+	// Add later requests with impossible answers, which forces the search to try every ordering.
+	for i := range changes {
 		o := op(200+i, history.Hold, byte(200+i), byte(200+i), seats{0}, 2*time.Second+time.Duration(i)*10*ms, uint64(1000+i), holdfast.EventPaused)
 		if i%2 == 0 {
 			o.Outcome = holdfast.OK

@@ -69,7 +69,8 @@ func prefix(m porcupine.Model, ops []porcupine.Operation) []porcupine.Operation 
 		}
 		return some
 	}
-	// More answers never make an impossible prefix possible, so binary search finds the shortest one.
+	// If a prefix of the history is not linearizable, no longer prefix is either. So binary search finds the shortest
+	// failing one.
 	n := sort.Search(len(byReturn), func(i int) bool {
 		return porcupine.CheckOperationsTimeout(m, until(i+1), searchMax) == porcupine.Illegal
 	})
@@ -79,7 +80,7 @@ func prefix(m porcupine.Model, ops []porcupine.Operation) []porcupine.Operation 
 	return until(n + 1)
 }
 
-// unknown returns the output of an operation without an answer.
+// unknown returns the value that means "no answer", of the same type as output.
 func unknown(output any) any {
 	switch output.(type) {
 	case model.CounterOutput:

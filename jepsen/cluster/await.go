@@ -166,7 +166,8 @@ func (c *Cluster) digestsAt(ctx context.Context, at holdfast.LogPosition) (sums 
 				sums = append(sums, sum)
 				break
 			}
-			// The member was restored from a later snapshot, so the hashes of another entry are needed.
+			// NotFound means that the member skipped this entry by restoring a later snapshot. Give up, so that Digests
+			// can retry with a new entry.
 			if ctx.Err() != nil || errors.Is(err, holdfast.NotFound) {
 				return nil, fmt.Errorf("%s: %w", Name(i), err)
 			}

@@ -32,14 +32,14 @@ type Config struct {
 	Members int    // number of members; defaults to 3
 	// Namespaces gives each member a network namespace and a file system of DiskBytes. See CheckNamespaces.
 	Namespaces bool
-	DiskBytes  int64 // 0: 8 GiB, in a sparse file
+	DiskBytes  int64 // size of each member's sparse disk image; defaults to 8 GiB
 	CrashFS    CrashFS
-	// SnapshotEntries is the number of entries between two snapshots; 0: the default of the product.
+	// SnapshotEntries is the number of log entries between two snapshots. Zero uses holdfast's default.
 	SnapshotEntries int
-	// LogStore is the value of --log-store; empty: the default of the product.
+	// LogStore is passed to each member as --log-store. Empty uses holdfast's default.
 	LogStore string
 	Binary   string       // path of the holdfast binary; built if empty
-	Logger   *slog.Logger // nil discards
+	Logger   *slog.Logger // if nil, log messages are discarded
 }
 
 // Cluster is a running cluster. It is safe for concurrent use.
@@ -52,13 +52,13 @@ type Cluster struct {
 	recipient string // public key for backups; empty until one is generated
 	network   *network
 	disks     *disks
-	members   []*member // the last one is the spare machine
+	members   []*member // all members, followed by one spare machine for membership changes
 
 	ops     sync.Mutex // held while a process is started or stopped; locked before mu
 	mu      sync.Mutex
 	exits   []Exit
 	mayExit map[int]bool // members that may exit by themselves
-	shop    *Shop        // nil: not started
+	shop    *Shop        // frontends and payment provider; nil until OpenShop
 	waiting sync.WaitGroup
 	closing chan struct{} // closed by Close
 }
@@ -71,7 +71,7 @@ type Exit struct {
 	Log   string // the end of its log
 }
 
-// member is a member with or without a running process.
+// member is one node of the test cluster. It outlives its process, which may be killed and restarted.
 type member struct {
 	number  int
 	raft    string   // address for peers
@@ -132,7 +132,7 @@ func Sources() (string, error) {
 	return strings.TrimSpace(string(root)), nil
 }
 
-// Build builds the product with test hooks and further build tags.
+// Build compiles the holdfast binary to the given path, with the test hooks and any additional build tags.
 func Build(to string, tags ...string) error {
 	root, err := Sources()
 	if err != nil {
@@ -146,10 +146,11 @@ func Build(to string, tags ...string) error {
 	return nil
 }
 
-// certificateLife is longer than any run.
+// certificateLife is the validity of test certificates, long enough that none expires during a run.
 const certificateLife = 30 * 24 * time.Hour
 
-// createAuthority makes the certificates of the harness and prepares those of all processes.
+// createAuthority creates the cluster's certificate authority, and issues and loads the harness's own operator
+// certificate.
 func (c *Cluster) createAuthority() (err error) {
 	if c.ca, err = authority.Create(filepath.Join(c.cfg.Dir, "ca"), "jepsen"); err != nil {
 		return err
@@ -165,7 +166,7 @@ func (c *Cluster) createAuthority() (err error) {
 func (c *Cluster) issue(role identity.Role, name string) (dir string, err error) {
 	dir = filepath.Join(c.cfg.Dir, "ca", string(role)+"-"+name)
 	if _, err := os.Stat(dir); err == nil {
-		return dir, nil // the process starts again and keeps its certificate
+		return dir, nil // already issued: a restarted process reuses its certificate
 	}
 	_, err = c.ca.Issue(role, name, dir, certificateLife)
 	return dir, err
@@ -178,7 +179,7 @@ func (c *Cluster) operator() string {
 
 const identityEnv = "HOLDFAST_IDENTITY="
 
-// Credentials are for connections to members.
+// Credentials returns the gRPC credentials with which the harness connects to members.
 func (c *Cluster) Credentials() credentials.TransportCredentials { return c.own.ClientCredentials() }
 
 // createNetwork creates the network and tells every member how to reach the others.
@@ -236,10 +237,10 @@ func (c *Cluster) Namespaces() bool { return c.cfg.Namespaces }
 // Client is a client that reaches the members through the proxies.
 func (c *Cluster) Client() *client.Client { return c.client }
 
-// Address is a member's address for clients, at its proxy.
+// Address returns the address of the proxy through which clients reach member i.
 func (c *Cluster) Address(i int) string { return c.network.clients[i].address() }
 
-// Endpoints are the addresses of all members for clients.
+// Endpoints returns the client addresses of all members.
 func (c *Cluster) Endpoints() (all []string) {
 	for i := range c.Members() {
 		all = append(all, c.Address(i))
@@ -296,7 +297,7 @@ func (c *Cluster) Start(i int) error {
 	return nil
 }
 
-// awaitExit records a process that exits by itself.
+// awaitExit waits for a member's process to end, and records the exit if it was unexpected.
 func (c *Cluster) awaitExit(m *member, p *process) {
 	<-p.ended
 	c.mu.Lock()
@@ -380,7 +381,7 @@ func (c *Cluster) signal(i int, s syscall.Signal, paused bool) {
 	defer c.mu.Unlock()
 	m := c.members[i]
 	if m.process != nil && m.process.running() {
-		_ = m.process.signal(s) // fails if the process has just ended
+		_ = m.process.signal(s) // an error only means that the process has just exited
 		m.paused = paused
 	}
 }

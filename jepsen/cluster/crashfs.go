@@ -12,14 +12,15 @@ import (
 
 // CrashFS configures file systems whose power can be cut. See package crashfs.
 type CrashFS struct {
-	Server []string // command that serves a file system, see crashfs.Config; nil: normal disks
+	Server []string // command that runs the crashfs server (see crashfs.Config); nil uses normal disks
 	// LoseSyncs makes the file systems confirm syncs of Raft logs without doing them, so that a power failure loses the
 	// last 300 ms.
 	LoseSyncs bool
 }
 
 const (
-	// powerWriteBack is the age at which unsynced changes are written, as by the Linux kernel and ext4.
+	// powerWriteBack is how long unsynced changes stay in memory before they reach the disk anyway. It mimics ext4 on
+	// Linux.
 	powerWriteBack     = 5 * time.Second
 	loseSyncsWriteBack = 300 * time.Millisecond
 	loseSyncsFiles     = `(/raft\.db|\.wal)$`
@@ -68,11 +69,12 @@ func (c *Cluster) CutPower(members []int, nth int, seed uint64) (lost crashfs.Co
 	for _, i := range members[1:] {
 		err = errors.Join(err, c.disks.crashfs[i].Freeze())
 	}
-	// A process that is blocked on disk I/O cannot exit until the I/O completes.
+	// Send SIGKILL now, but wait for the exits only after the cut: a process that is blocked on a frozen disk cannot
+	// exit.
 	var ending []*process
 	for _, i := range members {
 		if p := c.expectExit(i); p != nil {
-			_ = p.signal(syscall.SIGKILL) // fails if the process has already exited
+			_ = p.signal(syscall.SIGKILL) // an error only means that the process has already exited
 			ending = append(ending, p)
 		}
 	}

@@ -9,7 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/crashfs"
 )
 
-// If the power cannot be cut, the reason is reported, and the fault does not count as survived.
+// CheckPowerCuts must explain why power cuts are unavailable, so that a skipped fault is not mistaken for one that the
+// cluster survived.
 func TestCheckPowerCuts(t *testing.T) {
 	if err := (&Cluster{disks: &disks{}}).CheckPowerCuts(); err == nil || err.Error() != "needs --disk crashfs" {
 		t.Errorf("on other disks: %v", err)

@@ -21,7 +21,7 @@ type disks struct {
 	dir          string
 	own          bool // each member has a loop device
 	mounted      []string
-	crashfs      []*crashfs.Disk // by member; empty: none
+	crashfs      []*crashfs.Disk // one per member; empty if crashfs is not used
 	crashfsError error           // why crashfs is not available
 }
 
@@ -109,7 +109,7 @@ func (c *Cluster) Fill(i int, leave uint64) error {
 		return err
 	}
 	defer f.Close()
-	// The file system may need some of the space itself.
+	// The file system needs some of the free space for itself, so retry with 1 MiB less until the allocation fits.
 	for want := int64(free - leave); want > 0; want -= 1 << 20 {
 		if err = syscall.Fallocate(int(f.Fd()), 0, 0, want); !errors.Is(err, syscall.ENOSPC) {
 			return err
@@ -184,5 +184,5 @@ func (c *Cluster) Trace(i int, inject string) (*Tracer, error) {
 // ends: it waits for the process's first thread, which cannot end before strace detaches from the thread that syncs.
 const detachTimeout = 2 * time.Second
 
-// Stop detaches from the member. If the member has ended, strace has, too.
+// Stop ends the fault injection by detaching strace. It is safe to call after the member has exited.
 func (t *Tracer) Stop() { t.process.stop(detachTimeout) }

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// A run once hung for twenty minutes because strace waited for a killed member (seed 23, stuck-sync and
-// kill-snapshotter).
+// Regression test: Stop must return even if strace ignores SIGTERM. A run once hung because strace waited for a killed
+// member (seed 23, with the faults stuck-sync and kill-snapshotter).
 func TestTracerStopDoesNotHang(t *testing.T) {
 	s := newStarter()
 	defer s.Close()

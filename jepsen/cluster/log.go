@@ -20,14 +20,15 @@ type LogReader struct {
 	clock     holdfast.Clock // hold clock after that entry
 }
 
-// NewLogReader reads from the first entry.
+// NewLogReader returns a reader that starts at the first log entry.
 func (c *Cluster) NewLogReader() *LogReader { return &LogReader{cluster: c} }
 
-// Positions reads the log from the end of the last call to the given position, and gives the first position of each
-// command. A member may lack entries after it was restored from a snapshot or lost its disk. ok is false if all members
-// lack the same entry.
+// Positions continues reading the log up to the given position, and returns where each command first appears. It
+// combines all members' archives, because a snapshot restore or a disk loss leaves gaps. ok is false if an entry is
+// missing from all of them.
 func (l *LogReader) Positions(to holdfast.LogPosition) (at map[holdfast.CommandID]holdfast.LogPosition, ok bool, err error) {
-	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(50 * time.Millisecond) { // archives are written with a delay
+	// Poll, because members write their archives asynchronously.
+	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(50 * time.Millisecond) {
 		entries, missing, last, err := l.collect(to.Index)
 		switch {
 		case err != nil:
@@ -36,7 +37,7 @@ func (l *LogReader) Positions(to holdfast.LogPosition) (at map[holdfast.CommandI
 			at, err = l.read(entries, to)
 			return at, err == nil, err
 		case time.Now().After(deadline):
-			l.readUntil, l.clock = to.Index, to.Clock // continue after the missing entries
+			l.readUntil, l.clock = to.Index, to.Clock // give up on this range; the next call starts after it
 			return nil, false, nil
 		}
 	}
@@ -92,7 +93,8 @@ func intersect(a, b []archive.Gap) (common []archive.Gap) {
 func (l *LogReader) read(entries map[uint64]archivedEntry, to holdfast.LogPosition) (map[holdfast.CommandID]holdfast.LogPosition, error) {
 	at := map[holdfast.CommandID]holdfast.LogPosition{}
 	for index := l.readUntil + 1; index <= to.Index; index++ {
-		one, ours := entries[index] // Raft's internal entries are not archived
+		// Skip missing indexes: they are Raft's internal entries, which are not archived.
+		one, ours := entries[index]
 		if !ours {
 			continue
 		}

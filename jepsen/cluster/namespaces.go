@@ -21,9 +21,9 @@ import (
 // namespaces manages a network namespace for each member, connected by a bridge. For each member the bridge has a
 // second address, at which proxies listen and from which they dial. The other members know the member by that address.
 type namespaces struct {
-	run         string          // prefix of all names
-	net         string          // first three bytes of all addresses
-	memberCount int             // number of members
+	run         string // name of the bridge, and prefix of the namespaces' names
+	net         string // first three octets of all IP addresses, such as "10.128.7"
+	memberCount int
 	links       map[[2]int]Link // packet filters, by sender and receiver
 }
 
@@ -41,7 +41,8 @@ func CheckNamespaces() error {
 	if err := system("ip", "netns", "add", name); err != nil {
 		return err
 	}
-	defer func() { _ = system("ip", "netns", "del", name) }() // if it fails, the next run removes the namespace
+	// Ignore a failed cleanup: removeStale deletes leftover namespaces in the next run.
+	defer func() { _ = system("ip", "netns", "del", name) }()
 	return system("ip", "netns", "exec", name, "nft", "add", "table", "inet", "probe")
 }
 
@@ -62,12 +63,14 @@ func removeStale() {
 		process, _, _ := strings.Cut(strings.TrimPrefix(name, "hfj"), "-")
 		if _, alive := os.Stat("/proc/" + process); alive != nil {
 			_ = system("ip", "netns", "del", name)
-			_ = system("ip", "link", "del", name[:max(0, strings.LastIndexByte(name, '-'))]) // the bridge
+			// Also delete the run's bridge. Its name is the namespace's name without the last part.
+			_ = system("ip", "link", "del", name[:max(0, strings.LastIndexByte(name, '-'))])
 		}
 	}
 }
 
-// clusters counts the clusters of this process. Two can exist at a time: the current and the previous one.
+// clusters counts the clusters that this process has created. Consecutive clusters alternate between two sets of names
+// and addresses, so that two can exist at once.
 var clusters atomic.Int32
 
 func newNamespaces(places int) (_ *namespaces, err error) {
@@ -109,7 +112,7 @@ func (s *namespaces) enter(i int) []string { return []string{"ip", "netns", "exe
 
 func (s *namespaces) nft(i int, rule string) []string { return append(s.enter(i), "nft", rule) }
 
-// drop filters packets from one member to another.
+// drop updates the firewall rules that drop packets from one member to another, according to l.Cut and l.LossPercent.
 func (s *namespaces) drop(from, to int, l Link) error {
 	was := s.links[[2]int{from, to}]
 	if was.Cut == l.Cut && was.LossPercent == l.LossPercent {
@@ -144,7 +147,9 @@ func (s *namespaces) dialInside(i int, address string) func(context.Context) (ne
 	}
 	return func(ctx context.Context) (net.Conn, error) {
 		answer := make(chan dialled, 1)
-		go func() { // the locked thread cannot leave the namespace, so it ends with this goroutine
+		// dialFrom moves its OS thread into the namespace. The goroutine never unlocks the thread, so Go discards it
+		// afterwards instead of reusing it.
+		go func() {
 			runtime.LockOSThread()
 			conn, err := s.dialFrom(ctx, i, address)
 			answer <- dialled{conn, err}
@@ -163,11 +168,12 @@ func (s *namespaces) dialFrom(ctx context.Context, i int, address string) (net.C
 	if err := unix.Setns(int(f.Fd()), unix.CLONE_NEWNET); err != nil {
 		return nil, err
 	}
-	d := net.Dialer{Timeout: 5 * time.Second, FallbackDelay: -1} // a second attempt would run outside the namespace
+	// Disable the parallel fallback dial, which would run on another thread, outside the namespace.
+	d := net.Dialer{Timeout: 5 * time.Second, FallbackDelay: -1}
 	return d.DialContext(ctx, "tcp", address)
 }
 
-// Close removes everything that still exists.
+// Close deletes the namespaces and the bridge, if they still exist.
 func (s *namespaces) Close() (err error) {
 	for i := range s.memberCount {
 		if _, missing := os.Stat("/var/run/netns/" + s.name(i)); missing == nil {

@@ -17,10 +17,10 @@ import (
 type network struct {
 	memberCount int
 	directions  map[[2]int]*direction
-	peers       map[[2]int]*proxy // by sender and receiver
-	clients     []*proxy          // by member
+	peers       map[[2]int]*proxy // proxies between members, keyed by {sender, receiver}
+	clients     []*proxy          // each member's proxy for client connections
 	raft        []string          // the address at which each member's peers reach it
-	spaces      *namespaces       // nil: loopback
+	spaces      *namespaces       // nil if the members run on loopback, without namespaces
 	mu          sync.Mutex        // held while packet filters change
 }
 
@@ -72,7 +72,8 @@ func (n *network) assignAddresses(members []*member) error {
 		}
 		return nil
 	}
-	var held []net.Listener // all open at the same time, so that no port is used twice
+	// Keep every listener open until all ports are chosen, so that the kernel cannot hand out the same port twice.
+	var held []net.Listener
 	defer func() {
 		for _, l := range held {
 			l.Close()
@@ -98,7 +99,8 @@ func (n *network) listenFor(member int) (net.Listener, error) {
 	return net.Listen("tcp", n.spaces.proxyAddress(member)+":0")
 }
 
-// dialAs dials a member with the source address of another.
+// dialAs returns a function that dials address on behalf of member. With namespaces it uses that member's proxy address
+// as the source.
 func (n *network) dialAs(member int, address string) func(context.Context) (net.Conn, error) {
 	var d net.Dialer
 	if n.spaces != nil {

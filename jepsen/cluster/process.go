@@ -30,8 +30,8 @@ func (s *starter) Close() { close(s.work) }
 type process struct {
 	cmd      *exec.Cmd
 	ended    chan struct{} // closed when the process has ended
-	err      error         // result of Wait; valid after ended
-	expected bool          // the harness ends the process, so its exit is not reported
+	err      error         // result of cmd.Wait; valid once the ended channel is closed
+	expected bool          // set when the harness stops the process on purpose, so that the exit is not reported
 }
 
 // start starts a program and appends its output to a file.
@@ -73,7 +73,7 @@ func (p *process) signal(s syscall.Signal) error { return p.cmd.Process.Signal(s
 
 // kill kills the process and waits for it to exit.
 func (p *process) kill() {
-	_ = p.cmd.Process.Kill() // fails if the process has already exited
+	_ = p.cmd.Process.Kill() // an error only means that the process has already exited
 	<-p.ended
 }
 

@@ -12,11 +12,11 @@ import (
 // Link describes the network in one direction between two members, or between the clients and a member. The zero value
 // has no faults.
 type Link struct {
-	Cut         bool // nothing arrives
+	Cut         bool // blocks all traffic in this direction
 	Delay       time.Duration
 	Jitter      time.Duration // random additional delay
-	BytesPerSec int           // 0: unlimited
-	LossPercent int           // lost packets; without network namespaces, chunks that arrive late, as after a retransmission
+	BytesPerSec int           // bandwidth limit; 0 means unlimited
+	LossPercent int           // packet loss; without network namespaces it is simulated as a retransmission delay
 }
 
 // retransmissionDelay is the delay of a lost chunk: the minimum retransmission timeout of Linux.
@@ -69,7 +69,7 @@ func (w *direction) pass(ctx context.Context) bool {
 type proxy struct {
 	listener   net.Listener
 	dial       func(context.Context) (net.Conn, error)
-	toTarget   *direction // towards the target
+	toTarget   *direction // faults applied to data on its way to the target
 	fromTarget *direction
 	running    sync.WaitGroup
 	ctx        context.Context // cancelled by Close
@@ -167,7 +167,7 @@ func (p *proxy) forward(ctx context.Context, from io.Reader, to io.Writer, w *di
 				break
 			}
 		}
-		for range pieces { // unblocks the reader
+		for range pieces { // drain the channel, so that the read loop below never blocks on it
 		}
 	}()
 	defer func() { close(pieces); <-done }()
@@ -211,7 +211,7 @@ func (p *proxy) delay(l Link) time.Duration {
 	return d
 }
 
-// reset resets every connection.
+// reset aborts every forwarded connection with a TCP reset.
 func (p *proxy) reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -224,7 +224,8 @@ func (p *proxy) reset() {
 
 func reset(c net.Conn) {
 	if tcp, ok := c.(*net.TCPConn); ok {
-		_ = tcp.SetLinger(0) // an error means that it is closed
+		// A linger time of 0 makes Close send a TCP reset. An error only means that the connection is already closed.
+		_ = tcp.SetLinger(0)
 	}
 	c.Close()
 }

@@ -70,7 +70,8 @@ func TestLinkIsCutAndHealed(t *testing.T) {
 		}
 		w.set(Link{})
 		conn.SetReadDeadline(time.Now().Add(5 * time.Second))
-		if _, err := conn.Read(make([]byte, 1)); err != nil { // delivered now
+		// The byte that was sent while the link was cut must arrive now.
+		if _, err := conn.Read(make([]byte, 1)); err != nil {
 			t.Errorf("no data after the link was healed: %v", err)
 		}
 	}

@@ -35,7 +35,7 @@ type Shop struct {
 
 	mu              sync.Mutex
 	frontends       [shopFrontends]*process
-	killed          [shopFrontends]bool // killed by the harness, or its exit is already recorded
+	killed          [shopFrontends]bool // the exit was deliberate or is already recorded, so recordExit ignores it
 	providerProcess *process
 }
 
@@ -45,8 +45,9 @@ const (
 	ShopAccount = "acct_sandbox"
 )
 
-// shopSettings lets visitors act quickly. The connection and request limits are low enough that hostile clients would
-// exhaust them without the per-address limits.
+// shopSettings configures the frontends' limits. The per-session rate is high, so that simulated visitors are not
+// throttled. The connection and request limits are low, so that hostile clients would exhaust them if the per-address
+// limits failed.
 const shopSettings = `limits: {frontends: 2, connections: 600, in_flight: 300, session_per_second: 100, session_burst: 200}
 `
 
@@ -157,7 +158,7 @@ func (s *Shop) PauseFrontend(i int, paused bool) {
 	if paused {
 		signal = syscall.SIGSTOP
 	}
-	_ = s.frontends[i].signal(signal) // fails if the process has already exited
+	_ = s.frontends[i].signal(signal) // an error only means that the process has already exited
 }
 
 func (s *Shop) close() {
@@ -198,14 +199,14 @@ func (s *Shop) recordExit(i int) {
 	if p == nil || p.running() || s.killed[i] {
 		return
 	}
-	s.killed[i] = true // recorded only once
+	s.killed[i] = true // prevents the same exit from being recorded again
 	name := fmt.Sprintf("f%d", i+1)
 	s.cluster.mu.Lock()
 	defer s.cluster.mu.Unlock()
 	s.cluster.exits = append(s.cluster.exits, Exit{At: time.Now(), Name: name, Error: fmt.Sprint(p.err), Log: tail(filepath.Join(s.cluster.cfg.Dir, name+".log"), 12)})
 }
 
-// ProviderFault is a fault of the sandbox; see docs/reference/sandbox.md.
+// ProviderFault is a fault to inject into the sandbox payment provider; see docs/reference/sandbox.md.
 type ProviderFault struct {
 	Do      string `json:"do"`
 	Op      string `json:"op,omitempty"`
@@ -219,7 +220,8 @@ func (s *Shop) SetProviderFaults(faults ...ProviderFault) error {
 	if err != nil {
 		return err
 	}
-	for deadline := time.Now().Add(5 * time.Second); ; time.Sleep(askEvery) { // the provider may be starting
+	// Retry for a while, because the provider may still be starting.
+	for deadline := time.Now().Add(5 * time.Second); ; time.Sleep(askEvery) {
 		err := s.call(http.MethodPut, s.provider+"/sandbox/faults", bytes.NewReader(body), nil)
 		if err == nil || time.Now().After(deadline) {
 			return err

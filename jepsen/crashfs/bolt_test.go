@@ -25,7 +25,7 @@ var cuts = flag.Int("cuts", 8, "number of power failures under bbolt")
 
 var (
 	boltBucket = []byte("bucket")
-	boltLast   = []byte("last") // number of the last transaction
+	boltLast   = []byte("last") // key that stores the number of the last transaction
 )
 
 // boltOptions returns the options that holdfast uses for its Raft logs.
@@ -35,7 +35,8 @@ func boltOptions() *bbolt.Options {
 
 const boltKeys = 300
 
-// boltPut is transaction i: it changes a few keys, some of them larger than a page, and deletes some.
+// boltPut generates the writes of transaction i deterministically, and calls put for each. Some values are larger than
+// a page; a nil value deletes the key.
 func boltPut(i uint64, put func(key, value []byte) error) error {
 	r := rand.New(rand.NewPCG(i, 2))
 	for range 1 + r.IntN(8) {
@@ -54,8 +55,8 @@ func boltPut(i uint64, put func(key, value []byte) error) error {
 	return nil
 }
 
-// writeWithBolt is the program whose power is cut. It continues with the existing file and prints confirmed
-// transactions. plan is the path of the file; a "!" at its end turns syncs off.
+// writeWithBolt runs in the child process whose power is cut. It keeps adding transactions to a bbolt file, and prints
+// the number of each one that commits. plan is the file's path; a trailing "!" disables syncs.
 func writeWithBolt(plan string) error {
 	path, noSync := strings.CutSuffix(plan, "!")
 	o := boltOptions()
@@ -108,7 +109,8 @@ type boltModel struct {
 func (m *boltModel) goOn(until uint64) {
 	for m.last < until {
 		m.last++
-		_ = boltPut(m.last, func(key, value []byte) error { // this callback never fails
+		// The error can be ignored, because the callback always returns nil.
+		_ = boltPut(m.last, func(key, value []byte) error {
 			if value == nil {
 				delete(m.values, string(key))
 			} else {
@@ -121,7 +123,9 @@ func (m *boltModel) goOn(until uint64) {
 
 // check opens the file and checks that it is sound and has every confirmed transaction, and at most one more.
 func (m *boltModel) check(path string, confirmed uint64) (err error) {
-	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true)) // a damaged page can point outside the mapped memory
+	// A damaged page can point outside the mapped file. Turn the resulting memory fault into a panic that can be
+	// recovered.
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if r := recover(); r != nil {
 			err = fmt.Errorf("damaged: %v", r)
@@ -180,15 +184,17 @@ func powerCut(t *testing.T, d *Disk, plan string, nth int, seed uint64) (confirm
 	must(t, cmd.Process.Kill())
 	counts, err = d.Cut(seed)
 	must(t, err)
-	for lines := bufio.NewScanner(out); lines.Scan(); { // printed before the power failure
+	// The last number that the child printed is the last transaction confirmed before the power failure.
+	for lines := bufio.NewScanner(out); lines.Scan(); {
 		fmt.Sscan(lines.Text(), &confirmed)
 	}
-	_ = cmd.Wait() // it was killed
+	_ = cmd.Wait() // Wait returns an error because the child was killed
 	must(t, d.Resume())
 	return confirmed, counts
 }
 
-// boltUnderCuts cuts the power repeatedly, and returns the first loss as an error.
+// boltUnderCuts cuts the power repeatedly while bbolt is writing. It returns an error at the first data loss or
+// corruption.
 func boltUnderCuts(t *testing.T, loseSyncs, fault string, cuts int) error {
 	t.Helper()
 	r := rand.New(rand.NewPCG(uint64(cuts), 3))
@@ -199,16 +205,21 @@ func boltUnderCuts(t *testing.T, loseSyncs, fault string, cuts int) error {
 	half, all := 0, uint64(0)
 	for i := range cuts {
 		var confirmed uint64
-		nth := 1 + r.IntN(200) // a transaction takes about five disk operations
-		if i%4 == 0 {          // cut the power while the file is being created
+		// Cut the power at the nth disk operation. A transaction takes about five, so that is within some 40
+		// transactions.
+		nth := 1 + r.IntN(200)
+		// Every fourth time, start with a new file and cut the power while bbolt is creating it.
+		if i%4 == 0 {
 			nth = 1 + r.IntN(12)
-			_ = os.Remove(path) // it may not exist
+			_ = os.Remove(path) // ignore the error: the file may not exist yet
 			must(t, d.Sync())
 			all, m = all+m.last, &boltModel{values: map[string]string{}}
 		}
 		confirmed, counts = powerCut(t, d, path+fault, nth, r.Uint64())
 		err := m.check(path, confirmed)
-		if err != nil && confirmed == 0 && m.last == 0 { // nothing was confirmed, and bbolt does not open an incomplete new file
+		// bbolt cannot open a half-created file. That is not a data loss, because nothing was confirmed yet, so start
+		// again.
+		if err != nil && confirmed == 0 && m.last == 0 {
 			half++
 			_ = os.Remove(path)
 			err = d.Sync()
@@ -227,7 +238,7 @@ func TestBoltLosesNothingThatItConfirmed(t *testing.T) {
 	}
 }
 
-// The test must detect missing syncs, in bbolt or below it.
+// This validates the power-cut test itself: it must detect data loss when bbolt or the disk skips syncs.
 func TestAMissingSyncUnderBoltIsSeen(t *testing.T) {
 	for _, c := range []struct{ name, forget, plant string }{
 		{"bbolt's NoSync", "", "!"},
@@ -235,7 +246,8 @@ func TestAMissingSyncUnderBoltIsSeen(t *testing.T) {
 		{"a disk that loses syncs of the folder", `/$`, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			err := boltUnderCuts(t, c.forget, c.plant, 100) // one power failure is usually enough
+			// Allow up to 100 power failures, although the first one usually reveals the loss.
+			err := boltUnderCuts(t, c.forget, c.plant, 100)
 			if err == nil {
 				t.Error("not detected in a hundred power failures")
 			}
