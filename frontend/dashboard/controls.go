@@ -18,7 +18,8 @@ func (d *Dashboard) controlsPage(req *request) (err error) {
 		Queue *client.Queue // nil if the event has no open queue
 		Links []link
 	}{Owner: req.is(owners)}
-	if queue := req.Event.Queue; queue != nil && queue.State != holdfast.QueueClosed && queue.State != holdfast.QueueOver {
+	queue := req.Event.Queue
+	if queue != nil && queue.State != holdfast.QueueClosed && queue.State != holdfast.QueueOver {
 		state, err := req.Client.Queue(req.Context(), req.Event.EventRef)
 		if err != nil {
 			return err
@@ -46,7 +47,8 @@ func control(change func(*request) (done string, err error)) func(*request) erro
 }
 
 func pauseSale(req *request) (string, error) {
-	return "The sale is paused. Buyers who hold seats can still pay.", req.Client.PauseSale(req.Context(), req.Event.EventRef)
+	return "The sale is paused. Buyers who hold seats can still pay.",
+		req.Client.PauseSale(req.Context(), req.Event.EventRef)
 }
 
 func resumeSale(req *request) (string, error) {
@@ -71,11 +73,13 @@ func setRate(req *request) (string, error) {
 	if err != nil {
 		return "", apierror.Invalid("rate", "give a whole number of visitors per second; nothing was changed")
 	}
-	return "The admission rate is set.", req.Client.SetQueue(req.Context(), req.Event.EventRef, command.QueueRate, uint32(rate))
+	return "The admission rate is set.",
+		req.Client.SetQueue(req.Context(), req.Event.EventRef, command.QueueRate, uint32(rate))
 }
 
 func setMessage(req *request) (string, error) {
-	text, done := strings.Join(strings.Fields(req.PostFormValue("message")), " "), "The waiting room shows your message."
+	text := strings.Join(strings.Fields(req.PostFormValue("message")), " ")
+	done := "The waiting room shows your message."
 	if text == "" {
 		done = "The message is removed."
 	}
@@ -97,7 +101,8 @@ func blockSeats(req *request) (string, error) {
 		}
 	}
 	if req.PostFormValue("unblock") != "" {
-		return "Seats back on sale: " + count(len(seats)) + ".", req.Client.Unblock(req.Context(), req.Event.EventRef, seats...)
+		return "Seats back on sale: " + count(len(seats)) + ".",
+			req.Client.Unblock(req.Context(), req.Event.EventRef, seats...)
 	}
 	err := req.Client.Block(req.Context(), req.Event.EventRef, seats...)
 	if refusal, ok := errors.AsType[*client.Refusal](err); ok && len(refusal.Unavailable) > 0 {

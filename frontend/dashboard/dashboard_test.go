@@ -171,8 +171,8 @@ func TestControls(t *testing.T) {
 		{"/queue/message", "message", "", "removed", `open false 40 ""`},
 	} {
 		b.post(gala+step.path, step.field, step.value).want(200, step.says)
-		req, err := s.client.Queue(t.Context(), s.event)
-		if got := fmt.Sprintf("%s %t %d %q", s.current().Sale, req.Paused, req.Rate, req.Message); err != nil || got != step.state {
+		q, err := s.client.Queue(t.Context(), s.event)
+		if got := fmt.Sprintf("%s %t %d %q", s.current().Sale, q.Paused, q.Rate, q.Message); err != nil || got != step.state {
 			t.Errorf("after %+v: %s, %v", step, got, err)
 		}
 	}

@@ -201,6 +201,7 @@ func resolveFailedRefund(req *request, _ holdfast.OrderID) (string, error) {
 	if req.PostFormValue("retry") != "" {
 		return "The refund is tried again.", req.Client.RetryEffect(req.Context(), req.Event.EventRef, effect)
 	}
-	err = req.Client.MarkRefunded(req.Context(), req.Event.EventRef, effect, strings.TrimSpace(req.PostFormValue("reference")))
+	err = req.Client.MarkRefunded(req.Context(), req.Event.EventRef, effect,
+		strings.TrimSpace(req.PostFormValue("reference")))
 	return "Recorded: the buyer has the money.", err
 }

@@ -73,7 +73,8 @@ func (req *request) render(page string, data any) error {
 }
 
 func (req *request) renderStatus(status int, page string, data any) error {
-	if body, ok := req.d.verify(cookieNotice, req.cookie(cookieNotice)); ok && json.Unmarshal(body, &req.Notice) == nil {
+	body, ok := req.d.verify(cookieNotice, req.cookie(cookieNotice))
+	if ok && json.Unmarshal(body, &req.Notice) == nil {
 		req.setCookie(cookieNotice, "", -time.Second)
 	}
 	req.Data = data

@@ -66,12 +66,14 @@ func (d *Dashboard) download(req *request) error {
 	if reportReaders[kind] == nil || sheet.ContentTypes[format] == "" {
 		return apierror.NotFound("report")
 	}
-	return d.sendTable(req, kind, format, func(use func(sheet.Table) error) error { return d.withReport(req, kind, use) })
+	return d.sendTable(req, kind, format,
+		func(use func(sheet.Table) error) error { return d.withReport(req, kind, use) })
 }
 
 // sendTable sends a table as a download. The function "with" opens the table and passes it to its callback.
 func (d *Dashboard) sendTable(req *request, kind, format string, with func(use func(sheet.Table) error) error) error {
-	file := attachment{w: req.w, name: req.Event.Name + "-" + kind + "." + format, contentType: sheet.ContentTypes[format]}
+	file := attachment{w: req.w, name: req.Event.Name + "-" + kind + "." + format,
+		contentType: sheet.ContentTypes[format]}
 	err := with(func(t sheet.Table) error { return sheet.Write(&file, format, t) })
 	switch {
 	case err == nil:

@@ -216,7 +216,8 @@ func (req *request) fail(err error) {
 	if _, program := req.bearer(); program {
 		req.w.Header().Set("Content-Type", "application/json")
 		req.w.WriteHeader(e.Status)
-		_ = json.NewEncoder(req.w).Encode(map[string]any{"error": map[string]string{"code": e.Code, "message": e.Message}})
+		body := map[string]string{"code": e.Code, "message": e.Message}
+		_ = json.NewEncoder(req.w).Encode(map[string]any{"error": body})
 		return
 	}
 	if e.Status == http.StatusUnauthorized {

@@ -15,8 +15,8 @@ import (
 type Counts [holdfast.SeatStates]uint32
 
 // Inventory is the state of every unit of one event. A snapshot stores 8 bytes for each unit, in an array that can be
-// frozen. The counters and the index of free units are computed from them. Only Transition changes a unit's state, and it
-// updates the counters.
+// frozen. The counters and the index of free units are computed from them. Only Transition changes a unit's state, and
+// it updates the counters.
 type Inventory struct {
 	units    container.Array[unit]
 	geometry *geometry
@@ -145,8 +145,8 @@ func (v *Inventory) AppendStates(b []byte) []byte {
 	return b
 }
 
-// Transition changes a unit's state. owner is the slot of its hold or order; 0 only for a change between Free and Blocked. If
-// the unit is not in the expected state, the machine stops: a seat with two owners would be sold twice.
+// Transition changes a unit's state. owner is the slot of its hold or order; 0 only for a change between Free and
+// Blocked. If the unit is not in the expected state, the machine stops: a seat with two owners would be sold twice.
 func (v *Inventory) Transition(u holdfast.SeatIndex, from, to holdfast.SeatState, owner uint32) {
 	if word := v.units.At(uint32(u)).packed; word != pack(from, owner) && !faultinject.Active(faultinject.DoubleSell) {
 		invariant.Fail("unit %d is %s with owner %d, expected %s with owner %d", u, holdfast.SeatState(word&stateMask), word>>stateBits, from, owner)
