@@ -185,8 +185,8 @@ const (
 	OrderDisputed Outcome = 102
 	// SeatNotInOrder: a seat does not belong to the order, or was refunded already.
 	SeatNotInOrder Outcome = 103
-	// EffectUnknown: the effect does not exist: it was completed, or replaced by another.
-	EffectUnknown Outcome = 104
+	// EffectNotFound: the effect does not exist: it was completed, or replaced by another.
+	EffectNotFound Outcome = 104
 	// RestoreEpochStale: the shard has a later restore epoch than the command.
 	RestoreEpochStale Outcome = 105
 
@@ -218,7 +218,7 @@ func Outcomes() []Outcome {
 		SeatRestricted, SeatSold, SeatInPayment, SeatHeld, NotEnough, SoldOut, SeatOrphaned, ExtraUnavailable, PriceTypeLimit,
 		AttemptStale, AmountMismatch, PaymentReused, PaymentRequired,
 		PaymentsPaused, AttemptOver, AttemptsExhausted, AmountTooSmall, PromoUnknown, PromoUsedUp, PaymentAccountMismatch, PaymentUnknown,
-		PaymentInUse, InvoiceRefused, OrderUnknown, OrderNotPaid, OrderDisputed, SeatNotInOrder, EffectUnknown, RestoreEpochStale, OrderWithoutMail, RefundPending,
+		PaymentInUse, InvoiceRefused, OrderUnknown, OrderNotPaid, OrderDisputed, SeatNotInOrder, EffectNotFound, RestoreEpochStale, OrderWithoutMail, RefundPending,
 		ReturnNotAllowed, MoveMixesPrices,
 		SeatTaken,
 	}
@@ -304,7 +304,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 	OrderNotPaid:           {"order_not_paid", "the order has no captured payment to refund; nothing was refunded"},
 	OrderDisputed:          {"order_disputed", "the buyer's bank disputes the payment; nothing is refunded until the dispute ends"},
 	SeatNotInOrder:         {"seat_not_in_order", "a seat does not belong to the order, or was refunded before; nothing was changed"},
-	EffectUnknown:          {"effect_unknown", "the effect does not exist: it was completed, or replaced by another"},
+	EffectNotFound:         {"effect_unknown", "the effect does not exist: it was completed, or replaced by another"},
 	RestoreEpochStale:      {"restore_epoch_stale", "the shard has a later restore epoch; nothing was changed"},
 	OrderWithoutMail:       {"order_without_mail", "the order has no mail address; nothing was sent: give an address"},
 	ReturnNotAllowed:       {"return_not_allowed", "these tickets cannot be returned here; they stay valid: ask the organizer"},

@@ -79,21 +79,21 @@ func (c *Client) send(ctx context.Context, shard holdfast.ShardID, cmds []comman
 }
 
 // execute sends the commands and decodes their results. With generateIDs the commands get new ids.
-func (l *shardConn) execute(ctx context.Context, k *call, cmds []command.Command, generateIDs bool,
+func (sc *shardConn) execute(ctx context.Context, k *call, cmds []command.Command, generateIDs bool,
 	results []Result) (*call, error) {
 	if generateIDs {
-		validUntil, err := l.validUntil(ctx, k.deadline)
+		validUntil, err := sc.validUntil(ctx, k.deadline)
 		if err != nil {
 			return k, err
 		}
 		for _, cmd := range cmds {
-			cmd.Head().ID = newID(validUntil).ForShard(l.shard)
+			cmd.Head().ID = newID(validUntil).ForShard(sc.shard)
 		}
 	}
 	if err := k.pack(cmds...); err != nil {
 		return k, err
 	}
-	k, err := l.callWithRetries(ctx, k)
+	k, err := sc.callWithRetries(ctx, k)
 	if err != nil {
 		return k, err
 	}
@@ -101,14 +101,14 @@ func (l *shardConn) execute(ctx context.Context, k *call, cmds []command.Command
 	for i := range results {
 		results[i].Amount.Currency = k.currency
 		if rest, err = command.DecodeResult(rest, &results[i].Result); err != nil {
-			return k, &holdfast.Error{Kind: holdfast.Unknown, Shard: l.shard, Command: cmds[i].Head().ID, Message: "the server's answer cannot be decoded; the commands may have been executed", Err: err}
+			return k, &holdfast.Error{Kind: holdfast.Unknown, Shard: sc.shard, Command: cmds[i].Head().ID, Message: "the server's answer cannot be decoded; the commands may have been executed", Err: err}
 		}
 		results[i].LogPosition = logPosition
 		k.currency = cmp.Or(results[i].Amount.Currency, k.currency)
 		logPosition.Slot++
 	}
 	if generateIDs {
-		l.correctClock(results[0].Outcome, logPosition.Clock)
+		sc.correctClock(results[0].Outcome, logPosition.Clock)
 	}
 	return k, nil
 }
@@ -234,46 +234,46 @@ func newID(validUntil holdfast.Clock) holdfast.CommandID {
 }
 
 // observeClock records a reading of the shard's hold clock that was just received from a member.
-func (l *shardConn) observeClock(clock holdfast.Clock) {
-	l.clock.Observe(clock, time.Since(l.clockEpoch))
+func (sc *shardConn) observeClock(clock holdfast.Clock) {
+	sc.clock.Observe(clock, time.Since(sc.clockBase))
 }
 
 // correctClock resets the cached shard clock if the shard refused a generated id for expiring too far in the future.
 // That refusal means that the cached clock is ahead of the shard's.
-func (l *shardConn) correctClock(outcome holdfast.Outcome, clock holdfast.Clock) {
+func (sc *shardConn) correctClock(outcome holdfast.Outcome, clock holdfast.Clock) {
 	if outcome == holdfast.CommandIDInFuture {
-		l.clock.Reset(clock, time.Since(l.clockEpoch))
+		sc.clock.Reset(clock, time.Since(sc.clockBase))
 	}
 }
 
 // validUntil returns the expiry for new command ids. If the cached reading of the shard's clock is too old, it first
 // fetches a new one from the members, giving up at the deadline.
-func (l *shardConn) validUntil(ctx context.Context, deadline time.Time) (holdfast.Clock, error) {
-	for wait := (retry.Backoff{}); ; {
-		if validUntil, fresh := l.clock.ValidUntil(time.Since(l.clockEpoch)); fresh {
+func (sc *shardConn) validUntil(ctx context.Context, deadline time.Time) (holdfast.Clock, error) {
+	for backoff := (retry.Backoff{}); ; {
+		if validUntil, fresh := sc.clock.ValidUntil(time.Since(sc.clockBase)); fresh {
 			return validUntil, nil
 		}
-		err := l.c.routes.awaitRefresh(ctx, deadline)
-		if _, fresh := l.clock.ValidUntil(time.Since(l.clockEpoch)); fresh {
+		err := sc.client.routes.awaitRefresh(ctx, deadline)
+		if _, fresh := sc.clock.ValidUntil(time.Since(sc.clockBase)); fresh {
 			continue
 		}
 		if err == nil {
-			err = &holdfast.Error{Kind: holdfast.Unavailable, Shard: l.shard, Message: "no member knows the shard; nothing was changed"}
+			err = &holdfast.Error{Kind: holdfast.Unavailable, Shard: sc.shard, Message: "no member knows the shard; nothing was changed"}
 		}
-		if err = l.c.awaitRetry(ctx, &wait, deadline, err); err != nil {
+		if err = sc.client.awaitRetry(ctx, &backoff, deadline, err); err != nil {
 			return 0, err
 		}
 	}
 }
 
-// random returns a random duration in [0, d).
-func random(d time.Duration) time.Duration { return rand.N(d) }
+// randomDuration returns a random duration in [0, d).
+func randomDuration(d time.Duration) time.Duration { return rand.N(d) }
 
 // awaitRetry waits before the next attempt: the backoff's next delay, or the error's RetryAfter if that is longer. It
 // returns nil when the attempt can start. Otherwise it returns the final error: if the deadline would pass meanwhile (then
 // it does not wait), ctx ends or the client is closed.
 func (c *Client) awaitRetry(ctx context.Context, backoff *retry.Backoff, deadline time.Time, err error) error {
-	d := max(backoff.Next(random), toError(err).RetryAfter)
+	d := max(backoff.Next(randomDuration), toError(err).RetryAfter)
 	if time.Until(deadline) > d && c.wait(ctx, d) {
 		return nil
 	}
@@ -299,42 +299,42 @@ func (c *Client) wait(ctx context.Context, d time.Duration) bool {
 // callWithRetries sends a call until every command has an outcome, the error is final, or the deadline passes. On
 // success the returned call has the results. If the queue or a batch still refers to the call, callWithRetries returns
 // nil instead, and the sender or receiver frees the call later.
-func (l *shardConn) callWithRetries(ctx context.Context, k *call) (*call, error) {
-	var end func([]byte, error)
-	if l.c.tracer != nil {
-		k.trace, end = l.c.tracer.Commands(ctx, k.packed)
+func (sc *shardConn) callWithRetries(ctx context.Context, k *call) (*call, error) {
+	var endSpan func([]byte, error)
+	if sc.client.tracer != nil {
+		k.trace, endSpan = sc.client.tracer.Commands(ctx, k.packed)
 	}
-	k, err := l.attemptUntilFinal(ctx, k)
-	if end != nil && err != nil {
-		end(nil, err)
-	} else if end != nil {
-		end(k.results, nil)
+	k, err := sc.attemptUntilFinal(ctx, k)
+	if endSpan != nil && err != nil {
+		endSpan(nil, err)
+	} else if endSpan != nil {
+		endSpan(k.results, nil)
 	}
 	return k, err
 }
 
-func (l *shardConn) attemptUntilFinal(ctx context.Context, k *call) (*call, error) {
+func (sc *shardConn) attemptUntilFinal(ctx context.Context, k *call) (*call, error) {
 	deadline := k.deadline
 	timeLeft := func() time.Duration { return time.Until(deadline) }
-	attempts := retry.Call{Shard: l.shard, ID: k.id}
+	attempts := retry.Call{Shard: sc.shard, ID: k.id}
 	for {
-		inUse, err := l.attempt(ctx, k)
+		inUse, err := sc.attempt(ctx, k)
 		result := retry.AttemptResult{Abandoned: inUse}
 		if err != nil {
 			result.Err = toError(err)
 		} else {
 			result.Results = k.results
 		}
-		next := attempts.NextAction(result, timeLeft, random)
+		next := attempts.NextAction(result, timeLeft, randomDuration)
 		if next.Leader != "" {
-			l.c.routes.hint(l.shard, next.Leader)
+			sc.client.routes.hint(sc.shard, next.Leader)
 		}
 		switch next.Kind {
 		case retry.ActionRetry:
 			continue
 		case retry.ActionRetryLater:
-			l.c.routes.refresh()
-			if l.c.wait(ctx, next.Delay) {
+			sc.client.routes.refresh()
+			if sc.client.wait(ctx, next.Delay) {
 				continue
 			}
 			next.Err = attempts.FinalError(toError(withCause(next.Err, ctx.Err())))
@@ -351,12 +351,12 @@ func (l *shardConn) attemptUntilFinal(ctx context.Context, k *call) (*call, erro
 
 // attempt enqueues the call and waits until it completes or its deadline passes. If inUse is true, the wait was cut
 // short and the queue or a batch still refers to k, so the caller must not reuse it.
-func (l *shardConn) attempt(ctx context.Context, k *call) (inUse bool, err error) {
+func (sc *shardConn) attempt(ctx context.Context, k *call) (inUse bool, err error) {
 	deadline, timeLeft := k.deadline, time.Until(k.deadline)
 	if err := ctx.Err(); err != nil || timeLeft <= 0 {
-		return false, retry.NotAttempted(err, l.lastError())
+		return false, retry.NotAttempted(err, sc.lastError())
 	}
-	if err := l.enqueue(k); err != nil {
+	if err := sc.enqueue(k); err != nil {
 		return false, err
 	}
 	timer := k.timer
@@ -368,23 +368,23 @@ func (l *shardConn) attempt(ctx context.Context, k *call) (inUse bool, err error
 			return false, k.err
 		case <-ctx.Done():
 			timer.Stop()
-			return l.abandon(k, ctx.Err())
+			return sc.abandon(k, ctx.Err())
 		case <-timer.C:
 		}
 		if timeLeft = time.Until(deadline); timeLeft <= 0 {
-			return l.abandon(k, context.DeadlineExceeded)
+			return sc.abandon(k, context.DeadlineExceeded)
 		}
-		l.c.routes.refreshAfter(retry.LookupInterval)
+		sc.client.routes.refreshAfter(retry.LookupInterval)
 	}
 }
 
 // abandon marks a queued or sent call as abandoned. If the call has just completed, it returns that result instead.
-func (l *shardConn) abandon(k *call, cause error) (inUse bool, err error) {
+func (sc *shardConn) abandon(k *call, cause error) (inUse bool, err error) {
 	switch {
 	case k.state.CompareAndSwap(queued, abandoned):
-		return true, retry.NotAttempted(cause, l.lastError())
+		return true, retry.NotAttempted(cause, sc.lastError())
 	case k.state.CompareAndSwap(sent, abandoned):
-		return true, retry.NoAnswer(l.shard, cause)
+		return true, retry.NoAnswer(sc.shard, cause)
 	}
 	<-k.done
 	return false, k.err

@@ -318,7 +318,7 @@ func quoteOf(q *api.QuoteResponse, at *api.LogPosition) Quote {
 	quote := Quote{ClusterIdentity: ClusterIdentity{q.GetCluster(), holdfast.RestoreEpoch(q.GetRestoreEpoch())},
 		Total:   holdfast.Money{AmountMinor: q.GetTotalMinor(), Currency: holdfast.Currency(q.GetCurrency())},
 		Refused: holdfast.Outcome(q.GetRefused()), Attempt: holdfast.Attempt(q.GetAttempt()),
-		Mode: holdfast.PaymentMode(q.GetMode()), Account: q.GetAccount(), Method: holdfast.CaptureMethod(q.GetMethod()),
+		Mode: holdfast.PaymentMode(q.GetMode()), Account: q.GetAccount(), CaptureMethod: holdfast.CaptureMethod(q.GetMethod()),
 		LogPosition: logPositionOf(at)}
 	for _, l := range q.GetLineItems() {
 		quote.LineItems = append(quote.LineItems, command.LineItem{Kind: holdfast.LineItemKind(l.GetKind()), AmountMinor: l.GetAmountMinor()})

@@ -160,8 +160,8 @@ func (c *Client) Close() error {
 	c.mu.Unlock()
 	if first {
 		c.cancel()
-		for _, l := range *c.shardConns.Load() {
-			l.close()
+		for _, sc := range *c.shardConns.Load() {
+			sc.close()
 		}
 	}
 	c.wg.Wait()

@@ -4,9 +4,9 @@ import "github.com/holdfast-db/holdfast"
 
 // SawClock lets tests feed the client a reading of a shard's hold clock, as if a member had sent it.
 func (c *Client) SawClock(shard holdfast.ShardID, clock holdfast.Clock) {
-	l, failure := c.shardConn(shard)
+	sc, failure := c.shardConn(shard)
 	if failure != nil {
 		panic(failure)
 	}
-	l.observeClock(clock)
+	sc.observeClock(clock)
 }

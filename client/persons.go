@@ -278,7 +278,7 @@ func askMajority[T any](ctx context.Context, c *Client, question func(context.Co
 	deadline := c.deadline(ctx)
 	within, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
-	for wait := (retry.Backoff{}); ; {
+	for backoff := (retry.Backoff{}); ; {
 		members, err := c.members(within)
 		if err != nil {
 			return nil, err
@@ -287,7 +287,7 @@ func askMajority[T any](ctx context.Context, c *Client, question func(context.Co
 		if err == nil || isFinal(err) {
 			return answers, err
 		}
-		if err = c.awaitRetry(within, &wait, deadline, err); err != nil {
+		if err = c.awaitRetry(within, &backoff, deadline, err); err != nil {
 			return nil, err
 		}
 	}

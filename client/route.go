@@ -203,8 +203,8 @@ func (r *routes) merge(from string, answer *api.RoutesResponse) (moved []holdfas
 	}
 	for _, route := range answer.GetShards() {
 		shard, known := holdfast.ShardID(route.GetShard()), r.leaders[holdfast.ShardID(route.GetShard())]
-		if l, err := r.c.shardConn(shard); err == nil {
-			l.observeClock(holdfast.Clock(route.GetClockUs()))
+		if sc, err := r.c.shardConn(shard); err == nil {
+			sc.observeClock(holdfast.Clock(route.GetClockUs()))
 		}
 		now := known.UpdateFromMember(route.GetLeaderAddress(), route.GetTerm())
 		r.leaders[shard] = now

@@ -28,16 +28,16 @@ type Effect struct {
 	Payment string         // the provider's payment id; empty if it is not known yet
 	Amount  holdfast.Money // the amount to capture or refund
 	// The next fields describe the payment attempt. They help to find the payment at the provider if its id was lost.
-	Total        holdfast.Money
-	Method       holdfast.CaptureMethod
-	Begun        time.Time             // when the attempt started, by the shard's wall clock
-	RestoreEpoch holdfast.RestoreEpoch // the epoch in which the attempt started
+	Total         holdfast.Money
+	CaptureMethod holdfast.CaptureMethod
+	Begun         time.Time             // when the attempt started, by the shard's wall clock
+	RestoreEpoch  holdfast.RestoreEpoch // the epoch in which the attempt started
 	// RefundedMinor is how much of the payment had been refunded before this effect.
 	RefundedMinor int64
 
 	NotBefore    holdfast.Clock // earliest time of the next try, on the hold clock
 	Latest       time.Time      // deadline, by the shard's wall clock; zero if none
-	Urgent       bool           // true if seats stay unavailable until the effect is done
+	BlocksSeats  bool           // true if seats stay unavailable until the effect is done
 	DeadLettered bool           // true if workers have given up; RetryEffect resumes it
 	Tries        int
 	Code         string                      // the error code of the last try
@@ -107,10 +107,10 @@ func (c *Client) LeaseEffects(ctx context.Context, q LeaseRequest) (Lease, error
 func effectOf(shard holdfast.ShardID, e *api.Effect) Effect {
 	effect := Effect{ID: holdfast.EffectID(e.GetId()), Event: EventRef{ID: holdfast.EventID(e.GetEvent()), Shard: shard},
 		Kind: holdfast.EffectKind(e.GetKind()), Attempt: holdfast.Attempt(e.GetAttempt()), Payment: e.GetPayment(),
-		Amount: holdfast.Money{AmountMinor: e.GetAmountMinor(), Currency: holdfast.Currency(e.GetCurrency())},
-		Total:  holdfast.Money{AmountMinor: e.GetTotalMinor(), Currency: holdfast.Currency(e.GetCurrency())},
-		Method: holdfast.CaptureMethod(e.GetMethod()), Begun: timeOf(e.GetBegunMs()), RestoreEpoch: holdfast.RestoreEpoch(e.GetRestoreEpoch()), RefundedMinor: e.GetRefundedMinor(),
-		NotBefore: holdfast.Clock(e.GetNotBeforeUs()), Latest: timeOf(e.GetLatestMs()), Urgent: e.GetUrgent(), DeadLettered: e.GetDeadLettered(),
+		Amount:        holdfast.Money{AmountMinor: e.GetAmountMinor(), Currency: holdfast.Currency(e.GetCurrency())},
+		Total:         holdfast.Money{AmountMinor: e.GetTotalMinor(), Currency: holdfast.Currency(e.GetCurrency())},
+		CaptureMethod: holdfast.CaptureMethod(e.GetMethod()), Begun: timeOf(e.GetBegunMs()), RestoreEpoch: holdfast.RestoreEpoch(e.GetRestoreEpoch()), RefundedMinor: e.GetRefundedMinor(),
+		NotBefore: holdfast.Clock(e.GetNotBeforeUs()), Latest: timeOf(e.GetLatestMs()), BlocksSeats: e.GetUrgent(), DeadLettered: e.GetDeadLettered(),
 		Tries: int(e.GetTries()), Code: e.GetCode(), Reason: holdfast.NotificationReason(e.GetReason())}
 	copy(effect.Hold[:], e.GetHold())
 	return effect
@@ -184,13 +184,13 @@ func (c *Client) Effects(ctx context.Context, shard holdfast.ShardID, opts ...Re
 
 // Payment is the shard's record of one payment attempt.
 type Payment struct {
-	Hold    holdfast.HoldID
-	Event   EventRef
-	Attempt holdfast.Attempt
-	Ref     string // the provider's payment id; empty if it is not known yet
-	State   holdfast.PaymentState
-	Method  holdfast.CaptureMethod
-	Amount  holdfast.Money // the amount to pay, fixed when the attempt started
+	Hold          holdfast.HoldID
+	Event         EventRef
+	Attempt       holdfast.Attempt
+	Ref           string // the provider's payment id; empty if it is not known yet
+	State         holdfast.PaymentState
+	CaptureMethod holdfast.CaptureMethod
+	Amount        holdfast.Money // the amount to pay, fixed when the attempt started
 	// The amounts captured, still to be refunded, refunded and charged back, in minor units of Amount.Currency.
 	CapturedMinor, OwedMinor, RefundedMinor, ChargedBackMinor int64
 	// ManuallyRefundedMinor is the part of RefundedMinor that the organizer paid back outside the provider.
@@ -289,7 +289,7 @@ func ledgerOf(l *api.Ledger) Ledger {
 
 func paymentOf(event EventRef, p *api.Payment) Payment {
 	payment := Payment{Event: event, Attempt: holdfast.Attempt(p.GetAttempt()), Ref: p.GetPayment(), State: holdfast.PaymentState(p.GetState()),
-		Method:        holdfast.CaptureMethod(p.GetMethod()),
+		CaptureMethod: holdfast.CaptureMethod(p.GetMethod()),
 		Amount:        holdfast.Money{AmountMinor: p.GetAmountMinor(), Currency: holdfast.Currency(p.GetCurrency())},
 		CapturedMinor: p.GetCapturedMinor(), OwedMinor: p.GetOwedMinor(), RefundedMinor: p.GetRefundedMinor(), ChargedBackMinor: p.GetChargedBackMinor(),
 		ManuallyRefundedMinor: p.GetManuallyRefundedMinor(),
@@ -302,14 +302,14 @@ func paymentOf(event EventRef, p *api.Payment) Payment {
 // Quote is the price of a hold with its line items. BeginPayment must be for exactly Total.
 type Quote struct {
 	ClusterIdentity
-	LineItems   []command.LineItem
-	Total       holdfast.Money
-	Refused     holdfast.Outcome       // why BeginPayment would be refused, or 0
-	Attempt     holdfast.Attempt       // the hold's current payment attempt; 0 if none
-	Mode        holdfast.PaymentMode   // the event's mode; 0 if it has no payment rules
-	Account     string                 // the provider account that must receive the payment
-	Method      holdfast.CaptureMethod // capture method of the current attempt, or 0
-	LogPosition holdfast.LogPosition
+	LineItems     []command.LineItem
+	Total         holdfast.Money
+	Refused       holdfast.Outcome       // why BeginPayment would be refused, or 0
+	Attempt       holdfast.Attempt       // the hold's current payment attempt; 0 if none
+	Mode          holdfast.PaymentMode   // the event's mode; 0 if it has no payment rules
+	Account       string                 // the provider account that must receive the payment
+	CaptureMethod holdfast.CaptureMethod // capture method of the current attempt, or 0
+	LogPosition   holdfast.LogPosition
 }
 
 // Quote returns the price of a hold after applying a promotion code. Pass a zero promo for no code.
@@ -333,7 +333,7 @@ func (c *Client) Quote(ctx context.Context, event EventRef, hold holdfast.HoldID
 // Shards returns the shards that have events, in order.
 func (c *Client) Shards(ctx context.Context) ([]holdfast.ShardID, error) {
 	deadline := c.deadline(ctx)
-	var wait retry.Backoff
+	var backoff retry.Backoff
 	for {
 		err := c.routes.awaitRefresh(ctx, deadline)
 		if err == nil {
@@ -342,7 +342,7 @@ func (c *Client) Shards(ctx context.Context) ([]holdfast.ShardID, error) {
 			}
 			err = &holdfast.Error{Kind: holdfast.Unavailable, Message: "no shard has a leader"}
 		}
-		if err = c.awaitRetry(ctx, &wait, deadline, err); err != nil {
+		if err = c.awaitRetry(ctx, &backoff, deadline, err); err != nil {
 			return nil, withOp("list shards", err)
 		}
 	}

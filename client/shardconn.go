@@ -30,11 +30,11 @@ const (
 // shardConn sends the commands of all callers to the leader of one shard. It runs one sending goroutine, and one
 // receiving goroutine per stream.
 type shardConn struct {
-	c     *Client
-	shard holdfast.ShardID
-	// clockEpoch is the origin of the local times passed to the clock field. It lies in the past so that they are never
+	client *Client
+	shard  holdfast.ShardID
+	// clockBase is the origin of the local times passed to the clock field. It lies in the past so that they are never
 	// 0, which would mean "no reading yet".
-	clockEpoch  time.Time
+	clockBase   time.Time
 	clock       retry.ShardClock
 	leaderMoved chan struct{} // wakes sendLoop from its backoff when the leader changes; capacity 1
 
@@ -63,83 +63,83 @@ type leaderStream struct {
 }
 
 func newShardConn(c *Client, shard holdfast.ShardID) *shardConn {
-	l := &shardConn{c: c, shard: shard, clockEpoch: time.Now().Add(-time.Second), leaderMoved: make(chan struct{}, 1)}
-	l.changed.L = &l.mu
-	return l
+	sc := &shardConn{client: c, shard: shard, clockBase: time.Now().Add(-time.Second), leaderMoved: make(chan struct{}, 1)}
+	sc.changed.L = &sc.mu
+	return sc
 }
 
 // enqueue adds a call to the queue, or returns an error if the queue is full. The caller then waits for k.done.
-func (l *shardConn) enqueue(k *call) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.closed {
+func (sc *shardConn) enqueue(k *call) error {
+	sc.mu.Lock()
+	defer sc.mu.Unlock()
+	if sc.closed {
 		return errClosed
 	}
-	if l.commands+k.count > queueCommandsMax || l.bytes+len(k.packed) > queueBytesMax {
-		return &holdfast.Error{Kind: holdfast.Overloaded, Shard: l.shard, Message: "too many commands are queued in this client; nothing was changed"}
+	if sc.commands+k.count > queueCommandsMax || sc.bytes+len(k.packed) > queueBytesMax {
+		return &holdfast.Error{Kind: holdfast.Overloaded, Shard: sc.shard, Message: "too many commands are queued in this client; nothing was changed"}
 	}
 	k.state.Store(queued)
 	if k.priority {
-		l.priority.push(k)
+		sc.priority.push(k)
 	} else {
-		l.normal.push(k)
+		sc.normal.push(k)
 	}
-	l.commands += k.count
-	l.bytes += len(k.packed)
-	l.changed.Signal()
+	sc.commands += k.count
+	sc.bytes += len(k.packed)
+	sc.changed.Signal()
 	return nil
 }
 
 // sendLoop sends queued calls to the leader in batches until the shardConn is closed. No other goroutine sends.
-func (l *shardConn) sendLoop() {
-	var wait retry.Backoff
-	for l.awaitWork() {
-		stream, err := l.connect()
+func (sc *shardConn) sendLoop() {
+	var backoff retry.Backoff
+	for sc.awaitWork() {
+		stream, err := sc.connect()
 		if err != nil {
-			l.connectFailed(err)
-			l.c.routes.refresh()
-			l.pause(wait.Next(random))
+			sc.connectFailed(err)
+			sc.client.routes.refresh()
+			sc.pause(backoff.Next(randomDuration))
 			continue
 		}
-		wait = retry.Backoff{}
+		backoff = retry.Backoff{}
 		// An answer wakes the sender and many callers at once. Let the callers enqueue first, so that the next batch
 		// contains their commands. This gives 256 callers on two cores about a fifth more throughput.
 		runtime.Gosched()
-		b := l.nextBatch(stream)
+		b := sc.nextBatch(stream)
 		if b == nil {
 			continue
 		}
 		if err := stream.stream.Send(&b.msg); err != nil {
-			l.retire(stream) // receiveLoop will see the error too, and fail the batch's calls
+			sc.retire(stream) // receiveLoop will see the error too, and fail the batch's calls
 		}
 		b.release()
 	}
-	l.drain(errClosed)
+	sc.drain(errClosed)
 }
 
 // awaitWork waits until there are commands to send and fewer than inFlightMax batches in flight. It returns false after
 // close.
-func (l *shardConn) awaitWork() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for !l.closed && (l.commands == 0 || l.stream != nil && len(l.stream.inFlight) >= inFlightMax) {
-		l.changed.Wait()
+func (sc *shardConn) awaitWork() bool {
+	sc.mu.Lock()
+	defer sc.mu.Unlock()
+	for !sc.closed && (sc.commands == 0 || sc.stream != nil && len(sc.stream.inFlight) >= inFlightMax) {
+		sc.changed.Wait()
 	}
-	return !l.closed
+	return !sc.closed
 }
 
 // nextBatch packs queued calls into a batch, priority commands first, and records it as in flight. It returns nil if
 // all callers have stopped waiting, or the stream was retired in the meantime.
-func (l *shardConn) nextBatch(stream *leaderStream) *batch {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (sc *shardConn) nextBatch(stream *leaderStream) *batch {
+	sc.mu.Lock()
+	defer sc.mu.Unlock()
 	if stream.retired {
 		return nil
 	}
 	b := batches.Get().(*batch)
-	q := &l.priority
+	q := &sc.priority
 	if q.len() == 0 {
-		q = &l.normal
+		q = &sc.normal
 	}
 	var deadline time.Time
 	for q.len() > 0 {
@@ -147,9 +147,9 @@ func (l *shardConn) nextBatch(stream *leaderStream) *batch {
 		if b.count > 0 && (b.count+next.count > batchCommandsMax || len(b.buf)+len(next.packed) > batchBytesMax) {
 			break
 		}
-		l.uncount(q.pop())
+		sc.subtractQueued(q.pop())
 		if !next.state.CompareAndSwap(queued, sent) {
-			l.c.freeCall(next)
+			sc.client.freeCall(next)
 			continue
 		}
 		b.buf = append(b.buf, next.packed...)
@@ -167,78 +167,78 @@ func (l *shardConn) nextBatch(stream *leaderStream) *batch {
 		b.release()
 		return nil
 	}
-	l.batchNumber++
+	sc.batchNumber++
 	b.refCount.Store(2)
-	b.msg.Number, b.msg.Shard, b.msg.Commands = l.batchNumber, uint32(l.shard), b.buf
+	b.msg.Number, b.msg.Shard, b.msg.Commands = sc.batchNumber, uint32(sc.shard), b.buf
 	b.msg.TimeoutMs = uint32(max(time.Until(deadline).Milliseconds(), 1))
-	stream.inFlight[l.batchNumber] = b
+	stream.inFlight[sc.batchNumber] = b
 	return b
 }
 
-func (l *shardConn) uncount(k *call) {
-	l.commands -= k.count
-	l.bytes -= len(k.packed)
+func (sc *shardConn) subtractQueued(k *call) {
+	sc.commands -= k.count
+	sc.bytes -= len(k.packed)
 }
 
 // connect returns the stream to the shard's leader, and opens it if there is none.
-func (l *shardConn) connect() (*leaderStream, error) {
-	l.mu.Lock()
-	stream := l.stream
-	l.mu.Unlock()
+func (sc *shardConn) connect() (*leaderStream, error) {
+	sc.mu.Lock()
+	stream := sc.stream
+	sc.mu.Unlock()
 	if stream != nil {
 		return stream, nil
 	}
-	address, ok := l.c.routes.leader(l.shard)
+	address, ok := sc.client.routes.leader(sc.shard)
 	if !ok {
-		return nil, &holdfast.Error{Kind: holdfast.Unavailable, Shard: l.shard, Message: "the shard has no known leader"}
+		return nil, &holdfast.Error{Kind: holdfast.Unavailable, Shard: sc.shard, Message: "the shard has no known leader"}
 	}
-	conn, err := l.c.conn(address)
+	conn, err := sc.client.conn(address)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithCancel(l.c.ctx)
-	l.mu.Lock()
-	l.dialing, l.stopDialing = address, cancel
-	l.mu.Unlock()
+	ctx, cancel := context.WithCancel(sc.client.ctx)
+	sc.mu.Lock()
+	sc.dialing, sc.stopDialing = address, cancel
+	sc.mu.Unlock()
 	connected, err := api.NewClaimsClient(conn).Stream(ctx)
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.dialing, l.stopDialing = "", nil
+	sc.mu.Lock()
+	defer sc.mu.Unlock()
+	sc.dialing, sc.stopDialing = "", nil
 	if err != nil {
 		cancel()
 		return nil, atMember(address, err)
 	}
 	stream = &leaderStream{address: address, stream: connected, cancel: cancel, inFlight: map[uint64]*batch{}}
-	if !l.c.start(func() { l.receiveLoop(stream) }) {
+	if !sc.client.start(func() { sc.receiveLoop(stream) }) {
 		cancel()
 		return nil, errClosed
 	}
-	l.stream, l.connectErr = stream, nil
+	sc.stream, sc.connectErr = stream, nil
 	return stream, nil
 }
 
 // receiveLoop hands the results of a stream to their callers until the stream ends.
-func (l *shardConn) receiveLoop(stream *leaderStream) {
+func (sc *shardConn) receiveLoop(stream *leaderStream) {
 	defer stream.cancel()
 	for {
 		answer, err := stream.stream.Recv()
 		if err != nil {
-			l.streamEnded(stream, err)
+			sc.streamEnded(stream, err)
 			return
 		}
-		if b := l.takeCompleted(stream, answer.GetNumber()); b != nil {
-			l.deliver(b, answer)
+		if b := sc.takeCompleted(stream, answer.GetNumber()); b != nil {
+			sc.deliver(b, answer)
 		}
 	}
 }
 
 // takeCompleted removes an answered batch from those in flight. It returns nil for an unknown number.
-func (l *shardConn) takeCompleted(stream *leaderStream, number uint64) *batch {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (sc *shardConn) takeCompleted(stream *leaderStream, number uint64) *batch {
+	sc.mu.Lock()
+	defer sc.mu.Unlock()
 	b := stream.inFlight[number]
 	delete(stream.inFlight, number)
-	l.changed.Signal()
+	sc.changed.Signal()
 	if stream.retired && len(stream.inFlight) == 0 {
 		stream.cancel()
 	}
@@ -246,58 +246,58 @@ func (l *shardConn) takeCompleted(stream *leaderStream, number uint64) *batch {
 }
 
 // deliver splits the answer of a batch among its calls.
-func (l *shardConn) deliver(b *batch, answer *api.BatchResult) {
+func (sc *shardConn) deliver(b *batch, answer *api.BatchResult) {
 	defer b.release()
-	logPosition := holdfast.LogPosition{Shard: l.shard, Term: answer.GetTerm(), Index: answer.GetIndex(), Slot: answer.GetSlot(),
+	logPosition := holdfast.LogPosition{Shard: sc.shard, Term: answer.GetTerm(), Index: answer.GetIndex(), Slot: answer.GetSlot(),
 		Clock: holdfast.Clock(answer.GetClockUs())}
 	if f := answer.GetFailure(); f != nil {
 		err := batchError(f)
 		for _, k := range b.calls {
-			l.c.complete(k, sent, err, nil, logPosition)
+			sc.client.complete(k, sent, err, nil, logPosition)
 		}
 		return
 	}
-	l.observeClock(logPosition.Clock)
+	sc.observeClock(logPosition.Clock)
 	rest := answer.GetResults()
 	for _, k := range b.calls {
 		var results []byte
 		var err error
 		if results, rest = retry.SplitResults(rest, k.count); results == nil {
-			err = &holdfast.Error{Kind: holdfast.Unknown, Shard: l.shard, Message: "the server's answer is too short; the commands may have been executed"}
+			err = &holdfast.Error{Kind: holdfast.Unknown, Shard: sc.shard, Message: "the server's answer is too short; the commands may have been executed"}
 		}
 		count := uint32(k.count) // k must not be accessed after complete, so copy its count first
-		l.c.complete(k, sent, err, results, logPosition)
+		sc.client.complete(k, sent, err, results, logPosition)
 		logPosition.Slot += count
 	}
 }
 
 // streamEnded fails the calls that were in flight on the stream with holdfast.Unknown.
-func (l *shardConn) streamEnded(stream *leaderStream, err error) {
-	l.retire(stream)
-	l.mu.Lock()
+func (sc *shardConn) streamEnded(stream *leaderStream, err error) {
+	sc.retire(stream)
+	sc.mu.Lock()
 	batches := stream.inFlight
 	stream.inFlight = nil
-	l.mu.Unlock()
+	sc.mu.Unlock()
 	if len(batches) > 0 {
-		l.c.log.Warn("stream to leader ended", "shard", l.shard, "leader", stream.address, "in flight", len(batches), "err", err)
-		l.c.routes.refresh()
+		sc.client.log.Warn("stream to leader ended", "shard", sc.shard, "leader", stream.address, "in flight", len(batches), "err", err)
+		sc.client.routes.refresh()
 	}
-	err = retry.ConnectionLost(l.shard, stream.address, err)
+	err = retry.ConnectionLost(sc.shard, stream.address, err)
 	for _, b := range batches {
 		for _, k := range b.calls {
-			l.c.complete(k, sent, err, nil, holdfast.LogPosition{})
+			sc.client.complete(k, sent, err, nil, holdfast.LogPosition{})
 		}
 		b.release()
 	}
 }
 
 // retire stops sending on the stream. Batches in flight get a grace period (retireGrace) to be answered.
-func (l *shardConn) retire(stream *leaderStream) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.stream == stream {
-		l.stream = nil
-		l.changed.Signal()
+func (sc *shardConn) retire(stream *leaderStream) {
+	sc.mu.Lock()
+	defer sc.mu.Unlock()
+	if sc.stream == stream {
+		sc.stream = nil
+		sc.changed.Signal()
 	}
 	if stream.retired {
 		return
@@ -311,43 +311,43 @@ func (l *shardConn) retire(stream *leaderStream) {
 }
 
 // followLeader retires the current stream, or cancels the dial in progress, unless it goes to the new leader.
-func (l *shardConn) followLeader(leader string) {
-	l.mu.Lock()
-	stream := l.stream
-	if l.stopDialing != nil && l.dialing != leader {
-		l.stopDialing()
+func (sc *shardConn) followLeader(leader string) {
+	sc.mu.Lock()
+	stream := sc.stream
+	if sc.stopDialing != nil && sc.dialing != leader {
+		sc.stopDialing()
 	}
-	l.mu.Unlock()
+	sc.mu.Unlock()
 	if stream != nil && stream.address != leader {
-		l.retire(stream)
+		sc.retire(stream)
 	}
 	select {
-	case l.leaderMoved <- struct{}{}:
+	case sc.leaderMoved <- struct{}{}:
 	default:
 	}
 }
 
 // pause waits until d has passed, the leader has changed, or the client is closed.
-func (l *shardConn) pause(d time.Duration) {
+func (sc *shardConn) pause(d time.Duration) {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
 	case <-timer.C:
-	case <-l.leaderMoved:
-	case <-l.c.ctx.Done():
+	case <-sc.leaderMoved:
+	case <-sc.client.ctx.Done():
 	}
 }
 
 // connectFailed records why the leader cannot be reached, and removes abandoned calls from the queue.
-func (l *shardConn) connectFailed(err error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.connectErr = toError(err)
-	for _, q := range []*callQueue{&l.priority, &l.normal} {
+func (sc *shardConn) connectFailed(err error) {
+	sc.mu.Lock()
+	defer sc.mu.Unlock()
+	sc.connectErr = toError(err)
+	for _, q := range []*callQueue{&sc.priority, &sc.normal} {
 		for n := q.len(); n > 0; n-- {
 			if k := q.pop(); k.state.Load() == abandoned {
-				l.uncount(k)
-				l.c.freeCall(k)
+				sc.subtractQueued(k)
+				sc.client.freeCall(k)
 			} else {
 				q.push(k)
 			}
@@ -356,28 +356,28 @@ func (l *shardConn) connectFailed(err error) {
 }
 
 // lastError returns the error of the last connection attempt, or nil when connected.
-func (l *shardConn) lastError() *holdfast.Error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.connectErr
+func (sc *shardConn) lastError() *holdfast.Error {
+	sc.mu.Lock()
+	defer sc.mu.Unlock()
+	return sc.connectErr
 }
 
-func (l *shardConn) close() {
-	l.mu.Lock()
-	l.closed = true
-	l.changed.Signal()
-	l.mu.Unlock()
+func (sc *shardConn) close() {
+	sc.mu.Lock()
+	sc.closed = true
+	sc.changed.Signal()
+	sc.mu.Unlock()
 }
 
 // drain fails every queued call.
-func (l *shardConn) drain(err error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, q := range []*callQueue{&l.priority, &l.normal} {
+func (sc *shardConn) drain(err error) {
+	sc.mu.Lock()
+	defer sc.mu.Unlock()
+	for _, q := range []*callQueue{&sc.priority, &sc.normal} {
 		for q.len() > 0 {
 			k := q.pop()
-			l.uncount(k)
-			l.c.complete(k, queued, err, nil, holdfast.LogPosition{})
+			sc.subtractQueued(k)
+			sc.client.complete(k, queued, err, nil, holdfast.LogPosition{})
 		}
 	}
 }

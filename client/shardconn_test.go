@@ -19,43 +19,43 @@ func idleConn(t *testing.T) *shardConn {
 	return newShardConn(c, 1)
 }
 
-func (l *shardConn) add(t *testing.T, count, bytes int, priority bool) (*call, error) {
+func (sc *shardConn) add(t *testing.T, count, bytes int, priority bool) (*call, error) {
 	t.Helper()
-	k := l.c.newCall(time.Now().Add(time.Minute))
+	k := sc.client.newCall(time.Now().Add(time.Minute))
 	k.count, k.priority, k.packed = count, priority, make([]byte, bytes)
-	return k, l.enqueue(k)
+	return k, sc.enqueue(k)
 }
 
 func TestBatchSizeIsLimited(t *testing.T) {
-	l, k := idleConn(t), &leaderStream{inFlight: map[uint64]*batch{}}
+	sc, k := idleConn(t), &leaderStream{inFlight: map[uint64]*batch{}}
 	for _, q := range []struct{ count, bytes int }{{1000, 60_000}, {1000, 60_000}, {100, 6_000}, {4000, 300_000}, {1, 60}, {1, batchBytesMax}} {
-		if _, err := l.add(t, q.count, q.bytes, false); err != nil {
+		if _, err := sc.add(t, q.count, q.bytes, false); err != nil {
 			t.Fatal(err)
 		}
 	}
 	var counts []int
-	for l.commands > 0 {
-		counts = append(counts, l.nextBatch(k).count)
+	for sc.commands > 0 {
+		counts = append(counts, sc.nextBatch(k).count)
 	}
 	if want := []int{2000, 100, 4000, 1, 1}; len(counts) != len(want) {
 		t.Errorf("batches of %v, want %v", counts, want)
 	}
-	if l.bytes != 0 || len(k.inFlight) != 5 {
-		t.Errorf("%d bytes are left, %d batches in flight", l.bytes, len(k.inFlight))
+	if sc.bytes != 0 || len(k.inFlight) != 5 {
+		t.Errorf("%d bytes are left, %d batches in flight", sc.bytes, len(k.inFlight))
 	}
 }
 
 // Many new holds must not delay callers who want to pay. The server reserves capacity for batches that contain priority
 // commands only.
 func TestPriorityCommandsAreSentFirst(t *testing.T) {
-	l, k := idleConn(t), &leaderStream{inFlight: map[uint64]*batch{}}
+	sc, k := idleConn(t), &leaderStream{inFlight: map[uint64]*batch{}}
 	for i := range 6 {
-		if _, err := l.add(t, 1, 60, i%2 == 1); err != nil {
+		if _, err := sc.add(t, 1, 60, i%2 == 1); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for _, priority := range []bool{true, false} {
-		b := l.nextBatch(k)
+		b := sc.nextBatch(k)
 		if b.count != 3 {
 			t.Errorf("a batch of %d, want 3", b.count)
 		}
@@ -68,37 +68,37 @@ func TestPriorityCommandsAreSentFirst(t *testing.T) {
 }
 
 func TestFullQueueIsOverloaded(t *testing.T) {
-	l := idleConn(t)
+	sc := idleConn(t)
 	for range queueCommandsMax / 4096 {
-		if _, err := l.add(t, 4096, 60, false); err != nil {
+		if _, err := sc.add(t, 4096, 60, false); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, err := l.add(t, 1, 60, true); !errors.Is(err, holdfast.Overloaded) {
+	if _, err := sc.add(t, 1, 60, true); !errors.Is(err, holdfast.Overloaded) {
 		t.Errorf("one more returned %v", err)
 	}
 }
 
 // Calls whose caller has stopped waiting are not sent and do not stay in memory.
 func TestAbandonedCallsAreDropped(t *testing.T) {
-	l, k := idleConn(t), &leaderStream{inFlight: map[uint64]*batch{}}
+	sc, k := idleConn(t), &leaderStream{inFlight: map[uint64]*batch{}}
 	for range 3 {
-		gone, _ := l.add(t, 1, 60, false)
-		if inUse, err := l.abandon(gone, context.Canceled); !errors.Is(err, holdfast.Unavailable) || !inUse || !errors.Is(err, context.Canceled) {
+		gone, _ := sc.add(t, 1, 60, false)
+		if inUse, err := sc.abandon(gone, context.Canceled); !errors.Is(err, holdfast.Unavailable) || !inUse || !errors.Is(err, context.Canceled) {
 			t.Errorf("a call that was not sent ended as %v", err)
 		}
 	}
-	stays, _ := l.add(t, 1, 60, false)
-	l.connectFailed(errClosed) // removes abandoned calls from the queue
-	if l.commands != 1 {
-		t.Errorf("%d commands are queued, want 1", l.commands)
+	stays, _ := sc.add(t, 1, 60, false)
+	sc.connectFailed(errClosed) // removes abandoned calls from the queue
+	if sc.commands != 1 {
+		t.Errorf("%d commands are queued, want 1", sc.commands)
 	}
-	last, _ := l.add(t, 1, 60, false)
-	l.abandon(last, context.Canceled)
-	if b := l.nextBatch(k); b.count != 1 || b.calls[0] != stays {
+	last, _ := sc.add(t, 1, 60, false)
+	sc.abandon(last, context.Canceled)
+	if b := sc.nextBatch(k); b.count != 1 || b.calls[0] != stays {
 		t.Errorf("the batch has %d commands", b.count)
 	}
-	if inUse, err := l.abandon(stays, context.Canceled); !errors.Is(err, holdfast.Unknown) || !inUse {
+	if inUse, err := sc.abandon(stays, context.Canceled); !errors.Is(err, holdfast.Unknown) || !inUse {
 		t.Errorf("a call that was sent ended as %v", err)
 	}
 }

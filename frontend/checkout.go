@@ -67,7 +67,7 @@ func (in *checkoutRequest) buyer(l *locale.Locale) (checkout.Buyer, error) {
 }
 
 func (s *Server) beginCheckout(w http.ResponseWriter, r *http.Request) {
-	b, id, err := s.holdRequest(r)
+	b, id, err := s.buyerAndHold(r)
 	if err == nil {
 		err = s.limitPayments(r)
 	}
@@ -111,7 +111,7 @@ func (s *Server) checkoutResponse(event *eventcache.Event, p checkout.Payment, l
 func (s *Server) until(t time.Time) time.Duration { return max(t.Sub(s.now()), 0) }
 
 func (s *Server) getPaymentStatus(w http.ResponseWriter, r *http.Request) {
-	b, id, err := s.holdRequest(r)
+	b, id, err := s.buyerAndHold(r)
 	if err != nil {
 		s.fail(w, r, err)
 		return

@@ -209,7 +209,7 @@ func (p *pageRequest) changedExtras(units []holdfast.SeatIndex) map[string]int {
 
 // setExtras changes the extras of a hold. After an error it returns the hold as it was.
 func (p *pageRequest) setExtras(h client.Hold, extras map[string]int) (client.Hold, error) {
-	_, err := p.s.claim(p.r.Context(), &buyer{event: p.event, id: h.Buyer}, h.ID, &createHoldRequest{Extras: extras})
+	_, err := p.s.holdOrSwap(p.r.Context(), &buyer{event: p.event, id: h.Buyer}, h.ID, &createHoldRequest{Extras: extras})
 	if err != nil {
 		return h, err
 	}

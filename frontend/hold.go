@@ -76,13 +76,13 @@ type seatResponse struct {
 // uses it to find the hold's event. Do not rename it: browsers would lose their holds.
 const cookieHold = "hf_hold"
 
-// parseName parses a hold or order name, such as "hold_<hex id>.<event number>". If the event number is missing, the
-// event is taken from the request, or else from the browser's last hold.
-func parseName(r *http.Request, prefix, text string) (id [16]byte, event string, err error) {
+// parseHoldOrOrderName parses a hold or order name, such as "hold_<hex id>.<event number>". If the event number is
+// missing, the event is taken from the request, or else from the browser's last hold.
+func parseHoldOrOrderName(r *http.Request, prefix, text string) (id [16]byte, event string, err error) {
 	name, number, numbered := strings.Cut(text, ".")
 	digits, ok := strings.CutPrefix(name, prefix)
-	raw, bad := hex.DecodeString(digits)
-	if !ok || bad != nil || len(raw) != len(id) {
+	raw, parseErr := hex.DecodeString(digits)
+	if !ok || parseErr != nil || len(raw) != len(id) {
 		return id, "", apierror.NotFound(strings.TrimSuffix(prefix, "_"))
 	}
 	copy(id[:], raw)
@@ -115,7 +115,7 @@ func (s *Server) createHold(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	h, err := s.claimSeats(r, &b, holdfast.HoldID{}, &in)
+	h, err := s.holdWithinLimits(r, &b, holdfast.HoldID{}, &in)
 	if err != nil {
 		s.failEvent(w, r, err, b.event.Ref.ID)
 		return
@@ -124,10 +124,10 @@ func (s *Server) createHold(w http.ResponseWriter, r *http.Request) {
 	s.json(w, http.StatusCreated, s.holdResponse(b.event, h, true))
 }
 
-// claimSeats calls claim after applying two protections against abuse. If the event has a queue, only admitted visitors
-// may try access codes. If it has none, each IP network may hold only a share of the free seats, because one person
-// could pose as many visitors.
-func (s *Server) claimSeats(r *http.Request, b *buyer, hold holdfast.HoldID, in *createHoldRequest) (h client.Hold, err error) {
+// holdWithinLimits calls claim after applying two protections against abuse. If the event has a queue, only admitted
+// visitors may try access codes. If it has none, each IP network may hold only a share of the free seats, because one
+// person could pose as many visitors.
+func (s *Server) holdWithinLimits(r *http.Request, b *buyer, hold holdfast.HoldID, in *createHoldRequest) (h client.Hold, err error) {
 	in.Code = cmp.Or(in.Code, storedCode(r, b.event))
 	in.proof = s.accessCode(r, b.account, b.event, in.Code)
 	if in.Code != "" && b.event.Spec().Queue.Enabled {
@@ -137,7 +137,7 @@ func (s *Server) claimSeats(r *http.Request, b *buyer, hold holdfast.HoldID, in 
 	}
 	perHold := int(b.event.Spec().Rules.WithDefaults().SeatsPerHold)
 	// Count at most perHold seats against the network's limit, since the shard refuses larger requests anyway.
-	id, from, seats, now := b.event.Ref.ID, s.address(r), min(in.seats(), perHold), s.now()
+	id, from, seats, now := b.event.Ref.ID, s.address(r), min(in.seatCount(), perHold), s.now()
 	limited, taken := !b.event.Spec().Queue.Enabled && (in.Best != nil || in.General != nil || len(in.Seats) > 0), 0
 	if limited {
 		var ok bool
@@ -148,7 +148,7 @@ func (s *Server) claimSeats(r *http.Request, b *buyer, hold holdfast.HoldID, in 
 	}
 	err = s.useCode(r, in.Code, wrongCode, func() error {
 		began := time.Now()
-		if h, err = s.claim(r.Context(), b, hold, in); !errors.Is(err, holdfast.Invalid) {
+		if h, err = s.holdOrSwap(r.Context(), b, hold, in); !errors.Is(err, holdfast.Invalid) {
 			b.event.Holds.Record(began)
 		}
 		if err == nil {
@@ -180,8 +180,8 @@ func (s *Server) requireSession(ctx context.Context, b *buyer) error {
 	return err
 }
 
-// seats returns how many seats the request asks for, without validating the counts.
-func (in *createHoldRequest) seats() int {
+// seatCount returns how many seats the request asks for, without validating the counts.
+func (in *createHoldRequest) seatCount() int {
 	n := len(in.Seats)
 	if in.Best != nil {
 		n += in.Best.Count
@@ -192,8 +192,8 @@ func (in *createHoldRequest) seats() int {
 	return max(n, 1)
 }
 
-// claim holds seats. If hold is not zero, it exchanges the seats of that hold instead.
-func (s *Server) claim(ctx context.Context, b *buyer, hold holdfast.HoldID, in *createHoldRequest) (client.Hold, error) {
+// holdOrSwap holds seats. If hold is not zero, it exchanges the seats of that hold instead.
+func (s *Server) holdOrSwap(ctx context.Context, b *buyer, hold holdfast.HoldID, in *createHoldRequest) (client.Hold, error) {
 	selections, err := in.selections()
 	if err != nil {
 		return client.Hold{}, err
@@ -224,8 +224,8 @@ func (s *Server) claim(ctx context.Context, b *buyer, hold holdfast.HoldID, in *
 	// With price types or price steps, a seat's price does not follow from its tier alone. Read the hold's actual
 	// prices.
 	if p := &b.event.Spec().Prices; err == nil && len(p.Types)+len(p.Steps) > 0 {
-		if now, err := s.cfg.Client.GetHold(ctx, b.event.Ref, h.ID); err == nil {
-			h.Prices = now.Prices
+		if current, err := s.cfg.Client.GetHold(ctx, b.event.Ref, h.ID); err == nil {
+			h.Prices = current.Prices
 		}
 	}
 	return h, err
@@ -334,9 +334,9 @@ func describeSeat(v *eventcache.View, seat holdfast.SeatIndex, price command.Sea
 	return out
 }
 
-// holdRequest returns the buyer who sent the request, and the id of the hold in its URL path.
-func (s *Server) holdRequest(r *http.Request) (buyer, holdfast.HoldID, error) {
-	id, event, err := parseName(r, "hold_", r.PathValue("hold"))
+// buyerAndHold returns the buyer who sent the request, and the id of the hold in its URL path.
+func (s *Server) buyerAndHold(r *http.Request) (buyer, holdfast.HoldID, error) {
+	id, event, err := parseHoldOrOrderName(r, "hold_", r.PathValue("hold"))
 	if err != nil {
 		return buyer{}, id, err
 	}
@@ -345,7 +345,7 @@ func (s *Server) holdRequest(r *http.Request) (buyer, holdfast.HoldID, error) {
 }
 
 func (s *Server) getHold(w http.ResponseWriter, r *http.Request) {
-	b, id, err := s.holdRequest(r)
+	b, id, err := s.buyerAndHold(r)
 	if err != nil {
 		s.fail(w, r, err)
 		return
@@ -360,7 +360,7 @@ func (s *Server) getHold(w http.ResponseWriter, r *http.Request) {
 
 // changeHold exchanges the seats of a hold. If the new seats cannot be held, the buyer keeps the old ones.
 func (s *Server) changeHold(w http.ResponseWriter, r *http.Request) {
-	b, id, err := s.holdRequest(r)
+	b, id, err := s.buyerAndHold(r)
 	if err != nil {
 		s.fail(w, r, err)
 		return
@@ -370,7 +370,7 @@ func (s *Server) changeHold(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	h, err := s.claimSeats(r, &b, id, &in)
+	h, err := s.holdWithinLimits(r, &b, id, &in)
 	if err != nil {
 		s.failEvent(w, r, err, b.event.Ref.ID)
 		return
@@ -379,7 +379,7 @@ func (s *Server) changeHold(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) releaseHold(w http.ResponseWriter, r *http.Request) {
-	b, id, err := s.holdRequest(r)
+	b, id, err := s.buyerAndHold(r)
 	if err == nil {
 		err = s.release(r.Context(), &b, id)
 	}
@@ -414,7 +414,7 @@ type seatPriceTypeRequest struct {
 }
 
 func (s *Server) setPriceTypes(w http.ResponseWriter, r *http.Request) {
-	b, id, err := s.holdRequest(r)
+	b, id, err := s.buyerAndHold(r)
 	var in priceTypesRequest
 	if err == nil {
 		err = readJSON(r, &in)

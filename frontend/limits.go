@@ -198,7 +198,7 @@ func (s *Server) shed(w http.ResponseWriter, r *http.Request, c overload.Class, 
 	}
 	status, body := httpError(refusal, 0)
 	l := s.locale(r)
-	out, err := s.refusals.Get(l.Tag+c.String(), func() (shared.Response, error) {
+	out, err := s.overloadPages.Get(l.Tag+c.String(), func() (shared.Response, error) {
 		var b bytes.Buffer
 		err := s.pages.Error(&b, page.ErrorView{Frame: page.Frame{Locale: l, CSRF: page.SharedCSRF}, Status: status,
 			Title: l.Text(errorTitles[status]), Message: errorSentence(l, status, body.Message), Code: body.Code, RetryAfterMs: body.RetryAfterMs})

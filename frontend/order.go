@@ -148,7 +148,7 @@ var errOrderByToken = apierror.New(http.StatusUnauthorized, "identity_required",
 // orderRequest returns the order in the path. The request must have the token of the order's link, or come from the
 // buyer.
 func (s *Server) orderRequest(r *http.Request) (*eventcache.Event, client.Order, error) {
-	id, name, err := parseName(r, "ord_", r.PathValue("order"))
+	id, name, err := parseHoldOrOrderName(r, "ord_", r.PathValue("order"))
 	if err != nil {
 		return nil, client.Order{}, err
 	}

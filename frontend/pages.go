@@ -210,7 +210,7 @@ func (p *pageRequest) lastHold() (holdfast.HoldID, bool) {
 	if err != nil {
 		return holdfast.HoldID{}, false
 	}
-	id, event, err := parseName(p.r, "hold_", c.Value)
+	id, event, err := parseHoldOrOrderName(p.r, "hold_", c.Value)
 	return id, err == nil && event == p.event.Ref.ID.String()
 }
 

@@ -72,16 +72,16 @@ type Server struct {
 
 	dashboard *dashboard.Dashboard // nil on edge frontends, which serve only buyers
 
-	http         *http.Server
-	listener     *overload.Listener
-	gate         overload.Gate
-	refusals     shared.Cache // cached error pages for load shedding
-	external     externalServices
-	uploads      atomic.Int64 // requests whose body is being read
-	streams      atomic.Int64
-	overLimit    atomic.Uint64 // requests refused by a per-IP or per-buyer limit
-	proxyWarning sync.Once
-	metrics      *metrics
+	http          *http.Server
+	listener      *overload.Listener
+	gate          overload.Gate
+	overloadPages shared.Cache // cached error pages for load shedding
+	external      externalServices
+	uploads       atomic.Int64 // requests whose body is being read
+	streams       atomic.Int64
+	overLimit     atomic.Uint64 // requests refused by a per-IP or per-buyer limit
+	proxyWarning  sync.Once
+	metrics       *metrics
 
 	perAddress      *overload.NetworkBuckets
 	joinsPerAddress *overload.NetworkBuckets
@@ -129,7 +129,7 @@ func (h *handlers) leave() {
 }
 
 // close rejects new handlers and waits for the running ones to finish, up to the given timeout.
-func (h *handlers) close(longest time.Duration) error {
+func (h *handlers) close(timeout time.Duration) error {
 	h.mu.Lock()
 	if h.ended == nil {
 		if h.ended = make(chan struct{}); h.running == 0 {
@@ -140,7 +140,7 @@ func (h *handlers) close(longest time.Duration) error {
 	select {
 	case <-h.ended:
 		return nil
-	case <-time.After(longest):
+	case <-time.After(timeout):
 		return errors.New("requests are still running, although their connections are closed")
 	}
 }

@@ -297,7 +297,7 @@ func (s *Server) holdForm(w http.ResponseWriter, r *http.Request) {
 	if open, ok := p.openHold(r.Context()); ok {
 		exchanged = open.ID
 	}
-	h, err := s.claimSeats(r, &b, exchanged, p.holdFormRequest())
+	h, err := s.holdWithinLimits(r, &b, exchanged, p.holdFormRequest())
 	switch {
 	case errors.Is(err, holdfast.SessionRequired):
 		p.redirectError(err, "/queue")

@@ -14,11 +14,11 @@ import (
 func (s *shard) authored(authors []string, cmds ...command.Command) {
 	s.Helper()
 	b := command.BeginEntry(nil)
-	var all []command.Authored
+	var all []command.AuthorRange
 	for i, c := range cmds {
 		c.Head().ID, c.Head().Event = s.newID(30_000), theEvent
 		b = c.Append(b)
-		all = append(all, command.Authored{Slot: uint32(i), Author: authors[i]})
+		all = append(all, command.AuthorRange{FirstCommand: uint32(i), Author: authors[i]})
 	}
 	s.index++
 	s.m.Apply(s.index, command.FinishEntry(command.AppendAuthors(b, all), 0, int64(s.index)*1000, len(cmds)), &s.out)

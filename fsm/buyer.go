@@ -21,10 +21,10 @@ func (m *Machine) findBuyer(e *event, id holdfast.BuyerID) uint32 {
 	})
 }
 
-// hashBuyer returns the hash for the byBuyer index. It includes the event's index (place), because a buyer has one
+// hashBuyer returns the hash for the byBuyer index. It includes the event's index, because a buyer has one
 // record per event.
-func (m *Machine) hashBuyer(place uint16, id holdfast.BuyerID) uint64 {
-	return container.HashID(m.seed+uint64(place), id)
+func (m *Machine) hashBuyer(index uint16, id holdfast.BuyerID) uint64 {
+	return container.HashID(m.seed+uint64(index), id)
 }
 
 // addBuyer creates a buyer's record for the event and returns its slot.
@@ -34,22 +34,21 @@ func (m *Machine) addBuyer(e *event, id holdfast.BuyerID) uint32 {
 	return slot
 }
 
-// checkBuyer returns OK if the buyer may have a new hold of count units. buyer is the slot of the buyer's record, or 0
-// if there is none.
-func (m *Machine) checkBuyer(e *event, buyer uint32, count uint32) holdfast.Outcome {
+// checkBuyer returns OK if the buyer may have a new hold of count tickets. buyerSlot is 0 if the buyer has no record.
+func (m *Machine) checkBuyer(e *event, buyerSlot uint32, count uint32) holdfast.Outcome {
 	var b buyerRecord
-	if buyer != 0 {
-		b = *m.state.buyers.At(buyer)
+	if buyerSlot != 0 {
+		b = *m.state.buyers.At(buyerSlot)
 	}
 	if faultinject.Active(faultinject.LimitLate) {
-		b.Units = unitsBeforeEntry(m, e, &b)
+		b.Tickets = ticketsBeforeEntry(m, e, &b)
 	}
 	switch {
 	case b.NewestHold != 0 && !e.rules.ManyOpenHolds:
 		return holdfast.BuyerHasHold
 	case b.CoolDownUntil > m.state.clock:
 		return holdfast.BuyerCoolingDown
-	case count > e.remainingLimit(b.Units):
+	case count > e.remainingLimit(b.Tickets):
 		return holdfast.BuyerOverLimit
 	}
 	return holdfast.OK
@@ -78,8 +77,8 @@ func (e *event) remainingLimit(units uint32) uint32 {
 }
 
 // coolDown blocks new holds of a buyer for a while after a hold expired.
-func (m *Machine) coolDown(e *event, buyer uint32, expiredAt holdfast.Clock) {
-	m.coolDownUntil(buyer, expiredAt+fromMs(e.rules.CoolDownMs))
+func (m *Machine) coolDown(e *event, buyerSlot uint32, expiredAt holdfast.Clock) {
+	m.coolDownUntil(buyerSlot, expiredAt+fromMs(e.rules.CoolDownMs))
 }
 
 // coolDownAfterRelease blocks a buyer's new holds after they release one, so that they cannot keep seats by releasing
@@ -96,9 +95,9 @@ func (m *Machine) coolDownAfterRelease(e *event, h *holdRecord) {
 	m.coolDownUntil(h.Buyer, m.state.clock+holdfast.Clock(seconds)*1_000_000)
 }
 
-func (m *Machine) coolDownUntil(buyer uint32, until holdfast.Clock) {
-	if until > m.state.buyers.At(buyer).CoolDownUntil {
-		m.state.buyers.Edit(buyer).CoolDownUntil = until
+func (m *Machine) coolDownUntil(buyerSlot uint32, until holdfast.Clock) {
+	if until > m.state.buyers.At(buyerSlot).CoolDownUntil {
+		m.state.buyers.Edit(buyerSlot).CoolDownUntil = until
 		m.coolDownsUntil = max(m.coolDownsUntil, until)
 	}
 }
@@ -211,20 +210,20 @@ func (m *Machine) hasAddress(e *event, o *orderRecord) bool {
 	if e.checkout.Enabled() {
 		return m.state.totalsOf(o).Contact != holdfast.ContactID{}
 	}
-	return m.rules >= 3 && m.findPerson(m.state.holds.At(o.Hold).ID) != 0
+	return m.rulesVersion >= 3 && m.findPerson(m.state.holds.At(o.Hold).ID) != 0
 }
 
 // The functions below maintain waitlist entries. The waitlist's commands and offers are in waitlist.go.
 
-// leaveWaitlistSlot removes a buyer's waitlist entry, if there is one. buyer is the slot of the buyer's record.
-func (m *Machine) leaveWaitlistSlot(e *event, buyer uint32) {
-	slot := m.state.buyers.At(buyer).Waitlist
+// leaveWaitlistSlot removes a buyer's waitlist entry, if there is one.
+func (m *Machine) leaveWaitlistSlot(e *event, buyerSlot uint32) {
+	slot := m.state.buyers.At(buyerSlot).Waitlist
 	if slot == 0 {
 		return
 	}
 	at, _ := e.findWaitlistEntry(m, slot)
 	e.waitlist = slices.Delete(e.waitlist, at, at+1)
-	m.deleteWaitlistRecord(buyer)
+	m.deleteWaitlistRecord(buyerSlot)
 	m.markQueueChanged(e)
 }
 
@@ -242,13 +241,13 @@ func (m *Machine) dropWaitlistEntries(e *event, mailed bool) {
 	// Delete in the order of the buyers' slots, as earlier releases did. The order decides how slots are reused, so
 	// replaying an old log depends on it.
 	slices.Sort(buyers)
-	for _, buyer := range buyers {
-		m.deleteWaitlistRecord(buyer)
+	for _, buyerSlot := range buyers {
+		m.deleteWaitlistRecord(buyerSlot)
 	}
 }
 
-func (m *Machine) deleteWaitlistRecord(buyer uint32) {
-	b := m.state.buyers.Edit(buyer)
+func (m *Machine) deleteWaitlistRecord(buyerSlot uint32) {
+	b := m.state.buyers.Edit(buyerSlot)
 	m.deleteUnneededPerson(m.state.waitlist.At(b.Waitlist).Offer)
 	m.state.waitlist.Remove(b.Waitlist)
 	b.Waitlist = 0

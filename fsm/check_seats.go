@@ -190,7 +190,7 @@ func (c *checker) checkBuyers() {
 		}
 		found := c.findBuyer(c.state.events[b.Event], b.ID)
 		c.require(found == slot, RuleIndex, "%s is in slot %d, but the index says %d", b.ID, slot, found)
-		c.require(b.Units == units[slot], RuleBuyer, "%s has %d units, but its holds and orders have %d", b.ID, b.Units, units[slot])
+		c.require(b.Tickets == units[slot], RuleBuyer, "%s has %d units, but its holds and orders have %d", b.ID, b.Tickets, units[slot])
 		c.require(c.orderCounts.get(slot) == orders[slot], RuleBuyer, "%s has %d orders, but the counter says %d", b.ID, orders[slot], c.orderCounts.get(slot))
 		chained, newer := 0, uint32(0)
 		for at := b.NewestHold; at != 0 && chained <= live[slot]; chained++ {
@@ -237,8 +237,8 @@ func (c *checker) checkEvents() {
 		}
 	}
 	for i, e := range c.state.events {
-		place, ok := c.eventIndex[e.id]
-		c.require(ok && int(place) == i && e.index == place, RuleIndex, "%s has the index %d, but the map says %d", e.id, i, place)
+		index, ok := c.eventIndex[e.id]
+		c.require(ok && int(index) == i && e.index == index, RuleIndex, "%s has the index %d, but the map says %d", e.id, i, index)
 		c.require(e.units.Len() == e.spec.Units(), RuleEvent, "%s has %d units, but its description has %d", e.id, e.units.Len(), e.spec.Units())
 		rules, _ := e.spec.RulesIn(e.phase)
 		c.require(e.rules == rules.WithDefaults() && e.checkout.Mode == e.spec.Checkout.Mode, RuleEvent, "%s has the wrong rules %v", e.id, e.rules)

@@ -77,7 +77,7 @@ func TestCheckFindsEveryInjectedFault(t *testing.T) {
 		"a hold has an unknown buyer": {RuleHold, func(m *Machine, e *event, slots []uint32) { m.state.holds.Edit(slots[open]).Buyer = 99 }},
 		"an order has a deadline":     {RuleHold, func(m *Machine, e *event, slots []uint32) { m.state.holds.Edit(slots[sold]).Deadline = m.Clock() + 1 }},
 		"a buyer's unit count differs from the holds": {RuleBuyer, func(m *Machine, e *event, slots []uint32) {
-			m.state.buyers.Edit(m.state.holds.At(slots[open]).Buyer).Units++
+			m.state.buyers.Edit(m.state.holds.At(slots[open]).Buyer).Tickets++
 		}},
 		"a buyer's hold is missing from the chain": {RuleBuyer, func(m *Machine, e *event, slots []uint32) {
 			m.state.buyers.Edit(m.state.holds.At(slots[open]).Buyer).NewestHold = 0

@@ -62,7 +62,7 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 			window = e.checkout.AtOnceMs
 		}
 		deadline := m.state.clock + fromMs(window)
-		if m.rules >= 1 {
+		if m.rulesVersion >= 1 {
 			deadline = max(deadline, m.state.holds.At(slot).Deadline)
 		}
 		m.setDeadline(slot, deadline)
@@ -109,7 +109,7 @@ func (m *Machine) checkAttempt(e *event, h *holdRecord, c *command.BeginPayment,
 	if c.Promo != (holdfast.PromoCode{}) {
 		promo = e.checkout.Promo(c.Promo)
 	}
-	q = m.quote(e, h, promo, m.rules)
+	q = m.quote(e, h, promo, m.rulesVersion)
 	if again && current != 0 {
 		q = m.state.payments.At(current).Quote
 	}
@@ -117,13 +117,13 @@ func (m *Machine) checkAttempt(e *event, h *holdRecord, c *command.BeginPayment,
 	switch {
 	case known && c.Amount != e.money(q.TotalMinor):
 		return q, holdfast.AmountMismatch
-	case m.state.suspended:
+	case m.state.awaitingReconciliation:
 		return q, holdfast.PaymentsPaused
 	case again:
 		return q, m.repeatAttempt(current, c)
 	case c.Attempt > holdfast.AttemptsMax:
 		return q, holdfast.AttemptsExhausted
-	case known && q.TotalMinor > 0 && q.TotalMinor < e.smallestCharge(m.rules):
+	case known && q.TotalMinor > 0 && q.TotalMinor < e.smallestCharge(m.rulesVersion):
 		return q, holdfast.AmountTooSmall
 	case !known:
 		return q, holdfast.PromoUnknown
@@ -280,7 +280,7 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment ui
 		return holdfast.PromoUsedUp
 	case !rules:
 		return holdfast.OK
-	case paid && m.state.suspended:
+	case paid && m.state.awaitingReconciliation:
 		return holdfast.PaymentsPaused
 	case paid && !m.state.payments.At(payment).isOpen():
 		return holdfast.AttemptOver
@@ -298,7 +298,7 @@ func (m *Machine) saleTotal(e *event, h *holdRecord, payment uint32, promo *comm
 	case payment != 0:
 		return m.state.payments.At(payment).Quote.TotalMinor
 	case e.checkout.Enabled():
-		return m.quote(e, h, promo, m.rules).TotalMinor
+		return m.quote(e, h, promo, m.rulesVersion).TotalMinor
 	}
 	return h.Amount
 }
@@ -361,7 +361,7 @@ func (m *Machine) markPaid(order uint32) {
 func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.Sell) {
 	h := *m.state.holds.At(slot)
 	o := orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}
-	totals := orderTotals{Quote: m.quote(e, &h, e.checkout.Promo(c.Promo), m.rules), Promo: c.Promo, Contact: c.Contact}
+	totals := orderTotals{Quote: m.quote(e, &h, e.checkout.Promo(c.Promo), m.rulesVersion), Promo: c.Promo, Contact: c.Contact}
 	switch {
 	case payment != 0:
 		p := *m.state.payments.At(payment)
@@ -439,11 +439,11 @@ func (m *Machine) addOrder(e *event, o orderRecord) uint32 {
 		m.byPayment.Add(container.Hash(m.seed, o.ref()), slot)
 	}
 	e.orders++
-	buyer := m.state.holds.At(o.Hold).Buyer
-	m.orderCounts.count(buyer)
-	if m.state.buyers.At(buyer).EntryState != notInQueue {
+	buyerSlot := m.state.holds.At(o.Hold).Buyer
+	m.orderCounts.increment(buyerSlot)
+	if m.state.buyers.At(buyerSlot).EntryState != notInQueue {
 		m.finishQueueEntry(m.state.holds.At(o.Hold))
 	}
-	m.leaveWaitlistSlot(e, buyer)
+	m.leaveWaitlistSlot(e, buyerSlot)
 	return slot
 }

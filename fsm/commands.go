@@ -143,10 +143,10 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 	m.output = applyOutput{changes: m.output.changes[:0], wantResults: out.Answer, result: m.output.result}
 	out.Reset()
 	// Never go back to older rules: a new leader may write an old version before it learns of an upgrade.
-	m.state.index, m.rules = index, max(e.Rules, m.state.rules)
-	m.picker.IgnoreRemoved = m.rules >= 3
-	if m.rules >= firstStoredRules {
-		m.state.rules = m.rules
+	m.state.index, m.rulesVersion = index, max(e.Rules, m.state.rules)
+	m.picker.IgnoreRemoved = m.rulesVersion >= 3
+	if m.rulesVersion >= firstStoredRules {
+		m.state.rules = m.rulesVersion
 	}
 	m.state.clock += holdfast.Clock(min(e.ClockDeltaMicros, command.ClockDeltaMax))
 	m.state.wallMs = max(m.state.wallMs, e.WallMs)
@@ -218,7 +218,7 @@ func (m *Machine) applyCommands(e command.Entry, out *command.Output) {
 		}
 		m.prefetch(cmds[:n])
 		for i, cmd := range cmds[:n] {
-			for len(e.Authors) > 0 && int(e.Authors[0].Slot) <= slot+i {
+			for len(e.Authors) > 0 && int(e.Authors[0].FirstCommand) <= slot+i {
 				m.author, e.Authors = e.Authors[0].Author, e.Authors[1:]
 			}
 			m.applyCommand(cmd)
@@ -238,13 +238,13 @@ func (m *Machine) applyCommands(e command.Entry, out *command.Output) {
 func (m *Machine) applyCommand(cmd []byte) {
 	r := &m.output.result
 	r.Reset()
-	keyed := command.HasKey(cmd)
-	if keyed && m.answerRepeatedRequest(cmd) || len(m.state.moves) > 0 && m.refuseMoved(cmd) {
+	hasKey := command.HasKey(cmd)
+	if hasKey && m.answerRepeatedRequest(cmd) || len(m.state.moves) > 0 && m.refuseMoved(cmd) {
 		return
 	}
 
 	id, fingerprint := command.IDOf(cmd), command.Fingerprint(cmd)
-	before, found, same := m.state.outcomes.Find(id, fingerprint)
+	firstOutcome, found, same := m.state.outcomes.Find(id, fingerprint)
 	switch validUntil := id.ValidUntil(); {
 	case validUntil < m.state.clock:
 		r.Outcome = holdfast.CommandExpired
@@ -254,8 +254,8 @@ func (m *Machine) applyCommand(cmd []byte) {
 		r.Outcome = holdfast.CommandReused
 	case found:
 		r.Repeated = true
-		r.Outcome = m.execute(cmd, before)
-	case m.state.outcomes.Full() || keyed && m.state.requests.Full(command.KeyOf(cmd).Buyer()):
+		r.Outcome = m.execute(cmd, firstOutcome)
+	case m.state.outcomes.Full() || hasKey && m.state.requests.Full(command.KeyOf(cmd).Buyer()):
 		r.Outcome = holdfast.DedupTableFull
 	default:
 		if m.author != "" && command.Audited(cmd) {
@@ -266,7 +266,7 @@ func (m *Machine) applyCommand(cmd []byte) {
 		if faultinject.Active(faultinject.ForgottenOutcome) && r.Outcome != holdfast.OK {
 			return
 		}
-		if keyed && !m.rememberRequest(cmd, r.Outcome) {
+		if hasKey && !m.rememberRequest(cmd, r.Outcome) {
 			r.Reset()
 			r.Outcome = holdfast.DedupTableFull
 			return
@@ -292,10 +292,10 @@ func (m *Machine) answerRepeatedRequest(cmd []byte) bool {
 		return true
 	}
 	// Build the result with the original command's id, because a hold's id is that of the command that created it.
-	m.repeated = append(m.repeated[:0], cmd...)
-	command.SetID(m.repeated, first.Command)
+	m.repeatedCommand = append(m.repeatedCommand[:0], cmd...)
+	command.SetID(m.repeatedCommand, first.Command)
 	r.Repeated = true
-	r.Outcome = m.execute(m.repeated, first.Outcome)
+	r.Outcome = m.execute(m.repeatedCommand, first.Outcome)
 	return true
 }
 
@@ -321,56 +321,56 @@ func (m *Machine) rememberRequest(cmd []byte, o holdfast.Outcome) bool {
 
 // prefetch loads the data that the commands will need into the CPU cache.
 func (m *Machine) prefetch(cmds [][]byte) {
-	a := &m.reads
-	a.indexReads, a.holds, a.slots, a.units = a.indexReads[:0], a.holds[:0], a.slots[:0], a.units[:0]
+	reads := &m.reads
+	reads.indexReads, reads.holds, reads.slots, reads.units = reads.indexReads[:0], reads.holds[:0], reads.slots[:0], reads.units[:0]
 	for _, cmd := range cmds {
 		m.planReads(cmd)
 	}
 
-	for _, c := range a.indexReads {
-		a.checksum += c.index.Prefetch(c.hash)
+	for _, c := range reads.indexReads {
+		reads.checksum += c.index.Prefetch(c.hash)
 	}
-	for _, hash := range a.holds {
+	for _, hash := range reads.holds {
 		if slot := m.byHold.Find(hash, func(uint32) bool { return true }); slot != 0 {
-			a.slots = append(a.slots, slot)
+			reads.slots = append(reads.slots, slot)
 		}
 	}
-	for _, slot := range a.slots {
-		a.checksum += uint64(m.state.holds.At(slot).First)
+	for _, slot := range reads.slots {
+		reads.checksum += uint64(m.state.holds.At(slot).First)
 	}
-	for _, slot := range a.slots {
+	for _, slot := range reads.slots {
 		h := m.state.holds.At(slot)
 		if h.First == NoSeat { // nothing to prefetch: all seats of this order were returned
 			continue
 		}
-		a.checksum += m.state.events[h.Event].units.Prefetch(h.First)
-		a.checksum += uint64(m.state.buyers.At(h.Buyer).Units)
+		reads.checksum += m.state.events[h.Event].units.Prefetch(h.First)
+		reads.checksum += uint64(m.state.buyers.At(h.Buyer).Tickets)
 		if h.State == holdfast.HoldPaying {
-			a.checksum += uint64(m.orderCounts.get(h.Buyer))
+			reads.checksum += uint64(m.orderCounts.get(h.Buyer))
 		}
 	}
-	for _, u := range a.units {
-		a.checksum += u.event.units.Prefetch(u.unit)
+	for _, u := range reads.units {
+		reads.checksum += u.event.units.Prefetch(u.unit)
 	}
 }
 
 // planReads adds the memory locations that cmd will need to m.reads, for prefetch to load.
 func (m *Machine) planReads(cmd []byte) {
-	a, id, hold := &m.reads, command.IDOf(cmd), command.HoldOf(cmd)
+	reads, id, hold := &m.reads, command.IDOf(cmd), command.HoldOf(cmd)
 	if index := m.state.outcomes.IndexFor(id); index != nil {
-		a.indexReads = append(a.indexReads, indexRead{index, container.HashID(m.seed, id)})
+		reads.indexReads = append(reads.indexReads, indexRead{index, container.HashID(m.seed, id)})
 	}
 	hash := container.HashID(m.seed, hold)
-	a.indexReads = append(a.indexReads, indexRead{&m.byHold, hash})
+	reads.indexReads = append(reads.indexReads, indexRead{&m.byHold, hash})
 	if command.KindOf(cmd) != command.KindHold {
-		a.holds = append(a.holds, hash)
+		reads.holds = append(reads.holds, hash)
 		return
 	}
 	if e := m.event(command.EventOf(cmd)); e != nil {
 		buyer, unit, named := command.HolderOf(cmd)
-		a.indexReads = append(a.indexReads, indexRead{&m.byBuyer, m.hashBuyer(e.index, buyer)})
+		reads.indexReads = append(reads.indexReads, indexRead{&m.byBuyer, m.hashBuyer(e.index, buyer)})
 		if named && int(unit) < e.units.Len() {
-			a.units = append(a.units, unitRead{e, unit})
+			reads.units = append(reads.units, unitRead{e, unit})
 		}
 	}
 }

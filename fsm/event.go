@@ -98,14 +98,14 @@ func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 	case restart:
 	case spec.Stage == command.StageDeleted:
 		return holdfast.EventConflict
-	case !samePaymentAccount(&spec, e.spec) && m.hasPayments(e), !m.keepsUnits(e, &spec, m.rules >= 3):
+	case !samePaymentAccount(&spec, e.spec) && m.hasPayments(e), !m.keepsUnits(e, &spec, m.rulesVersion >= 3):
 		return holdfast.EventConflict
 	case c.KeepTaken && len(layout.Reallocated(&spec, e.units.IsTaken)) > 0:
 		return holdfast.SeatTaken
 	}
 
 	numbers, renumberCodes, ok := layout.Renumber(&spec, restart), func() {}, true
-	if m.rules >= 3 && m.state.codes.Len(e.index) > 0 {
+	if m.rulesVersion >= 3 && m.state.codes.Len(e.index) > 0 {
 		private := e.spec.Stage == command.StageDraft || spec.Stage == command.StageDeleted
 		if renumberCodes, ok = m.state.codes.Renumber(e.index, numbers, private); !ok {
 			return holdfast.EventConflict
@@ -130,7 +130,7 @@ func (m *Machine) canRestart(e *event, next *command.EventSpec) bool {
 	case e.sale != holdfast.SaleDraft || e.queue != nil || len(e.waitlist) > 0 || e.holds > 0 || e.orders > 0,
 		next.Name != e.spec.Name || len(next.RemovedUnits()) > 0:
 		return false
-	case m.rules < 3:
+	case m.rulesVersion < 3:
 		return m.state.codes.Len(e.index) == 0 && (deleted || e.units.Total()[holdfast.Blocked] == 0)
 	}
 	return !m.hasPayments(e) && (deleted || len(e.spec.RemovedUnits()) == 0)

@@ -10,6 +10,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/seating"
 )
 
+// This file has the commands that create and change holds. A unit is one thing that can be sold: a numbered seat, a
+// general-admission place, or an extra such as parking. Tickets are all units except extras. A slot is the index of a
+// record (hold, buyer, access code) in its table; slot 0 means none.
+
 // hold reserves all selected units for the buyer, or none.
 func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	id := holdfast.HoldID(c.ID)
@@ -22,19 +26,19 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	if e.sale != holdfast.SaleOpen {
 		return e.saleRefusal()
 	}
-	if m.state.suspended {
+	if m.state.awaitingReconciliation {
 		return holdfast.EventPaused
 	}
-	buyer := m.findBuyer(e, c.Buyer)
+	buyerSlot := m.findBuyer(e, c.Buyer)
 	if e.needsSession {
-		if o := m.requireSession(e, buyer); o != holdfast.OK {
+		if o := m.requireSession(e, buyerSlot); o != holdfast.OK {
 			return o
 		}
 	}
-	code := uint32(0)
+	codeSlot := uint32(0)
 	if e.audience != command.ForEveryone || c.Code != (holdfast.AccessCode{}) {
 		var o holdfast.Outcome
-		if code, o = m.checkAccess(e, c.Allocation, c.Code, 0); o != holdfast.OK {
+		if codeSlot, o = m.checkAccess(e, c.Allocation, c.Code, 0); o != holdfast.OK {
 			return o
 		}
 	}
@@ -48,33 +52,33 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	if count > uint32(e.rules.SeatsPerHold) {
 		return holdfast.HoldTooLarge
 	}
-	if o := m.checkBuyer(e, buyer, count); o != holdfast.OK {
+	if o := m.checkBuyer(e, buyerSlot, count); o != holdfast.OK {
 		return o
 	}
-	request := seating.Request{Allocation: m.allocationFor(e, c.Allocation, code), Selections: c.Selections, NoOrphans: e.rules.NoOrphans}
-	if !m.selectCodeSeats(e, code, &request) {
+	request := seating.Request{Allocation: m.allocationFor(e, c.Allocation, codeSlot), Selections: c.Selections, NoOrphans: e.rules.NoOrphans}
+	if !m.restrictToCodeSeats(e, codeSlot, &request) {
 		return holdfast.SeatRestricted
 	}
 	if o := m.picker.Pick(&e.units, &request); o != holdfast.OK {
 		return o
 	}
 
-	m.applyCodePrice(e, code, 0)
+	m.applyCodePrice(e, codeSlot, 0)
 	prices := m.pricesNow(e)
 	amount := e.price(prices, m.picker.Units)
 	deadline := m.state.clock + fromMs(e.rules.HoldTTLMs)
 
-	if buyer == 0 {
-		buyer = m.addBuyer(e, c.Buyer)
+	if buyerSlot == 0 {
+		buyerSlot = m.addBuyer(e, c.Buyer)
 	}
 	slot := m.addHold(holdRecord{
-		ID: id, Deadline: deadline, Amount: amount, Buyer: buyer, Event: e.index, Prices: prices,
+		ID: id, Deadline: deadline, Amount: amount, Buyer: buyerSlot, Event: e.index, Prices: prices,
 		Count: uint8(count), State: holdfast.HoldOpen,
 	})
 	m.assignUnits(e, slot, m.picker.Units)
-	m.state.buyers.Edit(buyer).Units += count
-	if code != 0 {
-		m.useCode(code, slot)
+	m.state.buyers.Edit(buyerSlot).Tickets += count
+	if codeSlot != 0 {
+		m.useCode(codeSlot, slot)
 	}
 	return holdfast.OK
 }
@@ -86,7 +90,7 @@ func (m *Machine) fillHoldResult(c *command.Hold, o holdfast.Outcome) {
 	if e := m.event(c.Event); e != nil {
 		m.fillBuyer(e, c.Buyer, o)
 		allocation := m.allocationFor(e, c.Allocation, m.state.codes.Find(e.index, c.Code))
-		m.fillSeats(e, &seating.Request{Allocation: allocation, Selections: c.Selections, NoOrphans: e.rules.NoOrphans}, o)
+		m.fillSeatConflicts(e, &seating.Request{Allocation: allocation, Selections: c.Selections, NoOrphans: e.rules.NoOrphans}, o)
 	}
 }
 
@@ -100,13 +104,13 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	if e.sale != holdfast.SaleOpen {
 		return e.saleRefusal()
 	}
-	if m.state.suspended {
+	if m.state.awaitingReconciliation {
 		return holdfast.EventPaused
 	}
-	code := uint32(0)
+	codeSlot := uint32(0)
 	if c.Code != (holdfast.AccessCode{}) {
 		var o holdfast.Outcome
-		if code, o = m.checkAccess(e, c.Allocation, c.Code, m.codeOf(m.findHold(c.Hold))); o != holdfast.OK {
+		if codeSlot, o = m.checkAccess(e, c.Allocation, c.Code, m.codeOf(m.findHold(c.Hold))); o != holdfast.OK {
 			return o
 		}
 	}
@@ -125,14 +129,14 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	if o := m.checkChange(h, c.Buyer); o != holdfast.OK {
 		return o
 	}
-	if e.remainingLimit(m.state.buyers.At(h.Buyer).Units-e.tickets(h)) < count {
+	if e.remainingLimit(m.state.buyers.At(h.Buyer).Tickets-e.tickets(h)) < count {
 		return holdfast.BuyerOverLimit
 	}
-	if code == 0 {
-		code = m.codeOf(slot)
+	if codeSlot == 0 {
+		codeSlot = m.codeOf(slot)
 	}
-	request := m.swapRequest(e, h, c, code)
-	if !m.selectCodeSeats(e, code, &request) {
+	request := m.swapRequest(e, h, c, codeSlot)
+	if !m.restrictToCodeSeats(e, codeSlot, &request) {
 		return holdfast.SeatRestricted
 	}
 	if o := m.picker.Pick(&e.units, &request); o != holdfast.OK {
@@ -140,11 +144,9 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	}
 
 	m.transferPriceTypes(e)
-	m.applyCodePrice(e, code, m.codeOf(slot))
+	m.applyCodePrice(e, codeSlot, m.codeOf(slot))
 	amount := e.price(h.Prices, m.picker.Units)
-	// more is the change in the number of tickets. A negative change wraps around, which still gives the right result
-	// when it is added to the buyer's unsigned count.
-	more := e.units.Tickets(m.picker.Units) - e.tickets(h)
+	oldTickets, newTickets := e.tickets(h), e.units.Tickets(m.picker.Units)
 
 	for _, unit := range m.ownUnits {
 		if !slices.Contains(m.picker.Units, unit) {
@@ -154,21 +156,22 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	m.assignUnits(e, slot, m.picker.Units)
 	changed := m.state.holds.Edit(slot)
 	changed.Amount = amount
-	m.state.buyers.Edit(changed.Buyer).Units += more
-	if code != m.codeOf(slot) {
-		m.useCode(code, slot)
+	buyer := m.state.buyers.Edit(changed.Buyer)
+	buyer.Tickets = buyer.Tickets - oldTickets + newTickets
+	if codeSlot != m.codeOf(slot) {
+		m.useCode(codeSlot, slot)
 	}
 	return holdfast.OK
 }
 
-// swapRequest builds the seat picker's request for a swap. If h is an open hold, its own units count as free; h may be
-// nil. code is the slot of the access code that the hold will use, or 0.
-func (m *Machine) swapRequest(e *event, h *holdRecord, c *command.Swap, code uint32) seating.Request {
+// swapRequest builds the seating request of a swap. codeSlot is the access code that the hold will use. The hold's own
+// units count as free while it is open; h may be nil.
+func (m *Machine) swapRequest(e *event, h *holdRecord, c *command.Swap, codeSlot uint32) seating.Request {
 	m.ownUnits = m.ownUnits[:0]
 	if h != nil && h.State == holdfast.HoldOpen {
 		m.ownUnits = e.unitsOf(h, m.ownUnits)
 	}
-	return seating.Request{Allocation: m.allocationFor(e, c.Allocation, code), Selections: c.Selections, NoOrphans: e.rules.NoOrphans, Own: m.ownUnits}
+	return seating.Request{Allocation: m.allocationFor(e, c.Allocation, codeSlot), Selections: c.Selections, NoOrphans: e.rules.NoOrphans, Own: m.ownUnits}
 }
 
 // fillSwapResult adds the hold to the result only if the buyer owns it. It must check that itself, because swap can
@@ -189,12 +192,12 @@ func (m *Machine) fillSwapResult(c *command.Swap, o holdfast.Outcome) {
 		m.fillVisibleHold(c.Hold, o)
 	}
 	m.fillBuyer(e, c.Buyer, o)
-	code := m.state.codes.Find(e.index, c.Code)
-	if code == 0 && h != nil {
-		code = m.codeOf(slot)
+	codeSlot := m.state.codes.Find(e.index, c.Code)
+	if codeSlot == 0 && h != nil {
+		codeSlot = m.codeOf(slot)
 	}
-	request := m.swapRequest(e, h, c, code)
-	m.fillSeats(e, &request, o)
+	request := m.swapRequest(e, h, c, codeSlot)
+	m.fillSeatConflicts(e, &request, o)
 }
 
 // extend postpones the deadline of an open hold. Each hold can be extended only once.
@@ -253,26 +256,26 @@ func (e *event) validSelections(allocation holdfast.AllocationIndex, selections 
 		return false
 	}
 	for i := range selections {
-		switch w := &selections[i]; w.Kind {
+		switch selection := &selections[i]; selection.Kind {
 		case command.SelectSeats:
-			for j, unit := range w.Seats {
-				if int(unit) >= e.units.Len() || slices.Contains(w.Seats[:j], unit) || isNamed(selections[:i], unit) {
+			for j, unit := range selection.Seats {
+				if int(unit) >= e.units.Len() || slices.Contains(selection.Seats[:j], unit) || selectsSeat(selections[:i], unit) {
 					return false
 				}
 			}
 		case command.SelectBest, command.SelectWheelchair:
-			if w.Kind == command.SelectWheelchair && !e.isAccessible(allocation) ||
-				w.Section != holdfast.AnySection && (int(w.Section) >= len(e.spec.Sections) || e.spec.Sections[w.Section].General()) ||
-				w.Tier != holdfast.AnyTier && int(w.Tier) >= len(e.spec.Tiers) {
+			if selection.Kind == command.SelectWheelchair && !e.isAccessible(allocation) ||
+				selection.Section != holdfast.AnySection && (int(selection.Section) >= len(e.spec.Sections) || e.spec.Sections[selection.Section].General()) ||
+				selection.Tier != holdfast.AnyTier && int(selection.Tier) >= len(e.spec.Tiers) {
 				return false
 			}
 		case command.SelectGeneral:
-			if int(w.Section) >= len(e.spec.Sections) || !e.spec.Sections[w.Section].General() || e.spec.IsExtra(w.Section) {
+			if int(selection.Section) >= len(e.spec.Sections) || !e.spec.Sections[selection.Section].General() || e.spec.IsExtra(selection.Section) {
 				return false
 			}
 		case command.SelectExtra:
-			if !e.spec.IsExtra(w.Section) || seating.SelectsExtra(selections[:i], w.Section) ||
-				w.Count > e.spec.Tiers[e.spec.Sections[w.Section].Tier].PerOrderMax {
+			if !e.spec.IsExtra(selection.Section) || seating.SelectsExtra(selections[:i], selection.Section) ||
+				selection.Count > e.spec.Tiers[e.spec.Sections[selection.Section].Tier].PerOrderMax {
 				return false
 			}
 		}
@@ -280,14 +283,14 @@ func (e *event) validSelections(allocation holdfast.AllocationIndex, selections 
 	return true
 }
 
-// isNamed reports whether any of the selections lists the unit explicitly.
-func isNamed(selections []command.SeatSelection, unit holdfast.SeatIndex) bool {
-	return slices.ContainsFunc(selections, func(w command.SeatSelection) bool { return slices.Contains(w.Seats, unit) })
+// selectsSeat reports whether any of the selections lists the unit explicitly.
+func selectsSeat(selections []command.SeatSelection, unit holdfast.SeatIndex) bool {
+	return slices.ContainsFunc(selections, func(selection command.SeatSelection) bool { return slices.Contains(selection.Seats, unit) })
 }
 
-// fillSeats adds the unavailable seats and alternatives to the result.
-func (m *Machine) fillSeats(e *event, a *seating.Request, o holdfast.Outcome) {
-	m.picker.Explain(&e.units, a, o)
+// fillSeatConflicts adds the unavailable seats and alternatives to the result.
+func (m *Machine) fillSeatConflicts(e *event, request *seating.Request, o holdfast.Outcome) {
+	m.picker.Explain(&e.units, request, o)
 	r := &m.output.result
 	r.Unavailable = append(r.Unavailable, m.picker.Unavailable...)
 	r.Alternatives = append(r.Alternatives, m.picker.Alternatives...)
@@ -377,32 +380,32 @@ func (m *Machine) transferPriceTypes(e *event) {
 
 // reseatOrder moves tickets of an order to different seats, in any allocation. Nothing is charged or refunded.
 func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
-	e, slot, found := m.findOrder(c.Event, c.Order)
+	e, slot, outcome := m.findOrder(c.Event, c.Order)
 	switch {
 	case e == nil:
-		return found
+		return outcome
 	case e.spec.Stage == command.StageCancelled:
 		return holdfast.EventClosed
 	case !e.validSeats(c.From) || !e.validSeats(c.To):
 		return holdfast.SelectionInvalid
-	case found != holdfast.OK:
-		return found
+	case outcome != holdfast.OK:
+		return outcome
 	}
 	h := *m.state.holds.At(slot)
 	if _, ok := m.selectRefundUnits(e, &h, m.state.orders.At(h.Order), &command.Refund{Seats: c.From}); !ok {
 		return holdfast.SeatNotInOrder
 	}
 	units, paid := e.unitsOf(&h, nil), e.seatPrices(&h)
-	for place, unit := range units {
+	for index, unit := range units {
 		if i := slices.Index(c.From, unit); i >= 0 {
-			units[place] = c.To[i]
+			units[index] = c.To[i]
 		}
 	}
-	lists, prices, ok := e.listWithPrices(h.Prices, units, paid)
+	lists, prices, ok := e.priceListFor(h.Prices, units, paid)
 	if !ok {
 		return holdfast.MoveMixesPrices
 	}
-	if len(e.takenTargets(c)) > 0 {
+	if len(e.takenDestinations(c)) > 0 {
 		return holdfast.SeatTaken
 	}
 
@@ -424,7 +427,7 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 
 func (m *Machine) fillReseatResult(c *command.ReseatOrder, o holdfast.Outcome) {
 	if r := &m.output.result; o == holdfast.SeatTaken {
-		r.Unavailable = append(r.Unavailable, m.event(c.Event).takenTargets(c)...)
+		r.Unavailable = append(r.Unavailable, m.event(c.Event).takenDestinations(c)...)
 	}
 }
 
@@ -433,17 +436,17 @@ func (e *event) validSeats(seats []holdfast.SeatIndex) bool {
 		!slices.ContainsFunc(seats, e.units.IsExtra)
 }
 
-// takenTargets returns the destination seats that are neither free nor vacated by the move itself.
-func (e *event) takenTargets(c *command.ReseatOrder) []holdfast.SeatIndex {
+// takenDestinations returns the destination seats that are neither free nor vacated by the move itself.
+func (e *event) takenDestinations(c *command.ReseatOrder) []holdfast.SeatIndex {
 	return slices.DeleteFunc(slices.Clone(c.To), func(unit holdfast.SeatIndex) bool {
 		return e.units.State(unit) == holdfast.Free || slices.Contains(c.From, unit)
 	})
 }
 
-// listWithPrices finds or adds a price list that gives the units the prices originally paid, so that refunds and
+// priceListFor finds or adds a price list that gives the units the prices originally paid, so that refunds and
 // reports stay correct after a move to another tier. It uses at most half of the price list capacity; the rest is
 // reserved for price changes.
-func (e *event) listWithPrices(old uint16, units []holdfast.SeatIndex, paid []command.SeatPrice) ([][]int64, uint16, bool) {
+func (e *event) priceListFor(old uint16, units []holdfast.SeatIndex, paid []command.SeatPrice) ([][]int64, uint16, bool) {
 	list := slices.Clone(e.prices[old])
 	price := func(i int) *int64 { return &list[int(e.units.Tier(units[i]))*e.priceTypes+int(paid[i].Type)] }
 	for i := range units {

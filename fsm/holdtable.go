@@ -56,7 +56,7 @@ func (m *Machine) unlinkHold(slot uint32) {
 
 // endHold frees the hold's units and deletes its record. It stores how the hold ended in state.endedHolds, to answer
 // later commands for it.
-func (m *Machine) endHold(slot uint32, how holdfast.Outcome) {
+func (m *Machine) endHold(slot uint32, endReason holdfast.Outcome) {
 	h := *m.state.holds.At(slot)
 	from, _ := unitState(h.State)
 
@@ -65,17 +65,17 @@ func (m *Machine) endHold(slot uint32, how holdfast.Outcome) {
 		m.state.codes.Return(h.ID)
 	}
 	m.unlinkHold(slot)
-	m.state.buyers.Edit(h.Buyer).Units -= m.state.events[h.Event].tickets(&h)
+	m.state.buyers.Edit(h.Buyer).Tickets -= m.state.events[h.Event].tickets(&h)
 	m.transitionUnits(m.state.events[h.Event], slot, from, holdfast.Free)
 	m.byHold.Remove(container.HashID(m.seed, h.ID), slot)
 	m.deleteUnneededPerson(h.ID)
 	m.state.holds.Remove(slot)
-	m.state.endedHolds.Add(h.ID, how)
-	if m.rules >= 3 {
-		m.state.events[h.Event].activity.DropOuts.Add(how == holdfast.HoldExpired, h.Attempt > 0)
+	m.state.endedHolds.Add(h.ID, endReason)
+	if m.rulesVersion >= 3 {
+		m.state.events[h.Event].activity.DropOuts.Add(endReason == holdfast.HoldExpired, h.Attempt > 0)
 	}
 	if m.state.buyers.At(h.Buyer).EntryState != notInQueue {
-		m.updateEntryAfterHold(&h, how)
+		m.updateEntryAfterHold(&h, endReason)
 	}
 }
 
@@ -215,7 +215,7 @@ func (m *Machine) fillBuyer(e *event, buyer holdfast.BuyerID, o holdfast.Outcome
 	}
 	r := &m.output.result
 	if e.rules.SeatsPerBuyer > 0 {
-		r.RemainingLimit = uint16(e.remainingLimit(b.Units))
+		r.RemainingLimit = uint16(e.remainingLimit(b.Tickets))
 	}
 	switch o {
 	case holdfast.BuyerHasHold:

@@ -42,7 +42,7 @@ func seen(m *Machine, out *command.Output) string {
 		due = append(due, x.ID)
 		return true
 	})
-	return fmt.Sprintf("results %x, changes %v, due %v, wakes at %d, timed %t", out.Results, m.Changes(), due, m.WakeMs(), m.HasTimers())
+	return fmt.Sprintf("results %x, changes %v, due %v, wakes at %d, timed %t", out.Results, m.Changes(), due, m.NextScheduledMs(), m.HasTimers())
 }
 
 // restoreEverywhere restores a machine from each snapshot, replays the rest of the history, and compares.

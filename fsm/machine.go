@@ -123,45 +123,45 @@ type Machine struct {
 	// state has everything that a snapshot stores. All fields below are computed from it.
 	state state
 
-	eventIndex     map[holdfast.EventID]uint16 // maps an event ID to its index in state.events
-	byHold         container.Index             // finds a slot in state.holds by hold ID
-	byBuyer        container.Index             // finds a slot in state.buyers by event and buyer ID
-	orderCounts    orderCounts                 // number of orders of each buyer
-	byPayment      container.Index             // finds a paid order's slot by payment reference
-	idleSessions   container.Wheel             // expiry timers of sessions that have no hold, by buyer slot
-	wakeMs         int64                       // next scheduled change on the wall clock; 0: none
-	deadlines      container.Wheel             // expiry timers of holds and unpaid orders, by hold slot
-	coolDownsUntil holdfast.Clock              // end of the last cool-down of any buyer
-	byRef          container.Index             // finds a slot in state.payments by the provider's reference
-	byAttempt      container.Index             // finds a slot in state.payments by hold and attempt (unless Unmatched)
-	byEffect       container.Index             // finds a slot in state.effects by effect ID
-	byPromo        container.Index             // finds a slot in state.promos by event and promotion code
-	byPerson       container.Index             // finds a slot in state.persons by hold ID
-	dueEffects     container.PriorityQueue     // slots of the effects that are due, the most urgent first
-	delayedEffects container.Wheel             // slots of the effects that are due later
-	deadLettered   int                         // number of dead-lettered effects
-	announcing     bool                        // true while orders of a cancelled or postponed event may need work
+	eventIndex      map[holdfast.EventID]uint16 // maps an event ID to its index in state.events
+	byHold          container.Index             // finds a slot in state.holds by hold ID
+	byBuyer         container.Index             // finds a slot in state.buyers by event and buyer ID
+	orderCounts     orderCounts                 // number of orders of each buyer
+	byPayment       container.Index             // finds a paid order's slot by payment reference
+	idleSessions    container.Wheel             // expiry timers of sessions that have no hold, by buyer slot
+	nextScheduledMs int64                       // next scheduled change on the wall clock; 0: none
+	deadlines       container.Wheel             // expiry timers of holds and unpaid orders, by hold slot
+	coolDownsUntil  holdfast.Clock              // end of the last cool-down of any buyer
+	byRef           container.Index             // finds a slot in state.payments by the provider's reference
+	byAttempt       container.Index             // finds a slot in state.payments by hold and attempt (unless Unmatched)
+	byEffect        container.Index             // finds a slot in state.effects by effect ID
+	byPromo         container.Index             // finds a slot in state.promos by event and promotion code
+	byPerson        container.Index             // finds a slot in state.persons by hold ID
+	dueEffects      container.PriorityQueue     // slots of the effects that are due, the most urgent first
+	delayedEffects  container.Wheel             // slots of the effects that are due later
+	deadLettered    int                         // number of dead-lettered effects
+	announcing      bool                        // true while orders of a cancelled or postponed event may need work
 
 	expiredHolds uint64 // number of holds that expired since New or Restore
 
 	seed uint64 // hash seed: see container.SeedFrom
 
-	rules uint8 // rules version of the current entry: see command.RulesVersion
+	rulesVersion uint8 // rules version of the current entry: see command.RulesVersion
 
 	output applyOutput // results of the current entry
 	author string      // who sent the current command; empty for buyers
 
 	// Scratch memory, reused between commands.
-	reads         prefetchList
-	decoder       command.Decoder
-	picker        seating.Picker
-	ownUnits      []holdfast.SeatIndex // units of the hold that is being changed
-	expired       []uint32             // slots of the holds or buyers that expire
-	changedQueues []*event             // queues to publish at the end of the entry
-	offersDue     []*event             // events with free units to offer to their waitlist
-	unmet         []unmetSelection     // waitlist selections that could not be satisfied
-	repeated      []byte               // copy of a retried command, with the ID of its first attempt
-	activated     []uint32             // slots of the effects that became due
+	reads            prefetchList
+	decoder          command.Decoder
+	picker           seating.Picker
+	ownUnits         []holdfast.SeatIndex // units of the hold that is being changed
+	expired          []uint32             // slots of the holds or buyers that expire
+	changedQueues    []*event             // queues to publish at the end of the entry
+	offersDue        []*event             // events with free units to offer to their waitlist
+	unmetSelections  []unmetSelection     // waitlist selections that could not be satisfied
+	repeatedCommand  []byte               // copy of a retried command, with the ID of its first attempt
+	activatedEffects []uint32             // slots of the effects that became due
 }
 
 // applyOutput collects the output of one call to Apply.
@@ -186,7 +186,7 @@ const NoSeat holdfast.SeatIndex = 0xFFFF_FFFF
 
 // Rules returns the rules version under which the last log entry was applied. Snapshots do not store versions below 3,
 // so after restoring such a snapshot it returns 0.
-func (m *Machine) Rules() uint8 { return m.rules }
+func (m *Machine) Rules() uint8 { return m.rulesVersion }
 
 // ExpiredHolds returns how many holds have expired since the machine was created or restored. The count can differ
 // between replicas.
@@ -200,18 +200,18 @@ func fromMs(ms uint32) holdfast.Clock { return holdfast.Clock(ms) * 1000 }
 // still fits in one cache line.
 type orderCounts []uint32
 
-func (c orderCounts) get(buyer uint32) uint32 {
-	if int(buyer) >= len(c) {
+func (c orderCounts) get(buyerSlot uint32) uint32 {
+	if int(buyerSlot) >= len(c) {
 		return 0
 	}
-	return c[buyer]
+	return c[buyerSlot]
 }
 
-func (c *orderCounts) count(buyer uint32) {
-	if n := int(buyer) + 1 - len(*c); n > 0 {
+func (c *orderCounts) increment(buyerSlot uint32) {
+	if n := int(buyerSlot) + 1 - len(*c); n > 0 {
 		*c = append(*c, make(orderCounts, n)...)
 	}
-	(*c)[buyer]++
+	(*c)[buyerSlot]++
 }
 
 // unmetSelection records a waitlist request that failed for lack of free units. Larger requests for the same section
@@ -282,8 +282,8 @@ func (c *StateView) Clock() holdfast.Clock { return c.state.clock }
 
 // event returns the event with this id; nil if the shard does not have it.
 func (m *Machine) event(id holdfast.EventID) *event {
-	if place, ok := m.eventIndex[id]; ok {
-		return m.state.events[place]
+	if index, ok := m.eventIndex[id]; ok {
+		return m.state.events[index]
 	}
 	return nil
 }
@@ -299,8 +299,8 @@ func (m *Machine) findEventHold(e *event, id holdfast.HoldID) (slot uint32, o ho
 	if slot != 0 && m.state.holds.At(slot).Event == e.index {
 		return slot, holdfast.OK
 	}
-	if how, ok := m.state.endedHolds.Find(id); slot == 0 && ok {
-		return 0, how
+	if endReason, ok := m.state.endedHolds.Find(id); slot == 0 && ok {
+		return 0, endReason
 	}
 	return 0, holdfast.HoldUnknown
 }
@@ -396,9 +396,9 @@ func freeOnly(e *event, selections []command.SeatSelection) []command.SeatSelect
 	return selections
 }
 
-// unitsBeforeEntry returns the buyer's number of units, ignoring holds that the current log entry created.
-func unitsBeforeEntry(m *Machine, e *event, b *buyerRecord) uint32 {
-	units := b.Units
+// ticketsBeforeEntry returns the buyer's number of units, ignoring holds that the current log entry created.
+func ticketsBeforeEntry(m *Machine, e *event, b *buyerRecord) uint32 {
+	units := b.Tickets
 	for slot := b.NewestHold; slot != 0; slot = m.state.holds.At(slot).Older {
 		if h := m.state.holds.At(slot); h.State == holdfast.HoldOpen && h.Deadline == m.state.clock+fromMs(e.rules.HoldTTLMs) {
 			units -= min(units, uint32(h.Count))

@@ -277,8 +277,8 @@ func TestHoldExpiresAndReturnsSeats(t *testing.T) {
 	s.wait(1)
 	equalAll(t, "states", s.states(1, 2), holdfast.Free, holdfast.Free)
 	equal(t, "changes", len(s.m.Changes()), 2)
-	how, _ := s.m.OutcomeOf(hold)
-	equal(t, "end", how, holdfast.HoldExpired)
+	endReason, _ := s.m.OutcomeOf(hold)
+	equal(t, "end", endReason, holdfast.HoldExpired)
 	s.must(holdfast.HoldExpired, &command.Extend{Buyer: buyerNo(1), Hold: hold})
 
 	r := s.must(holdfast.BuyerCoolingDown, wantSeats(1, 1))

@@ -24,11 +24,11 @@ func (e *modelEvent) tickets(units []holdfast.SeatIndex) []holdfast.SeatIndex {
 func (e *modelEvent) pickAll(code holdfast.AccessCode, a modelSelection) modelPick {
 	var extras, seats []command.SeatSelection
 	changed := map[int]bool{}
-	for _, w := range a.wants {
-		if w.Kind == command.SelectExtra {
-			extras, changed[int(w.Section)] = append(extras, w), true
+	for _, selection := range a.wants {
+		if selection.Kind == command.SelectExtra {
+			extras, changed[int(selection.Section)] = append(extras, selection), true
 		} else {
-			seats = append(seats, w)
+			seats = append(seats, selection)
 		}
 	}
 	got := modelPick{holdfast.OK, e.tickets(a.own)}
@@ -42,13 +42,13 @@ func (e *modelEvent) pickAll(code holdfast.AccessCode, a modelSelection) modelPi
 			got.units = append(got.units, u)
 		}
 	}
-	for _, w := range extras {
+	for _, selection := range extras {
 		for u := range holdfast.SeatIndex(len(e.units)) {
-			if w.Count > 0 && e.units[u].section == int(w.Section) && e.freeFor(a, nil)(u) {
-				got.units, w.Count = append(got.units, u), w.Count-1
+			if selection.Count > 0 && e.units[u].section == int(selection.Section) && e.freeFor(a, nil)(u) {
+				got.units, selection.Count = append(got.units, u), selection.Count-1
 			}
 		}
-		if w.Count > 0 {
+		if selection.Count > 0 {
 			return modelPick{outcome: holdfast.ExtraUnavailable}
 		}
 	}

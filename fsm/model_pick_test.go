@@ -150,29 +150,29 @@ func (e *modelEvent) counts(of func(u holdfast.SeatIndex) bool) (counts seating.
 // has reports whether everything that the selections name exists, and no seat is named twice.
 func (e *modelEvent) has(allocation holdfast.AllocationIndex, selections []command.SeatSelection) bool {
 	named, extras := map[holdfast.SeatIndex]bool{}, map[holdfast.SectionIndex]bool{}
-	for _, w := range selections {
-		known := int(w.Section) < len(e.spec.Sections)
-		switch w.Kind {
+	for _, selection := range selections {
+		known := int(selection.Section) < len(e.spec.Sections)
+		switch selection.Kind {
 		case command.SelectSeats:
-			for _, u := range w.Seats {
+			for _, u := range selection.Seats {
 				if int(u) >= len(e.units) || named[u] {
 					return false
 				}
 				named[u] = true
 			}
 		case command.SelectBest:
-			if w.Section != holdfast.AnySection && (!known || e.spec.Sections[w.Section].Capacity > 0) || w.Tier != holdfast.AnyTier && int(w.Tier) >= len(e.spec.Tiers) {
+			if selection.Section != holdfast.AnySection && (!known || e.spec.Sections[selection.Section].Capacity > 0) || selection.Tier != holdfast.AnyTier && int(selection.Tier) >= len(e.spec.Tiers) {
 				return false
 			}
 		case command.SelectGeneral:
-			if !known || e.spec.Sections[w.Section].Capacity == 0 || e.spec.IsExtra(w.Section) {
+			if !known || e.spec.Sections[selection.Section].Capacity == 0 || e.spec.IsExtra(selection.Section) {
 				return false
 			}
 		case command.SelectExtra:
-			if !e.spec.IsExtra(w.Section) || extras[w.Section] || w.Count > e.spec.Tiers[e.spec.Sections[w.Section].Tier].PerOrderMax {
+			if !e.spec.IsExtra(selection.Section) || extras[selection.Section] || selection.Count > e.spec.Tiers[e.spec.Sections[selection.Section].Tier].PerOrderMax {
 				return false
 			}
-			extras[w.Section] = true
+			extras[selection.Section] = true
 		}
 	}
 	return int(allocation) <= len(e.spec.Allocations)
@@ -191,8 +191,8 @@ func (e *modelEvent) ask(allocation holdfast.AllocationIndex, selections []comma
 }
 
 func (a modelSelection) named() (units []holdfast.SeatIndex) {
-	for _, w := range a.wants {
-		units = append(units, w.Seats...)
+	for _, selection := range a.wants {
+		units = append(units, selection.Seats...)
 	}
 	return units
 }
@@ -208,13 +208,13 @@ func (e *modelEvent) pick(a modelSelection) modelPick {
 	if got.outcome != holdfast.OK {
 		return got
 	}
-	for _, w := range a.wants {
-		if w.Kind == command.SelectSeats {
+	for _, selection := range a.wants {
+		if selection.Kind == command.SelectSeats {
 			continue
 		}
-		units := e.pickAny(a, w, got.units)
+		units := e.pickAny(a, selection, got.units)
 		if units == nil {
-			return modelPick{outcome: e.shortage(a, w, got.units)}
+			return modelPick{outcome: e.shortage(a, selection, got.units)}
 		}
 		got.units = append(got.units, units...)
 	}
@@ -272,43 +272,43 @@ func (e *modelEvent) freeFor(a modelSelection, chosen []holdfast.SeatIndex) func
 }
 
 // fits reports whether a unit matches a selection that names no seats, whatever the unit's state.
-func (e *modelEvent) fits(a modelSelection, w command.SeatSelection, u holdfast.SeatIndex) bool {
-	return e.units[u].allocation == a.allocation && e.general(u) == (w.Kind == command.SelectGeneral) &&
-		(w.Section == holdfast.AnySection || int(w.Section) == e.units[u].section) &&
-		(w.Kind == command.SelectGeneral || w.Tier == holdfast.AnyTier || w.Tier == e.units[u].tier)
+func (e *modelEvent) fits(a modelSelection, selection command.SeatSelection, u holdfast.SeatIndex) bool {
+	return e.units[u].allocation == a.allocation && e.general(u) == (selection.Kind == command.SelectGeneral) &&
+		(selection.Section == holdfast.AnySection || int(selection.Section) == e.units[u].section) &&
+		(selection.Kind == command.SelectGeneral || selection.Tier == holdfast.AnyTier || selection.Tier == e.units[u].tier)
 }
 
 // shortage returns NotEnough if seats in others' holds could still satisfy the selection, and otherwise SoldOut.
-func (e *modelEvent) shortage(a modelSelection, w command.SeatSelection, chosen []holdfast.SeatIndex) holdfast.Outcome {
+func (e *modelEvent) shortage(a modelSelection, selection command.SeatSelection, chosen []holdfast.SeatIndex) holdfast.Outcome {
 	free, others := 0, 0
 	for u := range holdfast.SeatIndex(len(e.units)) {
 		switch state := e.units[u].state; {
-		case !e.fits(a, w, u) || slices.Contains(chosen, u):
+		case !e.fits(a, selection, u) || slices.Contains(chosen, u):
 		case e.freeFor(a, chosen)(u):
 			free++
 		case state == holdfast.Held || state == holdfast.Paying:
 			others++
 		}
 	}
-	if others > 0 && free+others >= int(w.Count) {
+	if others > 0 && free+others >= int(selection.Count) {
 		return holdfast.NotEnough
 	}
 	return holdfast.SoldOut
 }
 
 // pickAny chooses units for a selection that names no seats; nil if there are not enough.
-func (e *modelEvent) pickAny(a modelSelection, w command.SeatSelection, chosen []holdfast.SeatIndex) (units []holdfast.SeatIndex) {
+func (e *modelEvent) pickAny(a modelSelection, selection command.SeatSelection, chosen []holdfast.SeatIndex) (units []holdfast.SeatIndex) {
 	free := e.freeFor(a, chosen)
-	if w.Kind == command.SelectGeneral {
+	if selection.Kind == command.SelectGeneral {
 		for u := range holdfast.SeatIndex(len(e.units)) {
-			if len(units) < int(w.Count) && e.fits(a, w, u) && free(u) {
+			if len(units) < int(selection.Count) && e.fits(a, selection, u) && free(u) {
 				units = append(units, u)
 			}
 		}
 	} else {
-		units = e.pickBest(a, w, chosen)
+		units = e.pickBest(a, selection, chosen)
 	}
-	if len(units) < int(w.Count) {
+	if len(units) < int(selection.Count) {
 		return nil
 	}
 	return units
@@ -317,12 +317,12 @@ func (e *modelEvent) pickAny(a modelSelection, w command.SeatSelection, chosen [
 // pickBest chooses the best seats: the first row with a free run of the full length. If there is none and the seats
 // need not be adjacent, it takes the longest free run, from the first row that has one, and repeats this for the
 // remaining seats.
-func (e *modelEvent) pickBest(a modelSelection, w command.SeatSelection, chosen []holdfast.SeatIndex) (units []holdfast.SeatIndex) {
-	rows := slices.DeleteFunc(e.rows(), func(row []holdfast.SeatIndex) bool { return !e.fitsRow(a, w, row) })
-	for left := int(w.Count); left > 0; {
+func (e *modelEvent) pickBest(a modelSelection, selection command.SeatSelection, chosen []holdfast.SeatIndex) (units []holdfast.SeatIndex) {
+	rows := slices.DeleteFunc(e.rows(), func(row []holdfast.SeatIndex) bool { return !e.fitsRow(a, selection, row) })
+	for left := int(selection.Count); left > 0; {
 		var run []holdfast.SeatIndex
 		for n := left; n > 0 && run == nil; n-- {
-			if w.Adjacent && n < left {
+			if selection.Adjacent && n < left {
 				return nil
 			}
 			for _, row := range rows {
@@ -340,8 +340,8 @@ func (e *modelEvent) pickBest(a modelSelection, w command.SeatSelection, chosen 
 	return units
 }
 
-func (e *modelEvent) fitsRow(a modelSelection, w command.SeatSelection, row []holdfast.SeatIndex) bool {
-	return slices.ContainsFunc(row, func(u holdfast.SeatIndex) bool { return e.fits(a, w, u) })
+func (e *modelEvent) fitsRow(a modelSelection, selection command.SeatSelection, row []holdfast.SeatIndex) bool {
+	return slices.ContainsFunc(row, func(u holdfast.SeatIndex) bool { return e.fits(a, selection, u) })
 }
 
 // rows lists all rows of seats: sections in the order of the description, front rows first.

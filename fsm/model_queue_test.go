@@ -469,7 +469,7 @@ func (m *model) closeSession(e *modelEvent, v *modelVisitor) {
 func follow(average *int64, of, in int64) { *average += (of*65536/in - *average) / 16 }
 
 // holdEnded updates the queue entry of a buyer whose hold ended.
-func (m *model) holdEnded(h *modelHold, how holdfast.Outcome) {
+func (m *model) holdEnded(h *modelHold, endReason holdfast.Outcome) {
 	e := h.event
 	if e.queue == nil || e.queue.visitors[h.buyer] == nil {
 		return
@@ -482,7 +482,7 @@ func (m *model) holdEnded(h *modelHold, how holdfast.Outcome) {
 		e.queue.moveToBack(v)
 		v.state, e.queue.touched = holdfast.EntrySessionExpired, true
 	case v.state != holdfast.EntryAdmitted:
-	case how == holdfast.HoldExpired, alone && v.ends <= m.clock:
+	case endReason == holdfast.HoldExpired, alone && v.ends <= m.clock:
 		m.expireSession(e, v)
 	case alone:
 		v.idle = m.clock.Add(ms(e.queueRules().IdleMs))

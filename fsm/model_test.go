@@ -477,8 +477,8 @@ func (m *model) findHold(e *modelEvent, id holdfast.HoldID) (*modelHold, holdfas
 	if h := m.holds[id]; h != nil && h.event == e {
 		return h, holdfast.OK
 	}
-	if how, ok := m.ended[id]; ok {
-		return nil, how
+	if endReason, ok := m.ended[id]; ok {
+		return nil, endReason
 	}
 	return nil, holdfast.HoldUnknown
 }
@@ -499,11 +499,11 @@ func (m *model) openHold(e *modelEvent, id holdfast.HoldID, buyer holdfast.Buyer
 	return h, holdfast.OK
 }
 
-func (m *model) end(h *modelHold, how holdfast.Outcome) {
+func (m *model) end(h *modelHold, endReason holdfast.Outcome) {
 	h.event.put(h.units, nil, holdfast.Free)
 	delete(m.holds, h.id)
-	m.ended[h.id] = how
-	m.holdEnded(h, how)
+	m.ended[h.id] = endReason
+	m.holdEnded(h, endReason)
 }
 
 // liveHolds returns the buyer's unsold holds for the event, oldest first.
@@ -547,9 +547,9 @@ func (h *modelHold) amount() holdfast.Money {
 }
 
 func countOf(selections []command.SeatSelection) (n int) {
-	for _, w := range selections {
-		if w.Kind != command.SelectExtra {
-			n += max(int(w.Count), len(w.Seats))
+	for _, selection := range selections {
+		if selection.Kind != command.SelectExtra {
+			n += max(int(selection.Count), len(selection.Seats))
 		}
 	}
 	return n
@@ -584,10 +584,10 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 			return
 		}
 		var own []holdfast.SeatIndex
-		h, found := m.findHold(e, c.Hold)
+		h, outcome := m.findHold(e, c.Hold)
 		// Show a live hold only to its owner. Check that here, because the swap may have been refused before its own
 		// ownership check.
-		if found != holdfast.HoldUnknown && (h == nil || h.buyer == c.Buyer) {
+		if outcome != holdfast.HoldUnknown && (h == nil || h.buyer == c.Buyer) {
 			m.fillHoldUnlessUnknown(c.Hold, r)
 		}
 		code := e.counted(c.Code)

@@ -53,7 +53,7 @@ func (m *Machine) exportEvent(e *event, move moves.Move) holdfast.Outcome {
 		return holdfast.EventUnknown
 	case e.sale == holdfast.SaleOpen, e.holds+e.orders > moveRecordsMax, m.hasRefundEffects(e):
 		return holdfast.EventNotMovable
-	case m.state.suspended:
+	case m.state.awaitingReconciliation:
 		return holdfast.PaymentsPaused
 	}
 
@@ -204,11 +204,11 @@ func (m *Machine) refuseMoved(cmd []byte) (refused bool) {
 	}
 	r := &m.output.result
 	to, moved := m.MovedTo(event)
-	before, found, _ := m.state.outcomes.Find(id, fingerprint)
+	firstOutcome, found, _ := m.state.outcomes.Find(id, fingerprint)
 	switch {
-	case !moved && id.Shard() == m.shard && before != holdfast.EventMoved:
+	case !moved && id.Shard() == m.shard && firstOutcome != holdfast.EventMoved:
 		return false
-	case id.Shard() != m.shard, id.ValidUntil() < m.state.clock, found && before != holdfast.EventMoved:
+	case id.Shard() != m.shard, id.ValidUntil() < m.state.clock, found && firstOutcome != holdfast.EventMoved:
 		// The command may have run before the move, so do not tell the client to send it to the new shard.
 		r.Outcome = holdfast.CommandExpired
 	case id.ValidUntil() > m.state.clock.Add(holdfast.ValidityMax):

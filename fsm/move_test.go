@@ -179,7 +179,7 @@ func TestMoveRefusesDamagedData(t *testing.T) {
 // fields.
 func TestMoveKnowsEveryFieldOfTheState(t *testing.T) {
 	known := strings.Fields(`
-		index clock wallMs restoreEpoch suspended lastEffectID outcomes endedHolds moves sweepBuyer sweepPayment sweepEffect
+		index clock wallMs restoreEpoch awaitingReconciliation lastEffectID outcomes endedHolds moves sweepBuyer sweepPayment sweepEffect
 		pictures events holds orders totals buyers waitlist payments effects promos codes persons manualRefunds chunks
 		requests audit rules`)
 	for field := range reflect.TypeFor[state]().Fields() {

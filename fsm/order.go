@@ -73,12 +73,12 @@ func (m *Machine) releaseOrderUnits(slot uint32, selected func(place int) bool) 
 	totals := m.editTotals(h.Order)
 	m.ownUnits = e.unitsOf(&h, m.ownUnits[:0])
 	stay, dead, amount, gone := m.ownUnits[:0:len(m.ownUnits)], uint64(0), int64(0), []holdfast.SeatIndex(nil)
-	for place, unit := range m.ownUnits {
-		if selected(place) {
+	for index, unit := range m.ownUnits {
+		if selected(index) {
 			gone = append(gone, unit)
 			continue
 		}
-		dead |= totals.RefundedUnits >> place & 1 << len(stay)
+		dead |= totals.RefundedUnits >> index & 1 << len(stay)
 		amount += e.unitPrice(h.Prices, unit)
 		stay = append(stay, unit)
 	}
@@ -92,15 +92,15 @@ func (m *Machine) releaseOrderUnits(slot uint32, selected func(place int) bool) 
 		e.units.Link(stay)
 		changed.First = stay[0]
 	}
-	m.state.buyers.Edit(h.Buyer).Units -= e.units.Tickets(gone)
+	m.state.buyers.Edit(h.Buyer).Tickets -= e.units.Tickets(gone)
 }
 
 // refund records that the buyer gets back the money for some seats, and puts the seats back on sale if the command says
 // so. They are on sale at once, before the bank has transferred the money.
 func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
-	e, slot, found := m.findOrder(c.Event, c.Order)
-	if found != holdfast.OK {
-		return found
+	e, slot, outcome := m.findOrder(c.Event, c.Order)
+	if outcome != holdfast.OK {
+		return outcome
 	}
 	h := m.state.holds.At(slot)
 	o := m.state.orders.At(h.Order)
@@ -120,7 +120,7 @@ func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
 		m.refundByHand(h.Order, owed, c.ByHand)
 	}
 	if c.ReturnSeats {
-		m.releaseOrderUnits(slot, func(place int) bool { return chosen>>place&1 != 0 })
+		m.releaseOrderUnits(slot, func(index int) bool { return chosen>>index&1 != 0 })
 	}
 	m.updateRefundedOrder(slot)
 	return holdfast.OK
@@ -147,16 +147,16 @@ func (m *Machine) selectRefundUnits(e *event, h *holdRecord, o *orderRecord, c *
 		return chosen, true
 	}
 	for _, unit := range c.Seats {
-		place := -1
+		index := -1
 		for i := range m.ownUnits {
 			if m.ownUnits[i] == unit {
-				place = i
+				index = i
 			}
 		}
-		if place < 0 || chosen>>place&1 != 0 || refunded>>place&1 != 0 && !c.ReturnSeats {
+		if index < 0 || chosen>>index&1 != 0 || refunded>>index&1 != 0 && !c.ReturnSeats {
 			return 0, false
 		}
-		chosen |= 1 << place
+		chosen |= 1 << index
 	}
 	return chosen, true
 }
@@ -170,15 +170,15 @@ func (m *Machine) refundUnits(e *event, slot uint32, chosen uint64, reason holdf
 	totals := m.editTotals(h.Order)
 	o := m.state.orders.At(h.Order)
 	weight := int64(0) // total price of the units that are not refunded
-	for place, unit := range m.ownUnits {
-		if totals.RefundedUnits>>place&1 == 0 {
+	for index, unit := range m.ownUnits {
+		if totals.RefundedUnits>>index&1 == 0 {
 			weight += e.unitPrice(h.Prices, unit)
 		}
 	}
 	live, owed, kept := m.unrefundedUnits(o), int64(0), int64(0)
 	rule, _ := e.spec.Currency.Rule()
-	for place, unit := range m.ownUnits {
-		if chosen>>place&1 == 0 || totals.RefundedUnits>>place&1 != 0 {
+	for index, unit := range m.ownUnits {
+		if chosen>>index&1 == 0 || totals.RefundedUnits>>index&1 != 0 {
 			continue
 		}
 		price := e.unitPrice(h.Prices, unit)
@@ -193,7 +193,7 @@ func (m *Machine) refundUnits(e *event, slot uint32, chosen uint64, reason holdf
 			kept, amount = kept+fee, amount-fee
 		}
 		owed += amount
-		totals.RefundedUnits |= 1 << place
+		totals.RefundedUnits |= 1 << index
 		weight -= price
 		live--
 	}
@@ -261,7 +261,7 @@ func (m *Machine) enqueueRefund(payment uint32) {
 	if p.State != holdfast.PaymentCaptured || p.Dispute == holdfast.DisputeOpened {
 		return
 	}
-	if p.Effect != 0 && m.rules >= 1 {
+	if p.Effect != 0 && m.rulesVersion >= 1 {
 		x := m.state.effects.At(p.Effect)
 		answered := x.Kind == holdfast.EffectRefund && (x.LatestMs != 0 || x.State == holdfast.EffectDeadLettered)
 		if answered && p.Owed > p.EarlierRefunds+x.Amount {
@@ -395,9 +395,9 @@ func (m *Machine) unrefundedUnits(o *orderRecord) int {
 
 // mailOrder sends the buyer an email about the order's current state.
 func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
-	e, slot, found := m.findOrder(c.Event, c.Order)
-	if found != holdfast.OK {
-		return found
+	e, slot, outcome := m.findOrder(c.Event, c.Order)
+	if outcome != holdfast.OK {
+		return outcome
 	}
 	order := m.state.holds.At(slot).Order
 	o := m.state.orders.At(order)
@@ -406,7 +406,7 @@ func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 	}
 
 	if c.Contact != (holdfast.ContactID{}) {
-		corrected := m.rules >= 3 && m.hasAddress(e, o) && m.state.totalsOf(o).Contact != c.Contact
+		corrected := m.rulesVersion >= 3 && m.hasAddress(e, o) && m.state.totalsOf(o).Contact != c.Contact
 		totals := m.editTotals(order)
 		totals.Contact = c.Contact
 		if corrected && totals.Serial < math.MaxUint16 {

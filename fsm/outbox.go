@@ -119,11 +119,11 @@ func (m *Machine) unscheduleEffect(slot uint32) {
 
 // activateDelayedEffects moves effects whose delay has passed to dueEffects.
 func (m *Machine) activateDelayedEffects() {
-	m.activated = m.delayedEffects.Due(m.state.clock, m.activated[:0], func(slot uint32) (id holdfast.HoldID) {
+	m.activatedEffects = m.delayedEffects.Due(m.state.clock, m.activatedEffects[:0], func(slot uint32) (id holdfast.HoldID) {
 		binary.BigEndian.PutUint64(id[:], uint64(m.state.effects.At(slot).ID))
 		return id
 	})
-	for _, slot := range m.activated {
+	for _, slot := range m.activatedEffects {
 		m.delayedEffects.Remove(slot)
 		m.dueEffects.Add(slot, effectPriority(m.state.effects.At(slot)))
 		m.state.events[m.state.effects.At(slot).Event].dueEffects++
@@ -165,7 +165,7 @@ func (m *Machine) retryLater(slot uint32, code string) {
 // has been pending, capped at an hour. Polls do not count towards effectTriesMax; they stop after pendingWithinMs.
 func (m *Machine) pollEffect(slot uint32, code string) {
 	x := m.state.effects.Edit(slot)
-	if x.Kind != holdfast.EffectRefund && (x.Kind != holdfast.EffectVoid || m.rules < 3) {
+	if x.Kind != holdfast.EffectRefund && (x.Kind != holdfast.EffectVoid || m.rulesVersion < 3) {
 		m.retryLater(slot, code)
 		return
 	}

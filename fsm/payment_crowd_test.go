@@ -175,13 +175,13 @@ func (r *randomQueuePayments) after(s *shard, cmds []command.Command, results []
 // checkNoOvertaking checks that no seat stays free while an eligible visitor on the waitlist wants it.
 func checkNoOvertaking(s *shard) {
 	e := s.m.event(theEvent)
-	if e.sale != holdfast.SaleOpen || s.m.state.suspended {
+	if e.sale != holdfast.SaleOpen || s.m.state.awaitingReconciliation {
 		return
 	}
 	for _, slot := range e.waitlist {
 		r := s.m.state.waitlist.At(slot)
 		b := s.m.state.buyers.At(r.Buyer)
-		if b.NewestHold != 0 && !e.rules.ManyOpenHolds || uint32(r.Count) > e.remainingLimit(b.Units) {
+		if b.NewestHold != 0 && !e.rules.ManyOpenHolds || uint32(r.Count) > e.remainingLimit(b.Tickets) {
 			continue
 		}
 		if s.m.picker.Pick(&e.units, &seating.Request{Selections: []command.SeatSelection{r.selection(e)}}) == holdfast.OK {

@@ -86,11 +86,11 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 				if got != r.want {
 					t.Fatalf("step %d: %s, want %s", i, got.String(), r.want.String())
 				}
-				place := slices.Index(holdfast.Outcomes(), got)
-				if got != holdfast.OK && place < last {
+				index := slices.Index(holdfast.Outcomes(), got)
+				if got != holdfast.OK && index < last {
 					t.Errorf("step %d: %s comes after a refusal with lower precedence", i, got.String())
 				}
-				last = place
+				last = index
 				reached[got] = true
 			}
 		})
@@ -151,7 +151,7 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 		refusal{holdfast.AmountMismatch, &command.AckEffect{Effect: acked.ID, Result: holdfast.EffectDone, Amount: eur(1), Payment: "pi_u"}},
 		refusal{holdfast.PaymentReused, &command.AckEffect{Effect: acked.ID, Result: holdfast.EffectDone, Amount: eur(5000), Payment: "pi_u"}},
 		refusal{holdfast.OK, &command.AckEffect{Effect: acked.ID, Result: holdfast.EffectDone, Amount: eur(5000)}},
-		refusal{holdfast.EffectUnknown, &command.AckEffect{Effect: acked.ID, Result: holdfast.EffectDone, Amount: eur(5000)}})
+		refusal{holdfast.EffectNotFound, &command.AckEffect{Effect: acked.ID, Result: holdfast.EffectDone, Amount: eur(5000)}})
 	ladder("fail payment", s, refusal{holdfast.EventUnknown, &command.FailPayment{Header: elsewhere, Attempt: 1}},
 		refusal{holdfast.PaymentReused, failing(b.Hold, 1, "pi_u")}, refusal{holdfast.PaymentUnknown, failing(b.Hold, 7, "pi_u")},
 		refusal{holdfast.PaymentInUse, failing(b.Hold, 1, "pi_b")}, refusal{holdfast.OK, failing(used.Hold, 1, "pi_u")})
@@ -179,7 +179,7 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 	last := s.m.Effects(1, 1000)
 	pending := last[len(last)-1].ID
 	ladder("mark a pending refund", s, refusal{holdfast.EventUnknown, &command.MarkRefunded{Header: elsewhere, Effect: pending, Reference: "r"}},
-		refusal{holdfast.EffectUnknown, &command.MarkRefunded{Effect: 999, Reference: "r"}}, refusal{holdfast.RefundPending, &command.MarkRefunded{Effect: pending, Reference: "r"}})
+		refusal{holdfast.EffectNotFound, &command.MarkRefunded{Effect: 999, Reference: "r"}}, refusal{holdfast.RefundPending, &command.MarkRefunded{Effect: pending, Reference: "r"}})
 	refunded := func(ref, currency string, recorded, minor int64) command.Command {
 		return &command.ReportRefunds{Payment: ref, RecordedMinor: recorded, Refunded: holdfast.Money{AmountMinor: minor, Currency: holdfast.Currency(currency)}}
 	}
@@ -190,7 +190,7 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 	s.must(holdfast.OK, dispute(holdfast.DisputeOpened, "pi_b", 5000))
 	ladder("mark a refund during a dispute", s, refusal{holdfast.OrderDisputed, &command.MarkRefunded{Effect: pending, Reference: "r"}})
 	ladder("retry effect", s, refusal{holdfast.EventUnknown, &command.RetryEffect{Header: elsewhere, Effect: pending}},
-		refusal{holdfast.OrderDisputed, &command.RetryEffect{Effect: pending}}, refusal{holdfast.EffectUnknown, &command.RetryEffect{Effect: 999}})
+		refusal{holdfast.OrderDisputed, &command.RetryEffect{Effect: pending}}, refusal{holdfast.EffectNotFound, &command.RetryEffect{Effect: 999}})
 	ladder("put person", s, refusal{holdfast.EventUnknown, &command.PutPerson{Header: elsewhere, Blob: []byte{1}}},
 		refusal{holdfast.HoldUnknown, &command.PutPerson{Hold: holdfast.HoldID{9}, Blob: []byte{1}}}, refusal{holdfast.OK, &command.PutPerson{Hold: b.Hold, Blob: []byte{1}}},
 		refusal{holdfast.OK, &command.ErasePerson{Hold: b.Hold}}, refusal{holdfast.EventUnknown, &command.ErasePerson{Header: elsewhere, Hold: b.Hold}})

@@ -158,7 +158,7 @@ func (m *Machine) Attempt(hold holdfast.HoldID, attempt holdfast.Attempt) (Payme
 
 // RestoreEpoch returns the epoch, and whether holds and payments are suspended until payments are reconciled.
 func (m *Machine) RestoreEpoch() (holdfast.RestoreEpoch, bool) {
-	return m.state.restoreEpoch, m.state.suspended
+	return m.state.restoreEpoch, m.state.awaitingReconciliation
 }
 
 // Ledger returns the money totals of an event. It scans all payments and orders, which delays commands;

@@ -54,7 +54,7 @@ func (m *Machine) endPhaseQueue(e *event) {
 		if m.idleSessions.Has(slot) {
 			m.idleSessions.Remove(slot)
 		}
-		*m.state.buyers.Edit(slot) = buyerRecord{ID: b.ID, Event: b.Event, CoolDownUntil: b.CoolDownUntil, Units: b.Units, NewestHold: b.NewestHold,
+		*m.state.buyers.Edit(slot) = buyerRecord{ID: b.ID, Event: b.Event, CoolDownUntil: b.CoolDownUntil, Tickets: b.Tickets, NewestHold: b.NewestHold,
 			Waitlist: b.Waitlist}
 	}
 	m.changedQueues = slices.DeleteFunc(m.changedQueues, func(x *event) bool { return x == e })
@@ -150,9 +150,9 @@ func (m *Machine) announceTo(e *event, order uint32) bool {
 // returnOrder refunds an order whose buyer cannot come on the new date. Orders paid outside the provider, such as by
 // invoice, must be refunded by the organizer.
 func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
-	e, slot, found := m.findOrder(c.Event, c.Order)
-	if found != holdfast.OK {
-		return found
+	e, slot, outcome := m.findOrder(c.Event, c.Order)
+	if outcome != holdfast.OK {
+		return outcome
 	}
 	o := m.state.orders.At(m.state.holds.At(slot).Order)
 	switch {
@@ -162,9 +162,9 @@ func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
 		return holdfast.ReturnNotAllowed
 	}
 	refund := command.Refund{Header: c.Header, Order: c.Order, Reason: holdfast.RefundOrganizer, ReturnSeats: true}
-	for place, unit := range e.unitsOf(m.state.holds.At(slot), nil) {
+	for index, unit := range e.unitsOf(m.state.holds.At(slot), nil) {
 		// Skip seats that were refunded earlier: listing them would put them back on sale.
-		if m.state.totalsOf(o).RefundedUnits>>place&1 == 0 {
+		if m.state.totalsOf(o).RefundedUnits>>index&1 == 0 {
 			refund.Seats = append(refund.Seats, unit)
 		}
 	}
@@ -234,11 +234,11 @@ func (m *Machine) checkAccess(e *event, allocation holdfast.AllocationIndex, cod
 	return slot, o
 }
 
-// allocationFor returns the allocation in which a buyer's seats are sold now. code is the slot of the buyer's code, which
+// allocationFor returns the allocation in which a buyer's seats are sold now. codeSlot is the buyer's code, which
 // can unlock an allocation; 0: none.
-func (m *Machine) allocationFor(e *event, allocation holdfast.AllocationIndex, code uint32) holdfast.AllocationIndex {
-	if code != 0 && !e.isAccessible(allocation) {
-		if unlocked := m.state.codes.At(code).Allocation; unlocked != holdfast.Public {
+func (m *Machine) allocationFor(e *event, allocation holdfast.AllocationIndex, codeSlot uint32) holdfast.AllocationIndex {
+	if codeSlot != 0 && !e.isAccessible(allocation) {
+		if unlocked := m.state.codes.At(codeSlot).Allocation; unlocked != holdfast.Public {
 			allocation = unlocked
 		}
 	}
@@ -250,23 +250,23 @@ func (m *Machine) allocationFor(e *event, allocation holdfast.AllocationIndex, c
 
 func compareCodes(a, b holdfast.AccessCode) int { return slices.Compare(a[:], b[:]) }
 
-// selectCodeSeats restricts a request to an access code's seats, if the code lists any. Explicitly selected seats must
-// be on the list; a request by quantity gets the first free ones. It returns false if the request cannot be met.
-func (m *Machine) selectCodeSeats(e *event, code uint32, r *seating.Request) bool {
-	if code == 0 || len(m.state.codes.At(code).Seats) == 0 || seating.SelectedTickets(r.Selections) == 0 {
+// restrictToCodeSeats restricts a request to an access code's seats, if the code lists any. Explicitly selected seats
+// must be on the list; a request by quantity gets the first free ones. It returns false if the request cannot be met.
+func (m *Machine) restrictToCodeSeats(e *event, codeSlot uint32, r *seating.Request) bool {
+	if codeSlot == 0 || len(m.state.codes.At(codeSlot).Seats) == 0 || seating.SelectedTickets(r.Selections) == 0 {
 		return true
 	}
-	all, count := m.state.codes.At(code).Seats, 0
+	all, count := m.state.codes.At(codeSlot).Seats, 0
 	var seats []holdfast.SeatIndex
 	var extras []command.SeatSelection
 	for i := range r.Selections {
-		switch w := &r.Selections[i]; w.Kind {
+		switch selection := &r.Selections[i]; selection.Kind {
 		case command.SelectSeats:
-			seats = append(seats, w.Seats...)
+			seats = append(seats, selection.Seats...)
 		case command.SelectExtra:
-			extras = append(extras, *w)
+			extras = append(extras, *selection)
 		default:
-			count += int(w.Count)
+			count += int(selection.Count)
 		}
 	}
 	for _, u := range seats {
@@ -289,31 +289,31 @@ func (e *event) needsCode(t holdfast.PriceTypeIndex) bool {
 }
 
 // codePrice returns the price type of the code in a slot; 0 if it has none, or if the slot is 0.
-func (m *Machine) codePrice(code uint32) holdfast.PriceTypeIndex {
-	if code == 0 {
+func (m *Machine) codePrice(codeSlot uint32) holdfast.PriceTypeIndex {
+	if codeSlot == 0 {
 		return 0
 	}
-	return m.state.codes.At(code).PriceType
+	return m.state.codes.At(codeSlot).PriceType
 }
 
 // applyCodePrice applies the price type of a hold's access code to picked seats that have the default type, up to the
 // per-order limit. before is the hold's previous code. If the code is unchanged, only new seats are affected. Otherwise
 // seats lose the price type that the previous code unlocked.
-func (m *Machine) applyCodePrice(e *event, code, before uint32) {
-	if code == 0 || e.priceTypes == 1 {
+func (m *Machine) applyCodePrice(e *event, codeSlot, before uint32) {
+	if codeSlot == 0 || e.priceTypes == 1 {
 		return
 	}
-	kind := m.codePrice(code)
+	kind := m.codePrice(codeSlot)
 	left := cmp.Or(int(e.spec.Prices.Types[kind].PerOrderMax), holdfast.UnitsPerHoldMax)
 	for _, unit := range m.picker.Units {
 		if has := e.units.PriceType(unit); has == kind {
 			left--
-		} else if code != before && e.needsCode(has) {
+		} else if codeSlot != before && e.needsCode(has) {
 			e.units.SetPriceType(unit, 0)
 		}
 	}
 	for _, unit := range m.picker.Units {
-		if left > 0 && e.units.PriceType(unit) == 0 && !e.units.IsExtra(unit) && (code != before || e.units.Owner(unit) == 0) {
+		if left > 0 && e.units.PriceType(unit) == 0 && !e.units.IsExtra(unit) && (codeSlot != before || e.units.Owner(unit) == 0) {
 			e.units.SetPriceType(unit, kind)
 			left--
 		}
@@ -329,10 +329,10 @@ func (m *Machine) codeOf(hold uint32) uint32 {
 }
 
 // useCode records that a hold uses a code, and releases the hold's previous code.
-func (m *Machine) useCode(code, hold uint32) {
+func (m *Machine) useCode(codeSlot, hold uint32) {
 	h := m.state.holds.Edit(hold)
 	h.UsesCode = true
-	m.state.codes.Use(code, h.ID)
+	m.state.codes.Use(codeSlot, h.ID)
 }
 
 // CodeView is an access code with its uses.

@@ -554,14 +554,14 @@ func (d *driver) selections(t *rapid.T, e *modelEvent) (selections []command.Sea
 			}
 		case "row": // select up to four consecutive seats
 			first := d.unit(e).Draw(t, "first")
-			w := command.SeatSelection{Kind: command.SelectSeats}
+			selection := command.SeatSelection{Kind: command.SelectSeats}
 			for i := range holdfast.SeatIndex(between(t, "count", 1, 4)) {
-				w.Seats = append(w.Seats, min(first, holdfast.SeatIndex(len(e.units)-1))+i)
+				selection.Seats = append(selection.Seats, min(first, holdfast.SeatIndex(len(e.units)-1))+i)
 			}
-			if last := w.Seats[len(w.Seats)-1]; int(last) >= len(e.units) && often(t, "within", 9, 10) {
-				w.Seats = w.Seats[:1]
+			if last := selection.Seats[len(selection.Seats)-1]; int(last) >= len(e.units) && often(t, "within", 9, 10) {
+				selection.Seats = selection.Seats[:1]
 			}
-			selections = append(selections, w)
+			selections = append(selections, selection)
 		case "seats": // select up to four random seats, occasionally with a duplicate
 			seats := rapid.SliceOfN(d.unit(e), 1, 4).Draw(t, "seats")
 			if often(t, "distinct", 9, 10) {
@@ -570,18 +570,18 @@ func (d *driver) selections(t *rapid.T, e *modelEvent) (selections []command.Sea
 			}
 			selections = append(selections, command.SeatSelection{Kind: command.SelectSeats, Seats: seats})
 		case "best":
-			w := command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier,
+			selection := command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier,
 				Count: uint8(between(t, "count", 1, 6)), Adjacent: rapid.Bool().Draw(t, "adjacent")}
 			if at := d.section(t, e, false); at >= 0 && often(t, "in a section", 1, 2) {
-				w.Section = holdfast.SectionIndex(at)
+				selection.Section = holdfast.SectionIndex(at)
 			}
 			if often(t, "of a tier", 1, 3) {
-				w.Tier = drawTier(t, &e.spec)
+				selection.Tier = drawTier(t, &e.spec)
 			}
 			if often(t, "of no tier", 1, 60) {
-				w.Tier = holdfast.TierIndex(len(e.spec.Tiers))
+				selection.Tier = holdfast.TierIndex(len(e.spec.Tiers))
 			}
-			selections = append(selections, w)
+			selections = append(selections, selection)
 		case "general":
 			if at := d.section(t, e, true); at >= 0 {
 				selections = append(selections, command.SeatSelection{Kind: command.SelectGeneral, Section: holdfast.SectionIndex(at), Count: uint8(between(t, "count", 1, 5))})

@@ -107,20 +107,20 @@ func (d *driver) largeSelections(t *rapid.T, e *modelEvent) (selections []comman
 		if count == 0 {
 			break
 		}
-		w := command.SeatSelection{Kind: command.SelectBest, Section: one(t, "section", holdfast.AnySection, 0, 1), Tier: one(t, "tier", holdfast.AnyTier, 0, 1),
+		selection := command.SeatSelection{Kind: command.SelectBest, Section: one(t, "section", holdfast.AnySection, 0, 1), Tier: one(t, "tier", holdfast.AnyTier, 0, 1),
 			Count: uint8(count), Adjacent: rapid.Bool().Draw(t, "adjacent")}
 		switch word(t, "want", "best best best general row") {
 		case "general":
-			w = command.SeatSelection{Kind: command.SelectGeneral, Section: 2, Count: uint8(count)}
+			selection = command.SeatSelection{Kind: command.SelectGeneral, Section: 2, Count: uint8(count)}
 		case "row":
 			first := uniform(len(e.units)).Draw(t, "first")
-			w = command.SeatSelection{Kind: command.SelectSeats}
+			selection = command.SeatSelection{Kind: command.SelectSeats}
 			for u := first; u < min(first+count, len(e.units)); u++ {
-				w.Seats = append(w.Seats, holdfast.SeatIndex(u))
+				selection.Seats = append(selection.Seats, holdfast.SeatIndex(u))
 			}
 		}
 		left -= count
-		selections = append(selections, w)
+		selections = append(selections, selection)
 	}
 	return selections
 }

@@ -184,7 +184,7 @@ func (d *driver) apply(t *rapid.T, step uint32, count int, draw func() command.C
 // checkNear checks that the alternative seats suggested for a refused Hold can really be held.
 func (d *driver) checkNear(t *rapid.T, c command.Command, r command.Result) {
 	hold, ok := c.(*command.Hold)
-	if !ok || len(r.Alternatives) == 0 || slices.ContainsFunc(hold.Selections, func(w command.SeatSelection) bool { return w.Kind != command.SelectSeats }) {
+	if !ok || len(r.Alternatives) == 0 || slices.ContainsFunc(hold.Selections, func(selection command.SeatSelection) bool { return selection.Kind != command.SelectSeats }) {
 		return
 	}
 	e := d.model.events[hold.Event]
@@ -389,11 +389,11 @@ func (d *driver) observe(t *rapid.T, m *fsm.Machine) {
 			must("order", order, orderOf(h))
 		}
 	}
-	for id, how := range d.model.ended {
+	for id, endReason := range d.model.ended {
 		_, there := m.Hold(id)
 		got, ok := m.OutcomeOf(id)
-		if there || !ok || got != how {
-			t.Fatalf("%s: hold found: %v; outcome found: %v, %s; the model has %s", id, there, ok, got.String(), how.String())
+		if there || !ok || got != endReason {
+			t.Fatalf("%s: hold found: %v; outcome found: %v, %s; the model has %s", id, there, ok, got.String(), endReason.String())
 		}
 	}
 }

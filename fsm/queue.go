@@ -180,17 +180,17 @@ func (e *event) nextScheduledMs(nowMs int64) (ms int64) {
 
 // planWake computes the time of the next scheduled change of all events.
 func (m *Machine) planWake() {
-	m.wakeMs = 0
+	m.nextScheduledMs = 0
 	for _, e := range m.state.events {
-		if at := e.nextScheduledMs(m.state.wallMs); at != 0 && (m.wakeMs == 0 || at < m.wakeMs) {
-			m.wakeMs = at
+		if at := e.nextScheduledMs(m.state.wallMs); at != 0 && (m.nextScheduledMs == 0 || at < m.nextScheduledMs) {
+			m.nextScheduledMs = at
 		}
 	}
 }
 
 // applyDueSchedules applies the scheduled changes, event by event in the order of creation.
 func (m *Machine) applyDueSchedules() {
-	if m.wakeMs == 0 || m.wakeMs > m.state.wallMs {
+	if m.nextScheduledMs == 0 || m.nextScheduledMs > m.state.wallMs {
 		return
 	}
 	for _, e := range m.state.events {
@@ -315,7 +315,7 @@ func (m *Machine) setQueue(c *command.SetQueue) holdfast.Outcome {
 func (m *Machine) publishQueueChanges() {
 	for _, e := range m.changedQueues {
 		e.queue.changed = false
-		if q := e.queue; m.rules >= 3 {
+		if q := e.queue; m.rulesVersion >= 3 {
 			e.activity.Record(sales.Sample{AtMs: m.state.wallMs, Tail: uint32(q.tail), Called: uint32(q.calledUpTo),
 				Admitted: uint32(q.history.totals.Arrived)})
 		}

@@ -224,9 +224,9 @@ func TestSchedulesFollowTheWallClock(t *testing.T) {
 	spec.Queue = command.QueueRules{Enabled: true, OpensMs: 20_000, DrawMs: 30_000, SaleMs: 40_000}
 	// The test shard advances the wall clock by one second per entry, so the scheduled times are still in the future.
 	s.must(holdfast.OK, &command.PutEvent{Spec: spec})
-	equal(t, "the next scheduled time", s.m.WakeMs(), 40_000)
+	equal(t, "the next scheduled time", s.m.NextScheduledMs(), 40_000)
 	s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
-	equal(t, "the next scheduled time", s.m.WakeMs(), 20_000)
+	equal(t, "the next scheduled time", s.m.NextScheduledMs(), 20_000)
 	for s.m.WallMs() < 45_000 {
 		at := s.m.WallMs()
 		queue, _ := s.m.Queue(theEvent)
@@ -243,7 +243,7 @@ func TestSchedulesFollowTheWallClock(t *testing.T) {
 		equal(t, fmt.Sprint("the sale at ", at), view.Sale == holdfast.SaleOpen, at >= 40_000)
 		s.entry(0)
 	}
-	equal(t, "the next scheduled time after all changes", s.m.WakeMs(), 0)
+	equal(t, "the next scheduled time after all changes", s.m.NextScheduledMs(), 0)
 }
 
 // TestTurnsDoNotExpireWhilePaused: while a sale is paused, neither turns nor sessions expire.

@@ -240,7 +240,7 @@ func (m *Machine) stopIdleTimer(h *holdRecord) {
 
 // updateEntryAfterHold updates the queue entry when a hold has ended. An expired hold ends the session; after a release
 // the session continues. An offer from the waitlist ends in both cases.
-func (m *Machine) updateEntryAfterHold(h *holdRecord, how holdfast.Outcome) {
+func (m *Machine) updateEntryAfterHold(h *holdRecord, endReason holdfast.Outcome) {
 	e, b := m.state.events[h.Event], m.state.buyers.At(h.Buyer)
 	e.queue.history.payRate.add(0, 1)
 	switch state, _ := b.queueState(); {
@@ -248,7 +248,7 @@ func (m *Machine) updateEntryAfterHold(h *holdRecord, how holdfast.Outcome) {
 		m.moveToBack(e, h.Buyer)
 		m.setQueueState(e, h.Buyer, holdfast.EntrySessionExpired)
 	case state != holdfast.EntryAdmitted:
-	case how == holdfast.HoldExpired || b.NewestHold == 0 && b.SessionEnds <= m.state.clock:
+	case endReason == holdfast.HoldExpired || b.NewestHold == 0 && b.SessionEnds <= m.state.clock:
 		m.expireSession(e, h.Buyer)
 	case b.NewestHold == 0:
 		m.state.buyers.Edit(h.Buyer).IdleEnds = m.state.clock + fromMs(e.queueRules().IdleMs)
@@ -413,7 +413,7 @@ func (m *Machine) sweepBuyers(commands int) {
 		if !buyers.Has(slot) {
 			continue
 		}
-		if b := buyers.At(slot); b.Units == 0 && b.NewestHold == 0 && b.Waitlist == 0 &&
+		if b := buyers.At(slot); b.Tickets == 0 && b.NewestHold == 0 && b.Waitlist == 0 &&
 			b.CoolDownUntil <= m.state.clock && m.orderCounts.get(slot) == 0 && m.purgeQueueEntry(b) {
 			m.byBuyer.Remove(m.hashBuyer(b.Event, b.ID), slot)
 			buyers.Remove(slot)

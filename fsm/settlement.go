@@ -118,16 +118,16 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 		price += e.prices[p.Prices][int(e.units.Tier(unit))*e.priceTypes+int(types[i])]
 	}
 	// Do not sell if the price no longer matches, which happens when seats have moved to another tier.
-	if m.rules >= 3 && price != p.Quote.SeatsMinor {
+	if m.rulesVersion >= 3 && price != p.Quote.SeatsMinor {
 		return false
 	}
 	selections, tickets := e.units.Reselect(seats), e.units.Tickets(seats)
 	allocation := e.units.Allocation(seats[0])
-	buyer := m.findBuyer(e, p.Buyer)
-	if o := m.checkBuyer(e, buyer, tickets); o != holdfast.OK && o != holdfast.BuyerCoolingDown {
+	buyerSlot := m.findBuyer(e, p.Buyer)
+	if o := m.checkBuyer(e, buyerSlot, tickets); o != holdfast.OK && o != holdfast.BuyerCoolingDown {
 		return false
 	}
-	if buyer != 0 && tickets > e.remainingLimit(m.state.buyers.At(buyer).Units) {
+	if buyerSlot != 0 && tickets > e.remainingLimit(m.state.buyers.At(buyerSlot).Tickets) {
 		return false
 	}
 	if promo := e.checkout.Promo(p.Promo); p.Promo != (holdfast.PromoCode{}) && (promo == nil || !m.canUsePromo(e, promo, false)) {
@@ -142,15 +142,15 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	for i, unit := range seats {
 		e.units.SetPriceType(unit, types[i])
 	}
-	if buyer == 0 {
-		buyer = m.addBuyer(e, p.Buyer)
+	if buyerSlot == 0 {
+		buyerSlot = m.addBuyer(e, p.Buyer)
 	}
 	slot := m.addHold(holdRecord{
-		ID: p.Hold, Deadline: m.state.clock + 1, Amount: e.price(p.Prices, seats), Buyer: buyer, Event: e.index, Prices: p.Prices,
+		ID: p.Hold, Deadline: m.state.clock + 1, Amount: e.price(p.Prices, seats), Buyer: buyerSlot, Event: e.index, Prices: p.Prices,
 		Attempt: p.Attempt, Count: p.SeatCount, State: holdfast.HoldOpen,
 	})
 	m.assignUnits(e, slot, seats)
-	m.state.buyers.Edit(buyer).Units += tickets
+	m.state.buyers.Edit(buyerSlot).Tickets += tickets
 	m.addPromoUse(payment)
 	order := m.makeOrder(e, slot, orderRecord{Kind: command.SoldByPayment}, totalsOfPayment(&p), string(p.ref()))
 	m.state.payments.Edit(payment).Order = order
@@ -277,7 +277,7 @@ func (m *Machine) ackEffect(c *command.AckEffect) holdfast.Outcome {
 	}
 	slot := m.findEffect(c.Effect)
 	if slot == 0 || m.state.effects.At(slot).Event != e.index {
-		return holdfast.EffectUnknown
+		return holdfast.EffectNotFound
 	}
 	x := *m.state.effects.At(slot)
 	moves := c.Result == holdfast.EffectDone && (x.Kind == holdfast.EffectCapture || x.Kind == holdfast.EffectRefund)
@@ -423,7 +423,7 @@ func (m *Machine) retryEffect(c *command.RetryEffect) holdfast.Outcome {
 	}
 	slot := m.findEffect(c.Effect)
 	if slot == 0 || m.state.effects.At(slot).Event != e.index {
-		return holdfast.EffectUnknown
+		return holdfast.EffectNotFound
 	}
 	if p := m.state.effects.At(slot).Payment; p != 0 && m.state.payments.At(p).Dispute == holdfast.DisputeOpened {
 		return holdfast.OrderDisputed
@@ -445,7 +445,7 @@ func (m *Machine) markRefunded(c *command.MarkRefunded) holdfast.Outcome {
 	}
 	slot := m.findEffect(c.Effect)
 	if slot == 0 || m.state.effects.At(slot).Event != e.index || m.state.effects.At(slot).Kind != holdfast.EffectRefund {
-		return holdfast.EffectUnknown
+		return holdfast.EffectNotFound
 	}
 	x := *m.state.effects.At(slot)
 	if m.state.payments.At(x.Payment).Dispute == holdfast.DisputeOpened {

@@ -356,10 +356,10 @@ func New(cfg Config) *Machine {
 
 // rebuildIndexes computes all fields that a snapshot does not store, after a restore or the move of an event.
 func (m *Machine) rebuildIndexes(seed uint64) {
-	m.seed, m.rules = seed, m.state.rules
+	m.seed, m.rulesVersion = seed, m.state.rules
 	m.eventIndex = make(map[holdfast.EventID]uint16, len(m.state.events))
-	for place, e := range m.state.events {
-		e.index, e.holds, e.orders = uint16(place), 0, 0
+	for index, e := range m.state.events {
+		e.index, e.holds, e.orders = uint16(index), 0, 0
 		e.dueEffects, m.announcing = 0, m.announcing || e.announcement.running()
 		e.phase = e.spec.PhaseAt(m.state.wallMs)
 		e.setRules()
@@ -389,7 +389,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 		m.byHold.Add(container.HashID(m.seed, h.ID), slot)
 		if h.State == holdfast.HoldSold {
 			m.state.events[h.Event].orders++
-			m.orderCounts.count(h.Buyer)
+			m.orderCounts.increment(h.Buyer)
 		} else {
 			m.state.events[h.Event].holds++
 		}

@@ -42,10 +42,10 @@ func (m *Machine) rebuildQueueIndexes() {
 }
 
 func (s *state) writeQueues(f *frame.Writer) {
-	for place, e := range s.events {
+	for index, e := range s.events {
 		if e.queue != nil {
 			f.Begin(partQueue)
-			f.U16(uint16(place))
+			f.U16(uint16(index))
 			e.queue.write(f)
 		}
 	}
@@ -132,17 +132,17 @@ const offerFollows = 0x80
 func (s *state) readQueues(f *frame.Reader) {
 	last := -1 // event index of the previous queue; queues must be stored in ascending order
 	for f.BeginEither(partQueue, partWaitlist) == partQueue {
-		place := int(f.U16())
-		if place <= last || place >= len(s.events) || !s.events[place].spec.Queue.Enabled {
-			f.Fail("unexpected queue of event %d after that of event %d; there are %d events", place, last, len(s.events))
+		index := int(f.U16())
+		if index <= last || index >= len(s.events) || !s.events[index].spec.Queue.Enabled {
+			f.Fail("unexpected queue of event %d after that of event %d; there are %d events", index, last, len(s.events))
 		}
 		if f.Failed() {
 			return
 		}
-		last = place
+		last = index
 		l := &queueRecord{}
-		l.read(f, s.events[place].id)
-		s.events[place].queue = l
+		l.read(f, s.events[index].id)
+		s.events[index].queue = l
 	}
 	s.waitlist.Read(f, (*waitlistEntry).read)
 	if f.Failed() {

@@ -127,7 +127,7 @@ func (h *holdRecord) read(f *frame.Reader) {
 func (b *buyerRecord) write(f *frame.Writer) {
 	f.Bytes(b.ID[:])
 	f.U64(uint64(b.CoolDownUntil))
-	f.U32(b.Units)
+	f.U32(b.Tickets)
 	f.U32(b.NewestHold)
 	f.U16(b.Event)
 	f.U8(b.EntryState)
@@ -145,7 +145,7 @@ func (b *buyerRecord) write(f *frame.Writer) {
 func (b *buyerRecord) read(f *frame.Reader) {
 	b.ID = f.ID()
 	b.CoolDownUntil = holdfast.Clock(f.U64())
-	b.Units = f.U32()
+	b.Tickets = f.U32()
 	b.NewestHold = f.U32()
 	b.Event = f.U16()
 	if f.Format == formatWithoutQueues {
@@ -163,7 +163,7 @@ func (b *buyerRecord) read(f *frame.Reader) {
 func (s *state) writePayments(f *frame.Writer) {
 	f.Begin(partOutbox)
 	f.U32(uint32(s.restoreEpoch))
-	f.Bool(s.suspended)
+	f.Bool(s.awaitingReconciliation)
 	f.U64(uint64(s.lastEffectID))
 	f.U32(s.sweepPayment)
 	f.U32(s.sweepEffect)
@@ -183,7 +183,7 @@ func (s *state) writePayments(f *frame.Writer) {
 
 func (s *state) readPayments(f *frame.Reader) {
 	s.restoreEpoch = holdfast.RestoreEpoch(f.U32())
-	s.suspended = f.Bool()
+	s.awaitingReconciliation = f.Bool()
 	s.lastEffectID = holdfast.EffectID(f.U64())
 	s.sweepPayment, s.sweepEffect = f.U32(), f.U32()
 	if f.BeginEither(partManualRefunds, partPayments) == partManualRefunds {

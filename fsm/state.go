@@ -35,13 +35,13 @@ type state struct {
 	sweepBuyer uint32 // the last slot that sweepBuyers has checked
 
 	// Payments and effects of events with Checkout rules.
-	restoreEpoch holdfast.RestoreEpoch
-	suspended    bool // set by a restore; blocks holds and payments until reconciliation with the provider
-	payments     container.Slab[paymentRecord]
-	effects      container.Slab[effectRecord]
-	promos       container.Slab[promoRecord] // promotion codes in use
-	codes        accesscode.Table
-	persons      container.Slab[personRecord]
+	restoreEpoch           holdfast.RestoreEpoch
+	awaitingReconciliation bool // set by a restore; blocks holds and payments until reconciliation with the provider
+	payments               container.Slab[paymentRecord]
+	effects                container.Slab[effectRecord]
+	promos                 container.Slab[promoRecord] // promotion codes in use
+	codes                  accesscode.Table
+	persons                container.Slab[personRecord]
 	// manualRefunds lists refunds paid outside the provider, oldest first. Staff enter each of them, so there are few.
 	manualRefunds []manualRefund
 	chunks        container.Slab[chunkRecord] // data of variable length, such as personal data
@@ -140,7 +140,7 @@ func (o *orderRecord) ref() []byte { return o.Ref[:o.RefBytes] }
 type buyerRecord struct {
 	ID            holdfast.BuyerID
 	CoolDownUntil holdfast.Clock // no new hold before this time; 0 or past: no cool-down
-	Units         uint32         // number of tickets that the buyer holds, is paying for, or has bought
+	Tickets       uint32         // number of tickets that the buyer holds, is paying for, or has bought
 	NewestHold    uint32         // slot of the newest hold that is not sold
 
 	// The buyer's queue entry: see session.go.
@@ -410,7 +410,7 @@ type manualRefund struct {
 	Payment     uint32 // slot in state.payments of the refunded payment
 	AtMs        int64  // when the refund was recorded, in Unix milliseconds
 	AmountMinor int64
-	Author      string // who recorded it: see command.Authored
+	Author      string // who recorded it: see command.AuthorRange
 	Reference   string
 }
 

@@ -167,20 +167,20 @@ func (s *transcript) wants(event holdfast.EventID, words []string) (allocation h
 		words := strings.Fields(part)
 		switch words[0] {
 		case "best":
-			w := command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: uint8(number(s.t, words[1]))}
+			selection := command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: uint8(number(s.t, words[1]))}
 			for words = words[2:]; len(words) > 0; {
 				switch words[0] {
 				case "in":
-					w.Section, words = section(words[1]), words[2:]
+					selection.Section, words = section(words[1]), words[2:]
 				case "of":
-					w.Tier, words = s.tier(&spec, words[1]), words[2:]
+					selection.Tier, words = s.tier(&spec, words[1]), words[2:]
 				case "adjacent":
-					w.Adjacent, words = true, words[1:]
+					selection.Adjacent, words = true, words[1:]
 				default:
 					s.t.Fatalf("unknown option %q of a best selection", words[0])
 				}
 			}
-			selections = append(selections, w)
+			selections = append(selections, selection)
 		case "extra":
 			selections = append(selections, command.SeatSelection{Kind: command.SelectExtra, Count: uint8(number(s.t, words[1])), Section: section(words[2])})
 		case "general":

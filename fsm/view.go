@@ -213,8 +213,8 @@ func (s *state) order(slot uint32) OrderView {
 		State: o.State, LineItems: b.Quote.LineItems(), Promo: b.Promo, Contact: b.Contact, Deadline: h.Deadline, Remaining: b.Remaining,
 		EventVersion: e.version, Serial: b.Serial,
 	}
-	for place, unit := range v.Seats {
-		if b.RefundedUnits>>place&1 != 0 {
+	for index, unit := range v.Seats {
+		if b.RefundedUnits>>index&1 != 0 {
 			v.Refunded = append(v.Refunded, unit)
 		}
 	}
@@ -252,7 +252,7 @@ func (c *StateView) WallMs() int64 { return c.state.wallMs }
 
 // RestoreEpoch returns the epoch, and whether holds and payments are suspended until payments are reconciled.
 func (c *StateView) RestoreEpoch() (holdfast.RestoreEpoch, bool) {
-	return c.state.restoreEpoch, c.state.suspended
+	return c.state.restoreEpoch, c.state.awaitingReconciliation
 }
 
 // Currency returns the currency of an event, if the shard has it.
@@ -401,9 +401,9 @@ func (l *queueRecord) countEntries(called uint32) (counts [holdfast.QueueEntrySt
 	return counts
 }
 
-// WakeMs returns the time of the next scheduled opening or freeze, in Unix milliseconds; 0: none. The leader must write
-// an entry then.
-func (m *Machine) WakeMs() int64 { return m.wakeMs }
+// NextScheduledMs returns the time of the next scheduled opening or freeze, in Unix milliseconds; 0: none. The leader
+// must write an entry then.
+func (m *Machine) NextScheduledMs() int64 { return m.nextScheduledMs }
 
 // Visitor returns the state of a buyer. The buyer must have a stored queue entry, be using the waitlist, or have holds
 // in an event without a queue.
@@ -418,7 +418,7 @@ func (m *Machine) Visitor(id holdfast.EventID, buyer holdfast.BuyerID) (VisitorV
 		return VisitorView{}, false
 	}
 	b := m.state.buyers.At(slot)
-	v := VisitorView{Buyer: buyer, Number: b.Number, Position: b.Position, Units: b.Units, Waitlist: b.Waitlist != 0,
+	v := VisitorView{Buyer: buyer, Number: b.Number, Position: b.Position, Units: b.Tickets, Waitlist: b.Waitlist != 0,
 		Rank: e.waitlistRank(m, b.Waitlist)}
 	if queued {
 		var until holdfast.Clock

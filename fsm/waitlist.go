@@ -44,7 +44,7 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	entry := waitlistEntry{Event: e.index, Section: c.Section, Tier: c.Tier, Count: c.Count, Offer: c.Offer}
 	selections := []command.SeatSelection{entry.selection(e)}
 	extra := int(c.Tier) < len(e.spec.Tiers) && e.spec.Tiers[c.Tier].Extra // an extra's tier has no seats to offer
-	if extra && m.rules >= 3 || !e.validSelections(holdfast.Public, selections) {
+	if extra && m.rulesVersion >= 3 || !e.validSelections(holdfast.Public, selections) {
 		return holdfast.SelectionInvalid
 	}
 	if c.Count > e.rules.SeatsPerHold {
@@ -57,7 +57,7 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	switch {
 	case b.NewestHold != 0 && !e.rules.ManyOpenHolds:
 		return holdfast.BuyerHasHold
-	case uint32(c.Count) > e.remainingLimit(b.Units):
+	case uint32(c.Count) > e.remainingLimit(b.Tickets):
 		return holdfast.BuyerOverLimit
 	case m.picker.Pick(&e.units, &seating.Request{Selections: selections, NoOrphans: e.rules.NoOrphans}) == holdfast.OK:
 		return holdfast.WaitlistNotNeeded
@@ -177,23 +177,23 @@ const unmetSelectionsMax = 64
 // offerUnits goes through the waitlist once, and holds matching free units for each entry. It does nothing while the
 // sale is not open.
 func (m *Machine) offerUnits(e *event) {
-	if e.sale != holdfast.SaleOpen || m.state.suspended || e.audience != command.ForEveryone {
+	if e.sale != holdfast.SaleOpen || m.state.awaitingReconciliation || e.audience != command.ForEveryone {
 		return
 	}
-	m.unmet = m.unmet[:0]
-	for i := 0; i < len(e.waitlist) && len(m.unmet) < unmetSelectionsMax && e.units.ByAllocation()[holdfast.Public][holdfast.Free] > 0; {
+	m.unmetSelections = m.unmetSelections[:0]
+	for i := 0; i < len(e.waitlist) && len(m.unmetSelections) < unmetSelectionsMax && e.units.ByAllocation()[holdfast.Public][holdfast.Free] > 0; {
 		slot := e.waitlist[i]
 		r := *m.state.waitlist.At(slot)
 		b := m.state.buyers.At(r.Buyer)
-		skip := slices.ContainsFunc(m.unmet, func(t unmetSelection) bool {
+		skip := slices.ContainsFunc(m.unmetSelections, func(t unmetSelection) bool {
 			return t.section == r.Section && t.tier == r.Tier && t.count <= r.Count
 		})
-		if skip || b.NewestHold != 0 && !e.rules.ManyOpenHolds || uint32(r.Count) > e.remainingLimit(b.Units) {
+		if skip || b.NewestHold != 0 && !e.rules.ManyOpenHolds || uint32(r.Count) > e.remainingLimit(b.Tickets) {
 			i++
 			continue
 		}
 		if m.picker.Pick(&e.units, &seating.Request{Selections: []command.SeatSelection{r.selection(e)}, NoOrphans: e.rules.NoOrphans}) != holdfast.OK {
-			m.unmet = append(m.unmet, unmetSelection{r.Section, r.Tier, r.Count})
+			m.unmetSelections = append(m.unmetSelections, unmetSelection{r.Section, r.Tier, r.Count})
 			i++
 			continue
 		}
@@ -204,7 +204,7 @@ func (m *Machine) offerUnits(e *event) {
 
 // makeOffer holds the picked units for a buyer on the waitlist. For an emailed offer, id is the hold ID to use;
 // otherwise it is zero, and an ID is generated.
-func (m *Machine) makeOffer(e *event, buyer uint32, id holdfast.HoldID) {
+func (m *Machine) makeOffer(e *event, buyerSlot uint32, id holdfast.HoldID) {
 	count, prices := uint32(len(m.picker.Units)), m.pricesNow(e)
 	lastsMs := e.queueRules().OfferMs
 	if id.IsZero() {
@@ -216,12 +216,12 @@ func (m *Machine) makeOffer(e *event, buyer uint32, id holdfast.HoldID) {
 	}
 	slot := m.addHold(holdRecord{
 		ID: id, Deadline: m.state.clock + fromMs(lastsMs), Amount: e.price(prices, m.picker.Units),
-		Buyer: buyer, Event: e.index, Prices: prices, Count: uint8(count), State: holdfast.HoldOpen,
+		Buyer: buyerSlot, Event: e.index, Prices: prices, Count: uint8(count), State: holdfast.HoldOpen,
 	})
 	m.assignUnits(e, slot, m.picker.Units)
-	m.state.buyers.Edit(buyer).Units += count
-	if state, queued := m.queueStateOf(buyer); queued && state != holdfast.EntryAdmitted {
-		m.setQueueState(e, buyer, holdfast.EntryOffered)
+	m.state.buyers.Edit(buyerSlot).Tickets += count
+	if state, queued := m.queueStateOf(buyerSlot); queued && state != holdfast.EntryAdmitted {
+		m.setQueueState(e, buyerSlot, holdfast.EntryOffered)
 	}
 	m.markQueueChanged(e)
 }
@@ -247,32 +247,32 @@ func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 	if o != holdfast.OK {
 		return o
 	}
-	h, buyer := *m.state.holds.At(slot), m.findBuyer(e, c.Buyer)
+	h, buyerSlot := *m.state.holds.At(slot), m.findBuyer(e, c.Buyer)
 	switch {
 	case !h.ID.IsMailedOffer():
 		return holdfast.HoldNotYours
 	case h.State == holdfast.HoldSold:
 		return holdfast.HoldAlreadySold
-	case h.Buyer == buyer:
+	case h.Buyer == buyerSlot:
 		return holdfast.OK
 	case h.Attempt != 0:
 		return holdfast.HoldInPayment
 	}
 	count := e.tickets(&h)
-	if o := m.checkBuyer(e, buyer, count); o != holdfast.OK {
+	if o := m.checkBuyer(e, buyerSlot, count); o != holdfast.OK {
 		return o
 	}
 
-	if buyer == 0 {
-		buyer = m.addBuyer(e, c.Buyer)
+	if buyerSlot == 0 {
+		buyerSlot = m.addBuyer(e, c.Buyer)
 	}
 	m.unlinkHold(slot)
-	m.state.buyers.Edit(h.Buyer).Units -= count
+	m.state.buyers.Edit(h.Buyer).Tickets -= count
 	if m.state.buyers.At(h.Buyer).EntryState != notInQueue {
 		m.updateEntryAfterHold(&h, holdfast.HoldReleased)
 	}
-	m.state.holds.Edit(slot).Buyer = buyer
-	m.state.buyers.Edit(buyer).Units += count
+	m.state.holds.Edit(slot).Buyer = buyerSlot
+	m.state.buyers.Edit(buyerSlot).Tickets += count
 	m.linkHold(slot)
 	return holdfast.OK
 }
@@ -281,7 +281,7 @@ func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 // since rules version 3 the ID also includes the phase.
 func (m *Machine) nextOfferID(e *event) holdfast.HoldID {
 	e.queue.offers++
-	if m.rules < 3 {
+	if m.rulesVersion < 3 {
 		return offerID(e.id, e.queue.offers)
 	}
 	return offerID(e.id, uint64(e.phase)<<40|e.queue.offers)

@@ -27,7 +27,7 @@ type machine interface {
 	Index() uint64
 	Clock() holdfast.Clock
 	HasTimers() bool
-	WakeMs() int64
+	NextScheduledMs() int64
 	HashRequested() bool
 
 	changes() []fsm.Change // changes made by the last Apply
@@ -88,10 +88,10 @@ func (m salesMachine) dedupUsage() usage {
 
 type directoryMachine struct{ *directory.Machine }
 
-func (m directoryMachine) changes() []fsm.Change { return nil }
-func (m directoryMachine) stateView() stateView  { return m.StateView() }
-func (m directoryMachine) WakeMs() int64         { return 0 }
-func (m directoryMachine) dedupUsage() usage     { return usage{} }
+func (m directoryMachine) changes() []fsm.Change  { return nil }
+func (m directoryMachine) stateView() stateView   { return m.StateView() }
+func (m directoryMachine) NextScheduledMs() int64 { return 0 }
+func (m directoryMachine) dedupUsage() usage      { return usage{} }
 
 // applier is this node's replica of a shard. It is the raft.FSM of its group. Only Raft's applying goroutine changes
 // it.
@@ -208,7 +208,7 @@ func (r *applier) applyToMachine(l *raft.Log) (at holdfast.LogPosition, halt *ha
 	if r.machine.HashRequested() {
 		r.stateHashes.compute(l.Index, r.machine.stateView())
 	}
-	r.proposer.updateTimers(r.machine.HasTimers(), r.machine.WakeMs(), r.machine.dedupUsage())
+	r.proposer.updateTimers(r.machine.HasTimers(), r.machine.NextScheduledMs(), r.machine.dedupUsage())
 	return r.logPosition(), nil
 }
 
@@ -270,9 +270,9 @@ const stateHashesMax = 16
 
 // stateHashes are the hashes of the state at the last HashState commands.
 type stateHashes struct {
-	mu     sync.Mutex
-	hashes []*stateHash    // ordered by index
-	busy   *sync.WaitGroup // counts the goroutines that compute hashes
+	mu        sync.Mutex
+	hashes    []*stateHash    // ordered by index
+	computing *sync.WaitGroup // counts the goroutines that compute hashes
 }
 
 type stateHash struct {
@@ -283,7 +283,7 @@ type stateHash struct {
 
 // compute hashes a view in a new goroutine. If too many are still being computed, it skips this one, and the caller has
 // to repeat the HashState command.
-func (m *stateHashes) compute(index uint64, c stateView) {
+func (m *stateHashes) compute(index uint64, view stateView) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if len(m.hashes) == stateHashesMax {
@@ -291,25 +291,25 @@ func (m *stateHashes) compute(index uint64, c stateView) {
 		case <-m.hashes[0].done:
 			m.hashes = slices.Delete(m.hashes, 0, 1)
 		default:
-			c.Release()
+			view.Release()
 			return
 		}
 	}
-	t := &stateHash{index: index, done: make(chan struct{})}
-	m.hashes = append(m.hashes, t)
-	m.busy.Go(func() {
-		defer close(t.done)
-		defer c.Release()
-		t.sum = c.Digest()
+	hash := &stateHash{index: index, done: make(chan struct{})}
+	m.hashes = append(m.hashes, hash)
+	m.computing.Go(func() {
+		defer close(hash.done)
+		defer view.Release()
+		hash.sum = view.Digest()
 	})
 }
 
 func (m *stateHashes) at(index uint64) *stateHash {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, t := range m.hashes {
-		if t.index == index {
-			return t
+	for _, hash := range m.hashes {
+		if hash.index == index {
+			return hash
 		}
 	}
 	return nil

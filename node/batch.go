@@ -83,15 +83,15 @@ func (q *batchQueue) push(b Batch) {
 
 // takeEntry dequeues the batches for the next log entry: at least one, and as many as the limits allow. It appends them
 // to the first slice, appends batches whose deadline has passed to the second, and returns both.
-func (q *batchQueue) takeEntry(limits entryLimits, now time.Time, taken, late []Batch) (_, _ []Batch) {
+func (q *batchQueue) takeEntry(limits entryLimits, now time.Time, taken, expired []Batch) (_, _ []Batch) {
 	bytes, commands := 0, 0
 	for q.len() > 0 {
 		b := &q.batches[q.head]
 		switch {
 		case !b.Deadline.IsZero() && b.Deadline.Before(now):
-			late = append(late, *b)
+			expired = append(expired, *b)
 		case commands > 0 && (bytes+len(b.Commands) > limits.bytes || commands+b.Count > limits.commands):
-			return taken, late
+			return taken, expired
 		default:
 			bytes += len(b.Commands)
 			commands += b.Count
@@ -99,7 +99,7 @@ func (q *batchQueue) takeEntry(limits entryLimits, now time.Time, taken, late []
 		}
 		q.pop()
 	}
-	return taken, late
+	return taken, expired
 }
 
 func (q *batchQueue) pop() {
@@ -121,12 +121,12 @@ func (q *batchQueue) drain() []Batch {
 
 // entryLimits limit the size of an entry and the number of entries in flight.
 type entryLimits struct {
-	depth    int // maximum number of entries in flight: packed and not yet applied
-	bytes    int // maximum size of an entry's commands; a larger batch gets an entry of its own
-	commands int
+	entriesInFlight int // maximum number of entries in flight: packed and not yet applied
+	bytes           int // maximum size of an entry's commands; a larger batch gets an entry of its own
+	commands        int
 }
 
 // defaultLimits allows two entries in flight, which keeps the disks of the leader and the followers busy at the same
 // time; more would only add latency. Half a MiB is 9,500 holds of one seat, which take 7 ms to apply. Smaller entries
 // reduce the throughput, larger ones only increase the latency. BenchmarkDepth compares other values.
-var defaultLimits = entryLimits{depth: 2, bytes: 512 << 10, commands: 16 << 10}
+var defaultLimits = entryLimits{entriesInFlight: 2, bytes: 512 << 10, commands: 16 << 10}

@@ -15,9 +15,9 @@ import (
 
 // This file answers batches after their entry has been proposed.
 
-// takeInFlight removes and returns the in-flight entry with this data, or nil if there is none. The caller must answer
-// the entry. The data is matched by address, not content, since an entry that was read back from the log has no waiting
-// callers.
+// takeInFlight removes and returns the in-flight entry that was proposed with data; the caller must then answer its
+// batches. Raft hands the proposer's own slice back, so comparing addresses is enough. For data that came from another
+// leader or from disk, it returns nil.
 func (p *proposer) takeInFlight(data []byte) *entry {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -44,16 +44,16 @@ func (p *proposer) removeInFlight(i int) {
 	}
 }
 
-// updateTimers is called after each applied entry with the state machine's timers and the size of its deduplication
-// table.
-func (p *proposer) updateTimers(timed bool, wakeMs int64, remembered usage) {
+// updateTimers caches what the proposer needs from the state machine after each entry: whether a deadline is pending on
+// the hold clock, the Unix time of the next scheduled change (0: none), and how full the deduplication table is.
+func (p *proposer) updateTimers(hasTimers bool, nextScheduledMs int64, dedupUsage usage) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.hasTimers, p.wakeMs, p.dedup = timed, wakeMs, remembered
+	p.hasTimers, p.nextScheduledMs, p.dedup = hasTimers, nextScheduledMs, dedupUsage
 }
 
-// answerEntry passes the results of an applied entry to its callers. The results are copied once, and each caller gets
-// a slice of that copy.
+// answerEntry answers the batches and reads that wait for an applied entry. out is reused for the next entry, so the
+// results are copied once, and each batch gets a subslice of the copy.
 func (p *proposer) answerEntry(e *entry, at holdfast.LogPosition, out *command.Output) {
 	now := p.clock.Monotonic()
 	p.mu.Lock()
@@ -182,8 +182,8 @@ func (p *proposer) transferStuckFor() time.Duration {
 // refuseAll fails all queued batches with err. Later batches are refused with the error passed to the first call.
 func (p *proposer) refuseAll(err error) {
 	p.mu.Lock()
-	if p.endErr == nil {
-		p.endErr = err
+	if p.stopErr == nil {
+		p.stopErr = err
 	}
 	p.leading, p.serving = false, false
 	batches, readers := p.queue.drain(), p.readers
@@ -198,26 +198,26 @@ func (p *proposer) refuseAll(err error) {
 func (p *proposer) setDiskStalled(stalled bool) (wasLeading bool) {
 	var batches []Batch
 	var readers []chan error
-	var lost []entry
+	var unanswered []entry
 	p.mu.Lock()
 	p.diskStalled = stalled
 	if stalled {
 		wasLeading = p.leading
-		p.steppedDown, p.barrierProposed, p.serving = true, false, false
+		p.fencedByDiskStall, p.barrierProposed, p.serving = true, false, false
 		p.leaderEpoch++
 		batches, readers, p.readers = p.queue.drain(), p.readers, nil
 		for _, e := range p.inFlight {
 			// Collect the unanswered entries to fail them below. Clone their slices, because recycle reuses them.
 			if !e.answered {
-				e.answered, lost = true, append(lost, entry{batches: slices.Clone(e.batches), readers: slices.Clone(e.readers)})
+				e.answered, unanswered = true, append(unanswered, entry{batches: slices.Clone(e.batches), readers: slices.Clone(e.readers)})
 			}
 		}
 	}
 	p.mu.Unlock()
 	p.notify()
-	answerError(batches, readers, p.steppedDownError())
-	for i := range lost {
-		p.failEntry(&lost[i], raft.ErrLeadershipLost)
+	answerError(batches, readers, p.diskStallError())
+	for i := range unanswered {
+		p.failEntry(&unanswered[i], raft.ErrLeadershipLost)
 	}
 	return wasLeading
 }
@@ -225,10 +225,10 @@ func (p *proposer) setDiskStalled(stalled bool) (wasLeading bool) {
 // failInFlight answers all entries in flight after Raft has stopped.
 func (p *proposer) failInFlight() {
 	p.mu.Lock()
-	flight := p.inFlight
+	entries := p.inFlight
 	p.inFlight, p.emptyInFlight = nil, 0
 	p.mu.Unlock()
-	for _, e := range flight {
+	for _, e := range entries {
 		p.failEntry(e, raft.ErrRaftShutdown)
 	}
 }

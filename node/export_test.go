@@ -19,7 +19,7 @@ type Limits struct{ Depth, Bytes, Commands int }
 // SetLimits overrides the node's limits on log entries. It must be called before Open.
 func (n *Node) SetLimits(l Limits) {
 	if l.Depth > 0 {
-		n.limits.depth = l.Depth
+		n.limits.entriesInFlight = l.Depth
 	}
 	if l.Bytes > 0 {
 		n.limits.bytes = l.Bytes

@@ -42,7 +42,7 @@ func (n *Node) Open(ctx context.Context) (err error) {
 	for _, s := range n.shards() {
 		n.running.Go(func() { s.supervise(n.ctx) })
 	}
-	n.openTook = n.cfg.Clock.Monotonic() - n.openedAt
+	n.openDuration = n.cfg.Clock.Monotonic() - n.openedAt
 	n.running.Go(func() { n.runBootstrap(n.ctx) })
 	n.running.Go(func() { n.followVersion(n.ctx) })
 	n.running.Go(func() { n.openAddedShards(n.ctx) })
@@ -80,7 +80,7 @@ func (n *Node) openStorageAndTransport() (err error) {
 	n.personKeys = keys
 	n.mux, err = transport.Listen(transport.Config{
 		Network: n.cfg.Network, Address: n.cfg.RaftAddress, ID: id, Timing: n.cfg.Timing.transport(), Log: n.log,
-		Self: n.announce, RefuseVote: n.refuseVote, Locate: n.locate, ServeKeySync: n.serveKeySync, Learn: n.learnPeer,
+		Self: n.announce, RefuseVote: n.checkMayVote, Locate: n.peerAddress, ServeKeySync: n.serveKeySync, Learn: n.learnPeer,
 	})
 	if err != nil {
 		return err

@@ -40,7 +40,7 @@ func (c blockingView) Release()         { c.released <- struct{}{} }
 
 func TestStateHashesAreLimited(t *testing.T) {
 	var hashing sync.WaitGroup
-	m := stateHashes{busy: &hashing}
+	m := stateHashes{computing: &hashing}
 	c := blockingView{hash: make(chan struct{}), released: make(chan struct{}, stateHashesMax+2)}
 	for i := range uint64(stateHashesMax) {
 		m.compute(i+1, c)

@@ -36,11 +36,11 @@ type Node struct {
 	mux              *transport.Mux
 	peers            *transport.Peers
 	personKeys       *personkeys.Store
-	opened           atomic.Pointer[[]*shard] // all shards, indexed by id
+	shardList        atomic.Pointer[[]*shard] // all shards, indexed by id
 	directoryChanged chan struct{}            // capacity 1: wakes openAddedShards
 	snapshotSlot     chan struct{}            // capacity 1: full while a shard takes a snapshot, so that only one does at a time
 	openedAt         time.Duration            // Clock.Monotonic when Open was called
-	openTook         time.Duration
+	openDuration     time.Duration
 
 	draining   atomic.Bool // true while an operator keeps this node from leading; see Drain
 	started    atomic.Bool // see Started
@@ -92,19 +92,19 @@ func New(cfg Config) (*Node, error) {
 }
 
 // shards returns this node's shards, indexed by id. Shard 0 is the directory. The list grows when a shard is added.
-func (n *Node) shards() []*shard { return *n.opened.Load() }
+func (n *Node) shards() []*shard { return *n.shardList.Load() }
 
 // addShards creates the missing shards up to and including last, and returns them unopened.
 func (n *Node) addShards(last int) (added []*shard) {
 	var all []*shard
-	if opened := n.opened.Load(); opened != nil {
+	if opened := n.shardList.Load(); opened != nil {
 		all = *opened
 	}
 	for id := len(all); id <= last; id++ {
 		added = append(added, &shard{id: holdfast.ShardID(id), node: n, restart: make(chan string, 1)})
 	}
 	all = slices.Concat(all, added)
-	n.opened.Store(&all)
+	n.shardList.Store(&all)
 	return added
 }
 
@@ -150,7 +150,7 @@ func (n *Node) peerTable() *transport.Peers {
 	return n.peers
 }
 
-func (n *Node) refuseVote() error {
+func (n *Node) checkMayVote() error {
 	p := n.peerTable()
 	if p == nil {
 		return nil
@@ -164,7 +164,7 @@ func (n *Node) refuseVote() error {
 	return p.ClockSkewError()
 }
 
-func (n *Node) locate(id raft.ServerID) string {
+func (n *Node) peerAddress(id raft.ServerID) string {
 	if p := n.peerTable(); p != nil {
 		return p.Locate(id)
 	}

@@ -25,9 +25,9 @@ func (p *proposer) pack() {
 	timer := time.NewTimer(p.tick)
 	defer timer.Stop()
 	for {
-		e, late := p.nextEntry()
-		if len(late) > 0 {
-			answerError(late, nil, p.newError(holdfast.Unavailable, "the caller's deadline passed before the shard processed the request; nothing was attempted", 0))
+		e, expired := p.nextEntry()
+		if len(expired) > 0 {
+			answerError(expired, nil, p.newError(holdfast.Unavailable, "the caller's deadline passed before the shard processed the request; nothing was attempted", 0))
 		}
 		if e != nil {
 			p.propose(e)
@@ -59,22 +59,24 @@ func (p *proposer) untilNextEntry() time.Duration {
 		until = p.tick - p.holdClock.Since(now)
 	}
 	// Wake up for the next scheduled wall-clock time, and at least once a second in case the wall clock jumps.
-	if p.wakeMs != 0 {
-		until = min(until, time.UnixMilli(p.wakeMs).Sub(p.clock.Now()), time.Second)
+	if p.nextScheduledMs != 0 {
+		until = min(until, time.UnixMilli(p.nextScheduledMs).Sub(p.clock.Now()), time.Second)
 	}
 	return max(until, time.Millisecond)
 }
 
-// wallClockDue reports whether the wall clock has reached wakeMs.
-func (p *proposer) wallClockDue() bool { return p.wakeMs != 0 && p.clock.Now().UnixMilli() >= p.wakeMs }
+// wallClockDue reports whether the wall clock has reached nextScheduledMs.
+func (p *proposer) wallClockDue() bool {
+	return p.nextScheduledMs != 0 && p.clock.Now().UnixMilli() >= p.nextScheduledMs
+}
 
 // nextEntry builds the next entry from the queued batches and sets its clock delta. It returns nil if no entry is due,
 // or if none may be packed now.
-func (p *proposer) nextEntry() (e *entry, late []Batch) {
+func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := p.clock.Monotonic()
-	if !p.leading || p.paused || p.steppedDown || len(p.inFlight) >= p.limits.depth || p.barrierProposed && !p.serving || p.retryAt > now {
+	if !p.leading || p.paused || p.fencedByDiskStall || len(p.inFlight) >= p.limits.entriesInFlight || p.barrierProposed && !p.serving || p.retryAt > now {
 		return nil, nil
 	}
 	// A new leader first proposes a barrier: an empty entry. Once it is applied, so are all entries of earlier terms.
@@ -87,19 +89,19 @@ func (p *proposer) nextEntry() (e *entry, late []Batch) {
 		p.inFlight = append(p.inFlight, e)
 		return e, nil
 	}
-	due := p.emptyInFlight == 0 && (len(p.readers) > 0 || p.hasTimers && p.holdClock.Since(now) >= p.tick || p.wallClockDue())
-	if p.queue.len() == 0 && !due {
+	entryDue := p.emptyInFlight == 0 && (len(p.readers) > 0 || p.hasTimers && p.holdClock.Since(now) >= p.tick || p.wallClockDue())
+	if p.queue.len() == 0 && !entryDue {
 		return nil, nil
 	}
 	e = p.newEntry()
-	e.batches, late = p.queue.takeEntry(p.limits, time.Now(), e.batches, nil)
+	e.batches, expired = p.queue.takeEntry(p.limits, time.Now(), e.batches, nil)
 	for i := range e.batches {
 		e.commands += e.batches[i].Count
 	}
 	if e.commands == 0 {
-		if !due {
+		if !entryDue {
 			p.spareEntries = append(p.spareEntries, e)
-			return nil, late
+			return nil, expired
 		}
 		p.emptyInFlight++
 	}
@@ -107,7 +109,7 @@ func (p *proposer) nextEntry() (e *entry, late []Batch) {
 	e.clockDelta = p.holdClock.Next(now)
 	p.load.entryPacked(now, e)
 	p.inFlight = append(p.inFlight, e)
-	return e, late
+	return e, expired
 }
 
 // newEntry returns an empty entry with the current leader epoch, term and wall time. It reuses a spare entry if
@@ -128,27 +130,27 @@ func (p *proposer) propose(e *entry) {
 	for i := range e.batches {
 		size += len(e.batches[i].Commands)
 	}
-	data := command.BeginEntryWithRules(make([]byte, 0, size), p.version.Get())
-	var authors []command.Authored
-	slot, author := uint32(0), ""
+	data := command.BeginEntryAtVersion(make([]byte, 0, size), p.version.Get())
+	var authors []command.AuthorRange
+	firstCommand, author := uint32(0), ""
 	for i := range e.batches {
 		b := &e.batches[i]
 		data = append(data, b.Commands...)
 		if b.Author != author {
 			author = b.Author
-			authors = append(authors, command.Authored{Slot: slot, Author: author})
+			authors = append(authors, command.AuthorRange{FirstCommand: firstCommand, Author: author})
 		}
-		slot += uint32(b.Count)
+		firstCommand += uint32(b.Count)
 	}
 	data = command.AppendAuthors(data, authors)
 	data = command.FinishEntry(data, e.clockDelta, e.wallMs, e.commands)
 
 	p.mu.Lock()
-	ours := p.leading && e.leaderEpoch == p.leaderEpoch
+	sameEpoch := p.leading && e.leaderEpoch == p.leaderEpoch
 	e.data = data
 	p.mu.Unlock()
 	// If leadership changed since the entry was built, its clock delta is no longer valid, so drop the entry.
-	if !ours {
+	if !sameEpoch {
 		p.dropEntry(e, raft.ErrNotLeader)
 		return
 	}

@@ -48,8 +48,8 @@ func (b *proposerFixture) batch(count int) Batch {
 func (b *proposerFixture) pack(want int) (packed []*entry) {
 	b.t.Helper()
 	for {
-		e, late := b.nextEntry()
-		answerError(late, nil, b.newError(holdfast.Unavailable, "late", 0))
+		e, expired := b.nextEntry()
+		answerError(expired, nil, b.newError(holdfast.Unavailable, "late", 0))
 		if e == nil {
 			break
 		}
@@ -190,7 +190,7 @@ func TestFullQueueReturnsRetryDelay(t *testing.T) {
 
 func TestFullDedupTableRefusesBatches(t *testing.T) {
 	b := newProposerFixture(t).serve()
-	b.updateTimers(true, 0, usage{now: 900, max: 1000})
+	b.updateTimers(true, 0, usage{used: 900, capacity: 1000})
 	if err := b.submit(b.batch(30)); err != nil {
 		t.Fatal(err)
 	}

@@ -32,7 +32,7 @@ const _ = uint(messageBytesMax - maxAppendEntries*packedBytesMax)
 
 // proposer packs queued batches into entries, sets their clock deltas, and proposes them to Raft. One goroutine does
 // all three, so that the clock deltas are in log order; no other code calls raft.Apply. It packs an entry whenever
-// fewer than depth entries are in flight, so that entries grow with the load.
+// fewer than entriesInFlight are in flight, so that entries grow with the load.
 //
 // Every batch is answered exactly once:
 //
@@ -45,34 +45,34 @@ const _ = uint(messageBytesMax - maxAppendEntries*packedBytesMax)
 //
 // A batch is either in the queue or in an entry in flight. mu guards both, and the code that removes it must answer it.
 type proposer struct {
-	shard   holdfast.ShardID
-	limits  entryLimits
-	tick    time.Duration
-	clock   Clock
-	leader  func() string // returns the leader's client address, to redirect callers
-	raft    *raft.Raft    // set by run
-	version *upgrade.Version
+	shard         holdfast.ShardID
+	limits        entryLimits
+	tick          time.Duration
+	clock         Clock
+	leaderAddress func() string // returns the leader's client address, to redirect callers
+	raft          *raft.Raft    // set by run
+	version       *upgrade.Version
 
-	mu              sync.Mutex
-	queue           batchQueue
-	readers         []chan error // linearizable reads that wait for an entry packed after their call
-	inFlight        []*entry     // entries that are packed, and neither applied nor failed; in order
-	spareEntries    []*entry     // finished entries, kept to avoid allocations
-	endErr          error        // set when the group stops, and returned for all later requests
-	leaderEpoch     uint64       // increases when this node becomes leader or steps down; entries of earlier epochs are stale
-	leading         bool
-	barrierProposed bool   // the barrier (the empty first entry of a new leader) has been packed
-	serving         bool   // the barrier is applied: this leader accepts reads and proposes commands
-	term            uint64 // term of the barrier entry
-	paused          bool   // true during a leadership transfer, which stops packing
-	diskStalled     bool   // the disk of the log does not respond
-	steppedDown     bool   // this leader gave up because of its disk, and accepts nothing until resumeLeadership
-	emptyInFlight   int    // number of entries in flight that have no commands
-	holdClock       holdclock.Clock
-	hasTimers       bool  // a deadline is pending, so the hold clock must keep advancing
-	wakeMs          int64 // wall clock in Unix ms at which an entry is due; 0: none
-	dedup           usage // usage of the deduplication table
-	load            commitLoad
+	mu                sync.Mutex
+	queue             batchQueue
+	readers           []chan error // linearizable reads that wait for an entry packed after their call
+	inFlight          []*entry     // entries that are packed, and neither applied nor failed; in order
+	spareEntries      []*entry     // finished entries, kept to avoid allocations
+	stopErr           error        // set when the group stops, and returned for all later requests
+	leaderEpoch       uint64       // increases when this node becomes leader or steps down; entries of earlier epochs are stale
+	leading           bool
+	barrierProposed   bool   // the barrier (the empty first entry of a new leader) has been packed
+	serving           bool   // the barrier is applied: this leader accepts reads and proposes commands
+	term              uint64 // term of the barrier entry
+	paused            bool   // true during a leadership transfer, which stops packing
+	diskStalled       bool   // the disk of the log does not respond
+	fencedByDiskStall bool   // this leader gave up because of its disk, and accepts nothing until resumeLeadership
+	emptyInFlight     int    // number of entries in flight that have no commands
+	holdClock         holdclock.Clock
+	hasTimers         bool  // a deadline is pending, so entries must keep advancing the hold clock
+	nextScheduledMs   int64 // wall clock in Unix ms at which an entry is due; 0: none
+	dedup             usage // usage of the deduplication table
+	load              commitLoad
 
 	transferSince time.Duration // Clock.Monotonic since which a transfer has made Raft refuse entries, or 0
 	retryAt       time.Duration // Clock.Monotonic until which packing backs off after Raft refused an entry
@@ -84,7 +84,7 @@ type proposer struct {
 	commitsDone chan struct{} // closed when awaitCommits has ended
 }
 
-type usage struct{ now, max int }
+type usage struct{ used, capacity int }
 
 // entry is a log entry that this leader built, with the batches and reads that wait for it.
 type entry struct {
@@ -109,8 +109,8 @@ func newProposer(shard holdfast.ShardID, limits entryLimits, tick time.Duration,
 		clock = wallClock{clock}
 	}
 	return &proposer{
-		shard: shard, limits: limits, tick: tick, clock: clock, leader: leader, version: new(upgrade.Version),
-		wake: make(chan struct{}, 1), proposed: make(chan *entry, limits.depth), stop: make(chan struct{}), commitsDone: make(chan struct{}),
+		shard: shard, limits: limits, tick: tick, clock: clock, leaderAddress: leader, version: new(upgrade.Version),
+		wake: make(chan struct{}, 1), proposed: make(chan *entry, limits.entriesInFlight), stop: make(chan struct{}), commitsDone: make(chan struct{}),
 	}
 }
 
@@ -124,11 +124,11 @@ func (p *proposer) submit(b Batch) error {
 	if !p.queue.hasRoom(&b) {
 		return p.newError(holdfast.Overloaded, "too many commands wait for the shard's leader; nothing was attempted", retryAfterOverload)
 	}
-	if max := p.dedup.max; max > 0 {
+	if limit := p.dedup.capacity; limit > 0 {
 		if !b.Priority {
-			max -= max / 16
+			limit -= limit / 16
 		}
-		if p.dedup.now+p.queue.commands+p.commandsInFlight()+b.Count > max {
+		if p.dedup.used+p.queue.commands+p.commandsInFlight()+b.Count > limit {
 			return p.newError(holdfast.Overloaded, "the shard's deduplication table is full; nothing was attempted", retryAfterDedupFull)
 		}
 	}
@@ -159,28 +159,28 @@ func (p *proposer) awaitNextEntry(c chan error) error {
 
 // checkReady returns an error if this node cannot accept batches and reads now. The caller holds the lock.
 func (p *proposer) checkReady() error {
-	if p.endErr != nil {
-		return p.endErr
+	if p.stopErr != nil {
+		return p.stopErr
 	}
 	if !p.leading {
 		return p.notLeaderError()
 	}
-	if p.steppedDown {
-		return p.steppedDownError()
+	if p.fencedByDiskStall {
+		return p.diskStallError()
 	}
 	return nil
 }
 
 // notLeaderError returns the error for a request that reached a follower. It includes the leader's address, if known.
 func (p *proposer) notLeaderError() error {
-	if leader := p.leader(); leader != "" {
+	if leader := p.leaderAddress(); leader != "" {
 		return &holdfast.Error{Kind: holdfast.NotLeader, Shard: p.shard, Leader: leader, Message: "another node leads the shard; nothing was attempted"}
 	}
 	return p.newError(holdfast.Unavailable, "the shard has no leader now; nothing was attempted", retryAfterElection)
 }
 
-// steppedDownError returns the error for requests that arrive after this leader stepped down because its disk stalled.
-func (p *proposer) steppedDownError() error {
+// diskStallError returns the error for requests that arrive after this leader stepped down because its disk stalled.
+func (p *proposer) diskStallError() error {
 	return p.newError(holdfast.Unavailable, "the disk of the shard's leader does not respond, and another leader is being elected; nothing was attempted", retryAfterElection)
 }
 
@@ -271,19 +271,19 @@ func (p *proposer) resume() {
 	p.notify()
 }
 
-// hasSteppedDown reports whether this leader has given up its leadership, although Raft may still consider it the
+// isFencedByDiskStall reports whether this leader has given up its leadership, although Raft may still consider it the
 // leader.
-func (p *proposer) hasSteppedDown() bool {
+func (p *proposer) isFencedByDiskStall() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.steppedDown
+	return p.fencedByDiskStall
 }
 
 // resumeLeadership allows this node to lead again, unless the disk still does not respond. If it is still Raft's
 // leader, it begins with a barrier entry, as a new leader does.
 func (p *proposer) resumeLeadership() {
 	p.mu.Lock()
-	p.steppedDown = p.diskStalled
+	p.fencedByDiskStall = p.diskStalled
 	p.mu.Unlock()
 	p.notify()
 }
@@ -321,22 +321,22 @@ func (l *commitLoad) entryApplied(now time.Duration, e *entry) {
 // takeLoad returns the number of commands that were applied since the last call, and their average latency. If a
 // command in the queue or in flight has already waited longer than this average, takeLoad returns its waiting time
 // instead, because a blocked commit path completes no commands.
-func (p *proposer) takeLoad() (commands int, turnaround time.Duration) {
+func (p *proposer) takeLoad() (commands int, latency time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := p.clock.Monotonic()
 	if p.load.commands > 0 {
-		turnaround = p.load.totalLatency / time.Duration(p.load.commands)
+		latency = p.load.totalLatency / time.Duration(p.load.commands)
 	}
 	commands = p.load.commands
 	p.load.commands, p.load.totalLatency = 0, 0
 	if len(p.inFlight) > 0 {
-		turnaround = max(turnaround, now-p.inFlight[0].queuedAt)
+		latency = max(latency, now-p.inFlight[0].queuedAt)
 	}
 	if p.queue.len() > 0 {
-		turnaround = max(turnaround, now-p.load.queuedSince)
+		latency = max(latency, now-p.load.queuedSince)
 	}
-	return commands, turnaround
+	return commands, latency
 }
 
 // The rest of this file implements deliberate bugs, which test the correctness checkers. They run only in builds with

@@ -56,8 +56,8 @@ func (g *group) manageQueues(now time.Duration) {
 		elapsed, l.gauge.Command = time.Second, commandCost
 	}
 	l.lastRead = max(now, 1)
-	commands, turnaround := g.proposer.takeLoad()
-	busy, selling := l.gauge.Read(elapsed, commands, turnaround), 0
+	commands, latency := g.proposer.takeLoad()
+	busy, selling := l.gauge.Read(elapsed, commands, latency), 0
 	for i := range queued {
 		if isAdmitting(&queued[i]) {
 			selling++

@@ -225,7 +225,7 @@ func (n *Node) appendRestoreEpoch(shard holdfast.ShardID, stores *storage.Shard,
 	}
 	c := command.SetRestoreEpoch{RestoreEpoch: n.restoreEpoch}
 	c.ID = newCommandID(clock)
-	entry := command.AppendAuthors(c.Append(command.BeginEntryWithRules(nil, n.version.Get())), []command.Authored{{Author: "restore"}})
+	entry := command.AppendAuthors(c.Append(command.BeginEntryAtVersion(nil, n.version.Get())), []command.AuthorRange{{Author: "restore"}})
 	return stores.Log.StoreLog(&raft.Log{
 		Type: raft.LogCommand, Index: snapshots[0].Index + 1, Term: snapshots[0].Term,
 		Data: command.FinishEntry(entry, 0, n.cfg.Clock.Now().UnixMilli(), 1),

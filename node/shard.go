@@ -90,7 +90,7 @@ func (n *Node) openGroup(s *shard) (*group, error) {
 	}
 	g.build(n.limits, n.machineKind(s.id), n.snapshotOffset(), n.cfg.SnapshotEntries)
 	g.transport = n.mux.Transport(s.id, raftlog.New(n.log.With("shard", uint32(s.id))))
-	g.transport.Muted = g.proposer.hasSteppedDown
+	g.transport.Muted = g.proposer.isFencedByDiskStall
 	if err := g.start(); err != nil {
 		g.transport.Close()
 		stores.Close()
@@ -109,7 +109,7 @@ func (g *group) build(limits entryLimits, kind machineKind, snapshotOffset, snap
 		shard: g.shard, kind: kind, log: g.log, proposer: g.proposer, archive: g.stores.Archive, snapshots: g.stores.Snapshots,
 		tally: g.tally,
 		feed:  g.feed, onApplied: g.onApplied, throttled: g.throttled, onHalt: g.halt, onRestore: g.snapshotInstalled, machine: kind.newMachine(),
-		schedule: snapshotSchedule{due: make(chan struct{}, 1), offset: snapshotOffset, entriesMax: uint64(snapshotEntries)}, stateHashes: stateHashes{busy: &g.cleanup},
+		schedule: snapshotSchedule{due: make(chan struct{}, 1), offset: snapshotOffset, entriesMax: uint64(snapshotEntries)}, stateHashes: stateHashes{computing: &g.cleanup},
 	}
 }
 

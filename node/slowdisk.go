@@ -55,7 +55,7 @@ func (g *group) appendDone(took time.Duration) {
 
 // resumeLeadership lets this node lead again after it stepped down. It has no effect until the disk has responded.
 func (g *group) resumeLeadership() {
-	if g.proposer.hasSteppedDown() {
+	if g.proposer.isFencedByDiskStall() {
 		g.proposer.resumeLeadership()
 	}
 }

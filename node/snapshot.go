@@ -85,7 +85,7 @@ func (r *applier) Restore(from io.ReadCloser) error {
 		return err
 	}
 	// Read these values now, before other goroutines can access the machine.
-	index, timed, wakeMs, remembered := m.Index(), m.HasTimers(), m.WakeMs(), m.dedupUsage()
+	index, hasTimers, nextScheduledMs, dedupUsage := m.Index(), m.HasTimers(), m.NextScheduledMs(), m.dedupUsage()
 	// If the snapshot is ahead of the archive, the entries in between will never arrive. Write a checkpoint from which
 	// the archive can continue.
 	if index > r.archive.Last() {
@@ -101,7 +101,7 @@ func (r *applier) Restore(from io.ReadCloser) error {
 	r.machine, r.term = m, newest.Term
 	r.mu.Unlock()
 	r.feed.reset()
-	r.proposer.updateTimers(timed, wakeMs, remembered)
+	r.proposer.updateTimers(hasTimers, nextScheduledMs, dedupUsage)
 	r.schedule.snapshotWritten(index, newest.Size, r.schedule.appliedCounts())
 	if r.opened.Load() {
 		r.onRestore(index)
@@ -202,14 +202,14 @@ func (n *Node) Digest(ctx context.Context, shard holdfast.ShardID, index uint64)
 	if err := g.awaitApplied(ctx, index); err != nil {
 		return [32]byte{}, err
 	}
-	t := g.applier.stateHashes.at(index)
-	if t == nil {
+	hash := g.applier.stateHashes.at(index)
+	if hash == nil {
 		return [32]byte{}, &holdfast.Error{Kind: holdfast.NotFound, Op: "digest", Shard: shard,
 			Message: fmt.Sprintf("this node has no state hash at entry %d: repeat the verification", index)}
 	}
 	select {
-	case <-t.done:
-		return t.sum, nil
+	case <-hash.done:
+		return hash.sum, nil
 	case <-ctx.Done():
 		return [32]byte{}, &holdfast.Error{Kind: holdfast.Unavailable, Op: "digest", Shard: shard, Message: "the state is still being hashed", Err: ctx.Err()}
 	}

@@ -125,7 +125,7 @@ func (n *Node) Started() bool {
 	}
 	status := n.Status()
 	for _, s := range status.Shards {
-		if s.Leader == "" && status.Uptime < n.openTook+leaderlessStart ||
+		if s.Leader == "" && status.Uptime < n.openDuration+leaderlessStart ||
 			s.Leader != "" && (s.CommitIndex == 0 || s.AppliedIndex+caughtUpEntries < s.LastIndex) {
 			return false
 		}
@@ -201,7 +201,7 @@ func (n *Node) Routes() Routes {
 // leader returns the id and client address of the group's leader, if it is known.
 func (g *group) leader() (id, clientAddress string) {
 	_, leader := g.raft.LeaderWithID()
-	if leader == "" || string(leader) == g.id && g.proposer.hasSteppedDown() {
+	if leader == "" || string(leader) == g.id && g.proposer.isFencedByDiskStall() {
 		return "", ""
 	}
 	peer, _ := g.peers.ByID(leader)
@@ -217,11 +217,11 @@ func (g *group) status() ShardStatus {
 	switch state := g.raft.State(); {
 	case state == raft.Shutdown:
 		s.Role = "stopped"
-	case state == raft.Leader && g.proposer.hasSteppedDown():
+	case state == raft.Leader && g.proposer.isFencedByDiskStall():
 		s.Role = "stalled"
 	}
 	at, err := g.applier.view(func(m machine) {
-		s.Remembered = m.dedupUsage().now
+		s.Remembered = m.dedupUsage().used
 		if seats, ok := m.(salesMachine); ok {
 			s.Holds = seats.Stats().Holds
 		}

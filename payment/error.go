@@ -16,14 +16,14 @@ const (
 	// Unknown: a timeout, a broken connection or an error of the provider. The call may have been executed. Repeat it
 	// with the same arguments to find out.
 	Unknown Kind = 2
-	// Limited: rejected because of the rate limit; not executed. Repeat it after RetryAfter, at a lower rate.
-	Limited Kind = 3
+	// RateLimited: rejected because of the rate limit; not executed. Repeat it after RetryAfter, at a lower rate.
+	RateLimited Kind = 3
 	// Busy: not executed, because another request uses the same key or payment, the bank does not answer the provider,
 	// or the account's balance does not cover a refund yet. Repeat it after a moment.
 	Busy Kind = 4
-	// Reused: not executed, because the key was used before with other contents. That is a bug, or two clusters have
-	// the same name.
-	Reused Kind = 5
+	// IdempotencyConflict: not executed, because the key was used before with other contents. That is a bug, or two
+	// clusters have the same name.
+	IdempotencyConflict Kind = 5
 	// Invalid: the request is invalid. Repeating it does not help.
 	Invalid Kind = 6
 	// Missing: the account has no such payment in the key's mode (test or live).
@@ -39,11 +39,11 @@ const (
 
 // Kinds returns every kind once.
 func Kinds() []Kind {
-	return []Kind{Declined, Unknown, Limited, Busy, Reused, Invalid, Missing, WrongState, WrongAccount, Forged}
+	return []Kind{Declined, Unknown, RateLimited, Busy, IdempotencyConflict, Invalid, Missing, WrongState, WrongAccount, Forged}
 }
 
 var kindNames = map[Kind]string{
-	Declined: "declined", Unknown: "unknown", Limited: "limited", Busy: "busy", Reused: "key_reused", Invalid: "invalid",
+	Declined: "declined", Unknown: "unknown", RateLimited: "limited", Busy: "busy", IdempotencyConflict: "key_reused", Invalid: "invalid",
 	Missing: "missing", WrongState: "wrong_state", WrongAccount: "wrong_account", Forged: "forged",
 }
 
@@ -58,7 +58,7 @@ func (k Kind) String() string {
 func (k Kind) Error() string { return k.String() }
 
 // Retryable reports whether the same call should be retried.
-func (k Kind) Retryable() bool { return k == Unknown || k == Limited || k == Busy }
+func (k Kind) Retryable() bool { return k == Unknown || k == RateLimited || k == Busy }
 
 // Error is the error type of all providers. It never contains an API key, a client secret or the buyer's input.
 type Error struct {
@@ -68,7 +68,7 @@ type Error struct {
 	Code       string        // the provider's error code, such as "card_declined"; for logs and operators only
 	Decline    string        // the issuer's reason for a decline
 	Request    string        // the provider's request id, for support cases
-	RetryAfter time.Duration // for Limited: how long to wait
+	RetryAfter time.Duration // for RateLimited: how long to wait
 	Payment    *Payment      // for WrongState: the payment's current state
 	Err        error         // the cause
 }

@@ -261,7 +261,7 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 		func(q client.Quote) holdfast.LogPosition { return q.LogPosition },
 		func(at holdfast.LogPosition) client.Quote {
 			v := machine(p, func(m *fsm.Machine) fsm.QuoteView { v, _ := m.Quote(p.event.ID, hold, promo); return v })
-			q := client.Quote{ClusterIdentity: who, LineItems: v.LineItems, Total: v.Total, Attempt: 1, Mode: v.Mode, Method: v.Capture,
+			q := client.Quote{ClusterIdentity: who, LineItems: v.LineItems, Total: v.Total, Attempt: 1, Mode: v.Mode, CaptureMethod: v.Capture,
 				Account: v.Account, LogPosition: logPositionOf(at)}
 			if suspended {
 				q.Refused = holdfast.PaymentsPaused

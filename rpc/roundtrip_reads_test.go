@@ -119,9 +119,9 @@ func effectOf(shard holdfast.ShardID, e fsm.EffectView) client.Effect {
 		moved = e.Amount
 	}
 	return client.Effect{ID: e.ID, Event: client.EventRef{ID: e.Event, Shard: shard}, Kind: e.Kind, Hold: e.Hold,
-		Attempt: e.Attempt, Payment: e.Payment, Amount: moved, Total: e.Amount, Method: e.Capture,
+		Attempt: e.Attempt, Payment: e.Payment, Amount: moved, Total: e.Amount, CaptureMethod: e.Capture,
 		Begun: wallOf(e.BegunMs), RestoreEpoch: e.RestoreEpoch, RefundedMinor: e.Refunded, NotBefore: e.NotBefore,
-		Latest: wallOf(e.LatestMs), Urgent: e.Urgent, DeadLettered: e.State == holdfast.EffectDeadLettered, Tries: e.Tries,
+		Latest: wallOf(e.LatestMs), BlocksSeats: e.Urgent, DeadLettered: e.State == holdfast.EffectDeadLettered, Tries: e.Tries,
 		Code: e.Code, Reason: e.Reason}
 }
 
@@ -142,7 +142,7 @@ func wallOf(ms int64) time.Time {
 
 func paymentOf(event client.EventRef, p fsm.PaymentView) client.Payment {
 	return client.Payment{Hold: p.Hold, Event: event, Attempt: p.Attempt, Ref: p.Payment, State: p.State,
-		Method: p.Capture, Amount: p.Amount, CapturedMinor: p.Ledger.Captured, OwedMinor: p.Ledger.Owed,
+		CaptureMethod: p.Capture, Amount: p.Amount, CapturedMinor: p.Ledger.Captured, OwedMinor: p.Ledger.Owed,
 		RefundedMinor: p.Ledger.Refunded, ManuallyRefundedMinor: p.Ledger.ManuallyRefunded, ChargedBackMinor: p.Ledger.ChargedBack, Dispute: p.Dispute,
 		Begun: wallOf(p.BegunMs), Ordered: p.Order != holdfast.OrderID{}, UnmatchedPayment: p.Unmatched, RestoreEpoch: p.RestoreEpoch,
 		Effect: p.Effect, EffectDeadLettered: p.DeadLettered}
@@ -426,7 +426,7 @@ func testPaymentReads(t *testing.T, w *wire) {
 			RestoreEpoch: holdfast.RestoreEpoch(f.Answer.RestoreEpoch)}, LineItems: lineItemsOf(f.Answer.LineItems),
 			Total: holdfast.Money{AmountMinor: f.Answer.TotalMinor,
 				Currency: holdfast.Currency(f.Answer.Currency)},
-			Refused: holdfast.Outcome(f.Answer.Refused), Attempt: holdfast.Attempt(f.Answer.Attempt), Method: holdfast.CaptureMethod(f.Answer.Method),
+			Refused: holdfast.Outcome(f.Answer.Refused), Attempt: holdfast.Attempt(f.Answer.Attempt), CaptureMethod: holdfast.CaptureMethod(f.Answer.Method),
 			Mode: holdfast.PaymentMode(f.Answer.Mode), Account: f.Answer.Account, LogPosition: logPositionOf(f.At)}
 	})
 }

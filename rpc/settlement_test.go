@@ -108,7 +108,7 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 		err := c.ReportEffect(t.Context(), client.EffectReport{Effect: id, Event: event, Result: holdfast.EffectDone, Amount: holdfast.Money{AmountMinor: 1000, Currency: "eur"}})
-		if !errors.Is(err, holdfast.EffectUnknown) {
+		if !errors.Is(err, holdfast.EffectNotFound) {
 			t.Errorf("acknowledged twice: %v", err)
 		}
 		if o, err := c.GetOrder(t.Context(), event, hold.Order()); err != nil || o.State != holdfast.OrderPaid || o.CapturedMinor != 1000 || len(o.LineItems) != 1 {

@@ -286,7 +286,7 @@ func (c *Cluster) Machine(id holdfast.ShardID, f func(*fsm.Machine)) {
 func (s *shard) apply(commands []byte, count int, author string, step time.Duration) {
 	s.entry = append(command.BeginEntry(s.entry), commands...)
 	if author != "" {
-		s.entry = command.AppendAuthors(s.entry, []command.Authored{{Author: author}})
+		s.entry = command.AppendAuthors(s.entry, []command.AuthorRange{{Author: author}})
 	}
 	wall := wallStart + (s.wallAhead + s.elapsed() + step).Milliseconds()
 	s.entry = command.FinishEntry(s.entry, uint32(step/time.Microsecond), wall, count)

@@ -53,7 +53,7 @@ var outcomeCodes = map[holdfast.Outcome]int{
 	holdfast.HoldUnknown:      exitNotFound,
 	holdfast.PaymentUnknown:   exitNotFound,
 	holdfast.OrderUnknown:     exitNotFound,
-	holdfast.EffectUnknown:    exitNotFound,
+	holdfast.EffectNotFound:   exitNotFound,
 	holdfast.PaymentsPaused:   exitUnavailable,
 	holdfast.SelectionInvalid: exitUsage,
 	holdfast.HoldNotYours:     exitDenied,

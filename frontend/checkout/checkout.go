@@ -114,7 +114,7 @@ func (s *Service) SetPriceTypes(ctx context.Context, q client.PriceTypesRequest)
 // An attempt that is already in progress is continued, unless a promotion code changes the total. Repeating a request
 // with the same idempotency key never begins a second attempt: if the first has failed, Begin returns ErrAttemptOver.
 func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer holdfast.BuyerID, id holdfast.HoldID, details Buyer, key string) (Payment, error) {
-	asked, began := s.Now(), time.Now()
+	requestedAt, began := s.Now(), time.Now()
 	h, err := s.OwnHold(ctx, event.Ref, buyer, id)
 	if err != nil {
 		return Payment{}, err
@@ -125,7 +125,7 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 		return Payment{Hold: h, Quote: quote, Order: &order}, err
 	}
 	defer event.Checkouts.Record(began)
-	p := Payment{Hold: h, Expires: asked.Add(Remaining(h))}
+	p := Payment{Hold: h, Expires: requestedAt.Add(Remaining(h))}
 	quote, err := s.Quote(ctx, event, h, details.Promo)
 	if err != nil {
 		return p, err
@@ -159,16 +159,16 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 	request := client.PaymentRequest{IdempotencyKey: key, Event: event.Ref, Buyer: buyer, Hold: id, Amount: quote.Total, Promo: promoCode(details.Promo), Contact: contact,
 		Capture: s.Payments.Provider().Methods.Capture(quote.Total.Currency)}
 	begin := func() error {
-		asked := s.Now()
+		requestedAt := s.Now()
 		p.Quote = quote
 		request.Attempt = p.Hold.Attempt + 1
 		p.Hold, err = s.Client.BeginPayment(ctx, request)
-		p.Expires = asked.Add(Remaining(p.Hold))
+		p.Expires = requestedAt.Add(Remaining(p.Hold))
 		return err
 	}
 	if h.State == holdfast.HoldOpen {
 		if err := begin(); err != nil {
-			return p, repeatedAttempt(err)
+			return p, keyConflictAsAttemptOver(err)
 		}
 	}
 	p.ClientSecret, err = s.Payments.Begin(ctx, s.Attempt(event, p.Hold).withTerms(h.Quote, request.Capture))
@@ -177,15 +177,15 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 	}
 	// The attempt failed, but the hold has not expired: begin another attempt. This does not extend the hold.
 	if err := begin(); err != nil {
-		return p, repeatedAttempt(err)
+		return p, keyConflictAsAttemptOver(err)
 	}
 	p.ClientSecret, err = s.Payments.Begin(ctx, s.Attempt(event, p.Hold))
 	return p, err
 }
 
-// repeatedAttempt converts an idempotency key conflict to ErrAttemptOver: the key already began an attempt, which
-// failed.
-func repeatedAttempt(err error) error {
+// keyConflictAsAttemptOver converts an idempotency key conflict to ErrAttemptOver: the key already began an attempt,
+// which failed.
+func keyConflictAsAttemptOver(err error) error {
 	if errors.Is(err, holdfast.CommandReused) {
 		return ErrAttemptOver
 	}
@@ -206,8 +206,8 @@ func (s *Service) RepaymentAttempt(event *eventcache.Event, h client.Hold) Attem
 // attempt describes the hold's current payment attempt. It estimates the start time (Since) from the time left in the
 // payment window, and subtracts the longest grace period so that the estimate is never too late.
 func (s *Service) attempt(event *eventcache.Event, h client.Hold, windowMs uint32) Attempt {
-	passed := max(time.Duration(windowMs)*time.Millisecond-h.Remaining, 0)
-	a := Attempt{Event: event.Ref, Hold: h.ID, Number: h.Attempt, Amount: h.Amount, Since: s.Now().Add(-passed - holdfast.GraceMax)}
+	elapsed := max(time.Duration(windowMs)*time.Millisecond-h.Remaining, 0)
+	a := Attempt{Event: event.Ref, Hold: h.ID, Number: h.Attempt, Amount: h.Amount, Since: s.Now().Add(-elapsed - holdfast.GraceMax)}
 	if s.Payments != nil {
 		provider := s.Payments.Provider()
 		a.Methods, a.Mode = provider.Methods, provider.Mode()
@@ -219,21 +219,21 @@ var errNotBegun = apierror.New(http.StatusConflict, "payment_not_begun", "no pay
 
 // Status returns the status of a hold's payment, and when the hold expires.
 func (s *Service) Status(ctx context.Context, event *eventcache.Event, buyer holdfast.BuyerID, id holdfast.HoldID) (PaymentStatus, time.Time, error) {
-	asked := s.Now()
+	requestedAt := s.Now()
 	// Try a cheap stale read first. If it shows a sale, it can be trusted, because sales are final.
-	seen, err := s.Client.GetHold(ctx, event.Ref, id, client.AllowStale())
+	staleHold, err := s.Client.GetHold(ctx, event.Ref, id, client.AllowStale())
 	var status PaymentStatus
 	switch {
-	case err != nil || seen.Buyer != buyer:
-	case seen.State == holdfast.HoldSold:
+	case err != nil || staleHold.Buyer != buyer:
+	case staleHold.State == holdfast.HoldSold:
 		return PaymentStatus{State: PaymentSold}, time.Time{}, nil
-	case seen.State == holdfast.HoldPaying && s.Payments != nil:
-		if status, err = s.Payments.Check(ctx, s.Attempt(event, seen)); err != nil || status.State == PaymentSold {
+	case staleHold.State == holdfast.HoldPaying && s.Payments != nil:
+		if status, err = s.Payments.Check(ctx, s.Attempt(event, staleHold)); err != nil || status.State == PaymentSold {
 			return status, time.Time{}, err
 		}
 	}
 	h, err := s.OwnHold(ctx, event.Ref, buyer, id)
-	expires := asked.Add(Remaining(h))
+	expires := requestedAt.Add(Remaining(h))
 	switch {
 	case err != nil:
 		return PaymentStatus{}, expires, err
@@ -243,7 +243,7 @@ func (s *Service) Status(ctx context.Context, event *eventcache.Event, buyer hol
 		return PaymentStatus{}, expires, errNotBegun
 	case s.Payments == nil:
 		return PaymentStatus{}, expires, ErrUnavailable
-	case status.State != 0 && h.Attempt == seen.Attempt:
+	case status.State != 0 && h.Attempt == staleHold.Attempt:
 		return status, expires, nil
 	}
 	status, err = s.Payments.Check(ctx, s.Attempt(event, h))
@@ -268,7 +268,7 @@ func (s *Service) UnpaidHold(ctx context.Context, event *eventcache.Event, o cli
 // PayAgain begins a new attempt to pay an unpaid order, or returns the one in progress. key is the request's
 // idempotency key.
 func (s *Service) PayAgain(ctx context.Context, event *eventcache.Event, o client.Order, key string) (p Payment, err error) {
-	asked := s.Now()
+	requestedAt := s.Now()
 	if p.Hold, err = s.UnpaidHold(ctx, event, o); err != nil {
 		return p, err
 	}
@@ -278,15 +278,15 @@ func (s *Service) PayAgain(ctx context.Context, event *eventcache.Event, o clien
 		if q, err = s.Client.Quote(ctx, event.Ref, p.Hold.ID, holdfast.PromoCode{}); err != nil {
 			return p, err
 		}
-		asked = s.Now()
+		requestedAt = s.Now()
 		p.Hold, err = s.Client.BeginPayment(ctx, client.PaymentRequest{IdempotencyKey: key, Event: event.Ref, Buyer: o.Buyer, Hold: p.Hold.ID, Attempt: p.Hold.Attempt + 1,
 			Amount: q.Total, Contact: o.Contact, Capture: s.Payments.Provider().Methods.Capture(q.Total.Currency)})
 		if err != nil {
-			return p, repeatedAttempt(err)
+			return p, keyConflictAsAttemptOver(err)
 		}
 		p.ClientSecret, err = s.Payments.Begin(ctx, s.RepaymentAttempt(event, p.Hold))
 	}
-	p.Expires, p.Quote = asked.Add(p.Hold.Remaining), FixedQuote(p.Hold)
+	p.Expires, p.Quote = requestedAt.Add(p.Hold.Remaining), FixedQuote(p.Hold)
 	return p, err
 }
 
@@ -295,11 +295,11 @@ func (s *Service) RepaidStatus(ctx context.Context, event *eventcache.Event, o c
 	if o.State == holdfast.OrderCapturing || o.State == holdfast.OrderPaid {
 		return PaymentStatus{State: PaymentSold}, time.Time{}, nil
 	}
-	asked := s.Now()
+	requestedAt := s.Now()
 	h, err := s.UnpaidHold(ctx, event, o)
 	if err != nil {
 		return PaymentStatus{}, time.Time{}, err
 	}
 	status, err := s.Payments.Check(ctx, s.RepaymentAttempt(event, h))
-	return status, asked.Add(h.Remaining), err
+	return status, requestedAt.Add(h.Remaining), err
 }

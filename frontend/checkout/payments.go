@@ -77,7 +77,7 @@ type Attempt struct {
 func (a Attempt) withTerms(q *client.Quote, capture holdfast.CaptureMethod) Attempt {
 	if q != nil {
 		a.terms = new(*q)
-		a.terms.Method = capture
+		a.terms.CaptureMethod = capture
 	}
 	return a
 }

@@ -71,16 +71,16 @@ func (s *Service) Quote(ctx context.Context, event *eventcache.Event, h client.H
 
 // Total returns what a hold costs without a promotion code. Once a payment has begun, it returns that payment's amount.
 func Total(event *client.Event, h *client.Hold) holdfast.Money {
-	total, paid := h.Amount, 0
+	total, paidTickets := h.Amount, 0
 	if h.State != holdfast.HoldOpen {
 		return total
 	}
 	for i, p := range event.SeatPrices(h) {
 		if p.AmountMinor > 0 && !event.Layout.IsExtra(h.Seats[i]) {
-			paid++
+			paidTickets++
 		}
 	}
-	total.AmountMinor = event.Spec.Checkout.Quote(total.AmountMinor, paid, nil).TotalMinor
+	total.AmountMinor = event.Spec.Checkout.Quote(total.AmountMinor, paidTickets, nil).TotalMinor
 	return total
 }
 

@@ -91,7 +91,7 @@ func (s *Settlement) create(ctx context.Context, a Attempt) (payment.Payment, cl
 	err = s.worker.Call(ctx, payment.Creating, "create", func(ctx context.Context) (err error) {
 		p, err = s.provider.Create(ctx, payment.Intent{
 			Key:    payment.Key{Cluster: q.Cluster, RestoreEpoch: q.RestoreEpoch, Event: a.Event.ID, Hold: a.Hold, Attempt: a.Number},
-			Amount: a.Amount, Capture: q.Method, Methods: a.Methods, Since: a.Since})
+			Amount: a.Amount, Capture: q.CaptureMethod, Methods: a.Methods, Since: a.Since})
 		return err
 	})
 	return p, q.ClusterIdentity, err
@@ -194,13 +194,13 @@ func buyerError(err error) error {
 	switch failure.Kind {
 	case payment.Declined:
 		e = apierror.New(http.StatusPaymentRequired, "payment_declined", "the payment was declined; nothing was charged: try another card")
-	case payment.Limited, payment.Busy:
+	case payment.RateLimited, payment.Busy:
 		e.Message = "many people are paying right now; nothing was charged, and your seats stay held: try again"
 		e.RetryAfter = max(failure.RetryAfter, time.Second)
 	case payment.WrongAccount:
 		// Report a temporary failure, because another settlement frontend may have valid keys.
 		e = ErrUnavailable
-	case payment.Invalid, payment.Reused, payment.Missing, payment.WrongState:
+	case payment.Invalid, payment.IdempotencyConflict, payment.Missing, payment.WrongState:
 		e = apierror.New(http.StatusBadGateway, e.Code, "the payment provider does not accept this order, and another try will not change that; "+
 			"if anything was charged it is refunded, and your seats stay held until the hold expires: contact the organizer")
 	case payment.Forged:

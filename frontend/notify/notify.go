@@ -170,7 +170,7 @@ func (w *Webhooks) post(ctx context.Context, e endpoint, id string, body []byte)
 	case response.StatusCode == http.StatusGone:
 		return sendError(payment.Invalid, code, "the endpoint is gone (410); the notification is not repeated")
 	case response.StatusCode == http.StatusTooManyRequests:
-		return sendError(payment.Limited, code, "the endpoint limits the rate of notifications")
+		return sendError(payment.RateLimited, code, "the endpoint limits the rate of notifications")
 	case response.StatusCode >= 300 && response.StatusCode < 400:
 		return sendError(payment.Unknown, code, "the endpoint responded with a redirect; redirects are not followed")
 	}

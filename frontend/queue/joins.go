@@ -25,9 +25,9 @@ type JoinBatcher struct {
 	wg        *sync.WaitGroup // the server's WaitGroup
 
 	mu      sync.Mutex // guards the fields below
-	waiting []*joiner
-	byKey   map[holdfast.QueueKey]*joiner // pending joins, so that a second tab shares the first one's result
-	running bool                          // the run goroutine is active
+	waiting []*pendingJoin
+	byKey   map[holdfast.QueueKey]*pendingJoin // pending joins, so that a second tab shares the first one's result
+	running bool                               // the run goroutine is active
 	recent  recentEntries
 	stats   JoinStats
 
@@ -49,8 +49,8 @@ type Entry struct {
 	Proof  [][32]byte // the Merkle path from the entry to the batch's root
 }
 
-// joiner is a pending join. All requests for the same key wait for one joiner.
-type joiner struct {
+// pendingJoin is a join that is not committed yet. All requests for the same key wait for one pendingJoin.
+type pendingJoin struct {
 	key   holdfast.QueueKey
 	done  chan struct{}
 	entry Entry
@@ -69,18 +69,18 @@ const (
 	// joinTimeout is how long a command with an unknown outcome is repeated; the shard remembers its id a little longer.
 	joinTimeout        = 25 * time.Second
 	joinAttemptTimeout = 5 * time.Second
-	// rushInterval is the time between batches during a traffic spike. Waiting pays off because one log entry costs the
+	// spikeInterval is the time between batches during a traffic spike. Waiting pays off because one log entry costs the
 	// cluster as much CPU time as ten joins cost a frontend.
-	rushInterval   = 100 * time.Millisecond
+	spikeInterval  = 100 * time.Millisecond
 	joinRetryPause = 100 * time.Millisecond
 )
 
 // NewJoinBatcher returns the join batcher of an event. Its goroutines are tracked by wg and stop when ctx ends.
 func NewJoinBatcher(ctx context.Context, wg *sync.WaitGroup, c *client.Client, event client.EventRef) *JoinBatcher {
-	return &JoinBatcher{event: event.ID, ctx: ctx, wg: wg, byKey: map[holdfast.QueueKey]*joiner{},
+	return &JoinBatcher{event: event.ID, ctx: ctx, wg: wg, byKey: map[holdfast.QueueKey]*pendingJoin{},
 		joinBatch: func(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error) {
-			base, _, err := c.JoinBatch(ctx, client.JoinBatchRequest{CommandID: id, Event: event, Count: count, Root: root})
-			return base, err
+			firstNumber, _, err := c.JoinBatch(ctx, client.JoinBatchRequest{CommandID: id, Event: event, Count: count, Root: root})
+			return firstNumber, err
 		}}
 }
 
@@ -92,15 +92,15 @@ func (j *JoinBatcher) Join(ctx context.Context, key holdfast.QueueKey) (Entry, e
 		j.mu.Unlock()
 		return entry, nil
 	}
-	one := j.byKey[key]
-	if one == nil {
+	pending := j.byKey[key]
+	if pending == nil {
 		if len(j.waiting) >= waitingMax {
 			j.mu.Unlock()
 			return Entry{}, &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: JoinRetry, Message: TooManyJoins}
 		}
-		one = &joiner{key: key, done: make(chan struct{})}
-		j.byKey[key] = one
-		j.waiting = append(j.waiting, one)
+		pending = &pendingJoin{key: key, done: make(chan struct{})}
+		j.byKey[key] = pending
+		j.waiting = append(j.waiting, pending)
 		if !j.running {
 			j.running = true
 			j.wg.Go(j.run)
@@ -108,8 +108,8 @@ func (j *JoinBatcher) Join(ctx context.Context, key holdfast.QueueKey) (Entry, e
 	}
 	j.mu.Unlock()
 	select {
-	case <-one.done:
-		return one.entry, one.err
+	case <-pending.done:
+		return pending.entry, pending.err
 	case <-ctx.Done():
 		// The batch is not cancelled, so the visitor's next request will find the entry.
 		return Entry{}, &holdfast.Error{Kind: holdfast.Unavailable, RetryAfter: JoinRetry, Message: "you are not in the queue yet", Err: ctx.Err()}
@@ -153,7 +153,7 @@ func batchInterval(batches uint32) time.Duration {
 func BatchIntervalAfter(d time.Duration, frontends int, perSecond float64) (interval time.Duration, ok bool) {
 	seconds, used := d.Seconds(), uint32(0)
 	for _, b := range batchIntervals {
-		interval = max(b.interval, rushInterval)
+		interval = max(b.interval, spikeInterval)
 		seconds -= float64(b.below-used) / float64(frontends) * max(interval.Seconds(), 1/perSecond)
 		if used = b.below; seconds <= 0 {
 			return interval, true
@@ -184,68 +184,68 @@ func (j *JoinBatcher) run() {
 			limit = batchEntriesMax
 		}
 		n = min(n, limit)
-		batch := append([]*joiner(nil), j.waiting[:n]...)
+		batch := append([]*pendingJoin(nil), j.waiting[:n]...)
 		j.waiting = append(j.waiting[:0], j.waiting[n:]...)
 		j.mu.Unlock()
 		if pause = 0; n > 1 && n < limit {
-			pause = rushInterval
+			pause = spikeInterval
 		}
 		j.commit(batch)
-		answer(batch, pause-time.Since(j.lastBatch))
+		answerInGroups(batch, pause-time.Since(j.lastBatch))
 	}
 }
 
-// commit makes one batch of entries and stores the result in each joiner.
-func (j *JoinBatcher) commit(batch []*joiner) {
+// commit makes one batch of entries and stores the result in each pendingJoin.
+func (j *JoinBatcher) commit(batch []*pendingJoin) {
 	leaves := make([][32]byte, len(batch))
-	for i, one := range batch {
-		leaves[i] = draw.Leaf(j.event, one.key)
+	for i, pending := range batch {
+		leaves[i] = draw.Leaf(j.event, pending.key)
 	}
 	tree := newMerkleTree(leaves)
-	base, err := j.commitOnce(len(batch), tree.root())
+	firstNumber, err := j.commitWithRetries(len(batch), tree.root())
 	j.mu.Lock()
 	if err == nil {
-		j.recent.add(base, tree, batch)
+		j.recent.add(firstNumber, tree, batch)
 		j.stats.Batches++
 		j.stats.Entries += uint64(len(batch))
 	}
-	for i, one := range batch {
-		delete(j.byKey, one.key)
-		if one.err = err; err == nil {
-			one.entry = Entry{Number: base + holdfast.QueueNumber(i), Index: uint16(i), Proof: tree.path(i)}
+	for i, pending := range batch {
+		delete(j.byKey, pending.key)
+		if pending.err = err; err == nil {
+			pending.entry = Entry{Number: firstNumber + holdfast.QueueNumber(i), Index: uint16(i), Proof: tree.path(i)}
 		}
 	}
 	j.mu.Unlock()
 }
 
-// answerGroup is how many joins are answered together. Signing and sending their tokens takes about a millisecond.
-const answerGroup = 8
+// answerGroupSize is how many joins are answered together. Signing and sending their tokens takes about a millisecond.
+const answerGroupSize = 8
 
-// answer wakes the requests of a batch in small groups, spread over the given time. If they all became runnable at once,
-// the requests of admitted buyers would wait behind them for the CPU.
-func answer(batch []*joiner, within time.Duration) {
+// answerInGroups wakes the requests of a batch in small groups, spread over the given time. If they all became runnable
+// at once, the requests of admitted buyers would wait behind them for the CPU.
+func answerInGroups(batch []*pendingJoin, within time.Duration) {
 	began := time.Now()
-	for i, one := range batch {
-		if i%answerGroup == 0 {
+	for i, pending := range batch {
+		if i%answerGroupSize == 0 {
 			time.Sleep(within*time.Duration(i)/time.Duration(len(batch)) - time.Since(began))
 		}
-		close(one.done)
+		close(pending.done)
 	}
 }
 
-// commitOnce proposes a batch until its outcome is known. It repeats the same command id, so the batch is committed once,
-// however often the answer is lost.
-func (j *JoinBatcher) commitOnce(count int, root [32]byte) (holdfast.QueueNumber, error) {
+// commitWithRetries proposes a batch until its outcome is known. It repeats the same command id, so the batch is
+// committed once, however often the answer is lost.
+func (j *JoinBatcher) commitWithRetries(count int, root [32]byte) (holdfast.QueueNumber, error) {
 	ctx, cancel := context.WithTimeout(j.ctx, joinTimeout)
 	defer cancel()
 	var id holdfast.CommandID
 	for {
-		attempt, stop := context.WithTimeout(ctx, joinAttemptTimeout)
-		base, err := j.joinBatch(attempt, id, count, root)
+		attemptCtx, stop := context.WithTimeout(ctx, joinAttemptTimeout)
+		firstNumber, err := j.joinBatch(attemptCtx, id, count, root)
 		stop()
 		var failure *holdfast.Error
 		if err == nil || !errors.As(err, &failure) || failure.Kind != holdfast.Unknown || ctx.Err() != nil {
-			return base, err
+			return firstNumber, err
 		}
 		id = failure.Command
 		select {
@@ -282,9 +282,9 @@ type recentEntries struct {
 }
 
 type recentEntry struct {
-	base  holdfast.QueueNumber
-	index uint16
-	tree  *merkleTree
+	firstNumber holdfast.QueueNumber
+	index       uint16
+	tree        *merkleTree
 }
 
 // recentMax bounds the remembered entries of one event: about 200 bytes each. They are needed only until a visitor
@@ -296,17 +296,17 @@ func (r *recentEntries) find(key holdfast.QueueKey) (Entry, bool) {
 	if !ok {
 		return Entry{}, false
 	}
-	return Entry{Number: e.base + holdfast.QueueNumber(e.index), Index: e.index, Proof: e.tree.path(int(e.index))}, true
+	return Entry{Number: e.firstNumber + holdfast.QueueNumber(e.index), Index: e.index, Proof: e.tree.path(int(e.index))}, true
 }
 
-func (r *recentEntries) add(base holdfast.QueueNumber, tree *merkleTree, batch []*joiner) {
+func (r *recentEntries) add(firstNumber holdfast.QueueNumber, tree *merkleTree, batch []*pendingJoin) {
 	if r.byKey == nil {
 		r.byKey = map[holdfast.QueueKey]recentEntry{}
 	}
 	keys := make([]holdfast.QueueKey, len(batch))
-	for i, one := range batch {
-		keys[i] = one.key
-		r.byKey[one.key] = recentEntry{base: base, index: uint16(i), tree: tree}
+	for i, pending := range batch {
+		keys[i] = pending.key
+		r.byKey[pending.key] = recentEntry{firstNumber: firstNumber, index: uint16(i), tree: tree}
 	}
 	r.batches = append(r.batches, keys)
 	for len(r.byKey) > recentMax && len(r.batches) > 1 {

@@ -43,14 +43,14 @@ func (b *fakeShard) enter(ctx context.Context, id holdfast.CommandID, count int,
 			e.Command = id
 		}
 	}
-	base, known := b.byID[id]
+	firstNumber, known := b.byID[id]
 	if entered && !known {
-		base = b.next
-		b.byID[id] = base
+		firstNumber = b.next
+		b.byID[id] = firstNumber
 		b.next += holdfast.QueueNumber(count)
 		b.sizes, b.roots = append(b.sizes, count), append(b.roots, root)
 	}
-	return base, failure
+	return firstNumber, failure
 }
 
 func newTestJoins(t *testing.T, b *fakeShard) (*JoinBatcher, func()) {
@@ -58,7 +58,7 @@ func newTestJoins(t *testing.T, b *fakeShard) (*JoinBatcher, func()) {
 	b.byID = map[holdfast.CommandID]holdfast.QueueNumber{}
 	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup
-	return &JoinBatcher{event: 7, joinBatch: b.enter, ctx: ctx, wg: &wg, byKey: map[holdfast.QueueKey]*joiner{}}, func() { cancel(); wg.Wait() }
+	return &JoinBatcher{event: 7, joinBatch: b.enter, ctx: ctx, wg: &wg, byKey: map[holdfast.QueueKey]*pendingJoin{}}, func() { cancel(); wg.Wait() }
 }
 
 func key(n int) holdfast.QueueKey { return holdfast.QueueKey{byte(n), byte(n >> 8), byte(n >> 16), 1} }
@@ -98,11 +98,11 @@ func TestJoinsShareACommandWhileOneIsInFlight(t *testing.T) {
 				t.Fatalf("two entries have number %d", p.Number)
 			}
 			seen[p.Number] = true
-			block, base := 1, holdfast.QueueNumber(1)
+			block, firstNumber := 1, holdfast.QueueNumber(1)
 			if i == 0 {
-				block, base = 0, 0
+				block, firstNumber = 0, 0
 			}
-			if p.Number-base != holdfast.QueueNumber(p.Index) || !draw.Includes(b.roots[block], uint32(b.sizes[block]), uint32(p.Index), draw.Leaf(7, key(i)), p.Proof) {
+			if p.Number-firstNumber != holdfast.QueueNumber(p.Index) || !draw.Includes(b.roots[block], uint32(b.sizes[block]), uint32(p.Index), draw.Leaf(7, key(i)), p.Proof) {
 				t.Fatalf("entry %d has number %d, index %d, and an invalid proof", i, p.Number, p.Index)
 			}
 		}
@@ -252,10 +252,10 @@ func TestRecentEntriesAreBounded(t *testing.T) {
 	var p recentEntries
 	const size = 4096
 	for base := 0; base < recentMax+3*size; base += size {
-		block := make([]*joiner, size)
+		block := make([]*pendingJoin, size)
 		leaves := make([]draw.Hash, size)
 		for i := range block {
-			block[i] = &joiner{key: key(base + i)}
+			block[i] = &pendingJoin{key: key(base + i)}
 		}
 		p.add(holdfast.QueueNumber(base), newMerkleTree(leaves), block)
 	}
@@ -272,14 +272,14 @@ func TestRecentEntriesAreBounded(t *testing.T) {
 
 func TestAnswersOfABatchAreSpreadOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		batch, began := make([]*joiner, 10*answerGroup), time.Now()
+		batch, began := make([]*pendingJoin, 10*answerGroupSize), time.Now()
 		for i := range batch {
-			batch[i] = &joiner{done: make(chan struct{})}
+			batch[i] = &pendingJoin{done: make(chan struct{})}
 		}
-		go answer(batch, 100*time.Millisecond)
-		for i, one := range batch {
-			<-one.done
-			if want := time.Duration(i/answerGroup) * 10 * time.Millisecond; time.Since(began) != want {
+		go answerInGroups(batch, 100*time.Millisecond)
+		for i, pending := range batch {
+			<-pending.done
+			if want := time.Duration(i/answerGroupSize) * 10 * time.Millisecond; time.Since(began) != want {
 				t.Errorf("join %d was answered after %v, want %v", i, time.Since(began), want)
 			}
 		}

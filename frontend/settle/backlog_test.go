@@ -29,13 +29,13 @@ type counting struct {
 func (c *counting) Mode() holdfast.PaymentMode              { return holdfast.ModeTest }
 func (c *counting) Account(context.Context) (string, error) { return "acct_sandbox", nil }
 
-func (c *counting) Capture(_ context.Context, act payment.Operation) (payment.Payment, error) {
+func (c *counting) Capture(_ context.Context, operation payment.Operation) (payment.Payment, error) {
 	c.mu.Lock()
-	c.captured[act.Payment]++
+	c.captured[operation.Payment]++
 	c.seconds[time.Now().Unix()]++
 	c.mu.Unlock()
 	time.Sleep(c.latency)
-	return payment.Payment{Ref: act.Payment, Key: act.Key, Status: payment.StatusCaptured, Amount: act.Amount, CapturedMinor: act.Amount.AmountMinor}, nil
+	return payment.Payment{Ref: operation.Payment, Key: operation.Key, Status: payment.StatusCaptured, Amount: operation.Amount, CapturedMinor: operation.Amount.AmountMinor}, nil
 }
 
 // TestBacklogDrainsAtRateLimit: after an outage of the provider, 100,000 captures are due. Several workers make them at

@@ -66,11 +66,11 @@ type Difference struct {
 	captured int64 // captured amount according to the shard
 }
 
-func newDifference(kind DifferenceKind, known *client.Payment, p *payment.Payment) Difference {
+func newDifference(kind DifferenceKind, recorded *client.Payment, p *payment.Payment) Difference {
 	d := Difference{Kind: kind, Repair: repairs[kind]}
-	if known != nil {
-		d.Payment, d.Hold, d.Attempt, d.Shard = payment.Ref(known.Ref), known.Hold, known.Attempt, known.State
-		d.captured, d.ShardMinor, d.Currency, d.Effect = known.CapturedMinor, known.CapturedMinor-refundedByProvider(known), known.Amount.Currency, known.Effect
+	if recorded != nil {
+		d.Payment, d.Hold, d.Attempt, d.Shard = payment.Ref(recorded.Ref), recorded.Hold, recorded.Attempt, recorded.State
+		d.captured, d.ShardMinor, d.Currency, d.Effect = recorded.CapturedMinor, recorded.CapturedMinor-refundedByProvider(recorded), recorded.Amount.Currency, recorded.Effect
 	}
 	if p != nil {
 		d.Payment, d.Hold, d.Attempt, d.Provider = p.Ref, p.Key.Hold, p.Key.Attempt, p.Status
@@ -81,30 +81,30 @@ func newDifference(kind DifferenceKind, known *client.Payment, p *payment.Paymen
 
 // compareStates returns how the shard and the provider differ on a payment, or "" if they agree or work is in progress.
 // Either side may be nil.
-func compareStates(known *client.Payment, p *payment.Payment) DifferenceKind {
+func compareStates(recorded *client.Payment, p *payment.Payment) DifferenceKind {
 	switch {
-	case known == nil:
+	case recorded == nil:
 		return unexpectedMoney(p, ChargedUnknown, AuthorisedUnknown)
-	case known.EffectDeadLettered:
+	case recorded.EffectDeadLettered:
 		return EffectDeadLettered
-	case isReturned(known, p):
+	case isReturned(recorded, p):
 		return ""
 	case p == nil:
-		if known.Ref != "" && (known.State == holdfast.PaymentCaptured || known.State == holdfast.PaymentCapturing) {
+		if recorded.Ref != "" && (recorded.State == holdfast.PaymentCaptured || recorded.State == holdfast.PaymentCapturing) {
 			return MissingAtProvider
 		}
 		return ""
-	case p.Amount != known.Amount && !known.UnmatchedPayment && known.State != holdfast.PaymentFailed && known.State != holdfast.PaymentVoided:
+	case p.Amount != recorded.Amount && !recorded.UnmatchedPayment && recorded.State != holdfast.PaymentFailed && recorded.State != holdfast.PaymentVoided:
 		return AmountDiffers
 	}
-	switch known.State {
+	switch recorded.State {
 	case holdfast.PaymentVoided, holdfast.PaymentFailed:
-		if inProgress(known) {
+		if inProgress(recorded) {
 			return ""
 		}
 		return unexpectedMoney(p, ChargedAfterEnd, AuthorisedAfterEnd)
 	case holdfast.PaymentCaptured, holdfast.PaymentReturned:
-		return compareCaptured(known, p)
+		return compareCaptured(recorded, p)
 	}
 	return "" // in all other states the payment is still being processed, so a mismatch is expected
 }
@@ -123,32 +123,32 @@ func unexpectedMoney(p *payment.Payment, charged, authorised DifferenceKind) Dif
 
 // refundedByProvider returns the amount that the shard has recorded as refunded through the provider, excluding manual
 // refunds.
-func refundedByProvider(known *client.Payment) int64 {
-	return known.RefundedMinor - known.ManuallyRefundedMinor
+func refundedByProvider(recorded *client.Payment) int64 {
+	return recorded.RefundedMinor - recorded.ManuallyRefundedMinor
 }
 
 // isReturned reports whether the buyer has all the money back, at the provider or by other means. If so, the payment's
 // other differences need no repair.
-func isReturned(known *client.Payment, p *payment.Payment) bool {
+func isReturned(recorded *client.Payment, p *payment.Payment) bool {
 	left := int64(0)
 	if p != nil {
 		left = p.CapturedMinor - p.RefundedMinor
 	}
-	return known.State == holdfast.PaymentCaptured && known.Dispute == 0 && known.OwedMinor == 0 && known.CapturedMinor == known.RefundedMinor && left <= known.ManuallyRefundedMinor
+	return recorded.State == holdfast.PaymentCaptured && recorded.Dispute == 0 && recorded.OwedMinor == 0 && recorded.CapturedMinor == recorded.RefundedMinor && left <= recorded.ManuallyRefundedMinor
 }
 
-func compareCaptured(known *client.Payment, p *payment.Payment) DifferenceKind {
-	refunded := refundedOf(*p, known.CapturedMinor)
+func compareCaptured(recorded *client.Payment, p *payment.Payment) DifferenceKind {
+	refunded := refundedOf(*p, recorded.CapturedMinor)
 	switch {
 	case p.Status != payment.StatusCaptured:
 		return SoldUnpaid
-	case p.CapturedMinor < known.CapturedMinor || refunded < 0:
+	case p.CapturedMinor < recorded.CapturedMinor || refunded < 0:
 		return CapturedDiffers
-	case refunded > refundedByProvider(known)+known.OwedMinor:
+	case refunded > refundedByProvider(recorded)+recorded.OwedMinor:
 		return RefundedOutside
-	case refunded < refundedByProvider(known):
+	case refunded < refundedByProvider(recorded):
 		return RefundMissing
-	case p.Dispute.State != known.Dispute && !(known.Dispute == holdfast.DisputeLost && p.Dispute.State != 0):
+	case p.Dispute.State != recorded.Dispute && !(recorded.Dispute == holdfast.DisputeLost && p.Dispute.State != 0):
 		return DisputeDiffers
 	}
 	return ""

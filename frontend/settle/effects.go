@@ -24,7 +24,7 @@ func paymentKey(id client.ClusterIdentity, event holdfast.EventID, hold holdfast
 func (c *Executor) Handle(ctx context.Context, e client.Effect, id client.ClusterIdentity) error {
 	// Prefer the epoch stored in the effect, so that the payment's key does not change after a restore from backup.
 	id.RestoreEpoch = cmp.Or(e.RestoreEpoch, id.RestoreEpoch)
-	a := attempt{Event: e.Event, Key: paymentKey(id, e.Event.ID, e.Hold, e.Attempt), Ref: payment.Ref(e.Payment), Total: e.Total, Capture: e.Method, Begun: e.Begun}
+	a := paymentAttempt{Event: e.Event, Key: paymentKey(id, e.Event.ID, e.Hold, e.Attempt), Ref: payment.Ref(e.Payment), Total: e.Total, CaptureMethod: e.CaptureMethod, Begun: e.Begun}
 	switch e.Kind {
 	case holdfast.EffectSyncPayment:
 		return c.syncPayment(ctx, e, a)
@@ -51,7 +51,7 @@ func (c *Executor) Handle(ctx context.Context, e client.Effect, id client.Cluste
 
 // syncPayment handles EffectSyncPayment, which is due when the time to pay is over. If the buyer has not tried to pay,
 // the attempt fails. If the provider has not decided yet, the effect is repeated.
-func (c *Executor) syncPayment(ctx context.Context, e client.Effect, a attempt) error {
+func (c *Executor) syncPayment(ctx context.Context, e client.Effect, a paymentAttempt) error {
 	result, err := c.syncAttempt(ctx, a)
 	switch {
 	case err != nil && isProviderError(err):
@@ -70,7 +70,7 @@ func (c *Executor) syncPayment(ctx context.Context, e client.Effect, a attempt) 
 	return nil // no acknowledgement is needed: the command that syncAttempt sent has completed the effect
 }
 
-func (c *Executor) capture(ctx context.Context, e client.Effect, a attempt) error {
+func (c *Executor) capture(ctx context.Context, e client.Effect, a paymentAttempt) error {
 	var p payment.Payment
 	err := c.Call(ctx, payment.Capturing, "capture", func(ctx context.Context) (err error) {
 		p, err = c.Provider.Capture(ctx, a.operation(e))
@@ -88,8 +88,8 @@ func (c *Executor) capture(ctx context.Context, e client.Effect, a attempt) erro
 }
 
 // voidAfterDecline cancels a payment that cannot be captured, to release the buyer's money, and then acknowledges the
-// failure. If the worker stops between the two, the next attempt finds the payment cancelled.
-func (c *Executor) voidAfterDecline(ctx context.Context, e client.Effect, a attempt, code string) error {
+// failure. If the worker stops between the two, the next try finds the payment cancelled.
+func (c *Executor) voidAfterDecline(ctx context.Context, e client.Effect, a paymentAttempt, code string) error {
 	err := c.Call(ctx, payment.Voiding, "void", func(ctx context.Context) error {
 		_, err := c.Provider.Void(ctx, a.operation(e))
 		return err
@@ -107,11 +107,12 @@ func isCancelled(err error) bool {
 	return errors.As(err, &failure) && failure.Payment != nil && failure.Payment.Status == payment.StatusCancelled
 }
 
-// void cancels the attempt's payment. If it is too late because the money has been captured, void reports a failure
-// with the captured amount to the shard.
-func (c *Executor) void(ctx context.Context, e client.Effect, a attempt) error {
-	keepsSeats := e.Urgent && a.Capture == holdfast.CaptureAtOnce
-	if a.Ref == "" || keepsSeats {
+// void cancels the attempt's payment. If the provider has already captured the money, void reports a failure with the
+// captured amount, so that the shard can sell the seats or refund it.
+func (c *Executor) void(ctx context.Context, e client.Effect, a paymentAttempt) error {
+	// With automatic capture, the buyer may have paid at the last moment, so the shard has not freed the seats yet.
+	seatsAwaitResult := e.BlocksSeats && a.CaptureMethod == holdfast.CaptureAtOnce
+	if a.Ref == "" || seatsAwaitResult {
 		// Ask the provider for the payment. It may exist even if its reference is unknown here: the frontend that
 		// creates it may have crashed, or may not have reported it yet.
 		p, err := c.fetchPayment(ctx, a)
@@ -123,13 +124,14 @@ func (c *Executor) void(ctx context.Context, e client.Effect, a attempt) error {
 			return err
 		}
 		a.Ref = p.Ref
-		if keepsSeats && p.Status == payment.StatusProcessing {
-			// The buyer paid in time with a slow method such as direct debit. Keep the seats until the bank decides.
+		if seatsAwaitResult && p.Status == payment.StatusProcessing {
+			// The buyer paid in time with a slow method, such as direct debit. The seats stay reserved until the
+			// provider reports whether the payment succeeded.
 			return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectInProgress, Payment: string(p.Ref), Code: p.Status.String()})
 		}
 	}
 	class := payment.Voiding
-	if e.Urgent {
+	if e.BlocksSeats {
 		class = payment.VoidingUrgent
 	}
 	err := c.Call(ctx, class, "void", func(ctx context.Context) error {
@@ -147,7 +149,7 @@ func (c *Executor) void(ctx context.Context, e client.Effect, a attempt) error {
 		}
 		// Everything that was captured has been refunded, which is as good as a void.
 		return c.ackDone(ctx, e, string(a.Ref), 0)
-	case isFinal(kind):
+	case isInvalidRequest(kind):
 		return c.ackFailed(ctx, e, string(a.Ref), 0, errorCode(err))
 	}
 	return c.ackRetry(ctx, e, err)
@@ -155,19 +157,19 @@ func (c *Executor) void(ctx context.Context, e client.Effect, a attempt) error {
 
 // refund makes the effect's refund, unless the provider already lists it. An idempotency key alone would not prevent a
 // double refund: the provider forgets keys after a day, and a refund may be pending for weeks.
-func (c *Executor) refund(ctx context.Context, e client.Effect, a attempt) error {
-	r, byHand, err := c.findRefund(ctx, e, a)
+func (c *Executor) refund(ctx context.Context, e client.Effect, a paymentAttempt) error {
+	r, refundedManually, err := c.findRefund(ctx, e, a)
 	switch {
 	case err != nil && isProviderError(err):
 		return c.ackRetry(ctx, e, err)
 	case err != nil:
 		return err
-	case byHand:
+	case refundedManually:
 		return c.ackDone(ctx, e, "", e.Amount.AmountMinor)
 	}
-	if act := a.operation(e); r.Effect != act.Effect {
+	if operation := a.operation(e); r.Effect != operation.Effect {
 		err = c.Call(ctx, payment.Refunding, "refund", func(ctx context.Context) (err error) {
-			r, err = c.Provider.Refund(ctx, act)
+			r, err = c.Provider.Refund(ctx, operation)
 			return err
 		})
 	}
@@ -178,51 +180,53 @@ func (c *Executor) refund(ctx context.Context, e client.Effect, a attempt) error
 		return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectInProgress, Code: "pending"})
 	case err == nil:
 		return c.ackFailed(ctx, e, "", 0, orElse(r.Failure, "refund_failed"))
-	case kind == payment.Declined, kind == payment.Missing, kind == payment.WrongState, isFinal(kind):
+	case kind == payment.Declined, kind == payment.Missing, kind == payment.WrongState, isInvalidRequest(kind):
 		return c.ackFailed(ctx, e, "", 0, errorCode(err))
 	}
 	return c.ackRetry(ctx, e, err)
 }
 
-// isFinal reports whether the provider refuses the request as invalid, so that retrying it does not help. A void or
-// refund is then dead-lettered at once, so that an operator learns of it soon. A capture is still retried, because
-// giving up would cost the buyer their seats.
-func isFinal(kind payment.Kind) bool { return kind == payment.Invalid || kind == payment.Reused }
+// isInvalidRequest reports whether the provider refuses the request as invalid, so that retrying it does not help. A
+// void or refund is then dead-lettered at once, so that an operator learns of it soon. A capture is still retried,
+// because giving up would cost the buyer their seats.
+func isInvalidRequest(kind payment.Kind) bool {
+	return kind == payment.Invalid || kind == payment.IdempotencyConflict
+}
 
-// findRefund returns the refund that was made for the effect, or zero. byHand reports that the organizer refunded the
-// amount at the provider directly: then the effect is done without another refund.
-func (c *Executor) findRefund(ctx context.Context, e client.Effect, a attempt) (own payment.Refund, byHand bool, err error) {
+// findRefund returns the refund that was made for the effect, or zero. refundedManually reports that the organizer
+// refunded the amount at the provider directly: then the effect is done without another refund.
+func (c *Executor) findRefund(ctx context.Context, e client.Effect, a paymentAttempt) (ownRefund payment.Refund, byHand bool, err error) {
 	var all []payment.Refund
 	err = c.Call(ctx, payment.Fetching, "refunds", func(ctx context.Context) (err error) {
 		all, err = c.Provider.Refunds(ctx, a.Ref)
 		return err
 	})
 	if err != nil {
-		return own, false, err
+		return ownRefund, false, err
 	}
 	total := int64(0)
 	for _, r := range all {
 		if r.Effect == e.ID && r.Key == a.Key {
-			own = r
+			ownRefund = r
 		}
 		if r.Status != payment.RefundFailed {
 			total += r.Amount.AmountMinor
 		}
 	}
-	stands := own.Effect != 0 && own.Status != payment.RefundFailed
-	return own, !stands && total >= e.RefundedMinor+e.Amount.AmountMinor, nil
+	ownRefundValid := ownRefund.Effect != 0 && ownRefund.Status != payment.RefundFailed
+	return ownRefund, !ownRefundValid && total >= e.RefundedMinor+e.Amount.AmountMinor, nil
 }
 
 // ackDone tells the shard that the effect succeeded. moved is the amount captured or refunded, in minor units.
 
-func (c *Executor) ackDone(ctx context.Context, e client.Effect, ref string, moved int64) error {
-	return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectDone, Payment: ref, Amount: holdfast.Money{AmountMinor: moved}})
+func (c *Executor) ackDone(ctx context.Context, e client.Effect, ref string, amountMinor int64) error {
+	return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectDone, Payment: ref, Amount: holdfast.Money{AmountMinor: amountMinor}})
 }
 
-func (c *Executor) ackFailed(ctx context.Context, e client.Effect, ref string, moved int64, code string) error {
+func (c *Executor) ackFailed(ctx context.Context, e client.Effect, ref string, amountMinor int64, code string) error {
 	c.Log.Warn("an effect did not succeed; the shard decides what follows", "event", e.Event.ID.String(), "shard", uint32(e.Event.Shard),
 		"effect", e.ID.String(), "kind", e.Kind.String(), "hold", e.Hold.String(), "payment", e.Payment, "code", code)
-	return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectFailed, Payment: ref, Amount: holdfast.Money{AmountMinor: moved}, Code: code})
+	return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectFailed, Payment: ref, Amount: holdfast.Money{AmountMinor: amountMinor}, Code: code})
 }
 
 func (c *Executor) ackRetry(ctx context.Context, e client.Effect, err error) error {
@@ -231,14 +235,14 @@ func (c *Executor) ackRetry(ctx context.Context, e client.Effect, err error) err
 
 // ack commits an effect's result to the log. If the shard no longer knows the effect, it was already completed or
 // replaced.
-func (c *Executor) ack(ctx context.Context, e client.Effect, a client.EffectReport) error {
-	a.Effect, a.Event = e.ID, e.Event
-	a.Amount.Currency = e.Total.Currency
-	err := c.Command(ctx, "ack "+a.Result.String(), func(ctx context.Context) error { return c.Cluster.ReportEffect(ctx, a) })
+func (c *Executor) ack(ctx context.Context, e client.Effect, report client.EffectReport) error {
+	report.Effect, report.Event = e.ID, e.Event
+	report.Amount.Currency = e.Total.Currency
+	err := c.Command(ctx, "ack "+report.Result.String(), func(ctx context.Context) error { return c.Cluster.ReportEffect(ctx, report) })
 	switch {
-	case errors.Is(err, holdfast.EffectUnknown):
+	case errors.Is(err, holdfast.EffectNotFound):
 		return nil
-	case a.Result != holdfast.EffectRetry && (errors.Is(err, holdfast.AmountMismatch) || errors.Is(err, holdfast.PaymentReused)):
+	case report.Result != holdfast.EffectRetry && (errors.Is(err, holdfast.AmountMismatch) || errors.Is(err, holdfast.PaymentReused)):
 		// The shard refuses a result that does not match what the effect requested. The effect is then retried until it
 		// is dead-lettered.
 		var refused *client.Refusal
@@ -247,7 +251,7 @@ func (c *Executor) ack(ctx context.Context, e client.Effect, a client.EffectRepo
 			"effect", e.ID.String(), "kind", e.Kind.String(), "payment", e.Payment, "refused", refused.Outcome.String())
 		return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectRetry, Code: refused.Outcome.String()})
 	}
-	c.Stats.countAck(a.Result, err)
+	c.Stats.countAck(report.Result, err)
 	return err
 }
 

@@ -89,8 +89,8 @@ func TestWebhookResponses(t *testing.T) {
 			}
 			w.pay(begun{paying: p}, "pm_card_visa")
 			w.await("the payment counts as foreign", time.Minute, func() bool { return stats.WebhooksForeign.Load() > foreign })
-			if now, err := w.provider.Fetch(t.Context(), p.Ref); err != nil || now.Status != payment.StatusAuthorised {
-				t.Errorf("a payment of another cluster was changed: %+v, %v", now, err)
+			if current, err := w.provider.Fetch(t.Context(), p.Ref); err != nil || current.Status != payment.StatusAuthorised {
+				t.Errorf("a payment of another cluster was changed: %+v, %v", current, err)
 			}
 		}
 
@@ -297,7 +297,7 @@ func TestRefundThatFailsLater(t *testing.T) {
 			}
 		}
 		r, err := w.worker.Reconcile(t.Context(), w.event, settleSpan)
-		if o := w.order(b); err != nil || len(r.Differences) != 0 || r.Manually != 2*5150 || o.OwedMinor != 0 || o.RefundedMinor != 2*5150 ||
+		if o := w.order(b); err != nil || len(r.Differences) != 0 || r.RefundedManually != 2*5150 || o.OwedMinor != 0 || o.RefundedMinor != 2*5150 ||
 			len(o.ManualRefunds) != 2 || o.ManualRefunds[0].Reference != "SEPA 7" || o.ManualRefunds[0].At.IsZero() {
 			t.Errorf("the reconciliation returned %+v, %v; the order is %+v", r, err, o)
 		}

@@ -89,7 +89,7 @@ func (g *RateLimiter) Wait(ctx context.Context, class payment.Class) error {
 	}
 	if len(g.waiting[class]) >= waitingMax {
 		g.mu.Unlock()
-		return &payment.Error{Kind: payment.Limited, Op: class.String(), Message: "too many calls wait for the provider's rate limit; nothing was sent", RetryAfter: time.Second}
+		return &payment.Error{Kind: payment.RateLimited, Op: class.String(), Message: "too many calls wait for the provider's rate limit; nothing was sent", RetryAfter: time.Second}
 	}
 	g.waiting[class] = append(g.waiting[class], granted)
 	if !g.running && g.ctx.Err() == nil {
@@ -105,7 +105,7 @@ func (g *RateLimiter) Wait(ctx context.Context, class payment.Class) error {
 	case <-g.ctx.Done():
 	}
 	g.removeWaiter(class, granted)
-	return &payment.Error{Kind: payment.Limited, Op: class.String(), Message: "the provider's rate limit allowed no call in time; nothing was sent", Err: ctx.Err()}
+	return &payment.Error{Kind: payment.RateLimited, Op: class.String(), Message: "the provider's rate limit allowed no call in time; nothing was sent", Err: ctx.Err()}
 }
 
 // removeWaiter removes a caller that gave up. If its permit arrives at the same moment, the permit is lost.

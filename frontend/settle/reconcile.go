@@ -24,16 +24,16 @@ type Report struct {
 	From, To      time.Time // time range of the payments listed at the provider
 	Index         uint64    // shard log index at which the payments were read
 	RestoreEpoch  holdfast.RestoreEpoch
-	Known         int       // payments of the event in the shard
-	Listed        int       // payments of the event at the provider
+	InShard       int       // payments of the event in the shard
+	AtProvider    int       // payments of the event at the provider
 	InProgress    int       // payments with work in progress
 	OldestWaiting time.Time // start of the oldest attempt whose seats or money wait for the provider; zero means none
 	Ledger        client.Ledger
 	Captured      int64 // total captured at the provider, in minor currency units
 	Refunded      int64
-	// Manually is the part of Ledger.Refunded that the organizer paid back without the provider.
-	Manually    int64
-	Differences []Difference
+	// RefundedManually is the part of Ledger.Refunded that the organizer paid back without the provider.
+	RefundedManually int64
+	Differences      []Difference
 }
 
 // ReconcileOptions selects the payments to compare.
@@ -71,25 +71,25 @@ type listing struct {
 }
 
 func (w *Worker) reconcile(ctx context.Context, event client.EventRef, options ReconcileOptions, list *listing) (Report, error) {
-	books, err := w.readShardRecords(ctx, event)
+	records, err := w.readShardRecords(ctx, event)
 	if err != nil {
 		return Report{}, err
 	}
-	from := books.from(time.Now().Add(-cmp.Or(options.Since, sinceDefault)))
+	from := records.listingStart(time.Now().Add(-cmp.Or(options.Since, sinceDefault)))
 	if list == nil || list.span.From.After(from) {
-		if list, err = w.list(ctx, books.Cluster, from); err != nil {
+		if list, err = w.list(ctx, records.Cluster, from); err != nil {
 			return Report{}, err
 		}
 	}
-	r := Report{Event: event, From: list.span.From, To: list.span.To, Index: books.LogPosition.Index, RestoreEpoch: books.RestoreEpoch, Known: len(books.Payments), Ledger: books.Ledger}
-	first := books.compare(list.events[event.ID], &r)
-	if len(first) == 0 {
+	r := Report{Event: event, From: list.span.From, To: list.span.To, Index: records.LogPosition.Index, RestoreEpoch: records.RestoreEpoch, InShard: len(records.Payments), Ledger: records.Ledger}
+	suspected := records.compare(list.events[event.ID], &r)
+	if len(suspected) == 0 {
 		return r, nil
 	}
 	if err := pause(ctx, recheckDelay); err != nil {
 		return r, err
 	}
-	r.Differences, err = w.recheck(ctx, event, first)
+	r.Differences, err = w.recheck(ctx, event, suspected)
 	if err == nil && (options.Repair || options.AcceptRefunds) {
 		w.repair(ctx, event, r.Differences, options)
 	}
@@ -105,34 +105,34 @@ type shardRecords struct {
 }
 
 func (w *Worker) readShardRecords(ctx context.Context, event client.EventRef) (*shardRecords, error) {
-	book, err := w.client().Payments(ctx, event)
+	payments, err := w.client().Payments(ctx, event)
 	if err != nil {
 		return nil, err
 	}
-	b := &shardRecords{EventPayments: book, byRef: make(map[payment.Ref]*client.Payment, len(book.Payments)), byHold: make(map[holdfast.HoldID][]*client.Payment, len(book.Payments))}
-	ordered := make(map[holdfast.HoldID]bool, len(book.Payments))
-	for i := range book.Payments {
-		p := &book.Payments[i]
+	b := &shardRecords{EventPayments: payments, byRef: make(map[payment.Ref]*client.Payment, len(payments.Payments)), byHold: make(map[holdfast.HoldID][]*client.Payment, len(payments.Payments))}
+	hasOrder := make(map[holdfast.HoldID]bool, len(payments.Payments))
+	for i := range payments.Payments {
+		p := &payments.Payments[i]
 		if p.Ref != "" {
 			b.byRef[payment.Ref(p.Ref)] = p
 		}
 		b.byHold[p.Hold] = append(b.byHold[p.Hold], p)
-		ordered[p.Hold] = ordered[p.Hold] || p.Ordered
+		hasOrder[p.Hold] = hasOrder[p.Hold] || p.Ordered
 	}
 	for o, err := range w.client().Orders(ctx, event) {
 		if err != nil {
 			return nil, err
 		}
-		if o.SaleKind == command.SoldByPayment && !ordered[o.ID.Hold()] && (o.State == holdfast.OrderPaid || o.State == holdfast.OrderCapturing) {
+		if o.SaleKind == command.SoldByPayment && !hasOrder[o.ID.Hold()] && (o.State == holdfast.OrderPaid || o.State == holdfast.OrderCapturing) {
 			b.orders = append(b.orders, o)
 		}
 	}
 	return b, nil
 }
 
-// from returns where to start listing the provider's payments: at since or at the shard's oldest payment, whichever is
-// earlier.
-func (b *shardRecords) from(since time.Time) time.Time {
+// listingStart returns where to start listing the provider's payments: at since or at the shard's oldest payment,
+// whichever is earlier.
+func (b *shardRecords) listingStart(since time.Time) time.Time {
 	for i := range b.Payments {
 		if begun := b.Payments[i].Begun.Add(-clockSlack); !b.Payments[i].Begun.IsZero() && begun.Before(since) {
 			since = begun
@@ -175,12 +175,12 @@ func (w *Worker) list(ctx context.Context, cluster string, from time.Time) (*lis
 
 // find returns the shard's record of a provider's payment, or nil.
 func (b *shardRecords) find(p *payment.Payment) *client.Payment {
-	if known := b.byRef[p.Ref]; known != nil {
-		return known
+	if recorded := b.byRef[p.Ref]; recorded != nil {
+		return recorded
 	}
-	for _, known := range b.byHold[p.Key.Hold] {
-		if known.Attempt == p.Key.Attempt && known.Ref == "" {
-			return known
+	for _, recorded := range b.byHold[p.Key.Hold] {
+		if recorded.Attempt == p.Key.Attempt && recorded.Ref == "" {
+			return recorded
 		}
 	}
 	return nil
@@ -188,35 +188,35 @@ func (b *shardRecords) find(p *payment.Payment) *client.Payment {
 
 // compare returns all differences and fills in the report's counters.
 func (b *shardRecords) compare(listed []payment.Payment, r *Report) (found []Difference) {
-	r.Listed = len(listed)
+	r.AtProvider = len(listed)
 	seen := make(map[*client.Payment]bool, len(listed))
 	for i := range listed {
 		p := &listed[i]
 		r.Captured += p.CapturedMinor
 		r.Refunded += p.RefundedMinor
-		known := b.find(p)
-		if known != nil {
-			seen[known] = true
+		recorded := b.find(p)
+		if recorded != nil {
+			seen[recorded] = true
 		}
 		// The provider's list does not show whether a dispute is open or won. Flag the payment as a possible
 		// difference, so that recheck fetches it individually.
-		if known != nil && known.Dispute != 0 && known.Dispute != holdfast.DisputeLost && p.Dispute.State != 0 {
-			found = append(found, newDifference(DisputeDiffers, known, p))
+		if recorded != nil && recorded.Dispute != 0 && recorded.Dispute != holdfast.DisputeLost && p.Dispute.State != 0 {
+			found = append(found, newDifference(DisputeDiffers, recorded, p))
 			continue
 		}
-		found = appendDifference(found, known, p)
+		found = appendDifference(found, recorded, p)
 	}
 	for i := range b.Payments {
-		known := &b.Payments[i]
-		r.Manually += known.ManuallyRefundedMinor
-		if inProgress(known) {
+		recorded := &b.Payments[i]
+		r.RefundedManually += recorded.ManuallyRefundedMinor
+		if inProgress(recorded) {
 			r.InProgress++
 		}
-		if awaitsProvider(known) && (r.OldestWaiting.IsZero() || known.Begun.Before(r.OldestWaiting)) {
-			r.OldestWaiting = known.Begun
+		if awaitsProvider(recorded) && (r.OldestWaiting.IsZero() || recorded.Begun.Before(r.OldestWaiting)) {
+			r.OldestWaiting = recorded.Begun
 		}
-		if !seen[known] {
-			found = appendDifference(found, known, nil)
+		if !seen[recorded] {
+			found = appendDifference(found, recorded, nil)
 		}
 	}
 	for _, o := range b.orders {
@@ -241,24 +241,24 @@ func awaitsProvider(p *client.Payment) bool {
 	return false
 }
 
-func appendDifference(found []Difference, known *client.Payment, p *payment.Payment) []Difference {
-	kind := compareStates(known, p)
+func appendDifference(found []Difference, recorded *client.Payment, p *payment.Payment) []Difference {
+	kind := compareStates(recorded, p)
 	if kind == "" {
 		return found
 	}
-	return append(found, newDifference(kind, known, p))
+	return append(found, newDifference(kind, recorded, p))
 }
 
 // recheck reads the payments of the given differences again, from the shard and from the provider, and returns the
 // differences that persist.
-func (w *Worker) recheck(ctx context.Context, event client.EventRef, first []Difference) (found []Difference, err error) {
+func (w *Worker) recheck(ctx context.Context, event client.EventRef, suspected []Difference) (found []Difference, err error) {
 	b, err := w.readShardRecords(ctx, event)
 	if err != nil {
-		return first, err
+		return suspected, err
 	}
-	for i, d := range first {
+	for i, d := range suspected {
 		if i >= rechecksMax {
-			return append(found, first[i:]...), nil
+			return append(found, suspected[i:]...), nil
 		}
 		if d.Kind == OrderWithoutPayment {
 			if slices.ContainsFunc(b.orders, func(o client.Order) bool { return o.ID.Hold() == d.Hold }) {
@@ -268,26 +268,26 @@ func (w *Worker) recheck(ctx context.Context, event client.EventRef, first []Dif
 		}
 		var p *payment.Payment
 		if d.Payment != "" {
-			now, err := w.executor.fetchPayment(ctx, attempt{Ref: d.Payment})
+			current, err := w.executor.fetchPayment(ctx, paymentAttempt{Ref: d.Payment})
 			if err == nil {
-				p = &now
+				p = &current
 			} else if payment.KindOf(err) != payment.Missing {
-				return first, err
+				return suspected, err
 			}
 		}
-		known := b.byRef[d.Payment]
+		recorded := b.byRef[d.Payment]
 		if p != nil {
-			known = b.find(p)
+			recorded = b.find(p)
 		}
-		if known == nil && p == nil {
+		if recorded == nil && p == nil {
 			for _, other := range b.byHold[d.Hold] {
 				if other.Attempt == d.Attempt {
-					known = other
+					recorded = other
 				}
 			}
 		}
-		if known != nil || p != nil {
-			found = appendDifference(found, known, p)
+		if recorded != nil || p != nil {
+			found = appendDifference(found, recorded, p)
 		}
 	}
 	return found, nil
@@ -301,11 +301,11 @@ func (w *Worker) repair(ctx context.Context, event client.EventRef, found []Diff
 		if d.Payment == "" || !chosen {
 			continue
 		}
-		p, err := w.executor.fetchPayment(ctx, attempt{Ref: d.Payment})
+		p, err := w.executor.fetchPayment(ctx, paymentAttempt{Ref: d.Payment})
 		if err == nil && (d.Kind == RefundMissing || d.Kind == RefundedOutside) {
 			err = w.executor.reportRefunds(ctx, event, p, d.captured, d.captured-d.ShardMinor)
 		} else if err == nil {
-			_, err = w.executor.applyPayment(ctx, attempt{Event: event, Key: p.Key, Ref: p.Ref, Total: p.Amount, Capture: p.Capture, Begun: p.Created}, p)
+			_, err = w.executor.applyPayment(ctx, paymentAttempt{Event: event, Key: p.Key, Ref: p.Ref, Total: p.Amount, CaptureMethod: p.Capture, Begun: p.Created}, p)
 		}
 		d.Repaired = err == nil
 		if err != nil {

@@ -29,25 +29,25 @@ func (p *refusingProvider) refusal() error {
 	return nil
 }
 
-func (p *refusingProvider) Capture(ctx context.Context, act payment.Operation) (payment.Payment, error) {
+func (p *refusingProvider) Capture(ctx context.Context, operation payment.Operation) (payment.Payment, error) {
 	if err := p.refusal(); err != nil {
 		return payment.Payment{}, err
 	}
-	return p.Provider.Capture(ctx, act)
+	return p.Provider.Capture(ctx, operation)
 }
 
-func (p *refusingProvider) Void(ctx context.Context, act payment.Operation) (payment.Payment, error) {
+func (p *refusingProvider) Void(ctx context.Context, operation payment.Operation) (payment.Payment, error) {
 	if err := p.refusal(); err != nil {
 		return payment.Payment{}, err
 	}
-	return p.Provider.Void(ctx, act)
+	return p.Provider.Void(ctx, operation)
 }
 
-func (p *refusingProvider) Refund(ctx context.Context, act payment.Operation) (payment.Refund, error) {
+func (p *refusingProvider) Refund(ctx context.Context, operation payment.Operation) (payment.Refund, error) {
 	if err := p.refusal(); err != nil {
 		return payment.Refund{}, err
 	}
-	return p.Provider.Refund(ctx, act)
+	return p.Provider.Refund(ctx, operation)
 }
 
 // refuse restarts the worker with a provider that refuses captures, voids and refunds.

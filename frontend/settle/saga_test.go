@@ -23,7 +23,7 @@ func TestPaymentBecomesPaidOrder(t *testing.T) {
 			t.Errorf("the order is %+v", o)
 		}
 		r := w.settled(time.Minute)
-		if r.Known != 1 || r.Listed != 1 || r.Captured != 2*5150 || r.Ledger.Captured != 2*5150 || r.Ledger.NetSales != 2*5150 {
+		if r.InShard != 1 || r.AtProvider != 1 || r.Captured != 2*5150 || r.Ledger.Captured != 2*5150 || r.Ledger.NetSales != 2*5150 {
 			t.Errorf("the reconciliation returned %+v", r)
 		}
 	})

@@ -66,7 +66,7 @@ func (s *Stats) countCall(class payment.Class, err error) {
 	switch kind := payment.KindOf(err); {
 	case err == nil:
 		c.OK.Add(1)
-	case kind == payment.Limited:
+	case kind == payment.RateLimited:
 		c.Limited.Add(1)
 	case kind == payment.WrongAccount:
 		c.Denied.Add(1)

@@ -16,17 +16,17 @@ import (
 // Webhooks, returning buyers, polls and effects all lead to a sync: read the payment from the provider, and send the
 // shard the command that follows from its state. Syncs may be repeated any number of times, in any order.
 
-// attempt is a payment attempt, with what is needed to find its payment.
-type attempt struct {
-	Event   client.EventRef
-	Key     payment.Key
-	Ref     payment.Ref    // the provider's id of the payment; empty if unknown
-	Total   holdfast.Money // amount to pay, fixed when the attempt began
-	Capture holdfast.CaptureMethod
-	Begun   time.Time // start of the attempt by the shard's wall clock; zero if unknown
+// paymentAttempt is a buyer's attempt to pay for a hold, with what is needed to find its payment at the provider.
+type paymentAttempt struct {
+	Event         client.EventRef
+	Key           payment.Key
+	Ref           payment.Ref    // the provider's id of the payment; empty if unknown
+	Total         holdfast.Money // amount to pay, fixed when the attempt began
+	CaptureMethod holdfast.CaptureMethod
+	Begun         time.Time // start of the attempt by the shard's wall clock; zero if unknown
 }
 
-func (a attempt) operation(e client.Effect) payment.Operation {
+func (a paymentAttempt) operation(e client.Effect) payment.Operation {
 	if faultinject.Active(faultinject.EffectTwice) {
 		e.ID += holdfast.EffectID(e.Tries) << 32
 	}
@@ -35,7 +35,7 @@ func (a attempt) operation(e client.Effect) payment.Operation {
 	return payment.Operation{Payment: a.Ref, Key: a.Key, Amount: e.Amount, Effect: e.ID, EarliestTry: a.Begun}
 }
 
-func (a attempt) ref() client.AttemptRef {
+func (a paymentAttempt) ref() client.AttemptRef {
 	return client.AttemptRef{Event: a.Event, Hold: a.Key.Hold, Attempt: a.Key.Attempt, Payment: string(a.Ref)}
 }
 
@@ -54,20 +54,20 @@ type SyncResult struct {
 // Sync reads a payment from the provider and reports its state to the shard. It returns ErrForeignPayment if the
 // payment belongs to another cluster.
 func (c *Executor) Sync(ctx context.Context, ref payment.Ref, id client.ClusterIdentity) (SyncResult, error) {
-	p, err := c.fetchPayment(ctx, attempt{Ref: ref})
+	p, err := c.fetchPayment(ctx, paymentAttempt{Ref: ref})
 	if err != nil {
 		return SyncResult{}, err
 	}
 	if p.Key.Cluster != id.Cluster || p.Key.RestoreEpoch != id.RestoreEpoch {
 		return SyncResult{Payment: p}, ErrForeignPayment
 	}
-	return c.applyPayment(ctx, attempt{Event: client.EventRef{ID: p.Key.Event}, Key: p.Key, Ref: ref, Total: p.Amount, Capture: p.Capture, Begun: p.Created}, p)
+	return c.applyPayment(ctx, paymentAttempt{Event: client.EventRef{ID: p.Key.Event}, Key: p.Key, Ref: ref, Total: p.Amount, CaptureMethod: p.Capture, Begun: p.Created}, p)
 }
 
 // ErrForeignPayment means that a payment belongs to another cluster, or to this cluster before a restore.
 var ErrForeignPayment = errors.New("the payment belongs to another cluster, or to this cluster before a restore")
 
-func (c *Executor) syncAttempt(ctx context.Context, a attempt) (SyncResult, error) {
+func (c *Executor) syncAttempt(ctx context.Context, a paymentAttempt) (SyncResult, error) {
 	p, err := c.fetchPayment(ctx, a)
 	if payment.KindOf(err) == payment.Missing {
 		// The provider has no payment for this attempt, and none will be created any more, so the attempt has failed.
@@ -83,7 +83,7 @@ func (c *Executor) syncAttempt(ctx context.Context, a attempt) (SyncResult, erro
 // payment, with the same idempotency key, which returns the existing one. If there was none, this creates it, which
 // is harmless: it is not paid unless the attempt continues. Once the provider may have forgotten the key, it searches the
 // provider's list instead. If there is no payment, the error has kind Missing.
-func (c *Executor) fetchPayment(ctx context.Context, a attempt) (p payment.Payment, err error) {
+func (c *Executor) fetchPayment(ctx context.Context, a paymentAttempt) (p payment.Payment, err error) {
 	switch {
 	case a.Ref != "":
 		err = c.Call(ctx, payment.Fetching, "fetch", func(ctx context.Context) (err error) {
@@ -92,7 +92,7 @@ func (c *Executor) fetchPayment(ctx context.Context, a attempt) (p payment.Payme
 		})
 	case !payment.KeyMayBeForgotten(a.Begun, c.Now()):
 		err = c.Call(ctx, payment.Creating, "create", func(ctx context.Context) (err error) {
-			p, err = c.Provider.Create(ctx, payment.Intent{Key: a.Key, Amount: a.Total, Capture: a.Capture, Since: a.Begun})
+			p, err = c.Provider.Create(ctx, payment.Intent{Key: a.Key, Amount: a.Total, Capture: a.CaptureMethod, Since: a.Begun})
 			return err
 		})
 	default:
@@ -114,7 +114,7 @@ func (c *Executor) fetchPayment(ctx context.Context, a attempt) (p payment.Payme
 const clockSlack = 10 * time.Minute
 
 // applyPayment sends the shard the command that follows from the payment's state.
-func (c *Executor) applyPayment(ctx context.Context, a attempt, p payment.Payment) (SyncResult, error) {
+func (c *Executor) applyPayment(ctx context.Context, a paymentAttempt, p payment.Payment) (SyncResult, error) {
 	result := SyncResult{Payment: p}
 	if p.Key != a.Key || p.Mode != c.Provider.Mode() {
 		return result, &payment.Error{Kind: payment.WrongAccount, Op: "fetch", Message: "the payment has the key of another attempt, or is of another mode"}
@@ -142,9 +142,9 @@ func (c *Executor) applyPayment(ctx context.Context, a attempt, p payment.Paymen
 }
 
 // sell sells the seats, or reports the payment as unmatched.
-func (c *Executor) sell(ctx context.Context, a attempt, available holdfast.Money, p payment.Payment, result SyncResult) (SyncResult, error) {
+func (c *Executor) sell(ctx context.Context, a paymentAttempt, available holdfast.Money, p payment.Payment, result SyncResult) (SyncResult, error) {
 	// The order may exist already, because both the buyer's browser and the webhook report the payment.
-	if result.Order = c.sold(ctx, a); result.Order != nil {
+	if result.Order = c.knownOrder(ctx, a); result.Order != nil {
 		return result, nil
 	}
 	account, err := c.Account(ctx)
@@ -188,7 +188,7 @@ func (c *Executor) sell(ctx context.Context, a attempt, available holdfast.Money
 	return result, err
 }
 
-func (c *Executor) sold(ctx context.Context, a attempt) *client.Order {
+func (c *Executor) knownOrder(ctx context.Context, a paymentAttempt) *client.Order {
 	if c.Sold == nil {
 		return nil
 	}
@@ -198,17 +198,17 @@ func (c *Executor) sold(ctx context.Context, a attempt) *client.Order {
 // browserHeadStart is how long a webhook waits for the buyer's browser, which usually reports the same payment.
 const browserHeadStart = 250 * time.Millisecond
 
-func (c *Executor) awaitSold(ctx context.Context, a attempt) bool {
-	return c.Sold != nil && (c.sold(ctx, a) != nil || pause(ctx, browserHeadStart) == nil && c.sold(ctx, a) != nil)
+func (c *Executor) awaitSold(ctx context.Context, a paymentAttempt) bool {
+	return c.Sold != nil && (c.knownOrder(ctx, a) != nil || pause(ctx, browserHeadStart) == nil && c.knownOrder(ctx, a) != nil)
 }
 
-// temporaryRefusals are outcomes that do not depend on the payment, so that a later attempt may succeed.
+// temporaryRefusals are outcomes that do not depend on the payment, so that a later try may succeed.
 var temporaryRefusals = map[holdfast.Outcome]bool{
 	holdfast.CommandExpired: true, holdfast.CommandIDInFuture: true, holdfast.DedupTableFull: true, holdfast.EventUnknown: true, holdfast.PaymentsPaused: true,
 }
 
 // failAttempt reports that the attempt has failed.
-func (c *Executor) failAttempt(ctx context.Context, a attempt, result SyncResult) (SyncResult, error) {
+func (c *Executor) failAttempt(ctx context.Context, a paymentAttempt, result SyncResult) (SyncResult, error) {
 	err := c.Command(ctx, "fail", func(ctx context.Context) error { return c.Cluster.ReportPaymentFailure(ctx, a.ref()) })
 	var refused *client.Refusal
 	if errors.As(err, &refused) && !temporaryRefusals[refused.Outcome] {
@@ -221,7 +221,7 @@ func (c *Executor) failAttempt(ctx context.Context, a attempt, result SyncResult
 // reportDispute reports a dispute's state to the shard, reads it from the provider again, and repeats until it is
 // unchanged. This is needed because two workers' reports may arrive out of order, and the shard cannot tell which is
 // newer. If the shard has not recorded the capture yet, it refuses the report, and the caller must retry.
-func (c *Executor) reportDispute(ctx context.Context, a attempt, p payment.Payment) error {
+func (c *Executor) reportDispute(ctx context.Context, a paymentAttempt, p payment.Payment) error {
 	for {
 		err := c.Command(ctx, "dispute", func(ctx context.Context) error {
 			return c.Cluster.ReportDispute(ctx, client.DisputeRequest{Event: a.Event, Payment: string(a.Ref), State: p.Dispute.State,
@@ -247,11 +247,11 @@ func (c *Executor) reportDispute(ctx context.Context, a attempt, p payment.Payme
 func (c *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEvent) error {
 	if !webhook.Key.IsZero() {
 		event, err := c.resolveEvent(ctx, webhook.Key)
-		if err != nil || webhook.Paid && c.awaitSold(ctx, attempt{Event: event, Key: webhook.Key, Ref: webhook.Payment}) {
+		if err != nil || webhook.Paid && c.awaitSold(ctx, paymentAttempt{Event: event, Key: webhook.Key, Ref: webhook.Payment}) {
 			return err
 		}
 	}
-	p, err := c.fetchPayment(ctx, attempt{Ref: webhook.Payment})
+	p, err := c.fetchPayment(ctx, paymentAttempt{Ref: webhook.Payment})
 	if payment.KindOf(err) == payment.Missing {
 		return ErrForeignPayment // an unknown payment belongs to another account, or to the other of test and live mode
 	} else if err != nil {
@@ -261,7 +261,7 @@ func (c *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEve
 	if err != nil {
 		return err
 	}
-	a := attempt{Event: event, Key: p.Key, Ref: p.Ref, Total: p.Amount, Capture: p.Capture, Begun: p.Created}
+	a := paymentAttempt{Event: event, Key: p.Key, Ref: p.Ref, Total: p.Amount, CaptureMethod: p.Capture, Begun: p.Created}
 	if _, err = c.applyPayment(ctx, a, p); err != nil || webhook.Kind != payment.WebhookRefund {
 		return err
 	}
@@ -270,7 +270,7 @@ func (c *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEve
 
 // checkRefunds reports refunds of an order that failed after the shard had recorded their success. For payments without
 // an order, reconciliation does this.
-func (c *Executor) checkRefunds(ctx context.Context, a attempt, p payment.Payment) error {
+func (c *Executor) checkRefunds(ctx context.Context, a paymentAttempt, p payment.Payment) error {
 	order, err := c.Cluster.GetOrder(ctx, a.Event, a.Key.Hold.Order())
 	if errors.Is(err, holdfast.NotFound) {
 		return nil

@@ -25,7 +25,7 @@ type Config struct {
 	Name     string         // process name, for logs; New appends a random suffix
 	Limits   payment.Limits // the account's rate limits; default 80 reads and 80 writes per second
 
-	// EffectsAtOnce limits the effects that run concurrently for each external service. Zero means CallsDefault.
+	// EffectsAtOnce limits the effects that run concurrently for each external service. Zero means EffectsAtOnceDefault.
 	EffectsAtOnce int
 	// Handlers send receipts and notifications. Effects of kinds without a handler are left to other workers.
 	Handlers map[holdfast.EffectKind]EffectHandler
@@ -40,13 +40,13 @@ type Config struct {
 }
 
 // EffectHandler executes an effect that does not need the payment provider, such as sending a receipt. It may be called
-// more than once for the same effect. After an error, the effect is retried if payment.KindOf(err).Again() is true.
+// more than once for the same effect. After an error, the effect is retried if payment.KindOf(err).Retryable() is true.
 type EffectHandler func(ctx context.Context, e client.Effect) error
 
 // Defaults and limits.
 const (
-	CallsDefault = 64
-	CallTimeout  = 10 * time.Second // timeout of one call to the provider
+	EffectsAtOnceDefault = 64
+	CallTimeout          = 10 * time.Second // timeout of one call to the provider
 	// ReconcileEveryDefault is the default for Config.ReconcileEvery. Each run lists a week of the provider's payments.
 	ReconcileEveryDefault = 10 * time.Minute
 
@@ -54,9 +54,9 @@ const (
 	leaseTimeout = 10 * time.Second // timeout of a whole lease request
 	// leaseInterval is the pause between lease requests while busy. It lets several effects finish per request.
 	leaseInterval = 50 * time.Millisecond
-	// gatherInterval is the pause after a lease of only a few effects. It lets more accumulate, so that their results
+	// batchingPause is the pause after a lease of only a few effects. It lets more accumulate, so that their results
 	// share log entries.
-	gatherInterval  = 250 * time.Millisecond
+	batchingPause   = 250 * time.Millisecond
 	shardsInterval  = 2 * time.Second  // how often to check for new shards
 	commandTimeout  = 10 * time.Second // timeout of one command to the shard
 	nameBytesMax    = 128              // length limit of Config.Name
@@ -100,7 +100,7 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 	case cfg.Name == "":
 		return nil, refuse("name", "the worker's name is missing")
 	}
-	cfg.EffectsAtOnce = cmp.Or(cfg.EffectsAtOnce, CallsDefault)
+	cfg.EffectsAtOnce = cmp.Or(cfg.EffectsAtOnce, EffectsAtOnceDefault)
 	cfg.ReconcileEvery = cmp.Or(cfg.ReconcileEvery, ReconcileEveryDefault)
 	cfg.Limits = withDefaults(cfg.Limits)
 	if cfg.Step == nil {
@@ -120,9 +120,9 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 		return w, nil
 	}
 	w.mode = cfg.Provider.Mode()
-	first, cancel := context.WithTimeout(ctx, startTimeout)
+	startCtx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	switch _, err := w.providerAccount(first); {
+	switch _, err := w.providerAccount(startCtx); {
 	case err != nil && (ctx.Err() != nil || !payment.KindOf(err).Retryable()):
 		w.limiter.Close()
 		return nil, err
@@ -256,11 +256,11 @@ type inFlightEffects struct {
 	removed     chan struct{} // signals that an effect was removed; capacity 1
 }
 
-func (h *inFlightEffects) ids() []holdfast.EffectID {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	ids := make([]holdfast.EffectID, 0, len(h.effects))
-	for id := range h.effects {
+func (inFlight *inFlightEffects) ids() []holdfast.EffectID {
+	inFlight.mu.Lock()
+	defer inFlight.mu.Unlock()
+	ids := make([]holdfast.EffectID, 0, len(inFlight.effects))
+	for id := range inFlight.effects {
 		ids = append(ids, id)
 	}
 	return ids
@@ -268,53 +268,53 @@ func (h *inFlightEffects) ids() []holdfast.EffectID {
 
 // nextRequest returns the sequence number for a new lease request. It is based on the time, so that it keeps increasing
 // after a restart.
-func (h *inFlightEffects) nextRequest() uint64 {
-	h.lastRequest = max(h.lastRequest+1, uint64(time.Now().UnixNano()))
-	return h.lastRequest
+func (inFlight *inFlightEffects) nextRequest() uint64 {
+	inFlight.lastRequest = max(inFlight.lastRequest+1, uint64(time.Now().UnixNano()))
+	return inFlight.lastRequest
 }
 
 // add marks an effect as in flight. It returns false if it already was.
-func (h *inFlightEffects) add(id holdfast.EffectID) bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if h.effects[id] {
+func (inFlight *inFlightEffects) add(id holdfast.EffectID) bool {
+	inFlight.mu.Lock()
+	defer inFlight.mu.Unlock()
+	if inFlight.effects[id] {
 		return false
 	}
-	h.effects[id] = true
+	inFlight.effects[id] = true
 	return true
 }
 
-func (h *inFlightEffects) remove(id holdfast.EffectID) {
-	h.mu.Lock()
-	delete(h.effects, id)
-	h.mu.Unlock()
+func (inFlight *inFlightEffects) remove(id holdfast.EffectID) {
+	inFlight.mu.Lock()
+	delete(inFlight.effects, id)
+	inFlight.mu.Unlock()
 	select {
-	case h.removed <- struct{}{}:
+	case inFlight.removed <- struct{}{}:
 	default:
 	}
 }
 
 // handleShard leases and executes one shard's effects for the service s, until ctx ends.
 func (w *Worker) handleShard(ctx context.Context, shard holdfast.ShardID, s service) {
-	h := &inFlightEffects{effects: map[holdfast.EffectID]bool{}, removed: make(chan struct{}, 1)}
+	inFlight := &inFlightEffects{effects: map[holdfast.EffectID]bool{}, removed: make(chan struct{}, 1)}
 	var handlers sync.WaitGroup
-	defer w.releaseLeases(shard, s, h)
+	defer w.releaseLeases(shard, s, inFlight)
 	defer handlers.Wait()
 	for leased := 0; ctx.Err() == nil; {
-		if leased > 0 && leased < w.shardCapacity()/4 && len(h.ids()) <= leased {
-			_ = pause(ctx, gatherInterval)
-		} else if len(h.ids()) > 0 {
+		if leased > 0 && leased < w.shardCapacity()/4 && len(inFlight.ids()) <= leased {
+			_ = pause(ctx, batchingPause)
+		} else if len(inFlight.ids()) > 0 {
 			_ = pause(ctx, leaseInterval)
 		}
-		free := w.shardCapacity() - len(h.ids())
+		free := w.shardCapacity() - len(inFlight.ids())
 		if free <= 0 {
 			select {
-			case <-h.removed:
+			case <-inFlight.removed:
 			case <-ctx.Done():
 			}
 			continue
 		}
-		lease, err := w.lease(ctx, shard, s, h, free)
+		lease, err := w.lease(ctx, shard, s, inFlight, free)
 		leased = len(lease.Effects)
 		if w.cfg.Provider == nil && errors.Is(err, holdfast.Denied) {
 			// Edge frontends have no provider and may not lease effects. Stop: a settlement frontend will send the
@@ -333,8 +333,8 @@ func (w *Worker) handleShard(ctx context.Context, shard holdfast.ShardID, s serv
 			w.identities.Store(shard, lease.ClusterIdentity)
 		}
 		for _, e := range lease.Effects {
-			if h.add(e.ID) {
-				handlers.Go(func() { w.handleEffect(ctx, s, h, e, lease) })
+			if inFlight.add(e.ID) {
+				handlers.Go(func() { w.handleEffect(ctx, s, inFlight, e, lease) })
 			}
 		}
 	}
@@ -343,34 +343,34 @@ func (w *Worker) handleShard(ctx context.Context, shard holdfast.ShardID, s serv
 // shardCapacity returns how many effects of one shard the worker may lease at once. It is at most four seconds' worth
 // of provider calls, so that leases do not expire while effects wait for the rate limit.
 func (w *Worker) shardCapacity() int {
-	soon := int(min(w.cfg.Limits.ReadsPerSecond, w.cfg.Limits.WritesPerSecond)) * 4
-	return min(w.cfg.EffectsAtOnce, max(soon, 1))
+	startableSoon := int(min(w.cfg.Limits.ReadsPerSecond, w.cfg.Limits.WritesPerSecond)) * 4
+	return min(w.cfg.EffectsAtOnce, max(startableSoon, 1))
 }
 
 // lease long-polls the shard's leader for effects. The request lists the effects that this worker is still executing,
 // and is abandoned when one of them finishes. Otherwise the leader would regard that effect as leased, and would not
 // hand it out for a retry.
-func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, s service, h *inFlightEffects, free int) (client.Lease, error) {
+func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, s service, inFlight *inFlightEffects, free int) (client.Lease, error) {
 	ctx, cancel := context.WithTimeout(ctx, leaseTimeout)
 	defer cancel()
 	select {
-	case <-h.removed: // discard an old signal: only effects that finish from now on should interrupt the request
+	case <-inFlight.removed: // discard an old signal: only effects that finish from now on should interrupt the request
 	default:
 	}
 	answered := make(chan struct{})
 	defer close(answered)
-	waiting, stop := context.WithCancelCause(ctx)
+	pollCtx, stop := context.WithCancelCause(ctx)
 	go func() {
 		select {
-		case <-h.removed:
+		case <-inFlight.removed:
 			stop(errEffectFinished)
 		case <-answered:
 		}
 	}()
 	w.stats.Leases.Add(1)
-	lease, err := w.client().LeaseEffects(waiting, client.LeaseRequest{Shard: shard, Worker: s.worker, Number: h.nextRequest(), Kinds: s.kinds, Account: w.knownAccount(), Mode: w.mode,
-		Max: free, InProgress: h.ids(), Wait: leaseWait})
-	if err != nil && errors.Is(context.Cause(waiting), errEffectFinished) {
+	lease, err := w.client().LeaseEffects(pollCtx, client.LeaseRequest{Shard: shard, Worker: s.worker, Number: inFlight.nextRequest(), Kinds: s.kinds, Account: w.knownAccount(), Mode: w.mode,
+		Max: free, InProgress: inFlight.ids(), Wait: leaseWait})
+	if err != nil && errors.Is(context.Cause(pollCtx), errEffectFinished) {
 		return client.Lease{}, nil
 	}
 	stop(nil)
@@ -382,16 +382,16 @@ var errEffectFinished = errors.New("an effect has finished")
 func (w *Worker) client() *client.Client { return w.cfg.Client }
 
 // releaseLeases tells the leader that this worker has no effects, so that others get them before the leases expire.
-func (w *Worker) releaseLeases(shard holdfast.ShardID, s service, h *inFlightEffects) {
+func (w *Worker) releaseLeases(shard holdfast.ShardID, s service, inFlight *inFlightEffects) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	_, _ = w.client().LeaseEffects(ctx, client.LeaseRequest{Shard: shard, Worker: s.worker, Number: h.nextRequest(), Account: w.knownAccount(), Mode: w.mode, InProgress: h.ids()})
+	_, _ = w.client().LeaseEffects(ctx, client.LeaseRequest{Shard: shard, Worker: s.worker, Number: inFlight.nextRequest(), Account: w.knownAccount(), Mode: w.mode, InProgress: inFlight.ids()})
 }
 
 // handleEffect handles one effect. If it was not acknowledged, it stays in flight for a moment, because the shard would
 // otherwise lease it out again immediately.
-func (w *Worker) handleEffect(ctx context.Context, s service, h *inFlightEffects, e client.Effect, lease client.Lease) {
-	defer h.remove(e.ID)
+func (w *Worker) handleEffect(ctx context.Context, s service, inFlight *inFlightEffects, e client.Effect, lease client.Lease) {
+	defer inFlight.remove(e.ID)
 	if err := w.handleWithinLease(ctx, s, e, lease); err != nil {
 		w.log.Warn("an effect was not acknowledged; it is repeated", "event", e.Event.ID.String(), "shard", uint32(e.Event.Shard),
 			"effect", e.ID.String(), "kind", e.Kind.String(), "hold", e.Hold.String(), "payment", e.Payment, "error", err)
@@ -426,7 +426,7 @@ func (w *Worker) Call(ctx context.Context, class payment.Class, step string, cal
 // logDenied logs, at most once a minute, that the provider refuses requests for a reason that only an operator can fix.
 func (w *Worker) logDenied(err error) {
 	switch payment.KindOf(err) {
-	case payment.WrongAccount, payment.Invalid, payment.Reused:
+	case payment.WrongAccount, payment.Invalid, payment.IdempotencyConflict:
 	default:
 		return
 	}
@@ -444,16 +444,16 @@ func (w *Worker) call(ctx context.Context, class payment.Class, step string, cal
 	if err := w.limiter.Wait(ctx, class); err != nil {
 		return err
 	}
-	calling, cancel := context.WithTimeout(ctx, CallTimeout)
-	err := call(calling)
+	callCtx, cancel := context.WithTimeout(ctx, CallTimeout)
+	err := call(callCtx)
 	cancel()
 	w.stats.countCall(class, err)
 	w.logDenied(err)
-	if payment.KindOf(err) == payment.Limited {
+	if payment.KindOf(err) == payment.RateLimited {
 		w.limiter.ReportLimited()
 	}
-	if stopped := w.cfg.Step(ctx, "after "+step); stopped != nil {
-		return stopped
+	if stepErr := w.cfg.Step(ctx, "after "+step); stepErr != nil {
+		return stepErr
 	}
 	return err
 }
@@ -463,11 +463,11 @@ func (w *Worker) command(ctx context.Context, step string, send func(context.Con
 	if err := w.cfg.Step(ctx, "before "+step); err != nil {
 		return err
 	}
-	sending, cancel := context.WithTimeout(ctx, commandTimeout)
-	err := send(sending)
+	sendCtx, cancel := context.WithTimeout(ctx, commandTimeout)
+	err := send(sendCtx)
 	cancel()
-	if stopped := w.cfg.Step(ctx, "after "+step); stopped != nil {
-		return stopped
+	if stepErr := w.cfg.Step(ctx, "after "+step); stepErr != nil {
+		return stepErr
 	}
 	return err
 }

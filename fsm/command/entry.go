@@ -49,10 +49,11 @@ const (
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // BeginEntry starts an entry in b[:0]. Append encoded commands to the result, then call FinishEntry.
-func BeginEntry(b []byte) []byte { return BeginEntryWithRules(b, RulesVersion) }
+func BeginEntry(b []byte) []byte { return BeginEntryAtVersion(b, RulesVersion) }
 
-// BeginEntryWithRules is BeginEntry for an entry that is replayed by the rules of an earlier version.
-func BeginEntryWithRules(b []byte, rules uint8) []byte {
+// BeginEntryAtVersion is like BeginEntry, but the entry is executed by the given version of the rules: see
+// RulesVersion.
+func BeginEntryAtVersion(b []byte, rules uint8) []byte {
 	b = append(b[:0], make([]byte, entryHeaderBytes)...)
 	b[2] = rules
 	return b
@@ -68,18 +69,18 @@ func FinishEntry(b []byte, clockDeltaMicros uint32, wallMs int64, count int) []b
 	return binary.LittleEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
 }
 
-// Authored names the sender of a run of commands in a log entry. The run starts at the command with index Slot and ends
-// where the next Authored starts. Author is empty for buyers' commands.
-type Authored struct {
-	Slot   uint32
-	Author string // at most AuthorBytesMax
+// AuthorRange says who sent a range of commands in an entry. The range begins at the index FirstCommand and ends where
+// the next range begins. Author is empty for commands of buyers.
+type AuthorRange struct {
+	FirstCommand uint32
+	Author       string // at most AuthorBytesMax
 }
 
 // AuthorBytesMax is the maximum length of an author's name. Longer names are truncated.
 const AuthorBytesMax = 255
 
 // AppendAuthors adds authors to an entry, after its last command and before FinishEntry.
-func AppendAuthors(b []byte, authors []Authored) []byte {
+func AppendAuthors(b []byte, authors []AuthorRange) []byte {
 	if len(authors) == 0 {
 		return b
 	}
@@ -87,14 +88,14 @@ func AppendAuthors(b []byte, authors []Authored) []byte {
 	begin := len(b)
 	for _, a := range authors {
 		text := a.Author[:min(len(a.Author), AuthorBytesMax)]
-		b = binary.LittleEndian.AppendUint32(b, a.Slot)
+		b = binary.LittleEndian.AppendUint32(b, a.FirstCommand)
 		b = append(append(b, byte(len(text))), text...)
 	}
 	return binary.LittleEndian.AppendUint32(b, uint32(len(b)-begin))
 }
 
 // splitAuthors separates the authors from the commands.
-func splitAuthors(b []byte) (commands []byte, authors []Authored, err error) {
+func splitAuthors(b []byte) (commands []byte, authors []AuthorRange, err error) {
 	fault := malformed("entry", "the authors are incomplete")
 	if len(b) < 4 {
 		return nil, nil, fault
@@ -109,7 +110,7 @@ func splitAuthors(b []byte) (commands []byte, authors []Authored, err error) {
 			return nil, nil, fault
 		}
 		end := 5 + int(rest[4])
-		authors = append(authors, Authored{binary.LittleEndian.Uint32(rest), string(rest[5:end])})
+		authors = append(authors, AuthorRange{binary.LittleEndian.Uint32(rest), string(rest[5:end])})
 		rest = rest[end:]
 	}
 	return commands, authors, nil
@@ -122,7 +123,7 @@ type Entry struct {
 	WallMs           int64
 	Count            int
 	Commands         []byte
-	Authors          []Authored // ordered by slot; nil if all commands come from buyers
+	Authors          []AuthorRange // ordered by FirstCommand; nil if all commands come from buyers
 }
 
 // OpenEntry checks an entry's format and checksum. It does not check the commands.

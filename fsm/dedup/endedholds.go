@@ -56,15 +56,15 @@ func (e *EndedHolds) Add(id holdfast.HoldID, how holdfast.Outcome) {
 
 // Find returns how a hold ended, if it is still known.
 func (e *EndedHolds) Find(id holdfast.HoldID) (holdfast.Outcome, bool) {
-	hash, same := container.HashID(e.seed, id), func(place uint32) bool { return e.ring.At(place-1).id == id }
-	place := e.oldIndex.Find(hash, same)
-	for i := 0; i < indexesMax && place == 0; i++ {
-		place = e.indexes[i].Find(hash, same)
+	hash, same := container.HashID(e.seed, id), func(position uint32) bool { return e.ring.At(position-1).id == id }
+	position := e.oldIndex.Find(hash, same)
+	for i := 0; i < indexesMax && position == 0; i++ {
+		position = e.indexes[i].Find(hash, same)
 	}
-	if place == 0 {
+	if position == 0 {
 		return 0, false
 	}
-	return e.ring.At(place - 1).outcome, true
+	return e.ring.At(position - 1).outcome, true
 }
 
 // Len returns the number of holds.

@@ -34,13 +34,13 @@ type Requests struct {
 
 // Request records the outcome of a request with an idempotency key.
 type Request struct {
-	Key         holdfast.IdempotencyKey
-	Event       holdfast.EventID
-	Command     holdfast.CommandID // id of the command that first carried the request
-	Fingerprint uint32             // checksum of the contents: see command.FingerprintWithoutID
-	Outcome     holdfast.Outcome
-	seconds     uint32 // arrival time on the hold clock, in seconds, rounded up
-	newer       uint32 // slot of the next request; 0 for the newest
+	Key            holdfast.IdempotencyKey
+	Event          holdfast.EventID
+	Command        holdfast.CommandID // id of the command that first carried the request
+	Fingerprint    uint32             // checksum of the contents: see command.FingerprintWithoutID
+	Outcome        holdfast.Outcome
+	arrivedSeconds uint32 // arrival time on the hold clock, in seconds, rounded up
+	newer          uint32 // slot of the next request; 0 for the newest
 }
 
 const (
@@ -96,7 +96,7 @@ func (q *Requests) Add(r Request, clock holdfast.Clock) {
 	if q.Full(r.Key.Buyer()) || r.Outcome != holdfast.OK && q.FullForRefusals() {
 		invariant.Fail("a request cannot be remembered, because the table is full")
 	}
-	r.seconds, r.newer = wholeSeconds(clock), 0
+	r.arrivedSeconds, r.newer = wholeSeconds(clock), 0
 	q.link(r)
 }
 
@@ -119,11 +119,11 @@ func (q *Requests) link(r Request) {
 // CopyEvents adds the requests of some events from another table. The clocks are the current hold clocks of the two
 // tables. If they differ, or if this table has requests, the added ones count as new: their retention period restarts.
 func (q *Requests) CopyEvents(from *Requests, events map[holdfast.EventID]bool, fromClock, clock holdfast.Clock) {
-	asNew := fromClock != clock || q.Len() > 0
+	restartRetention := fromClock != clock || q.Len() > 0
 	for slot := from.oldest; slot != 0; slot = from.records.At(slot).newer {
 		r := *from.records.At(slot)
-		if asNew {
-			r.seconds = wholeSeconds(clock)
+		if restartRetention {
+			r.arrivedSeconds = wholeSeconds(clock)
 		}
 		if r.newer = 0; events[r.Event] && q.find(r.Key, r.Event) == 0 {
 			q.link(r)
@@ -140,7 +140,7 @@ func (q *Requests) Expire(clock holdfast.Clock) {
 	for q.oldest != 0 {
 		slot := q.oldest
 		r := *q.records.At(slot)
-		if now < r.seconds+requestLifeSeconds {
+		if now < r.arrivedSeconds+requestLifeSeconds {
 			return
 		}
 		if q.oldest = r.newer; q.oldest == 0 {
@@ -175,7 +175,7 @@ func (q *Requests) Write(f *frame.Writer) {
 		f.Bytes(r.Command[:])
 		f.U32(r.Fingerprint)
 		f.U8(uint8(r.Outcome))
-		f.U32(r.seconds)
+		f.U32(r.arrivedSeconds)
 	}
 }
 
@@ -183,14 +183,14 @@ func (q *Requests) Write(f *frame.Writer) {
 func (q *Requests) Read(f *frame.Reader) {
 	last := uint32(0)
 	for range f.Count("requests", q.Max) {
-		r := Request{Key: f.ID(), Event: holdfast.EventID(f.U32()), Command: f.ID(), Fingerprint: f.U32(), Outcome: holdfast.Outcome(f.U8()), seconds: f.U32()}
-		if !r.Outcome.Remembered() || r.Outcome == 0 || r.seconds < last || q.find(r.Key, r.Event) != 0 {
-			f.Fail("a request with outcome %d of second %d after one of second %d, or with a key that another one has", r.Outcome, r.seconds, last)
+		r := Request{Key: f.ID(), Event: holdfast.EventID(f.U32()), Command: f.ID(), Fingerprint: f.U32(), Outcome: holdfast.Outcome(f.U8()), arrivedSeconds: f.U32()}
+		if !r.Outcome.Remembered() || r.Outcome == 0 || r.arrivedSeconds < last || q.find(r.Key, r.Event) != 0 {
+			f.Fail("a request with outcome %d of second %d after one of second %d, or with a key that another one has", r.Outcome, r.arrivedSeconds, last)
 		}
 		if f.Failed() {
 			return
 		}
-		last = r.seconds
+		last = r.arrivedSeconds
 		q.link(r)
 	}
 }
@@ -205,8 +205,8 @@ func (q *Requests) Check(clock holdfast.Clock) (stale, lost []string) {
 			refused++
 		}
 		buyers[r.Key.Buyer()]++
-		if uint32(clock/1_000_000) >= r.seconds+requestLifeSeconds {
-			stale = append(stale, fmt.Sprintf("a request of second %d at %d", r.seconds, clock))
+		if uint32(clock/1_000_000) >= r.arrivedSeconds+requestLifeSeconds {
+			stale = append(stale, fmt.Sprintf("a request of second %d at %d", r.arrivedSeconds, clock))
 		}
 		if q.find(r.Key, r.Event) != slot {
 			lost = append(lost, fmt.Sprintf("the request in slot %d is not found", slot))

@@ -53,15 +53,15 @@ type window struct {
 
 // entry is what is stored for one command.
 type entry struct {
-	rest        [idRestBytes]byte // the command id without its first five bytes, which are the span
+	idSuffix    [idSuffixBytes]byte // the command id without its first five bytes, which are the span
 	outcome     holdfast.Outcome
 	fingerprint uint32
 }
 
 const (
-	idRestBytes = 16 - 5
-	spanMs      = 256
-	windowsMax  = 256
+	idSuffixBytes = 16 - 5
+	spanMs        = 256
+	windowsMax    = 256
 
 	// entryBytes is the size of an entry, and about the size of its share of the index.
 	entryBytes = 16
@@ -98,13 +98,13 @@ func (m *Table) Find(id holdfast.CommandID, fingerprint uint32) (outcome holdfas
 	if span-m.oldest >= windowsMax { // unsigned underflow makes this true for expired spans too
 		return 0, false, false
 	}
-	g := &m.windows[span%windowsMax]
-	rest := [idRestBytes]byte(id[5:])
-	place := g.index.Find(container.HashID(m.seed, id), func(place uint32) bool { return g.entries.At(place-1).rest == rest })
-	if place == 0 {
+	w := &m.windows[span%windowsMax]
+	idSuffix := [idSuffixBytes]byte(id[5:])
+	position := w.index.Find(container.HashID(m.seed, id), func(position uint32) bool { return w.entries.At(position-1).idSuffix == idSuffix })
+	if position == 0 {
 		return 0, false, false
 	}
-	e := g.entries.At(place - 1)
+	e := w.entries.At(position - 1)
 	return e.outcome, true, e.fingerprint == fingerprint
 }
 
@@ -123,18 +123,18 @@ func (m *Table) Add(id holdfast.CommandID, fingerprint uint32, outcome holdfast.
 	if span-m.oldest >= windowsMax || m.Full() {
 		invariant.Fail("the outcome of command %s cannot be stored", id)
 	}
-	g := &m.windows[span%windowsMax]
-	n := g.entries.Len()
+	w := &m.windows[span%windowsMax]
+	n := w.entries.Len()
 	if n == 0 {
-		g.span = span
-		g.entries = container.NewArray(m.entryPool)
-		expect := max(m.lastWindowLen, m.windows[m.newestSpan%windowsMax].entries.Len())
-		g.index = container.NewIndex(expect+expect/8, m.indexPool)
+		w.span = span
+		w.entries = container.NewArray(m.entryPool)
+		expected := max(m.lastWindowLen, m.windows[m.newestSpan%windowsMax].entries.Len())
+		w.index = container.NewIndex(expected+expected/8, m.indexPool)
 		m.newestSpan = span
 	}
-	g.entries.Grow(n + 1)
-	*g.entries.Edit(uint32(n)) = entry{[idRestBytes]byte(id[5:]), outcome, fingerprint}
-	g.index.Add(container.HashID(m.seed, id), uint32(n+1))
+	w.entries.Grow(n + 1)
+	*w.entries.Edit(uint32(n)) = entry{[idSuffixBytes]byte(id[5:]), outcome, fingerprint}
+	w.index.Add(container.HashID(m.seed, id), uint32(n+1))
 	m.count++
 }
 
@@ -145,12 +145,12 @@ func (m *Table) Expire(clock holdfast.Clock) {
 			m.oldest = now
 			return
 		}
-		g := &m.windows[m.oldest%windowsMax]
-		if n := g.entries.Len(); n > 0 {
+		w := &m.windows[m.oldest%windowsMax]
+		if n := w.entries.Len(); n > 0 {
 			m.count -= n
 			m.lastWindowLen = n
-			g.entries.Discard()
-			g.index.Discard()
+			w.entries.Discard()
+			w.index.Discard()
 			m.entryPool.Trim((m.count*entryBytes + spareBytes) / container.PageBytes)
 			m.indexPool.Trim((m.count*entryBytes + spareBytes) / container.IndexPageBytes)
 		}
@@ -159,13 +159,13 @@ func (m *Table) Expire(clock holdfast.Clock) {
 
 // Freeze returns a read-only copy for a snapshot. Only Write may be called on it.
 func (m *Table) Freeze(l *container.Lease) Table {
-	c := Table{Max: m.Max, count: m.count, oldest: m.oldest, windows: make([]window, windowsMax)}
+	frozen := Table{Max: m.Max, count: m.count, oldest: m.oldest, windows: make([]window, windowsMax)}
 	for i := range m.windows {
-		if g := &m.windows[i]; g.entries.Len() > 0 {
-			c.windows[i] = window{span: g.span, entries: g.entries.Freeze(l)}
+		if w := &m.windows[i]; w.entries.Len() > 0 {
+			frozen.windows[i] = window{span: w.span, entries: w.entries.Freeze(l)}
 		}
 	}
-	return c
+	return frozen
 }
 
 // spanOf returns the number of the 256 ms span in which an id expires. It is stored in the id's first five bytes.
@@ -180,17 +180,17 @@ func spanAt(clock holdfast.Clock) uint64 { return uint64(clock) / 1000 / spanMs 
 func (m *Table) Write(f *frame.Writer) {
 	f.U32(uint32(m.count))
 	for span := m.oldest; span < m.oldest+windowsMax; span++ {
-		endings := &m.windows[span%windowsMax].entries
-		if endings.Len() == 0 {
+		entries := &m.windows[span%windowsMax].entries
+		if entries.Len() == 0 {
 			continue
 		}
 		f.Record()
 		f.U64(span)
-		f.U32(uint32(endings.Len()))
-		for i := range uint32(endings.Len()) {
-			e := endings.At(i)
+		f.U32(uint32(entries.Len()))
+		for i := range uint32(entries.Len()) {
+			e := entries.At(i)
 			f.Record()
-			f.Bytes(e.rest[:])
+			f.Bytes(e.idSuffix[:])
 			f.U8(uint8(e.outcome))
 			f.U32(e.fingerprint)
 		}
@@ -199,9 +199,9 @@ func (m *Table) Write(f *frame.Writer) {
 
 func (m *Table) Read(f *frame.Reader, clock holdfast.Clock) {
 	m.oldest = spanAt(clock)
-	all := f.Count("outcomes", m.Max)
-	for from := m.oldest; m.count < all && !f.Failed(); {
-		span, n := f.U64(), f.Count("outcomes of one span", all-m.count)
+	total := f.Count("outcomes", m.Max)
+	for from := m.oldest; m.count < total && !f.Failed(); {
+		span, n := f.U64(), f.Count("outcomes of one span", total-m.count)
 		if span < from || span-m.oldest >= windowsMax || n == 0 {
 			f.Fail("%d outcomes of span %d after span %d", n, span, from)
 			return
@@ -209,7 +209,7 @@ func (m *Table) Read(f *frame.Reader, clock holdfast.Clock) {
 		from = span + 1
 		m.lastWindowLen = min(n, 1<<20) // size hint for the next index; capped in case n is corrupt
 		for range n {
-			e := entry{rest: [idRestBytes]byte(f.Take(idRestBytes)), outcome: holdfast.Outcome(f.U8()), fingerprint: f.U32()}
+			e := entry{idSuffix: [idSuffixBytes]byte(f.Take(idSuffixBytes)), outcome: holdfast.Outcome(f.U8()), fingerprint: f.U32()}
 			if e.outcome == 0 {
 				f.Fail("a command without an outcome")
 			}
@@ -226,21 +226,21 @@ func (m *Table) Read(f *frame.Reader, clock holdfast.Clock) {
 func (m *Table) Check(clock holdfast.Clock) (stale, lost []string) {
 	count, first, last := 0, spanAt(clock), spanAt(clock.Add(holdfast.ValidityMax))
 	for i := range m.windows {
-		g := &m.windows[i]
-		n := g.entries.Len()
+		w := &m.windows[i]
+		n := w.entries.Len()
 		if count += n; n == 0 {
 			continue
 		}
-		if g.span < first || g.span > last {
-			stale = append(stale, fmt.Sprintf("%d outcomes of span %d; valid spans are %d to %d", n, g.span, first, last))
+		if w.span < first || w.span > last {
+			stale = append(stale, fmt.Sprintf("%d outcomes of span %d; valid spans are %d to %d", n, w.span, first, last))
 		}
-		if g.index.Len() != n {
-			lost = append(lost, fmt.Sprintf("%d outcomes of span %d, but %d in the index", n, g.span, g.index.Len()))
+		if w.index.Len() != n {
+			lost = append(lost, fmt.Sprintf("%d outcomes of span %d, but %d in the index", n, w.span, w.index.Len()))
 		}
 		for at := range uint32(n) {
-			e := g.entries.At(at)
-			if outcome, found, same := m.Find(entryID(g.span, e), e.fingerprint); !found || !same || outcome != e.outcome {
-				lost = append(lost, fmt.Sprintf("outcome %d of span %d is not found", at, g.span))
+			e := w.entries.At(at)
+			if outcome, found, same := m.Find(entryID(w.span, e), e.fingerprint); !found || !same || outcome != e.outcome {
+				lost = append(lost, fmt.Sprintf("outcome %d of span %d is not found", at, w.span))
 			}
 		}
 	}
@@ -253,6 +253,6 @@ func (m *Table) Check(clock holdfast.Clock) (stale, lost []string) {
 // entryID restores the id of a stored command.
 func entryID(span uint64, e *entry) (id holdfast.CommandID) {
 	id = holdfast.CommandID{byte(span >> 32), byte(span >> 24), byte(span >> 16), byte(span >> 8), byte(span)}
-	copy(id[len(id)-len(e.rest):], e.rest[:])
+	copy(id[len(id)-len(e.idSuffix):], e.idSuffix[:])
 	return id
 }

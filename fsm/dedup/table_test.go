@@ -57,12 +57,12 @@ func TestTableAgainstAMap(t *testing.T) {
 			},
 			"cut": func(t *rapid.T) {
 				l := new(container.Lease)
-				c := m.Freeze(l)
+				frozen := m.Freeze(l)
 				got := map[holdfast.CommandID]remembered{}
-				for i := range c.windows {
-					for j := range uint32(c.windows[i].entries.Len()) {
-						e := c.windows[i].entries.At(j)
-						id := append(binary.BigEndian.AppendUint64(nil, c.windows[i].span)[3:], e.rest[:]...)
+				for i := range frozen.windows {
+					for j := range uint32(frozen.windows[i].entries.Len()) {
+						e := frozen.windows[i].entries.At(j)
+						id := append(binary.BigEndian.AppendUint64(nil, frozen.windows[i].span)[3:], e.idSuffix[:]...)
 						got[holdfast.CommandID(id)] = remembered{e.outcome, e.fingerprint}
 					}
 				}

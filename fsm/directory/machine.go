@@ -73,7 +73,7 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 
 	rest, author := e.Commands, ""
 	for slot := range e.Count {
-		for len(e.Authors) > 0 && int(e.Authors[0].Slot) <= slot {
+		for len(e.Authors) > 0 && int(e.Authors[0].FirstCommand) <= slot {
 			author, e.Authors = e.Authors[0].Author, e.Authors[1:]
 		}
 		var cmd []byte

@@ -11,18 +11,18 @@ import (
 // reserved again.
 
 // released reports whether a zone's accessible seats are currently on general sale.
-func (v *Inventory) released(a *Request, c *zone) bool {
+func (v *Inventory) released(req *Request, c *zone) bool {
 	scope := v.geometry.accessible.Release
 	if scope == command.ReleaseNever {
 		return false
 	}
 	// Count the non-accessible seats. house: unsold in the venue. part: unsold in c's section or tier. others: all in
 	// that section or tier.
-	house, part, others := 0, 0, 0
+	house, part, heldByOthers := 0, 0, 0
 	add := func(z *zone, units, sold int) {
 		house += units - sold
 		if scope == command.ReleaseSection && z.section == c.section || scope == command.ReleaseTier && z.tier == c.tier {
-			part, others = part+units-sold, others+units
+			part, heldByOthers = part+units-sold, heldByOthers+units
 		}
 	}
 	for i := range v.geometry.zones {
@@ -30,12 +30,12 @@ func (v *Inventory) released(a *Request, c *zone) bool {
 			add(z, int(z.units), int(v.zoneCounts[i][holdfast.Sold]))
 		}
 	}
-	if a.ignoreRemoved {
+	if req.ignoreRemoved {
 		for z, units := range v.geometry.removed {
 			add(&z, -units, 0)
 		}
 	}
-	if others > 0 {
+	if heldByOthers > 0 {
 		return part <= 0
 	}
 	return house <= 0
@@ -43,39 +43,39 @@ func (v *Inventory) released(a *Request, c *zone) bool {
 
 // mayCrossAllocation reports whether a request may take a unit outside its own allocation. A request for accessible
 // seats may take public ones. A public request may take accessible seats once they are released for general sale.
-func (v *Inventory) mayCrossAllocation(a *Request, u holdfast.SeatIndex) bool {
+func (v *Inventory) mayCrossAllocation(req *Request, u holdfast.SeatIndex) bool {
 	accessible, has := v.geometry.accessible.Allocation, v.geometry.allocation(u)
 	switch {
 	case accessible == holdfast.Public:
 		return false
-	case a.Allocation == accessible:
+	case req.Allocation == accessible:
 		return has == holdfast.Public
 	}
-	return a.Allocation == holdfast.Public && has == accessible && v.released(a, &v.geometry.zones[v.geometry.zoneOf(u)])
+	return req.Allocation == holdfast.Public && has == accessible && v.released(req, &v.geometry.zones[v.geometry.zoneOf(u)])
 }
 
 // pickWheelchair picks count seats, front row first: a free wheelchair space and adjacent companion seats. It picks all
 // or none, and prefers seats that leave other wheelchair spaces free.
-func (v *Inventory) pickWheelchair(units []holdfast.SeatIndex, a *Request, w *command.SeatSelection) []holdfast.SeatIndex {
-	g, count := v.geometry, uint32(w.Count)
-	best, least, section := uint32(0), count+1, holdfast.AnySection
-	from, to := g.zonesFor(a.Allocation, w.Section)
+func (v *Inventory) pickWheelchair(units []holdfast.SeatIndex, req *Request, sel *command.SeatSelection) []holdfast.SeatIndex {
+	g, count := v.geometry, uint32(sel.Count)
+	best, minLength, section := uint32(0), count+1, holdfast.AnySection
+	from, to := g.zonesFor(req.Allocation, sel.Section)
 	for c := from; c < to; c++ {
 		z := &g.zones[c]
-		if least <= count && z.section != section {
+		if minLength <= count && z.section != section {
 			break // an earlier section had a match, and earlier sections are preferred
 		}
-		if !z.matches(w) {
+		if !z.matches(sel) {
 			continue
 		}
 		for _, s := range g.order[z.from:z.to] {
 			first, wheelchairs := v.wheelchairRun(s, count)
-			if wheelchairs < least || wheelchairs == least && least <= count && first < best {
-				best, least, section = first, wheelchairs, z.section
+			if wheelchairs < minLength || wheelchairs == minLength && minLength <= count && first < best {
+				best, minLength, section = first, wheelchairs, z.section
 			}
 		}
 	}
-	for u := best; u < best+count && least <= count; u++ {
+	for u := best; u < best+count && minLength <= count; u++ {
 		v.free.clear(u)
 		units = append(units, holdfast.SeatIndex(u))
 	}

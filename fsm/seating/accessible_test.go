@@ -125,13 +125,13 @@ func TestNobodyElseGetsAccessibleSeats(t *testing.T) {
 			}
 			setState(v, u, state)
 		}
-		w := command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier,
+		sel := command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier,
 			Count: uint8(rapid.IntRange(1, 4).Draw(t, "count")), Adjacent: rapid.Bool().Draw(t, "adjacent")}
 		if rapid.Bool().Draw(t, "named") {
-			w = command.SeatSelection{Kind: command.SelectSeats, Count: 1, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(rapid.IntRange(0, v.Len()-1).Draw(t, "unit"))}}
+			sel = command.SeatSelection{Kind: command.SelectSeats, Count: 1, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(rapid.IntRange(0, v.Len()-1).Draw(t, "unit"))}}
 		}
 		var p Picker
-		p.Pick(v, &Request{Selections: []command.SeatSelection{w}})
+		p.Pick(v, &Request{Selections: []command.SeatSelection{sel}})
 		for _, got := range p.Units {
 			if !slices.Contains(accessibleUnits, got) {
 				continue

@@ -50,8 +50,8 @@ func SelectedTickets(selections []command.SeatSelection) (count uint32) {
 
 // SelectsExtra reports whether any of the selections specifies a quantity for the given extra.
 func SelectsExtra(selections []command.SeatSelection, extra holdfast.SectionIndex) bool {
-	return slices.ContainsFunc(selections, func(w command.SeatSelection) bool {
-		return w.Kind == command.SelectExtra && w.Section == extra
+	return slices.ContainsFunc(selections, func(sel command.SeatSelection) bool {
+		return sel.Kind == command.SelectExtra && sel.Section == extra
 	})
 }
 
@@ -70,22 +70,22 @@ func (v *Inventory) Reselect(units []holdfast.SeatIndex) []command.SeatSelection
 
 // pickExtras adds the hold's own units that the request does not replace, and then the selected extras. So the seats of
 // a hold come before its extras.
-func (c *Picker) pickExtras(v *Inventory, a *Request) holdfast.Outcome {
-	keepSeats := len(c.Units) == 0
-	for _, u := range a.Own {
-		if extra := v.IsExtra(u); !extra && keepSeats || extra && !SelectsExtra(a.Selections, v.Section(u)) {
-			c.Units = append(c.Units, u)
+func (p *Picker) pickExtras(v *Inventory, req *Request) holdfast.Outcome {
+	keepSeats := len(p.Units) == 0
+	for _, u := range req.Own {
+		if extra := v.IsExtra(u); !extra && keepSeats || extra && !SelectsExtra(req.Selections, v.Section(u)) {
+			p.Units = append(p.Units, u)
 		}
 	}
-	for i := range a.Selections {
-		if w := &a.Selections[i]; w.Kind == command.SelectExtra {
-			want := len(c.Units) + int(w.Count)
-			if c.Units = v.pickGeneral(c.Units, Extras, w.Section, uint32(w.Count)); len(c.Units) < want {
+	for i := range req.Selections {
+		if sel := &req.Selections[i]; sel.Kind == command.SelectExtra {
+			want := len(p.Units) + int(sel.Count)
+			if p.Units = v.pickGeneral(p.Units, Extras, sel.Section, uint32(sel.Count)); len(p.Units) < want {
 				return holdfast.ExtraUnavailable
 			}
 		}
 	}
-	if len(c.Units) > holdfast.UnitsPerHoldMax {
+	if len(p.Units) > holdfast.UnitsPerHoldMax {
 		return holdfast.HoldTooLarge
 	}
 	return holdfast.OK

@@ -38,7 +38,7 @@ func newFreeIndex(g *geometry) freeIndex {
 }
 
 // group returns the segment group of a position in geometry.order.
-func (c *zone) group(position uint32) uint32 { return c.firstGroup + (position-c.from)/groupSegments }
+func (z *zone) group(position uint32) uint32 { return z.firstGroup + (position-z.from)/groupSegments }
 
 func (f *freeIndex) set(u uint32)      { f.bits[u/64] |= 1 << (u % 64) }
 func (f *freeIndex) clear(u uint32)    { f.bits[u/64] &^= 1 << (u % 64) }
@@ -107,8 +107,8 @@ func (v *Inventory) markFree(u, s uint32) {
 // raiseBounds raises the bounds of segment s, its group and its zone to at least run.
 func (v *Inventory) raiseBounds(s uint32, run uint8) {
 	f, at := &v.free, &v.geometry.segments[s]
-	c := &v.geometry.zones[at.zone]
-	for _, bound := range []*uint8{&f.segmentMax[at.orderIndex], &f.groupMax[c.group(at.orderIndex)], &f.zoneMax[at.zone]} {
+	z := &v.geometry.zones[at.zone]
+	for _, bound := range []*uint8{&f.segmentMax[at.orderIndex], &f.groupMax[z.group(at.orderIndex)], &f.zoneMax[at.zone]} {
 		*bound = max(*bound, run)
 	}
 }
@@ -147,14 +147,14 @@ func (f *freeIndex) lowerGroupBound(group, from, to uint32) {
 // longestRunInZone returns the length of the zone's longest run of free units, and the first segment that has such a
 // run. It ignores runs with length <= more, and stops searching once length >= enough. It returns length 0 if no run
 // qualifies.
-func (v *Inventory) longestRunInZone(zoneNo int, more, enough uint32) (length, seg uint32) {
-	f, c := &v.free, &v.geometry.zones[zoneNo]
-	if uint32(f.zoneMax[zoneNo]) <= more {
+func (v *Inventory) longestRunInZone(zoneIndex int, more, enough uint32) (length, seg uint32) {
+	f, z := &v.free, &v.geometry.zones[zoneIndex]
+	if uint32(f.zoneMax[zoneIndex]) <= more {
 		return 0, 0
 	}
 	best, top := more, uint8(0)
-	for from := c.from; from < c.to; from += groupSegments {
-		group, to := c.group(from), min(from+groupSegments, c.to)
+	for from := z.from; from < z.to; from += groupSegments {
+		group, to := z.group(from), min(from+groupSegments, z.to)
 		if uint32(f.groupMax[group]) > best {
 			for position := from; position < to; position++ {
 				if uint32(f.segmentMax[position]) <= best {
@@ -171,17 +171,17 @@ func (v *Inventory) longestRunInZone(zoneNo int, more, enough uint32) (length, s
 		}
 		top = max(top, f.groupMax[group])
 	}
-	f.zoneMax[zoneNo] = top
+	f.zoneMax[zoneIndex] = top
 	return length, seg
 }
 
 // firstRunFrom returns the first segment of a zone, at this position of geometry.order or later, with a run of n free
-// units. It returns the segment's position, or c.to if there is none.
-func (v *Inventory) firstRunFrom(c *zone, position, n uint32) uint32 {
-	for position < c.to {
-		group := c.group(position)
-		begin := c.from + (group-c.firstGroup)*groupSegments
-		end := min(begin+groupSegments, c.to)
+// units. It returns the segment's position, or z.to if there is none.
+func (v *Inventory) firstRunFrom(z *zone, position, n uint32) uint32 {
+	for position < z.to {
+		group := z.group(position)
+		begin := z.from + (group-z.firstGroup)*groupSegments
+		end := min(begin+groupSegments, z.to)
 		if uint32(v.free.groupMax[group]) >= n {
 			for ; position < end; position++ {
 				if uint32(v.free.segmentMax[position]) >= n && v.longestRunAt(position, n) == n {
@@ -192,16 +192,16 @@ func (v *Inventory) firstRunFrom(c *zone, position, n uint32) uint32 {
 		}
 		position = end
 	}
-	return c.to
+	return z.to
 }
 
 // lastRunBefore returns the last segment of a zone before this position of geometry.order with a run of n free units.
-// It returns the segment's position, or c.to if there is none.
-func (v *Inventory) lastRunBefore(c *zone, position, n uint32) uint32 {
-	for position > c.from {
-		group := c.group(position - 1)
-		begin := c.from + (group-c.firstGroup)*groupSegments
-		end := min(begin+groupSegments, c.to)
+// It returns the segment's position, or z.to if there is none.
+func (v *Inventory) lastRunBefore(z *zone, position, n uint32) uint32 {
+	for position > z.from {
+		group := z.group(position - 1)
+		begin := z.from + (group-z.firstGroup)*groupSegments
+		end := min(begin+groupSegments, z.to)
 		if uint32(v.free.groupMax[group]) >= n {
 			for ; position > begin; position-- {
 				if uint32(v.free.segmentMax[position-1]) >= n && v.longestRunAt(position-1, n) == n {
@@ -212,5 +212,5 @@ func (v *Inventory) lastRunBefore(c *zone, position, n uint32) uint32 {
 		}
 		position = begin
 	}
-	return c.to
+	return z.to
 }

@@ -313,11 +313,11 @@ func (g *geometry) groupByZone() {
 	}
 	g.order = make([]uint32, len(segments))
 	for i := range segments {
-		c := &g.zones[segments[i].zone]
-		segments[i].orderIndex = c.to
-		g.order[c.to] = uint32(i)
-		c.to++
-		c.units += g.segments[i+1].first - segments[i].first
+		z := &g.zones[segments[i].zone]
+		segments[i].orderIndex = z.to
+		g.order[z.to] = uint32(i)
+		z.to++
+		z.units += g.segments[i+1].first - segments[i].first
 	}
 }
 

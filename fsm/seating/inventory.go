@@ -308,43 +308,43 @@ func (c *Counts) add(d *Counts) {
 }
 
 // Check compares the counters and the index of free units with the units, and returns a message for each difference.
-func (v *Inventory) Check() (wrong []string) {
-	complain := func(format string, args ...any) { wrong = append(wrong, fmt.Sprintf(format, args...)) }
+func (v *Inventory) Check() (problems []string) {
+	report := func(format string, args ...any) { problems = append(problems, fmt.Sprintf(format, args...)) }
 	if v.geometry.len() != v.Len() {
-		complain("%d units, but the geometry has %d", v.Len(), v.geometry.len())
-		return wrong
+		report("%d units, but the geometry has %d", v.Len(), v.geometry.len())
+		return problems
 	}
 	counts := make([]Counts, len(v.zoneCounts))
 	for s := range v.geometry.order {
-		at := v.geometry.segments[s]
-		for u := at.first; u < v.geometry.segmentEnd(uint32(s)); u++ {
+		seg := v.geometry.segments[s]
+		for u := seg.first; u < v.geometry.segmentEnd(uint32(s)); u++ {
 			state := v.State(holdfast.SeatIndex(u))
 			if state >= holdfast.SeatStates {
-				complain("unit %d has the unknown state %d", u, state)
+				report("unit %d has the unknown state %d", u, state)
 				continue
 			}
-			counts[at.zone][state]++
+			counts[seg.zone][state]++
 			if v.free.has(u) != (state == holdfast.Free) {
-				complain("unit %d is %s, but its bit in the index of free units is wrong", u, state)
+				report("unit %d is %s, but its bit in the index of free units is wrong", u, state)
 			}
 			if owned := v.Owner(holdfast.SeatIndex(u)) != 0; owned == (state == holdfast.Free || state == holdfast.Blocked) {
-				complain("unit %d is %s with owner %d", u, state, v.Owner(holdfast.SeatIndex(u)))
+				report("unit %d is %s with owner %d", u, state, v.Owner(holdfast.SeatIndex(u)))
 			} else if !owned && v.units.At(u).next != 0 {
-				complain("unit %d has no owner but a link to unit %d", u, v.Next(holdfast.SeatIndex(u)))
+				report("unit %d has no owner but a link to unit %d", u, v.Next(holdfast.SeatIndex(u)))
 			}
 		}
-		c := &v.geometry.zones[at.zone]
-		longest := uint8(v.free.longestRun(at.first, v.geometry.segmentEnd(uint32(s)), runLengthMax))
-		if run, group, top := v.free.segmentMax[at.orderIndex], v.free.groupMax[c.group(at.orderIndex)], v.free.zoneMax[at.zone]; run < longest || group < run || top < group {
-			complain("segment %d has %d adjacent free units; the bounds of segment, group and zone are %d, %d and %d", s, longest, run, group, top)
+		z := &v.geometry.zones[seg.zone]
+		longest := uint8(v.free.longestRun(seg.first, v.geometry.segmentEnd(uint32(s)), runLengthMax))
+		if run, group, top := v.free.segmentMax[seg.orderIndex], v.free.groupMax[z.group(seg.orderIndex)], v.free.zoneMax[seg.zone]; run < longest || group < run || top < group {
+			report("segment %d has %d adjacent free units; the bounds of segment, group and zone are %d, %d and %d", s, longest, run, group, top)
 		}
 	}
 	for c := range counts {
 		if counts[c] != v.zoneCounts[c] {
-			complain("zone %d: counters %v, recount %v", c, v.zoneCounts[c], counts[c])
+			report("zone %d: counters %v, recount %v", c, v.zoneCounts[c], counts[c])
 		}
 	}
-	return wrong
+	return problems
 }
 
 // Write writes the event's growth history (see Grown) and the state of all units to a snapshot.
@@ -393,6 +393,6 @@ func (v *Inventory) Read(f *frame.Reader, spec *command.EventSpec) {
 
 // requestsOnly reports whether a request is for this unit alone and the unit is the last of its hold. Only an injected
 // fault uses it.
-func requestsOnly(v *Inventory, u holdfast.SeatIndex, a *Request) bool {
-	return len(a.Selections) == 1 && len(a.Selections[0].Seats) == 1 && v.Next(u) == noSeat
+func requestsOnly(v *Inventory, u holdfast.SeatIndex, req *Request) bool {
+	return len(req.Selections) == 1 && len(req.Selections[0].Seats) == 1 && v.Next(u) == noSeat
 }

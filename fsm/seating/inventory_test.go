@@ -113,8 +113,8 @@ func TestLinksFollowTheUnitsOfAHold(t *testing.T) {
 	if got := follow(12); !slices.Equal(got, swapped) {
 		t.Errorf("after a swap followed %v, want %v", got, swapped)
 	}
-	if wrong := v.Check(); len(wrong) > 0 {
-		t.Error(wrong)
+	if problems := v.Check(); len(problems) > 0 {
+		t.Error(problems)
 	}
 }
 
@@ -151,8 +151,8 @@ func TestCheckFindsEveryDamage(t *testing.T) {
 	} {
 		v := newInventory(t, stadium(1, 1))
 		v.Transition(1, holdfast.Free, holdfast.Held, 7)
-		if wrong := v.Check(); len(wrong) > 0 {
-			t.Fatal(wrong)
+		if problems := v.Check(); len(problems) > 0 {
+			t.Fatal(problems)
 		}
 		damage(v)
 		if len(v.Check()) == 0 {

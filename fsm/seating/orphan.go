@@ -41,40 +41,40 @@ func (v *Inventory) freeInRow(r *row, u int64) bool {
 
 // breaksOrphanRule reports whether the seats that the buyer chose leave an avoidable single free seat. They must
 // already be picked. If so, it sets Alternatives to the nearest acceptable seats in each row.
-func (c *Picker) breaksOrphanRule(v *Inventory, a *Request) (broken bool) {
-	c.sortNamed(a)
-	for rest := c.sortedNamed; len(rest) > 0; {
+func (p *Picker) breaksOrphanRule(v *Inventory, req *Request) (broken bool) {
+	p.sortNamed(req)
+	for rest := p.sortedNamed; len(rest) > 0; {
 		r := v.geometry.rowOf(rest[0])
 		n := 1
 		for n < len(rest) && uint32(rest[n]) < r.first+uint32(r.count) {
 			n++
 		}
-		if instead := v.findWithoutOrphan(a, r, rest[:n]); instead.found {
+		if instead := v.findWithoutOrphan(req, r, rest[:n]); instead.found {
 			broken = true
 			for i := range n {
-				c.Alternatives = append(c.Alternatives, holdfast.SeatIndex(instead.first)+holdfast.SeatIndex(i))
+				p.Alternatives = append(p.Alternatives, holdfast.SeatIndex(instead.first)+holdfast.SeatIndex(i))
 			}
 		} else {
-			c.Alternatives = append(c.Alternatives, rest[:n]...)
+			p.Alternatives = append(p.Alternatives, rest[:n]...)
 		}
 		rest = rest[n:]
 	}
 	if !broken {
-		c.Alternatives = c.Alternatives[:0]
+		p.Alternatives = p.Alternatives[:0]
 	}
 	return broken
 }
 
 // findWithoutOrphan returns alternative seats in the same row if the chosen seats create an orphan that could be
 // avoided.
-func (v *Inventory) findWithoutOrphan(a *Request, r *row, chosen []holdfast.SeatIndex) (instead seatRun) {
+func (v *Inventory) findWithoutOrphan(req *Request, r *row, chosen []holdfast.SeatIndex) (instead seatRun) {
 	if v.geometry.generalSection[r.section] || len(chosen) > holdfast.UnitsPerHoldMax || !v.createdOrphan(r, chosen) {
 		return seatRun{}
 	}
 	for _, u := range chosen {
 		v.markFree(uint32(u), v.geometry.segmentOf(u))
 	}
-	instead = v.bestRunInRow(r, runTarget{allocation: a.Allocation, count: uint32(len(chosen)),
+	instead = v.bestRunInRow(r, runTarget{allocation: req.Allocation, count: uint32(len(chosen)),
 		tier: holdfast.AnyTier, twiceMiddle: uint32(chosen[0] + chosen[len(chosen)-1]), noOrphans: true})
 	for _, u := range chosen {
 		v.free.clear(uint32(u))

@@ -39,17 +39,17 @@ func TestOrphanRule(t *testing.T) {
 	} {
 		t.Run(c.rule, func(t *testing.T) {
 			d := drawHouse(t, c.rows...)
-			a := &Request{Own: d.own, NoOrphans: true, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: starred(c.named...)}}}
+			req := &Request{Own: d.own, NoOrphans: true, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: starred(c.named...)}}}
 			want := holdfast.OK
 			if c.instead != nil {
 				want = holdfast.SeatOrphaned
 			}
 			var got Picker
-			o := got.Pick(d.v, a)
+			o := got.Pick(d.v, req)
 			if o != want {
 				t.Fatalf("got %s, want %s", o, want)
 			}
-			got.Explain(d.v, a, o)
+			got.Explain(d.v, req, o)
 			if want := starred(c.instead...); !slices.Equal(got.Alternatives, want) {
 				t.Errorf("suggested %v, want %v", got.Alternatives, want)
 			}
@@ -59,12 +59,12 @@ func TestOrphanRule(t *testing.T) {
 					t.Errorf("the suggested seats are refused: %s", o)
 				}
 			}
-			a.NoOrphans = false
-			if o := got.Pick(d.v, a); o != holdfast.OK {
+			req.NoOrphans = false
+			if o := got.Pick(d.v, req); o != holdfast.OK {
 				t.Errorf("without the rule: %s", o)
 			}
-			if wrong := d.v.Check(); len(wrong) > 0 {
-				t.Error(wrong)
+			if problems := d.v.Check(); len(problems) > 0 {
+				t.Error(problems)
 			}
 		})
 	}
@@ -83,9 +83,9 @@ func TestBestSeatsAvoidOrphans(t *testing.T) {
 	} {
 		t.Run(c.rule, func(t *testing.T) {
 			d := drawHouse(t, c.rows...)
-			a := bestOf(c.n, true)
+			req := bestOf(c.n, true)
 			var got Picker
-			if o := got.Pick(d.v, a); o != holdfast.OK {
+			if o := got.Pick(d.v, req); o != holdfast.OK {
 				t.Fatal(o)
 			}
 			if want := starred(c.best...); !slices.Equal(got.Units, want) {

@@ -30,12 +30,12 @@ import (
 
 // Request asks for the units of one hold.
 type Request struct {
-	Allocation    holdfast.AllocationIndex
-	Selections    []command.SeatSelection // must refer to existing units, sections and tiers, and to no unit twice
-	NoOrphans     bool
-	Own           []holdfast.SeatIndex // units of the requesting hold, which count as free (Swap)
-	released      bool                 // search only accessible seats that are on general sale
-	ignoreRemoved bool                 // copied from Picker.IgnoreRemoved
+	Allocation             holdfast.AllocationIndex
+	Selections             []command.SeatSelection // must refer to existing units, sections and tiers, and to no unit twice
+	NoOrphans              bool
+	Own                    []holdfast.SeatIndex // units of the requesting hold, which count as free (Swap)
+	releasedAccessibleOnly bool                 // search only accessible seats that are on general sale
+	ignoreRemoved          bool                 // copied from Picker.IgnoreRemoved
 }
 
 // Picker chooses the units for requests, and holds the result of the last one. It reuses its slices, so that picking
@@ -54,55 +54,55 @@ type Picker struct {
 // Pick picks the units for all selections; no unit is picked twice. The outcome is OK or the reason for the refusal.
 // After the first selection that cannot be met the others are not tried, because their result would depend on it. Pick
 // does not change the inventory. Units is empty unless the outcome is OK.
-func (c *Picker) Pick(v *Inventory, a *Request) holdfast.Outcome {
-	a.ignoreRemoved = c.IgnoreRemoved
-	c.Units, c.Alternatives = c.Units[:0], c.Alternatives[:0]
-	v.treatAsFree(a.Own)
-	o := c.pickNamed(v, a)
-	orphans := o == holdfast.OK && a.NoOrphans && c.breaksOrphanRule(v, a)
-	for i := range a.Selections {
-		if w := &a.Selections[i]; o == holdfast.OK && w.Kind != command.SelectSeats && w.Kind != command.SelectExtra {
-			o = c.pickAny(v, a, w)
+func (p *Picker) Pick(v *Inventory, req *Request) holdfast.Outcome {
+	req.ignoreRemoved = p.IgnoreRemoved
+	p.Units, p.Alternatives = p.Units[:0], p.Alternatives[:0]
+	v.treatAsFree(req.Own)
+	o := p.pickNamed(v, req)
+	orphans := o == holdfast.OK && req.NoOrphans && p.breaksOrphanRule(v, req)
+	for i := range req.Selections {
+		if sel := &req.Selections[i]; o == holdfast.OK && sel.Kind != command.SelectSeats && sel.Kind != command.SelectExtra {
+			o = p.pickUnnamed(v, req, sel)
 		}
 	}
 	if o == holdfast.OK && orphans {
 		o = holdfast.SeatOrphaned
 	}
 	if o == holdfast.OK && v.geometry.hasExtras {
-		o = c.pickExtras(v, a)
+		o = p.pickExtras(v, req)
 	}
-	v.resyncFreeBits(c.Units)
-	v.resyncFreeBits(a.Own)
+	v.resyncFreeBits(p.Units)
+	v.resyncFreeBits(req.Own)
 	if o != holdfast.OK {
-		c.Units = c.Units[:0]
+		p.Units = p.Units[:0]
 	}
 	return o
 }
 
 // Explain fills Unavailable and Alternatives for a request that was refused with o, according to the current states.
-func (c *Picker) Explain(v *Inventory, a *Request, o holdfast.Outcome) {
-	a.ignoreRemoved = c.IgnoreRemoved
-	c.Units, c.Unavailable, c.Alternatives = c.Units[:0], c.Unavailable[:0], c.Alternatives[:0]
+func (p *Picker) Explain(v *Inventory, req *Request, o holdfast.Outcome) {
+	req.ignoreRemoved = p.IgnoreRemoved
+	p.Units, p.Unavailable, p.Alternatives = p.Units[:0], p.Unavailable[:0], p.Alternatives[:0]
 	switch o {
 	case holdfast.SeatRestricted, holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld:
-		for i := range a.Selections {
-			for _, u := range a.Selections[i].Seats {
-				if v.availability(u, a) != holdfast.OK && !slices.Contains(a.Own, u) && len(c.Unavailable) < command.ResultSeatsMax {
-					c.Unavailable = append(c.Unavailable, u)
+		for i := range req.Selections {
+			for _, u := range req.Selections[i].Seats {
+				if v.availability(u, req) != holdfast.OK && !slices.Contains(req.Own, u) && len(p.Unavailable) < command.ResultSeatsMax {
+					p.Unavailable = append(p.Unavailable, u)
 				}
 			}
 		}
-		if len(c.Unavailable) > 0 {
-			c.sortNamed(a)
-			c.suggestNear(v, a, c.Unavailable[0])
+		if len(p.Unavailable) > 0 {
+			p.sortNamed(req)
+			p.suggestNear(v, req, p.Unavailable[0])
 		}
 	case holdfast.SeatOrphaned:
-		v.treatAsFree(a.Own)
-		if c.pickNamed(v, a) != holdfast.OK || !a.NoOrphans || !c.breaksOrphanRule(v, a) {
-			c.Alternatives = c.Alternatives[:0]
+		v.treatAsFree(req.Own)
+		if p.pickNamed(v, req) != holdfast.OK || !req.NoOrphans || !p.breaksOrphanRule(v, req) {
+			p.Alternatives = p.Alternatives[:0]
 		}
-		v.resyncFreeBits(c.Units)
-		v.resyncFreeBits(a.Own)
+		v.resyncFreeBits(p.Units)
+		v.resyncFreeBits(req.Own)
 	}
 }
 
@@ -121,8 +121,8 @@ func (v *Inventory) resyncFreeBits(units []holdfast.SeatIndex) {
 }
 
 // availability returns OK if the request can have the unit, otherwise the reason.
-func (v *Inventory) availability(u holdfast.SeatIndex, a *Request) holdfast.Outcome {
-	if v.geometry.allocation(u) != a.Allocation && !v.mayCrossAllocation(a, u) {
+func (v *Inventory) availability(u holdfast.SeatIndex, req *Request) holdfast.Outcome {
+	if v.geometry.allocation(u) != req.Allocation && !v.mayCrossAllocation(req, u) {
 		return holdfast.SeatRestricted
 	}
 	if v.free.has(uint32(u)) {
@@ -134,7 +134,7 @@ func (v *Inventory) availability(u holdfast.SeatIndex, a *Request) holdfast.Outc
 	case holdfast.Paying:
 		return holdfast.SeatInPayment
 	case holdfast.Held:
-		if faultinject.Active(faultinject.DoubleSell) && requestsOnly(v, u, a) {
+		if faultinject.Active(faultinject.DoubleSell) && requestsOnly(v, u, req) {
 			return holdfast.OK
 		}
 		return holdfast.SeatHeld
@@ -147,14 +147,14 @@ func (v *Inventory) availability(u holdfast.SeatIndex, a *Request) holdfast.Outc
 
 // pickNamed picks the units that the selections name. If several refusals apply, it returns the first in the order of
 // holdfast.Outcomes.
-func (c *Picker) pickNamed(v *Inventory, a *Request) holdfast.Outcome {
+func (p *Picker) pickNamed(v *Inventory, req *Request) holdfast.Outcome {
 	refusal := holdfast.OK
-	for i := range a.Selections {
-		for _, u := range a.Selections[i].Seats {
-			switch o := v.availability(u, a); {
+	for i := range req.Selections {
+		for _, u := range req.Selections[i].Seats {
+			switch o := v.availability(u, req); {
 			case o == holdfast.OK:
 				v.free.clear(uint32(u))
-				c.Units = append(c.Units, u)
+				p.Units = append(p.Units, u)
 			case refusal == holdfast.OK || o < refusal:
 				refusal = o
 			}
@@ -163,52 +163,52 @@ func (c *Picker) pickNamed(v *Inventory, a *Request) holdfast.Outcome {
 	return refusal
 }
 
-// pickAny picks the units for a selection that asks for a quantity rather than for specific seats.
-func (c *Picker) pickAny(v *Inventory, a *Request, w *command.SeatSelection) holdfast.Outcome {
-	before := len(c.Units)
-	switch w.Kind {
+// pickUnnamed picks the units for a selection that asks for a quantity rather than for specific seats.
+func (p *Picker) pickUnnamed(v *Inventory, req *Request, sel *command.SeatSelection) holdfast.Outcome {
+	before := len(p.Units)
+	switch sel.Kind {
 	case command.SelectGeneral:
-		c.Units = v.pickGeneral(c.Units, a.Allocation, w.Section, uint32(w.Count))
+		p.Units = v.pickGeneral(p.Units, req.Allocation, sel.Section, uint32(sel.Count))
 	case command.SelectWheelchair:
-		c.Units = v.pickWheelchair(c.Units, a, w)
+		p.Units = v.pickWheelchair(p.Units, req, sel)
 	default:
-		c.Units = v.pickBest(c.Units, a, w)
-		if accessible := v.geometry.accessible.Allocation; len(c.Units) == before && a.Allocation == holdfast.Public && accessible != holdfast.Public {
-			rest := Request{Allocation: accessible, NoOrphans: a.NoOrphans, released: true, ignoreRemoved: c.IgnoreRemoved}
-			c.Units = v.pickBest(c.Units, &rest, w)
+		p.Units = v.pickBest(p.Units, req, sel)
+		if accessible := v.geometry.accessible.Allocation; len(p.Units) == before && req.Allocation == holdfast.Public && accessible != holdfast.Public {
+			rest := Request{Allocation: accessible, NoOrphans: req.NoOrphans, releasedAccessibleOnly: true, ignoreRemoved: p.IgnoreRemoved}
+			p.Units = v.pickBest(p.Units, &rest, sel)
 		}
 	}
-	if len(c.Units)-before == int(w.Count) {
+	if len(p.Units)-before == int(sel.Count) {
 		return holdfast.OK
 	}
-	return v.shortage(a, w, c.Units[:before])
+	return v.shortageOutcome(req, sel, p.Units[:before])
 }
 
-// shortage chooses the refusal for a selection that cannot be met. It is NotEnough if the selection could succeed once
-// other buyers' holds end, and otherwise SoldOut. chosen lists the units already picked for this request.
-func (v *Inventory) shortage(a *Request, w *command.SeatSelection, chosen []holdfast.SeatIndex) holdfast.Outcome {
-	var fit, others int
-	from, to := v.geometry.zonesFor(a.Allocation, w.Section)
+// shortageOutcome chooses the refusal for a selection that cannot be met. It is NotEnough if the selection could
+// succeed once other buyers' holds end, and otherwise SoldOut. chosen lists the units already picked for this request.
+func (v *Inventory) shortageOutcome(req *Request, sel *command.SeatSelection, chosen []holdfast.SeatIndex) holdfast.Outcome {
+	var obtainable, heldByOthers int
+	from, to := v.geometry.zonesFor(req.Allocation, sel.Section)
 	for c := from; c < to; c++ {
-		if v.geometry.zones[c].matches(w) {
-			returning := int(v.zoneCounts[c][holdfast.Held] + v.zoneCounts[c][holdfast.Paying])
-			fit += int(v.zoneCounts[c][holdfast.Free]) + returning
-			others += returning
+		if v.geometry.zones[c].matches(sel) {
+			held := int(v.zoneCounts[c][holdfast.Held] + v.zoneCounts[c][holdfast.Paying])
+			obtainable += int(v.zoneCounts[c][holdfast.Free]) + held
+			heldByOthers += held
 		}
 	}
-	fit -= v.countMatching(a, w, chosen)
-	others -= v.countMatching(a, w, a.Own)
-	if others > 0 && fit >= int(w.Count) {
+	obtainable -= v.countMatching(req, sel, chosen)
+	heldByOthers -= v.countMatching(req, sel, req.Own)
+	if heldByOthers > 0 && obtainable >= int(sel.Count) {
 		return holdfast.NotEnough
 	}
 	return holdfast.SoldOut
 }
 
 // countMatching counts the units that match the selection.
-func (v *Inventory) countMatching(a *Request, w *command.SeatSelection, units []holdfast.SeatIndex) (n int) {
+func (v *Inventory) countMatching(req *Request, sel *command.SeatSelection, units []holdfast.SeatIndex) (n int) {
 	for _, u := range units {
-		c := &v.geometry.zones[v.geometry.zoneOf(u)]
-		if c.allocation == a.Allocation && (w.Section == holdfast.AnySection || w.Section == c.section) && c.matches(w) {
+		z := &v.geometry.zones[v.geometry.zoneOf(u)]
+		if z.allocation == req.Allocation && (sel.Section == holdfast.AnySection || sel.Section == z.section) && z.matches(sel) {
 			n++
 		}
 	}
@@ -216,11 +216,11 @@ func (v *Inventory) countMatching(a *Request, w *command.SeatSelection, units []
 }
 
 // matches reports whether the selection accepts units of the zone, given that allocation and section match.
-func (c *zone) matches(w *command.SeatSelection) bool {
-	if w.Kind == command.SelectGeneral {
-		return c.general
+func (z *zone) matches(sel *command.SeatSelection) bool {
+	if sel.Kind == command.SelectGeneral {
+		return z.general
 	}
-	return !c.general && (w.Tier == holdfast.AnyTier || w.Tier == c.tier)
+	return !z.general && (sel.Tier == holdfast.AnyTier || sel.Tier == z.tier)
 }
 
 // pickGeneral picks count free places, or fewer if there are not enough.
@@ -243,18 +243,18 @@ func (v *Inventory) pickGeneral(units []holdfast.SeatIndex, a holdfast.Allocatio
 }
 
 // pickBest picks the best seats for a selection, or fewer if there are not enough.
-func (v *Inventory) pickBest(units []holdfast.SeatIndex, a *Request, w *command.SeatSelection) []holdfast.SeatIndex {
-	for left := uint32(w.Count); left > 0; {
-		least := uint32(1)
-		if w.Adjacent {
-			least = left
+func (v *Inventory) pickBest(units []holdfast.SeatIndex, req *Request, sel *command.SeatSelection) []holdfast.SeatIndex {
+	for left := uint32(sel.Count); left > 0; {
+		minLength := uint32(1)
+		if sel.Adjacent {
+			minLength = left
 		}
-		n, row := v.bestRow(a, w, least, left)
+		n, row := v.bestRow(req, sel, minLength, left)
 		if n == 0 {
 			break
 		}
 		r := &v.geometry.rows[row]
-		run := v.bestRunInRow(r, runTarget{allocation: a.Allocation, tier: w.Tier, count: n, twiceMiddle: r.twiceMiddle(), noOrphans: a.NoOrphans})
+		run := v.bestRunInRow(r, runTarget{allocation: req.Allocation, tier: sel.Tier, count: n, twiceMiddle: r.twiceMiddle(), noOrphans: req.NoOrphans})
 		invariant.Require(run.found, "the bounds promised a run of free seats that the row does not have")
 		for u := run.first; u < run.first+n; u++ {
 			v.free.clear(u)
@@ -265,19 +265,19 @@ func (v *Inventory) pickBest(units []holdfast.SeatIndex, a *Request, w *command.
 	return units
 }
 
-// bestRow returns the first row with the longest run of free seats for a selection, and the length of that run. It
-// ignores runs with length < least, and treats all runs with length >= most as equally good.
-func (v *Inventory) bestRow(a *Request, w *command.SeatSelection, least, most uint32) (length, row uint32) {
+// bestRow returns the first row with the longest run of free seats for a selection. Runs shorter than minLength are
+// ignored, and runs longer than maxLength count as maxLength.
+func (v *Inventory) bestRow(req *Request, sel *command.SeatSelection, minLength, maxLength uint32) (length, row uint32) {
 	zones, segments := v.geometry.zones, v.geometry.segments
-	from, to := v.geometry.zonesFor(a.Allocation, w.Section)
-	for best := least - 1; from < to && best < most; {
+	from, to := v.geometry.zonesFor(req.Allocation, sel.Section)
+	for best := minLength - 1; from < to && best < maxLength; {
 		// Search all zones of this section (one per tier), because any of them may contain the frontmost row.
 		before := best
 		for section := zones[from].section; from < to && zones[from].section == section; from++ {
-			if uint32(v.free.zoneMax[from]) <= before || !zones[from].matches(w) || a.released && !v.released(a, &zones[from]) {
+			if uint32(v.free.zoneMax[from]) <= before || !zones[from].matches(sel) || req.releasedAccessibleOnly && !v.released(req, &zones[from]) {
 				continue
 			}
-			n, seg := v.longestRunInZone(from, before, most)
+			n, seg := v.longestRunInZone(from, before, maxLength)
 			if n > best || n > 0 && n == best && segments[seg].row < row {
 				best, length, row = n, n, segments[seg].row
 			}
@@ -308,17 +308,17 @@ type seatRun struct {
 }
 
 // bestRunInRow finds the best run of free seats in a row.
-func (v *Inventory) bestRunInRow(r *row, w runTarget) (best seatRun) {
+func (v *Inventory) bestRunInRow(r *row, target runTarget) (best seatRun) {
 	g, f := v.geometry, &v.free
 	for s, end := r.firstSegment, r.first+uint32(r.count); g.segments[s].first < end; s++ {
-		if c := &g.zones[g.segments[s].zone]; c.allocation != w.allocation || w.tier != holdfast.AnyTier && w.tier != c.tier {
+		if z := &g.zones[g.segments[s].zone]; z.allocation != target.allocation || target.tier != holdfast.AnyTier && target.tier != z.tier {
 			continue
 		}
 		segmentEnd := g.segmentEnd(s)
 		for u := f.nextFree(g.segments[s].first, segmentEnd); u < segmentEnd; {
 			next := f.nextTaken(u+1, segmentEnd)
-			if next-u >= w.count {
-				best = betterRun(best, v.bestRunBetween(r, w, u, next))
+			if next-u >= target.count {
+				best = betterRun(best, v.bestRunBetween(r, target, u, next))
 			}
 			u = f.nextFree(next+1, segmentEnd)
 		}
@@ -335,15 +335,15 @@ func betterRun(a, b seatRun) seatRun {
 }
 
 // bestRunBetween finds the best position for the run within the free seats from begin to end.
-func (v *Inventory) bestRunBetween(r *row, w runTarget, begin, end uint32) (best seatRun) {
-	last := end - w.count // the last possible start
-	ideal := min(max((int64(w.twiceMiddle)-int64(w.count)+1)>>1, int64(begin)), int64(last))
+func (v *Inventory) bestRunBetween(r *row, target runTarget, begin, end uint32) (best seatRun) {
+	last := end - target.count // the last possible start
+	ideal := min(max((int64(target.twiceMiddle)-int64(target.count)+1)>>1, int64(begin)), int64(last))
 	// A run leaves a single free seat only if it starts one seat after begin or ends one seat before end. That rules out two
 	// positions at most, so the best one is at most two seats from the ideal one.
 	for first := max(ideal-2, int64(begin)); first <= min(ideal+2, int64(last)); first++ {
-		at := seatRun{found: true, first: uint32(first), offCenter: absDiff(2*uint32(first)+w.count-1, w.twiceMiddle)}
-		at.orphans = w.noOrphans && v.leavesOrphan(r, uint32(first), uint32(first)+w.count)
-		best = betterRun(best, at)
+		run := seatRun{found: true, first: uint32(first), offCenter: absDiff(2*uint32(first)+target.count-1, target.twiceMiddle)}
+		run.orphans = target.noOrphans && v.leavesOrphan(r, uint32(first), uint32(first)+target.count)
+		best = betterRun(best, run)
 	}
 	return best
 }
@@ -351,70 +351,70 @@ func (v *Inventory) bestRunBetween(r *row, w runTarget, begin, end uint32) (best
 func absDiff(a, b uint32) uint32 { return max(a, b) - min(a, b) }
 
 // sortNamed collects the named units of all selections and sorts them.
-func (c *Picker) sortNamed(a *Request) {
-	c.sortedNamed = c.sortedNamed[:0]
-	for i := range a.Selections {
-		c.sortedNamed = append(c.sortedNamed, a.Selections[i].Seats...)
+func (p *Picker) sortNamed(req *Request) {
+	p.sortedNamed = p.sortedNamed[:0]
+	for i := range req.Selections {
+		p.sortedNamed = append(p.sortedNamed, req.Selections[i].Seats...)
 	}
-	slices.Sort(c.sortedNamed)
+	slices.Sort(p.sortedNamed)
 }
 
 // suggestNear finds adjacent free seats, as many as were named, near the unavailable unit u: in the same row, or in the
 // nearest row with the same section and tier. For general admission any free places of the section are suggested.
-func (c *Picker) suggestNear(v *Inventory, a *Request, u holdfast.SeatIndex) {
-	g, count := v.geometry, uint32(len(c.sortedNamed))
+func (p *Picker) suggestNear(v *Inventory, req *Request, u holdfast.SeatIndex) {
+	g, count := v.geometry, uint32(len(p.sortedNamed))
 	if count > holdfast.UnitsPerHoldMax || v.IsExtra(u) {
 		return
 	}
 	r := g.rowOf(u)
 	if g.generalSection[r.section] {
-		if c.Alternatives = v.pickGeneral(c.Alternatives, a.Allocation, r.section, count); len(c.Alternatives) < int(count) {
-			v.resyncFreeBits(c.Alternatives)
-			c.Alternatives = c.Alternatives[:0]
+		if p.Alternatives = v.pickGeneral(p.Alternatives, req.Allocation, r.section, count); len(p.Alternatives) < int(count) {
+			v.resyncFreeBits(p.Alternatives)
+			p.Alternatives = p.Alternatives[:0]
 		}
-		v.resyncFreeBits(c.Alternatives)
+		v.resyncFreeBits(p.Alternatives)
 		return
 	}
-	w := runTarget{allocation: a.Allocation, tier: g.tier(u), count: count, twiceMiddle: c.twiceNamedMiddle(r), noOrphans: a.NoOrphans}
-	at := v.bestRunInRow(r, w)
-	if !at.found {
-		if r = v.nearestRow(r, a.Allocation, w.tier, count); r == nil {
+	target := runTarget{allocation: req.Allocation, tier: g.tier(u), count: count, twiceMiddle: p.twiceNamedMiddle(r), noOrphans: req.NoOrphans}
+	run := v.bestRunInRow(r, target)
+	if !run.found {
+		if r = v.nearestRow(r, req.Allocation, target.tier, count); r == nil {
 			return
 		}
-		w.twiceMiddle = r.twiceMiddle()
-		at = v.bestRunInRow(r, w)
+		target.twiceMiddle = r.twiceMiddle()
+		run = v.bestRunInRow(r, target)
 	}
-	for first := at.first; first < at.first+count; first++ {
-		c.Alternatives = append(c.Alternatives, holdfast.SeatIndex(first))
+	for first := run.first; first < run.first+count; first++ {
+		p.Alternatives = append(p.Alternatives, holdfast.SeatIndex(first))
 	}
 }
 
 // twiceNamedMiddle returns the midpoint of the seats that the buyer chose in row r, doubled so that it is an integer.
-func (c *Picker) twiceNamedMiddle(r *row) uint32 {
-	from, _ := slices.BinarySearch(c.sortedNamed, holdfast.SeatIndex(r.first))
-	to, _ := slices.BinarySearch(c.sortedNamed, holdfast.SeatIndex(r.first+uint32(r.count)))
-	return uint32(c.sortedNamed[from] + c.sortedNamed[to-1])
+func (p *Picker) twiceNamedMiddle(r *row) uint32 {
+	from, _ := slices.BinarySearch(p.sortedNamed, holdfast.SeatIndex(r.first))
+	to, _ := slices.BinarySearch(p.sortedNamed, holdfast.SeatIndex(r.first+uint32(r.count)))
+	return uint32(p.sortedNamed[from] + p.sortedNamed[to-1])
 }
 
 // nearestRow returns the nearest row to r in the same section that has a run of count free seats of the allocation and
 // the tier. Ties go to the front row. It returns nil if there is none.
 func (v *Inventory) nearestRow(r *row, a holdfast.AllocationIndex, t holdfast.TierIndex, count uint32) *row {
 	g := v.geometry
-	zoneNo, ok := slices.BinarySearch(g.zoneKeys, zoneKey(a, r.section, t))
-	if !ok || uint32(v.free.zoneMax[zoneNo]) < count {
+	zoneIndex, ok := slices.BinarySearch(g.zoneKeys, zoneKey(a, r.section, t))
+	if !ok || uint32(v.free.zoneMax[zoneIndex]) < count {
 		return nil
 	}
-	c := &g.zones[zoneNo]
-	order := g.order[c.from:c.to]
+	z := &g.zones[zoneIndex]
+	order := g.order[z.from:z.to]
 	skip, _ := slices.BinarySearch(order, r.firstSegment)
-	position := c.from + uint32(skip)
+	position := z.from + uint32(skip)
 	rowOf := func(position uint32) *row { return &g.rows[g.segments[g.order[position]].row] }
 
-	front, back := v.lastRunBefore(c, position, count), v.firstRunFrom(c, position, count)
+	front, back := v.lastRunBefore(z, position, count), v.firstRunFrom(z, position, count)
 	switch {
-	case front == c.to && back == c.to:
+	case front == z.to && back == z.to:
 		return nil
-	case back == c.to, front != c.to && r.ordinal-rowOf(front).ordinal <= rowOf(back).ordinal-r.ordinal:
+	case back == z.to, front != z.to && r.ordinal-rowOf(front).ordinal <= rowOf(back).ordinal-r.ordinal:
 		return rowOf(front)
 	}
 	return rowOf(back)

@@ -67,12 +67,12 @@ func BenchmarkBest(b *testing.B) {
 	} {
 		v := newInventory(b, stadium(1, 5000))
 		v.hold(house.taken)
-		for _, a := range []*Request{bestOf(2, true), bestOf(4, true), bestOf(4, false)} {
-			b.Run(fmt.Sprintf("%s/k=%d/adjacent=%v", house.name, a.Selections[0].Count, a.Selections[0].Adjacent), func(b *testing.B) {
+		for _, req := range []*Request{bestOf(2, true), bestOf(4, true), bestOf(4, false)} {
+			b.Run(fmt.Sprintf("%s/k=%d/adjacent=%v", house.name, req.Selections[0].Count, req.Selections[0].Adjacent), func(b *testing.B) {
 				b.ReportAllocs()
 				var c Picker
 				for b.Loop() {
-					c.Pick(v, a)
+					c.Pick(v, req)
 				}
 			})
 		}
@@ -83,10 +83,10 @@ func BenchmarkBest(b *testing.B) {
 func BenchmarkBestOfManySections(b *testing.B) {
 	v := newInventory(b, stadium(command.SectionsMax, 2))
 	v.hold(func(u uint32) bool { return int(u) < v.Len()-10 })
-	a := bestOf(2, true)
+	req := bestOf(2, true)
 	var c Picker
 	for b.Loop() {
-		c.Pick(v, a)
+		c.Pick(v, req)
 	}
 }
 
@@ -94,11 +94,11 @@ func BenchmarkBestOfManySections(b *testing.B) {
 func BenchmarkNear(b *testing.B) {
 	v := newInventory(b, stadium(1, 5000))
 	v.hold(func(u uint32) bool { return u < 99_990 })
-	a := &Request{Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{8, 9}, Count: 2}}}
+	req := &Request{Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{8, 9}, Count: 2}}}
 	b.ReportAllocs()
 	var c Picker
 	for b.Loop() {
-		c.Explain(v, a, c.Pick(v, a))
+		c.Explain(v, req, c.Pick(v, req))
 	}
 }
 
@@ -106,13 +106,13 @@ func BenchmarkNear(b *testing.B) {
 func BenchmarkNamed(b *testing.B) {
 	v := newInventory(b, stadium(10, 5000))
 	seats := make([]holdfast.SeatIndex, 2)
-	a := &Request{Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats, Count: 2}}}
+	req := &Request{Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats, Count: 2}}}
 	b.ReportAllocs()
 	var c Picker
 	for i := 0; b.Loop(); i++ {
 		seats[0] = holdfast.SeatIndex(i*7919%500_000) * 2
 		seats[1] = seats[0] + 1
-		c.Pick(v, a)
+		c.Pick(v, req)
 		for _, u := range c.Units {
 			v.Transition(u, holdfast.Free, holdfast.Held, 1)
 		}
@@ -126,11 +126,11 @@ func BenchmarkNamed(b *testing.B) {
 // BenchmarkSellThrough holds the best pair of free seats until all 1,000,000 are held, and reports the time per pair.
 func BenchmarkSellThrough(b *testing.B) {
 	v := newInventory(b, stadium(10, 5000))
-	a := bestOf(2, true)
+	req := bestOf(2, true)
 	b.ReportAllocs()
 	var c Picker
 	for b.Loop() {
-		if c.Pick(v, a) != holdfast.OK {
+		if c.Pick(v, req) != holdfast.OK {
 			b.StopTimer()
 			v = newInventory(b, stadium(10, 5000))
 			b.StartTimer()

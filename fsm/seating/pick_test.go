@@ -100,7 +100,7 @@ func (d *drawn) with(units []holdfast.SeatIndex) []string {
 
 func TestBestSeats(t *testing.T) {
 	any := command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Adjacent: true}
-	in := func(s holdfast.SectionIndex) command.SeatSelection { w := any; w.Section = s; return w }
+	in := func(s holdfast.SectionIndex) command.SeatSelection { sel := any; sel.Section = s; return sel }
 	far := any
 	far.Tier = 1
 	apart := any
@@ -147,8 +147,8 @@ func TestBestSeats(t *testing.T) {
 			} else if o != holdfast.OK && o.String() != c.get[0] {
 				t.Errorf("got %s, want %s", o, strings.Join(c.get, "\n"))
 			}
-			if wrong := d.v.Check(); len(wrong) > 0 {
-				t.Error(wrong)
+			if problems := d.v.Check(); len(problems) > 0 {
+				t.Error(problems)
 			}
 		})
 	}
@@ -181,20 +181,20 @@ func TestRefusalsAndAlternatives(t *testing.T) {
 	} {
 		t.Run(c.rule, func(t *testing.T) {
 			d := drawHouse(t, c.rows...)
-			a := &Request{Own: d.own, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: starred(c.named...)}}}
+			req := &Request{Own: d.own, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: starred(c.named...)}}}
 			var got Picker
-			if o := got.Pick(d.v, a); o != c.outcome {
+			if o := got.Pick(d.v, req); o != c.outcome {
 				t.Errorf("got %s, want %s", o, c.outcome)
 			}
-			got.Explain(d.v, a, c.outcome)
+			got.Explain(d.v, req, c.outcome)
 			if want := starred(c.taken...); !slices.Equal(got.Unavailable, want) {
 				t.Errorf("unavailable %v, want %v", got.Unavailable, want)
 			}
 			if want := starred(c.nearBy...); !slices.Equal(got.Alternatives, want) {
 				t.Errorf("alternatives %v, want %v", got.Alternatives, want)
 			}
-			if wrong := d.v.Check(); len(wrong) > 0 {
-				t.Error(wrong)
+			if problems := d.v.Check(); len(problems) > 0 {
+				t.Error(problems)
 			}
 		})
 	}
@@ -213,8 +213,8 @@ func TestSelectionsDoNotOverlap(t *testing.T) {
 	if o != holdfast.SoldOut || len(got.Units) != 0 {
 		t.Errorf("%s, %v; four pairs do not fit in six seats", o, got.Units)
 	}
-	if wrong := d.v.Check(); len(wrong) > 0 {
-		t.Error(wrong)
+	if problems := d.v.Check(); len(problems) > 0 {
+		t.Error(problems)
 	}
 }
 
@@ -239,8 +239,8 @@ func TestGeneralAdmissionPicksTheFirstPlaces(t *testing.T) {
 	// A selection may name general admission units by number, for example in a swap. If one of them is unavailable, any
 	// free units of the section are alternatives.
 	var got Picker
-	a := &Request{Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1, 2}}}}
-	got.Explain(v, a, got.Pick(v, a))
+	req := &Request{Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1, 2}}}}
+	got.Explain(v, req, got.Pick(v, req))
 	if want := []holdfast.SeatIndex{0, 2}; !slices.Equal(got.Alternatives, want) {
 		t.Errorf("alternatives %v, want %v", got.Alternatives, want)
 	}
@@ -256,8 +256,8 @@ func TestPickAllocatesNothing(t *testing.T) {
 	}
 	var c Picker
 	all := func() {
-		for _, a := range asks {
-			c.Explain(v, a, c.Pick(v, a))
+		for _, req := range asks {
+			c.Explain(v, req, c.Pick(v, req))
 		}
 	}
 	all()

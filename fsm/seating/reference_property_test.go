@@ -40,8 +40,8 @@ func comparePicks(t *rapid.T) {
 			}
 			compare(t, &v, h, &c, drawAsk(t, spec, h, own))
 		}
-		if wrong := v.Check(); len(wrong) > 0 {
-			t.Fatalf("%s%s", strings.Join(wrong, "\n"), h.drawn())
+		if problems := v.Check(); len(problems) > 0 {
+			t.Fatalf("%s%s", strings.Join(problems, "\n"), h.drawn())
 		}
 	}
 }
@@ -69,15 +69,15 @@ func ownerIn(from, to holdfast.SeatState) uint32 {
 }
 
 // compare applies the same request to both implementations.
-func compare(t *rapid.T, v *Inventory, h *plainHouse, c *Picker, a *Request) {
-	o, units, taken, near := h.ask(a)
-	got := c.Pick(v, a)
-	if got != o || !sameUnits(c.Units, units) {
-		t.Fatalf("%+v: %s %v, in the reference %s %v%s", a, got, c.Units, o, units, h.drawn())
+func compare(t *rapid.T, v *Inventory, h *plainHouse, p *Picker, req *Request) {
+	o, units, taken, near := h.ask(req)
+	got := p.Pick(v, req)
+	if got != o || !sameUnits(p.Units, units) {
+		t.Fatalf("%+v: %s %v, in the reference %s %v%s", req, got, p.Units, o, units, h.drawn())
 	}
-	c.Explain(v, a, got)
-	if !sameUnits(c.Unavailable, taken) || !sameUnits(c.Alternatives, near) {
-		t.Fatalf("%+v: %s, unavailable %v, alternatives %v; in the reference unavailable %v, alternatives %v%s", a, got, c.Unavailable, c.Alternatives, taken, near, h.drawn())
+	p.Explain(v, req, got)
+	if !sameUnits(p.Unavailable, taken) || !sameUnits(p.Alternatives, near) {
+		t.Fatalf("%+v: %s, unavailable %v, alternatives %v; in the reference unavailable %v, alternatives %v%s", req, got, p.Unavailable, p.Alternatives, taken, near, h.drawn())
 	}
 }
 
@@ -193,36 +193,36 @@ func drawAllocations(t *rapid.T, spec *command.EventSpec) {
 
 // drawAsk generates a random valid request: it names only existing units, each at most once.
 func drawAsk(t *rapid.T, spec *command.EventSpec, h *plainHouse, own []holdfast.SeatIndex) *Request {
-	a := &Request{Own: own, NoOrphans: rapid.Bool().Draw(t, "no orphans"),
+	req := &Request{Own: own, NoOrphans: rapid.Bool().Draw(t, "no orphans"),
 		Allocation: holdfast.AllocationIndex(rapid.IntRange(0, len(spec.Allocations)).Draw(t, "allocation"))}
 	var named []holdfast.SeatIndex
 	for range rapid.IntRange(1, 3).Draw(t, "wants") {
-		w := command.SeatSelection{Kind: command.SelectSeats, Section: holdfast.AnySection, Tier: holdfast.AnyTier}
+		sel := command.SeatSelection{Kind: command.SelectSeats, Section: holdfast.AnySection, Tier: holdfast.AnyTier}
 		s := rapid.IntRange(0, len(spec.Sections)-1).Draw(t, "in section")
 		switch kind := rapid.IntRange(0, 3).Draw(t, "want"); {
 		case kind > 1:
 			u, n := rapid.IntRange(0, len(h.units)-1).Draw(t, "unit"), rapid.IntRange(1, 6).Draw(t, "units")
 			for ; n > 0 && u < len(h.units); n, u = n-1, u+rapid.IntRange(1, 3).Draw(t, "skip") {
 				if !slices.Contains(named, holdfast.SeatIndex(u)) {
-					w.Seats, named = append(w.Seats, holdfast.SeatIndex(u)), append(named, holdfast.SeatIndex(u))
+					sel.Seats, named = append(sel.Seats, holdfast.SeatIndex(u)), append(named, holdfast.SeatIndex(u))
 				}
 			}
-			w.Count = uint8(len(w.Seats))
+			sel.Count = uint8(len(sel.Seats))
 		case spec.Sections[s].General():
-			w.Kind, w.Section, w.Count = command.SelectGeneral, holdfast.SectionIndex(s), uint8(rapid.IntRange(1, 9).Draw(t, "places"))
+			sel.Kind, sel.Section, sel.Count = command.SelectGeneral, holdfast.SectionIndex(s), uint8(rapid.IntRange(1, 9).Draw(t, "places"))
 		default:
-			w.Kind, w.Adjacent, w.Count = command.SelectBest, rapid.Bool().Draw(t, "adjacent"), uint8(rapid.IntRange(1, 9).Draw(t, "seats"))
+			sel.Kind, sel.Adjacent, sel.Count = command.SelectBest, rapid.Bool().Draw(t, "adjacent"), uint8(rapid.IntRange(1, 9).Draw(t, "seats"))
 			if rapid.IntRange(0, 9).Draw(t, "group") == 0 {
-				w.Count = uint8(rapid.IntRange(30, holdfast.UnitsPerHoldMax).Draw(t, "many"))
+				sel.Count = uint8(rapid.IntRange(30, holdfast.UnitsPerHoldMax).Draw(t, "many"))
 			}
 			if rapid.Bool().Draw(t, "any section") {
-				w.Section = holdfast.SectionIndex(s)
+				sel.Section = holdfast.SectionIndex(s)
 			}
 			if rapid.Bool().Draw(t, "any tier") {
-				w.Tier = drawTier(t, spec.Tiers)
+				sel.Tier = drawTier(t, spec.Tiers)
 			}
 		}
-		a.Selections = append(a.Selections, w)
+		req.Selections = append(req.Selections, sel)
 	}
-	return a
+	return req
 }

@@ -116,19 +116,19 @@ func (h *plainHouse) orphaned(row []int, take []int) bool {
 
 // run returns the best run of n seats of a tier in a row, nil if there is none. middle is the wanted middle times two, because the
 // middle can be between two seats.
-func (h *plainHouse) run(row []int, a *Request, tier holdfast.TierIndex, n, middle int) (best []int, orphans bool) {
+func (h *plainHouse) run(row []int, req *Request, tier holdfast.TierIndex, n, middle int) (best []int, orphans bool) {
 	bestFar := 0
 	for first := 0; first+n <= len(row); first++ {
 		run := row[first : first+n]
 		if slices.ContainsFunc(run, func(u int) bool {
 			at := &h.units[u]
-			return !h.free(u) || at.allocation != a.Allocation || at.aisle && u != run[0] || at.tier != h.units[run[0]].tier ||
+			return !h.free(u) || at.allocation != req.Allocation || at.aisle && u != run[0] || at.tier != h.units[run[0]].tier ||
 				tier != holdfast.AnyTier && tier != at.tier
 		}) {
 			continue
 		}
 		far := max(2*first+n-1-middle, middle-2*first-n+1)
-		alone := a.NoOrphans && h.orphaned(row, run)
+		alone := req.NoOrphans && h.orphaned(row, run)
 		if best == nil || orphans && !alone || orphans == alone && far < bestFar {
 			best, orphans, bestFar = run, alone, far
 		}
@@ -137,17 +137,17 @@ func (h *plainHouse) run(row []int, a *Request, tier holdfast.TierIndex, n, midd
 }
 
 // ask decides like Picker.Pick, and returns the unavailable seats and alternatives like Picker.Explain.
-func (h *plainHouse) ask(a *Request) (o holdfast.Outcome, units, taken, near []int) {
-	for _, u := range a.Own {
+func (h *plainHouse) ask(req *Request) (o holdfast.Outcome, units, taken, near []int) {
+	for _, u := range req.Own {
 		h.mine[u] = true
 	}
 	var named []int
 	o = holdfast.OK
-	for _, w := range a.Selections {
-		for _, u := range w.Seats {
+	for _, sel := range req.Selections {
+		for _, u := range sel.Seats {
 			named = append(named, int(u))
-			if shade := h.shade(int(u), a); shade != holdfast.OK {
-				if !slices.Contains(a.Own, u) {
+			if shade := h.shade(int(u), req); shade != holdfast.OK {
+				if !slices.Contains(req.Own, u) {
 					taken = append(taken, int(u))
 				}
 				if o == holdfast.OK || shade < o {
@@ -159,23 +159,23 @@ func (h *plainHouse) ask(a *Request) (o holdfast.Outcome, units, taken, near []i
 	if o != holdfast.OK {
 		clear(h.mine)
 		if len(taken) > 0 {
-			near = h.near(a, named, taken[0])
+			near = h.near(req, named, taken[0])
 		}
 		return o, nil, taken, near
 	}
 	orphans := false
-	if a.NoOrphans {
-		near, orphans = h.tidier(a, named)
+	if req.NoOrphans {
+		near, orphans = h.tidier(req, named)
 	}
 	units = slices.Clone(named)
 	for _, u := range named {
 		h.gone[u] = true
 	}
-	for i := range a.Selections {
-		if w := &a.Selections[i]; o == holdfast.OK && w.Kind != command.SelectSeats {
-			got := h.any(a, w)
-			if len(got) < int(w.Count) {
-				o = h.shortage(a, w, units)
+	for i := range req.Selections {
+		if sel := &req.Selections[i]; o == holdfast.OK && sel.Kind != command.SelectSeats {
+			got := h.any(req, sel)
+			if len(got) < int(sel.Count) {
+				o = h.shortage(req, sel, units)
 			}
 			units = append(units, got...)
 		}
@@ -191,9 +191,9 @@ func (h *plainHouse) ask(a *Request) (o holdfast.Outcome, units, taken, near []i
 	return o, units, nil, nil
 }
 
-func (h *plainHouse) shade(u int, a *Request) holdfast.Outcome {
+func (h *plainHouse) shade(u int, req *Request) holdfast.Outcome {
 	switch {
-	case h.units[u].allocation != a.Allocation || h.state[u] == holdfast.Blocked:
+	case h.units[u].allocation != req.Allocation || h.state[u] == holdfast.Blocked:
 		return holdfast.SeatRestricted
 	case h.free(u):
 		return holdfast.OK
@@ -205,26 +205,26 @@ func (h *plainHouse) shade(u int, a *Request) holdfast.Outcome {
 	return holdfast.SeatHeld
 }
 
-func (h *plainHouse) any(a *Request, w *command.SeatSelection) (got []int) {
-	if w.Kind == command.SelectGeneral {
+func (h *plainHouse) any(req *Request, sel *command.SeatSelection) (got []int) {
+	if sel.Kind == command.SelectGeneral {
 		for u := range h.units {
-			if len(got) < int(w.Count) && h.fits(a, w, u) && h.free(u) {
+			if len(got) < int(sel.Count) && h.fits(req, sel, u) && h.free(u) {
 				got, h.gone[u] = append(got, u), true
 			}
 		}
 		return got
 	}
-	for left := int(w.Count); left > 0; left = int(w.Count) - len(got) {
+	for left := int(sel.Count); left > 0; left = int(sel.Count) - len(got) {
 		n := left
-		row := h.front(a, w, n)
-		for row == nil && n > 1 && !w.Adjacent {
+		row := h.front(req, sel, n)
+		for row == nil && n > 1 && !sel.Adjacent {
 			n--
-			row = h.front(a, w, n)
+			row = h.front(req, sel, n)
 		}
 		if row == nil {
 			break
 		}
-		run, _ := h.run(row, a, w.Tier, n, len(row)-1)
+		run, _ := h.run(row, req, sel.Tier, n, len(row)-1)
 		got = append(got, run...)
 		for _, u := range run {
 			h.gone[u] = true
@@ -234,10 +234,10 @@ func (h *plainHouse) any(a *Request, w *command.SeatSelection) (got []int) {
 }
 
 // front returns the first row with a run of n free seats that matches the selection.
-func (h *plainHouse) front(a *Request, w *command.SeatSelection, n int) []int {
+func (h *plainHouse) front(req *Request, sel *command.SeatSelection, n int) []int {
 	for _, section := range h.rows {
 		for _, row := range section {
-			if run, _ := h.run(row, a, w.Tier, n, 0); run != nil && h.fits(a, w, run[0]) {
+			if run, _ := h.run(row, req, sel.Tier, n, 0); run != nil && h.fits(req, sel, run[0]) {
 				return row
 			}
 		}
@@ -246,36 +246,36 @@ func (h *plainHouse) front(a *Request, w *command.SeatSelection, n int) []int {
 }
 
 // fits reports whether a unit matches a selection, whatever the unit's state.
-func (h *plainHouse) fits(a *Request, w *command.SeatSelection, u int) bool {
+func (h *plainHouse) fits(req *Request, sel *command.SeatSelection, u int) bool {
 	at := &h.units[u]
-	return at.allocation == a.Allocation && at.general == (w.Kind == command.SelectGeneral) &&
-		(w.Section == holdfast.AnySection || int(w.Section) == at.section) &&
-		(at.general || w.Tier == holdfast.AnyTier || w.Tier == at.tier)
+	return at.allocation == req.Allocation && at.general == (sel.Kind == command.SelectGeneral) &&
+		(sel.Section == holdfast.AnySection || int(sel.Section) == at.section) &&
+		(at.general || sel.Tier == holdfast.AnyTier || sel.Tier == at.tier)
 }
 
-func (h *plainHouse) shortage(a *Request, w *command.SeatSelection, chosen []int) holdfast.Outcome {
-	left, others := 0, 0
+func (h *plainHouse) shortage(req *Request, sel *command.SeatSelection, chosen []int) holdfast.Outcome {
+	left, heldByOthers := 0, 0
 	for u := range h.units {
-		if !h.fits(a, w, u) || slices.Contains(chosen, u) {
+		if !h.fits(req, sel, u) || slices.Contains(chosen, u) {
 			continue
 		}
-		mine := slices.Contains(a.Own, holdfast.SeatIndex(u))
+		mine := slices.Contains(req.Own, holdfast.SeatIndex(u))
 		switch s := h.state[u]; {
 		case s == holdfast.Free || mine:
 			left++
 		case s == holdfast.Held || s == holdfast.Paying:
 			left++
-			others++
+			heldByOthers++
 		}
 	}
-	if others > 0 && left >= int(w.Count) {
+	if heldByOthers > 0 && left >= int(sel.Count) {
 		return holdfast.NotEnough
 	}
 	return holdfast.SoldOut
 }
 
 // tidier returns alternatives to named seats that break the NoOrphans rule.
-func (h *plainHouse) tidier(a *Request, named []int) (near []int, broken bool) {
+func (h *plainHouse) tidier(req *Request, named []int) (near []int, broken bool) {
 	for s := range h.rows {
 		for _, row := range h.rows[s] {
 			chosen := slices.DeleteFunc(slices.Clone(row), func(u int) bool { return !slices.Contains(named, u) })
@@ -284,7 +284,7 @@ func (h *plainHouse) tidier(a *Request, named []int) (near []int, broken bool) {
 			}
 			if !h.units[row[0]].general && h.orphaned(row, chosen) {
 				middle := h.units[chosen[0]].position + h.units[chosen[len(chosen)-1]].position
-				if instead, orphans := h.run(row, a, holdfast.AnyTier, len(chosen), middle); instead != nil && !orphans {
+				if instead, orphans := h.run(row, req, holdfast.AnyTier, len(chosen), middle); instead != nil && !orphans {
 					chosen, broken = instead, true
 				}
 			}
@@ -296,11 +296,11 @@ func (h *plainHouse) tidier(a *Request, named []int) (near []int, broken bool) {
 }
 
 // near returns alternatives to named seats, of which one was unavailable.
-func (h *plainHouse) near(a *Request, named []int, missed int) []int {
+func (h *plainHouse) near(req *Request, named []int, missed int) []int {
 	at, n := h.units[missed], len(named)
 	section := h.rows[at.section]
 	if at.general {
-		got := h.any(a, &command.SeatSelection{Kind: command.SelectGeneral, Section: holdfast.SectionIndex(at.section), Count: uint8(n)})
+		got := h.any(req, &command.SeatSelection{Kind: command.SelectGeneral, Section: holdfast.SectionIndex(at.section), Count: uint8(n)})
 		clear(h.gone)
 		if len(got) < n {
 			return nil
@@ -313,7 +313,7 @@ func (h *plainHouse) near(a *Request, named []int, missed int) []int {
 			low, high = min(low, p), max(high, p)
 		}
 	}
-	if run, _ := h.run(section[at.row], a, at.tier, n, low+high); run != nil {
+	if run, _ := h.run(section[at.row], req, at.tier, n, low+high); run != nil {
 		return run
 	}
 	for d := 1; d < len(section); d++ {
@@ -321,7 +321,7 @@ func (h *plainHouse) near(a *Request, named []int, missed int) []int {
 			if r < 0 || r >= len(section) {
 				continue
 			}
-			if run, _ := h.run(section[r], a, at.tier, n, len(section[r])-1); run != nil {
+			if run, _ := h.run(section[r], req, at.tier, n, len(section[r])-1); run != nil {
 				return run
 			}
 		}

@@ -61,7 +61,7 @@ func (b *paymentProvider) find(op string, ref payment.Ref) (*storedPayment, erro
 func (b *paymentProvider) create(in payment.Intent) (*storedPayment, error) {
 	if i := b.byKey[in.Key]; i != nil {
 		if i.Amount != in.Amount || i.Capture != in.Capture {
-			return nil, refused(payment.Reused, "create", nil)
+			return nil, refused(payment.IdempotencyConflict, "create", nil)
 		}
 		return i, nil
 	}

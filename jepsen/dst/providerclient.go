@@ -35,7 +35,7 @@ func (t *providerClient) request(op string, act func() error) (err error) {
 		return unknown
 	case b.limits.open(w.now):
 		t.f.sleep(there + back)
-		return &payment.Error{Kind: payment.Limited, Op: op, RetryAfter: time.Second}
+		return &payment.Error{Kind: payment.RateLimited, Op: op, RetryAfter: time.Second}
 	}
 	if b.slow.open(w.now) {
 		slow := time.Duration(random.IntN(b.slow.size*1000+1)) * time.Millisecond

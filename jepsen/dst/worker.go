@@ -155,7 +155,7 @@ func (k *worker) executor(f *coroutine) *settle.Executor {
 				return err
 			}
 			err := call(ctx)
-			if payment.KindOf(err) == payment.Limited {
+			if payment.KindOf(err) == payment.RateLimited {
 				k.rateLimited = true
 			}
 			k.maybeDie(f)
@@ -198,14 +198,14 @@ func (k *worker) awaitPermit(f *coroutine, class payment.Class) error {
 		}
 		f.sleep(permitRetryPause)
 	}
-	return &payment.Error{Kind: payment.Limited, Op: class.String(), Message: "no permit from the provider's rate budget in time; nothing was sent"}
+	return &payment.Error{Kind: payment.RateLimited, Op: class.String(), Message: "no permit from the provider's rate budget in time; nothing was sent"}
 }
 
 // clientEffect converts the state machine's view of an effect to a client.Effect.
 func clientEffect(e fsm.EffectView) client.Effect {
 	x := client.Effect{ID: e.ID, Event: client.EventRef{ID: e.Event, Shard: shardID}, Kind: e.Kind, Hold: e.Hold, Attempt: e.Attempt, Payment: e.Payment,
-		Amount: holdfast.Money{Currency: e.Amount.Currency}, Total: e.Amount, Method: e.Capture, Begun: time.UnixMilli(e.BegunMs), RestoreEpoch: e.RestoreEpoch,
-		RefundedMinor: e.Refunded, NotBefore: e.NotBefore, Urgent: e.Urgent, Tries: e.Tries, Code: e.Code}
+		Amount: holdfast.Money{Currency: e.Amount.Currency}, Total: e.Amount, CaptureMethod: e.Capture, Begun: time.UnixMilli(e.BegunMs), RestoreEpoch: e.RestoreEpoch,
+		RefundedMinor: e.Refunded, NotBefore: e.NotBefore, BlocksSeats: e.Urgent, Tries: e.Tries, Code: e.Code}
 	if e.Kind == holdfast.EffectCapture || e.Kind == holdfast.EffectRefund {
 		x.Amount = e.Amount
 	}

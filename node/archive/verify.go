@@ -441,8 +441,8 @@ func truncateEntry(rec Record, entry command.Entry, n int) Record {
 		}
 		rest = after
 	}
-	b := append(command.BeginEntryWithRules(nil, entry.Rules), entry.Commands[:len(entry.Commands)-len(rest)]...)
-	authors := slices.DeleteFunc(slices.Clone(entry.Authors), func(a command.Authored) bool { return int(a.Slot) >= n })
+	b := append(command.BeginEntryAtVersion(nil, entry.Rules), entry.Commands[:len(entry.Commands)-len(rest)]...)
+	authors := slices.DeleteFunc(slices.Clone(entry.Authors), func(a command.AuthorRange) bool { return int(a.FirstCommand) >= n })
 	rec.Entry = command.FinishEntry(command.AppendAuthors(b, authors), entry.ClockDeltaMicros, entry.WallMs, n)
 	return rec
 }

@@ -140,7 +140,7 @@ func testOneKey(t *testing.T, b Fixture) {
 	}
 	in.Amount = eur(21_00)
 	_, err = b.Provider.Create(t.Context(), in)
-	wantError(t, err, payment.Reused)
+	wantError(t, err, payment.IdempotencyConflict)
 	_, err = b.Provider.Void(t.Context(), b.act(p))
 	must(t, err)
 }
@@ -334,7 +334,7 @@ func testRefundOnce(t *testing.T, b Fixture) {
 	}
 	b.wantPayment(t, p.Ref, payment.StatusCaptured, 50_00, 20_00)
 	_, err = refund(1, 21_00)
-	wantError(t, err, payment.Reused)
+	wantError(t, err, payment.IdempotencyConflict)
 	if _, err = refund(2, 31_00); payment.KindOf(err) != payment.Invalid && payment.KindOf(err) != payment.WrongState {
 		t.Errorf("more was refunded than captured: %v", err)
 	}

@@ -113,7 +113,7 @@ func TestRateLimitsMatchStripe(t *testing.T) {
 			switch {
 			case err == nil:
 				passed++
-			case errors.As(err, &e) && e.Kind == payment.Limited && e.RetryAfter == time.Second:
+			case errors.As(err, &e) && e.Kind == payment.RateLimited && e.RetryAfter == time.Second:
 				limited++
 			default:
 				t.Fatal(err)
@@ -141,7 +141,7 @@ func TestRequestedFaults(t *testing.T) {
 		b := open(t, sandbox.Config{})
 		p := b.paid("pm_card_visa")
 		kinds := map[sandbox.FaultKind]payment.Kind{
-			sandbox.Down: payment.Unknown, sandbox.Unavailable: payment.Unknown, sandbox.RateLimit: payment.Limited, sandbox.Busy: payment.Busy,
+			sandbox.Down: payment.Unknown, sandbox.Unavailable: payment.Unknown, sandbox.RateLimit: payment.RateLimited, sandbox.Busy: payment.Busy,
 			sandbox.ErrorBefore: payment.Unknown, sandbox.DropAfter: payment.Unknown,
 		}
 		for do, want := range kinds {

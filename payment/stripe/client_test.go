@@ -100,10 +100,10 @@ func TestStripeErrorsAreMappedToKinds(t *testing.T) {
 		"a proxy's page":             {answers{status: 502, body: "<html>bad gateway pi_1_secret_x"}, payment.Unknown},
 		"half an answer":             {answers{status: 200, body: `{"id":"pi_1_secret_x`}, payment.Unknown},
 		"no network":                 {answers{err: errors.New("refused")}, payment.Unknown},
-		"too many":                   {limited, payment.Limited},
+		"too many":                   {limited, payment.RateLimited},
 		"locked":                     {invalid(429, "lock_timeout"), payment.Busy},
 		"key in use":                 {coded(409, "idempotency_error", "idempotency_key_in_use", ""), payment.Busy},
-		"key with other contents":    {coded(400, "idempotency_error", "", ""), payment.Reused},
+		"key with other contents":    {coded(400, "idempotency_error", "", ""), payment.IdempotencyConflict},
 		"wrong key":                  {invalid(401, ""), payment.WrongAccount},
 		"expired key":                {invalid(401, "api_key_expired"), payment.WrongAccount},
 		"no permission":              {invalid(403, ""), payment.WrongAccount},
@@ -128,7 +128,7 @@ func TestStripeErrorsAreMappedToKinds(t *testing.T) {
 		if strings.Contains(err.Error(), "secret") || strings.Contains(err.Error(), "sk_test") {
 			t.Errorf("%s contains a secret: %v", name, err)
 		}
-		if c.want == payment.Limited && e.RetryAfter != 7*time.Second {
+		if c.want == payment.RateLimited && e.RetryAfter != 7*time.Second {
 			t.Errorf("repeat after %v", e.RetryAfter)
 		}
 		if len(a.asked) != 1 {

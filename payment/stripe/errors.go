@@ -40,7 +40,7 @@ func (c *Client) classify(ctx context.Context, op string, err error) apiError {
 	}
 	f := apiError{Error: e, replayed: replayed(from.LastResponse)}
 	switch e.Kind {
-	case payment.Limited:
+	case payment.RateLimited:
 		e.RetryAfter = time.Second
 		if from.LastResponse != nil {
 			if s, err := strconv.Atoi(from.LastResponse.Header.Get("Retry-After")); err == nil && s > 0 {
@@ -80,11 +80,11 @@ func kindOf(e *api.Error) payment.Kind {
 	case e.HTTPStatusCode == http.StatusConflict:
 		return payment.Busy
 	case e.HTTPStatusCode == http.StatusTooManyRequests:
-		return payment.Limited
+		return payment.RateLimited
 	case e.HTTPStatusCode == http.StatusUnauthorized, e.HTTPStatusCode == http.StatusForbidden:
 		return payment.WrongAccount
 	case e.Type == api.ErrorTypeIdempotency:
-		return payment.Reused
+		return payment.IdempotencyConflict
 	case e.Type == api.ErrorTypeCard && transientDeclines[e.DeclineCode]:
 		return payment.Busy
 	case e.Type == api.ErrorTypeCard:
@@ -98,7 +98,7 @@ func kindOf(e *api.Error) payment.Kind {
 // kindOfCode maps the error codes that are more specific than an error's HTTP status and type.
 var kindOfCode = map[api.ErrorCode]payment.Kind{
 	api.ErrorCodeLockTimeout: payment.Busy, api.ErrorCodeIdempotencyKeyInUse: payment.Busy,
-	api.ErrorCodeRateLimit: payment.Limited, api.ErrorCodeResourceMissing: payment.Missing,
+	api.ErrorCodeRateLimit: payment.RateLimited, api.ErrorCodeResourceMissing: payment.Missing,
 
 	// Temporary problems with the bank or the organizer's balance. A retry can succeed.
 	api.ErrorCodeProcessingError: payment.Busy, api.ErrorCodePaymentMethodProviderTimeout: payment.Busy,

@@ -58,7 +58,7 @@ func runOnce[T any](ctx context.Context, c *Client, lookFirst bool, l operation[
 			return v, nil
 		}
 		f := c.classify(ctx, l.op, err)
-		if !f.replayed && f.Kind != payment.WrongState && f.Kind != payment.Reused {
+		if !f.replayed && f.Kind != payment.WrongState && f.Kind != payment.IdempotencyConflict {
 			return none, f.Error
 		}
 		if v, done, err := l.check(ctx); err != nil || done {
@@ -121,7 +121,7 @@ func (c *Client) Create(ctx context.Context, in payment.Intent) (payment.Payment
 		},
 	})
 	if err == nil && (made.Amount != in.Amount || made.Capture != in.Capture || made.Key != in.Key) {
-		return payment.Payment{}, &payment.Error{Kind: payment.Reused, Op: op, Message: "the payment with this key was created for " + made.Amount.String() + ", or with another capture method"}
+		return payment.Payment{}, &payment.Error{Kind: payment.IdempotencyConflict, Op: op, Message: "the payment with this key was created for " + made.Amount.String() + ", or with another capture method"}
 	}
 	return made, err
 }
@@ -254,7 +254,7 @@ func (c *Client) Refund(ctx context.Context, act payment.Operation) (payment.Ref
 		e.Payment = &now
 	}
 	if err == nil && made.Amount != act.Amount {
-		return made, &payment.Error{Kind: payment.Reused, Op: op, Message: "the refund for this effect was created for " + made.Amount.String()}
+		return made, &payment.Error{Kind: payment.IdempotencyConflict, Op: op, Message: "the refund for this effect was created for " + made.Amount.String()}
 	}
 	return made, err
 }

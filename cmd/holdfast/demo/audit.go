@@ -182,7 +182,7 @@ func (v *auditReport) checkMoney(e evidence) {
 	v.check("money taken equals the value of seats sold", v.CapturedMinor == v.SoldMinor, "the provider took %s, the orders total %s",
 		console.Money(holdfast.Money{AmountMinor: v.CapturedMinor, Currency: currency}), console.Money(holdfast.Money{AmountMinor: v.SoldMinor, Currency: currency}))
 	v.check("payments match the provider's records", v.Differences == 0 && e.reconciliation.InProgress == 0, "%d of %d payments differ, %d are in progress; %d were cancelled%s",
-		v.Differences, e.reconciliation.Known, e.reconciliation.InProgress, v.Voided, example)
+		v.Differences, e.reconciliation.InShard, e.reconciliation.InProgress, v.Voided, example)
 }
 
 // checkOwners looks for seats sold to two buyers, in both the cluster's orders and the confirmations that buyers

@@ -49,7 +49,7 @@ func saleEvidence(t *testing.T) evidence {
 		}
 		e.confirmed = append(e.confirmed, crowd.Sale{Order: o.ID, Buyer: buyer, Seats: h.Seats, Amount: h.Amount})
 		e.payments = append(e.payments, client.Payment{Hold: h.ID, State: holdfast.PaymentCaptured, Ordered: true, CapturedMinor: h.Amount.AmountMinor})
-		e.reconciliation.Captured, e.reconciliation.Known = e.reconciliation.Captured+h.Amount.AmountMinor, e.reconciliation.Known+1
+		e.reconciliation.Captured, e.reconciliation.InShard = e.reconciliation.Captured+h.Amount.AmountMinor, e.reconciliation.InShard+1
 	}
 	cluster.Advance(2 * time.Second) // let the abandoned holds expire
 	e.queue.Counts[holdfast.EntryFinished], e.queue.Counts[holdfast.EntrySessionExpired], e.queue.Counts[holdfast.EntryWaiting] = 8, 4, 1

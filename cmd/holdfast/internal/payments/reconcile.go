@@ -97,8 +97,8 @@ type differenceOutput struct {
 
 func newReconcileOutput(r settle.Report) reconcileOutput {
 	out := reconcileOutput{Event: r.Event.ID.String(), Name: r.Event.Name, From: r.From.UTC().Format(console.TimeLayout), Index: r.Index, RestoreEpoch: uint32(r.RestoreEpoch),
-		Known: r.Known, Listed: r.Listed, InProgress: r.InProgress, Ledger: newLedgerOutput(r.Event, r.Ledger, r.Known),
-		CapturedMinor: r.Captured, RefundedMinor: r.Refunded, ManuallyMinor: r.Manually, Differences: []differenceOutput{}}
+		Known: r.InShard, Listed: r.AtProvider, InProgress: r.InProgress, Ledger: newLedgerOutput(r.Event, r.Ledger, r.InShard),
+		CapturedMinor: r.Captured, RefundedMinor: r.Refunded, ManuallyMinor: r.RefundedManually, Differences: []differenceOutput{}}
 	for _, d := range r.Differences {
 		o := differenceOutput{Kind: string(d.Kind), Payment: string(d.Payment), Order: d.Hold.Order().String(), Attempt: d.Attempt, ShardMinor: d.ShardMinor,
 			ProviderMinor: d.ProviderMinor, Currency: d.Currency, Repair: d.Repair, Repaired: d.Repaired}
