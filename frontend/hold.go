@@ -124,7 +124,7 @@ func (s *Server) createHold(w http.ResponseWriter, r *http.Request) {
 	s.json(w, http.StatusCreated, s.holdResponse(b.event, h, true))
 }
 
-// holdWithinLimits calls claim after applying two protections against abuse. If the event has a queue, only admitted
+// holdWithinLimits calls holdOrSwap after two checks against abuse. If the event has a queue, only admitted
 // visitors may try access codes. If it has none, each IP network may hold only a share of the free seats, because one
 // person could pose as many visitors.
 func (s *Server) holdWithinLimits(r *http.Request, b *buyer, hold holdfast.HoldID, in *createHoldRequest) (h client.Hold, err error) {
