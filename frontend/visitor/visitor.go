@@ -120,8 +120,11 @@ func (v *Visitor) call(ctx context.Context, method, path, key string, in, out an
 }
 
 func (v *Visitor) attempt(ctx context.Context, method, path, key string, body []byte, out any) error {
-	ctx, cancel := context.WithTimeout(ctx, attemptTime)
-	defer cancel()
+	if !v.cfg.Browser { // a browser keeps waiting for a slow frontend
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, attemptTime)
+		defer cancel()
+	}
 	req, err := http.NewRequestWithContext(ctx, method, v.cfg.Frontends[v.at]+path, bytes.NewReader(body))
 	if err != nil {
 		return err

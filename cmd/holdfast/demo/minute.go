@@ -152,6 +152,9 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 	if d.spec, err = minuteSpec(f.seats); err != nil {
 		return nil, err
 	}
+	// Before the draw, all visitors poll four times per call window. A longer sale has more visitors, so its window
+	// grows, as "event capacity" advises.
+	d.spec.Queue.CallMs = max(d.spec.Queue.CallMs, uint32(min(f.prequeue, 4*time.Minute).Milliseconds()))
 	cleanUp, err := d.createDir()
 	if err != nil {
 		return nil, err

@@ -11,7 +11,9 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net/http"
+	"path"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -67,14 +69,34 @@ type Counters struct {
 
 // connsMax limits the connections to each frontend, so that this process does not run out of files. Time spent
 // waiting for a connection counts as latency.
-const connsMax = 4096
+const connsMax = 2048
+
+// pools has separate connections for buyers who arrive or leave. Real buyers have connections of their own, so admitted
+// buyers and the CDN must not wait in this process behind a backlog of arrivals.
+type pools struct{ arrivals, others *http.Transport }
+
+func newPool() *http.Transport {
+	return &http.Transport{MaxIdleConnsPerHost: connsMax, MaxConnsPerHost: connsMax, DisableCompression: true}
+}
+
+func (p pools) RoundTrip(r *http.Request) (*http.Response, error) {
+	joinsOrLeaves := r.Method != http.MethodGet && strings.Contains(r.URL.Path, "/queue")
+	if isEventPage := path.Dir(r.URL.Path) == "/e"; joinsOrLeaves || isEventPage {
+		return p.arrivals.RoundTrip(r)
+	}
+	return p.others.RoundTrip(r)
+}
+
+func (p pools) CloseIdleConnections() {
+	p.arrivals.CloseIdleConnections()
+	p.others.CloseIdleConnections()
+}
 
 // New returns a crowd without buyers.
 func New(cfg Config) *Crowd {
 	w := &Crowd{cfg: cfg, numbers: map[uint32]struct{}{}, asleep: map[time.Duration]*pollSlot{},
 		record: Record{Unconfirmed: map[holdfast.HoldID]bool{}, Refused: map[string]int{}, Retried: map[string]int{}},
-		http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: connsMax, MaxConnsPerHost: connsMax,
-			DisableCompression: true}}}
+		http: &http.Client{Transport: pools{arrivals: newPool(), others: newPool()}}}
 	for i := range cfg.Frontends {
 		w.frontends = append(w.frontends, slices.Concat(cfg.Frontends[i:], cfg.Frontends[:i]))
 	}
