@@ -97,7 +97,7 @@ func (s *Server) mailOrder(r *http.Request, event *eventcache.Event, order *clie
 	// Rate-limit the mails both per order and per recipient.
 	for _, key := range [][16]byte{order.ID, s.cfg.Secret.contactHash(address)} {
 		if wait, ok := s.perMail.Take(key); !ok {
-			return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: wait, Message: "a mail was just sent; check your inbox, and try again in a minute"}
+			return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: wait, Message: "a mail was just sent; check your inbox, and try again later"}
 		}
 		if address == "" {
 			break

@@ -36,8 +36,8 @@ type Receipts struct {
 
 // NewReceipts parses the templates. If a field is missing, the error names it.
 func NewReceipts(cfg ReceiptsConfig) (*Receipts, error) {
-	for field, missing := range map[string]bool{"book": cfg.Orders == nil, "people": cfg.PersonalData == nil, "vault": cfg.Vault == nil,
-		"outbox": cfg.Sender == nil, "order-link": cfg.OrderLink == nil} {
+	for field, missing := range map[string]bool{"orders": cfg.Orders == nil, "personal-data": cfg.PersonalData == nil, "vault": cfg.Vault == nil,
+		"sender": cfg.Sender == nil, "order-link": cfg.OrderLink == nil} {
 		if missing {
 			return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "receipts", Field: field, Message: "required"}
 		}

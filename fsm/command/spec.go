@@ -133,7 +133,7 @@ const (
 )
 
 // Compile-time check: the total of a hold cannot overflow.
-const _ = uint64(math.MaxInt64) / holdfast.UnitsPerHoldMax / PriceMinorMax
+const _ = uint64(math.MaxInt64)/holdfast.UnitsPerHoldMax/PriceMinorMax - 1
 
 // Units returns the total number of seats and general-admission places.
 func (s *EventSpec) Units() int {
