@@ -22,19 +22,20 @@ type EventID uint32
 // one place of a general-admission section. The units of a row are consecutive.
 type SeatIndex uint32
 
-// SectionIndex is the position of a section in its event's description, from 0.
+// SectionIndex is a zero-based index into an event's list of sections.
 type SectionIndex uint16
 
-// TierIndex is the position of a price tier in its event's description, from 0.
+// TierIndex is a zero-based index into an event's list of price tiers.
 type TierIndex uint8
 
-// PriceTypeIndex is the position of a price type, such as adult or child, in its event's description. 0: the default.
+// PriceTypeIndex is an index into an event's list of price types, such as adult and child. Index 0 is the default type.
 type PriceTypeIndex uint8
 
-// AllocationIndex is the position of an allocation in its event's description. 0 is Public.
+// AllocationIndex identifies one of an event's allocations: a set of seats reserved for a group, such as sponsors.
+// Index 0 is Public.
 type AllocationIndex uint8
 
-// Public is the allocation of every seat that no other allocation lists.
+// Public is the allocation of all seats that are not reserved for a group.
 const Public AllocationIndex = 0
 
 // AnySection and AnyTier in a seat selection accept every section or tier.
@@ -50,7 +51,7 @@ type Clock uint64
 // Add returns the instant d later. d is rounded down to microseconds.
 func (c Clock) Add(d time.Duration) Clock { return c + Clock(d/time.Microsecond) }
 
-// Until returns the time from c to later on the hold clock, or 0 when later is not after c.
+// Until returns the duration from c to the given instant, or 0 if that instant is not after c.
 func (c Clock) Until(later Clock) time.Duration {
 	if later <= c {
 		return 0
@@ -58,13 +59,14 @@ func (c Clock) Until(later Clock) time.Duration {
 	return time.Duration(later-c) * time.Microsecond
 }
 
-// Revision counts the changes of one event. Every change record carries the revision that it led to.
+// Revision is a counter that increases whenever an event or its seats change. Each change sent to watchers includes the
+// new revision.
 type Revision uint64
 
 // Attempt numbers the attempts to pay for one hold, from 1.
 type Attempt uint32
 
-// Currency is an ISO 4217 code in lower case, as "eur".
+// Currency is an ISO 4217 code in lower case, such as "eur".
 type Currency string
 
 // Money is an amount in the minor unit of its currency (cents for eur, yen for jpy).
@@ -77,9 +79,9 @@ func (m Money) String() string {
 	return fmt.Sprintf("%d %s (minor units)", m.AmountMinor, m.Currency)
 }
 
-// CommandID identifies a command for idempotency. The client creates it before it sends the command: six bytes that
-// hold the end of the command's validity, in milliseconds of the shard's hold clock, then ten random bytes. A shard
-// never executes an id after its validity, so it can drop the remembered outcome then.
+// CommandID identifies a command, so that a retry is not executed twice. The client creates it. The first six bytes are
+// an expiry time, in milliseconds on the shard's hold clock, and the other ten are random. A shard refuses expired ids,
+// so it needs to remember a command's outcome only until then.
 type CommandID [16]byte
 
 // NewCommandID returns the id of a command that is valid until the given instant, rounded down to milliseconds. random
@@ -99,8 +101,8 @@ func (id CommandID) ValidUntil() Clock {
 	return Clock(ms * 1000)
 }
 
-// ForShard returns the id with the shard's number in place of the first random byte. Commands for an event that has
-// moved between shards need such an id.
+// ForShard returns a copy of id whose first random byte is replaced by the shard's number. Once an event has moved
+// between shards, each of its commands must name the intended shard in this way.
 func (id CommandID) ForShard(shard ShardID) CommandID {
 	id[6] = byte(shard)
 	return id
@@ -130,7 +132,8 @@ func (id HoldID) IsZero() bool { return id == HoldID{} }
 // Order returns the id of the order that this hold becomes when it is sold.
 func (id HoldID) Order() OrderID { return OrderID(id) }
 
-// OrderID identifies an order. An order has the bytes of its hold's id. String prints it as ord_ and 32 hex digits.
+// OrderID identifies an order. It has the same bytes as the id of the hold that was sold. String prints it as ord_ and
+// 32 hex digits.
 type OrderID [16]byte
 
 func (id OrderID) String() string { return "ord_" + hex.EncodeToString(id[:]) }
@@ -138,8 +141,8 @@ func (id OrderID) String() string { return "ord_" + hex.EncodeToString(id[:]) }
 // Hold returns the id of the hold that became this order.
 func (id OrderID) Hold() HoldID { return HoldID(id) }
 
-// BuyerID identifies a buyer within an event: a keyed hash of the identity that the event's rules require, such as an
-// account. Ticket limits are counted for each BuyerID. String prints it as buyer_ and 32 hex digits.
+// BuyerID identifies a buyer within an event. It is a keyed hash of whatever the event uses to tell buyers apart, such
+// as their account. Ticket limits are counted for each BuyerID. String prints it as buyer_ and 32 hex digits.
 type BuyerID [16]byte
 
 func (id BuyerID) String() string { return "buyer_" + hex.EncodeToString(id[:]) }
@@ -187,10 +190,10 @@ func parse16[T interface {
 	return id, nil
 }
 
-// SeatState is the state of one unit.
+// SeatState is the state of one seat or general-admission place.
 type SeatState uint8
 
-// The states of a unit. The numbers are stored in snapshots and sent on the wire.
+// The states of a seat. The numbers are stored in snapshots and sent on the wire.
 const (
 	Free    SeatState = 0
 	Held    SeatState = 1
@@ -218,10 +221,10 @@ type HoldState uint8
 const (
 	HoldOpen    HoldState = 1 // its seats are held until the deadline
 	HoldPaying  HoldState = 2 // a payment attempt is in progress, until the pay deadline
-	HoldClosing HoldState = 3 // the pay deadline has passed; the grace period is running
+	HoldClosing HoldState = 3 // the time to pay is over, but a late payment result is still awaited
 	HoldSold    HoldState = 4 // it has become an order
-	// HoldCancelling: the grace period has passed, but the payment may already have taken the money. The seats stay
-	// reserved until the provider has answered the cancellation.
+	// HoldCancelling means that no payment result arrived in time, so the payment is being cancelled. The buyer may
+	// already have been charged, so the seats stay reserved until the provider answers.
 	HoldCancelling HoldState = 5
 )
 
@@ -255,15 +258,15 @@ func (s SaleState) String() string {
 	return "sale_state_" + strconv.Itoa(int(s))
 }
 
-// LogPosition says at which point of a shard's log an answer was true. Slot is the command's position in its log entry;
-// (Index, Slot) orders all commands of a shard.
+// LogPosition is the point in a shard's log at which a command was executed or a read was answered. Slot is the
+// command's position within its log entry, so (Index, Slot) orders all commands of a shard.
 type LogPosition struct {
 	Shard ShardID
 	Term  uint64
 	Index uint64
 	Slot  uint32 // 0 for reads
 	Clock Clock
-	// Stale is the time since the member that answered last heard from the leader. 0 for commands and linearizable reads,
-	// negative if it never heard from a leader.
+	// Stale says how old the data may be: it is the time since the answering node last heard from the leader. It is 0
+	// for commands and linearizable reads, and negative if the node has never heard from a leader.
 	Stale time.Duration
 }

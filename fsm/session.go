@@ -9,23 +9,24 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// A visitor who is called starts a session, which Hold requires. The buyer record has the visitor's queue entry. An
-// entry has a record once its visitor has responded to a call, left, or joined the waitlist.
+// This file handles shopping sessions. A visitor who reaches the front of the waiting room is "called", and gets a
+// turn: a limited time to start a session. Only a visitor with a session can hold seats. The visitor's queue entry is
+// stored in a buyer record once the visitor has tried to start a session, left the queue, or joined the waitlist.
 //
 // While the visitor has no hold, the session ends after an idle time or at its absolute deadline. While there is a
 // hold, the hold's deadline applies instead. A session ends when its hold is sold or expires.
 
-// A visitor who misses a turn gets a new position, a little behind those that were called last. After earlyRequeuesMax
-// missed turns the new position is the end of the queue. The distance varies, so that many late visitors are not called
-// at once.
+// A visitor who misses their turn is put back near the front of the queue, at most earlyRequeuesMax times; after that
+// they go to the end. The distance from the front is requeueDistance plus an offset below requeueSpread. The offset
+// varies so that late visitors do not all get their next turn at once.
 const (
 	earlyRequeuesMax = 2
 	requeueDistance  = 10
 	requeueSpread    = 64
 )
 
-// queueStateOf returns the state of a buyer's queue entry; false if there is none. slot may be 0, for a buyer without a
-// record.
+// queueStateOf returns the state of a buyer's queue entry, or false if the buyer has none. slot may be 0, which stands
+// for a buyer without a record.
 func (m *Machine) queueStateOf(slot uint32) (holdfast.QueueEntryState, bool) {
 	if slot == 0 {
 		return 0, false
@@ -43,7 +44,7 @@ func (b *buyerRecord) queueState() (holdfast.QueueEntryState, bool) {
 // notInQueue is the EntryState of a buyer without a queue entry.
 const notInQueue = 0
 
-// setQueueState changes the state of an entry and updates the counters.
+// setQueueState changes the state of a buyer's queue entry, and updates the queue's count of entries per state.
 func (m *Machine) setQueueState(e *event, slot uint32, to holdfast.QueueEntryState) {
 	b := m.state.buyers.Edit(slot)
 	if from, ok := b.queueState(); ok {
@@ -54,7 +55,7 @@ func (m *Machine) setQueueState(e *event, slot uint32, to holdfast.QueueEntrySta
 	m.markQueueChanged(e)
 }
 
-// validProof reports whether the proof belongs to an entry of the event's queue.
+// validProof reports whether the Merkle proof p shows that its key and number belong to an entry in the event's queue.
 func (e *event) validProof(p *command.Proof) bool {
 	if e.queue == nil || uint32(p.Number) >= e.queue.joined {
 		return false
@@ -78,7 +79,8 @@ func (l *queueRecord) drawnPosition(number holdfast.QueueNumber, key holdfast.Qu
 	return draw.Position(l.seed, l.cohort, number, key)
 }
 
-// startSession starts the session of a called visitor or returns the refusal. A visitor who comes too late is requeued.
+// startSession starts a shopping session for a visitor whose turn has come, or returns the reason for refusing. A
+// visitor who has missed their turn is put back in the queue.
 func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 	e := m.event(c.Event)
 	if o := queueRefusal(e); o != holdfast.OK {
@@ -123,7 +125,8 @@ func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// queueRefusal returns the reason, if any, to refuse a command that requires a drawn queue.
+// queueRefusal returns OK if the event's queue is ready for commands that are allowed only after the draw. Otherwise it
+// returns the reason for refusing them.
 func queueRefusal(e *event) holdfast.Outcome {
 	switch {
 	case e == nil:
@@ -140,12 +143,13 @@ func queueRefusal(e *event) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// isFinal reports whether an entry in this state can never be called again.
+// isFinal reports whether a queue entry in this state can never get another turn.
 func isFinal(s holdfast.QueueEntryState) bool {
 	return s == holdfast.EntryFinished || s == holdfast.EntryLeft
 }
 
-// ensureQueueEntry returns the slot of an entry's record and creates it if necessary.
+// ensureQueueEntry returns the slot of the buyer record that stores the queue entry in p. It creates the record if
+// necessary.
 func (m *Machine) ensureQueueEntry(e *event, p *command.Proof) (slot uint32) {
 	slot = m.findBuyer(e, p.Key.Buyer())
 	if slot == 0 {
@@ -194,7 +198,7 @@ func (m *Machine) requireSession(e *event, slot uint32) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// closeSession ends a session. The caller sets the entry's next state.
+// closeSession ends a session. The caller sets the next state of the buyer's queue entry.
 func (m *Machine) closeSession(e *event, slot uint32) {
 	if m.idleSessions.Has(slot) {
 		m.idleSessions.Remove(slot)
@@ -238,8 +242,8 @@ func (m *Machine) stopIdleTimer(h *holdRecord) {
 	}
 }
 
-// updateEntryAfterHold updates the queue entry when a hold has ended. An expired hold ends the session; after a release
-// the session continues. An offer from the waitlist ends in both cases.
+// updateEntryAfterHold updates the buyer's queue entry after their hold has expired or been released. Expiry also ends
+// the buyer's session, while a release does not. If the hold was a waitlist offer, the offer ends in both cases.
 func (m *Machine) updateEntryAfterHold(h *holdRecord, endReason holdfast.Outcome) {
 	e, b := m.state.events[h.Event], m.state.buyers.At(h.Buyer)
 	e.queue.history.payRate.add(0, 1)
@@ -275,9 +279,9 @@ func (m *Machine) finishQueueEntry(h *holdRecord) {
 	m.setQueueState(e, h.Buyer, holdfast.EntryFinished)
 }
 
-// expireSessions ends expired sessions, ordered by time and then by buyer. A timer may fire early, because activity
-// extends only the deadline in the buyer record, so that deadline is checked again. No session expires while the queue
-// or the sale is paused.
+// expireSessions ends the sessions that have expired, in order of deadline and then of buyer. A buyer's activity
+// extends the deadline in the buyer record but does not reset the timer, so the deadline is checked again when the
+// timer fires. No session expires while the queue or the sale is paused.
 func (m *Machine) expireSessions() {
 	m.expired = m.idleSessions.Due(m.state.clock, m.expired[:0], func(slot uint32) holdfast.HoldID { return holdfast.HoldID(m.state.buyers.At(slot).ID) })
 	ends := m.expired[:0]
@@ -311,7 +315,8 @@ func (m *Machine) expireSessions() {
 	}
 }
 
-// fillStartSessionResult adds the position, the queue's progress and the end of the session or turn.
+// fillStartSessionResult fills in the result of a StartSession command: the visitor's position, how far the queue has
+// advanced, and when the visitor's session or turn ends.
 func (m *Machine) fillStartSessionResult(c *command.StartSession, o holdfast.Outcome) {
 	switch o {
 	case holdfast.EventUnknown, holdfast.QueueNotOpen, holdfast.QueueProofInvalid:
@@ -329,8 +334,8 @@ func (m *Machine) fillQueueEntry(e *event, p *command.Proof) {
 	r.QueueNumber, r.Position, r.CalledUpTo, r.Session = v.Number, v.Position, v.CalledUpTo, v.Until
 }
 
-// effectiveState returns the state that the visitor sees, and when it ends. Turns are not stored: they are computed
-// from the recent calls.
+// effectiveState returns the queue state to show to a visitor, and when that state ends. It can differ from the stored
+// state: whether it is the visitor's turn is not stored, but computed from the queue's callHistory.
 func (m *Machine) effectiveState(e *event, b *buyerRecord, state holdfast.QueueEntryState) (holdfast.QueueEntryState, holdfast.Clock) {
 	switch state {
 	case holdfast.EntryAdmitted:
@@ -353,7 +358,7 @@ func (m *Machine) effectiveState(e *event, b *buyerRecord, state holdfast.QueueE
 	return state, 0
 }
 
-// hasOpenTurns reports whether any called visitor's turn is still running.
+// hasOpenTurns reports whether any visitor who has reached the front of the queue still has time to enter the shop.
 func (m *Machine) hasOpenTurns(e *event) bool {
 	if e.queue == nil || e.queue.stoppedAt != 0 || len(e.queue.history.calls) == 0 {
 		return false
@@ -368,15 +373,16 @@ type QueueEntryView struct {
 	State       holdfast.QueueEntryState
 	Drawn       bool                   // whether the draw has taken place; only then are Position and Ahead valid
 	Position    holdfast.QueuePosition // current position
-	CalledUpTo  holdfast.QueuePosition // all lower positions have been called
-	Ahead       uint32                 // number of positions that will be called before this one
+	CalledUpTo  holdfast.QueuePosition // every position below this one has been given a turn
+	Ahead       uint32                 // number of positions that get their turn before this one
 	Until       holdfast.Clock         // end of the turn, session or offer; 0: none
 	MissedTurns uint8
 	Waitlist    bool   // the entry is on the waitlist
 	Rank        uint32 // number of waitlist entries ahead
 }
 
-// QueueEntry returns the state of an entry. The caller must prove ownership with the key and the Merkle path.
+// QueueEntry returns the state of a queue entry. It returns false unless key and the Merkle path prove that the caller
+// owns the entry.
 func (m *Machine) QueueEntry(id holdfast.EventID, number holdfast.QueueNumber, key holdfast.QueueKey, path [][32]byte) (QueueEntryView, bool) {
 	e := m.event(id)
 	if e == nil || !e.validProof(&command.Proof{Number: number, Key: key, Path: path}) {

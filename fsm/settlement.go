@@ -12,8 +12,8 @@ import (
 // The functions below handle unmatched payments: money that the provider reports, but that no Sell has turned into an
 // order.
 
-// reportUnmatchedPayment handles money at the provider that has no order. The payment's reference identifies it, so
-// each payment is handled once, and the payment of an order is never touched.
+// reportUnmatchedPayment handles a payment that exists at the provider but has no order. Payments are identified by the
+// provider's reference, so a repeated report is harmless, and a payment that does have an order is left alone.
 func (m *Machine) reportUnmatchedPayment(c *command.ReportUnmatchedPayment) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -61,7 +61,8 @@ func (m *Machine) fillUnmatchedPaymentResult(c *command.ReportUnmatchedPayment, 
 	}
 }
 
-// findUnmatched finds the reported payment: by its reference, or by its attempt if that has no reference yet.
+// findUnmatched returns the slot of the payment that c reports, or 0. It looks up the provider's reference first. If
+// that fails, it looks for a payment with the same hold and attempt number that has no reference yet.
 func (m *Machine) findUnmatched(c *command.ReportUnmatchedPayment) uint32 {
 	if slot := m.findPaymentByRef([]byte(c.Payment)); slot != 0 {
 		return slot
@@ -78,8 +79,8 @@ func (m *Machine) isMatched(payment uint32) bool {
 	return p.isOpen() || p.Order != 0
 }
 
-// captureUnmatched records captured money without an order. It sells the same seats if possible, otherwise it enqueues
-// a refund.
+// captureUnmatched records that the provider charged a buyer who has no order. If possible, it sells the buyer the
+// seats that they paid for. Otherwise it enqueues a refund.
 func (m *Machine) captureUnmatched(payment uint32, amount int64) {
 	p := *m.state.payments.At(payment)
 	m.dropEffect(p.Effect)
@@ -100,8 +101,8 @@ func (m *Machine) captureUnmatched(payment uint32, amount int64) {
 
 // sellFromLatePayment sells the seats of a payment that arrived after its hold had ended, if all conditions of a new
 // hold are met: the sale is open, the seats are free and the event's rules allow this choice of seats, the buyer's
-// limit is not exceeded, and the amount is correct. The cool-down does not apply, since it is meant for holds without
-// payment.
+// limit is not exceeded, and the amount is correct. The buyer's cool-down (a forced wait between holds) is ignored,
+// because it is meant for buyers who do not pay.
 func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	p := *m.state.payments.At(payment)
 	e := m.state.events[p.Event]
@@ -137,7 +138,8 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 		return false
 	}
 
-	// Use the picker's units: the seats are the same, but an extra may now be a different unit of the same kind.
+	// Sell the units that m.picker has just selected. Numbered seats are the same as in the original hold, but for an
+	// add-on such as parking, the picker may have chosen another free parking space.
 	copy(seats, m.picker.Units)
 	for i, unit := range seats {
 		e.units.SetPriceType(unit, types[i])
@@ -160,8 +162,9 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	return true
 }
 
-// dispute records a chargeback. While it is open the ticket is suspended and refunds wait. A lost amount is taken from
-// the order's value first, then from kept fees, then from pending refunds that are not in progress.
+// dispute records that a buyer disputes a payment with their bank. While the dispute is open, the ticket is suspended
+// and refunds are delayed. If the organizer loses, the amount is deducted first from the order's value, then from fees
+// retained on earlier refunds, and last from refunds that have not started yet.
 func (m *Machine) dispute(c *command.Dispute) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -214,7 +217,8 @@ func (m *Machine) recordChargeback(payment uint32, amount int64) {
 	m.deductFromPayment(payment, amount)
 }
 
-// This file handles the payment failures and effect results that workers and staff report.
+// The functions below handle reports of failed payments, and the results of effects. An effect is a task outside the
+// cluster, such as a capture, a refund or an email.
 
 // failPayment records that the provider will not capture money for an attempt.
 func (m *Machine) failPayment(c *command.FailPayment) holdfast.Outcome {
@@ -242,8 +246,8 @@ func (m *Machine) failPayment(c *command.FailPayment) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// markPaymentFailed ends a payment that failed. A hold that waited for it ends, and an order that it should have paid
-// becomes unpaid.
+// markPaymentFailed records that a payment has failed. If a hold was only waiting for the payment's result, the hold
+// ends. If the seats were already sold, the order becomes unpaid.
 func (m *Machine) markPaymentFailed(slot uint32) {
 	p := *m.state.payments.At(slot)
 	m.dropEffect(p.Effect)
@@ -256,8 +260,8 @@ func (m *Machine) markPaymentFailed(slot uint32) {
 	m.deleteUnneededPerson(p.Hold)
 }
 
-// expireWaitingHold ends the hold of this attempt if the hold's time is over and it only waits for the payment's
-// result.
+// expireWaitingHold ends a hold that has run out of time and was kept only to await the result of the given payment
+// attempt.
 func (m *Machine) expireWaitingHold(hold holdfast.HoldID, attempt holdfast.Attempt) {
 	slot := m.findHold(hold)
 	if slot == 0 {
@@ -269,7 +273,8 @@ func (m *Machine) expireWaitingHold(hold holdfast.HoldID, attempt holdfast.Attem
 	}
 }
 
-// ackEffect records the result that a worker reports for an effect. A repeated result finds no effect and is refused.
+// ackEffect records the result that a worker reports for an outbox task (an effect), such as a capture or refund.
+// Finished effects are deleted, so a repeated report is refused.
 func (m *Machine) ackEffect(c *command.AckEffect) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -287,7 +292,8 @@ func (m *Machine) ackEffect(c *command.AckEffect) holdfast.Outcome {
 	case x.Payment != 0 && !m.canAttachRef(x.Payment, c.Payment):
 		return holdfast.PaymentReused
 	case x.Kind == holdfast.EffectVoid && c.Amount.AmountMinor > 0 && c.Payment == "" && m.state.payments.At(x.Payment).RefBytes == 0:
-		// The void found that money was captured, which cannot be recorded without the payment's reference.
+		// The worker tried to void the payment, but found it already captured. Recording the capture requires the
+		// provider's payment reference, which is missing.
 		return holdfast.PaymentUnknown
 	}
 
@@ -315,7 +321,7 @@ func (m *Machine) fillAckEffectResult(c *command.AckEffect, _ holdfast.Outcome) 
 	m.output.result.Effect = c.Effect
 }
 
-// completeEffect updates the payment after an effect was done.
+// completeEffect removes a successful effect, such as a capture or refund, from the outbox and updates its payment.
 func (m *Machine) completeEffect(slot uint32) {
 	x := *m.state.effects.At(slot)
 	m.dropEffect(slot)
@@ -350,16 +356,16 @@ func (m *Machine) completeEffect(slot uint32) {
 	m.requireBalance(x.Payment)
 }
 
-// closeReturnedPayment marks a payment that has no order as returned once it is fully refunded.
+// closeReturnedPayment sets a payment's state to PaymentReturned if it has no order and has been refunded in full.
 func (m *Machine) closeReturnedPayment(payment uint32) {
 	if p := m.state.payments.At(payment); p.Order == 0 && p.Owed == 0 && p.State == holdfast.PaymentCaptured {
 		m.setPaymentState(payment, holdfast.PaymentReturned)
 	}
 }
 
-// failEffect handles an effect that failed permanently. A failed status query (EffectSyncPayment) means that the buyer
-// never tried to pay. A failed refund is dead-lettered, and the money stays owed. A void that failed for an unknown
-// reason is also dead-lettered.
+// failEffect handles an outbox task that failed permanently. For a status query (EffectSyncPayment), failure means that
+// the buyer never tried to pay. A failed refund is dead-lettered (set aside for an operator), and the money stays owed.
+// A void is also dead-lettered if it failed for an unknown reason.
 func (m *Machine) failEffect(slot uint32, c *command.AckEffect) {
 	switch x := *m.state.effects.At(slot); {
 	case x.Kind == holdfast.EffectSyncPayment:
@@ -377,8 +383,8 @@ func (m *Machine) failEffect(slot uint32, c *command.AckEffect) {
 	}
 }
 
-// closeUnpaidHold ends a hold in its grace period at once, because the buyer has not tried to pay. It has no effect if
-// the hold was sold in the meantime.
+// closeUnpaidHold is called when it turns out that the buyer never tried to pay. It ends the hold without waiting for
+// the rest of its grace period. It does nothing if the hold was sold in the meantime.
 func (m *Machine) closeUnpaidHold(payment uint32) {
 	p := m.state.payments.At(payment)
 	slot := m.findHold(p.Hold)
@@ -403,8 +409,8 @@ func (m *Machine) settleByChargeback(slot uint32) {
 	m.requireBalance(payment)
 }
 
-// voidFoundCaptured handles a void that failed because the money was captured. If the hold still has its seats, it is
-// sold; otherwise the payment is unmatched.
+// voidFoundCaptured handles a payment that could not be voided because the buyer had already been charged. If the hold
+// still has its seats, they are sold to the buyer. Otherwise captureUnmatched handles the money.
 func (m *Machine) voidFoundCaptured(payment uint32, amount int64) {
 	p := m.state.payments.At(payment)
 	slot := m.findHold(p.Hold)
@@ -415,7 +421,7 @@ func (m *Machine) voidFoundCaptured(payment uint32, amount int64) {
 	m.captureUnmatched(payment, amount)
 }
 
-// retryEffect makes an effect due now.
+// retryEffect schedules an outbox task, such as a failed refund, to be tried again immediately.
 func (m *Machine) retryEffect(c *command.RetryEffect) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {

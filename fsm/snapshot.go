@@ -19,11 +19,11 @@ import (
 
 // A snapshot contains the machine's state, and the state hash is the SHA-256 of a snapshot. Machines that applied the
 // same entries write the same bytes, even if one was restored in between. So a snapshot contains everything that
-// influences later results, including the order of free slots and the position of the sweeps, and nothing that can be
-// computed from the rest.
+// influences later results, including the order of free slots and how far the incremental cleanups (such as
+// sweepBuyers) have got. It omits whatever can be recomputed.
 //
-// It starts with snapshotMagic and the format number. Frames follow (package frame), with the parts in the order of the
-// constants below. A version of holdfast reads all formats up to its own and refuses newer ones.
+// A snapshot starts with snapshotMagic and the format number. Its parts, which snapshot_records.go lists, follow in
+// checksummed frames (see package frame). A version of holdfast reads all formats up to its own and refuses newer ones.
 
 // WriteTo writes the snapshot and returns the number of bytes.
 func (c *StateView) WriteTo(w io.Writer) (int64, error) {
@@ -128,10 +128,11 @@ func (e *event) write(f *frame.Writer) {
 }
 
 // Restore creates a machine from a snapshot, which must be the whole content of r. The size of the deduplication table
-// comes from the snapshot and not from cfg, because all replicas must use the same.
+// comes from the snapshot and not from cfg, because all replicas must use the same size.
 //
-// A snapshot that is damaged, of another shard, or of a newer format is an error. Memory use is bounded by the size of
-// the input. Restore checks that all references between records are valid; Machine.Check verifies the rest.
+// Restore returns an error if the snapshot is damaged, belongs to another shard, or has a newer format. Memory use is
+// bounded by the size of the input. Restore checks that all references between records are valid; Machine.Check
+// verifies the rest.
 func Restore(cfg Config, r io.Reader) (*Machine, error) {
 	format, err := readHead(r)
 	if err != nil {
@@ -336,7 +337,8 @@ func (s *state) validHold(slot uint32, h *holdRecord) bool {
 		sold == s.orders.Has(h.Order) && (sold || h.Order == 0) && s.validDeadline(h)
 }
 
-// validDeadline reports whether the hold's deadline fits its state and is in the future.
+// validDeadline reports whether the hold's deadline is in the future. A hold that is sold or being cancelled may also
+// have no deadline.
 func (s *state) validDeadline(h *holdRecord) bool {
 	return h.Deadline > s.clock || h.Deadline == 0 && (h.State == holdfast.HoldSold || h.State == holdfast.HoldCancelling)
 }
@@ -354,7 +356,8 @@ func New(cfg Config) *Machine {
 	}
 }
 
-// rebuildIndexes computes all fields that a snapshot does not store, after a restore or the move of an event.
+// rebuildIndexes recomputes all fields that snapshots do not store. It runs after a restore, and after an event has
+// moved between shards.
 func (m *Machine) rebuildIndexes(seed uint64) {
 	m.seed, m.rulesVersion = seed, m.state.rules
 	m.eventIndex = make(map[holdfast.EventID]uint16, len(m.state.events))
@@ -410,7 +413,8 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 func (m *Machine) rebuildPaymentIndexes() {
 	m.byRef, m.byAttempt = container.Index{}, container.NewIndex(m.state.payments.Len(), nil)
 	for slot, p := range m.state.payments.All() {
-		// These sums are recomputed below. After an event move they still have their old values, so reset them first.
+		// These sums are recomputed below. If an event has just moved between shards, they still have their old values,
+		// so reset them first.
 		if p.EarlierRefunds|p.FailedRefunds|p.ManuallyRefunded != 0 {
 			p = m.state.payments.Edit(slot)
 			p.EarlierRefunds, p.FailedRefunds, p.ManuallyRefunded = 0, 0, 0

@@ -107,7 +107,7 @@ func (p *callHistory) write(f *frame.Writer) {
 	}
 }
 
-// Compile-time check: the number of calls fits into a byte.
+// Snapshots store the length of callHistory.calls in one byte. This line fails to compile if callsMax does not fit.
 const _ = uint8(callsMax)
 
 func (r *waitlistEntry) write(f *frame.Writer) {
@@ -125,7 +125,8 @@ func (r *waitlistEntry) write(f *frame.Writer) {
 	f.Bytes(r.Offer[:])
 }
 
-// offerFollows is a flag in the stored seat count of a waitlist entry. It means that an offer id follows.
+// offerFollows is a flag bit in the encoded seat count of a waitlist entry. If it is set, the entry's Offer field is
+// also encoded.
 const offerFollows = 0x80
 
 // readQueues reads the queues and the waitlist that writeQueues wrote to a snapshot.

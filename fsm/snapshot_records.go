@@ -19,7 +19,7 @@ const (
 
 	// formatWithoutQueues is the first snapshot format, which predates queues and payments.
 	formatWithoutQueues = 1
-	// firstStoredRules is the lowest rules version that is written to snapshots. Older versions are not stored.
+	// firstStoredRules is the first version of the state machine's rules whose number is recorded in snapshots.
 	firstStoredRules = 3
 )
 
@@ -31,16 +31,16 @@ const (
 	partOrders   uint8 = 4
 	partBuyers   uint8 = 5
 	partOutcomes uint8 = 6  // the deduplication table
-	partEnded    uint8 = 7  // how the latest holds ended
+	partEnded    uint8 = 7  // whether each recently ended hold expired or was released
 	partRequests uint8 = 8  // omitted if no idempotency keys are stored
 	partAudit    uint8 = 9  // omitted if the audit log is empty
 	partPictures uint8 = 10 // omitted if there are no pictures
 	partQueue    uint8 = 16 // written once per event that has a queue
 	partWaitlist uint8 = 17
 	partCodes    uint8 = 18 // omitted if no access code was ever created
-	partMoves    uint8 = 61 // omitted if no event has moved
+	partMoves    uint8 = 61 // omitted if no event has moved between shards
 
-	partActivity uint8 = 50 // written before partEvent if the event has recorded activity
+	partActivity uint8 = 50 // dashboard statistics of an event, if it has any; written before its partEvent
 
 	partOutbox   uint8 = 32
 	partPayments uint8 = 33
@@ -265,7 +265,7 @@ func readRef(f *frame.Reader, ref *[holdfast.PaymentRefBytesMax]byte) (n uint8) 
 	return n
 }
 
-// readRaw reads bytes in pieces of at most frame.TakeMax.
+// readRaw fills the given slice from f, reading at most frame.TakeMax bytes at a time.
 func readRaw(f *frame.Reader, to []byte) {
 	for len(to) > 0 {
 		n := min(len(to), frame.TakeMax)
@@ -334,8 +334,8 @@ func (c *chunkRecord) read(f *frame.Reader) {
 	readRaw(f, c.Bytes[:])
 }
 
-// serialFollows is a flag in a stored order's sale kind. It means that a serial follows. Orders without a serial are
-// encoded as in earlier versions.
+// serialFollows is a flag bit in the encoded Kind of an order. If it is set, orderTotals.Serial is encoded next. Orders
+// whose Serial is 0 keep the encoding of earlier versions.
 const serialFollows = 0x80
 
 // writeOrder writes an order to a snapshot: first the fields of snapshot format 1, then those that format 2 added.
@@ -362,7 +362,8 @@ func (s *state) writeOrder(o *orderRecord, f *frame.Writer) {
 	f.Bytes(b.Contact[:])
 }
 
-// readOrder reads an order. Orders of format 1 are paid, have default totals and no payment record.
+// readOrder reads an order from a snapshot. Snapshot format 1 has no payment data, so its orders are restored as paid,
+// with default totals and no payment record.
 func (s *state) readOrder(o *orderRecord, f *frame.Reader) {
 	o.SoldAtMs = int64(f.U64())
 	o.Hold = f.U32()
@@ -439,7 +440,8 @@ func (s *state) validatePayments() error {
 
 func chunksFor(bytes int) int { return (bytes + chunkBytes - 1) / chunkBytes }
 
-// validChunks counts the chunks of a chain; ok is false if the chain is broken or circular.
+// validChunks returns the length of the linked list of chunks that starts at slot first. ok is false if the list is
+// broken or circular.
 func (s *state) validChunks(first uint32) (n int, ok bool) {
 	for at := first; at != 0; at = s.chunks.At(at).Next {
 		if n++; !s.chunks.Has(at) || n > s.chunks.Len() {
@@ -449,7 +451,7 @@ func (s *state) validChunks(first uint32) (n int, ok bool) {
 	return n, true
 }
 
-// unitsExist reports whether all units of a payment exist in its event.
+// unitsExist reports whether all seats and price types that a payment refers to exist in its event.
 func (s *state) unitsExist(p *paymentRecord) bool {
 	e := s.events[p.Event]
 	units, types := s.attemptSeats(p)

@@ -49,7 +49,7 @@ func restored(t testing.TB, b []byte) *Machine {
 	return m
 }
 
-// randomCommands makes random commands for few buyers and few seats, so that the commands interfere in every state.
+// randomCommands generates random commands. It uses only a few buyers and seats, so that the commands often conflict.
 type randomCommands struct {
 	*rand.Rand
 	holds []holdfast.HoldID
@@ -178,8 +178,8 @@ func TestRestoreOfAnEmptyMachine(t *testing.T) {
 	s.must(holdfast.OK, &command.PutEvent{Spec: hall()})
 }
 
-// TestRestoreOfFullEndedHolds restores state that only a long-running shard has: a full ring of ended holds, and
-// outcomes from many periods.
+// TestRestoreOfFullEndedHolds restores state that only a long-running shard has: a full ring buffer of ended holds, and
+// remembered command outcomes with many different expiry times.
 func TestRestoreOfFullEndedHolds(t *testing.T) {
 	s := newSale(t)
 	for i := range uint32(dedup.EndedHoldsMax + 1000) {
@@ -471,8 +471,8 @@ func onlyAssertions(t *testing.T, f func()) {
 	f()
 }
 
-// BenchmarkSnapshot takes a state view of a million seats, half of them held one by one, with as many outcomes, and
-// writes and restores the snapshot.
+// BenchmarkSnapshot measures taking a state view, writing its snapshot, and restoring it. The state has a million
+// seats, 500,000 single-seat holds, and one remembered command outcome per hold.
 //
 //	go test ./fsm -run '^$' -bench Snapshot -benchtime 3x
 func BenchmarkSnapshot(b *testing.B) {

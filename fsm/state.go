@@ -20,8 +20,8 @@ import (
 // other fields of Machine are computed from it.
 type state struct {
 	index  uint64         // index of the last applied entry; 0: none
-	clock  holdfast.Clock // hold clock: the sum of all clock deltas
-	wallMs int64          // wall clock: the latest time in an entry, in Unix milliseconds
+	clock  holdfast.Clock // hold clock: the sum of the elapsed times in all log entries
+	wallMs int64          // latest wall-clock time in any log entry, in Unix milliseconds
 	rules  uint8          // highest rules version applied so far, or 0 if it is below firstStoredRules
 
 	pictures   pictures.Store
@@ -34,7 +34,7 @@ type state struct {
 	waitlist   container.Slab[waitlistEntry]
 	sweepBuyer uint32 // the last slot that sweepBuyers has checked
 
-	// Payments and effects of events with Checkout rules.
+	// The fields below store payments and outbox tasks. They are used by events whose spec has a Checkout section.
 	restoreEpoch           holdfast.RestoreEpoch
 	awaitingReconciliation bool // set by a restore; blocks holds and payments until reconciliation with the provider
 	payments               container.Slab[paymentRecord]
@@ -80,12 +80,13 @@ func (s *state) freeze(l *container.Lease) state {
 // The record types below have a fixed size and no pointers, so that they can be stored in a container.Array. They refer
 // to each other by slot number, where 0 means none.
 
-// holdRecord is a hold. It exists until its units are free again; a sold hold stays as part of the order. 64 bytes: one
-// cache line.
+// holdRecord stores a hold until its seats are free again. If the hold is sold, the record stays as part of the order.
+// Its size is 64 bytes, which is one cache line.
 type holdRecord struct {
 	ID holdfast.HoldID
-	// Deadline depends on the state. Open: expiry; paying: pay deadline; closing: end of the grace period; unpaid order: end
-	// of the time to pay again; otherwise 0.
+	// Deadline is when the hold's current state times out, or 0 if it never does. Depending on the state, it ends the
+	// reservation, the time to pay, the grace period for a late payment result, or the time to pay again for an unpaid
+	// order.
 	Deadline holdfast.Clock
 	Amount   int64 // price of its units, in minor units of the event's currency
 
@@ -94,18 +95,19 @@ type holdRecord struct {
 	Order   uint32             // slot in state.orders; 0 until the hold is sold
 	Newer   uint32             // slot of the buyer's next newer unsold hold
 	Older   uint32             // slot of the buyer's next older unsold hold
-	Attempt holdfast.Attempt   // the current payment attempt, or the last one of an open hold; 0: none
+	Attempt holdfast.Attempt   // number of the latest payment attempt; 0 if there was none
 
 	Event    uint16 // index in state.events
 	Prices   uint16 // index in the event's price lists
-	Count    uint8  // number of units, 1 to UnitsPerHoldMax; 0 if an order has returned all
+	Count    uint8  // number of units, at most UnitsPerHoldMax; 0 for an order that has returned all its seats
 	State    holdfast.HoldState
 	Extended bool
 	UsesCode bool // whether the hold uses an access code; derived from state.codes
 }
 
-// orderRecord holds the fields of an order that are not in its holdRecord. Orders are never deleted, and slots are in
-// the order of sale. 88 bytes: orders take most of the memory of a long sale, so rarely used fields are in orderTotals.
+// orderRecord holds the fields of an order that are not in its holdRecord. Orders are never deleted, so they take most
+// of the memory in a long sale. To keep this record at 88 bytes, rarely used fields are in orderTotals. Slots are
+// assigned in order of sale.
 type orderRecord struct {
 	SoldAtMs int64  // time of the sale, in Unix milliseconds
 	Hold     uint32 // slot in state.holds of the hold that was sold
@@ -114,8 +116,8 @@ type orderRecord struct {
 	Kind     command.SaleKind
 	RefBytes uint8 // length of the payment reference in Ref
 	State    holdfast.OrderState
-	// CountsPromo is true if the use of the promotion code is attributed to the order. For an order with a payment, it
-	// is attributed to the payment instead.
+	// CountsPromo is true if the order counts as one use of its promotion code. If the order has a payment,
+	// paymentRecord.CountsPromo is set instead.
 	CountsPromo bool
 
 	Ref [holdfast.PaymentRefBytesMax]byte
@@ -135,11 +137,11 @@ type orderTotals struct {
 // ref returns the payment's reference.
 func (o *orderRecord) ref() []byte { return o.Ref[:o.RefBytes] }
 
-// buyerRecord has the state of one buyer in one event. A sweep deletes it when there are no units, holds, orders,
-// cool-down or queue entry left. 64 bytes: one cache line.
+// buyerRecord stores the state of one buyer in one event. sweepBuyers deletes it once the buyer has no seats, holds,
+// orders or queue entry, and CoolDownUntil has passed. Its size is 64 bytes, which is one cache line.
 type buyerRecord struct {
 	ID            holdfast.BuyerID
-	CoolDownUntil holdfast.Clock // no new hold before this time; 0 or past: no cool-down
+	CoolDownUntil holdfast.Clock // the buyer may not create a new hold before this time
 	Tickets       uint32         // number of tickets that the buyer holds, is paying for, or has bought
 	NewestHold    uint32         // slot of the newest hold that is not sold
 
@@ -160,7 +162,7 @@ type event struct {
 	id           holdfast.EventID
 	index        uint16 // index in state.events
 	sale         holdfast.SaleState
-	version      uint32 // version of the description, from 1
+	version      uint32 // version of spec, starting at 1
 	revision     holdfast.Revision
 	spec         *command.EventSpec
 	rules        command.Rules      // the current phase's rules, with defaults filled in
@@ -172,9 +174,9 @@ type event struct {
 	needsSession bool               // whether buyers must pass the waiting room before they can hold seats
 	queue        *queueRecord       // nil until OpenQueue
 
-	// prices holds every price list that the event has had, in the format of command.EventSpec.PriceList. Holds and
-	// orders keep the list from when they were created. currentPrices is the index of the list with the current base
-	// prices; price steps have their own lists.
+	// prices holds every price list that the event has had, in the format of command.EventSpec.PriceList, because holds
+	// and orders keep the prices at which they were created. currentPrices is the index of the current regular prices.
+	// Temporary prices, such as early-bird prices, have separate lists.
 	prices        [][]int64
 	currentPrices uint16
 
@@ -183,7 +185,7 @@ type event struct {
 	activity sales.Activity // for the dashboard; recorded since rules version 3
 
 	holds, orders uint32 // number of unsold holds and of orders; derived from the records
-	dueEffects    int    // number of the event's outbox effects that are due; derived from the records
+	dueEffects    int    // number of the event's outbox tasks that are ready to run; derived from state.effects
 
 	announcement announcement
 	// waitlist lists the event's slots in state.waitlist, by rank. It is derived from the records. A StateView may read
@@ -192,61 +194,66 @@ type event struct {
 	offersDue bool // whether the event is listed in Machine.offersDue
 }
 
-// priceListsMax limits the price lists of an event; a further price change is an EventConflict. Lists are never
-// deleted. The limit allows one change an hour for five months and uses 2 MiB.
+// priceListsMax limits the number of price lists of an event, which are never deleted. At the limit, a price change is
+// refused with EventConflict. The limit allows one change an hour for five months, which uses 2 MiB.
 const priceListsMax = 4096
 
-// announcement is the range of order slots that a cancellation or postponement has yet to process.
+// announcement tracks the progress of cancelling or postponing an event. The orders in the slots from next up to, but
+// not including, end have yet to be processed.
 type announcement struct{ next, end uint32 }
 
 func (a announcement) running() bool { return a.next < a.end }
 
-// queueRecord is the queue of one event. It is created by OpenQueue, which commits to the draw's secret. Its slices are
-// replaced but never modified, so that views can share them.
+// queueRecord is the state of an event's waiting room. The OpenQueue command creates it. Its slices are replaced but
+// never modified, so that state views can share them.
 type queueRecord struct {
 	state  holdfast.QueueState
-	frozen bool // the participants of the draw are fixed
-	drawn  bool // the entries have their random positions; it stays true when the queue ends
+	frozen bool // whether the cut-off for taking part in the draw has passed
+	drawn  bool // whether the draw has taken place; stays true after the queue ends
 	paused bool
 
-	secret     holdfast.QueueSecret // never exposed to reads before the draw
+	secret     holdfast.QueueSecret // random input to the draw; hidden from readers until the draw
 	commitment draw.Hash            // public hash of the secret
 	openedMs   int64                // wall clock of the OpenQueue command
 	frozenMs   int64                // wall clock when the participants were fixed; 0: not yet
 	drawnMs    int64                // wall clock of the draw; 0: not yet
-	chain      draw.Hash            // hash chain over the headers of all participants: see package draw
-	cohort     uint32               // number of participants; they have the lowest entry numbers
-	round      holdfast.BeaconRound // beacon round used for the draw; zero: none
-	fallback   bool                 // the beacon round was missing at the draw
-	seed       draw.Hash            // determines the order; zero before the draw
+	chain      draw.Hash            // hash chain over the batches of visitors in the draw: see package draw
+	cohort     uint32               // number of visitors in the draw; they have the lowest queue numbers
+	round      holdfast.BeaconRound // public random value that was mixed into the draw; zero if none
+	fallback   bool                 // whether the draw went ahead without that value, because it was late
+	seed       draw.Hash            // random seed of the queue's order; zero before the draw
 
 	joined  uint32                       // number of queue entries issued so far
 	headers container.Array[draw.Header] // one for each JoinBatch command
 
-	calledUpTo holdfast.QueuePosition // all lower positions have been called
+	calledUpTo holdfast.QueuePosition // every position below this one has been given a turn
 	tail       holdfast.QueuePosition // one past the last position
 	history    callHistory
 
-	ceiling, rate uint32         // operator's limits on sessions and on calls per second; 0 uses the event's rules
+	// ceiling and rate are the operator's limits on concurrent sessions and on visitors admitted per second. If one is
+	// 0, the limit in the event's queue rules applies.
+	ceiling, rate uint32
 	stoppedAt     holdfast.Clock // hold clock when turns and sessions were paused; 0: they are running
 	closedMs      int64          // wall clock at which the sale closed; 0: not closed
 
 	requeuedTurns    uint32 // number of missed turns
 	offers           uint64 // number of waitlist offers so far; used to build their hold IDs
 	waitlistArrivals uint32 // number of waitlist entries so far
-	purged           uint32 // entries deleted after the sale
+	purged           uint32 // number of queue entries deleted after the sale closed
 
 	// The remaining fields are derived, and are not stored in snapshots.
 	counts       [holdfast.QueueEntryStates]uint32 // queue entries per state; counts only those with a buyer record
 	idleSessions uint32                            // number of sessions without a hold
 
-	singleJoins map[draw.Hash]holdfast.QueueNumber // queue numbers by batch root; built lazily by findSingleJoin
-	indexed     int                                // number of headers already scanned into singleJoins
+	// singleJoins maps the Merkle root of a one-visitor batch to that visitor's queue number. findSingleJoin builds it
+	// lazily.
+	singleJoins map[draw.Hash]holdfast.QueueNumber
+	indexed     int // number of headers already scanned into singleJoins
 
 	changed bool // whether watchers must be notified at the end of the log entry
 }
 
-// queueRules returns the event's queue rules with defaults.
+// queueRules returns the event's queue rules with the defaults filled in.
 func (e *event) queueRules() command.QueueRules { return e.queueSpec.WithDefaults() }
 
 // freeze returns a read-only copy of the queue that later changes do not affect.
@@ -260,12 +267,12 @@ func (l *queueRecord) freeze(lease *container.Lease) *queueRecord {
 	return &c
 }
 
-// callHistory records which queue positions were called recently, and statistics about the visitors. The calls slice is
-// replaced but never modified, so that views can share it.
+// callHistory records which queue positions were recently called (invited to enter the shop), and statistics about the
+// visitors. The calls slice is replaced but never modified, so that views can share it.
 type callHistory struct {
-	calls         []call                 // calls whose turns have not expired, the oldest first
+	calls         []call                 // groups of visitors whose turn has not expired, oldest first
 	expiredBefore holdfast.QueuePosition // the turns of all positions before it have expired
-	rateCredit    uint64                 // calls that the rate limit allows now, in millionths of a call
+	rateCredit    uint64                 // token bucket that limits the admission rate, in millionths of a visitor
 	rateCreditAt  holdfast.Clock         // when rateCredit was updated
 
 	// These fields are copied from the last command.AdvanceQueue, which documents them.
@@ -275,7 +282,8 @@ type callHistory struct {
 	limitedBy         holdfast.LimitedBy
 
 	totals QueueTotals
-	// Moving averages: the share of called visitors who come, the units of an order, and the share of holds that are sold.
+	// These are moving averages. showRate is the share of invited visitors who enter the shop, unitsPerOrder is the
+	// number of tickets per order, and payRate is the share of holds that are sold.
 	showRate, unitsPerOrder, payRate average
 	sessionMeanMs                    uint32 // average length of a session; 0: none has ended
 }
@@ -283,13 +291,14 @@ type callHistory struct {
 // QueueTotals are counters that only grow. The leader computes rates from their changes.
 type QueueTotals struct {
 	Arrived   uint64 // sessions started
-	ArrivalMs uint64 // total time that visitors took from being called to starting a session
+	ArrivalMs uint64 // total time from the start of visitors' turns to the start of their sessions
 	Held      uint64 // holds that began in a session
 	Units     uint64 // total units in those holds
 	Sold      uint64 // visitors who completed a purchase
 }
 
-// call is a range of positions that were called together: from the previous call's endPosition to this one.
+// call is a range of queue positions whose visitors were invited into the shop at the same time. The range starts at
+// the endPosition of the previous call.
 type call struct {
 	endPosition holdfast.QueuePosition // the first position after the range
 	calledAt    holdfast.Clock
@@ -314,8 +323,8 @@ type waitlistEntry struct {
 	Offer holdfast.HoldID
 }
 
-// paymentRecord is one payment attempt with its ledger. The record of an order's payment is never deleted; others are
-// deleted some time after they ended: see retentionMs.
+// paymentRecord stores one payment attempt and its amounts. If the payment has an order, the record is kept forever.
+// Otherwise it is deleted some time after the payment has ended: see retentionMs.
 type paymentRecord struct {
 	Hold    holdfast.HoldID
 	Buyer   holdfast.BuyerID
@@ -324,7 +333,7 @@ type paymentRecord struct {
 
 	Quote command.Quote // price breakdown when the attempt began; an unmatched payment has only a total
 
-	// The ledger, in minor units: see ledgerBalanced.
+	// These amounts are in minor units, such as cents. ledgerBalanced defines how they must add up.
 	Captured    int64
 	Kept        int64 // fees retained on refunds
 	Owed        int64 // refunds that are not completed
@@ -336,17 +345,19 @@ type paymentRecord struct {
 	// still pending at the bank, or have failed: see enqueueRefund. Derived from the effects; not stored in snapshots.
 	EarlierRefunds int64
 
-	FailedRefunds    int64 // part of Owed in dead-lettered refunds. Computed; not in snapshots.
+	FailedRefunds    int64 // part of Owed whose refunds failed permanently; not stored in snapshots
 	ManuallyRefunded int64 // part of Refunded that the organizer returned by other means. Computed; not in snapshots.
 
 	BegunMs int64 // wall clock at the start of the payment
 	EndedMs int64 // wall-clock time at which the payment ended, or 0
 
-	Order        uint32 // slot in orders; 0: the payment has no order
-	Effect       uint32 // slot in state.effects of the current effect, or 0; earlier refunds may still be pending
+	Order uint32 // slot in orders; 0: the payment has no order
+	// Effect is the slot in state.effects of the payment's current outbox task, or 0. Earlier refunds may still be
+	// pending in other slots.
+	Effect       uint32
 	Seats        uint32 // slot in state.chunks where the list of units starts; set only for CaptureAtOnce
 	Attempt      holdfast.Attempt
-	RestoreEpoch holdfast.RestoreEpoch // epoch in which the payment began
+	RestoreEpoch holdfast.RestoreEpoch // the shard's restoreEpoch when the payment began
 
 	Event       uint16 // index in state.events
 	Prices      uint16 // index in the event's price lists
@@ -361,13 +372,14 @@ type paymentRecord struct {
 	Ref         [holdfast.PaymentRefBytesMax]byte
 }
 
-// effectRecord is one effect. It is deleted when it is done. Dead-lettered receipts and notifications are also deleted,
-// after retentionMs.
+// effectRecord is an effect: a task in the outbox, such as a capture, a refund or an email. It is deleted when the task
+// is done. Receipts and notifications that failed permanently are also deleted, after retentionMs.
 type effectRecord struct {
 	ID        holdfast.EffectID
 	NotBefore holdfast.Clock // earliest time of the next attempt
-	// LatestMs is a time on the wall clock. For a capture it is the latest time to capture; for a refund or debit pending at
-	// the provider, the end of the polling; for a receipt or notification, when it was dead-lettered.
+	// LatestMs is a wall-clock time whose meaning depends on Kind. For a capture, it is the deadline. For a refund or
+	// debit that is pending at the provider, it is when polling stops. For a receipt or notification, it is when
+	// delivery was given up.
 	LatestMs  int64
 	Amount    int64  // amount to capture or refund
 	Payment   uint32 // slot in payments; 0: the effect concerns only an order
@@ -377,7 +389,7 @@ type effectRecord struct {
 	Kind      holdfast.EffectKind
 	State     holdfast.EffectState
 	Reason    holdfast.NotificationReason // for receipts and notifications only
-	Urgent    bool                        // until the effect is done, no other buyer can buy the seats
+	Urgent    bool                        // whether seats stay unavailable to other buyers until this task is done
 	CodeBytes uint8
 	_         [3]uint8
 	Code      [codeBytesMax]byte // error code of the last try
@@ -392,8 +404,8 @@ const (
 	// authorisations last seven days, which leaves one day for manual intervention.
 	captureWithinMs = 6 * 86_400_000
 
-	// An effect with an unknown result is retried after 1 s, 2 s, 4 s and so on up to an hour. After effectTriesMax
-	// tries, about two days, the effect is dead-lettered.
+	// An outbox task whose result is unknown is retried after 1 s, 2 s, 4 s and so on, up to an hour. After
+	// effectTriesMax tries, which take about two days, it is dead-lettered (set aside for an operator).
 	backoffMicros    = 1_000_000
 	backoffMicrosMax = 3_600_000_000
 	effectTriesMax   = 60
@@ -405,7 +417,8 @@ const (
 
 func (x *effectRecord) lastCode() []byte { return x.Code[:x.CodeBytes] }
 
-// manualRefund is money that the organizer returned by other means. These records are never changed or deleted.
+// manualRefund records a refund that the organizer paid outside the payment provider, for example by bank transfer.
+// These records are never changed or deleted.
 type manualRefund struct {
 	Payment     uint32 // slot in state.payments of the refunded payment
 	AtMs        int64  // when the refund was recorded, in Unix milliseconds

@@ -193,7 +193,7 @@ func (s *transcript) wants(event holdfast.EventID, words []string) (allocation h
 	return allocation, selections
 }
 
-// priceType finds a price type by name. An unknown name gives the index after the last one.
+// priceType returns the index of the named price type, or an out-of-range index if the name is unknown.
 func (s *transcript) priceType(event holdfast.EventID, name string) holdfast.PriceTypeIndex {
 	var types []command.PriceType
 	if e := s.model.events[event]; e != nil {
@@ -206,7 +206,7 @@ func (s *transcript) priceType(event holdfast.EventID, name string) holdfast.Pri
 	return holdfast.PriceTypeIndex(at)
 }
 
-// tier finds a tier by name. An unknown name gives the index after the last tier.
+// tier returns the index of the named tier, or an out-of-range index if the name is unknown.
 func (s *transcript) tier(spec *command.EventSpec, name string) holdfast.TierIndex {
 	at := slices.IndexFunc(spec.Tiers, func(t command.Tier) bool { return t.Name == name })
 	if at < 0 {
@@ -315,7 +315,8 @@ func (s *transcript) spec(lines []string) command.EventSpec {
 	return spec
 }
 
-// span parses A1-4 (seats 1 to 4 of row A) or floor.1-10.
+// span parses a range of seats, such as "A1-4" (seats 1 to 4 of row A) or "floor.1-10" (places 1 to 10 of the
+// general-admission section "floor").
 func (s *transcript) span(spec *command.EventSpec, text string) command.Span {
 	from, to, _ := strings.Cut(text, "-")
 	for i, section := range spec.Sections {

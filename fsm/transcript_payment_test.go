@@ -15,9 +15,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Transcripts of payments, one file in testdata/payments for each case. A block has commands, one a line and each in
-// its own log entry, then dashes, then the machine's results and state: seats, orders, payments, and pending effects in
-// the order in which workers get them. Lines that begin with # are comments.
+// This file runs the test scripts (transcripts) in testdata/payments. Each block of a script has commands, a line of
+// dashes, and the expected output. Each command is on its own line and is applied in its own log entry. The output
+// lists the results, seats, orders, payments, and pending outbox tasks in the order in which workers get them. Lines
+// that begin with # are comments. Example commands:
 //
 //	rules fee-order=100 tax=1900 keep-fees promo=HALF:50%:2 …   puts the event on sale; its seats 1 to 9 cost 1000
 //	h1 = hold ann 1 2                                           units by number
@@ -138,7 +139,7 @@ func promoNamed(name string) (code holdfast.PromoCode) {
 	return code
 }
 
-// rules creates or changes the event, and opens its sale.
+// rules executes a "rules" line of a transcript: it creates or updates the event, and opens its sale.
 func (s *paymentTranscript) rules(words []string) string {
 	spec := command.EventSpec{Name: "hall", Currency: "eur", Tiers: []command.Tier{{Name: "std", PriceMinor: 1000}, {Name: "gift"}},
 		Rules:    command.Rules{HoldTTLMs: 60_000, PayWindowMs: 60_000, CoolDownMs: 1000, ManyOpenHolds: true},

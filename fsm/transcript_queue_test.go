@@ -14,14 +14,15 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// Transcript syntax for the queue. A description sets the queue rules like this:
+// This file adds the waiting room to the test scripts (transcripts). An event's definition sets the queue rules like
+// this:
 //
 //	queue opens=10s draw=20s sale=30s ceiling=5 rate=2 session=60s idle=20s call=10s offer=30s fallback=5s beacon=1s who=2
 //
-// Times count from the start of the transcript. beacon is the time between the rounds of a beacon that starts then, and
-// who is the number of a command.Identity. Commands:
+// Times count from the start of the transcript. "beacon" is the interval at which a test randomness beacon publishes
+// values, and "who" is the numeric value of a command.Identity. Commands:
 //
-//	open-queue s                          commits to the secret named s
+//	open-queue s                          opens the queue, with s as the secret of its draw
 //	join ann ben cid                      adds three entries with one command
 //	draw, draw round 7                    with the beacon's round; "forged 7" has an invalid signature
 //	freeze, pause-queue, resume-queue, end-queue, ceiling 5, rate 2
@@ -61,7 +62,7 @@ func (s *transcript) proof(name string) command.Proof {
 var queueChanges = map[string]command.QueueChange{"pause-queue": command.QueuePause, "resume-queue": command.QueueResume, "ceiling": command.QueueCeiling, "rate": command.QueueRate,
 	"freeze": command.QueueFreeze, "end-queue": command.QueueClose}
 
-// parseQueue parses a queue command; nil if it is another command.
+// parseQueue parses a queue command. It returns nil if verb is not a queue command.
 func (s *transcript) parseQueue(h command.Header, verb string, args []string) command.Command {
 	switch verb {
 	case "open-queue":

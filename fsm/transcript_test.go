@@ -20,9 +20,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Transcripts of the rules, one file in testdata for each case. A file is a list of blocks. A block has the commands of
-// one log entry, one a line, then dashes, then the results, the changes, and the number of units in each state. Lines
-// that begin with # are comments.
+// This file runs the test scripts (transcripts) in testdata. Each block of a script has the commands of one log entry,
+// one per line, then a line of dashes, then the expected output: the results, the changes, and the number of seats in
+// each state. Lines that begin with # are comments. Example commands:
 //
 //	h1 = hold ann A1 A2                  h1 names the command's ID, and the hold that it makes
 //	h1 = hold ann A1 A2                  the same line again repeats the command; another command named h1 reuses the ID
@@ -155,7 +155,7 @@ func (s *transcript) block(lines []string) string {
 	return s.entry(0, lines)
 }
 
-// entry applies the commands of some lines in one entry, and returns the output.
+// entry applies the given transcript lines as one log entry, and returns the formatted output.
 func (s *transcript) entry(step time.Duration, lines []string) string {
 	var output strings.Builder
 	for _, a := range s.apply(step, lines) {
@@ -172,7 +172,7 @@ type answer struct {
 	result  command.Result
 }
 
-// apply applies the commands of some lines to the machine and the model.
+// apply parses the given transcript lines, and applies their commands to both the machine and the reference model.
 func (s *transcript) apply(step time.Duration, lines []string) (answers []answer) {
 	b := command.BeginEntry(nil)
 	for len(lines) > 0 {
@@ -294,8 +294,8 @@ func (s *transcript) result(event holdfast.EventID, r *command.Result) string {
 	return b.String()
 }
 
-// changes formats what an entry changed: for each event, one line for the units that came into the same state, then the
-// number of units in each state.
+// changes formats the changes that a log entry made. For each event, it prints one line per group of seats with the
+// same new state, followed by the number of seats in each state.
 func (s *transcript) changes(changes []fsm.Change) string {
 	var b strings.Builder
 	for len(changes) > 0 {
@@ -331,7 +331,8 @@ func counts(c seating.Counts) string {
 	return strings.Join(parts, ", ")
 }
 
-// seats formats units by name: A1 is the seat with number 1 in row A, floor.1 the first unit of floor.
+// seats formats seat indexes as names. For example, "A1" is seat 1 in row A, and "floor.1" is the first place in the
+// general-admission section "floor".
 func (s *transcript) seats(event holdfast.EventID, units []holdfast.SeatIndex) string {
 	var names []string
 	for _, u := range units {
@@ -353,7 +354,7 @@ func (s *transcript) seat(event holdfast.EventID, u holdfast.SeatIndex) string {
 	return fmt.Sprintf("%s%d", row.Label, int(row.First)+e.units[u].position)
 }
 
-// unit finds a unit by name. An unknown name gives an index after the last unit.
+// unit returns the index of the named seat, or an out-of-range index if the name is unknown.
 func (s *transcript) unit(event holdfast.EventID, name string) holdfast.SeatIndex {
 	e := s.model.events[event]
 	if e == nil {

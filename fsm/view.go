@@ -21,8 +21,8 @@ type Stats struct {
 	Holds           int // holds that are not sold yet
 	Orders          int
 	Payments        int // payment attempts and unmatched payments
-	Effects         int // due and delayed effects
-	DeadLettered    int // effects that wait for an operator
+	Effects         int // outbox tasks that are ready to run or scheduled for later
+	DeadLettered    int // outbox tasks that failed permanently and wait for an operator
 	DedupEntries    int // outcomes in the deduplication table
 	DedupEntriesMax int
 }
@@ -31,7 +31,7 @@ type Stats struct {
 type EventView struct {
 	ID          holdfast.EventID
 	Sale        holdfast.SaleState
-	Version     uint32 // version of the description
+	Version     uint32 // version of Spec
 	Revision    holdfast.Revision
 	Spec        *command.EventSpec // shared with the machine; must not be modified
 	Grown       []command.Growth   // order in which units were added, for command.NewLayout; must not be modified
@@ -83,7 +83,7 @@ type OrderView struct {
 	Remaining     int64          // the part of Amount that is neither refunded nor charged back
 	FailedRefunds []FailedRefundView
 	ManualRefunds []ManualRefundView
-	EventVersion  uint32 // version of the event's description
+	EventVersion  uint32 // version of the event's spec
 	Serial        uint16 // how often the buyer's email address was changed
 }
 
@@ -107,16 +107,17 @@ func (m *Machine) Clock() holdfast.Clock { return m.state.clock }
 // WallMs returns the shard's wall clock in Unix milliseconds. It never goes back.
 func (m *Machine) WallMs() int64 { return m.state.wallMs }
 
-// Changes returns the changes of the last Apply in order. They are valid until the next one.
+// Changes returns the changes that the last call to Apply made, in order. The slice is valid until the next call to
+// Apply.
 func (m *Machine) Changes() []Change { return m.output.changes }
 
 // HashRequested reports whether the last log entry contained a HashState command. If so, the caller must compute the
 // state hash before it applies the next entry.
 func (m *Machine) HashRequested() bool { return m.output.hashRequested }
 
-// HasTimers reports whether something depends on the hold clock: a deadline, a delayed effect, a stored outcome, the
-// cool-down of a buyer, or the turn of a called visitor. While it does, the leader must write an entry regularly.
-// Otherwise the clock may stand still, even while a sale is open.
+// HasTimers reports whether anything is waiting for the hold clock to advance, such as a hold's deadline, a delayed
+// outbox task, or the expiry of a remembered command outcome. If so, the leader must write log entries regularly to
+// advance the clock. Otherwise the clock may stand still, even while a sale is open.
 func (m *Machine) HasTimers() bool {
 	return m.deadlines.Len() > 0 || m.idleSessions.Len() > 0 || m.delayedEffects.Len() > 0 || m.state.outcomes.Len() > 0 ||
 		m.coolDownsUntil > m.state.clock || slices.ContainsFunc(m.state.events, func(e *event) bool { return m.hasOpenTurns(e) || e.canAnnounce() })
@@ -143,7 +144,8 @@ func (m *Machine) Events() []EventView {
 	return views
 }
 
-// Descriptions returns the descriptions of all events, which must not be changed. It is cheaper than Events.
+// Descriptions is a cheaper form of Events that fills in only ID, Version and Spec. The caller must not modify the
+// specs.
 func (m *Machine) Descriptions() (all []EventView) {
 	for _, e := range m.state.events {
 		all = append(all, EventView{ID: e.id, Version: e.version, Spec: e.spec})
@@ -250,7 +252,8 @@ func (c *StateView) Orders(id holdfast.EventID) iter.Seq[OrderView] {
 // WallMs returns the wall clock of the view, in Unix milliseconds.
 func (c *StateView) WallMs() int64 { return c.state.wallMs }
 
-// RestoreEpoch returns the epoch, and whether holds and payments are suspended until payments are reconciled.
+// RestoreEpoch returns the epoch that identifies the cluster's latest restore or recovery. It also reports whether
+// holds and payments are suspended until the shard has been reconciled with the payment provider.
 func (c *StateView) RestoreEpoch() (holdfast.RestoreEpoch, bool) {
 	return c.state.restoreEpoch, c.state.awaitingReconciliation
 }
@@ -265,8 +268,8 @@ func (c *StateView) Currency(id holdfast.EventID) (holdfast.Currency, bool) {
 	return "", false
 }
 
-// QueueView is the current state of an event's queue. The numbers of called visitors and no-shows are estimates,
-// because the shard does not track visitors individually until they respond.
+// QueueView is the current state of an event's queue. The numbers of visitors whose turn it is, and of those who missed
+// their turn, are estimates, because the shard does not track visitors individually until they respond.
 type QueueView struct {
 	State   holdfast.QueueState
 	Paused  bool
@@ -276,16 +279,16 @@ type QueueView struct {
 	OpenedMs   int64    // wall clock of the OpenQueue command; 0: not yet
 	FrozenMs   int64    // wall clock when the participants of the draw were fixed; 0: not yet
 	DrawnMs    int64    // wall clock of the draw; 0: not yet
-	Cohort     uint32   // number of participants; 0 until they are fixed
+	Cohort     uint32   // number of visitors in the draw; 0 before the cut-off
 	Chain      [32]byte // hash chain over the participants: see package draw
-	Round      uint64   // the beacon round expected or used for the draw; 0: none
+	Round      uint64   // round of the public randomness beacon that the draw uses; 0 if none
 	FallbackAt int64    // when the draw may proceed without that round, in Unix milliseconds; 0: never
 	Fallback   bool     // the draw was made without the beacon round, which was late
 	Seed       [32]byte // random seed that determines the order; zero before the draw
 
 	Issued      uint32                            // number of queue entries issued so far
 	JoinBatches uint32                            // number of accepted JoinBatch commands, at most JoinBatchesMax
-	CalledUpTo  holdfast.QueuePosition            // all lower positions have been called
+	CalledUpTo  holdfast.QueuePosition            // every position below this one has been given a turn
 	Tail        holdfast.QueuePosition            // one past the last position
 	Counts      [holdfast.QueueEntryStates]uint32 // entries by state; the sum is Issued
 
@@ -293,13 +296,13 @@ type QueueView struct {
 	Browsing uint32 // sessions without a hold
 	Called   uint32 // visitors whose turn it is, but who have not started a session yet
 	Ceiling  uint32 // maximum number of concurrent sessions
-	Rate     uint32 // maximum number of visitors called per second; 0: no limit
+	Rate     uint32 // maximum number of visitors given a turn per second; 0: no limit
 
-	Units    seating.Counts // unit counts of the public allocation
+	Units    seating.Counts // seat counts, excluding seats reserved for groups such as sponsors
 	Waitlist uint32         // entries on the waitlist
 
 	Totals         QueueTotals
-	CalledRecently uint32 // those of Called who were called so recently that they are still expected
+	CalledRecently uint32 // the part of Called whose turn began so recently that they are still expected to arrive
 
 	// The remaining fields feed the leader's admission controller: the values that it last submitted, and recent
 	// averages.
@@ -307,7 +310,7 @@ type QueueView struct {
 	BusyPermille      uint16
 	ProviderPerMinute uint32
 	LimitedBy         holdfast.LimitedBy
-	ShowPermille      uint32 // share of called visitors who came
+	ShowPermille      uint32 // share of visitors who entered the shop on their turn
 	UnitsPerHoldMilli uint32 // average number of units per order, times 1,000
 	PayPermille       uint32 // share of holds that were sold
 	SessionMeanMs     uint32 // average length of a session
@@ -382,8 +385,9 @@ func (e *event) queueView(clock holdfast.Clock) QueueView {
 	return v
 }
 
-// countEntries counts the entries by state. Entries without a record are waiting, called or missed. How many are in
-// each of these states is an estimate; their sum is exact.
+// countEntries counts the queue entries in each state. Visitors without a buyer record are not tracked individually:
+// they may be waiting, have their turn now, or have missed it. The split between these three states is an estimate, but
+// the sum is exact.
 func (l *queueRecord) countEntries(called uint32) (counts [holdfast.QueueEntryStates]uint32) {
 	counts = l.counts
 	known := l.purged
@@ -401,8 +405,9 @@ func (l *queueRecord) countEntries(called uint32) (counts [holdfast.QueueEntrySt
 	return counts
 }
 
-// NextScheduledMs returns the time of the next scheduled opening or freeze, in Unix milliseconds; 0: none. The leader
-// must write an entry then.
+// NextScheduledMs returns when the next scheduled change is due, such as the opening of a sale or the cut-off for a
+// draw. The leader must write a log entry at that time. The result is in Unix milliseconds, or 0 if nothing is
+// scheduled.
 func (m *Machine) NextScheduledMs() int64 { return m.nextScheduledMs }
 
 // Visitor returns the state of a buyer. The buyer must have a stored queue entry, be using the waitlist, or have holds

@@ -10,10 +10,13 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/seating"
 )
 
-// Returned units go to the waitlist before anyone else can take them: within the same log entry they are held for the
-// first entry that they match. Such an offer is a normal hold with its own deadline; if it expires or is released, the
-// next entry gets the units. The waitlist is ordered by queue position, so speed gives no advantage. It can be joined
-// only while no matching units are free. Buyers without a queue entry join at its end, and get their offer by mail.
+// This file implements the waitlist, which buyers can join only while no seats that they want are free. When seats
+// become free again, they are offered to the first waiting buyer whose request they match. This happens within the same
+// log entry, so nobody else can take them. An offer is a normal hold; if it expires or is released, the seats go to the
+// next buyer.
+//
+// The waitlist is ordered by position in the waiting room, so joining quickly gives no advantage. Buyers who were not
+// in the waiting room go to the end, and get their offers by email.
 
 // selection returns the units that the entry waits for: adjacent seats, or places of a general-admission section.
 func (r *waitlistEntry) selection(e *event) command.SeatSelection {
@@ -23,7 +26,7 @@ func (r *waitlistEntry) selection(e *event) command.SeatSelection {
 	return command.SeatSelection{Kind: command.SelectBest, Section: r.Section, Tier: r.Tier, Count: r.Count, Adjacent: true}
 }
 
-// joinWaitlist adds or changes an entry of the waitlist.
+// joinWaitlist adds a buyer to the waitlist, or changes which seats they are waiting for.
 func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	if !c.Offer.IsZero() && (m.findPerson(c.Offer) != 0 || m.findHold(c.Offer) != 0 || m.findAttempt(c.Offer, 1) != 0) {
 		return holdfast.CommandReused
@@ -43,7 +46,8 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	}
 	entry := waitlistEntry{Event: e.index, Section: c.Section, Tier: c.Tier, Count: c.Count, Offer: c.Offer}
 	selections := []command.SeatSelection{entry.selection(e)}
-	extra := int(c.Tier) < len(e.spec.Tiers) && e.spec.Tiers[c.Tier].Extra // an extra's tier has no seats to offer
+	// Buyers cannot wait for an add-on such as parking, because its tier has no seats to offer.
+	extra := int(c.Tier) < len(e.spec.Tiers) && e.spec.Tiers[c.Tier].Extra
 	if extra && m.rulesVersion >= 3 || !e.validSelections(holdfast.Public, selections) {
 		return holdfast.SelectionInvalid
 	}
@@ -79,8 +83,9 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// waitlistRefusal decides whether the sale and the queue allow joining. e may be nil. While visitors are queueing for
-// unsold seats, joining requires a queue entry, so that the waitlist cannot be used to bypass the queue's challenge.
+// waitlistRefusal returns OK if the state of the sale and of the queue allows joining the waitlist, or else the reason
+// for refusing. e may be nil. While visitors are queueing for unsold seats, only they may join. Otherwise the waitlist
+// would be a way around the waiting room's bot check.
 func (e *event) waitlistRefusal(c *command.JoinWaitlist) holdfast.Outcome {
 	switch {
 	case e != nil && e.sale != holdfast.SaleOpen:
@@ -119,7 +124,8 @@ func (m *Machine) putWaitlistEntry(e *event, entry waitlistEntry) {
 		return
 	case e.queue != nil:
 		if e.queue.waitlistArrivals == 0 {
-			// Continue the numbering of waitlist entries from before this queue, so that new entries rank behind them.
+			// The waitlist may have entries from before this queue opened. Continue their numbering, so that new
+			// entries rank behind them.
 			e.queue.waitlistArrivals = entry.Arrival
 		}
 		entry.Position, entry.Arrival = b.Position, e.queue.waitlistArrivals
@@ -170,8 +176,8 @@ func (m *Machine) offerWaitlist() {
 	m.offersDue = m.offersDue[:0]
 }
 
-// unmetSelectionsMax limits how many different selections may fail in one pass through the waitlist. The remaining
-// entries wait until units become free again.
+// unmetSelectionsMax bounds the work of one pass through the waitlist: the pass stops after this many distinct seat
+// requests could not be met. The remaining buyers wait until more seats become free.
 const unmetSelectionsMax = 64
 
 // offerUnits goes through the waitlist once, and holds matching free units for each entry. It does nothing while the
@@ -202,8 +208,8 @@ func (m *Machine) offerUnits(e *event) {
 	}
 }
 
-// makeOffer holds the picked units for a buyer on the waitlist. For an emailed offer, id is the hold ID to use;
-// otherwise it is zero, and an ID is generated.
+// makeOffer creates a hold on the seats in m.picker for a buyer on the waitlist. For an emailed offer, id is the hold
+// ID to use; otherwise it is zero, and an ID is generated.
 func (m *Machine) makeOffer(e *event, buyerSlot uint32, id holdfast.HoldID) {
 	count, prices := uint32(len(m.picker.Units)), m.pricesNow(e)
 	lastsMs := e.queueRules().OfferMs
@@ -226,8 +232,8 @@ func (m *Machine) makeOffer(e *event, buyerSlot uint32, id holdfast.HoldID) {
 	m.markQueueChanged(e)
 }
 
-// mailedOfferMs returns how long a mailed offer lasts. Shortly before the show it is half of the time that is left, so
-// that the next buyer gets a chance too.
+// mailedOfferMs returns how long a buyer has to accept an emailed waitlist offer. Shortly before the event starts, this
+// is cut to half of the remaining time, so that the next buyer also gets a chance.
 func (e *event) mailedOfferMs(wallMs int64) uint32 {
 	ms := int64(cmp.Or(e.spec.WaitlistOfferMs, command.WaitlistOfferMsDefault))
 	if starts := e.spec.Details.Starts; starts.IsSet() {
@@ -236,8 +242,9 @@ func (e *event) mailedOfferMs(wallMs int64) uint32 {
 	return uint32(ms)
 }
 
-// claimOffer makes another buyer the owner of a mailed offer, within that buyer's limits. Once a payment has been
-// attempted, the owner is fixed, so that the emailed link cannot be used to take seats that someone else has paid for.
+// claimOffer transfers an emailed waitlist offer to the buyer who opened its link, if their ticket limits allow it.
+// After the first payment attempt the owner can no longer change, so that the link cannot be used to take seats that
+// someone else has paid for.
 func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -287,8 +294,8 @@ func (m *Machine) nextOfferID(e *event) holdfast.HoldID {
 	return offerID(e.id, uint64(e.phase)<<40|e.queue.offers)
 }
 
-// offerID returns the id of an offer's hold. It begins with an expiry time that no command id can have, so the two
-// never collide.
+// offerID returns the hold ID of a waitlist offer. Ordinary hold IDs are command IDs, which begin with an expiry time.
+// An offer's ID begins with an impossible expiry time, so the two kinds never collide.
 func offerID(event holdfast.EventID, number uint64) (id holdfast.HoldID) {
 	copy(id[:6], offerPrefix[:])
 	binary.BigEndian.PutUint64(id[8:], number)

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/identity/authority"
 )
 
-// A program connects to a cluster whose members have certificates.
+// This example connects a client to a cluster that uses TLS certificates.
 func ExampleIdentity_ClientCredentials() {
 	dir, err := os.MkdirTemp("", "")
 	if err != nil {

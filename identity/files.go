@@ -17,12 +17,12 @@ import (
 	"github.com/spiffe/go-spiffe/v2/svid/x509svid"
 )
 
-// The files of an identity, in one folder. The first three have the names of a Kubernetes TLS secret, as cert-manager
-// writes it.
+// These are the files in a program's certificate folder. The first three names match the keys of a Kubernetes TLS
+// secret created by cert-manager.
 const (
 	CertFile    = "tls.crt"     // the certificate, followed by intermediate ones
 	KeyFile     = "tls.key"     // its private key
-	CAFile      = "ca.crt"      // the trusted authorities; several while one replaces another
+	CAFile      = "ca.crt"      // trusted CA certificates; more than one during a CA rotation
 	RevokedFile = "revoked.crl" // revocation lists in PEM; optional
 )
 
@@ -38,7 +38,7 @@ type files struct {
 	revoked []*x509.RevocationList
 }
 
-// readFiles reads a folder and checks that its files belong together.
+// readFiles reads and parses the certificate files in dir, and checks that they are consistent with each other.
 func readFiles(dir string) (*files, error) {
 	f := &files{}
 	for i, name := range []string{CertFile, KeyFile, CAFile, RevokedFile} {

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/grpc/peer"
 )
 
-// AuthInfo is what a gRPC call knows about its peer.
+// AuthInfo holds the verified name of the peer of a gRPC connection.
 type AuthInfo struct {
 	credentials.CommonAuthInfo
 	Peer Name
@@ -28,7 +28,8 @@ func PeerOf(ctx context.Context) (Name, bool) {
 	return info.Peer, ok
 }
 
-// ServerCredentials accepts clients with any role. PeerOf returns their names.
+// ServerCredentials returns gRPC credentials that accept clients with any of the roles in Roles. Handlers can get the
+// client's name from PeerOf.
 func (i *Identity) ServerCredentials() credentials.TransportCredentials { return creds{i, Roles()} }
 
 // ClientCredentials returns gRPC credentials that accept only cluster members as servers.

@@ -46,7 +46,7 @@ func Load(dir string, log *slog.Logger) (*Identity, error) {
 	return i, nil
 }
 
-// Close stops reading the files. Connections stay open.
+// Close stops reloading the certificate files. It does not close open connections.
 func (i *Identity) Close() error {
 	i.once.Do(func() { close(i.stop) })
 	i.running.Wait()
@@ -63,7 +63,7 @@ func (i *Identity) reloadLoop() {
 	ticker := time.NewTicker(reloadInterval)
 	defer ticker.Stop()
 	var lastErr string
-	var warned time.Time // when the log last said that the certificate expires soon
+	var warned time.Time // time of the last warning that the certificate expires soon
 	for {
 		select {
 		case <-i.stop:
@@ -91,8 +91,8 @@ func (i *Identity) reloadLoop() {
 	}
 }
 
-// closeUntrusted closes the connections whose peers would be refused now. It keeps connections whose certificate has
-// expired in the meantime, because peers renew certificates without reconnecting.
+// closeUntrusted closes each connection whose peer is no longer trusted according to the reloaded files. An expired
+// certificate alone does not close a connection, because peers renew their certificates without reconnecting.
 func (i *Identity) closeUntrusted(now *files) {
 	i.mu.Lock()
 	open := make([]*conn, 0, len(i.conns))
@@ -112,7 +112,7 @@ func (i *Identity) closeUntrusted(now *files) {
 type conn struct {
 	net.Conn
 	identity *Identity
-	peer     []*x509.Certificate // set by the handshake
+	peer     []*x509.Certificate // the peer's certificate chain, set during the TLS handshake
 	since    time.Time
 }
 

@@ -54,7 +54,7 @@ func load(t *testing.T, dir string) *identity.Identity {
 	return i
 }
 
-// echo serves one connection at a time and sends back what it reads.
+// echo starts a TLS server that sends back whatever it reads, and returns its address.
 func echo(t *testing.T, server *identity.Identity) string {
 	l, err := identity.Network{Identity: server}.Listen("127.0.0.1:0")
 	if err != nil {

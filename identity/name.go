@@ -18,7 +18,7 @@ const (
 	Edge       Role = "edge"       // a frontend for buyers, without the payment provider's secret key
 	Settlement Role = "settlement" // a frontend that moves money and sends mail
 	Operator   Role = "operator"   // the command line and automation
-	Monitor    Role = "monitor"    // Prometheus: reads metrics, and cannot connect to the cluster
+	Monitor    Role = "monitor"    // a metrics scraper such as Prometheus; cannot use the cluster's API
 )
 
 // ServerName is a host name that package authority adds to every certificate, so that a single Prometheus job can

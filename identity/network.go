@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Network is the network between members: TCP with TLS, on which each side must be a member. It implements
-// transport.Network.
+// Network implements transport.Network with mutual TLS over TCP. Both ends of a connection must have a certificate with
+// the Member role.
 type Network struct {
 	Identity *Identity
 	Bind     string // IP address to listen on; empty means the host of the member's address
@@ -31,12 +31,13 @@ func (n Network) Dial(address string, timeout time.Duration) (net.Conn, error) {
 	return n.Identity.DialMember(ctx, address)
 }
 
-// DialMember connects to a member and verifies it.
+// DialMember connects to a member and verifies its certificate.
 func (i *Identity) DialMember(ctx context.Context, address string) (net.Conn, error) {
 	return i.dial(ctx, address, Member)
 }
 
-// DialAdmin connects to the admin port of a node or a frontend, and verifies it. The connection uses HTTP/2.
+// DialAdmin connects to the admin port of a node or a frontend, and verifies its certificate. The connection uses
+// HTTP/2.
 func (i *Identity) DialAdmin(ctx context.Context, address string) (net.Conn, error) {
 	return i.dial(ctx, address, Member, Edge, Settlement)
 }

@@ -7,9 +7,11 @@ import (
 	"time"
 )
 
-// staffToken is the signed content of a staff session or sign-in link. It is signed with a certificate's key rather
-// than the cluster secret, which the less trusted edge frontends also know. It is encoded as DER rather than as a JWT,
-// so that the certificate chain fits into a cookie.
+// staffToken is the signed content of a session cookie or sign-in link for an organizer's staff.
+//
+// It is signed with a certificate's private key. The secret that all frontends share would not be safe enough, because
+// the public-facing (Edge) frontends know it too. It is encoded as DER, because a JWT with a certificate chain would
+// not fit in a cookie.
 type staffToken struct {
 	Text, Chain, Signature []byte
 	At                     int64 // time of signing, in Unix seconds
@@ -21,7 +23,8 @@ const StaffTokenLife = 24 * time.Hour
 // signed returns the bytes to sign. The prefix keeps them from being mistaken for a JWT or a TLS handshake message.
 func (s *staffToken) signed() string { return fmt.Sprintf("holdfast staff %d %s", s.At, s.Text) }
 
-// SignStaffToken returns the text with this program's signature and certificates. It fails for an unsupported key.
+// SignStaffToken returns a token that contains the payload text, this program's signature, and its certificate chain.
+// It returns an error if the program's key type is not supported.
 func (i *Identity) SignStaffToken(text []byte) ([]byte, error) {
 	own, s := i.current.Load().svid, staffToken{Text: text, At: time.Now().Unix()}
 	for _, c := range own.Certificates {
@@ -37,8 +40,9 @@ func (i *Identity) SignStaffToken(text []byte) ([]byte, error) {
 	return asn1.Marshal(s)
 }
 
-// VerifyStaffToken returns the text if a settlement frontend or an operator has signed it, with a certificate that was
-// valid then and is not revoked.
+// VerifyStaffToken checks a token created by SignStaffToken and returns its payload. The token must be no older than
+// StaffTokenLife. The signer's certificate must have the Settlement or Operator role, must have been valid at the time
+// of signing, and must not be revoked.
 func (i *Identity) VerifyStaffToken(signed []byte) (text []byte, ok bool) {
 	var s staffToken
 	if _, err := asn1.Unmarshal(signed, &s); err != nil || time.Since(time.Unix(s.At, 0)).Abs() > StaffTokenLife {

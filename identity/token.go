@@ -15,21 +15,21 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// A user token identifies a staff member. It is a JWT signed with the certificate of a settlement frontend, which is in
-// the header x5c (RFC 7515). So nodes need no further keys to verify it, and revoking the certificate revokes its
-// tokens.
+// A user token is a JWT that identifies a member of an organizer's staff. A frontend with the Settlement role signs it,
+// and puts its own certificate in the x5c header (RFC 7515). Nodes therefore need no additional keys to verify the
+// token, and revoking the certificate invalidates all tokens signed with it.
 
-// TokenLife is how long a user token is valid. A user who was removed keeps the role for this time at most.
+// TokenLife is how long a user token is valid. A user who was removed can keep their access for at most this long.
 const TokenLife = 15 * time.Minute
 
-// userClaims are the claims of a user token. The audience is the cluster.
+// userClaims is the JWT payload of a user token. Its audience field is the cluster's name.
 type userClaims struct {
 	jwt.RegisteredClaims
 	Organization string            `json:"org"`
 	Role         holdfast.UserRole `json:"role"`
 }
 
-// SignUser returns a user token. The program must be a settlement frontend.
+// SignUser returns a signed token that identifies u. It returns an error unless this program has the Settlement role.
 func (i *Identity) SignUser(u holdfast.User) (token string, expires time.Time, err error) {
 	now, own := time.Now(), i.current.Load()
 	if own.name.Role != Settlement {
@@ -51,7 +51,8 @@ func (i *Identity) SignUser(u holdfast.User) (token string, expires time.Time, e
 	return token, expires, err
 }
 
-// VerifyUser returns the user of a token that a settlement frontend of this cluster has signed.
+// VerifyUser checks a token created by SignUser and returns the user that it identifies. The signer must belong to this
+// cluster and have the Settlement role.
 func (i *Identity) VerifyUser(token string) (holdfast.User, error) {
 	var claims userClaims
 	var signer Name

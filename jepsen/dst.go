@@ -33,7 +33,8 @@ type dstResult struct {
 	Found          []dstFailure `json:"found,omitempty"`
 }
 
-// dstFailure is a seed whose plan violated a check, with the smallest plan that violates the same check.
+// dstFailure reports a seed whose simulation failed a check. It includes the smallest plan (list of buyers and faults)
+// found that fails the same check.
 type dstFailure struct {
 	Seed        uint64        `json:"seed"`
 	Violated    dst.Violation `json:"violated"`
@@ -125,8 +126,8 @@ func (out *dstResult) add(plan dst.Plan, o dst.Result) {
 	}
 }
 
-// smallest minimises a failing plan. If the plan does not fail again, the simulation is not deterministic; then the
-// first violation is reported unchanged.
+// smallest shrinks a failing plan to as few steps as possible. If the failure cannot be reproduced, which means that
+// the simulation is not deterministic, it reports the original violation.
 func smallest(seed uint64, plan dst.Plan, violated dst.Violation) dstFailure {
 	small, o, _ := dst.Minimise(plan, dst.Options{})
 	if o.Violation != nil {

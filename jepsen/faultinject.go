@@ -122,9 +122,10 @@ type attempt struct {
 	Detected bool    `json:"detected"`
 	Seconds  float64 `json:"seconds"`
 	Check    string  `json:"check,omitempty"` // the check or the test that detected the fault
-	// Message is the failure message of Check. If the fault was not detected, it is what the level reported instead.
+	// Message is the failure message of the check that detected the fault. If none did, it describes any other failure
+	// of the test run.
 	Message  string `json:"message,omitempty"`
-	noResult bool   // the level failed or timed out
+	noResult bool   // the test run crashed or timed out, so it proves nothing
 }
 
 // faultInjector is one run of the faultinject command. A level is a kind of test, such as unit tests or a simulation:
@@ -133,12 +134,12 @@ type faultInjector struct {
 	options     faultInjectOptions
 	rows        []faultCase
 	log         *slog.Logger
-	controlDone map[string]bool // levels whose control run is done
+	controlDone map[string]bool // names of the test levels that have already been run without a fault
 	result      faultInjectResult
 }
 
-// run tries the levels on each fault, the cheapest level first. Before its first fault, each level is built and must
-// pass a control run without a fault.
+// run injects each fault in turn and runs the test levels (such as unit tests and simulations) against it, cheapest
+// first. Before a level is first used, it is built and must pass once with no fault injected.
 func (b *faultInjector) run(ctx context.Context, levels []testLevel) (*faultInjectResult, error) {
 	began := time.Now()
 	b.result.Undetected, b.result.Controls, b.result.Faults = []faultinject.Fault{}, []controlRun{}, []faultResult{}

@@ -9,11 +9,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
 )
 
-// faultCase says which kinds of tests (levels, see testLevels) must detect a fault, and by which checks. Levels that
-// cannot reach the faulty code are left out.
+// faultCase lists the tests, simulations and checks that must detect one deliberately injected bug. Kinds of tests that
+// cannot reach the faulty code are left unset.
 type faultCase struct {
-	fault     faultinject.Fault
-	checks    []string // only these checks count as detecting the fault; ignored at level "tests"
+	fault faultinject.Fault
+	// checks names the checks whose failure counts as detecting the fault. It does not apply to Go tests.
+	checks    []string
 	tests     []testSuite
 	dst       bool // jepsen dst must detect the fault
 	sim       *simTarget
@@ -30,7 +31,7 @@ type testSuite struct {
 // simTarget selects the "jepsen sim" plans that exercise the faulty code.
 type simTarget struct {
 	plan   string        // kind of plan; if empty, the seed chooses one
-	length time.Duration // duration of a plan's load; defaults to simLengthDefault
+	length time.Duration // how long the simulated clients send requests; defaults to simLengthDefault
 }
 
 const simLengthDefault = 20 * time.Second

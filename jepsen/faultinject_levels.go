@@ -23,16 +23,17 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/crashfs"
 )
 
-// A level is a kind of test: the product's own tests, a simulation, or real processes under load. It runs as a process,
-// and an environment variable names the fault. The fault is detected if one of the tests or checks that its faultCase
-// names fails. Any other failure does not count.
+// This file defines the test levels: holdfast's Go tests, the simulations, and real clusters under load. Each level
+// runs in a child process, with an environment variable that names the fault to inject. A fault counts as detected only
+// if a test or check listed in its faultCase fails.
 
 // testLevel is one kind of test that can detect an injected fault. testLevels lists them, cheapest first.
 type testLevel struct {
 	name string
 	// covers reports whether the level can detect the case's fault.
 	covers func(r *faultCase) bool
-	// run tries to detect fault f; an empty f selects the control run. An error means that the level could not run.
+	// run runs the level's tests with fault f injected, or with no fault if f is empty. An error means that the tests
+	// could not be run.
 	run func(ctx context.Context, b *faultInjector, rows []faultCase, f faultinject.Fault) (attempt, error)
 	// unavailable returns an error if the level cannot run on this machine. If the field is nil, the level can always
 	// run.
@@ -50,8 +51,8 @@ func testLevels() []testLevel {
 	}
 }
 
-// build compiles the programs that a test level runs, with fault injection enabled. The running program only evaluates
-// their output, and contains no injected faults itself.
+// build compiles the programs that a test level runs, with fault injection enabled. They are separate binaries, so the
+// faults cannot affect this process, which evaluates their output.
 func (b *faultInjector) build(ctx context.Context, l testLevel) error {
 	root, err := cluster.Sources()
 	if err != nil {
@@ -130,7 +131,8 @@ func testsByPackage(rows []faultCase) map[string][]string {
 
 var failedTest = regexp.MustCompile(`(?m)^\s*--- FAIL: (\w+)`)
 
-// runTests runs the product's own tests. The fault counts as detected only if a test named in the cases fails.
+// runTests runs holdfast's Go tests with fault f injected. The fault counts as detected only if a test listed in rows
+// fails.
 func runTests(ctx context.Context, b *faultInjector, rows []faultCase, f faultinject.Fault) (s attempt, err error) {
 	root, err := cluster.Sources()
 	if err != nil {
@@ -142,7 +144,8 @@ func runTests(ctx context.Context, b *faultInjector, rows []faultCase, f faultin
 		args = append(args, testFlags[pkg]...)
 		timeout := b.options.budget
 		if f == "" {
-			timeout *= 10 // the control run covers the tests of all faults, so it needs longer
+			// The run without a fault executes the tests of all fault cases, so it needs more time.
+			timeout *= 10
 		}
 		out, stderr, code, err := runProgram(ctx, filepath.Join(root, pkg), f, timeout, args...)
 		if err != nil || ctx.Err() != nil {
@@ -171,7 +174,8 @@ func failureMessage(out, stderr string) string {
 	return "it failed"
 }
 
-// evaluate looks for a violation of an expected check in a command's output.
+// evaluate decides whether a test run detected fault f. It did if it reported a violation of one of the checks listed
+// in rows.
 func evaluate(rows []faultCase, f faultinject.Fault, code int, stderr string, found []string) (s attempt) {
 	for _, message := range found {
 		for _, r := range rows {

@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// Layout returns the mapping between unit numbers and seat names. spec is the current description.
+// Layout returns the mapping between unit numbers and seat names. spec must be the event's current spec.
 func (v *Inventory) Layout(spec *command.EventSpec) *command.Layout {
 	layout, err := command.NewLayout(spec, v.Grown())
 	invariant.Require(err == nil, "the description does not fit the units: %v", err)
@@ -16,11 +16,11 @@ func (v *Inventory) Layout(spec *command.EventSpec) *command.Layout {
 // IsTaken reports whether a unit belongs to a hold or order.
 func (v *Inventory) IsTaken(u holdfast.SeatIndex) bool { return v.Owner(u) != 0 }
 
-// PlanRemoval returns the units to block and to unblock when the event's removals change from spec.Removed to next. ok
-// is false if held or sold units prevent a removal.
+// PlanRemoval works out which units to block and which to unblock when an event's spec is replaced by next. Seats that
+// an organizer removes from the event are stored as blocked units. ok is false if held or sold units prevent a removal.
 func (v *Inventory) PlanRemoval(spec, next *command.EventSpec) (block, free []holdfast.SeatIndex, ok bool) {
-	// more starts as the number of units that next removes from each row or section. The units that are already removed
-	// are subtracted below.
+	// more counts, per row or section, how many additional units must be removed. It starts as the total in next; the
+	// loop below subtracts the units that are already removed.
 	before, more := spec.RemovedUnits(), next.RemovedUnits()
 	if v.Len() == 0 || len(before) == 0 && len(more) == 0 {
 		return nil, nil, true

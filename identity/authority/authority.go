@@ -1,5 +1,6 @@
-// Package authority issues and revokes certificates for package identity. It is for development and small sites: the
-// private key lies in a folder. Larger sites use step-ca, cert-manager or SPIRE.
+// Package authority issues and revokes certificates for package identity. It is for development and small
+// installations, because it keeps its private key in a plain file. Larger installations should use step-ca,
+// cert-manager or SPIRE.
 //
 // An authority is a folder:
 //
@@ -74,8 +75,8 @@ func Create(dir, cluster string) (*Authority, error) {
 	return a, a.write(nil)
 }
 
-// newSigner makes the key and the certificate of an authority. Its NotBefore is later than that of the certificate that
-// it replaces, so that Rotate can tell them apart.
+// newSigner generates a CA key and its self-signed certificate. The parameter after is the NotBefore time of the
+// certificate being replaced. The new certificate gets a later one, so that Rotate can tell which is newer.
 func newSigner(cluster string, after time.Time) (s signer, err error) {
 	if s.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
 		return s, err
@@ -160,7 +161,7 @@ func (a *Authority) Rotate() (Step, error) {
 	return Finished, a.write(revoked)
 }
 
-// write writes the keys, then the certificates, and the revocation lists.
+// write saves the authority's keys, certificates and revocation lists to its folder, in that order.
 func (a *Authority) write(revoked []x509.RevocationListEntry) error {
 	var keys, certs bytes.Buffer
 	for _, s := range a.signers {
@@ -273,8 +274,8 @@ func (a *Authority) List() ([]Issued, error) {
 	return list, nil
 }
 
-// Revoke adds an issued certificate to the list of revoked ones. A program refuses the certificate once the new list
-// was copied to it.
+// Revoke adds an issued certificate to the revocation list. The revocation takes effect in a program once the new list
+// has been copied to that program's certificate folder.
 func (a *Authority) Revoke(serial string) error {
 	number, ok := new(big.Int).SetString(serial, 16)
 	if !ok {

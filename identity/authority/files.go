@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 )
 
-// readPEM calls read with each block of a file, which must have at least one.
+// readPEM calls read with the content of each PEM block in a file. It returns an error if the file has no blocks.
 func readPEM(path string, read func(der []byte) error) error {
 	text, err := os.ReadFile(path)
 	if err != nil {

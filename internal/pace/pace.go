@@ -1,5 +1,5 @@
 // Package pace slows down long computations, such as reports, in processes that also serve buyers. Goroutines have no
-// priorities, and a busy one keeps its core for 10 ms, which is several times as long as a claim takes.
+// priorities, and a busy one keeps its core for 10 ms, which is several times as long as a request to hold seats takes.
 package pace
 
 import (
@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	headStart = 20 * time.Millisecond  // shorter computations never pause
+	headStart = 20 * time.Millisecond  // how long a computation runs before its first pause
 	burst     = 400 * time.Microsecond // work between two pauses
 	pause     = time.Millisecond       // the shortest sleep that Go's timers honour on Linux
 )
@@ -19,7 +19,8 @@ var pausing atomic.Int64
 // Pacer limits one computation, on one goroutine, to about a quarter of a core. Concurrent computations pause longer,
 // so that their combined share is only slightly higher. The zero value is ready to use.
 type Pacer struct {
-	// Limit is the time after which the computation continues at full speed, to meet a deadline; 0: none.
+	// Limit is how long the computation may be slowed down. After that it runs at full speed, so that it can meet a
+	// deadline. Zero means no limit.
 	Limit time.Duration
 
 	began time.Time

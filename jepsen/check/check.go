@@ -1,5 +1,5 @@
-// Package check checks recorded histories (see package history) for violated guarantees. It uses the product's types
-// but none of its logic.
+// Package check checks recorded histories (see package history) for violated guarantees. It shares types with holdfast
+// but no logic, so that a bug in holdfast is not repeated in the checks.
 package check
 
 import (
@@ -31,13 +31,14 @@ const searchMax = 60 * time.Second
 // Undecided is the Violation.Check of searches that took longer than searchMax.
 const Undecided = "undecided"
 
-// Rules returns the rules of a history's event.
+// Rules returns the event's sale rules, as recorded in the header of a history.
 func Rules(h *history.Head) model.Rules {
 	return model.Rules{HoldTTL: h.HoldTTL, PayWindow: h.PayWindow, Grace: holdfast.GraceMax, CoolDown: h.CoolDown,
 		SeatsPerBuyer: h.SeatsPerBuyer, ManyHolds: h.ManyHolds, Extension: h.Extension, Price: h.Price}
 }
 
-// Holds that last longer than expiringTTLMax cannot expire during a run.
+// expiringTTLMax is the longest hold lifetime for which the checks expect holds to expire. Longer holds are assumed to
+// outlast the test run.
 const expiringTTLMax = 5 * time.Minute
 
 // Check runs every check for which the history has data.
@@ -46,7 +47,7 @@ func Check(h *history.History) []Violation {
 		_, owners := ordersAndOwners(h.Final)
 		return slices.Concat(owners, Money(h), QueueFairness(h))
 	}
-	// An HTTP workload records no operations, so only its response times can be checked.
+	// A workload that holds seats over HTTP leaves h.Operations empty, so only its response times can be checked.
 	if len(h.WebHolds) > 0 {
 		return Responsive(h)
 	}
@@ -155,15 +156,15 @@ func Linearizable(rules model.Rules, operations []history.Operation) (found []Vi
 	return found
 }
 
-// searchParts returns the operations of each seat and each hold, with their models.
+// searchParts splits the history into one linearizability check per seat and one per hold.
 func searchParts(rules model.Rules, operations []history.Operation) (parts []searchPart) {
 	seat, life := model.SeatModel(rules.HoldTTL > 0), model.HoldModel(rules.HoldTTL > 0)
 	for s, ops := range bySeat(operations) {
 		parts = append(parts, searchPart{fmt.Sprintf("seat %d", s), seat, ops})
 	}
 	for h, ops := range byHold(operations) {
-		// Skip holds whose only operation is their creation. The hold model accepts any answer to that, and the seat
-		// models already check it.
+		// Skip holds whose only operation is their creation. The hold model accepts any outcome for a creation, and the
+		// per-seat checks already cover it.
 		if len(ops) > 1 || ops[0].Input.(model.HoldInput).Kind != history.Hold {
 			parts = append(parts, searchPart{h.String(), life, ops})
 		}
@@ -195,8 +196,8 @@ func bySeat(operations []history.Operation) map[holdfast.SeatIndex][]porcupine.O
 		}
 		for j, s := range about {
 			out := model.SeatOutput{Outcome: o.Outcome, Denied: slices.Contains(o.Unavailable, s)}
-			// A retry lists the seats that are unavailable now, not those that caused the original refusal. The cause
-			// is certain only if a single seat was requested.
+			// The answer to a retry lists the seats that are unavailable now, not those that caused the original
+			// refusal. The cause is certain only if a single seat was requested.
 			if o.Repeated {
 				out.Denied = len(o.Seats) == 1 && j == 0
 			}

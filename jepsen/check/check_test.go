@@ -21,7 +21,7 @@ var rules = model.Rules{HoldTTL: 10 * time.Second, PayWindow: 15 * time.Second, 
 
 const ms = time.Millisecond
 
-// op returns an operation that is called at the given time, decided after 1 ms and answered after 3 ms.
+// op returns an operation that is called at the given time, committed after 1 ms and answered after 3 ms.
 func op(client int, kind history.Kind, hold byte, by byte, on seats, at time.Duration, index uint64, outcome holdfast.Outcome) history.Operation {
 	logPosition := holdfast.LogPosition{Shard: 1, Index: index, Clock: holdfast.Clock((at + ms) / time.Microsecond)}
 	return history.Operation{Client: client, Kind: kind, Hold: id(hold), Buyer: buyer(by), Seats: on, Command: holdfast.NewCommandID(logPosition.Clock.Add(time.Minute), [10]byte{}),
@@ -33,8 +33,9 @@ func with(o history.Operation, change func(*history.Operation)) history.Operatio
 	return o
 }
 
-// clean is a correct history: buyer 1 pays for seats 0 and 1, one of which buyer 2 wanted; seat 2 is held and released,
-// held until it expires, and then held by buyer 4; at the end two holds have unknown outcomes.
+// clean returns a history without violations. Buyer 1 pays for seats 0 and 1, one of which buyer 2 also wanted. Seat 2
+// is held three times: the first hold is released, the second expires, and the third belongs to buyer 4. The history
+// ends with two hold requests whose outcomes are unknown.
 func clean() ([]history.Operation, history.Final) {
 	until := func(o history.Operation, d time.Duration) history.Operation {
 		return with(o, func(o *history.Operation) { o.Deadline = o.LogPosition.Clock.Add(d) })
@@ -139,7 +140,8 @@ func TestEveryMutationIsCaught(t *testing.T) {
 	}
 }
 
-// If holds cannot expire, Linearizable detects a seat that was held twice, without the log.
+// If holds cannot expire, Linearizable must detect a seat that was held twice from the clients' answers alone, without
+// the Raft log.
 func TestSearchIsStrictWithoutExpiry(t *testing.T) {
 	ops, _ := clean()
 	ops = ops[:5]

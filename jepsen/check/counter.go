@@ -11,9 +11,9 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/model"
 )
 
-// Counters checks the limit of each buyer and the capacity of each general admission section. It searches for an order
-// of the operations that explains all answers, and needs neither the log nor seat numbers. If holds can expire,
-// counters change by themselves; then only Replay checks them.
+// Counters checks each buyer's ticket limit and each general-admission section's capacity, by modelling them as
+// linearizable counters. It needs neither the Raft log nor seat numbers. It does nothing if holds can expire, because
+// an expiry changes a counter without a recorded operation; Replay covers that case.
 func Counters(h *history.History) (found []Violation) {
 	if h.HoldTTL < expiringTTLMax {
 		return nil
@@ -24,7 +24,8 @@ func Counters(h *history.History) (found []Violation) {
 	return found
 }
 
-// searchPart is a set of operations that can be checked alone, with its model.
+// searchPart is a subset of a history, such as the operations on one seat, that can be checked for linearizability on
+// its own.
 type searchPart struct {
 	name       string
 	model      porcupine.Model
@@ -80,8 +81,7 @@ func generalAdmissionParts(h *history.History) (parts []searchPart) {
 		for section, units := range inSections(o, sectionOf) {
 			p := general[section]
 			var refusals []holdfast.Outcome
-			// A refusal counts against this section only if the request had no other selection that could have caused
-			// it.
+			// A refusal proves that this section had too few free places only if the request asked for nothing else.
 			if len(o.MoreSelections) == 0 && o.Selection != nil && o.Selection.Section == section {
 				refusals = []holdfast.Outcome{holdfast.NotEnough, holdfast.SoldOut}
 			}

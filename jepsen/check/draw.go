@@ -11,9 +11,10 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// checkDraw checks the draw by its public record: the secret matches the commitment that was published before the first
-// visitor joined, the seed follows from the secret and the participants, and every position follows from the seed and
-// the visitor's key. Later visitors keep the order of their arrival. This is a second implementation of docs/draw.md.
+// checkDraw verifies the waiting room's lottery against its public record, as an independent implementation of
+// docs/draw.md. The revealed secret must match the hash that was published before anyone joined. The seed must follow
+// from the secret and the participants, and each position from the seed and the visitor's key. Visitors who joined
+// after the cut-off must be in order of arrival.
 func checkDraw(h *history.History, exempt map[int]bool) (found []Violation) {
 	d := h.Draw
 	if d == nil {

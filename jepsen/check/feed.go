@@ -9,9 +9,9 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// Feeds checks change feeds: revisions never decrease, and at each revision all watchers and reads, strict or stale,
-// agree with each other and with the final state. That detects missing, duplicated and reordered changes. Several
-// changes of a unit may be combined. Every watcher must reach the final revision.
+// Feeds checks the streams of seat changes that watchers received, to detect missing, duplicated and reordered changes.
+// Each watcher's revision must never decrease, and must reach the final revision. At any one revision, all watchers,
+// all reads and the final state must show the same seat states. A stream may merge several changes of the same seat.
 func Feeds(h *history.History) (found []Violation) {
 	grows := slices.ContainsFunc(h.Operations, func(o history.Operation) bool { return o.EventChange != nil && len(o.EventChange.Added) > 0 })
 	f := feedChecker{grows: grows, units: len(h.Final.Seats), seed: maphash.MakeSeed(), stateHashes: map[holdfast.Revision]uint64{}, watchers: map[int]*watcherState{}}
@@ -37,8 +37,8 @@ type feedChecker struct {
 	stateHashes map[holdfast.Revision]uint64 // hash of the seats' states at a revision
 	watchers    map[int]*watcherState
 	found       []Violation
-	// grows is true if units are added during the run. Watchers are not told of a new unit before it changes; until
-	// then it counts as free.
+	// grows is true if seats are added to the event during the run. Watchers learn of a new seat only when its state
+	// changes, so until then the checker treats it as free.
 	grows bool
 	units int // number of units in the final state
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// organized is a history of an event that changes while it sells. Buyers swap and extend holds and combine selections;
-// the organizer blocks seats, pauses the sale, and adds a row at another price.
+// organized returns a history in which the organizer changes the event during the sale. Buyers swap and extend holds
+// and combine selections; the organizer blocks seats, pauses the sale, and adds a row at another price.
 func organized() *history.History {
 	h := &history.History{Head: history.Head{
 		Layout:  history.Layout{{First: 0, Count: 4}, {First: 4, Count: 3, Section: 1, General: true}},

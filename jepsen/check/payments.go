@@ -7,9 +7,9 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// Money compares the provider's records with orders and answers. A visitor who was told of a sale has the order; a
-// visitor with an order has paid its price once; the provider keeps no other money; no seat is held. Differences that
-// the product's own reconciliation finds are violations, too.
+// Money compares the payment provider's records with the orders and with what visitors were told. Every confirmed sale
+// must have an order, and every order must have been paid exactly once. The provider must keep no other money, and no
+// seat may still be held. Any mismatch that holdfast's own reconciliation reported is also a violation.
 //
 // If payments are not settled yet, the provider's payments are not compared.
 func Money(h *history.History) (found []Violation) {
@@ -68,7 +68,8 @@ func Money(h *history.History) (found []Violation) {
 }
 
 // QueueFairness checks the queue: each entry belongs to one visitor and does not change, positions follow from the
-// draw's public record, and no visitor is overtaken. Frontends follow the queue with a short delay.
+// draw's public record, and no visitor is overtaken. It allows a frontend's view of the queue to lag by up to
+// feedDelayMax.
 func QueueFairness(h *history.History) (found []Violation) {
 	wrong := func(format string, args ...any) {
 		found = append(found, Violation{"fairness", fmt.Sprintf(format, args...)})

@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// shop is a history of two visitors who were admitted one after the other, one of whom has bought, and a third who
-// waits.
+// shop returns a history with three visitors. Two were admitted one after the other, and one of them bought seats. The
+// third is still waiting.
 func shop() *history.History {
 	poll := func(visit int, at time.Duration, place, position int64, state string) history.Poll {
 		return history.Poll{Visit: visit, Call: at, Return: at + ms, QueueNumber: place, Position: position, State: state}
@@ -56,7 +56,8 @@ func TestAnHonestShopPasses(t *testing.T) {
 	}
 }
 
-// A refunded seat can be sold again, and a refund with an unknown outcome may have been made.
+// The checks must accept that a refunded seat goes back on sale, and that a refund request without an answer may or may
+// not have taken effect.
 func TestAShopThatRefundsPasses(t *testing.T) {
 	h := shop()
 	h.Refunds = []history.Refund{{Order: id(1).Order(), Seats: seats{0}, ReturnSeats: true, Answer: history.AnswerOK}, {Order: id(1).Order(), Seats: seats{1}, Answer: ""}}

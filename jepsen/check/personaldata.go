@@ -13,10 +13,11 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/model"
 )
 
-// PersonalData checks the personal-data keys on the members and the encrypted data in the shard. Once a majority has
-// stored a key, reads must find it until its erasure is requested. Once a majority has confirmed the erasure, clients
-// must be unable to read or store the key, unless a member loses its disk before all have confirmed. A member that has
-// confirmed must never return the key. The data in the shard is checked as a register: a read returns the last write.
+// PersonalData checks the storage of buyers' encrypted data and of its encryption keys. A read of the data must return
+// the last write. A key that a majority of the members has stored must be readable until its erasure is requested.
+//
+// A member that has confirmed an erasure must never return the key again. Once a majority has confirmed, clients must
+// be unable to read or store the key. The exception is a member losing its disk before all members have confirmed.
 func PersonalData(h *history.History) (found []Violation) {
 	ps := personalDataChecker{erasures: map[holdfast.HoldID][]*history.PersonalDataOp{}, puts: map[personKey][]*history.PersonalDataOp{}, firstDataLoss: math.MaxInt64}
 	for _, f := range h.Faults {

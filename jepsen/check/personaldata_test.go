@@ -7,7 +7,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// private is a history of a key that is stored, read, erased by two of three members, and then by all.
+// private returns a history in which an encryption key is stored, read, erased on two of three members, and finally
+// erased on all three.
 func private() *history.History {
 	h := &history.History{}
 	add := func(what, value, told string) *history.PersonalDataOp {

@@ -8,10 +8,11 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// refunds are the requested refunds, by order.
+// refunds maps each order to the refunds that were requested for it.
 type refunds map[holdfast.OrderID]*expectedRefund
 
-// expectedRefund is what was requested for one order. Requests with an unknown outcome may have been carried out.
+// expectedRefund summarizes the refund requests for one order. A confirmed request must have taken effect; a request
+// with an unknown outcome may have.
 type expectedRefund struct {
 	mayEnd, mustEnd       map[holdfast.SeatIndex]bool // tickets that may have been refunded, and those that must have been
 	mayReturn, mustReturn map[holdfast.SeatIndex]bool // seats that may have returned to the sale, and those that must have

@@ -12,8 +12,8 @@ import (
 )
 
 // Replay applies the commands to the event model, in the order and at the times of the log, and compares all answers:
-// outcome, seats, deadline and amount. It takes linear time. Unlike Linearizable it checks that holds are complete and
-// expire exactly at their deadline. It also compares the log positions in the answers with the log.
+// outcome, seats, deadline and amount. It takes linear time. Unlike Linearizable it checks that each hold gets all of
+// its seats and expires exactly at its deadline. It also compares the log positions in the answers with the log.
 func Replay(rules model.Rules, operations []history.Operation, final history.Final) (found []Violation) {
 	return replay(rules, nil, operations, nil, final)
 }
@@ -60,7 +60,7 @@ func replay(rules model.Rules, blocks []history.UnitBlock, operations []history.
 	return found
 }
 
-// compareLogOrder orders operations by log position. A read follows all commands of its entry.
+// compareLogOrder orders operations by log position. A read sorts after all commands with the same log index.
 func compareLogOrder(a, b *history.Operation) int {
 	place := func(o *history.Operation) (index uint64, slot uint32) {
 		if o.Kind == history.Read {
@@ -90,7 +90,7 @@ func difference(got, want []holdfast.SeatState) string {
 	return fmt.Sprintf("%d seats differ from the model: seat %d, the first, is %s and should be %s", n, first, got[first], want[first])
 }
 
-// replayFullRead checks a read of all seats, strict or stale, against the state at its log position.
+// replayFullRead checks a read of all seats, linearizable or stale, against the state at its log position.
 func replayFullRead(eventModel *model.EventModel, s *history.FullRead) []Violation {
 	if want := eventModel.States(s.LogPosition.Clock); !slices.Equal(want, s.States) {
 		return []Violation{{"replay", fmt.Sprintf("read of client %d at index %d (stale: %v): %s", s.Client, s.LogPosition.Index, s.Stale, difference(s.States, want))}}

@@ -13,7 +13,7 @@ import (
 // Responsive raises the limit to twice the slowest request outside any fault.
 const holdTimeMax = time.Second
 
-// recoveryTime is how long other faults may still delay visitors after those faults were healed.
+// recoveryTime is how long a fault, such as a crash or a partition, may still delay visitors after it has been healed.
 const recoveryTime = 10 * time.Second
 
 // Responsive checks that visitors can hold seats promptly while hostile clients attack the frontends. Requests during
@@ -35,8 +35,9 @@ func Responsive(h *history.History) (found []Violation) {
 	return found
 }
 
-// attackDuring returns the names of the attack that was active during the whole time allowed for a visitor's request.
-// It returns nil if there was none, or if another fault may have delayed the request.
+// attackDuring looks for an attack by hostile clients that lasted from the start of the given request until its time
+// limit, and returns the attack's fault names. It returns nil if there was no such attack, or if another fault may have
+// delayed the request.
 func attackDuring(faults []history.Fault, one *history.WebHold, limit time.Duration) (names []string) {
 	for _, f := range faults {
 		other := slices.ContainsFunc(f.Names, func(name string) bool { return !strings.HasPrefix(name, history.HostileFault) })

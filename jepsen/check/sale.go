@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/model"
 )
 
-// Sale checks that changes of the sale state and buyers' requests are linearizable: some order must explain which
-// requests found the sale open. It does not need the log.
+// Sale checks that opening, pausing and closing the sale are linearizable with buyers' requests: some order of the
+// operations must explain which requests found the sale open. It does not need the Raft log.
 func Sale(h *history.History) []Violation {
 	if p, ok := sale(h); ok {
 		return findOrder(p.name, p.model, p.operations)

@@ -14,8 +14,9 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/model"
 )
 
-// SmallestFailure finds the seat, hold or counter for which the fewest operations show a violation. It renders the
-// operations that began before the first impossible answer as an HTML page.
+// SmallestFailure renders the smallest linearizability violation in h as an HTML page. Among the seats, holds and
+// counters that fail the check, it picks the one with the fewest operations, and shows those up to the first impossible
+// answer.
 func SmallestFailure(h *history.History) (page []byte, ok bool) {
 	rules := Rules(&h.Head)
 	if rules.HoldTTL > expiringTTLMax {
@@ -50,8 +51,8 @@ func SmallestFailure(h *history.History) (page []byte, ok bool) {
 	return html.Bytes(), true
 }
 
-// prefix removes the operations that began after the first impossible answer. Operations without an answer at that time
-// become unknown.
+// prefix returns the shortest prefix of ops that is not linearizable. Operations that are still running at the end of
+// that prefix get an unknown outcome.
 func prefix(m porcupine.Model, ops []porcupine.Operation) []porcupine.Operation {
 	byReturn := slices.Clone(ops)
 	slices.SortFunc(byReturn, func(a, b porcupine.Operation) int { return cmp.Compare(a.Return, b.Return) })

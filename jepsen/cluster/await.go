@@ -38,8 +38,8 @@ func (c *Cluster) Await(timeout time.Duration) error {
 	}
 }
 
-// Recover is like Await, but also restarts members that were allowed to exit. A member whose disk failed may exit some
-// time after the fault was healed.
+// Recover is like Await, but also restarts members that exit because of an injected fault. This is needed because a
+// member whose disk failed may exit some time after the fault was healed.
 func (c *Cluster) Recover(timeout time.Duration) error {
 	for deadline := time.Now().Add(timeout); ; {
 		err := errors.Join(c.restartExited(), c.Await(time.Second))
@@ -146,7 +146,7 @@ func (c *Cluster) Leader() int {
 	return -1
 }
 
-// Digests returns the state hashes of all members at one entry of a shard. The cluster must be healthy.
+// Digests returns the state hashes of all members at the same index of a shard's log. The cluster must be healthy.
 func (c *Cluster) Digests(ctx context.Context, shard holdfast.ShardID) (at holdfast.LogPosition, sums [][32]byte, err error) {
 	for {
 		if at, err = c.client.HashState(ctx, shard); err != nil {

@@ -1,7 +1,8 @@
 //go:build linux
 
-// Package cluster runs holdfast as real processes on real disks and injects faults into them. Members are behind
-// proxies on loopback or, with the necessary privileges, each in a network namespace and on a file system of its own.
+// Package cluster runs holdfast as real processes on real disks and injects faults into them. By default, the members
+// talk through proxies on the loopback interface. With root privileges, each member can also get its own network
+// namespace and file system.
 package cluster
 
 import (
@@ -30,7 +31,8 @@ import (
 type Config struct {
 	Dir     string // folder for all files; not cleaned up
 	Members int    // number of members; defaults to 3
-	// Namespaces gives each member a network namespace and a file system of DiskBytes. See CheckNamespaces.
+	// Namespaces gives each member its own network namespace, and its own file system of size DiskBytes.
+	// CheckNamespaces reports whether this machine allows that.
 	Namespaces bool
 	DiskBytes  int64 // size of each member's sparse disk image; defaults to 8 GiB
 	CrashFS    CrashFS
@@ -172,7 +174,8 @@ func (c *Cluster) issue(role identity.Role, name string) (dir string, err error)
 	return dir, err
 }
 
-// operator returns the environment variable with which a command acts as an operator.
+// operator returns the environment setting that makes the holdfast CLI authenticate with the harness's operator
+// certificate.
 func (c *Cluster) operator() string {
 	return identityEnv + filepath.Join(c.cfg.Dir, "ca", "operator-harness")
 }
@@ -319,7 +322,8 @@ func (c *Cluster) Exits() []Exit {
 	return append([]Exit(nil), c.exits...)
 }
 
-// AllowExit permits a member to exit by itself, as after a disk fault, until ForbidExits.
+// AllowExit marks exits of member i as expected, for example after a disk fault. This lasts until ForbidExits is
+// called.
 func (c *Cluster) AllowExit(i int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -361,7 +365,8 @@ func (c *Cluster) Stop(i int, timeout time.Duration) bool {
 	return p == nil || p.stop(timeout)
 }
 
-// expectExit marks a member's process as ending on purpose, and returns it.
+// expectExit returns member i's process and marks it as being stopped on purpose, so that its exit is not reported as a
+// failure.
 func (c *Cluster) expectExit(i int) *process {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -407,13 +412,14 @@ func (c *Cluster) Pid(i int) int {
 	return c.members[i].process.pid()
 }
 
-// Link sets the faults of the network in one direction: from one member to another, or from or to Clients.
+// Link applies the network faults in l to the traffic from one member to another. Either side may be the constant
+// Clients instead of a member.
 func (c *Cluster) Link(from, to int, l Link) error { return c.network.set(from, to, l) }
 
 // Clients stands for all clients and frontends in calls of Link and Reset.
 const Clients = -1
 
-// HealLinks removes all faults of links.
+// HealLinks removes all network faults that Link has set.
 func (c *Cluster) HealLinks() error { return c.network.heal() }
 
 // Reset breaks all connections from one member to another, or from Clients to a member.

@@ -60,8 +60,9 @@ func (c *Cluster) CheckPowerCuts() error {
 // powerCutTimeout bounds the wait for the disk operation that triggers the power failure.
 const powerCutTimeout = 200 * time.Millisecond
 
-// CutPower simulates a power failure of some members, at the nth change that the first of them makes to its disk. The
-// seed decides which unsynced changes survive. Afterwards the members are stopped, and their disks are usable again.
+// CutPower simulates a simultaneous power failure of the given members. The power fails at the nth disk change that
+// members[0] makes from now on. The seed decides which unsynced changes survive. When CutPower returns, the members are
+// stopped and their disks are usable again.
 func (c *Cluster) CutPower(members []int, nth int, seed uint64) (lost crashfs.Counts, err error) {
 	c.ops.Lock()
 	defer c.ops.Unlock()

@@ -16,7 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/crashfs"
 )
 
-// disks manages the members' folders: in one file system, each on a loop device, or each on a crashfs file system.
+// disks manages the members' data folders. The folders either share the host's file system, or each has its own loop
+// device or crashfs mount.
 type disks struct {
 	dir          string
 	own          bool // each member has a loop device
@@ -170,7 +171,8 @@ func CheckTracing() error {
 	return nil
 }
 
-// Trace injects a fault into a member's syncs until Stop; inject has the syntax of strace -e inject.
+// Trace uses strace to make member i's fsync and fdatasync calls fail or stall until Tracer.Stop is called. inject
+// describes the fault in the syntax of "strace -e inject".
 func (c *Cluster) Trace(i int, inject string) (*Tracer, error) {
 	p, err := c.starter.start(filepath.Join(c.cfg.Dir, Name(i)+".strace"), nil, "strace", "-f", "-qq", "-o", "/dev/null",
 		"-e", "trace=fsync,fdatasync,msync,sync_file_range", "-e", "inject=fsync,fdatasync:"+inject, "-p", fmt.Sprint(c.Pid(i)))
@@ -180,8 +182,8 @@ func (c *Cluster) Trace(i int, inject string) (*Tracer, error) {
 	return &Tracer{p}, nil
 }
 
-// detachTimeout bounds how long strace may take to detach. If the member was killed during a delayed sync, strace never
-// ends: it waits for the process's first thread, which cannot end before strace detaches from the thread that syncs.
+// detachTimeout is how long strace gets to detach before it is killed. strace deadlocks if the member is killed during
+// a delayed sync: it waits for the member's main thread, which cannot exit until strace releases the syncing thread.
 const detachTimeout = 2 * time.Second
 
 // Stop ends the fault injection by detaching strace. It is safe to call after the member has exited.

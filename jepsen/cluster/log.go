@@ -49,7 +49,8 @@ type archivedEntry struct {
 	entry []byte
 }
 
-// collect gathers the entries from the archives of all members, and the ranges that all archives lack.
+// collect reads the unread log entries up to the given index from all members' archives. It also returns the index
+// ranges that are missing from every archive, and the highest index that it reached.
 func (l *LogReader) collect(until uint64) (entries map[uint64]archivedEntry, missing []archive.Gap, last uint64, err error) {
 	entries = map[uint64]archivedEntry{}
 	for i := range l.cluster.Members() {

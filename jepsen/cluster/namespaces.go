@@ -18,8 +18,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// namespaces manages a network namespace for each member, connected by a bridge. For each member the bridge has a
-// second address, at which proxies listen and from which they dial. The other members know the member by that address.
+// namespaces manages one network namespace per member, all connected by a bridge. The bridge has one IP address per
+// member, for that member's proxies. Other members see only this address, so all traffic between members passes through
+// the proxies.
 type namespaces struct {
 	run         string // name of the bridge, and prefix of the namespaces' names
 	net         string // first three octets of all IP addresses, such as "10.128.7"
@@ -139,7 +140,8 @@ func (s *namespaces) heal() (err error) {
 	return err
 }
 
-// dialInside dials from a member's namespace. A socket stays in the namespace in which it was made.
+// dialInside returns a function that dials address from inside member i's network namespace. Any goroutine can use the
+// connection, because a socket stays in the namespace in which it was created.
 func (s *namespaces) dialInside(i int, address string) func(context.Context) (net.Conn, error) {
 	type dialled struct {
 		conn net.Conn

@@ -91,7 +91,7 @@ func (n *network) assignAddresses(members []*member) error {
 	return nil
 }
 
-// listenFor listens at the address at which a member's peers find it.
+// listenFor opens a listener for a proxy through which other members reach the given member.
 func (n *network) listenFor(member int) (net.Listener, error) {
 	if n.spaces == nil {
 		return listenLocal()
@@ -109,7 +109,8 @@ func (n *network) dialAs(member int, address string) func(context.Context) (net.
 	return func(ctx context.Context) (net.Conn, error) { return d.DialContext(ctx, "tcp", address) }
 }
 
-// dialClients dials a member's port for clients. Members open that port only on their own loopback interface.
+// dialClients returns a function that connects to a member's client port. That port is open only on loopback, so if the
+// member has its own network namespace, the function dials from inside it.
 func (n *network) dialClients(member int, address string) func(context.Context) (net.Conn, error) {
 	if n.spaces != nil {
 		return n.spaces.dialInside(member, address)
@@ -120,7 +121,8 @@ func (n *network) dialClients(member int, address string) func(context.Context) 
 	}
 }
 
-// routes returns the proxies through which a member reaches its peers, and clients reach it.
+// routes returns the proxy addresses that a member needs to know: one for reaching each peer, and the one at which
+// clients reach the member.
 func (n *network) routes(member int) testhooks.Routes {
 	r := testhooks.Routes{Peers: map[string]string{}, Clients: n.clients[member].address()}
 	for pair, p := range n.peers {

@@ -23,10 +23,10 @@ import (
 // spare is the number of the spare machine.
 func (c *Cluster) spare() int { return c.Members() }
 
-// operateTimeout bounds one command. The longest one waits until a new member has caught up.
+// operateTimeout is the time limit for one CLI command. It must be long enough for a newly added member to catch up.
 const operateTimeout = time.Minute
 
-// Operate runs a command of the product as an operator, and returns its output.
+// Operate runs the holdfast CLI against the cluster with an operator's certificate, and returns its output.
 func (c *Cluster) Operate(args ...string) ([]byte, error) {
 	return c.operate([]string{c.operator(), "HOLDFAST_ENDPOINTS=" + strings.Join(c.Endpoints(), ",")}, append([]string{c.cfg.Binary}, args...))
 }

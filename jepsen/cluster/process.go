@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// starter starts child processes that are killed when this process ends. Linux ties this to the thread that started the
-// child, so a single thread that never exits starts all of them.
+// starter starts child processes that are killed when this process ends. Linux sends that kill signal (Pdeathsig) as
+// soon as the thread that started the child exits, so all children are started from one long-lived thread.
 type starter struct{ work chan func() }
 
 func newStarter() *starter {

@@ -19,7 +19,8 @@ type Link struct {
 	LossPercent int           // packet loss; without network namespaces it is simulated as a retransmission delay
 }
 
-// retransmissionDelay is the delay of a lost chunk: the minimum retransmission timeout of Linux.
+// retransmissionDelay is how long data is delayed to simulate a lost packet. It is the minimum TCP retransmission
+// timeout on Linux.
 const retransmissionDelay = 200 * time.Millisecond
 
 const (
@@ -27,7 +28,8 @@ const (
 	chunkQueue = 256 // chunks in flight per connection before the sender blocks
 )
 
-// direction has the current faults of one direction. All connections between the two sides share it.
+// direction holds the faults that currently affect traffic from one machine to another. All connections between the two
+// machines share it.
 type direction struct {
 	mu      sync.Mutex
 	link    Link
@@ -50,7 +52,7 @@ func (w *direction) now() (Link, <-chan struct{}) {
 	return w.link, w.changed
 }
 
-// pass waits until the direction is not cut. It reports false if ctx ends first.
+// pass blocks while traffic in this direction is cut off. It returns false if ctx is cancelled first.
 func (w *direction) pass(ctx context.Context) bool {
 	for {
 		l, changed := w.now()
@@ -65,7 +67,7 @@ func (w *direction) pass(ctx context.Context) bool {
 	}
 }
 
-// proxy forwards connections to one address, with the faults of both directions.
+// proxy forwards TCP connections to one target address, and injects network faults in either direction.
 type proxy struct {
 	listener   net.Listener
 	dial       func(context.Context) (net.Conn, error)
@@ -149,8 +151,8 @@ type chunk struct {
 	due   time.Time
 }
 
-// forward copies data in one direction until one side closes. The delay is determined when a chunk is sent; whether the
-// link is cut is checked when it is due.
+// forward copies data in one direction until one side closes. Each chunk gets a delivery time when it is read. If the
+// link is cut at that time, the chunk waits until the link is healed.
 func (p *proxy) forward(ctx context.Context, from io.Reader, to io.Writer, w *direction) {
 	pieces := make(chan chunk, chunkQueue)
 	done := make(chan struct{})

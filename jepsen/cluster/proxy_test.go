@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// echo is a server behind a proxy that returns what it receives.
+// echo starts an echo server behind a proxy. It returns the proxy and the fault settings for its two directions.
 func echo(t *testing.T) (p *proxy, there, back *direction) {
 	l, err := listenLocal()
 	if err != nil {

@@ -269,8 +269,8 @@ func (s *Shop) Charges() (charges []Charge, err error) {
 	return payments.Payments, err
 }
 
-// Act changes a payment at the provider, as a bank or a buyer does; see docs/reference/sandbox.md. A refusal is not an
-// error: an earlier call, whose answer was lost, has already made the change.
+// Act simulates an action of a buyer or bank on a payment; docs/reference/sandbox.md lists the actions. It ignores 4xx
+// responses, because an earlier call whose response was lost may already have made the change.
 func (s *Shop) Act(payment, act string) error {
 	err := s.call(http.MethodPost, s.provider+"/sandbox/payments/"+payment+"/"+act, strings.NewReader("{}"), nil)
 	var no *refusal
@@ -280,7 +280,7 @@ func (s *Shop) Act(payment, act string) error {
 	return err
 }
 
-// refusal is an answer of the provider with an error status.
+// refusal is an HTTP error response from the payment provider.
 type refusal struct {
 	status int
 	text   string
@@ -316,7 +316,8 @@ func (s *Shop) call(method, url string, body io.Reader, into any) error {
 	return json.Unmarshal(text, into)
 }
 
-// Reconcile runs holdfast payments reconcile for an event and returns the differences.
+// Reconcile runs "holdfast payments reconcile" for an event, and returns the differences between the cluster's records
+// and the payment provider's.
 func (s *Shop) Reconcile(ctx context.Context, event string) (differences []string, err error) {
 	cmd := exec.CommandContext(ctx, s.cluster.cfg.Binary, "payments", "reconcile", event, "--payments", "sandbox", "--sandbox", s.provider,
 		"--endpoints", s.endpoints(), "--timeout", "30s", "-o", "json")

@@ -121,7 +121,8 @@ func (m *boltModel) goOn(until uint64) {
 	}
 }
 
-// check opens the file and checks that it is sound and has every confirmed transaction, and at most one more.
+// check verifies that the bbolt file is not corrupt and contains every confirmed transaction. It may contain one more,
+// which was being committed when the power failed.
 func (m *boltModel) check(path string, confirmed uint64) (err error) {
 	// A damaged page can point outside the mapped file. Turn the resulting memory fault into a panic that can be
 	// recovered.
@@ -169,8 +170,8 @@ func (m *boltModel) check(path string, confirmed uint64) (err error) {
 	})
 }
 
-// powerCut runs the writing program and cuts the power at the nth disk operation. It returns the last confirmed
-// transaction.
+// powerCut runs writeWithBolt in a child process and cuts the power at the nth disk operation. It returns the number of
+// the last transaction that the child reported as committed.
 func powerCut(t *testing.T, d *Disk, plan string, nth int, seed uint64) (confirmed uint64, counts Counts) {
 	t.Helper()
 	frozen := make(chan error, 1)
@@ -205,8 +206,8 @@ func boltUnderCuts(t *testing.T, loseSyncs, fault string, cuts int) error {
 	half, all := 0, uint64(0)
 	for i := range cuts {
 		var confirmed uint64
-		// Cut the power at the nth disk operation. A transaction takes about five, so that is within some 40
-		// transactions.
+		// Pick the disk operation at which the power fails. A transaction takes about five operations, so the failure
+		// comes within the first 40 or so transactions.
 		nth := 1 + r.IntN(200)
 		// Every fourth time, start with a new file and cut the power while bbolt is creating it.
 		if i%4 == 0 {

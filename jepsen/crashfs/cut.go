@@ -49,8 +49,8 @@ func (s *Store) Deny() {
 	s.changed.Broadcast()
 }
 
-// Cut decides which unsynced changes survive, and discards the others. Blocked operations fail, and so do all others
-// until Resume. All inodes except the root become invalid.
+// Cut simulates a power failure: it uses seed to choose which unsynced changes survive, and discards the rest. Blocked
+// operations fail, and so do all others until Resume. All inodes except the root become invalid.
 func (s *Store) Cut(seed uint64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -137,8 +137,8 @@ func (s *Store) settleFile(in *Inode, sector int64, r *rand.Rand) error {
 	return nil
 }
 
-// settleNames decides which directory operations survive: a prefix of those in each folder. An operation that affects
-// two folders survives in both or in neither.
+// settleNames randomly decides which unsynced directory operations survive the power failure. In each folder, the
+// operations up to a random point survive. A move between two folders survives in both or in neither.
 func (s *Store) settleNames(r *rand.Rand) {
 	total, kept, left := map[*Inode]int{}, map[*Inode]int{}, map[*Inode]int{}
 	for _, c := range s.names {

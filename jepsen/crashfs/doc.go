@@ -1,6 +1,5 @@
-// Package crashfs is a FUSE file system that loses unsynced data when its power is cut. A killed process keeps its data
-// in the kernel's page cache, so killing processes does not test their syncs; cutting the power of this file system
-// does.
+// Package crashfs is a FUSE file system that loses unsynced data when its power is cut. It is used to find missing
+// syncs. Killing a process cannot reveal them, because its unsynced writes survive in the kernel's page cache.
 //
 // It guarantees what POSIX guarantees, and no more:
 //

@@ -97,7 +97,7 @@ func (s *Store) note(in *Inode, c change) error {
 	return nil
 }
 
-// Sync makes a file's data or a folder's names durable.
+// Sync makes a file's data or a folder's entries durable.
 func (s *Store) Sync(in *Inode) error {
 	if err := s.enterChange(in); err != nil {
 		return err

@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// role is an environment variable for child processes. With it the test binary runs no tests: it serves a disk if the
-// value is "serve", and otherwise calls writeWithBolt with the value.
+// role is the name of an environment variable that turns the test binary into a helper process. If its value is
+// "serve", the process serves a disk. Any other non-empty value is passed to writeWithBolt.
 const role = "HOLDFAST_TEST_LOSSY"
 
 func TestMain(m *testing.M) {

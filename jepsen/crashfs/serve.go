@@ -15,8 +15,7 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 )
 
-// The protocol between a Disk and the process that serves it: a request and its answer are a line of JSON each. Only
-// the first request sets Serve.
+// A Disk and its server process exchange these messages, each as one line of JSON. Only the first request sets Serve.
 type (
 	request struct {
 		Serve   *served       `json:"serve,omitempty"`
@@ -39,7 +38,8 @@ type (
 	}
 )
 
-// Serve serves a Disk. It returns when it is asked to close or its input ends, and unmounts the file system.
+// Serve is the main loop of the child process behind a Disk. It answers requests until it is asked to close or its
+// input ends, and then unmounts the file system.
 func Serve(in io.Reader, out io.Writer) error {
 	lines, answers := bufio.NewScanner(in), json.NewEncoder(out)
 	v := &server{}
@@ -136,7 +136,7 @@ func (v *server) writeBack(ticker *time.Ticker) {
 	}
 }
 
-// close unmounts the file system even if it is in use, and exports its content.
+// close unmounts the file system even if it is in use, and exports its files for inspection (see Store.Close).
 func (v *server) close() error {
 	if v.store == nil || v.closed {
 		return nil

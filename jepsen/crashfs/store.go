@@ -146,8 +146,9 @@ func (s *Store) enterChange(inodes ...*Inode) error {
 	return s.admit(inodes...)
 }
 
-// admit returns an error if the simulated power has failed, or if an inode was created before a power failure and did not
-// survive it. While the store is frozen it waits. After an error the store is unlocked.
+// admit checks whether an operation on the inodes may proceed, and blocks while the store is frozen. It returns an
+// error if the simulated power has failed or an inode is no longer valid. The caller must hold s.mu; admit unlocks it
+// on error.
 func (s *Store) admit(inodes ...*Inode) error {
 	switch {
 	case s.power == powered:

@@ -247,8 +247,8 @@ func TestALargeWriteIsTornAtSectorsAndNowhereElse(t *testing.T) {
 	}
 }
 
-// Every byte of the file identifies the write that made it. After a power failure each byte must belong to a write
-// since the last sync, or to that sync, and sectors must not mix writes in impossible ways.
+// Each write uses its own byte value, so every byte of the file shows which write produced it. After a power failure,
+// each byte must be zero, its last synced value, or a value that was written later.
 func TestEveryByteIsOneThatWasWritten(t *testing.T) {
 	for seed := range uint64(100) {
 		r := rand.New(rand.NewPCG(seed, 1))

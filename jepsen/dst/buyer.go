@@ -104,8 +104,8 @@ func (b *buyer) drawSelections() []command.SeatSelection {
 	return []command.SeatSelection{want}
 }
 
-// sendInvalid misuses the hold's id: another buyer releases the hold or pays for it, or the id is used for another
-// command.
+// sendInvalid occasionally sends a command that the shard must refuse. Either another buyer tries to release or pay for
+// this buyer's hold, or a different command reuses the hold's id.
 func (b *buyer) sendInvalid() {
 	other := holdfast.BuyerID{99}
 	switch b.random.IntN(12) {
@@ -119,8 +119,8 @@ func (b *buyer) sendInvalid() {
 	}
 }
 
-// attempt begins an attempt to pay, creates the payment and has the buyer confirm it. It reports whether the visit
-// continues.
+// attempt makes one attempt to pay for the hold: it tells the shard, creates the payment at the provider, and has the
+// buyer confirm it. It reports whether the visit continues.
 func (b *buyer) attempt(number, last holdfast.Attempt) bool {
 	w, s := b.w, b.step
 	capture := holdfast.CaptureManual
@@ -181,7 +181,8 @@ func (b *buyer) attempt(number, last holdfast.Attempt) bool {
 	return true
 }
 
-// returnToShop has the frontend check the payment when the buyer returns, and sometimes a second time.
+// returnToShop simulates the buyer coming back from the provider's payment page, which makes the frontend check the
+// payment's status, possibly more than once.
 func (b *buyer) returnToShop(ref payment.Ref) {
 	w := b.w
 	if b.random.IntN(3) == 0 {

@@ -11,15 +11,19 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Names of the checks, with the invariants of docs/invariants.md.
+// These are the names of the checks. Labels such as I4 refer to the invariants in docs/invariants.md.
 const (
-	CheckMachine  = "machine"     // fsm.Machine.Check finds no violation of I1, I2, I4, I7 or I8
-	CheckTime     = "I4 clock"    // the hold clock counts no time twice, and omits none while there is a leader
-	CheckHolds    = "I4 holds"    // no hold ends before the deadline that its buyer was told; holds are complete and within the limit
-	CheckOwner    = "owner"       // only the buyer who owns a hold can change, release or pay for it
-	CheckRepeats  = "I7 repeats"  // a repeated command returns its first outcome, or is refused once its id has expired
-	CheckAnswers  = "I7 answers"  // every answer to a caller agrees with the log, and no request succeeds twice
-	CheckMoney    = "I8 money"    // no money moves without a decision of the shard; in the end the provider's records agree with the shard's
+	CheckMachine = "machine"  // fsm.Machine.Check finds no violation of I1, I2, I4, I7 or I8
+	CheckTime    = "I4 clock" // the hold clock counts no time twice, and omits none while there is a leader
+	// CheckHolds verifies that no hold ends before the deadline that its buyer was told, and that each hold has all
+	// requested seats and respects the buyer's ticket limit.
+	CheckHolds   = "I4 holds"
+	CheckOwner   = "owner"      // only the buyer who owns a hold can change, release or pay for it
+	CheckRepeats = "I7 repeats" // a repeated command returns its first outcome, or is refused once its id has expired
+	CheckAnswers = "I7 answers" // every answer to a caller agrees with the log, and no request succeeds twice
+	// CheckMoney verifies that every capture, void and refund was first decided by the shard, and that the provider's
+	// final records agree with the shard's.
+	CheckMoney    = "I8 money"
 	CheckLiveness = "liveness"    // some time after the last fault no hold, effect or payment is pending
 	CheckSnapshot = "I10 restore" // a restored machine has the same state as one that was never restored
 	CheckBounds   = "I11 bounds"  // leases and other state stay within their limits
@@ -28,7 +32,7 @@ const (
 // checker compares the entries of the log, the state of the machine, and the answers that callers received.
 type checker struct {
 	decided            map[holdfast.CommandID]firstOutcome
-	reportedNotDone    map[holdfast.CommandID]bool // reported to the caller as not attempted or refused
+	reportedNotDone    map[holdfast.CommandID]bool // commands that their callers were told had not been executed
 	requests           map[holdfast.CommandID]*request
 	succeeded          map[*request]bool // requests with outcome OK
 	openHolds          []confirmedHold
@@ -176,7 +180,8 @@ func (b *checker) checkCommand(s *shard, cmd []byte, r *command.Result) {
 	b.recordOutcome(w, cmd, r)
 }
 
-// recordOutcome records what a successful command promises to a buyer.
+// recordOutcome updates the checker's list of open holds after a successful command, so that later checks know what the
+// buyer was promised.
 func (b *checker) recordOutcome(w *simulation, cmd []byte, r *command.Result) {
 	switch command.KindOf(cmd) {
 	case command.KindHold:
@@ -276,8 +281,8 @@ func (b *checker) checkHolds(s *shard) {
 	}
 }
 
-// onAnswer checks that the answer a caller received agrees with the log. A failure or an unrecorded refusal is checked
-// only on the first attempt, since an earlier attempt may still take effect.
+// onAnswer checks that the answer a caller received agrees with the log. An answer that says the command was not
+// executed is checked only if this was the first attempt. After a retry, an earlier attempt may still take effect.
 func (b *checker) onAnswer(w *simulation, r *request, id holdfast.CommandID, first bool, outcome holdfast.Outcome, failure *holdfast.Error) {
 	w.trace("answer", r.kind.String(), uint64(outcome), uint64(holdfast.KindOf(asError(failure))))
 	decided, known := b.decided[id]
@@ -329,7 +334,7 @@ func (b *checker) onRefund(w *simulation, i *storedPayment) {
 	}
 }
 
-// checkLeases checks that a member does not lease more effects to workers than the limits allow.
+// checkLeases checks that the number of outbox tasks that a member has handed out to workers stays within the limits.
 
 func (b *checker) checkLeases(w *simulation, m *member) {
 	if m.leases.Count() > outbox.LeasesMax || m.leases.Count() > len(w.provider.intents)*4+16 {
@@ -339,7 +344,8 @@ func (b *checker) checkLeases(w *simulation, m *member) {
 
 func (b *checker) onPermit(w *simulation) {
 	b.permits++
-	// Allow 4 more requests per second for the spare budgets, which come on top of the provider's limits.
+	// Allow 4 extra requests per second, because each worker has a small spareBudget that it uses while there is no
+	// leader.
 	rate := float64(providerLimits.ReadsPerSecond + providerLimits.WritesPerSecond + 4)
 	if most := rate*(w.now.Seconds()+2) + float64(b.leaderChanges)*rate; float64(b.permits) > most {
 		w.fail(CheckBounds, "%d permits for provider requests were granted in %v", b.permits, w.now)

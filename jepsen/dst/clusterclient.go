@@ -55,7 +55,7 @@ type attempt struct {
 
 func (a *attempt) isWaiting() bool { return a.c != nil && !a.ended && !a.abandoned }
 
-// end reports the result to the caller after a delay.
+// end finishes the attempt: it reports the result to the caller after a delay.
 func (a *attempt) end(after time.Duration, failure *holdfast.Error, results []byte, clock holdfast.Clock) {
 	if !a.isWaiting() {
 		return
@@ -171,7 +171,8 @@ func (c *clusterClient) refresh() {
 	}
 }
 
-// validUntil returns the expiry of new command ids. It asks for the shard's clock if none was seen recently.
+// validUntil returns the expiry time to put in a new command id. If the client has no recent reading of the shard's
+// hold clock, it fetches one first.
 func (c *clusterClient) validUntil(f *coroutine, deadline time.Duration) (holdfast.Clock, *holdfast.Error) {
 	for wait := (retry.Backoff{}); ; {
 		if until, ok := c.clock.ValidUntil(c.w.now + time.Second); ok {
@@ -194,7 +195,8 @@ func newID(random *rand.Rand, until holdfast.Clock) holdfast.CommandID {
 	return holdfast.NewCommandID(until, suffix)
 }
 
-// request is a command with all ids under which it was sent.
+// request records all ids under which one logical command was sent, so that the checker can detect if it is executed
+// twice.
 type request struct {
 	kind command.Kind
 	ids  []holdfast.CommandID

@@ -17,7 +17,7 @@ type coroutine struct {
 	resume   func() (struct{}, bool)
 	stop     func()
 	yield    func(struct{}) bool
-	parked   uint64 // resume count; a waker is valid only until this changes
+	parked   uint64 // incremented on each resume, which invalidates the callbacks that waker returned earlier
 	running  bool
 	finished bool
 	ended    func() // called when the function has ended for any reason
@@ -49,7 +49,8 @@ func (w *simulation) spawn(who string, random *rand.Rand, body func(f *coroutine
 	return f
 }
 
-// waker returns a function that resumes the coroutine from its next park, once.
+// waker returns a callback that resumes the coroutine after its next call to park. The callback does nothing if the
+// coroutine has already been resumed.
 func (f *coroutine) waker() func() {
 	token := f.parked
 	return func() {
@@ -63,7 +64,7 @@ func (f *coroutine) waker() func() {
 	}
 }
 
-// park suspends the coroutine until a waker that was made since the last park is called.
+// park suspends the coroutine until a callback returned by waker resumes it.
 func (f *coroutine) park() {
 	if f.running = false; !f.yield(struct{}{}) {
 		panic(killed{})
@@ -75,7 +76,8 @@ func (f *coroutine) sleep(d time.Duration) {
 	f.park()
 }
 
-// kill ends a suspended coroutine, as when its process dies. A running one ends itself with die.
+// kill ends a suspended coroutine, to simulate a crash of its process. It does nothing to the running coroutine, which
+// must call die instead.
 func (f *coroutine) kill() {
 	if f.finished || f.running {
 		return

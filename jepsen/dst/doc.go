@@ -1,10 +1,10 @@
-// Package dst is a deterministic simulation of the product's single-threaded parts: the state machine and its encoding,
-// the hold clock, leases and rate budgets of effects, the execution of payment work, and the retry logic of the client.
-// Network, log, processes and payment provider are simulated around them, in virtual time.
+// Package dst is a deterministic simulation of holdfast's single-threaded parts: the state machine and its encoding,
+// the hold clock, the code that hands out and executes captures and refunds, and the client's retry logic. Network,
+// log, processes and payment provider are simulated around them, in virtual time.
 //
-// Everything runs in one goroutine. Code that waits runs in coroutines that switch at defined points. There is no real
-// time, no map order, and all randomness comes from the seed. So a seed always gives the same trace, and a failing plan
-// fails again and can be minimised.
+// Everything runs in one goroutine. Code that waits runs in coroutines that switch at defined points. Nothing depends
+// on real time or on map iteration order, and all randomness comes from the seed. A seed therefore always gives the
+// same run, so a failure can be reproduced and minimised.
 //
 //	plan.go         buyers and faults, drawn from a seed
 //	simulation.go   virtual time, randomness and the trace; coroutine.go: code that waits

@@ -41,7 +41,7 @@ func TestTraceIsDeterministic(t *testing.T) {
 	}
 }
 
-// TestManySeeds plays enough seeds for every kind of event to occur.
+// TestManySeeds runs the simulation with enough seeds for every kind of simulated event to occur.
 func TestManySeeds(t *testing.T) {
 	seeds := uint64(120)
 	if testing.Short() {
@@ -150,7 +150,7 @@ func TestBugNames(t *testing.T) {
 	}
 }
 
-// TestSavedPlans plays minimised plans that once failed.
+// TestSavedPlans is a regression test: it reruns the plans in testdata, each of which once revealed a bug.
 func TestSavedPlans(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.json")
 	if err != nil || len(files) == 0 {

@@ -38,7 +38,7 @@ func (w *simulation) injectFault(s Step) {
 	}
 }
 
-// faultOf returns the provider's fault window for the given kind.
+// faultOf returns the field that records how long a provider fault of kind k is active.
 func (b *paymentProvider) faultOf(k Kind) *faultWindow {
 	switch k {
 	case ProviderDown:

@@ -30,7 +30,8 @@ type minimiser struct {
 	plays   int
 }
 
-// try runs a candidate, and keeps it if it fails the same check.
+// try runs plan p. If p fails the same check as the original plan, it becomes the new smallest plan and try returns
+// true.
 func (m *minimiser) try(p Plan) bool {
 	if m.plays >= playsMax {
 		return false
@@ -47,11 +48,12 @@ func (m *minimiser) try(p Plan) bool {
 	return false
 }
 
-// seedsPerPlan is the number of seeds tried for each candidate, since removing steps can change the randomness of the
-// others.
+// seedsPerPlan is how many seeds are tried for each shortened plan. Removing a step can change the random choices in
+// the rest of the run, so the failure may reappear only with another seed.
 const seedsPerPlan = 3
 
-// removeSteps removes spans of steps, long ones first.
+// removeSteps tries to delete runs of consecutive steps from the plan, longest runs first. It reports whether the plan
+// became smaller.
 func (m *minimiser) removeSteps() (smaller bool) {
 	for n := len(m.plan.Steps); n >= 1; n /= 2 {
 		for at := 0; at < len(m.plan.Steps); {

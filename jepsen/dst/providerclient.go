@@ -16,7 +16,7 @@ type providerClient struct {
 
 var _ payment.Provider = (*providerClient)(nil)
 
-const callTimeout = 10 * time.Second // settle.CallTimeout
+const callTimeout = 10 * time.Second // same as settle.CallTimeout
 
 // request simulates one call to the provider and waits for the answer. The act function runs when the request arrives.
 // Under faults it may run twice, or after the sender has given up.
@@ -125,7 +125,7 @@ func (t *providerClient) Void(_ context.Context, act payment.Operation) (p payme
 func (t *providerClient) Refund(_ context.Context, act payment.Operation) (r payment.Refund, err error) {
 	if t.b.w.injected == RefundRepeated {
 		t.b.w.serial++
-		// A new effect id makes the provider treat this retry as a new refund.
+		// Inject the bug: the effect id is the refund's idempotency key, so a new id makes the provider refund again.
 		act.Effect = holdfast.EffectID(1<<40 + t.b.w.serial)
 	}
 	err = t.request("refund", func() (err error) {

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Result is the result of a plan.
+// Result is the outcome of one simulation run.
 type Result struct {
 	Hash      uint64        // hash of the trace
 	Duration  time.Duration // length of the run in virtual time
@@ -22,8 +22,8 @@ type Options struct {
 	Trace bool // whether to fill in Result.Trace
 }
 
-// settleTimeout bounds the time from the last fault until everything is settled. It covers the longest deadline and the
-// longest pause before a retry.
+// settleTimeout is how long after the last fault all holds and payments must be finished. It allows for the longest
+// hold deadline and the longest retry delay.
 const settleTimeout = 5 * time.Minute
 
 // Play runs a plan. The same plan always gives the same result.

@@ -355,7 +355,7 @@ func (s *shard) loseLeader(dies bool, after time.Duration) {
 	s.elect(after)
 }
 
-// answerEarly answers callers before their entry is committed, for the bug AnswerBeforeCommit.
+// answerEarly implements the deliberate bug AnswerBeforeCommit: it answers callers before their log entry is committed.
 func (s *shard) answerEarly(e *entry) {
 	view := s.machine.StateView()
 	defer view.Release()

@@ -78,8 +78,8 @@ func (w *simulation) onPanic(r any) {
 	panic(r)
 }
 
-// event is a function that runs at an instant. Events of the same instant run in the order in which they were
-// scheduled.
+// event is a function that is scheduled to run at a point in virtual time. Events with the same time run in the order
+// in which they were scheduled.
 type event struct {
 	at     time.Duration
 	serial uint64
@@ -148,7 +148,7 @@ func (w *simulation) mixBytes(b []byte) {
 	}
 }
 
-// trace adds an event to the trace: its name, its subject, and two numbers.
+// trace records one step of the simulation in the trace and its hash: what happened, to whom, and two numeric details.
 func (w *simulation) trace(what, who string, a, b uint64) {
 	w.mix(uint64(w.now))
 	for _, s := range [2]string{what, who} {
@@ -169,8 +169,8 @@ func newRandom(seed, a uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, a)
 // randomPart returns the random part of a hold's id. It does not change when other steps are removed from the plan.
 func randomPart(id holdfast.HoldID) uint64 { return binary.LittleEndian.Uint64(id[6:]) }
 
-// randomFor returns a new random source on every call. The about argument names an independent stream, so calls with
-// other values do not affect the result.
+// randomFor returns a new random source for a subject, such as one payment, which the argument identifies. The source
+// depends only on the plan's seed, the subject, and the number of earlier calls for that subject.
 func (w *simulation) randomFor(about uint64) *rand.Rand {
 	w.randomUses[about]++
 	return newRandom(w.plan.Seed+w.randomUses[about], about)
@@ -181,7 +181,7 @@ type network struct {
 	lostAnswers, lostRequests, doubled, slow faultWindow
 }
 
-// faultWindow is a temporary fault: it is active up to the time until, with a severity of size.
+// faultWindow describes a temporary fault by its end time (until) and its severity (size).
 type faultWindow struct {
 	until time.Duration
 	size  int

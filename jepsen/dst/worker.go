@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// worker is a payment worker process. It leases effects from the leader and runs the product's payment code for
-// each.
+// worker simulates a payment worker process. It fetches pending tasks (effects), such as captures and refunds, from the
+// leader, and executes them with the real code of package settle.
 type worker struct {
 	w               *simulation
 	name            string
@@ -30,7 +30,7 @@ type worker struct {
 	dead            bool
 	dieIn           int // calls of maybeDie left before the worker crashes; 0: never
 	// rateLimited is set when the provider rate-limits a request. The worker tells the leader when it next asks for
-	// permits.
+	// permission to call the provider.
 	rateLimited   bool
 	spareBudget   *payment.RateBudget
 	spareBudgetAt time.Duration
@@ -49,8 +49,8 @@ const (
 // providerLimits are deliberately low, so that the simulation exercises rate limiting.
 var providerLimits = payment.Limits{ReadsPerSecond: 8, WritesPerSecond: 8, Burst: time.Second}
 
-// startWorker starts a worker process. A restarted worker keeps its name; life distinguishes its incarnations, so that
-// each gets different random numbers.
+// startWorker starts a worker process. A restarted worker keeps its name. The life argument differs for each restart,
+// so that the new process gets different random numbers.
 func (w *simulation) startWorker(place int, life uint64) {
 	k := &worker{w: w, name: "settle" + string(rune('a'+place)), random: newRandom(w.plan.Seed, 1<<33+uint64(place)<<16+life),
 		spareBudget: payment.NewRateBudget(payment.Limits{ReadsPerSecond: 1, WritesPerSecond: 1}), spareBudgetAt: w.now}
@@ -87,7 +87,7 @@ func (k *worker) spawn(random *rand.Rand, body func(f *coroutine)) {
 	k.coroutines = append(k.coroutines, k.w.spawn(k.name, random, body))
 }
 
-// poll asks the leader for effects at intervals.
+// poll periodically asks the leader for pending tasks, such as captures and refunds.
 func (k *worker) poll() {
 	if k.dead {
 		return
@@ -117,7 +117,8 @@ func (k *worker) poll() {
 	})
 }
 
-// execute carries out one effect, such as a capture or refund. Its requests time out when the lease expires.
+// execute carries out one effect, such as a capture or refund. Its requests time out when the worker's lease on the
+// effect expires.
 func (k *worker) execute(f *coroutine, e fsm.EffectView) {
 	w := k.w
 	f.deadline = w.now + outbox.LeaseTTL
@@ -142,7 +143,7 @@ func (k *worker) onWebhook(i *storedPayment, h payment.WebhookEvent, answer func
 	})
 }
 
-// executor returns the product's payment code, connected to the simulated cluster and provider.
+// executor returns a real settle.Executor, connected to the simulated cluster and provider.
 func (k *worker) executor(f *coroutine) *settle.Executor {
 	w := k.w
 	return &settle.Executor{

@@ -12,8 +12,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// EDN writes the operations as a Jepsen history: one map on each line, ordered by time. An :invoke is followed by :ok,
-// :fail (refused) or :info (unknown). Faults are operations of the :nemesis.
+// EDN writes the history in the EDN format of the original Jepsen tools: one map per line, ordered by time. Each
+// :invoke is followed by :ok, :fail (refused) or :info (unknown outcome). Faults appear as operations of the :nemesis
+// process.
 func (h *History) EDN(to io.Writer) error {
 	var events []ednEvent
 	for i := range h.Operations {
@@ -36,8 +37,8 @@ type ednEvent struct {
 	process, kind, f, value string
 }
 
-// ednEvents returns the two events of an operation. In Jepsen a process cannot continue after an operation with an
-// unknown outcome, so every operation has its own process.
+// ednEvents returns the invocation and the completion of an operation. Each operation gets its own Jepsen process
+// number, because Jepsen does not let a process continue after an unknown outcome.
 func ednEvents(number int, o *Operation) []ednEvent {
 	process, f := fmt.Sprint(number), ":"+o.Kind.String()
 	value := func(more string) string {
