@@ -7,9 +7,9 @@ import (
 
 // CurrencyRule says how amounts in a currency are written, and which amounts the payment provider accepts.
 //
-// An amount in holdfast is a whole number of minor units: the smallest unit in which prices are written, such as cents
-// for eur and whole krónur for isk. Stripe counts a few currencies in smaller units; Money.ProviderAmount and
-// MoneyFromProvider convert.
+// holdfast stores an amount as a whole number of minor units: the smallest unit used in prices, such as cents for EUR
+// and whole krónur for ISK. Stripe uses smaller units for a few currencies. Money.ProviderAmount and MoneyFromProvider
+// convert between the two.
 type CurrencyRule struct {
 	Decimals   int   // digits after the decimal point: 0, 2 or 3
 	PerMinor   int64 // how many of Stripe's units make one minor unit: 1 or 100
@@ -17,20 +17,21 @@ type CurrencyRule struct {
 	ChargeMin  int64 // the smallest total that can be charged, in minor units
 	ChargeMax  int64 // the largest total that can be charged, in minor units
 
-	// Uncharged is true if the payment provider does not support this currency. Only events without payment rules can
-	// use it.
+	// Uncharged is true if the payment provider does not support this currency. Only events that take no online
+	// payments can use it.
 	Uncharged bool
-	// Successor is set for a currency that is no longer in use: the currency that replaced it.
+	// Successor is the currency that replaced this one. It is empty if this currency is still in use.
 	Successor Currency
 }
 
 // providerAmountMax is Stripe's general limit for an amount, in Stripe's units: eight digits.
 const providerAmountMax = 99_999_999
 
-// currencyRules lists the currencies whose rules differ from those in twoDecimals. The method Rule replaces zero fields
-// by defaults. Sources: ISO 4217; docs.stripe.com/currencies (2026) for cards. ISO 4217 gives mga two decimals, but
-// prices are written, and charged by Stripe, in whole ariary. Stripe requires whole forints and Taiwan dollars for
-// payouts only, so charges have no such rule.
+// currencyRules lists the currencies that need special rules; twoDecimals lists the rest. Currency.Rule fills in
+// defaults for zero fields. The sources are ISO 4217 and docs.stripe.com/currencies (2026).
+//
+// MGA has two decimals in ISO 4217, but none here, because shops and Stripe use whole amounts. HUF and TWD keep their
+// decimals, because Stripe requires whole amounts only for payouts, not for charges.
 var currencyRules = map[Currency]CurrencyRule{
 	"bif": {}, "clp": {}, "djf": {}, "gnf": {}, "kmf": {}, "krw": {}, "mga": {}, "pyg": {}, "rwf": {}, "vnd": {},
 	"vuv": {}, "xaf": {}, "xof": {}, "xpf": {}, "jpy": {ChargeMin: 50, ChargeMax: 9_999_999_999},
@@ -58,7 +59,8 @@ var currencyRules = map[Currency]CurrencyRule{
 	"hrk": {Decimals: 2, Successor: "eur"},                 // Croatia adopted the euro in 2023
 }
 
-// twoDecimals lists the other currencies: two decimals, and no minimum charge stated by Stripe.
+// twoDecimals lists the known currencies that are not in currencyRules. They have two decimals, and Stripe states no
+// minimum charge for them.
 const twoDecimals = " " +
 	"afn all amd ang aoa ars awg azn bam bbd bdt bmd bnd bob bsd btn bwp byn bzd cdf cny crc cup cve dop dzd " +
 	"egp ern etb fjd fkp gel ghs gip gmd gtq gyd hnl htg ils irr jmd kes kgs khr kpw kyd kzt lak lkr lrd lsl " +
@@ -66,8 +68,8 @@ const twoDecimals = " " +
 	"sdg shp sle sos srd ssp std stn svc syp szl tjs tmt top try ttd twd tzs uah uyu uzs ves wst xcd xcg yer " +
 	"zar zmw zwg "
 
-// uncharged lists the currencies above in which Stripe does not charge. Source: the list of currencies that Stripe's
-// API returns for an unknown currency (2026).
+// uncharged lists the known currencies that Stripe does not support. They were missing from the list of valid
+// currencies in Stripe's "Invalid currency" error in 2026.
 const uncharged = " cup ern iqd irr kpw lyd mru sdg ssp stn syp tmt ves zwg "
 
 // Rule returns the rules of a currency. known is false for a code that is not in the table, which is then treated as a

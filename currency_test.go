@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// Checks the currency table against docs.stripe.com/currencies, using a price of 7 in each currency, both as displayed
-// and in Stripe's units.
+// This test checks the currency table against docs.stripe.com/currencies. For a price of 7 in each currency, it checks
+// the displayed text and the amount that is sent to Stripe.
 func TestCurrenciesMatchStripe(t *testing.T) {
 	codes := strings.Fields(twoDecimals)
 	for c := range currencyRules {
@@ -62,7 +62,7 @@ func TestDecimal(t *testing.T) {
 	}
 }
 
-// Stripe does not charge in some currencies: its API answers "Invalid currency".
+// Currencies that Stripe rejects with "Invalid currency" must be marked as Uncharged.
 func TestCurrenciesThatStripeDoesNotCharge(t *testing.T) {
 	for c, want := range map[Currency]bool{"iqd": true, "lyd": true, "mru": true, "syp": true, "eur": false, "kwd": false, "ghs": false, "xcg": false} {
 		if rule, known := c.Rule(); !known || rule.Uncharged != want {

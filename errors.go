@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Kind classifies a request that failed without being accepted or refused by the shard, and tells the caller what to do
-// next. The numbers are sent on the wire: add new ones at the end, and never change them.
+// Kind classifies an Error, and tells the caller what to do next, such as whether to retry. The numbers are sent on the
+// wire: add new ones at the end, and never change them.
 type Kind uint8
 
 // The kinds of errors.
@@ -32,7 +32,7 @@ const (
 	// Halted: the shard stopped on this node because an assertion failed. Other nodes may still serve it. An operator
 	// has to look into it.
 	Halted Kind = 8
-	// Compacted: the requested revision is no longer kept. Start again from the current state.
+	// Compacted: the caller asked for changes that are too old to be available. Read the current state instead.
 	Compacted Kind = 9
 	// Internal: a bug in holdfast. Report it.
 	Internal Kind = 10
@@ -90,8 +90,9 @@ func (e *Error) Error() string {
 	return b.String()
 }
 
-// Unwrap returns the cause, unless that is another Error. errors.Is then sees only the outermost kind: a cause such as
-// NotLeader (not attempted) must not hide that an earlier attempt may have been executed.
+// Unwrap returns the first underlying cause that is not itself an Error, so that errors.Is matches only the outermost
+// Kind. Otherwise an Unknown error that wraps NotLeader would match NotLeader, and the caller would wrongly conclude
+// that the command was never executed.
 func (e *Error) Unwrap() error {
 	var inner *Error
 	if errors.As(e.Err, &inner) {
@@ -113,7 +114,7 @@ func MovedError(event EventID, ask ShardID) *Error {
 		" is moving to another shard; nothing was changed. If this lasts, repeat the command holdfast event move"}
 }
 
-// Moved reports whether e is a MovedError.
+// Moved reports whether e was created by MovedError, meaning that the client should try another shard.
 func (e *Error) Moved() bool { return e.Kind == Unavailable && e.Field == "shard" }
 
 // KindOf returns the kind of the outermost Error in err's chain: 0 for nil, Internal when the chain has no Error.

@@ -69,8 +69,8 @@ func TestKindOfOtherErrors(t *testing.T) {
 	}
 }
 
-// A command with an unknown outcome stays unknown, even if a later attempt is refused. If errors.Is saw NotLeader in
-// the cause, a caller would create a new id and could hold seats twice.
+// An Unknown error (the command may have been executed) must not match a NotLeader error (not executed) that it wraps.
+// Otherwise a caller would retry with a new command id, and could hold seats twice.
 func TestErrorsIsMatchesOutermostKindOnly(t *testing.T) {
 	cause := &holdfast.Error{Kind: holdfast.NotLeader, Op: "propose", Err: context.DeadlineExceeded}
 	err := fmt.Errorf("client: %w", &holdfast.Error{Kind: holdfast.Unknown, Op: "hold create", Err: cause})

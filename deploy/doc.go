@@ -1,3 +1,4 @@
-// Package deploy checks the files in this folder with the tools that use them. It is a module of its own, so that the
-// product does not depend on the types of Kubernetes. .ci/deploy installs the tools and runs it.
+// Package deploy tests the deployment files in this folder with the real tools, such as helm and promtool. It is a
+// separate Go module, so that holdfast itself does not depend on Kubernetes libraries. The script .ci/deploy installs
+// the tools and runs the tests.
 package deploy

@@ -132,8 +132,8 @@ func TestPodsRunInTheImage(t *testing.T) {
 		return m.command("hub", map[string]string{"/identity": volumes + "/anna"}, "cluster", "health",
 			"--identity=/identity", "--endpoints=10.0.0.1:7400")
 	})
-	// "holdfast version" prints the version of the time zone data. On the host, the binary prefers the system's data if
-	// that is newer, so different output means that the embedded data is out of date.
+	// Check that the time zone database embedded in the binary is current. "holdfast version" prints the version in
+	// use: the embedded one inside the image, but the system's on this host if that is newer.
 	if inside, err := m.command("hub", nil, "version").Output(); err != nil ||
 		string(inside) != run(t, "holdfast", "version") {
 		t.Errorf("the zone data of the image is older than this machine's: run timezone/update.sh: %s, %v", inside, err)

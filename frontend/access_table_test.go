@@ -9,18 +9,22 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/page"
 )
 
-// access lists a route's expected responses to each kind of visitor who tries to reach a seatOwner's data.
+// access is one row of accessTable. It gives the response that each kind of visitor must get when they use a route to
+// reach the data of another buyer, the owner.
 type access struct {
 	stranger expected // a visitor without any cookie or token
 	other    expected // a visitor with their own identity and queue entry in the same event
-	token    expected // an API client with only its own queue token; zero means the same as other
-	signedIn expected // a visitor who has no queue entry and has signed in on a browser that an owner used before
-	newcomer expected // replaces stranger for events that require no sign-in; zero means no difference
+	// token is for an API client that has only its own queue token. If it is unset, the field `other` applies.
+	token    expected
+	signedIn expected // a visitor without a queue entry who signed in on the owner's browser
+	// newcomer, if set, is used instead of the field `stranger` for events that require no sign-in.
+	newcomer expected
 
 	body any        // the API request body, or a function that builds it for an owner
 	form url.Values // the form fields to post; nil if the route takes no form
 
-	shows string // a key of seatOwner.secrets that is public on this route, and so is not a leak
+	// shows names an entry of seatOwner.secrets that this route may reveal without failing the test.
+	shows string
 }
 
 func (x access) forStranger() expected { return x.stranger }
@@ -46,8 +50,8 @@ func public(status int) expected  { return expected{isPublic, status} }
 func own(status int) expected     { return expected{isOwn, status} }
 func refused(status int) expected { return expected{isRefused, status} }
 
-// is reports whether a response has the expected status and class. A refused form redirects instead of returning an
-// error status, so the refusal is detected from the notice cookie.
+// is reports whether got has the expected status and class. A rejected form submission gets a redirect rather than an
+// error status, so this also looks at the cookie that carries the error message to the next page.
 func (e expected) is(got answer, isPageRoute bool) bool {
 	no := got.status >= http.StatusBadRequest
 	for _, c := range (&http.Response{Header: got.header}).Cookies() {
@@ -90,7 +94,7 @@ var accessTable = map[string]access{
 	"GET /api/v1/keys":           everybody(public(200)),
 	"GET /api/v1/events":         everybody(public(200)),
 	"GET /api/v1/events/{event}": everybody(public(200)),
-	// The seat map names every row, so finding an owner's row in it is not a leak.
+	// The test normally treats the label of an owner's row as a secret, but the seat map has to list every row.
 	"GET /api/v1/events/{event}/map":    {stranger: public(200), other: public(200), signedIn: public(200), shows: rowOfSeats},
 	"GET /api/v1/events/{event}/seats":  everybody(public(200)),
 	"GET /api/v1/events/{event}/stream": everybody(public(200)),

@@ -20,9 +20,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// TestAccess calls every route as visitors who must not see or change other people's data. accessTable has the expected
-// answers. After each request the owners' data must be unchanged, and the answer must not contain any of the owners'
-// secrets.
+// TestAccess checks that no route lets a visitor see or change another buyer's data. It calls every route as several
+// kinds of visitor, and compares the responses with accessTable. Each request must leave the other buyers' data
+// unchanged, and its response must reveal none of it.
 func TestAccess(t *testing.T) {
 	for _, identity := range []command.Identity{command.ByLink, command.Anonymous} {
 		t.Run(identityNames[identity], func(t *testing.T) {
@@ -42,7 +42,7 @@ func TestAccess(t *testing.T) {
 	}
 }
 
-// TestAccessTableHasNoOldRoutes finds rows whose route was renamed or removed.
+// TestAccessTableHasNoOldRoutes checks that every route in accessTable still exists.
 func TestAccessTableHasNoOldRoutes(t *testing.T) {
 	routes := newTestCluster(t, hallSpec("evening")).serve().routes()
 	for pattern := range accessTable {
@@ -80,8 +80,9 @@ type accessTest struct {
 	others   int // number of unauthorized visitors created so far
 }
 
-// newAccessTest sells all seats of an event: one owner has an open hold, one a payment under way, one a paid order, and
-// one an order to be paid again. The last owner is in the waiting room and on the waitlist.
+// newAccessTest creates an event and five buyers (owners) in different states. Four of them take all the seats: one has
+// an open hold, one is paying, one has a paid order, and one has an order whose payment failed. The fifth is in the
+// waiting room and on the waitlist.
 func newAccessTest(t *testing.T, identity command.Identity) *accessTest {
 	spec := pricedSpec()
 	spec.Prices.Types = []command.PriceType{{Name: "adult"}}
@@ -370,8 +371,8 @@ func (a *accessTest) tryAs(v visitorKind, o *seatOwner, pattern string, row acce
 	}
 }
 
-// findSecrets fails the test if a response leaks an owner's secret. It ignores secrets that the request itself
-// contained, and the one secret that is public on this route (the "shown" argument).
+// findSecrets fails the test if the response contains an owner's secret. Two exceptions are allowed: secrets that were
+// part of the request (`sent`), and the secret that this route may reveal (`shown`).
 func (a *accessTest) findSecrets(about, sent, shown string, got answer) {
 	a.Helper()
 	text := a.text(got)

@@ -16,9 +16,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Access codes. If a sale phase requires an access code, visitors enter their code once, on the event page or when they
-// join the waiting room. The browser keeps it in a cookie, and each request for seats contains it. The shard counts its
-// use.
+// This file handles access codes, which admit visitors to a restricted sale phase such as a presale. A visitor enters
+// the code once, and the browser keeps it in a cookie. The frontend passes the code to the shard with each request for
+// seats, and the shard counts how often it has been used.
 
 // cookieCode is the name prefix of the cookie that stores a visitor's access code. The event id is appended to it.
 const cookieCode = "hf_code_"
@@ -50,8 +50,9 @@ func storedCode(r *http.Request, event *eventcache.Event) string {
 	return c.Value
 }
 
-// accessCode returns the credential that lets the visitor buy. It is derived from the access code, or
-// from the verified mail address. It is zero if the visitor has none.
+// accessCode returns the visitor's credential for a restricted sale phase. It is derived from code if that is not
+// empty. In a phase for invited email addresses, it is otherwise derived from the visitor's verified address. It is
+// zero if the visitor has neither.
 func (s *Server) accessCode(r *http.Request, a account, event *eventcache.Event, code string) holdfast.AccessCode {
 	if code != "" {
 		return command.AccessCodeOf(code)
@@ -128,7 +129,7 @@ type phaseResponse struct {
 	WaitingRoom bool   `json:"waiting_room"`
 }
 
-// audienceNames are the API's names for audiences.
+// audienceNames maps each audience (who may buy during a sale phase) to its name in the HTTP API.
 var audienceNames = map[command.Audience]string{command.ForEveryone: "everyone", command.ForCodes: "codes", command.ForAddresses: "invited"}
 
 func newPhaseResponses(spec *command.EventSpec, now time.Time) (phases []phaseResponse) {

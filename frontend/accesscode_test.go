@@ -28,7 +28,8 @@ func TestPresaleNeedsACode(t *testing.T) {
 	if text := string(ann.do("GET", s.base+"/e/evening", nil).want(200).body); !strings.Contains(text, "Members first") || !strings.Contains(text, "Everybody") || !strings.Contains(text, `name="code"`) {
 		t.Errorf("the event page does not show the phases and a field for the code:\n%s", text)
 	}
-	hold := createHoldRequest{Seats: []holdfast.SeatIndex{17, 18}} // a public seat and one allocated to friends
+	// Ask for one public seat and one seat from the allocation for friends.
+	hold := createHoldRequest{Seats: []holdfast.SeatIndex{17, 18}}
 	if a := ann.api(s, "POST", "/api/v1/events/evening/holds", hold).want(403); a.code() != "code_required" {
 		t.Errorf("without a code: %s", a.body)
 	}

@@ -147,8 +147,9 @@ func TestCodeUnlocksAnAllocation(t *testing.T) {
 	}
 }
 
-// TestIdempotencyKey repeats a request at two frontends for a minute, and expects the same hold each time. A different
-// request with the same key is refused. Once the hold is released, a repeat reports the release.
+// TestIdempotencyKey repeats a hold request with the same key at two frontends for a minute, and expects the same hold
+// each time. A different request with that key must be refused. After the hold is released, repeating the request must
+// report that it was released.
 func TestIdempotencyKey(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	one, two := g.serve(), g.serve()

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// lateRound is a round that drand published on 6 November 2026.
+// The number and signature of a real round of drand, the public randomness beacon.
 const (
 	lateRound     = 33_721_081
 	lateSignature = "88e58caf24879ebe0263177e9c01b6b94b2265d2a5306e1d4b8206ba20ee7f3c759c39f3b8cb86b4aa396f5772738fed"
@@ -38,8 +38,8 @@ func (r *relay) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 	fmt.Fprintf(w, `{"round":%d,"randomness":"437bcf8c1c97446b054f602b1c91be7f4a4afa73d1a883e8529797a243312aaf","signature":%q}`, lateRound, *signature)
 }
 
-// TestFrontendFetchesRandomness: the draw waits for a future round of drand. A frontend fetches it from the first relay that
-// has it, and the shard verifies it. A forged round is not used.
+// The waiting room's lottery needs a random value (a round) from the public beacon drand. This test checks that the
+// frontend polls drand's relay servers until the round is published, and that a forged round is rejected.
 func TestFrontendFetchesRandomness(t *testing.T) {
 	spec := hallSpec("evening")
 	spec.Queue = command.QueueRules{Enabled: true, Beacon: holdfast.Quicknet()}

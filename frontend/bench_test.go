@@ -17,9 +17,9 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 )
 
-// BenchmarkPoll measures polls of waiting visitors over HTTP with keep-alive. polls/s/core counts all processor time of
-// the process, including the clients', so the result does not depend on the number of cores or other load. The clients
-// are as cheap as possible: they send prepared bytes and do not parse the responses.
+// BenchmarkPoll measures how fast a frontend answers waiting visitors' status polls over HTTP. The metric polls/s/core
+// is based on CPU time, so it does not depend on the number of cores or on other load. That time includes the test's
+// clients, so they do minimal work: they send prepared bytes and do not parse the responses.
 func BenchmarkPoll(b *testing.B) {
 	g := newTestCluster(b, queuedSpec("evening"))
 	s := g.serve(func(c *Config) {
@@ -99,7 +99,7 @@ func processorTime() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// BenchmarkPollHandler measures a poll without HTTP.
+// BenchmarkPollHandler measures a queue status poll by calling the handler directly, without a network connection.
 func BenchmarkPollHandler(b *testing.B) {
 	g := newTestCluster(b, queuedSpec("evening"))
 	s := g.serve(func(c *Config) {

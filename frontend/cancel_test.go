@@ -25,15 +25,15 @@ const (
 	afterCommit cancelPoint = "after the commit"
 )
 
-// cancellingBrowser makes every request twice: it cancels the first, and the second must get the answer that the first
-// would have got.
+// cancellingBrowser sends every request twice. It cancels the first attempt, and expects the retry to get the normal
+// response.
 type cancellingBrowser struct {
 	*browser
 	site *testFrontend
 	when cancelPoint
 }
 
-// api makes a request of the API, with the same idempotency key in both attempts.
+// api sends an API request, cancels it, and retries it with the same idempotency key.
 func (q *cancellingBrowser) api(method, path string, body any, status int) answer {
 	q.t.Helper()
 	return q.twice(method+" "+path, status, func() *http.Request {

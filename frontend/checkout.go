@@ -50,7 +50,7 @@ type paymentStatusResponse struct {
 // paymentPoll is how often a browser asks whether a payment succeeded.
 const paymentPoll = 1500 * time.Millisecond
 
-// buyer validates what the buyer entered.
+// buyer validates the fields of the request, and returns them as a checkout.Buyer.
 func (in *checkoutRequest) buyer(l *locale.Locale) (checkout.Buyer, error) {
 	address, err := parseAddress(in.Mail)
 	switch {

@@ -131,7 +131,8 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h client.Hold) {
 	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
 }
 
-// checkoutForm handles the checkout form: it begins the payment, or shows the total with a promotion code.
+// checkoutForm handles a submitted checkout form. It starts the payment, unless the buyer applied a promotion code or
+// changed the order; then it shows the form again with the new total.
 func (s *Server) checkoutForm(w http.ResponseWriter, r *http.Request) {
 	p, ok := s.beginEventForm(w, r)
 	if !ok {
@@ -153,7 +154,8 @@ func (s *Server) checkoutForm(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		p.frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: errorText(p.locale, err)}
 	}
-	// Without JavaScript, a buyer can change prices and press Pay in one submission. Show the new total first.
+	// Show the form again instead of starting the payment if the total may have changed or the hold cannot be paid.
+	// This applies even if the buyer pressed Pay: without JavaScript, they have not seen the new total yet.
 	if action := r.PostFormValue("action"); action == "promo" || action == "prices" || changed || err != nil || h.State != holdfast.HoldOpen && h.State != holdfast.HoldPaying {
 		p.writeCheckout(v, h)
 		return
@@ -175,7 +177,8 @@ func (s *Server) checkoutForm(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// extras returns the extras on offer, such as parking, and how many of each the given held units include.
+// extras returns the event's add-ons, such as parking, each with the quantity that the buyer holds. units lists the
+// seats and add-ons in the buyer's hold.
 func (p *pageRequest) extras(units []holdfast.SeatIndex) (all []page.Extra) {
 	e := p.view.Event
 	for _, section := range e.Spec.Extras() {
@@ -188,7 +191,7 @@ func (p *pageRequest) extras(units []holdfast.SeatIndex) (all []page.Extra) {
 		}
 		n := p.view.Tiers[tier]
 		x.Max = max(x.Count, min(int(e.Spec.Tiers[tier].PerOrderMax), x.Count+n.Free))
-		// Hide an extra whose units are all blocked, because it has been removed from the event.
+		// Omit an add-on whose entire stock is blocked, which means that the organizer has removed it from the event.
 		if n.Blocked < total(n) {
 			all = append(all, x)
 		}
@@ -196,7 +199,7 @@ func (p *pageRequest) extras(units []holdfast.SeatIndex) (all []page.Extra) {
 	return all
 }
 
-// changedExtras returns the extras whose quantity in the submitted checkout form differs from the hold.
+// changedExtras returns the new quantity of each add-on, such as parking, that the buyer changed in the checkout form.
 func (p *pageRequest) changedExtras(units []holdfast.SeatIndex) map[string]int {
 	changed := map[string]int{}
 	for _, x := range p.extras(units) {
@@ -207,7 +210,7 @@ func (p *pageRequest) changedExtras(units []holdfast.SeatIndex) map[string]int {
 	return changed
 }
 
-// setExtras changes the extras of a hold. After an error it returns the hold as it was.
+// setExtras sets the quantities of add-ons, such as parking, in a hold. On error it returns h unchanged.
 func (p *pageRequest) setExtras(h client.Hold, extras map[string]int) (client.Hold, error) {
 	_, err := p.s.holdOrSwap(p.r.Context(), &buyer{event: p.event, id: h.Buyer}, h.ID, &createHoldRequest{Extras: extras})
 	if err != nil {
@@ -220,7 +223,7 @@ func (p *pageRequest) setExtras(h client.Hold, extras map[string]int) (client.Ho
 	return next, nil
 }
 
-// answers reads the answers of a submitted checkout form.
+// answers reads the buyer's answers to the organizer's questions from the submitted checkout form.
 func (p *pageRequest) answers(units []holdfast.SeatIndex) map[string]string {
 	values := map[string]string{}
 	for q, seat := range checkout.Questions(p.view.Event, units) {
@@ -310,8 +313,8 @@ func (s *Server) payAgainForm(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, next, http.StatusSeeOther)
 }
 
-// payAgainPage asks for the card. If there is nothing to pay, it redirects to the order. It never begins a new attempt,
-// since programs that check links may fetch the page.
+// payAgainPage shows the payment form for an unpaid order, or redirects to the order if there is nothing to pay. It
+// never starts a new payment attempt, because link scanners may fetch this page automatically.
 func (s *Server) payAgainPage(w http.ResponseWriter, r *http.Request) {
 	event, order, err := s.orderRequest(r)
 	if err != nil {

@@ -36,7 +36,7 @@ type Config struct {
 	Client   *client.Client // required; Server.Close does not close it
 	Listener net.Listener   // required; Server.Close closes it
 	TLS      *tls.Config    // nil means plain HTTP, for loopback and behind a proxy
-	Secret   *Secrets       // the cluster secrets; required
+	Secret   *Secrets       // secrets that all frontends share and derive keys from; required
 
 	// PublicURL is the address of the site, like https://tickets.example.org; required for mailed links and sign-in.
 	PublicURL string
@@ -44,11 +44,11 @@ type Config struct {
 	TrustedProxies []netip.Prefix
 	// Origins are other sites whose pages may use the API, like https://shop.example.org.
 	Origins []string
-	// ReturnTo are the origins of other sites to which pages may link or redirect visitors, such as the shop's site.
+	// ReturnTo lists the external origins, such as the organizer's own website, to which pages may link or redirect.
 	ReturnTo []string
 
-	// Identity is this frontend's certificate in the cluster; nil means none. Staff of organizations can sign in only
-	// at frontends whose certificate has the role settlement.
+	// Identity is the certificate with which this frontend authenticates to the cluster, or nil. Organizers' staff can
+	// sign in here only if the certificate has the role "settlement".
 	Identity *identity.Identity
 
 	OIDC    *OIDCConfig
@@ -60,21 +60,21 @@ type Config struct {
 	Persons *person.Vault
 	// Payments processes payments. If nil, only free orders are possible.
 	Payments checkout.Payments
-	// DrandRelays are the HTTP relays from which the public randomness of draws is fetched; nil means
-	// queue.DrandRelays.
+	// DrandRelays are the URLs from which to fetch drand's public random values for the waiting room's lottery. If nil,
+	// queue.DrandRelays is used.
 	DrandRelays []string
-	// FetchRound, if set, fetches drand rounds instead of DrandRelays. Simulations use it.
+	// FetchRound, if set, is called instead of sending HTTP requests to DrandRelays. Simulations use it.
 	FetchRound queue.Fetch
 
 	Theme page.Theme
-	// Locale is the language of pages for visitors whose browser accepts none of ours; nil means English.
+	// Locale is the fallback language, used if a browser accepts none of the supported ones. nil means English.
 	Locale *locale.Locale
 	Limits Limits
 	Logger *slog.Logger
 	Tracer *tracing.Tracer // nil means no traces
 
-	// LeaderTimeout is how long an event's leader may be silent before visitors are told that the sale is interrupted.
-	// 0 means 1.2 s. Members report every half second.
+	// LeaderTimeout is how long the frontend waits for a sign of life from a shard's leader before it tells visitors
+	// that the sale is interrupted (default 1.2 s). Updates normally arrive every half second.
 	LeaderTimeout time.Duration
 	// Now returns the current time. If nil, the system clock is used.
 	Now func() time.Time
@@ -164,8 +164,8 @@ type OIDCConfig struct {
 	ClientSecret     string // from a file; never printed
 }
 
-// ShopConfig describes a shop that embeds this site and identifies its customers with signed assertions. Set either
-// Ed25519 or HMAC.
+// ShopConfig describes an external web shop that embeds this site. The shop signs its customers in here by giving them
+// an assertion, which is a signed JWT. Set either Ed25519 or HMAC.
 type ShopConfig struct {
 	Issuer  string            // must match the "iss" claim of the shop's assertions
 	Ed25519 ed25519.PublicKey // verifies assertions signed with EdDSA
@@ -183,13 +183,14 @@ type Limits struct {
 	StreamsMax int
 	// JoinsPerSecond bounds the total rate of new queue entries (default 20,000).
 	JoinsPerSecond int
-	// PollsPerSecond is the poll budget of one queue across all frontends and CDNs (default 5,000).
+	// PollsPerSecond is the target rate of status polls from all visitors in one queue, including polls that a CDN
+	// answers (default 5,000).
 	PollsPerSecond int
-	// Per-IP limits. Many people can share one address, for example on a campus or in a mobile network. The defaults
-	// are far above what such groups need. For IPv6, the limit applies to each /64; the /56 and the /48 around it have
-	// two and four times the limit. Each frontend counts separately, so it uses the limit divided by Frontends.
+	// AddressPerSecond and AddressBurst limit the requests from one IP address (defaults 1,000 and 4,000). The defaults
+	// are high because many people can share an address, for example in a mobile network.
 	//
-	// AddressPerSecond and AddressBurst bound the requests of one address (defaults 1,000 and 4,000).
+	// All per-address limits are totals for the site: each frontend enforces the limit divided by Frontends. An IPv6
+	// /64 counts as one address; a /56 gets twice the limit, and a /48 four times.
 	AddressPerSecond float64
 	AddressBurst     int
 	// AddressJoinsPerMinute bounds the new queue entries of one IP address (default 1,200).

@@ -21,8 +21,8 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/page"
 )
 
-// The documentation names states, kinds, fields and codes. These tests compare them with the program, so that a renamed
-// value does not stay in a document.
+// These tests check that the states, fields and error codes mentioned in the documentation exist in the program. They
+// catch documents that still use an old name after a rename.
 
 // TestDocumentedEnumsAreComplete compares the values that openapi.yaml allows for a field with the program's.
 func TestDocumentedEnumsAreComplete(t *testing.T) {
@@ -47,7 +47,7 @@ func TestDocumentedEnumsAreComplete(t *testing.T) {
 			t.Errorf("%s is one of %v in openapi.yaml, but of %v in the program", e.field, e.values, program[e.field])
 		}
 		if e.field == "challenge" {
-			// Skip "work": it requires an additional field that the minimal event file below lacks.
+			// Skip the proof-of-work challenge ("work"): it requires a field that the minimal event file below lacks.
 			e.values = slices.DeleteFunc(e.values, func(v string) bool { return v == "work" })
 		}
 		// The API's values for identity and challenge must also be valid in an event file.
@@ -68,7 +68,7 @@ func TestDocumentedEnumsAreComplete(t *testing.T) {
 	}
 }
 
-// namesOf returns the names of all values of a type.
+// namesOf returns the names of all values of the enum type S.
 func namesOf[S interface {
 	~uint8
 	fmt.Stringer
@@ -124,7 +124,8 @@ func documentedEnums(t *testing.T) (all []documentedEnum) {
 	return all
 }
 
-// foreignWords are in the documentation, but belong to other programs: Stripe, Prometheus, etcd's tools, JWT.
+// foreignWords are identifiers that the docs mention but that belong to other systems (Stripe, Prometheus, etcd's
+// tools, JWT). They need not occur in holdfast's source.
 var foreignWords = strings.Fields(`access_denied api_key_expired balance_insufficient charge_expired_for_capture invalid_grant
 	livemode_mismatch lock_timeout testmode_charges_only cert_file key_file server_name uris exp iss sub`)
 
@@ -157,8 +158,8 @@ func TestDocumentedWordsExist(t *testing.T) {
 			}
 			for i := 0; i < len(parts); i += 2 {
 				for _, word := range codeWord.FindAllStringSubmatch(parts[i], -1) {
-					// Skip words from the page's own examples, and very long words, which are ids unless they are
-					// metric names.
+					// Skip words that occur in the page's own code blocks. Also skip very long words, which are sample
+					// ids, unless they have the prefix of a metric name.
 					if examples[word[1]] || len(word[1]) > 32 && !strings.HasPrefix(word[1], "holdfast_") {
 						continue
 					}
@@ -209,7 +210,7 @@ func programWords(t *testing.T) map[string]bool {
 	return all
 }
 
-// programLiterals returns all strings of the program's source code.
+// programLiterals returns the set of string literals in the program's Go source.
 func programLiterals(t *testing.T) map[string]bool {
 	all := map[string]bool{}
 	eachSource(t, func(path string, text []byte) {
@@ -238,7 +239,7 @@ func eachToken(source []byte, do func(token.Token, string)) {
 	}
 }
 
-// eachSource reads the program's files: code, templates, scripts and schemas, but neither tests nor documentation.
+// eachSource calls do for each source file: code, templates, scripts and schemas. It skips tests and documentation.
 func eachSource(t *testing.T, do func(path string, text []byte)) {
 	root := os.DirFS("../..")
 	err := fs.WalkDir(root, ".", func(path string, entry fs.DirEntry, err error) error {
@@ -263,8 +264,8 @@ func eachSource(t *testing.T, do func(path string, text []byte)) {
 	}
 }
 
-// TestEveryAlarmHasAnAction checks that docs/actions.md has a row for each kind of reconciliation difference, each
-// alert, and each problem that cluster health reports.
+// TestEveryAlarmHasAnAction checks that docs/actions.md tells operators what to do about every alert, every problem
+// that "cluster health" reports, and every kind of mismatch with the payment provider's records.
 func TestEveryAlarmHasAnAction(t *testing.T) {
 	read := func(path string) string {
 		text, err := os.ReadFile("../../" + path)

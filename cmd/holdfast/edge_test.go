@@ -16,7 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
-// The permission table in package access must allow an edge frontend every call that buyers need.
+// An edge frontend serves buyers with restricted permissions (see package access). This test checks that those
+// permissions are enough to complete a purchase.
 func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 	s := newSite(t)
 	const secret, publishable, webhook = "sk_test_0123456789abcdef", "pk_test_0123456789abcdef", "whsec_0123456789abcdef"

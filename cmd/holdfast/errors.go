@@ -46,7 +46,8 @@ With -o json an error is one document on stderr: {"error": {"code": …, "messag
 	}
 }
 
-// outcomeCodes has the exit codes of refusals. An outcome that is not in the map gets exitConflict.
+// outcomeCodes maps the reason why the cluster refused a command to an exit code. Reasons that are not listed get
+// exitConflict.
 var outcomeCodes = map[holdfast.Outcome]int{
 	holdfast.DedupTableFull:   exitUnavailable,
 	holdfast.EventUnknown:     exitNotFound,
@@ -103,7 +104,8 @@ func exitCode(err error) int {
 			return code
 		}
 	}
-	return exitFailure // also for error kinds that only a newer server knows
+	// All other errors, including kinds that were added in a newer server version, are general failures.
+	return exitFailure
 }
 
 // errorOutput is the form in which errors are printed as JSON.

@@ -23,7 +23,8 @@ func (s *shell) apply(text string) (code int, errs string) {
 	return code, errs
 }
 
-// work makes the shard believe that a settlement worker is running for the account acct_sandbox.
+// work asks the shard for pending payment tasks, as a frontend would. The shard then assumes that a frontend is
+// processing the payments of the account acct_sandbox.
 func (s *shell) work() {
 	s.t.Helper()
 	c := s.cluster.Client()
@@ -85,8 +86,8 @@ func TestAccountOfAnOpenSaleCanBeCorrected(t *testing.T) {
 	}
 }
 
-// Too many rows and a wrong currency can be corrected while the event is a draft. Once seats are on sale, a correction that
-// takes something from buyers is refused, and the error names the field or the seats.
+// While an event is a draft, the organizer can remove rows and change the currency. Once seats are on sale, a change
+// that would harm buyers is refused, and the error names the field or the seats concerned.
 func TestMistakeInADraftIsCorrected(t *testing.T) {
 	s := newShell(t)
 	s.apply(paidEvent)
@@ -121,7 +122,7 @@ tiers: [{name: a, price: 10}]
 sections: [{name: Hall, tier: a, rows: "A-C x 4"}]
 `
 
-// A folder with a season's event files is planned, applied and published.
+// This test runs "event plan", "event apply" and "event publish" for a folder that contains several event files.
 func TestFolderIsPlannedAppliedAndPublished(t *testing.T) {
 	s, folder := newShell(t), t.TempDir()
 	write := func(name, text string) {
@@ -288,7 +289,8 @@ func TestDraftWithCodesIsDeleted(t *testing.T) {
 	s.must("event", "delete", "gala")
 }
 
-// The theatre example survives a round trip through the CLI, and machine-readable output shows its times in UTC.
+// The output of "event show" for the theatre example must be accepted by "event apply". The JSON output must give the
+// event's times in UTC.
 func TestTheatreAsTheCommandLineShowsIt(t *testing.T) {
 	s := newShell(t)
 	s.applies(s.must("event", "example", "theatre"), exitOK, "")
@@ -320,7 +322,8 @@ func TestRealHallsSellFromTheirFiles(t *testing.T) {
 	s.prints(exitUsage, "no such seat", "hold", "create", "gala", "--seat", "Block D/6/12")
 }
 
-// Removed seats can never be sold, so they must not keep the wheelchair spaces from being released.
+// Unsold wheelchair spaces go on general sale once the other seats are sold out. Seats that were removed from the event
+// must not count as unsold, or this would never happen.
 func TestWheelchairSpacesAreReleasedAfterSeatsWereRemoved(t *testing.T) {
 	head, _, _ := strings.Cut(strings.Replace(paidEvent, "main}", "main, invoices: true}", 1), "sections:")
 	s, file := newShell(t), head+`sections: [{name: Hall, tier: a, rows: [{row: A, seats: 3, wheelchair: 1}, "B x 2"]}]`

@@ -125,8 +125,8 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 	if err := f.readFiles(cmd); err != nil {
 		return err
 	}
-	// Fit the connection limit to the machine, after reserving file descriptors and memory for the frontend's own
-	// connections to the cluster, the payment provider and the mail server.
+	// Check the limit on incoming connections against this machine's file descriptors and memory. Files and MemoryBytes
+	// are set aside for the frontend's own use, such as its connections to the cluster and the payment provider.
 	need := resources.Need{Files: 768, MemoryBytes: 128 << 20, Conns: f.Limits.ConnsMax, ConnsDefault: frontend.ConnsMaxDefault, ConnBytes: 32 << 10}
 	if f.Limits.ConnsMax, err = f.monitoring.limits.Fit(need, f.Logger); err != nil {
 		return err
@@ -307,7 +307,8 @@ func (f *frontendFlags) startWorker(cmd *cobra.Command, c *client.Client, p paym
 	return func() { cancel(); running.Wait(); worker.Close(); closeHandlers() }, nil
 }
 
-// useSettlementFrontends delegates payments to other frontends, so that this one needs no secret key.
+// useSettlementFrontends makes this frontend forward payment requests to other frontends, so that it does not need the
+// payment provider's secret key itself.
 func (f *frontendFlags) useSettlementFrontends(cmd *cobra.Command) error {
 	if err := f.provider.CheckNoSecretKey(cmd); err != nil {
 		return err
@@ -349,8 +350,8 @@ func (f *frontendFlags) openMailOutbox(cmd *cobra.Command) (mail.Sender, error) 
 	return outbox, nil
 }
 
-// effectHandlers returns the handlers for receipts and notifications. Both always exist: without a mail server or
-// webhook they mark the work as done, so that it does not stay pending forever.
+// effectHandlers returns the handlers of two background tasks: emailing receipts and sending webhooks to organizers. If
+// no mail server or webhook is configured, the handler just marks each task as done, so that tasks do not pile up.
 func (f *frontendFlags) effectHandlers(c *client.Client, outbox mail.Sender) (_ map[holdfast.EffectKind]settle.EffectHandler, closeAll func(), err error) {
 	book := statement.NewOrderReader(c)
 	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: book, PersonalData: c, Vault: f.Persons, Sender: outbox, Locale: f.Locale, Logger: f.Logger,
@@ -376,7 +377,7 @@ func (f *frontendFlags) effectHandlers(c *client.Client, outbox mail.Sender) (_ 
 	return map[holdfast.EffectKind]settle.EffectHandler{holdfast.EffectReceipt: receipts.Handle, holdfast.EffectNotify: hooks.Handle}, hooks.Close, nil
 }
 
-// public returns what browsers need to know about the provider.
+// public returns the payment provider's settings that are sent to browsers, such as the publishable key.
 func (f *frontendFlags) public() checkout.Provider {
 	public := checkout.Provider{Name: f.provider.Name, PublishableKey: f.publishableKey, Methods: f.provider.Methods}
 	if f.provider.Name == payments.ProviderSandbox {

@@ -124,8 +124,9 @@ func TestFrontendRunServesUntilStopped(t *testing.T) {
 	}
 }
 
-// While the payment provider is down, the waiting room and the seat map work. When it is back, all pending work is
-// done. Mails and webhooks without a configuration are marked as done, so that they do not accumulate.
+// The waiting room and the seat map must keep working while the payment provider is down. Once the provider is back,
+// the frontend must finish all pending background tasks. No mail server or webhook is configured here, so those tasks
+// must simply be marked as done.
 func TestFrontendFinishesPaymentWorkAfterProviderOutage(t *testing.T) {
 	s := newPaidShell(t)
 	s.buy("ada", "Stalls/A/2")

@@ -46,8 +46,8 @@ func (f *selectionFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.allocation, "allocation", "", "take the seats from this allocation instead of the public ones")
 }
 
-// selections converts the flags to seat selections and an allocation. It looks up the names of sections, tiers and
-// allocations in the event.
+// selections returns the seats that the flags ask for, and the allocation (a pool of seats, such as "press") to take
+// them from. It resolves the names of sections, tiers and allocations in the event e.
 func (f *selectionFlags) selections(cmd *cobra.Command, e *client.Event) (wants []command.SeatSelection, allocation holdfast.AllocationIndex, err error) {
 	section, tier := holdfast.AnySection, holdfast.AnyTier
 	if f.section != "" {

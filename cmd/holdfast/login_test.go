@@ -30,7 +30,7 @@ import (
 	"github.com/holdfast-db/holdfast/identity/authority"
 )
 
-// site is a test fixture: a TLS cluster, and a settlement frontend where users sign in over HTTPS.
+// site is a test fixture: a cluster with TLS, and a frontend at which organizers' staff sign in over HTTPS.
 type site struct {
 	t         *testing.T
 	dir       string
@@ -141,7 +141,7 @@ func browserCertificate(t *testing.T, dir string) {
 	}
 }
 
-// person returns a command that runs as a user with a session file and no certificate.
+// person returns a holdfast command that authenticates with the named user's login session instead of a certificate.
 func (s *site) person(name string, args ...string) *exec.Cmd {
 	program, err := os.Executable()
 	if err != nil {
@@ -152,7 +152,7 @@ func (s *site) person(name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// login signs a person in with the code that was mailed.
+// login runs "holdfast login" for the named user, and enters the sign-in code from the resulting email.
 func (s *site) login(name, mail string) error {
 	cmd := s.person(name, "login", s.address, "--mail", mail)
 	var output bytes.Buffer

@@ -1,9 +1,9 @@
-// Command holdfast is the only binary of holdfast. It runs nodes and frontends, and it has the tools of organizers and
-// operators. The work is done by the packages client, rpc, node and frontend.
+// Command holdfast runs nodes and frontends, and provides the command-line tools for organizers and operators. Most of
+// the logic is in the packages client, rpc, node and frontend.
 //
-// Each noun of the command line (hold, queue, node, …) has one file here, or a package below this one if it needs
-// several: event, order, payments, venue, demo and bench. root.go lists the nouns, errors.go has the error messages and
-// exit codes, and internal/cli has what all commands share.
+// Each command group (hold, queue, node, …) has one file here. The larger groups have their own packages: event, order,
+// payments, venue, demo and bench. root.go lists the groups, errors.go maps errors to messages and exit codes, and
+// internal/cli has the code that all commands share.
 package main
 
 import (

@@ -15,8 +15,8 @@ import (
 // This test runs every membership procedure in docs/operations.md during a sale.
 func TestMembersGuideOnSeparateMachines(t *testing.T) {
 	g := newGuidedSite(t)
-	// guide returns the command that starts with `begin` in a section of the operations guide. It replaces the node
-	// name used in the guide (`documented`) with `node`.
+	// guide finds the command with the prefix `begin` in a section of docs/operations.md, and returns its arguments.
+	// `documented` is the node name in that example, and `node` is the name to use instead.
 	guide := func(section, begin, documented, node string) []string {
 		t.Helper()
 		for _, args := range guideCommands(t, "operations.md", section) {

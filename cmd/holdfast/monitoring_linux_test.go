@@ -138,8 +138,8 @@ func TestTooManyOpenFilesIsNoDiskFault(t *testing.T) {
 	}
 
 	p := s.start(&liveProcess{name: "n1", args: strings.Fields(line)}, s.self)
-	// Send a command. The node then keeps writing log entries until that command expires from the deduplication table,
-	// which triggers a snapshot that needs to open a file.
+	// Make sure that the node will need to open a file after its limit is lowered below. After any command, the node
+	// keeps writing log entries for a while, and these trigger a snapshot.
 	s.do("cluster verify")
 	s.must(unix.Prlimit(p.cmd.Process.Pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 3, Max: 3}, nil))
 	s.await("the node names the cause",

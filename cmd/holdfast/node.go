@@ -79,7 +79,7 @@ Without --identity all addresses must be on loopback, because nothing is encrypt
 	c.Flags().IntVar(&f.Shards, "shards", 1, "number of shards of a new cluster; the same on all nodes, also if shards were added later")
 	c.Flags().Float64Var(&f.OrdersPerSecond, "orders-per-second", 0, "orders per second for which each shard admits buyers at most; 0: as the frontends' payment limits allow")
 	c.Flags().IntVar(&f.SnapshotEntries, "snapshot-entries", 0, "")
-	_ = c.Flags().MarkHidden("snapshot-entries") // only for benchmarks
+	_ = c.Flags().MarkHidden("snapshot-entries") // hidden because only benchmarks and tests use it
 	f.monitoring.addFlags(c)
 	return c
 }
@@ -177,7 +177,8 @@ func (o recoveredOutput) Table(w io.Writer) {
 	}
 }
 
-// listenForClients opens the port for clients, and sets the network and the addresses that the node announces.
+// listenForClients opens the listener for client connections. It also fills in the network settings of f.Config,
+// including the addresses that the node advertises.
 func (f *nodeFlags) listenForClients(own *identity.Identity) (net.Listener, error) {
 	refuse := func(field, message string) (net.Listener, error) {
 		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "start", Field: field, Message: message}
@@ -274,7 +275,9 @@ func runNode(ctx context.Context, f *nodeFlags, own *identity.Identity) (err err
 	select {
 	case <-ctx.Done():
 		f.Logger.Info("stopping")
-		n.Drain(true) // drain while the server still runs, so it can redirect clients to the new leaders
+		// Hand over the leadership of all shards before closing the server, so that the server can still redirect
+		// clients to the new leaders.
+		n.Drain(true)
 		return errors.Join(server.Close(), <-served)
 	case err := <-n.Failed():
 		// After a disk error the node's state cannot be trusted: end the process and check the disk at the next start.

@@ -44,7 +44,8 @@ func TestOrderInvoice(t *testing.T) {
 	}
 }
 
-// A customer at the counter gets tickets as codes and a link, and by mail if they gave an address.
+// A sale at the box office must yield ticket codes and a link to the order. If the customer gives an email address, the
+// tickets must also be emailed.
 func TestCounterCustomerGetsTickets(t *testing.T) {
 	s := newPaidShell(t)
 	keys := filepath.Join(t.TempDir(), "keys")

@@ -63,7 +63,7 @@ func newPaidShell(t *testing.T) *paidShell {
 	return s
 }
 
-// buy holds seats and pays for them; the capture stays pending.
+// buy holds seats and authorizes a payment for them. The money is not captured until the test calls settle.
 func (s *paidShell) buy(buyer string, seats ...string) holdfast.OrderID {
 	s.t.Helper()
 	args := []string{"hold", "create", "paid", "--buyer", buyer, "-o", "json"}
@@ -184,7 +184,8 @@ func TestOrderIsPaidRefundedAndReconciled(t *testing.T) {
 func TestDeadLetteredEffectsAreShownAndRetried(t *testing.T) {
 	s := newPaidShell(t)
 	s.buy("ada", "Stalls/A/2")
-	// After a restore, pending effects are dead-lettered until the payments have been reconciled.
+	// Simulate a restore from backup. The shard then suspends (dead-letters) the pending capture, until an operator has
+	// reconciled the payments with the provider.
 	if err := s.client.SetRestoreEpoch(t.Context(), s.event.Shard, 2, false); err != nil {
 		t.Fatal(err)
 	}

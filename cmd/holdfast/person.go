@@ -111,8 +111,8 @@ func (f eraseFlags) find(cmd *cobra.Command, c *client.Client, event client.Even
 	return holds, nil
 }
 
-// erase destroys the keys on all nodes, which makes the data unreadable, and then deletes the encrypted data to save
-// space.
+// erase erases the buyers' personal data for the given holds. It first destroys the encryption keys on all nodes, which
+// makes the data unreadable, and then deletes the encrypted data to save space.
 func (a *app) erase(ctx context.Context, c *client.Client, event client.EventRef, holds []holdfast.HoldID) error {
 	out := erasedOutput{Event: event.ID.String(), Holds: len(holds), Orders: []string{}, Complete: true, Members: []erasedMember{}}
 	for rest := holds; len(rest) > 0; {
@@ -163,9 +163,10 @@ func deleteCiphertexts(ctx context.Context, c *client.Client, event client.Event
 }
 
 type erasedOutput struct {
-	Event    string         `json:"event"`
-	Holds    int            `json:"holds"`
-	Orders   []string       `json:"orders"` // the order id of each erased hold, even if it was never sold
+	Event string `json:"event"`
+	Holds int    `json:"holds"`
+	// Orders has one id per erased hold. An order id is derived from the hold id, so unsold holds are listed too.
+	Orders   []string       `json:"orders"`
 	Complete bool           `json:"complete"`
 	Members  []erasedMember `json:"members"`
 }
@@ -177,7 +178,8 @@ type erasedMember struct {
 	Error     string `json:"error,omitempty"`
 }
 
-// addBatch adds the result of one batch. A node counts as confirmed when it has confirmed all batches.
+// addBatch merges the result of erasing one batch of holds into o. A node is marked Confirmed only if it has confirmed
+// the erasure of every batch.
 func (o *erasedOutput) addBatch(f client.Erasure) {
 	for i, m := range f.Members {
 		if i == len(o.Members) {

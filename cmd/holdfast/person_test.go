@@ -113,7 +113,8 @@ func TestPersonErase(t *testing.T) {
 	if known(anna) || known(anna2) || !known(gone) {
 		t.Error("erasing by address erased the wrong holds")
 	}
-	// Wait for all members to agree. Storing a key waits only for a majority, so the third member may lag.
+	// Wait until all members report the same encryption keys. A key counts as stored once a majority has it, so the
+	// third member may lag.
 	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(50 * time.Millisecond) {
 		code, text, errs := s.run("person", "status", "-o", "json")
 		if code == exitOK && strings.Contains(text, `"agree": true`) {

@@ -53,7 +53,7 @@ func TestDemo(t *testing.T) {
 	}
 }
 
-// TestBenchSnapshots runs a small benchmark with real processes and checks that all figures are there.
+// TestBenchSnapshots runs a small benchmark with real processes, and checks that its output has every expected field.
 func TestBenchSnapshots(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts processes, and takes some seconds")
@@ -70,7 +70,8 @@ func TestBenchSnapshots(t *testing.T) {
 	}
 }
 
-// TestBenchMinute runs a small benchmark with real processes, and checks what does not depend on the machine.
+// TestBenchMinute runs a small "bench minute" with real processes. It checks only the results that do not depend on the
+// machine's speed.
 func TestBenchMinute(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts processes, and takes some seconds")

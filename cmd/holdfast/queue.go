@@ -195,7 +195,8 @@ func (a *app) drawRecord(ctx context.Context, event string) (*draw.Record, error
 	return c.DrawRecord(ctx, cli.ParseEventRef(event))
 }
 
-// recordFileMax is the size limit of a draw record: the largest number of join batches, with room for formatting.
+// recordFileMax limits the size of the file that "queue verify-draw" reads. The file lists the batches in which
+// visitors joined the queue, so the limit allows 256 bytes per batch, plus 1 MiB.
 const recordFileMax = holdfast.JoinBatchesMax*256 + 1<<20
 
 func (a *app) queueVerifyDraw() *cobra.Command {
@@ -231,7 +232,8 @@ prove that each person had only one entry; that depends on the event's identity 
 	}
 }
 
-// readRecord reads a draw record. The error is os.ErrNotExist when there is no file with this name.
+// readRecord reads the record of a waiting room's lottery from a file. The error matches os.ErrNotExist if the file
+// does not exist.
 func readRecord(name string) (*draw.Record, error) {
 	f, err := os.Open(name)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// withQueue creates an event with an unscheduled queue, and opens its sale.
+// withQueue creates an event whose waiting room is controlled by hand rather than by a schedule, and opens its sale.
 func (s *shell) withQueue() {
 	s.t.Helper()
 	text, err := os.ReadFile(filepath.Join("testdata", "club.yaml"))

@@ -29,8 +29,8 @@ var (
 	reportBuyers = flag.Int("report-buyers", 8, "buyers who hold and release seats in BenchmarkClaimsDuringReports")
 )
 
-// BenchmarkClaimsDuringReports times holds on three nodes while another process writes a report, and compares them with
-// the holds of the five seconds before and after.
+// BenchmarkClaimsDuringReports measures how much generating a report slows down hold requests on a three-node cluster.
+// The baseline is their latency in the five seconds before and after the report.
 func BenchmarkClaimsDuringReports(b *testing.B) {
 	keys := secretFile(b, 0o600)
 	cluster, err := localcluster.Start(b.TempDir(), 3, 1)

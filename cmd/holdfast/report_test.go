@@ -22,7 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/identity"
 )
 
-// festival is an event of the organization acme whose orders have one ticket each.
+// festival is a test fixture for reports: an event of the organization "acme", with one ticket per order.
 type festival struct {
 	client *client.Client
 	vault  *person.Vault

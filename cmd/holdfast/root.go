@@ -75,7 +75,8 @@ Exit codes:         holdfast help exit-codes`,
 	}
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		if wantsJSON(args) {
-			a.Format = console.FormatJSON // parsing stopped at the bad flag, possibly before "-o json"
+			// Flag parsing may have failed before it reached "-o json". Print the error as JSON anyway.
+			a.Format = console.FormatJSON
 		}
 		return console.Usage(cmd, "%v", err)
 	})
@@ -108,8 +109,8 @@ func endpointsFromEnv() []string {
 	return []string{endpointDefault}
 }
 
-// strictUsage makes wrong arguments and unknown subcommands a usage error with its exit code. Cobra's default is to
-// print the help and exit with 0.
+// strictUsage makes c return a UsageError for invalid arguments and unknown subcommands. By default, Cobra answers an
+// unknown subcommand by printing the help and exiting with 0.
 func strictUsage(c *cobra.Command) {
 	if c.HasSubCommands() && c.RunE == nil {
 		c.RunE, c.Args = helpOrUsageError, cobra.ArbitraryArgs

@@ -148,7 +148,8 @@ type guidedSite struct {
 	node     []string // the guide's command for the first node
 }
 
-// on adapts a command from the guide, written for machine n1 or f1, to the given machine.
+// on adapts a command from docs/security.md to the given machine, by replacing the names and addresses of the example
+// machines n1 and f1.
 func (g *guidedSite) on(machine, role string, args []string) []string {
 	line := " " + strings.Join(args, " ")
 	number := machine[1:]
@@ -288,7 +289,8 @@ func (m *machines) startBuyers(frontends string) (stop func() purchases) {
 	}
 }
 
-// buyAsChild buys tickets until its standard input ends.
+// buyAsChild is the main function of the child process that startBuyers starts. It buys tickets until its standard
+// input is closed.
 func buyAsChild() int {
 	stopped := make(chan struct{})
 	go func() { _, _ = io.Copy(io.Discard, os.Stdin); close(stopped) }()

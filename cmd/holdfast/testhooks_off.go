@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
-// hasTestHooks reports whether this build has the fault harness's hooks.
+// hasTestHooks reports whether this build includes the fault injection hooks used by the jepsen tests.
 const hasTestHooks = false
 
 // installTestHooks does nothing in a production build. Tests of this package replace it.

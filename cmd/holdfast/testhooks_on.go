@@ -6,8 +6,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/testhooks"
 )
 
-// hasTestHooks reports whether this build has the fault harness's hooks.
+// hasTestHooks reports whether this build includes the fault injection hooks used by the jepsen tests.
 const hasTestHooks = true
 
-// installTestHooks lets the fault harness move this process's clock and disturb its connections.
+// installTestHooks lets the jepsen tests shift this process's clock and inject faults into its network connections.
 var installTestHooks = testhooks.Install

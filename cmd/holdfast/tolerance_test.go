@@ -48,7 +48,7 @@ type virtualMember struct {
 
 const virtualDiskBytes = 4 << 30
 
-// inVirtualCluster runs a test with a cluster of three members that sells an event.
+// inVirtualCluster runs test against a simulated three-node cluster that has one event on sale.
 func inVirtualCluster(t *testing.T, test func(*virtualCluster)) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &virtualCluster{t: t, network: sim.NewNetwork(1), members: map[string]*virtualMember{}}
@@ -176,8 +176,8 @@ func (c *virtualCluster) must(args ...string) {
 	}
 }
 
-// awaitHealth repeats "cluster health" until it reports the given failure tolerance. If all is set, it also waits for
-// all members to be ready. It also returns the error of the command.
+// awaitHealth runs "cluster health" until it reports the given failure tolerance and, if `all` is true, that every
+// member is ready. It returns the output and the error of the last run.
 func (c *virtualCluster) awaitHealth(tolerance int, all bool) (h clusterstatus.Health, err error) {
 	c.t.Helper()
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(time.Second) {

@@ -198,7 +198,8 @@ func organizations(roles []holdfast.User) string {
 	return strings.Join(names, ", ")
 }
 
-// signInError converts an error response from the site to holdfast.Denied, so that the command exits with exitDenied.
+// signInError converts a frontend's refusal of a sign-in to an error of kind holdfast.Denied, so that the command exits
+// with exitDenied.
 func signInError(err error) error {
 	if refused := (*login.Error)(nil); errors.As(err, &refused) {
 		return &holdfast.Error{Kind: holdfast.Denied, Op: "login", Message: refused.Message}

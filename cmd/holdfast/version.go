@@ -60,10 +60,10 @@ type versionOutput struct {
 	Version  string `json:"version"`
 	Go       string `json:"go"`
 	Platform string `json:"platform"`
-	ZoneData string `json:"zone_data"` // release of the time zone data in use: the binary's or the system's
-	// ClusterVersions are the oldest and the newest cluster version with which this build works.
+	ZoneData string `json:"zone_data"` // version of the time zone database in use
+	// ClusterVersions holds the oldest and newest cluster version that this build supports (see docs/upgrades.md).
 	ClusterVersions [2]int `json:"cluster_versions"`
-	// TestTags are build tags that only tests use: they allow moving the clock or activating planted bugs.
+	// TestTags lists the test-only build tags of this binary, which enable fault injection. It is empty in a release.
 	TestTags []string `json:"test_tags,omitempty"`
 }
 

@@ -35,7 +35,7 @@ func TestPagesAreAccessible(t *testing.T) {
 	}
 }
 
-// TestSeatMapIsAccessible checks the map that the scripts draw.
+// TestSeatMapIsAccessible runs the axe-core accessibility checks on the seat map after JavaScript has drawn it.
 func TestSeatMapIsAccessible(t *testing.T) {
 	if *axe == "" {
 		t.Skip("needs -axe, the path of axe.min.js; .ci/browser sets it")
@@ -50,7 +50,7 @@ func TestSeatMapIsAccessible(t *testing.T) {
 	}
 }
 
-// check takes a screenshot, and checks the page with axe-core if -axe is set.
+// check takes a screenshot. If -axe is set, it also checks the page's accessibility with axe-core.
 func (v *tab) check(name string) {
 	v.t.Helper()
 	v.shoot(name)

@@ -112,7 +112,8 @@ func TestBuyTicketWithKeyboard(t *testing.T) {
 		if eval[bool](v, `document.activeElement.matches('#section h3')`) {
 			break
 		}
-		// The section has no numbered seats: the focus is on the number of tickets. Go back to the list.
+		// This section has no numbered seats, so the focus has moved to its ticket count field. Press Shift+Tab until
+		// the focus is back in the list of sections.
 		for !eval[bool](v, `document.activeElement.matches('.sections a[aria-current=true]')`) {
 			v.do("go back", chromedp.KeyEvent(kb.Tab, chromedp.KeyModifiers(chromedp.ModifierShift)))
 		}

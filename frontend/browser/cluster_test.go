@@ -16,7 +16,8 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// Tests with a whole cluster: crashes, every kind of card, refunds, disputes, the waitlist, expiry.
+// These browser tests run against a full cluster. They cover crashes, the test cards, refunds, disputes, the waitlist
+// and expiring holds.
 
 // Partial event files for small test events. openQueue adds the name, title, currency and checkout settings.
 const (
@@ -339,7 +340,7 @@ func TestDrawIsVerifiedByBrowserAndOperator(t *testing.T) {
 		v.wellBehaved()
 	}
 	visitors[0].check("cluster-draw")
-	// Check only the range. Positions need not be distinct, because ties are broken by queue number.
+	// The lottery can give two visitors the same position, so check only that each position is between 1 and 3.
 	for position := range positions {
 		if position != "1" && position != "2" && position != "3" {
 			t.Errorf("one of three visitors has position %q", position)
@@ -365,8 +366,8 @@ func TestDrawIsVerifiedByBrowserAndOperator(t *testing.T) {
 	s.must("queue", "verify-draw", file)
 }
 
-// TestWaitingRoomShowsPauseAndOutage pauses the queue, then stops a majority of members. The page must show each within
-// 2 s.
+// TestWaitingRoomShowsPauseAndOutage pauses the queue, and later stalls a majority of the nodes. The waiting room page
+// must report both the pause and the outage within 2 s.
 func TestWaitingRoomShowsPauseAndOutage(t *testing.T) {
 	s := startDemo(t)
 	s.openQueue("rows", rowsFile)

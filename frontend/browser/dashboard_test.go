@@ -49,8 +49,9 @@ func figuresOf(m *fsm.Machine) []int64 {
 	return all
 }
 
-// A browser watches while the demo's buyers buy and its leader is killed. Then the shard's log is replayed, and
-// everything that the page has shown is compared with the state at the log position shown with it.
+// This test checks that the dashboard's numbers are exact, even when the leader is killed during a sale. A browser
+// records each update of the dashboard together with its log index. The test then replays the shard's log, and compares
+// each update with the state at that index.
 func TestDashboardEqualsTheShard(t *testing.T) {
 	dir := t.TempDir()
 	link, wait := startCrowd(t, dir)
@@ -120,8 +121,8 @@ func startCrowd(t *testing.T, dir string) (link string, wait func()) {
 	}
 }
 
-// The owner pauses admission and posts a message to a waiting visitor. After the purchase, every page is checked at
-// each screen size.
+// The organizer uses the dashboard to pause admission and post a message, which a waiting visitor must see. After that
+// visitor has bought a ticket, the test checks the dashboard's pages at each screen size.
 func TestDashboardControlsTheSale(t *testing.T) {
 	s := startDemo(t)
 	link, pages := strings.TrimPrefix(s.Dashboard, s.Addresses[0]), "/dashboard/events/"+s.Event

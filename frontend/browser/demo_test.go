@@ -20,8 +20,8 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/mail/mailtest"
 )
 
-// demoCluster is `holdfast demo --no-crowd`: three members, two frontends and the payment sandbox. Members and frontends are
-// processes that the test can kill. Mails go to a mail server of the test.
+// demoCluster is a running `holdfast demo --no-crowd`: three nodes, two frontends and the payment sandbox. The nodes
+// and frontends are processes that the test can kill. Emails are delivered to a test mail server.
 type demoCluster struct {
 	t         testing.TB
 	Event     string   `json:"event"`

@@ -9,7 +9,8 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// The owner finds a buyer's order, corrects the name, postpones the event and cancels it.
+// The organizer uses the dashboard to find an order and correct the buyer's name, and then to postpone and cancel the
+// event.
 func TestDashboardHelpsPostponesAndCancels(t *testing.T) {
 	s := startDemo(t)
 	pages := "/dashboard/events/" + s.Event

@@ -24,7 +24,8 @@ func TestBrowserSolvesProofOfWork(t *testing.T) {
 	v.wellBehaved()
 }
 
-// TestPauseOfQueueIsShownLive checks that the page shows a pause without reloading, and continues afterwards.
+// TestPauseOfQueueIsShownLive checks that the waiting room page shows, without a reload, when the queue is paused and
+// when it resumes.
 func TestPauseOfQueueIsShownLive(t *testing.T) {
 	s := testShop(t, nil)
 	v := visit(t, s.URL, phone)
@@ -39,7 +40,8 @@ func TestPauseOfQueueIsShownLive(t *testing.T) {
 	v.wellBehaved()
 }
 
-// rush requests the event page as new visitors until the frontend switches to the CDN-cacheable version.
+// rush simulates a traffic spike. It requests the event page as one new visitor after another, until the frontend
+// switches to the version of the page that a CDN can cache.
 func rush(t *testing.T, site string) {
 	for range 10_000 {
 		page, err := visitor.New(visitor.Config{Frontends: []string{site}}).Get(t.Context(), "/e/"+*event)

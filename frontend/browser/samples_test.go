@@ -20,7 +20,7 @@ import (
 )
 
 // serveSamples starts a test server and returns its URL. /state/NAME serves a sample page. /draw?forge=FIELD serves the
-// draw page with that field of the draw record forged.
+// page that verifies the waiting room's lottery, with the named field of the lottery's record tampered with.
 func serveSamples(t testing.TB) string {
 	t.Helper()
 	skipIfExternal(t)
@@ -88,8 +88,9 @@ func TestPagesDoNotMoveWhenTheirScriptsArrive(t *testing.T) {
 
 // Parameters of the sample draw that drawRecord builds.
 const (
-	drawEvent  = 7
-	drawNumber = 10 // the visitor's queue number, chosen to be the last leaf of an incomplete Merkle tree
+	drawEvent = 7
+	// drawNumber is the visitor's queue number. It tests an edge case: the last leaf of an incomplete Merkle tree.
+	drawNumber = 10
 )
 
 var drawBatches = []int{3, 1, 7}
@@ -107,7 +108,8 @@ func drawView(forged string) page.DrawView {
 		Draw: page.Draw{Commit: text(record.Commitment), Frozen: true, Drawn: true, Entries: record.Cohort, Root: text(record.Chain), Seed: text(record.Seed), Beacon: "a test beacon"}}
 }
 
-// withQuicknet is a special argument for drawRecord: instead of forging a field, it uses a real drand round.
+// withQuicknet, when passed to drawRecord, yields a valid record whose randomness comes from drand's real Quicknet
+// beacon.
 const withQuicknet = "quicknet"
 
 func quicknetRound1000() []byte {
@@ -115,7 +117,8 @@ func quicknetRound1000() []byte {
 	return signature
 }
 
-// drawRecord returns the draw record and the visitor's audit path. forged optionally names a field to tamper with.
+// drawRecord returns a sample record of the waiting room's lottery, and the Merkle proof that the visitor took part. If
+// forged is not empty, it names a field of the record to tamper with.
 func drawRecord(forged string) (r *draw.Record, path []draw.Hash) {
 	secret := holdfast.QueueSecret(sha256.Sum256([]byte("a secret for tests")))
 	signer := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
@@ -148,8 +151,8 @@ func drawRecord(forged string) (r *draw.Record, path []draw.Hash) {
 	return r, path
 }
 
-// useQuicknet makes the record claim the given drand round. The signature is always the real one of round 1000, which
-// the callback may corrupt.
+// useQuicknet makes r name the given round of drand's Quicknet beacon as its source of randomness. It always uses the
+// real signature of round 1000, so any other round is invalid. The callback can corrupt that signature.
 func useQuicknet(r *draw.Record, round uint64, change func(signature []byte)) {
 	r.Beacon, r.Round = holdfast.Quicknet(), &holdfast.BeaconRound{Round: round}
 	copy(r.Round.Signature[:], quicknetRound1000())
@@ -161,7 +164,9 @@ func useQuicknet(r *draw.Record, round uint64, change func(signature []byte)) {
 // forgeries maps the name of a draw record's field to a function that tampers with it.
 var forgeries = map[string]func(*draw.Record){
 	"secret": func(r *draw.Record) { r.Secret[0] ^= 1 },
-	"commitment": func(r *draw.Record) { // the record is consistent, but its commitment differs from the one on the page
+	// Change the secret and its hash (the commitment) together. The record is then consistent in itself, but no longer
+	// matches the commitment shown on the page.
+	"commitment": func(r *draw.Record) {
 		r.Secret[0] ^= 1
 		r.Commitment = draw.Commitment(drawEvent, holdfast.QueueSecret(r.Secret))
 		r.Seed = draw.Seed(holdfast.QueueSecret(r.Secret), r.Chain, r.Cohort, r.Round)

@@ -19,8 +19,9 @@ type Bounded struct {
 }
 
 const (
-	buyerTimeout   = 12 * time.Second // longer than settle.CallTimeout, so that the provider's timeout comes first
-	webhookTimeout = 4 * time.Second  // short, since the provider repeats failed webhooks
+	// buyerTimeout is longer than settle.CallTimeout, so that a slow call to the provider hits its own timeout first.
+	buyerTimeout   = 12 * time.Second
+	webhookTimeout = 4 * time.Second // short, since the provider repeats failed webhooks
 )
 
 // Bound wraps p to allow at most max concurrent buyer requests and max/4 concurrent webhooks.

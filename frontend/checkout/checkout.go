@@ -28,7 +28,8 @@ type Buyer struct {
 	Answers                     map[string]string // keyed by AnswerKey
 }
 
-// Payment is a payment that has begun, or an order for which nothing is left to pay.
+// Payment is the result of starting a checkout. It holds either the ClientSecret that the browser needs in order to
+// pay, or the completed Order if there is nothing to pay.
 type Payment struct {
 	Hold         client.Hold
 	Expires      time.Time // when the hold expires
@@ -46,8 +47,8 @@ func (s *Service) OwnHold(ctx context.Context, event client.EventRef, buyer hold
 	return h, err
 }
 
-// Remaining is how long the buyer is sure to keep the hold. It does not include the grace period after the payment
-// window, which is only for payments in progress.
+// Remaining returns the time left on a hold, as shown to the buyer. It is 0 once the time to pay is over, even though
+// the seats stay held for a grace period so that a payment in progress can finish.
 func Remaining(h client.Hold) time.Duration {
 	if h.State == holdfast.HoldClosing || h.State == holdfast.HoldCancelling {
 		return 0
@@ -77,8 +78,8 @@ func (s *Service) Swap(ctx context.Context, q client.SwapRequest) (client.Hold, 
 		if h, err = s.Client.CancelPayment(ctx, client.HoldRef{Event: q.Event, Buyer: q.Buyer, Hold: q.Hold}); err != nil {
 			return h, err
 		}
-		// The shard remembers the refusal of the first command, so the second one needs another id. It is derived from
-		// the first id: if the request is repeated, both commands have the same ids as before.
+		// Retry with a different command id, because the shard would answer the original id with the same refusal. The
+		// new id is derived from the old one, so that a repeated call of Swap is still deduplicated.
 		if q.CommandID != (holdfast.CommandID{}) {
 			q.CommandID[len(q.CommandID)-1] ^= 1
 		}
@@ -90,7 +91,8 @@ func (s *Service) Swap(ctx context.Context, q client.SwapRequest) (client.Hold, 
 	return h, err
 }
 
-// SetPriceTypes chooses price types for seats of a hold. A payment under way is cancelled first, because its amount is fixed.
+// SetPriceTypes sets the price type, such as adult or child, of held seats. Any payment in progress is cancelled first,
+// because its amount cannot change.
 func (s *Service) SetPriceTypes(ctx context.Context, q client.PriceTypesRequest) (client.Hold, error) {
 	_, err := s.Client.SetPriceTypes(ctx, q)
 	if errors.Is(err, holdfast.HoldInPayment) {
@@ -108,11 +110,11 @@ func (s *Service) SetPriceTypes(ctx context.Context, q client.PriceTypesRequest)
 	return s.Client.GetHold(ctx, q.Event, q.Hold)
 }
 
-// Begin records the amount due in the shard, and then creates the payment at the provider. If the total is zero, the
-// seats are sold at once.
+// Begin starts an attempt to pay for a hold. It records the amount due in the shard, and then creates the payment at
+// the provider. If the total is zero, it sells the seats at once.
 //
-// An attempt that is already in progress is continued, unless a promotion code changes the total. Repeating a request
-// with the same idempotency key never begins a second attempt: if the first has failed, Begin returns ErrAttemptOver.
+// If an attempt is already in progress, Begin returns that one, unless a promotion code changes the total. key is an
+// idempotency key and starts at most one attempt. If that attempt has failed, Begin returns ErrAttemptOver.
 func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer holdfast.BuyerID, id holdfast.HoldID, details Buyer, key string) (Payment, error) {
 	requestedAt, began := s.Now(), time.Now()
 	h, err := s.OwnHold(ctx, event.Ref, buyer, id)
@@ -183,8 +185,8 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 	return p, err
 }
 
-// keyConflictAsAttemptOver converts an idempotency key conflict to ErrAttemptOver: the key already began an attempt,
-// which failed.
+// keyConflictAsAttemptOver converts holdfast.CommandReused to ErrAttemptOver. Here CommandReused means that the
+// request's idempotency key belongs to an earlier payment attempt, which has failed.
 func keyConflictAsAttemptOver(err error) error {
 	if errors.Is(err, holdfast.CommandReused) {
 		return ErrAttemptOver
@@ -203,8 +205,9 @@ func (s *Service) RepaymentAttempt(event *eventcache.Event, h client.Hold) Attem
 	return s.attempt(event, h, event.Spec().Checkout.WithDefaults().PayAgainMs)
 }
 
-// attempt describes the hold's current payment attempt. It estimates the start time (Since) from the time left in the
-// payment window, and subtracts the longest grace period so that the estimate is never too late.
+// attempt returns the hold's current payment attempt. windowMs is the total time allowed for paying, from which the
+// attempt's start time (Since) is estimated. Since must not be later than the true start, so holdfast.GraceMax is
+// subtracted as a margin.
 func (s *Service) attempt(event *eventcache.Event, h client.Hold, windowMs uint32) Attempt {
 	elapsed := max(time.Duration(windowMs)*time.Millisecond-h.Remaining, 0)
 	a := Attempt{Event: event.Ref, Hold: h.ID, Number: h.Attempt, Amount: h.Amount, Since: s.Now().Add(-elapsed - holdfast.GraceMax)}
@@ -250,11 +253,11 @@ func (s *Service) Status(ctx context.Context, event *eventcache.Event, buyer hol
 	return status, expires, err
 }
 
-// If the money for an order could not be captured, the order is unpaid. The buyer can pay again through the link to the
-// order, until a deadline at which the seats are released. Each new attempt is recorded in the shard before the provider
-// is called.
+// The functions below handle unpaid orders: orders whose payment was authorized but could not be captured. The buyer
+// can pay again on the order's page until a deadline, after which the seats are released.
 
-// UnpaidHold returns the hold of an unpaid order. New payments for the order use it.
+// UnpaidHold returns the hold from which an unpaid order was created. Paying again needs it, because payment attempts
+// belong to holds.
 func (s *Service) UnpaidHold(ctx context.Context, event *eventcache.Event, o client.Order) (client.Hold, error) {
 	if o.State != holdfast.OrderUnpaid {
 		return client.Hold{}, &client.Refusal{Op: "pay again", Outcome: holdfast.HoldAlreadySold}

@@ -1,9 +1,9 @@
-// Package checkout sells a hold: it computes what is to be paid, begins the payment at the provider, and finds out
-// whether it succeeded. Each attempt is recorded in the event's shard before the provider is called, so any frontend can
-// repeat any step.
+// Package checkout turns a hold into a paid order: it computes the amount due, starts the payment at the provider, and
+// checks whether it succeeded. Each payment attempt is recorded in the event's shard before the provider is called, so
+// any frontend can retry any step.
 //
-// Frontends have two roles. A settlement frontend has the provider's secret key (Settlement). All others send their
-// requests to a settlement frontend (SettlementClient), so public machines cannot move money.
+// Only some frontends, called settlement frontends, have the provider's secret key; they use the type Settlement. The
+// others forward payment requests to them through a SettlementClient. This keeps the key off public-facing machines.
 package checkout
 
 import (
@@ -18,12 +18,12 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Payments makes payments at the provider. All methods are idempotent.
+// Payments is the checkout's interface to the payment provider. All methods are idempotent.
 type Payments interface {
 	// Provider returns what browsers need to know about the provider.
 	Provider() Provider
-	// Begin creates the provider's payment for an attempt, or returns the existing one. If that has failed or was
-	// cancelled, the error is ErrAttemptOver.
+	// Begin creates the provider's payment for an attempt, unless it already exists, and returns the secret that the
+	// browser needs in order to pay. It returns ErrAttemptOver if that payment has failed or was cancelled.
 	Begin(ctx context.Context, a Attempt) (clientSecret string, err error)
 	// Check asks the provider for the status of an attempt, and records it in the shard.
 	Check(ctx context.Context, a Attempt) (PaymentStatus, error)
@@ -62,18 +62,18 @@ type Attempt struct {
 	Hold   holdfast.HoldID
 	Number holdfast.Attempt
 	Amount holdfast.Money
-	Since  time.Time // the attempt began at this time or later
+	Since  time.Time // a lower bound on the attempt's start time
 	// Methods are the payment methods in the buyer's payment form. The provider's payment must allow the same ones.
 	Methods payment.Methods
 	Mode    holdfast.PaymentMode // whether the payment form uses a live or a test key
 
-	// terms caches the account, cluster and capture method if this process has just read them. It is not sent to other
-	// frontends, which read them again.
+	// terms caches the settings needed to create the payment, such as the provider account, if this process has just
+	// read them from the shard. It is nil in an attempt received from another frontend.
 	terms *client.Quote
 }
 
-// withTerms returns a copy of the attempt that caches q and the capture method, which saves a later read from the
-// shard. If q is nil, the attempt is returned unchanged.
+// withTerms returns a copy of a with the terms field set from q and capture, so that they need not be read from the
+// shard again. If q is nil, it returns a unchanged.
 func (a Attempt) withTerms(q *client.Quote, capture holdfast.CaptureMethod) Attempt {
 	if q != nil {
 		a.terms = new(*q)

@@ -16,10 +16,11 @@ import (
 // This file validates buyers' answers to the organizer's checkout questions. The shard cannot do that, because it only
 // sees the answers encrypted.
 
-// AnswerField is the prefix of an AnswerKey in form field names and validation errors.
+// AnswerField is put before an AnswerKey to form the field name used in forms and errors, such as "answers.terms".
 const AnswerField = "answers."
 
-// AnswerKey names an answer in requests: "terms" for the order, "guest.17" for the ticket of seat 17.
+// AnswerKey returns the key under which a request carries the answer to a checkout question. For a per-order question
+// it is the question's name, such as "terms". A per-ticket question also gets the seat index, as in "guest.17".
 func AnswerKey(question string, seat holdfast.SeatIndex) string {
 	if seat == person.WholeOrder {
 		return question
@@ -27,8 +28,8 @@ func AnswerKey(question string, seat holdfast.SeatIndex) string {
 	return fmt.Sprintf("%s.%d", question, seat)
 }
 
-// Questions yields the questions for an order of these units, each with its seat. Per-ticket questions come first, then
-// per-order questions, whose seat is person.WholeOrder.
+// Questions yields the checkout questions that a buyer of the given seats must be asked. Per-ticket questions come
+// first, each with the ticket's seat. Per-order questions follow, with person.WholeOrder in place of a seat.
 func Questions(event *client.Event, units []holdfast.SeatIndex) iter.Seq2[command.Question, holdfast.SeatIndex] {
 	return func(yield func(command.Question, holdfast.SeatIndex) bool) {
 		for _, seat := range append(event.Layout.Tickets(units), person.WholeOrder) {
@@ -41,8 +42,8 @@ func Questions(event *client.Event, units []holdfast.SeatIndex) iter.Seq2[comman
 	}
 }
 
-// CheckAnswers validates a buyer's answers for these units. values is keyed by AnswerKey. The error is
-// holdfast.Invalid. It names the field, and does not contain the value.
+// CheckAnswers validates a buyer's answers to the checkout questions for the given seats. values is keyed by AnswerKey.
+// A bad answer yields an error of kind holdfast.Invalid, which names the field but does not quote the answer.
 func CheckAnswers(event *client.Event, units []holdfast.SeatIndex, values map[string]string) (person.Answers, error) {
 	var list []person.Answer
 	known := 0

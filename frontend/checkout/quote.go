@@ -45,8 +45,8 @@ func LineItems(event *client.Event, items []command.LineItem, seats []holdfast.S
 	return out
 }
 
-// Quote prices a hold using the event's payment rules, or the plain seat prices if there are none. If the total is
-// below the provider's minimum charge, it returns the full quote together with holdfast.AmountTooSmall.
+// Quote returns the price of a hold, including any fees, tax and promotion configured for the event. If the total is
+// below the provider's minimum charge, it returns both the quote and the error holdfast.AmountTooSmall.
 func (s *Service) Quote(ctx context.Context, event *eventcache.Event, h client.Hold, promo string) (Quote, error) {
 	if !event.Spec().Checkout.Enabled() {
 		if promo != "" {
@@ -101,8 +101,8 @@ func promoCode(code string) holdfast.PromoCode {
 	return command.PromoOf(code)
 }
 
-// Contact returns a keyed hash of a mail address. It is used to find the event's orders of that address. Without a vault
-// it is zero.
+// Contact returns a keyed hash of an email address, by which the buyer's orders for the event can be looked up. It
+// returns zero if s.Persons is nil.
 func (s *Service) Contact(event holdfast.EventID, address string) holdfast.ContactID {
 	if s.Persons == nil {
 		return holdfast.ContactID{}
@@ -110,17 +110,16 @@ func (s *Service) Contact(event holdfast.EventID, address string) holdfast.Conta
 	return s.Persons.ContactID(event, address)
 }
 
-// storePerson stores the buyer's details with the hold, encrypted with a new key. It skips the write if the same
-// details are already stored, because a hold can have only a limited number of keys. Without a vault it stores nothing,
-// and the order can be found only through its link.
+// storePerson encrypts the buyer's details and stores them with the hold. Each write uses up one of a limited number of
+// encryption keys per hold, so unchanged details are not written again. If s.Persons is nil, nothing is stored.
 func (s *Service) storePerson(ctx context.Context, e *client.Event, h *client.Hold, details Buyer) error {
 	answers, err := CheckAnswers(e, h.Seats, details.Answers)
 	switch {
 	case err != nil:
 		return err
 	case s.Persons == nil && answers != (person.Answers{}):
-		// Answers cannot be stored without a vault. They may include legal consent, so refuse the order instead of
-		// losing them.
+		// Without s.Persons, the buyer's answers cannot be stored. They may include legal consent, so refuse the order
+		// instead of losing them.
 		return ErrUnavailable
 	case s.Persons == nil:
 		return nil

@@ -19,8 +19,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Settlement makes payments with the provider's secret key. It shares the provider's rate limits with the worker, which
-// captures and refunds in the background.
+// Settlement implements Payments by calling the payment provider directly, with its secret key. It shares the
+// provider's rate limits with the settle.Worker that captures and refunds payments in the background.
 type Settlement struct {
 	client   *client.Client
 	provider payment.Provider
@@ -37,15 +37,16 @@ func NewSettlement(c *client.Client, p payment.Provider, w *settle.Worker, publi
 	return &Settlement{client: c, provider: p, worker: w, public: public, log: w.Logger()}
 }
 
-// Collectors are the worker's metrics.
+// Collectors returns the Prometheus metrics of the background worker.
 func (s *Settlement) Collectors() []prometheus.Collector { return s.worker.Collectors() }
 
 // Provider returns what browsers need to know about the provider.
 func (s *Settlement) Provider() Provider { return s.public }
 
-// Begin creates the provider's payment for an attempt, or finds the existing one. If this process has just begun the
-// attempt, the payment reference is not recorded in the shard until the sale. If no sale follows, a worker finds the
-// payment by repeating the idempotent create call.
+// Begin creates the provider's payment for an attempt, or finds the existing one.
+//
+// For an attempt that this process has just started, Begin saves a write by not storing the payment's id in the shard
+// yet. The id cannot get lost: repeating the idempotent create call returns the same payment.
 func (s *Settlement) Begin(ctx context.Context, a Attempt) (clientSecret string, err error) {
 	p, _, err := s.create(ctx, a)
 	if err != nil {
@@ -58,8 +59,8 @@ func (s *Settlement) Begin(ctx context.Context, a Attempt) (clientSecret string,
 		}
 		return "", ErrAttemptOver
 	}
-	// Without cached terms, the request may have come from another frontend. Attaching the payment makes the shard
-	// verify that the attempt exists.
+	// If a.terms is nil, the attempt may have come from another frontend and must be verified. AttachPayment stores the
+	// payment's id in the shard, and fails if the shard knows no such attempt.
 	if a.terms == nil {
 		if err := s.client.AttachPayment(ctx, ref); err != nil {
 			return "", err
@@ -77,7 +78,8 @@ func (s *Settlement) create(ctx context.Context, a Attempt) (payment.Payment, cl
 		return payment.Payment{}, client.ClusterIdentity{}, err
 	}
 	if account, mode := s.worker.Account(); account != "" && q.Mode != 0 && (q.Mode != mode || q.Account != account) {
-		// The shard would not accept this payment, so do not ask the buyer for a card.
+		// The event uses a different provider account or mode (live or test) than this frontend. The shard would reject
+		// the payment, so fail before the buyer is asked for a card.
 		s.log.Error("the event takes payments with another account or mode than this frontend's key; buyers cannot pay for it here", "event", a.Event.Name,
 			"event_mode", q.Mode.String(), "event_account", q.Account, "key_mode", mode.String(), "key_account", account)
 		return payment.Payment{}, q.ClusterIdentity, ErrUnavailable
@@ -104,7 +106,8 @@ func (s *Settlement) terms(ctx context.Context, a Attempt) (client.Quote, error)
 	return s.client.Quote(ctx, a.Event, a.Hold, holdfast.PromoCode{})
 }
 
-// find returns the reference of an attempt's payment: from the cache, or from a repeated call of create.
+// find returns the provider's id for an attempt's payment. If the id is not cached, it calls create, which is
+// idempotent and returns the existing payment.
 func (s *Settlement) find(ctx context.Context, a Attempt) (payment.Ref, client.ClusterIdentity, error) {
 	key := attemptKey{a.Hold, a.Number}
 	if ref, ok := s.refs.get(key); ok {
@@ -149,8 +152,8 @@ func (s *Settlement) Webhook(ctx context.Context, body []byte, signature string)
 	return buyerError(s.worker.Webhook(ctx, body, signature))
 }
 
-// refCache maps attempts to the provider's payments, so that a status poll needs only one call to the provider. When it
-// is full, it drops the older half. find gets a dropped reference again from the provider.
+// refCache caches the provider's payment id for each attempt, which saves a call to the provider on every status poll.
+// When it is full, it evicts the older half of its entries.
 type refCache struct {
 	mu           sync.Mutex
 	current, old map[attemptKey]payment.Ref

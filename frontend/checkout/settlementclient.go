@@ -49,8 +49,8 @@ const (
 	actionWebhook   = "hint"
 )
 
-// NewSettlementClient makes a client of the settlement frontends at addresses like https://settle-1.internal:8443.
-// provider is what browsers need to know about the payment provider.
+// NewSettlementClient returns a client that forwards payment requests to the given frontends, whose addresses are URLs
+// such as https://settle-1.internal:8443. provider holds the payment settings that are sent to browsers.
 func NewSettlementClient(keys func() mac.Keys, addresses []string, provider Provider) (*SettlementClient, error) {
 	c := &SettlementClient{keys: keys, provider: provider, Now: time.Now,
 		http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: settlementConns, MaxConnsPerHost: settlementConns, IdleConnTimeout: time.Minute, ForceAttemptHTTP2: true,
@@ -203,8 +203,8 @@ func signed(r *http.Request, keys mac.Keys, body []byte, now time.Time) bool {
 	return max(age, -age) <= SignatureLife && keys.Valid(code, signedParts(r.URL.Path, at, body)...)
 }
 
-// HandleSettlementRequest handles a request of a SettlementClient. It works only on settlement frontends. locate finds
-// an event by its id.
+// HandleSettlementRequest is the server side of SettlementClient: it verifies a forwarded payment request and executes
+// it. This frontend must have the provider's secret key. The locate callback looks up an event by id.
 func HandleSettlementRequest(r *http.Request, payments Payments, keys mac.Keys, now time.Time, locate func(holdfast.EventID) (client.EventRef, error)) (out SettlementResponse, err error) {
 	body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, MessageBytesMax))
 	if err != nil {

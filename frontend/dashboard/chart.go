@@ -51,7 +51,8 @@ func roundUp(n int) int {
 func (c *chart) time(ms int64) string { return timezone.In(ms, c.zone).Format(c.timeLayout) }
 func (c *chart) y(n int) float64      { return 100 - 100*float64(n)/float64(c.Top) }
 
-// salesCharts draws the whole sale. If each bar covers more than a minute, a chart of the last hour comes first.
+// salesCharts returns a bar chart of the tickets sold over the whole sale. If its bars cover more than a minute each
+// and there are recent sales, a more detailed chart of the last hour precedes it.
 func salesCharts(s *client.Sales) (all []chart) {
 	zone := s.Event.Spec.TimeZone.Name
 	if s.Timeline.StepMs > s.LastHour.StepMs && slices.Max(s.LastHour.Sold) > 0 {
@@ -76,7 +77,8 @@ func barChart(s sales.Series, zone string) chart {
 	return c
 }
 
-// queueChart draws the length of the queue as an area and the admissions as a line; nil if there is too little to draw.
+// queueChart draws the queue's length as an area and the admissions as a line. It returns nil if there are fewer than
+// two samples.
 func queueChart(s *client.Sales) *chart {
 	samples, most := s.QueueHistory, 0
 	if len(samples) < 2 {

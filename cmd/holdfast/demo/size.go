@@ -19,9 +19,9 @@ import (
 const (
 	// measureTime is the duration of the speed test in measureMachine.
 	measureTime = 300 * time.Millisecond
-	// requestsPerSeat converts the machine's speed, in small HTTP requests per second, to a number of seats. Selling a
-	// seat costs as much CPU as about 200 such requests. The sale should take 20 seconds at half load, so each seat
-	// needs 200 / 20 × 2 requests per second.
+	// requestsPerSeat sets the size of the demo: it gets one seat for every 20 small HTTP requests per second that the
+	// machine can serve. Selling a seat costs as much CPU as about 200 such requests, so the sale then takes 20 seconds
+	// at half of the machine's capacity.
 	requestsPerSeat = 20
 	seatsMin        = 300
 
@@ -57,9 +57,9 @@ func (f *demoFlags) chooseSize(ctx context.Context) error {
 	return nil
 }
 
-// defaultSize returns the number of seats and buyers to use when the flags do not set them. fileSeats is the size of
-// the event. One buyer for each seat is enough to sell everything: an order has 2.5 seats on average, and half of the
-// buyers leave.
+// defaultSize returns the number of seats and buyers to use when the flags do not set them. fileSeats is the number of
+// seats in the event file. One buyer per seat is enough to sell out: about half of the buyers place an order, and an
+// order has 2.5 seats on average.
 func defaultSize(f demoFlags, fileSeats int, requestsPerSecond float64) (seats, buyers int) {
 	seats, buyers = f.seats, f.buyers
 	if seats == 0 {

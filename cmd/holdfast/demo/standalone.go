@@ -47,7 +47,7 @@ func (o shopOutput) Table(w io.Writer) {
 	}
 }
 
-// Table prints nothing: the screen has already reported the restart.
+// Table prints nothing, because the demo's live display already reports restarts to the user.
 func (processOutput) Table(io.Writer) {}
 
 // withDefaultQueue enables a queue for an event that has none, and leaves the rest of spec unchanged.
@@ -100,7 +100,7 @@ func (d *demonstration) serveVisitors(ctx context.Context) error {
 	return nil
 }
 
-// printAnswer prints an answer in the chosen format. JSON is printed on one line.
+// printAnswer prints v in the output format that the user selected. JSON is printed on one line.
 func (d *demonstration) printAnswer(v console.Answer) error {
 	if d.console.Format == console.FormatJSON {
 		return console.PrintLine(d.console.Out, v)
@@ -127,7 +127,7 @@ func (d *demonstration) describeProcess(m *localcluster.Member) processOutput {
 	return p
 }
 
-// keepOpen keeps the cluster running after the audit until ctx ends.
+// keepOpen keeps the cluster running after the demo has finished, so that the user can explore it, until ctx ends.
 func (d *demonstration) keepOpen(ctx context.Context) {
 	until := "Ctrl-C"
 	if d.screen.terminal {

@@ -46,14 +46,15 @@ func (r Report) Table(w io.Writer) {
 
 const fileBytesMax = 32 << 20
 
-// sensitive matches payment keys, passwords in URLs, and mail addresses. Logs should have none of them, but an error of
-// another system can quote one.
+// sensitive matches the text to redact: payment API keys, passwords in URLs, and email addresses. holdfast does not log
+// these itself, but they can appear in error messages from other systems.
 var sensitive = regexp.MustCompile(`\b(?:[sr]k_(?:live|test)|whsec|pi_\w+_secret)_\w+|[^\s/:"]+:[^\s/@"]+@|[\pL\d._%+-]+@[\pL\d.-]+\.\pL{2,}\b`)
 
 // unsafeName matches characters that are not allowed in a folder name.
 var unsafeName = regexp.MustCompile(`[^\w.-]`)
 
-// Write writes a bundle. A process that does not answer is listed in the report; it is an error only if none answers.
+// Write collects diagnostics from all processes and writes them to w as a zip file. Processes that do not respond are
+// listed in Report.Missing; Write fails if none responds.
 func Write(ctx context.Context, w io.Writer, cfg Config) (r Report, err error) {
 	members := clusterstatus.Survey(ctx, cfg.Client, cfg.Endpoints)
 	status, targets := clusterstatus.New(members), map[string]string{}
@@ -96,7 +97,7 @@ func Write(ctx context.Context, w io.Writer, cfg Config) (r Report, err error) {
 	return r, out.Close()
 }
 
-// fetchAll asks all processes at the same time, so that their files show the same moment.
+// fetchAll downloads the metrics, logs and profiles of all targets concurrently, so that they cover the same moment.
 func (cfg Config) fetchAll(ctx context.Context, targets map[string]string, r *Report) map[string][]byte {
 	paths := map[string]string{"metrics.txt": "/metrics", "log.txt": "/debug/log", "heap.pprof": "/debug/pprof/heap",
 		"goroutines.txt": "/debug/pprof/goroutine?debug=1"} // debug=1 omits function arguments, which may be sensitive

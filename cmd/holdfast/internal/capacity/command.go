@@ -21,7 +21,7 @@ import (
 //go:embed measured.json
 var measured []byte
 
-// Command returns "event capacity".
+// Command returns the "holdfast event capacity" command.
 func Command(out *console.Console) *cobra.Command {
 	var s Sale
 	var costsFile string
@@ -87,7 +87,8 @@ func (s *Sale) check() error {
 	return nil
 }
 
-// readCosts reads the output of "bench minute". If path is empty, it returns the default costs.
+// readCosts reads CPU costs from a file with the JSON output of "holdfast bench minute". If path is empty, it returns
+// the default costs.
 func readCosts(path string) (c Costs, err error) {
 	text := measured
 	if path != "" {

@@ -17,7 +17,8 @@ import (
 
 // Costs are measured CPU times in milliseconds. The JSON names match the output of "bench minute".
 type Costs struct {
-	Visitor   float64 `json:"product_cpu_ms_per_buyer"` // attributed entirely to the frontends
+	// Visitor is the CPU time per visitor. The plan assumes that all of it is spent on the frontends.
+	Visitor   float64 `json:"product_cpu_ms_per_buyer"`
 	Order     float64 `json:"product_cpu_ms_per_order"`
 	NodeOrder float64 `json:"node_cpu_ms_per_order"` // the part of Order that the three nodes use together
 	Bare      struct {
@@ -25,7 +26,7 @@ type Costs struct {
 	} `json:"bare"`
 }
 
-// Sale describes a sale and its crowd. All numbers must be positive.
+// Sale describes the size of a ticket sale and the expected demand. All numbers must be positive.
 type Sale struct {
 	Tickets, Dates  int // tickets per event, and the number of events that go on sale together
 	Visitors        int // total across all dates
@@ -39,7 +40,7 @@ type Sale struct {
 	CDN             bool
 }
 
-// Plan is what a sale needs.
+// Plan lists the machines, settings and rate limits that a sale needs.
 type Plan struct {
 	JoinsPerS  float64 `json:"joins_per_s"`
 	OrdersPerS float64 `json:"orders_per_s"`
@@ -49,9 +50,10 @@ type Plan struct {
 	Frontends int `json:"frontends"`
 	Cores     int `json:"cores"`
 
-	PollBudget      int `json:"polls_per_second"` // status polls per second allowed for each queue
-	InFlight        int `json:"in_flight"`
-	Ceiling         int `json:"ceiling"` // session limit per queue
+	PollBudget int `json:"polls_per_second"` // status polls per second allowed for each queue
+	InFlight   int `json:"in_flight"`
+	// Ceiling is the number of visitors per event who may shop at the same time.
+	Ceiling         int `json:"ceiling"`
 	CDNRequestsPerS int `json:"cdn_requests_per_s"`
 
 	ProviderLimit int   `json:"provider_limit"`
@@ -68,13 +70,14 @@ const (
 	leaderShare   = 0.5 // the leader's share of the nodes' CPU time per order
 	filesPerVisit = 10  // shared pages, scripts and pictures that a new visitor loads
 	inFlightMin   = 2048
-	inFlightJoins = 0.5 // share of in-flight requests that may be joins
+	inFlightJoins = 0.5 // share of in-flight requests that may be requests to join the queue
 	nodesMin      = 3
 )
 
 func ceil(x float64) int { return int(math.Ceil(x - 1e-9)) }
 
-// New plans a sale. It assumes the worst overlap: visitors still arrive while all others wait and buy.
+// New computes the resources that a sale needs. It assumes the worst case, in which the load from arriving, waiting and
+// buying visitors peaks at the same time.
 func New(s Sale, c Costs) Plan {
 	orders, dates := min(float64(s.Tickets*s.Dates)/s.TicketsPerOrder, float64(s.Visitors)*orderShare), float64(s.Dates)
 	p := Plan{JoinsPerS: float64(s.Visitors) / s.ArriveWithin.Seconds(), OrdersPerS: orders / s.SellWithin.Seconds(),
@@ -85,8 +88,8 @@ func New(s Sale, c Costs) Plan {
 	}
 	s.Queue = s.Queue.WithDefaults()
 
-	// Polling peaks after the draw. The budget must let every visitor poll within a quarter of the time that a turn
-	// lasts.
+	// Waiting visitors learn by polling that it is their turn, and then have CallMs to respond. Allow enough polls per
+	// second for every visitor to poll at least four times within that period.
 	turn := time.Duration(s.Queue.CallMs) * time.Millisecond
 	p.PollBudget = max(ceil(float64(s.Visitors)/dates/min(turn/4, queue.PollLongest/2).Seconds()), queue.PollBudgetDefault)
 	shared := min(float64(p.PollBudget)*dates, float64(s.Visitors)) + p.JoinsPerS*filesPerVisit
@@ -99,7 +102,8 @@ func New(s Sale, c Costs) Plan {
 	machineMs := float64(s.Cores) * 1000 * cpuShare
 	p.Frontends = ceil(frontendMs/machineMs) + 1 // add a spare, so that one frontend may fail
 
-	// Budget one core per shard leader. Every node has every shard, and after a failure one may lead them all.
+	// Use enough shards that each shard's leader needs at most one core. After a failure, one node may lead all shards,
+	// so warn if their total load exceeds one machine.
 	leaderMs := p.OrdersPerS * c.NodeOrder * leaderShare
 	p.Nodes, p.Shards = nodesMin, min(ceil(leaderMs/1000), s.Dates, holdfast.ShardsMax)
 	if leaderMs > machineMs {
@@ -110,8 +114,9 @@ func New(s Sale, c Costs) Plan {
 	return p
 }
 
-// planJoins warns if a queue would exceed its limit on join batches. It also sets the in-flight limit high enough for
-// the join requests that are waiting to be batched.
+// planJoins plans for the requests to join the queue, which frontends collect and send to the cluster in batches. It
+// warns if there would be more batches than a queue can store, and makes p.InFlight large enough for the requests that
+// wait for their batch.
 func (p *Plan) planJoins(s *Sale) {
 	perFrontend := p.JoinsPerS / float64(p.Frontends)
 	wait, ok := queue.BatchIntervalAfter(s.ArriveWithin, p.Frontends, perFrontend/float64(s.Dates))
@@ -121,7 +126,8 @@ func (p *Plan) planJoins(s *Sale) {
 	p.InFlight = max(ceil(p.JoinsPerS/float64(p.Frontends-1)*wait.Seconds()/inFlightJoins), inFlightMin)
 }
 
-// planAdmission computes the limits that the target rate needs, and how long the sale takes with the current ones.
+// planAdmission computes the payment and queue limits needed to sell out within s.SellWithin. It also estimates how
+// long the sale would take with the limits that are configured now.
 func (p *Plan) planAdmission(s *Sale, orders float64) {
 	p.PaymentWrites = ceil(p.OrdersPerS * payment.WritesPerOrder)
 	p.ProviderLimit = ceil(float64(p.PaymentWrites) / providerShare)

@@ -20,7 +20,8 @@ type App struct {
 	*console.Console
 
 	Endpoints []string
-	// Direct is true if endpoints or a certificate were given. The session of "holdfast login" is then ignored.
+	// Direct is true if the user specified node addresses or a certificate. Commands then connect directly to the
+	// nodes, and ignore any session saved by "holdfast login".
 	Direct      bool
 	Timeout     time.Duration
 	IdentityDir string             // folder with the TLS certificate and key, or empty for no TLS
@@ -31,7 +32,7 @@ type App struct {
 	Layout *command.Layout // the current event's layout, if known; used to name seats in errors
 }
 
-// Connect returns the client of the cluster that the flags name.
+// Connect returns a client for the cluster, creating it on the first call.
 func (a *App) Connect() (*client.Client, error) {
 	if a.Client != nil {
 		return a.Client, nil

@@ -36,7 +36,8 @@ func ParseEventRef(text string) client.EventRef {
 	return client.Named(text)
 }
 
-// ParseSeats finds seats by SECTION/ROW/SEAT, and all seats of a row by SECTION/ROW.
+// ParseSeats converts command-line arguments to seat indexes. Each argument is either SECTION/ROW/SEAT for one seat, or
+// SECTION/ROW for a whole row.
 func ParseSeats(cmd *cobra.Command, e *client.Event, texts []string) (seats []holdfast.SeatIndex, err error) {
 	if seats, err = e.Layout.FindSeats(texts...); err != nil {
 		return nil, console.Usage(cmd, "seat %v", err)
@@ -59,7 +60,8 @@ func ParseBuyer(text string) (id holdfast.BuyerID) {
 	return id
 }
 
-// FindName returns the index of a name, or an error that suggests a similar one.
+// FindName returns the index of name among the n names at(0) to at(n-1). If it is not there, the error suggests a
+// similar name.
 func FindName(cmd *cobra.Command, noun, name string, n int, at func(int) string) (int, error) {
 	names := make([]string, n)
 	for i := range names {
@@ -70,7 +72,8 @@ func FindName(cmd *cobra.Command, noun, name string, n int, at func(int) string)
 	return 0, console.Usage(cmd, "the event has no %s %q%s", noun, name, suggest.DidYouMean(name, names))
 }
 
-// CommandFlag adds --command-id, which repeats a command whose outcome is unknown.
+// CommandFlag adds the --command-id flag to c. With it, a user can safely retry a command that got no answer: the
+// cluster executes each id only once.
 func CommandFlag(c *cobra.Command, to *string) {
 	c.Flags().StringVar(to, "command-id", "", "repeat the command with this id after an unknown outcome")
 }

@@ -24,7 +24,8 @@ func (a *App) CheckBinaryOutput(cmd *cobra.Command) error {
 	return nil
 }
 
-// PrintSheet prints a table in the chosen format. The command needs the annotation console.SheetOK.
+// PrintSheet prints t in the selected output format. To allow CSV and XLSX, cmd must have console.SheetOK in its
+// Annotations.
 func (a *App) PrintSheet(cmd *cobra.Command, t sheet.Table) error {
 	if err := a.CheckBinaryOutput(cmd); err != nil {
 		return err
@@ -32,7 +33,8 @@ func (a *App) PrintSheet(cmd *cobra.Command, t sheet.Table) error {
 	if a.Format != console.FormatTable {
 		return sheet.Write(a.Out, a.Format, t)
 	}
-	const rowsAligned = 10_000 // rows aligned per chunk, to bound memory use
+	// A tabwriter buffers rows in order to align them. Flush it after this many rows to limit memory use.
+	const rowsAligned = 10_000
 	w, rows := tabwriter.NewWriter(a.Out, 0, 0, 2, ' ', 0), 0
 	console.Row(w, strings.ToUpper(strings.ReplaceAll(strings.Join(t.Columns, "\t"), "_", " ")))
 	for row, err := range t.Rows {

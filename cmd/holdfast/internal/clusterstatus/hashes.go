@@ -31,7 +31,8 @@ type memberHash struct {
 	Error  string `json:"error,omitempty"`
 }
 
-// CompareStates writes a hash command to every shard's log and asks every node for the hash of its state at that index.
+// CompareStates checks that the replicas of each shard have identical state. It appends a command to the shard's log
+// that makes every replica hash its state at the same log index, and then collects the hashes.
 func CompareStates(ctx context.Context, c *client.Client, status Status, timeout time.Duration) (Hashes, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -12,11 +12,12 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 )
 
-// behindMax is how many entries a healthy replica may be behind: less than one second under full load.
+// behindMax is the number of log entries by which a replica may lag and still count as healthy. Under full load, that
+// is less than one second's worth.
 const behindMax = 500
 
-// appendMax is the longest that a log write may take before the disk is reported as slow. It is twice the election
-// timeout, which is also when a leader with a stalled disk steps down.
+// appendMax is the longest that a log write may take before the disk is reported as slow. It equals the time after
+// which a leader with a stalled disk steps down: two election timeouts.
 const appendMax = 600 * time.Millisecond
 
 type Health struct {
@@ -121,7 +122,7 @@ func (s Status) zonesWithMajority(shard shardOutput) (zones []string) {
 	return zones
 }
 
-// advice says how to make a cluster tolerate failures again.
+// advice returns the steps that an operator should take to restore the cluster's fault tolerance.
 func advice(s Status) (steps []string) {
 	add := func(format string, args ...any) {
 		if step := fmt.Sprintf(format, args...); !slices.Contains(steps, step) {

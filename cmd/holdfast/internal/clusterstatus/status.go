@@ -24,7 +24,7 @@ const statusTimeout = 2 * time.Second
 // memberStatus is the status that one node reports, or the error if it does not answer.
 type memberStatus struct {
 	address string // client address
-	name    string // reported by the other nodes if this one does not answer
+	name    string // the node's name; if the node is unreachable, its peers supply it
 	id      string
 	Status  *api.StatusResponse
 	err     error
@@ -78,7 +78,8 @@ func mergeMembers(all []memberStatus) (members []memberStatus) {
 	known := map[string]*api.Member{}
 	for _, m := range members {
 		for _, peer := range m.Status.GetMembers() {
-			if peer.GetId() != "" { // no id means a configured address that has never responded
+			// Skip peers without an id: these are configured addresses at which no node has ever responded.
+			if peer.GetId() != "" {
 				known[peer.GetId()] = peer
 			}
 		}

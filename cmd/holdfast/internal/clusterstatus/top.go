@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 )
 
-// Top is the output of "cluster top": the cluster's activity between two calls of Survey.
+// Top is the output of "cluster top". It shows the activity of each shard since the previous status sample.
 type Top struct {
 	Shards   []shardActivity `json:"shards"` // the busiest first
 	Problems []string        `json:"problems"`

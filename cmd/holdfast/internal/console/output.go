@@ -35,10 +35,10 @@ const (
 	FormatYAML  = "yaml" // event files; only for commands with the annotation YamlOK
 )
 
-// YamlOK annotates the commands that can print YAML.
+// YamlOK is the key of a cobra annotation that marks a command as supporting YAML output.
 const YamlOK = "holdfast/yaml"
 
-// SheetOK annotates the commands that can print CSV and XLSX.
+// SheetOK is the key of a cobra annotation that marks a command as supporting CSV and XLSX output.
 const SheetOK = "holdfast/sheet"
 
 func (c *Console) CheckFormat(cmd *cobra.Command) error {
@@ -71,7 +71,7 @@ func (c *Console) Print(v Answer) error {
 	return w.Flush()
 }
 
-// Progress prints a line on stderr; stdout is only for the answer.
+// Progress prints a progress message to stderr, so that stdout contains only the command's result.
 func (c *Console) Progress(format string, args ...any) {
 	fmt.Fprintf(c.Err, format+"\n", args...)
 }
@@ -168,7 +168,7 @@ func Money(m holdfast.Money) string {
 	return m.Decimal() + " " + strings.ToUpper(string(m.Currency))
 }
 
-// Minor formats an amount in minor units, as Money does.
+// Minor formats an amount given in minor units, such as cents. For example, 4900 becomes "49.00 EUR".
 func Minor(amount int64, c holdfast.Currency) string {
 	return Money(holdfast.Money{AmountMinor: amount, Currency: c})
 }

@@ -18,7 +18,8 @@ func Usage(cmd *cobra.Command, format string, args ...any) error {
 	return &UsageError{Command: cmd.CommandPath(), Message: fmt.Sprintf(format, args...)}
 }
 
-// CheckFailed reports that a check has found a problem. The details have already been printed as the answer.
+// CheckFailed is returned by a command such as "cluster health" when it finds a problem. The command has already
+// printed the details.
 type CheckFailed struct{ Message string }
 
 func (e *CheckFailed) Error() string { return e.Message }

@@ -30,7 +30,7 @@ type cdn struct{ paths sync.Map }
 type cdnEntry struct {
 	last     atomic.Pointer[resource] // nil if the last response was not cacheable
 	updating atomic.Bool
-	private  atomic.Bool // true if the path is not cacheable; its requests then run independently
+	private  atomic.Bool // true if the path is not cacheable, so requests must not share a fetch
 	first    sync.Mutex  // held while the first response is fetched
 }
 
@@ -73,7 +73,7 @@ func (b *buyer) fetch(ctx context.Context, path string) (*resource, error) {
 	return r, err
 }
 
-// load loads a path that many buyers ask for, through the CDN if there is one.
+// load fetches a path whose response is the same for all buyers. It uses the simulated CDN if that is enabled.
 func (b *buyer) load(ctx context.Context, path string) (*resource, error) {
 	if !b.cfg.CDN {
 		return b.fetch(ctx, path)

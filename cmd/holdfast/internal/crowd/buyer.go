@@ -17,29 +17,30 @@ import (
 // These constants define how buyers behave. Each ...Share is the percentage of buyers who act as described. Delays are
 // short, so that a sale finishes in seconds.
 const (
-	pickOnMapShare        = 30 // choose seats in the front rows of the map
-	generalShare          = 20 // choose general admission
-	releaseShare          = 8  // release their hold
-	abandonHoldShare      = 4  // close the page, so that their hold expires
-	declineShare          = 10 // have their first card declined
-	authenticateShare     = 5  // must authenticate at their bank
-	refuseShare           = 20 // refuse to authenticate when asked, and leave
-	lateShare             = 4  // have a bank that answers late
-	closePageShare        = 10 // after finding no seats, close the page without leaving the queue
-	skipConfirmationShare = 5  // close the page after paying: only the webhook reports the payment
+	pickOnMapShare        = 30 // buyers who choose seats in the front rows of the map
+	generalShare          = 20 // buyers who choose general admission
+	releaseShare          = 8  // buyers who release their hold
+	abandonHoldShare      = 4  // buyers who close the page, so that their hold expires
+	declineShare          = 10 // buyers whose first card is declined
+	authenticateShare     = 5  // buyers whose bank asks them to authenticate
+	refuseShare           = 20 // buyers who, if their bank asks them to authenticate, refuse and leave
+	lateShare             = 4  // buyers whose bank answers late
+	closePageShare        = 10 // buyers who, if they find no seats, close the page without leaving the queue
+	skipConfirmationShare = 5  // buyers who close the page after paying, without waiting for confirmation
 	thinkMax              = 600 * time.Millisecond
 	retryDelayMin         = 100 * time.Millisecond // pause before a buyer looks for seats again
 	retryDelayMax         = 500 * time.Millisecond
 	searchRoundsMax       = 3               // attempts to find seats before a buyer gives up
-	impatientShare        = 5               // leave the queue if they have little chance of a seat
+	impatientShare        = 5               // buyers who leave the queue if a seat is unlikely
 	hopelessWaitMin       = 3 * time.Second // minimum time before an impatient buyer leaves
 	hopelessWaitMax       = 8 * time.Second
 	firstPoll             = time.Second
-	eagerAhead            = 10 // eager buyers poll faster once fewer than this many people are ahead
-	eagerPoll             = 200 * time.Millisecond
-	reconnectDelay        = 4 * time.Second       // pause after a poll has failed
-	requestTimeout        = 30 * time.Second      // time limit for one request, including retries
-	queueTimeout          = 2 * queue.PollLongest // buyers give up if the queue does not move for this long
+	// With Config.Eager, a buyer polls every eagerPoll once fewer than eagerAhead people are ahead in the queue.
+	eagerAhead     = 10
+	eagerPoll      = 200 * time.Millisecond
+	reconnectDelay = 4 * time.Second       // pause after a poll has failed
+	requestTimeout = 30 * time.Second      // time limit for one request, including retries
+	queueTimeout   = 2 * queue.PollLongest // buyers give up if the queue does not move for this long
 )
 
 // buyerHold is a hold and the earliest time at which it may expire: the time the request was sent, plus the remaining
@@ -54,8 +55,10 @@ type buyer struct {
 	*Crowd
 	*visitor.Visitor
 	waiter
-	rng   *rand.Rand
-	meant time.Time // intended time of the next click; zero if the next request directly follows a response
+	rng *rand.Rand
+	// meant is the time at which the buyer planned to send the next request; latency is measured from it. It is zero if
+	// that request is sent without a pause.
+	meant time.Time
 }
 
 // newBuyer creates a buyer from its saved state and cookies, to start or resume a visit.
@@ -92,7 +95,8 @@ func (b *buyer) between(shortest, longest time.Duration) time.Duration {
 	return shortest + time.Duration(b.rng.Int64N(int64(longest-shortest)+1))
 }
 
-// think pauses before a click. If this process wakes the buyer late, the delay counts as latency.
+// think simulates the buyer's pause before a click. It saves the planned end of the pause, so that any oversleeping is
+// included in the next request's latency.
 func (b *buyer) think(ctx context.Context) {
 	b.meant = time.Now().Add(b.between(0, thinkMax))
 	timing.Sleep(ctx, time.Until(b.meant))
@@ -131,7 +135,8 @@ func (b *buyer) shop(ctx context.Context) outcome {
 	return b.pay(ctx, hold)
 }
 
-// outcomeOfError returns the given outcome if err is an error response from a frontend, and `unanswered` otherwise.
+// outcomeOfError decides how a visit ends after a failed request. It returns the argument `refused` if a frontend
+// responded with an error, and the outcome `unanswered` if there was no response.
 func (b *buyer) outcomeOfError(err error, refused outcome) outcome {
 	var p *visitor.APIError
 	if errors.As(err, &p) {

@@ -1,9 +1,9 @@
-// Package crowd simulates the buyers of an on-sale, for "demo" and "bench minute". They load what browsers load, wait
-// in the queue, want the same good seats, change their minds, and pay at the sandbox.
+// Package crowd simulates the buyers in a ticket sale, for "holdfast demo" and "holdfast bench minute". The buyers send
+// the same requests as browsers, wait in the queue, compete for good seats, and pay at the payment sandbox.
 //
-// The load is an open loop. Buyers arrive on a schedule, however slow the shop is, and a latency counts from the moment
-// at which the buyer meant to click. A waiting buyer takes about 100 bytes of memory, plus its cookies. Only buyers who
-// shop, or whose request is in progress, have a goroutine.
+// The load is open-loop: buyers arrive on schedule even if the frontends are slow, and latency is measured from the
+// time at which a request was due. A buyer who waits in the queue has no goroutine between polls, and takes about 100
+// bytes of memory plus cookies.
 package crowd
 
 import (
@@ -43,8 +43,9 @@ type Config struct {
 type Crowd struct {
 	Live Counters
 
-	cfg       Config
-	frontends [][]string              // all rotations of cfg.Frontends, to spread buyers evenly
+	cfg Config
+	// frontends[i] is cfg.Frontends rotated by i. Buyers get different rotations, which spreads the load evenly.
+	frontends [][]string
 	rows      []frontRow              // front rows of all sections, best first
 	general   []holdfast.SectionIndex // sections with general admission
 	http      *http.Client
@@ -67,12 +68,13 @@ type Counters struct {
 	Orders, PaidMinor          atomic.Int64 // totals of confirmed sales
 }
 
-// connsMax limits the connections to each frontend, so that this process does not run out of files. Time spent
-// waiting for a connection counts as latency.
+// connsMax limits the connections to each frontend, so that this process does not run out of file descriptors. Time
+// spent waiting for a connection counts as latency.
 const connsMax = 2048
 
-// pools has separate connections for buyers who arrive or leave. Real buyers have connections of their own, so admitted
-// buyers and the CDN must not wait in this process behind a backlog of arrivals.
+// pools is an http.RoundTripper with two connection pools. The arrivals pool is for loading the event page and for
+// joining or leaving the queue. With a single pool, a burst of arrivals would block all other requests inside the load
+// generator, which cannot happen with real browsers.
 type pools struct{ arrivals, others *http.Transport }
 
 func newPool() *http.Transport {
@@ -96,7 +98,7 @@ func (p pools) CloseIdleConnections() {
 func New(cfg Config) *Crowd {
 	w := &Crowd{cfg: cfg, numbers: map[uint32]struct{}{}, asleep: map[time.Duration]*pollSlot{},
 		record: Record{Unconfirmed: map[holdfast.HoldID]bool{}, Refused: map[string]int{}, Retried: map[string]int{}},
-		http: &http.Client{Transport: pools{arrivals: newPool(), others: newPool()}}}
+		http:   &http.Client{Transport: pools{arrivals: newPool(), others: newPool()}}}
 	for i := range cfg.Frontends {
 		w.frontends = append(w.frontends, slices.Concat(cfg.Frontends[i:], cfg.Frontends[:i]))
 	}
@@ -122,8 +124,8 @@ func (w *Crowd) Arrive(ctx context.Context, buyers int, window time.Duration) {
 	}
 }
 
-// Probe calls request ten times a second until ctx ends, and returns the latencies of the calls that succeeded. As for
-// buyers, a latency counts from the scheduled time.
+// Probe calls request about ten times a second until ctx ends, and returns the latencies of the successful calls. Each
+// latency is measured from the time at which the call was scheduled.
 func Probe(ctx context.Context, request func() error) (l Latencies) {
 	var mu sync.Mutex
 	var calls sync.WaitGroup
@@ -161,7 +163,7 @@ func (w *Crowd) Reload() {
 	}
 }
 
-// note updates the record under the lock.
+// note calls change on the crowd's Record while holding w.mu.
 func (w *Crowd) note(change func(r *Record)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

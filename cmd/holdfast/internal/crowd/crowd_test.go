@@ -72,7 +72,8 @@ func TestWriteGapBelongsToTheFault(t *testing.T) {
 	}
 }
 
-// testCrowd returns a crowd whose fake shop handles joins itself and passes all other requests to serve.
+// testCrowd returns a crowd connected to a fake frontend. The fake accepts requests to join the queue, and passes all
+// other requests to serve.
 func testCrowd(t *testing.T, serve http.HandlerFunc) *Crowd {
 	var joined atomic.Int64
 	shop := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -86,7 +87,8 @@ func testCrowd(t *testing.T, serve http.HandlerFunc) *Crowd {
 	return New(Config{Frontends: []string{shop.URL}, CDN: true})
 }
 
-// The shop responds only after the last buyer has arrived, so a closed-loop load generator would deadlock.
+// Buyers must arrive on schedule without waiting for earlier requests. The fake frontend withholds its responses until
+// the last buyer has arrived, so the test would hang if they did wait.
 func TestArrivalsDoNotWaitForTheShop(t *testing.T) {
 	const buyers, window = 300, 600 * time.Millisecond
 	var arrived atomic.Int64

@@ -92,8 +92,8 @@ func (b *buyer) cards() []string {
 	return []string{cardSound}
 }
 
-// leaveUnconfirmed records that the buyer left without knowing whether the payment succeeded, so that the audit accepts
-// an order for this hold.
+// leaveUnconfirmed records that the buyer left without knowing whether the payment succeeded. The check after the sale
+// then accepts an order for this hold, even though no buyer saw it confirmed.
 func (b *buyer) leaveUnconfirmed(hold buyerHold, how outcome) outcome {
 	if id, err := parseHoldName(hold.ID); err == nil {
 		b.mu.Lock()
@@ -158,8 +158,9 @@ func parseHoldName(name string) (holdfast.HoldID, error) {
 	return holdfast.ParseHoldID(id)
 }
 
-// checkRefusal handles a failed request about an existing hold. The only acceptable refusal is that the hold expired,
-// no earlier than promised. Any other refusal is recorded as a broken promise.
+// checkRefusal returns how a visit ends after a request about the buyer's hold has failed. A frontend may refuse such a
+// request only because the hold has expired, and not before hold.until. Any other refusal is added to
+// Record.BrokenPromises.
 func (b *buyer) checkRefusal(what string, hold buyerHold, err error) outcome {
 	var no *visitor.APIError
 	if !errors.As(err, &no) {

@@ -44,7 +44,7 @@ type Sale struct {
 	Amount holdfast.Money
 }
 
-// Record is what the buyers were told. The audit compares it with the cluster.
+// Record collects the responses that the buyers received. After the sale, it is checked against the cluster's state.
 type Record struct {
 	Confirmed        []Sale
 	Unconfirmed      map[holdfast.HoldID]bool // holds that may have been paid without the buyer learning of it
@@ -57,7 +57,7 @@ type Record struct {
 	Joins, Holds, Checkouts Latencies
 
 	outcomes [outcomes]int
-	acks     []time.Duration // times of acknowledged writes, since epoch
+	acks     []time.Duration // when each write was acknowledged, as an offset from epoch
 }
 
 // epoch is the origin of recorded times. They are stored as offsets from it to save memory.
@@ -92,11 +92,12 @@ func (r *Record) PaidTooLate() int { return r.outcomes[paidTooLate] }
 // Writes counts the acknowledged requests that the cluster had to commit.
 func (r *Record) Writes() int { return len(r.acks) }
 
-// gapStartMax is how long after a fault WriteGap looks for the start of the outage. Responses that were already in
-// flight keep arriving for a moment.
+// gapStartMax is the longest delay between a fault and the start of an outage that WriteGap attributes to it. An outage
+// does not show at once, because responses that were already in flight still arrive.
 const gapStartMax = 500 * time.Millisecond
 
-// WriteGap is the longest time between two acknowledged writes around a fault; 0 if none was acknowledged after it.
+// WriteGap measures the outage caused by a fault at the given time. It returns the longest interval between two
+// acknowledged writes around that time, or 0 if no write was acknowledged afterwards.
 func (r *Record) WriteGap(fault time.Time) (longest time.Duration) {
 	acks, at := slices.Sorted(slices.Values(r.acks)), fault.Sub(epoch)
 	for i := 1; i < len(acks); i++ {
@@ -110,7 +111,8 @@ func (r *Record) WriteGap(fault time.Time) (longest time.Duration) {
 // Latencies holds the samples for one kind of request.
 type Latencies []sample
 
-// sample is one request: when the buyer meant to send it, and how long after that it was answered.
+// sample is the timing of one request: `at` is its scheduled start, as an offset from epoch, and `took` is the time
+// from then until the response.
 type sample struct{ at, took time.Duration }
 
 func sampleSince(meant time.Time) sample { return sample{meant.Sub(epoch), time.Since(meant)} }

@@ -41,7 +41,7 @@ func (b *buyer) findSeats(ctx context.Context) (buyerHold, outcome) {
 	}
 }
 
-// availability is the part of the event's page that buyers look at.
+// availability holds the seat counts that the HTTP API reports for an event.
 type availability struct {
 	Free     int `json:"free"`
 	Held     int `json:"held"`

@@ -29,7 +29,8 @@ type waiter struct {
 	screen   screen
 	moved    time.Duration // when the buyer last saw the queue move, as an offset from epoch
 	ahead    int64
-	// After leaveAt (an offset from epoch), the buyer leaves if a ticket is unlikely. It is 0 for patient buyers.
+	// leaveAt is the time, as an offset from epoch, after which the buyer leaves the queue if the chance of a ticket is
+	// low. 0 means that the buyer keeps waiting.
 	leaveAt time.Duration
 }
 
@@ -74,7 +75,8 @@ func (b *buyer) arrive(ctx context.Context, due time.Time) {
 }
 
 func (b *buyer) recordEntry(entry visitor.QueueEntry, due time.Time) {
-	key, _ := hex.DecodeString(entry.Key) // an invalid key needs no check here: it would fail the audit
+	// The error is ignored, because the checks after the sale would detect an invalid key.
+	key, _ := hex.DecodeString(entry.Key)
 	copy(b.key[:], key)
 	b.entry = holdfast.QueueNumber(entry.Number)
 	b.note(func(r *Record) {

@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
-// This file has the commands that take an event from a file to a sale: plan, apply, publish and delete.
+// This file implements the commands "event plan", "event apply", "event publish" and "event delete".
 
 func filesFlag(c *cobra.Command) *[]string {
 	return c.Flags().StringArrayP("file", "f", nil, "event file, or folder with event files; - reads standard input; repeatable")
@@ -162,7 +162,7 @@ func (o planOutput) Table(w io.Writer) {
 	}
 }
 
-// planWarnings returns the side effects of a change.
+// planWarnings returns warnings about the side effects of the planned change to an event.
 func planWarnings(p *client.Plan) (warnings []string) {
 	add := func(text string, seats []holdfast.SeatIndex) {
 		const shown = 20

@@ -23,7 +23,7 @@ import (
 
 type app struct{ *cli.App }
 
-// Command returns "holdfast event".
+// Command returns the "holdfast event" command with its subcommands.
 func Command(shared *cli.App) *cobra.Command {
 	a := &app{shared}
 	c := &cobra.Command{Use: "event", Short: "Create, open and watch events"}
@@ -202,7 +202,7 @@ func newEventOutput(e client.Event) eventOutput {
 	o.Waitlisted, o.Cancelled = e.Waitlisted, e.Spec.Stage == command.StageCancelled
 	for i, n := range e.Sections {
 		sec := &e.Spec.Sections[i]
-		// Skip extras, and sections whose seats have all been removed.
+		// Skip sections that only represent an add-on, such as parking, and sections whose seats have all been removed.
 		if e.Spec.Tiers[sec.Tier].Extra || n == (client.Counts{}) {
 			continue
 		}
@@ -275,7 +275,7 @@ type phaseOutput struct {
 	Open     bool       `json:"open"`
 }
 
-// audienceNames holds the display names of the audiences of phases.
+// audienceNames maps each audience (who may buy during a sale phase) to its name in the output.
 var audienceNames = map[command.Audience]string{command.ForEveryone: "everyone", command.ForCodes: "codes", command.ForAddresses: "mail addresses"}
 
 func phaseOutputs(spec *command.EventSpec, now time.Time) []phaseOutput {

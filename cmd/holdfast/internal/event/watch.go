@@ -61,10 +61,11 @@ new states; as a table there is one line per second in which something changed.`
 	return c
 }
 
-// watchPrinter prints the changes from a watch, and keeps running seat counts.
+// watchPrinter prints the seat changes that "event watch" receives, and keeps count of the seats in each state.
 type watchPrinter struct {
-	app     *app
-	states  []holdfast.SeatState // empty when the watch did not begin with the state of all seats
+	app *app
+	// states holds the current state of each seat. It is empty if the stream did not start with a full snapshot.
+	states  []holdfast.SeatState
 	counts  [holdfast.SeatStates]int
 	changed int // changed seats since the last printed line
 	printed time.Time
@@ -112,7 +113,8 @@ func (w *watchPrinter) print(c client.Changes) error {
 	return w.line(out)
 }
 
-// line prints a progress line, at most once per second and only if seats have changed. A full state is always printed.
+// line prints a progress line, at most once per second and only if seats have changed. If o is a full snapshot of the
+// seats, it always prints.
 func (w *watchPrinter) line(o changesOutput) error {
 	if !o.Full && (w.changed == 0 || time.Since(w.printed) < time.Second) {
 		return nil

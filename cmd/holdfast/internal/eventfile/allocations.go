@@ -24,7 +24,8 @@ type allocationSeatsFile struct {
 	Sections string    `yaml:"sections,omitempty"`
 	Rows     string    `yaml:"rows,omitempty"`
 	Seats    labelList `yaml:"seats,omitempty"`
-	Units    string    `yaml:"units,omitempty"` // replaces Rows and Seats in general admission sections
+	// Units selects places in a general admission section, which has no rows or seats, for example "1-50".
+	Units string `yaml:"units,omitempty"`
 }
 
 func (f *reader) readAllocations(in []allocationFile) {
@@ -134,7 +135,8 @@ func (q *allocationSeats) spansIn(sec *command.Section, index holdfast.SectionIn
 	return spans, nil
 }
 
-// unitsIn returns the allocated units of a general-admission section. The file counts them from 1.
+// unitsIn returns the ranges of places that q selects in a general admission section. The event file numbers these
+// places from 1.
 func (q *allocationSeats) unitsIn(sec *command.Section, index holdfast.SectionIndex) (spans []command.Span, err error) {
 	if q.rows != "" || q.seats != nil {
 		return nil, fmt.Errorf("it is general admission: give units instead of rows and seats")
@@ -179,7 +181,8 @@ func (q *allocationSeats) rowsIn(sec *command.Section) (rows []int, err error) {
 func formatAllocations(s *command.EventSpec) (out []allocationFile) {
 	for i, a := range s.Allocations {
 		if i+1 == int(s.Accessible.Allocation) {
-			continue // accessible seats are written as part of their rows
+			// Skip the allocation of accessible seats: the event file lists those seats in their rows instead.
+			continue
 		}
 		out = append(out, allocationFile{Name: a.Name, Owner: a.Owner, Release: formatTime(a.Release), Seats: formatSpans(s, a.Spans)})
 	}

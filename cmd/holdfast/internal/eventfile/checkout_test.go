@@ -79,7 +79,8 @@ func TestPricesOutsideTheProvidersLimitsAreRefused(t *testing.T) {
 		{"iqd", "49.000", fmt.Sprintf(paid, "0.000"), "x.yaml:1: currency: the payment provider does not charge in iqd"},
 		{"iqd", "49.000", "", ""},
 		{"eru", "49.00", "", "x.yaml:1: currency: \"eru\" is not the code of a currency in ISO 4217"},
-		// Stripe charges at most eight digits: 999,999.99 for eur, and 999,999 for isk, which it counts in hundredths.
+		// Stripe accepts amounts of up to eight digits. That is 999,999.99 EUR. For ISK it is 999,999, because Stripe
+		// appends two decimal places although the currency has none.
 		{"eur", "999999.99", fmt.Sprintf(paid, "0.00"), ""},
 		{"eur", "999999.99", fmt.Sprintf(paid, "0.01"), "x.yaml:2: tiers[0].price: one seat costs 1000000.00 eur with fees and tax; the payment provider charges at most 999999.99"},
 		{"isk", "999999", fmt.Sprintf(paid, "0"), ""},

@@ -12,14 +12,14 @@ import (
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
-// Difference is a field whose value changes.
+// Difference is a field whose value differs between two versions of an event.
 type Difference struct {
 	Field  string `json:"field"` // path in the event file, such as tiers[Stalls].price
 	Before string `json:"before,omitempty"`
 	After  string `json:"after,omitempty"`
 }
 
-// Diff returns the fields that differ between two descriptions, in the order of event files.
+// Diff returns the fields that differ between two versions of an event, in the order in which an event file lists them.
 func Diff(before, after *command.EventSpec) (changes []Difference, err error) {
 	olds, err := fieldValues(before)
 	if err != nil {
@@ -65,7 +65,8 @@ func movedTimes(before, after *command.EventSpec) (changes []Difference) {
 	return changes
 }
 
-// fieldValues flattens a specification into one Difference per field, with the value in Before.
+// fieldValues lists the path and value of every field of s. It reuses the Difference type, and stores each value in
+// Before.
 func fieldValues(s *command.EventSpec) (all []Difference, err error) {
 	var doc yaml.Node
 	if err := doc.Encode(formatEvent(s)); err != nil {

@@ -32,10 +32,11 @@ type eventFile struct {
 }
 
 type rulesFile struct {
-	HoldTTL       duration `yaml:"hold_ttl,omitempty"`
-	PayWindow     duration `yaml:"pay_window,omitempty"`
-	Extension     duration `yaml:"extension,omitempty"`
-	CoolDown      duration `yaml:"cool_down,omitempty"` // "none" (noDuration) turns the cool-down off
+	HoldTTL   duration `yaml:"hold_ttl,omitempty"`
+	PayWindow duration `yaml:"pay_window,omitempty"`
+	Extension duration `yaml:"extension,omitempty"`
+	// CoolDown is a duration, or "none" (parsed as noDuration) to turn the cool-down off.
+	CoolDown      duration `yaml:"cool_down,omitempty"`
 	SeatsPerHold  uint8    `yaml:"seats_per_hold,omitempty"`
 	SeatsPerBuyer uint16   `yaml:"seats_per_buyer,omitempty"`
 	NoOrphans     bool     `yaml:"no_orphans,omitempty"`
@@ -50,8 +51,8 @@ type tierFile struct {
 	Steps      []priceStepFile   `yaml:"steps,omitempty"`
 }
 
-// readEvent converts the whole file. Later parts use earlier ones: prices need the currency, sections need the tiers,
-// and allocations need the sections.
+// readEvent converts the parsed file to f.spec. The order of the steps matters: prices need the currency, sections need
+// the tiers, and allocations need the sections.
 func (f *reader) readEvent(in *eventFile) {
 	s := &f.spec
 	s.Name, s.Title, s.Organization, s.Currency = in.Name, in.Title, in.Organization, holdfast.Currency(in.Currency)

@@ -2,12 +2,12 @@ package eventfile
 
 import "embed"
 
-// Example is an event file that shows all commonly used features. The demo sells it.
+// Example is an event file that shows all commonly used features. "holdfast demo" uses it as its default event.
 //
 //go:embed event.yaml
 var Example []byte
 
-// Theatre is an event file with a seating plan, phases, price types, extras and questions.
+// Theatre is an example event file with a seating plan, sale phases, price types, add-ons and checkout questions.
 //
 //go:embed theatre.yaml
 var Theatre []byte

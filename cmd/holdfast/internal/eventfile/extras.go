@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// This file reads and writes extras, such as parking, and the questions asked at checkout.
+// This file reads and writes the event file's extras (add-ons such as parking) and checkout questions.
 
 type extraFile struct {
 	Name     string `yaml:"name"`

@@ -7,8 +7,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// FitCapacity scales an event to the given number of seats: rows are removed from each section in proportion, and the
-// first general-admission section takes the rest. Allocations keep the seats that still exist.
+// FitCapacity resizes an event to the given number of seats. It removes the same share of rows from each section, and
+// then resizes the first general admission section to reach the exact total. Removed seats are also removed from their
+// allocations.
 func FitCapacity(spec command.EventSpec, units int) (command.EventSpec, error) {
 	had := spec.Units()
 	if units == 0 || units == had {

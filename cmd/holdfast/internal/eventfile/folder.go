@@ -11,8 +11,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// LoadAll reads event files and all event files in folders. Other YAML files in a folder, such as seating plans, are
-// skipped. Two files must not describe the same event.
+// LoadAll reads the event files at paths, each of which is a file or a folder. In a folder, it skips other YAML files,
+// such as seating plans. It fails if two files describe the same event.
 func LoadAll(paths []string, stdin io.Reader) (files []File, err error) {
 	names := map[string]string{}
 	for _, path := range paths {
@@ -61,8 +61,8 @@ func eventFilesIn(path string) (files []string, err error) {
 	return files, err
 }
 
-// isEvent reports whether a YAML file describes an event: only events have a currency. Files that are not valid YAML
-// count too, so that their errors are reported.
+// isEvent reports whether text is an event file, which it recognizes by the currency field. It also returns true for
+// invalid YAML, so that the syntax error is reported instead of the file being skipped.
 func isEvent(text []byte) bool {
 	var top struct {
 		Currency any `yaml:"currency"`

@@ -10,10 +10,10 @@ import (
 
 // This file expands and abbreviates ranges of row and section labels, such as A-Z, 101-124 and I-VIII roman.
 
-// labelsMax limits how many labels one short form can expand to.
+// labelsMax limits how many labels a range such as "1-500" may expand to.
 const labelsMax = command.RowsMax
 
-// expandLabels reads labels and ranges of labels, separated by commas.
+// expandLabels expands a comma-separated list of labels and ranges. For example, "A-C, F" becomes A, B, C and F.
 func expandLabels(text string) ([]string, error) {
 	var labels []string
 	for part := range strings.SplitSeq(text, ",") {
@@ -37,8 +37,8 @@ func expandLabels(text string) ([]string, error) {
 	return labels, nil
 }
 
-// expandRun expands a range of labels: numbers as 1-20 or 01-20, letters as A-Z or Y-AC (AA follows Z), Roman numerals as
-// I-VIII roman.
+// expandRun returns all labels in a range. The range can consist of numbers ("1-20", "01-20"), letters ("A-Z", or
+// "Y-AC", where AA follows Z) or Roman numerals ("I-VIII roman").
 func expandRun(from, to string) ([]string, error) {
 	to, word, _ := strings.Cut(to, " ")
 	if word == "" && maybeRoman(from, to) {
@@ -62,7 +62,8 @@ func expandRun(from, to string) ([]string, error) {
 	return nil, fmt.Errorf("%s-%s is neither a range of numbers like 1-20 nor of letters like A-Z", from, to)
 }
 
-// labelSequence converts labels to numbers and back: label(number(x), len(x)) is x.
+// labelSequence is a numbering scheme, such as A, B, C or I, II, III. Its number function returns a label's position in
+// the sequence, and its label function does the reverse.
 type labelSequence struct {
 	number func(label string) (int, bool)
 	label  func(n, width int) string

@@ -27,8 +27,8 @@ type phaseFile struct {
 	JoinBefore     duration `yaml:"join_before,omitempty"`
 }
 
-// audience says who may buy in a phase: "everyone", "codes", or a list of email addresses. Format writes hashes instead
-// of addresses, because the cluster stores only those.
+// audience says who may buy during a sale phase: "everyone", "codes" (holders of an access code), or a list of email
+// addresses. An exported event file has hashes in place of the addresses, because the cluster stores only hashes.
 type audience []string
 
 const (
@@ -53,7 +53,7 @@ func (a audience) MarshalYAML() (any, error) {
 	return []string(a), nil
 }
 
-// publicAllocation is the name of the seats that are in no other allocation.
+// publicAllocation is the name of the default allocation, which contains every seat not reserved for another one.
 const publicAllocation = "public"
 
 func (f *reader) readPhases(in []phaseFile) {

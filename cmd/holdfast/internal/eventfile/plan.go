@@ -11,7 +11,7 @@ import (
 
 // This file reads and writes the details of a seating plan: accessible seats, per-seat tiers, and positions on the map.
 
-// point is an x, y position in the drawing. Neighbouring seats are about 25 units apart.
+// point is an x, y position on the seat map. For scale, neighbouring seats are about 25 apart.
 type point [2]float64
 
 type shapeFile struct {
@@ -117,7 +117,8 @@ func formatPoints(in []command.Point) (out []point) {
 	return out
 }
 
-// Default spacing for rows without explicit positions, in tenths of a unit.
+// Default distances between seats and between rows on the seat map. They are in the units of command.Point, which are a
+// tenth of those in the event file.
 const (
 	seatPitch = 250
 	rowPitch  = 300
@@ -206,7 +207,8 @@ func accessibleSpans(s *command.EventSpec) (spans []command.Span) {
 	return spans
 }
 
-// formatAccessible returns the rule for accessible seats; nil for the default.
+// formatAccessible returns the event file's "accessible" block, which says when unsold wheelchair spaces go on general
+// sale. It returns nil if the event uses the default.
 func formatAccessible(a command.Accessible) *accessibleFile {
 	if a.Release == command.ReleaseHouse {
 		return nil

@@ -12,15 +12,16 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// PlanBytesMax is the size limit of a seating plan's file. Data imported from pretix takes about 130 bytes for each
-// seat.
+// PlanBytesMax is the size limit of a seating plan file. It is large because plans imported from pretix, another
+// ticketing system, take about 130 bytes per seat.
 const PlanBytesMax = 32 << 20
 
 // Plan is a seating plan stored in its own file, which several events can share through their venue.plan field.
 type Plan struct {
 	Name string
 	Spec command.EventSpec // only the sections, shapes and tier names are set
-	// Pretix holds the fields that only pretix uses, so that a plan can be exported back unchanged.
+	// Pretix is set for a plan imported from the pretix ticketing system. It keeps the fields that holdfast does not
+	// use, so that the plan can be exported again without loss.
 	Pretix map[string]Details
 }
 

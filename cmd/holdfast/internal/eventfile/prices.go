@@ -9,7 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// This file reads and writes price types, such as adult and child, and price steps, such as an early bird price.
+// This file reads and writes price types (such as adult and child) and price steps (temporary prices, such as an
+// early-bird offer).
 
 type priceTypeFile struct {
 	Name      string `yaml:"name"`
@@ -25,7 +26,8 @@ type priceStepFile struct {
 	Seats  uint32            `yaml:"seats,omitempty"`
 }
 
-// readPrices reads the price types, and each tier's per-type prices and price steps. readTier reads the base price.
+// readPrices reads the price types, such as adult and child. For each tier, it then reads the price of each type and
+// any temporary prices (steps). The tier's base price has already been read by readTier.
 func (f *reader) readPrices(types []priceTypeFile, tiers []tierFile) {
 	p := &f.spec.Prices
 	for i, t := range types {
@@ -73,7 +75,7 @@ func formatPriceTypes(s *command.EventSpec) (types []priceTypeFile) {
 	return types
 }
 
-// formatTier writes a tier with all its prices.
+// formatTier converts a tier and all its prices to their form in the event file.
 func formatTier(s *command.EventSpec, tier int) tierFile {
 	t := &s.Tiers[tier]
 	out := tierFile{Name: t.Name, Price: formatMinor(t.PriceMinor, s.Currency)}

@@ -8,7 +8,7 @@ import (
 )
 
 // This file reads and writes the queue block, which configures the waiting room. An empty block, `queue: {}`, enables a
-// queue that the organizer opens and draws manually.
+// waiting room without a schedule: the organizer opens it and starts its lottery by hand.
 
 type queueFile struct {
 	Opens     string      `yaml:"opens,omitempty"`
@@ -35,7 +35,7 @@ type beaconFile struct {
 	Fallback duration `yaml:"fallback,omitempty"`
 }
 
-// Keywords allowed in the file. The first in each list is the default.
+// The values allowed for queue.identity and queue.challenge in an event file. The first in each list is the default.
 var (
 	identities = []string{command.Anonymous: "anonymous", command.ByLink: "link", command.ByAccount: "oidc", command.ByAssertion: "assertion"}
 	challenges = []string{command.ChallengeNone: "none", command.ChallengeWork: "work", command.ChallengeCaptcha: "captcha"}
@@ -54,7 +54,8 @@ func (f *reader) readQueue(in *queueFile) {
 	z := &f.spec.TimeZone
 	z.QueueOpens, z.QueueDraw, z.QueueSale = opens.Local, draw.Local, sale.Local
 	if b := in.Beacon; b != nil {
-		// Quicknet is the only randomness beacon that the schema allows.
+		// A beacon is a public source of randomness for the queue's lottery. The schema allows only drand's Quicknet,
+		// so there is no name to look up.
 		q.Beacon, q.FallbackMs = holdfast.Quicknet(), uint32(b.Fallback)
 		f.fileFields["queue.fallback"] = "queue.beacon.fallback"
 	}

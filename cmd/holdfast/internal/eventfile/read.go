@@ -1,12 +1,12 @@
 // Package eventfile reads and writes event files: YAML that describes an event, its seats, prices and rules.
 //
-// event.schema.json describes each field, for the reader, for editors, and for docs/events.md. To add a field:
+// event.schema.json describes each field. It is used for validation, by text editors, and for the docs. To add a field:
 //
 //   - describe it in event.schema.json, with an example;
-//   - add it to a struct with the same name in its yaml tag; eventFile has the structs of all areas;
-//   - convert it in both directions, in the methods "read…" and the functions "format…" of that area.
+//   - add it to eventFile or one of its nested structs, with a matching yaml tag;
+//   - convert it to EventSpec in that struct's read… method, and back in its format… function.
 //
-// Unknown and repeated fields are errors with their line, and all errors of a file are reported at once.
+// Unknown and duplicate fields are errors. A file's errors are reported together, each with its line number.
 package eventfile
 
 import (
@@ -31,7 +31,8 @@ import (
 const (
 	// BytesMax is the size limit of an event file. It is enough to list every seat of a large venue.
 	BytesMax = 4 << 20
-	// valuesMax limits the values in a file after its aliases are expanded: a few lines of YAML can expand enormously.
+	// valuesMax limits the number of values in a file after YAML aliases are expanded. With nested aliases, a few lines
+	// could otherwise exhaust the memory.
 	valuesMax  = 1 << 20
 	nestingMax = 32
 	// errorsMax is how many errors of one file are reported.
@@ -71,13 +72,13 @@ type File struct {
 	Picture []byte // nil if there is no picture, or the file refers to it only by hash
 }
 
-// Read parses an event file that names no other files. name is used in error messages.
+// Read parses an event file that does not refer to other files, such as a picture. name is used in error messages.
 func Read(name string, text []byte) (command.EventSpec, error) {
 	file, err := ReadIn(nil, name, text)
 	return file.Spec, err
 }
 
-// Load reads an event file and the files that it names. The path - means stdin.
+// Load reads an event file and the files that it refers to. If path is "-", it reads the event file from stdin.
 func Load(path string, stdin io.Reader) (File, error) {
 	if path == "-" {
 		text, err := io.ReadAll(io.LimitReader(stdin, BytesMax+1))
@@ -93,7 +94,7 @@ func Load(path string, stdin io.Reader) (File, error) {
 	return ReadIn(os.DirFS(filepath.Dir(path)), path, text)
 }
 
-// ReadIn parses an event file, and reads the files that it names from its folder.
+// ReadIn parses text as an event file. Files that it refers to, such as a picture, are read from folder.
 func ReadIn(folder fs.FS, name string, text []byte) (File, error) {
 	if len(text) > BytesMax {
 		return File{}, invalidFile(fmt.Errorf("%s: %d bytes, at most %d", name, len(text), BytesMax))
@@ -136,7 +137,7 @@ func (f *reader) errors() error {
 	return errors.Join(errs...)
 }
 
-// checkSpec validates the specification as the server does, and reports the error at its place in the file.
+// checkSpec runs the server's validation on f.spec, and records any error with its line number in the event file.
 func (f *reader) checkSpec() {
 	var e *holdfast.Error
 	if err := f.spec.ValidateNew(); !errors.As(err, &e) {

@@ -17,7 +17,7 @@ import (
 // duration is a time span in milliseconds, written like 5m or 1h30m.
 type duration uint32
 
-// noDuration is written as "none". Only fields whose schema allows this word can have it.
+// noDuration represents the keyword "none", which some duration fields accept to turn a feature off.
 const noDuration duration = math.MaxUint32
 
 func parseDuration(text string) (duration, error) {
@@ -45,7 +45,7 @@ func (d duration) MarshalYAML() (any, error) {
 	return (time.Duration(d) * time.Millisecond).String(), nil
 }
 
-// percent is a percentage in basis points, written with at most two decimals.
+// percent is a percentage, stored in hundredths of a percent. For example, 7.5 in the file is stored as 750.
 type percent uint16
 
 func parsePercent(text string) (percent, error) {

@@ -52,7 +52,7 @@ var compiler = sync.OnceValue(func() *jsonschema.Compiler {
 
 var compilerLock sync.Mutex
 
-// schemaAt returns a part of the schema.
+// schemaAt compiles and returns the part of the JSON schema that url refers to.
 func schemaAt(url string) *jsonschema.Schema {
 	compilerLock.Lock()
 	defer compilerLock.Unlock()
@@ -142,7 +142,9 @@ func (f *reader) addSchemaError(e *jsonschema.ValidationError) {
 			names = append(names, s.Required...)
 		}
 		add(at, "needs either %s", strings.Join(names, " or "))
-	case *kind.AnyOf: // report only the last alternative, which is the most commonly used form
+	case *kind.AnyOf:
+		// The value matches none of its allowed forms. Report only the error for the last form, which is the most
+		// common.
 		f.addSchemaError(e.Causes[len(e.Causes)-1])
 	case *kind.Enum:
 		var words []string

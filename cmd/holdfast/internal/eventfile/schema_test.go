@@ -72,7 +72,7 @@ func structFields(typ reflect.Type) map[string]reflect.Type {
 	return fields
 }
 
-// TestExamplesOfTheSchemaAreValid checks each example against its field.
+// TestExamplesOfTheSchemaAreValid checks that each example in the JSON schema is a valid value for its field.
 func TestExamplesOfTheSchemaAreValid(t *testing.T) {
 	var schema struct {
 		Properties map[string]struct{ Examples []any }

@@ -126,7 +126,8 @@ func (f *reader) readRows(in *rowFile, field string) []command.Row {
 	return makeRows(labels, f.planRow(in, field), tier)
 }
 
-// shortRows reads "A-Z x 24", or several of these separated by commas.
+// shortRows parses the shorthand for rows, such as "A-Z x 24" for rows A to Z with 24 seats each. The text may contain
+// several such groups, separated by commas.
 func (f *reader) shortRows(text, field string) (rows []command.Row) {
 	for part := range strings.SplitSeq(text, ",") {
 		run, seats, ok := strings.Cut(part, " x ")

@@ -9,7 +9,7 @@ import (
 
 // A time in an event file is either local to the venue, such as 2026-12-15 10:00, or has an explicit UTC offset.
 
-// checkTime checks the form of a time. Whether it exists in the venue's time zone is checked by reader.time.
+// checkTime checks only the syntax of a time. reader.time later checks that the time exists in the venue's time zone.
 func checkTime(text string) error {
 	_, err := timezone.Parse(text, "UTC")
 	return err

@@ -27,8 +27,9 @@ import (
 // exit when the parent does.
 type Cluster struct {
 	Members []*Member
-	Others  []*Member   // processes that are not nodes, such as frontends
-	spawn   chan func() // sends work to the OS thread that starts all processes; closed by Stop
+	Others  []*Member // processes that are not nodes, such as frontends
+	// spawn passes functions to the single OS thread that starts all child processes. Stop closes it.
+	spawn   chan func()
 	threads sync.WaitGroup
 }
 
@@ -44,7 +45,7 @@ type Member struct {
 	process *exec.Cmd
 	ended   chan struct{} // closed when the process has ended
 	killed  bool          // set by Kill
-	usedCPU time.Duration // CPU time of this member's runs that have already ended
+	usedCPU time.Duration // CPU time used by this member's earlier processes, which have exited
 }
 
 // Program is the path of the holdfast binary to start. If it is empty, the current executable is used.
@@ -206,7 +207,8 @@ func (c *Cluster) Start(m *Member) error {
 	m.process, m.ended, m.killed = cmd, ended, false
 	m.mu.Unlock()
 	go func() {
-		_ = cmd.Wait() // the exit reason is in the process's log
+		// The error is ignored, because the process's own log shows why it exited.
+		_ = cmd.Wait()
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		m.usedCPU += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
@@ -255,7 +257,7 @@ func (m *Member) Running() bool {
 	return m.running()
 }
 
-// crashed reports whether the process has ended without Kill.
+// crashed reports whether the process has exited on its own, rather than through a call of Kill.
 func (m *Member) crashed() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

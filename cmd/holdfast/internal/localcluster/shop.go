@@ -36,13 +36,15 @@ type Shop struct {
 	stop   context.CancelFunc
 	served chan error // receives the error with which the sandbox ended
 	client *stripe.Client
-	limits payment.Limits // 80% of the sandbox's limit, just as the defaults are 80% of Stripe's
+	// limits are the rate limits for calls to the sandbox: 80% of what it allows, the same margin as for Stripe.
+	limits payment.Limits
 }
 
 const (
 	shopFrontends = 2
 	ShopAccount   = "acct_demo"
-	// RaisedLimit is the kind of increased rate limit that a provider grants merchants before a large sale.
+	// RaisedLimit is the sandbox's default rate limit, in requests per second. It models a payment provider that has
+	// raised a merchant's limit for a large sale.
 	RaisedLimit = 4000
 )
 
@@ -52,8 +54,9 @@ const shopSettings = `theme: {name: Harbour Arena}
 limits: {frontends: 2, in_flight: 4096, session_per_second: 20, session_burst: 60}
 `
 
-// SandboxConfig makes the sandbox behave like a busy provider: some answers are late, and webhooks arrive late, twice
-// and out of order. The limit applies separately to reads and writes per second; 0 means RaisedLimit.
+// SandboxConfig makes the sandbox behave like a busy payment provider: some responses are slow, and webhooks can be
+// late, duplicated, reordered or lost. limit is the number of reads, and also of writes, allowed per second; 0 means
+// RaisedLimit.
 func SandboxConfig(seed uint64, limit uint32) sandbox.Config {
 	limit = cmp.Or(limit, RaisedLimit)
 	return sandbox.Config{Seed: seed, Account: ShopAccount, ReadsPerSecond: limit, WritesPerSecond: limit,
@@ -112,7 +115,7 @@ func RandomHex() string {
 	return hex.EncodeToString(b[:])
 }
 
-// shopKeys are the payment keys of one run.
+// shopKeys are the API keys and the webhook secret for the payment sandbox.
 type shopKeys struct{ secret, publishable, webhook string }
 
 // write writes the frontends' secret files and returns the flags that name them.
@@ -218,7 +221,8 @@ func (s *Shop) Reconcile(ctx context.Context, c *client.Client, event client.Eve
 	return w.Reconcile(ctx, event, settle.ReconcileOptions{})
 }
 
-// Close stops the sandbox; the frontends stop with the cluster. It may be called at any point.
+// Close stops the payment sandbox, and is safe to call even if StartShop failed partway. The frontends are stopped by
+// Cluster.Stop.
 func (s *Shop) Close() error {
 	s.stop()
 	var err error

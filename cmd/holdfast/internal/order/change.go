@@ -117,7 +117,9 @@ func (r *orderRun) reseat(from, to []string, block bool) error {
 	if err != nil {
 		return err
 	}
-	if r.session == nil || len(r.Event.Spec.Questions) == 0 { // only checkout answers need the frontend
+	// Change the seats directly, unless the event has checkout questions and the user is signed in to a frontend. In
+	// that case the frontend does it, because it also has to update the buyer's answers.
+	if r.session == nil || len(r.Event.Spec.Questions) == 0 {
 		return r.Reseat(r.cmd.Context(), r.id, seats, to, block)
 	}
 	form := url.Values{"to": to}

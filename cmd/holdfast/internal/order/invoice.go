@@ -185,7 +185,8 @@ func (a *app) invoice(cmd *cobra.Command, c *client.Client, hold holdfast.HoldID
 	if err != nil {
 		return err
 	}
-	// If the hold is already sold, h.Amount is the order's total, so repeating the sale returns the same order.
+	// If this command is a retry and the hold is already sold, h.Amount is the order's total. Sending that amount again
+	// makes the cluster return the existing order.
 	sale.Hold, sale.SaleKind, sale.Amount = hold, command.SoldByInvoice, h.Amount
 	if h.State != holdfast.HoldSold {
 		q, err := c.Quote(cmd.Context(), sale.Event, hold, holdfast.PromoCode{})

@@ -25,7 +25,7 @@ import (
 
 type app struct{ *cli.App }
 
-// Command returns "holdfast order".
+// Command returns the "holdfast order" command with its subcommands.
 func Command(shared *cli.App) *cobra.Command {
 	a := &app{shared}
 	c := &cobra.Command{Use: "order", Short: "Find, change and refund orders, and sell by invoice"}
@@ -37,13 +37,16 @@ func Command(shared *cli.App) *cobra.Command {
 // orderRun holds the state of one invocation of an order subcommand.
 type orderRun struct {
 	orderdesk.Desk
-	a       *app
-	cmd     *cobra.Command
-	id      holdfast.OrderID  // set for commands that take an ORDER argument
-	session *cli.SavedSession // set after "holdfast login"; the frontend then handles personal data
+	a   *app
+	cmd *cobra.Command
+	id  holdfast.OrderID // set for commands that take an ORDER argument
+	// session is set if the user signed in with "holdfast login". Requests that involve buyers' personal data then go
+	// through the frontend, which has the keys to decrypt it.
+	session *cli.SavedSession
 }
 
-// orderDesk sets up an order subcommand whose first argument is EVENT.
+// orderDesk adds the setup that order subcommands share to c. When c is executed, it connects to the cluster, loads the
+// event named by the first argument, and calls run.
 func (a *app) orderDesk(c *cobra.Command, run func(r *orderRun, args []string) error) *cobra.Command {
 	keys := c.Flags().String("master-keys-file", os.Getenv(cli.MasterKeysEnv),
 		"file with the master keys, for names and addresses; also from "+cli.MasterKeysEnv+"; not needed after holdfast login")
@@ -94,7 +97,7 @@ func (r *orderRun) postToDashboard(out io.Writer, path string, form url.Values) 
 
 func (r *orderRun) wantsSheet() bool { return r.a.Format == sheet.CSV || r.a.Format == sheet.XLSX }
 
-// printOrder prints the order as it is now. page is the link to the buyer's page, or empty.
+// printOrder fetches the order and prints it. page is the URL of the buyer's order page, or "" to omit it.
 func (r *orderRun) printOrder(page string) error {
 	if r.wantsSheet() {
 		return r.printOrders(r.id.String(), "")

@@ -1,5 +1,5 @@
-// Package payments has the commands of "holdfast payments", which show and retry payment work. It also has the flags
-// that select the payment provider.
+// Package payments implements the "holdfast payments" commands, which list and retry background tasks such as captures
+// and refunds. It also defines the flags that select the payment provider.
 package payments
 
 import (
@@ -21,7 +21,7 @@ import (
 
 type app struct{ *cli.App }
 
-// Command returns "holdfast payments".
+// Command returns the "holdfast payments" command with its subcommands.
 func Command(shared *cli.App) *cobra.Command {
 	a := &app{shared}
 	c := &cobra.Command{Use: "payments", Short: "Show and repeat payment work, compare it with the provider"}
@@ -139,7 +139,7 @@ type paymentsStatusOutput struct {
 type effectCounts struct {
 	Kind         string `json:"kind"`
 	Pending      int    `json:"pending"`
-	Retrying     int    `json:"retrying"` // pending effects that have already been tried
+	Retrying     int    `json:"retrying"` // pending tasks that have been tried at least once
 	DeadLettered int    `json:"dead_lettered"`
 	TriesMax     int    `json:"tries_max"`
 }
@@ -381,7 +381,8 @@ func (o markedRefundedOutput) Table(w io.Writer) {
 	console.Row(w, o.Effect, "is completed: the money was returned by other means, "+o.Reference)
 }
 
-// parseEffects parses the effect ids in args. If args is empty, it returns the event's dead-lettered effects.
+// parseEffects parses args as ids of effects, which are background tasks such as refunds. If args is empty, it returns
+// the ids of the event's effects that have failed permanently (dead-lettered).
 func parseEffects(cmd *cobra.Command, c *client.Client, event client.EventRef, args []string) (ids []holdfast.EffectID, err error) {
 	for _, arg := range args {
 		id, err := holdfast.ParseEffectID(arg)

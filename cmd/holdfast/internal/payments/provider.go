@@ -20,8 +20,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment/stripe"
 )
 
-// ProviderFlags select the payment provider. Secret keys come from files or the environment, never from flags, because
-// the list of processes shows flags.
+// ProviderFlags select the payment provider. Secret keys come from files or the environment, because other users of the
+// machine could see a flag's value in the process list.
 type ProviderFlags struct {
 	Name            string
 	SandboxURL      string
@@ -73,13 +73,13 @@ func (f *ProviderFlags) ParseMethods(cmd *cobra.Command) (err error) {
 	return nil
 }
 
-// Limits returns the rate limits of the provider's account, for the whole cluster.
+// Limits returns the rate limits for calls to the payment provider. They apply to all frontends together.
 func (f *ProviderFlags) Limits() payment.Limits {
 	return payment.Limits{ReadsPerSecond: f.readsPerSecond, WritesPerSecond: f.writesPerSecond}
 }
 
-// CheckNoSecretKey validates the flags of a frontend that delegates payments, which must not have the provider's secret
-// key.
+// CheckNoSecretKey validates the flags of a frontend that forwards payments to other frontends. It returns an error if
+// this frontend was given the payment provider's secret key.
 func (f *ProviderFlags) CheckNoSecretKey(cmd *cobra.Command) error {
 	switch {
 	case f.Name != providerStripe && f.Name != ProviderSandbox:
@@ -96,7 +96,8 @@ type providerKeys struct {
 	webhooks []payment.Secret
 }
 
-// openKeys reads the secrets, and reads their files again when they change.
+// openKeys loads the provider's API key and, if webhooks is true, its webhook secrets. The result is reloaded whenever
+// their files change.
 func (f *ProviderFlags) openKeys(webhooks bool, log *slog.Logger) (*reload.Value[providerKeys], error) {
 	read := func(last *providerKeys) (*providerKeys, error) {
 		var next providerKeys

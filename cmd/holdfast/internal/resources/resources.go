@@ -29,7 +29,7 @@ func Read() Limits {
 	return Limits{Files: filesMax(), MemoryBytes: int64(memory)}
 }
 
-// LimitHeap makes the garbage collector keep this process within nine tenths of its memory, unless GOMEMLIMIT is set.
+// LimitHeap sets the Go runtime's memory limit to 90% of l.MemoryBytes, unless GOMEMLIMIT is set.
 func (l Limits) LimitHeap(log *slog.Logger) {
 	switch set := debug.SetMemoryLimit(-1); {
 	case l.MemoryBytes == 0:
@@ -60,9 +60,9 @@ type Need struct {
 // connsMin is the smallest number of connections with which a process is useful.
 const connsMin = 64
 
-// Fit returns how many connections the process can accept, so that clients cannot take the files and the memory that it
-// needs itself. If the default does not fit, Fit lowers it and logs a warning. It returns holdfast.Invalid if the
-// configured limit does not fit, or if not even 64 connections do.
+// Fit returns the connection limit to use, so that client connections cannot exhaust the process's file descriptors or
+// memory. If n.ConnsDefault is too high, Fit lowers it and logs a warning. It returns an error of kind holdfast.Invalid
+// if an explicit n.Conns is too high, or if fewer than 64 connections fit.
 func (l Limits) Fit(n Need, log *slog.Logger) (conns int, err error) {
 	want := cmp.Or(n.Conns, n.ConnsDefault)
 	conns, field, advice := want, "", ""

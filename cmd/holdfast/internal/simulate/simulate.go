@@ -1,4 +1,5 @@
-// Package simulate runs the admission controller against simulated crowds and prints the figures.
+// Package simulate implements "holdfast queue simulate". It simulates how the waiting room admits visitors in various
+// scenarios, and prints the results.
 package simulate
 
 import (
@@ -17,7 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/node/admission/simulation"
 )
 
-// Command returns "holdfast queue simulate".
+// Command returns the "holdfast queue simulate" command.
 func Command(to *console.Console) *cobra.Command {
 	var names []string
 	var plot string
@@ -106,7 +107,7 @@ func savePlot(path string, single bool, r simulation.Report) error {
 	return os.WriteFile(path, b.Bytes(), 0o644)
 }
 
-// Output has the figures of each scenario.
+// Output holds the results of the simulation, one item per scenario.
 type Output struct {
 	Items []simulationResult `json:"items"`
 }

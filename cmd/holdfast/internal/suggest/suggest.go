@@ -1,4 +1,4 @@
-// Package suggest finds the known word that a misspelt one probably means.
+// Package suggest proposes corrections for misspelt names, for use in error messages.
 package suggest
 
 import (
@@ -19,8 +19,8 @@ func DidYouMean(word string, known []string) string {
 	return fmt.Sprintf("; did you mean %q?", best)
 }
 
-// editDistance returns how many letters must be added, removed, changed or swapped with their neighbour (optimal string
-// alignment distance).
+// editDistance returns the number of edits that turn a into b. An edit inserts, deletes or replaces a letter, or swaps
+// two adjacent letters (optimal string alignment distance).
 func editDistance(a, b string) int {
 	rows := [3][]int{make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)}
 	before, last, next := rows[0], rows[1], rows[2]

@@ -19,7 +19,8 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// Percentile returns the p-th percentile in milliseconds, and 0 for an empty list. It sorts took.
+// Percentile returns the p-th percentile of the durations in milliseconds, or 0 if there are none. It sorts the slice
+// in place.
 func Percentile(took []time.Duration, p int) float64 {
 	if len(took) == 0 {
 		return 0

@@ -126,7 +126,7 @@ func invalidPlan(err error) error {
 	return &holdfast.Error{Kind: holdfast.Invalid, Op: "seating plan", Message: "nothing was written", Err: err}
 }
 
-// openInput opens a file, or standard input for the name -.
+// openInput opens the named file, or returns stdin if name is "-".
 func openInput(name string, stdin io.Reader) (in io.Reader, closeInput func(), err error) {
 	if name == "-" {
 		return stdin, func() {}, nil

@@ -16,10 +16,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// A pretix plan has zones with rows of seats, and areas such as the stage. A zone becomes a section, and a category
-// becomes a tier. Data that holdfast does not use, such as identifiers, colours and sizes, is kept in
-// eventfile.Plan.Pretix wherever it differs from what ExportPretix would write. Importing and then exporting a plan
-// therefore reproduces it.
+// This file imports and exports the seating plans of pretix, another ticketing system. A pretix zone becomes a section,
+// a category becomes a tier, and an area (such as the stage) becomes a shape. Fields that holdfast does not use, such
+// as colours, are saved in eventfile.Plan.Pretix, so that exporting an imported plan reproduces the original.
 
 type object = map[string]any
 
@@ -265,7 +264,7 @@ func (p *pretixImport) keepDetails(raw object, sections []object, alone object) 
 	}
 }
 
-// rowOrigin returns the point to which a row's seat positions are relative.
+// rowOrigin returns the absolute position of a row. pretix stores the position of each seat relative to this point.
 func rowOrigin(plan *eventfile.Plan, sec *command.Section, row *command.Row) position {
 	a, b := toPosition(plan.Pretix[sec.Name]["position"]), toPosition(plan.Pretix[rowKey(sec, row)]["position"])
 	return position{a.X + b.X, a.Y + b.Y}
@@ -285,7 +284,7 @@ func toPosition(v any) position {
 	return position{number(m["x"]), number(m["y"])}
 }
 
-// toObject returns an object that was read from JSON or YAML; nil if it is something else.
+// toObject returns the decoded JSON or YAML value v as a map, or nil if v is not a map.
 func toObject(v any) object {
 	switch v := v.(type) {
 	case object:
@@ -413,7 +412,7 @@ func exportAreas(spec *command.EventSpec, zones []any) []any {
 	return append(zones, object{"name": "Areas", "position": xy(0, 0), "rows": []any{}, "areas": areas})
 }
 
-// extent returns the size of the drawing.
+// extent returns the width and height of the seating plan in pretix's format.
 func extent(spec *command.EventSpec) object {
 	var size command.Point
 	grow := func(points []command.Point) {

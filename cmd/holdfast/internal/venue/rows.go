@@ -1,4 +1,5 @@
-// Package venue converts seating plans between the project's files, pretix's JSON, and CSV with one line for each seat.
+// Package venue converts seating plans between holdfast's YAML format, the JSON format of the pretix ticketing system,
+// and CSV with one line per seat.
 package venue
 
 import (
@@ -11,7 +12,7 @@ import (
 )
 
 const (
-	// standardTier is the price category of seats that have none.
+	// standardTier is the tier (price category) given to imported seats that do not specify one.
 	standardTier = "Standard"
 	// errorsMax is how many errors of one file are reported.
 	errorsMax = 20
@@ -40,7 +41,7 @@ func newRow(label string, section holdfast.TierIndex, seats []command.Seat, poin
 	return row
 }
 
-// findAisles marks an aisle where two neighbours are much farther apart than most seats of the row.
+// findAisles marks an aisle wherever the gap between two adjacent seats is much wider than is usual in their row.
 func findAisles(seats []command.Seat, points []command.Point) {
 	if len(points) < 3 {
 		return
