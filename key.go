@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// KeyID identifies a frontend's signing key in tokens: the first eight bytes of the SHA-256 of the public key.
+// KeyID identifies the frontend key that signed a token. It is the first eight bytes of the public key's SHA-256 hash.
 type KeyID [8]byte
 
 func (id KeyID) String() string { return hex.EncodeToString(id[:]) }
@@ -31,6 +31,7 @@ func (k *FrontendKey) ID() KeyID {
 const (
 	// KeysMax is the maximum number of unexpired keys in a cluster.
 	KeysMax = 64
-	// KeyLifeMax is the longest validity of a key. It limits the use of a stolen key that was never revoked.
+	// KeyLifeMax is the longest time for which a key may be valid. It limits how long a stolen key can be used if it is
+	// never revoked.
 	KeyLifeMax = 90 * 24 * time.Hour
 )

@@ -4,9 +4,9 @@ import "time"
 
 // System-wide limits. A limit that concerns only one package is declared in that package.
 const (
-	// ValidityMax is the longest time for which a command id may be valid, measured on the hold clock. Shards remember
-	// outcomes for this long, so it bounds the deduplication table. A longer validity is refused with
-	// CommandIDInFuture.
+	// ValidityMax is the longest time for which a command id may be valid, measured on the hold clock. A shard
+	// remembers each command's outcome until its id expires, so this also limits the memory used to detect retries. An
+	// id that expires later is refused with CommandIDInFuture.
 	ValidityMax = 60 * time.Second
 
 	// IdempotencyKeyLife is how long a shard remembers the outcome of a request with an idempotency key. After that,
@@ -18,8 +18,8 @@ const (
 	// this, holds pause instead of expiring.
 	ClockDeltaMax = 500 * time.Millisecond
 
-	// GraceMax is how long a hold in payment keeps its seats after the pay deadline, so that a payment authorised in
-	// time still buys them.
+	// GraceMax is how long a hold keeps its seats after its payment deadline. It lets a payment that was authorised
+	// just before the deadline still complete the purchase.
 	GraceMax = 15 * time.Second
 
 	// UnitsPerEventMax is the maximum number of units (seats and general admission) of one event.
@@ -38,14 +38,14 @@ const (
 	// MembersMax is the maximum number of members of a cluster. Every member has a replica of every shard.
 	MembersMax = 9
 
-	// UnitsPerHoldMax is the maximum number of units of one hold. Events can set a lower limit.
+	// UnitsPerHoldMax is the maximum number of tickets in one hold. Events can set a lower limit.
 	UnitsPerHoldMax = 64
 
-	// UnitsPerBlockMax is the maximum number of units in one Block or Unblock command, so that no command stalls its
-	// shard.
+	// UnitsPerBlockMax is the maximum number of tickets that one Block or Unblock command can take off sale or put
+	// back. A larger command would stall its shard.
 	UnitsPerBlockMax = 4096
 
-	// CommandBytesMax is the maximum size of a packed command, header included. PutEvent may be larger.
+	// CommandBytesMax is the maximum size of an encoded command, including its header. PutEvent may be larger.
 	CommandBytesMax = 20 << 10
 
 	// SpecBytesMax is the maximum size of an encoded event specification.
@@ -55,13 +55,14 @@ const (
 	BatchCommandsMax = 4096
 	BatchBytesMax    = SpecBytesMax + 4<<10
 
-	// PaymentRefBytesMax is the maximum length of a payment provider's reference.
+	// PaymentRefBytesMax is the maximum length of the id that the payment provider gives to a payment.
 	PaymentRefBytesMax = 64
 
 	// PersonBytesMax is the maximum size of the encrypted personal data of a hold or an order.
 	PersonBytesMax = 16 << 10
 
-	// AttemptsMax is the maximum number of payment attempts for one hold. Each may leave an authorisation to cancel.
+	// AttemptsMax is the maximum number of payment attempts for one hold. It is limited because each attempt may
+	// reserve money on the buyer's card, which must later be released.
 	AttemptsMax = 16
 
 	// NameBytesMax is the maximum length of the names of events, sections, tiers, allocations and rows.

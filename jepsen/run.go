@@ -104,7 +104,7 @@ func workloadNames() (names []string) {
 	return names
 }
 
-// selectByName returns the items that a comma-separated flag names.
+// selectByName returns the items selected by a flag's value: "all", "none" or a comma-separated list of names.
 func selectByName[T any](flag, value string, all []T, name func(T) string) (some []T, err error) {
 	switch value {
 	case "all":
@@ -145,7 +145,7 @@ func namespaces(value string, log *slog.Logger) (bool, error) {
 // result is the output of the run command.
 type result struct {
 	Seed       uint64       `json:"seed"`
-	Seconds    float64      `json:"seconds"` // time under load
+	Seconds    float64      `json:"seconds"` // how long the clients sent requests
 	Network    string       `json:"network"`
 	Members    int          `json:"members"`
 	Operations int          `json:"operations"`
@@ -156,12 +156,13 @@ type result struct {
 	FaultS     float64      `json:"fault_seconds"`
 	Violations int          `json:"violations"`
 	Unknown    int          `json:"unknown_checks"`
-	// LongestGapMs is the longest time without an answer to any command after a fault of a single member.
+	// LongestGapMs is the longest period in which the cluster answered no command. It counts only faults that affected
+	// a single member.
 	LongestGapMs int64 `json:"longest_write_gap_ms"`
 	// LongestAnyGapMs is like LongestGapMs, but covers all faults, including simultaneous ones.
 	LongestAnyGapMs int64 `json:"longest_write_gap_any_fault_ms"`
-	// StallMs is the longest time for which this process was not scheduled. Write gaps up to that length may be caused
-	// by the machine rather than the cluster.
+	// StallMs is the longest time for which the operating system did not run this process. If the gaps above are no
+	// longer than this, a busy machine may have caused them rather than the cluster.
 	StallMs int64    `json:"longest_stall_ms"`
 	Found   []string `json:"found,omitempty"` // descriptions of the first violations; see violationsMax
 	Command string   `json:"command"`         // command line that repeats the run

@@ -25,14 +25,16 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// clusterRun runs rounds on one cluster, from its start to its shutdown.
+// clusterRun manages one cluster from its start to its shutdown, and runs rounds of workloads and faults on it.
 type clusterRun struct {
 	*runner
-	cluster      *cluster.Cluster
-	shop         *cluster.Shop // nil if no workload needs frontends
-	logReader    *cluster.LogReader
-	target       *nemesis.Target
-	pendingShops []task // workloads of the last round that used the shop; their payments are still being settled
+	cluster   *cluster.Cluster
+	shop      *cluster.Shop // nil if no workload needs frontends
+	logReader *cluster.LogReader
+	target    *nemesis.Target
+	// pendingShops are the previous round's workloads that bought through frontends. They have not been checked yet,
+	// because their payments need time to settle.
+	pendingShops []task
 }
 
 // task is the run of one workload during one round.
@@ -43,8 +45,8 @@ type task struct {
 	faults   []history.Fault
 }
 
-// roundsMax is the number of rounds on one cluster. More would fill the shard with events, and the archives would take too
-// long to verify.
+// roundsMax is the maximum number of rounds on one cluster. Each round creates events, so more rounds would fill the
+// shard, and the archives would take too long to verify.
 const roundsMax = 10
 
 // runCluster starts a cluster and runs up to roundsMax rounds on it. It returns the total time under load so far, and
@@ -80,8 +82,8 @@ func (r *runner) runCluster(ctx context.Context, done time.Duration) (_ time.Dur
 	return done, healthy, r.shuttingDown.start(func() error { return l.shutDown(ctx, healthy) })
 }
 
-// shutDown checks the workloads that used the shop in the last round, verifies all archives and stops the cluster. If a
-// backup was made, it also restores the cluster from a fresh backup.
+// shutDown checks the workloads in pendingShops, verifies all archives and stops the cluster. If the cluster was backed
+// up during the run, shutDown also makes a final backup and checks that it can be restored.
 func (l *clusterRun) shutDown(ctx context.Context, healthy bool) error {
 	if healthy && ctx.Err() == nil {
 		l.checkShops(ctx, l.pendingShops)
@@ -175,8 +177,8 @@ func (l *clusterRun) startWorkloads(ctx context.Context, env *workload.Env) ([]t
 }
 
 // checkRound reads the final state of every workload, adds log positions to the histories, and checks them while the
-// next round runs. Payments take time to settle. Workloads that use the shop are therefore read and checked one round
-// later.
+// next round runs. Workloads that buy through frontends are read and checked one round later, because their payments
+// need time to settle.
 func (l *clusterRun) checkRound(ctx context.Context, tasks []task) error {
 	var now, resting []task
 	for _, t := range tasks {
@@ -218,7 +220,8 @@ func (l *clusterRun) checkRound(ctx context.Context, tasks []task) error {
 	})
 }
 
-// checkShops reads and checks the final state of workloads that used the shop. Their payments should be settled by now.
+// checkShops reads and checks the final state of workloads that bought through frontends. Their payments should have
+// settled by now.
 func (l *clusterRun) checkShops(ctx context.Context, tasks []task) {
 	reading, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
@@ -227,7 +230,7 @@ func (l *clusterRun) checkShops(ctx context.Context, tasks []task) {
 	}
 }
 
-// finishTask returns a workload's history. If the workload reports an error, that is a violation.
+// finishTask returns a workload's history. An error from the workload is recorded as a violation.
 func (l *clusterRun) finishTask(ctx context.Context, t task) *history.History {
 	h, err := t.job.Finish(ctx)
 	if err != nil {
@@ -237,7 +240,7 @@ func (l *clusterRun) finishTask(ctx context.Context, t task) *history.History {
 	return h
 }
 
-// workloadShop adapts the shop to the interface that workloads use.
+// workloadShop gives workloads access to the frontends and the payment provider. It returns nil if none were started.
 func (l *clusterRun) workloadShop() *workload.Shop {
 	if l.shop == nil {
 		return nil
@@ -293,8 +296,8 @@ func (l *clusterRun) reportExits() {
 	}
 }
 
-// backUp makes a backup. Call the returned function once all members are stopped: it restores the backup and compares
-// the sold tickets of every event.
+// backUp makes a backup. Call the returned function once all members are stopped: it restores the backup and checks
+// that every event has as many sold tickets as before.
 func (l *clusterRun) backUp(ctx context.Context) (restore func() error) {
 	err := l.cluster.Backup()
 	var before map[string]int

@@ -11,9 +11,9 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/crashfs"
 )
 
-// TestMissingSyncsAreDetected cuts the power of real processes whose disks confirm syncs of the log without doing them.
-// Acknowledged sales are lost, and the checks must report that. The log is in bbolt, because nodes with the
-// write-ahead log notice the loss themselves and refuse to start.
+// TestMissingSyncsAreDetected runs real processes on disks that only pretend to sync the log, and cuts their power.
+// Acknowledged sales are lost, and the checks must report that. The test stores the log in bbolt, because with raft-wal
+// the nodes would notice the loss themselves and refuse to start.
 func TestMissingSyncsAreDetected(t *testing.T) {
 	if err := crashfs.CheckSupported(); err != nil || testing.Short() {
 		t.Skipf("needs real processes and a crashfs file system: %v", err)

@@ -49,7 +49,7 @@ const (
 	recoveryTimeout = time.Minute
 	// violationsMax is how many violations the result lists. The first violation of each check is always listed.
 	violationsMax = 20
-	// faultFreeEnd is the time without faults at the end of a round.
+	// faultFreeEnd is the length of the last part of each round, in which no fault is started.
 	faultFreeEnd = 1500 * time.Millisecond
 )
 
@@ -101,8 +101,8 @@ func (r *runner) stopEarly() bool {
 	return r.options.failFast && r.result.Violations > 0
 }
 
-// prepareFaults directs the faults at a new cluster. The first call also removes those that cannot be injected on this
-// machine.
+// prepareFaults makes a new cluster the target of the fault schedule. The first call also removes the faults that
+// cannot be injected on this machine.
 func (r *runner) prepareFaults(field *nemesis.Target) {
 	if r.schedule != nil {
 		r.schedule.Target = field
@@ -129,7 +129,8 @@ func panicOnStuckFaults(names []string) {
 	panic(fmt.Sprintf("the faults %v did not end; the stacks below show why", names))
 }
 
-// faultScale returns the factor by which faults are shortened, so that each of them fits into the run once.
+// faultScale returns the factor by which fault durations are shortened, so that the run has time to inject every fault
+// once.
 func (r *runner) faultScale() float64 {
 	need := time.Duration(0)
 	for _, f := range r.faults {
@@ -156,7 +157,7 @@ func (r *runner) recordFaults(env *workload.Env, faults []history.Fault, length 
 		r.result.Faults++
 		r.result.FaultS += (f.Healed - f.From).Seconds()
 		gap := time.Duration(0)
-		// Only direct cluster clients record answer times. If all workloads use frontends, no gap can be measured.
+		// The list is empty if all workloads go through frontends, because such workloads record no answer times.
 		if len(answers) > 0 {
 			gap = answers.Gap(min(f.From, length), min(f.Until, length))
 		}

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// stallMonitor measures how late this process wakes up. If the computer is busy or suspended, the members are delayed
-// too, so a write gap no longer than such a delay cannot be blamed on them.
+// stallMonitor measures how late this process's timers fire. If the computer is busy or suspended, the cluster's
+// members are delayed too. The measurement shows whether that can explain a pause in the cluster's answers.
 type stallMonitor struct{ longest atomic.Int64 }
 
 func (s *stallMonitor) watch(ctx context.Context) {

@@ -38,7 +38,8 @@ func TestRunOnLoopback(t *testing.T) {
 	checkAgain(t, dir)
 }
 
-// checkAgain runs check on the saved histories, and on one from which an acknowledged order was removed.
+// checkAgain runs "jepsen check" on the saved histories, which must pass. It then removes an acknowledged order from
+// one history, which must make the check fail.
 func checkAgain(t *testing.T, dir string) {
 	files, _ := filepath.Glob(filepath.Join(dir, "*"+history.Suffix))
 	var out bytes.Buffer

@@ -35,7 +35,7 @@ type simOptions struct {
 	format    string
 }
 
-// simWorkerCommand is the hidden subcommand that plays plans in a child process.
+// simWorkerCommand is the hidden subcommand that runs simulations in a child process.
 const simWorkerCommand = "sim-worker"
 
 func simCommand(ctx context.Context, args []string, stdout, stderr io.Writer) error {
@@ -97,13 +97,14 @@ type simResult struct {
 	FirstSeed    uint64           `json:"first_seed"`
 	Seeds        int              `json:"seeds"`
 	Seconds      float64          `json:"seconds"`
-	VirtualHours float64          `json:"virtual_hours"` // time under load, without setup and final reads
+	VirtualHours float64          `json:"virtual_hours"` // simulated time during which clients sent requests
 	Faults       int              `json:"faults"`
 	FaultKinds   map[sim.Kind]int `json:"faults_by_kind"`
-	// Some faults take effect only when a node reaches a certain disk step, or notices the fault. Triggered counts
-	// those that did take effect.
+	// Triggered counts how often conditional faults actually took effect. For example, a crash at the fifth sync
+	// happens only if the node syncs five times.
 	Triggered map[sim.Kind]int `json:"triggered"`
-	// Counters count what workloads did and which faults hit frontends and the provider.
+	// Counters holds the number of operations of each workload, and of faults injected into frontends and the payment
+	// provider.
 	Counters    map[string]int `json:"counters"`
 	Plans       map[string]int `json:"plans_by_kind"`
 	Leaders     uint64         `json:"leader_changes"`
@@ -112,8 +113,8 @@ type simResult struct {
 	Commits     uint64         `json:"commits"` // log entries that contain commands
 	CommitsRate float64        `json:"commits_per_virtual_second"`
 	Speed       float64        `json:"virtual_seconds_per_second"`
-	// LongestGapMs is the longest time in which no command was answered after a single-member fault. It covers only
-	// plans in which a client sends commands continuously. GapsMs breaks it down by kind of fault.
+	// LongestGapMs is the longest period in which the cluster answered no command. It counts only faults that affected
+	// a single member, in plans that set Load.Pulse. GapsMs has the same figure for each kind of fault.
 	LongestGapMs int64              `json:"longest_write_gap_ms"`
 	GapsMs       map[sim.Kind]int64 `json:"longest_write_gap_ms_by_kind"`
 	Violations   int                `json:"violations"`
@@ -123,7 +124,7 @@ type simResult struct {
 	load time.Duration
 }
 
-// simFailure is a seed whose plan violated a check.
+// simFailure describes a simulation in which a check failed.
 type simFailure struct {
 	Seed        uint64   `json:"seed"`
 	Plan        string   `json:"plan"`
@@ -150,7 +151,7 @@ type simulation struct {
 	failed error
 }
 
-// simulate plays plans with the given number of workers.
+// simulate runs simulations in o.workers child processes and returns their combined result.
 func simulate(ctx context.Context, o simOptions) (*simResult, error) {
 	program, err := os.Executable()
 	if err != nil {
@@ -176,7 +177,7 @@ func simulate(ctx context.Context, o simOptions) (*simResult, error) {
 	return s.result.finish(time.Since(s.began)), nil
 }
 
-// planTimeout bounds the real time for a plan. Plans normally take a small fraction of it.
+// planTimeout returns how much real time a simulation of the given length may take. It normally needs far less.
 func planTimeout(load time.Duration) time.Duration { return max(3*time.Minute, load) }
 
 func (s *simulation) fail(err error) {
@@ -244,7 +245,7 @@ func (s *simulation) play(ctx context.Context, p *sim.Player) (err error) {
 	}
 }
 
-// record adds the summary of a plan to the result. It returns a failure if the plan violated a check.
+// record adds the summary of one simulation to the result. It returns a simFailure if a check failed, otherwise nil.
 func (s *simulation) record(p *sim.Summary) *simFailure {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -336,7 +337,8 @@ func (r *simResult) print(to io.Writer, form string) error {
 	return nil
 }
 
-// runSimWorkerProcess plays plans and exits, if this process was started as a simulation worker.
+// runSimWorkerProcess does nothing unless this process was started as a simulation worker. In that case it runs the
+// plans that it reads from standard input, and exits.
 func runSimWorkerProcess(args []string) {
 	if len(args) == 2 && args[1] == simWorkerCommand {
 		sim.RunWorker(os.Stdin, os.NewFile(3, "answers"))

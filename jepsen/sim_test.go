@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// TestMain lets this binary serve as a worker of sim and as a crashfs server, as main does.
+// TestMain lets the test binary act as a simulation worker or a crashfs server, because the tests start it as a child
+// process in those roles.
 func TestMain(m *testing.M) {
 	runSimWorkerProcess(os.Args)
 	runCrashfsProcess(os.Args)

@@ -51,7 +51,7 @@ type machineKind struct {
 	accepts func(command.Kind) bool
 }
 
-// salesKind is the state machine of a shard with events.
+// salesKind returns the machineKind for shards that store events and sell their tickets.
 func salesKind(shard holdfast.ShardID) machineKind {
 	cfg := fsm.Config{Shard: shard}
 	return machineKind{
@@ -64,7 +64,7 @@ func salesKind(shard holdfast.ShardID) machineKind {
 	}
 }
 
-// directoryKind is the state machine of the directory, shard 0.
+// directoryKind returns the machineKind for shard 0, which records which shard stores each event.
 func directoryKind(shards int) machineKind {
 	cfg := directory.Config{Shards: shards}
 	return machineKind{
@@ -93,8 +93,8 @@ func (m directoryMachine) stateView() stateView   { return m.StateView() }
 func (m directoryMachine) NextScheduledMs() int64 { return 0 }
 func (m directoryMachine) dedupUsage() usage      { return usage{} }
 
-// applier is this node's replica of a shard. It is the raft.FSM of its group. Only Raft's applying goroutine changes
-// it.
+// applier implements raft.FSM: it applies committed log entries to this node's replica of a shard. Only the Raft
+// library's apply goroutine modifies it.
 type applier struct {
 	shard       holdfast.ShardID
 	kind        machineKind
@@ -107,8 +107,8 @@ type applier struct {
 	stateHashes stateHashes
 	schedule    snapshotSchedule
 	onApplied   func()             // called after each batch of entries; must not block
-	throttled   func() bool        // reports whether this node's own snapshots may be slowed down
-	onHalt      func(*haltCause)   // called once, by the applying goroutine
+	throttled   func() bool        // reports whether the writing of snapshots may be rate-limited
+	onHalt      func(*haltCause)   // called once, on Raft's apply goroutine, if the shard halts
 	onRestore   func(index uint64) // called after a snapshot from the leader was installed
 
 	// mu guards machine and term. It is released after each entry, so that readers need not wait for a whole batch.
@@ -123,16 +123,16 @@ type applier struct {
 	opened atomic.Bool
 
 	output    command.Output // used by the applying goroutine only
-	noResults []any          // all-nil return value of ApplyBatch; callers get results from answerEntry
+	noResults []any          // ApplyBatch returns this slice of nils; the real results go through answerEntry
 }
 
 var _ raft.BatchingFSM = (*applier)(nil)
 
-// Apply implements raft.FSM; Raft calls ApplyBatch instead.
+// Apply is required by raft.FSM. Raft never calls it, because applier also implements ApplyBatch.
 func (r *applier) Apply(l *raft.Log) any { return r.ApplyBatch([]*raft.Log{l})[0] }
 
-// ApplyBatch applies log entries. The results do not go through the Raft library: entries that this leader proposed are
-// answered here, in log order.
+// ApplyBatch applies committed log entries. If this node proposed an entry, it sends the results directly to the
+// waiting callers, in log order, instead of returning them through the Raft library.
 func (r *applier) ApplyBatch(logs []*raft.Log) []any {
 	for _, l := range logs {
 		switch {
@@ -212,13 +212,13 @@ func (r *applier) applyToMachine(l *raft.Log) (at holdfast.LogPosition, halt *ha
 	return r.logPosition(), nil
 }
 
-// logPosition returns the position of the machine. The caller holds the lock.
+// logPosition returns the position of the last applied entry. The caller must hold r.mu.
 func (r *applier) logPosition() holdfast.LogPosition {
 	return holdfast.LogPosition{Shard: r.shard, Term: r.term, Index: r.machine.Index(), Clock: r.machine.Clock()}
 }
 
-// view passes the state machine to read under a read lock, so that no entry is applied meanwhile. It returns the log
-// position of that state.
+// view calls the given function with the state machine. It holds a read lock, so no entry is applied during the call.
+// It returns the log position of the state that the function saw.
 func (r *applier) view(read func(machine)) (holdfast.LogPosition, error) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -229,7 +229,8 @@ func (r *applier) view(read func(machine)) (holdfast.LogPosition, error) {
 	return r.logPosition(), nil
 }
 
-// viewExclusive is like view but excludes other readers, which creating a StateView requires.
+// viewExclusive is like view but takes the write lock. Use it to create a stateView, which must not happen concurrently
+// with other reads.
 func (r *applier) viewExclusive(do func(machine)) (holdfast.LogPosition, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -268,7 +269,8 @@ func (p *applyProgress) notify() {
 // stateHashesMax is the number of recent state hashes that are kept for "holdfast cluster verify".
 const stateHashesMax = 16
 
-// stateHashes are the hashes of the state at the last HashState commands.
+// stateHashes stores the results of the most recent HashState commands. Each such command makes all replicas hash their
+// state, so that they can be compared.
 type stateHashes struct {
 	mu        sync.Mutex
 	hashes    []*stateHash    // ordered by index
@@ -281,8 +283,8 @@ type stateHash struct {
 	sum   [32]byte
 }
 
-// compute hashes a view in a new goroutine. If too many are still being computed, it skips this one, and the caller has
-// to repeat the HashState command.
+// compute hashes the given state in a new goroutine. If too many hashes are still being computed, it skips this one,
+// and the client has to send another HashState command.
 func (m *stateHashes) compute(index uint64, view stateView) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -315,18 +317,18 @@ func (m *stateHashes) at(index uint64) *stateHash {
 	return nil
 }
 
-// A state machine panics when an invariant is violated. Then its shard stops on this node only: the entry and a
-// diagnostic report are saved, the shard is disconnected from its peers, and requests are refused with the reason. No
-// later entry is applied and no snapshot is taken, so after a restart the entry is applied again. It succeeds if the
-// program was fixed. docs/operations.md describes what an operator should do.
+// The code below handles halted shards. A state machine panics if an invariant is violated, which halts its shard on
+// this node only. The node saves the log entry and a diagnostic report, disconnects the shard from its peers, and
+// refuses its requests. It applies no more entries and takes no snapshot, so a restart with a fixed binary retries the
+// same entry. See docs/operations.md.
 //
-// The Raft library has no way to stop applying entries. Its apply goroutine keeps running and skips them, because some
-// futures would otherwise never be answered. Raft is shut down when all futures are answered.
+// The Raft library cannot be told to stop delivering entries, and blocking it would leave pending Raft calls hanging.
+// ApplyBatch therefore discards further entries, and Raft is shut down once those calls have returned.
 
 // haltCause is why a shard was halted.
 type haltCause struct {
 	index, term uint64
-	entry       []byte // nil if a snapshot could not be restored
+	entry       []byte // the entry that caused the halt; nil if the cause was a failed snapshot restore
 	cause       any
 	stack       []byte
 }
@@ -345,7 +347,7 @@ const haltReportDir = "halted"
 // applier, because only fault-injection builds use it.
 var previousViews sync.Map
 
-// savePreviousView creates a view before an entry is applied. The caller holds the lock.
+// savePreviousView stores the current state in previousViews before an entry is applied. The caller must hold r.mu.
 func savePreviousView(r *applier) {
 	if old, ok := previousViews.Swap(r, r.machine.stateView()); ok {
 		old.(stateView).Release()

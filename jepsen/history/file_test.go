@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// everything is a history in which every field is set.
+// everything returns a history in which every field is set.
 func everything() *History {
 	logPosition := holdfast.LogPosition{Shard: 1, Term: 2, Index: 3, Slot: 4, Clock: 5}
 	states, seats := []holdfast.SeatState{holdfast.Sold, holdfast.Free}, []holdfast.SeatIndex{0, 9}

@@ -13,7 +13,7 @@ type Kind uint8
 
 const (
 	Hold    Kind = 1 // holds all requested seats, or none
-	Sell    Kind = 2 // sells a hold, by invoice or against a payment attempt
+	Sell    Kind = 2 // sells the held seats; the buyer pays by invoice or has paid online
 	Release Kind = 3
 	Read    Kind = 4 // linearizable read of the seats' states
 	Pay     Kind = 5 // begins a payment attempt
@@ -39,8 +39,9 @@ type Operation struct {
 	Hold    holdfast.HoldID
 	Buyer   holdfast.BuyerID
 	Seats   []holdfast.SeatIndex
-	// Selection is set if the shard chooses the seats of a hold or a swap. Seats are then the ones it has chosen, if
-	// known. MoreSelections are further parts of the request.
+	// Selection is set if the client lets the shard choose the seats of a hold or a swap. Seats then lists the seats
+	// that the shard chose, if the client learned them. If a request has several selections, MoreSelections lists those
+	// after the first.
 	Selection      *Selection
 	MoreSelections []Selection
 	PreviousSeats  []holdfast.SeatIndex // for a swap: the hold's previous seats, as known to the client
@@ -54,8 +55,8 @@ type Operation struct {
 	Call, Return time.Duration
 	// Outcome is the shard's decision, or zero if the client never learned it. It is OK for every answered read.
 	Outcome holdfast.Outcome
-	// Repeated is true if the answer is the remembered result of a retried command. LogPosition is then that of the
-	// retry.
+	// Repeated is true if the command was a retry, which the shard answered with the stored result of the first
+	// attempt. LogPosition is then the position of the retry.
 	Repeated    bool
 	Unavailable []holdfast.SeatIndex // for a refused request: the seats that were not available
 	States      []holdfast.SeatState // for a read: the states of Seats
@@ -82,10 +83,10 @@ type EventChange struct {
 	Version uint32
 	Price   int64
 	HoldTTL time.Duration
-	Added   []UnitBlock // seats or general admission units to add to the event
+	Added   []UnitBlock // seats or general admission capacity to add to the event
 }
 
-// Units is the number of requested units.
+// Units returns the number of seats and general admission tickets that the operation requests.
 func (o *Operation) Units() (n int) {
 	if o.Selection == nil {
 		return len(o.Seats)
@@ -134,7 +135,7 @@ type History struct {
 	Draw         *Draw // nil if the waiting room had no draw
 	Faults       []Fault
 	Final        Final
-	// Differences are the mismatches that the product's reconciliation found at the end.
+	// Differences are the mismatches between the orders and the payment provider's records at the end of the run.
 	Differences []string
 }
 
@@ -143,21 +144,24 @@ type Head struct {
 	Workload string
 	Seed     uint64
 	Began    time.Time     // all other times in the history are relative to this
-	Length   time.Duration // duration of the load
+	Length   time.Duration // how long the clients sent requests
 	Layout   Layout
 	// The following fields record the event's sales rules.
-	HoldTTL, PayWindow, CoolDown time.Duration // CoolDown is a buyer's wait after a hold expires
-	Extension                    time.Duration `json:",omitempty"` // length of a hold's single extension
-	Price                        int64         `json:",omitempty"` // price of each unit; if 0, amounts are not checked
+	// CoolDown is how long a buyer must wait for a new hold after one has expired.
+	HoldTTL, PayWindow, CoolDown time.Duration
+	Extension                    time.Duration `json:",omitempty"` // time added when a hold is extended
+	Price                        int64         `json:",omitempty"` // price per ticket; if 0, amounts are not checked
 	SeatsPerBuyer                int           // purchase limit; 0 means no limit
 	ManyHolds                    bool          // a buyer may have several open holds
-	AwaitedSettlement            bool          // payments had their full time to settle before the final state was read
+	// AwaitedSettlement is true if the workload gave payments time to settle before it read the final state.
+	AwaitedSettlement bool
 }
 
-// Layout is the arrangement of units: rows of adjacent seats, and general admission sections.
+// Layout lists an event's rows of adjacent seats and its general admission sections.
 type Layout []UnitBlock
 
-// UnitBlock is a block of units with consecutive numbers.
+// UnitBlock is one row of seats or one general admission section. Its units (seats or general admission tickets) are
+// numbered consecutively, starting at First.
 type UnitBlock struct {
 	First   holdfast.SeatIndex
 	Count   int
@@ -166,7 +170,7 @@ type UnitBlock struct {
 	General bool // true for general admission, where adjacency does not apply
 }
 
-// Units is the total number of units.
+// Units returns the total number of seats and general admission tickets.
 func (h Layout) Units() (n int) {
 	for _, b := range h {
 		n += b.Count
@@ -178,10 +182,10 @@ func (h Layout) Units() (n int) {
 type Change struct {
 	Watcher  int
 	At       time.Duration
-	First    bool              // true for the first message of a watch that started from scratch
+	First    bool              // true for the first message of a new (not resumed) subscription
 	Revision holdfast.Revision // the event's revision after the change
-	// If Full is set, States covers all units and replaces the watcher's state. Otherwise States are the new states of
-	// Seats.
+	// If Full is set, States contains the state of every seat of the event. Otherwise States[i] is the new state of
+	// Seats[i].
 	Full   bool
 	Seats  []holdfast.SeatIndex
 	States []holdfast.SeatState
@@ -216,12 +220,12 @@ type Visit struct {
 // Draw is the public record of the lottery that orders the waiting room. Hashes are in hex.
 type Draw struct {
 	Event               holdfast.EventID
-	PublishedCommitment string // commitment to Secret, as read before the first visitor joined
-	Commitment          string // the commitment as stated in the record after the draw
+	PublishedCommitment string // hash of Secret, as published before the first visitor joined
+	Commitment          string // hash of Secret, as published after the draw
 	Secret              string
 	Chain               string // hash over all participants
 	Seed                string
-	Cohort              uint32 // number of participants; they have the lowest entry numbers
+	Cohort              uint32 // number of visitors who took part in the draw
 	Beacon              string `json:",omitempty"` // signature from the public randomness beacon, if one was used
 }
 
@@ -259,7 +263,7 @@ type Fault struct {
 	Names  []string
 	From   time.Duration
 	Healed time.Duration
-	Until  time.Duration // start of the next fault, or end of the load
+	Until  time.Duration // start of the next fault, or the time at which the clients stopped
 	Single bool          // the fault affected only one member
 	// Destroys is true if a member may have lost its data.
 	Destroys bool `json:",omitempty"`
@@ -304,8 +308,8 @@ type Final struct {
 	Seats    []holdfast.SeatState
 	Orders   []Order
 	Revision holdfast.Revision // revision of the event
-	Settled  bool              // no hold, payment or effect was pending
-	// Logged is true if the log was read, in which case Operation.Committed is valid for all operations.
+	Settled  bool              // true if no hold, payment or outbox task was pending
+	// Logged is true if the harness read the shard's Raft log and filled in Operation.Committed for all operations.
 	Logged bool
 }
 
@@ -313,7 +317,7 @@ type Order struct {
 	ID    holdfast.OrderID
 	Buyer holdfast.BuyerID
 	Seats []holdfast.SeatIndex
-	// Price, captured and refunded amount, as recorded in the order.
+	// The order's total price, the amount collected from the buyer, and the amount refunded.
 	Amount, Captured, Refunded int64
 }
 

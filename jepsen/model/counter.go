@@ -6,15 +6,16 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// CounterInput takes units from a counter, or returns them if Take is negative.
+// CounterInput is an operation that subtracts Take from a counter. A negative Take increases the counter.
 type CounterInput struct{ Take int }
 
 type CounterOutput struct {
 	Unknown bool
-	Refused bool // not enough units were left
+	Refused bool // the counter was lower than the requested amount
 }
 
-// CounterModel models a limited number of units: the capacity of a section, or the limit of a buyer.
+// CounterModel models a counter of remaining tickets, such as a section's capacity or a buyer's purchase limit. The
+// counter starts at the given maximum and must stay between zero and that maximum.
 func CounterModel(most int) porcupine.Model {
 	m := porcupine.NondeterministicModel{
 		Init: func() []any { return []any{most} },

@@ -13,8 +13,8 @@ import (
 type EventModel struct {
 	rules         Rules
 	seats         []seat
-	blocks        []history.UnitBlock       // set by SetLayout
-	unitsOf       map[holdfast.BuyerID]int  // units that each buyer holds or has bought
+	blocks        []history.UnitBlock       // the event's rows and sections; see SetLayout
+	unitsOf       map[holdfast.BuyerID]int  // number of tickets that each buyer holds or has bought
 	holds         map[holdfast.HoldID]*hold // holds that have not ended
 	deadlines     deadlineHeap              // hold deadlines; outdated entries are skipped by expire
 	ended         map[holdfast.HoldID]holdfast.Outcome
@@ -25,7 +25,7 @@ type EventModel struct {
 	version uint32
 }
 
-// hold is a hold that is open, in payment or sold.
+// hold is the model's record of a hold that is open, being paid for, or sold.
 type hold struct {
 	id       holdfast.HoldID
 	buyer    holdfast.BuyerID
@@ -55,7 +55,7 @@ func NewEventModel(rules Rules, seats int) *EventModel {
 	}
 }
 
-// States returns the states of all seats at a time.
+// States returns the states of all seats at the given hold clock time.
 func (h *EventModel) States(at holdfast.Clock) []holdfast.SeatState {
 	h.expire(at)
 	states := make([]holdfast.SeatState, len(h.seats))
@@ -65,7 +65,7 @@ func (h *EventModel) States(at holdfast.Clock) []holdfast.SeatState {
 	return states
 }
 
-// SeatStates returns the states of some seats at a time.
+// SeatStates returns the states of the given seats at the given hold clock time.
 func (h *EventModel) SeatStates(at holdfast.Clock, seats []holdfast.SeatIndex) []holdfast.SeatState {
 	h.expire(at)
 	states := make([]holdfast.SeatState, len(seats))
@@ -159,7 +159,8 @@ func (h *EventModel) successAnswer(on *hold, wrong string) Answer {
 	return Answer{Outcome: holdfast.OK, Deadline: on.deadline, Amount: on.price * int64(len(on.seats)), Wrong: wrong}
 }
 
-// swap replaces the seats of a hold, or changes nothing. The hold's own seats count as free.
+// swap replaces all seats of a hold, or changes nothing if the request is refused. The new seats may include seats that
+// the hold already has.
 func (h *EventModel) swap(c *history.Operation, on *hold) Answer {
 	if h.rules.SeatsPerBuyer > 0 && h.unitsOf[c.Buyer]-len(on.seats)+c.Units() > h.rules.SeatsPerBuyer {
 		return Answer{Outcome: holdfast.BuyerOverLimit}
@@ -193,8 +194,8 @@ func (h *EventModel) stateOf(s holdfast.SeatIndex) holdfast.SeatState {
 	return h.seats[s].state
 }
 
-// unavailable returns a refusal that lists the requested seats that are neither free nor in own. Its outcome describes
-// the seat that is least likely to become free.
+// unavailable returns a refusal that lists the requested seats that are not free, except those that the hold already
+// owns. If their states differ, the most permanent state decides the outcome: for example, sold outranks held.
 func (h *EventModel) unavailable(seats, own []holdfast.SeatIndex) (refusal Answer) {
 	worst := holdfast.Free
 	for _, s := range seats {
@@ -248,7 +249,7 @@ func (h *EventModel) sell(c *history.Operation, on *hold) Answer {
 	return Answer{Outcome: holdfast.OK, Amount: h.successAnswer(on, "").Amount}
 }
 
-// expire ends holds at their deadline, and holds in payment a grace period later.
+// expire ends the holds whose deadline has passed. A hold that is being paid for first gets a grace period.
 func (h *EventModel) expire(at holdfast.Clock) {
 	for len(h.deadlines) > 0 && h.deadlines[0].at <= at {
 		next := heap.Pop(&h.deadlines).(deadlineEntry)
@@ -296,7 +297,7 @@ func (h *EventModel) end(on *hold, how holdfast.Outcome) {
 	h.removeOpenHold(on)
 }
 
-// removeOpenHold removes a hold from its buyer's open holds.
+// removeOpenHold records that the given hold is no longer its buyer's open hold.
 func (h *EventModel) removeOpenHold(on *hold) {
 	if h.openHoldOf[on.buyer] == on.id {
 		delete(h.openHoldOf, on.buyer)

@@ -1,6 +1,6 @@
 // Package model has reference models of a seat, a hold, a counter, a register and a whole event. They are independent
-// of package fsm and small enough to be verified by reading. The first four are for linearizability checks, which use
-// neither log positions nor the hold clock. EventModel replays commands in log order.
+// of package fsm and small enough to be verified by reading. EventModel replays commands in log order. The other models
+// are for linearizability checks, which use neither log positions nor the hold clock.
 package model
 
 import (
@@ -17,20 +17,20 @@ import (
 type Rules struct {
 	HoldTTL   time.Duration // 0 means that holds never expire, which EventModel does not support
 	PayWindow time.Duration
-	Grace     time.Duration // extra time after the pay window
-	CoolDown  time.Duration // a buyer's wait after a hold has expired
+	Grace     time.Duration // how long a hold is kept after PayWindow has ended
+	CoolDown  time.Duration // how long a buyer must wait for a new hold after one has expired
 
 	SeatsPerBuyer int           // limit on a buyer's held plus sold seats; 0: no limit
 	ManyHolds     bool          // whether a buyer may have several holds at once
 	Extension     time.Duration // time added when a hold is extended
-	Price         int64         // price of each unit; if 0, amounts are not checked
+	Price         int64         // price per ticket; if 0, amounts are not checked
 }
 
 // SeatInput is an operation on one seat.
 type SeatInput struct {
 	Kind history.Kind
 	Hold holdfast.HoldID
-	Paid bool // true for a sale against a payment attempt rather than by invoice
+	Paid bool // for a sale: true if it was paid online, false if by invoice
 	// Leaves is true if a swap does not include this seat, so the hold releases it.
 	Leaves bool
 }
@@ -38,7 +38,7 @@ type SeatInput struct {
 // SeatOutput is the answer for one seat.
 type SeatOutput struct {
 	Outcome holdfast.Outcome // zero if the client never learned the outcome
-	// Denied is true if this seat was reported as unavailable. A refusal says nothing about the other seats.
+	// Denied is true if the request was refused and the answer listed this seat as unavailable.
 	Denied bool
 	State  holdfast.SeatState // result of a read
 }
@@ -125,8 +125,8 @@ func refusalPossible(s seat, in SeatInput, out SeatOutput) bool {
 	wants, about := in.Kind == history.Hold || in.Kind == history.Swap, in.Kind != history.Hold && in.Kind != history.Block && in.Kind != history.Unblock
 	switch out.Outcome {
 	case holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld, holdfast.SeatRestricted:
-		// The outcome reflects the requested seat with the highest severity, so this seat's severity must be the same
-		// or lower.
+		// If several seats are unavailable, the outcome names the most permanent of their states (see severity). So if
+		// this seat is one of them, its state cannot be more permanent than the one that the outcome names.
 		return wants && (!out.Denied || s.state != holdfast.Free && !(in.Kind == history.Swap && ours) && severity(s.state) <= severity(stateOf[out.Outcome]))
 	case holdfast.SeatTaken:
 		return !wants && !about && (!out.Denied || s.state != holdfast.Free && s.state != holdfast.Blocked)

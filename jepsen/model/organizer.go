@@ -60,7 +60,7 @@ func (h *EventModel) put(d *history.EventChange) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// SaleInput sets the sale's state, or requests seats.
+// SaleInput is an operation in SaleModel: either a change of the sale's state, or a request for seats.
 type SaleInput struct {
 	Set holdfast.SaleState // the state to set; 0 if the operation is a request for seats
 }
@@ -70,7 +70,7 @@ type SaleOutput struct {
 	Was     holdfast.SaleState // the state that was set, or that a request for seats observed
 }
 
-// SaleModel models the state of a sale: a register that is open at first and cannot be changed after it was closed.
+// SaleModel models the state of a sale. The sale starts open, and its state cannot change once it is closed.
 func SaleModel() porcupine.Model {
 	m := porcupine.NondeterministicModel{
 		Init: func() []any { return []any{holdfast.SaleOpen} },

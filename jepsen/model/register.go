@@ -16,7 +16,7 @@ type RegisterOutput struct {
 	Value   string // value that was read
 }
 
-// RegisterModel models a register that is empty at first.
+// RegisterModel models a register: a single value that can be read and written. It is initially empty.
 func RegisterModel() porcupine.Model {
 	m := porcupine.NondeterministicModel{
 		Init: func() []any { return []any{""} },

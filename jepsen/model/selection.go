@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// SetLayout tells the model how the units are arranged in rows and sections.
+// SetLayout tells the model how the seats are arranged in rows and sections.
 func (h *EventModel) SetLayout(blocks []history.UnitBlock) { h.blocks = slices.Clone(blocks) }
 
 func matches(b *history.UnitBlock, w *history.Selection) bool {
@@ -38,8 +38,8 @@ func (h *EventModel) checkSelection(c *history.Operation, own []holdfast.SeatInd
 	return Answer{Wrong: h.checkGivenSeats(c.Seats, selections, named, own)}
 }
 
-// selectionsOverlap reports whether two selections without seat numbers can match the same unit. Then the result of one
-// depends on the other.
+// selectionsOverlap reports whether two best-available selections can match the same seat. If so, the seats chosen for
+// one selection affect what is left for the other.
 func (h *EventModel) selectionsOverlap(selections []history.Selection) bool {
 	return slices.ContainsFunc(h.blocks, func(b history.UnitBlock) bool {
 		fit := 0
@@ -98,8 +98,8 @@ func (h *EventModel) checkSeatsOfSelection(given []holdfast.SeatIndex, w *histor
 	return ""
 }
 
-// refusal returns the outcome of the first selection that cannot be fulfilled, or 0 if all can. It is NotEnough if
-// enough units could become free again.
+// refusal returns the expected outcome for the first selection that cannot be fulfilled, or 0 if all can. The outcome
+// is NotEnough if the end of other holds could free enough seats, and SoldOut otherwise.
 func (h *EventModel) refusal(selections []history.Selection, named, own []holdfast.SeatIndex) holdfast.Outcome {
 	for i := range selections {
 		w := &selections[i]
@@ -118,7 +118,8 @@ func (h *EventModel) refusal(selections []history.Selection, named, own []holdfa
 	return 0
 }
 
-// countUnits returns the free units for a selection, those held by others, and whether the selection can be fulfilled.
+// countUnits counts the seats that match a selection. It returns how many are free, how many are in other holds, and
+// whether the selection can be fulfilled now.
 func (h *EventModel) countUnits(w *history.Selection, named, own []holdfast.SeatIndex) (free, others int, could bool) {
 	for _, b := range h.blocks {
 		if !matches(&b, w) {

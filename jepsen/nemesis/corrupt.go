@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/cluster"
 )
 
-// corruptions damage files of one stopped member. The member must tolerate or notice the damage, and never send damaged
-// data to others. If the member does not start, it gets an empty disk, as the operations manual says.
+// corruptions are faults that damage the files of one stopped member. The member must tolerate or detect the damage,
+// and never send damaged data to others. If it fails to start, its disk is wiped, as the operations manual advises.
 var corruptions = []Fault{
 	{Name: "corrupt-log", Description: "bits of one member's log flip", LosesData: true, SingleMember: true, Inject: damage(logFiles, flip)},
 	{Name: "corrupt-snapshot", Description: "bits of one member's snapshots flip", LosesData: true, SingleMember: true, Inject: damage("snapshots", flip)},
@@ -27,7 +27,7 @@ var corruptions = []Fault{
 	}},
 }
 
-// logFiles matches the files of both log stores.
+// logFiles matches the names of Raft log files in both storage formats, bbolt and raft-wal.
 const logFiles = `(raft\.db|\.wal)$`
 
 // damage returns an Inject function that kills a random member and corrupts its files that match a pattern. Healing the
@@ -52,9 +52,9 @@ func damage(with string, how func(path string, r *rand.Rand) error) func(f *Targ
 	}
 }
 
-// restartDamaged restarts a member with damaged files. If the cluster does not recover, the member gets an empty disk.
-// Recover also restarts other members that have exited, since without a majority the damaged member could not become
-// ready either.
+// restartDamaged restarts member i, whose files were damaged. If the cluster does not recover, it wipes the member's
+// disk and starts it again. Any other member that has exited is restarted too, because member i cannot become ready
+// without a majority.
 func restartDamaged(f *Target, i int) error {
 	if f.Cluster.Recover(8*time.Second) == nil {
 		return nil

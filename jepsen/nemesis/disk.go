@@ -24,8 +24,7 @@ func needsOwnDisk(f *Target) error {
 	return nil
 }
 
-// fill fills member i's disk until only the given number of bytes is free. If the member exits as a result, that is not
-// a violation.
+// fill fills member i's disk until only the given number of bytes is free. The member is allowed to exit as a result.
 func fill(f *Target, i int, leave uint64) (func() error, error) {
 	f.Cluster.AllowExit(i)
 	return func() error { return f.Cluster.Unfill(i) }, f.Cluster.Fill(i, leave)

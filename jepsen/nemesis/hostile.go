@@ -49,7 +49,7 @@ func hangProvider(f *Target, _ *rand.Rand) (heal func() error, err error) {
 
 const (
 	// hostileConns is the number of connections that an attacker opens to each frontend. It deliberately exceeds the
-	// frontend's limit.
+	// frontend's connection limit.
 	hostileConns = 700
 	// hostileByte is the time between two bytes that an attacker sends.
 	hostileByte = 500 * time.Millisecond

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/cluster"
 )
 
-// operations are operator tasks, run through the CLI during a sale.
+// operations are maintenance tasks, such as adding a member, that are run through the CLI while a sale is in progress.
 var operations = []Fault{
 	{Name: "member-added", Description: "another member is added, and removed again", SingleMember: true, Exclusive: true, Inject: func(f *Target, _ *rand.Rand) (func() error, error) {
 		return f.Cluster.RemoveSpare, f.Cluster.AddSpare()

@@ -1,7 +1,8 @@
 //go:build linux
 
 // Package nemesis injects faults into a cluster while clients use it. To add a fault, write a Fault value and add it to
-// All. A fault need not know how the cluster should react: the checks judge by what clients saw.
+// All. A fault does not verify the cluster's reaction; package check does that, using the answers that clients
+// received.
 package nemesis
 
 import (
@@ -25,8 +26,9 @@ type Fault struct {
 	DurationMax time.Duration
 	// SingleMember is true if the fault affects only one member, so the others must keep serving.
 	SingleMember bool
-	// LosesData is true if a member may lose its data, and come back as a learner. The schedule then runs the command
-	// that replaces it. Until it has a vote again, another loss could cost the majority.
+	// LosesData is true if a member may lose its data and restart as a learner (a member without a vote). Schedule then
+	// runs the CLI command that makes it a voter again. Until then, losing a second member could leave the cluster
+	// without a majority.
 	LosesData bool
 	// Exclusive is true if the fault needs an otherwise healthy cluster, so no other fault is injected with it.
 	Exclusive bool
@@ -43,7 +45,8 @@ func All() []Fault {
 type Target struct {
 	Cluster *cluster.Cluster
 	Shop    *cluster.Shop // nil if no workload needs frontends
-	// DamagedArchives are members whose archives were damaged, so that holdfast archive verify may fail.
+	// DamagedArchives is the set of members whose archives a fault has damaged. For these members, "holdfast archive
+	// verify" is allowed to fail.
 	DamagedArchives map[int]bool
 }
 

@@ -40,8 +40,8 @@ func TestTheManualHasEveryFault(t *testing.T) {
 	}
 }
 
-// A seed determines the order of the faults: first each of them once, then random ones. Two faults that destroy data
-// never occur together, nor does any other fault with one that needs a healthy cluster.
+// The seed determines the order of the faults: first each fault occurs once, then they are picked at random. Two faults
+// that destroy data never occur together, and an Exclusive fault always occurs alone.
 func TestScheduleIsDeterminedBySeed(t *testing.T) {
 	draw := func(seed uint64) (plan []string) {
 		s := Schedule{Faults: All(), Seed: seed}

@@ -10,7 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/cluster"
 )
 
-// partitions cut links between members. Clients still reach every member, so they keep asking an isolated leader.
+// partitions are faults that cut links between members. Clients can still reach every member, so they keep sending
+// requests to a leader that is cut off from its followers.
 var partitions = []Fault{
 	{Name: "isolate-leader", Description: "the leader is isolated from all other members", SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		i := f.leader(r)
@@ -33,7 +34,7 @@ var partitions = []Fault{
 		return cut(f, ways)
 	}},
 	{Name: "bridge", Description: "two members are connected only through a third", Inject: func(f *Target, r *rand.Rand) (func() error, error) {
-		all := f.shuffled(r) // the first member is the bridge between the others
+		all := f.shuffled(r) // all[0] stays connected to both halves
 		half := (len(all) + 1) / 2
 		return cut(f, linksBetween(all[1:half], all[half:]))
 	}},

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// powers are faults that cut the power of members. Processes end, and the seed decides which unsynced data survives.
-// After a plain kill all data survives, since the kernel still writes it.
+// powers are faults that simulate a power cut: the member's process ends, and a random part of its unsynced data is
+// lost. Merely killing the process would lose no data, because the kernel would still write it to disk.
 var powers = []Fault{
 	{Name: "power-cut-one", Description: "a member loses power, and unsynced data", Unavailable: needsCrashFS, SingleMember: true,
 		Inject: func(f *Target, r *rand.Rand) (func() error, error) { return cutPower(f, r, f.any(r)) }},
@@ -31,7 +31,8 @@ var powers = []Fault{
 
 func needsCrashFS(f *Target) error { return f.Cluster.CheckPowerCuts() }
 
-// changesMax bounds the number of disk operations before the power fails. One log transaction takes about five.
+// changesMax is the maximum number of disk operations that a member performs between the start of the fault and the
+// power cut. One write to the Raft log takes about five.
 const changesMax = 12
 
 func cutPower(f *Target, r *rand.Rand, members ...int) (func() error, error) {

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/cluster"
 )
 
-// restarts are orderly restarts by an operator.
+// restarts are faults that stop members gracefully and start them again, as an operator would.
 var restarts = []Fault{
 	{Name: "rolling-restart", Description: "members are stopped and restarted one after the other", DurationMax: time.Second, Exclusive: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		for _, i := range f.shuffled(r) {

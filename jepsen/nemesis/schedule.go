@@ -29,7 +29,7 @@ type Schedule struct {
 	Stuck func(names []string)
 
 	random *rand.Rand
-	next   []Fault // faults that have not had their first turn yet
+	next   []Fault // faults that have not been injected yet
 }
 
 // Begin randomly picks the order of the first pass, in which each fault is injected once.
@@ -46,13 +46,13 @@ func (s *Schedule) Begin() {
 const (
 	calmMin = 200 * time.Millisecond
 	calmMax = 600 * time.Millisecond
-	// stuckMax bounds the time from the start of a fault until the cluster is healthy. It is twice the longest case: a
-	// rolling restart after which a member needs the whole recovery timeout.
+	// stuckMax is how long a fault and the recovery from it may take before the fault is reported as stuck. It is twice
+	// the slowest valid case: a rolling restart followed by the full recovery timeout.
 	stuckMax = 5 * time.Minute
 )
 
-// Run injects faults until the time is up. now gives the time since the run began. An error means that a fault could
-// not be injected or healed, or that the cluster did not recover; then the run cannot continue.
+// Run injects faults until the given end time. The now function returns the time since the run began. An error means
+// that a fault could not be injected or healed, or that the cluster did not recover, so the run cannot continue.
 func (s *Schedule) Run(ctx context.Context, now func() time.Duration, until time.Duration) (struck []history.Fault, err error) {
 	if len(s.Faults) == 0 {
 		return nil, nil

@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/cluster"
 )
 
-// shops are faults of frontends and of the payment provider. Frontends have no data to lose. Answers of the provider
-// can be lost, late or wrong.
+// shops are faults that affect the frontends or the payment provider. For example, a frontend is killed, or the
+// provider's answers are lost, late or wrong.
 var shops = []Fault{
 	{Name: "frontend-kill", Description: "a frontend is killed and restarted", Unavailable: needsShop, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		i := r.IntN(f.Shop.Frontends())

@@ -20,9 +20,10 @@ var voters = []Fault{
 		}, Inject: wipeVoter},
 }
 
-// wipeVoter stops a follower, and later the two members that have the newest entries. Then it restarts the follower,
-// and one of the two with an empty disk. If the empty member counted as a voter, the two would be a majority and could
-// elect a leader without the newest entries. The old leader restarts when the fault is healed, with all entries.
+// wipeVoter tests that a member that lost its disk cannot vote. It stops follower A, lets the leader and follower B
+// commit more entries, and stops those two as well. Then it wipes B's disk and restarts A and B. If B could vote, they
+// would elect a leader that lacks the committed entries. Healing the fault restarts the old leader, which still has
+// those entries.
 func wipeVoter(f *Target, r *rand.Rand) (heal func() error, err error) {
 	leader := f.leader(r)
 	others := f.others(leader)

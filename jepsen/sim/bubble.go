@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 )
 
-// RunInBubble runs a plan in a testing/synctest bubble.
+// RunInBubble runs a plan in a testing/synctest bubble, where time is simulated.
 func RunInBubble(t *testing.T, p Plan, sabotage Sabotage, logger *slog.Logger) (r *Report) {
 	runBubble(t, func(*testing.T) { r = Run(p, sabotage, logger) })
 	return r

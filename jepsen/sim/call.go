@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
-// This file simulates calls from raw clients to a node. Calls have a short delay and fail when the node dies.
+// This file simulates the network calls from a rawClient to a node. Calls have a short delay and fail if the node dies.
 
 var (
 	// errRefused means that the node was not reached.
@@ -23,7 +23,7 @@ var (
 
 const (
 	networkDelayMax = 2 * time.Millisecond // maximum one-way delay of a call
-	// requestTimeout bounds one request of a raw client.
+	// requestTimeout is how long a rawClient waits for the answer to one request.
 	requestTimeout = time.Second
 )
 
@@ -65,7 +65,7 @@ func request[T any](c *Cluster, i int, do func(ctx context.Context, n *node.Node
 	return answer, errLost
 }
 
-// running waits while a process is paused, and reports whether it still runs.
+// running blocks while the process is paused, and then reports whether the process is still alive.
 func (c *Cluster) running(l *nodeProcess) bool {
 	c.mu.Lock()
 	paused := l.paused

@@ -18,8 +18,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/archive"
 )
 
-// This file sets up and finishes a simulation. First the sale is opened. When the load and all faults are over,
-// commands with unknown outcomes are repeated, the final state is read, and all checks run.
+// This file has the first and last steps of a simulation. At the start, it opens the sale. At the end, it retries
+// commands whose outcome is unknown, reads the final state and runs all checks.
 
 // readyTimeout bounds the time until every node is ready when there are no faults. It is enough for several elections.
 func (p *Plan) readyTimeout() time.Duration { return max(30*time.Second, 20*p.Timing.HeartbeatTimeout) }
@@ -60,7 +60,8 @@ func (w *simulation) openSale() error {
 
 func ms(d time.Duration) uint32 { return uint32(d / time.Millisecond) }
 
-// Numbers that make the ids of the simulation's own commands unique. HashState commands are numbered from 1.
+// These numbers are passed to admin to give the two setup commands unique ids. They are large so that they do not
+// collide with the numbers of HashState commands, which count up from 1.
 const (
 	idAssign = 1<<16 - 1
 	idOpen   = 1<<16 - 2
@@ -234,8 +235,8 @@ func (w *simulation) compareReplicas(r *Report) {
 	}
 }
 
-// hashes commits a HashState command and reads the hash of every replica at its entry. A replica that was restored from
-// a later snapshot has none.
+// hashes commits a HashState command, which makes every replica hash its state, and returns those hashes. It fails if a
+// replica skipped the command because it was restored from a later snapshot.
 func (w *simulation) hashes(shard holdfast.ShardID, clock holdfast.Clock) (sums [][32]byte, at holdfast.LogPosition, err error) {
 	w.hashCommands++
 	if _, at, err = w.submit(shard, &command.HashState{Header: w.admin(clock, w.hashCommands)}); err != nil {

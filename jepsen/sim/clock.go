@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// clock is a machine's clock. The wall clock is exact except for injected jumps; the monotonic clock drifts. Both
-// survive crashes.
+// clock simulates a machine's two clocks. The wall clock is exact unless a fault makes it jump. The monotonic clock
+// runs slightly fast or slow. A crash resets neither.
 type clock struct {
 	start time.Time
 	drift int // rate error of the monotonic clock, in parts per million
 
 	mu     sync.Mutex
-	offset time.Duration // offset of the wall clock
+	offset time.Duration // how far faults have shifted the wall clock
 }
 
 func newClock(drift int) *clock { return &clock{start: time.Now(), drift: drift} }

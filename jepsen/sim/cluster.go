@@ -19,7 +19,7 @@ import (
 // Shard is the shard that holds the events.
 const Shard holdfast.ShardID = 1
 
-// Cluster is three nodes with a network and disks in memory.
+// Cluster is a simulated cluster of three nodes, whose network and disks are in memory.
 type Cluster struct {
 	plan     Plan
 	sabotage Sabotage
@@ -35,7 +35,7 @@ type Cluster struct {
 	watching   sync.WaitGroup // goroutines that wait for processes to fail
 	errors     []string       // violations that the cluster detects itself, such as an unexpected exit
 	lostDisks  int            // number of disks lost so far
-	triggered  map[Kind]int   // becomes Report.Triggered
+	triggered  map[Kind]int   // how often each conditional fault took effect; see Report.Triggered
 }
 
 // member is a machine, with or without a running node.
@@ -45,13 +45,13 @@ type member struct {
 	disk        *memory.Disk
 	process     *nodeProcess // nil while the node is stopped
 	lastProcess *nodeProcess // the current process, or the previous one if stopped
-	stops       int          // number of faults that keep it stopped
+	stops       int          // number of active faults that keep the node stopped
 
 	crashes  int
 	starting chan struct{} // a semaphore, held while the node is being started
 
 	crashPoints     []*crashPoint
-	failing         int  // number of faults that make its disk fail
+	failing         int  // number of active faults that make the disk fail
 	exitedOnFailure bool // the node ended because of a failing disk
 	corrupted       bool // a fault has corrupted data on the disk
 }
@@ -83,13 +83,13 @@ func NewCluster(p Plan, sabotage Sabotage, logger *slog.Logger) *Cluster {
 
 const diskBytes = 4 << 30
 
-// defaultDiskFaults are the faults that every disk always has.
+// defaultDiskFaults returns how a disk behaves while no fault of the plan affects it.
 func (c *Cluster) defaultDiskFaults() memory.Faults {
 	return memory.Faults{TearTails: true, LoseSyncs: c.sabotage.LoseSyncs && c.underLoad}
 }
 
-// startNode starts a node unless other faults keep it stopped. A node that notices damage on its disk is restarted with
-// an empty one.
+// startNode starts node i, unless another active fault keeps it stopped. If the node finds its disk damaged, the disk
+// is wiped and the node is started again.
 func (c *Cluster) startNode(i int) {
 	m := c.members[i]
 	// Allow one start at a time. An earlier call may still be running even though its process has crashed.
@@ -153,7 +153,8 @@ func (c *Cluster) startNode(i int) {
 	}
 }
 
-// watchNode waits until a process fails or is ended.
+// watchNode waits for a node to report a fatal error, and then simulates the exit of its process. It returns early if
+// the process is stopped or crashed first.
 func (c *Cluster) watchNode(i int, l *nodeProcess) {
 	select {
 	case err := <-l.node.Failed():
@@ -192,7 +193,7 @@ func (c *Cluster) crash(i int) {
 	c.crashLocked(i)
 }
 
-// crashLocked is like crash, but the caller holds the lock, so that others see the crash only when it is complete.
+// crashLocked is like crash, but the caller must hold c.mu.
 func (c *Cluster) crashLocked(i int) {
 	m := c.members[i]
 	m.stops++
@@ -255,8 +256,8 @@ func (c *Cluster) process(i int) *nodeProcess {
 	return c.members[i].process
 }
 
-// leader returns the node that leads the shard, or -1 if there is none. If two nodes claim it, the one with the higher
-// term counts.
+// leader returns the index of the node that leads the shard, or -1 if there is none. If two nodes both believe that
+// they lead, it returns the one with the higher term.
 func (c *Cluster) leader() int {
 	leader, term := -1, uint64(0)
 	for i := range c.members {
@@ -269,7 +270,7 @@ func (c *Cluster) leader() int {
 	return leader
 }
 
-// linkFault is the effect of one fault on the links. The effects of several faults add up.
+// linkFault describes how one fault degrades network links. If several faults affect a link, their effects add up.
 type linkFault struct {
 	affects func(from, to int) bool
 	link    memory.Link

@@ -11,7 +11,7 @@ import (
 	memory "github.com/holdfast-db/holdfast/node/sim"
 )
 
-// playFaults plays the plan's faults and returns when the last has ended. told is called when a fault starts.
+// playFaults injects the plan's faults and returns when the last has ended. It calls onFault as each fault starts.
 func (c *Cluster) playFaults(onFault func(Fault)) {
 	began := time.Now()
 	random := rand.New(rand.NewPCG(c.plan.Seed, 12))
@@ -129,11 +129,12 @@ func (c *Cluster) startEnvironmentFault(f Fault) (end func()) {
 	panic("no such fault: " + string(f.Kind))
 }
 
-// almostFullBytes is free space low enough that a node refuses new holds, but sufficient for its other writes.
+// almostFullBytes is the free space that a FullDisk fault leaves. With so little, a node refuses new holds but can
+// still write other data.
 const almostFullBytes = 128 << 20
 
-// pause blocks everything that enters or leaves a node. If the node crashes meanwhile, its next process is not paused,
-// but its links stay cut.
+// pause blocks all traffic to and from node i until the returned function is called. If the node crashes and restarts
+// in the meantime, the new process is not paused, but its network links stay cut.
 func (c *Cluster) pause(i int) (end func()) {
 	heal := c.impairHosts(memory.Link{Cut: true}, func(from, to int) bool { return from == i || to == i })
 	c.mu.Lock()
@@ -158,7 +159,8 @@ func (c *Cluster) isPaused(i int) bool {
 	return c.members[i].process != nil && c.members[i].process.paused != nil
 }
 
-// impairDisk changes the faults of a disk. The change persists when its machine crashes.
+// impairDisk changes the fault settings of member i's disk until the returned function is called. A crash of the member
+// does not reset them.
 func (c *Cluster) impairDisk(i int, change func(*memory.Faults)) (end func()) {
 	set := func(change func(*memory.Faults)) {
 		c.mu.Lock()
@@ -197,7 +199,7 @@ func (c *Cluster) jumpLeaderClocks(every time.Duration) (end func()) {
 	}
 }
 
-// transfers asks for leadership transfers to random members, repeatedly. Errors are expected.
+// transfers repeatedly requests a leadership transfer to a random member. Failed transfers are ignored.
 func (c *Cluster) transfers(f Fault) (end func()) {
 	random := rand.New(rand.NewPCG(c.plan.Seed, uint64(f.At)))
 	return repeat(f.Size, func() {
@@ -209,7 +211,7 @@ func (c *Cluster) transfers(f Fault) (end func()) {
 	})
 }
 
-// repeat calls a function at intervals until it is stopped.
+// repeat calls a function at the given interval until the returned function is called.
 func repeat(every time.Duration, do func()) (stop func()) {
 	stopped := make(chan struct{})
 	var doing sync.WaitGroup

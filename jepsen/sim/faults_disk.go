@@ -14,10 +14,10 @@ import (
 
 // This file injects faults that trigger at a specific disk operation, and corruption that a node must detect.
 
-// crashPoint crashes a node at the nth matching disk step.
+// crashPoint is a scheduled crash: the node crashes after a set number of disk operations of a certain kind.
 type crashPoint struct {
 	kind      Kind
-	stepsLeft int // matching steps until the crash; 0 once it has happened
+	stepsLeft int // matching disk operations left until the crash; 0 once it has happened
 	matches   func(memory.Step) bool
 }
 
@@ -39,8 +39,8 @@ func (c *Cluster) crashAtStep(f Fault, matches func(memory.Step) bool) (end func
 	}
 }
 
-// onDiskStep is called by a member's disk before each step. If two crash points match, the node stays down until both
-// faults end.
+// onDiskStep is called before each operation on member i's disk, and crashes the node if a crashPoint is due. If two
+// are due at once, the node stays down until both faults have ended.
 func (c *Cluster) onDiskStep(i int, s memory.Step) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -55,7 +55,8 @@ func (c *Cluster) onDiskStep(i int, s memory.Step) {
 	}
 }
 
-// isSnapshotStep matches disk steps that write or install a snapshot, or truncate the log before it.
+// isSnapshotStep reports whether a disk operation writes or installs a snapshot, or truncates the log after a snapshot
+// was taken.
 func isSnapshotStep(s memory.Step) bool {
 	return strings.Contains(s.Name, "/snapshots") || s.Op == memory.Truncate
 }
@@ -157,8 +158,8 @@ func (c *Cluster) corruptDisk(f Fault) (end func()) {
 	return func() { c.startNode(f.Node) }
 }
 
-// mayLoseDisk reports whether a member may lose its disk now. It may not while an earlier wiped member has yet to
-// become a voter again, because the majority could be lost.
+// mayLoseDisk reports whether a fault may destroy a member's disk now. After one disk is lost, its member must become a
+// voter again first, or the cluster could lose its majority.
 func (c *Cluster) mayLoseDisk() bool {
 	allowed := c.allVote()
 	c.mu.Lock()
@@ -170,7 +171,8 @@ func (c *Cluster) mayLoseDisk() bool {
 	return true
 }
 
-// allVote reports whether each shard's voters are the current members, with no ids left over from wiped disks.
+// allVote reports whether the voters of each shard are exactly the current members. A member gets a new id when its
+// disk is wiped, so its old id must no longer be among the voters.
 func (c *Cluster) allVote() bool {
 	ids, leaders := []string{}, map[holdfast.ShardID]node.ShardStatus{}
 	for _, m := range c.members {

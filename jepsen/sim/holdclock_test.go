@@ -12,9 +12,9 @@ import (
 	memory "github.com/holdfast-db/holdfast/node/sim"
 )
 
-// A hold expires on the shard's hold clock, which runs only while there is a leader. So a hold never expires early,
-// whatever happens to processes and clocks. It expires late by at most the time without a leader, half a second for
-// each leader change, and 250 ms, the interval at which an idle leader advances the clock.
+// These tests check when holds expire. The hold clock runs only while the shard has a leader, so no fault can make a
+// hold expire early. A hold may expire late by at most the sum of: the time without a leader, 500 ms per leader change,
+// and 250 ms (the interval at which an idle leader advances the clock).
 
 // slack is the tolerance of timing checks, which covers the latency of commands and reads.
 const slack = 30 * time.Millisecond
@@ -26,7 +26,7 @@ type scenario struct {
 	client *rawClient
 
 	mu       sync.Mutex
-	leaders  int           // leader changes
+	leaders  int           // number of leader changes
 	headless time.Duration // time without a leader
 }
 
@@ -80,7 +80,7 @@ func (s *scenario) watch(stop chan struct{}) {
 	}
 }
 
-// hold has the client hold a seat.
+// hold places a hold on the given seat, and fails the test if it is refused.
 func (s *scenario) hold(seat holdfast.SeatIndex) *pendingCommand {
 	s.t.Helper()
 	// Read first, so that the client learns the current hold clock, which it needs for command ids.
@@ -183,8 +183,8 @@ func TestHoldExpiresAfterPausedLeader(t *testing.T) {
 	})
 }
 
-// When all processes are stopped for 4 s, the hold is extended by that time, except for one clock step and any entries
-// that were in flight.
+// When all nodes are paused for 4 s, a hold expires almost 4 s later. The hold clock counts only a small part of the
+// pause: up to 500 ms in the first log entry afterwards, plus the time in entries that were already in flight.
 func TestHoldClockStopsWhileAllNodesAreStopped(t *testing.T) {
 	const stopped, lostMost = 4 * time.Second, 500*time.Millisecond + 2*250*time.Millisecond
 	runScenario(t, 10*time.Second, [Members]bool{true, true, true}, func(s *scenario) {

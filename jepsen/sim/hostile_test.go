@@ -5,8 +5,9 @@ import (
 	"time"
 )
 
-// Regression test: slow-request attacks must not delay other visitors. Frontends once counted requests whose bodies had
-// not arrived as in progress, so a few hundred of them blocked everyone else.
+// Regression test: attackers who send requests very slowly must not delay other visitors. Such requests used to count
+// towards the frontend's concurrency limit before their bodies had arrived, so a few hundred of them blocked everyone
+// else.
 func TestHostileClientsDelayNobody(t *testing.T) {
 	plan := onlyWorkload(t, "lan", "direct-sale", *seedFlag, 30*time.Second)
 	plan.Faults, plan.FrontFaults = nil, nil

@@ -12,13 +12,13 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
-// planKind is a named recipe for generating plans. The kinds differ mainly in their Raft timing, which determines the
-// cost of a virtual second: with LAN timing, members send 20 heartbeats a second.
+// planKind is a named recipe for generating plans. The kinds differ mainly in their Raft timeouts. Shorter timeouts
+// mean more heartbeats (20 a second with LAN timing), so the plan takes more CPU time to simulate.
 
 type planKind struct {
 	name         string
 	weight       int // relative chance that a seed picks this kind; if 0, it must be requested by name
-	lengthFactor int // multiplies the requested length
+	lengthFactor int // factor by which the plan runs longer than the requested duration
 	make         func(d *planBuilder)
 }
 
@@ -95,8 +95,8 @@ func lan(d *planBuilder) {
 	d.drawWorkloads()
 }
 
-// singleFault builds a plan with one single-member fault at a time, with long pauses, while a client sends commands all
-// the time. This measures how long no command is answered after a fault.
+// singleFault builds a plan for measuring outages. Each fault affects only one member, and the faults are far apart.
+// One client sends commands continuously, so an outage shows up as a gap between its answers.
 func singleFault(d *planBuilder) {
 	r := d.random
 	d.Load = Load{Clients: 1 + r.IntN(4), BatchMax: 1 + r.IntN(3), Seats: d.seats(5), Think: d.between(50*time.Millisecond, 300*time.Millisecond), Pulse: 40 * time.Millisecond}
@@ -107,7 +107,7 @@ func singleFault(d *planBuilder) {
 	for at := d.between(gapWindow, 2*gapWindow); at < d.Length; {
 		f := d.fault(kinds, at, 1)
 		at += f.For + d.between(2*gapWindow+time.Second, 3*gapWindow)
-		// Keep only single-member faults that end early enough to measure the write gap after them.
+		// Keep the fault only if it affects one member, and if enough of the run remains to measure the outage.
 		if f.single() && f.At+f.For+gapWindow < d.Length {
 			d.Faults = append(d.Faults, f)
 		}
@@ -120,7 +120,7 @@ var wanTiming = node.Timing{
 	PeerPoll: 5 * time.Second, RPC: 10 * time.Second, RebalanceInterval: time.Minute,
 }
 
-// wanFactor is how many times longer holds and faults last than in a LAN plan.
+// wanFactor is how many times longer holds and faults last in a WAN plan than in a LAN plan.
 const wanFactor = 8
 
 // wan builds a long plan with few clients and distant members. Elections take seconds, and faults last up to a minute.
@@ -138,10 +138,10 @@ func wan(d *planBuilder) {
 	d.addDataLoss(wanFactor)
 }
 
-// seats returns enough seats for the given number of sales per second.
+// seats returns how many seats the event needs to last the whole run at the given number of sales per second.
 func (d *planBuilder) seats(aSecond int) int { return 100 + int(d.Length.Seconds()*float64(aSecond)) }
 
-// rules picks random event rules. The times argument scales the durations used in a LAN plan.
+// rules picks random durations for holds, payments and cool-downs, and multiplies them by the given factor.
 func (d *planBuilder) rules(times time.Duration) {
 	d.Rules = model.Rules{
 		HoldTTL: times * d.between(time.Second, 8*time.Second), PayWindow: times * d.between(time.Second, 6*time.Second),
@@ -168,8 +168,8 @@ func (d *planBuilder) addFaults(times, rest time.Duration) {
 	}
 }
 
-// addDataLoss adds data loss to 40% of the plans. In half of those, wiped members become voters again automatically and
-// further losses follow: see mayLoseDisk.
+// addDataLoss adds a Wipe or Corrupt fault to 40% of the plans. Half of those plans also set AutoReplace, so that the
+// affected member regains its vote, and get several such faults. See also mayLoseDisk.
 func (d *planBuilder) addDataLoss(times time.Duration) {
 	kind := map[int]Kind{0: Wipe, 1: Corrupt}[d.random.IntN(5)]
 	if kind == "" || d.Length <= 10*time.Second {

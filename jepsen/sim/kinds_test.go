@@ -35,7 +35,8 @@ func TestPlanIsDeterminedBySeed(t *testing.T) {
 	}
 }
 
-// Faults that wait for a disk step must actually trigger; otherwise they would be counted without having any effect.
+// Some faults take effect only when the node performs a certain disk operation. Check that this really happens, so that
+// the simulation does not count faults that did nothing.
 func TestTriggeredFaultsTrigger(t *testing.T) {
 	for _, kind := range []Kind{CrashSync, CrashSnapshot, FailDisk, Corrupt} {
 		t.Run(string(kind), func(t *testing.T) {
@@ -63,7 +64,7 @@ func TestTriggeredFaultsTrigger(t *testing.T) {
 	}
 }
 
-// Two crash points of one member are independent of each other.
+// If two crashes are scheduled for the same member, each triggers independently of the other.
 func TestCrashPointsAreIndependent(t *testing.T) {
 	runScenario(t, 10*time.Second, [Members]bool{}, func(s *scenario) {
 		never := s.cluster.startFault(Fault{Kind: CrashSync, Node: preferred, Nth: 1 << 30})
@@ -108,7 +109,7 @@ func TestCrashedProcessReportsNoDamage(t *testing.T) {
 	})
 }
 
-// A member that exits on its own without a disk failure is a violation.
+// If a member exits although the simulation has no FailDisk fault active, the simulation must report an error.
 func TestUnexpectedExitIsAnError(t *testing.T) {
 	runScenario(t, 10*time.Second, [Members]bool{}, func(s *scenario) {
 		follower := (preferred + 1) % Members

@@ -14,9 +14,9 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// logRecorder keeps every entry that any node stored, since nodes truncate their logs. Nodes may have stored different
-// entries at one index. The committed ones are found from the end: by Raft's log matching property, entries with the
-// same index and term have the same predecessor everywhere.
+// logRecorder keeps a copy of every Raft log entry that any node stored, because nodes truncate their own logs. Nodes
+// may have stored different entries at the same index. To find the committed ones, it walks backwards from the last
+// entry: Raft guarantees that an entry's index and term determine all entries before it.
 type logRecorder struct {
 	mu      sync.Mutex
 	entries map[holdfast.ShardID]map[uint64][]recordedEntry // by shard and index; rarely more than one per index
@@ -57,7 +57,8 @@ func (t *logRecorder) log(shard holdfast.ShardID, until uint64) ([]*raft.Log, er
 	entries, term := make([]*raft.Log, until), uint64(math.MaxUint64)
 	for index := until; index > 0; index-- {
 		var at recordedEntry
-		// Of the entries stored at this index, pick the one with the highest term that the following entry allows.
+		// Several entries may have been stored at this index. Pick the one with the highest term, up to the limit that
+		// was taken from the entry at index+1.
 		for _, one := range t.entries[shard][index] {
 			if one.Term <= term && (at.Log == nil || at.Term < one.Term) {
 				at = one
@@ -74,7 +75,7 @@ func (t *logRecorder) log(shard holdfast.ShardID, until uint64) ([]*raft.Log, er
 	return entries, nil
 }
 
-// recordingDisk is a node's disk whose logs are recorded.
+// recordingDisk wraps a node's disk and copies every Raft log entry that the node stores to a logRecorder.
 type recordingDisk struct {
 	disk.Disk
 	recorder *logRecorder
@@ -144,8 +145,8 @@ func (t *logRecorder) original(shard holdfast.ShardID, l *raft.Log) error {
 	return raft.ErrLogNotFound
 }
 
-// count returns the number of entries that contain commands in the event shard's log, and the number of leader changes
-// in all shards. It detects a leader change by a change of term.
+// count returns two statistics: how many entries in the log of Shard contain commands, and how often the leader changed
+// in any shard. Each change of term between entries counts as a leader change.
 func (t *logRecorder) count(until uint64) (commits, leaders uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

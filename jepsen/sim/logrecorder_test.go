@@ -8,8 +8,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// A leader of term 3 dies with an entry that no other node has. The next leader, of term 4, commits the entry of term 2
-// at that index, so the highest term is not the right one. (Figure 8 of the Raft paper.)
+// The entry with the highest term at an index is not always the committed one (figure 8 of the Raft paper). Here the
+// leader of term 3 writes index 3 and dies before replicating it. The leader of term 4 then commits the older entry of
+// term 2 at that index.
 func TestLogRecorderFollowsTerms(t *testing.T) {
 	entry := func(index, term uint64) *raft.Log { return &raft.Log{Index: index, Term: term} }
 	tape, shard := newLogRecorder(), holdfast.ShardID(1)

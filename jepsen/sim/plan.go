@@ -15,11 +15,12 @@ const Members = 3
 type Plan struct {
 	Name   string // the kind of plan
 	Seed   uint64
-	Length time.Duration // duration of the load
+	Length time.Duration // how long the clients send requests
 	Load   Load
 	Rules  model.Rules
 	Timing node.Timing // shared by all members
-	// Sluggish marks members with long timeouts, which keep acting as leader for seconds after being isolated.
+	// Sluggish marks members that have long Raft timeouts. If such a member is isolated while it leads, it keeps acting
+	// as leader for several seconds.
 	Sluggish    [Members]bool
 	Drift       [Members]int // rate error of each member's monotonic clock, in parts per million
 	Snapshot    int          // log entries between snapshots; 0 uses the production default
@@ -58,9 +59,9 @@ const (
 	Isolate           Kind = "isolate"            // no links to other members; clients still reach the node
 	Deaf              Kind = "deaf"               // the node receives nothing from other members
 	Mute              Kind = "mute"               // the node sends nothing to other members
-	Bridge            Kind = "bridge"             // the other members reach only this one
+	Bridge            Kind = "bridge"             // the other members can reach this node, but not each other
 	SlowLinks         Kind = "slow-links"         // messages are delayed by up to Size
-	NarrowLinks       Kind = "narrow-links"       // low bandwidth: sending one KiB takes Size
+	NarrowLinks       Kind = "narrow-links"       // low bandwidth: Size is the time to send one KiB
 	LossLinks         Kind = "loss-links"         // a tenth of the packets is lost and sent again
 	Reset             Kind = "reset"              // all the node's connections break
 	SlowDisk          Kind = "slow-disk"          // every sync takes up to Size

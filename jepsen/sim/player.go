@@ -23,9 +23,10 @@ import (
 type Player struct {
 	// Command starts a worker: a program that calls RunWorker with its standard input and file descriptor 3.
 	Command []string
-	// OutputDir is the folder for failed histories and the output of crashed workers; empty: nothing is saved.
+	// OutputDir is the folder for the histories of failed runs and the output of crashed workers. If it is empty,
+	// nothing is saved.
 	OutputDir string
-	// Timeout bounds the real time for a plan. After that the worker counts as hung.
+	// Timeout is how much real time one plan may take before the worker is considered hung.
 	Timeout time.Duration
 
 	worker *worker
@@ -42,7 +43,7 @@ const (
 	stackDumpTimeout = 10 * time.Second
 )
 
-// Play plays a plan. A crash or a timeout of the worker counts as a violation.
+// Play runs one plan in the worker process. If the worker crashes or times out, the summary reports a violation.
 func (p *Player) Play(ctx context.Context, j Job) (Summary, error) {
 	if p.worker != nil && p.worker.plans >= plansMax {
 		if err := p.Close(); err != nil {
@@ -91,7 +92,7 @@ func (p *Player) Close() error {
 	return nil
 }
 
-// failureLine returns the line with the cause of a crash, or the last line.
+// failureLine returns the panic or fatal error message in a worker's output, or the last line if there is none.
 func failureLine(words []byte) string {
 	lines := strings.Split(strings.TrimSpace(string(words)), "\n")
 	for _, l := range lines {
@@ -102,7 +103,7 @@ func failureLine(words []byte) string {
 	return lines[len(lines)-1]
 }
 
-// worker is a child process that plays plans.
+// worker is a child process that runs simulations.
 type worker struct {
 	process *exec.Cmd
 	jobs    interface {
@@ -185,7 +186,7 @@ func (w *worker) play(ctx context.Context, j Job, timeout time.Duration) (Summar
 	}
 }
 
-// end ends a worker that has crashed, hangs or is not needed, and returns its output.
+// end terminates the worker process if it is still running, and returns its output.
 func (w *worker) end() []byte {
 	// SIGQUIT makes the worker print its goroutine stacks. Sending it fails only if the worker has already exited.
 	_ = w.process.Process.Signal(syscall.SIGQUIT)

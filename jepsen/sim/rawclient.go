@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
-// rawClient sends commands to nodes without the product's client. It repeats commands with unknown outcomes under the
-// same ids.
+// rawClient sends commands directly to nodes, without using package client. If it gets no answer, it retries the
+// command with the same id.
 type rawClient struct {
 	sim         *simulation
 	number      int
@@ -42,8 +42,8 @@ type pendingCommand struct {
 
 const (
 	validity = 30 * time.Second
-	// retryTimeout is how long a client repeats a command. If the outcome is still unknown then, the client goes on, and
-	// repeats the command once more after the run.
+	// retryTimeout is how long a client keeps retrying a command. After that, the command is set aside until resolve
+	// tries it again.
 	retryTimeout = 8 * time.Second
 )
 
@@ -107,7 +107,8 @@ func (cl *rawClient) pay(h *pendingCommand, attempt holdfast.Attempt) *pendingCo
 	return cl.newCommand(history.Pay, &command.BeginPayment{Header: cl.header(), Buyer: h.Buyer, Hold: h.Hold, Attempt: attempt, Amount: h.amount}, on, true)
 }
 
-// sell builds the command that sells a hold against the given payment attempt, or by invoice if attempt is 0.
+// sell builds the command that sells the seats of hold h. They are paid for by the given payment attempt, or by invoice
+// if attempt is 0.
 func (cl *rawClient) sell(h *pendingCommand, attempt holdfast.Attempt) *pendingCommand {
 	on := h.Operation
 	on.Attempt = attempt
@@ -122,8 +123,8 @@ func (cl *rawClient) release(h *pendingCommand) *pendingCommand {
 	return cl.newCommand(history.Release, &command.Release{Header: cl.header(), Buyer: h.Buyer, Hold: h.Hold}, h.Operation, true)
 }
 
-// do sends commands in one batch until there is an outcome or retryTimeout is over. Commands with known outcomes are
-// recorded. Those with unknown outcomes are kept for resolve.
+// do sends the commands in one batch, and retries until it gets an answer or retryTimeout has passed. It records
+// answered commands in the history. Those whose outcome is unknown are kept for the resolve method to retry later.
 func (cl *rawClient) do(claims ...*pendingCommand) {
 	cl.send(claims)
 	for _, c := range claims {
@@ -179,7 +180,7 @@ func (cl *rawClient) send(claims []*pendingCommand) {
 	}
 }
 
-// sendDuplicate sends a batch once more, to any node, at once or seconds later. The answer is ignored.
+// sendDuplicate sends a copy of a batch to a random node, either immediately or seconds later. The answer is ignored.
 func (cl *rawClient) sendDuplicate(b node.Batch) {
 	at, after := cl.random.IntN(Members), time.Duration(0)
 	if cl.random.IntN(2) == 0 {
@@ -210,7 +211,8 @@ func (cl *rawClient) resolve() {
 	}
 }
 
-// replaceIDs gives packed commands new ids. A correct client never does that while the outcome is unknown.
+// replaceIDs gives the encoded commands new ids before a retry. This is a deliberate bug (see Sabotage.FreshIDs): the
+// shard cannot recognize the retry and may execute the commands twice.
 func (cl *rawClient) replaceIDs(packed []byte) {
 	for rest := packed; len(rest) > 0; {
 		var cmd []byte
@@ -255,8 +257,8 @@ func (cl *rawClient) applyResults(claims []*pendingCommand, r node.Reply) {
 	}
 }
 
-// applyResult records the outcome of a command. A refusal for an expired id is inconclusive if an earlier attempt may
-// have been committed.
+// applyResult records the outcome of a command. It ignores a CommandExpired answer if an earlier attempt may have been
+// committed, because that answer does not reveal what happened to the earlier attempt.
 func (cl *rawClient) applyResult(c *pendingCommand, result *command.Result, at holdfast.LogPosition) {
 	cl.clock = max(cl.clock, at.Clock)
 	if result.Outcome == holdfast.CommandExpired && c.maybeCommitted {

@@ -65,8 +65,8 @@ func (cl *rawClient) drawSeats(most int) []holdfast.SeatIndex {
 	return seats
 }
 
-// holdAndBuy holds seats for several buyers at once. Then each successful buyer pays, buys, releases or abandons the
-// hold.
+// holdAndBuy requests holds for several buyers in one batch. Each buyer who gets a hold then randomly pays online, buys
+// by invoice, releases the hold or abandons it.
 func (cl *rawClient) holdAndBuy(crowd int) {
 	var holds, won, paying, selling []*pendingCommand
 	for range crowd {

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// Report is the result of a plan.
+// Report is the result of running a plan.
 type Report struct {
 	Plan              Plan
 	Violations        []check.Violation
@@ -25,7 +25,7 @@ type Report struct {
 	Changes           []history.Change
 	FullReads         []history.FullRead
 	Faults            []FaultRecord
-	Triggered         map[Kind]int // how often each conditional fault, such as a crash at a disk step, took effect
+	Triggered         map[Kind]int // how often each conditional fault, such as CrashSync, took effect
 	WorkloadHistories []*history.History
 	Counters          map[string]int // operations by workload
 	Began             time.Time      // start of the run in virtual time; other times are relative to it
@@ -71,7 +71,7 @@ func (r *Report) String() string {
 	return b.String()
 }
 
-// gapWindow is how long after a fault has ended a write gap is still attributed to it.
+// gapWindow is the period after the end of a fault in which an outage is still attributed to that fault.
 const gapWindow = 5 * time.Second
 
 // simulation is one run of a plan.
@@ -84,7 +84,7 @@ type simulation struct {
 	clients      []*rawClient
 	opened       holdfast.Clock // hold clock value when the sale opened
 	hashCommands uint16         // HashState commands sent so far
-	duplicates   sync.WaitGroup // duplicated batches under way
+	duplicates   sync.WaitGroup // goroutines that send duplicate batches
 	workloads    []workloadRun
 	client       *client.Client // used by the workloads; nil if the plan has none
 	shop         *shop          // nil if no workload needs frontends
@@ -139,7 +139,7 @@ func (r *Report) violation(name, format string, args ...any) {
 	r.Violations = append(r.Violations, check.Violation{Check: name, Message: fmt.Sprintf(format, args...)})
 }
 
-// load runs the clients while the plan's faults are played.
+// load runs the clients while the plan's faults are injected.
 func (w *simulation) load(r *Report) {
 	w.cluster.startLoad()
 	var working sync.WaitGroup

@@ -11,9 +11,9 @@ import (
 type Sabotage struct {
 	// Submit replaces Cluster.Submit for raw clients.
 	Submit func(c *Cluster, i int, b node.Batch) node.Reply
-	// StaleReads reports whether a node answers strict reads without confirming its leadership.
+	// StaleReads, if it returns true, makes a node answer linearizable reads without confirming that it is the leader.
 	StaleReads func(n *node.Node) bool
-	// FreshIDs makes raw clients repeat commands with unknown outcomes under new ids.
+	// FreshIDs makes raw clients retry unanswered commands with new ids, so that they may be executed twice.
 	FreshIDs bool
 	// Clock replaces a node's clock.
 	Clock func(node.Clock) node.Clock
@@ -23,6 +23,6 @@ type Sabotage struct {
 	AlterEntry func(node string, l *raft.Log)
 	// Provider replaces the payment provider of frontends.
 	Provider func(payment.Provider) payment.Provider
-	// SkipReceipts acknowledges receipts without sending them.
+	// SkipReceipts makes frontends mark receipt mails as sent without sending them.
 	SkipReceipts bool
 }

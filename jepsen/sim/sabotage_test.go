@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
-// Each case breaks a guarantee, and the named check must detect it. Whether a seed triggers the violation depends on
-// scheduling, so several may be needed.
+// Each case adds a deliberate bug, which the check named in the "by" field must detect. Whether the bug shows in a run
+// depends on goroutine scheduling, so the test tries several seeds.
 func TestSabotageIsDetected(t *testing.T) {
 	const seedsMax = 40 // seeds to try before giving up; most cases need only a few
 	for _, c := range []struct {
@@ -74,8 +74,8 @@ func onlyFaults(kinds ...Kind) func(*Plan) {
 	}
 }
 
-// isolatePreferred repeatedly isolates the preferred leader for long enough that the others elect a new one. Because it
-// is marked Sluggish, it still believes that it leads, and clients keep using it.
+// isolatePreferred repeatedly isolates the shard's usual leader for long enough that the others elect a new one. The
+// isolated member has long timeouts (Plan.Sluggish), so it still believes that it leads, and clients keep using it.
 func isolatePreferred(p *Plan) {
 	p.Length, p.Sluggish, p.Faults = 40*time.Second, [Members]bool{preferred: true}, nil
 	for at := 13 * time.Second; at < p.Length-4*time.Second; at += 15 * time.Second {
@@ -85,7 +85,7 @@ func isolatePreferred(p *Plan) {
 
 func readAnyNode(*node.Node) bool { return true }
 
-// readLeader lets a node answer strict reads while it believes that it leads, without asking the other members.
+// readLeader lets a node answer linearizable reads while it believes that it leads, without asking the other members.
 func readLeader(n *node.Node) bool { return n.IsLeader(Shard) }
 
 // acknowledgeEarly acknowledges commands that a leader has accepted but not committed.
@@ -136,8 +136,8 @@ func (c wallClock) Monotonic() time.Duration { return max(c.Now().Sub(c.start), 
 
 func onWallClock(c node.Clock) node.Clock { return wallClock{c, time.Now().Add(-24 * time.Hour)} }
 
-// alterHold flips a bit of a buyer's id when n3 reads a hold from its log. It also corrects the checksum, so n3 does
-// not notice.
+// alterHold flips a bit of the buyer's id when node n3 reads a Hold command from its log. It also updates the checksum,
+// so that n3 does not notice the change.
 func alterHold(name string, l *raft.Log) {
 	if name != "n3" {
 		return

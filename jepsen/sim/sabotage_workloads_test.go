@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Each case breaks a guarantee while one workload runs, and the named check must detect it.
+// Each case runs one workload with a deliberate bug, which the check named in the "by" field must detect.
 func TestSabotageIsDetectedByWorkloads(t *testing.T) {
 	const seedsMax = 200
 	for _, c := range []struct {
@@ -81,7 +81,7 @@ func (o providerFault) provider(p payment.Provider) payment.Provider { return br
 func (p brokenProvider) Refund(ctx context.Context, act payment.Operation) (payment.Refund, error) {
 	r, err := p.Provider.Refund(ctx, act)
 	if err == nil && p.how == refundTwice {
-		// A different effect id makes the provider treat the second call as a new refund.
+		// The idempotency key is derived from act.Effect, so changing it makes the provider refund a second time.
 		act.Effect += 1 << 40
 		_, _ = p.Provider.Refund(ctx, act)
 	}
@@ -103,8 +103,8 @@ func (p brokenProvider) Capture(ctx context.Context, act payment.Operation) (pay
 	return p.Provider.Capture(ctx, act)
 }
 
-// replaceQueueSecret changes the secret of a draw when a member reads it from its log. This simulates an attacker who
-// knows the participants and chooses a secret that favours a friend.
+// replaceQueueSecret changes the secret that seeds the waiting room's lottery when a member reads it from its log. This
+// simulates an attacker who knows the participants and picks a secret that favours one of them.
 func replaceQueueSecret(_ string, l *raft.Log) {
 	replaceFirstCommand(l, command.KindOpenQueue, func(d *command.Decoder, cmd []byte) (command.Command, error) {
 		open, err := d.OpenQueue(cmd)

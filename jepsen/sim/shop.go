@@ -137,7 +137,8 @@ func (s *shop) charges() (all []history.Charge, err error) {
 	return all, nil
 }
 
-// reconcile has a frontend compare the provider's payments with an event's orders.
+// reconcile asks a running frontend to compare the provider's payments with an event's orders, and returns the
+// mismatches.
 func (s *shop) reconcile(ctx context.Context, event string) (differences []string, err error) {
 	for ; ctx.Err() == nil; time.Sleep(restartPause) {
 		for _, f := range s.frontends {
@@ -176,7 +177,7 @@ func (s *shop) receiptSent(order holdfast.OrderID) bool {
 func (s *shop) fail(f Fault) (end func()) {
 	set := func(faults ...sandbox.Fault) {
 		if err := s.provider.SetFaults(faults...); err != nil {
-			panic(err) // providerFaults contains a kind that the sandbox does not support
+			panic(err) // happens only if providerFaults has a kind that the sandbox does not support
 		}
 	}
 	set(sandbox.Fault{Kind: providerFaults[f.Kind], AfterMs: f.Size.Milliseconds()})
@@ -184,7 +185,8 @@ func (s *shop) fail(f Fault) (end func()) {
 }
 
 const (
-	// inFlightMax is lower than in production, so that a few hostile clients could saturate a frontend.
+	// inFlightMax is a frontend's limit on concurrent requests. It is lower than in production, so that a small
+	// simulated attack is enough to test it.
 	inFlightMax  = 300
 	hostileConns = 2 * inFlightMax
 )
@@ -239,7 +241,7 @@ type frontendHost struct {
 	mu       sync.Mutex
 	kill     context.CancelFunc // stops the frontend process; nil while it is down
 	payments *settle.Worker     // the process's payment worker; nil until it is ready
-	down     int                // how many faults keep it down
+	down     int                // number of active faults that keep the frontend stopped
 }
 
 func (f *frontendHost) worker() *settle.Worker {
@@ -248,7 +250,8 @@ func (f *frontendHost) worker() *settle.Worker {
 	return f.payments
 }
 
-// start starts the process, unless other faults keep it down. It is restarted when it fails, as a supervisor would do.
+// start starts the frontend, unless another active fault keeps it stopped. If the frontend fails later, it is
+// restarted, as it would be by systemd.
 func (f *frontendHost) start() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -287,7 +290,7 @@ func (f *frontendHost) crash() {
 	}
 }
 
-// serve runs one frontend until ctx ends, with the same parts as holdfast frontend run.
+// serve runs one frontend until ctx ends. It sets up the same components as the "holdfast frontend run" command.
 func (f *frontendHost) serve(ctx context.Context, c *client.Client, network transport.Network) error {
 	s, name := f.shop, hostName(f.host)
 	sabotage, logger := s.sim.cluster.sabotage, s.sim.cluster.logger
@@ -337,17 +340,19 @@ func (f *frontendHost) serve(ctx context.Context, c *client.Client, network tran
 	return err
 }
 
-// beacon is a fake randomness beacon for the queue lottery. The real one, drand, cannot follow virtual time.
+// beacon is a fake source of public randomness for the waiting room's lottery. The real service, drand, cannot be used
+// because time is simulated.
 var beacon = workload.Beacon{Signature: func(round uint64) string { return hex.EncodeToString(signRound(round)) },
 	Beacon: holdfast.Beacon{Kind: holdfast.BeaconChain, GenesisMs: bubbleStart.UnixMilli(), PeriodMs: 2000, PublicKey: [32]byte(beaconKey.Public().(ed25519.PublicKey))}}
 
 var (
 	beaconKey = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
-	// bubbleStart is when time begins in every bubble of testing/synctest.
+	// bubbleStart is the time at which the simulated clock of testing/synctest starts.
 	bubbleStart = time.Date(2000, time.January, 1, 0, 0, 0, 0, time.UTC)
 )
 
-// signRound signs a beacon round, always using zero as the previous round's signature.
+// signRound returns the fake beacon's signature for a round. A real beacon also signs the previous round's signature;
+// this one uses zeros in its place.
 func signRound(round uint64) []byte {
 	var previous [64]byte
 	message := draw.Signed(round, &previous)

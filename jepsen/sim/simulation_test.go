@@ -26,14 +26,14 @@ func logger() *slog.Logger {
 	return slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug}))
 }
 
-// TestSimulation plays a few seeds of each kind of plan; jepsen sim plays many. To repeat a seed:
+// TestSimulation runs a few seeds of each kind of plan; the "jepsen sim" command runs many. To repeat one seed:
 //
 //	go test ./jepsen/sim -run TestSimulation -plan KIND -seed N -seeds 1
 //
-// With -artifacts its history is saved. A failed plan is repeated a few times to see how often it fails.
+// Add -artifacts to save the history. A failed plan is repeated a few times to see how often it fails.
 func TestSimulation(t *testing.T) {
 	for _, k := range planKinds() {
-		// Run the kind named by -plan. Without that flag, run all kinds that a seed can pick.
+		// Run the kind named by -plan. Without that flag, run every kind that has a nonzero weight.
 		wanted := k.weight > 0 && *planFlag == "" || k.name == *planFlag
 		for seed := *seedFlag; wanted && seed < *seedFlag+*seedsFlag; seed++ {
 			t.Run(fmt.Sprintf("%s/seed=%d", k.name, seed), func(t *testing.T) {

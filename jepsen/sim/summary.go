@@ -7,12 +7,12 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// Summary is what a worker reports about a plan.
+// Summary is the result of one simulation, as a worker process reports it.
 type Summary struct {
 	Seed       uint64         `json:"seed"`
 	Kind       string         `json:"kind"`    // kind of plan
-	LoadTime   time.Duration  `json:"load"`    // virtual time under load
-	Virtual    time.Duration  `json:"virtual"` // virtual time in total
+	LoadTime   time.Duration  `json:"load"`    // simulated time during which clients sent requests
+	Virtual    time.Duration  `json:"virtual"` // total simulated time
 	Operations int            `json:"operations"`
 	Entries    uint64         `json:"entries"` // entries committed by the shard
 	Commits    uint64         `json:"commits"` // log entries that contain commands
@@ -20,8 +20,9 @@ type Summary struct {
 	Faults     map[Kind]int   `json:"faults"`
 	Triggered  map[Kind]int   `json:"struck"`             // copied from Report.Triggered
 	Counters   map[string]int `json:"counters,omitempty"` // copied from Report.Counters
-	// Gaps are the longest times in which no command was answered after a fault of one member alone, by kind of fault.
-	// They are measured only if a client sends commands all the time.
+	// Gaps has the longest outage for each kind of fault. An outage is a period in which no command was answered.
+	// Outages are measured only if the plan sets Load.Pulse, and only for faults that hit a single member while no
+	// other fault was active.
 	Gaps       map[Kind]time.Duration `json:"gaps,omitempty"`
 	Violations []check.Violation      `json:"violations,omitempty"`
 	History    string                 `json:"history,omitempty"` // path of the history file

@@ -2,8 +2,8 @@ package sim
 
 import "time"
 
-// targetedKinds are plans for one purpose: the same fault again and again, or a single workload. They are played only
-// on request.
+// targetedKinds returns the kinds of plans that test one thing: either the same fault over and over, or a single
+// workload. They are never picked at random and must be requested by name.
 func targetedKinds() []planKind {
 	kinds := []planKind{
 		{name: "crashes", lengthFactor: 1, make: repeatFaults(CrashAll, Crash)},
@@ -21,7 +21,8 @@ func targetedKinds() []planKind {
 	return kinds
 }
 
-// repeatFaults hits the leader with the given faults in turn, every few seconds.
+// repeatFaults returns a plan generator that injects one fault into the leader every few seconds, cycling through the
+// given kinds.
 func repeatFaults(kinds ...Kind) func(*planBuilder) {
 	const every, lasts = 3 * time.Second, 1500 * time.Millisecond
 	return func(d *planBuilder) {

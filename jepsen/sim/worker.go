@@ -21,7 +21,7 @@ import (
 // This file implements the worker processes that run plans. They are separate processes so that a plan that crashes or
 // hangs does not stop the others.
 
-// Job is a plan to play. Workers read jobs as lines of JSON and answer each with a line.
+// Job asks a worker to run one simulation. The worker reads each Job as a line of JSON and answers with a Summary.
 type Job struct {
 	Seed      uint64        `json:"seed"`
 	Length    time.Duration `json:"load"`
@@ -42,7 +42,7 @@ func (j *Job) plan() (Plan, error) {
 func RunWorker(in io.Reader, out io.Writer) { runWorker(Sabotage{}, in, out) }
 
 func runWorker(sabotage Sabotage, in io.Reader, out io.Writer) {
-	debug.SetTraceback("crash") // print the stacks of all goroutines and threads when a bubble hangs
+	debug.SetTraceback("crash") // print all goroutine stacks when a hung simulation is aborted
 	if err := syscall.Setrlimit(syscall.RLIMIT_CORE, &syscall.Rlimit{}); err != nil {
 		panic(err)
 	}
@@ -87,10 +87,10 @@ func playJobs(t *testing.T, sabotage Sabotage, in io.Reader, out io.Writer) erro
 // planSuffix is the file name suffix of plan files.
 const planSuffix = ".plan.json"
 
-// SavedPlan is a plan in a file. The plan generated from a seed changes as the generator evolves; a saved plan does
-// not.
+// SavedPlan is the format of a plan file. The whole plan is saved, not just its seed, because a later version of this
+// package may generate a different plan from the same seed.
 type SavedPlan struct {
-	Found string // the violation or bug that it found
+	Found string // description of the bug that the plan revealed
 	Plan  Plan
 }
 
@@ -98,7 +98,7 @@ func outputPath(dir string, seed uint64) string {
 	return filepath.Join(dir, fmt.Sprintf("seed-%d", seed))
 }
 
-// PlanFile is the file in which the failed plan of a seed is saved.
+// PlanFile returns the path at which a seed's plan is saved if its simulation fails.
 func PlanFile(dir string, seed uint64) string { return outputPath(dir, seed) + planSuffix }
 
 func savePlan(dir string, seed uint64, found string, p Plan) error {

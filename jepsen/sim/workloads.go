@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
-// The workloads of package workload also run in simulations, each on an event of its own. They use the product's client
-// and frontends.
+// This file runs the workloads of package workload inside a simulation. Each workload has its own event, and uses the
+// real client library and frontends.
 
 // WorkloadPlan selects a workload for a plan.
 type WorkloadPlan struct {
@@ -26,7 +26,7 @@ type WorkloadPlan struct {
 }
 
 // workloadWeights lists, for each workload, the percentage of plans that run it and its maximum intensity. The "seats"
-// workload is omitted because raw clients cover it.
+// workload is omitted because rawClient already sends the same requests.
 var workloadWeights = []struct {
 	name      string
 	percent   int
@@ -39,7 +39,7 @@ var workloadWeights = []struct {
 
 // Faults of frontends and of the payment provider. For these, Fault.Node is a host number on the simulated network.
 const (
-	FrontCrash Kind = "front-crash" // the frontend loses its memory and restarts
+	FrontCrash Kind = "front-crash" // the frontend crashes and restarts
 	FrontCut   Kind = "front-cut"   // the frontend cannot reach any member
 	FrontSlow  Kind = "front-slow"  // the frontend's links to members are slower by up to Size
 	FrontReset Kind = "front-reset" // the frontend's connections to members break
@@ -164,7 +164,8 @@ func (w *simulation) startWorkloads() (err error) {
 	return nil
 }
 
-// closeWorkloads ends the shop and the workloads' client. It may be called twice.
+// closeWorkloads stops the frontends and the payment provider, and closes the workloads' client. It is safe to call
+// twice.
 func (w *simulation) closeWorkloads() {
 	if w.shop != nil {
 		w.shop.close()
@@ -176,7 +177,7 @@ func (w *simulation) closeWorkloads() {
 	w.shop, w.client = nil, nil
 }
 
-// lingerTime is how long dials and requests to the provider may go on after their process has ended.
+// lingerTime is how long closeWorkloads waits for leftover connection attempts and provider requests to time out.
 const lingerTime = 30 * time.Second
 
 func (w *simulation) playFrontFaults() {
@@ -235,7 +236,8 @@ func (w *simulation) beginFrontFault(f Fault) (end func()) {
 	return w.shop.fail(f)
 }
 
-// checkWorkloads reads the final state of every workload, completes its history from the log, and checks it.
+// checkWorkloads reads the final state of every workload, adds each command's log position to its history, and checks
+// the history.
 func (w *simulation) checkWorkloads(r *Report) {
 	r.Faults = append(r.Faults, w.frontFaults...)
 	slices.SortStableFunc(r.Faults, func(a, b FaultRecord) int { return int(a.Began - b.Began) })
@@ -268,5 +270,5 @@ func (w *simulation) checkWorkloads(r *Report) {
 	}
 }
 
-// finishMax bounds the time until a workload's payments are settled and its final state is read.
+// finishMax is the timeout for settling a workload's payments and reading its final state.
 const finishMax = 5 * time.Minute

@@ -11,7 +11,7 @@ var (
 	workloadPlanFlag  = flag.String("workload-plan", "lan", "kind of plan in which workloads are played")
 )
 
-// TestWorkloads plays each workload alone at high intensity. The seeds of TestSimulation combine them.
+// TestWorkloads runs each workload on its own at high intensity. TestSimulation covers combinations of workloads.
 func TestWorkloads(t *testing.T) {
 	for _, o := range workloadWeights {
 		t.Run(o.name, func(t *testing.T) {

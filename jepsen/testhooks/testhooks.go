@@ -112,7 +112,7 @@ func (r routedNetwork) Dial(address string, timeout time.Duration) (net.Conn, er
 	return r.Network.Dial(address, timeout)
 }
 
-// clock is the computer's clock with a skew from a file.
+// clock is the computer's clock, adjusted by the Skew that it periodically reads from a file.
 type clock struct {
 	path  string
 	start time.Time

@@ -36,8 +36,8 @@ var best = Workload{
 	},
 }
 
-// generalAdmission is a workload in which buyers ask for places without seat numbers. The checker models each section's
-// free places as a linearizable counter.
+// generalAdmission is a workload in which buyers ask for tickets without assigned seats. The checker verifies that each
+// section's remaining capacity behaves like a linearizable counter.
 var generalAdmission = Workload{
 	Name: "general-admission", Description: "general admission: sections that sell out, checked as counters",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -55,7 +55,7 @@ var generalAdmission = Workload{
 	},
 }
 
-// selection converts a seat request from its history form to a command.SeatSelection.
+// selection converts a history.Selection to the equivalent command.SeatSelection.
 func selection(b history.Selection) command.SeatSelection {
 	if b.Seats != nil {
 		return command.SeatSelection{Kind: command.SelectSeats, Seats: b.Seats}

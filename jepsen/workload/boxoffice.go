@@ -13,9 +13,9 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// boxOffice is a workload in which an event sells out while an operator works on it. The operator refunds tickets
-// (their seats go back on sale), handles disputes, pauses and throttles the queue, and retries dead-lettered effects.
-// Visitors who find no seats join the waitlist.
+// boxOffice is a workload in which an operator manages an event while it sells out. The operator refunds tickets,
+// handles payment disputes, pauses and throttles the waiting room, and retries background tasks that have failed
+// permanently. Visitors who find no seats join the waitlist.
 var boxOffice = Workload{
 	Name: "box-office", Description: "refunds, disputes, the waitlist and changes of the queue, while an event sells out", NeedsShop: true,
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -51,7 +51,7 @@ func (v *visit) buyOrWait() {
 	v.record.LastAnswer = "left the waitlist"
 }
 
-// boxOfficeStep does one random task of an operator.
+// boxOfficeStep performs one randomly chosen operator task.
 func (j *visitLoad) boxOfficeStep(random *rand.Rand) {
 	switch n := random.IntN(20); {
 	case n < 10:
@@ -71,7 +71,7 @@ func (j *visitLoad) boxOfficeStep(random *rand.Rand) {
 	}
 }
 
-// boxOfficeTimeout bounds one request.
+// boxOfficeTimeout is the timeout for each of the operator's requests.
 const boxOfficeTimeout = 3 * time.Second
 
 func (j *visitLoad) setQueue(change command.QueueChange, value uint32) {
@@ -81,7 +81,7 @@ func (j *visitLoad) setQueue(change command.QueueChange, value uint32) {
 	_ = j.Client.SetQueue(ctx, j.event, change, value)
 }
 
-// pickSold randomly picks a visitor who has bought and whose order fulfils a condition.
+// pickSold picks a random visit that ended in an order for which the given function returns true.
 func (j *visitLoad) pickSold(random *rand.Rand, will func(holdfast.OrderID) bool) (v history.Visit, ok bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -103,7 +103,7 @@ type disputeScript struct {
 	payment string
 	amount  holdfast.Money
 	steps   []disputeStep
-	acted   bool // the provider has done the first remaining step, but the shard was not told yet
+	acted   bool // true if steps[0] was done at the provider but not yet reported to the shard
 }
 
 type disputeStep struct {
@@ -111,7 +111,7 @@ type disputeStep struct {
 	state holdfast.DisputeState
 }
 
-// dispute opens a dispute, which the buyer wins or loses.
+// dispute simulates a chargeback on a random order: it opens a dispute and resolves it as won or lost.
 func (j *visitLoad) dispute(random *rand.Rand) {
 	v, ok := j.pickSold(random, func(o holdfast.OrderID) bool {
 		refunded := slices.ContainsFunc(j.refunds, func(r history.Refund) bool { return r.Order == o })
@@ -186,7 +186,7 @@ func (j *visitLoad) refund(random *rand.Rand) {
 	j.refunds = append(j.refunds, one)
 }
 
-// retryEffects retries the event's dead-lettered effects.
+// retryEffects retries the event's background tasks, such as refunds and mails, that have failed permanently.
 func (j *visitLoad) retryEffects() {
 	ctx, cancel := context.WithTimeout(context.Background(), boxOfficeTimeout)
 	defer cancel()

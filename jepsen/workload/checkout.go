@@ -52,8 +52,8 @@ func (v *visit) buy() bool {
 	return true
 }
 
-// repeatHold sends the request for a hold again, through the other frontend and at the end of the visit. The answer
-// must agree with the first one: the same hold in its present state, or the same refusal.
+// repeatHold tests idempotency: at the end of the visit, it resends the hold request with the same key through the
+// other frontend. The answer must be the same hold, or the same refusal, as the first time.
 func (v *visit) repeatHold(key string, want visitor.SeatSelection, hold string, refused error) {
 	record := v.record
 	defer func() { v.record = record }()
@@ -69,7 +69,7 @@ func (v *visit) repeatHold(key string, want visitor.SeatSelection, hold string, 
 	}
 }
 
-// undecided is the code of a request that got no definite answer.
+// undecided is what codeOf returns for a request that got no definite answer, for example after a timeout.
 const undecided = "undecided"
 
 // codeOf returns the code with which a frontend refused a request, or "" if it was not refused.
@@ -147,7 +147,7 @@ func (v *visit) pay(hold visitor.Hold) {
 	}
 }
 
-// confirm polls until the payment is decided. It reports false if another card may be tried.
+// confirm polls until the payment has succeeded or failed. It returns false if the buyer may try another card.
 func (v *visit) confirm(hold visitor.Hold) bool {
 	for {
 		var c visitor.Confirmation

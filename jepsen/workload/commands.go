@@ -2,8 +2,8 @@ package workload
 
 import "github.com/holdfast-db/holdfast/fsm/command"
 
-// SentBy maps each command kind to a workload that sends it, or to "" if none does. A test checks that no kind is
-// missing here or in the table of docs/verification.md.
+// SentBy maps each command kind to a workload that sends it, or to "" if none does. A test checks that every kind is
+// listed both here and in docs/verification.md.
 var SentBy = map[command.Kind]string{
 	command.KindHold:         "seats",
 	command.KindSwap:         "swaps",
@@ -47,18 +47,19 @@ var SentBy = map[command.Kind]string{
 	command.KindPutUser:     "organizer",
 
 	command.KindSetRestoreEpoch: "", // not sent: it only affects a shard restored from a backup
-	// Not sent, because refunds never bounce in the simulation. Package frontend/settle tests these two.
+	// No workload sends the next two, because simulated refunds never fail after the provider has accepted them.
+	// Package frontend/settle tests them.
 	command.KindReportRefunds: "",
 	command.KindMarkRefunded:  "",
 	// The next three are not sent, because the workloads use only one shard.
 	command.KindAddShard:      "",
 	command.KindMoveEvent:     "",
 	command.KindReassignEvent: "",
-	// Not sent, because workload events have no access codes or pictures. Packages fsm and node test these two.
+	// No workload sends the next two, because none uses access codes or pictures. Packages fsm and node test them.
 	command.KindPutCodes:   "",
 	command.KindPutPicture: "",
-	// Not sent, because the checkers assume that holds keep their buyers and orders their seats. Package fsm tests
-	// these three.
+	// No workload sends the next three, because the checkers assume that a hold's buyer and an order's seats never
+	// change. Package fsm tests them.
 	command.KindReseatOrder: "",
 	command.KindReturnOrder: "",
 	command.KindClaimOffer:  "",

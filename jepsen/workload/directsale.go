@@ -31,7 +31,7 @@ var directSale = Workload{
 	},
 }
 
-// directVisitors is the number of visitors at a time.
+// directVisitors is the number of concurrent visitors in the directSale workload.
 const directVisitors = 4
 
 type directSaleLoad struct {

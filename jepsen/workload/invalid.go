@@ -18,8 +18,8 @@ type invalidCommand struct {
 	allowed     []holdfast.Outcome // acceptable outcomes; if empty, any except OK
 }
 
-// sendInvalid misuses a hold: another buyer releases it or pays for it, it is sold for a wrong amount, or its command
-// id is reused. The shard must refuse that without any change, so it is not part of the history.
+// sendInvalid sends an invalid command for hold h, such as a release by another buyer or a sale for the wrong amount,
+// and checks that the shard refuses it. The command must change nothing, so it is not recorded in the history.
 func (w *loadClient) sendInvalid(h *history.Operation) {
 	var stranger holdfast.BuyerID
 	binary.BigEndian.PutUint64(stranger[:], ^uint64(w.number))

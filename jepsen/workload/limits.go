@@ -12,7 +12,7 @@ import (
 
 const (
 	limitSeats  = 6
-	limitBuyers = 40 // buyers active at a time, each shared by all clients
+	limitBuyers = 40 // number of buyer ids in use at a time; all clients share them
 )
 
 // limits is a workload in which several clients act as the same buyer at once and try to exceed the per-buyer limit.
@@ -32,7 +32,7 @@ var limits = Workload{
 	},
 }
 
-// exceedLimit tries to exceed the limit as one of the currently active buyers.
+// exceedLimit tries to get more seats than the per-buyer limit allows, using a buyer id that other clients also use.
 func (w *loadClient) exceedLimit() {
 	var buyer holdfast.BuyerID
 	binary.BigEndian.PutUint64(buyer[:], 1)

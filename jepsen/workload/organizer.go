@@ -11,9 +11,9 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// organizer is a workload in which two organizers change an event while it sells. They block and unblock seats, pause,
-// resume and close the sale, and change prices, rules, rows and capacities. Buyers hold and swap named seats and best
-// available seats. Watchers follow the changes.
+// organizer is a workload in which two organizers change an event while it is on sale. They block and unblock seats;
+// pause, resume and close the sale; and edit prices, rules, rows and capacities. Meanwhile buyers hold and swap seats,
+// and other clients subscribe to the seat changes.
 var organizer = Workload{
 	Name: "organizer", Description: "organizers who block seats, pause the sale, and change prices and sections while buyers buy",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -54,7 +54,7 @@ const (
 
 type organizerLoad struct{ seatLoad }
 
-// drawHold randomly picks a request for named seats, best available seats, general admission, or a combination.
+// drawHold builds a random hold request: for specific seats, best available seats, general admission, or a combination.
 func (c *organizerLoad) drawHold(w *loadClient) (history.Operation, command.Command) {
 	buyer, seats := w.sharedBuyer(4), c.drawSeats(w)
 	named := history.Selection{Count: len(seats), Seats: seats}
@@ -64,7 +64,7 @@ func (c *organizerLoad) drawHold(w *loadClient) (history.Operation, command.Comm
 	together := history.Selection{Count: 1 + w.random.IntN(3), Section: circle, Tier: holdfast.AnyTier, Adjacent: w.random.IntN(2) == 0}
 	var selections []history.Selection
 	switch w.random.IntN(6) {
-	case 0: // named seats and general admission
+	case 0:
 		selections = []history.Selection{named, general(pit)}
 	case 1:
 		selections = []history.Selection{together, general(hill)}
@@ -83,7 +83,7 @@ func (c *organizerLoad) drawHold(w *loadClient) (history.Operation, command.Comm
 	return history.Operation{Kind: history.Hold, Buyer: buyer, Selection: &selections[0], MoreSelections: selections[1:]}, cmd
 }
 
-// drawOther randomly picks the new seats for a swap: named seats, or a request for the shard to choose.
+// drawOther randomly picks what a swap asks for: either specific seats, or a selection from which the shard chooses.
 func (c *organizerLoad) drawOther(w *loadClient) ([]holdfast.SeatIndex, *history.Selection) {
 	if w.random.IntN(3) > 0 {
 		return c.drawSeats(w), nil
@@ -116,7 +116,7 @@ func (w *loadClient) setSale(to holdfast.SaleState) {
 	w.do([]history.Operation{{Kind: history.SetSale, Sale: to}}, []command.Command{&command.SetSale{State: to}})
 }
 
-// block blocks currently contended seats or general admission places, and usually unblocks them later.
+// block takes some of the tickets that buyers are competing for off sale, and usually unblocks them later.
 func (c *organizerLoad) block(w *loadClient) {
 	units := c.drawSeats(w)
 	if w.random.IntN(3) == 0 {
@@ -133,7 +133,7 @@ func (c *organizerLoad) block(w *loadClient) {
 	}
 }
 
-// prices are the ticket prices that organizers choose from. There are few, so that holds at every price coexist.
+// prices are the ticket prices between which the organizers switch during the sale.
 var prices = []int64{price, price + 500, price + 1000}
 
 // putEvent reads the event and writes it back with changed prices, rules and sections. If two organizers do so at once,

@@ -19,9 +19,9 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// personalData is a workload in which keys to personal data are stored, read through the client and from single
-// members, and erased; some are stored again afterwards. In the end all erased keys must be gone from every member, and
-// no others.
+// personalData is a workload that stores, reads and erases the encryption keys of buyers' personal data. It also tries
+// to store some keys again after their erasure. At the end, no member may have an erased key, and no other key may be
+// lost.
 var personalData = Workload{
 	Name: "personal-data", Description: "keys to personal data: stored, read, erased, and read from every member",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -49,7 +49,7 @@ type personalDataJob struct {
 	records []history.PersonalDataOp
 }
 
-// person is a buyer with a hold and a key.
+// person is a buyer who has a hold, and an encryption key for their personal data.
 type person struct {
 	hold   holdfast.HoldID
 	key    holdfast.PersonKey
@@ -60,7 +60,7 @@ const (
 	personalDataPause = 20 * time.Millisecond
 	// memberTimeout bounds a request to one member.
 	memberTimeout = 2 * time.Second
-	// eraseTimeout bounds the time until all members have erased a key, after all faults are healed.
+	// eraseTimeout is how long the members may take to finish all erasures once the faults are healed.
 	eraseTimeout = 30 * time.Second
 )
 
@@ -104,7 +104,7 @@ func (j *personalDataJob) member(w *loadClient) string {
 	return names[w.random.IntN(len(names))]
 }
 
-// addPerson holds a seat and stores a key and personal data for it.
+// addPerson creates a buyer, holds a seat, and stores the buyer's encryption key and personal data.
 func (j *personalDataJob) addPerson(w *loadClient) {
 	buyer := w.buyer()
 	b := history.Selection{Count: 1, Section: holdfast.AnySection, Tier: holdfast.AnyTier}

@@ -19,8 +19,8 @@ var seats = Workload{
 	},
 }
 
-// expiry is like the seats workload, but holds last 1.5 s and many of them are abandoned. Seats become free at the
-// deadline on the hold clock, and not before.
+// expiry is like the seats workload, but holds last only 1.5 s and many are abandoned. It checks that seats become free
+// when their hold expires, and never earlier.
 var expiry = Workload{
 	Name: "expiry", Description: "holds and payments that expire on the hold clock",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -37,7 +37,7 @@ type seatLoadOptions struct {
 	expiry    bool
 }
 
-const contendedSeats = 300 // size of the contended range of seats
+const contendedSeats = 300 // at any moment, all buyers choose from a range of this many seats
 
 // seatLoad is an event whose buyers contend for the same seats.
 type seatLoad struct {
@@ -66,7 +66,8 @@ func (s *seatLoad) step(w *loadClient) {
 	w.pause(s.options.rest)
 }
 
-// drawSeats picks random adjacent seats from the currently contended range.
+// drawSeats picks one to three adjacent seats. They come from a small range that moves across the event during the run,
+// so that buyers always compete for the same seats.
 func (s *seatLoad) drawSeats(w *loadClient) (wanted []holdfast.SeatIndex) {
 	room := s.units - contendedSeats
 	at := min(int(float64(w.now())/float64(w.Length)*float64(room)), room) + w.random.IntN(contendedSeats-4)
@@ -107,7 +108,8 @@ func (s *seatLoad) holdAndBuy(w *loadClient) {
 	}
 }
 
-// appendNextStep adds what a buyer does with a hold: buy by invoice, pay and buy, release, or nothing.
+// appendNextStep randomly picks what the buyer does with hold h: buy by invoice, pay online, release it, or nothing. It
+// appends the resulting history operations and commands to the two given slices.
 func (w *loadClient) appendNextStep(h history.Operation, next []history.Operation, then []command.Command) ([]history.Operation, []command.Command) {
 	on, sum := history.Operation{Hold: h.Hold, Buyer: h.Buyer, Seats: h.Seats}, amount(&h)
 	add := func(kind history.Kind, attempt holdfast.Attempt, cmd command.Command) {

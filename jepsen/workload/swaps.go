@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// swaps is a workload in which buyers swap contended seats for other contended seats, and extend their holds once; all
-// holds expire soon.
+// swaps is a workload in which competing buyers swap the seats of their holds for others, and extend their holds. Holds
+// expire after only 1.5 s.
 var swaps = Workload{
 	Name: "swaps", Description: "holds that are swapped and extended, among contended seats",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -30,7 +30,8 @@ var swaps = Workload{
 	},
 }
 
-// drawHold builds a hold request for random named seats. One in four requests uses a buyer that other clients share.
+// drawHold builds a hold request for specific, randomly picked seats. One in four requests has a buyer id that other
+// clients also use.
 func (s *seatLoad) drawHold(w *loadClient) (history.Operation, command.Command) {
 	buyer, seats := w.sharedBuyer(4), s.drawSeats(w)
 	return history.Operation{Kind: history.Hold, Buyer: buyer, Seats: seats},
@@ -47,11 +48,11 @@ func (w *loadClient) sharedBuyer(oneIn int) (buyer holdfast.BuyerID) {
 	return buyer
 }
 
-// drawOther picks the random target of a swap: named seats, or a request for the shard to choose.
+// drawOther randomly picks what a swap asks for: either specific seats, or a selection from which the shard chooses.
 type drawOther func(*loadClient) (seats []holdfast.SeatIndex, best *history.Selection)
 
-// holdAndChange holds seats for several buyers, swaps or extends the holds, and buys the resulting seats. Holds with an
-// unknown outcome are not used any more.
+// holdAndChange holds seats for several buyers, swaps or extends the holds, and buys the resulting seats. It abandons a
+// hold if a command for it gets no answer.
 func (w *loadClient) holdAndChange(buyers int, hold func(*loadClient) (history.Operation, command.Command), other drawOther) {
 	var operations []history.Operation
 	var cmds []command.Command
@@ -122,7 +123,7 @@ func (w *loadClient) swapOrExtend(held []history.Operation, other drawOther) (st
 		o, answered := answers[h.Hold]
 		switch {
 		case !asked[h.Hold] || !answered:
-			// Skip holds that got no command, which were kept above, and holds whose outcome is unknown.
+			// Holds that got no command are already in the result. Holds whose command got no answer are dropped.
 		case o.Outcome == holdfast.HoldExpired || o.Outcome == holdfast.HoldUnknown:
 		case o.Outcome == holdfast.OK && o.Kind == history.Swap:
 			h.Seats, h.Amount = o.Seats, o.Amount

@@ -24,22 +24,25 @@ type Shop struct {
 	Provider  string            // base URL
 	Account   string            // id of the merchant's account at the provider
 	Transport http.RoundTripper // if nil, the workload creates its own
-	Beacon    *Beacon           // if nil, the queue lottery uses no beacon and is started by a command
+	// Beacon supplies public randomness for the waiting room's lottery. If it is nil, the workload starts the lottery
+	// itself.
+	Beacon *Beacon
 	// Act triggers a bank-side action on a payment at the provider, such as "dispute".
 	Act func(payment, act string) error
 	// Payments returns the provider's payments.
 	Payments func() ([]history.Charge, error)
-	// Reconcile returns the differences that the product finds between the provider's payments and an event's orders.
+	// Reconcile runs holdfast's reconciliation, and returns the mismatches between the provider's payments and an
+	// event's orders.
 	Reconcile func(ctx context.Context, event string) ([]string, error)
 }
 
-// Beacon is a randomness beacon whose rounds the frontends can read.
+// Beacon is a source of public randomness for the waiting room's lottery. It publishes one signature per round.
 type Beacon struct {
 	holdfast.Beacon
 	Signature func(round uint64) string // returns the round's signature in hex
 }
 
-// queue is a workload in which visitors join, poll until they are admitted, and leave.
+// queue is a workload in which visitors join the waiting room, poll until they are admitted, and leave without buying.
 var queue = Workload{
 	Name: "queue", Description: "joining, polling, being admitted and leaving, through two frontends", NeedsShop: true,
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -50,8 +53,8 @@ var queue = Workload{
 const (
 	holdTTL   = 5 * time.Second
 	payWindow = 5 * time.Second
-	// settleTimeout is how long after the last visit all holds must have ended and all payments be settled. It allows
-	// for slowCard, which takes 20 s to authorise.
+	// settleTimeout is how long to wait, after the last visit, for all holds to end and all payments to settle. It
+	// allows for slowCard, which takes 20 s to authorise.
 	settleTimeout = payWindow + holdfast.GraceMax + 40*time.Second
 	// admitTimeout bounds the wait of a visitor who joins after all faults were healed.
 	admitTimeout = 2 * time.Minute
@@ -59,11 +62,11 @@ const (
 	visitorsMax = 40
 )
 
-// visitLoad is an event with a queue, and its visitors.
+// visitLoad is a running workload in which simulated visitors pass through an event's waiting room.
 type visitLoad struct {
 	*eventLoad
 	http       *http.Client
-	commitment string // commitment to the draw's secret, read before the first visitor joined
+	commitment string // hash of the lottery's secret, read before the first visitor joined
 	beacon     *Beacon
 
 	mu           sync.Mutex // guards the fields below
@@ -75,8 +78,8 @@ type visitLoad struct {
 	openDisputes []*disputeScript
 }
 
-// startVisits puts an event with a queue on sale and starts its visitors. Each admitted visitor runs the inside
-// callback.
+// startVisits opens the sale of an event that has a waiting room, and starts the simulated visitors. The given function
+// is called for each visitor who is admitted.
 func startVisits(ctx context.Context, e *Env, name string, seatRows []command.Row, inside func(*visit)) (*visitLoad, error) {
 	ms := func(d time.Duration) uint32 { return uint32(d / time.Millisecond) }
 	rules := command.QueueRules{Enabled: true, CeilingMax: 40, SessionMs: 20_000, IdleMs: 5000, CallMs: 4000, OfferMs: 3000}
@@ -122,7 +125,8 @@ func startVisits(ctx context.Context, e *Env, name string, seatRows []command.Ro
 	return j, nil
 }
 
-// draw starts the draw a second after the first visitor joined. It retries, since the cluster may be unavailable.
+// draw starts the waiting room's lottery one second after the first visitor has joined. It retries, because the cluster
+// may be unavailable.
 func (j *visitLoad) draw() {
 	for !j.over() && !j.anyJoined() {
 		time.Sleep(50 * time.Millisecond)
@@ -174,7 +178,8 @@ func (j *visitLoad) visit(number int, inside func(*visit)) {
 	j.visits = append(j.visits, v.record)
 }
 
-// retry repeats a request until it has a definite answer or the load is over. Frontends and cluster may be unavailable.
+// retry calls f until it succeeds, fails permanently, or the workload ends. Temporary errors are expected, because
+// faults make the frontends and the cluster unavailable.
 func (v *visit) retry(f func(context.Context) error) error {
 	for {
 		ctx, cancel := context.WithTimeout(v.ctx, 8*time.Second)
@@ -252,7 +257,7 @@ func entryRef(event client.EventRef, p visitor.QueueEntry, key string) client.Qu
 	return ref
 }
 
-// holdTooEarly asks the cluster for seats before the visitor is admitted, which it must refuse.
+// holdTooEarly requests seats for a visitor who has not been admitted yet, and records an error if that succeeds.
 func (v *visit) holdTooEarly() {
 	ref := entryRef(v.event, visitor.QueueEntry{}, v.record.Key)
 	ctx, cancel := context.WithTimeout(v.ctx, time.Second)
@@ -263,7 +268,7 @@ func (v *visit) holdTooEarly() {
 	}
 }
 
-// leave leaves the queue, so that the next visitor is admitted at once.
+// leave ends the visit and records the reason. It tells the frontend, so that the next visitor can be admitted at once.
 func (v *visit) leave(why string) {
 	_ = v.retry(func(ctx context.Context) error { return v.Leave(ctx) })
 	v.record.LastAnswer = why
@@ -301,7 +306,7 @@ func (j *visitLoad) Finish(ctx context.Context) (*history.History, error) {
 	return h, err
 }
 
-// checkEntries reads every queue entry that a visitor was given. None may be missing.
+// checkEntries verifies that the cluster still has every queue entry that was issued to a visitor.
 func (j *visitLoad) checkEntries(ctx context.Context) error {
 	for _, ref := range j.entries {
 		if _, err := j.Client.QueueEntry(ctx, ref); err != nil {
@@ -311,8 +316,8 @@ func (j *visitLoad) checkEntries(ctx context.Context) error {
 	return nil
 }
 
-// admitLatecomer joins the queue after all faults were healed. The visitor must be admitted, unless everything is sold
-// or the sale is over.
+// admitLatecomer checks that the waiting room still works after all faults are healed. It adds one more visitor, who
+// must be admitted unless the event is sold out or the sale is over.
 func (j *visitLoad) admitLatecomer(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, admitTimeout)
 	defer cancel()

@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// watch is a workload in which seats change all the time while watchers start and stop. At every revision watchers and
-// reads, strict or stale, must agree.
+// watch is a workload in which clients subscribe to an event's seat changes while buyers hold and release seats. For
+// any given revision of the event, all subscribers and all reads (linearizable or stale) must see the same seat states.
 var watch = Workload{
 	Name: "watch", Description: "change feeds, compared with strict and stale reads",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -63,7 +63,8 @@ func (j *watchLoad) Finish(ctx context.Context) (*history.History, error) {
 	return h, err
 }
 
-// await waits until every watcher has seen the final revision. A watcher that does not is reported by check.Feeds.
+// await waits up to 15 s for every watcher to see the event's final revision. A watcher that is still behind is
+// reported later, by check.Feeds.
 func (j *watchLoad) await(ctx context.Context, h *history.History) error {
 	waitCtx, cancel := context.WithTimeout(ctx, 15*time.Second)
 	defer cancel()
@@ -136,7 +137,7 @@ func (w *loadClient) churn() {
 	w.pause(15 * time.Millisecond)
 }
 
-// sometimesReadAll reads all seats on one call in three, using either a strict or a stale read.
+// sometimesReadAll reads all seats on one call in three, using either a linearizable or a stale read.
 func (w *loadClient) sometimesReadAll() {
 	switch w.random.IntN(6) {
 	case 0:

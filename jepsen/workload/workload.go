@@ -1,6 +1,6 @@
-// Package workload simulates clients while faults are injected. Each workload creates an event, sends requests until
-// its time is over, records the answers, and reads the final state. Package check then checks them. A workload itself
-// reports only answers that are always wrong, such as success for an invalid command.
+// Package workload simulates clients while faults are injected. Each workload creates an event, sends requests for a
+// set time, records the answers, and reads the final state. Package check then verifies that record. A workload itself
+// reports only answers that can never be right, such as success for an invalid command.
 //
 // To add a workload, write a file with a Workload value and add it to All.
 package workload
@@ -23,7 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// Workload is one kind of load.
+// Workload is one pattern of client behaviour, such as buyers competing for the same seats.
 type Workload struct {
 	Name        string
 	Description string // one-line summary of the workload
@@ -36,8 +36,8 @@ type Workload struct {
 type Job interface {
 	// Wait waits until all clients have finished.
 	Wait()
-	// Finish reads the final state, after all faults are healed, and returns the history. An error means that a client
-	// got an answer that is always wrong, or that the final state was not reached or could not be read.
+	// Finish reads the final state and returns the history. Call it after all faults are healed. It returns an error if
+	// a client got an answer that can never be right, or if the final state was not reached or could not be read.
 	Finish(ctx context.Context) (*history.History, error)
 }
 
@@ -51,18 +51,18 @@ type Env struct {
 	Seed        uint64
 	Round       int           // number of the round; makes event names unique
 	Began       time.Time     // all instants in the history count from here
-	Length      time.Duration // duration of the load
+	Length      time.Duration // how long the clients send requests
 	Intensity   float64       // scales the request rate; 1 is the workload's normal rate
 	AnswerTimes *AnswerTimes  // collects the time of each answer; may be nil
 	Shop        *Shop         // nil if no workload needs frontends
 	// Members maps each member's name to its client address, for requests to one specific member.
 	Members     map[string]string
 	DialOptions []grpc.DialOption // for connections to Members
-	// Over ends the load early when it is closed. It may be nil.
+	// Closing Over stops the clients early. It may be nil.
 	Over <-chan struct{}
 }
 
-// over reports whether the load has ended.
+// over reports whether the clients should stop sending requests.
 func (e *Env) over() bool {
 	select {
 	case <-e.Over:
@@ -91,7 +91,7 @@ func (l *AnswerTimes) add(at time.Duration, n int) {
 	}
 }
 
-// eventLoad is an event with its clients, the common part of all workloads.
+// eventLoad is the state that every workload needs: its event, its running clients and their recorded operations.
 type eventLoad struct {
 	*Env
 	head     history.Head
@@ -139,7 +139,7 @@ func open(ctx context.Context, e *Env, name string, spec command.EventSpec) (*ev
 
 func milliseconds(n uint32) time.Duration { return time.Duration(n) * time.Millisecond }
 
-// layoutOf returns the blocks of adjacent units of an event.
+// layoutOf lists an event's rows and general admission sections, with the range of seat indexes that each covers.
 func layoutOf(spec command.EventSpec) (layout history.Layout) {
 	first := holdfast.SeatIndex(0)
 	add := func(count int, section int, tier holdfast.TierIndex, general bool) {
@@ -169,7 +169,7 @@ func rows(n int) (all []command.Row) {
 	return all
 }
 
-// rulesWithoutExpiry are rules under which holds outlast the run.
+// rulesWithoutExpiry returns event rules with such long deadlines that no hold expires during the run.
 func rulesWithoutExpiry() command.Rules {
 	return command.Rules{HoldTTLMs: command.TimeMsMax, PayWindowMs: command.TimeMsMax, SkipCoolDown: true}
 }
@@ -204,7 +204,7 @@ func (c *eventLoad) startClients(n int, act func(*loadClient)) {
 
 func (c *eventLoad) Wait() { c.working.Wait() }
 
-// pause waits for a random time, but not longer than the load lasts.
+// pause sleeps for a random time. It returns early if the workload ends.
 func (w *loadClient) pause(mean time.Duration) {
 	wait := min(time.Duration(w.random.ExpFloat64()*float64(mean)/max(w.Intensity, 0.01)), w.Length-w.now())
 	timer := time.NewTimer(wait)
@@ -222,7 +222,7 @@ func (w *loadClient) buyer() (id holdfast.BuyerID) {
 	return id
 }
 
-// amount is the price of a hold, as the buyer was told.
+// amount returns the price that the shard quoted for a hold.
 func amount(h *history.Operation) holdfast.Money {
 	return holdfast.Money{AmountMinor: h.Amount, Currency: currency}
 }
@@ -295,12 +295,13 @@ func (w *loadClient) applyResult(o *history.Operation, r *client.Result) {
 	}
 }
 
-// clone copies seats out of memory that the client reuses.
+// clone copies a list of seats from a result, because the client library reuses the result's memory.
 func clone(seats []holdfast.SeatIndex) []holdfast.SeatIndex {
 	return append([]holdfast.SeatIndex(nil), seats...)
 }
 
-// setIdentity copies the command's id into the operation.
+// setIdentity fills in the operation's client number, call time and command id. A new hold has the same id as the
+// command that creates it.
 func (w *loadClient) setIdentity(o *history.Operation, cmd command.Command, call time.Duration) {
 	o.Client, o.Call, o.Command = w.number, call, cmd.Head().ID
 	if o.Kind == history.Hold {
@@ -308,7 +309,7 @@ func (w *loadClient) setIdentity(o *history.Operation, cmd command.Command, call
 	}
 }
 
-// resolveTimeout limits how long a client retries its operations with unknown outcomes at the end of the load.
+// resolveTimeout limits how long a client retries its unanswered commands when the workload ends.
 const resolveTimeout = 15 * time.Second
 
 // resolve repeats the operations with unknown outcomes one by one. Those that stay unknown are recorded as such.
@@ -389,8 +390,9 @@ func (c *eventLoad) Finish(ctx context.Context) (*history.History, error) {
 	return h, c.resolveSeats(ctx, h)
 }
 
-// resolveSeats looks up which seats the shard chose for holds whose outcome is unknown. After a swap with an unknown
-// outcome, the client does not use the hold again: if the hold has its old seats, the swap was refused.
+// resolveSeats fills in the seats of best-available holds and swaps for which the client never learned them. It reads
+// each hold's current seats from the shard. That is valid because a client stops using a hold once a command for it
+// goes unanswered. If a hold still has its old seats, the swap did not take effect.
 func (c *eventLoad) resolveSeats(ctx context.Context, h *history.History) error {
 	for i := range h.Operations {
 		o := &h.Operations[i]

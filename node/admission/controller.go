@@ -7,31 +7,32 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Inputs are the measurements that the leader passes to each Controller.Step. A visitor is "called" when their turn
-// comes, and "arrives" by opening a session. Totals count from the opening of the queue. Letters such as C and φ refer
-// to the formulas in docs/admission.md.
+// Inputs are the measurements that the shard's leader passes to each Controller.Step.
+//
+// A waiting visitor is "called" when their turn comes. They then have a limited time, the call window, to "arrive",
+// that is, to open a shopping session. Letters such as C and φ refer to the formulas in docs/admission.md.
 type Inputs struct {
 	Waiting  int // visitors in the queue who have not been called
-	Called   int // C: called, not arrived, and still within their call window
-	Recent   int // subset of Called: called in the last 1/RecentCallDivisor of the window
-	Active   int // A: open sessions
-	Browsing int // A₀: open sessions without a hold
+	Called   int // visitors whose turn has come and who still have time to open a session (C)
+	Recent   int // the subset of Called whose turn came only recently; see RecentCallDivisor
+	Active   int // open shopping sessions (A)
+	Browsing int // open sessions that have no hold yet (A₀)
 
-	Free     int // F: units that can be held now
-	Capacity int // total units of the event
+	Free     int // tickets that are available now (F)
+	Capacity int // total number of tickets of the event
 
-	CalledTotal  uint64 // called visitors
-	ArrivedTotal uint64 // sessions opened
-	ArrivalMs    uint64 // call-to-arrival time, summed over all sessions
+	CalledTotal  uint64 // visitors whose turn has come since the queue opened
+	ArrivedTotal uint64 // sessions opened since the queue opened
+	ArrivalMs    uint64 // time that visitors took to open a session after their turn came, summed
 	HeldTotal    uint64 // sessions that got a hold
-	UnitsTotal   uint64 // units of these holds
+	UnitsTotal   uint64 // tickets in the holds counted by HeldTotal
 	SoldTotal    uint64 // sessions that ended with an order
 
-	Busy               float64       // u: utilization of the commit path since the last step, 0 to 1: see Gauge
+	Busy               float64       // the shard's utilization since the last step, from 0 to 1; see Gauge
 	Ceiling            int           // the organizer's limit of open sessions
 	RateMax            float64       // the organizer's limit of admitted visitors per second; 0: none
-	OrdersPerSecondMax float64       // R: orders per second that the payment provider accepts; 0: no limit
-	Window             time.Duration // how long a called visitor has to arrive
+	OrdersPerSecondMax float64       // orders per second that the payment provider accepts; 0: no limit
+	Window             time.Duration // how long a visitor has to open a session once their turn has come
 
 	// 90th-percentile latencies at the frontends over the last second; 0 if there were no such requests.
 	HoldLatency, CheckoutLatency time.Duration
@@ -40,34 +41,35 @@ type Inputs struct {
 	Paused bool // the organizer paused the queue, or the event is not on sale
 }
 
-// RecentCallDivisor defines Inputs.Recent, which covers the last 1/RecentCallDivisor of the call window.
+// RecentCallDivisor sets the period that Inputs.Recent covers, which is Inputs.Window divided by this number.
 const RecentCallDivisor = 8
 
-// Tuning constants of the controller. "The target" is Controller.Target, and "the ceiling" is the limit on open
-// sessions. docs/admission.md shows the effect of other values.
+// Tuning constants of the controller. "The target" is the desired number of visitors who are choosing seats
+// (Controller.Target). "The ceiling" is the organizer's limit on open sessions. See also docs/admission.md.
 const (
-	busyAim        = 0.5  // desired utilization of the commit path
-	busySaturated  = 0.95 // at or above this utilization, no visitor is called
-	growMax        = 1.15 // the target grows by at most a factor of √growMax per second
-	shrinkMax      = 0.7  // the target shrinks by at most √shrinkMax per second (shrinkMax if requests are slow)
-	usedShare      = 0.8  // the target grows only while this share of it is in use
-	pendingLoadMax = 2    // the predicted load is at most this multiple of the current one
-	slewShare      = 0.1  // share of the target that may be admitted per second, on top of replacing departures
+	busyAim       = 0.5  // desired utilization of the shard
+	busySaturated = 0.95 // at or above this utilization, no visitor is admitted
+	growMax       = 1.15 // the target grows by at most a factor of √growMax per second
+	// The target shrinks by at most a factor of √shrinkMax per second, or shrinkMax if requests are slow.
+	shrinkMax      = 0.7
+	usedShare      = 0.8 // the target grows only if the number of browsing visitors reaches this share of it
+	pendingLoadMax = 2   // the predicted load is at most this multiple of the current one
+	slewShare      = 0.1 // the number of browsing visitors may grow by this share of the target per second
 
-	overcommit     = 1.2  // φ: browsing visitors allowed per hold that the free stock can satisfy
+	overcommit     = 1.2  // admit 20% more visitors than the remaining tickets can serve
 	overcommitLast = 1.0  // replaces overcommit when the event is nearly sold out
-	lastShare      = 0.01 // overcommitLast applies when at most this share of the units is free
+	lastShare      = 0.01 // "nearly sold out" means that at most this share of the tickets is free
 
 	startTarget = 40      // initial target, capped at startShare of the ceiling
-	startShare  = 0.25    // slow start: fast holds raise the target up to this share of the ceiling
-	startGain   = 8       // slow start: largest increase of the target per fast hold
-	startLead   = 4       // slow start: the target is at most (1 + startLead) times the browsing visitors
+	startShare  = 0.25    // the quick initial ramp-up ends when the target reaches this share of the ceiling
+	startGain   = 8       // during the ramp-up, each hold raises the target by at most this many visitors
+	startLead   = 4       // the ramp-up keeps the target within (1 + startLead) times the browsing visitors
 	floorTarget = 4       // lowest target when requests are slow
-	floorShare  = 1. / 32 // lowest target, as a share of the ceiling, when only the commit path is busy
+	floorShare  = 1. / 32 // high shard utilization stops lowering the target at this share of the ceiling
 
 	fillSeconds = 4. // seconds over which the number of browsing visitors is brought to the target
-	// headroomSeconds is the time over which sessions are filled up to the ceiling. It is long because visitors who are
-	// admitted together also leave together.
+	// headroomSeconds is the time over which the number of open sessions is raised to the organizer's limit. It is long
+	// because visitors who are admitted together also leave together, which would make the load oscillate.
 	headroomSeconds = 30.
 	rateSeconds     = 10. // smoothing time constant for rates
 	busySeconds     = 4.  // smoothing time constant for utilization
@@ -75,37 +77,38 @@ const (
 	stepSecondsMax  = 2.  // cap on the elapsed time of one step
 )
 
-// Priors are the estimates used before any visitor is observed. Each weight says how many observations its prior is
-// worth.
+// The priors are the initial values of Estimates, before any visitor has been observed. Each prior is averaged with the
+// real observations as if it had been observed as many times as its weight.
 const (
-	showUpPrior, showUpWeight   = 0.9, 5
-	unitsPrior, unitsWeight     = 2.0, 5
-	holdsPrior, holdsWeight     = 0.9, 20
-	ordersPrior, ordersWeight   = 0.8, 100
-	arrivalPrior, arrivalWeight = 1. / 24, 20 // delay from call to arrival, as a share of the call window
+	showUpPrior, showUpWeight = 0.9, 5
+	unitsPrior, unitsWeight   = 2.0, 5
+	holdsPrior, holdsWeight   = 0.9, 20
+	ordersPrior, ordersWeight = 0.8, 100
+	// Time that a visitor takes to open a session, as a share of Inputs.Window.
+	arrivalPrior, arrivalWeight = 1. / 24, 20
 )
 
-// Controller decides how many waiting visitors are called from the queue. It has no state besides its fields. The zero
-// value suits a queue that has just opened.
+// Controller decides how many visitors to admit from the waiting room. The zero value is ready to use for a waiting
+// room that has just opened.
 type Controller struct {
-	Target  float64 // B*: desired number of browsing visitors; 0 before the first step
-	Pending float64 // called visitors, weighted by the probability that they will still arrive
-	Carry   float64 // fraction of a visitor, carried over from the last step
+	Target  float64 // desired number of visitors who are choosing seats; 0 before the first step
+	Pending float64 // estimated number of visitors whose turn has come but who have not yet had time to react
+	Carry   float64 // fraction left over when the last step rounded down to whole visitors
 
-	Busy    float64 // u: utilization of the commit path, smoothed
+	Busy    float64 // the shard's utilization, smoothed
 	Inflow  float64 // opened sessions per second, smoothed
 	Leaving float64 // sessions per second that stopped looking for seats, smoothed
 	Ending  float64 // ended sessions per second, smoothed
-	Work    float64 // command rate, expressed in sessions per second; smoothed
+	Work    float64 // commands per second divided by the commands of an average session, smoothed
 
 	Hold, Checkout Latency
-	Slowness       float64 // s: latency divided by its goal, for holds or checkouts, whichever is worse
+	Slowness       float64 // latency divided by its goal, for holds or checkouts, whichever is worse
 
-	// The following sums decay exponentially, and their ratios give the Estimates. Arrived counts the called visitors
-	// who arrived, and Due those who should have arrived by now.
+	// The following fields are running sums in which older observations gradually lose weight. Arrived/Due estimates
+	// the share of visitors who open a session when their turn comes.
 	Arrived, Due   float64
-	ArrivalSeconds float64 // seconds until arrival, summed over Arrived
-	Units, Holds   float64 // Units/Holds estimates the units per hold
+	ArrivalSeconds float64 // ArrivalSeconds/Arrived estimates the time that visitors take to open a session
+	Units, Holds   float64 // Units/Holds estimates the tickets per hold
 	Held, Opened   float64 // Held/Opened estimates the holds per session
 	Orders, Closed float64 // Orders/Closed estimates the orders per session
 
@@ -113,17 +116,17 @@ type Controller struct {
 	Primed bool   // true once Last is valid
 }
 
-// Estimates describe the behaviour of visitors.
+// Estimates describe the behaviour of visitors. The symbols in parentheses are those of docs/admission.md.
 type Estimates struct {
-	ShowUp   float64 // ŝ: share of called visitors who arrive
-	Units    float64 // û: units per hold
-	Holds    float64 // ĥ: holds per session
-	Orders   float64 // ĉ: orders per session
-	Expected float64 // E: called visitors who are still expected
-	Delay    float64 // τ: mean seconds from the call to the session
+	ShowUp   float64 // share of visitors who open a session when their turn comes (ŝ)
+	Units    float64 // tickets per hold (û)
+	Holds    float64 // holds per session (ĥ)
+	Orders   float64 // orders per session (ĉ)
+	Expected float64 // visitors whose turn has come and who are still expected to open a session (E)
+	Delay    float64 // mean seconds from a visitor's turn until they open a session (τ)
 }
 
-// Estimates returns the current estimates. Before the first visitor they are the priors.
+// Estimates returns the current estimates of visitor behaviour, or default values if no visitor has been observed yet.
 func (m *Controller) Estimates() Estimates {
 	e := Estimates{
 		ShowUp: ratio(m.Arrived, m.Due, showUpPrior, showUpWeight, 0.05, 1),
@@ -141,20 +144,22 @@ func ratio(part, whole, prior, weight, low, high float64) float64 {
 	return min(max((part+prior*weight)/(whole+weight), low), high)
 }
 
-// Handover is the part of the replicated state from which the next leader resumes.
+// Handover is the controller state that is replicated, so that a new leader can continue where the old one stopped.
 type Handover struct {
 	Target  float64       // the last value of Controller.Target; 0 if no controller has run yet
-	Busy    float64       // u: utilization of the commit path
+	Busy    float64       // the shard's utilization, from 0 to 1
 	Session time.Duration // mean duration of a session; 0: none has ended
 }
 
-// Resume returns the controller of a new leader, which continues the current flow of visitors.
+// Resume builds the controller for a newly elected leader, so that it admits visitors at about the same rate as the
+// previous leader did.
 func Resume(f Inputs, left Handover) Controller {
 	m := Controller{Last: f, Primed: true, Target: left.Target, Busy: left.Busy}
 	if f.CalledTotal == 0 {
 		return m
 	}
-	// Use the history of all earlier visitors, but cap its weight at resumeWeight visitors.
+	// Initialize the estimates from the totals of the sale so far. Scale the totals down to at most resumeWeight
+	// visitors, so that new observations can still change the estimates.
 	gone, arrived := float64(f.CalledTotal)-float64(f.Recent), float64(f.ArrivedTotal)
 	scale := min(1, resumeWeight/max(gone, arrived, 1))
 	m.Arrived, m.Due, m.ArrivalSeconds = arrived*scale, max(gone, arrived)*scale, float64(f.ArrivalMs)/1000*scale
@@ -162,8 +167,9 @@ func Resume(f Inputs, left Handover) Controller {
 	m.Held, m.Opened = float64(f.HeldTotal)*scale, arrived*scale
 	m.Orders, m.Closed = float64(f.SoldTotal)*scale, max(arrived-float64(f.Active), float64(f.SoldTotal))*scale
 
-	// Estimate Pending from f.Recent. A called visitor counts in Recent for stay seconds on average, so the call rate
-	// is Recent/stay. Multiplying that by the mean arrival delay gives the visitors still on their way.
+	// Pending is not replicated, so estimate it. Dividing f.Recent by the mean time that a visitor is counted in it
+	// (the variable stay) gives the admission rate. That rate times the mean delay until a visitor opens a session
+	// gives the number of visitors still on their way.
 	e := m.Estimates()
 	window := max(f.Window.Seconds(), 1) / RecentCallDivisor
 	stay := e.ShowUp*e.Delay*(1-math.Exp(-window/e.Delay)) + (1-e.ShowUp)*window
@@ -176,11 +182,12 @@ func Resume(f Inputs, left Handover) Controller {
 	return m
 }
 
-// resumeWeight caps the weight, in visitors, of past observations in a new leader's estimates.
+// resumeWeight limits how much the past influences a new leader's estimates: all earlier visitors together count as at
+// most this many observations.
 const resumeWeight = 500
 
-// Step runs the controller for the time since the last step. It returns how many visitors to call now, and which limit
-// was active.
+// Step updates the controller with new measurements; elapsed is the time since the previous Step. It returns how many
+// waiting visitors to admit now, and which limit determined that number.
 func (m *Controller) Step(f Inputs, elapsed time.Duration) (count int, why holdfast.LimitedBy) {
 	dt := min(max(elapsed.Seconds(), 0), stepSecondsMax)
 	m.updateEstimates(&f, dt)
@@ -202,7 +209,7 @@ func (m *Controller) updateEstimates(f *Inputs, dt float64) {
 	if !m.Primed {
 		m.Last = *f
 	}
-	// Count the visitors who were actually called, which may be fewer than the last step requested.
+	// Add the visitors whom the shard actually admitted, which may be fewer than the last Step asked for.
 	m.Pending += growth(f.CalledTotal, m.Last.CalledTotal)
 	due := m.Pending * (1 - math.Exp(-dt/m.Estimates().Delay))
 	m.Pending -= due
@@ -233,7 +240,8 @@ func (m *Controller) updateEstimates(f *Inputs, dt float64) {
 	blend(&m.Inflow, arrived/dt, rateSeconds)
 	blend(&m.Leaving, left/dt, rateSeconds)
 	blend(&m.Ending, ended/dt, rateSeconds)
-	// A session causes about one command to open it, one for a hold, and two for the payment.
+	// Convert the command rate to sessions per second. Opening a session takes one command, a hold takes one, and a
+	// purchase takes two.
 	blend(&m.Work, (arrived+held+2*sold)/dt/(1+e.Holds+2*e.Orders), rateSeconds)
 }
 
@@ -244,7 +252,7 @@ func growth(now, before uint64) float64 {
 	return float64(now - before)
 }
 
-// Load predicts the utilization of the commit path, including the load that newly arrived visitors have yet to cause.
+// Load predicts the shard's utilization, including the load that newly admitted visitors have yet to cause.
 func (m *Controller) Load() float64 {
 	if m.Busy <= 0 || m.Work <= 0 {
 		return m.Busy
@@ -252,16 +260,17 @@ func (m *Controller) Load() float64 {
 	return m.Busy * min(max(1, m.Inflow/m.Work), pendingLoadMax)
 }
 
-// adjustTarget lowers the target if buyers' requests are slow, or if the commit path is, or will be, too busy. Otherwise
-// it raises the target while it is in use.
+// adjustTarget updates m.Target, the desired number of browsing visitors. It lowers the target if requests are slow or
+// the shard is predicted to be too busy. Otherwise it raises the target, provided that the actual number is close to
+// it.
 func (m *Controller) adjustTarget(f *Inputs, e Estimates, dt float64) {
 	ceiling, browsing, busy := max(1, float64(f.Ceiling)), float64(f.Browsing)+e.Expected, 0.
 	if m.Target > floorShare*ceiling {
 		busy = m.Load() / busyAim
 	}
-	// As in TCP slow start, each fast response raises the target. Latency rises steeply near the limit, so the
-	// increments shrink well before it.
-	// One slow report is enough to stop this growth, because a new leader has no median yet.
+	// Ramp up quickly, like TCP slow start: each new hold raises the target. The increase shrinks as latency or
+	// utilization approaches its goal. The worst recent latency counts as well as the median, because a new leader has
+	// too few reports for a median.
 	headroom := math.Pow(max(1-max(m.Slowness, m.Hold.worst(holdAim(f.FastestHold)), busy), 0), 2)
 	started := m.Target + startGain*headroom*growth(f.HeldTotal, m.Last.HeldTotal)
 	m.Target = max(m.Target, min(started, startShare*ceiling, browsing*(1+startLead*headroom)))
@@ -277,7 +286,7 @@ func (m *Controller) adjustTarget(f *Inputs, e Estimates, dt float64) {
 	}
 }
 
-// limitCalls returns how many visitors may be called now, and which limit determined that.
+// limitCalls returns how many waiting visitors may be admitted now, and which limit determined that number.
 func (m *Controller) limitCalls(f *Inputs, e Estimates, dt float64) (int, holdfast.LimitedBy) {
 	switch {
 	case f.Paused:
@@ -303,7 +312,7 @@ func (m *Controller) limitCalls(f *Inputs, e Estimates, dt float64) (int, holdfa
 	// Admit a replacement for each visitor who finishes browsing, but fewer while requests are slow.
 	replaced := m.Leaving / max(m.Slowness, 1)
 	bound((replaced+(m.Target-browsing)/fillSeconds)*dt/e.ShowUp, holdfast.LimitedByTarget)
-	// Limit how fast admission ramps up. The sooner visitors finish browsing, the faster it may.
+	// Limit how fast the number of browsing visitors grows. The limit is higher if visitors finish browsing quickly.
 	slew := max(slewShare, m.Leaving/float64(f.Browsing+1))
 	bound((replaced+slew*m.Target)*dt/e.ShowUp, holdfast.LimitedBySlew)
 	headroom := float64(f.Ceiling) - float64(f.Active) - e.Expected
@@ -316,7 +325,7 @@ func (m *Controller) limitCalls(f *Inputs, e Estimates, dt float64) (int, holdfa
 		bound(f.RateMax*dt, holdfast.LimitedByRate)
 	}
 	if browsing < 0.5 && f.Active < f.Ceiling {
-		allowed = max(allowed, 1/e.ShowUp) // units are free but no visitor is browsing: admit one
+		allowed = max(allowed, 1/e.ShowUp) // tickets are available but no visitor is browsing, so admit at least one
 	}
 	m.Carry += max(allowed, 0)
 	count := int(m.Carry)
@@ -327,8 +336,8 @@ func (m *Controller) limitCalls(f *Inputs, e Estimates, dt float64) (int, holdfa
 	return count, why
 }
 
-// stockRule returns how many visitors may browse at once, given the free units: the number of holds that these can
-// satisfy, times an overcommit factor.
+// stockRule returns how many visitors may browse at once without too many of them finding nothing. It divides the
+// available tickets by the average size of a hold, and multiplies the result by an overcommit factor.
 func stockRule(f *Inputs, e Estimates) float64 {
 	phi := overcommit
 	if float64(f.Free) <= lastShare*float64(f.Capacity) {
@@ -337,5 +346,5 @@ func stockRule(f *Inputs, e Estimates) float64 {
 	return phi * float64(f.Free) / e.Units
 }
 
-// StockRule returns how many visitors may browse at once, given the number of free units.
+// StockRule returns how many visitors may browse at once, given the number of tickets that are still available.
 func (m *Controller) StockRule(f *Inputs) float64 { return stockRule(f, m.Estimates()) }

@@ -17,9 +17,9 @@ func busyQueue() Inputs {
 	}
 }
 
-// pace runs the controller for the given number of seconds. Each second, 90% of the called visitors arrive, 1/30 of the
-// browsing visitors find a seat or give up, and 1/60 of those with a hold pay. It returns the number of visitors called
-// in the last ten seconds.
+// pace runs the controller for the given number of seconds. Each second, 90% of the newly admitted visitors open a
+// session, 1/30 of the browsing visitors get a hold, and 1/60 of those with a hold pay. It returns the number of
+// visitors admitted in the last ten seconds.
 func pace(m *Controller, f *Inputs, seconds int) (called int) {
 	for i := range seconds {
 		count, _ := m.Step(*f, time.Second)
@@ -35,15 +35,16 @@ func pace(m *Controller, f *Inputs, seconds int) (called int) {
 	return called
 }
 
-// settled returns a controller that has run on the queue for a minute.
+// settled runs a controller for a simulated minute, starting from the given inputs. It returns the controller and the
+// updated inputs.
 func settled(f Inputs) (Controller, Inputs) {
 	m := Resume(f, Handover{})
 	pace(&m, &f, 60)
 	return m, f
 }
 
-// While no visitor is browsing, each step admits one, even if the target is tiny and 70% of called visitors never
-// arrive.
+// If no visitor is browsing, each step must start roughly one new session, even though the target is tiny and 70% of
+// the admitted visitors never show up.
 func TestShopIsNotIdleWhileSeatsAreFree(t *testing.T) {
 	f := Inputs{Waiting: 10000, Free: 1000, Capacity: 1000, Busy: 0.9, Ceiling: 40, Window: 4 * time.Second}
 	m := Resume(f, Handover{Target: 1, Busy: 0.9})
@@ -51,7 +52,7 @@ func TestShopIsNotIdleWhileSeatsAreFree(t *testing.T) {
 	arrived, owed := 0, 0.0
 	for range seconds {
 		count, _ := m.Step(f, time.Second)
-		owed += 0.3 * float64(count) // 30% of the called visitors arrive, and they leave within the same second
+		owed += 0.3 * float64(count) // 30% of the admitted visitors show up, and they leave within the same second
 		come := int(owed)
 		owed -= float64(come)
 		f.CalledTotal, f.ArrivedTotal, f.ArrivalMs = f.CalledTotal+uint64(count), f.ArrivedTotal+uint64(come), f.ArrivalMs+uint64(500*come)
@@ -122,7 +123,8 @@ func TestSaturatedCommitPathStopsAdmission(t *testing.T) {
 	}
 }
 
-// The next leader continues at the same rate, although it only knows the replicated state.
+// A new leader must admit visitors at about the same rate as the old one, although it has only the replicated part of
+// the controller's state.
 func TestResumedControllerNeitherBurstsNorStalls(t *testing.T) {
 	m, f := settled(busyQueue())
 	before := pace(&m, &f, 10)

@@ -5,23 +5,26 @@ import (
 	"time"
 )
 
-// Gauge measures how busy a commit path is. With group commit, a shard can have an entry in flight at all times and
-// still be far from its limit, so idle time says little about load. Instead, Gauge estimates which part of an entry's
-// latency is caused by its commands. An entry of k commands takes T = a + b·k. At λ commands per second, k is λ·T. So
-// the load λ·b, the share of time spent on commands, is 1 - a/T.
+// Gauge measures a shard's utilization. Idle time is not a useful measure, because commands are committed in batches: a
+// shard can be committing all the time and still have room for much larger batches.
 //
-// The result is the larger of two estimates. One is the number of commands times their known cost, which detects load
-// early. The other is based on latency, which detects a path that is slower than expected.
+// Instead, Gauge models the latency of a log entry with k commands as T = a + b·k, where a is a fixed cost and b is the
+// cost per command. Utilization is the share of time spent on the per-command cost. Gauge estimates it in two ways and
+// returns the larger result:
+//
+//   - Commands per second times b. This detects rising load early.
+//   - 1 - a/T, using the measured latency T. This detects a shard that is slower than expected.
 type Gauge struct {
-	// Command is the known cost of one more command in an entry (b in the formula above).
+	// Command is the time that each additional command adds to a log entry's latency (b in the formula above).
 	Command time.Duration
 	// Base is the latency without load (a in the formula above). It tracks the lowest mean latency seen, and drifts up
-	// by 1% every ten seconds so that it adapts when the path gets slower.
+	// by 1% every ten seconds so that it adapts if the disks or the network become slower.
 	Base time.Duration
 }
 
-// Gauge.Base is kept between baseMin and baseMax. Buyers do not notice a latency below 6 ms, and 16 ms is already a
-// third of the 50 ms that a hold may take.
+// Gauge.Base, the latency that counts as "no load", is kept between baseMin and baseMax. Latency below 6 ms is too
+// small for buyers to notice. Latency above 16 ms always counts as load, because it uses up a third of the 50 ms
+// latency goal for a hold request.
 const (
 	baseMin  = 6 * time.Millisecond
 	baseMax  = 16 * time.Millisecond

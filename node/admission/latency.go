@@ -11,8 +11,8 @@ import (
 
 // Report is what one frontend measured for one event in the last second.
 type Report struct {
-	Holds, Checkouts   int           // answered requests
-	Hold, Checkout     time.Duration // their 90th percentiles; a checkout includes the call to the payment provider
+	Holds, Checkouts   int           // number of answered requests of each kind
+	Hold, Checkout     time.Duration // 90th-percentile latencies; Checkout includes the payment provider's time
 	FastestHold        time.Duration // lowest latency of a successful hold since the sale began; 0: not known
 	OrdersPerSecondMax float64       // orders per second allowed by the provider's rate limit; 0: unknown
 }
@@ -47,8 +47,8 @@ func (r *Reports) Add(now time.Duration, event holdfast.EventID, frontend string
 	}
 }
 
-// Merged combines the recent reports for an event, and drops old ones. Latencies are weighted by their requests. The
-// lowest rate limit applies.
+// Merged combines all frontends' recent reports for an event, and deletes expired reports. It averages the latencies,
+// weighted by each report's number of requests, and takes the lowest rate limit.
 func (r *Reports) Merged(now time.Duration, event holdfast.EventID) (all Report) {
 	var hold, checkout float64
 	for from, one := range r.latest {
@@ -68,9 +68,10 @@ func (r *Reports) Merged(now time.Duration, event holdfast.EventID) (all Report)
 // LowerLimit returns the lower of two limits, where 0 means unlimited.
 func LowerLimit(a, b float64) float64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 
-// holdAim returns the target for the 90th percentile of hold latency, in seconds. The target is low because frontends
-// cannot measure how long a request waited for the CPU: under load, buyers see a 99th percentile about five times as
-// high. It is raised if even the fastest hold was slow, since the cause is then the network or the disks.
+// holdAim returns the goal for the 90th-percentile latency of hold requests, in seconds. The goal is four times the
+// fastest hold seen, within fixed bounds, so that a slow network or disk is not mistaken for overload. The bounds are
+// low because frontends cannot measure how long a request waited for the CPU: under load, the 99th percentile that
+// buyers see is about five times the measured value.
 func holdAim(fastest time.Duration) float64 {
 	if fastest == 0 {
 		return holdAimMax
@@ -88,15 +89,17 @@ const (
 
 // Latency tracks the latency of one kind of request, in seconds.
 type Latency struct {
-	Recent [3]float64 // the last three reports; their median ignores one bad second, such as an election
+	Recent [3]float64 // the last three reported latencies; taking their median filters out a single spike
 	// Base is the latency under light load. It reflects delays that admitting fewer visitors cannot fix, such as a slow
 	// network or provider. A new leader has to measure it again.
 	Base float64
 }
 
-// slowness records a reported latency, which is 0 if there were no requests. It returns the recent median divided by
-// the larger of aim and twice l.Base, so a result above 1 means too slow. The flags tell it that load is light enough
-// to measure l.Base: early at the start of the sale, and few while admission is at its minimum.
+// slowness records a reported latency (0 if there were no requests), and returns the median of the last three reports
+// divided by the latency goal. A result above 1 means too slow. The goal is aim or twice l.Base, whichever is larger.
+//
+// It also measures l.Base while the load is light. The caller sets "early" at the start of the sale, and "few" while
+// very few visitors are being admitted.
 func (l *Latency) slowness(report time.Duration, aim float64, early, few bool, dt float64) float64 {
 	a, b, c := l.Recent[1], l.Recent[2], report.Seconds()
 	l.Recent = [3]float64{a, b, c}
@@ -109,5 +112,5 @@ func (l *Latency) slowness(report time.Duration, aim float64, early, few bool, d
 	return median / max(aim, 2*l.Base)
 }
 
-// worst returns the highest of the last three reports, on the same scale as slowness.
+// worst returns the highest of the last three reported latencies, divided by the latency goal.
 func (l *Latency) worst(aim float64) float64 { return slices.Max(l.Recent[:]) / max(aim, 2*l.Base) }

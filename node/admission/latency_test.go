@@ -34,14 +34,15 @@ func TestSlowRequestsLowerAdmissionToAFew(t *testing.T) {
 		if called := pace(&m, &f, 18); m.Target > 8 || called > 0 {
 			t.Errorf("%s: the target is %.0f, and %d were called", name, m.Target, called)
 		}
-		// If requests stay slow with few visitors, the visitors are not the cause, and the sale goes on.
+		// If requests stay slow even with few visitors, load is not the cause, so admission must resume.
 		if called := pace(&m, &f, 240); called < 50 {
 			t.Errorf("%s: %d were called in ten seconds, with a target of %.0f", name, called, m.Target)
 		}
 	}
 }
 
-// Holds of 20 ms mean overload in a cluster that can answer in 2 ms, but not in one whose members are far apart.
+// A hold latency of 20 ms must lower the target if the cluster's fastest hold took 2 ms. It must not if the fastest
+// took 8 ms, because such a cluster is slow even without load.
 func TestNewLeaderComparesHoldsWithTheFastest(t *testing.T) {
 	for fastest, lowered := range map[time.Duration]bool{2 * time.Millisecond: true, 8 * time.Millisecond: false, 0: false} {
 		old, f := settled(busyQueue())

@@ -1,5 +1,5 @@
-// Package archive keeps every applied entry of a shard, after Raft has truncated its log, and checks them: Verify replays an
-// archive without a node and compares the result with the saved states.
+// Package archive keeps a copy of every applied log entry of a shard, even after Raft has truncated its own log. Verify
+// replays an archive offline and compares the resulting state with the saved snapshots.
 package archive
 
 import (
@@ -13,19 +13,19 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// Archive keeps every applied entry of one shard for verification and audits, because Raft truncates its own log.
-// Entries are stored in segments of bounded size. A replay begins at the first entry of the shard or at a checkpoint,
-// which is the state at one index. Above the size limit, the oldest files are deleted, but never the newest
-// checkpoint or the entries after it. segment.go describes the files. An Archive is safe for concurrent use.
+// Archive keeps every applied log entry of one shard for verification and audits. It stores the entries in segment
+// files, along with checkpoints: snapshots of the state from which a replay can start. When the archive exceeds its
+// size limit, the oldest files are deleted, but never the newest checkpoint or the entries after it. See segment.go for
+// the file formats. An Archive is safe for concurrent use.
 //
-// Append must not wait for the disk, because it is called for every applied entry. Entries go into a buffer, and a
-// goroutine writes the buffer out, with a sync every few MiB. Append waits only while the buffer is full.
+// Append is called for every applied entry, so it only copies the entry to a buffer, and blocks only if that is full. A
+// goroutine writes the buffer to disk and syncs every few MiB.
 type Archive struct {
 	files *segmentStore
 
 	mu            sync.Mutex
 	changed       sync.Cond   // signalled whenever a field in this block changes
-	pending       recordBatch // unwritten records; its last and chain fields stay valid even when it is empty
+	pending       recordBatch // records not yet written; keeps the latest index and checksum even when empty
 	flushDue      bool        // the pending records should be written now
 	syncRequested uint64      // a Sync waits for the records up to this index
 	durable       uint64      // the records up to this index are on disk
@@ -67,8 +67,8 @@ func (a *Archive) Last() uint64 {
 	return a.pending.last
 }
 
-// Append adds a copy of an applied entry. It ignores entries up to Last, because a restarted node applies the entries
-// after its snapshot again. The entry is durable after Sync.
+// Append adds a copy of an applied entry, which becomes durable with the next Sync. Entries that are already archived
+// are ignored, because a restarted node applies some entries a second time.
 func (a *Archive) Append(index, term uint64, entry []byte) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -108,9 +108,11 @@ func (a *Archive) Sync() error {
 // NeedsCheckpoint reports whether the next snapshot should also be written as a checkpoint.
 func (a *Archive) NeedsCheckpoint() bool { return a.files.needsCheckpoint() }
 
-// WriteCheckpoint stores the state at index, from which a replay can begin, and deletes the oldest files above the size
-// limit. Append may be called at the same time, another WriteCheckpoint may not. After the restore of a snapshot beyond
-// Last, WriteCheckpoint must be called with that state before the next Append, because there are no entries in between.
+// WriteCheckpoint stores a snapshot of the state at the given index, from which a replay can start. It then deletes the
+// oldest files if the archive is too large. It may run concurrently with Append, but not with itself.
+//
+// If the node installs a snapshot that is newer than the last archived entry, it must write that snapshot as a
+// checkpoint before the next Append. Otherwise a replay could not get past the missing entries.
 func (a *Archive) WriteCheckpoint(index uint64, state io.WriterTo) error {
 	gap := index > a.Last()
 	// Sync the entries first, so that a crash cannot leave a checkpoint without the entries that precede it.

@@ -81,7 +81,7 @@ func newSale(seed uint64, entries int) *sale {
 	return s
 }
 
-// machine is the state after the first n entries.
+// machine returns a state machine that has applied the first n entries.
 func (s *sale) machine(n int) *fsm.Machine {
 	m := fsm.New(fsm.Config{Shard: 1})
 	for i := range n {
@@ -135,7 +135,8 @@ func (s *sale) check(t testing.TB, r archive.Report, n int) {
 	}
 }
 
-// The replay covers several segments and restarts, and is compared with the state at several points.
+// Replaying an archive must reproduce the state in each of its checkpoints, even if the archive has several segments
+// and was reopened in between.
 func TestReplayReachesTheSameState(t *testing.T) {
 	disktest.Each(t, func(t *testing.T, c disktest.Computer) {
 		s, limits := newSale(1, 900), archive.Limits{SegmentBytes: 20 << 10, TotalBytes: 1 << 30}
@@ -198,7 +199,7 @@ func TestVerifyAcceptsFolderOrSegment(t *testing.T) {
 	disktest.Must(t, disk.Close())
 }
 
-// Every synced record survives a crash, and the replay gives the same history.
+// Every synced record must survive a crash, and replaying the archive must still produce the correct state.
 func TestArchiveSurvivesCrashes(t *testing.T) {
 	s := newSale(2, 400)
 	rapid.Check(t, func(t *rapid.T) {
@@ -338,8 +339,8 @@ func TestIncompleteRecordIsTruncated(t *testing.T) {
 	}
 }
 
-// Verify must detect a flipped bit anywhere in any file. In the last segment it may report a torn tail instead of an
-// error, since such damage looks like a crash.
+// Verify must detect a flipped bit anywhere in any file. In the last segment it may report an incomplete final record
+// (TornTail) instead of an error, because the damage looks like a write interrupted by a crash.
 func TestVerifyDetectsDamage(t *testing.T) {
 	s := newSale(5, 120)
 	disk := sim.NewDisk(1, 1<<30)
@@ -398,7 +399,8 @@ func TestVerifyNamesTheFailedCommand(t *testing.T) {
 	head := command.Header{ID: holdfast.NewCommandID(s.machine(50).Clock()+1_000_000, [10]byte{1}), Event: saleEvent}
 	release := command.Release{Header: head}
 	head.ID[15]++
-	assign := command.AssignEvent{Header: head} // only valid in the directory, so it fails an assertion here
+	// Only shard 0 accepts AssignEvent, so replaying it on this shard fails an assertion.
+	assign := command.AssignEvent{Header: head}
 	b := release.Append(release.Append(command.BeginEntry(nil)))
 	b = release.Append(assign.Append(b))
 	bad := s.indexes[49] + 5
@@ -426,7 +428,8 @@ func TestVerifyComparesCheckpoints(t *testing.T) {
 	}
 }
 
-// The directory's archive is verified like a shard's. The check needs the number of shards.
+// The archive of the directory (shard 0) can be verified like any other. Its replay depends on the number of shards,
+// which the archive must therefore store.
 func TestVerifyDirectoryArchive(t *testing.T) {
 	disk := sim.NewDisk(1, 1<<30)
 	dir, err := disk.Mount().Dir("archive")

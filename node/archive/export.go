@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// Export is a copy of an archive for a backup: a state, and all entries after it. Close it after use.
+// Export is the set of archive files needed for a backup: a checkpoint and all entries after it. Close it after use.
 type Export struct{ files []exportedFile }
 
 type exportedFile struct {
@@ -17,9 +17,9 @@ type exportedFile struct {
 	disk.File
 }
 
-// Export opens a copy that includes everything that was appended before the call. If since is 0, the copy begins at
-// the newest checkpoint. Otherwise it begins at or before the entry with the index since, if the archive reaches back
-// that far. Append may be called at the same time.
+// Export opens the files for a backup, up to the last entry appended before the call. The "since" argument is the index
+// of the oldest entry to include, if the archive still has it. If it is 0, the backup starts at the newest checkpoint.
+// Export may run concurrently with Append.
 func (a *Archive) Export(since uint64) (*Export, error) {
 	last := a.Last()
 	if err := a.Sync(); err != nil {
@@ -46,8 +46,8 @@ func (s *segmentStore) export(since, last uint64) (*Export, error) {
 			e.files = append(e.files, exportedFile{name, size, f})
 		}
 	}
-	// A later checkpoint is exported only if it may bridge a gap in the entries. Such a checkpoint lies at the start of
-	// a segment or at the end of the archive.
+	// Entries are missing wherever the node installed a snapshot, and a replay needs the checkpoint written at that
+	// point. That can only be at the start of a segment or at the end of the archive, so collect those indexes.
 	segmentStarts := map[uint64]bool{last: true}
 	for i, segment := range s.segments {
 		segmentStarts[segment.index] = true

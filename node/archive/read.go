@@ -8,9 +8,9 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// Read visits the archived entries of a shard after an index, in log order, and returns the gaps, where the node
-// received a snapshot instead of entries. The node may be running; then the newest entries may be missing, and a later
-// call returns them. Some entries before the index may be visited too.
+// Read calls visit for each archived entry after the given index, in log order. It may also visit some earlier entries.
+// It returns the ranges of entries that are missing because the node received a snapshot instead. If the node is
+// running, its newest entries may not be on disk yet; a later call will see them.
 func Read(path string, after uint64, visit func(Record) error) (gaps []Gap, err error) {
 	dir := disk.OSDir(path)
 	files, err := listArchive(dir)
@@ -30,7 +30,7 @@ func Read(path string, after uint64, visit func(Record) error) (gaps []Gap, err 
 			return gaps, err
 		}
 		if r == nil {
-			break // the head of the segment is still being written
+			break // the segment's header is still being written
 		}
 		if r.head.Before > last {
 			gaps = append(gaps, Gap{After: last, From: r.head.Before})
@@ -40,7 +40,8 @@ func Read(path string, after uint64, visit func(Record) error) (gaps []Gap, err 
 	return gaps, nil
 }
 
-// visitSegment visits the records of one segment. It returns no reader if the head of the segment is incomplete.
+// visitSegment calls visit for each record of one segment. It returns a nil reader if the segment's header is
+// incomplete.
 func visitSegment(dir disk.Dir, before uint64, visit func(Record) error) (*segmentReader, error) {
 	f, err := dir.Open(segmentName(before))
 	if err != nil {

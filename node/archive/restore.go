@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// State is the state of a shard after one entry.
+// State is a snapshot of a shard, taken after applying the log entry at Index.
 type State struct {
 	Shard       holdfast.ShardID
 	Shards      int // initial number of shards, not counting the directory
@@ -21,8 +21,8 @@ type State struct {
 // errUntil stops a replay when it reaches an entry written after the requested time.
 var errUntil = errors.New("the next entry is later")
 
-// Replay verifies an archive like Verify, and returns the state after the last entry that was written at or before the
-// time until. The zero time stands for the end of the archive. If the archive has no entries of that time, the error is
+// Replay verifies an archive as Verify does, and returns the shard's state as of the given time. If the time is zero,
+// it returns the state at the end of the archive. If the archive does not cover that time, it returns an error of kind
 // holdfast.NotFound.
 func Replay(path string, until time.Time) (State, error) {
 	v, err := newVerifier(disk.OSDir(path), "")

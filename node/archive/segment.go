@@ -14,36 +14,40 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// The files of an archive. A segment holds entries in log order:
+// An archive has two kinds of files. All integers are little-endian. A segment holds entries in log order:
 //
 //	magic [8] | shard uint32 | shards uint32 | before uint64 | chain uint32 | crc32c of these uint32
 //	then for each entry: length uint32 | index uint64 | term uint64 | chain uint32 | entry
 //
-// Integers are little-endian. shards is the number of shards without the directory; a replay of the directory needs it.
-// before is the index of the last archived entry before the segment: 0 at the beginning of the log, or the index of the
-// checkpoint after which the segment begins. chain is the CRC-32C of the record, seeded with the chain of the previous
-// record, so that a lost, moved or changed record is detected. Indexes cannot show that, because they have gaps where
-// Raft wrote entries of its own.
+// The "shards" field is the number of shards, not counting the directory. It is needed to replay the directory.
+//
+// The "before" field is the index of the entry or checkpoint that precedes the segment, or 0 at the start of the log.
+//
+// The "chain" field is a running CRC-32C over all records so far, which reveals a lost, moved or changed record. A gap
+// in the indexes would not prove a loss, because Raft's internal entries are not archived.
 //
 // A checkpoint is a checksummed file: magic [8] | shard uint32 | index uint64 | snapshot of the state machine.
 const (
 	segmentMagic     = "HFSEGM01"
-	segmentSuffix    = ".seg" // follows the 20-digit index of the last entry before the segment
+	segmentSuffix    = ".seg" // the file is named after the index of the last entry before the segment
 	checkpointMagic  = "HFBASE01"
-	checkpointSuffix = ".base" // follows the checkpoint's 20-digit index
+	checkpointSuffix = ".base" // the file is named after the checkpoint's index
 
 	segmentHeadBytes    = 8 + 4 + 4 + 8 + 4 + 4
 	recordHeadBytes     = 4 + 8 + 8 + 4
 	checkpointHeadBytes = 8 + 4 + 8
 
-	// entryBytesMax limits the length that a record may claim: several times the largest entry that a node proposes.
+	// entryBytesMax is the largest length accepted in a record's header. It is several times the size of the largest
+	// real entry, so a greater length means that the header is damaged.
 	entryBytesMax = 16 << 20
 )
 
-// errTorn reports an incomplete record: the end of a file that was being written at a crash, or damage.
+// errTorn means that a record is incomplete, either because a crash interrupted the write or because the file is
+// damaged.
 var errTorn = errors.New("incomplete record")
 
-// segmentHead links a segment to the records before it.
+// segmentHead is the header of a segment file. Before and Chain are the index and running checksum of the record that
+// precedes the segment.
 type segmentHead struct {
 	Shard  holdfast.ShardID
 	Shards uint32
@@ -108,8 +112,8 @@ func newSegmentReader(r io.Reader) (*segmentReader, error) {
 	return s, nil
 }
 
-// next reads one record. Its entry is valid until the next call. It returns io.EOF at the end of the file, and errTorn
-// before an incomplete record.
+// next reads one record, whose Entry is valid until the next call. It returns io.EOF at the end of the file, and
+// errTorn if the record is incomplete.
 func (s *segmentReader) next() (Record, error) {
 	var b [recordHeadBytes]byte
 	if _, err := io.ReadFull(s.r, b[:]); errors.Is(err, io.EOF) {
@@ -150,7 +154,7 @@ func asTorn(err error) error {
 func segmentName(before uint64) string   { return fmt.Sprintf("%020d%s", before, segmentSuffix) }
 func checkpointName(index uint64) string { return fmt.Sprintf("%020d%s", index, checkpointSuffix) }
 
-// parseFileName returns the number in a file name.
+// parseFileName returns the log index in the name of a segment or checkpoint file, or false if the name does not match.
 func parseFileName(name, suffix string) (uint64, bool) {
 	digits, ok := strings.CutSuffix(name, suffix)
 	n, err := strconv.ParseUint(digits, 10, 64)

@@ -35,7 +35,7 @@ type segmentStore struct {
 
 // archiveFile is a segment or a checkpoint.
 type archiveFile struct {
-	index uint64 // for a segment, the last index before it; for a checkpoint, the index of its state
+	index uint64 // for a segment, the index of the entry that precedes it; for a checkpoint, its own index
 	bytes int64
 }
 
@@ -147,7 +147,7 @@ func (s *segmentStore) reopenLast() error {
 
 // recordBatch is a group of records that are written to a segment together.
 type recordBatch struct {
-	head    segmentHead // links the first record to the one before
+	head    segmentHead // the header to write if this batch starts a new segment
 	records []byte
 	last    uint64 // index of the last record
 	chain   uint32 // running checksum up to the last record
@@ -258,8 +258,8 @@ func (s *segmentStore) writeCheckpoint(index uint64, state io.WriterTo) error {
 	return s.dir.Sync()
 }
 
-// addCheckpoint registers a checkpoint. While the archive is too large, it drops the oldest files that precede a
-// checkpoint, and returns their names.
+// addCheckpoint registers a new checkpoint. If the archive is too large, it also unregisters the oldest files that a
+// replay no longer needs, and returns their names so that the caller can delete them.
 func (s *segmentStore) addCheckpoint(checkpoint archiveFile) (dropped []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

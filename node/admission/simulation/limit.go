@@ -1,15 +1,15 @@
 package simulation
 
-// machineLimit models the state machine's own admission limits (fsm/admit.go). Whatever the leader requests, calls are
-// capped by the session limit and the free stock, and at least one visitor is called if units are free and no one is
-// browsing. Its moving averages give each observation a weight of 1/16.
+// machineLimit models the limits that the state machine applies to the controller's decisions (see fsm/admit.go). It
+// caps admissions by the session limit and the remaining tickets, and admits at least one visitor if tickets remain and
+// no one is browsing.
 
 type machineLimit struct {
-	show, units float64 // averages: share of called visitors who arrive, and units per sale
-	openTurns   []turn  // turns whose call window is still open
+	show, units float64 // moving averages: share of admitted visitors who show up, and tickets per sale
+	openTurns   []turn  // groups of admitted visitors who still have time to show up
 }
 
-// turn counts the visitors who were called in the same second, and those of them who have arrived.
+// turn is a group of visitors admitted in the same second. It counts them, and how many of them have shown up.
 type turn struct {
 	at              float64
 	called, arrived int
@@ -17,7 +17,7 @@ type turn struct {
 
 func newMachineLimit() machineLimit { return machineLimit{show: 1, units: 2} }
 
-// limitCalls returns how many of the requested visitors may be called.
+// limitCalls applies the state machine's limits to the number of visitors that the controller wants to admit.
 func (r *run) limitCalls(asked int) int {
 	c := &r.limit
 	for len(c.openTurns) > 0 && c.openTurns[0].at+r.Window.Seconds() <= r.now {
@@ -39,14 +39,14 @@ func (r *run) limitCalls(asked int) int {
 	return n
 }
 
-// addTurn records how many visitors were called in one second.
+// addTurn records how many visitors were admitted at the given time.
 func (c *machineLimit) addTurn(at float64, called int) {
 	if called > 0 {
 		c.openTurns = append(c.openTurns, turn{at: at, called: called})
 	}
 }
 
-// addArrival counts a visitor's arrival towards the turn in which the visitor was called.
+// addArrival records that a visitor who was admitted at the given time has shown up.
 func (c *machineLimit) addArrival(called float64) {
 	for i := range c.openTurns {
 		if c.openTurns[i].at == called {

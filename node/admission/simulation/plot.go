@@ -58,7 +58,7 @@ const holdPlotMax = 200
 func Plot(w io.Writer, r Report) error {
 	samples := r.Samples
 	if end := r.Figures.Sold99S; end > 0 && end*12/10 < len(samples) {
-		samples = samples[:end*12/10] // omit the long tail in which the last 1% of the units is sold
+		samples = samples[:end*12/10] // omit the long tail in which the last 1% of the tickets is sold
 	}
 	p := plot{samples: samples, seconds: max(1, len(samples))}
 	height := plotTop + len(panels)*(panelHeight+panelGap)
@@ -122,7 +122,7 @@ func (p *plot) panel(panel panel, top float64, faults []Fault) {
 	}
 }
 
-// points returns the values of a curve, at most plotPoints.
+// points returns the values of a curve, downsampled to at most plotPoints values.
 func (p *plot) points(c curve) []float64 {
 	n := min(plotPoints, len(p.samples))
 	values := make([]float64, n)

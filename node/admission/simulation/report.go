@@ -21,23 +21,23 @@ type Figures struct {
 	Called       int     `json:"called"`
 	Arrived      int     `json:"came"`
 	NeverCame    int     `json:"never_came"`
-	FoundNothing int     `json:"found_nothing"` // arrived, and left without getting an offer
+	FoundNothing int     `json:"found_nothing"` // visitors who opened a session but got no hold
 	StillWaiting int     `json:"still_waiting"`
 	Units        int     `json:"units"`
 	Sold         int     `json:"sold"`
-	SoldHalfS    int     `json:"sold_half_s"` // seconds until half of the units were sold
+	SoldHalfS    int     `json:"sold_half_s"` // seconds until half of the tickets were sold
 	Sold99S      int     `json:"sold_99_s"`
 	HoldP50      float64 `json:"hold_p50_ms"` // median hold latency outside of faults
 	HoldP99      float64 `json:"hold_p99_ms"`
 	HoldMax      float64 `json:"hold_max_ms"`
 	ActiveMax    int     `json:"active_max"`
-	OverRule     float64 `json:"over_stock_rule_max"` // peak excess of browsing visitors over the stock limit
+	OverRule     float64 `json:"over_stock_rule_max"` // most browsing visitors beyond what StockRule allows
 	OrdersMax    float64 `json:"orders_per_s_max"`    // peak order rate over any ten seconds
 	Swing        float64 `json:"swing"`               // oscillation in browsing visitors: see run.swing
 	IdleS        int     `json:"idle_s"`              // longest needless pause in admission: see run.idle
 	RecoveryS    int     `json:"recovery_s"`          // seconds to recover from the last fault
 	CalledMax    int     `json:"called_max_in_second"`
-	Burst        float64 `json:"burst"` // peak call rate after a fault, relative to before
+	Burst        float64 `json:"burst"` // spike in admissions after a fault: see run.burst
 	OutOfOrder   int     `json:"out_of_order"`
 }
 
@@ -74,7 +74,7 @@ func (r *run) report() Report {
 	return Report{Scenario: r.Scenario, Figures: f, Samples: r.samples, calls: r.calls}
 }
 
-// calmAfterFault is how many seconds after a fault are excluded from the latencies.
+// calmAfterFault is how many seconds after a fault are left out of the latency statistics.
 const calmAfterFault = 60
 
 func (r *run) duringFault(at float64) bool {
@@ -90,10 +90,12 @@ func (r *run) soldAfter(share float64) int {
 	return -1
 }
 
-// swing measures how much the number of visitors who look for seats oscillates: half the distance between the 5th and
-// the 95th percentile of its relative deviation from the two-minute mean. It only counts seconds in which the target,
-// the ceiling or the provider limits the calls, after the first visitors have left. It returns 0 if there are less than
-// three minutes of them.
+// swing measures how much the number of browsing visitors oscillates. A result of 0.1 means that it stays within about
+// 10% of its two-minute average for 90% of the time.
+//
+// Only the steady part of the sale counts: after the first four minutes, and while admission is limited by the
+// controller's target, the session limit or the payment provider. If that part is shorter than three minutes, swing
+// returns 0.
 func (r *run) swing() float64 {
 	const half, from = 60, 240
 	var off []float64
@@ -113,7 +115,8 @@ func (r *run) swing() float64 {
 	return (quantile(off, 0.95) - quantile(off, 0.05)) / 2
 }
 
-// idle returns the longest time in which units were free and visitors waited, but none was looking or expected.
+// idle returns the longest period, in seconds, in which no visitor was browsing or about to arrive, although tickets
+// were available and visitors were waiting.
 func (r *run) idle() (longest int) {
 	stretch := 0
 	for _, s := range r.samples {
@@ -151,8 +154,8 @@ func (r *run) recovery() int {
 	return -1
 }
 
-// burst returns the most calls in one second of the minute after the last fault, relative to the minute before it; 0
-// if there was no fault.
+// burst compares the peak admission rate in the minute after the last fault with the peak in the minute before it, and
+// returns the ratio. It returns 0 if there was no fault.
 func (r *run) burst() float64 {
 	if len(r.Faults) == 0 {
 		return 0

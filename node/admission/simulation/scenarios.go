@@ -4,8 +4,8 @@ import (
 	"time"
 )
 
-// baseScenario is a large sale, from which the others are derived: 60,000 visitors wait for 24,000 units. Its shard is
-// a thousand times slower than a real one, so that this number of visitors can overload it.
+// baseScenario is a large sale, from which the other scenarios are derived: 60,000 visitors wait for 24,000 tickets.
+// Its shard is a thousand times slower than a real one, so that this number of visitors can overload it.
 func baseScenario() Scenario {
 	return Scenario{
 		Seed: 1, Units: 24000, Ceiling: 2000, OrdersPerSecondMax: 25, Early: 60000,
@@ -55,7 +55,8 @@ func Scenarios() []Scenario {
 		}),
 		named("returns", "a herd; every second hold is released or expires, so that most of the stock comes back at least once", func(w *Scenario) {
 			w.PayShare, w.ReleaseShare, w.Units = 0.5, 0.3, 12000
-			// Allow more time, because the last unit may go through many unpaid eight-minute holds before it is sold.
+			// Allow more time, because the last ticket may be held and abandoned many times, for eight minutes each,
+			// before it is sold.
 			w.SecondsMax *= 2
 		}),
 	}

@@ -6,16 +6,16 @@ import (
 	"github.com/holdfast-db/holdfast/node/admission"
 )
 
-// shard simulates the commit path: it commits all waiting commands in one entry.
+// shard simulates how a real shard commits commands: all waiting commands go into one log entry.
 type shard struct {
 	run     *run
 	waiting []pendingCommand
 	busyNow bool
 
 	gauge      admission.Gauge
-	commands   int     // commands completed since the last call of busy
+	commands   int     // commands completed since the busy method was last called
 	latencySum float64 // sum of their latencies in seconds
-	since      float64 // time of the last call of busy
+	since      float64 // when the busy method was last called
 	last       float64
 }
 

@@ -18,16 +18,16 @@ type Scenario struct {
 	Title string // description in one line
 	Seed  uint64
 
-	Units              int     // units for sale
+	Units              int     // number of tickets for sale
 	Ceiling            int     // maximum number of sessions
 	OrdersPerSecondMax float64 // orders per second that the payment provider accepts; 0: no limit
 	Early              int     // visitors who wait when the sale opens, at second 0
 	Arrivals           []Flow  // visitors who arrive later
 
-	ShowUp         float64       // share of called visitors who arrive within the window
+	ShowUp         float64       // share of admitted visitors who open a session in time
 	Return         float64       // share of no-shows who come back later and are requeued
-	ShowDelay      time.Duration // mean time from the call to the arrival
-	Window         time.Duration // call window
+	ShowDelay      time.Duration // mean time from a visitor's admission until they open a session
+	Window         time.Duration // how long an admitted visitor has to open a session
 	BrowseTime     time.Duration // mean time from the start of the session to the hold
 	Pay            time.Duration // mean time from the hold to the payment
 	PayShare       float64       // share of holds that are paid
@@ -67,7 +67,7 @@ type Sample struct {
 	Target   float64 `json:"target"`
 	Active   int     `json:"active"`
 	Looking  int     `json:"looking"`
-	Expected float64 `json:"expected"` // called visitors who are still expected
+	Expected float64 `json:"expected"` // admitted visitors who are still expected to open a session
 	Waiting  int     `json:"waiting"`
 	Free     int     `json:"free"`
 	Held     int     `json:"held"`
@@ -79,7 +79,7 @@ type Sample struct {
 	Rule     float64 `json:"rule"` // browsing visitors allowed by Controller.StockRule
 
 	controllerRan bool
-	couldAdmit    bool // visitors waited and units were free
+	couldAdmit    bool // visitors were waiting and tickets were available
 }
 
 // timedEvent is a function that runs at a given time.
@@ -116,12 +116,13 @@ type run struct {
 
 	joined   int        // number of visitors who joined
 	queue    []int      // queue numbers of waiting visitors, in order
-	deferred []requeued // visitors who missed their call and came back, in order
-	served   int        // number of visitors called from queue
-	calls    []int      // queue numbers in the order of the first call
+	deferred []requeued // visitors who missed their turn and came back, in order
+	served   int        // number of visitors taken from the queue so far
+	calls    []int      // queue numbers of visitors, in the order in which they were first admitted
 
-	called, active, browsing             int
-	outstanding                          []int // called visitors who may still arrive, indexed by the second of their call
+	called, active, browsing int
+	// outstanding[s] is the number of visitors admitted in second s who may still open a session.
+	outstanding                          []int
 	arrivalMs                            uint64
 	target                               float64
 	sessionS                             float64 // mean duration of a session, computed as in the state machine
@@ -137,12 +138,12 @@ type run struct {
 	samples []Sample
 }
 
-// requeued is a visitor who missed a call. The visitor is called again once run.served reaches the served field.
+// requeued is a visitor who missed their turn. They get another turn once run.served reaches requeued.served.
 type requeued struct{ number, served int }
 
 type timedHold struct{ at, ms float64 }
 
-// requeueAfter is how many visitors are called before one who missed a call is called again.
+// requeueAfter is how many others are admitted before a visitor who missed their turn gets another.
 const requeueAfter = 200
 
 // Run simulates a scenario until everything is sold, no visitor is left, or SecondsMax is reached.
@@ -186,7 +187,7 @@ func (r *run) at(when float64, do func()) {
 
 func (r *run) after(seconds float64, do func()) { r.at(r.now+seconds, do) }
 
-// arrive schedules the next visitor of a flow.
+// arrive schedules the time at which the next visitor of flow f joins the waiting room.
 func (r *run) arrive(f Flow, from float64) {
 	rate := f.Rate + (f.RateAtTheEnd-f.Rate)*(from-f.From)/(f.To-f.From)
 	next := from + r.rng.ExpFloat64()/max(rate, 0.01)
@@ -224,7 +225,7 @@ func (r *run) inputs() admission.Inputs {
 	}
 }
 
-// calledRecently returns how many of the visitors called in the last eighth of the window have not arrived.
+// calledRecently returns how many visitors were admitted within the last r.Window/8 and have not opened a session yet.
 func (r *run) calledRecently() (n int) {
 	from := max(0, int(r.now-r.Window.Seconds()/8))
 	for second := from; second < len(r.outstanding); second++ {
@@ -288,7 +289,8 @@ func (r *run) ordersSince(from float64) (n int) {
 	return n
 }
 
-// call calls up to count waiting visitors and returns how many it called. Requeued visitors who are due go first.
+// call admits up to count waiting visitors and returns how many it admitted. Visitors who missed their turn and are due
+// for another go first.
 func (r *run) call(count int) (called int) {
 	for ; called < count; called++ {
 		var number int

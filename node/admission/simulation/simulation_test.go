@@ -17,10 +17,10 @@ import (
 const (
 	swingMax    = 0.35 // oscillation of the number of browsing visitors, relative to its mean
 	holdMsMax   = 50.  // 99th-percentile hold latency in ms, outside of faults
-	idleMax     = 16   // limit on Figures.IdleS: an eighth of a call window, plus one second
-	overRuleMax = 1.5  // browsing visitors above the stock limit; allows for rounding and the minimum of one
+	idleMax     = 16   // limit on Figures.IdleS, in seconds: Scenario.Window/8 plus one
+	overRuleMax = 1.5  // limit on Figures.OverRule; not zero, because admissions are rounded to whole visitors
 	recoveryMax = 60   // seconds until the arrival rate has recovered from a fault
-	burstMax    = 1.5  // calls per second after a fault, relative to the rate before it
+	burstMax    = 1.5  // admission rate after a fault, relative to the rate before it
 	ordersOver  = 1.15 // orders per second, averaged over ten seconds, relative to the provider's limit
 )
 
@@ -96,7 +96,8 @@ func TestNothingIsLeftUnused(t *testing.T) {
 	}
 }
 
-// Simpler controllers violate the limits, even though the state machine caps their admissions.
+// Deliberately simplified controllers must exceed the limits that the other tests check. This shows that the state
+// machine's own cap on admissions is not enough to pass those tests.
 func TestWorseControllersViolateTheLimits(t *testing.T) {
 	world := func(name string) Scenario {
 		for _, w := range Scenarios() {

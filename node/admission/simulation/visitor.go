@@ -1,8 +1,9 @@
 package simulation
 
-// This file simulates a visitor after being called. Each step that causes a command goes through the simulated shard.
+// This file simulates what a visitor does after being admitted from the waiting room. Each action that needs a command
+// goes through the simulated shard.
 
-// callVisitor calls a visitor, who may or may not arrive.
+// callVisitor tells a visitor that their turn has come. The visitor may or may not open a session in time.
 func (r *run) callVisitor(number int) {
 	window := r.Window.Seconds()
 	delay := r.exponential(r.ShowDelay)
@@ -43,7 +44,7 @@ func (r *run) startSession(called float64) {
 	})
 }
 
-// units returns how many units a visitor wants.
+// units randomly picks how many tickets a visitor wants.
 func (r *run) units() int {
 	switch p := r.rng.Float64(); {
 	case p < 0.25:
@@ -56,10 +57,11 @@ func (r *run) units() int {
 	return 4
 }
 
-// requestHold simulates a visitor's request for a hold. If too few units are free, the visitor may retry up to twice.
+// requestHold simulates a visitor's request for a hold. If too few tickets are left, the visitor may retry up to twice.
 func (r *run) requestHold(begun float64, units, tries int) {
 	r.shard.submit(func(ms float64) {
-		if r.Frontends > 0 { // model the frontends as a queue with 4 ms of work per request
+		// Add the frontends' latency: 4 ms when idle, rising steeply as they approach saturation.
+		if r.Frontends > 0 {
 			ms += 4 / max(1-float64(r.browsing)/float64(r.Frontends), 0.002)
 		}
 		r.second = append(r.second, ms)
@@ -68,7 +70,7 @@ func (r *run) requestHold(begun float64, units, tries int) {
 		case r.free >= units:
 			r.hold(begun, units)
 		case tries < 2 && r.rng.Float64() < 0.7:
-			// Most refused visitors try again, asking for fewer units if only a few are left.
+			// Most refused visitors try again, asking for fewer tickets if only a few are left.
 			if r.free > 0 {
 				units = min(units, r.free)
 			}
