@@ -2,11 +2,11 @@ package holdfast
 
 import "strconv"
 
-// Outcome is the shard's decision about a command: OK, or the reason for a refusal. It is part of the replicated
-// result. For requests that failed without a decision see Error. The numbers are stored in logs and snapshots and sent
-// on the wire: add new ones, never change them.
+// Outcome is the shard's decision about a command: OK, or the reason for a refusal. Failures in which the client gets
+// no decision, such as timeouts, are reported as an Error instead. The numeric values are stored in logs and snapshots
+// and sent on the wire, so they must never change.
 //
-// When several refusals apply, the command gets the one that comes first in Outcomes.
+// If a command could be refused for several reasons, it gets the one that Outcomes lists first.
 //
 // An Outcome implements error, so that callers can write errors.Is(err, holdfast.SeatSold).
 type Outcome uint8
@@ -15,11 +15,11 @@ const (
 	// OK: the command took effect.
 	OK Outcome = 1
 
-	// CommandExpired: the command's id had expired, so it was not executed and never will be. The shard no longer knows
-	// the result of earlier attempts with this id: read the hold or order that it would have created.
+	// CommandExpired: the command's id has expired, so this attempt was not executed, and no retry will be. An earlier
+	// attempt may have succeeded. To find out, look up the hold or order that it would have created.
 	CommandExpired Outcome = 2
-	// CommandIDInFuture: the command's id expires more than ValidityMax after the current hold clock. The shard does
-	// not remember this outcome: create a new id from the clock in the answer.
+	// CommandIDInFuture: the expiry time in the command's id is more than ValidityMax ahead of the hold clock. The
+	// command was not executed. Retry with a new id based on the hold clock in the answer.
 	CommandIDInFuture Outcome = 3
 	// CommandReused: an earlier command with the same id and different contents was executed; this one was not.
 	CommandReused Outcome = 4
@@ -36,15 +36,17 @@ const (
 	EventPaused Outcome = 12
 	// EventClosed: the event's sale has ended.
 	EventClosed Outcome = 13
-	// EventChanged: the event's description was changed since the version that the command expected.
+	// EventChanged: someone else has edited the event, so its version is not the one that the command expected.
 	EventChanged Outcome = 14
-	// EventConflict: the new description would remove existing units, or change a property that is fixed.
+	// EventConflict: the edit to the event would remove existing seats, or change a setting that is fixed.
 	EventConflict Outcome = 15
 	// EventsFull: the shard or the directory has reached its maximum number of events.
 	EventsFull Outcome = 16
-	// EventMoved: the event has moved to the shard in the answer. If that is the same shard, the move is in progress.
+	// EventMoved: the event has moved to another shard, which the answer names. While the move is still in progress,
+	// the answer names the shard that was asked.
 	EventMoved Outcome = 180
-	// EventNotMovable: the sale is open, refunds are outstanding, or the event has more than 250,000 holds and orders.
+	// EventNotMovable: the event cannot move to another shard, because its sale is open, refunds are outstanding, or it
+	// has more than 250,000 holds and orders.
 	EventNotMovable Outcome = 181
 	// KeysFull: the cluster has the maximum number of unexpired frontend keys.
 	KeysFull Outcome = 130
@@ -55,35 +57,40 @@ const (
 	// CodesFull: the event has the maximum number of access codes.
 	CodesFull Outcome = 132
 
-	// QueueNotOpen: the event has no queue, or the queue has not opened yet. The answer says when to retry, if that is
-	// known.
+	// QueueNotOpen: the event has no queue (waiting room), or the queue has not opened yet. The answer says when to
+	// retry, if that is known.
 	QueueNotOpen Outcome = 70
 	// QueueEnded: the queue is closed for good.
 	QueueEnded Outcome = 71
-	// QueueConflict: the queue's state does not allow the command: it is open or drawn already, or not frozen yet.
+	// QueueConflict: the queue's state does not allow the command. Examples are opening the queue twice, and running
+	// the draw before the cut-off.
 	QueueConflict Outcome = 72
-	// QueueNotDrawn: the queue's order has not been drawn yet, so no visitor has been called.
+	// QueueNotDrawn: the lottery that orders the queue has not run yet, so no visitor can be admitted.
 	QueueNotDrawn Outcome = 73
 	// QueuePaused: the queue is paused; positions do not change.
 	QueuePaused Outcome = 74
-	// QueueFull: the queue accepts no more entries.
+	// QueueFull: no more visitors can join the queue.
 	QueueFull Outcome = 75
-	// BeaconPending: the queue's draw needs a value from the public randomness beacon. The command has none, and it is
-	// too early to draw without it.
+	// BeaconPending: the queue's draw needs a random value from a public beacon, such as drand. The command has no such
+	// value, and the time to wait for one has not run out.
 	BeaconPending Outcome = 76
-	// BeaconInvalid: the command's beacon round is forged, or is not the round that the queue committed to.
+	// BeaconInvalid: the random value from the public beacon is forged, or is not from the beacon round that was
+	// announced for this queue's draw.
 	BeaconInvalid Outcome = 77
-	// QueueProofInvalid: number, key and Merkle path do not belong to an entry of this queue.
+	// QueueProofInvalid: the visitor's proof of having joined the queue (arrival number, key and Merkle path) is
+	// invalid.
 	QueueProofInvalid Outcome = 78
 	// QueueEntryUsed: the visitor of this queue entry has already bought tickets or left.
 	QueueEntryUsed Outcome = 79
-	// TurnPending: the queue entry has not been called. The answer contains its position and the last position called.
+	// TurnPending: it is not this visitor's turn yet. The answer contains the visitor's position in the queue, and the
+	// last position that was given a turn.
 	TurnPending Outcome = 80
-	// TurnMissed: the queue entry was called and its visitor came too late. The answer contains the new position.
+	// TurnMissed: the visitor did not enter the shop before their turn ended. The answer contains their new position in
+	// the queue.
 	TurnMissed Outcome = 81
-	// SessionsFull: the maximum number of visitors is shopping; the turn stays valid.
+	// SessionsFull: the shop already has the maximum number of visitors. This visitor keeps their turn and can retry.
 	SessionsFull Outcome = 82
-	// SessionRequired: the event has a queue, and the buyer has no session.
+	// SessionRequired: the event has a queue, and the buyer lacks the shopping session that visitors get on admission.
 	SessionRequired Outcome = 83
 
 	// CodeRequired: only buyers with an access code, or with an invited mail address, may buy in this phase of the sale.
@@ -96,7 +103,7 @@ const (
 	// SelectionInvalid: the command names a seat, section, tier or allocation that the event does not have, names a
 	// seat twice, or selects nothing.
 	SelectionInvalid Outcome = 20
-	// HoldTooLarge: the command asks for more units than the event allows in one hold.
+	// HoldTooLarge: the command asks for more seats than the event allows in one hold.
 	HoldTooLarge Outcome = 21
 	// HoldUnknown: the hold does not exist, or was released or expired too long ago to be remembered.
 	HoldUnknown Outcome = 22
@@ -106,7 +113,7 @@ const (
 	HoldReleased Outcome = 24
 	// HoldNotYours: the hold belongs to another buyer.
 	HoldNotYours Outcome = 25
-	// HoldInPayment: the hold is in payment, so the command cannot change it before CancelPayment.
+	// HoldInPayment: the buyer has started to pay, so the hold cannot be changed until CancelPayment is called.
 	HoldInPayment Outcome = 26
 	// HoldAlreadySold: the hold has become an order.
 	HoldAlreadySold Outcome = 27
@@ -115,18 +122,20 @@ const (
 
 	// BuyerHasHold: the buyer already has an open hold for this event. The answer contains its id.
 	BuyerHasHold Outcome = 30
-	// BuyerCoolingDown: a hold of this buyer expired recently. The answer says when to retry.
+	// BuyerCoolingDown: the buyer recently let a hold expire, and must wait before holding seats again. The answer says
+	// when to retry.
 	BuyerCoolingDown Outcome = 31
-	// BuyerOverLimit: the buyer would exceed the event's limit of units per buyer. The answer says how many more are
+	// BuyerOverLimit: the buyer would exceed the event's limit of tickets per buyer. The answer says how many more are
 	// allowed.
 	BuyerOverLimit Outcome = 32
 
-	// WaitlistNotNeeded: matching seats are free, so the visitor should wait for a turn in the queue instead.
+	// WaitlistNotNeeded: the visitor cannot join the waitlist for returned tickets, because matching seats are still on
+	// sale. They should wait for their turn in the queue instead.
 	WaitlistNotNeeded Outcome = 84
 	// WaitlistFull: the event's waitlist is full.
 	WaitlistFull Outcome = 85
 
-	// SeatRestricted: a selected seat is blocked or belongs to another allocation.
+	// SeatRestricted: a selected seat is blocked, or is in another allocation (seats set aside for a group).
 	SeatRestricted Outcome = 40
 	// SeatSold: a selected seat is sold.
 	SeatSold Outcome = 41
@@ -138,13 +147,14 @@ const (
 	NotEnough Outcome = 44
 	// SoldOut: not enough matching seats are left, and none is held or in payment.
 	SoldOut Outcome = 45
-	// SeatOrphaned: the selection would leave a single free seat between taken ones, although another choice avoids
-	// that.
+	// SeatOrphaned: the selection would leave a single free seat between taken ones, and the buyer could choose seats
+	// that leave no such gap.
 	SeatOrphaned Outcome = 46
 
-	// PriceTypeLimit: the order would have more tickets of a price type than the event allows.
+	// PriceTypeLimit: the order would have more tickets of one price type, such as child tickets, than the event
+	// allows.
 	PriceTypeLimit Outcome = 47
-	// ExtraUnavailable: too few units of an extra, such as parking, are left.
+	// ExtraUnavailable: an extra (an add-on such as parking) is not available in the requested quantity.
 	ExtraUnavailable Outcome = 140
 
 	// AttemptStale: the payment attempt is not the hold's current one, or none was started.
@@ -173,7 +183,8 @@ const (
 	PaymentAccountMismatch Outcome = 96
 	// PaymentUnknown: the shard has no record of this payment.
 	PaymentUnknown Outcome = 97
-	// PaymentInUse: the payment belongs to an order or is the hold's current attempt, so it is not unmatched.
+	// PaymentInUse: the command reports a payment as belonging to no order, but an order or a hold's current payment
+	// attempt is using it.
 	PaymentInUse Outcome = 98
 	// InvoiceRefused: the event does not allow sale by invoice.
 	InvoiceRefused Outcome = 99
@@ -185,22 +196,25 @@ const (
 	OrderDisputed Outcome = 102
 	// SeatNotInOrder: a seat does not belong to the order, or was refunded already.
 	SeatNotInOrder Outcome = 103
-	// EffectNotFound: the effect does not exist: it was completed, or replaced by another.
+	// EffectNotFound: the effect (a background task such as a capture or refund) was already completed or replaced.
 	EffectNotFound Outcome = 104
-	// RestoreEpochStale: the shard has a later restore epoch than the command.
+	// RestoreEpochStale: the command's RestoreEpoch is out of date, because the shard has since been restored from a
+	// backup.
 	RestoreEpochStale Outcome = 105
 
 	// OrderWithoutMail: the order has no mail address.
 	OrderWithoutMail Outcome = 106
-	// RefundPending: the refund has not failed. It is still being retried, or the bank has not answered yet.
+	// RefundPending: the command must wait for the result of a refund that is still being retried, or that the bank has
+	// not completed yet.
 	RefundPending Outcome = 107
 	// ReturnNotAllowed: buyers cannot return their tickets: the event was not postponed, or the return period is over.
 	ReturnNotAllowed Outcome = 150
-	// MoveMixesPrices: after the move, tickets of one tier and price type would have different prices within the order.
+	// MoveMixesPrices: moving the order to the new seats would leave it with two different prices for tickets of the
+	// same tier and price type.
 	MoveMixesPrices Outcome = 151
 
-	// SeatTaken: a seat to block or unblock is held, in payment or sold, or a new seat of an order is not free. The
-	// answer contains the seat.
+	// SeatTaken: the command cannot block or unblock a seat, or move an order to it, because the seat is in use. The
+	// answer names the seat.
 	SeatTaken Outcome = 60
 )
 

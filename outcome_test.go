@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// pinnedOutcomes are the numbers and names stored in logs and snapshots and used in metrics and by API clients, in
-// order of precedence. Lines may be added, never changed.
+// pinnedOutcomes lists the number and name of every outcome, in the order of Outcomes. Stored data, metrics and API
+// clients depend on these values, so lines may be added but never changed.
 const pinnedOutcomes = `
 1 ok
 2 command_expired
@@ -112,7 +112,7 @@ func TestOutcomesKeepTheirNumbersNamesAndOrder(t *testing.T) {
 	}
 }
 
-// The test reads the source file to find constants that are missing in Outcomes or have no name or sentence.
+// Every Outcome constant declared in outcome.go must be listed in Outcomes, and must have a name and an error message.
 func TestEveryOutcomeIsListedAndNamed(t *testing.T) {
 	constants := typedConstants(t, "outcome.go", "Outcome")
 	if n := len(holdfast.Outcomes()); len(constants) != n {

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// EffectID numbers the effects of a shard from 1, in log order. An effect is work that the state machine decided and
-// that happens outside it, such as capturing a payment.
+// EffectID identifies an effect: a background task, such as capturing a payment, that the state machine records and a
+// frontend carries out. Each shard numbers its effects from 1, in log order.
 type EffectID uint64
 
 func (id EffectID) String() string { return "eff_" + strconv.FormatUint(uint64(id), 10) }
@@ -25,13 +25,13 @@ func ParseEffectID(s string) (EffectID, error) {
 // keys sent to the payment provider, so that requests after a restore are not mistaken for repeats of earlier ones.
 type RestoreEpoch uint32
 
-// PromoCode is a hash of a promotion code. Zero: none.
+// PromoCode is a hash of a promotion code. The zero value means no code.
 type PromoCode [16]byte
 
-// AccessCode is a hash of an access code, or of a mail address that may buy in a phase of a sale. Zero: none.
+// AccessCode is a hash of a presale access code, or of an invited email address. The zero value means no code.
 type AccessCode [16]byte
 
-// ContactID is a keyed hash of a buyer's email address. Zero: none.
+// ContactID is a keyed hash of a buyer's email address. The zero value means no address.
 type ContactID [16]byte
 
 func (c PromoCode) String() string  { return "promo_" + hex.EncodeToString(c[:]) }
@@ -51,14 +51,14 @@ func ParseAccessCode(s string) (AccessCode, error) {
 // ParseContactID is the inverse of ContactID.String.
 func ParseContactID(s string) (ContactID, error) { return parse16[ContactID]("contact_", "contact", s) }
 
-// EffectKind says what a settlement worker has to do, at least once, for an effect.
+// EffectKind says which background task an effect stands for. A worker in a frontend runs each task at least once.
 type EffectKind uint8
 
 // The kinds of effects. The numbers are stored in snapshots and sent on the wire.
 const (
 	EffectSyncPayment EffectKind = 1 // fetch the payment's state from the provider, then send Sell or ReportPaymentFailure
 	EffectCapture     EffectKind = 2 // capture the authorised payment of an order
-	EffectVoid        EffectKind = 3 // cancel an unused payment, or that of a hold being cancelled
+	EffectVoid        EffectKind = 3 // cancel a payment that is unused or whose hold is being cancelled
 	EffectRefund      EffectKind = 4 // refund a payment, wholly or in part
 	EffectReceipt     EffectKind = 5 // email the buyer
 	EffectNotify      EffectKind = 6 // call the organizer's webhook
@@ -68,10 +68,10 @@ var effectKindNames = []string{"", "sync_payment", "capture", "void", "refund", 
 
 func (k EffectKind) String() string { return name(effectKindNames, "effect_kind_", uint8(k)) }
 
-// EffectState says whether an effect is still being retried.
+// EffectState says whether an effect (a background task; see EffectID) is still being retried.
 type EffectState uint8
 
-// The states of an effect. A completed effect is deleted.
+// The states of an effect. There is no state for completed effects, because they are deleted.
 const (
 	EffectPending      EffectState = 1
 	EffectDeadLettered EffectState = 2 // failed for good; not tried again until an operator requests it
@@ -81,10 +81,10 @@ var effectStateNames = []string{"", "pending", "dead_lettered"}
 
 func (s EffectState) String() string { return name(effectStateNames, "effect_state_", uint8(s)) }
 
-// EffectResult is what a worker reports about an effect.
+// EffectResult is what a worker reports after trying to run an effect (a background task; see EffectID).
 type EffectResult uint8
 
-// The results of an attempt at an effect.
+// The results that a worker can report.
 const (
 	EffectDone   EffectResult = 1 // the work is complete, whether this attempt or another one did it
 	EffectFailed EffectResult = 2 // the provider refused permanently
@@ -185,7 +185,7 @@ type RefundReason uint8
 
 const (
 	RefundBuyer     RefundReason = 1 // the buyer asked for it; the event's rules can retain the fees
-	RefundOrganizer RefundReason = 2 // the event does not take place as sold; fees are refunded too
+	RefundOrganizer RefundReason = 2 // the organizer cancelled or changed the event; fees are refunded too
 )
 
 var refundReasonNames = []string{"", "buyer", "organizer"}
@@ -235,7 +235,7 @@ func (t NotificationReason) String() string {
 type Progress struct {
 	// Orders: all orders of the event.
 	Orders int64 `json:"orders"`
-	// Waiting: orders for which the cancellation or postponement has not been processed yet.
+	// Waiting: orders to which the event's cancellation or postponement has not been applied yet.
 	Waiting int64 `json:"waiting"`
 	// Refunded: orders whose payment was returned.
 	Refunded int64 `json:"refunded"`
@@ -257,7 +257,8 @@ type Progress struct {
 	RefundedMinor int64 `json:"refunded_minor"`
 }
 
-// Done reports whether holdfast has finished its part. Some refunds may still be waiting for a bank or the organizer.
+// Done reports whether holdfast has no more refunds or emails to send. Some refunds may still be waiting for a bank or
+// the organizer.
 func (p Progress) Done() bool { return p.Waiting+p.RefundsPending+p.MailsPending == 0 }
 
 // name returns names[n]. For an unknown n, such as one added by a newer version, it returns prefix followed by n.

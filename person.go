@@ -2,13 +2,16 @@ package holdfast
 
 import "errors"
 
-// PersonKey encrypts the name and email address of a hold's buyer. It is itself encrypted with a master key that only
-// frontends have. The order that a hold becomes keeps the hold's id and key. A key never changes. Nodes store keys
-// outside the log, so that destroying the key erases the data: see docs/personal-data.md.
+// PersonKey is the key that encrypts a buyer's name and email address for one hold, and later for the resulting order.
+// Wrapped holds the key, encrypted with a master key that only frontends have. A PersonKey never changes.
+//
+// Nodes store these keys outside the Raft log, where they can be deleted. Deleting a key makes the encrypted data in
+// the log unreadable; see docs/personal-data.md.
 type PersonKey struct {
-	Event   EventID // the hold's event
-	Hold    HoldID
-	Salt    [PersonSaltBytes]byte // distinguishes several keys of one hold; stored with the data that the key encrypts
+	Event EventID // the hold's event
+	Hold  HoldID
+	// Salt tells apart several keys of the same hold. The encrypted data includes it, to identify its key.
+	Salt    [PersonSaltBytes]byte
 	Wrapped [PersonWrappedBytes]byte
 }
 

@@ -7,18 +7,19 @@ import (
 	"time"
 )
 
-// Types of the waiting room's queue. docs/draw.md explains how its order is drawn.
+// This file defines the types of an event's waiting room, the queue. Each visitor in it has a queue entry. Those who
+// join before a cut-off time are put in random order by a lottery, the draw; see docs/draw.md.
 
-// QueueNumber is the number of an entry in an event's queue: from 0, in the order of arrival.
+// QueueNumber numbers the visitors in an event's queue in order of arrival, starting at 0.
 type QueueNumber uint32
 
-// QueuePosition is an entry's position in the queue, from 0. Entries that joined before the queue was frozen get a
-// random position, later ones their queue number. An entry whose visitor missed a turn gets a new position. Visitors
-// are called in the order of their positions.
+// QueuePosition is a visitor's rank in the order of admission to the shop, starting at 0. Visitors who joined before
+// the draw's cut-off get a random position. For later visitors, the position equals their QueueNumber. A visitor who
+// misses their turn gets a new position.
 type QueuePosition uint32
 
-// QueueKey identifies the owner of a queue entry: the hash of a secret in the visitor's browser, or a keyed hash of an
-// account.
+// QueueKey identifies a visitor in the queue. It is the hash of a secret in the visitor's browser, or a keyed hash of
+// the visitor's account.
 type QueueKey [32]byte
 
 // Buyer returns the BuyerID that belongs to this key: the visitor's session and ticket limit are stored under it.
@@ -26,8 +27,9 @@ func (k QueueKey) Buyer() BuyerID { return BuyerID(k[:16]) }
 
 func (k QueueKey) String() string { return "queue_key_" + hex.EncodeToString(k[:]) }
 
-// QueueSecret is the random value from which the queue's order is drawn. The shard publishes its hash before the queue
-// opens, and the secret itself after the draw. All formatting methods hide the value.
+// QueueSecret is the random seed of the lottery that orders the queue. The shard publishes the secret's hash before the
+// queue opens, and the secret itself after the draw, so that anyone can verify the order. Printing a QueueSecret hides
+// its value.
 type QueueSecret [32]byte
 
 func (QueueSecret) String() string   { return "(secret)" }
@@ -43,9 +45,9 @@ type QueueState uint8
 const (
 	QueueClosed QueueState = 0 // the event has no queue, or it has not opened yet
 	QueueOpen   QueueState = 1 // visitors join and will take part in the draw
-	QueueFrozen QueueState = 2 // closed for the draw; new visitors go behind those who take part
-	QueueDrawn  QueueState = 3 // the order is drawn, and visitors are called when their turn comes
-	QueueOver   QueueState = 4 // closed for good: visitors can neither join nor be called
+	QueueFrozen QueueState = 2 // the cut-off has passed; new visitors queue behind those in the draw
+	QueueDrawn  QueueState = 3 // the draw has fixed the order, and visitors are admitted in turn
+	QueueOver   QueueState = 4 // closed for good: visitors can neither join nor be admitted
 )
 
 var queueStateNames = [...]string{"closed", "open", "frozen", "drawn", "over"}
@@ -57,18 +59,18 @@ func (s QueueState) String() string {
 	return "queue_state_" + strconv.Itoa(int(s))
 }
 
-// QueueEntryState is the state of a queue entry. It can be read until one day after the sale has closed.
+// QueueEntryState is the state of one visitor in the queue. It is kept until one day after the sale has closed.
 type QueueEntryState uint8
 
 // The states of a queue entry. The numbers are stored in snapshots and sent on the wire.
 const (
-	EntryWaiting        QueueEntryState = 0 // not called yet
+	EntryWaiting        QueueEntryState = 0 // the visitor's turn has not come yet
 	EntryCalled         QueueEntryState = 1 // it is the visitor's turn
 	EntryNoShow         QueueEntryState = 2 // missed the turn; gets a new position on the next visit
 	EntryAdmitted       QueueEntryState = 3 // has a shopping session
 	EntryRequeued       QueueEntryState = 4 // missed a turn, came back and waits at a new position
 	EntrySessionExpired QueueEntryState = 5 // the session ended without a purchase; sent to the back of the queue
-	EntryOffered        QueueEntryState = 6 // returned seats are held for the visitor
+	EntryOffered        QueueEntryState = 6 // seats that became free are held for this waitlisted visitor
 	EntryFinished       QueueEntryState = 7 // the visitor has bought tickets
 	EntryLeft           QueueEntryState = 8 // left the queue
 	EntryPurged         QueueEntryState = 9 // deleted one day after the sale closed; only used in counts
@@ -90,12 +92,12 @@ func (s QueueEntryState) String() string {
 // the waiting time.
 type LimitedBy uint8
 
-// The limits on calling visitors. The numbers are stored in logs and snapshots and sent on the wire.
+// The limits on admitting visitors. The numbers are stored in logs and snapshots and sent on the wire.
 const (
-	LimitedByNone      LimitedBy = 0 // no visitor has been called yet
-	LimitedByTarget    LimitedBy = 1 // the admission controller's target for visitors who are choosing seats
-	LimitedBySlew      LimitedBy = 2 // the number of sessions rises gradually after a start or a pause
-	LimitedByCeiling   LimitedBy = 3 // the organizer's limit on sessions
+	LimitedByNone      LimitedBy = 0 // admission has not started yet
+	LimitedByTarget    LimitedBy = 1 // the admission controller's target number of shoppers is reached
+	LimitedBySlew      LimitedBy = 2 // admission is still ramping up after a start or a pause
+	LimitedByCeiling   LimitedBy = 3 // the organizer's limit on visitors shopping at the same time
 	LimitedByRate      LimitedBy = 4 // the organizer's limit on visitors admitted per second
 	LimitedByProvider  LimitedBy = 5 // the payment provider's rate limit
 	LimitedByStock     LimitedBy = 6 // there are too few free seats for more visitors
@@ -116,7 +118,8 @@ func (b LimitedBy) String() string {
 	return "limited_by_" + strconv.Itoa(int(b))
 }
 
-// BeaconKind says which public randomness the draw uses. It must be unpredictable until the queue is frozen.
+// BeaconKind selects the beacon for a queue's draw. A beacon is a public service that publishes random values. The draw
+// uses a value published after the cut-off, so that not even the operator can predict the order.
 type BeaconKind uint8
 
 // The kinds of beacons.
@@ -126,26 +129,28 @@ const (
 	BeaconQuicknet BeaconKind = 2 // quicknet, a network of the public randomness service drand
 )
 
-// Beacon is a public source of randomness with signed rounds. Round r is published at GenesisMs + (r-1)·PeriodMs.
+// Beacon describes a public service that publishes a signed random value, called a round, at fixed intervals. Round r
+// is published at GenesisMs + (r-1)·PeriodMs.
 //
-// The signature of a BeaconChain, by the owner of PublicKey, covers the SHA-256 of the previous signature followed by r
-// as eight big-endian bytes. Package draw describes the signature of quicknet, whose key is fixed.
+// For BeaconChain, the signed message is SHA-256(previous signature || r), with r as eight big-endian bytes. For
+// BeaconQuicknet, package draw has the format and the public key.
 type Beacon struct {
 	Kind      BeaconKind
 	PublicKey [32]byte // Ed25519, for BeaconChain
-	GenesisMs int64    // Unix milliseconds
+	GenesisMs int64    // when round 1 was published, in Unix milliseconds
 	PeriodMs  uint32
-	// Round is the round that the draw uses. If it is 0 or was published before the queue froze, the first round after
-	// the freeze is used instead.
+	// Round selects the random value that the draw uses. If Round is 0, or was already public at the queue's cut-off,
+	// the draw uses the first round after the cut-off instead.
 	Round uint64
 }
 
-// Quicknet returns the beacon of drand's network quicknet, which publishes a round every three seconds.
+// Quicknet returns the Beacon for quicknet, a service of the drand project that publishes a random value every three
+// seconds.
 func Quicknet() Beacon {
 	return Beacon{Kind: BeaconQuicknet, GenesisMs: 1_692_803_367_000, PeriodMs: 3000}
 }
 
-// BeaconRound is one published round of a beacon.
+// BeaconRound is one random value that a Beacon has published, in the form of a signature.
 type BeaconRound struct {
 	Round     uint64
 	Previous  [64]byte // signature of the previous round; zero for quicknet
@@ -160,7 +165,7 @@ func (b *Beacon) RoundTimeMs(round uint64) int64 {
 	return b.GenesisMs + int64(round-1)*int64(b.PeriodMs)
 }
 
-// RoundAfter returns the first round that is published after ms, in Unix milliseconds.
+// RoundAfter returns the number of the first round that is published after the Unix millisecond ms.
 func (b *Beacon) RoundAfter(ms int64) uint64 {
 	if ms < b.GenesisMs {
 		return 1
@@ -170,28 +175,31 @@ func (b *Beacon) RoundAfter(ms int64) uint64 {
 
 // Limits of a queue.
 const (
-	// JoinBatchesMax is the maximum number of JoinBatch commands for one event: each uses 40 bytes of the shard's
-	// memory permanently. Frontends put more visitors into each batch when the number comes close to the limit.
+	// JoinBatchesMax limits the JoinBatch commands for one event. Each adds a group of visitors to the queue, and
+	// permanently uses 40 bytes of the shard's memory. Frontends send larger groups as the limit approaches.
 	JoinBatchesMax = 1 << 16
-	// JoinOnceBatchesMax limits single-visitor batches, which make a join idempotent across frontends. Once a queue has
-	// this many batches, the remaining capacity is reserved for shared batches, so that single joins cannot exhaust it.
+	// JoinOnceBatchesMax keeps idempotent joins from using up JoinBatchesMax. A join that must be safe to repeat
+	// through another frontend needs a JoinBatch command of its own. This is allowed only while the queue has fewer
+	// than JoinOnceBatchesMax batches.
 	JoinOnceBatchesMax = JoinBatchesMax / 4
 	// JoinBatchEntriesMax is the maximum number of queue entries that one JoinBatch creates.
 	JoinBatchEntriesMax = 4096
-	// PathMax is the maximum number of hashes in a Merkle path: the height of a tree with JoinBatchEntriesMax leaves.
+	// PathMax is the maximum number of hashes in the Merkle path that proves that a visitor was part of a JoinBatch. It
+	// is the height of a tree with JoinBatchEntriesMax leaves.
 	PathMax = 12
 	// WaitlistMax is the maximum number of entries on an event's waitlist.
 	WaitlistMax = 1 << 16
 )
 
-// Compile-time checks: queue numbers fit their type, and PathMax fits the tree.
+// Compile-time checks: every queue number must fit in a uint32, and 2^PathMax must not exceed JoinBatchEntriesMax.
 const (
 	_ = uint32(JoinBatchesMax * JoinBatchEntriesMax)
 	_ = uint(JoinBatchEntriesMax - 1<<PathMax)
 )
 
-// NewOfferID returns the hold id for a future offer to a waitlisted buyer. The id is needed before the hold exists,
-// because the buyer's encrypted email address is bound to it. random must be unique within a second.
+// NewOfferID creates a hold id for a buyer who joins the waitlist. If seats become free later, they are offered to the
+// buyer as a hold with this id. The id is needed in advance because the buyer's email address is encrypted for a
+// specific hold id. Calls within the same second must pass different random bytes.
 func NewOfferID(now time.Time, random [6]byte) (id HoldID) {
 	copy(id[:], mailedOfferPrefix[:])
 	binary.BigEndian.PutUint32(id[6:], uint32(now.Unix()))

@@ -25,13 +25,13 @@ import (
 	"testing"
 )
 
-// The project's rules: imports, purity of the state machines, sizes, package names, links. Each rule is a function that
-// returns a list of violations, so that TestRulesCatchViolations can test the rule itself with code that breaks it.
+// This file enforces the project's rules on imports, deterministic state machines, code size, package names and links.
+// Each rule is a function that returns a list of violations, so that TestRulesCatchViolations can test it.
 
 const module = "github.com/holdfast-db/holdfast"
 
-// allowedImports lists, for each package, the packages of this module that it may import. It may also import what those
-// may import. A package that is not listed may import every package.
+// allowedImports lists, for each package, the packages of this module that it may import. The permission is transitive:
+// if A may import B and B may import C, then A may import C. Unlisted packages may import anything.
 var allowedImports = map[string][]string{
 	"":                   {},
 	"fsm/command":        {""},
@@ -126,7 +126,8 @@ var allowedImports = map[string][]string{
 // production build.
 const importableByAll = "fsm/faultinject"
 
-// drandModules matches what fsm/draw needs to verify drand's signatures: see decision 37.
+// drandModules matches the crypto packages that fsm/draw needs to verify values from drand, a public randomness
+// service. See decision 37.
 const drandModules = `^(github\.com/cloudflare/circl|golang\.org/x/(crypto|sys))/.*`
 
 // allowedModules matches the third-party packages that a package may import, directly or indirectly. ^$ allows none.
@@ -295,7 +296,7 @@ var bannedInMachines = map[string]string{
 
 // bannedExcept lists the files that may import a banned package, with the reason.
 var bannedExcept = map[string]string{
-	"fsm/container/array.go": `"sync/atomic"`, // other goroutines release state views
+	"fsm/container/array.go": `"sync/atomic"`, // its copy-on-write views are released from other goroutines
 	"fsm/faultinject/on.go":  `"os"`,          // excluded from production builds
 }
 
@@ -325,7 +326,7 @@ const (
 	folderFilesMax = 25 // Go files that are neither tests nor generated
 )
 
-// longFiles and longFuncs may exceed the limits, for the reason given.
+// longFiles and longFuncs list the files and functions that may exceed the size limits, each with the reason.
 var longFiles = map[string]string{
 	"fsm/command/codec.go": "all command codecs, in the order of the command numbers",
 }
@@ -368,7 +369,8 @@ func checkPackageName(dir string) (violations []string) {
 	return violations
 }
 
-// leftovers matches marks of unfinished work, and error checks that break when a message changes.
+// leftovers maps patterns that are banned from the source, such as markers of unfinished work, to advice on what to do
+// instead.
 var leftovers = map[*regexp.Regexp]string{
 	regexp.MustCompile(`\b(TO` + `DO|FIX` + `ME|XX` + `X|HA` + `CK)\b`): "finish the work, or describe it in an issue",
 	regexp.MustCompile(`time\.LoadLocation\(`):                          "use timezone.Load, which has current rules",
@@ -470,7 +472,7 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// TestRulesCatchViolations gives each rule code that breaks it.
+// TestRulesCatchViolations checks that each rule reports a violation when it is given code that breaks the rule.
 func TestRulesCatchViolations(t *testing.T) {
 	parse := func(source string) (*token.FileSet, *ast.File) {
 		fset := token.NewFileSet()

@@ -49,8 +49,8 @@ func (r *UserRole) UnmarshalText(text []byte) (err error) {
 }
 
 const (
-	// UsersMax limits the users of all organizations together.
+	// UsersMax limits the number of staff users across all organizations.
 	UsersMax = 10_000
-	// MailBytesMax limits a mail address, as RFC 5321 does.
+	// MailBytesMax is the maximum length of an email address, from RFC 5321.
 	MailBytesMax = 254
 )

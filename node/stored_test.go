@@ -27,8 +27,8 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write the data folder of this build: see docs/upgrades.md")
 
-// storedFolder returns the path of the fixture for a cluster version: the packed data folder of a one-member cluster
-// after a small sale. Each release adds one.
+// storedFolder returns the path of the test fixture for a cluster version. A fixture is a .tar.gz file with the data
+// folder of a one-member cluster after a small sale. Each release adds a fixture.
 func storedFolder(version int) string {
 	return filepath.Join("testdata", fmt.Sprintf("member-v%v.tar.gz", version))
 }
@@ -55,7 +55,8 @@ func startStoredMember(t *testing.T, file string) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(24 * time.Hour)
 		c := newNodes(t, 1, node.Config{Headroom: 1 << 20})
-		c.random = 1 << 32 // avoid the command ids already used in the fixture
+		// Command ids are derived from c.random. Start high, so that new ids differ from those in the fixture.
+		c.random = 1 << 32
 		c.openFolder(dir)
 		defer c.closeAll()
 		c.awaitReady()
@@ -73,7 +74,7 @@ func startStoredMember(t *testing.T, file string) {
 	verifyArchives(t, dir) // the archives now hold entries from both the earlier build and this one
 }
 
-// openFolder opens the first node on a real folder.
+// openFolder starts the first node with its data in dir, instead of on a simulated disk.
 func (c *cluster) openFolder(dir string) {
 	c.t.Helper()
 	disk, err := disk.OpenFolder(dir)
@@ -144,7 +145,7 @@ func verifyArchives(t *testing.T, dir string) {
 // writeMember runs a small sale on a one-member cluster, and saves its data folder as this version's fixture.
 func writeMember(t *testing.T) {
 	dir := t.TempDir()
-	// ArchiveBytes is tiny so that the fixture's archive also contains checkpoints.
+	// A tiny ArchiveBytes makes the archive write checkpoints (copies of the whole state) even in this small sale.
 	c := newNodes(t, 1, node.Config{Headroom: 1 << 20, ArchiveBytes: 800})
 	c.openFolder(dir)
 	c.awaitReady()
@@ -176,7 +177,8 @@ func writeMember(t *testing.T) {
 	pack(t, dir, storedFolder(upgrade.Latest))
 }
 
-// pack deletes the lock and ballast files from dir, and writes the rest to a .tar.gz file.
+// pack writes the data folder dir to a .tar.gz file. It first deletes two files that hold no data: the lock, and the
+// ballast, which only reserves disk space.
 func pack(t *testing.T, dir, to string) {
 	t.Helper()
 	for _, name := range []string{"lock", "ballast"} {

@@ -13,8 +13,8 @@ import (
 	"syscall"
 )
 
-// tracer runs a process and records its syncs. The content of a file or folder at the start of a sync is durable when
-// that sync has ended without an error.
+// tracer runs a process under ptrace and watches its fsync and fdatasync calls, to find out which data would survive a
+// power cut. When a sync succeeds, the content that the file or folder had at the start of the call counts as durable.
 type tracer struct {
 	dir    string                             // only syncs inside this folder are recorded
 	ignore func(path string, isDir bool) bool // selects syncs to treat as if they never happened; may be nil
@@ -25,7 +25,7 @@ type tracer struct {
 	root   inode
 	images map[inode]image
 	isDir  map[inode]bool
-	counts map[string]int // syncs by path below dir, including ignored ones
+	counts map[string]int // number of syncs, including ignored ones, by path relative to dir
 }
 
 func newTracer(dir string, overlook func(string, bool) bool) *tracer {
@@ -50,7 +50,7 @@ func (tr *tracer) synced(path string) int {
 
 const (
 	wait4Thread  = 0x20000000 // __WNOTHREAD: children of this thread only, not those of other tests
-	wait4All     = 0x40000000 // __WALL
+	wait4All     = 0x40000000 // __WALL: wait for threads as well as processes
 	optExitKill  = 0x100000   // PTRACE_O_EXITKILL: kill the traced process when the tracer exits
 	syscallTrap  = syscall.SIGTRAP | 0x80
 	callFsync    = 74
@@ -152,7 +152,8 @@ func (tr *tracer) call(tid int, pending map[int]func()) error {
 	return err
 }
 
-// begins is called when a sync of path starts. It captures the content that the sync will make durable.
+// begins is called when a sync of path starts, and copies the current content of path. The caller calls done if the
+// sync succeeds, which records that copy as durable.
 func (tr *tracer) begins(path string) (done func(), err error) {
 	rel, err := filepath.Rel(tr.dir, path)
 	if err != nil || strings.HasPrefix(rel, "..") {
@@ -188,7 +189,8 @@ func (tr *tracer) begins(path string) (done func(), err error) {
 	}, err
 }
 
-// readToLastHole reads a file without the hole at its end. bbolt allocates much larger files than it fills.
+// readToLastHole reads a sparse file up to the end of its data, and skips the unwritten space (the hole) after it. This
+// matters for bbolt, whose files are much larger than their data.
 func readToLastHole(path string) ([]byte, error) {
 	const seekData, seekHole = 3, 4
 	f, err := os.Open(path)

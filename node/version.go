@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/upgrade"
 )
 
-// The cluster version: see package upgrade. A member learns it from its data folder, its peers and the log.
+// This file tracks the cluster version (see package upgrade). A member learns the version from its data folder, its
+// peers and the log.
 
 // loadVersion reads the cluster version of the data folder, and refuses a folder that this build cannot use.
 func (n *Node) loadVersion() error {
@@ -25,14 +26,15 @@ func (n *Node) loadVersion() error {
 	return nil
 }
 
-// adoptVersion raises the cluster version to that of a restored machine.
+// adoptVersion raises v to the cluster version recorded in m, a state machine that was restored from a snapshot.
 func adoptVersion(v *upgrade.Version, m machine) {
 	if sales, ok := m.(salesMachine); ok {
 		v.Raise(sales.Rules())
 	}
 }
 
-// followVersion is the goroutine that adopts a higher cluster version of a peer, and saves the version.
+// followVersion runs until ctx ends. Whenever a peer reports a higher cluster version, this node adopts that version
+// and saves it to disk.
 func (n *Node) followVersion(ctx context.Context) {
 	for sleep(ctx, n.cfg.Timing.PeerPoll, nil) == nil {
 		own := n.storage.Identity()
@@ -60,14 +62,14 @@ func (n *Node) saveVersion(v uint8) error {
 	return nil
 }
 
-// FinalizeUpgrade raises the cluster version to the newest that this build knows; the other members follow within a
-// second. It cannot be undone. It fails with holdfast.Invalid unless every voter and learner of every shard answers and
-// knows that version. The call is idempotent.
+// FinalizeUpgrade raises the cluster version to the newest that this build supports; the other members follow within a
+// second. The call is idempotent, but cannot be undone. It returns an error of kind holdfast.Invalid if any member of
+// any shard is unreachable or does not support the new version.
 func (n *Node) FinalizeUpgrade() error {
 	if n.version.Get() == n.versionMax {
 		return nil
 	}
-	// Without contact to every leader, this node's lists of members may be too old for the check below.
+	// The loop below checks each shard's members. If a shard has no leader, this node's list of them may be stale.
 	if !n.Ready() {
 		return &holdfast.Error{Kind: holdfast.Unavailable, Message: "a shard has no leader; nothing was changed"}
 	}

@@ -11,9 +11,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
 )
 
-// Watch streams an event's changes to send, starting at the given revision, until ctx ends, send fails, or the shard
-// stops on this node. If the revision is 0 or too old, it starts with the full state. Any replica can serve it; the log
-// position says how old the data is. A slow watcher gets merged changes, or the full state.
+// Watch calls send with an event's changes until ctx ends, send fails, or the shard stops on this node. Changes are
+// numbered by revision, and from is the first revision to send. If from is 0 or no longer available, the first message
+// has the state of all seats. A caller that falls behind gets several changes merged into one message, or the state of
+// all seats again.
+//
+// Watch also works on followers. The log position in each message shows how old its data is.
 func (n *Node) Watch(ctx context.Context, shard holdfast.ShardID, event holdfast.EventID, from holdfast.Revision, send func(Changes) error) error {
 	g, err := n.group(shard)
 	if err != nil {
@@ -42,7 +45,7 @@ type watcher struct {
 
 	next        uint64            // position in the change feed of the next change to read
 	revision    holdfast.Revision // last revision that the watcher has
-	minRevision holdfast.Revision // event's revision when the watch began; the feed must reach it
+	minRevision holdfast.Revision // event's revision when the watch began; catchUp must get at least this far
 	sale        holdfast.SaleState
 	changes     Changes                    // collected for the next message
 	slots       map[holdfast.SeatIndex]int // index of each seat in changes.Seats
@@ -84,8 +87,8 @@ func (w *watcher) start(ctx context.Context, from holdfast.Revision) error {
 	}
 }
 
-// awaitReplica pauses briefly to let this replica catch up with the watcher. It returns an error if the deadline has
-// passed or the event has moved.
+// awaitReplica waits briefly for this replica to reach the revision that the client already has. It returns an error if
+// the deadline has passed or the event has moved to another shard.
 func (w *watcher) awaitReplica(ctx context.Context, deadline time.Time, found bool) error {
 	if err := w.movedError(); err != nil {
 		return err
@@ -113,8 +116,9 @@ func (w *watcher) unknownEventError() error {
 	return &holdfast.Error{Kind: holdfast.NotFound, Op: "watch", Shard: w.group.shard, Message: w.event.String() + " is not on this shard"}
 }
 
-// sendFullState sends the state of every unit. It first waits until the replica has reached the watcher's revision,
-// because a replica can fall back when Raft installs an older snapshot and then applies the later entries again.
+// sendFullState sends the state of every seat. It first waits until the replica has reached w.revision, so that the
+// client never sees the state go backwards. A replica can be behind for a moment when Raft installs an older snapshot
+// and then applies the later entries again.
 func (w *watcher) sendFullState(ctx context.Context) error {
 	for deadline := time.Now().Add(watchTimeout); ; {
 		var state *fsm.StateView
@@ -148,7 +152,7 @@ func (w *watcher) sendFullState(ctx context.Context) error {
 	}
 }
 
-// catchUp sends all new changes. changed is closed when more changes arrive.
+// catchUp sends all new changes. It returns a channel that is closed when more changes arrive.
 func (w *watcher) catchUp(ctx context.Context) (changed <-chan struct{}, err error) {
 	w.changes.Seats, w.changes.SeatStates = w.changes.Seats[:0], w.changes.SeatStates[:0]
 	clear(w.slots)
@@ -186,7 +190,7 @@ func (w *watcher) addChange(change *fsm.Change) bool {
 	return follows
 }
 
-// setSeat records the latest state of a unit.
+// setSeat adds a seat's state to the next message, replacing any earlier state of that seat in the message.
 func (w *watcher) setSeat(seat holdfast.SeatIndex, state holdfast.SeatState) {
 	c := &w.changes
 	if i, ok := w.slots[seat]; ok {
@@ -203,7 +207,7 @@ func (w *watcher) setSeat(seat holdfast.SeatIndex, state holdfast.SeatState) {
 	c.Seats, c.SeatStates = append(c.Seats, seat), append(c.SeatStates, state)
 }
 
-// sendChanges sends the collected changes, or only the position of the replica if there are none.
+// sendChanges sends the collected changes with the replica's log position. A message without changes is a heartbeat.
 func (w *watcher) sendChanges() error {
 	var queue *fsm.QueueView
 	at, err := w.group.applier.view(func(m machine) {

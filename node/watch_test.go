@@ -42,7 +42,7 @@ func (c *cluster) watchedEvent(seats int) *watchedEvent {
 	return e
 }
 
-// revisionAt returns the event's revision as a node has it.
+// revisionAt returns the event's current revision on node i.
 func (e *watchedEvent) revisionAt(i int) (revision holdfast.Revision) {
 	e.t.Helper()
 	_, err := e.nodes[i].Read(e.t.Context(), e.shard, true, func(m *fsm.Machine) {
@@ -126,7 +126,7 @@ type seatMap struct {
 	cuts     int
 }
 
-// take applies a message, and compares every seat with its known state at that revision.
+// take applies a watch message to the seat map, and checks that every seat has the state expected at that revision.
 func (m *seatMap) take(c client.Changes) {
 	if c.Revision < m.revision {
 		m.event.t.Errorf("the watcher was sent revision %d after %d", c.Revision, m.revision)
@@ -163,8 +163,8 @@ func (e *watchedEvent) fallBehind(follower, changes int) {
 	}
 }
 
-// A watcher stays at one member while that member falls behind and installs a snapshot. At each revision that the
-// watcher gets, every seat must have its true state, whether the member sent changes or the full state.
+// A client keeps watching on one follower while that follower falls behind and installs a snapshot. After every
+// message, the client's seat map must match the true state at the message's revision.
 func TestAWatcherSeesEverySeatAfterASnapshot(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		e := c.watchedEvent(50)

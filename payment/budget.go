@@ -2,8 +2,8 @@ package payment
 
 import "time"
 
-// Class is the priority class of a call to the provider. Lower numbers have priority. Every class also has a small
-// guaranteed share.
+// Class is the priority class of a call to the payment provider. Lower numbers are served first, but every class is
+// guaranteed a small share of the provider's rate limit.
 type Class uint8
 
 // The priority classes.
@@ -24,21 +24,22 @@ var classNames = [Classes]string{"create", "fetch", "cancel", "capture", "void",
 
 func (c Class) String() string { return classNames[c] }
 
-// cost is the number of requests for one call of each class, without errors. A refund may have to read the payment's
-// earlier refunds first.
+// cost is the number of HTTP reads and writes that one successful operation of each class needs. A refund counts a read
+// too, because it may first have to list the payment's earlier refunds.
 var cost = [Classes]struct{ reads, writes uint64 }{
 	Creating: {0, 1}, Fetching: {1, 0}, VoidingUrgent: {0, 1}, Capturing: {0, 1}, Voiding: {0, 1}, Refunding: {1, 1}, Reconciling: {1, 0},
 }
 
 // Limits is the request rate that a provider account allows. Zero fields take their default.
 type Limits struct {
-	// Both default to 80. Stripe allows 100 of each, which leaves room for retries, webhooks and the dashboard.
+	// ReadsPerSecond and WritesPerSecond default to 80 each. Stripe allows 100; the remaining 20 are left for requests
+	// caused by retries, webhooks and the dashboard.
 	ReadsPerSecond, WritesPerSecond uint32
 	Burst                           time.Duration // how long unused capacity accumulates; default 1 s
 }
 
-// Average provider requests per order, including those of buyers who give up or whose card is declined. The writes are
-// the creation, the browser's confirmation and the capture.
+// The average number of requests to the provider per completed order. An order needs three writes: create, confirm and
+// capture. The averages also include the requests of buyers who give up or whose card is declined.
 const (
 	WritesPerOrder = 3.5
 	ReadsPerOrder  = 2.5
@@ -50,7 +51,7 @@ func (l Limits) OrdersPerSecond() float64 {
 	return min(float64(l.WritesPerSecond)/WritesPerOrder, float64(l.ReadsPerSecond)/ReadsPerOrder)
 }
 
-// Permits is a number of calls for each class.
+// Permits holds a number of provider calls for each Class, as requested from or granted by a RateBudget.
 type Permits [Classes]uint32
 
 const (
@@ -61,15 +62,18 @@ const (
 	reservedDivisor = 50      // 1/50 of the rate is reserved for each class, so that none starves
 )
 
-// RateBudget divides a provider's rate limits among the classes. The whole cluster shares one budget, because the
-// provider counts the requests of an account. It has no clock: call Refill as time passes. In any period it grants at most
-// the rate for that period, plus the burst, plus the saved reserve of each class. A class can save one second of its
-// reserved share, or one request if that is more. RateBudget is not safe for concurrent use.
+// RateBudget is a token bucket that divides the payment provider's rate limit among the priority classes. The limit
+// applies per provider account, so the whole cluster shares one budget.
+//
+// Unused capacity accumulates in a shared balance, up to Limits.Burst, and in a reserve for each class. A reserve holds
+// one second of the class's guaranteed share, but at least one request.
+//
+// RateBudget has no clock: call Refill as time passes. It is not safe for concurrent use.
 type RateBudget struct {
 	reads, writes pool
 }
 
-// pool counts unused reads or writes, in millionths of a request.
+// pool is the token bucket for either reads or writes. Its balances are in millionths of a request.
 type pool struct {
 	rate   uint64          // requests per second
 	max    uint64          // cap on the shared balance
@@ -79,7 +83,7 @@ type pool struct {
 	uses   [Classes]bool   // classes with a reserved share in this pool
 }
 
-// NewRateBudget returns a budget with a full burst.
+// NewRateBudget returns a budget that starts with l.Burst worth of requests available.
 func NewRateBudget(l Limits) *RateBudget {
 	if l.Burst <= 0 {
 		l.Burst = time.Second
@@ -142,7 +146,8 @@ func (p *pool) take(c Class, tokens uint64) {
 	p.common -= tokens - own
 }
 
-// Grant returns how many of the wanted calls may start now, in the order of the classes, and deducts them.
+// Grant returns how many of the wanted calls may start now, and deducts them from the budget. It serves the classes in
+// priority order.
 func (b *RateBudget) Grant(want Permits) (granted Permits) {
 	for c := range Class(Classes) {
 		n := min(uint64(want[c]), b.reads.affords(c, cost[c].reads), b.writes.affords(c, cost[c].writes))
@@ -153,7 +158,7 @@ func (b *RateBudget) Grant(want Permits) (granted Permits) {
 	return granted
 }
 
-// GiveBack returns permits that were not used.
+// GiveBack puts permits that were granted but not used back into the budget.
 func (b *RateBudget) GiveBack(permits Permits) {
 	for c := range Class(Classes) {
 		n := uint64(min(permits[c], limitMax))

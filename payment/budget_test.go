@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// drain takes all permits, so that a test begins without saved ones.
+// drain empties the budget, so that a test starts with no accumulated capacity.
 func drain(b *payment.RateBudget) {
 	b.ReportLimited()
 }
@@ -27,8 +27,8 @@ func TestUrgentClassesGetPermitsFirst(t *testing.T) {
 			got[c] += n
 		}
 	}
-	// The budget allows 1,000 writes in ten seconds. One fiftieth is reserved for each class that writes. Creates have
-	// priority, so they get the rest.
+	// The budget allows 1,000 writes in ten seconds, of which 20 are reserved for each class that writes. The class
+	// Creating has the highest priority, so it gets all the rest.
 	if got[payment.Creating] < 880 {
 		t.Errorf("creates got %d of 1,000 writes", got[payment.Creating])
 	}
@@ -70,7 +70,7 @@ func TestReturnedPermitsAreGrantedAgain(t *testing.T) {
 	}
 }
 
-// No schedule of requests gets more permits than the account's limits allow.
+// However the requests are timed, the budget must never grant more than the rate limits allow.
 func TestLimitsHoldForAnySchedule(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rate := rapid.Uint32Range(1, 2000).Draw(t, "rate")

@@ -18,20 +18,19 @@ const (
 	Unknown Kind = 2
 	// RateLimited: rejected because of the rate limit; not executed. Repeat it after RetryAfter, at a lower rate.
 	RateLimited Kind = 3
-	// Busy: not executed, because another request uses the same key or payment, the bank does not answer the provider,
-	// or the account's balance does not cover a refund yet. Repeat it after a moment.
+	// Busy: a temporary obstacle prevented the call, so retry after a moment. Either another request is using the same
+	// idempotency key or payment, the bank is unreachable, or the account's balance is too low for a refund.
 	Busy Kind = 4
-	// IdempotencyConflict: not executed, because the key was used before with other contents. That is a bug, or two
-	// clusters have the same name.
+	// IdempotencyConflict: the call was not executed, because its idempotency key was already used for a different
+	// request. Either there is a bug, or two clusters have the same name and so generate the same keys.
 	IdempotencyConflict Kind = 5
 	// Invalid: the request is invalid. Repeating it does not help.
 	Invalid Kind = 6
-	// Missing: the account has no such payment in the key's mode (test or live).
+	// Missing: the account has no such payment in the mode (test or live) of the API key.
 	Missing Kind = 7
 	// WrongState: the payment's state does not allow the call. Error.Payment has the current state.
 	WrongState Kind = 8
-	// WrongAccount: the provider does not accept the keys, or they lack a permission or belong to another account or
-	// mode.
+	// WrongAccount: the API keys are invalid, lack a permission, or belong to another account or mode (test or live).
 	WrongAccount Kind = 9
 	// Forged: a webhook with a wrong, missing or expired signature, or an unreadable body.
 	Forged Kind = 10
@@ -100,8 +99,8 @@ func (e *Error) Is(target error) bool {
 	return ok && k == e.Kind
 }
 
-// KindOf returns the kind of the outermost Error in err's chain: 0 for nil, and Unknown when the chain has no Error,
-// because the call may have been executed.
+// KindOf returns the kind of the first *Error in err's chain, or 0 if err is nil. For any other error it returns
+// Unknown, because such an error does not say whether the provider executed the call.
 func KindOf(err error) Kind {
 	if err == nil {
 		return 0

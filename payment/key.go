@@ -8,9 +8,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Key identifies one payment attempt for one hold. It is unique among all clusters that share a provider account. It is
-// the payment's idempotency key, and is stored in the payment's metadata at the provider, so that a payment can always
-// be assigned to its seats.
+// Key identifies one payment attempt for one hold, and is unique among all clusters that share a provider account. It
+// serves as the payment's idempotency key. It is also stored in the payment's metadata at the provider, so that every
+// payment can be traced back to its hold.
 type Key struct {
 	Cluster      string                // 1 to ClusterBytesMax letters, digits, '-', '_' and '.'
 	RestoreEpoch holdfast.RestoreEpoch // increases when the cluster is restored from a backup

@@ -24,8 +24,8 @@ type methodRule struct {
 	currencies string // the currencies that it supports; empty means all
 }
 
-// methodRules describes the known payment methods. It includes only those whose form can be shown before the payment is
-// created.
+// methodRules describes the known payment methods. The checkout shows the payment form before it creates the payment,
+// so methods that need an existing payment to show their form are left out.
 var methodRules = map[string]methodRule{
 	methodCard: {}, "link": {},
 	"affirm": {currencies: "cad usd"}, "alma": {currencies: "eur"}, "amazon_pay": {currencies: "usd"}, "cashapp": {currencies: "usd"},
@@ -46,17 +46,17 @@ var methodRules = map[string]methodRule{
 	"us_bank_account": slowMethod,
 }
 
-// slowMethod is the rule for methods that are never offered, because the buyer may still have to act days later, and
-// could block seats by doing nothing.
+// slowMethod marks payment methods that holdfast never offers. They give the buyer days to pay, so a buyer who never
+// pays would block the seats for all that time.
 var slowMethod = methodRule{atOnce: true, slow: true}
 
-// debit returns the rule for a direct debit. The buyer has nothing to do after checkout, but the bank answers after
-// days.
+// debit returns the rule for a direct debit in the given currency. The bank takes days to confirm a debit, but it can
+// still be offered, because the buyer has nothing more to do after checkout.
 func debit(currency string) methodRule {
 	return methodRule{atOnce: true, slow: true, currencies: currency}
 }
 
-// Slow returns the first method that confirms a payment only after days; empty if there is none.
+// Slow returns the first method in m that takes days to confirm a payment, or "" if there is none.
 func (m Methods) Slow() string {
 	if i := slices.IndexFunc(m, func(name string) bool { return methodRules[name].slow }); i >= 0 {
 		return m[i]
@@ -83,12 +83,12 @@ func ParseMethods(names []string) (Methods, error) {
 	return Methods(names), nil
 }
 
-// offered returns the names of all methods that a shop can offer, in order.
+// offered returns the sorted names of all methods that a shop can offer.
 func offered() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(methodRules)), func(name string) bool { return methodRules[name] == slowMethod })
 }
 
-// in returns the methods that can pay in a currency.
+// in returns the methods in m that support currency c.
 func (m Methods) in(c holdfast.Currency) Methods {
 	return slices.DeleteFunc(slices.Clone(m), func(name string) bool {
 		currencies := methodRules[name].currencies
@@ -96,8 +96,9 @@ func (m Methods) in(c holdfast.Currency) Methods {
 	})
 }
 
-// Capture returns the capture method of new payments in a currency. It is the same for all payment methods of a payment, so
-// it is CaptureManual only if all of them can be authorised first.
+// Capture says when the money of a new payment in currency c is taken. One setting must fit whichever method the buyer
+// chooses. The result is therefore CaptureManual (authorise now, charge later) only if every method offered in c
+// supports it, and otherwise CaptureAtOnce.
 func (m Methods) Capture(c holdfast.Currency) holdfast.CaptureMethod {
 	if slices.ContainsFunc(m.in(c), func(name string) bool { return methodRules[name].atOnce }) {
 		return holdfast.CaptureAtOnce

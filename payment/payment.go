@@ -26,29 +26,30 @@ import (
 // Provider is one account at a payment provider. It is safe for concurrent use. All methods return errors of type
 // *Error, whose Kind says what to do.
 type Provider interface {
-	// Mode says whether the account's keys move real money.
+	// Mode says whether the API keys are for test payments or for real money.
 	Mode() holdfast.PaymentMode
 	// Account asks the provider for the id of the account, such as "acct_1abc".
 	Account(ctx context.Context) (string, error)
 
-	// Create creates the payment with this key, or returns it if it exists. The result has the client secret, which the
-	// buyer's browser needs to pay.
+	// Create creates the payment for in.Key, or returns it if it already exists. The result has the client secret,
+	// which the buyer's browser needs to pay.
 	Create(ctx context.Context, in Intent) (Payment, error)
 	// Fetch reads the payment's current state, with its dispute if there is one.
 	Fetch(ctx context.Context, ref Ref) (Payment, error)
-	// Find returns the payments with this key that were created in the span, the furthest advanced (such as captured)
-	// first. It reads every payment in the span, so use it only if the reference was lost. While the provider remembers
-	// the key (see KeyValidFor), Create with the same Intent finds the payment in one call.
+	// Find returns the payments with the given key that were created within span, sorted by progress: for example, a
+	// captured payment comes before an unpaid one. Find reads every payment in span, so use it only if the Ref was
+	// lost. Within KeyValidFor of the first Create, it is cheaper to repeat Create, which returns the existing payment.
 	Find(ctx context.Context, key Key, span Span) ([]Payment, error)
-	// Capture takes the full amount of an authorised payment. It succeeds if the payment was captured before. If the
-	// payment cannot be captured any more, the error is WrongState and Error.Payment has its state.
+	// Capture charges the full amount of an authorised payment. It also succeeds if the payment is already captured. If
+	// a capture is no longer possible, it returns an error of kind WrongState, with the current state in Error.Payment.
 	Capture(ctx context.Context, act Operation) (Payment, error)
-	// Void cancels an authorisation, or an unpaid payment so that it can never be paid. It succeeds if the payment was
-	// cancelled before. If the buyer paid first, the error is WrongState and Error.Payment has what was paid.
+	// Void cancels an unpaid or authorised payment, so that it can never be charged. It also succeeds if the payment is
+	// already cancelled. If the money was already taken, it returns an error of kind WrongState, with the current state
+	// in Error.Payment.
 	Void(ctx context.Context, act Operation) (Payment, error)
-	// Refund refunds a captured payment, wholly or in part, once for each effect. It returns the effect's refund in its
-	// current state; a failed refund is not repeated for the same effect. If the payment was already refunded or is
-	// disputed, the error is WrongState.
+	// Refund refunds all or part of a captured payment. act.Effect identifies the refund: a repeated call with the same
+	// id returns the existing refund, even a failed one, instead of making another. If the payment was already refunded
+	// or is disputed, Refund returns an error of kind WrongState.
 	Refund(ctx context.Context, act Operation) (Refund, error)
 	// Refunds returns every refund of a payment, including those made in the provider's dashboard.
 	Refunds(ctx context.Context, ref Ref) ([]Refund, error)
@@ -61,13 +62,13 @@ type Provider interface {
 	ParseWebhook(body []byte, signature string) (WebhookEvent, error)
 }
 
-// KeyValidFor is how long after its first use an idempotency key prevents a second execution. Stripe may forget keys
-// after 24 h. The difference of four hours allows for clock differences and running requests.
+// KeyValidFor is how long holdfast relies on an idempotency key after its first use. Stripe keeps keys for 24 hours;
+// the four-hour margin allows for clock skew and requests in flight.
 const KeyValidFor = 20 * time.Hour
 
-// KeyMayBeForgotten reports whether the provider may have forgotten an operation's idempotency key. Then the payment's
-// state has to be read before the operation is repeated. first is the earliest possible time of the first attempt; zero
-// means unknown.
+// KeyMayBeForgotten reports whether an operation's idempotency key may have expired at the provider. If so, a retry
+// could execute the operation twice, so the caller must read the payment's state beforehand. The parameter first is the
+// earliest time at which the key may have been used, or zero if that is unknown.
 func KeyMayBeForgotten(first, now time.Time) bool {
 	return first.IsZero() || now.Sub(first) >= KeyValidFor
 }
@@ -89,7 +90,7 @@ type Operation struct {
 	Payment Ref
 	Key     Key
 	Amount  holdfast.Money    // the payment's amount; for Refund: the amount to refund
-	Effect  holdfast.EffectID // for Refund: the outbox effect, which yields at most one refund
+	Effect  holdfast.EffectID // for Refund: id of the refund task; each id causes at most one refund
 	// EarliestTry is the earliest time at which this operation may already have been sent. If it is zero (unknown), the
 	// idempotency key may have expired, so the payment's state is read first.
 	EarliestTry time.Time
@@ -162,7 +163,7 @@ type Refund struct {
 	Amount  holdfast.Money
 	Status  RefundStatus
 	Key     Key               // the payment's key, from the refund's metadata; zero if the refund was not made by holdfast
-	Effect  holdfast.EffectID // the outbox effect that requested the refund; 0 if not made by holdfast
+	Effect  holdfast.EffectID // id of the background task that made the refund; 0 if not made by holdfast
 	Failure string            // the provider's reason for a failure
 	Created time.Time
 }
@@ -184,7 +185,7 @@ type WebhookEventKind uint8
 
 // The kinds of webhook events.
 const (
-	WebhookOther   WebhookEventKind = 0 // irrelevant for holdfast; answer it with success
+	WebhookOther   WebhookEventKind = 0 // not relevant to holdfast: just acknowledge the webhook
 	WebhookPayment WebhookEventKind = 1 // the payment changed: call Fetch
 	WebhookRefund  WebhookEventKind = 2 // a refund of the payment changed: call Refunds
 	WebhookDispute WebhookEventKind = 3 // a dispute of the payment changed: call Fetch
@@ -196,11 +197,11 @@ type WebhookEvent struct {
 	Type    string // the provider's name for the type of event
 	Kind    WebhookEventKind
 	Payment Ref
-	// Key is the payment's key if the event contains it; events about refunds and disputes do not. A key with another
-	// cluster or restore epoch belongs to another installation.
+	// Key is the payment's key. It is zero in webhooks about refunds and disputes. If its Cluster or RestoreEpoch
+	// differs from ours, the payment was created by another cluster, or before a restore from a backup.
 	Key     Key
 	Created time.Time
-	// Undecided is set if the event leaves the payment open, as a declined card does. Paid is set if the payment was
+	// Undecided is set if the buyer can still pay, for example after a declined card. Paid is set if the payment was
 	// authorised or captured. Both are only hints for deciding whether to call Fetch.
 	Undecided, Paid bool
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/filemode"
 )
 
-// Secret is a text that must not appear in logs or output. Formatting, logging and encoding print ***. Reveal returns
-// the text.
+// Secret holds a string, such as an API key, that must not appear in logs or output. It is printed, logged and encoded
+// as ***. Only Reveal returns the real value.
 type Secret struct{ text string }
 
 // secretBytesMax is the maximum size of a secret's file, so that a wrong path does not read a huge file.
@@ -36,7 +36,7 @@ func (s Secret) String() string {
 // Format prints *** for every verb, including %q and %x.
 func (s Secret) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte(s.String())) }
 
-// GoString, MarshalText and LogValue cover the other ways to print or encode a value.
+// GoString, MarshalText and LogValue hide the secret in Go syntax, in text encodings such as JSON, and in slog output.
 func (s Secret) GoString() string             { return s.String() }
 func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 func (s Secret) LogValue() slog.Value         { return slog.StringValue(s.String()) }
@@ -54,7 +54,8 @@ func ReadSecret(file, variable string) (Secret, error) {
 	return all[0], nil
 }
 
-// ReadSecrets is like ReadSecret, but reads one secret per line, because two are valid during a rotation.
+// ReadSecrets is like ReadSecret, but accepts several secrets, one per line. This lets the old and the new secret both
+// be valid during a rotation.
 func ReadSecrets(file, variable string) ([]Secret, error) {
 	fail := func(message string, err error) ([]Secret, error) {
 		return nil, &Error{Kind: Invalid, Op: "read secret", Message: message, Err: err}

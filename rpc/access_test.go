@@ -82,7 +82,7 @@ func (g *guarded) conn(options ...grpc.DialOption) *grpc.ClientConn {
 	return conn
 }
 
-// call sends an empty request and returns the code of the answer.
+// call sends an empty request to method and returns the gRPC status code.
 func call(ctx context.Context, conn *grpc.ClientConn, method string) codes.Code {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
@@ -96,7 +96,7 @@ func call(ctx context.Context, conn *grpc.ClientConn, method string) codes.Code 
 	return status.Code(err)
 }
 
-// rpcs lists every method that the server has, from the descriptions of its services.
+// rpcs returns the names of all the server's gRPC methods, taken from the protobuf descriptors.
 func rpcs() (all []string) {
 	for _, pkg := range []protoreflect.FullName{"holdfast.v1", "grpc.health.v1"} {
 		protoregistry.GlobalFiles.RangeFilesByPackage(pkg, func(file protoreflect.FileDescriptor) bool {
@@ -128,8 +128,8 @@ func TestEveryRoleCallsEveryRPC(t *testing.T) {
 					t.Errorf("%s has no row in package access", method)
 				}
 				if role == identity.Edge && (method == "/holdfast.v1.Events/Orders" || method == "/holdfast.v1.Events/Codes") {
-					// An edge frontend may call these only for a single buyer or access code, which the empty request
-					// below lacks. TestEdgeFrontendCannotActAsOperator covers them.
+					// The Edge role may call these methods only with a filter for one buyer or access code, but this
+					// test sends empty requests. TestEdgeFrontendCannotActAsOperator covers them.
 					continue
 				}
 				if got := call(t.Context(), conn, method); (got != codes.PermissionDenied) != slices.Contains(roles, string(role)) {
@@ -155,7 +155,8 @@ func TestEveryRoleCallsEveryRPC(t *testing.T) {
 	})
 }
 
-// A compromised edge frontend cannot change an event, issue refunds or read names, and its attempts have no effect.
+// An attacker who takes over an edge frontend (one that serves buyers) must not be able to change an event, issue
+// refunds or read buyers' names.
 func TestEdgeFrontendCannotActAsOperator(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		g, ctx := guard(t, s), t.Context()

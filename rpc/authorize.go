@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/identity"
 )
 
-// callerKey is the context key of the access.Caller of a call.
+// callerKey is the context key under which authorize stores the access.Caller.
 type callerKey struct{}
 
 // callerOf returns the authenticated caller. It returns false if the cluster has no certificates, in which case the
@@ -41,8 +41,8 @@ func (s *Server) authorize(ctx context.Context, method string) (context.Context,
 	return context.WithValue(ctx, callerKey{}, caller), access.CheckMethod(caller, method)
 }
 
-// checkEvent checks whether the caller may see the event of a request or of an answer. Messages without an event need
-// no check: they contain no organization's data.
+// checkEvent returns an error if message, a request or a response, is about an event that the caller may not see. Only
+// staff users are restricted to their organization's events. Messages that name no event always pass.
 func (s *Server) checkEvent(ctx context.Context, message any) error {
 	about, ok := message.(interface{ GetEvent() uint32 })
 	caller, known := callerOf(ctx)
@@ -56,8 +56,8 @@ func (s *Server) checkEvent(ctx context.Context, message any) error {
 	return access.CheckEvent(caller, organization)
 }
 
-// organizationOf returns the organization that owns an event. The owner never changes, so a stale read of the directory
-// is enough if it finds the event.
+// organizationOf looks up the organization that owns an event. The owner never changes, so it first tries a stale read
+// of the directory shard, and uses a linearizable read only if the event is not found.
 func (s *Server) organizationOf(ctx context.Context, event holdfast.EventID) (string, error) {
 	var a directory.Assignment
 	found := false
@@ -86,8 +86,8 @@ func (s *checkedStream) RecvMsg(m any) error {
 	if err := s.ServerStream.RecvMsg(m); err != nil {
 		return err
 	}
-	// Assign s.ctx only if it changes, to avoid a data race: batch streams never change it, but read it from two
-	// goroutines.
+	// Assign s.ctx only if it differs. Claims.Stream reads s.ctx from a second goroutine, so even writing the same
+	// value would be a data race. For that stream, the context never differs.
 	if ctx := forEventOf(s.ctx, m); ctx != s.ctx {
 		s.ctx = ctx
 	}

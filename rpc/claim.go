@@ -23,7 +23,7 @@ type claims struct {
 	*Server
 }
 
-// timeoutDefault is how long a batch waits for a log entry if its sender sets no timeout.
+// timeoutDefault is how long a batch may wait to be put into a log entry, if the client sets no timeout.
 const timeoutDefault = 10 * time.Second
 
 func (c *claims) Submit(ctx context.Context, b *api.Batch) (*api.BatchResult, error) {
@@ -57,8 +57,8 @@ func (c *claims) submitToNode(ctx context.Context, d *command.Decoder, b *api.Ba
 			return err
 		}
 		author = caller.String()
-		// Buyers' commands are logged without an author. Staff can send some of them too, such as MailOrder; keep the
-		// author in that case, for the audit log.
+		// Commands of the kinds that buyers send are logged without an author. But if a staff user sends one that is
+		// audited, such as MailOrder, clear Buyers so that the audit log names the user.
 		opened.Buyers = opened.Buyers && !(opened.Audited && caller.IsStaff())
 	}
 	if opened.Buyers {

@@ -105,7 +105,7 @@ func (s *members) Transfer(ctx context.Context, q *api.TransferRequest) (*api.Tr
 	return &api.TransferResponse{}, nil
 }
 
-// backupPartBytes is the size of a message with a part of a backup.
+// backupPartBytes is the size of the chunks in which Backup streams its data.
 const backupPartBytes = 256 << 10
 
 func (s *members) Backup(q *api.BackupRequest, stream grpc.ServerStreamingServer[api.BackupPart]) error {
@@ -121,7 +121,7 @@ func (s *members) Backup(q *api.BackupRequest, stream grpc.ServerStreamingServer
 	return out.Flush()
 }
 
-// partWriter sends what is written to it as parts of a backup.
+// partWriter is an io.Writer that sends its data as BackupPart messages.
 type partWriter struct {
 	stream grpc.ServerStreamingServer[api.BackupPart]
 }

@@ -23,7 +23,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// served is a cluster in one process, in virtual time, whose nodes listen on in-memory pipes.
+// served is an in-process test cluster that runs in virtual time. Its RPC servers listen on in-memory pipes.
 type served struct {
 	t       *testing.T
 	network *sim.Network

@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// Every method with a consistency field is called on a member that leads no shard. Linearizable reads must return the
-// leader's address; stale reads must succeed.
+// This test calls every read method on a follower. A linearizable read must be redirected to the leader, while a stale
+// read must be served by the follower.
 func TestReadsUseRequestedConsistency(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		follower := 0

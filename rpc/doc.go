@@ -1,7 +1,7 @@
 // Package rpc is the gRPC server through which clients use a node. Package api defines the services.
 //
 //   - The server checks everything that it receives: message sizes, every field of every command, and that each command
-//     belongs to its shard. The node writes commands to its log unchanged, so nothing is checked after this.
+//     belongs to its shard. The node then writes the commands to its log unchanged.
 //   - Connections, streams, batches in flight and the duration of calls are limited.
 //   - Errors keep their holdfast.Kind and details: see convert.Status. A refusal by the shard is a result, not an error.
 //   - Long lists are read from a state view: a copy-on-write view of a shard's state, so the shard is not blocked.

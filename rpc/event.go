@@ -24,8 +24,8 @@ type events struct {
 
 func stale(c api.Consistency) bool { return c == api.Consistency_STALE }
 
-// readMachine calls find with a shard's state machine, which is locked meanwhile. For a linearizable read it first
-// waits until the state is recent enough.
+// readMachine calls find while holding the lock on a shard's state machine. For a linearizable read, it first waits
+// until the state includes all earlier commits.
 func readMachine[T any](ctx context.Context, s *Server, shard uint32, how api.Consistency, find func(*fsm.Machine) (T, error)) (found T, at *api.LogPosition, err error) {
 	var missing error
 	read, err := s.node.Read(ctx, holdfast.ShardID(shard), stale(how), func(m *fsm.Machine) { found, missing = find(m) })
@@ -112,7 +112,7 @@ func (s *events) GetOrder(ctx context.Context, q *api.GetOrderRequest) (*api.Ord
 	return o, nil
 }
 
-// Seats returns the state of every seat of an event. It reads a state view, so that it does not block the shard.
+// Seats returns the state of every seat of an event. It reads from a copy-on-write view, so the shard is not blocked.
 func (s *events) Seats(ctx context.Context, q *api.SeatsRequest) (*api.SeatMap, error) {
 	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
 	if err != nil {
@@ -122,7 +122,8 @@ func (s *events) Seats(ctx context.Context, q *api.SeatsRequest) (*api.SeatMap, 
 	return convert.SeatMap(view, holdfast.EventID(q.GetEvent()), convert.LogPosition(at))
 }
 
-// Audit streams a shard's audit log. For a sales shard it reads a state view, so that it does not block claims.
+// Audit streams a shard's audit log. Except on the directory shard, it reads from a copy-on-write view, so that ticket
+// sales are not blocked.
 func (s *events) Audit(q *api.AuditRequest, stream grpc.ServerStreamingServer[api.AuditPage]) error {
 	ctx, cancel := context.WithTimeout(stream.Context(), ordersMax)
 	defer cancel()

@@ -16,8 +16,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// filler fills a value: every exported field, nested ones included, gets a different value. So a conversion that loses
-// or swaps fields is noticed. Each round sets a different boolean to true and gives enums different values.
+// filler generates test values in which every exported field, including nested ones, has a distinct value. This exposes
+// conversions that lose or swap fields. Booleans and enums have too few values to be distinct, so tests run several
+// rounds. Each round sets a different boolean to true and varies the enums.
 type filler struct {
 	round int
 	last  uint64 // the last number used
@@ -51,7 +52,8 @@ func init() {
 		reflect.TypeFor[holdfast.BeaconKind](): oneOf(holdfast.BeaconChain),
 		reflect.TypeFor[holdfast.Kind]():       oneOf(holdfast.Kinds()...),
 		reflect.TypeFor[error]():               func(f *filler) any { return fmt.Errorf("cause %d", f.next()) },
-		// Clock values decrease, so that an answer's clock, which is filled last, is earlier than all its deadlines.
+		// Each generated Clock is smaller than the last. Test cases list the current time after their deadlines, so the
+		// deadlines always lie in the future.
 		reflect.TypeFor[holdfast.Clock]():      func(f *filler) any { return holdfast.Clock(1e12 - 1_234_567*f.next()) },
 		reflect.TypeFor[holdfast.ShardID]():    func(f *filler) any { return holdfast.ShardID(1 + f.next()%shardsMax) },
 		reflect.TypeFor[command.SaleKind]():    oneOf(command.SoldByPayment, command.SoldFree, command.SoldByInvoice),
@@ -197,8 +199,8 @@ func (c coverage) note(v reflect.Value) {
 	}
 }
 
-// trace changes each field of v in turn, recursively, and records whether that changes what the callback returns. A
-// field that makes no difference is lost in the conversion.
+// trace finds the fields of v that a conversion ignores. It changes one field at a time, calls made to run the
+// conversion again, and records whether the output changed.
 func (c coverage) trace(f *filler, v reflect.Value, made func() any) {
 	v = inner(v)
 	before := made()
@@ -206,7 +208,7 @@ func (c coverage) trace(f *filler, v reflect.Value, made func() any) {
 		field := inner(v.Field(i))
 		_, message := field.Addr().Interface().(proto.Message)
 		switch {
-		// Skip ready-made messages and event references: they are not inputs of the conversion under test.
+		// Skip protobuf messages and event references, because they are not inputs of the conversion under test.
 		case message || field.Type() == reflect.TypeFor[client.EventRef]():
 		case open(field.Type()) && limited[field.Type()] == nil:
 			c.trace(f, field, made)
@@ -224,7 +226,8 @@ func (c coverage) trace(f *filler, v reflect.Value, made func() any) {
 	}
 }
 
-// inner returns the struct behind a pointer, or the first one in a slice; otherwise v.
+// inner unwraps v: it follows pointers and takes the first element of slices to reach the struct inside. Other values
+// are returned unchanged.
 func inner(v reflect.Value) reflect.Value {
 	for limited[v.Type()] == nil {
 		switch {
@@ -246,7 +249,8 @@ type exempt struct {
 	offset uintptr // the field's byte offset in the struct
 }
 
-// field exempts the struct field whose address the callback returns. The why argument serves only as documentation.
+// field excludes one field of T from the coverage check. The callback selects the field by returning its address. The
+// argument why only documents the reason.
 func field[T any](of func(*T) any, why string) exempt {
 	v := new(T)
 	return exempt{reflect.TypeFor[T](), reflect.ValueOf(of(v)).Pointer() - reflect.ValueOf(v).Pointer()}
@@ -268,7 +272,7 @@ func (c coverage) check(t *testing.T, typ reflect.Type, except []exempt) {
 	}
 }
 
-// messageTypes returns the Go types of a file's messages.
+// messageTypes returns the Go types of all messages in a .proto file.
 func messageTypes(t *testing.T, file protoreflect.FileDescriptor) (all []reflect.Type) {
 	t.Helper()
 	for i := range file.Messages().Len() {

@@ -16,7 +16,7 @@ import (
 const (
 	healthAlive  = ""                 // the process is running
 	healthReady  = "holdfast.ready"   // the node can serve clients: see node.Ready
-	healthLeader = "holdfast.leader." // plus a shard number: the node is that shard's active leader
+	healthLeader = "holdfast.leader." // prefix, as in "holdfast.leader.1": the node is that shard's active leader
 )
 
 // healthInterval is how often Watch checks for a change.

@@ -37,8 +37,9 @@ const (
 	keepaliveMinTime = 10 * time.Second               // a client that pings more often is disconnected
 )
 
-// limits returns the gRPC options. Connections have no maximum age, because ending a stream of commands would leave
-// those in flight with an unknown outcome. Fixed windows avoid gRPC's bandwidth probes.
+// limits returns the gRPC options that enforce the limits above. MaxConnectionAge is deliberately unset: closing a busy
+// connection would leave the client without the outcomes of its commands. The flow-control windows have a fixed size,
+// so that gRPC sends no pings to estimate the bandwidth.
 func limits() []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.MaxConcurrentStreams(streamsMax),

@@ -12,14 +12,14 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
-// persons implements the Persons service. Find reads a shard. All other methods use this member's key store, and work
-// without a leader.
+// persons implements the Persons service, which handles buyers' encrypted personal data and its keys. Only Find reads
+// from a shard. The other methods use this member's local key store, so they work without a leader.
 type persons struct {
 	api.UnimplementedPersonsServer
 	*Server
 }
 
-// personKey decodes the fields that identify a key.
+// personKey returns a PersonKey with only its identifying fields, Hold and Salt, decoded from a request.
 func personKey(hold, salt []byte) (k holdfast.PersonKey, err error) {
 	if k.Hold, err = convert.ID[holdfast.HoldID]("hold", hold); err != nil {
 		return k, err

@@ -14,7 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// A key is stored when a majority of the members has it. An erasure is complete when all members have confirmed it.
+// Storing the encryption key for a buyer's personal data needs only a majority of the members. Erasing the key is
+// complete only when every member has confirmed it.
 func TestPersonKeyIsStoredByMajorityAndErasedByAll(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c, ctx := s.client(), t.Context()

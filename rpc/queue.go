@@ -47,7 +47,8 @@ func (s *queues) Visitor(ctx context.Context, q *api.VisitorRequest) (*api.Queue
 	return v, nil
 }
 
-// DrawRecord streams the public record of a queue's draw. It reads a state view, so that it does not block the shard.
+// DrawRecord streams the public record of a queue's draw. It reads from a copy-on-write view, so the shard is not
+// blocked.
 func (s *queues) DrawRecord(q *api.DrawRecordRequest, stream grpc.ServerStreamingServer[api.DrawRecordPart]) error {
 	ctx, cancel := context.WithTimeout(stream.Context(), ordersMax)
 	defer cancel()

@@ -16,7 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// If a queue's rules contain times, the leader opens it, draws it and calls visitors without any command from outside.
+// If the waiting room has a schedule, the leader opens it, runs the draw and admits visitors without an operator's
+// help.
 func TestQueueFromOpeningToSession(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c, ctx := s.client(), t.Context()

@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// This test runs a fixed amount of concurrent work for the race detector. Each submitter owns one seat, so the outcome
-// of each command is known although most of its streams are cancelled.
+// This test opens and cancels many streams concurrently, mainly for the race detector. Each goroutine holds and
+// releases a seat of its own, so every command must succeed in the end.
 func TestStreamsAreCancelledAndReconnected(t *testing.T) {
 	const submitters, rounds, watchers = 16, 6, 6
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
@@ -85,7 +85,7 @@ func (s *served) watchBriefly(c *client.Client, event client.EventRef, times int
 	}
 }
 
-// submitter sends batches about its own seat on streams that it opens and cancels.
+// submitter is a test client that repeatedly holds and releases one seat, while opening and cancelling gRPC streams.
 type submitter struct {
 	*served
 	event client.EventRef
@@ -109,7 +109,8 @@ func (p *submitter) holdAndRelease(rounds int) {
 	}
 }
 
-// decide sends the command on a stream that is cancelled, and then repeats it until the shard's leader answers.
+// decide sends cmd on a stream and cancels that stream. It then resends cmd until the leader answers, and returns the
+// result.
 func (p *submitter) decide(cancelAt int, cmd command.Command) (result command.Result) {
 	p.made++
 	head := cmd.Head()
@@ -156,7 +157,7 @@ func (p *submitter) submitAndCancel(b *api.Batch, cancelAt int) {
 	}
 }
 
-// submit sends the batch on a stream of its own and returns the answer; nil when the member does not lead.
+// submit sends the batch on a new stream and returns the answer, or nil if it did not reach the shard's leader.
 func (p *submitter) submit(b *api.Batch) *api.BatchResult {
 	leader := p.leader()
 	if leader == nil {

@@ -19,8 +19,8 @@ type reports struct {
 	*Server
 }
 
-// reportMax is how long a report may keep its state view. It is long because the client decrypts names and streams a
-// download as it reads.
+// reportMax is the time limit for streaming a report. It is long because the client reads slowly: it decrypts buyers'
+// names and forwards the data to a user's download as it goes.
 const reportMax = 20 * time.Minute
 
 func (s *reports) Sales(ctx context.Context, q *api.GetEventRequest) (*api.SalesFigures, error) {

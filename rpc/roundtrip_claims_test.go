@@ -16,12 +16,12 @@ func head(id holdfast.CommandID, event client.EventRef) command.Header {
 	return command.Header{ID: id, Event: event.ID}
 }
 
-// keyed returns a command header like head, with the idempotency key of a buyer's request.
+// keyed returns the command header that the client should send for a buyer's request with the given idempotency key.
 func keyed(id holdfast.CommandID, event client.EventRef, key string, kind command.Kind, buyer holdfast.BuyerID, hold holdfast.HoldID) command.Header {
 	return command.Header{ID: id, Event: event.ID, IdempotencyKey: command.NewIdempotencyKey(key, kind, buyer, hold)}
 }
 
-// heldBy returns the client.Hold that a caller must get for a shard's answer.
+// heldBy returns the client.Hold that the client should build from the shard's answer d.
 func heldBy(event client.EventRef, buyer holdfast.BuyerID, state holdfast.HoldState, d decided) client.Hold {
 	r := d.Result
 	return client.Hold{ID: r.Hold, Event: event, Buyer: buyer, State: state, Seats: r.Seats, Amount: r.Amount,
@@ -34,7 +34,7 @@ func entryStatusOf(d decided) client.EntryStatus {
 		Until: d.Result.Session, Remaining: d.LogPosition.Clock.Until(d.Result.Session), LogPosition: d.LogPosition}
 }
 
-// plain adapts a method that returns only an error.
+// plain wraps a client method that returns only an error, giving it the (result, error) signature that claims expects.
 func plain[Q any](ask func(*client.Client, context.Context, Q) error) func(*client.Client, context.Context,
 	Q) (struct{}, error) {
 	return func(c *client.Client, ctx context.Context, q Q) (struct{}, error) { return struct{}{}, ask(c, ctx, q) }
@@ -70,8 +70,8 @@ func testHolds(t *testing.T, w *wire) {
 		}
 		return heldBy(q.Event, q.Buyer, holdfast.HoldPaying, d)
 	})
-	// fit clears the fields that the request's sale kind does not allow. For example, only a sale by payment has an
-	// attempt, and only the other kinds have a promotion code and a contact.
+	// fit makes a generated request valid by clearing the fields that its SaleKind does not allow. For example,
+	// SoldByPayment allows Attempt, but not Promo or Contact.
 	fit := func(q client.SellRequest) client.SellRequest {
 		if q.SaleKind == command.SoldByPayment {
 			q.Promo, q.Contact = holdfast.PromoCode{}, holdfast.ContactID{}

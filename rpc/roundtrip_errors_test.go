@@ -16,7 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
-// testRefusals covers every outcome, with all details that a refusal can have.
+// testRefusals checks that each outcome with which a shard can refuse a command reaches the caller with all its
+// details.
 func testRefusals(t *testing.T, w *wire) {
 	type refused struct {
 		Q       client.HoldRequest
@@ -45,7 +46,8 @@ func testRefusals(t *testing.T, w *wire) {
 	}
 }
 
-// testFailures covers every kind of error, as a gRPC status and in the stream of commands.
+// testFailures checks that every kind of error reaches the caller, both as a gRPC status and as a failed batch in a
+// stream.
 func testFailures(t *testing.T, w *wire) {
 	type failed struct {
 		Q       client.HoldRequest
@@ -54,7 +56,7 @@ func testFailures(t *testing.T, w *wire) {
 	for f, in := range rounds[failed] {
 		e := in.Failure
 		e.RetryAfter += time.Hour // longer than the call may last, so that the client does not retry
-		// The client must receive the same fields, with the server's operation and cause folded into the message.
+		// The client should get the same error, except that Op and Err become part of Message.
 		want := holdfast.Error{Kind: e.Kind, Message: e.Op + ": " + e.Message + ": " + e.Err.Error(), Field: e.Field,
 			Shard: e.Shard, Leader: e.Leader, RetryAfter: e.RetryAfter}
 

@@ -75,8 +75,8 @@ func membersOf(members []*api.Member) (all []node.MemberStatus) {
 	return all
 }
 
-// testWorkers covers leases of effects and permits for calls to a payment provider. It also compares the requests that
-// the node receives.
+// testWorkers checks the requests and responses of two calls that settlement workers make: fetching tasks from the
+// outbox, and asking for a share of the payment provider's rate limit.
 func testWorkers(t *testing.T, w *wire) {
 	type lease struct {
 		Q     client.LeaseRequest

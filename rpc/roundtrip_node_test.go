@@ -88,8 +88,8 @@ func testNode(t *testing.T, w *wire) {
 	})
 }
 
-// create creates events until one shares its shard with another event and has an id that differs from the shard's. The
-// test uses that event, so that mixing up ids cannot go unnoticed.
+// create sets p.event to a new event that would expose mixed-up ids. It keeps creating events until one is not alone on
+// its shard, and has an event id that differs from its shard id.
 func (p *shop) create(spec command.EventSpec) {
 	for _, name := range []string{"a", "b", "c", "d", "e", "f"} {
 		spec.Name = spec.Title + name
@@ -234,7 +234,7 @@ func (p *shop) sale() {
 	p.must(c.SetRestoreEpoch(ctx, p.event.Shard, 7, true))
 }
 
-// money reads payments, effects and quotes.
+// money checks the client's reads of payments, outbox tasks and price quotes against the node's state.
 func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 	ctx, c := p.Context(), p.c
 	view, _, err := p.s.nodes[0].StateView(ctx, p.event.Shard, false)
@@ -247,7 +247,7 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 		func(at holdfast.LogPosition) client.EventPayments {
 			b := client.EventPayments{ClusterIdentity: who, Event: p.event, Suspended: suspended,
 				Ledger: ledgerOf("eur", view.Ledger(p.event.ID)), LogPosition: logPositionOf(at)}
-			// Take a fresh view for the expected wall time, which has advanced since the first view.
+			// The shard's wall time has advanced since view was taken, so read the expected time from a new view.
 			again, _, err := p.s.nodes[0].StateView(ctx, p.event.Shard, false)
 			p.must(err)
 			defer again.Release()

@@ -72,8 +72,7 @@ func queueOf(event client.EventRef, l *fsm.QueueView, at holdfast.LogPosition) c
 		LogPosition: logPositionOf(at)}
 }
 
-// until returns the hold-clock time from a log position to a later instant, truncated to milliseconds as in API
-// messages.
+// until returns the time from at.Clock to later, truncated to milliseconds as in API messages.
 func until(at holdfast.LogPosition, later holdfast.Clock) time.Duration {
 	return at.Clock.Until(later).Truncate(time.Millisecond)
 }

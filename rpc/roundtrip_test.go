@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// Fully populated values pass through all conversions between a node and package client, in both directions. The test
-// fails for a field that is lost, changed or swapped with another, and for fields that no case has used.
+// This test sends values with every field set from the client to a node and back. It fails if a conversion loses,
+// changes or swaps a field, or if no test case covers a field.
 func TestEveryFieldCrossesTheWire(t *testing.T) {
 	w := newWire(t)
 	for name, test := range map[string]func(*testing.T, *wire){
@@ -49,7 +49,7 @@ func TestEveryFieldCrossesTheWire(t *testing.T) {
 	}
 }
 
-// notSet lists fields that no case sets, with the reason.
+// notSet lists the fields that no test case has to set, each with the reason.
 var notSet = []exempt{
 	field(func(v *client.Refusal) any { return &v.Field }, "the client compares the descriptions itself"),
 	field(func(v *client.Refusal) any { return &v.Reason }, "as Field"),
@@ -63,7 +63,7 @@ var notSet = []exempt{
 	field(func(v *client.PersonsSummary) any { return &v.Err }, "no member is away"),
 }
 
-// notCarried lists fields that are not sent, with the reason.
+// notCarried lists the fields that need not affect the converted message, each with the reason.
 var notCarried = []exempt{
 	field(func(v *directory.Assignment) any { return &v.Moves }, "only leaders and restores need it"),
 	field(func(v *draw.Record) any { return &v.Drawn }, "set in every case, because a record contains its secret only then"),

@@ -51,7 +51,8 @@ type Server struct {
 // drainMax is how long Close waits for unanswered batches.
 const drainMax = 3 * time.Second
 
-// New returns a server for a node. Without an identity it refuses a listener that other machines can reach.
+// New returns a gRPC server for a node. If cfg.Identity is nil, there is no TLS, so New refuses a listener that other
+// machines can reach.
 func New(cfg Config) (*Server, error) {
 	refuse := func(field, message string) error {
 		return &holdfast.Error{Kind: holdfast.Invalid, Op: "rpc config", Field: field, Message: message}

@@ -140,7 +140,7 @@ func TestServerErrorsHaveKind(t *testing.T) {
 	})
 }
 
-// A malformed batch, or one for another state machine, must not reach a log.
+// A batch must not reach the Raft log if it is malformed, or has commands of a kind that its shard does not execute.
 func TestServerRejectsInvalidBatches(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		c, conn := s.client(), s.conn("n1")
@@ -263,8 +263,8 @@ func TestStatusOfNode(t *testing.T) {
 	})
 }
 
-// A member that stops answers the batches that it has accepted. Its clients continue with the other members after a
-// short pause, and a watcher gets every revision once.
+// When a member shuts down, it must first answer the batches that it has accepted. Its clients must then switch to the
+// other members, and a running Watch must neither miss nor repeat a change.
 func TestClientSurvivesMemberFailure(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c := s.client()

@@ -19,7 +19,7 @@ type settlement struct {
 	*Server
 }
 
-// leaseWaitMax is how long a Lease call waits for effects at most, even if its client allows more.
+// leaseWaitMax limits how long a Lease call waits for work to appear in the outbox, even if the client allows more.
 const leaseWaitMax = 10 * time.Second
 
 func (s *settlement) Lease(ctx context.Context, q *api.LeaseRequest) (*api.LeaseResponse, error) {
@@ -55,7 +55,8 @@ func (s *settlement) Grant(_ context.Context, q *api.GrantRequest) (*api.GrantRe
 	return convert.GrantAnswer(given), nil
 }
 
-// Effects returns one page of a shard's outbox. It reads a state view, so that it does not block the shard.
+// Effects returns one page of a shard's unfinished tasks, such as captures and refunds. It reads from a copy-on-write
+// view, so the shard is not blocked.
 func (s *settlement) Effects(ctx context.Context, q *api.EffectsRequest) (*api.EffectsResponse, error) {
 	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
 	if err != nil {
@@ -65,7 +66,7 @@ func (s *settlement) Effects(ctx context.Context, q *api.EffectsRequest) (*api.E
 	return convert.EffectPage(view, q, convert.LogPosition(at)), nil
 }
 
-// Payments streams all payments of an event. It reads a state view, so that it does not block the shard.
+// Payments streams all payments of an event. It reads from a copy-on-write view, so the shard is not blocked.
 func (s *settlement) Payments(q *api.PaymentsRequest, stream grpc.ServerStreamingServer[api.PaymentPage]) error {
 	ctx, cancel := context.WithTimeout(stream.Context(), ordersMax)
 	defer cancel()

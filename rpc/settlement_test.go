@@ -62,7 +62,7 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 			return l
 		}
 
-		// A worker that is already waiting gets an effect as soon as a sale creates it.
+		// A worker that is already waiting in LeaseEffects gets the capture task as soon as a sale creates it.
 		waiting := make(chan client.Lease, 1)
 		go func() {
 			l, _ := c.LeaseEffects(t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: "a", Number: 1, Account: "acct_1", Mode: holdfast.ModeTest,
@@ -98,12 +98,13 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 			t.Errorf("c got %d effects that are leased to b", len(l.Effects))
 		}
 		number++
-		// A request that lists no effects in progress releases all of worker b's leases.
+		// Each request lists the tasks that the worker is still running. This one lists none, so worker b gives up all
+		// its tasks.
 		if _, err := c.LeaseEffects(t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: "b", Number: number}); err != nil {
 			t.Fatal(err)
 		}
 
-		// An acknowledged effect is not leased again.
+		// A task that is reported as done leaves the outbox, so a second report of it is refused.
 		if err := c.ReportEffect(t.Context(), client.EffectReport{Effect: id, Event: event, Result: holdfast.EffectDone, Amount: holdfast.Money{AmountMinor: 1000, Currency: "eur"}}); err != nil {
 			t.Fatal(err)
 		}
@@ -115,8 +116,8 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 			t.Errorf("the order is %+v, %v", o, err)
 		}
 
-		// Lease the remaining effects to worker a, and stop the leader. The new leader knows nothing of these leases,
-		// so it gives the same effects to worker d.
+		// Give the remaining tasks to worker a, and stop the leader. Leases are not replicated, so the new leader gives
+		// the same tasks to worker d.
 		if l := lease("a", 0); len(l.Effects) != 3 {
 			t.Errorf("a got %d of the effects that b released", len(l.Effects))
 		}
@@ -125,7 +126,7 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 			t.Errorf("the next leader leased %d", len(l.Effects))
 		}
 
-		// Compare the payments with the list of effects.
+		// The captures that are pending in the outbox must agree with the event's list of payments.
 		owed := 0
 		for e, err := range c.Effects(t.Context(), event.Shard) {
 			if owed++; err != nil || e.Kind != holdfast.EffectCapture {

@@ -28,8 +28,8 @@ type wire struct {
 	mu     sync.Mutex // guards the fields below
 	answer func(proto.Message) ([]proto.Message, error)
 	asked  proto.Message // the client's last request
-	// invented is true while a test case sends a message filled with made-up values, bypassing the server's conversion.
-	// Its fields do not count as covered, so testNode must set them.
+	// invented is true while a test case answers with a generated protobuf message instead of one that the server's
+	// code has built. Such a message proves nothing about the server, so its fields are not recorded in seen.
 	invented bool
 	seen     coverage // fields that were set in messages, in commands, and in the client's results
 	traced   coverage // input fields that were shown to affect the resulting message
@@ -50,7 +50,7 @@ func newWire(t *testing.T) *wire {
 	return w
 }
 
-// carry returns the answers to a request.
+// carry plays the server: it returns the responses to request q.
 func (w *wire) carry(q proto.Message) ([]proto.Message, error) {
 	if _, ok := q.(*api.RoutesRequest); ok && !w.routes {
 		routes := &api.RoutesResponse{Cluster: "cluster", Members: []*api.Member{{Id: "id", Name: "n1",
@@ -109,7 +109,7 @@ func (w *wire) stream(ctx context.Context, desc *grpc.StreamDesc, _ *grpc.Client
 	return &wireStream{ctx: ctx, w: w, answers: make(chan proto.Message, 16), single: !desc.ClientStreams}, nil
 }
 
-// wireStream is a call with several requests or answers.
+// wireStream is the fake gRPC stream that wire uses for streaming calls.
 type wireStream struct {
 	grpc.ClientStream
 	ctx     context.Context
@@ -160,7 +160,7 @@ func reads[F, A any](t *testing.T, w *wire, serve func(F) []proto.Message,
 	}
 }
 
-// hasMessage reports whether a field of a struct is a message.
+// hasMessage reports whether typ is a struct with a field that is a protobuf message.
 func hasMessage(typ reflect.Type) bool {
 	return open(typ) && slices.ContainsFunc(reflect.VisibleFields(typ), func(f reflect.StructField) bool {
 		return f.Type.Implements(reflect.TypeFor[proto.Message]())
@@ -201,8 +201,8 @@ type decided struct {
 	LogPosition holdfast.LogPosition
 }
 
-// claims checks one client method. Given a request Q, the client must send the command built by sent, and turn the
-// shard's answer into the value built by want.
+// claims tests a client method that sends a command. It calls the method, ask, with generated requests q and shard
+// answers d. The client must send the command sent(q), and return want(q, d).
 func claims[Q, A any](t *testing.T, w *wire, ask func(*client.Client, context.Context, Q) (A, error),
 	sent func(Q) command.Command, want func(Q, decided) A) {
 	t.Helper()
@@ -212,8 +212,7 @@ func claims[Q, A any](t *testing.T, w *wire, ask func(*client.Client, context.Co
 	}
 	for f, in := range rounds[exchange] {
 		in.Decided.Result.Outcome = holdfast.OK
-		// A repeated result with a payment attempt would make the client send an extra read, which this test does not
-		// answer.
+		// If both Repeated and Attempt are set, the client follows up with a read, which this test cannot answer.
 		if in.Decided.Result.Repeated {
 			in.Decided.Result.Attempt = 0
 		}
@@ -232,7 +231,7 @@ func claims[Q, A any](t *testing.T, w *wire, ask func(*client.Client, context.Co
 	}
 }
 
-// shardOf returns the shard of a request, from its own field or from its event; otherwise the directory.
+// shardOf returns the first ShardID that it finds in the request v, or holdfast.Directory if there is none.
 func shardOf(v reflect.Value) holdfast.ShardID {
 	if shard, ok := v.Interface().(holdfast.ShardID); ok {
 		return shard
@@ -245,8 +244,8 @@ func shardOf(v reflect.Value) holdfast.ShardID {
 	return holdfast.Directory
 }
 
-// decide makes the wire answer the next command with d, and check that the command equals want, apart from a generated
-// id.
+// decide prepares w for the client's next command: w checks that the command equals want, ignoring an id that the
+// client generated, and answers with d.
 func (w *wire) decide(t *testing.T, d decided, want command.Command) {
 	w.answers(func(q proto.Message) ([]proto.Message, error) {
 		b := q.(*api.Batch)

@@ -1,9 +1,9 @@
-// Package timezone has the current rules of the world's time zones, and converts between the local times that people
-// read and write and the instants that the cluster uses. It is the only place that does so.
+// Package timezone converts between the local times that people read and write and the Unix times that the cluster
+// uses. All such conversions in holdfast go through this package.
 //
-// Governments change their rules, sometimes a few weeks before they apply. The binary therefore contains zone data
-// (update.sh updates it), and uses the operating system's data if that is newer. Go's own copy is as old as the
-// compiler, so time.LoadLocation is not used anywhere.
+// Time zone rules can change at a few weeks' notice, and Go's own copy of them is as old as the compiler. So instead of
+// calling time.LoadLocation, this package embeds recent zone data (refreshed by update.sh), and uses the operating
+// system's data if that is newer.
 package timezone
 
 import (
@@ -20,9 +20,9 @@ var (
 	localForms  = []string{"2006-01-02 15:04", "2006-01-02 15:04:05", "2006-01-02T15:04", "2006-01-02T15:04:05"}
 )
 
-// Parse reads a time: the local time of a zone, like 2026-12-15 10:00, or a time with its offset from UTC, like
-// 2026-12-15T10:00:00-07:00. Without a zone it needs the offset. When clocks are set back, some local times occur
-// twice: then the error names both, with their offsets.
+// Parse parses either a local time in zone, like 2026-12-15 10:00, or a time with a UTC offset, like
+// 2026-12-15T10:00:00-07:00. If zone is empty, the offset is required. If a local time occurs twice because the clocks
+// are set back, Parse returns an error that lists both possible offsets.
 func Parse(text, zone string) (command.LocalTime, error) {
 	for _, form := range offsetForms {
 		if t, err := time.Parse(form, text); err == nil {
@@ -53,9 +53,9 @@ func Parse(text, zone string) (command.LocalTime, error) {
 	return command.LocalTime{}, fmt.Errorf("%q is not a time like 2026-12-15 10:00, or 2026-12-15T10:00:00-07:00", text)
 }
 
-// Recompute converts an event's local times again if this process has newer zone data than was used before. A time
-// changes only if it is in the future under both the old and the new rules. Recompute returns an updated copy and the
-// names of the changed fields. If moved is empty, there is nothing to update.
+// Recompute updates an event's Unix times from its local times, if this process has newer time zone rules than those
+// with which spec was computed. Only times that are in the future under both the old and the new rules are changed. It
+// returns an updated copy of spec and the names of the changed fields. If no field changed, ignore the copy.
 func Recompute(spec *command.EventSpec, now time.Time) (next command.EventSpec, moved []string) {
 	if spec.TimeZone.Name == "" || !IsNewerThan(spec.TimeZone.Release) {
 		return next, nil
@@ -64,8 +64,8 @@ func Recompute(spec *command.EventSpec, now time.Time) (next command.EventSpec, 
 	next.Phases, next.Allocations = slices.Clone(spec.Phases), slices.Clone(spec.Allocations)
 	next.Prices.Steps, next.TimeZone.Release = slices.Clone(spec.Prices.Steps), Release()
 	for _, f := range next.TimeFields() {
-		// Leave a time unchanged if it no longer exists or has become ambiguous. "event check" asks the organizer to
-		// fix it.
+		// Parse fails if the new rules skip or repeat this local time. Leave the time unchanged in that case; "holdfast
+		// event check" asks the organizer to fix it.
 		t, err := Parse(*f.Local, spec.TimeZone.Name)
 		if err == nil && t.UnixMs != *f.UnixMs && min(t.UnixMs, *f.UnixMs) > now.UnixMilli() {
 			*f.UnixMs, moved = t.UnixMs, append(moved, f.Field)
@@ -74,8 +74,8 @@ func Recompute(spec *command.EventSpec, now time.Time) (next command.EventSpec, 
 	return next, moved
 }
 
-// instant returns the moment at which clocks in zone show the date and time of wall, which is given in UTC. It fails if
-// a clock change skips or repeats that local time.
+// instant interprets the date and time of day in wall as a local time in zone. wall's own location must be UTC. It
+// fails if a clock change skips or repeats that local time.
 func instant(wall time.Time, zone string) (time.Time, error) {
 	loc, err := Load(zone)
 	if err != nil {

@@ -92,7 +92,7 @@ func system(folder fs.FS) *data {
 	return d
 }
 
-// isNewer reports whether release a is newer than b. Releases run from 2026a to 2026z, then 2026za.
+// isNewer reports whether tzdata release a is newer than b. A year's releases are named 2026a to 2026z, then 2026za.
 func isNewer(a, b string) bool {
 	const year = 4
 	if len(a) <= year || len(b) <= year {

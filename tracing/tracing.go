@@ -1,8 +1,9 @@
-// Package tracing records OpenTelemetry spans from a browser's request through frontend and client to the commit on the
-// shard's leader.
+// Package tracing records OpenTelemetry spans that follow a browser's request through the frontend and the Go client to
+// the commit on the shard's leader.
 //
-// The frontend decides which requests are traced. Client and leader continue sampled traces and start none, so that
-// other requests cost nothing. Spans have routes, ids and outcomes, but no URLs, addresses or texts of errors.
+// Only the frontend starts traces, for a sample of the requests. The client and the leader just add spans to those, so
+// untraced requests cost nothing. Spans contain routes, ids and outcomes, but no URLs, addresses or error messages,
+// which could include personal data.
 package tracing
 
 import (
@@ -27,7 +28,7 @@ import (
 // header is the name of the W3C trace context in HTTP and gRPC.
 const header = "traceparent"
 
-// requestedPerSecond limits the traces that callers on the internet can ask for.
+// requestedPerSecond limits how many traces outside callers can trigger by sending a traceparent header.
 const requestedPerSecond = 20
 
 // Tracer records spans. It implements client.Tracer, and is safe for concurrent use.
@@ -37,7 +38,7 @@ type Tracer struct {
 	requested *rate.Limiter
 }
 
-// New returns a tracer. ratio, from 0 to 1, is the share of HTTP requests that Request traces; a client does not use it.
+// New returns a Tracer. ratio is the fraction of HTTP requests to trace, from 0 to 1. It affects only Tracer.Request.
 func New(provider trace.TracerProvider, ratio float64) *Tracer {
 	return &Tracer{provider.Tracer("github.com/holdfast-db/holdfast"), ratio,
 		rate.NewLimiter(requestedPerSecond, requestedPerSecond)}
@@ -70,8 +71,9 @@ func withParent(ctx context.Context, parent string) context.Context {
 	return propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{header: parent})
 }
 
-// Request starts a span for an HTTP request that is sampled at random or has a sampled traceparent header. For other
-// requests, and on a nil Tracer, end is nil.
+// Request decides whether to trace an HTTP request, and if so starts its span. A request is traced if it is picked at
+// random, or if its traceparent header asks for tracing. The returned function ends the span; it is nil if the request
+// is not traced or t is nil.
 func (t *Tracer) Request(r *http.Request, route string) (_ *http.Request, end func(status int)) {
 	if t == nil {
 		return r, nil
@@ -93,7 +95,7 @@ func (t *Tracer) Request(r *http.Request, route string) (_ *http.Request, end fu
 	}
 }
 
-// Commands implements client.Tracer. The span describes the first of the commands.
+// Commands implements client.Tracer. It starts one span for the encoded commands, labelled after the first of them.
 func (t *Tracer) Commands(ctx context.Context, packed []byte) (parent string, end func(results []byte, err error)) {
 	if !sampled(ctx) {
 		return "", nil
@@ -139,7 +141,7 @@ func (t *Tracer) Serve(ctx context.Context, request any, info *grpc.UnaryServerI
 	return handle(ctx, request)
 }
 
-// Commit describes how a leader committed the batch that it has just answered.
+// Commit holds the timing and the result of committing one batch of commands on the leader.
 type Commit struct {
 	Received         time.Time
 	Replicate, Apply time.Duration // time spent replicating and applying the batch's log entry

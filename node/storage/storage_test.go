@@ -99,7 +99,8 @@ func TestEmptyDiskCreatesNewIdentity(t *testing.T) {
 	})
 }
 
-// A voter that lost its log must not vote, so every way of losing it must be detected.
+// A node that has lost its Raft log must not vote as if it still had the entries. Opening the storage must therefore
+// fail, no matter how the log was lost.
 func TestReplacedStoreIsRefused(t *testing.T) {
 	for name, lose := range map[string]func(t *testing.T, c disktest.Computer){
 		"its log is removed": func(t *testing.T, c disktest.Computer) { c.Remove(t, "shard-1") },

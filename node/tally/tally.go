@@ -1,6 +1,8 @@
-// Package tally counts what a replica of a shard does. It takes a lock once for each log entry and then uses plain
-// additions, because an atomic operation or a label lookup per claim would be too slow. Package node/metrics exports
-// the counts.
+// Package tally keeps the statistics of a shard's replica, such as commit latencies and command outcomes. Package
+// node/metrics exports them to Prometheus.
+//
+// The counters are plain integers behind a mutex that is taken once per log entry. Updating a Prometheus counter for
+// every command would be too slow.
 package tally
 
 import (
@@ -15,7 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Histogram counts values by powers of two.
+// Histogram counts values in buckets whose upper bounds are powers of two.
 type Histogram struct {
 	Buckets    [65]uint64 // Buckets[i] counts the values above 2^(i-1) and up to 2^i
 	Count, Sum uint64
@@ -30,12 +32,12 @@ func (h *Histogram) add(value int64, times int) {
 
 // Counts are the totals of one replica since the node was started.
 type Counts struct {
-	CommitMicros Histogram                // time from enqueueing to the reply, per command answered here
-	BatchSize    Histogram                // commands per entry that this node answered
+	CommitMicros Histogram                // per command: time from entering the leader's queue to the reply
+	BatchSize    Histogram                // commands per log entry, recorded while this node leads
 	SyncMicros   Histogram                // duration of each log append
 	Refused      uint64                   // commands with an outcome other than OK
 	Leaderships  uint64                   // times that this node became the leader
-	Rejected     map[holdfast.Kind]uint64 // commands that were not queued, by the kind of error
+	Rejected     map[holdfast.Kind]uint64 // commands rejected before reaching the log, by error kind
 }
 
 // Shard has the counts of one replica. The zero value is ready to use. It is safe for concurrent use.
@@ -103,7 +105,7 @@ func (s *Shard) Elected() {
 	s.counts.Leaderships++
 }
 
-// Rejected counts commands that were not queued.
+// Rejected counts commands that were rejected with an error of the given kind before they reached the log.
 func (s *Shard) Rejected(kind holdfast.Kind, commands int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/tally"
 )
 
-// entry returns an entry with n repetitions of a successful hold, a refused hold and a release.
+// entry returns a log entry and its results. The entry repeats three commands n times: a successful hold, a refused
+// hold and a release.
 func entry(n int) ([]byte, *command.Output) {
 	b, out := command.BeginEntry(nil), &command.Output{}
 	for range n {

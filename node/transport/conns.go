@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// connSet tracks open connections, so that all of them can be closed together. The Raft library leaves a goroutine
-// waiting on each connection when its transport is closed.
+// connSet tracks open connections, so that all of them can be closed together. This is needed because closing the Raft
+// library's transport leaves its connections open, each with a goroutine blocked on it.
 type connSet struct {
 	mu     sync.Mutex
 	open   map[*ownedConn]struct{}

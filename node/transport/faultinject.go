@@ -9,8 +9,8 @@ import (
 // assumeAckAfter is how long assumeAck waits for an answer.
 const assumeAckAfter = 50 * time.Millisecond
 
-// assumeAck is an injected fault: it sends entries to a follower, and reports success if the follower does not answer
-// in time.
+// assumeAck is a deliberate bug that the fault tests must detect. It sends entries to a follower, and falsely reports
+// success if the follower does not answer in time.
 func assumeAck(t *RaftTransport, id raft.ServerID, at raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	sent, got, answered := *args, raft.AppendEntriesResponse{}, make(chan error, 1)
 	go func() { answered <- t.NetworkTransport.AppendEntries(id, t.dialAddress(id, at), &sent, &got) }()

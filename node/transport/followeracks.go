@@ -64,7 +64,8 @@ func (a *FollowerAcks) LastAck(id raft.ServerID) time.Time {
 	return a.last[id].lastAck
 }
 
-// Fastest compares each follower's latest non-empty append, and returns the shortest duration, or 0 if there is none.
+// Fastest returns how long the fastest follower took to acknowledge its latest append of entries. It returns 0 if no
+// follower has acknowledged any entries.
 func (a *FollowerAcks) Fastest() (d time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -13,12 +13,12 @@ import (
 // Short names for helpers that most tests of this package use.
 var must, closeAll = disktest.Must, disktest.CloseAll
 
-// The default timing of a cluster.
+// heartbeat and commit are the Raft timeouts that a cluster uses by default.
 const heartbeat, commit = 300 * time.Millisecond, 100 * time.Millisecond
 
 var timing = transport.Timing{PeerPoll: time.Second, RPC: 2 * time.Second, Election: heartbeat, SkewMax: 500 * time.Millisecond}
 
-// testClock is the clock of the operating system, or of a synctest bubble.
+// testClock reads the time from package time, which is virtual inside synctest.Test.
 type testClock struct{}
 
 var started = time.Now()

@@ -1,6 +1,8 @@
-// Package transport connects the members of a cluster. One listener serves the Raft groups of all shards, the exchange
-// of peer info, and the sync of keys to personal data. Every connection names the node that it is meant for, so that a
-// node that lost its data is not mistaken for the old node at the same address.
+// Package transport connects the members of a cluster. Each node has one listener for three kinds of traffic: the Raft
+// messages of all shards, status polls (see PeerInfo), and copying the keys that encrypt buyers' personal data.
+//
+// A Raft connection starts with the id of the node that it is meant for. A node that loses its data gets a new id, so
+// it is never mistaken for the old node at the same address.
 package transport
 
 import (
@@ -14,7 +16,7 @@ type Network interface {
 	Dial(address string, timeout time.Duration) (net.Conn, error)
 }
 
-// TCP is the network of the operating system.
+// TCP returns a Network that uses real TCP sockets.
 func TCP() Network { return tcp{} }
 
 type tcp struct{}

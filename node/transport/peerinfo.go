@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// PeerInfo is what nodes tell each other once a second.
+// PeerInfo describes a node's identity and status. Nodes exchange it once a second.
 type PeerInfo struct {
 	ID            string                `json:"id"`
 	Name          string                `json:"name"`
@@ -28,7 +28,8 @@ type PeerInfo struct {
 	Draining      bool                  `json:"draining,omitempty"` // about to be stopped by an operator, so it should not lead
 	Left          bool                  `json:"left,omitempty"`     // an operator has removed the node from the cluster
 	RestoreEpoch  holdfast.RestoreEpoch `json:"restore_epoch,omitempty"`
-	KeysMissing   bool                  `json:"keys_missing,omitempty"` // the initial sync of personal-data keys is incomplete
+	// KeysMissing is true until the node has copied the encryption keys of personal data from its peers.
+	KeysMissing bool `json:"keys_missing,omitempty"`
 
 	ClusterVersion    uint8 `json:"cluster_version,omitempty"`     // version in use; see package upgrade
 	ClusterVersionMax uint8 `json:"cluster_version_max,omitempty"` // newest version that the node's build supports

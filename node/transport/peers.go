@@ -14,7 +14,7 @@ import (
 
 // Peer is what this node knows about the node at one address.
 type Peer struct {
-	PeerInfo               // the last answer; before the first one only Address is set
+	PeerInfo               // the peer's latest answer to a poll; only Address is set until it answers
 	Known    bool          // the peer has answered since this node started
 	Age      time.Duration // time since the last answer
 	Offset   time.Duration // the peer's wall clock minus the local one, accurate to half of RTT
@@ -24,7 +24,7 @@ type Peer struct {
 // Reachable reports whether the peer answered one of the last four polls. poll is the time between polls.
 func (p Peer) Reachable(poll time.Duration) bool { return p.Known && p.Age < 4*poll }
 
-// Peers polls each member at the interval Timing.PeerPoll. It is safe for concurrent use.
+// Peers tracks the other nodes by requesting their PeerInfo every Timing.PeerPoll. It is safe for concurrent use.
 type Peers struct {
 	self   func() PeerInfo
 	mux    *Mux
@@ -51,7 +51,8 @@ type peerEntry struct {
 const (
 	// peersMax limits the number of peers, so that a faulty peer cannot make the table grow without bound.
 	peersMax = 64
-	// evictAfter is how long a learned peer may be silent until it is forgotten. It may have moved to another address.
+	// evictAfter is how long an address that was discovered at run time is still polled without an answer. After that
+	// it is dropped, because its node may have moved to another address.
 	evictAfter = 10 * time.Minute
 )
 
@@ -66,7 +67,7 @@ func NewPeers(self func() PeerInfo, addresses []string, m *Mux, clock Clock, tim
 	return p
 }
 
-// add starts to poll an address. p.mu is held.
+// add starts polling an address. The caller must hold p.mu.
 func (p *Peers) add(address string, learned bool) {
 	if _, known := p.table[address]; known || address == p.self().Address || p.closed || len(p.table) >= peersMax {
 		return
@@ -124,7 +125,8 @@ func (p *Peers) poll(address string) {
 	}
 }
 
-// evict removes a learned peer that has been silent for evictAfter, and reports whether it did.
+// evict removes the peer at address if it was discovered at run time and has not answered for evictAfter. It reports
+// whether the peer was removed.
 func (p *Peers) evict(address string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -185,7 +187,8 @@ func (p *Peers) All() []Peer {
 	return append(all, others...)
 }
 
-// hasMoved reports whether the node that last answered at this address has answered at another one since. p.mu is held.
+// hasMoved reports whether e is out of date because the same node has since answered at another address. The caller
+// must hold p.mu.
 func (p *Peers) hasMoved(e *peerEntry) bool {
 	for _, other := range p.table {
 		if e.Known && other.Known && other.ID == e.ID && other.answeredAt > e.answeredAt {
@@ -204,7 +207,7 @@ func (p *Peers) Locate(id raft.ServerID) string {
 	return peer.Address
 }
 
-// ByID returns the peer that last answered with this id. It is called for every message to another node.
+// ByID looks up a peer by its node id. It must be fast, because it is called for every message to another node.
 func (p *Peers) ByID(id raft.ServerID) (Peer, bool) {
 	if peer := p.findOther(id); peer != nil {
 		found := peer.Peer

@@ -23,7 +23,7 @@ type wrongClock struct {
 
 func (c *wrongClock) Now() time.Time { return c.Clock.Now().Add(time.Duration(c.off.Load())) }
 
-// acquaintance is a node that only exchanges peer info.
+// acquaintance is a minimal test node that exchanges PeerInfo with others but runs no Raft groups.
 type acquaintance struct {
 	hello atomic.Pointer[transport.PeerInfo]
 	clock *wrongClock

@@ -6,12 +6,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// pipeline wraps the Raft library's append pipeline and closes it when a follower refuses an append. At that point the
-// library stops reading answers, so a pending send would block forever. The follower would then get heartbeats but no
-// entries, and the group could not be closed (hashicorp/raft#612 describes the symptom).
+// pipeline wraps the Raft library's append pipeline to work around a deadlock (see hashicorp/raft#612). When a follower
+// refuses an append, the library stops reading answers, and a send in progress can block forever. The follower then
+// gets no more entries, and Raft cannot shut down. This wrapper closes the pipeline at the first refusal, so that the
+// send fails instead.
 type pipeline struct {
 	raft.AppendPipeline
-	muted   func() bool             // reports whether the transport is muted
+	muted   func() bool             // if it returns true, appends fail; see RaftTransport.Muted
 	onAck   func(raft.AppendFuture) // called for every successful answer
 	answers chan raft.AppendFuture  // answers for the Raft library to read; never closed
 	closed  chan struct{}           // closed by Close

@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/sim"
 )
 
-// The Raft library stops reading answers at the first refusal, and may be about to send again. That send must fail
-// instead of blocking: see pipeline.go.
+// After a follower refuses an append, the Raft library stops reading answers but may still send another append. That
+// send must fail instead of blocking forever.
 func TestPipelineClosesAfterRefusal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := sim.NewNetwork(1)

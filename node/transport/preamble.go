@@ -19,7 +19,7 @@ import (
 type preamble struct {
 	purpose purpose
 	shard   holdfast.ShardID
-	target  string // empty if any node may answer
+	target  string // id of the node being dialed; empty if any node may answer
 	source  string
 }
 
@@ -28,7 +28,7 @@ type purpose uint8
 const (
 	purposeRaft       purpose = 1
 	purposePeerInfo   purpose = 2
-	purposePersonKeys purpose = 3 // a sync request for keys to personal data
+	purposePersonKeys purpose = 3 // copying the encryption keys of buyers' personal data
 )
 
 const (
@@ -44,7 +44,7 @@ func (p preamble) append(b []byte) []byte {
 	return append(append(b, byte(len(p.source))), p.source...)
 }
 
-// readPreamble reads exactly the preamble: the bytes after it belong to the Raft library.
+// readPreamble reads the preamble without reading ahead, because the bytes that follow are for the Raft library.
 func readPreamble(r io.Reader) (p preamble, err error) {
 	var fixed [10]byte
 	if _, err := io.ReadFull(r, fixed[:]); err != nil {
@@ -78,7 +78,8 @@ const (
 )
 
 var (
-	// ErrOtherNode means that the intended server no longer exists at this address, and its data is gone.
+	// ErrOtherNode means that the node at the dialed address has a different id than expected, for example because it
+	// lost its data and started afresh.
 	ErrOtherNode = errors.New("another node runs at this address now")
 	ErrNoShard   = errors.New("the node does not serve this shard: it is starting, or the shard has halted")
 )

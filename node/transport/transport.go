@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
 )
 
-// Limits of connections. Two members have about four connections for each shard.
+// Limits on the number of connections. In normal operation, each pair of members uses about four per shard.
 const (
 	muxConnsMax      = 4096 // incoming connections, across all shards
 	muxConnsPerPeer  = 1024 // incoming connections from one address, so that one peer cannot use them all
@@ -52,12 +52,13 @@ type Config struct {
 	RefuseVote func() error    // if it returns an error, this node does not ask for votes or pre-votes
 	// Locate returns a peer's current address, or "" to use the address in Raft's configuration.
 	Locate func(id raft.ServerID) string
-	// ServeKeySync answers a peer's request to sync personal data keys, and closes the connection. It may be nil.
+	// ServeKeySync answers a peer's request to sync the encryption keys of personal data, and closes the connection. It
+	// may be nil.
 	ServeKeySync func(net.Conn, string) error
 }
 
-// Mux serves all Raft groups of a node on one listener. Each group uses the Raft library's own transport on top of it,
-// with its pipelining, pre-votes and priority for heartbeats.
+// Mux multiplexes the Raft traffic of all of a node's shards over one listener. Each shard runs a standard
+// raft.NetworkTransport on top of the Mux, and so keeps the library's pipelining, pre-votes and fast heartbeats.
 type Mux struct {
 	cfg      Config
 	listener net.Listener
@@ -81,7 +82,8 @@ func Listen(cfg Config) (*Mux, error) {
 	return m, nil
 }
 
-// Close stops listening, closes every connection and waits. The transports of the shards must be closed first.
+// Close stops listening, closes every connection and waits for the Mux's goroutines to end. Close the shards'
+// transports first.
 func (m *Mux) Close() error {
 	m.mu.Lock()
 	was := m.closed
@@ -121,7 +123,8 @@ func (m *Mux) isClosed() bool {
 	return m.closed
 }
 
-// handshake reads the preamble of a connection, answers it, and passes the connection to its receiver.
+// handshake reads the preamble of an incoming connection and accepts or refuses it. An accepted connection goes to the
+// handler for its purpose: Raft, peer info or key sync.
 func (m *Mux) handshake(conn net.Conn) {
 	conn.SetDeadline(time.Now().Add(handshakeTimeout))
 	p, err := readPreamble(conn)
@@ -209,7 +212,7 @@ func (m *Mux) FetchPeerInfo(address string, clock Clock) (h PeerInfo, sent time.
 	return h, sent, clock.Monotonic() - began, err
 }
 
-// DialKeySync opens a connection for syncing personal data keys with the given node.
+// DialKeySync opens a connection to the given node for syncing the encryption keys of personal data.
 func (m *Mux) DialKeySync(id, address string) (net.Conn, error) {
 	return m.dial(address, preamble{purpose: purposePersonKeys, target: id, source: m.cfg.ID}, m.cfg.Timing.RPC)
 }
@@ -254,7 +257,8 @@ func (l *streamLayer) Accept() (net.Conn, error) {
 
 func (l *streamLayer) Addr() net.Addr { return nodeAddr(l.mux.cfg.Address) }
 
-// AddressSeparator separates an address from the id that makes it unique in a Raft configuration.
+// AddressSeparator joins an address and a node id, as in "host:port/id". Raft requires unique addresses, and the suffix
+// lets a new node use the same host and port as the member that it replaces.
 const AddressSeparator = "/"
 
 // Dial opens a connection to a server. The address has the form id@host:port.
@@ -292,8 +296,8 @@ func (l *streamLayer) Close() error {
 type RaftTransport struct {
 	*raft.NetworkTransport
 	cfg *Config
-	// While Muted returns true, this leader sends nothing to its followers, so that they elect another one. Set it
-	// before Raft starts.
+	// While Muted returns true, this leader sends nothing to its followers, so that they elect a new leader. This is
+	// used when the leader's disk stalls. The field must be set before Raft starts.
 	Muted func() bool
 	Acks  FollowerAcks
 }
@@ -305,8 +309,8 @@ var (
 	_ raft.WithClose   = (*RaftTransport)(nil)
 )
 
-// Transport returns the transport of a shard. Closing it closes the connections of that shard; then it can be created
-// again.
+// Transport creates the Raft transport for a shard. Closing it closes only that shard's connections, after which
+// Transport may be called again for the same shard.
 func (m *Mux) Transport(shard holdfast.ShardID, log hclog.Logger) *RaftTransport {
 	l := &streamLayer{mux: m, shard: shard, incoming: make(chan net.Conn, streamBacklog), done: make(chan struct{})}
 	m.mu.Lock()
@@ -368,9 +372,9 @@ func (t *RaftTransport) RequestPreVote(id raft.ServerID, at raft.ServerAddress, 
 	return t.retryVote(func() error { return t.NetworkTransport.RequestPreVote(id, t.dialAddress(id, at), args, resp) })
 }
 
-// retryVote retries a failed vote request, at most until the election times out. The Raft library asks only once per
-// election, and may use any of raftPoolMax idle connections that broke unnoticed. Retrying is safe, because a voter
-// that is asked twice gives the same answer.
+// retryVote calls ask, which sends a vote request, and retries failures until the election times out. Up to raftPoolMax
+// pooled connections may have broken while idle, and the Raft library itself asks only once per election. Retrying is
+// safe, because a voter that is asked twice gives the same answer.
 func (t *RaftTransport) retryVote(ask func() error) (err error) {
 	began := time.Now()
 	for range raftPoolMax + 1 {

@@ -24,7 +24,7 @@ import (
 	"github.com/holdfast-db/holdfast/node/transport"
 )
 
-// member is the storage and transport of one node with Raft groups, in a synctest bubble.
+// member is a test node that runs Raft groups on a simulated disk and network.
 type member struct {
 	t           *testing.T
 	name        string
@@ -75,7 +75,8 @@ func newMember(t *testing.T, network *sim.Network, name string) *member {
 	return &member{t: t, name: name, network: network, disk: sim.NewDisk(uint64(len(name)), 1<<32), log: newLogBook()}
 }
 
-// newCluster returns a cluster of three members with the given groups, founded by the first member.
+// newCluster starts three members, each with a Raft group for every given shard. The first member bootstraps the
+// groups.
 func newCluster(t *testing.T, shards ...holdfast.ShardID) (*sim.Network, []*member) {
 	network := sim.NewNetwork(1)
 	var members []*member
@@ -95,7 +96,7 @@ func newCluster(t *testing.T, shards ...holdfast.ShardID) (*sim.Network, []*memb
 func (m *member) address() string   { return m.name + ":7000" }
 func (m *member) id() raft.ServerID { return raft.ServerID(m.storage.Identity().ID) }
 
-// start starts the node on its disk.
+// start opens the member's storage and listener, and starts a Raft group for each given shard.
 func (m *member) start(shards ...holdfast.ShardID) {
 	m.t.Helper()
 	var err error
@@ -273,8 +274,8 @@ func TestSlowDiskCausesNoElection(t *testing.T) {
 	})
 }
 
-// Two of three members have an entry that the third lacks. One of the two loses its disk and comes back at the same
-// address. If it were taken for the old member, it would elect the third, and the entry would be lost.
+// Members A and B have a committed entry that C lacks. B loses its disk and restarts at the same address. If the empty
+// node could vote as B, it would elect C, and the entry would be lost.
 func TestNodeThatLostItsDataDoesNotVoteAsTheOldOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network, members := newCluster(t, 1)
@@ -303,7 +304,8 @@ func TestNodeThatLostItsDataDoesNotVoteAsTheOldOne(t *testing.T) {
 		if !wiped.log.has("a connection was refused") {
 			t.Error("no connection with the old ID was refused")
 		}
-		// Restart the old leader with its data, which restores a majority of real voters.
+		// Restart the old leader with its data. Two of the three original voters are then running, enough for an
+		// election.
 		l.start(1)
 		leader(t, members, 1)
 		time.Sleep(time.Second)

@@ -17,13 +17,15 @@ var previousText string
 
 var previous = parseSchema(previousText)
 
-// schema says which commands a version knows. It uses reflection, but only while an upgrade is not finalized.
+// schema lists the command types, fields and enumeration values that one cluster version supports. Checking a command
+// against it uses reflection, which is slow but only needed during a rolling upgrade.
 type schema struct {
 	members map[string][]string // known field names or enumeration values, by type name
-	checks  sync.Map            // cache of compile: the check for each reflect.Type
+	checks  sync.Map            // caches the result of s.compile for each reflect.Type
 }
 
-// check reports whether a version supports a value. A nil check means that it supports every value of the type.
+// check reports whether the schema's cluster version supports a value of one Go type. A nil check means that all values
+// of the type are supported.
 type check func(reflect.Value) bool
 
 func parseSchema(text string) *schema {

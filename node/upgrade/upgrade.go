@@ -1,8 +1,9 @@
-// Package upgrade lets members of two builds work together, and keeps a rollback possible.
+// Package upgrade supports rolling upgrades, in which nodes with an old and a new build run side by side.
 //
-// A cluster has a version. Its leaders write only what a build of that version can read and execute identically:
-// they put the version into each entry (command.RulesVersion), and refuse newer commands. An operator raises the
-// version when all members run the new build. See docs/upgrades.md and decision 49.
+// The cluster version says which commands and rules the log may use. A leader writes the version into each log entry
+// (command.RulesVersion) and refuses commands that need a newer one. Old builds can therefore still execute every
+// entry, and a rollback stays possible. An operator raises the version once all members run the new build. See
+// docs/upgrades.md and decision 49.
 package upgrade
 
 import (
@@ -21,8 +22,8 @@ const (
 	Unrecorded = 2
 )
 
-// Version is the cluster version as far as one member knows it. It only grows. The zero value is Previous. It is safe
-// for concurrent use.
+// Version holds the highest cluster version that this member has seen. For the zero value, Get returns Previous. It is
+// safe for concurrent use.
 type Version struct{ v atomic.Uint32 }
 
 func (v *Version) Get() uint8 { return max(uint8(v.v.Load()), Previous) }
@@ -34,13 +35,13 @@ func (v *Version) Raise(to uint8) {
 	}
 }
 
-// placeholder stands in for a withheld command. Every shard accepts it, and it has no effect because its id has
-// expired.
+// placeholder is the command that Withhold substitutes for one that is too new. It is well-formed on every shard, but
+// is never executed, because its zero command id counts as expired.
 var placeholder = (&command.HashState{}).Append(nil)
 
-// Withhold returns a copy of the encoded commands in which those too new for version Previous are replaced with a
-// placeholder. It also returns their indexes. The other commands keep their positions and still run, because a batch
-// combines the commands of many callers. A malformed command is an error.
+// Withhold keeps commands that cluster version Previous does not support out of the log. It returns a copy of the
+// encoded batch with a placeholder in place of each such command, and the indexes of the replaced commands. The rest of
+// the batch still runs, since it may come from other callers. Withhold returns an error if a command is malformed.
 func Withhold(commands []byte) (allowed []byte, withheld []int, err error) {
 	var d command.Decoder
 	allowed = make([]byte, 0, len(commands))
@@ -63,7 +64,8 @@ func Withhold(commands []byte) (allowed []byte, withheld []int, err error) {
 	return allowed, withheld, nil
 }
 
-// Refuse returns the packed results of a batch with holdfast.UpgradePending at the positions that Withhold returned.
+// Refuse rewrites the encoded results of a batch, so that each command that Withhold replaced gets the outcome
+// holdfast.UpgradePending. withheld is the list of indexes that Withhold returned.
 func Refuse(results []byte, withheld []int) (changed []byte, err error) {
 	var r command.Result
 	for i := 0; len(withheld) > 0; i++ {

@@ -22,7 +22,7 @@ import (
 
 var release = flag.Bool("release", false, "write today's commands to previous.txt: see docs/upgrades.md")
 
-// constants returns the values of the constants in a folder, by the name of their type.
+// constants returns the values of all constants of the Go package in dir, grouped by type name.
 func constants(t *testing.T, name, dir string) map[string][]string {
 	fset, files := token.NewFileSet(), []*ast.File(nil)
 	paths, _ := filepath.Glob(filepath.Join(dir, "*.go"))

@@ -21,8 +21,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment/stripe"
 )
 
-// stripe-mock checks every request against Stripe's API description. It has no state and answers with fixtures, so the
-// test ignores the answers.
+// This test sends the client's requests to stripe-mock, which validates them against Stripe's OpenAPI specification.
+// stripe-mock returns canned data, so the test checks only that each request is accepted.
 func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds a tool")
@@ -47,8 +47,8 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 	_, _ = client.List(ctx, payment.Span{From: now.Add(-time.Hour), To: now}, "pi_3Mt")
 	act.EarliestTry = time.Time{}
 	_, _ = client.Refund(ctx, act)
-	// The client makes two further requests only after it sees a disputed charge or a replayed refund. stripe-mock
-	// never returns those, so fake them here.
+	// Two kinds of requests are sent only in reaction to a response: one that shows a disputed charge, or one that is
+	// marked as an idempotent replay of a refund. stripe-mock returns neither, so fake these responses.
 	heard.rewrite = func(in *http.Request, body string) (string, http.Header) {
 		switch {
 		case in.Method == http.MethodGet && strings.HasPrefix(in.URL.Path, "/v1/payment_intents/"):

@@ -1,6 +1,6 @@
-// Package paymenttest is the conformance suite for implementations of payment.Provider. It also works with Stripe's
-// test mode. The tests of this package run it against the sandbox, and check our requests against Stripe's API
-// description.
+// Package paymenttest is the conformance suite for implementations of payment.Provider. This package's own tests run
+// the suite against the sandbox and, if an API key is configured, against Stripe's test mode. They also validate our
+// requests against Stripe's OpenAPI specification.
 package paymenttest
 
 import (

@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment/stripe"
 )
 
-// world is the state of the property test: a sandbox with random faults, and the payments on which simulated workers, a
-// buyer and a user of the provider's dashboard act.
+// world is the state of the property test: a sandbox with random faults, and its payments. The test changes these
+// payments in three roles: as holdfast's workers, as a buyer, and as a user of the provider's dashboard.
 type world struct {
 	*rapid.T
 	bank   *sandbox.Server
@@ -22,17 +22,17 @@ type world struct {
 	keys   []*attempt
 }
 
-// attempt is one payment key, and what the workers know about it.
+// attempt holds what the simulated workers know about one payment attempt.
 type attempt struct {
 	intent  payment.Intent
 	ref     payment.Ref                 // empty until Create has succeeded
 	since   map[string]time.Time        // when each operation was first tried, by name
-	refunds map[holdfast.EffectID]int64 // amount to refund for each effect
+	refunds map[holdfast.EffectID]int64 // amount of each requested refund, by refund task
 	done    map[holdfast.EffectID]string
 }
 
-// With any faults and repeated calls, successful answers are correct and Fetch returns the real state. Each key captures at
-// most one payment, once, and each effect makes one refund.
+// Despite random faults and retries, every successful answer must match the sandbox's real state. Each payment key must
+// be charged at most once, and each refund task (EffectID) must cause at most one refund.
 func TestPaymentsConvergeUnderFaults(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		s, err := sandbox.New(sandbox.Config{Seed: rapid.Uint64().Draw(rt, "seed"), ReadsPerSecond: 100_000, WritesPerSecond: 100_000})
@@ -230,8 +230,8 @@ func (w *world) refundOnce(a *attempt, effect holdfast.EffectID) error {
 	return nil
 }
 
-// refusedRefund checks that the payment's state justifies the refusal of a refund, and that the same effect had not
-// succeeded before.
+// refusedRefund checks that a refund was rightly refused: the payment's state must justify the refusal, and no earlier
+// try of the same refund may have succeeded.
 func (w *world) refusedRefund(a *attempt, effect holdfast.EffectID, err error) {
 	e := w.entry(a.ref)
 	if a.done[effect] != "" {
@@ -253,7 +253,7 @@ func (w *world) entry(ref payment.Ref) sandbox.Entry {
 	return sandbox.Entry{}
 }
 
-// check tests the invariants of the sandbox's data, and compares Fetch with it.
+// check verifies the invariants of the sandbox's payments, and that Fetch reports their true state.
 func (w *world) check() {
 	of := map[string]int{}
 	for _, e := range w.bank.Payments() {

@@ -28,8 +28,9 @@ func (g gate) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer, err
 }
 
-// Two workers have the same effect, because the lease of one expired. Stripe has stored an error under the effect's
-// first key, and both workers have read that there is no refund yet. Still only one refund must be made.
+// Two workers can run the same refund at once, if the task was reassigned while the first was still working on it. Here
+// Stripe has stored an error under the refund's idempotency key, so both must switch to a new key, and both have seen
+// that no refund exists yet. They must pick the same new key, so that only one refund is made.
 func TestConcurrentWorkersUseSameKeys(t *testing.T) {
 	s := startSandbox(t, sandbox.Config{})
 	secret, _ := s.Keys()

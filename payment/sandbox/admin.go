@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// The admin API under /sandbox/: faults, the clock, actions of the provider's dashboard, and the bank page on which a
-// buyer authenticates.
+// This file serves the admin API under /sandbox/, which injects faults, advances the clock and imitates actions in the
+// provider's dashboard. It also serves the simulated bank page on which a buyer authenticates.
 
 func (s *Server) routeAdmin(mux *http.ServeMux) {
 	admin := func(pattern string, do func(r *http.Request) (any, error)) {
@@ -99,7 +99,7 @@ func (s *Server) adminEndpoint(r *http.Request) (any, error) {
 	return map[string]any{}, s.AddEndpoint(Endpoint{URL: in.URL, Secret: payment.NewSecret(in.Secret)})
 }
 
-// Act is a change of a payment that a person makes in the provider's dashboard, or that the buyer or a bank makes.
+// Act is a simulated action on a payment by the buyer, a bank, or a user of the provider's dashboard.
 type Act string
 
 // The changes that Server.Act can make.
@@ -109,7 +109,7 @@ const (
 	ActAbandon      Act = "abandon"      // the buyer fails to authenticate
 	ActCancel       Act = "cancel"
 	ActCapture      Act = "capture"
-	ActRefund       Act = "refund"       // refund AmountMinor; 0 means the rest
+	ActRefund       Act = "refund"       // refund Arguments.AmountMinor, or all that is left if it is 0
 	ActFailRefunds  Act = "fail_refunds" // fail all refunds of the payment
 	ActDispute      Act = "dispute"
 	ActWinDispute   Act = "win_dispute"

@@ -60,7 +60,7 @@ func (s *Server) createIntent(r *request) (any, *apiError) {
 	return in, nil
 }
 
-// checkAmount applies Stripe's rules for amounts, in Stripe's units.
+// checkAmount returns an error if Stripe would reject the amount, which is given as in Stripe's API (usually in cents).
 func checkAmount(amount int64, currency string) *apiError {
 	m := holdfast.MoneyFromProvider(amount, holdfast.Currency(currency))
 	if m.ProviderAmount() != amount {

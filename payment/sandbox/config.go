@@ -1,7 +1,6 @@
-// Package sandbox is a test payment provider. It is an HTTP server that implements the part of Stripe's API which
-// holdfast uses, so that package stripe can use it instead of Stripe. It moves no money. Unlike Stripe's test mode and
-// stripe-mock, it simulates delays, faults, refunds and disputes on demand or at random, has a clock that tests can
-// advance, and lets tests compare its payments with the shards' records.
+// Package sandbox is a test payment provider that moves no money. It is an HTTP server that imitates the parts of
+// Stripe's API that holdfast uses. It can simulate delays, faults, refunds and disputes, on demand or at random. Tests
+// can also advance its clock, and compare its payments with the cluster's records.
 //
 // docs/reference/sandbox.md lists its payment methods and faults.
 package sandbox
@@ -28,24 +27,25 @@ type Config struct {
 	Journal string
 	// ReadsPerSecond and WritesPerSecond are the account's rate limits. Default 100 each, as Stripe's.
 	ReadsPerSecond, WritesPerSecond uint32
-	// Latency delays each answer by Base plus an exponentially distributed time with the given Mean, at most Max in
-	// total.
+	// Latency is the random delay added to each answer.
 	Latency Latency
 	// FaultsPerMille injects random faults: the number of API requests in a thousand that get each fault.
 	FaultsPerMille map[FaultKind]uint32
 	// Endpoints receive webhooks.
 	Endpoints []Endpoint
 	Webhooks  Webhooks
-	// Delays of the simulated banks. LateAfter is the delay of late answers (default 20 s). RefundAfter and DisputeAfter are
-	// the delays until a refund or dispute changes (30 s). HangFor is the response time for pm_sandbox_hang (90 s).
-	// AuthorisedFor is how long an authorisation is valid (7 days), and ShortFor the same for
-	// pm_sandbox_shortAuthorisation (2 minutes).
+	// Timing of the simulated banks, with the defaults in parentheses:
+	//   - LateAfter: how long a slow bank takes to decide on a payment (20 s)
+	//   - RefundAfter, DisputeAfter: the time until a refund or dispute changes state (30 s)
+	//   - HangFor: the response time with the test payment method pm_sandbox_hang (90 s)
+	//   - AuthorisedFor: how long an authorisation is valid (7 days)
+	//   - ShortFor: replaces AuthorisedFor for pm_sandbox_shortAuthorisation (2 minutes)
 	LateAfter, RefundAfter, DisputeAfter, HangFor, AuthorisedFor, ShortFor time.Duration
 	// Transport sends the webhooks. Default: a private http.Transport.
 	Transport http.RoundTripper
 }
 
-// Latency is a distribution of delays.
+// Latency describes a random delay: Base plus an exponentially distributed time that averages Mean, capped at Max.
 type Latency struct{ Base, Mean, Max time.Duration }
 
 // Endpoint is a URL that receives webhooks.
@@ -58,7 +58,7 @@ type Endpoint struct {
 // order, and retried until it is answered with status 2xx.
 type Webhooks struct {
 	Delay              time.Duration // minimum delay
-	Spread             time.Duration // maximum random delay on top, which changes the order
+	Spread             time.Duration // maximum random delay added to Delay; this reorders webhooks
 	DuplicatesPerMille uint32        // events in a thousand that are sent twice
 	LostPerMille       uint32        // events in a thousand that are never sent
 	RetryAfter         time.Duration // first retry delay, default 1 s; doubles up to 1 h; retries end after 3 days

@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-// FaultKind is the effect of a fault on a request.
+// FaultKind says how an injected fault makes a request fail.
 type FaultKind string
 
 const (
 	Down        FaultKind = "down"         // the connection breaks before the request is executed
 	Unavailable FaultKind = "unavailable"  // status 503; not executed, and a retry can succeed
-	ErrorBefore FaultKind = "error_before" // status 500; not executed, but retries with that key get the same error
+	ErrorBefore FaultKind = "error_before" // status 500, not executed; repeats with the same idempotency key fail too
 	ErrorAfter  FaultKind = "error_after"  // like ErrorBefore, but the request is executed
 	DropAfter   FaultKind = "drop_after"   // the connection breaks after the request was executed
 	Slow        FaultKind = "slow"         // executed, but the answer comes AfterMs later
@@ -42,7 +42,7 @@ type Fault struct {
 	untilMs int64
 }
 
-// SetFaults replaces the requested faults.
+// SetFaults replaces the list of faults to inject.
 func (s *Server) SetFaults(faults ...Fault) error {
 	if len(faults) > faultsMax {
 		return refuse("too many faults")
@@ -64,7 +64,7 @@ func (s *Server) SetFaults(faults ...Fault) error {
 	return nil
 }
 
-// Faults returns the requested faults that are still active.
+// Faults returns the faults from SetFaults that are still active.
 func (s *Server) Faults() (faults []Fault) {
 	s.locked(func() {
 		s.endFaults()
@@ -81,7 +81,7 @@ func (s *Server) endFaults() {
 	})
 }
 
-// fault returns the requested or random fault for a request.
+// fault picks the fault, if any, to inject into a request for op: one from SetFaults, or else a random one.
 func (s *Server) fault(op string) (FaultKind, time.Duration) {
 	s.endFaults()
 	for _, f := range s.faults {

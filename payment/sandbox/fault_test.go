@@ -207,8 +207,8 @@ func TestStoredErrorsDoNotBlockNewKeys(t *testing.T) {
 	}
 }
 
-// The payment was created while the client's clock was far ahead, and the answer was lost. It must be found after the
-// clock was corrected.
+// A payment is created with an Intent.Since far in the future, as if the clock were wrong, and the call returns an
+// error. A retry must find that payment, although it was created before Intent.Since.
 func TestPaymentWithLaterCreationTimeIsFound(t *testing.T) {
 	b := open(t, sandbox.Config{})
 	in := b.intent(100_00)

@@ -21,7 +21,7 @@ type apiError struct {
 	PaymentIntent *intent `json:"payment_intent,omitempty"`
 
 	status int
-	stored bool // execution had started, so the error is stored under the idempotency key
+	stored bool // whether the error is saved and replayed for retries with the same idempotency key
 }
 
 func invalid(code, param, message string) *apiError {
@@ -93,7 +93,8 @@ func (s *Server) routes() http.Handler {
 	return mux
 }
 
-// allowBrowsers allows requests from pages of every origin, as Stripe does. The client secret controls access.
+// allowBrowsers sets CORS headers that allow every origin, as Stripe does. This is safe because a browser still needs a
+// payment's client secret to access it.
 func allowBrowsers(w http.ResponseWriter) {
 	w.Header().Set("Access-Control-Allow-Origin", "*")
 	w.Header().Set("Access-Control-Allow-Methods", "GET, POST, OPTIONS")
@@ -149,7 +150,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, e endpoint) {
 	write(w, status, body)
 }
 
-// admit checks the rate limit and determines the request's fault and latency.
+// admit checks the rate limit, and picks the fault and the latency to simulate for the request.
 func (s *Server) admit(w http.ResponseWriter, r *http.Request, e endpoint, req *request) (m requestFault, refused *apiError) {
 	s.locked(func() {
 		s.counts.Requests++
@@ -174,7 +175,7 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request, e endpoint, req *
 	return m, refused
 }
 
-// requestFault is the fault and latency of one request.
+// requestFault holds the fault and the latency to simulate for one request.
 type requestFault struct {
 	do      FaultKind
 	slow    time.Duration // response delay of the Slow fault
@@ -292,7 +293,7 @@ func render(e *apiError) (int, []byte) {
 func renderObject(object any) (int, []byte) {
 	body, err := json.MarshalIndent(object, "", "  ")
 	if err != nil {
-		panic(err) // cannot fail for these types
+		panic(err) // the sandbox's own types always encode as JSON
 	}
 	return http.StatusOK, body
 }
@@ -355,7 +356,7 @@ func (f *form) rest() *apiError {
 	return nil
 }
 
-// method returns the payment method: its id, a card number, or a type.
+// method returns the request's payment method in a form that methodByID accepts: an id, a card number, or a type.
 func (f *form) method() string {
 	if id := f.values.Get("payment_method"); id != "" {
 		return id

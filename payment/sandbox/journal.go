@@ -10,9 +10,10 @@ import (
 	"time"
 )
 
-// journal is the file that keeps the data across restarts. It has one JSON line for every change of an object; the last
-// line for an object wins. All changes of a request, and its stored answer, are written in one call, so that a crash of
-// the process cannot separate them. Pending webhooks are not stored, because shops must not rely on them.
+// journal is an append-only file that keeps the sandbox's data across restarts. Each change to an object adds a JSON
+// line, and the last line for an object wins. A request's changes and the response saved for its idempotency key go
+// into a single write, so that a crash cannot keep one without the other. Pending webhooks are lost on a restart, which
+// a shop must tolerate anyway.
 //
 // A nil journal writes nothing.
 type journal struct {
@@ -30,11 +31,13 @@ type journalLine struct {
 	DueMs   int64         `json:"due_ms,omitempty"` // when the refund next changes state
 	Dispute *dispute      `json:"dispute,omitempty"`
 	Key     *storedAnswer `json:"key,omitempty"`
-	Serial  uint64        `json:"serial,omitempty"`   // counter of the last generated id
-	AheadMs int64         `json:"ahead_ms,omitempty"` // how far the sandbox's clock is ahead, rounded up so that it never goes back
+	Serial  uint64        `json:"serial,omitempty"` // counter of the last generated id
+	// AheadMs is how far the sandbox's clock is ahead of real time. It is rounded up, so that a restart never sets the
+	// clock back.
+	AheadMs int64 `json:"ahead_ms,omitempty"`
 }
 
-// openJournal reads the file into the server's data, and rewrites it without outdated lines.
+// openJournal loads the named journal file into s, and then compacts the file by dropping outdated lines.
 func openJournal(name string, s *Server) (*journal, error) {
 	fail := func(err error) (*journal, error) {
 		return nil, &errJournal{name, err}
@@ -104,7 +107,7 @@ func readJournal(from io.Reader, s *Server) error {
 	}
 }
 
-// restore applies one line to the server's data.
+// restore applies one journal line to the server's data.
 func (s *Server) restore(l journalLine) {
 	b := s.data
 	b.serial = max(b.serial, l.Serial)
@@ -155,13 +158,13 @@ func (j *journal) add(l journalLine) {
 	}
 	raw, err := json.Marshal(l)
 	if err != nil {
-		panic(err) // cannot fail for these types
+		panic(err) // a journalLine always encodes as JSON
 	}
 	j.pending = append(append(j.pending, raw...), '\n')
 }
 
-// flush writes the changes since the last flush. After an error the sandbox answers no more requests, because it could
-// lose their effects.
+// flush writes the pending lines to the file. After a write error, the sandbox refuses all requests, because it can no
+// longer save their changes.
 func (j *journal) flush() error {
 	if j == nil {
 		return nil

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// keyStore stores the first answer for every idempotency key for a day of the sandbox's clock, as Stripe does. It
-// stores successes, declines and server errors, but not requests that were refused before execution.
+// keyStore remembers the first response for each idempotency key for 24 hours, as Stripe does. It keeps successes,
+// declines and server errors. If a request is rejected before it is executed, its key can be used again.
 type keyStore struct {
 	answers map[string]*storedAnswer
 	order   []*storedAnswer // sorted by start time
@@ -63,7 +63,8 @@ func (k *keyStore) put(r *storedAnswer) {
 	k.order = append(k.order, r)
 }
 
-// end stores the answer, or releases the key if keep is false.
+// end finishes the request for which begin reserved a key. If keep is true, it saves the response for retries;
+// otherwise it frees the key.
 func (k *keyStore) end(r *storedAnswer, status int, body []byte, keep bool) {
 	r.inProgress = false
 	if keep {

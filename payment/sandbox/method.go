@@ -30,7 +30,8 @@ const (
 	refundDoneFail                    // succeeds at once, fails after RefundAfter
 )
 
-// methods lists all test payment methods. Those with Stripe's ids and numbers behave as in Stripe's test mode.
+// methods lists all test payment methods. Those named after Stripe's test cards behave as they do in Stripe's test
+// mode.
 var methods = []Method{
 	{ID: "pm_card_visa", Number: "4242424242424242", Type: "card", Description: "succeeds"},
 	{ID: "pm_card_visa_chargeDeclined", Number: "4000000000000002", Type: "card", Description: "declined", code: "card_declined", decline: "generic_decline"},
@@ -53,10 +54,10 @@ var methods = []Method{
 	{ID: "pm_sandbox_debitFail", Type: "sepa_debit", Description: "processing for 20 s, then fails", late: true, lateDecline: true, code: "payment_method_provider_decline", decline: "insufficient_funds"},
 }
 
-// Methods returns the test payment methods, in the order of the reference page.
+// Methods returns the test payment methods, in the order in which docs/reference/sandbox.md lists them.
 func Methods() []Method { return append([]Method(nil), methods...) }
 
-// methodByID finds a method by its id, its card number (spaces are ignored), or "type:" and its type.
+// methodByID finds a test payment method by its id, its card number (ignoring spaces), or a type such as "type:ideal".
 func methodByID(name string) (Method, bool) {
 	name = strings.ReplaceAll(name, " ", "")
 	for _, m := range methods {

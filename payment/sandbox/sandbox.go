@@ -18,8 +18,8 @@ type Server struct {
 	cfg     Config
 	handler http.Handler
 	stop    context.CancelFunc
-	done    chan struct{} // closed when run and all senders have ended
-	wake    chan struct{} // capacity 1: wakes run
+	done    chan struct{} // closed when the run goroutine and all webhook senders have ended
+	wake    chan struct{} // wakes the run goroutine; has capacity 1
 
 	mu         sync.Mutex // guards the fields below
 	ahead      time.Duration
@@ -48,7 +48,7 @@ type Counts struct {
 	WebhooksWaiting  int    `json:"webhooks_waiting"`
 }
 
-// New starts a sandbox with the data of the journal, if there is one. Call Close to stop it.
+// New starts a sandbox. If the file cfg.Journal exists, its data is loaded. Call Close to stop the sandbox.
 func New(cfg Config) (*Server, error) {
 	if err := cfg.setDefaults(); err != nil {
 		return nil, err
@@ -95,8 +95,8 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	return s.Close()
 }
 
-// Close stops scheduled changes and webhooks, and closes the journal. Changes by requests that are still running are
-// not stored.
+// Close stops the sandbox's timers and webhook deliveries, and closes the journal. If a request is still running, its
+// changes are not saved.
 func (s *Server) Close() error {
 	s.stop()
 	<-s.done
@@ -113,7 +113,8 @@ func (s *Server) Keys() (secret, publishable payment.Secret) {
 	return s.cfg.SecretKey, s.cfg.PublishableKey
 }
 
-// Advance moves the sandbox's clock forward by d, and applies each change scheduled in that period at its own time.
+// Advance moves the sandbox's clock forward by d. Changes that fall due on the way, such as expiring authorisations,
+// are applied in order, each with the clock set to its due time.
 func (s *Server) Advance(d time.Duration) {
 	if d < 0 {
 		return
@@ -168,7 +169,8 @@ func (s *Server) AddEndpoint(e Endpoint) error {
 	return err
 }
 
-// locked runs f under the lock, after applying scheduled changes that are due, and writes f's changes to the journal.
+// locked runs f with s.mu held. Before f, it applies the scheduled changes that are due. After f, it flushes the
+// journal.
 func (s *Server) locked(f func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -186,7 +188,7 @@ func (s *Server) wakeUp() {
 	}
 }
 
-// applyDue applies the scheduled changes that are due.
+// applyDue applies the scheduled changes whose time has come, such as a bank's delayed answer.
 func (s *Server) applyDue() {
 	for len(s.scheduled.items) > 0 && s.scheduled.items[0].ms <= s.now().UnixMilli() {
 		t := s.scheduled.pop()
@@ -196,7 +198,7 @@ func (s *Server) applyDue() {
 
 func (s *Server) plan(ms int64, id string) { s.scheduled.push(ms, id) }
 
-// reschedule schedules the changes of objects that were read from a journal.
+// reschedule rebuilds the queue of scheduled changes after the sandbox's data was loaded from the journal.
 func (s *Server) reschedule() {
 	for _, in := range s.data.order {
 		if in.inner.DueMs != 0 {
@@ -210,7 +212,7 @@ func (s *Server) reschedule() {
 	}
 }
 
-// run applies scheduled changes at their time and sends webhooks.
+// run is the background goroutine that applies scheduled changes when they are due and sends webhooks.
 func (s *Server) run(ctx context.Context) {
 	defer close(s.done)
 	var senders sync.WaitGroup

@@ -215,7 +215,8 @@ func (s *Server) closeDispute(in *intent, won bool) *apiError {
 	return nil
 }
 
-// applyScheduled applies the scheduled change of an object.
+// applyScheduled makes the state change that was scheduled at Unix millisecond ms for the refund or payment intent with
+// the given id.
 func (s *Server) applyScheduled(id string, ms int64) {
 	if r := s.data.refunds[id]; r != nil && r.dueMs == ms {
 		m, _ := methodByID(s.data.intents[r.PaymentIntent].inner.Method)

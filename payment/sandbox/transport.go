@@ -10,8 +10,9 @@ import (
 // errBroken is returned when an injected fault breaks the connection.
 var errBroken = errors.New("the connection broke")
 
-// Transport sends requests to the server without a network, whatever host they name. Tests with virtual time need it,
-// because they cannot wait for sockets.
+// Transport returns an http.RoundTripper that passes every request straight to the sandbox's handler, whatever the
+// URL's host. Tests that use synctest need it, because virtual time does not advance while a goroutine waits on a real
+// socket.
 func (s *Server) Transport() http.RoundTripper { return inProcess{s.handler} }
 
 type inProcess struct{ handler http.Handler }

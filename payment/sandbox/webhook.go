@@ -16,7 +16,7 @@ import (
 // apiVersion is the version of Stripe's API in which objects are encoded.
 const apiVersion = "2023-10-16"
 
-// delivery is one event for one endpoint.
+// delivery is one webhook that is waiting to be sent to one endpoint.
 type delivery struct {
 	body    []byte
 	to      Endpoint
@@ -24,7 +24,8 @@ type delivery struct {
 	firstMs int64
 }
 
-// emit queues an event about an object, with its current state, for every endpoint. The server's lock is held.
+// emit queues a webhook of the given kind for every endpoint, with the current state of object as its payload. The
+// caller must hold the server's lock.
 func (s *Server) emit(kind string, object any) {
 	if len(s.endpoints) == 0 {
 		return
@@ -34,7 +35,7 @@ func (s *Server) emit(kind string, object any) {
 		"pending_webhooks": len(s.endpoints), "request": map[string]any{"id": nil, "idempotency_key": nil}, "data": map[string]any{"object": object},
 	})
 	if err != nil {
-		panic(err) // cannot fail for these types
+		panic(err) // the sandbox's own types always encode as JSON
 	}
 	w := s.cfg.Webhooks
 	for _, to := range s.endpoints {
@@ -68,7 +69,7 @@ func (s *Server) post(ms int64, d *delivery) {
 	s.deliveries.push(ms, d)
 }
 
-// send delivers an event once, and queues it again if the answer is not 2xx.
+// send makes one attempt to deliver a webhook, and schedules a retry unless the response has status 2xx.
 func (s *Server) send(ctx context.Context, d *delivery) {
 	ok := s.deliver(ctx, d)
 	s.mu.Lock()
@@ -104,7 +105,8 @@ func (s *Server) deliver(ctx context.Context, d *delivery) bool {
 		return false
 	}
 	defer answer.Body.Close()
-	_, _ = io.Copy(io.Discard, io.LimitReader(answer.Body, bodyBytesMax)) // lets the connection be reused
+	// Drain the body, so that the connection can be reused.
+	_, _ = io.Copy(io.Discard, io.LimitReader(answer.Body, bodyBytesMax))
 	return answer.StatusCode/100 == 2
 }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
-// inbox is a shop's webhook endpoint, used as the sandbox's transport.
+// inbox is an http.RoundTripper that plays the shop's webhook endpoint and records the webhooks that the sandbox sends.
 type inbox struct {
 	mu     sync.Mutex // guards the fields below
 	refuse int        // number of requests to answer with status 503

@@ -1,9 +1,9 @@
 // Package stripe implements payment.Provider with Stripe's HTTP API, through stripe-go. It also works with package
 // sandbox, which has the same API.
 //
-// The retries of stripe-go are off: they would exceed the cluster's rate budget, and cannot distinguish a stored error
-// from a new one. Instead, every operation that changes something uses a fixed sequence of idempotency keys (see
-// runOnce), so any worker can repeat it.
+// stripe-go's automatic retries are disabled. They would bypass the cluster's rate limiting, and they cannot get past
+// an error that Stripe has saved under the idempotency key and replays. Callers retry instead, and runOnce makes that
+// safe.
 package stripe
 
 import (
@@ -24,27 +24,27 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Names of the metadata of every payment and refund that holdfast creates at Stripe. Do not change them: existing payments
-// would not be found.
+// The metadata keys that holdfast sets on payments and refunds at Stripe. Do not change them, or existing payments will
+// no longer be found.
 const (
 	MetadataKey    = "holdfast_key"    // payment.Key as text
-	MetadataEffect = "holdfast_effect" // on refunds: the id of the outbox effect, such as eff_7
+	MetadataEffect = "holdfast_effect" // on refunds: the holdfast.EffectID of the refund task, such as eff_7
 )
 
 // Config configures the access to a Stripe account. Only Key is required.
 type Config struct {
 	// Key is a secret or restricted API key. Its prefix says whether payments move real money.
 	Key payment.Secret
-	// WebhookSecrets verify webhooks. During the rotation of a secret there are two.
+	// WebhookSecrets verify the signatures of webhooks. During a rotation, list both the old and the new secret.
 	WebhookSecrets []payment.Secret
 	// Keys, if set, overrides Key and WebhookSecrets, so that they can be rotated while the client is in use. The new
 	// values must be for the same account and mode.
 	Keys func() (payment.Secret, []payment.Secret)
-	// Backend is the URL of the API; empty means Stripe. Keys for real money are only sent to Stripe.
+	// Backend is the API's base URL; empty means Stripe's own. Any other URL is allowed only with a test key.
 	Backend string
 	// Timeout is the time limit of one request. Default 20 s.
 	Timeout time.Duration
-	// Methods are offered for payments whose Intent names none. Default: cards.
+	// Methods lists the payment methods to offer if Intent.Methods is empty. Default: cards.
 	Methods payment.Methods
 	// Transport sends the requests. Default: a private copy of http.DefaultTransport.
 	Transport http.RoundTripper
@@ -132,7 +132,7 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.RoundTripper.RoundTrip(r)
 }
 
-// modeOf returns the mode of a key, from its prefix.
+// modeOf tells from an API key's prefix whether the key is for test or live payments.
 func modeOf(key payment.Secret) (holdfast.PaymentMode, error) {
 	for _, kind := range []string{"sk_", "rk_"} {
 		switch text := key.Reveal(); {
@@ -155,8 +155,8 @@ func SameMode(a, b payment.Secret) bool {
 	return err == nil && failed == nil && one == other
 }
 
-// CheckPublishable returns an error if a publishable key is not for this client's mode, because buyers' payments would
-// then not be found.
+// CheckPublishable returns an error unless the publishable key, which browsers use, has the same mode (test or live) as
+// the client's secret key. With different modes, a browser could not find the payments that the client creates.
 func (c *Client) CheckPublishable(key string) error {
 	want := "pk_test_"
 	if c.mode == holdfast.ModeLive {
@@ -175,7 +175,7 @@ func (c *Client) Close() {
 	}
 }
 
-// Mode says whether the key moves real money.
+// Mode says whether the API key is for test payments or for real money.
 func (c *Client) Mode() holdfast.PaymentMode { return c.mode }
 
 // Account returns the id of the account to which the key belongs.
@@ -193,7 +193,8 @@ func refuse(op, message string) error {
 	return &payment.Error{Kind: payment.Invalid, Op: op, Message: message}
 }
 
-// replayed reports whether Stripe replayed a stored answer, which may be out of date.
+// replayed reports whether r is Stripe's saved response to an earlier request with the same idempotency key. Such a
+// response may be out of date.
 func replayed(r *api.APIResponse) bool {
 	return r != nil && r.Header.Get("Idempotent-Replayed") == "true"
 }

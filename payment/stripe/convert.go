@@ -27,8 +27,8 @@ var statuses = map[api.PaymentIntentStatus]payment.Status{
 	api.PaymentIntentStatusCanceled:              payment.StatusCancelled,
 }
 
-// paymentOf converts a payment intent. It returns an error if its mode is not the client's, so that test and live
-// payments are never mixed.
+// paymentOf converts Stripe's payment intent to a payment.Payment. It returns an error if a client with a test key gets
+// a live payment, or the other way round.
 func (c *Client) paymentOf(op string, in *api.PaymentIntent) (payment.Payment, error) {
 	if in.Livemode != (c.mode == holdfast.ModeLive) {
 		return payment.Payment{}, &payment.Error{Kind: payment.WrongAccount, Op: op, Message: "the payment's mode (live or test) is not the key's"}

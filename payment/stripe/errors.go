@@ -23,8 +23,8 @@ type apiError struct {
 // messageBytesMax limits how much of Stripe's error message is kept.
 const messageBytesMax = 300
 
-// convertError converts an error of the library. It keeps only Stripe's message, because the library's error text contains
-// the whole answer, including client secrets.
+// convertError converts an error from stripe-go to a *payment.Error. It copies Stripe's message but not err.Error(),
+// which contains the whole response, including client secrets.
 func (c *Client) convertError(ctx context.Context, op string, err error) error {
 	return c.classify(ctx, op, err).Error
 }
@@ -95,7 +95,8 @@ func kindOf(e *api.Error) payment.Kind {
 	return payment.Invalid
 }
 
-// kindOfCode maps the error codes that are more specific than an error's HTTP status and type.
+// kindOfCode maps Stripe's error codes to kinds. For codes that are not listed, kindOf uses the error's HTTP status and
+// type.
 var kindOfCode = map[api.ErrorCode]payment.Kind{
 	api.ErrorCodeLockTimeout: payment.Busy, api.ErrorCodeIdempotencyKeyInUse: payment.Busy,
 	api.ErrorCodeRateLimit: payment.RateLimited, api.ErrorCodeResourceMissing: payment.Missing,
@@ -106,7 +107,7 @@ var kindOfCode = map[api.ErrorCode]payment.Kind{
 
 	api.ErrorCodePaymentMethodProviderDecline: payment.Declined, api.ErrorCodePaymentMethodCustomerDecline: payment.Declined,
 
-	// Only the operator can correct these: the keys, or the settings of the account.
+	// Problems with the API keys or the account's settings, which only the operator can fix.
 	api.ErrorCodeLivemodeMismatch: payment.WrongAccount, api.ErrorCodeAPIKeyExpired: payment.WrongAccount,
 	api.ErrorCodePlatformAPIKeyExpired: payment.WrongAccount, api.ErrorCodeSecretKeyRequired: payment.WrongAccount,
 	api.ErrorCodeTestmodeChargesOnly: payment.WrongAccount, api.ErrorCodeAccountInvalid: payment.WrongAccount,

@@ -90,7 +90,8 @@ func (c *Client) list(ctx context.Context, op string, span payment.Span, after p
 			return payment.Page{}, err
 		}
 		if intent.LatestCharge != nil && intent.LatestCharge.Disputed {
-			p.Dispute.State = holdfast.DisputeOpened // the list lacks the dispute's real state; only Fetch reads it
+			// Stripe's list says only that a dispute exists, so report it as open. Fetch reads its actual state.
+			p.Dispute.State = holdfast.DisputeOpened
 		}
 		page.Payments = append(page.Payments, p)
 	}
@@ -172,8 +173,8 @@ func (c *Client) refund(ctx context.Context, op, ref string) (payment.Refund, er
 // skew is the largest expected difference between Stripe's clock and ours.
 const skew = 10 * time.Minute
 
-// spanSince returns the period in which to search for a payment that was first requested at the given time. A time in
-// the future came from a wrong clock; in that case the period reaches back by payment.KeyValidFor.
+// spanSince returns the period in which to search for a payment that was first requested at time since. If since is in
+// the future, it came from a wrong clock, and the last payment.KeyValidFor is searched instead.
 func (c *Client) spanSince(since time.Time) payment.Span {
 	now := c.cfg.Now()
 	if since.After(now.Add(skew)) {

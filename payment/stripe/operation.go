@@ -11,33 +11,34 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// keysMax limits the idempotency keys that one operation can try. Each error that Stripe stores blocks one key for a
-// day.
+// keysMax limits how many idempotency keys one operation can try. An operation may need several, because once a request
+// has failed, Stripe replays that error for its key for a day. See runOnce.
 const keysMax = 8
 
-// operation describes one change to a payment, as the callbacks that runOnce needs to retry it safely.
+// operation holds the callbacks that runOnce needs to make one change at Stripe, such as a capture, and retry it
+// safely.
 type operation[T any] struct {
 	op  string
 	key string
 	// call sends the operation once. The second result says whether Stripe replayed a stored answer.
 	call func(ctx context.Context, key string) (T, bool, error)
-	// check reads the current state. The second result is true if the operation was executed or has become impossible; if
-	// impossible, the error says why.
+	// check asks Stripe whether the operation is still needed. It returns true if the operation has already been
+	// executed, and true with an error if it is no longer possible.
 	check func(ctx context.Context) (T, bool, error)
-	// reload reads the current state of what the operation created.
+	// reload fetches the current state of the payment or refund that call returned.
 	reload func(ctx context.Context, made T) (T, error)
 }
 
-// runOnce executes an operation once, whatever earlier attempts did.
+// runOnce executes an operation at most once, even if other workers have tried it before or are trying it now.
 //
-// Stripe stores the first answer for an idempotency key for a day, even if it is an error. So each operation has a
-// fixed sequence of keys. If the answer to one key is a stored error, the request for that key has ended: runOnce then
-// checks whether it changed anything, and moves on to the next key only if it did not. Workers that run the same
-// operation concurrently use the same keys, and Stripe executes one request for each. If no answer arrives, the outcome
-// is unknown, and the next attempt reaches the same key.
+// Stripe saves the first response for each idempotency key for a day, even an error. A failed operation can therefore
+// be retried only with a new key. All workers try the same sequence of keys, starting from the first, and Stripe
+// executes at most one request per key. When Stripe replays a saved error, runOnce checks whether the failed request
+// took effect anyway, and tries the next key only if it did not. When no response arrives, runOnce returns an error,
+// and the caller's retry ends up at the same key.
 //
-// After a day Stripe forgets the keys. Callers therefore set lookFirst, which reads the state before the first call,
-// unless all earlier attempts are more recent than that.
+// Set lookFirst if an earlier attempt may be so old that Stripe has forgotten its key. runOnce then checks whether the
+// operation has already taken effect before sending it.
 func runOnce[T any](ctx context.Context, c *Client, lookFirst bool, l operation[T]) (T, error) {
 	var none T
 	if lookFirst {
@@ -71,7 +72,7 @@ func runOnce[T any](ctx context.Context, c *Client, lookFirst bool, l operation[
 	return none, &payment.Error{Kind: payment.Unknown, Op: l.op, Message: "Stripe has stored an error for every key of this operation; repeat it after a day, when Stripe has deleted them"}
 }
 
-// Create creates the payment with this key, or returns it if it exists.
+// Create creates the payment for in.Key, or returns it if it already exists.
 func (c *Client) Create(ctx context.Context, in payment.Intent) (payment.Payment, error) {
 	const op = "create"
 	if err := in.Key.Check(); err != nil {
@@ -166,8 +167,8 @@ func (c *Client) Void(ctx context.Context, act payment.Operation) (payment.Payme
 	})
 }
 
-// finish moves a payment from the state "from" to the final state "to". If from is 0, any state that is neither final
-// nor processing is accepted.
+// finish implements Capture and Void: it uses call to take a payment from status "from" to the final status "to". If
+// from is 0, the payment may start in any status except captured, cancelled or processing.
 func (c *Client) finish(ctx context.Context, op string, act payment.Operation, to, from payment.Status, call func(key string) (*api.PaymentIntent, error)) (payment.Payment, error) {
 	if err := checkRef(op, act.Payment); err != nil {
 		return payment.Payment{}, err
@@ -197,8 +198,8 @@ func (c *Client) finish(ctx context.Context, op string, act payment.Operation, t
 	})
 	var e *payment.Error
 	if errors.As(err, &e) && e.Kind == payment.WrongState && e.Payment == nil {
-		// Stripe refused the call because of the payment's state, but the state read afterwards allows it. The payment
-		// must be changing, so retry.
+		// Stripe said that the payment's state forbids the call, yet the state that we read afterwards allows it. The
+		// state must have changed in between, so return an error that the caller will retry.
 		e.Kind = payment.Busy
 	}
 	return moved, err

@@ -13,8 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// webhookBytesMax is the maximum size of a webhook's body. Stripe's largest events of the relevant types have about 10
-// KiB.
+// webhookBytesMax limits the size of a webhook's body. The largest webhooks that holdfast uses are about 10 KiB.
 const webhookBytesMax = 1 << 20
 
 // webhookEvent holds the few webhook fields that holdfast reads. They are the same in every version of Stripe's API, so
@@ -23,11 +22,11 @@ type webhookEvent struct {
 	ID       string          `json:"id"`
 	Type     string          `json:"type"`
 	Livemode *bool           `json:"livemode"`
-	Created  json.RawMessage `json:"created"` // Unix seconds, or RFC 3339 in events that do not embed their object
+	Created  json.RawMessage `json:"created"` // Unix seconds, or RFC 3339 in Stripe's "thin" events
 	Data     struct {
 		Object json.RawMessage `json:"object"`
 	} `json:"data"`
-	Related struct { // set only in events that do not embed their object
+	Related struct { // set only in "thin" events, which name the changed object instead of including it
 		ID   string `json:"id"`
 		Type string `json:"type"`
 	} `json:"related_object"`
@@ -94,8 +93,8 @@ func (e *webhookEvent) created() (at time.Time) {
 	return at.UTC()
 }
 
-// signedInFuture reports whether a signature's time is in the future. The library accepts those, but such a webhook could be
-// replayed until then.
+// signedInFuture reports whether the timestamp in a Stripe-Signature header is too far in the future. stripe-go rejects
+// only old timestamps, so an attacker could otherwise replay such a webhook until its timestamp became old.
 func (c *Client) signedInFuture(signature string) bool {
 	for part := range strings.SplitSeq(signature, ",") {
 		if t, ok := strings.CutPrefix(part, "t="); ok {

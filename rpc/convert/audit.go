@@ -7,10 +7,11 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// auditPageBytes is the size at which a page is flushed. A single record can be up to four times as large.
+// auditPageBytes is the size at which a page of audit records is sent. Records are never split, so a page can be
+// larger: one record can take up to 2 MiB.
 const auditPageBytes = 512 << 10
 
-// Audit sends the records of an event, or of all events if event is 0, in pages.
+// Audit sends an event's audit records in pages. If event is 0, it sends the records of all events.
 func Audit(records []*audit.Record, event holdfast.EventID, logPosition *api.LogPosition, send func(*api.AuditPage) error) error {
 	page, bytes := &api.AuditPage{LogPosition: logPosition}, 0
 	for _, r := range records {

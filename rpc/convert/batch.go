@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// OpenedBatch is what a server needs to know about a batch.
+// OpenedBatch summarizes a batch of commands that OpenBatch has validated.
 type OpenedBatch struct {
 	Count    int  // number of commands
 	Priority bool // all commands are high-priority: see command.Kind.Priority

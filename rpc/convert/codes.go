@@ -24,8 +24,8 @@ func Codes(view *fsm.StateView, event holdfast.EventID, logPosition *api.LogPosi
 	return send(page)
 }
 
-// FindCode returns a page with the code that the request names. It is empty if there is none. The caller sets the log
-// position.
+// FindCode looks up the access code in q. It returns a page with just that code, or an empty page if the code does not
+// exist. The caller must fill in the page's LogPosition.
 func FindCode(m *fsm.Machine, q *api.CodesRequest) (*api.CodePage, error) {
 	id, err := ID[holdfast.AccessCode]("code", q.GetCode())
 	if err != nil {

@@ -10,7 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// EventView is an event with its queue, if it has one, and the payment accounts that settlement workers serve.
+// EventView holds the data for an api.Event message: the event, its queue (nil if it has none), and the payment
+// provider accounts for which frontends currently run captures and refunds.
 type EventView struct {
 	fsm.EventView
 	Queue           *fsm.QueueView
@@ -25,7 +26,7 @@ func FindQueue(m *fsm.Machine, id holdfast.EventID) *fsm.QueueView {
 	return nil
 }
 
-// QueueSummary converts the public state of a queue. It returns nil for nil.
+// QueueSummary converts the public part of a queue's state to its API message. It returns nil if v is nil.
 func QueueSummary(v *fsm.QueueView) *api.QueueSummary {
 	if v == nil {
 		return nil
@@ -44,7 +45,7 @@ func QueueSummary(v *fsm.QueueView) *api.QueueSummary {
 	return s
 }
 
-// QueueState reads and converts the full state of an event's queue. The caller sets the log position.
+// QueueState returns the full state of an event's queue as an API message. The caller must fill in its LogPosition.
 func QueueState(m *fsm.Machine, id holdfast.EventID) (*api.QueueState, error) {
 	v := FindQueue(m, id)
 	if v == nil {
@@ -53,15 +54,15 @@ func QueueState(m *fsm.Machine, id holdfast.EventID) (*api.QueueState, error) {
 	return Queue(v), nil
 }
 
-// Queue converts the full state of a queue, without the log position.
+// Queue converts the full state of a queue to its API message, leaving LogPosition unset.
 func Queue(v *fsm.QueueView) *api.QueueState {
 	return &api.QueueState{Summary: QueueSummary(v), Counts: v.Counts[:], JoinBatches: v.JoinBatches, OpenedMs: v.OpenedMs, FallbackAtMs: v.FallbackAt, Fallback: v.Fallback,
 		Rate: v.Rate, Target: v.Target, BusyPermille: uint32(v.BusyPermille), ProviderPerMinute: v.ProviderPerMinute, ShowPermille: v.ShowPermille,
 		UnitsPerHoldMilli: v.UnitsPerHoldMilli, PayPermille: v.PayPermille, SessionMeanMs: v.SessionMeanMs}
 }
 
-// FindQueueEntry reads and converts a queue entry, if the proof in the request is valid. The caller sets the log
-// position.
+// FindQueueEntry returns a visitor's entry in the waiting room as an API message. q must contain a valid Merkle proof
+// that the visitor joined. The caller must fill in the message's LogPosition.
 func FindQueueEntry(m *fsm.Machine, q *api.QueueEntryRequest) (*api.QueueEntry, error) {
 	if len(q.GetKey()) != len(holdfast.QueueKey{}) {
 		return nil, &holdfast.Error{Kind: holdfast.Invalid, Field: "key", Message: "must have 32 bytes"}
@@ -83,15 +84,15 @@ func FindQueueEntry(m *fsm.Machine, q *api.QueueEntryRequest) (*api.QueueEntry, 
 	return QueueEntry(v, m.Clock()), nil
 }
 
-// QueueEntry converts a queue entry to its API message. The remaining time is computed from now, the current hold
-// clock.
+// QueueEntry converts a visitor's entry in the waiting room to its API message. The parameter now is the current hold
+// clock, which is needed to compute the remaining time.
 func QueueEntry(v fsm.QueueEntryView, now holdfast.Clock) *api.QueueEntry {
 	return &api.QueueEntry{Number: uint32(v.Number), State: uint32(v.State), Drawn: v.Drawn, Position: uint32(v.Position), CalledUpTo: uint32(v.CalledUpTo),
 		Ahead: v.Ahead, UntilUs: uint64(v.Until), RemainingMs: remaining(now, v.Until), Requeues: uint32(v.MissedTurns),
 		Waitlist: v.Waitlist, WaitlistRank: v.Rank}
 }
 
-// FindVisitor reads and converts a buyer's session. The caller sets the log position.
+// FindVisitor returns a buyer's shopping session as an API message. The caller must fill in its LogPosition.
 func FindVisitor(m *fsm.Machine, q *api.VisitorRequest) (*api.QueueVisitor, error) {
 	buyer, err := ID[holdfast.BuyerID]("buyer", q.GetBuyer())
 	if err != nil {
@@ -104,7 +105,8 @@ func FindVisitor(m *fsm.Machine, q *api.VisitorRequest) (*api.QueueVisitor, erro
 	return Visitor(v, m.Clock()), nil
 }
 
-// Visitor converts a buyer's session to its API message. Remaining times are computed from now, the current hold clock.
+// Visitor converts a buyer's shopping session to its API message. The parameter now is the current hold clock, which is
+// needed to compute the remaining times.
 func Visitor(v fsm.VisitorView, now holdfast.Clock) *api.QueueVisitor {
 	a := &api.QueueVisitor{Number: uint32(v.Number), State: uint32(v.State), Position: uint32(v.Position), SessionUs: uint64(v.Session),
 		SessionMs: remaining(now, v.Session), LatestUs: uint64(v.Latest), LatestMs: remaining(now, v.Latest),
@@ -123,7 +125,7 @@ func remaining(now, until holdfast.Clock) uint64 {
 // recordPartBytes is the size of the chunks in which DrawRecord streams a record.
 const recordPartBytes = 64 << 10
 
-// DrawRecord sends the public record of an event's draw, in parts.
+// DrawRecord streams the public record from which anyone can verify the draw of an event's waiting room.
 func DrawRecord(view *fsm.StateView, id holdfast.EventID, send func(*api.DrawRecordPart) error) error {
 	record, ok := view.DrawRecord(id)
 	if !ok {

@@ -20,7 +20,8 @@ func Sales(e EventView, view *fsm.StateView, at *api.LogPosition) (*api.SalesFig
 		return nil, err
 	}
 	minute, day := int64(-1), ""
-	// The pacer pauses to leave CPU time for claims. It stops pausing after 5 s, because clients wait only 10 s.
+	// pacer.Step sleeps now and then, so that this long computation leaves CPU time for ticket sales. It stops sleeping
+	// after 5 s, because the client times out after 10 s.
 	pacer := pace.Pacer{Limit: 5 * time.Second}
 	tally := view.Sales(e.ID, layout, func(ms int64) string {
 		pacer.Step()
@@ -51,7 +52,9 @@ func ReportPages(ctx context.Context, view *fsm.StateView, q *api.ReportOrdersRe
 			return err
 		}
 		pages.Step()
-		search = pace.Pacer{Limit: time.Second} // stop pausing after 1 s: clients wait only 3 s for a page
+		// The search for the next page sleeps now and then to save CPU time, but only during its first second, because
+		// the client waits just 3 s for each page.
+		search = pace.Pacer{Limit: time.Second}
 		if personOf == nil {
 			return send(&api.ReportPage{Page: orders})
 		}
@@ -72,7 +75,7 @@ func ReportPages(ctx context.Context, view *fsm.StateView, q *api.ReportOrdersRe
 	})
 }
 
-// PersonKeys reads several keys from the store of one member.
+// PersonKeys fetches several encryption keys for buyers' personal data from one member's key store.
 func PersonKeys(ctx context.Context, store api.PersonsServer,
 	q *api.PersonKeysRequest) (*api.PersonKeysResponse, error) {
 	const keysMax = 1000

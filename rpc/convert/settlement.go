@@ -32,10 +32,10 @@ func Effects(views []fsm.EffectView) []*api.Effect {
 	return all
 }
 
-// effectsMax is the maximum number of effects in one answer, at a few hundred bytes each.
+// effectsMax limits the page size of EffectPage. Each item takes a few hundred bytes.
 const effectsMax = 4096
 
-// EffectPage returns one page of a shard's effects, ordered by number.
+// EffectPage returns one page of a shard's effects (unfinished tasks such as captures and refunds), ordered by id.
 func EffectPage(view *fsm.StateView, q *api.EffectsRequest, logPosition *api.LogPosition) *api.EffectsResponse {
 	most := int(min(cmp.Or(q.GetMax(), effectsMax), effectsMax))
 	views := view.Effects(holdfast.EffectID(q.GetFrom()), most+1)
@@ -51,8 +51,8 @@ func EffectPage(view *fsm.StateView, q *api.EffectsRequest, logPosition *api.Log
 // pagePayments is the number of payments per page. It keeps a page well below gRPC's flow-control window.
 const pagePayments = 1000
 
-// Payments sends all payments of an event in pages. Even without payments it sends one page, with the ledger. It
-// returns an error if the event does not exist, or if send fails.
+// Payments sends all payments of an event in pages. It always sends at least one page, so that the client gets the
+// event's ledger (its money totals). It returns an error if the event does not exist, or if send fails.
 func Payments(view *fsm.StateView, id holdfast.EventID, cluster string, logPosition *api.LogPosition, send func(*api.PaymentPage) error) error {
 	currency, ok := view.Currency(id)
 	if !ok {
@@ -91,8 +91,8 @@ func Ledger(l fsm.Ledger, currency holdfast.Currency) *api.Ledger {
 		RefundedMinor: l.Refunded, ChargedBackMinor: l.ChargedBack, OverdrawnMinor: l.Overdrawn, UnpaidMinor: l.Unpaid, OutsideMinor: l.Outside}
 }
 
-// Quote computes the price of a hold. If a payment for the hold would be refused, the response gives the reason and the
-// error is nil. The caller sets the log position and the cluster.
+// Quote computes the price of a hold. If the hold cannot be paid for, the reason is in the response rather than in the
+// error. The caller must fill in the response's log position and cluster name.
 func Quote(m *fsm.Machine, q *api.QuoteRequest) (*api.QuoteResponse, error) {
 	hold, err := ID[holdfast.HoldID]("hold", q.GetHold())
 	if err != nil {
@@ -134,7 +134,7 @@ func lineItems(lines []command.LineItem) (all []*api.LineItem) {
 	return all
 }
 
-// LeaseQuery decodes a worker's request for effects.
+// LeaseQuery validates and decodes a worker's request for tasks from the outbox, such as captures and refunds.
 func LeaseQuery(q *api.LeaseRequest) (outbox.Query, error) {
 	if n := len(q.GetWorker()); n == 0 || n > workerBytesMax {
 		return outbox.Query{}, &holdfast.Error{Kind: holdfast.Invalid, Field: "worker", Message: fmt.Sprintf("the worker's name has %d bytes; 1 to %d are allowed", n, workerBytesMax)}
@@ -152,7 +152,7 @@ func LeaseQuery(q *api.LeaseRequest) (outbox.Query, error) {
 // workerBytesMax is the maximum length of a worker's name.
 const workerBytesMax = 256
 
-// GrantQuery decodes a request for permits to call a payment provider.
+// GrantQuery validates and decodes a frontend's request for a share of the payment provider's rate limit.
 func GrantQuery(q *api.GrantRequest) (outbox.PermitRequest, error) {
 	if n := len(q.GetAccount()); n > holdfast.NameBytesMax {
 		return outbox.PermitRequest{}, &holdfast.Error{Kind: holdfast.Invalid, Field: "account", Message: fmt.Sprintf("the account has %d bytes; the maximum is %d", n, holdfast.NameBytesMax)}
@@ -164,7 +164,7 @@ func GrantQuery(q *api.GrantRequest) (outbox.PermitRequest, error) {
 	return ask, nil
 }
 
-// GrantAnswer converts granted permits to an API response.
+// GrantAnswer builds the API response that tells a frontend how many calls it may make to the payment provider.
 func GrantAnswer(g outbox.Granted) *api.GrantResponse {
 	return &api.GrantResponse{Granted: g.Permits[:], ValidMs: millis(g.ValidFor), AgainMs: millis(g.RetryAfter)}
 }

@@ -18,8 +18,8 @@ import (
 // Domain is the domain of every google.rpc.ErrorInfo that holdfast sends.
 const Domain = "holdfast"
 
-// codesByKind maps every kind to a gRPC code. Proxies use the code; clients use the ErrorInfo, whose reason is the
-// kind's name.
+// codesByKind maps each error kind to a gRPC status code, for generic tools such as proxies. Several kinds share a
+// code, so holdfast's client reads the exact kind from the ErrorInfo attached to the status.
 var codesByKind = map[holdfast.Kind]codes.Code{
 	holdfast.Invalid:     codes.InvalidArgument,
 	holdfast.NotFound:    codes.NotFound,
@@ -33,8 +33,8 @@ var codesByKind = map[holdfast.Kind]codes.Code{
 	holdfast.Internal:    codes.Internal,
 }
 
-// Status converts an error to a gRPC status. The end of the call's context becomes Canceled or DeadlineExceeded, an
-// error that is not a *holdfast.Error becomes Internal, and nil stays nil.
+// Status converts an error to a gRPC status, or returns nil if err is nil. Context errors get the code Canceled or
+// DeadlineExceeded. Any other error that is not a *holdfast.Error gets the code Internal.
 func Status(err error) error {
 	if err == nil {
 		return nil
@@ -67,7 +67,7 @@ func Status(err error) error {
 	return s.Err()
 }
 
-// Failure converts an error to the message used in streams.
+// Failure converts an error to an api.Failure message, which reports a failed batch without ending the gRPC stream.
 func Failure(err error) *api.Failure {
 	var e *holdfast.Error
 	if !errors.As(err, &e) {

@@ -13,7 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// LogPosition converts a log position. On the wire, MaxUint32 ms stands for a member that never heard from a leader.
+// LogPosition converts a log position to its API message. A negative s.Stale means that the member has never heard from
+// a leader, and is sent as math.MaxUint32.
 func LogPosition(s holdfast.LogPosition) *api.LogPosition {
 	ms := millis(s.Stale)
 	if s.Stale < 0 {
@@ -47,8 +48,8 @@ func Event(e EventView, logPosition *api.LogPosition) *api.Event {
 		Holds: uint32(e.Holds), Orders: uint32(e.Orders), Waitlist: uint32(e.Waitlist), Queue: QueueSummary(e.Queue), Prices: e.Prices}
 }
 
-// FindHold reads and converts a hold. For a released or expired hold, it returns only how the hold ended. The caller
-// sets the log position.
+// FindHold returns a hold as an API message. For a released or expired hold, the message says only how the hold ended.
+// The caller must fill in the message's LogPosition.
 func FindHold(m *fsm.Machine, id holdfast.HoldID, cluster string) (*api.Hold, error) {
 	h, ok := m.Hold(id)
 	if !ok {
@@ -67,7 +68,8 @@ func FindHold(m *fsm.Machine, id holdfast.HoldID, cluster string) (*api.Hold, er
 	return out, nil
 }
 
-// Hold converts a hold to its API message. The remaining time is computed from now, the current hold clock.
+// Hold converts a hold to its API message. The parameter now is the current hold clock, which is needed to compute the
+// remaining time.
 func Hold(h fsm.HoldView, now holdfast.Clock) *api.Hold {
 	return &api.Hold{Id: h.ID[:], Event: uint32(h.Event), Buyer: h.Buyer[:], State: uint32(h.State),
 		Seats: Seats(h.Seats), Prices: seatPrices(h.Prices), AmountMinor: h.Amount.AmountMinor, Currency: string(h.Amount.Currency),
@@ -75,7 +77,7 @@ func Hold(h fsm.HoldView, now holdfast.Clock) *api.Hold {
 		Extended: h.Extended}
 }
 
-// FindOrder reads and converts an order. The caller sets the log position.
+// FindOrder returns an order as an API message. The caller must fill in its LogPosition.
 func FindOrder(m *fsm.Machine, id holdfast.OrderID) (*api.Order, error) {
 	o, ok := m.Order(id)
 	if !ok {
@@ -84,7 +86,7 @@ func FindOrder(m *fsm.Machine, id holdfast.OrderID) (*api.Order, error) {
 	return Order(o), nil
 }
 
-// Order converts an order, without the log position.
+// Order converts an order to its API message, leaving LogPosition unset.
 func Order(o fsm.OrderView) *api.Order {
 	m := &api.Order{EventVersion: o.EventVersion, Serial: uint32(o.Serial),
 		Id: o.ID[:], Event: uint32(o.Event), Buyer: o.Buyer[:], Seats: Seats(o.Seats), Prices: seatPrices(o.Prices),
@@ -110,8 +112,8 @@ func Order(o fsm.OrderView) *api.Order {
 // ordersPerPage is kept small, so that encoding or decoding a page does not occupy a CPU long enough to delay claims.
 const ordersPerPage = 128
 
-// Orders sends the orders of an event in pages, filtered by the request's contact and access code if they are set. It
-// returns an error if the event does not exist, or if send fails.
+// Orders sends the orders of an event in pages. If q has a contact (a hashed email address) or an access code, only
+// matching orders are sent. It returns an error if the event does not exist, or if send fails.
 func Orders(view *fsm.StateView, q *api.OrdersRequest, logPosition *api.LogPosition, send func(*api.OrderPage) error) error {
 	id, contact := holdfast.EventID(q.GetEvent()), q.GetContact()
 	var withCode map[holdfast.HoldID]bool
@@ -143,7 +145,7 @@ func Orders(view *fsm.StateView, q *api.OrdersRequest, logPosition *api.LogPosit
 	return send(page)
 }
 
-// SeatMap reads and converts the state of every unit.
+// SeatMap returns the state of every seat of an event as an API message.
 func SeatMap(view *fsm.StateView, id holdfast.EventID, logPosition *api.LogPosition) (*api.SeatMap, error) {
 	states, revision, ok := view.Seats(id)
 	if !ok {
@@ -152,8 +154,8 @@ func SeatMap(view *fsm.StateView, id holdfast.EventID, logPosition *api.LogPosit
 	return &api.SeatMap{LogPosition: logPosition, Revision: uint64(revision), States: states}, nil
 }
 
-// Events converts the directory's events to an API response. The directory knows each event only as it was created, so
-// the listing callback supplies the current title and whether the event is published.
+// Events converts the directory shard's list of events to an API response. The directory does not see later edits to an
+// event, so the listing callback supplies the current title and whether the event is published.
 func Events(all []directory.Assignment, listing func(directory.Assignment) (title string, published bool)) *api.ListEventsResponse {
 	answer := &api.ListEventsResponse{Events: make([]*api.EventSummary, 0, len(all))}
 	for _, a := range all {
