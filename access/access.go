@@ -1,5 +1,6 @@
-// Package access holds the permission table, with one row for each RPC and for each kind of command in a batch. Nodes
-// enforce it for every connection with TLS. Without TLS a node serves only its own machine, and refuses nothing.
+// Package access holds the permission table, which says which roles may call each RPC and send each kind of command.
+// Nodes enforce it on every TLS connection. A node without TLS accepts only local connections, and does not check
+// permissions.
 package access
 
 import (
@@ -12,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/identity"
 )
 
-// roles is a bit set of program roles and user roles.
+// roles is a set of roles, with one bit for each. It covers both programs (such as frontends) and human users.
 type roles uint16
 
 const (
@@ -34,7 +35,7 @@ const (
 	users       = owner | boxOffice | checkIn | viewer | support | auditor
 )
 
-// programs and people list the roles with their names, in the order of the documentation.
+// programs and people give the name of each role, in the order in which docs/security.md lists them.
 var (
 	programs = []namedRole{{edge, "edge"}, {settlement, "settlement"}, {operator, "operator"}, {member, "member"}}
 	people   = []namedRole{{owner, "owner"}, {boxOffice, "box-office"}, {checkIn, "check-in"}, {viewer, "viewer"}, {support, "support"}, {auditor, "auditor"}}
@@ -90,9 +91,9 @@ var methods = map[string]roles{
 	"/holdfast.v1.Events/Seats":    frontends | users,
 	"/holdfast.v1.Events/GetHold":  frontends | users,
 	"/holdfast.v1.Events/GetOrder": frontends | users,
-	// CheckAllOrders further restricts edge frontends to the orders of one buyer at a time.
+	// Edge frontends may list only one buyer's orders, not everyone's: see CheckAllOrders.
 	"/holdfast.v1.Events/Orders": frontends | users&^checkIn,
-	// CheckAllCodes further restricts edge frontends to looking up one code at a time.
+	// Edge frontends may look up a single access code, but not list them all: see CheckAllCodes.
 	"/holdfast.v1.Events/Codes":            frontends | owner | auditor,
 	"/holdfast.v1.Events/Watch":            frontends | users,
 	"/holdfast.v1.Events/Audit":            operator | owner | auditor,
@@ -193,8 +194,8 @@ func CheckMethod(caller Caller, method string) error {
 	return denied(caller, "call "+method)
 }
 
-// CheckEvent returns an error if the caller is a user outside the organization that owns the event. organization is
-// empty if the event has none. Programs may see all events.
+// CheckEvent returns an error if the caller is a user who does not belong to the given organization, which is the owner
+// of an event ("" if the event has no owner). A program that acts for itself may access every event.
 func CheckEvent(caller Caller, organization string) error {
 	if caller.User.Role != holdfast.NoRole && caller.User.Organization != organization {
 		return denied(caller, "see or change events of other organizations")
@@ -202,8 +203,8 @@ func CheckEvent(caller Caller, organization string) error {
 	return nil
 }
 
-// CheckBatch returns an error if a caller may not send one of the commands. organizationOf finds the organization of an
-// event. The batch must have been checked by command.Decoder.CheckBatch.
+// CheckBatch returns an error if the batch contains a command that the caller may not send. The organizationOf callback
+// looks up the owner of an event. The batch must be well-formed, as checked by command.Decoder.CheckBatch.
 func CheckBatch(caller Caller, d *command.Decoder, batch []byte, organizationOf func(holdfast.EventID) (string, error)) error {
 	role := caller.role()
 	for len(batch) > 0 {
@@ -230,9 +231,9 @@ func CheckBatch(caller Caller, d *command.Decoder, batch []byte, organizationOf 
 	return nil
 }
 
-// checkSale returns an error if the caller may not make this kind of sale. Edge frontends may not sell against a
-// payment, because they cannot verify it with the provider. Only operators, owners and box office staff may sell by
-// invoice.
+// checkSale returns an error if the caller may not make this kind of sale. Edge frontends may not complete a paid sale,
+// because they cannot verify the payment with the payment provider. Only operators, owners and box office staff may
+// sell by invoice.
 func checkSale(caller Caller, kind command.SaleKind) error {
 	switch role := caller.role(); {
 	case kind == command.SoldByPayment && role&settlements == 0:
@@ -286,8 +287,8 @@ func CheckAllCodes(caller Caller) error {
 	return nil
 }
 
-// IsBuyerCommand reports whether frontends send this command on behalf of buyers. All other commands are logged with
-// their author.
+// IsBuyerCommand reports whether cmd is one that frontends send on behalf of buyers, such as a hold. For all other
+// commands, the node records who sent them.
 func IsBuyerCommand(cmd []byte) bool {
 	return commands[command.KindOf(cmd)]&edge != 0 && command.SaleKindOf(cmd) != command.SoldByInvoice
 }
@@ -295,7 +296,8 @@ func IsBuyerCommand(cmd []byte) bool {
 // IsStaff reports whether the caller is a user or an operator, and not a frontend that acts for buyers.
 func (c Caller) IsStaff() bool { return c.role()&(users|operator) != 0 }
 
-// LocalAuthor is the author that the audit log names in clusters without certificates, which run on one machine.
+// LocalAuthor is recorded in the audit log as the author of a change when the cluster runs without certificates. Such a
+// cluster accepts only local callers and cannot identify them.
 const LocalAuthor = "local"
 
 func denied(caller Caller, what string) error {

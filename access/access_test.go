@@ -53,7 +53,7 @@ func TestEveryCommandHasARow(t *testing.T) {
 	}
 }
 
-// bare returns a command that has only a header, which is enough to authorize most kinds.
+// bare returns an encoded command that consists of a header only. For most kinds, the access check reads nothing else.
 func bare(kind command.Kind) []byte {
 	b := binary.LittleEndian.AppendUint16(nil, 21)
 	if kind.Long() {
@@ -67,7 +67,8 @@ func TestBatchIsRefusedForOneForbiddenCommand(t *testing.T) {
 	for _, row := range Commands() {
 		kind := kindNamed(t, row.Name)
 		if kind == command.KindSell || kind == command.KindPutUser || kind == command.KindAssignEvent {
-			continue // these kinds cannot be authorized from the header alone
+			// Skip these kinds: their access check reads the command's body, which bare omits.
+			continue
 		}
 		for _, caller := range everybody() {
 			batch := bare(kind)
@@ -129,7 +130,8 @@ func TestOnlyVerifiedPaymentsBuy(t *testing.T) {
 	var d command.Decoder
 	sale := func(kind command.SaleKind, key holdfast.IdempotencyKey) []byte {
 		c := command.Sell{SaleKind: kind, Amount: holdfast.Money{Currency: "eur"}}
-		// A key shifts SaleKind in the encoded command; the access check must find it either way.
+		// An idempotency key changes the offset of SaleKind in the encoded command. The access check must find SaleKind
+		// both with and without a key.
 		c.IdempotencyKey = key
 		if kind == command.SoldByPayment {
 			c.Attempt, c.Payment = 1, "pi_1"

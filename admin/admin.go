@@ -93,8 +93,9 @@ func (s *Server) Close() error {
 func handler(cfg Config) http.Handler {
 	mux := http.NewServeMux()
 	free := make(chan struct{}, connsMax)
-	// operators restricts a handler to operators; monitors may also read /metrics. TLS has already refused certificates
-	// of other roles. Without TLS no check is needed, because the server then listens only on loopback.
+	// operators wraps a handler so that it requires an operator's certificate. For /metrics any certificate is enough,
+	// because the TLS handshake accepts only those of operators and monitors. Without TLS nothing is checked, because
+	// the server then listens only on loopback.
 	operators := func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if cfg.Identity != nil && (len(r.TLS.PeerCertificates) == 0 ||

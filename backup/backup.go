@@ -34,7 +34,7 @@ type Manifest struct {
 	Format  int       `json:"format"`
 	Name    string    `json:"name"`
 	Cluster string    `json:"cluster"`
-	Since   time.Time `json:"since"` // a restore can go back to any time from Since to Time
+	Since   time.Time `json:"since"` // earliest time to which this backup can be restored
 	Time    time.Time `json:"time"`  // the backup contains everything that was acknowledged before this time
 	Files   []File    `json:"files"` // one per shard, in shard order
 }
@@ -105,8 +105,8 @@ func List(ctx context.Context, from Location) (all []Manifest, err error) {
 	return all, nil
 }
 
-// Find returns the backup with the given name. If name is empty, it returns the first backup that covers the time at.
-// If at is zero too, it returns the latest.
+// Find returns the backup with the given name. If name is empty, it returns the oldest backup made at or after the
+// given time. If that time is zero too, it returns the latest backup.
 func Find(ctx context.Context, from Location, name string, at time.Time) (Manifest, error) {
 	all, err := List(ctx, from)
 	if err != nil {
@@ -124,7 +124,7 @@ func unavailable(err error) error {
 	return &holdfast.Error{Kind: holdfast.Unavailable, Op: "backup", Message: "the location of the backups cannot be used", Err: err}
 }
 
-// readErased returns the list of erased holds.
+// readErased returns the ids of the holds whose personal data has been erased, from the list stored with the backups.
 func readErased(ctx context.Context, from Location) (holds []holdfast.HoldID, err error) {
 	content, err := from.Get(ctx, erasedName, 0)
 	if errors.Is(err, fs.ErrNotExist) {

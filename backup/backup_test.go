@@ -74,7 +74,7 @@ func start(t testing.TB, cfg node.Config) server {
 var hall = command.EventSpec{Name: "hall", Title: "Hall", Currency: "eur", Tiers: []command.Tier{{Name: "all", PriceMinor: 1000}},
 	Sections: []command.Section{{Name: "floor", Rows: []command.Row{{Label: "A", First: 1, Seats: 20, Tier: holdfast.AnyTier}}}}}
 
-// sell sells a seat by invoice, and stores a key to the buyer's personal data.
+// sell sells a seat by invoice, and stores an encryption key for the buyer's personal data.
 func (s server) sell(t testing.TB, buyer byte, seat holdfast.SeatIndex) holdfast.HoldID {
 	t.Helper()
 	event, ctx := client.Named("hall"), t.Context()
@@ -120,7 +120,7 @@ func (s *storage) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.Handler.ServeHTTP(w, r)
 }
 
-// newBucket returns an S3 server with a bucket, and the address of a location in it.
+// newBucket starts an in-memory S3 server with one bucket. It returns the server and an s3:// address for backup.Open.
 func newBucket(t testing.TB) (*storage, string) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "test")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "test")
@@ -219,7 +219,8 @@ func TestAddedShardIsRestored(t *testing.T) {
 	}
 	time.Sleep(20 * time.Millisecond)
 	before := time.Now()
-	// A restore replays the directory two seconds further than the other shards, so add the shard later than that.
+	// A restore replays the event directory up to two seconds past the requested time. Wait longer than that, so that a
+	// restore to the time noted above does not include AddShard.
 	time.Sleep(2100 * time.Millisecond)
 	if shard, err := s.AddShard(t.Context()); err != nil || shard != 2 {
 		t.Fatalf("shard %s, %v", shard, err)
@@ -339,7 +340,8 @@ func checkRestored(t *testing.T, s server, want []holdfast.SeatIndex, kept, eras
 	}
 }
 
-// breakDownloads cuts off the first download of each file after a few bytes.
+// breakDownloads returns a fault that cuts off each download of a shard's file after 300 bytes. Resumed downloads,
+// which have a Range header, are not affected.
 func breakDownloads() func(http.ResponseWriter, *http.Request) http.ResponseWriter {
 	return func(w http.ResponseWriter, r *http.Request) http.ResponseWriter {
 		if r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, ".age") && strings.Contains(r.URL.Path, "shard") && r.Header.Get("Range") == "" {
@@ -363,8 +365,8 @@ func (w *cutWriter) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// damagedLocation stores wrong bytes. Servers that do not understand S3's signed upload chunks do this: they store the
-// signatures as part of the file.
+// damagedLocation corrupts every file that it stores. It imitates an S3 server that does not understand signed upload
+// chunks, and therefore stores the signatures as part of the file.
 type damagedLocation struct{ backup.Location }
 
 func (d damagedLocation) Put(ctx context.Context, name string, content io.Reader) error {

@@ -34,8 +34,9 @@ type Options struct {
 // PersonalKeepDefault is the default retention period for backups of personal-data keys.
 const PersonalKeepDefault = 7 * 24 * time.Hour
 
-// Create makes a backup of a running cluster. It includes everything that was acknowledged before the call. Each file
-// is read back and compared before the backup counts as complete. Then older backups are deleted.
+// Create backs up a running cluster. The backup includes every change that was acknowledged before the call. It counts
+// as complete only after each file has been read back and its checksum verified. Finally, Create deletes old backups
+// according to the options.
 func Create(ctx context.Context, c *client.Client, to Location, o Options) (m Manifest, err error) {
 	before, err := List(ctx, to)
 	if err != nil {
@@ -82,15 +83,16 @@ func Create(ctx context.Context, c *client.Client, to Location, o Options) (m Ma
 	return m, deleteOld(ctx, to, now, o)
 }
 
-// copyShards stores the archives of all shards. since holds the log index at which the previous backup of each shard
-// ends.
+// copyShards copies the archive of every shard to the backup location. The since map gives, for each shard, the log
+// index at which the previous backup ended.
 func copyShards(ctx context.Context, c *client.Client, to Location, name string, routes *api.RoutesResponse,
 	since map[holdfast.ShardID]uint64, r age.Recipient) (files []File, err error) {
 	before, err := moveProgress(ctx, c, len(routes.GetShards()))
 	if err != nil {
 		return nil, err
 	}
-	// Copy the directory last, so that it lists every event found in the copies of the other shards.
+	// Sort shard 0, the event directory, to the end. If it is copied last, it lists every event that appears in the
+	// copies of the other shards.
 	shards := slices.SortedFunc(slices.Values(routes.GetShards()), func(a, b *api.Route) int {
 		return cmp.Or(cmp.Compare(min(b.GetShard(), 1), min(a.GetShard(), 1)), cmp.Compare(a.GetShard(), b.GetShard()))
 	})
@@ -172,8 +174,8 @@ func copyKeys(ctx context.Context, c *client.Client, to Location, name string, r
 	return err
 }
 
-// UpdateErased updates the list of erased holds, which is stored beside the backups. A restore repeats these erasures.
-// Call it often: if the cluster is lost, erasures after the last call are not repeated.
+// UpdateErased records in the backup location which holds have had their personal data erased, so that a restore does
+// not bring that data back. Call it often: a restore does not know about erasures made after the last call.
 func UpdateErased(ctx context.Context, c *client.Client, to Location) error {
 	known, err := readErased(ctx, to)
 	if err != nil {

@@ -30,9 +30,12 @@ type Location interface {
 	Delete(ctx context.Context, name string) error
 }
 
-// Open returns the location with this address: a path, or s3://BUCKET/PREFIX?endpoint=HOST:PORT&region=REGION. The
-// default endpoint is Amazon's. insecure=true connects without TLS, for tests. The keys come from AWS_ACCESS_KEY_ID and
-// AWS_SECRET_ACCESS_KEY, from the shared credentials file, or from the machine's role.
+// Open returns the Location for an address, which is either a folder path or a URL of this form:
+//
+//	s3://BUCKET/PREFIX?endpoint=HOST:PORT&region=REGION
+//
+// The endpoint defaults to Amazon S3. Tests can add insecure=true to connect without TLS. Credentials come from
+// AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, the shared AWS credentials file, or the machine's IAM role.
 func Open(address string) (Location, error) {
 	rest, isS3 := strings.CutPrefix(address, "s3://")
 	if !isS3 {
@@ -168,8 +171,8 @@ func (b *bucket) Get(ctx context.Context, name string, offset int64) (io.ReadClo
 	return content, err
 }
 
-// List walks the folders one by one. The library's recursive listing sends an empty delimiter, for which some servers
-// return no objects: see findings/s3-list-with-empty-delimiter.sh.
+// List descends into each subfolder itself instead of using minio's recursive listing. That listing sends an empty
+// delimiter parameter, which makes some S3 servers return no objects: see findings/s3-list-with-empty-delimiter.sh.
 func (b *bucket) List(ctx context.Context, prefix string) (names []string, err error) {
 	for object := range b.Client.ListObjects(ctx, b.name, minio.ListObjectsOptions{Prefix: b.key(prefix)}) {
 		if object.Err != nil {

@@ -28,7 +28,8 @@ func moveProgress(ctx context.Context, c *client.Client, shards int) (sum uint64
 	return sum, nil
 }
 
-// checkMoves returns an error if the states disagree about which shard owns an event. states is ordered by shard.
+// checkMoves returns an error if the restored shards disagree about which of them owns an event. The states slice is
+// indexed by shard, so states[0] is the event directory.
 func checkMoves(states []archive.State) error {
 	dir, err := directory.Restore(directory.Config{Shards: states[0].Shards}, bytes.NewReader(states[0].Snapshot))
 	if err != nil {
@@ -52,8 +53,8 @@ func checkMoves(states []archive.State) error {
 	return nil
 }
 
-// isOnOneShard follows an event's moves, starting at the shard that the directory lists, and reports whether they lead
-// to a shard that holds the event or its exported data.
+// isOnOneShard reports whether exactly one of the restored shards owns the event. It starts at the shard that the
+// directory lists, and follows the recorded moves from shard to shard until it finds the event's data.
 func isOnOneShard(a directory.Assignment, shards []*fsm.Machine) bool {
 	for at, number := a.Shard, a.Moves; ; {
 		move := shards[at].Moves().Of(a.Event)

@@ -21,8 +21,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/archive"
 )
 
-// Verify downloads a backup and compares the checksums. With a key it also replays the log of each shard and checks all
-// invariants. It needs free space in the folder for temporary files.
+// Verify downloads a backup and checks its files against the checksums in the manifest. If a decryption key is given,
+// it also unpacks each shard into the system's temporary folder, replays its log and checks all invariants.
 func Verify(ctx context.Context, from Location, m Manifest, key age.Identity) (reports []archive.Report, err error) {
 	for _, f := range m.Files {
 		if key == nil {
@@ -45,14 +45,18 @@ func Verify(ctx context.Context, from Location, m Manifest, key age.Identity) (r
 	return reports, nil
 }
 
-// In a point-in-time restore, the directory is restored to a point directoryLead later than the other shards. This
-// ensures that it lists all their events, even if the members' clocks were slightly skewed.
+// directoryLead is how far past the requested time a point-in-time restore replays the event directory. The margin
+// ensures that the directory lists every event on the other shards, even if the nodes' clocks differed slightly.
 const directoryLead = 2 * time.Second
 
-// Restore fills a node's empty data folder from a backup. at is the point in time to restore to; zero means the end of
-// the backup. personal decrypts the keys to personal data; if it is nil, names and addresses cannot be read. Erased
-// people stay erased. The node continues the cluster as its only member; others join with empty folders. Holds and
-// payments are suspended until payments are reconciled: see node.Restore.
+// Restore fills a node's empty data folder from a backup. It restores the state at the given time or, if that time is
+// zero, at the end of the backup.
+//
+// The `key` argument decrypts the shards' files, and `personal` decrypts the encryption keys of buyers' personal data.
+// If `personal` is nil, names and addresses are unreadable after the restore. Data that was erased stays erased.
+//
+// The node becomes the cluster's only member; other nodes can then join with empty data folders. Sales are suspended
+// until payments have been reconciled: see node.Restore.
 func Restore(ctx context.Context, from Location, m Manifest, at time.Time, key, personal age.Identity, cfg node.Config) error {
 	out := node.Restored{Cluster: m.Cluster}
 	var err error

@@ -17,21 +17,22 @@ import (
 // Applied is the result of ApplyEvent.
 type Applied struct {
 	EventRef
-	Version     uint32 // version of the event's description, starting at 1 for a new event
+	Version     uint32 // version of the event's spec, starting at 1 for a new event
 	LogPosition holdfast.LogPosition
 }
 
 // Plan says what ApplyEvent would do.
 type Plan struct {
 	Current Event             // the event as it is now; its ID is 0 if it does not exist yet
-	Next    command.EventSpec // the description after the change
+	Next    command.EventSpec // the event's spec after the change
 	Refusal *Refusal          // why ApplyEvent would refuse the change, or nil
-	// Reallocated lists the held and sold seats that would move to another allocation. Their buyers keep them.
+	// Reallocated lists the held and sold seats that would move to another allocation (pool of seats). Their buyers
+	// would keep them.
 	Reallocated []holdfast.SeatIndex
-	// RevokedCodes counts a draft's access codes that would be revoked because the change removes their phase,
-	// allocation, price type or seat.
+	// RevokedCodes is the number of access codes that would be revoked, because the change removes the sale phase,
+	// allocation, price type or seat that they refer to. This can happen only to a draft event.
 	RevokedCodes int
-	// LostBlocks lists a draft's blocked seats that the change would remove.
+	// LostBlocks lists the blocked seats that the change would remove from a draft event.
 	LostBlocks []holdfast.SeatIndex
 }
 
@@ -63,8 +64,8 @@ func (c *Client) PlanEvent(ctx context.Context, spec command.EventSpec) (Plan, e
 	return p, err
 }
 
-// examine records in p how the change would affect seats and access codes, or why the shard would refuse it. Pass
-// refused=true if the shard has already refused the change.
+// examine completes the plan p. It adds how the planned change would affect seats and access codes, or why the shard
+// would refuse the change. Pass refused=true if the shard has already refused it.
 func (c *Client) examine(ctx context.Context, p *Plan, refused bool) error {
 	e := &p.Current
 	seats, err := c.Seats(ctx, e.EventRef)
@@ -107,17 +108,18 @@ func (c *Client) examine(ctx context.Context, p *Plan, refused bool) error {
 	return nil
 }
 
-// taken reports whether a unit is held by a buyer or sold.
+// taken reports whether seat u is held by a buyer or sold.
 func (m *SeatMap) taken(u holdfast.SeatIndex) bool {
 	return int(u) < len(m.States) && m.States[u] != holdfast.Free && m.States[u] != holdfast.Blocked
 }
 
-// Allocate atomically moves seats into an allocation, or into holdfast.Public. This changes the event's description, so
-// applying the old description again moves them back.
+// Allocate atomically moves seats into an allocation (a pool of seats set aside, for example for the press), or back to
+// holdfast.Public. Allocations are part of the event's spec, so ApplyEvent with the old spec undoes the change.
 //
-// It fails with holdfast.SeatTaken if any seat is held or sold (use ApplyEvent to move those), with holdfast.Invalid
-// for wheelchair spaces, companion seats and extras, and with holdfast.EventChanged if the description changes
-// concurrently.
+// It fails with:
+//   - holdfast.SeatTaken if any seat is held or sold (use ApplyEvent to move those);
+//   - holdfast.Invalid for wheelchair spaces, companion seats and extras such as parking;
+//   - holdfast.EventChanged if someone else changes the spec at the same time.
 func (c *Client) Allocate(ctx context.Context, event EventRef, to holdfast.AllocationIndex, seats ...holdfast.SeatIndex) error {
 	const op = "allocate"
 	e, err := c.Event(ctx, event)
@@ -141,7 +143,7 @@ func (c *Client) Allocate(ctx context.Context, event EventRef, to holdfast.Alloc
 	change := &command.CorrectEvent{Header: command.Header{Event: e.ID}, Expect: e.Version, Spec: next, KeepTaken: true}
 	_, err = c.submitToShard(ctx, op, e.EventRef, change)
 	if refused, ok := errors.AsType[*Refusal](err); ok && refused.Outcome == holdfast.SeatTaken {
-		// Add the taken seats to the refusal. If this read fails, the refusal is returned without them.
+		// Look up which seats are held or sold, so that the error can list them. If the lookup fails, it lists none.
 		states, _ := c.Seats(ctx, e.EventRef)
 		taken := e.Layout.Reallocated(&next, states.taken)
 		refused.Unavailable = taken[:min(len(taken), command.ResultSeatsMax)]
@@ -149,13 +151,14 @@ func (c *Client) Allocate(ctx context.Context, event EventRef, to holdfast.Alloc
 	return err
 }
 
-// ApplyEvent creates the event named in spec, or updates it to match spec. Applying the same description twice changes
-// nothing, so it is safe to retry after holdfast.Unknown. A new event whose Stage is command.StageDraft is private
-// until PublishEvent; an existing event keeps its stage.
+// ApplyEvent creates the event named in spec, or updates it to match spec. Applying the same spec twice changes
+// nothing, so it is safe to retry after a holdfast.Unknown error. A new event whose Stage is command.StageDraft is
+// hidden from visitors until PublishEvent is called. ApplyEvent never changes the Stage of an existing event.
 //
-// In a draft without holds or orders, everything but the name can change. After that, seats, tiers and price types can
-// be added, but removed only if no buyer has them. The payment account is fixed by the first payment. Disallowed
-// changes fail with holdfast.EventConflict, and concurrent changes with holdfast.EventChanged.
+// While the event is a draft without holds or orders, everything but its name can change. Later, seats, tiers and price
+// types can still be added, but they can be removed only if no buyer has them. The payment account cannot change after
+// the first payment. Disallowed changes fail with holdfast.EventConflict, and concurrent changes with
+// holdfast.EventChanged.
 func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applied, error) {
 	const op = "apply event"
 	if err := spec.ValidateNew(); err != nil {
@@ -164,8 +167,8 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 	ctx, cancel := context.WithDeadline(ctx, c.deadline(ctx)) // one deadline for all steps
 	defer cancel()
 
-	// The directory assigns the event's number and shard. If the name exists, the directory returns its number and
-	// shard, and ignores the new description.
+	// Ask the event directory to assign an id and a shard to the event. If an event with this name already exists, the
+	// directory returns that event's id and shard instead.
 	a, err := c.submitToShard(ctx, op, EventRef{}, &command.AssignEvent{Spec: spec})
 	if err != nil && (a.Outcome != holdfast.EventConflict || a.Event == 0) {
 		return Applied{}, err
@@ -173,8 +176,8 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 	event := EventRef{Name: spec.Name, ID: a.Event, Shard: a.Shard}
 	c.cacheEvents(event)
 
-	// Create the event on its shard. The shard's leader may already have done so after seeing the assignment; in that
-	// case this command changes nothing.
+	// Create the event on its shard. This changes nothing if the shard's leader has already noticed the new event in
+	// the directory and created it.
 	put := &command.PutEvent{Header: command.Header{Event: event.ID}, Spec: spec}
 	a, err = c.submitToShard(ctx, op, event, put)
 	if a.Outcome == holdfast.EventChanged {
@@ -186,8 +189,8 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 		next := current.successor(spec)
 		a, err = c.correctEvent(ctx, op, &current, next)
 		if a.Outcome == holdfast.EventConflict && current.isUntouched() {
-			// The event looks unused, but the shard may still have failed payments that refer to its seats by index.
-			// Retry with a description that keeps the existing seat indexes.
+			// The event looked unused, so the new spec was allowed to renumber its seats. But the shard may still store
+			// failed payments that refer to the old seat indexes. Retry with a spec that keeps those indexes.
 			a, err = c.correctEvent(ctx, op, &current, next.KeepingUnits(&current.Spec))
 		}
 	}
@@ -197,7 +200,7 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 	return Applied{EventRef: event, Version: a.Version, LogPosition: a.logPosition}, nil
 }
 
-// correctEvent replaces the event's description with next, provided that it has not changed since current was read.
+// correctEvent replaces the event's spec with `next`. It fails if the event is no longer at current.Version.
 func (c *Client) correctEvent(ctx context.Context, op string, current *Event, next command.EventSpec) (answer, error) {
 	a, err := c.submitToShard(ctx, op, current.EventRef, &command.CorrectEvent{Header: command.Header{Event: current.ID}, Expect: current.Version, Spec: next})
 	if refused := (*Refusal)(nil); errors.As(err, &refused) && refused.Outcome == holdfast.EventConflict {
@@ -212,8 +215,8 @@ func (c *Client) correctEvent(ctx context.Context, op string, current *Event, ne
 	return a, err
 }
 
-// conflict explains why the description cannot be changed to next while keeping the existing seat indexes. It returns
-// an empty field if the change is allowed.
+// conflict checks whether the event's spec can be replaced with `next` without renumbering its seats. If not, it
+// returns the offending field, the reason, and any held or sold seats that prevent the change. Otherwise field is "".
 func (e *Event) conflict(next *command.EventSpec, seats *SeatMap, refused bool) (
 	field, reason string, blockingUnits []holdfast.SeatIndex) {
 	if field, reason, blockingUnits = e.Layout.Conflict(next, seats.taken); field != "" {
@@ -227,8 +230,9 @@ func (e *Event) conflict(next *command.EventSpec, seats *SeatMap, refused bool) 
 	return field, reason, nil
 }
 
-// blockingUnits returns the held and sold units that prevent a removal because too few free units can be removed in
-// their place. The removed map gives the number of units to remove at each location, and is modified.
+// blockingUnits returns the held and sold seats that prevent a new spec from removing seats. The `removed` map says how
+// many seats the spec removes at each location, such as a general-admission section. A location with at least that many
+// free seats is not blocked. The function modifies the map.
 func (e *Event) blockingUnits(removed map[command.SeatLocation]int, seats *SeatMap) (units []holdfast.SeatIndex) {
 	for unit := range holdfast.SeatIndex(len(seats.States)) {
 		switch at := e.Layout.RemovalKey(unit); {
@@ -243,8 +247,8 @@ func (e *Event) blockingUnits(removed map[command.SeatLocation]int, seats *SeatM
 	return units[:min(len(units), command.ResultSeatsMax)]
 }
 
-// PublishEvent makes a draft visible to visitors and starts its schedule. The description must have all details that
-// buyers need: see command.EventSpec.MissingFields. Publishing an event again does nothing.
+// PublishEvent makes a draft event visible to visitors and activates its sale schedule. It fails if the event's spec
+// lacks details that buyers need: see command.EventSpec.MissingFields. Publishing an event again does nothing.
 func (c *Client) PublishEvent(ctx context.Context, event EventRef) error {
 	const op = "publish event"
 	current, err := c.Event(ctx, event)
@@ -313,9 +317,9 @@ func (c *Client) PostponeEvent(ctx context.Context, event EventRef, to NewDate) 
 	return err
 }
 
-// DeleteEvent deletes a draft that was never opened, with everything that belongs to it. Its name becomes available.
-// Other events cannot be deleted, because buyers may have seen them: close their sale instead. If the answer was lost,
-// repeat the call; it then returns holdfast.NotFound if the event is gone.
+// DeleteEvent deletes a draft event and all its data, and frees its name for reuse. An event that has been published or
+// on sale cannot be deleted, because buyers may have seen it: close its sale instead. It is safe to retry. If the event
+// is already gone, the error is of kind holdfast.NotFound.
 func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
 	const op = "delete event"
 	event, err := c.resolve(ctx, event)
@@ -327,7 +331,8 @@ func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
 		return withOp(op, err)
 	}
 	next := current.Spec.Deleted()
-	if current.Spec.Stage != command.StageDeleted { // if already deleted, only the name remains to be freed
+	// An earlier, interrupted call may have marked the event as deleted. In that case, skip ahead to freeing its name.
+	if current.Spec.Stage != command.StageDeleted {
 		if current.Spec.Stage == command.StagePublished || current.Sale != holdfast.SaleDraft || current.Orders > 0 {
 			return &Refusal{Op: op, Outcome: holdfast.EventConflict, Version: current.Version, Reason: "only drafts can be deleted, and buyers may have seen this event; close its sale instead"}
 		}
@@ -340,13 +345,15 @@ func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
 	return err
 }
 
-// successor returns the description that the event gets when spec is applied.
+// successor returns spec adjusted to replace the event's current spec. It keeps the event's Stage and Postponed fields
+// and, if the event is already in use, its seat indexes.
 func (e *Event) successor(spec command.EventSpec) command.EventSpec {
 	spec.Stage, spec.Postponed = e.Spec.Stage, e.Spec.Postponed
 	if !e.isUntouched() {
 		spec = spec.KeepingUnits(&e.Spec)
 	}
-	// A newer version of the time zone data does not count as a change if it yields the same times.
+	// If the specs differ only in the release of the time zone database, keep the old release, so that the event counts
+	// as unchanged.
 	same := spec
 	same.TimeZone.Release = e.Spec.TimeZone.Release
 	if bytes.Equal(same.Append(nil), e.Spec.Append(nil)) {
@@ -355,16 +362,17 @@ func (e *Event) successor(spec command.EventSpec) command.EventSpec {
 	return spec
 }
 
-// isUntouched reports whether the event has not gone on sale and no buyer has used it, so that its description can be
+// isUntouched reports whether the event has not gone on sale and no buyer has used it. The spec of such an event can be
 // replaced completely.
 func (e *Event) isUntouched() bool {
 	return e.Sale == holdfast.SaleDraft && (e.Queue == nil || e.Queue.Commitment == draw.Hash{}) &&
 		e.Holds == 0 && e.Orders == 0 && e.Waitlisted == 0 && len(e.Spec.RemovedUnits()) == 0
 }
 
-// fixedRule returns the first field that next changes although it can no longer be changed, and the reason. The reason
-// is empty if there is no such field. Pass refused=true if the shard has already refused the change, which it may do
-// because of earlier payments that the client cannot see.
+// fixedRule checks whether the new spec changes a setting that is locked by now, such as the stage of a cancelled
+// event. It returns the first such field and the reason, or an empty reason if there is none. Pass refused=true if the
+// shard has already refused the change: fixedRule then assumes that the event has had payments, which lock more
+// settings.
 func (e *Event) fixedRule(next *command.EventSpec, refused bool) (field, reason string) {
 	before := &e.Spec
 	if before.Stage == command.StageCancelled && next.Stage != before.Stage {

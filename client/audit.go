@@ -20,15 +20,15 @@ type AuditRecord struct {
 	// Author is who made the change, such as operator/anna. In a cluster without certificates it is "local".
 	Author  string
 	Outcome holdfast.Outcome
-	// Command was sent by the author. Before is a command of the same kind that would restore the previous state. It is
-	// nil if there was no previous state, or if Command is enough to understand the change.
+	// Command is the change that the author made. Before shows the previous values, in the form of a command of the
+	// same kind. Before is nil if there were no previous values, or if they are not needed to understand the change.
 	Command, Before command.Command
 	LogPosition     holdfast.LogPosition // where the command is in the log
 }
 
-// Audit returns the latest changes of an event by organizers and operators, oldest first. A shard usually keeps 10,000;
-// older changes are only in the members' archives. For the zero EventRef, Audit returns the changes to organizations'
-// users instead. An error ends the sequence.
+// Audit returns the recent changes that organizers and operators made to an event, oldest first. A shard usually keeps
+// its last 10,000 changes; older ones remain only in the nodes' log archives. Pass the zero EventRef to get the changes
+// to staff accounts instead. The iterator stops after yielding an error.
 func (c *Client) Audit(ctx context.Context, event EventRef) iter.Seq2[AuditRecord, error] {
 	const op = "audit"
 	return func(yield func(AuditRecord, error) bool) {

@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// This file contains the calls that package backup uses. They can take minutes, so only ctx limits their duration.
+// This file contains the methods that package backup uses. They can take minutes, so the client's default timeout does
+// not apply to them: they run until ctx ends.
 
 // BackupShard downloads a shard's archive from the member at address, and writes it to w as a tar file. The archive
 // consists of a snapshot and all log entries after it. BackupShard does not retry.
@@ -51,9 +52,10 @@ type PersonKeys struct {
 	Erased []holdfast.HoldID    // without duplicates
 }
 
-// ExportPersonKeys asks all members, and fails unless a majority answers. The result therefore has every key and
-// erasure that was acknowledged before the call. If keys is false, it has only the erased holds. The result needs about
-// 100 bytes of memory for each key and member.
+// ExportPersonKeys collects the encryption keys for personal data, and the ids of the holds whose keys were destroyed.
+// With keys=false it collects only those ids. It asks all members and fails unless a majority answers, so the result
+// includes every change that was acknowledged before the call. Each member's copy of a key takes about 100 bytes of
+// memory.
 func (c *Client) ExportPersonKeys(ctx context.Context, keys bool) (all PersonKeys, err error) {
 	const op = "export person keys"
 	members, err := c.members(ctx)
@@ -78,7 +80,7 @@ func (c *Client) ExportPersonKeys(ctx context.Context, keys bool) (all PersonKey
 	return all, nil
 }
 
-// exportPersonKeys adds the keys and erased holds of one member to all.
+// exportPersonKeys downloads one member's personal-data keys and the ids of its erased holds, and adds them to *all.
 func exportPersonKeys(ctx context.Context, conn *grpc.ClientConn, keys bool, all *PersonKeys, erased map[holdfast.HoldID]bool) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

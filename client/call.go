@@ -24,15 +24,15 @@ type Result struct {
 	LogPosition holdfast.LogPosition
 }
 
-// Do sends several commands about one event in one batch. The shard executes them in order and in one log entry. It
-// returns one Result for each command; a refused command is a Result, not an error.
+// Do sends several commands about one event in one batch. The shard executes them in order and in one log entry. Do
+// returns one Result for each command; a refusal is reported in the Result, not as an error.
 //
-// An error applies to the whole batch. With holdfast.Unknown the commands may have been executed: call Do again with
-// the same cmds, which then have ids, to get their results. With any other kind of error, no command was executed.
+// An error applies to the whole batch. If its kind is holdfast.Unknown, the commands may have been executed: call Do
+// again with the same cmds to get their results. After any other kind of error, no command was executed.
 //
-// Do sets the event and the ids in the commands' headers. If the first command has no id, all get new ones; otherwise
-// each must have its own. A batch has 1 to holdfast.BatchCommandsMax commands and at most holdfast.BatchBytesMax bytes.
-// Do reuses the slice results if it is large enough; results may be nil.
+// Do writes the event's id into each command's header. If the first command has no command id, Do also gives every
+// command a new one; otherwise each must already have its own. A batch has 1 to holdfast.BatchCommandsMax commands and
+// at most holdfast.BatchBytesMax bytes. The results argument is an optional buffer to reuse.
 func (c *Client) Do(ctx context.Context, event EventRef, cmds []command.Command, results []Result) ([]Result, error) {
 	const op = "do"
 	if len(cmds) == 0 || len(cmds) > holdfast.BatchCommandsMax {
@@ -57,8 +57,9 @@ func (c *Client) Do(ctx context.Context, event EventRef, cmds []command.Command,
 	}
 }
 
-// send sends commands to a shard and fills in one result for each. Commands without ids get new ones. If the shard
-// refuses these as expired or too far in the future, the commands are retried once with fresh ids.
+// send sends commands to a shard and fills in one result for each. If the commands have no ids, it generates them. An
+// id contains an expiry time. If the shard refuses the generated ids because that time has passed or is too far ahead,
+// send retries once with fresh ids.
 func (c *Client) send(ctx context.Context, shard holdfast.ShardID, cmds []command.Command, results []Result) error {
 	conn, err := c.shardConn(shard)
 	if err != nil {
@@ -113,8 +114,8 @@ func (sc *shardConn) execute(ctx context.Context, k *call, cmds []command.Comman
 	return k, nil
 }
 
-// A batch takes all queued calls up to these limits; a larger call gets its own batch. Larger batches would share the
-// round trip among more callers, but a log entry has to hold several batches.
+// Queued calls are combined into one batch up to these limits. A single call that exceeds them is sent alone. The
+// limits are kept low enough for several batches to fit into one log entry.
 const (
 	batchCommandsMax = 2048
 	batchBytesMax    = 192 << 10
@@ -123,8 +124,8 @@ const (
 	_ = uint(holdfast.BatchBytesMax - batchBytesMax)
 )
 
-// call holds the commands of one caller and, once the attempt has ended, their results. Calls are pooled: code that
-// completes a call, or finds it abandoned, must not touch it afterwards.
+// call is one request to a shard: the commands of one caller and, once they are answered, their results. Calls are
+// recycled through a pool, so code must not access a call after completing or freeing it.
 type call struct {
 	id       holdfast.CommandID // id of the first command
 	packed   []byte
@@ -134,16 +135,16 @@ type call struct {
 	trace    string // W3C traceparent header, or empty if the call is not traced
 
 	state atomic.Uint32
-	done  chan struct{} // capacity 1: receives one token when the attempt has ended
+	done  chan struct{} // buffered; signalled once when an attempt to send the call has ended
 	timer *time.Timer
 
 	// The following fields hold the answer. They are written before the done channel is signalled.
-	err         error                // shared with the other calls of the batch
+	err         error                // all calls of a failed batch get the same error value
 	results     []byte               // packed results, one for each command
 	logPosition holdfast.LogPosition // log position of the first command
 
 	decoder  command.Decoder
-	currency holdfast.Currency // currency of the last amount; reused to avoid an allocation
+	currency holdfast.Currency // currency of the last decoded amount, cached to avoid an allocation
 }
 
 // Values of call.state. An attempt normally goes from queued to sent to ended; it skips sent if it fails in the queue.
@@ -172,8 +173,8 @@ func (c *Client) freeCall(k *call) {
 	c.calls.Put(k)
 }
 
-// pack encodes the commands and applies the server's checks, because the server refuses a whole batch for one malformed
-// command.
+// pack encodes the commands into k.packed and validates them as the server would. One malformed command would make the
+// server refuse the whole batch, including the commands of other callers.
 func (k *call) pack(cmds ...command.Command) error {
 	k.id, k.packed, k.count, k.priority = cmds[0].Head().ID, k.packed[:0], len(cmds), true
 	for _, cmd := range cmds {
@@ -224,8 +225,9 @@ func (b *batch) release() {
 	}
 }
 
-// newID returns an id that is valid until the given instant. Its random part must be unique but need not be secret,
-// because a hold's id grants nothing without its buyer's id. math/rand/v2 uses ChaCha8, seeded by the system.
+// newID returns a command id that expires at validUntil. Its random part must be unique, which math/rand/v2 (ChaCha8,
+// seeded by the system) ensures. The id also serves as the id of a new hold, but it need not be secret: using a hold
+// requires the buyer's id too.
 func newID(validUntil holdfast.Clock) holdfast.CommandID {
 	var random [10]byte
 	binary.LittleEndian.PutUint64(random[:], rand.Uint64())
@@ -269,9 +271,9 @@ func (sc *shardConn) validUntil(ctx context.Context, deadline time.Time) (holdfa
 // randomDuration returns a random duration in [0, d).
 func randomDuration(d time.Duration) time.Duration { return rand.N(d) }
 
-// awaitRetry waits before the next attempt: the backoff's next delay, or the error's RetryAfter if that is longer. It
-// returns nil when the attempt can start. Otherwise it returns the final error: if the deadline would pass meanwhile (then
-// it does not wait), ctx ends or the client is closed.
+// awaitRetry sleeps before a retry, for the next backoff delay or err's RetryAfter, whichever is longer, and then
+// returns nil. It returns err instead if the caller should give up: because the sleep would pass the deadline, ctx has
+// ended, or the client is closed.
 func (c *Client) awaitRetry(ctx context.Context, backoff *retry.Backoff, deadline time.Time, err error) error {
 	d := max(backoff.Next(randomDuration), toError(err).RetryAfter)
 	if time.Until(deadline) > d && c.wait(ctx, d) {
@@ -296,9 +298,9 @@ func (c *Client) wait(ctx context.Context, d time.Duration) bool {
 	return false
 }
 
-// callWithRetries sends a call until every command has an outcome, the error is final, or the deadline passes. On
-// success the returned call has the results. If the queue or a batch still refers to the call, callWithRetries returns
-// nil instead, and the sender or receiver frees the call later.
+// callWithRetries sends k repeatedly until it is answered, an error cannot be retried, or the deadline passes. It
+// normally returns k, which holds the results on success. If it gives up while k is still queued or in flight, it
+// returns a nil call, and the connection's goroutines free k later.
 func (sc *shardConn) callWithRetries(ctx context.Context, k *call) (*call, error) {
 	var endSpan func([]byte, error)
 	if sc.client.tracer != nil {
@@ -390,8 +392,8 @@ func (sc *shardConn) abandon(k *call, cause error) (inUse bool, err error) {
 	return false, k.err
 }
 
-// withCause returns a copy of err that wraps cause, the error of the caller's context, so that errors.Is finds it. A nil
-// cause changes nothing.
+// withCause returns a copy of err that wraps a context error, so that, for example, errors.Is(err, context.Canceled) is
+// true. If cause is nil, it returns err unchanged.
 func withCause(err, cause error) error {
 	if cause == nil || errors.Is(err, cause) {
 		return err
@@ -401,7 +403,7 @@ func withCause(err, cause error) error {
 	return &e
 }
 
-// deadline returns when a call with this context must end.
+// deadline returns the deadline of ctx or, if it has none, the current time plus the client's default timeout.
 func (c *Client) deadline(ctx context.Context) time.Time {
 	if d, ok := ctx.Deadline(); ok {
 		return d

@@ -28,7 +28,8 @@ const (
 	afterCommit   moment = "after the commit"
 )
 
-// cancellingCaller makes every call twice: it cancels the first, then repeats it with the id from the first error.
+// cancellingCaller makes every call twice. It cancels the first attempt, and then retries with the command id that the
+// resulting error contains.
 type cancellingCaller struct {
 	t       *testing.T
 	cluster *clienttest.Cluster
@@ -36,9 +37,10 @@ type cancellingCaller struct {
 	when moment
 }
 
-// call cancels and then repeats one state-changing call. The callback do makes the call with the given command id, and
-// returns a value that identifies the answer. The argument again is the refusal to expect if an executed call is
-// repeated without its id, or nil to expect the original answer.
+// call tests one client method by cancelling it and then retrying it. The `do` callback invokes the method with the
+// given command id, and returns a value by which answers can be compared. Some methods take no id, so the shard sees
+// their retry as a new command. If it should refuse that command, pass the expected error as `again`; otherwise pass
+// nil.
 func (q *cancellingCaller) call(name string, shard holdfast.ShardID, again error, do func(context.Context, holdfast.CommandID) (any, error)) {
 	q.t.Helper()
 	ctx, cancel := context.WithCancel(q.t.Context())
@@ -91,8 +93,8 @@ func (q *cancellingCaller) call(name string, shard holdfast.ShardID, again error
 	}
 }
 
-// The test makes far more calls than a shard connection may have in flight, so it hangs if a cancelled call leaks its
-// slot.
+// This test also detects leaks. A shard connection limits its batches in flight, and the test makes far more calls than
+// that limit, so it would hang if cancelled calls kept counting against it.
 func TestCancelledCallsCanBeRepeated(t *testing.T) {
 	for _, when := range []moment{beforeSending, inFlight, afterCommit} {
 		t.Run(string(when), func(t *testing.T) {
@@ -245,8 +247,9 @@ func (q *cancellingCaller) runWaitingRoom() {
 	})
 }
 
-// A settlement worker whose answer was lost reports in its next request that it has no effects. It must get the same
-// effect at once, and not only when the lease ends.
+// A settlement worker leases an effect (a background job, such as a capture), but the response is lost. The worker's
+// next request shows that it holds no effects, so it must get the same one again without waiting for the lease to
+// expire.
 func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	ctx, cancel := context.WithCancel(t.Context())

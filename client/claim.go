@@ -14,9 +14,9 @@ import (
 
 // HoldRequest asks for seats or general-admission tickets. The shard holds all of them or none.
 type HoldRequest struct {
-	// CommandID is zero for a new request. To repeat a request that ended with holdfast.Unknown, set it to the Command
-	// of that error: the shard then executes it at most once. An id is valid for about 30 seconds; a later repeat is
-	// refused with holdfast.CommandExpired, which does not say whether the first request was executed.
+	// CommandID is zero for a new request. To retry after an error of kind holdfast.Unknown, copy the error's Command
+	// field here: the shard then executes the request at most once. An id is valid for about 30 seconds. A later retry
+	// is refused with holdfast.CommandExpired, whether or not the first request was executed.
 	CommandID holdfast.CommandID
 	// IdempotencyKey is an optional string that identifies this request. Within holdfast.IdempotencyKeyLife, a request
 	// from the same buyer with the same key changes nothing and gets the first outcome, even if that was a refusal. The
@@ -26,7 +26,7 @@ type HoldRequest struct {
 
 	Event EventRef
 	Buyer holdfast.BuyerID
-	// Allocation is the allocation that all requested units must belong to. 0 allows any unit that is on sale now.
+	// Allocation restricts the request to one pool of seats. 0 allows any seat that is on sale now.
 	Allocation holdfast.AllocationIndex
 	Selections []command.SeatSelection
 	Code       holdfast.AccessCode // optional; create it with command.AccessCodeOf or command.AddressCodeOf
@@ -51,8 +51,8 @@ type HoldRef struct {
 	Event          EventRef
 	Buyer          holdfast.BuyerID
 	Hold           holdfast.HoldID
-	// CoolDown applies to Release only: if set, the buyer must wait before the next hold. The later the release, the
-	// longer the wait.
+	// CoolDown is used only by Release. If it is true, the buyer must wait before holding seats again. The longer the
+	// seats were held, the longer the wait.
 	CoolDown bool
 }
 
@@ -64,8 +64,10 @@ type PaymentRequest struct {
 	Buyer          holdfast.BuyerID
 	Hold           holdfast.HoldID
 	Attempt        holdfast.Attempt // counts from 1; starting a higher attempt cancels the previous one
-	Amount         holdfast.Money   // must equal Quote.Total, or the hold's Amount for events without payment rules
-	// The remaining fields apply only to events with payment rules.
+	// Amount must equal the Total of the hold's Quote or, if the event has no payment rules (EventSpec.Checkout), the
+	// hold's Amount.
+	Amount holdfast.Money
+	// The remaining fields apply only to events with payment rules (EventSpec.Checkout).
 	Capture holdfast.CaptureMethod // defaults to CaptureManual
 	Promo   holdfast.PromoCode
 	Contact holdfast.ContactID // identifies the email address that gets the receipt
@@ -82,19 +84,20 @@ type SellRequest struct {
 	Attempt        holdfast.Attempt
 	Amount         holdfast.Money
 	Payment        string
-	// The provider account that received the payment, and its mode. Required for paid sales of events with payment
-	// rules.
+	// Mode (test or live) and Account identify the account at the payment provider that received the money. They are
+	// required for a paid sale if the event has payment rules (EventSpec.Checkout).
 	Mode    holdfast.PaymentMode
 	Account string
 	// CaptureBefore is when the payment's authorisation expires, or zero if unknown. Payments that expire first are
 	// captured first.
 	CaptureBefore time.Time
-	// Promo and Contact apply only to free and invoiced sales, and only if the event has payment rules.
+	// Promo and Contact are used only for free and invoiced sales of events with payment rules (EventSpec.Checkout). A
+	// paid sale takes them from its PaymentRequest.
 	Promo   holdfast.PromoCode
 	Contact holdfast.ContactID // identifies the email address that gets the receipt
 }
 
-// Hold is a set of units that is reserved for one buyer until a deadline.
+// Hold is a set of seats or general-admission tickets that is reserved for one buyer until a deadline.
 type Hold struct {
 	ID    holdfast.HoldID
 	Event EventRef
@@ -103,35 +106,36 @@ type Hold struct {
 	Seats []holdfast.SeatIndex
 	// Prices are the price types and prices of the seats, without fees and tax. Only GetHold sets them.
 	Prices []command.SeatPrice
-	// Amount is the price of the seats. During a payment attempt of an event with payment rules, it is the amount to
-	// pay, with discount, fees and tax.
+	// Amount is the price of the seats. While a payment is in progress, it also includes the event's discount, fees and
+	// tax, if any.
 	Amount holdfast.Money
-	// Deadline is when the hold expires or, during payment, when the payment must be authorised, on the shard's hold
-	// clock. Remaining is the time that was left until then when the shard answered.
+	// Deadline is the time on the shard's hold clock at which the hold expires. A payment in progress must be
+	// authorised by then. Remaining is how much time was left when the shard answered.
 	Deadline  holdfast.Clock
 	Remaining time.Duration
 	Attempt   holdfast.Attempt // number of the latest payment attempt, or 0 if there has been none
-	// Quote is the price without a promotion code, and HasPerson is true if the buyer's personal data is stored. They
-	// save the checkout further reads. Only GetHold sets them, and only for an open hold of an event with payment
-	// rules.
+	// Quote is the price without a promotion code. HasPerson is true if the buyer's personal data is stored. GetHold
+	// includes both so that the checkout page needs only one read. They are set only if the hold is open and the event
+	// has payment rules (EventSpec.Checkout).
 	Quote     *Quote
 	HasPerson bool
-	// Extended says that the deadline was extended; only GetHold sets it. RemainingLimit is how many more units the
-	// buyer may have; GetHold does not set it. Repeated says that the shard had executed the command before.
+	// Extended is true if the deadline has been extended (set only by GetHold).
+	// RemainingLimit is how many more tickets the buyer may hold or buy (not set by GetHold).
+	// Repeated is true if the request was a retry of one that the shard had already executed.
 	Extended       bool
 	RemainingLimit int
 	Repeated       bool
 	LogPosition    holdfast.LogPosition
 }
 
-// Hold reserves units for a buyer, until the hold's Deadline. If not all can be reserved, it reserves none and returns
-// a *Refusal with alternatives.
+// Hold reserves seats for a buyer until the hold's Deadline. If it cannot reserve all of them, it reserves none and
+// returns a *Refusal that suggests alternatives.
 func (c *Client) Hold(ctx context.Context, q HoldRequest) (Hold, error) {
 	a, err := c.submit(ctx, "hold", q.Event, &command.Hold{Header: header(q.CommandID, q.IdempotencyKey, command.KindHold, q.Buyer, holdfast.HoldID{}), Buyer: q.Buyer, Allocation: q.Allocation, Selections: q.Selections, Code: q.Code})
 	return c.holdAnswer(ctx, &a, err, q.Buyer, holdfast.HoldOpen)
 }
 
-// Swap replaces the units of an open hold. If it fails, the hold keeps its units.
+// Swap replaces the seats of an open hold. If it fails, the hold keeps its old seats.
 func (c *Client) Swap(ctx context.Context, q SwapRequest) (Hold, error) {
 	a, err := c.submit(ctx, "swap", q.Event,
 		&command.Swap{Header: header(q.CommandID, q.IdempotencyKey, command.KindSwap, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold, Allocation: q.Allocation, Selections: q.Selections, Code: q.Code})
@@ -148,7 +152,8 @@ type PriceTypesRequest struct {
 	Seats          []command.SeatPriceType
 }
 
-// SetPriceTypes chooses price types, such as child, for seats of an open hold. New seats have the first type of the event.
+// SetPriceTypes chooses price types, such as "child", for seats of an open hold. By default, a held seat has the
+// event's first price type.
 func (c *Client) SetPriceTypes(ctx context.Context, q PriceTypesRequest) (Hold, error) {
 	a, err := c.submit(ctx, "set price types", q.Event,
 		&command.SetPriceTypes{Header: header(q.CommandID, q.IdempotencyKey, command.KindSetPriceTypes, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold, Seats: q.Seats})
@@ -167,8 +172,8 @@ func (c *Client) Release(ctx context.Context, q HoldRef) error {
 	return err
 }
 
-// BeginPayment starts a payment attempt. It fixes the amount, and for the first attempt moves the hold's deadline to
-// the end of the event's payment time.
+// BeginPayment starts a payment attempt and locks in the amount to pay. The first attempt also resets the hold's
+// deadline, so that the buyer has as long to pay as the event's rules allow.
 func (c *Client) BeginPayment(ctx context.Context, q PaymentRequest) (Hold, error) {
 	a, err := c.submit(ctx, "begin payment", q.Event,
 		&command.BeginPayment{Header: header(q.CommandID, q.IdempotencyKey, command.KindBeginPayment, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold, Attempt: q.Attempt, Amount: q.Amount,
@@ -184,15 +189,15 @@ func unixMilli(t time.Time) int64 {
 	return t.UnixMilli()
 }
 
-// CancelPayment ends the payment attempt of a hold, so that its seats can be changed or released. Money that still
-// arrives is refunded. A hold without a payment attempt does not change.
+// CancelPayment cancels a hold's payment attempt, so that its seats can be changed or released. If the payment goes
+// through anyway, it is refunded. If no payment is in progress, CancelPayment does nothing.
 func (c *Client) CancelPayment(ctx context.Context, q HoldRef) (Hold, error) {
 	a, err := c.submit(ctx, "cancel payment", q.Event, &command.CancelPayment{Header: command.Header{ID: q.CommandID}, Buyer: q.Buyer, Hold: q.Hold})
 	return a.hold(q.Buyer, holdfast.HoldOpen), err
 }
 
-// Sell turns a hold into an order. Repeating it with the same contents returns the same order. The request has no buyer
-// field, so its idempotency key is scoped to the hold instead.
+// Sell turns a hold into an order. Repeating the same request returns the same order. Idempotency keys are normally
+// scoped to a buyer, but a SellRequest names no buyer, so its key is scoped to the hold.
 func (c *Client) Sell(ctx context.Context, q SellRequest) (Order, error) {
 	a, err := c.submit(ctx, "sell", q.Event,
 		&command.Sell{Header: header(q.CommandID, q.IdempotencyKey, command.KindSell, holdfast.BuyerID(q.Hold), q.Hold), Hold: q.Hold, SaleKind: q.SaleKind, Attempt: q.Attempt, Amount: q.Amount, Payment: q.Payment,
@@ -204,8 +209,8 @@ func (c *Client) Sell(ctx context.Context, q SellRequest) (Order, error) {
 		State: a.OrderState, LogPosition: a.logPosition}, nil
 }
 
-// GetHold reads a hold. For a hold that has ended it returns a *Refusal with holdfast.HoldExpired or
-// holdfast.HoldReleased, and holdfast.NotFound once the shard has forgotten it.
+// GetHold reads a hold. If the hold has expired or was released, it returns a *Refusal with holdfast.HoldExpired or
+// holdfast.HoldReleased. If the shard no longer has a record of the hold, the error is of kind holdfast.NotFound.
 func (c *Client) GetHold(ctx context.Context, event EventRef, id holdfast.HoldID, opts ...ReadOption) (Hold, error) {
 	const op = "get hold"
 	event, err := c.resolve(ctx, event)
@@ -245,14 +250,15 @@ func header(id holdfast.CommandID, key string, kind command.Kind, buyer holdfast
 	return command.Header{ID: id, IdempotencyKey: command.NewIdempotencyKey(key, kind, buyer, hold)}
 }
 
-// holdAnswer returns the hold of an executed command. state is the hold's state after the command. For a repeated
-// command, holdAnswer returns the hold as it is now, or the error of GetHold if the hold has ended.
+// holdAnswer converts the shard's answer to a Hold with the given state. If the command was a retry, the hold may have
+// changed since the first execution. In that case holdAnswer returns the hold as it is now, or an error if it has
+// ended.
 func (c *Client) holdAnswer(ctx context.Context, a *answer, err error, buyer holdfast.BuyerID, state holdfast.HoldState) (Hold, error) {
 	h := a.hold(buyer, state)
 	if err != nil || !a.Repeated {
 		return h, err
 	}
-	// These fields show that the hold is still open, so there is no need to read it again.
+	// A hold with seats, a deadline and no payment attempt is still open, so there is no need to read its state.
 	if len(a.Seats) > 0 && a.Deadline != 0 && a.Attempt == 0 {
 		h.State = holdfast.HoldOpen
 		return h, nil

@@ -124,7 +124,7 @@ func TestUnknownOutcomeIsFoundWithSameID(t *testing.T) {
 		t.Errorf("the hold %+v was created by the attempt whose answer was lost, but Repeated is false", h)
 	}
 
-	// The caller's context ends before the answer. A repeat with the id from the error returns the result.
+	// Cancel the call before it is answered. Retrying with the command id from the error must then return the result.
 	cluster.Stall(1)
 	ctx, cancel := context.WithCancel(t.Context())
 	go func() {
@@ -207,7 +207,8 @@ func TestClientFollowsLeader(t *testing.T) {
 	}
 }
 
-// A leader that was cut off does not answer. The client learns the new leader from the other members.
+// A leader that is cut off from the network never answers. The client must stop waiting for it, and find the new leader
+// by asking the other members.
 func TestClientLeavesSilentLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := clienttest.New(t, clienttest.Config{})
@@ -274,7 +275,8 @@ func TestMalformedCommandIsNotSent(t *testing.T) {
 	}
 }
 
-// Concurrent callers share batches. Each must get its own outcome, and each seat one owner.
+// The commands of concurrent callers are sent in shared batches. Each caller must still get the result of its own
+// command, and no seat may be given to two buyers.
 func TestConcurrentCallersGetTheirOwnOutcomes(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{Shards: 2})
 	event, c := cluster.LoadEvent(hall("evening", 200, 10)), cluster.Client()

@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Client is a connection to one cluster. It is safe for concurrent use. Use one Client for the whole process, because
-// concurrent calls of one Client share batches.
+// Client is a connection to one cluster. It is safe for concurrent use. Share one Client across the whole process, so
+// that it can combine concurrent calls into batches.
 type Client struct {
 	timeout time.Duration
 	dial    []grpc.DialOption
@@ -27,7 +27,7 @@ type Client struct {
 
 	ctx    context.Context // cancelled by Close
 	cancel context.CancelFunc
-	wg     sync.WaitGroup // counts every goroutine of the client
+	wg     sync.WaitGroup // tracks the client's goroutines, so that Close can wait for them
 
 	routes routes
 	calls  sync.Pool // pool of *call
@@ -42,7 +42,7 @@ type Client struct {
 	closed bool
 }
 
-// Option changes a default of New.
+// Option configures a Client. Pass options to New.
 type Option func(*Client)
 
 // TimeoutDefault is the time limit of a call whose context has no deadline. It is long enough for the election of a new
@@ -55,14 +55,14 @@ func WithTimeout(d time.Duration) Option { return func(c *Client) { c.timeout = 
 // WithLogger sets the logger for background activity, such as leader changes. By default nothing is logged.
 func WithLogger(log *slog.Logger) Option { return func(c *Client) { c.log = log } }
 
-// WithCredentials encrypts and authenticates connections: see Identity.ClientCredentials in package identity. By
-// default connections are not encrypted, and members accept them from their own machine only.
+// WithCredentials encrypts and authenticates connections: see Identity.ClientCredentials in package identity. Without
+// this option connections are unencrypted, which a node accepts only from its own machine.
 func WithCredentials(c credentials.TransportCredentials) Option {
 	return WithDialOptions(grpc.WithTransportCredentials(c))
 }
 
-// WithUserToken sends a user token with every call, so that calls have that user's permissions. The client calls source
-// for each request to get a valid token; see package client/login. This option requires TLS.
+// WithUserToken makes the client act as a signed-in user, with that user's permissions. The source function is called
+// before each request and must return a valid token for the user; see package client/login. This option requires TLS.
 func WithUserToken(source func(context.Context) (string, error)) Option {
 	return WithDialOptions(grpc.WithPerRPCCredentials(userToken(source)))
 }
@@ -76,13 +76,14 @@ func (t userToken) GetRequestMetadata(ctx context.Context, _ ...string) (map[str
 
 func (userToken) RequireTransportSecurity() bool { return true }
 
-// Tracer records calls in the trace of their context. Package tracing implements it with OpenTelemetry; the interface
-// keeps that library out of programs that do not use it.
+// Tracer adds a span for each client call to the trace in the call's context. Package tracing implements it with
+// OpenTelemetry. It is an interface so that programs without tracing do not depend on OpenTelemetry.
 type Tracer interface {
-	// Commands is called before packed commands are sent. It returns the W3C traceparent for the leader, and a function
-	// that gets the packed results or the error. For a call that is not traced, end is nil.
+	// Commands starts a span just before the encoded commands are sent. It returns the W3C traceparent header to send
+	// to the leader, and a function that ends the span with the encoded results or an error. That function is nil if
+	// the call is not traced.
 	Commands(ctx context.Context, packed []byte) (parent string, end func(results []byte, err error))
-	// Invoke is the grpc.UnaryClientInterceptor of all other calls, except streams.
+	// Invoke is a grpc.UnaryClientInterceptor that traces unary RPCs, such as reads.
 	Invoke(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker,
 		opts ...grpc.CallOption) error
 }
@@ -108,7 +109,8 @@ const (
 	connWindowBytes   = 8 << 20
 	bufferBytes       = 128 << 10 // large enough to send most batches in one write
 
-	// The keepalive detects a dead leader on an idle connection. Servers allow one ping every 10 s.
+	// Keepalive pings detect a dead leader on an idle connection. The interval must be at least 10 s, because servers
+	// reject more frequent pings.
 	keepaliveTime    = 15 * time.Second
 	keepaliveTimeout = 5 * time.Second
 
@@ -118,8 +120,8 @@ const (
 // connectBackoff reconnects to a restarted member faster than gRPC's default, which waits a second or more.
 var connectBackoff = grpcbackoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: 500 * time.Millisecond}
 
-// New returns a client for one cluster. endpoints are the client addresses (host:port) of one or more members; the
-// client learns the others from them. New does not connect; the first call does. It fails if there are no endpoints.
+// New returns a client for one cluster. The endpoints are the addresses (host:port) on which members serve clients. At
+// least one is required; the client discovers the other members by itself. It does not connect until the first call.
 func New(endpoints []string, opts ...Option) (*Client, error) {
 	if len(endpoints) == 0 {
 		return nil, withOp("client", invalid("endpoints", "at least one member's address is required"))
@@ -150,9 +152,9 @@ func New(endpoints []string, opts ...Option) (*Client, error) {
 	return c, nil
 }
 
-// Close cancels running calls, waits for the client's goroutines and closes the connections. Cancelled calls return
-// holdfast.Unknown if their command was already sent, otherwise holdfast.Unavailable. Close may be called more than
-// once.
+// Close cancels running calls, waits for the client's goroutines and closes the connections. A cancelled call returns
+// an error of kind holdfast.Unknown if its command was already sent, and of kind holdfast.Unavailable otherwise. Close
+// may be called more than once.
 func (c *Client) Close() error {
 	c.mu.Lock()
 	first := !c.closed

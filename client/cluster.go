@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// Routes returns the members and each shard's leader. The answer comes from the directory's leader, which knows all
-// shards, or from any member with AllowStale. It may already be out of date.
+// Routes returns the cluster's members and each shard's leader. It asks the leader of the directory (shard 0) or, with
+// AllowStale, any member. Leaders can change at any time, so the result may already be out of date.
 func (c *Client) Routes(ctx context.Context, opts ...ReadOption) (*api.RoutesResponse, error) {
 	r := c.newRead(ctx, holdfast.Directory, opts)
 	routes, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.RoutesResponse, error) {
@@ -24,8 +24,8 @@ func (c *Client) Routes(ctx context.Context, opts ...ReadOption) (*api.RoutesRes
 	return routes, nil
 }
 
-// Status returns the state of the member at this client address. It does not retry, so that an unreachable member shows
-// as an error.
+// Status returns the state of the member at the given address. It does not retry, so it fails if that member is
+// unreachable.
 func (c *Client) Status(ctx context.Context, address string) (*api.StatusResponse, error) {
 	const op = "status"
 	conn, err := c.conn(address)
@@ -49,8 +49,8 @@ func (c *Client) HashState(ctx context.Context, shard holdfast.ShardID) (holdfas
 }
 
 // Digest returns the state hash that the member at address computed for the HashState entry at the given log index. It
-// does not retry. It returns holdfast.Unavailable if the member has not applied the entry yet, and holdfast.NotFound if
-// the member no longer has the hash.
+// does not retry. It returns an error of kind holdfast.Unavailable if the member has not applied the entry yet, and
+// holdfast.NotFound if the member no longer has the hash.
 func (c *Client) Digest(ctx context.Context, address string, shard holdfast.ShardID, index uint64) (hash [32]byte, err error) {
 	const op = "digest"
 	conn, err := c.conn(address)
@@ -92,9 +92,9 @@ const (
 	Remove  MemberChange = 3 // the member leaves the cluster
 )
 
-// ChangeMember changes the role of the member with this id in all shards, one after the other. A shard refuses the
-// change if it could not commit entries afterwards; the shards that were changed before stay changed. It is safe to
-// repeat the call.
+// ChangeMember promotes, demotes or removes the member with this id, in one shard after another. A shard refuses a
+// change that would leave it without a working majority. Shards that were already changed are not rolled back. It is
+// safe to repeat the call.
 func (c *Client) ChangeMember(ctx context.Context, change MemberChange, id string) error {
 	const op = "change member"
 	routes, err := c.Routes(ctx)
@@ -112,9 +112,9 @@ func (c *Client) ChangeMember(ctx context.Context, change MemberChange, id strin
 	return nil
 }
 
-// AddShard adds a shard to the cluster, waits until it accepts commands, and returns its number. The shard gets the
-// same voters as the directory. All of them must answer and have caught up. Retrying after holdfast.Unknown may add a
-// second shard.
+// AddShard adds a shard to the cluster, waits until it accepts commands, and returns its number. The new shard has the
+// same voting members as the directory (shard 0), all of which must be reachable and up to date. AddShard is not
+// idempotent: a retry after a holdfast.Unknown error may add a second shard.
 func (c *Client) AddShard(ctx context.Context) (holdfast.ShardID, error) {
 	const op = "add shard"
 	routes, err := c.Routes(ctx)
@@ -142,8 +142,8 @@ func (c *Client) AddShard(ctx context.Context) (holdfast.ShardID, error) {
 	return add.Shard, c.copyRestoreEpoch(ctx, add.Shard)
 }
 
-// Drain moves all shard leaderships away from the member at this client address, so that it can be stopped without
-// interrupting service. If end is true, Drain instead allows the member to lead again.
+// Drain makes the member at the given address hand over the leadership of all its shards, so that it can be stopped
+// without interrupting service. Call it with end=true to allow the member to lead again.
 func (c *Client) Drain(ctx context.Context, address string, end bool) error {
 	return c.callMember(ctx, "drain", address, func(ctx context.Context, member api.ClusterClient) error {
 		_, err := member.Drain(ctx, &api.DrainRequest{End: end})
@@ -151,9 +151,10 @@ func (c *Client) Drain(ctx context.Context, address string, end bool) error {
 	})
 }
 
-// FinalizeUpgrade raises the cluster version to the newest that the members know. Until then, newer commands get
-// holdfast.UpgradePending; afterwards, the members cannot go back to their earlier build. The error is holdfast.Invalid
-// if a member does not answer or runs an earlier build. It is safe to repeat the call.
+// FinalizeUpgrade completes a rolling upgrade by raising the cluster version to the newest one that the members
+// support. Before this call, commands introduced by that version are refused with holdfast.UpgradePending. After it,
+// members can no longer be downgraded. It returns an error of kind holdfast.Invalid if a member is unreachable or still
+// runs an older build. It is safe to repeat the call.
 func (c *Client) FinalizeUpgrade(ctx context.Context) error {
 	const op = "finalize upgrade"
 	routes, err := c.Routes(ctx)
@@ -168,7 +169,8 @@ func (c *Client) FinalizeUpgrade(ctx context.Context) error {
 			return withOp(op, invalid("members", "%s runs the earlier build %s; nothing was changed: upgrade it", m.GetName(), status.GetVersion()))
 		}
 	}
-	// Tell every member. One would be enough, but the others would only learn of it about a second later.
+	// Send the request to every member, so that all switch to the new version at once. If only one were told, the
+	// others would follow about a second later.
 	for _, m := range members {
 		if err := c.callMember(ctx, op, m.GetClientAddress(), func(ctx context.Context, member api.ClusterClient) error {
 			_, err := member.FinalizeUpgrade(ctx, &api.FinalizeUpgradeRequest{})
@@ -180,7 +182,8 @@ func (c *Client) FinalizeUpgrade(ctx context.Context) error {
 	return nil
 }
 
-// Leave marks the member at this client address as removed, so that the others do not add it again.
+// Leave tells the member at the given address that it is being removed from the cluster, so that it is not added back
+// automatically.
 func (c *Client) Leave(ctx context.Context, address string) error {
 	return c.callMember(ctx, "leave", address, func(ctx context.Context, member api.ClusterClient) error {
 		_, err := member.Leave(ctx, &api.LeaveRequest{})

@@ -22,8 +22,9 @@ type Code struct {
 	Outcome holdfast.Outcome
 }
 
-// PutCodes creates access codes, or updates the terms of existing ones. It sends them in batches: after an error some
-// of them may exist, and the same call can be repeated. The limit is holdfast.CodesPerEventMax for each event.
+// PutCodes creates access codes, or updates the terms of existing ones. It sends them in batches, so after an error
+// only some may have been stored; it is safe to repeat the call. An event can have at most holdfast.CodesPerEventMax
+// codes.
 func (c *Client) PutCodes(ctx context.Context, event EventRef, terms command.CodeTerms, codes ...holdfast.AccessCode) error {
 	for len(codes) > 0 {
 		n := min(len(codes), command.CodesPerCommandMax)
@@ -35,13 +36,13 @@ func (c *Client) PutCodes(ctx context.Context, event EventRef, terms command.Cod
 	return nil
 }
 
-// Codes returns all access codes of an event in the order of creation, from one consistent state. An error ends the
-// sequence; the codes before it are then incomplete.
+// Codes returns a consistent listing of an event's access codes, in order of creation. If the iterator yields an error,
+// it stops, and the listing is incomplete.
 func (c *Client) Codes(ctx context.Context, event EventRef, opts ...ReadOption) iter.Seq2[Code, error] {
 	return c.codes(ctx, event, nil, opts)
 }
 
-// CheckCode reads one access code. It returns holdfast.NotFound if the code does not exist.
+// CheckCode reads one access code. It returns an error of kind holdfast.NotFound if the code does not exist.
 func (c *Client) CheckCode(ctx context.Context, event EventRef, code holdfast.AccessCode, opts ...ReadOption) (Code, error) {
 	for found, err := range c.codes(ctx, event, code[:], opts) {
 		return found, err

@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// Refusal is the error of a command that the shard refused. Outcome is the reason; errors.Is(err, holdfast.SeatSold)
-// tests for it. The other fields are set where they apply to the outcome.
+// Refusal is the error returned when the shard refuses a command. Outcome is the reason, which can also be tested with
+// errors.Is, as in errors.Is(err, holdfast.SeatSold). Which of the other fields are set depends on the outcome.
 type Refusal struct {
 	Op          string
 	Outcome     holdfast.Outcome
@@ -26,13 +26,13 @@ type Refusal struct {
 	LogPosition holdfast.LogPosition
 
 	Hold           holdfast.HoldID      // for BuyerHasHold: the buyer's open hold
-	Unavailable    []holdfast.SeatIndex // selected units that are not available
-	Alternatives   []holdfast.SeatIndex // free units near the selected ones, as many as were selected
-	RemainingLimit int                  // how many more units the buyer may have
+	Unavailable    []holdfast.SeatIndex // requested seats that are not available
+	Alternatives   []holdfast.SeatIndex // free seats near the requested ones, as many as were requested
+	RemainingLimit int                  // how many more tickets the buyer may hold or buy
 	RetryAfter     time.Duration        // how long to wait before trying again
-	Version        uint32               // for commands about events: the version of the event's description
+	Version        uint32               // for a refused change to an event: the current version of its spec
 	Field, Reason  string               // for EventConflict: the first conflicting field, if any, and why
-	Entry          EntryStatus          // for commands about queue entries
+	Entry          EntryStatus          // for a refused waiting room command: the visitor's status
 }
 
 func (r *Refusal) Error() string {
@@ -81,9 +81,9 @@ var contextErrors = map[codes.Code]error{
 	codes.DeadlineExceeded: context.DeadlineExceeded,
 }
 
-// toError returns err as a *holdfast.Error. For the error of a gRPC call it is the inverse of the server's conversion.
-// A status without holdfast details is converted by its code. Do not use toError when a stream breaks with commands in
-// flight: their outcome is Unknown, whatever the code.
+// toError converts err to a *holdfast.Error. For a gRPC error, it rebuilds the server's original error from the status
+// details or, if there are none, derives the kind from the status code. Do not use toError when a stream breaks with
+// commands in flight: they may have been executed, so the kind must be holdfast.Unknown regardless of the status code.
 func toError(err error) *holdfast.Error {
 	var known *holdfast.Error
 	if errors.As(err, &known) {
@@ -107,7 +107,8 @@ func toError(err error) *holdfast.Error {
 				e.Kind = kind
 			}
 		}
-		// Do not wrap a context error: this status came from the server, not from the caller's context.
+		// Drop any context error that was derived from the status code above. The server sent this status, so it does
+		// not mean that the caller's context has ended.
 		e.Err = nil
 		meta := info.GetMetadata()
 		shard, _ := strconv.ParseUint(meta["shard"], 10, 32)
@@ -117,7 +118,7 @@ func toError(err error) *holdfast.Error {
 	return e
 }
 
-// withOp returns a copy of err with the operation set. It copies because the calls of a batch share one error.
+// withOp returns a copy of err with its Op field set. It must not modify err, which all calls of a failed batch share.
 func withOp(op string, err error) error {
 	e := *toError(err)
 	e.Op = op

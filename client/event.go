@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// EventRef identifies an event by name, or by number with or without its shard. The client looks up missing fields in
-// the directory and caches them, so a reference from an earlier answer saves the lookup.
+// EventRef identifies an event. Set at least Name or ID; the client looks up what is missing in the event directory and
+// caches it. An EventRef that the client has returned needs no lookup.
 type EventRef struct {
 	Name  string
 	ID    holdfast.EventID
@@ -30,33 +30,36 @@ type EventSummary struct {
 	Published bool // false for drafts, which visitors cannot see
 }
 
-// Event is an event's description and current state.
+// Event is an event's configuration (Spec) and current state.
 type Event struct {
 	EventRef
 	Sale     holdfast.SaleState
-	Version  uint32 // version of the description; ApplyEvent increments it on each change
+	Version  uint32 // version of Spec; ApplyEvent increments it on each change
 	Revision holdfast.Revision
 	Spec     command.EventSpec
 	Layout   *command.Layout // converts between SeatIndex and the names of sections, rows and seats
-	Total    Counts          // tickets only; extras are counted in Sections and Tiers
-	// These counts are in the same order as in the description. Allocations[0] is the public allocation.
+	Total    Counts          // tickets only; extras such as parking appear in Sections and Tiers
+	// Seat counts for each section, tier and allocation, in the same order as in Spec. Allocations has an additional
+	// first element for the seats on public sale.
 	Sections, Tiers, Allocations []Counts
 	Prices                       []int64 // current prices for new holds; use the Price method to look one up
 	Holds, Orders                int
-	Waitlisted                   int           // entries on the waitlist
+	Waitlisted                   int           // number of people on the waitlist
 	Queue                        *QueueSummary // nil if the event has no queue
 	LogPosition                  holdfast.LogPosition
-	// PaymentAccounts are the provider accounts for which settlement workers are running. A stale read may not have
-	// them.
+	// PaymentAccounts lists the payment provider accounts for which a settlement worker is running. Only the leader
+	// knows them, so the list may be empty with AllowStale.
 	PaymentAccounts []holdfast.PaymentAccount
 }
 
-// Price returns the current price of a price type in a tier, without fees and tax.
+// Price returns the current price for a tier and a price type (such as "child"), in minor currency units and without
+// fees or tax.
 func (e *Event) Price(tier holdfast.TierIndex, kind holdfast.PriceTypeIndex) int64 {
 	return e.Prices[int(tier)*e.Spec.PriceTypes()+int(kind)]
 }
 
-// PriceStep returns the price step in effect for a tier, or nil if the tier has its normal prices.
+// PriceStep returns the special pricing, such as an early-bird price, that currently applies to a tier. It returns nil
+// if the tier has its normal prices.
 func (e *Event) PriceStep(tier holdfast.TierIndex) *command.PriceStep {
 	types := e.Spec.PriceTypes()
 	now, normal := e.Prices[int(tier)*types:][:types], e.Spec.NormalPrices()[int(tier)*types:][:types]
@@ -80,17 +83,17 @@ func (e *Event) SeatPrices(h *Hold) []command.SeatPrice {
 	return prices
 }
 
-// FullPrice returns what an order of one ticket costs: its price with all fees and tax. Every price that visitors see
-// before the checkout is a full price, because several countries require it. For an extra, it returns the cost of
-// adding one to an order.
+// FullPrice returns the total for an order of one ticket, including all fees and tax. This is the price to show to
+// visitors before checkout, as the law of several countries requires. If the tier is an add-on such as parking,
+// FullPrice returns the cost of adding one to an order.
 func (e *Event) FullPrice(tier holdfast.TierIndex, kind holdfast.PriceTypeIndex) holdfast.Money {
 	return holdfast.Money{AmountMinor: e.Spec.FullPrice(tier, e.Price(tier, kind)), Currency: e.Spec.Currency}
 }
 
-// Counts is the number of units in each state. The sum is the capacity.
+// Counts is the number of seats in each state. The fields add up to the total number of seats.
 type Counts struct{ Free, Held, Paying, Sold, Blocked int }
 
-// SeatMap is the state of every unit of an event at one revision.
+// SeatMap is the state of every seat of an event, as of one revision of that event.
 type SeatMap struct {
 	Event       EventRef
 	Revision    holdfast.Revision
@@ -98,8 +101,8 @@ type SeatMap struct {
 	LogPosition holdfast.LogPosition
 }
 
-// SelectExtra returns a selection for Hold or Swap that sets the quantity of an extra, such as parking. The error is
-// holdfast.Invalid if the event has no such extra, or if count exceeds the limit per order.
+// SelectExtra returns a selection for Hold or Swap that sets the quantity of an extra (an add-on, such as parking). It
+// returns an error of kind holdfast.Invalid if the event has no such extra, or if count exceeds the limit per order.
 func (e *Event) SelectExtra(name string, count int) (command.SeatSelection, error) {
 	for _, section := range e.Spec.Extras() {
 		if t := e.Spec.Tiers[e.Spec.Sections[section].Tier]; t.Name == name {
@@ -112,7 +115,7 @@ func (e *Event) SelectExtra(name string, count int) (command.SeatSelection, erro
 	return command.SeatSelection{}, invalid("extras", "the event has no extra %q", name)
 }
 
-// eventCache maps names and numbers to complete references. It is copied on write.
+// eventCache maps event names and ids to fully resolved EventRefs. It is immutable: an update replaces it with a copy.
 type eventCache struct {
 	byName map[string]EventRef
 	byID   map[holdfast.EventID]EventRef
@@ -126,7 +129,7 @@ func (n *eventCache) find(e EventRef) (EventRef, bool) {
 	return found, ok
 }
 
-// resolve fills in an event's number and shard, from the cache or from the directory's leader.
+// resolve fills in the ID and Shard of an EventRef, from the cache or by asking the event directory.
 func (c *Client) resolve(ctx context.Context, event EventRef) (EventRef, error) {
 	event, err := c.lookUp(ctx, event)
 	if shard, moved := (*c.moved.Load())[event.ID]; moved {
@@ -167,8 +170,8 @@ func (c *Client) lookUp(ctx context.Context, event EventRef) (EventRef, error) {
 	return event, &holdfast.Error{Kind: holdfast.NotFound, Field: "event", Message: "the event does not exist: " + what}
 }
 
-// Locate looks up an event by name or number, and returns a reference with all fields set. It returns holdfast.NotFound
-// if the event does not exist.
+// Locate looks up an event by name or id, and returns a reference with its ID and Shard set. If the event does not
+// exist, the error is of kind holdfast.NotFound.
 func (c *Client) Locate(ctx context.Context, e EventRef) (EventRef, error) {
 	e, err := c.resolve(ctx, e)
 	if err != nil {
@@ -177,7 +180,7 @@ func (c *Client) Locate(ctx context.Context, e EventRef) (EventRef, error) {
 	return e, nil
 }
 
-// Events returns all events of the cluster, ordered by number.
+// Events returns all events of the cluster, ordered by id.
 func (c *Client) Events(ctx context.Context, opts ...ReadOption) ([]EventSummary, error) {
 	events, err := c.list(ctx, opts)
 	if err != nil {
@@ -186,7 +189,7 @@ func (c *Client) Events(ctx context.Context, opts ...ReadOption) ([]EventSummary
 	return events, nil
 }
 
-// list reads the directory and updates the cache.
+// list fetches all events from the event directory, and adds them to the client's cache.
 func (c *Client) list(ctx context.Context, opts []ReadOption) ([]EventSummary, error) {
 	r := c.newRead(ctx, holdfast.Directory, opts)
 	answer, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.ListEventsResponse, error) {
@@ -206,7 +209,8 @@ func (c *Client) list(ctx context.Context, opts []ReadOption) ([]EventSummary, e
 	return events, nil
 }
 
-// cacheEvents adds events to the cache. It never removes any, because a stale member may return an incomplete list.
+// cacheEvents adds events to the cache. It keeps cached events that are not in refs, because refs may come from a
+// lagging member that does not know them yet.
 func (c *Client) cacheEvents(refs ...EventRef) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -289,8 +293,8 @@ func eventOf(op string, event EventRef, e *api.Event) (Event, error) {
 	return found, nil
 }
 
-// uncountRemoved corrects the event's counts for units that the organizer has removed, which the shard reports as
-// blocked.
+// uncountRemoved subtracts the seats that the organizer has removed from the event's counts. The shard keeps such seats
+// and reports them as blocked.
 func (e *Event) uncountRemoved() {
 	for r, units := range e.Spec.RemovedUnits() {
 		counts := []*Counts{&e.Total, &e.Sections[r.Section], &e.Tiers[e.Spec.TierAt(r)]}
@@ -324,7 +328,7 @@ func countsOfAll(ns []*api.Counts) []Counts {
 	return all
 }
 
-// Seats reads the state of every unit of an event at one revision.
+// Seats returns a consistent snapshot of the states of all seats of an event.
 func (c *Client) Seats(ctx context.Context, event EventRef, opts ...ReadOption) (SeatMap, error) {
 	const op = "get seats"
 	event, err := c.resolve(ctx, event)
@@ -341,7 +345,7 @@ func (c *Client) Seats(ctx context.Context, event EventRef, opts ...ReadOption) 
 	return SeatMap{Event: event, Revision: holdfast.Revision(m.GetRevision()), States: statesOf(m.GetStates()), LogPosition: logPositionOf(m.GetLogPosition())}, nil
 }
 
-// Picture reads the picture of an event. If it has none, or none is stored yet, the error is holdfast.NotFound.
+// Picture downloads an event's picture. It returns an error of kind holdfast.NotFound if no picture has been uploaded.
 func (c *Client) Picture(ctx context.Context, event EventRef, opts ...ReadOption) ([]byte, error) {
 	const op = "get picture"
 	event, err := c.resolve(ctx, event)
@@ -358,8 +362,8 @@ func (c *Client) Picture(ctx context.Context, event EventRef, opts ...ReadOption
 	return p.GetData(), nil
 }
 
-// PutPicture stores the picture whose hash is in the event's description. If the description has a different hash, the
-// error is holdfast.EventChanged.
+// PutPicture uploads an event's picture. The event's spec must already contain the picture's hash; otherwise the upload
+// is refused with holdfast.EventChanged.
 func (c *Client) PutPicture(ctx context.Context, event EventRef, data []byte) error {
 	event, err := c.resolve(ctx, event)
 	if err != nil {
@@ -389,13 +393,13 @@ func (c *Client) setSale(ctx context.Context, op string, event EventRef, state h
 	return err
 }
 
-// Block takes free units off sale. If any of them is held or sold, it blocks none.
+// Block takes free seats off sale. If any of the given seats is held or sold, it blocks none.
 func (c *Client) Block(ctx context.Context, event EventRef, seats ...holdfast.SeatIndex) error {
 	_, err := c.submit(ctx, "block", event, &command.Block{Seats: seats})
 	return err
 }
 
-// Unblock atomically puts blocked units back on sale.
+// Unblock atomically puts blocked seats back on sale.
 func (c *Client) Unblock(ctx context.Context, event EventRef, seats ...holdfast.SeatIndex) error {
 	_, err := c.submit(ctx, "unblock", event, &command.Block{Unblock: true, Seats: seats})
 	return err

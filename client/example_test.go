@@ -125,7 +125,7 @@ func ExampleClient_PlanEvent() {
 	// delete event: only drafts can be deleted, and buyers may have seen this event; close its sale instead; nothing was changed
 }
 
-// A refusal gives the reason, the seats that are taken, and free seats nearby.
+// This example shows the details in a Refusal: which of the requested seats are taken, and which nearby seats are free.
 func ExampleRefusal() {
 	tb := &exampleTB{}
 	defer tb.cleanup()
@@ -151,8 +151,8 @@ func ExampleRefusal() {
 	// taken: [4 5] near: [2 3]
 }
 
-// If an answer is lost, the client repeats the command with the same id. The shard executes it once, so there is one
-// hold.
+// If a response is lost, the client automatically resends the command with the same id. The shard recognizes the id, so
+// only one hold is created.
 func ExampleClient_Hold_lostAnswer() {
 	tb := &exampleTB{}
 	defer tb.cleanup()
@@ -175,8 +175,8 @@ func ExampleClient_Hold_lostAnswer() {
 	// true
 }
 
-// A request with an idempotency key can be repeated for a day, by any program and even after a refusal. The shard
-// answers with the first outcome and the hold as it is now.
+// A request with an idempotency key can safely be retried for 24 hours, even from another client. The retry creates no
+// second hold: it returns the original hold in its current state.
 func ExampleClient_Hold_idempotencyKey() {
 	tb := &exampleTB{}
 	defer tb.cleanup()
@@ -244,9 +244,9 @@ func (tb *exampleTB) cleanup() {
 	}
 }
 
-// This example takes visitors from the queue to a hold. A frontend adds all visitors who arrive at about the same time
-// in one JoinBatch, as leaves of a Merkle tree. Each browser keeps its own secret, and proves its queue entry with the
-// path to the tree's root.
+// This example takes a visitor through the waiting room to a hold. Each visitor has a secret key. Visitors who arrive
+// together are added in one JoinBatch call, which stores only the root of a Merkle tree of their keys. Later, a visitor
+// shows the key and its Merkle proof to prove that they joined.
 func Example_queue() {
 	tb := &exampleTB{}
 	defer tb.cleanup()
@@ -258,8 +258,8 @@ func Example_queue() {
 	defer c.Close()
 	ctx := context.Background()
 
-	// If the rules contain times, the queue opens, freezes and is drawn automatically. This example does it step by
-	// step.
+	// A queue with a schedule opens, stops taking lottery entries and runs its lottery automatically. This one has no
+	// schedule, so the example triggers each step itself.
 	spec := concert
 	spec.Queue = command.QueueRules{Enabled: true}
 	applied, err := c.ApplyEvent(ctx, spec)
@@ -372,8 +372,8 @@ func ExampleClient_Sales() {
 	// floor sold: 3 free: 97 revenue: 3000
 }
 
-// A shop with its own frontends tells the cluster once a second how long its buyers wait. The waiting room then admits
-// as many visitors as the shop and its payment provider can serve.
+// If you write your own frontend, call ReportLatency once a second with the response times that buyers see. The waiting
+// room uses these reports to admit only as many visitors as the frontend and the payment provider can serve.
 func ExampleClient_ReportLatency() {
 	tb := &exampleTB{}
 	defer tb.cleanup()

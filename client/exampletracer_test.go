@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/tracing"
 )
 
-// Calls become part of the OpenTelemetry trace of their context. A leader with --otlp-endpoint adds spans for the
-// commit.
+// With a tracer, each client call adds a span to the OpenTelemetry trace in its context. If the shard's leader runs
+// with --otlp-endpoint, it also adds spans for committing the command.
 func ExampleWithTracer() {
 	tb := &exampleTB{}
 	defer tb.cleanup()

@@ -10,9 +10,9 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// PutKey publishes the public key that verifies a frontend's queue tokens, or changes the validity of a published key.
-// To revoke a key, set NotAfterMs to a time in the past. Repeating the call changes nothing, so it is safe after
-// holdfast.Unknown.
+// PutKey stores a frontend's public key in the cluster, so that other frontends can verify the queue tokens that it
+// signs. For a key that is already stored, it updates the validity period: to revoke the key, set NotAfterMs to a time
+// in the past. It is safe to retry.
 func (c *Client) PutKey(ctx context.Context, key holdfast.FrontendKey) error {
 	_, err := c.submitToShard(ctx, "put key", EventRef{}, &command.PutKey{Key: key})
 	return err

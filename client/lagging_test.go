@@ -43,8 +43,8 @@ func (s *script) Watch(q *api.WatchRequest, stream grpc.ServerStreamingServer[ap
 	return nil
 }
 
-// Several members serve the watcher in turn. Some are behind, repeat changes, or have lost their leader. The watcher
-// must get every revision once and in order.
+// The watcher reconnects several times, to simulated members that lag behind, repeat changes, or have lost their
+// leader. It must still deliver each change once and in order.
 func TestWatchRevisionsNeverDecrease(t *testing.T) {
 	changes := func(revision uint64, stale uint32, seats ...uint32) *api.Changes {
 		return &api.Changes{LogPosition: &api.LogPosition{StaleMs: stale}, Revision: revision, Seats: seats, SeatStates: make([]byte, len(seats))}
@@ -60,7 +60,8 @@ func TestWatchRevisionsNeverDecrease(t *testing.T) {
 		{changes(6, 0, 1), changes(8, 0, 2, 3)},
 		// A member that has lost its leader sends changes that are 60 seconds stale.
 		{changes(9, 60_000, 1)},
-		// Revision 9 is new. It comes with an outdated heartbeat, a current one, and a redundant full state.
+		// Only the second message has a new change. The others are an outdated heartbeat, a current heartbeat, and a
+		// full state that the watcher already has.
 		{changes(7, 0), changes(9, 0, 1), changes(9, 0), cut(9)},
 		// A member that no longer has the changes after revision 9 sends the full state.
 		{cut(12)},

@@ -14,11 +14,11 @@ import (
 )
 
 // MoveEvent moves an event to another shard, with its holds, orders, payments, queue and access codes, and returns its
-// new reference. The sale must not be open: see holdfast.EventNotMovable. Calls of all clients for this event wait
-// during the move, and then go to the new shard. Old references stay valid.
+// new EventRef. The sale must not be open: see holdfast.EventNotMovable. Requests for the event wait during the move
+// and are then redirected to the new shard, so old EventRefs keep working.
 //
-// If MoveEvent fails half-way, no data is lost, but the event is unavailable until MoveEvent is called again. Any
-// client can do that, even concurrently with another client.
+// If MoveEvent fails halfway, no data is lost, but the event is unavailable until MoveEvent is called again. Any client
+// may make that call, and concurrent calls are safe.
 func (c *Client) MoveEvent(ctx context.Context, event EventRef, to holdfast.ShardID) (EventRef, error) {
 	event, err := c.resolve(ctx, event)
 	for done := false; err == nil && !done; {
@@ -32,7 +32,8 @@ func (c *Client) MoveEvent(ctx context.Context, event EventRef, to holdfast.Shar
 
 const opMove = "move event"
 
-// continueMove completes the event's unfinished move, or else begins the move to the wanted shard.
+// continueMove performs the next step of MoveEvent. It completes a move that is already in progress, or else starts
+// moving the event to the given shard.
 func (c *Client) continueMove(ctx context.Context, event *EventRef, to holdfast.ShardID) (done bool, err error) {
 	all, err := c.list(ctx, nil)
 	if err != nil {
@@ -82,8 +83,8 @@ func (c *Client) checkMoveTarget(ctx context.Context, source *api.MoveState, to 
 	return nil
 }
 
-// completeMove finishes a move after the source shard has exported the event. The move argument is the state of the
-// move as read from that shard.
+// completeMove copies an event that its source shard has already exported to the target shard, and finishes the move.
+// The MoveState must have been read from the source shard.
 func (c *Client) completeMove(ctx context.Context, source EventRef, move *api.MoveState) (err error) {
 	head, number, to := command.Header{Event: source.ID}, uint16(move.GetNumber()), holdfast.ShardID(move.GetTo())
 	send := func(shard holdfast.ShardID, step command.MoveEvent) error {
@@ -134,8 +135,9 @@ type moveFollower struct {
 	deadline time.Time
 }
 
-// follow handles an EventMoved result: it updates event.Shard, waits briefly, and returns again=true so that the
-// command is resent with a new id. If no retry is needed or possible, it returns the final error.
+// follow decides whether to resend a command after result r. If r says that the event has moved, follow updates
+// event.Shard, waits briefly and returns again=true. If no retry is needed or possible, it returns again=false and the
+// error, if any, to report to the caller.
 func (f *moveFollower) follow(ctx context.Context, c *Client, op string, event *EventRef, r *command.Result, err error) (again bool, _ error) {
 	if r.Outcome != holdfast.EventMoved {
 		return false, err
@@ -153,7 +155,8 @@ func (f *moveFollower) follow(ctx context.Context, c *Client, op string, event *
 	return true, nil
 }
 
-// copyRestoreEpoch gives a new shard the restore epoch of the cluster, so that events can move to it.
+// copyRestoreEpoch copies the restore epoch, a number that changes with each restore from a backup, from shard 1 to a
+// newly added shard. Events can move only between shards that have the same epoch.
 func (c *Client) copyRestoreEpoch(ctx context.Context, to holdfast.ShardID) error {
 	first, err := c.readMove(ctx, 1, 0, 0)
 	if err != nil {

@@ -29,7 +29,8 @@ func ExampleClient_MoveEvent() {
 	// Output: from shard 1 to shard 2 with 100 places
 }
 
-// startNode starts a cluster of one real node, because the cluster of package clienttest cannot grow.
+// startNode starts a cluster of one real node. The example cannot use package clienttest, which does not support
+// AddShard.
 func startNode() (c *client.Client, stop func()) {
 	listener := orExit(net.Listen("tcp", "127.0.0.1:0"))
 	address := listener.Addr().String()

@@ -26,7 +26,8 @@ type Order struct {
 	Attempt  holdfast.Attempt
 	SoldAt   time.Time // by the shard's wall clock; zero in the Order that Client.Sell returns
 	State    holdfast.OrderState
-	// Sell does not set the fields below. Amounts are in minor units of Amount.Currency.
+	// The fields below are not set in the Order that Client.Sell returns; use GetOrder to read them. Amounts are in
+	// minor units (such as cents) of Amount.Currency.
 	LineItems []command.LineItem
 	// Refunded lists the seats that have been refunded.
 	Refunded []holdfast.SeatIndex
@@ -41,10 +42,11 @@ type Order struct {
 	Deadline      holdfast.Clock
 	Promo         holdfast.PromoCode
 	Contact       holdfast.ContactID
-	FailedRefunds []FailedRefund // their amounts count towards OwedMinor
-	// ManualRefunds is sorted oldest first. The amounts count towards RefundedMinor.
+	FailedRefunds []FailedRefund // money still owed to the buyer; included in OwedMinor
+	// ManualRefunds lists the refunds made outside the payment provider, oldest first. They are included in
+	// RefundedMinor.
 	ManualRefunds []ManualRefund
-	EventVersion  uint32 // version of the event's description
+	EventVersion  uint32 // version of the event's spec
 	LogPosition   holdfast.LogPosition
 
 	// Serial is incremented when the buyer's email address changes. Links and ticket codes with a lower serial are no
@@ -68,7 +70,7 @@ type ManualRefund struct {
 	Reference   string
 }
 
-// GetOrder reads an order. It returns holdfast.NotFound if the order does not exist.
+// GetOrder reads an order. It returns an error of kind holdfast.NotFound if the order does not exist.
 func (c *Client) GetOrder(ctx context.Context, event EventRef, id holdfast.OrderID, opts ...ReadOption) (Order, error) {
 	const op = "get order"
 	event, err := c.resolve(ctx, event)
@@ -88,8 +90,8 @@ func (c *Client) GetOrder(ctx context.Context, event EventRef, id holdfast.Order
 	return orderOf(event, o, logPositionOf(o.GetLogPosition())), nil
 }
 
-// Orders iterates over a consistent view of all orders of an event. If an error occurs, it is the last element and the
-// list is incomplete.
+// Orders returns a consistent listing of all orders of an event. If the iterator yields an error, it stops, and the
+// listing is incomplete.
 func (c *Client) Orders(ctx context.Context, event EventRef, opts ...ReadOption) iter.Seq2[Order, error] {
 	return c.orders(ctx, event, nil, nil, opts)
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// The commands in this file are about payments, orders and effects. The shard recognises a repeated command by its
-// contents and answers OK, even if the command has another id.
+// This file contains the commands for payments, orders and effects (background jobs, such as captures and refunds). The
+// shard recognises a retry of these commands by its contents, and answers OK even if the retry has a new command id.
 
 // AttemptRef identifies a payment attempt for a hold.
 type AttemptRef struct {
@@ -27,8 +27,8 @@ func (c *Client) AttachPayment(ctx context.Context, q AttemptRef) error {
 	return err
 }
 
-// ReportPaymentFailure reports that a payment attempt failed for good. Payment is empty if no payment was created at the
-// provider.
+// ReportPaymentFailure records that a payment attempt has failed permanently. Leave q.Payment empty if the attempt
+// never created a payment at the provider.
 func (c *Client) ReportPaymentFailure(ctx context.Context, q AttemptRef) error {
 	_, err := c.submit(ctx, "fail payment", q.Event,
 		&command.FailPayment{Header: command.Header{ID: q.CommandID}, Hold: q.Hold, Attempt: q.Attempt, Payment: q.Payment})
@@ -44,15 +44,16 @@ type UnmatchedPayment struct {
 	Account  string
 }
 
-// ReportUnmatchedPayment reports a payment without an order. The shard sells the hold's seats if they are still free,
-// and otherwise cancels or refunds the payment.
+// ReportUnmatchedPayment tells the shard about a payment that has no order, for example because it arrived after its
+// hold had expired. The shard sells the hold's seats to the buyer if they are still free, and otherwise cancels or
+// refunds the payment.
 func (c *Client) ReportUnmatchedPayment(ctx context.Context, q UnmatchedPayment) error {
 	_, err := c.submit(ctx, "report unmatched payment", q.Event, &command.ReportUnmatchedPayment{Header: command.Header{ID: q.CommandID}, Hold: q.Hold, Attempt: q.Attempt,
 		Payment: q.Payment, Amount: q.Amount, Captured: q.Captured, Mode: q.Mode, Account: q.Account})
 	return err
 }
 
-// EffectReport reports the result of an effect.
+// EffectReport is a settlement worker's report on an Effect (a job such as a capture or refund) that it has attempted.
 type EffectReport struct {
 	CommandID holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	Effect    holdfast.EffectID
@@ -63,20 +64,21 @@ type EffectReport struct {
 	Code      string         // the provider's error code, shown to operators
 }
 
-// ReportEffect records the result of an effect.
+// ReportEffect tells the shard the result of a capture, refund or other Effect that a settlement worker has attempted.
 func (c *Client) ReportEffect(ctx context.Context, q EffectReport) error {
 	_, err := c.submit(ctx, "acknowledge effect", q.Event, &command.AckEffect{Header: command.Header{ID: q.CommandID}, Effect: q.Effect, Result: q.Result,
 		Payment: q.Payment, Amount: q.Amount, Code: shortCode(q.Code)})
 	return err
 }
 
-// shortCode truncates an error code at a character boundary. The shard would refuse a report with invalid UTF-8,
-// leaving the effect pending.
+// shortCode truncates a provider's error code to command.CodeBytesMax bytes. The cut may split a multi-byte character,
+// so it also removes invalid UTF-8, which would make the shard refuse the whole command.
 func shortCode(code string) string {
 	return strings.ToValidUTF8(code[:min(len(code), command.CodeBytesMax)], "")
 }
 
-// RetryEffect makes a dead-lettered effect pending again. event is only used to find the shard.
+// RetryEffect makes settlement workers try again a capture, refund or other Effect that they had given up on. The event
+// argument only selects the shard.
 func (c *Client) RetryEffect(ctx context.Context, event EventRef, id holdfast.EffectID) error {
 	_, err := c.submit(ctx, "retry effect", event, &command.RetryEffect{Effect: id})
 	return err
@@ -92,26 +94,27 @@ type RefundReport struct {
 	Code          string // the provider's reason for a failure, shown to operators
 }
 
-// ReportRefunds updates the shard's record of how much the provider has refunded. If a refund turns out to have failed,
-// the buyer is still owed the money: use RetryEffect or MarkRefunded.
+// ReportRefunds updates the shard's record of how much the provider has refunded. If the report shows that a refund has
+// failed, the buyer is still owed that money. Then either repeat the refund with RetryEffect, or pay it by other means
+// and call MarkRefunded.
 func (c *Client) ReportRefunds(ctx context.Context, q RefundReport) error {
 	_, err := c.submit(ctx, "report refunds", q.Event, &command.ReportRefunds{Header: command.Header{ID: q.CommandID}, Payment: q.Payment, Refunded: q.Refunded,
 		RecordedMinor: q.RecordedMinor, Code: shortCode(q.Code)})
 	return err
 }
 
-// MarkRefunded records that the organizer returned the money of a failed refund by other means, such as a bank transfer.
-// The order shows the reference, of 1 to command.ReferenceBytesMax bytes.
+// MarkRefunded records that the organizer has paid a failed refund by other means, such as a bank transfer. The
+// reference identifies that transfer and is shown with the order. It must be 1 to command.ReferenceBytesMax bytes long.
 func (c *Client) MarkRefunded(ctx context.Context, event EventRef, refund holdfast.EffectID, reference string) error {
 	_, err := c.submit(ctx, "mark refunded", event, &command.MarkRefunded{Effect: refund, Reference: reference})
 	return err
 }
 
-// MailOrder emails the buyer the current state of the order and a link to the tickets. It returns
+// MailOrder emails the buyer the current state of the order and a link to the tickets. It is refused with
 // holdfast.OrderWithoutMail if the order has no email address.
 //
-// A zero contact uses the current address. To change the address, store the new one with PutPerson and pass its contact
-// id. This increments Order.Serial, which revokes earlier links.
+// Pass a zero contact to use the order's current address. To change the address, store the new one with PutPerson and
+// pass its ContactID. Changing the address invalidates the links in earlier emails: see Order.Serial.
 func (c *Client) MailOrder(ctx context.Context, event EventRef, id holdfast.OrderID, contact holdfast.ContactID) error {
 	_, err := c.submit(ctx, "mail order", event, &command.MailOrder{Order: id, Contact: contact})
 	return err
@@ -125,8 +128,9 @@ type RefundRequest struct {
 	Seats       []holdfast.SeatIndex // if empty, all remaining seats are refunded
 	ReturnSeats bool                 // put the seats back on sale
 	Reason      holdfast.RefundReason
-	// ByHand is the reference of a refund made by bank transfer or in cash, at most command.ReferenceBytesMax bytes
-	// long. If it is set, no refund is sent to the provider. It is stored in the log, so it must not name the buyer.
+	// ByHand is set if the organizer has refunded the money directly, by bank transfer or in cash; the payment provider
+	// then refunds nothing. The value identifies that transfer, in at most command.ReferenceBytesMax bytes. It must not
+	// name the buyer, because it is stored in the Raft log and cannot be erased.
 	ByHand string
 }
 
@@ -149,15 +153,16 @@ func (c *Client) Refund(ctx context.Context, q RefundRequest) (Refunded, error) 
 
 // ReseatRequest asks to move tickets of an order to different seats.
 type ReseatRequest struct {
-	CommandID holdfast.CommandID // as in HoldRequest
+	CommandID holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	Event     EventRef
 	Order     holdfast.OrderID
 	From, To  []holdfast.SeatIndex // the ticket for seat From[i] moves to seat To[i]
 	Block     bool                 // take the old seats off sale
 }
 
-// ReseatOrder moves all of the tickets or none, and mails the buyer. Tickets keep their prices, even in a different tier.
-// If a new seat is not free, the refusal is holdfast.SeatTaken and names it.
+// ReseatOrder atomically moves tickets of an order to other seats, and emails the buyer. Tickets keep their prices,
+// even in a different tier. If one of the new seats is not free, it returns a *Refusal with holdfast.SeatTaken that
+// lists the seat.
 func (c *Client) ReseatOrder(ctx context.Context, q ReseatRequest) error {
 	const op = "move order"
 	if len(q.From) == 0 || len(q.From) != len(q.To) || len(q.From) > holdfast.UnitsPerHoldMax {
@@ -168,8 +173,9 @@ func (c *Client) ReseatOrder(ctx context.Context, q ReseatRequest) error {
 	return err
 }
 
-// ReturnOrder refunds an order of a postponed event at the buyer's request, with its fees, and puts its seats back on
-// sale. Without an offer of refunds (NewDate.RefundUntil) it is refused with holdfast.ReturnNotAllowed.
+// ReturnOrder lets a buyer return an order after the event was postponed. It refunds the order including fees, and puts
+// the seats back on sale. It is refused with holdfast.ReturnNotAllowed unless the organizer has offered such refunds:
+// see NewDate.RefundUntil.
 func (c *Client) ReturnOrder(ctx context.Context, event EventRef, id holdfast.OrderID) error {
 	_, err := c.submit(ctx, "return order", event, &command.ReturnOrder{Order: id})
 	return err
@@ -190,15 +196,16 @@ func (c *Client) ReportDispute(ctx context.Context, q DisputeRequest) error {
 	return err
 }
 
-// SetRestoreEpoch starts a new restore epoch for a shard that was restored from a backup, which pauses new payments. If
-// reconciled is true, SetRestoreEpoch instead ends the reconciliation and allows new payments again.
+// SetRestoreEpoch sets a shard's restore epoch, a number that changes with each restore from a backup. Call it first
+// with reconciled=false, which blocks new payments. Once the shard's payments have been reconciled with the provider,
+// call it with reconciled=true to allow them again.
 func (c *Client) SetRestoreEpoch(ctx context.Context, shard holdfast.ShardID, restoreEpoch holdfast.RestoreEpoch, reconciled bool) error {
 	_, err := c.submitToShard(ctx, "set restore epoch", EventRef{Shard: shard}, &command.SetRestoreEpoch{RestoreEpoch: restoreEpoch, Reconciled: reconciled})
 	return err
 }
 
-// PutPerson stores the buyer's personal data of a hold or an order. The caller encrypts it with a key that it has
-// stored with PutPersonKey.
+// PutPerson stores the buyer's personal data for a hold or an order. The blob must already be encrypted, with a key
+// that the caller has stored with PutPersonKey.
 func (c *Client) PutPerson(ctx context.Context, event EventRef, hold holdfast.HoldID, blob []byte) error {
 	_, err := c.submit(ctx, "put person", event, &command.PutPerson{Hold: hold, Blob: blob})
 	return err

@@ -12,9 +12,9 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// Every member stores the keys that encrypt personal data, outside the log. PutPersonKey waits for a majority and
-// PersonKey asks a majority, so a stored key is always found, and an erased key is never returned. An erasure is
-// complete when every member has confirmed it.
+// The keys that encrypt personal data are stored on every member, outside the Raft log. PutPersonKey writes to a
+// majority of the members and PersonKey reads from a majority. Any two majorities overlap, so a read always finds a
+// stored key, or learns that it was erased. An erasure is complete only when every member has confirmed it.
 
 // memberTimeout is the time limit for the answer of one member.
 const memberTimeout = readTimeout
@@ -107,10 +107,9 @@ func (f Erasure) Complete() bool {
 	return len(f.Members) > 0
 }
 
-// ErasePersons erases the personal data of holds, and of the orders that they became, by destroying its keys on all
-// members. It cannot be undone. ErasePersons asks each member once and returns the results. Members that were
-// unreachable get the erasure from the others later; call ErasePersons again, or use AwaitErasure, to confirm that
-// all have it.
+// ErasePersons permanently erases the buyers' personal data for the given holds and their orders, by destroying the
+// encryption keys. It sends one request to each member and reports which members succeeded. An unreachable member
+// learns of the erasure from the others later. To confirm that it has, call ErasePersons again or use AwaitErasure.
 func (c *Client) ErasePersons(ctx context.Context, holds []holdfast.HoldID) (Erasure, error) {
 	const op = "erase persons"
 	q := &api.ErasePersonsRequest{}
@@ -143,8 +142,8 @@ func (c *Client) ErasePersons(ctx context.Context, holds []holdfast.HoldID) (Era
 	return f, nil
 }
 
-// PersonHolds asks a majority of the members which holds of an event have keys for personal data. If there are more
-// than PersonHoldsMax, it truncates the list and returns all=false.
+// PersonHolds lists the holds of an event that have an encryption key for personal data, by asking a majority of the
+// members. If there are more than PersonHoldsMax, it truncates the list and returns all=false.
 func (c *Client) PersonHolds(ctx context.Context, event holdfast.EventID) (holds []holdfast.HoldID, all bool, err error) {
 	answers, err := askMajority(ctx, c, func(ctx context.Context, conn *grpc.ClientConn) (page [][]byte, err error) {
 		for from := uint32(0); len(page) <= PersonHoldsMax; {
@@ -183,7 +182,8 @@ func (c *Client) PersonHolds(ctx context.Context, event holdfast.EventID) (holds
 // PersonHoldsMax is the maximum number of holds that PersonHolds returns.
 const PersonHoldsMax = 1 << 18
 
-// PersonsSummary counts the keys and erasures that one member has stored. Members with equal digests have equal keys.
+// PersonsSummary says how many personal-data keys one member stores, and how many erasures it has recorded. Two members
+// with the same Digest store the same keys.
 type PersonsSummary struct {
 	ID, Name, Address string
 	Keys, Erased      int
@@ -293,7 +293,8 @@ func askMajority[T any](ctx context.Context, c *Client, question func(context.Co
 	}
 }
 
-// awaitMajority waits until a majority has answered, or can no longer answer.
+// awaitMajority collects answers until a majority of the members has succeeded, or so many have failed that a majority
+// is impossible.
 func awaitMajority[T any](ctx context.Context, members int, asked <-chan memberAnswer[T]) (answers []T, err error) {
 	for failed := 0; ; {
 		select {

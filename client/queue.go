@@ -17,8 +17,9 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// QueueEntryRef identifies an entry in an event's queue and proves that the caller owns it. Path is the Merkle path
-// from the leaf of Key to the root of the JoinBatch that created the entry: see package draw.
+// QueueEntryRef identifies a visitor's entry in an event's queue, and proves that the caller owns it. Key is the
+// visitor's secret. Path is the Merkle proof that Key was part of the JoinBatch that created the entry: see package
+// draw.
 type QueueEntryRef struct {
 	CommandID holdfast.CommandID // optional, for retries: see HoldRequest.CommandID; ignored by reads
 	// IdempotencyKey works like HoldRequest.IdempotencyKey. Only LeaveQueue and JoinWaitlist use it.
@@ -50,10 +51,12 @@ type JoinWaitlistRequest struct {
 	Section holdfast.SectionIndex // the wanted section, or holdfast.AnySection
 	Tier    holdfast.TierIndex    // the wanted tier, or holdfast.AnyTier
 
-	// WithoutEntry is for buyers who have no queue entry: Key identifies the buyer, and Offer is required.
+	// WithoutEntry lets a buyer join the waitlist without having been in the queue. Key then identifies the buyer, and
+	// Offer must be set.
 	WithoutEntry bool
-	// If Offer is set, the buyer is emailed when seats are offered. Offer comes from holdfast.NewOfferID and becomes
-	// the id of the hold. Person is the buyer's email address, encrypted for that hold as in PutPerson.
+	// Set Offer and Person to have the buyer emailed when seats become available. Offer is the id for the hold that
+	// will reserve those seats; create it with holdfast.NewOfferID. Person is the buyer's email address, encrypted as
+	// for PutPerson with the key of that hold.
 	Offer  holdfast.HoldID
 	Person []byte
 }
@@ -66,14 +69,14 @@ type BuyerRef struct {
 	Buyer          holdfast.BuyerID
 }
 
-// EntryStatus is the position of a queue entry and the state of its session.
+// EntryStatus is a visitor's position in the queue, and the time left in their turn or shopping session.
 type EntryStatus struct {
 	Number     holdfast.QueueNumber
 	Position   holdfast.QueuePosition
-	CalledUpTo holdfast.QueuePosition // entries before this position have been called
-	// Until is the hold clock time at which an idle visitor's session or turn expires, or 0 if it does not expire.
+	CalledUpTo holdfast.QueuePosition // every visitor before this position has been given a turn
+	// Until is when the visitor's turn or shopping session expires if they stay idle, on the hold clock. 0 means never.
 	Until       holdfast.Clock
-	Remaining   time.Duration // time left when the shard answered
+	Remaining   time.Duration // how far away Until was when the shard answered
 	LogPosition holdfast.LogPosition
 }
 
@@ -86,24 +89,24 @@ type QueueSummary struct {
 	State        holdfast.QueueState
 	Paused       bool
 	Message      string                 // the organizer's message: see SetQueueMessage
-	Joined       uint32                 // number of entries
-	CalledUpTo   holdfast.QueuePosition // entries before this position have been called
+	Joined       uint32                 // number of visitors who have joined
+	CalledUpTo   holdfast.QueuePosition // every visitor before this position has been given a turn
 	Tail         holdfast.QueuePosition // the position after the last entry
-	DrawnEntries uint32                 // number of entries in the draw, once the queue is frozen
+	DrawnEntries uint32                 // number of visitors in the lottery; set when entry to it closes
 	Commitment   draw.Hash
-	Chain        draw.Hash // hash over all joins that take part in the draw, once the queue is frozen
-	Seed         draw.Hash // zero before the draw; then draw.Position computes an entry's position from it
-	FrozenMs     int64     // when joining the draw closed, in Unix milliseconds; 0 until then
+	Chain        draw.Hash // hash of all joins in the lottery; set when entry to it closes
+	Seed         draw.Hash // lottery seed, the input of draw.Position; zero before the draw
+	FrozenMs     int64     // when entry to the lottery closed, in Unix milliseconds, or 0
 	DrawnMs      int64
 	Round        uint64 // round of the randomness beacon used for the draw, or 0
 
-	Sessions   uint32             // visitors with a session
-	Browsing   uint32             // sessions without a hold
+	Sessions   uint32             // number of visitors who are shopping (have a session)
+	Browsing   uint32             // number of shopping visitors who hold no seats yet
 	Called     uint32             // visitors whose turn has come but who have not started a session
 	Ceiling    uint32             // maximum number of sessions
-	Waitlisted uint32             // entries on the waitlist
-	Units      Counts             // unit counts of the public allocation
-	LimitedBy  holdfast.LimitedBy // the limit that currently decides how many visitors are called
+	Waitlisted uint32             // number of people on the waitlist
+	Units      Counts             // counts of the seats on public sale, by state
+	LimitedBy  holdfast.LimitedBy // which limit currently caps the admission of visitors
 }
 
 // Queue is the full state of an event's queue, for operators.
@@ -113,18 +116,18 @@ type Queue struct {
 	Counts      [holdfast.QueueEntryStates]uint32 // number of entries in each holdfast.QueueEntryState; the sum is Joined
 	JoinBatches uint32                            // number of JoinBatch commands, at most holdfast.JoinBatchesMax
 	OpenedMs    int64
-	// FallbackAtMs is the deadline for the randomness beacon, in Unix milliseconds. If its value is not available by
-	// then, the draw is seeded from the queue's secret alone.
+	// FallbackAtMs is when the lottery stops waiting for the public randomness beacon, in Unix milliseconds. After that
+	// time, its seed is derived without the beacon's value.
 	FallbackAtMs int64
 	Fallback     bool   // true if the draw was made without the beacon
-	Rate         uint32 // maximum visitors called per second; 0 means no limit
+	Rate         uint32 // maximum number of visitors admitted per second; 0 means no limit
 
 	// The following fields show the state of the leader's admission controller.
 	Target            uint32
-	Busy              float64       // utilisation of the commit path, 0 to 1
+	Busy              float64       // fraction of time that the leader spends committing log entries, 0 to 1
 	ProviderPerMinute uint32        // payments per minute that the provider accepts; 0 means no limit
-	ShowUp            float64       // fraction of called visitors who start a session, 0 to 1
-	UnitsPerHold      float64       // mean number of units in a hold
+	ShowUp            float64       // fraction of visitors who start a session when their turn comes, 0 to 1
+	UnitsPerHold      float64       // mean number of seats in a hold
 	PaidShare         float64       // share of holds that are paid, 0 to 1
 	SessionMean       time.Duration // mean duration of a session; 0 means none has ended
 	LogPosition       holdfast.LogPosition
@@ -135,11 +138,11 @@ type QueueEntry struct {
 	Event        EventRef
 	Number       holdfast.QueueNumber
 	State        holdfast.QueueEntryState
-	Drawn        bool // true after the draw, when Position and Ahead become valid
+	Drawn        bool // true once the lottery has run; until then Position and Ahead are not valid
 	Position     holdfast.QueuePosition
 	CalledUpTo   holdfast.QueuePosition
-	Ahead        uint32         // entries ahead that have not been called yet
-	Until        holdfast.Clock // when the turn, session or offer ends, on the hold clock; 0 means never
+	Ahead        uint32         // number of visitors ahead who are still waiting
+	Until        holdfast.Clock // when the visitor's turn, session or waitlist offer expires; 0 means never
 	Remaining    time.Duration
 	Requeues     int    // how often the visitor missed a turn and was requeued
 	Waitlisted   bool   // the entry is on the waitlist
@@ -147,33 +150,35 @@ type QueueEntry struct {
 	LogPosition  holdfast.LogPosition
 }
 
-// Visitor is a buyer who has started a session.
+// Visitor is a buyer who has been admitted from the queue and has started a shopping session.
 type Visitor struct {
 	Event    EventRef
 	Buyer    holdfast.BuyerID
 	Number   holdfast.QueueNumber
 	State    holdfast.QueueEntryState
 	Position holdfast.QueuePosition
-	// Session is the session's idle deadline and Latest its absolute deadline, both on the shard's hold clock. Both are
-	// 0 without a session, or while a hold keeps the session open. SessionRemaining and LatestRemaining are the times
-	// that were left when the shard answered.
+	// Session is when the session expires if the visitor stays idle, and Latest is when it expires regardless of
+	// activity. Both are on the shard's hold clock. They are 0 if there is no session, or while the visitor has a hold.
+	// SessionRemaining and LatestRemaining say how far away these deadlines were when the shard answered.
 	Session, Latest                   holdfast.Clock
 	SessionRemaining, LatestRemaining time.Duration
 	Holds                             []holdfast.HoldID // the visitor's unsold holds, newest first
-	Units                             int               // number of units held, in payment and sold
+	Units                             int               // number of seats that the visitor holds or has bought
 	Waitlisted                        bool
 	WaitlistRank                      uint32 // number of waitlist entries ahead
 	LogPosition                       holdfast.LogPosition
 }
 
-// OpenQueue opens an event's queue, now or at the time in its rules, and publishes the hash of a new random secret for
-// the draw. If the queue is open already, it changes nothing. If the rules contain a time, the shard's leader opens the
-// queue automatically.
+// OpenQueue lets visitors join an event's queue, either now or from the opening time in the queue's rules. It generates
+// a random secret for the lottery and publishes its hash. It does nothing if the queue is already open. A queue with an
+// opening time does not need this call, because the shard's leader opens it automatically.
 func (c *Client) OpenQueue(ctx context.Context, event EventRef) error {
 	cmd := &command.OpenQueue{}
 	rand.Read(cmd.Secret[:])
 	_, err := c.submit(ctx, "open queue", event, cmd)
-	if errors.Is(err, holdfast.QueueConflict) { // the queue is already open, with a different secret
+	// QueueConflict means that an earlier call opened the queue, with a different secret. That counts as success unless
+	// the queue has ended since.
+	if errors.Is(err, holdfast.QueueConflict) {
 		if now, failed := c.Queue(ctx, event); failed == nil && now.State != holdfast.QueueOver {
 			return nil
 		}
@@ -181,8 +186,8 @@ func (c *Client) OpenQueue(ctx context.Context, event EventRef) error {
 	return err
 }
 
-// JoinBatch adds visitors to a queue. It returns the queue number of the first; the others have the following numbers,
-// in the order of the Merkle tree's leaves.
+// JoinBatch adds visitors to a queue. They get consecutive queue numbers, in the order of their keys in the Merkle
+// tree. JoinBatch returns the first of these numbers.
 func (c *Client) JoinBatch(ctx context.Context, q JoinBatchRequest) (holdfast.QueueNumber, holdfast.LogPosition, error) {
 	const op = "join batch"
 	if q.Count < 1 || q.Count > holdfast.JoinBatchEntriesMax {
@@ -192,36 +197,38 @@ func (c *Client) JoinBatch(ctx context.Context, q JoinBatchRequest) (holdfast.Qu
 	return a.QueueNumber, a.logPosition, err
 }
 
-// Draw randomly orders the entries of a frozen queue. The round argument is required if the queue's rules name a
-// randomness beacon. If there is no beacon, or its round is overdue, the shard's leader draws automatically.
+// Draw runs the lottery that puts the waiting visitors in random order. If the queue's rules name a public randomness
+// beacon, pass the beacon's published value as round. The shard's leader runs a scheduled lottery by itself if no
+// beacon is configured, or if the beacon's value is overdue.
 func (c *Client) Draw(ctx context.Context, event EventRef, round holdfast.BeaconRound) error {
 	_, err := c.submit(ctx, "draw", event, &command.Draw{Beacon: round})
 	return err
 }
 
-// StartSession starts the shopping session of a visitor who was called. While the session lasts, a repeat returns the
-// same EntryStatus. A visitor who was not called yet gets holdfast.TurnPending with the current position.
+// StartSession starts the shopping session of a visitor whose turn has come. Repeating the call during the session
+// returns the same EntryStatus. If it is not yet the visitor's turn, the call is refused with holdfast.TurnPending and
+// returns the current position.
 func (c *Client) StartSession(ctx context.Context, q QueueEntryRef) (EntryStatus, error) {
 	a, err := c.submit(ctx, "start session", q.Event, &command.StartSession{Header: command.Header{ID: q.CommandID}, Proof: q.proof()})
 	return entryStatusOf(&a.Result, a.logPosition), err
 }
 
-// LeaveQueue removes an entry from the queue and ends its session.
+// LeaveQueue removes a visitor from the queue, and ends their shopping session if they have one.
 func (c *Client) LeaveQueue(ctx context.Context, q QueueEntryRef) error {
 	_, err := c.submit(ctx, "leave queue", q.Event, &command.LeaveQueue{Header: header(q.CommandID, q.IdempotencyKey, command.KindLeaveQueue, q.Key.Buyer(), holdfast.HoldID{}), Proof: q.proof()})
 	return err
 }
 
-// SetQueue changes a running queue, for example pauses it. value is the new limit for command.QueueCeiling and
-// command.QueueRate.
+// SetQueue applies a change, such as a pause, to a running queue. For the changes command.QueueCeiling and
+// command.QueueRate, the value argument is the new limit.
 func (c *Client) SetQueue(ctx context.Context, event EventRef, change command.QueueChange, value uint32) error {
 	_, err := c.submit(ctx, "set queue", event, &command.SetQueue{Change: change, Value: value})
 	return err
 }
 
-// SetQueueMessage shows one line of text to all waiting visitors until the queue's phase ends. An empty text removes
-// it. The error is holdfast.Invalid if text exceeds command.MessageBytesMax, and holdfast.QueueNotOpen if no queue is
-// open.
+// SetQueueMessage shows one line of text to all waiting visitors, until the current sale phase ends. An empty text
+// removes the message. It fails with holdfast.Invalid if text exceeds command.MessageBytesMax, and with
+// holdfast.QueueNotOpen if no queue is open.
 func (c *Client) SetQueueMessage(ctx context.Context, event EventRef, text string) error {
 	const op = "set queue message"
 	if len(text) > command.MessageBytesMax {
@@ -231,8 +238,8 @@ func (c *Client) SetQueueMessage(ctx context.Context, event EventRef, text strin
 	return err
 }
 
-// JoinWaitlist adds a queue entry to the waitlist, or changes its request. When matching seats are returned, the shard
-// holds them for the visitor.
+// JoinWaitlist puts a visitor on the waitlist or, if they are already on it, updates which seats they want. When
+// matching seats become free, the shard holds them for the visitor.
 func (c *Client) JoinWaitlist(ctx context.Context, q JoinWaitlistRequest) (EntryStatus, error) {
 	const op = "join waitlist"
 	if q.Count < 1 || q.Count > holdfast.UnitsPerHoldMax {
@@ -243,8 +250,9 @@ func (c *Client) JoinWaitlist(ctx context.Context, q JoinWaitlistRequest) (Entry
 	return entryStatusOf(&a.Result, a.logPosition), err
 }
 
-// ClaimOffer assigns an emailed waitlist offer to a buyer, subject to that buyer's ticket limits. The caller must
-// verify that the buyer has the link from the email. Once payment has started, it fails with holdfast.HoldInPayment.
+// ClaimOffer transfers a waitlist offer (a hold on seats that became free) to the buyer who opened the link in the
+// offer's email. The caller must verify that link. The buyer's ticket limits apply. If payment for the hold has already
+// started, ClaimOffer fails with holdfast.HoldInPayment.
 func (c *Client) ClaimOffer(ctx context.Context, event EventRef, offer holdfast.HoldID, buyer holdfast.BuyerID) error {
 	_, err := c.submit(ctx, "claim offer", event, &command.ClaimOffer{Hold: offer, Buyer: buyer})
 	return err
@@ -257,7 +265,7 @@ func (c *Client) LeaveWaitlist(ctx context.Context, q BuyerRef) error {
 	return err
 }
 
-// Queue reads an event's queue. It returns holdfast.NotFound if the event has no queue.
+// Queue reads an event's queue. It returns an error of kind holdfast.NotFound if the event has no queue.
 func (c *Client) Queue(ctx context.Context, event EventRef, opts ...ReadOption) (Queue, error) {
 	const op = "get queue"
 	l, event, err := readQueue(ctx, c, op, event, opts, func(ctx context.Context, to api.QueueClient, how api.Consistency, event EventRef) (*api.QueueState, error) {
@@ -278,7 +286,8 @@ func queueOf(event EventRef, l *api.QueueState) Queue {
 	return queue
 }
 
-// QueueEntry reads the state of a queue entry. If the proof in q is wrong the error is holdfast.NotFound.
+// QueueEntry reads the state of a queue entry. If q.Key and q.Path do not prove ownership of the entry, it returns an
+// error of kind holdfast.NotFound.
 func (c *Client) QueueEntry(ctx context.Context, q QueueEntryRef, opts ...ReadOption) (QueueEntry, error) {
 	path := make([][]byte, len(q.Path))
 	for i := range q.Path {
@@ -295,7 +304,7 @@ func (c *Client) QueueEntry(ctx context.Context, q QueueEntryRef, opts ...ReadOp
 		Remaining: millis(entry.GetRemainingMs()), Requeues: int(entry.GetRequeues()), Waitlisted: entry.GetWaitlist(), WaitlistRank: entry.GetWaitlistRank(), LogPosition: logPositionOf(entry.GetLogPosition())}, nil
 }
 
-// Visitor reads the session and holds of a buyer. If the buyer has neither, the error is holdfast.NotFound.
+// Visitor reads the session and holds of a buyer. If the buyer has neither, the error is of kind holdfast.NotFound.
 func (c *Client) Visitor(ctx context.Context, event EventRef, buyer holdfast.BuyerID, opts ...ReadOption) (Visitor, error) {
 	v, event, err := readQueue(ctx, c, "get visitor", event, opts, func(ctx context.Context, to api.QueueClient, how api.Consistency, event EventRef) (*api.QueueVisitor, error) {
 		return to.Visitor(ctx, &api.VisitorRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how, Buyer: buyer[:]})
@@ -313,10 +322,12 @@ func (c *Client) Visitor(ctx context.Context, event EventRef, buyer holdfast.Buy
 	return visitor, nil
 }
 
-// drawRecordBytesMax is the size of the largest possible record: 128 bytes for each JoinBatch, and 64 KiB for the rest.
+// drawRecordBytesMax is the largest possible size of an encoded draw.Record: 128 bytes for each JoinBatch, and 64 KiB
+// for the rest.
 const drawRecordBytesMax = holdfast.JoinBatchesMax*128 + 64<<10
 
-// DrawRecord reads the public record of a queue's draw. draw.Verify checks it.
+// DrawRecord downloads the public record of a queue's lottery. Pass it to draw.Verify to check that the lottery was
+// fair.
 func (c *Client) DrawRecord(ctx context.Context, event EventRef, opts ...ReadOption) (*draw.Record, error) {
 	text, _, err := readQueue(ctx, c, "get draw record", event, opts, func(ctx context.Context, to api.QueueClient, how api.Consistency, event EventRef) ([]byte, error) {
 		parts, err := to.DrawRecord(ctx, &api.DrawRecordRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how})

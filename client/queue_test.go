@@ -31,7 +31,7 @@ func joined(t *testing.T, c *client.Client, event client.EventRef, names ...stri
 	return entries
 }
 
-// queuedSpec is an event whose queue opens in one hour and is drawn an hour later; the sale opens another hour later.
+// queuedSpec returns an event whose queue opens in one hour, whose lottery runs in two, and whose sale opens in three.
 func queuedSpec(cluster *clienttest.Cluster) command.EventSpec {
 	spec, at := hall("evening", 10, 10), func(hours int) int64 { return cluster.Wall().Add(time.Duration(hours) * time.Hour).UnixMilli() }
 	spec.Queue = command.QueueRules{Enabled: true, OpensMs: at(1), DrawMs: at(2), SaleMs: at(3), CeilingMax: 10}
@@ -140,7 +140,7 @@ func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 		t.Errorf("opening an open queue returned %v", err)
 	}
 	entries := joined(t, c, event, "ann", "bob", "cid")
-	// Draw also freezes the queue, so no separate call is needed.
+	// Draw itself closes entry to the lottery, so the test does not need to freeze the queue first.
 	if err := c.Draw(ctx, event, holdfast.BeaconRound{}); err != nil {
 		t.Fatal(err)
 	}

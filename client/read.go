@@ -16,8 +16,8 @@ import (
 // ReadOption changes how a read is answered.
 type ReadOption func(*readAttempts)
 
-// AllowStale lets any member answer from the state that it has applied, without asking the leader. LogPosition.Stale of
-// the answer says how old that state may be.
+// AllowStale lets any member answer a read from its local state, which may lag behind the leader's. The result's
+// LogPosition.Stale says how old the data may be.
 func AllowStale() ReadOption { return func(r *readAttempts) { r.stale = true } }
 
 func logPositionOf(s *api.LogPosition) holdfast.LogPosition {
@@ -25,8 +25,9 @@ func logPositionOf(s *api.LogPosition) holdfast.LogPosition {
 		Stale: time.Duration(s.GetStaleMs()) * time.Millisecond}
 }
 
-// readTimeout is how long a read waits for one member before trying another. Stale reads start with a shorter timeout,
-// because any member can answer them. It doubles with each attempt, up to readTimeout.
+// readTimeout is how long a read waits for one member before trying another. A read with AllowStale gives up sooner,
+// because any other member can answer it: its timeout starts at staleReadTimeout and doubles with each attempt, up to
+// readTimeout.
 const (
 	readTimeout      = 3 * time.Second
 	staleReadTimeout = 500 * time.Millisecond
@@ -56,7 +57,8 @@ func (c *Client) newRead(ctx context.Context, shard holdfast.ShardID, opts []Rea
 	return r
 }
 
-// newEventRead begins a read of an event. If the event has moved, the read changes event.Shard between two attempts.
+// newEventRead is like newRead, for the shard that stores the event. If an attempt finds that the event has moved,
+// event.Shard is updated before the next attempt.
 func (c *Client) newEventRead(ctx context.Context, event *EventRef, opts []ReadOption) *readAttempts {
 	r := c.newRead(ctx, event.Shard, opts)
 	r.event = event
@@ -98,8 +100,8 @@ func (r *readAttempts) attempt(ctx context.Context, address string) (context.Con
 	return ctx, func() { timer.Stop(); cancel() }
 }
 
-// lookUpLeader checks repeatedly, until ctx ends, whether the member at address still leads the shard. If another
-// member leads, it cancels the call. The first check is after the given time.
+// lookUpLeader calls cancel if the member at address stops being the shard's leader. It checks in the background, first
+// after the given delay and then periodically until ctx ends.
 func (c *Client) lookUpLeader(ctx context.Context, cancel context.CancelFunc, shard holdfast.ShardID, address string,
 	after time.Duration) *time.Timer {
 	return time.AfterFunc(after, func() {
@@ -114,8 +116,8 @@ func (c *Client) lookUpLeader(ctx context.Context, cancel context.CancelFunc, sh
 	})
 }
 
-// awaitRetry waits, and returns nil when the next attempt can start. If there is no further attempt, it returns the
-// final error.
+// awaitRetry handles a failed attempt to read. If the read can be retried, it waits as long as needed and returns nil.
+// Otherwise it returns the error to report to the caller.
 func (r *readAttempts) awaitRetry(ctx context.Context, err error) error {
 	if isFinal(err) {
 		return err
@@ -138,7 +140,8 @@ func (r *readAttempts) awaitRetry(ctx context.Context, err error) error {
 // isFinal reports whether err is not retryable.
 func isFinal(err error) bool { return retry.PolicyFor(toError(err).Kind) == retry.NoRetry }
 
-// read calls ask with one member after another, until one answers, the error is final, or the deadline passes.
+// read runs the `ask` callback against a member, and retries it, possibly with other members, until it succeeds, fails
+// with an error that cannot be retried, or the deadline passes.
 func read[T any](ctx context.Context, r *readAttempts, ask func(context.Context, *grpc.ClientConn) (T, error)) (T, error) {
 	for {
 		var answer T

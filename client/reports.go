@@ -22,8 +22,9 @@ type Sales struct {
 	Seats []sales.Heat // indexed by holdfast.SeatIndex
 }
 
-// Sales reads the figures of an event's sale. Each call makes the member sum all orders while it is also serving
-// buyers, so pause between calls: see report.RefreshInterval. It returns holdfast.NotFound if the event does not exist.
+// Sales reads an event's sales statistics. It is expensive: the member adds up all orders while it is also serving
+// buyers, so pause between calls (see report.RefreshInterval). If the event does not exist, the error is of kind
+// holdfast.NotFound.
 func (c *Client) Sales(ctx context.Context, event EventRef, opts ...ReadOption) (s Sales, err error) {
 	const op = "get sales"
 	if event, err = c.resolve(ctx, event); err != nil {
@@ -49,15 +50,15 @@ func (c *Client) Sales(ctx context.Context, event EventRef, opts ...ReadOption) 
 	return s, err
 }
 
-// OrderPage has up to 1,000 orders.
+// OrderPage is one page of up to 1,000 orders, as returned by OrderPages.
 type OrderPage struct {
 	Orders  []Order
 	Persons [][]byte // encrypted personal data of each order, if requested; empty for orders without any
 }
 
-// OrderPages is like Orders, but returns pages and gives the caller 20 minutes to read them. If persons is true, the
-// pages include encrypted personal data, which package frontend/report decrypts. Only settlement frontends and
-// operators may request it.
+// OrderPages is like Orders, but yields the orders in pages and allows 20 minutes for the whole listing. With
+// persons=true, the pages also contain the buyers' encrypted personal data, which package frontend/report decrypts.
+// Only settlement frontends and operators may request that data.
 func (c *Client) OrderPages(ctx context.Context, event EventRef, persons bool,
 	opts ...ReadOption) iter.Seq2[OrderPage, error] {
 	return func(yield func(OrderPage, error) bool) {
@@ -91,8 +92,8 @@ func (c *Client) orderPages(ctx context.Context, event EventRef, persons bool, o
 	return err
 }
 
-// FillPersonKeys is the batch form of PersonKey, for up to 1,000 keys. The caller sets Hold and Salt, and
-// FillPersonKeys fills in the other fields. They stay zero for erased and unknown keys.
+// FillPersonKeys is like PersonKey, but reads up to 1,000 keys at once. The caller sets Hold and Salt in each element,
+// and FillPersonKeys fills in the other fields. It leaves those zero if the key is erased or unknown.
 func (c *Client) FillPersonKeys(ctx context.Context, keys []holdfast.PersonKey) error {
 	if len(keys) == 0 {
 		return nil

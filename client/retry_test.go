@@ -12,7 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
-// The caller must get every field of a server's error, from a gRPC status as well as from a stream's message.
+// Every field of a server's error must reach the caller, whether the error is sent as a gRPC status or inside the
+// response to a batch.
 func TestErrorsKeepAllFieldsOverTheWire(t *testing.T) {
 	for _, kind := range holdfast.Kinds() {
 		said := &holdfast.Error{Kind: kind, Message: "why", Field: "wants", Shard: 7, Leader: "127.0.0.1:7", RetryAfter: 250 * time.Millisecond}

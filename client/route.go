@@ -14,15 +14,15 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// routes stores the addresses of the members and of each shard's leader. It asks all members. If they name different
-// leaders, the one with the highest term wins. Safe for concurrent use.
+// routes caches the addresses of the members and of each shard's leader. It is refreshed by asking all members; if they
+// disagree about a leader, the answer with the highest Raft term wins. It is safe for concurrent use.
 type routes struct {
 	c         *Client
 	endpoints []string
 
 	mu             sync.Mutex
 	cluster        string   // cluster name from the first answer; later answers must match it
-	members        []string // client addresses of the known members, then the endpoints
+	members        []string // addresses of the known members, followed by those passed to New
 	leaders        map[holdfast.ShardID]retry.Leader
 	inFlight       map[string]bool      // addresses with an unanswered request
 	lastRound      *refreshRound        // nil before the first refresh
@@ -30,13 +30,13 @@ type routes struct {
 	unresponsiveAt map[string]time.Time // when members last failed to answer in time
 }
 
-// refreshRound is one request to every member for its routes.
+// refreshRound tracks one refresh of the routes, in which the client asks all members concurrently.
 type refreshRound struct {
 	started  time.Time
 	waiting  int           // number of members that have not answered
 	answered chan struct{} // closed by the first answer, or when all have failed
 	err      error         // the latest error, nil after the first answer
-	done     bool          // whether the channel answered has been closed
+	done     bool          // true once the `answered` channel is closed
 }
 
 const (
@@ -46,7 +46,7 @@ const (
 	routesTimeout = time.Second
 	// avoidUnresponsiveFor is how long stale reads and watches avoid a member that did not answer in time.
 	avoidUnresponsiveFor = 5 * time.Second
-	// membersMax limits the number of members that a round asks. Clusters are much smaller.
+	// membersMax limits how many member addresses the client keeps. Real clusters have far fewer members.
 	membersMax = 32
 )
 
@@ -64,7 +64,7 @@ func (r *routes) leader(shard holdfast.ShardID) (address string, ok bool) {
 	return address, address != ""
 }
 
-// shards returns the shards with a known leader, in order, without the directory.
+// shards returns the sorted ids of all shards whose leader is known, except the directory (shard 0).
 func (r *routes) shards() (all []holdfast.ShardID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -138,7 +138,7 @@ func (r *routes) refreshAfter(interval time.Duration) *refreshRound {
 	return n
 }
 
-// awaitRefresh starts or joins a round and waits for its first answer.
+// awaitRefresh starts a refresh of the routes, unless one is already running, and waits until one member has answered.
 func (r *routes) awaitRefresh(ctx context.Context, deadline time.Time) error {
 	n := r.refresh()
 	timer := time.NewTimer(time.Until(deadline))
@@ -216,8 +216,8 @@ func (r *routes) merge(from string, answer *api.RoutesResponse) (moved []holdfas
 	return moved, nil
 }
 
-// setMembers replaces the members. The endpoints come last, because they may be load balancer names. The caller must
-// hold r.mu.
+// setMembers replaces the list of member addresses. The endpoints that were passed to New go at the end of the list,
+// because they may be load balancers rather than individual members. The caller must hold r.mu.
 func (r *routes) setMembers(members []*api.Member) {
 	known := map[string]bool{"": true}
 	r.members = r.members[:0]

@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// Calls for settlement workers and operators: a shard's effects, the rate limits of payment providers, and the records
-// of an event's payments.
+// This file contains the methods for settlement workers and operators. They fetch background jobs (see Effect), share
+// the payment provider's rate limit, and read an event's payment records.
 
 // Effect is a task, such as a capture or refund, that a shard has recorded for a settlement worker to carry out.
 type Effect struct {
@@ -31,7 +31,7 @@ type Effect struct {
 	Total         holdfast.Money
 	CaptureMethod holdfast.CaptureMethod
 	Begun         time.Time             // when the attempt started, by the shard's wall clock
-	RestoreEpoch  holdfast.RestoreEpoch // the epoch in which the attempt started
+	RestoreEpoch  holdfast.RestoreEpoch // the shard's restore epoch when the attempt started
 	// RefundedMinor is how much of the payment had been refunded before this effect.
 	RefundedMinor int64
 
@@ -44,29 +44,30 @@ type Effect struct {
 	Reason       holdfast.NotificationReason // why the message is sent; set only for receipts and notifications
 }
 
-// ClusterIdentity identifies the cluster that a payment belongs to. It prefixes every idempotency key sent to the
-// payment provider.
+// ClusterIdentity identifies the cluster that a payment belongs to. Every idempotency key sent to the payment provider
+// starts with it, so that the keys of different clusters cannot collide.
 type ClusterIdentity struct {
 	Cluster      string
 	RestoreEpoch holdfast.RestoreEpoch
 }
 
-// LeaseRequest asks for effects of one shard.
+// LeaseRequest is a settlement worker's request for jobs (see Effect) from one shard.
 type LeaseRequest struct {
 	Shard  holdfast.ShardID
 	Worker string                // unique name of the worker
 	Number uint64                // sequence number; must increase with each request of a worker
 	Kinds  []holdfast.EffectKind // the kinds that the worker can carry out
-	// The provider account and mode that the worker can access. It gets only the effects of events that use them.
+	// Account and Mode (test or live) name the payment provider account that the worker has credentials for. The worker
+	// gets jobs only for events that use this account.
 	Account    string
 	Mode       holdfast.PaymentMode
-	Max        int                 // maximum number of new effects; use 0 to only report InProgress
-	InProgress []holdfast.EffectID // the leased effects that the worker has not finished; all others are released
+	Max        int                 // maximum number of new effects to lease; 0 only updates InProgress
+	InProgress []holdfast.EffectID // effects that the worker is still running; its other leases are released
 	Wait       time.Duration       // how long to wait for an effect if none is due
 }
 
-// Lease lists the effects that a worker must carry out. Once the duration ValidFor has passed, they may be leased to
-// another worker.
+// Lease lists the jobs that a settlement worker has been assigned. After ValidFor has passed, the shard may assign
+// unfinished ones to another worker.
 type Lease struct {
 	ClusterIdentity
 	Effects     []Effect
@@ -74,8 +75,8 @@ type Lease struct {
 	LogPosition holdfast.LogPosition
 }
 
-// LeaseEffects gives a worker a lease on effects that are due, most urgent first. Call it again whenever the worker has
-// finished some.
+// LeaseEffects assigns jobs that are due, such as captures and refunds, to a settlement worker for a limited time. The
+// most urgent come first. Call it again whenever the worker has room for more.
 func (c *Client) LeaseEffects(ctx context.Context, q LeaseRequest) (Lease, error) {
 	const op = "lease effects"
 	if q.Shard == holdfast.Directory {
@@ -116,7 +117,7 @@ func effectOf(shard holdfast.ShardID, e *api.Effect) Effect {
 	return effect
 }
 
-// timeOf converts Unix milliseconds; 0 becomes the zero time.
+// timeOf converts Unix milliseconds to a time.Time. It returns the zero time for 0.
 func timeOf(ms int64) time.Time {
 	if ms == 0 {
 		return time.Time{}
@@ -124,8 +125,8 @@ func timeOf(ms int64) time.Time {
 	return time.UnixMilli(ms)
 }
 
-// GrantRequest asks for permits to call a payment provider. Permits are counted by priority class, the most urgent
-// first: see package payment for the classes.
+// GrantRequest asks for permits to call a payment provider; one permit allows one call. Want and Unused have one
+// element for each priority class, most urgent first. Package payment defines the classes.
 type GrantRequest struct {
 	Account                         string // the provider account
 	ReadsPerSecond, WritesPerSecond uint32 // the account's rate limits at the provider
@@ -134,15 +135,16 @@ type GrantRequest struct {
 	Limited                         bool     // the provider has rejected a request because of its rate limit
 }
 
-// Grant is the result of RequestPermits. Permits is the number of provider calls allowed in each priority class within
-// the duration ValidFor. If none were granted, RetryAfter says when to ask again.
+// Grant is the result of RequestPermits. Permits says how many calls to the provider the caller may make in each
+// priority class. They expire after ValidFor. If none were granted, RetryAfter says when to ask again.
 type Grant struct {
 	Permits    []uint32
 	ValidFor   time.Duration
 	RetryAfter time.Duration
 }
 
-// RequestPermits takes permits from the rate limit that all frontends of the cluster share for a provider account.
+// RequestPermits asks for permission to make calls to a payment provider. All frontends ask the same node, so that
+// together they stay within the rate limit of the provider account.
 func (c *Client) RequestPermits(ctx context.Context, q GrantRequest) (Grant, error) {
 	r := c.newRead(ctx, holdfast.Directory, nil)
 	answer, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.GrantResponse, error) {
@@ -156,11 +158,11 @@ func (c *Client) RequestPermits(ctx context.Context, q GrantRequest) (Grant, err
 		RetryAfter: time.Duration(answer.GetAgainMs()) * time.Millisecond}, nil
 }
 
-// effectsPageSize is how many effects one request lists.
+// effectsPageSize is the number of items that Client.Effects fetches with each request.
 const effectsPageSize = 1000
 
-// Effects returns a shard's pending and dead-lettered effects, ordered by number. It reads in pages, so changes during
-// the read may or may not be included. An error ends the sequence.
+// Effects lists a shard's unfinished background jobs, including those that workers have given up on, ordered by id. It
+// reads page by page, so it may miss concurrent changes. The iterator stops after yielding an error.
 func (c *Client) Effects(ctx context.Context, shard holdfast.ShardID, opts ...ReadOption) iter.Seq2[Effect, error] {
 	return func(yield func(Effect, error) bool) {
 		for from := uint64(1); from != 0; {
@@ -199,14 +201,15 @@ type Payment struct {
 	Begun                 time.Time             // when the attempt started
 	Ordered               bool                  // the payment belongs to an order
 	UnmatchedPayment      bool                  // the payment belongs to no known attempt
-	RestoreEpoch          holdfast.RestoreEpoch // epoch at the attempt's start
-	// Effect is the pending effect for this payment, or 0 if there is none.
+	RestoreEpoch          holdfast.RestoreEpoch // the shard's restore epoch when the attempt started
+	// Effect identifies the pending job for this payment, such as its capture or refund. It is 0 if there is none.
 	Effect             holdfast.EffectID
 	EffectDeadLettered bool
 }
 
-// Ledger holds the totals of an event's payments, in minor units: Captured + Capturing + Overdrawn = NetSales + Kept +
-// Owed + Refunded + ChargedBack.
+// Ledger holds the totals of an event's payments, in minor currency units. They always satisfy this equation:
+//
+//	Captured + Capturing + Overdrawn = NetSales + Kept + Owed + Refunded + ChargedBack
 type Ledger struct {
 	Currency    holdfast.Currency
 	Captured    int64
@@ -216,12 +219,12 @@ type Ledger struct {
 	Owed        int64 // refunds that are not completed yet
 	Refunded    int64
 	ChargedBack int64
-	Overdrawn   int64 // chargebacks beyond what was left of the payment
-	Unpaid      int64 // orders whose capture failed; not part of the equation
-	Outside     int64 // orders sold by invoice, or without payment rules
+	Overdrawn   int64 // amount by which chargebacks and refunds exceed what was paid
+	Unpaid      int64 // orders whose capture failed; not part of the equation above
+	Outside     int64 // orders not paid through the provider, such as sales by invoice
 }
 
-// EventPayments is all payments of an event and their sums, at one log position.
+// EventPayments is a consistent snapshot of all payments of an event, with their totals.
 type EventPayments struct {
 	ClusterIdentity
 	Event EventRef
@@ -233,7 +236,8 @@ type EventPayments struct {
 	LogPosition holdfast.LogPosition
 }
 
-// paymentsMax limits how many payments Payments loads into memory. It allows two for each unit of the largest event.
+// paymentsMax limits how many payments Client.Payments loads into memory: two for each seat of the largest possible
+// event.
 const paymentsMax = 2 * holdfast.UnitsPerEventMax
 
 // Payments reads all payments of an event, from one consistent state.
@@ -299,14 +303,14 @@ func paymentOf(event EventRef, p *api.Payment) Payment {
 	return payment
 }
 
-// Quote is the price of a hold with its line items. BeginPayment must be for exactly Total.
+// Quote is the itemized price of a hold. The amount passed to BeginPayment must equal Total.
 type Quote struct {
 	ClusterIdentity
 	LineItems     []command.LineItem
 	Total         holdfast.Money
 	Refused       holdfast.Outcome       // why BeginPayment would be refused, or 0
 	Attempt       holdfast.Attempt       // the hold's current payment attempt; 0 if none
-	Mode          holdfast.PaymentMode   // the event's mode; 0 if it has no payment rules
+	Mode          holdfast.PaymentMode   // test or live; 0 if the event uses no payment provider
 	Account       string                 // the provider account that must receive the payment
 	CaptureMethod holdfast.CaptureMethod // capture method of the current attempt, or 0
 	LogPosition   holdfast.LogPosition
@@ -330,7 +334,7 @@ func (c *Client) Quote(ctx context.Context, event EventRef, hold holdfast.HoldID
 	return quoteOf(q, q.GetLogPosition()), nil
 }
 
-// Shards returns the shards that have events, in order.
+// Shards returns the sorted ids of the shards that can store events, which excludes the directory (shard 0).
 func (c *Client) Shards(ctx context.Context) ([]holdfast.ShardID, error) {
 	deadline := c.deadline(ctx)
 	var backoff retry.Backoff

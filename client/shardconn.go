@@ -13,7 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// Limits of one shard's queue. A call beyond them gets Overloaded and is retried.
+// Limits on the commands that wait in the client to be sent to one shard. A call that would exceed them fails with
+// holdfast.Overloaded, and is retried after a delay.
 const (
 	queueCommandsMax = 1 << 16
 	queueBytesMax    = 32 << 20
@@ -32,8 +33,8 @@ const (
 type shardConn struct {
 	client *Client
 	shard  holdfast.ShardID
-	// clockBase is the origin of the local times passed to the clock field. It lies in the past so that they are never
-	// 0, which would mean "no reading yet".
+	// clockBase is the reference point for local time: methods of `clock` get time.Since(clockBase). It is set slightly
+	// in the past, because ShardClock takes a local time of 0 to mean "no reading yet".
 	clockBase   time.Time
 	clock       retry.ShardClock
 	leaderMoved chan struct{} // wakes sendLoop from its backoff when the leader changes; capacity 1
@@ -48,7 +49,7 @@ type shardConn struct {
 	// Set while the sender is connecting: the address being dialled, and a function that cancels the dial.
 	dialing     string
 	stopDialing context.CancelFunc
-	connectErr  *holdfast.Error // why the last connection attempt failed; part of the error of calls that time out
+	connectErr  *holdfast.Error // why the last attempt to connect failed; reported to calls that time out
 	batchNumber uint64          // number of the most recent batch
 	closed      bool
 }
@@ -102,8 +103,9 @@ func (sc *shardConn) sendLoop() {
 			continue
 		}
 		backoff = retry.Backoff{}
-		// An answer wakes the sender and many callers at once. Let the callers enqueue first, so that the next batch
-		// contains their commands. This gives 256 callers on two cores about a fifth more throughput.
+		// A response from the leader wakes this goroutine and many callers at once. Yield, so that those callers can
+		// queue their next commands before the batch is built. With 256 callers on two cores, this raises throughput by
+		// about 20%.
 		runtime.Gosched()
 		b := sc.nextBatch(stream)
 		if b == nil {
@@ -129,7 +131,7 @@ func (sc *shardConn) awaitWork() bool {
 }
 
 // nextBatch packs queued calls into a batch, priority commands first, and records it as in flight. It returns nil if
-// all callers have stopped waiting, or the stream was retired in the meantime.
+// all queued calls were abandoned by their callers, or if the stream no longer accepts batches.
 func (sc *shardConn) nextBatch(stream *leaderStream) *batch {
 	sc.mu.Lock()
 	defer sc.mu.Unlock()
@@ -232,7 +234,7 @@ func (sc *shardConn) receiveLoop(stream *leaderStream) {
 	}
 }
 
-// takeCompleted removes an answered batch from those in flight. It returns nil for an unknown number.
+// takeCompleted removes the batch with this number from stream.inFlight and returns it, or nil if there is none.
 func (sc *shardConn) takeCompleted(stream *leaderStream, number uint64) *batch {
 	sc.mu.Lock()
 	defer sc.mu.Unlock()
@@ -245,7 +247,7 @@ func (sc *shardConn) takeCompleted(stream *leaderStream, number uint64) *batch {
 	return b
 }
 
-// deliver splits the answer of a batch among its calls.
+// deliver gives each call in a batch its own part of the leader's response.
 func (sc *shardConn) deliver(b *batch, answer *api.BatchResult) {
 	defer b.release()
 	logPosition := holdfast.LogPosition{Shard: sc.shard, Term: answer.GetTerm(), Index: answer.GetIndex(), Slot: answer.GetSlot(),
@@ -265,7 +267,8 @@ func (sc *shardConn) deliver(b *batch, answer *api.BatchResult) {
 		if results, rest = retry.SplitResults(rest, k.count); results == nil {
 			err = &holdfast.Error{Kind: holdfast.Unknown, Shard: sc.shard, Message: "the server's answer is too short; the commands may have been executed"}
 		}
-		count := uint32(k.count) // k must not be accessed after complete, so copy its count first
+		// Read k.count now, because k may be reused as soon as it is completed.
+		count := uint32(k.count)
 		sc.client.complete(k, sent, err, results, logPosition)
 		logPosition.Slot += count
 	}
@@ -310,7 +313,8 @@ func (sc *shardConn) retire(stream *leaderStream) {
 	}
 }
 
-// followLeader retires the current stream, or cancels the dial in progress, unless it goes to the new leader.
+// followLeader reacts to a change of leader. If the current stream or connection attempt goes to a different member, it
+// gives that up, so that sendLoop connects to the new leader.
 func (sc *shardConn) followLeader(leader string) {
 	sc.mu.Lock()
 	stream := sc.stream

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// idleConn returns a shardConn without a sender: queued calls stay in the queue.
+// idleConn returns a shardConn whose sendLoop is not running, so calls stay in its queue.
 func idleConn(t *testing.T) *shardConn {
 	c, err := New([]string{"127.0.0.1:1"})
 	if err != nil {
@@ -45,8 +45,8 @@ func TestBatchSizeIsLimited(t *testing.T) {
 	}
 }
 
-// Many new holds must not delay callers who want to pay. The server reserves capacity for batches that contain priority
-// commands only.
+// Priority commands, such as payments, must not wait behind a flood of new holds. They must also be sent in batches of
+// their own, because the server reserves capacity only for such batches.
 func TestPriorityCommandsAreSentFirst(t *testing.T) {
 	sc, k := idleConn(t), &leaderStream{inFlight: map[uint64]*batch{}}
 	for i := range 6 {

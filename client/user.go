@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// PutUser adds a user to an organization, or changes the user's role. holdfast.NoRole removes the user, whose tokens stay
-// valid for up to 15 minutes. Repeating it changes nothing.
+// PutUser adds a user to an organization, or changes the user's role. To remove a user, set the role to
+// holdfast.NoRole; tokens already issued to that user stay valid for up to 15 minutes. It is safe to retry.
 func (c *Client) PutUser(ctx context.Context, u holdfast.User) error {
 	_, err := c.submitToShard(ctx, "put user", EventRef{}, &command.PutUser{User: u})
 	return err
@@ -42,8 +42,9 @@ func (c *Client) users(ctx context.Context, q *api.UsersRequest) ([]holdfast.Use
 	return users, nil
 }
 
-// As returns a new client of the same cluster that acts for a user: members check its calls against the token, and the
-// audit log names the user. c must have a certificate, and no token of its own. The caller closes the new client.
+// As returns a new client that acts on behalf of the user identified by token. Its calls have that user's permissions,
+// and appear under that user's name in the audit log. The original client must authenticate with a certificate, not
+// with a user token. The caller must close the new client.
 func (c *Client) As(token string) (*Client, error) {
 	c.routes.mu.Lock()
 	members := slices.Clone(c.routes.members)

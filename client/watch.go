@@ -18,12 +18,12 @@ import (
 type Changes struct {
 	// Revision is the event's revision after these changes.
 	Revision holdfast.Revision
-	// If Full is true, States holds the state of every unit and replaces all earlier data. This happens at the start of
-	// a watch from revision 0, and whenever the members no longer have the intermediate changes.
+	// If Full is true, States holds the state of every seat and replaces all earlier data. This happens at the start of
+	// a watch from revision 0, and when the watcher is so far behind that the changes it missed are no longer stored.
 	Full   bool
 	States []holdfast.SeatState
-	// Seats[i] changed to SeatStates[i], in order of revision. A unit may occur twice. If Seats and States are empty,
-	// only Sale or Queue may have changed, or this is a heartbeat.
+	// Seats and SeatStates list the changes, oldest first: Seats[i] changed to SeatStates[i]. A seat may appear more
+	// than once. Both are empty in a heartbeat, and when only Sale or Queue has changed.
 	Seats       []holdfast.SeatIndex
 	SeatStates  []holdfast.SeatState
 	Sale        holdfast.SaleState
@@ -31,13 +31,13 @@ type Changes struct {
 	LogPosition holdfast.LogPosition
 }
 
-// watchStaleMax is how long a watch stays at a member that is silent or has no leader. Then the client continues with
-// another member. Members send a heartbeat every half second.
+// watchStaleMax is how long a watch tolerates a member that sends nothing or has lost its leader, before it switches to
+// another member. A healthy member sends a heartbeat every half second.
 const watchStaleMax = 1500 * time.Millisecond
 
-// Watch returns the changes of an event, in order of revision and without gaps. from is the first revision wanted; with
-// 0 the sequence starts with the full state. If a member fails, the client continues with another. Watch has no time
-// limit: it ends when ctx ends or a non-retryable error occurs, and the error is the last element.
+// Watch streams the changes to an event's seats in order and without gaps, starting at the given revision. Pass 0 to
+// get the full current state first. If a member fails, Watch continues with another. It runs until ctx ends or an error
+// occurs that cannot be retried, and yields that error last.
 func (c *Client) Watch(ctx context.Context, event EventRef, from holdfast.Revision) iter.Seq2[Changes, error] {
 	const op = "watch"
 	return func(yield func(Changes, error) bool) {
@@ -70,7 +70,7 @@ func (c *Client) Watch(ctx context.Context, event EventRef, from holdfast.Revisi
 	}
 }
 
-// watchState is the state of one watch across members.
+// watchState is the state of one Watch call. It is kept when the watch switches to another member.
 type watchState struct {
 	readAttempts
 	next  holdfast.Revision // the next revision to deliver, or 0 to start with the full state

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/clienttest"
 )
 
-// watcher applies the changes of a watch, as a seat map page does.
+// watcher keeps a local copy of the seat states up to date by applying the changes from Client.Watch.
 type watcher struct {
 	t        *testing.T
 	next     func() (client.Changes, error, bool)

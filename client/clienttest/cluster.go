@@ -47,7 +47,7 @@ type Cluster struct {
 	stalls    int               // number of batches to ignore
 	stalled   sync.Cond         // signalled when stalls becomes 0
 	suspended []*Suspended      // SuspendNext requests whose batch has not arrived yet
-	wallAhead time.Duration     // how far the wall clock is ahead of wallStart plus the hold clock
+	wallAhead time.Duration     // offset that SetWall has added to the simulated wall clock
 	watches   chan struct{}     // closed and replaced to end the running watches
 	budgets   outbox.Budgets
 	reports   admission.Reports
@@ -80,7 +80,7 @@ type shard struct {
 	entry     []byte
 }
 
-// wallStart is the wall clock of a new cluster, in Unix milliseconds.
+// wallStart is the simulated wall-clock time at which every test cluster starts, in Unix milliseconds.
 var wallStart = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC).UnixMilli()
 
 // New starts a cluster that runs until the end of the test.
@@ -159,7 +159,7 @@ func (c *Cluster) Endpoints() []string {
 	return all
 }
 
-// DialOption connects a client to the members in memory.
+// DialOption returns the option that a client needs to reach this cluster over in-memory connections.
 func (c *Cluster) DialOption() client.Option {
 	if c.dialer == nil {
 		return client.WithDialOptions()
@@ -209,13 +209,15 @@ func (c *Cluster) Advance(d time.Duration) {
 	}
 }
 
-// StepDown makes the next member the leader, in a new term. The others answer NotLeader with its address.
+// StepDown simulates an election: the next member becomes the leader, in a new term. The other members then answer
+// requests with a NotLeader error that names the new leader.
 func (c *Cluster) StepDown() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.leader = (c.leader + 1) % len(c.members)
 	c.term++
-	c.budgets.Clear() // a new leader starts with new rate limits
+	// Rate-limit budgets and leases exist only in a leader's memory, so a new leader starts without them.
+	c.budgets.Clear()
 	for _, s := range c.shards {
 		s.leases.Clear()
 	}
@@ -229,7 +231,8 @@ func (c *Cluster) Leader() string {
 }
 
 // FailNext makes the next n batches fail with the given error, without executing them. n=0 cancels an earlier FailNext.
-// Concurrent calls share batches, so make one call at a time; the same applies to DropReply and Stall.
+// Like DropReply and Stall, it counts batches, not calls. Concurrent calls may share a batch, so make calls one at a
+// time to fail exactly n of them.
 func (c *Cluster) FailNext(failure *holdfast.Error, n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -241,8 +244,8 @@ func (c *Cluster) FailNext(failure *holdfast.Error, n int) {
 	}
 }
 
-// DropReply executes the next n batches and then ends the connection's stream without an answer. The callers cannot
-// know whether their commands were executed.
+// DropReply simulates lost responses. The cluster executes each of the next n batches, but closes the stream instead of
+// answering, so the callers cannot know whether their commands were executed.
 func (c *Cluster) DropReply(n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -282,7 +285,8 @@ func (c *Cluster) Machine(id holdfast.ShardID, f func(*fsm.Machine)) {
 	f(c.shards[id-1].machine)
 }
 
-// apply executes one log entry and records what changed. The results are valid until the next apply.
+// apply executes the commands as one log entry, and records the changes for watchers. It leaves the results in
+// s.output, which the next call overwrites.
 func (s *shard) apply(commands []byte, count int, author string, step time.Duration) {
 	s.entry = append(command.BeginEntry(s.entry), commands...)
 	if author != "" {

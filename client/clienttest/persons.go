@@ -12,7 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
-// persons is the key store of one member. Unlike real members, these do not synchronize their keys.
+// persons is one member's store of encryption keys for personal data. Unlike in a real cluster, the members do not copy
+// keys to each other.
 type persons struct {
 	api.UnimplementedPersonsServer
 	member *member

@@ -101,7 +101,8 @@ func (c *Cluster) Wall() time.Time {
 	return time.UnixMilli(wallStart).Add(c.wallAhead + c.shards[0].elapsed())
 }
 
-// SetWall moves the wall clock forward. Scheduled changes up to then take effect.
+// SetWall moves the wall clock forward to the given time. Anything scheduled up to that time, such as the opening of a
+// sale, takes effect.
 func (c *Cluster) SetWall(to time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

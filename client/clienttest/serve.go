@@ -48,7 +48,8 @@ func (m *member) Stream(stream grpc.BidiStreamingServer[api.Batch, api.BatchResu
 	}
 }
 
-// execute runs one batch. An error ends the stream. A nil result without an error means that no answer is sent.
+// execute runs one batch and returns the response to send. If it returns an error, the caller closes the stream. If it
+// returns nil and no error, the caller sends no response.
 func (c *Cluster) execute(m *member, d *command.Decoder, b *api.Batch) (*api.BatchResult, error) {
 	wait := c.takeSuspended(holdfast.ShardID(b.GetShard()))
 	wait.waitAt(false)
@@ -123,7 +124,8 @@ func (c *Cluster) notLeader(m *member, shard holdfast.ShardID) error {
 	return nil
 }
 
-// read answers from a shard's state machine. Only the leader answers, unless stale reads are allowed.
+// read serves a read request by passing the shard's state machine to the `answer` callback. It fails if m is not the
+// leader, unless the request allows stale reads.
 func read[T any](m *member, shard uint32, how api.Consistency, answer func(*fsm.Machine, *api.LogPosition) (T, error)) (T, error) {
 	c := m.cluster
 	c.mu.Lock()
@@ -215,7 +217,7 @@ func (m *member) GetOrder(_ context.Context, q *api.GetOrderRequest) (*api.Order
 	})
 }
 
-// stateView is a view of a shard's state. The caller releases it.
+// stateView is a read-only view of a shard's state at one log position. Call view.Release when done with it.
 type stateView struct {
 	view        *fsm.StateView
 	logPosition *api.LogPosition
@@ -356,7 +358,8 @@ func (m *member) Status(context.Context, *api.StatusRequest) (*api.StatusRespons
 	return answer, nil
 }
 
-// Digest returns the state hash. It is available only for the last log entry.
+// Digest returns the hash of a shard's state. Unlike a real node, it works only if the requested HashState command is
+// in the shard's last log entry.
 func (m *member) Digest(_ context.Context, q *api.DigestRequest) (*api.DigestResponse, error) {
 	return read(m, q.GetShard(), api.Consistency_STALE, func(machine *fsm.Machine, _ *api.LogPosition) (*api.DigestResponse, error) {
 		if !machine.HashRequested() || machine.Index() != q.GetIndex() {

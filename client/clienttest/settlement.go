@@ -16,7 +16,8 @@ import (
 // clusterName is the name of every test cluster.
 const clusterName = "clienttest"
 
-// Lease hands due effects to a worker. Like a real leader, it waits for new log entries if none is due.
+// Lease assigns effects (background jobs, such as captures and refunds) to a settlement worker. If none is due, it
+// waits for one until the request's timeout, as a real leader does.
 func (m *member) Lease(ctx context.Context, q *api.LeaseRequest) (*api.LeaseResponse, error) {
 	ask, err := convert.LeaseQuery(q)
 	if err != nil {

@@ -15,9 +15,9 @@ type Suspended struct {
 	resume   func()
 }
 
-// SuspendNext makes the next batch for a shard wait: before its execution or, if executed is true, between its
-// execution and its answer. Later batches on the same stream wait behind it. The batch continues after Resume, or at
-// the end of the test.
+// SuspendNext pauses the next batch that arrives for a shard. The batch pauses before it is executed or, with
+// executed=true, after it is executed but before it is answered. Later batches on the same stream wait behind it. The
+// batch continues when Resume is called or the test ends.
 func (c *Cluster) SuspendNext(shard holdfast.ShardID, executed bool) *Suspended {
 	s := &Suspended{shard: shard, executed: executed, arrived: make(chan struct{}), resumed: make(chan struct{})}
 	s.resume = sync.OnceFunc(func() { close(s.resumed) })
@@ -34,7 +34,7 @@ func (s *Suspended) Arrived() <-chan struct{} { return s.arrived }
 // Resume lets the batch continue. It may be called more than once.
 func (s *Suspended) Resume() { s.resume() }
 
-// takeSuspended returns the suspension that a test requested for this batch, or nil.
+// takeSuspended removes and returns the oldest pending SuspendNext request for the shard, or nil if there is none.
 func (c *Cluster) takeSuspended(shard holdfast.ShardID) *Suspended {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -1,5 +1,5 @@
-// Package login signs in the people who work for an organization, and connects a client through a frontend. Programs use
-// certificates instead: see package identity.
+// Package login signs in an organizer's staff, and connects their client to the cluster through a frontend. It is only
+// for people: programs authenticate with certificates (see package identity).
 package login
 
 import (
@@ -25,7 +25,8 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 )
 
-// Site identifies a settlement frontend by its public URL, such as https://tickets.example.org.
+// Site is the frontend at which staff sign in, identified by its public URL, such as https://tickets.example.org. The
+// frontend must have the settlement role.
 type Site struct {
 	URL string
 	TLS *tls.Config // if nil, the system's certificate authorities are trusted
@@ -98,9 +99,9 @@ func (s Site) do(op string, q *http.Request) (io.ReadCloser, error) {
 	return nil, refusal.Error
 }
 
-// Report downloads a report of the event with this name. The file name, such as tickets.csv or orders.xlsx, selects the
-// report and format. The site adds the buyers' names, which only frontends can decrypt. A refusal is an *Error. The
-// caller closes the result; reading it fails if the report is incomplete.
+// Report downloads a report for the named event. The file name, such as tickets.csv or orders.xlsx, selects the report
+// and its format. The report includes the buyers' names, which the frontend decrypts. If the frontend rejects the
+// request, the error is an *Error. The caller must close the returned reader, which fails if the download is cut short.
 func (s Site) Report(ctx context.Context, session Session, event, file string) (io.ReadCloser, error) {
 	path := "/dashboard/events/" + url.PathEscape(event) + "/reports/" + url.PathEscape(file)
 	q, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(s.URL, "/")+path, nil)
@@ -111,8 +112,8 @@ func (s Site) Report(ctx context.Context, session Session, event, file string) (
 	return s.do("report", q)
 }
 
-// Device is a pending device-code sign-in at the site's identity provider. The user opens DirectURL, or enters Code at
-// URL.
+// Device is a pending sign-in with the OAuth device flow. To confirm it, the user either opens DirectURL in a browser,
+// or opens URL and enters Code.
 type Device struct {
 	Device    string `json:"device"`
 	Code      string `json:"code"`
@@ -162,8 +163,8 @@ func (s Site) session(ctx context.Context, path string, in any) (Session, error)
 	return session, s.call(ctx, path, in, &session)
 }
 
-// Options returns what client.New needs to act as this person for an organization. organization may be empty if the
-// person works for only one. All connections go through the site.
+// Options returns the arguments for client.New that connect a client through this site, as the session's user in the
+// given organization. The organization may be empty if the user belongs to only one.
 func (s Site) Options(session Session, organization string) (endpoints []string, options []client.Option, err error) {
 	u, err := url.Parse(s.URL)
 	if err != nil || u.Scheme != "https" || u.Host == "" {
@@ -208,7 +209,8 @@ func toMember(ctx context.Context, conn *grpc.ClientConn) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, "holdfast-member", member)
 }
 
-// tokens gets user tokens and renews them before they expire.
+// tokens exchanges a login session for short-lived user tokens. It caches the current token until shortly before it
+// expires.
 type tokens struct {
 	site                  Site
 	session, organization string
@@ -242,9 +244,9 @@ func (t *tokens) get(ctx context.Context) (string, error) {
 	return t.token, nil
 }
 
-// Orders submits a form to the dashboard's order pages, for operations that need buyers' names. path is relative to
-// /dashboard/events/EVENT/orders: see routes in package dashboard. A refusal is an *Error. The caller closes the
-// result.
+// Orders posts a form to /dashboard/events/EVENT/orders followed by path (see the routes in package dashboard). It is
+// for operations that need buyers' names, which only a frontend can decrypt. If the frontend rejects the request, the
+// error is an *Error. The caller must close the returned response body.
 func (s Site) Orders(ctx context.Context, session Session, event, path string, form url.Values) (io.ReadCloser, error) {
 	address := strings.TrimSuffix(s.URL, "/") + "/dashboard/events/" + url.PathEscape(event) + "/orders" + path
 	q, err := http.NewRequestWithContext(ctx, http.MethodPost, address, strings.NewReader(form.Encode()))

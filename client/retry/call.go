@@ -37,15 +37,16 @@ var policies = map[holdfast.Kind]Policy{
 // PolicyFor returns the retry policy for a kind of error.
 func PolicyFor(kind holdfast.Kind) Policy { return policies[kind] }
 
-// A failed leader cannot report its own failure, so the client looks up the leader after AnswerTimeout without an
-// answer, and every LookupInterval after that. The other members take about as long to detect the failure.
+// A leader that has crashed or is cut off sends no error. So when a request has been unanswered for AnswerTimeout, the
+// client asks the members who the leader is, and asks again every LookupInterval. AnswerTimeout is about as long as
+// followers need to notice that their leader has failed.
 const (
 	AnswerTimeout  = 300 * time.Millisecond
 	LookupInterval = 100 * time.Millisecond
 )
 
-// Retry delays double up to a maximum. The maximum is short so that it adds little to an election, which takes about
-// 600 ms.
+// The retry delay starts at delayFirst and doubles up to delayMax. The maximum is well below the duration of an
+// election (about 600 ms), so that clients resume soon after a new leader is elected.
 const (
 	delayFirst = 10 * time.Millisecond
 	delayMax   = 160 * time.Millisecond
@@ -54,7 +55,8 @@ const (
 // Backoff computes exponential delays with jitter. The zero value is ready to use.
 type Backoff struct{ delay time.Duration }
 
-// Next returns the next delay. random(d) returns a duration in [0, d).
+// Next returns the delay before the next retry. The random function supplies the jitter: random(d) must return a
+// duration in [0, d).
 func (b *Backoff) Next(random func(time.Duration) time.Duration) time.Duration {
 	b.delay = min(max(2*b.delay, delayFirst), delayMax)
 	return b.delay/2 + random(b.delay/2)
@@ -74,7 +76,7 @@ type Call struct {
 // AttemptResult describes how one attempt ended.
 type AttemptResult struct {
 	Err       *holdfast.Error // nil if the shard answered
-	Results   []byte          // the packed results of the answer
+	Results   []byte          // the encoded results, one for each command, if the shard answered
 	Abandoned bool            // the caller has stopped waiting, so no further attempt is possible
 }
 
@@ -93,8 +95,8 @@ type ActionKind uint8
 const (
 	ActionReturn ActionKind = iota // return to the caller
 	ActionRetry                    // send the commands again at once
-	// ActionRetryLater looks up the leader and resends after Delay. If time runs out first, the call returns
-	// FinalError.
+	// ActionRetryLater means: look up the leader, wait for Action.Delay, and resend. If the wait is interrupted, the
+	// client returns Call.FinalError.
 	ActionRetryLater
 )
 
@@ -118,7 +120,7 @@ func (c *Call) NextAction(result AttemptResult, timeLeft func() time.Duration, r
 		}
 	}
 	if !result.Abandoned && policy != NoRetry && !expired {
-		// Return now if the deadline would pass during the delay.
+		// Retry only if the delay ends before the call's deadline.
 		if delay := max(c.backoff.Next(random), err.RetryAfter); timeLeft() > delay {
 			next.Kind, next.Delay = ActionRetryLater, delay
 			return next
@@ -128,8 +130,8 @@ func (c *Call) NextAction(result AttemptResult, timeLeft func() time.Duration, r
 	return next
 }
 
-// FinalError returns the error to report when the call gives up after err. If any attempt may have been executed, this
-// is holdfast.Unknown, regardless of err.
+// FinalError returns the error to report when the client stops retrying. Normally that is err, the last attempt's
+// error. But if any attempt may have been executed, it is an error of kind holdfast.Unknown.
 func (c *Call) FinalError(err *holdfast.Error) *holdfast.Error {
 	if !c.maybeExecuted {
 		return err
@@ -138,9 +140,10 @@ func (c *Call) FinalError(err *holdfast.Error) *holdfast.Error {
 		Message: "the command may have been executed; repeat the request with this id to get its result"}
 }
 
-// inconclusive returns an error if the shard refused a retry only because of its command id. Such a refusal does not
-// reveal whether an earlier attempt was executed. The error does not wrap the outcome, so that callers cannot mistake
-// it for the command's result. If expired is true, the id has expired and further retries are pointless.
+// inconclusive examines the results of a retry whose earlier attempt may have been executed. If the shard refused the
+// retry only because of its command id, the fate of that attempt is still unknown, so inconclusive returns an error of
+// kind holdfast.Unknown. The error does not wrap the refusal, which callers could mistake for the command's result. The
+// second return value is true if the id has expired, so that further retries are pointless.
 func (c *Call) inconclusive(results []byte) (err *holdfast.Error, expired bool) {
 	for rest := results; len(rest) > 0; _, rest = SplitResults(rest, 1) {
 		if outcome := holdfast.Outcome(rest[2]); !outcome.Remembered() && outcome != holdfast.CommandReused {
@@ -151,10 +154,12 @@ func (c *Call) inconclusive(results []byte) (err *holdfast.Error, expired bool) 
 	return nil, false
 }
 
-// resultBytesMin is the size of the smallest packed result: length, outcome and fields.
+// resultBytesMin is the size of the smallest encoded result: 2 bytes for its length, 1 for its outcome, and 2 for the
+// bit mask of its optional fields.
 const resultBytesMin = 5
 
-// SplitResults splits off the first count packed results. It returns nil if there are fewer.
+// SplitResults splits a sequence of encoded results into the first `count` results and the rest. It returns nil, nil if
+// b does not contain that many.
 func SplitResults(b []byte, count int) (results, rest []byte) {
 	at := 0
 	for range count {
@@ -168,8 +173,8 @@ func SplitResults(b []byte, count int) (results, rest []byte) {
 	return b[:at:at], b[at:]
 }
 
-// NotAttempted returns the error of a call that ended before its commands were sent. cause is the error of the caller's
-// context; nil means that the deadline passed. connectErr says why the leader could not be reached; it may be nil.
+// NotAttempted returns the error for a call that ended before its commands were sent. Pass the error of the caller's
+// context as cause, or nil if the call timed out. The optional connectErr explains why the leader could not be reached.
 func NotAttempted(cause error, connectErr *holdfast.Error) *holdfast.Error {
 	if cause == nil {
 		cause = context.DeadlineExceeded
@@ -181,12 +186,14 @@ func NotAttempted(cause error, connectErr *holdfast.Error) *holdfast.Error {
 	return e
 }
 
-// NoAnswer returns the error of a call that was sent and whose caller stopped waiting.
+// NoAnswer returns the error for a call whose commands were sent, but which timed out or was cancelled before the
+// answer arrived.
 func NoAnswer(shard holdfast.ShardID, cause error) *holdfast.Error {
 	return &holdfast.Error{Kind: holdfast.Unknown, Shard: shard, Message: "the command was sent, but no answer arrived in time", Err: cause}
 }
 
-// ConnectionLost returns the error of commands that were sent on a connection that ended before the answer.
+// ConnectionLost returns the error for commands whose connection broke after they were sent and before they were
+// answered.
 func ConnectionLost(shard holdfast.ShardID, address string, err error) *holdfast.Error {
 	return &holdfast.Error{Kind: holdfast.Unknown, Shard: shard, Message: "the connection to " + address + " ended before the answer arrived", Err: err}
 }

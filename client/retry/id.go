@@ -7,12 +7,12 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Validity is the lifetime of a new command id, counted from the client's latest reading of the shard's clock. Shards
-// accept twice this lifetime, in case that reading is ahead of their clock.
+// Validity is how long a new command id is valid, counted from the client's latest reading of the shard's hold clock.
+// Shards accept ids that expire up to twice as far ahead, in case that reading is ahead of their actual clock.
 const Validity = 30 * time.Second
 
-// clockAgeMax is the maximum age of the clock reading from which an id is created. A new id is therefore valid for at
-// least Validity − clockAgeMax.
+// clockAgeMax is how old a reading of the shard's clock may be and still be used to compute a new id's expiry. A new id
+// therefore has at least Validity − clockAgeMax left before it expires.
 const clockAgeMax = 5 * time.Second
 
 const (
@@ -20,9 +20,11 @@ const (
 	_ = uint64(Validity - 2*clockAgeMax)
 )
 
-// ShardClock caches the latest reading of a shard's hold clock and the local time at which it was observed. Local times
-// may come from any monotonic clock with positive values. It is safe for concurrent use: a reader that races with an
-// update may take the old reading for a fresh one, which only makes an id expire sooner.
+// ShardClock caches the latest reading of a shard's hold clock, from which the client computes the expiry of new
+// command ids. The `now` arguments of its methods must be positive and come from one monotonic clock.
+//
+// It is safe for concurrent use. Its two fields are updated separately, so an old reading may briefly appear fresh, but
+// that only makes an id expire sooner.
 type ShardClock struct {
 	clock  atomic.Uint64 // the latest reading, as a holdfast.Clock
 	seenNs atomic.Int64  // local time of that reading in nanoseconds, or 0 if there is none yet
@@ -39,8 +41,8 @@ func (s *ShardClock) Observe(clock holdfast.Clock, now time.Duration) {
 	}
 }
 
-// Reset records the clock from a CommandIDInFuture answer, even if it is earlier than the cached reading. A shard's
-// clock moves backward when the shard is restored from a backup.
+// Reset is like Observe, but also accepts a reading that is earlier than the cached one. Call it after a
+// CommandIDInFuture refusal, which can happen when a restore from a backup has set the shard's clock back.
 func (s *ShardClock) Reset(clock holdfast.Clock, now time.Duration) {
 	s.seenNs.Store(int64(now))
 	s.clock.Store(uint64(clock))

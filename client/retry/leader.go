@@ -10,8 +10,8 @@ type Leader struct {
 // the same and the next leader lookup can override the address.
 func (l Leader) UpdateFromHint(address string) Leader { return Leader{address, l.Term} }
 
-// UpdateFromMember records a member's answer about the leader. The highest term wins; an empty address is ignored,
-// whatever its term.
+// UpdateFromMember returns the leader to use after a member has reported this address and Raft term. It ignores the
+// report if the address is empty or the term is older than l.Term.
 func (l Leader) UpdateFromMember(address string, term uint64) Leader {
 	if address == "" || term < l.Term {
 		return l

@@ -319,8 +319,8 @@ func TestCorrectedAddressRevokesTheMailedLink(t *testing.T) {
 	}
 }
 
-// A support user, who has no master keys, can manage orders through a frontend. That frontend must send emails even
-// though it has no payment provider.
+// A user with the support role has no keys to decrypt buyers' data, and therefore manages orders through a frontend.
+// The test also checks that a frontend without a payment provider still sends emails.
 func TestSupportHelpsThroughTheSite(t *testing.T) {
 	s := newSite(t)
 	run := func(who, input, args, want string) string {

@@ -36,7 +36,8 @@ func init() {
 	if os.Getenv(faultsEnv) != "" {
 		installTestHooks = func(c *node.Config) error {
 			folder, err := disk.OpenFolderWith(c.Dir,
-				// Use Bolt, because the faultyLog wrapper does not forward the default store's optional methods.
+				// Store the Raft log in Bolt. The default store has extra methods that the faultyLog wrapper would
+				// hide.
 				func() disk.LogStore { return disk.Bolt })
 			machine := faultyMachine{folder, node.SystemClock(), c.Name}
 			c.Disk, c.Clock = machine, machine
@@ -141,7 +142,8 @@ func TestDashboardsHaveDataDuringTheDemo(t *testing.T) {
 				empty = append(empty, target.Expr)
 			}
 		}
-		// Also check the queries of the dashboard's variables. The first variable selects the data source and has none.
+		// Also check the queries of the Grafana dashboard's variables. Skip the first variable, which selects the data
+		// source and has no query.
 		for _, v := range dashboard.Templating.List[1:] {
 			empty = append(empty, regexp.MustCompile(`label_values\((.*), (\w+)\)`).ReplaceAllString(v.Query,
 				"group by ($2) ($1)"))
@@ -167,8 +169,8 @@ func TestDashboardsHaveDataDuringTheDemo(t *testing.T) {
 	_ = demo.cmd.Wait()
 }
 
-// alertDrill is a sale monitored by Prometheus with the rules in deploy/prometheus, sped up so that each minute in a
-// rule lasts one second.
+// alertDrill is a test fixture that runs a sale while Prometheus evaluates the alert rules in deploy/prometheus. The
+// rules are sped up, so that each minute in a rule lasts one second.
 type alertDrill struct {
 	*liveSale
 	query func(string) []string

@@ -141,8 +141,8 @@ func (a *app) auditExport() *cobra.Command {
 	}
 }
 
-// audit invokes the callback for every change of the event in args, oldest first. Without args, it does so for the
-// changes to users' roles.
+// audit calls `each` for every record in the audit log of the event named by args[0], oldest first. If args is empty,
+// it reads the audit log of changes to users' roles instead.
 func (a *app) audit(cmd *cobra.Command, args []string, each func(auditOutput) error) error {
 	c, err := a.Connect()
 	if err != nil {

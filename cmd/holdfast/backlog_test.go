@@ -60,8 +60,8 @@ func BenchmarkHoldsBesideABacklog(b *testing.B) {
 		createPendingCaptures(b, c, event, n, 1000)
 	}
 	measureHolds(b, c, event, "waiting", 0)
-	// The higher rate must come first: workers share the lowest rate limit that one of them has reported in the last 30
-	// seconds.
+	// Measure the higher rate first. The cluster enforces the lowest rate limit that any worker has reported in the
+	// last 30 seconds, so a run at 80 would throttle a following run at 1000.
 	for _, rate := range []uint32{1000, 80} {
 		ctx, cancel := context.WithCancel(b.Context())
 		w, err := settle.New(ctx, settle.Config{Client: c, Provider: fakeProvider{}, Name: fmt.Sprint("w", rate), ReconcileEvery: -1,
@@ -111,7 +111,8 @@ func backlogBuyer(n int) holdfast.BuyerID {
 	return holdfast.BuyerID{byte(n >> 24), byte(n >> 16), byte(n >> 8), byte(n), 1}
 }
 
-// measureHolds measures eight callers that hold and release one seat each, 400 holds per second in total.
+// measureHolds measures hold latency while eight goroutines repeatedly hold and release a seat, at a total of 400 holds
+// per second.
 func measureHolds(b *testing.B, c *client.Client, event client.EventRef, what string, rate uint32) {
 	name := what
 	if rate > 0 {

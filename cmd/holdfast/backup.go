@@ -118,7 +118,8 @@ their erasure.`,
 	return c
 }
 
-// backUpRegularly makes backups until ctx ends. A failure is reported and tried again after a minute.
+// backUpRegularly makes backups at the given interval until ctx ends. If one fails, it prints the error and retries
+// after a minute.
 func (a *app) backUpRegularly(ctx context.Context, c *client.Client, to backup.Location, o backup.Options, every time.Duration) error {
 	for next := time.Now(); ; {
 		if time.Now().Before(next) {
@@ -230,7 +231,8 @@ func findBackup(ctx context.Context, args []string, at time.Time) (backup.Locati
 	return from, m, err
 }
 
-// readAgeKey reads a key file. An empty path means no key.
+// readAgeKey reads the private key that decrypts backups from a key file of the age encryption tool. It returns nil if
+// path is empty.
 func readAgeKey(flag, path string) (age.Identity, error) {
 	if path == "" {
 		return nil, nil

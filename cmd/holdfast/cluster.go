@@ -203,9 +203,9 @@ func (a *app) membersList() *cobra.Command {
 	}
 }
 
-// findMember returns the member with the given name or id. While a member that lost its data is being replaced, two
-// members share a name, and the voter argument chooses between them. If both are learners, it returns the one that
-// responds.
+// findMember returns the member with the given name or id. Two members can have the same name while a node that lost
+// its data is being replaced. In that case voter=true selects the voting member, and voter=false the non-voting one. If
+// neither votes, findMember returns the one that responds.
 func (a *app) findMember(cmd *cobra.Command, name string, voter bool) (clusterstatus.Member, error) {
 	found := clusterstatus.Member{}
 	status, err := a.surveyLeaders(cmd)
@@ -223,8 +223,8 @@ func (a *app) findMember(cmd *cobra.Command, name string, voter bool) (clusterst
 	return found, nil
 }
 
-// surveyLeaders returns the status of a cluster in which each shard has a leader, because only the leaders know which
-// members are voters. It waits up to one call timeout for elections to finish.
+// surveyLeaders returns the cluster's status once every shard has a leader, waiting up to a.Timeout. It needs the
+// leaders because only they report which members are voters.
 func (a *app) surveyLeaders(cmd *cobra.Command) (status clusterstatus.Status, err error) {
 	c, err := a.Connect()
 	if err != nil {
@@ -286,8 +286,8 @@ of the other nodes in --peers, and without --bootstrap-expect.`,
 	return c
 }
 
-// awaitPromotion promotes the named node to voter as soon as possible. If the node replaces a failed member, which may
-// have the same name, pass that member's id as dead.
+// awaitPromotion keeps trying to promote the named node to voter until it succeeds or times out. If the node replaces a
+// failed member, pass that member's id as `dead`, so that the two are not confused if they have the same name.
 func (a *app) awaitPromotion(cmd *cobra.Command, name, dead string, timeout time.Duration) error {
 	said := ""
 	for end := time.Now().Add(timeout); ; {

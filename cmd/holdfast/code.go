@@ -126,7 +126,7 @@ func (o createdCodesOutput) Table(w io.Writer) {
 	}
 }
 
-// writeCodes writes a new file that only its owner can read.
+// writeCodes writes the access codes, one per line, to a new file that only its owner can read.
 func writeCodes(name string, codes []string) error {
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
@@ -297,7 +297,7 @@ type codeOutput struct {
 	Seats      string `json:"seats,omitempty"`
 }
 
-// codeStates maps the outcome of using a code right now to the state shown to the user.
+// codeStates maps client.Code.Outcome, which says whether an access code is usable now, to the text shown to the user.
 var codeStates = map[holdfast.Outcome]string{holdfast.OK: "valid", holdfast.CodeInvalid: "not valid now", holdfast.CodeUsedUp: "used up"}
 
 func describeCode(e *client.Event, code client.Code) codeOutput {

@@ -21,10 +21,11 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
 )
 
-// dated holds the fields, other than the title, that an event file needs before the event can be published.
+// dated is a fragment of an event file with a venue and a start time, which an event needs in order to be published.
 const dated = "venue: {name: Hall, time_zone: Europe/Berlin}\nstarts: 2030-03-12 20:00\n"
 
-// TestMain lets the test binary run as holdfast, for the processes that localcluster starts.
+// TestMain runs the tests, unless an environment variable marks this process as the child of a test. A child acts as
+// the holdfast program or as simulated buyers instead.
 func TestMain(m *testing.M) {
 	if os.Getenv(buyersEnv) != "" {
 		os.Exit(buyAsChild())
@@ -174,7 +175,8 @@ func TestClusterStatusAndHealthPrintTables(t *testing.T) {
 
 func TestClusterTransfer(t *testing.T) {
 	s := newShell(t)
-	for _, to := range s.cluster.Endpoints() { // --to takes a name, and clienttest names members by address
+	// The --to flag takes a member's name. In a clienttest cluster, each member's name is its address.
+	for _, to := range s.cluster.Endpoints() {
 		if got := field(t, s.must("cluster", "transfer", "--shard", "1", "--to", to, "-o", "json"), "leader"); got != to || s.cluster.Leader() != to {
 			t.Errorf("%s should lead; the command printed %q, and %s leads", to, got, s.cluster.Leader())
 		}
@@ -276,7 +278,8 @@ func TestEveryKindAndOutcomeHasAnExitCode(t *testing.T) {
 	for err, want := range map[error]int{
 		nil: exitOK, errors.New("x"): exitFailure, &console.UsageError{}: exitUsage, &console.CheckFailed{}: exitUnhealthy,
 		context.Canceled: exitInterrupted, &holdfast.Error{Kind: 200}: exitFailure,
-		// An interrupted command whose outcome is unknown must report that, rather than exitInterrupted.
+		// If an interrupted command may have been executed, it must exit with the code for an unknown outcome
+		// (exitUnavailable), not with exitInterrupted.
 		&holdfast.Error{Kind: holdfast.Unknown, Err: context.Canceled}: exitUnavailable,
 	} {
 		if got := exitCode(err); got != want {

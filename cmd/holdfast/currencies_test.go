@@ -121,8 +121,8 @@ type currencyCase struct {
 	bank, back             int64
 }
 
-// allCurrencies returns a test case with a price of 400 and a fee of 7 for every chargeable currency. It derives the
-// units from rules that TestCurrenciesMatchStripe checks.
+// allCurrencies returns a test case with a price of 400 and a fee of 7 for every currency that can be charged. The
+// expected amounts are computed from Currency.Rule, which TestCurrenciesMatchStripe checks separately.
 func allCurrencies() (all []currencyCase) {
 	if testing.Short() {
 		return nil // in short mode, only the handwritten test cases run

@@ -20,8 +20,8 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/visitor"
 )
 
-// reportedWithin is how soon the waiting room must show a problem: the promised two seconds, plus slack for a busy test
-// machine.
+// reportedWithin is how soon the waiting room must tell visitors about a problem such as an outage. The requirement is
+// two seconds; the rest is slack for a busy test machine.
 const reportedWithin = 2*time.Second + 500*time.Millisecond
 
 // sale is a test fixture that runs a cluster and two frontends as real processes. Its tickets are free.
@@ -152,7 +152,8 @@ func (s *sale) ask(frontend, event, token string) entryStatus {
 	return p
 }
 
-// awaitAtAllFrontends waits until both frontends report the condition, which must take less than reportedWithin.
+// awaitAtAllFrontends polls a visitor's queue entry at each frontend until `ok` accepts it. The test fails if this
+// takes longer than reportedWithin.
 func (s *sale) awaitAtAllFrontends(what, event, token string, ok func(entryStatus) bool) {
 	s.t.Helper()
 	began := time.Now()
@@ -166,7 +167,8 @@ func (s *sale) awaitAtAllFrontends(what, event, token string, ok func(entryStatu
 	}
 }
 
-// join lets many visitors join at both frontends at once, and returns them by queue number.
+// join makes the given number of visitors join the queue concurrently, through both frontends. The returned slice is
+// indexed by queue number.
 func (s *sale) join(event string, crowd int) []*visitor.Visitor {
 	s.t.Helper()
 	var mu sync.Mutex
@@ -230,8 +232,8 @@ func TestTwoFrontendsShareOneQueue(t *testing.T) {
 	}
 }
 
-// The test covers a paused queue, a paused sale, a lost quorum, a closed queue, and a sold-out event. No queue entry is
-// lost.
+// Waiting visitors must quickly be told about a paused queue, a paused sale, a cluster without a leader, a closed queue
+// and a sold-out event. None of these may make them lose their queue entry.
 func TestWaitingRoomShowsProblemsWithinTwoSeconds(t *testing.T) {
 	s := newSale(t)
 	s.event("evening", 4)

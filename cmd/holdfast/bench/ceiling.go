@@ -22,11 +22,11 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// The ceiling is the throughput that Raft allows on this machine. It is measured with plain hashicorp/raft, the log
-// store of our nodes, entries of the same size as in the benchmark, and an empty state machine.
+// This file measures the "ceiling": the highest throughput that Raft itself reaches on this machine. It runs plain
+// hashicorp/raft with a no-op state machine, using the same log store and entry size as "bench claims".
 
-// ceilingDepth is how many log entries can be in flight, meaning proposed and not yet applied. Nodes of holdfast have
-// the same limit.
+// ceilingDepth is how many log entries the plain Raft benchmark keeps in flight (proposed but not yet applied). It
+// matches the limit in a holdfast node.
 const ceilingDepth = 2
 
 // ceilingMax limits how long the plain Raft benchmark runs.

@@ -103,13 +103,15 @@ type claimsReport struct {
 	CommandsPerEnt float64 `json:"commands_per_entry"`
 	BytesPerEntry  int     `json:"bytes_per_entry"`
 	Cores          int     `json:"cores"`
-	// CPUClientUs covers the load generator and the client library. It is 0 if it could not be measured.
+	// CPUClientUs is the CPU time of the load generator and client library, in microseconds per operation. It is 0 if
+	// it could not be measured.
 	CPUClientUs     float64 `json:"cpu_client_us_per_op"`
 	CPUMembersUs    float64 `json:"cpu_members_us_per_op"`
 	CeilingOps      float64 `json:"raft_ceiling_ops_per_s,omitempty"`
 	CeilingRatio    float64 `json:"raft_ceiling_ratio,omitempty"` // OpsPerS / CeilingOps
 	CeilingEntryP50 float64 `json:"raft_ceiling_entry_p50_ms,omitempty"`
-	// IdleMs is the CPU use of all idle nodes together. Each runs two Raft groups: the directory and one shard.
+	// IdleMs is the CPU time that all nodes together use while idle, in milliseconds per second. Each node runs two
+	// Raft groups: the directory and one shard.
 	IdleMs float64 `json:"idle_cpu_ms_per_s,omitempty"`
 	// CeilingIdleMs is the CPU use of one idle plain Raft group, for comparison.
 	CeilingIdleMs float64 `json:"raft_ceiling_idle_cpu_ms_per_s,omitempty"`
@@ -267,7 +269,8 @@ func (b *claimsLoad) report() claimsReport {
 	return o
 }
 
-// check compares all orders of the cluster with what the callers were told.
+// check compares the orders stored in the cluster with the sales that were confirmed during the benchmark. It counts
+// double sales and lost sales in o.
 func (b *claimsLoad) check(ctx context.Context, o *claimsReport) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()

@@ -18,8 +18,8 @@ import (
 
 // This file generates the load for "bench claims".
 
-// The benchmark's events have the maximum size. They are laid out like a stadium for realistic costs, because a refused
-// hold searches its row and section for alternative seats.
+// Each benchmark event has the maximum number of seats, in rows and sections of about a stadium's size. The layout
+// affects the results, because the shard searches the row and section for alternatives when it refuses a hold.
 const (
 	benchRowSeats      = 32
 	benchRows          = 64 // rows per section; the last section may have fewer
@@ -60,7 +60,7 @@ type claimsLoad struct {
 	events    []*benchEvent // the last one is on sale
 	seats     []uint32      // seats not yet offered to buyers, in random order
 	window    []uint32      // the seats that buyers currently compete for
-	handedOut int           // number of seats of the window that callers have received in this round
+	handedOut int           // how many seats in `window` have been given to callers in this round
 	round     int           // how many times all seats of the window have been handed out
 	buyer     uint32        // the most recently assigned buyer number
 	failed    error         // set if creating the next event failed
@@ -93,11 +93,11 @@ func (b *claimsLoad) nextEvent(ctx context.Context) error {
 	return nil
 }
 
-// nextBatch returns the seats for a caller's next batch, and the number of its first buyer. No batch contains a seat
-// twice.
+// nextBatch returns the seats that a caller should try to hold next, without duplicates. Each seat is for a new buyer;
+// these buyers are numbered consecutively, starting at the returned number.
 //
-// To create contention, seats are taken in groups called windows, and each window is handed out --contend times in
-// different orders. Windows are small enough that the competing requests are in flight at the same time.
+// To create contention, nextBatch takes a group of seats (b.window) and hands it out --contend times in different
+// orders before it moves on. The group is small enough that the competing requests are in flight at the same time.
 func (b *claimsLoad) nextBatch(ctx context.Context, to []uint32) (event *benchEvent, seats []uint32, buyer uint32, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -14,9 +14,11 @@ func TestRivalsWantTheSameSeatsWhileTheyChangeHands(t *testing.T) {
 		t.Fatal(err)
 	}
 	lastBuyer := uint32(0)
-	for range 3 { // each iteration checks one window of seats
+	// The load hands out seats in groups (see nextBatch). Check three such groups.
+	for range 3 {
 		wanted := map[uint32]int{}
-		for range 2 * 2 { // a window has two batches, and each is handed out twice
+		// A group fills two batches, and is handed out twice so that two buyers compete for each seat.
+		for range 2 * 2 {
 			_, seats, buyer, err := b.nextBatch(t.Context(), nil)
 			if err != nil || len(seats) != 10 || buyer != lastBuyer+1 {
 				t.Fatalf("%d seats from buyer %d, %v", len(seats), buyer, err)

@@ -18,8 +18,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 )
 
-// "bench snapshots" measures how much slower claims are during a snapshot, and how long a restart takes, with many
-// seats and holds.
+// This file implements "bench snapshots". On a cluster with many seats and holds, it measures how much a Raft snapshot
+// slows down new holds, and how long a restart takes.
 
 type snapshotFlags struct {
 	seats    int
@@ -34,8 +34,8 @@ type snapshotFlags struct {
 // snapshotMembers is the number of nodes in the benchmark's cluster.
 const snapshotMembers = 3
 
-// leadershipSettleTime is the wait before the measurement. Within ten seconds after the start, leadership moves to the
-// shard's preferred node, which delays claims and has nothing to do with snapshots.
+// leadershipSettleTime is how long the benchmark waits before measuring. In the first ten seconds, the cluster moves
+// leadership to the shard's preferred node. That briefly delays requests, which would distort the results.
 const leadershipSettleTime = 12 * time.Second
 
 func snapshotsCommand(out *console.Console) *cobra.Command {
@@ -74,15 +74,15 @@ after it, are compared with the others. Then one node is killed and restarted, a
 // SnapshotsReport is the result of "bench snapshots". Keep its JSON field names stable, because results are compared
 // over time.
 type SnapshotsReport struct {
-	HoldP50Ms         float64 `json:"hold_p50_ms"` // while no node was taking a snapshot
+	HoldP50Ms         float64 `json:"hold_p50_ms"` // median latency while no node took a snapshot
 	HoldP99Ms         float64 `json:"hold_p99_ms"`
-	HoldP50SnapshotMs float64 `json:"hold_p50_snapshot_ms"` // while any node was taking a snapshot
+	HoldP50SnapshotMs float64 `json:"hold_p50_snapshot_ms"` // median latency while a node took a snapshot
 	HoldP99SnapshotMs float64 `json:"hold_p99_snapshot_ms"`
 	HoldP99LeaderMs   float64 `json:"hold_p99_leader_snapshot_ms"` // while the leader was taking a snapshot
 	HoldMaxMs         float64 `json:"hold_max_ms"`
 	Ratio             float64 `json:"ratio"` // hold_p99_snapshot_ms divided by hold_p99_ms
 	Snapshots         int     `json:"snapshots"`
-	SnapshotsLeader   int     `json:"snapshots_leader"` // taken by the leader
+	SnapshotsLeader   int     `json:"snapshots_leader"` // number of snapshots that the leader took
 	SnapshotMs        float64 `json:"snapshot_ms"`      // mean duration, log truncation included
 	Claims            int     `json:"claims"`           // number of holds measured
 	ClaimsSnapshot    int     `json:"claims_snapshot"`  // holds measured during a snapshot
@@ -175,7 +175,7 @@ func measureHolds(ctx context.Context, con *console.Console, f snapshotFlags, cl
 type restartBenchmark struct {
 	cluster *localcluster.Cluster
 	event   client.EventRef
-	seat    uint32 // a free seat, which claim holds to test that the cluster is back
+	seat    uint32 // a free seat; holding it shows that the cluster works again after a restart
 }
 
 // restartFollower kills and restarts a node that is not the leader.
@@ -282,7 +282,7 @@ func (r *restartBenchmark) countHolds(ctx context.Context, out *SnapshotsReport)
 	return err
 }
 
-// awaitCaughtUp waits until a restarted node is ready and has applied its entries again.
+// awaitCaughtUp waits until a restarted node is ready and has applied its log up to the given index.
 func (r *restartBenchmark) awaitCaughtUp(ctx context.Context, m *localcluster.Member, applied uint64) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, localcluster.StartTimeout)
 	defer cancel()

@@ -18,17 +18,19 @@ import (
 // This file generates the load for "bench snapshots" and detects when nodes take snapshots.
 
 const (
-	// statusInterval is how often a node's status is read. Snapshots can last only tens of milliseconds.
+	// statusInterval is how often each node is polled for a snapshot in progress. It is short because a snapshot may
+	// take only tens of milliseconds.
 	statusInterval = 10 * time.Millisecond
 
 	fillCallers = 4
 	fillBatch   = 4000
 
-	// fillTTLMs is longer than any run, so that the holds do not expire.
+	// fillTTLMs is the lifetime of a hold. It is longer than any benchmark run, so that no hold expires.
 	fillTTLMs = 6 * 3_600_000
 )
 
-// steadyLoad keeps some seats held while its callers hold and release the others at a fixed rate.
+// steadyLoad generates the load for the benchmark. It keeps some seats held throughout, while several goroutines hold
+// and release the other seats at a fixed rate.
 type steadyLoad struct {
 	snapshotFlags
 	client *client.Client
@@ -80,7 +82,7 @@ func (s *steadyLoad) fill(ctx context.Context) error {
 	return errors.Join(failed...)
 }
 
-// hold holds seats in one batch, each for its own buyer.
+// hold reserves the given seats in one batch, each for a different buyer.
 func (s *steadyLoad) hold(ctx context.Context, seats []uint32) error {
 	commands := make([]command.Command, len(seats))
 	for i, seat := range seats {
@@ -117,7 +119,8 @@ func (s *steadyLoad) run(ctx context.Context) {
 }
 
 // call holds and releases the given seats in turn at a fixed pace. If a hold starts late because the previous one was
-// slow, its latency is measured from the scheduled time. This avoids coordinated omission.
+// slow, its latency is measured from the scheduled time. Otherwise a long stall would show up in only one sample (the
+// "coordinated omission" problem).
 func (s *steadyLoad) call(ctx context.Context, seats []uint32, due, end time.Time) {
 	var samples []sample
 	var errs []error
@@ -194,7 +197,7 @@ type snapshotWatch struct {
 	windows []window
 }
 
-// window is the time in which one node took a snapshot.
+// window is the time interval during which one node was taking a snapshot.
 type window struct {
 	from, to time.Time
 	leader   bool
@@ -248,7 +251,8 @@ func (w *snapshotWatch) add(one window) {
 	w.windows = append(w.windows, one)
 }
 
-// shardStatus returns a node's status of one shard, or nil. The protobuf getters are safe to call on nil.
+// shardStatus returns the entry for one shard in a node's status response. If there is none it returns nil, on which
+// callers can still use the protobuf getters.
 func shardStatus(s *api.StatusResponse, shard holdfast.ShardID) *api.ShardStatus {
 	for _, one := range s.GetShards() {
 		if holdfast.ShardID(one.GetShard()) == shard {

@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// The audit reads the cluster through the client library and compares it with what the buyers were told and with what
-// the payment provider charged. It does not use the server's own checks.
+// This file audits the demo's sale. It compares the cluster's state with what the buyers were told and with what the
+// payment provider charged. It uses only the client library, so it is independent of the nodes' own checks.
 
 // evidence is the input of the audit: what the cluster and the payment provider have recorded, and what buyers were
 // told.
@@ -28,7 +28,7 @@ type evidence struct {
 	brokenPromises []string
 
 	queue            client.Queue
-	drawError        error         // why the record of the draw is invalid; nil when it is valid
+	drawError        error         // error from verifying the queue's lottery, or nil
 	queueNumbers     int           // number of distinct queue numbers that buyers received
 	duplicateNumbers int           // queue numbers that two buyers received
 	lostEntries      int           // buyers who were told that their queue entry does not exist
@@ -136,15 +136,16 @@ func auditSale(e evidence) auditReport {
 	return v
 }
 
-// checkQueue checks that every queue entry has one outcome and that no queue number was issued twice or lost.
+// checkQueue checks that every queue entry is counted in exactly one state, and that no queue number was issued twice
+// or lost.
 func (v *auditReport) checkQueue(e evidence) {
 	sum := 0
 	for _, n := range e.queue.Counts {
 		sum += int(n)
 	}
 	v.Joined, v.PlacesLost, v.DrawVerified = int(e.queue.Joined), e.lostEntries, e.drawError == nil
-	// Count the entries that have had a session. This may overcount, as EntryLeft includes buyers who left while
-	// waiting.
+	// Count the visitors who were admitted at some point. The count may be too high, because EntryLeft also includes
+	// visitors who left before their turn.
 	for _, s := range []holdfast.QueueEntryState{holdfast.EntryAdmitted, holdfast.EntryFinished, holdfast.EntrySessionExpired, holdfast.EntryOffered, holdfast.EntryLeft} {
 		v.Admitted += int(e.queue.Counts[s])
 	}
@@ -214,7 +215,8 @@ func (v *auditReport) checkOwners(e evidence) {
 	v.check("no seat was sold twice", v.DoubleSells == 0, "%d of %d seats have two buyers", v.DoubleSells, len(owner))
 }
 
-// checkConfirmedSales checks that every sale a buyer was told of exists, and that every order belongs to a known buyer.
+// checkConfirmedSales checks that the cluster has an order for every sale that was confirmed to a buyer, and that every
+// order belongs to a known buyer.
 func (v *auditReport) checkConfirmedSales(e evidence) {
 	orders := make(map[holdfast.OrderID]client.Order, len(e.orders))
 	for _, o := range e.orders {

@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// saleEvidence runs a small sale on an in-memory cluster and returns evidence that passes the audit. Each of its twelve
-// buyers either buys or abandons a hold.
+// saleEvidence runs a small sale on an in-memory cluster, in which twelve buyers each buy or abandon a hold. It returns
+// the records of that sale as input for auditSale, which should find no errors in them.
 func saleEvidence(t *testing.T) evidence {
 	t.Helper()
 	cluster := clienttest.New(t, clienttest.Config{})
@@ -71,7 +71,8 @@ func TestAuditPassesForCorrectSale(t *testing.T) {
 	}
 }
 
-// TestAuditDetectsEachError changes the evidence in one way at a time, and verifies that the expected check fails.
+// TestAuditDetectsEachError plants one error at a time in the records of a correct sale, and verifies that the matching
+// audit check fails.
 func TestAuditDetectsEachError(t *testing.T) {
 	whole := saleEvidence(t)
 	stranger := holdfast.BuyerID{0xFF}

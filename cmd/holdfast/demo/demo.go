@@ -1,6 +1,6 @@
-// Package demo runs a complete on-sale on this machine: a cluster, two frontends, thousands of buyers, a leader that is
-// killed in the middle, and an audit at the end. This file has the overall sequence; sale.go has the sale itself, and
-// minute.go measures it for "bench minute". Package crowd has the buyers.
+// Package demo runs a complete ticket sale on this machine, with a cluster, two frontends and thousands of simulated
+// buyers (package crowd). It kills the leader in the middle of the sale, and audits the result at the end. This file
+// has the overall sequence, sale.go runs the sale itself, and minute.go measures it for "bench minute".
 package demo
 
 import (
@@ -34,13 +34,14 @@ const (
 	demoCeiling   = 4000             // limit on concurrent sessions; raised for more than 5000 buyers
 	demoRate      = 200              // buyers admitted per second; raised for more than 6000 buyers
 
-	// prequeueDefault is how long buyers can join the queue before the draw.
+	// prequeueDefault is how long the queue is open before the lottery orders the waiting buyers.
 	prequeueDefault = 2 * time.Second
 
 	// restartDelay is how long a killed process stays down, to show that the sale continues without it.
 	restartDelay = 2 * time.Second
 
-	// writeGapMax is the longest time without an acknowledged write that the audit accepts after a fault.
+	// writeGapMax is how long the cluster may stop acknowledging writes after its leader is killed. A longer gap fails
+	// the audit.
 	writeGapMax = 2 * time.Second
 	GapCheck    = "claims continued soon after the leader died"
 )
@@ -235,7 +236,8 @@ func (f demoFlags) spec() (command.EventSpec, error) {
 	return spec, nil
 }
 
-// createDir creates the data folder and returns the function that deletes it. A folder from --data-dir is kept.
+// createDir creates a temporary data folder and returns a function that deletes it. If --data-dir is set, it uses that
+// folder instead, and the returned function does nothing.
 func (d *demonstration) createDir() (cleanUp func() error, err error) {
 	if d.demoFlags.dir != "" {
 		d.dir = d.demoFlags.dir
@@ -250,7 +252,7 @@ func (d *demonstration) createDir() (cleanUp func() error, err error) {
 	}, err
 }
 
-// open starts the cluster, creates the event and starts the shop.
+// open starts the cluster, creates the event, and starts the frontends and the test payment provider.
 func (d *demonstration) open(ctx context.Context) (err error) {
 	d.screen.log("starting %d nodes, each a process with its own data folder in %s", d.nodes, d.dir)
 	if d.cluster, err = localcluster.Start(d.dir, d.nodes, 1); err != nil {
@@ -337,7 +339,7 @@ func (o demoReport) Table(w io.Writer) {
 	}
 }
 
-// close stops everything that was started. It may be called at any point.
+// close stops everything that the demo has started. It is safe to call even if startup failed partway.
 func (d *demonstration) close() error {
 	var errs []error
 	if d.shop != nil {

@@ -31,7 +31,7 @@ type faultySale struct {
 	errs bytes.Buffer
 }
 
-// newFaultySale starts the cluster and the shop, with an open queue.
+// newFaultySale starts the cluster, the frontends and the test payment provider, and opens the event's queue.
 func newFaultySale(t *testing.T, buyers int, rush time.Duration) *faultySale {
 	t.Helper()
 	if testing.Short() {
@@ -71,8 +71,8 @@ func (s *faultySale) during(bad func(ctx context.Context) error, timeout time.Du
 		s.t.Fatal(err)
 	}
 	gone := time.Now()
-	// All buyers have left, so every unsold seat must be free after the pay window and the grace period. The slack
-	// allows for elections, during which holds do not age.
+	// All buyers have left, so every unsold seat must be free once the time to pay and its grace period have passed.
+	// Allow some slack, because the hold clock stops during elections.
 	const slack = 5 * time.Second
 	s.await("abandoned seats are free again", time.Until(gone.Add(demoPayWindow+holdfast.GraceMax+slack)), func() (string, error) {
 		e, err := s.client.Event(ctx, s.event.EventRef)
@@ -160,7 +160,7 @@ func TestMoneyMatchesSeatsDuringProviderFaults(t *testing.T) {
 	}, 4*outage+2*time.Minute) // a generous timeout, because retry delays grow during the outages
 }
 
-// Frontends are killed in turn, each one second after the previous one is back.
+// The test kills and restarts the frontends in turn, with a pause of one second after each restart.
 func TestMoneyMatchesSeatsWhenFrontendsAreKilled(t *testing.T) {
 	s := newFaultySale(t, 500, 20*time.Second)
 	s.during(func(ctx context.Context) error { return s.killing(ctx, time.Second, s.cluster.Others) }, time.Minute)
@@ -218,7 +218,8 @@ func TestSaleEndsWhenAFrontendFails(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		// Kill f1 through localcluster, which expects its exit. Kill f2 directly, which must be reported as a crash.
+		// Kill both frontends. The first is killed through localcluster, which therefore expects it to exit. The second
+		// (f2) is killed directly, so its exit must be reported as a crash.
 		return errors.Join(s.shop.Frontends[0].Kill(), process.Kill())
 	})
 	if err == nil || !strings.Contains(err.Error(), "f2 exited unexpectedly") || !s.keepDir {

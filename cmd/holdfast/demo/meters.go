@@ -25,8 +25,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
-// This file measures the processes of a sale for "bench minute". It observes them from outside, so that it can also
-// measure older builds.
+// This file measures the CPU and memory use of nodes and frontends for "bench minute". It needs no special support from
+// those processes, so it also works with older builds of holdfast.
 
 type measurements struct {
 	start, drawn, opened, end meters
@@ -41,7 +41,7 @@ type measurements struct {
 // meters holds the cumulative counters read at one point in time.
 type meters struct {
 	nodes, frontends time.Duration // CPU time
-	generator        time.Duration // CPU time of this process: buyers, CDN and payment provider
+	generator        time.Duration // CPU time of this process, which simulates buyers, CDN and payment provider
 	joined           int
 	requests, cdn    int64
 	provider         sandbox.Counts
@@ -90,8 +90,8 @@ type memory struct {
 
 var heapBytes = regexp.MustCompile(`# HeapAlloc = (\d+)`)
 
-// readMemory measures memory after closing idle connections, because their number depends on the CDN rather than on the
-// visitors.
+// readMemory measures the frontends' heaps and the size of the shard's state. It first closes idle connections, so that
+// their buffers are not counted as memory used by waiting visitors.
 func (d *demonstration) readMemory(ctx context.Context) (m memory, err error) {
 	d.crowd.Disconnect()
 	for _, f := range d.shop.Frontends {
@@ -114,8 +114,8 @@ func (d *demonstration) readMemory(ctx context.Context) (m memory, err error) {
 	return m, err
 }
 
-// stateBytes returns the size of the shard's state. It measures this by replaying a node's archive, once that contains
-// all committed entries.
+// stateBytes returns the size of a snapshot of the shard's state. It rebuilds that state from a node's log archive, and
+// retries until the archive contains all committed entries.
 func (d *demonstration) stateBytes(ctx context.Context) (int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, localcluster.StartTimeout)
 	defer cancel()
@@ -132,7 +132,7 @@ func (d *demonstration) stateBytes(ctx context.Context) (int64, error) {
 	return 0, fmt.Errorf("reading the archive: %w", err)
 }
 
-// archiveDir is the archive of the event's shard on a node that was not killed.
+// archiveDir returns the folder with the log archive of the event's shard, on a node that the demo did not kill.
 func (d *demonstration) archiveDir() string {
 	node := d.cluster.Members[0]
 	if faults := d.report.Faults; len(faults) > 0 && faults[0].Member == node.Name {
@@ -141,7 +141,7 @@ func (d *demonstration) archiveDir() string {
 	return filepath.Join(node.Dir, disk.ShardDir(d.event.Shard), archive.DirName)
 }
 
-// readLog counts the entries and commands since the sale opened.
+// readLog counts the shard's log entries since the sale opened, and the commands of each kind in them.
 func (d *demonstration) readLog() (entries int, commands map[string]int, err error) {
 	commands = map[string]int{}
 	_, err = archive.Read(d.archiveDir(), 0, func(r archive.Record) error {
@@ -161,7 +161,8 @@ func (d *demonstration) readLog() (entries int, commands map[string]int, err err
 	return entries, commands, err
 }
 
-// bareParts holds the CPU cost of the basic operations that make up a purchase, each measured alone on an idle shop.
+// bareParts holds the CPU cost of the basic operations that make up a purchase. Each is measured separately, while
+// there is no other load.
 type bareParts struct {
 	RequestMs   float64 `json:"http_request_cpu_ms"` // frontend CPU for one GET /livez
 	SignatureMs float64 `json:"signature_cpu_ms"`    // CPU for one Ed25519 signature, as on a queue token
@@ -169,7 +170,8 @@ type bareParts struct {
 	EntryMs     float64 `json:"log_entry_cpu_ms"`    // CPU of all nodes to commit one empty log entry
 	IdleMs      float64 `json:"idle_cpu_ms_per_s"`   // CPU use of idle nodes and frontends
 
-	// The latency of GET /livez during the busy part of the sale. It shows how long any request waits for a CPU.
+	// RequestP99Ms is the p99 latency of GET /livez under load. That request does almost no work, so its latency shows
+	// how long requests wait for a CPU.
 	RequestP99Ms float64 `json:"http_request_p99_ms"`
 }
 

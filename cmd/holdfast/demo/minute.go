@@ -41,7 +41,7 @@ const (
 	minuteSeatsMax  = 200_000
 )
 
-// MinuteCommand returns "bench minute".
+// MinuteCommand returns the "bench minute" command.
 func MinuteCommand(out *console.Console) *cobra.Command {
 	f := minuteFlags{demoFlags: demoFlags{nodes: 3, sellAll: true}}
 	c := &cobra.Command{
@@ -122,8 +122,9 @@ func benchMinute(ctx context.Context, out *console.Console, f minuteFlags) error
 	return nil
 }
 
-// minuteSpec returns a hall with sections of 500 seats and standing room. It uses no recent features, so that older
-// builds can sell it. Timeouts are short, so that abandoned seats go back on sale during the run.
+// minuteSpec returns the benchmark's event: a hall with sections of 500 seats, plus standing room. It avoids recent
+// features, so that older builds of holdfast can be benchmarked too. Its timeouts are short, so that abandoned seats go
+// back on sale during the run.
 func minuteSpec(seats int) (command.EventSpec, error) {
 	text := `name: minute
 title: The busiest minute
@@ -152,8 +153,9 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 	if d.spec, err = minuteSpec(f.seats); err != nil {
 		return nil, err
 	}
-	// Before the draw, all visitors poll four times per call window. A longer sale has more visitors, so its window
-	// grows, as "event capacity" advises.
+	// CallMs is how long a visitor has to respond when their turn comes. Before the lottery, each visitor polls four
+	// times in that period. A longer run has more visitors, so raise CallMs to limit the polling load, as "holdfast
+	// event capacity" recommends.
 	d.spec.Queue.CallMs = max(d.spec.Queue.CallMs, uint32(min(f.prequeue, 4*time.Minute).Milliseconds()))
 	cleanUp, err := d.createDir()
 	if err != nil {
@@ -191,7 +193,8 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 	return r, nil
 }
 
-// measureSale runs the sale, and reads the meters at its start, at the draw, and when all payments are settled.
+// measureSale runs the sale and records resource usage in m: at the start, at the queue's lottery, and when all
+// payments are settled.
 func (d *demonstration) measureSale(ctx context.Context, m *measurements, f *minuteFlags) (err error) {
 	if m.empty, err = d.readMemory(ctx); err != nil {
 		return err
@@ -214,7 +217,8 @@ func (d *demonstration) measureSale(ctx context.Context, m *measurements, f *min
 		m.opened, profiled = d.readMeters(), d.profile(ctx, f.profiles, "sale", max(d.arrivalWindow, 20*time.Second))
 		watcher.Go(func() {
 			if d.watchBusyPart(watching, m); f.short && m.busySold > 0 {
-				// End a short run early by closing the queue. If that fails, the sale simply runs to its end.
+				// With --short, the run ends once 90% of the seats are sold, so close the queue. If that fails, the
+				// sale simply runs to its end.
 				_ = d.client.SetQueue(watching, d.event.EventRef, command.QueueClose, 0)
 				// Wait for frontends and the CDN to see the closed queue.
 				timing.Sleep(watching, 2*time.Second)

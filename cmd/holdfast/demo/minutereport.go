@@ -23,7 +23,7 @@ type MinuteReport struct {
 	CheckoutP50Ms float64 `json:"checkout_p50_ms"`
 	CheckoutP99Ms float64 `json:"checkout_p99_ms"`
 
-	CPUPerBuyerMs     float64   `json:"product_cpu_ms_per_buyer"` // cost of a visitor who only waits
+	CPUPerBuyerMs     float64   `json:"product_cpu_ms_per_buyer"` // CPU time for a visitor who only waits in the queue
 	CPUPerOrderMs     float64   `json:"product_cpu_ms_per_order"`
 	NodeCPUPerOrderMs float64   `json:"node_cpu_ms_per_order"` // the nodes' part of CPUPerOrderMs
 	CPUSeconds        float64   `json:"product_cpu_s"`
@@ -56,8 +56,9 @@ func per[A, B int | int64 | uint64 | float64](sum A, count B) float64 {
 	return math.Round(float64(sum)/float64(count)*1e4) / 1e4
 }
 
-// setCosts divides the costs between waiting visitors and orders. Before the draw there are only waiting visitors.
-// Visitors who join later are assumed to cost the same, and all remaining cost is attributed to orders.
+// setCosts computes the resource usage per waiting visitor and per order. Before the lottery no one can buy, so that
+// period gives the cost of a waiting visitor. Visitors who join later are assumed to cost the same, and all remaining
+// usage is attributed to orders.
 func (r *MinuteReport) setCosts(m *measurements) {
 	last, orders := m.end, float64(r.Orders)
 	if m.busySold > 0 {
@@ -117,7 +118,7 @@ func (r *MinuteReport) compare(other *MinuteReport, ratioMax float64) {
 	r.OK = r.failedChecks() == ""
 }
 
-// Table prints the sale, its audit and the costs.
+// Table prints the results of the sale and its audit, followed by the measured resource usage.
 func (r *MinuteReport) Table(w io.Writer) {
 	r.demoReport.Table(w)
 	console.Row(w)

@@ -15,7 +15,8 @@ import (
 
 // This file runs the sale, from the first buyer to the audit.
 
-// runSale sends the buyers, opens the sale, kills the leader, waits until everything is settled, and audits.
+// runSale starts the simulated buyers, opens the sale and kills the leader. It then waits for all holds and payments to
+// finish, and audits the result.
 func (d *demonstration) runSale(ctx context.Context) error {
 	d.crowd = crowd.New(d.crowdConfig())
 	d.screen.watch(ctx, d)
@@ -70,7 +71,7 @@ func (d *demonstration) sendBuyers(ctx context.Context, open, faults func(contex
 	return context.Cause(ctx)
 }
 
-// openSale draws the order of the queue and opens the sale.
+// openSale runs the lottery that orders the queue, and then opens the sale.
 func (d *demonstration) openSale(ctx context.Context) error {
 	if err := d.client.Draw(ctx, d.event.EventRef, holdfast.BeaconRound{}); err != nil {
 		return err
@@ -183,7 +184,8 @@ func (d *demonstration) audit(ctx context.Context) error {
 	return nil
 }
 
-// outsideFaults leaves out the requests that may have waited for an election.
+// outsideFaults returns the latencies without those of requests that may have been delayed because the demo killed the
+// leader.
 func (d *demonstration) outsideFaults(l crowd.Latencies) crowd.Latencies {
 	for _, f := range d.report.Faults {
 		l = l.Outside(f.at, writeGapMax)

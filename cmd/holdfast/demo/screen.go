@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 )
 
-// The screen shows the progress of the demo on stderr: a full-screen view on a terminal, plain lines elsewhere.
+// This file shows the demo's progress on stderr: as a full-screen view on a terminal, and otherwise as plain lines.
 
 const (
 	frameInterval    = 250 * time.Millisecond // time between two frames of the full-screen view
@@ -66,7 +66,8 @@ func newScreen(a *console.Console, quit func()) *screen {
 		a.Out, a.Err = out, errs
 		_ = term.Restore(int(os.Stdin.Fd()), before) // nothing can be done about a terminal that cannot be reset
 	}
-	// A read from a terminal cannot be cancelled, so this goroutine ends with the process.
+	// Watch the keyboard for q or Ctrl-C. This goroutine is never stopped, because a read from a terminal cannot be
+	// cancelled.
 	go func() {
 		key := make([]byte, 1)
 		for {
@@ -121,7 +122,8 @@ func (v *screen) watch(ctx context.Context, d *demonstration) {
 			before = acked
 			e, err := d.client.Event(ctx, d.event.EventRef, client.AllowStale())
 			if err != nil || e.Revision < latest {
-				continue // skip this frame; a node that was restarted can be behind
+				// Skip this update if the read failed, or if a lagging node returned older data than is already shown.
+				continue
 			}
 			latest = e.Revision
 			if v.terminal {
