@@ -27,7 +27,7 @@ func (b *browser) poll(s *testFrontend) queueEntryResponse {
 	return b.api(s, "GET", "/api/v1/events/"+s.g.event.Name+"/queue/entry", nil).entry()
 }
 
-// sees waits until the queue in the frontend's event cache has the expected state.
+// sees waits until the frontend's cached queue summary satisfies ok.
 func (s *testFrontend) sees(what string, ok func(*client.QueueSummary) bool) {
 	s.g.t.Helper()
 	until(s.g.t, what, func() bool {
@@ -227,7 +227,8 @@ func TestSameSecretHasTheSameEntry(t *testing.T) {
 	newBrowser(t).api(s, "POST", "/api/v1/events/evening/queue", map[string]any{"secret": "short"}).want(400)
 }
 
-// Visitors can join only with the kind of identity that the event requires. The same identity always has the same entry.
+// If an event requires sign-in by mailed link, visitors cannot join without it. A person who joins again from another
+// device gets the same queue entry.
 func TestEventRequiresItsKindOfIdentity(t *testing.T) {
 	spec := queuedSpec("evening")
 	spec.Queue.Who, spec.Rules.SeatsPerBuyer = command.ByLink, 4
@@ -253,8 +254,8 @@ func TestEventRequiresItsKindOfIdentity(t *testing.T) {
 	b.do("GET", s.base+away.RequestURI(), nil, "Cookie", cookieLink+"="+b64.EncodeToString(secret)).want(400)
 }
 
-// A mailed link restores the entry on another device, at another frontend, after the token has expired and after the
-// draw.
+// A mailed recovery link restores a visitor's queue entry on another device. It works even at a different frontend,
+// after the draw, and after the queue token has expired.
 func TestMailedLinkRestoresTheQueueEntry(t *testing.T) {
 	spec := queuedSpec("evening")
 	spec.Queue.Who = command.ByLink
@@ -394,7 +395,7 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 	}
 }
 
-// proof returns the reference with which the shard verifies an entry.
+// proof converts the response to a join into a QueueEntryRef, including the Merkle proof that the shard verifies.
 func (g *testCluster) proof(t *testing.T, p queueEntryResponse) client.QueueEntryRef {
 	t.Helper()
 	ref := client.QueueEntryRef{Event: g.event, Number: holdfast.QueueNumber(p.Number), Key: holdfast.QueueKey(decodeHex(t, p.Key))}

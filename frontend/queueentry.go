@@ -65,7 +65,7 @@ type queueEntryResponse struct {
 	CalledUpTo   uint32   `json:"called_up_to"`
 	Joined       uint32   `json:"joined"`
 	Token        string   `json:"token,omitempty"`       // set only when the token was issued or renewed
-	Key          string   `json:"key,omitempty"`         // the entry's draw key; sent only on joining
+	Key          string   `json:"key,omitempty"`         // the visitor's queue key; sent only on joining
 	BatchIndex   *uint16  `json:"batch_index,omitempty"` // index within the join batch
 	Proof        []string `json:"proof,omitempty"`
 	NextPollMs   int64    `json:"next_poll_ms"`
@@ -282,7 +282,7 @@ func (s *Server) sessionStatus(ctx context.Context, q *queueEntry, status queue.
 	return status, nil
 }
 
-// findOffer asks a member whether returned seats are held for a visitor on the waitlist.
+// findOffer asks the shard whether a waitlisted visitor has been offered seats that became free again.
 func (s *Server) findOffer(ctx context.Context, q *queueEntry, status queue.Status) (queue.Status, error) {
 	v, err := s.cfg.Client.Visitor(ctx, q.event.Ref, q.token.Key.Buyer(), client.AllowStale())
 	if errors.Is(err, holdfast.NotFound) {
@@ -298,7 +298,8 @@ func (s *Server) queueEntryResponse(r *http.Request, q *queueEntry, status queue
 	v := q.event.Summary(s.now())
 	d, state := q.event.QueueDocument(&v, s.now(), s.cfg.Limits.PollsPerSecond), screen(status, &v)
 	if !status.Drawn {
-		// The draw may have happened since status was computed. Ignore it, because status has no position yet.
+		// status was computed before the draw and has no position, but d may be newer. Clear its seed, so that Outlook
+		// also treats the draw as not yet made.
 		d.Seed = ""
 	}
 	o, number := d.Outlook(status.Position), uint32(q.token.Number)
@@ -369,14 +370,14 @@ func (s *Server) getQueue(w http.ResponseWriter, r *http.Request) {
 	s.bytes(w, http.StatusOK, "application/json", doc.Body)
 }
 
-// isStillWaiting reports whether the entry has not had its turn and is not on the waitlist. The shard then has no
-// record of it.
+// isStillWaiting reports whether the entry has not had its turn and is not on the waitlist. The shard keeps no
+// individual record of such an entry.
 func (q *queueEntry) isStillWaiting() bool {
 	return q.token.State == queue.TokenWaiting && q.token.Status(q.event.Queue()).State == holdfast.EntryWaiting
 }
 
-// leave removes the visitor from the queue. For an entry that is still waiting, the shard is not told: its turn simply
-// goes unused, which admission control allows for.
+// leave removes the visitor from the queue. If the visitor is still waiting, no command is sent to the shard. Their
+// turn will simply go unused, and admission control expects some unused turns.
 func (s *Server) leave(ctx context.Context, q *queueEntry) error {
 	// Check this first, because verifyToken may reset the token's state.
 	recorded := !q.isStillWaiting()

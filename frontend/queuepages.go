@@ -47,7 +47,8 @@ func (p *pageRequest) currentEntry() (queueEntry, bool) {
 	return q, true
 }
 
-// status is like Server.advance, but never starts a session, since programs that check links may fetch pages.
+// status returns the state of the visitor's queue entry. Unlike Server.advance, it never starts a shopping session,
+// because the page may have been requested by an automatic link checker rather than by the visitor.
 func (p *pageRequest) status(ctx context.Context, q *queueEntry) (queue.Status, error) {
 	status := q.token.Status(p.view.Queue)
 	if status.State == holdfast.EntryAdmitted {
@@ -234,10 +235,10 @@ func (p *pageRequest) drawFacts() *page.Draw {
 	return d
 }
 
-// joinForm joins the queue, or admits a visitor whose turn has come.
+// joinForm handles the waiting room's form. It adds the visitor to the queue, or admits them if their turn has come.
 func (s *Server) joinForm(w http.ResponseWriter, r *http.Request) {
-	// A page cached for all visitors has no real CSRF token, and only browsers without JavaScript submit its form.
-	// Redirect them to a page with their own form.
+	// This form came from the page that is cached for all visitors, so its CSRF token is only a placeholder. That
+	// happens in browsers without JavaScript. Redirect them to an uncached page with a real token.
 	if r.PostFormValue("csrf") == page.SharedCSRF {
 		http.Redirect(w, r, r.URL.EscapedPath(), http.StatusSeeOther)
 		return

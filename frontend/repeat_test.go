@@ -35,9 +35,9 @@ type repeatWorld struct {
 	sent      []sentRequest
 }
 
-// TestARepeatedRequestChangesNothing lets buyers hold, change, release and buy seats. In between, requests are repeated with their
-// keys: any request, at any frontend, after any time, after lost answers and with another leader. Each must get its first answer,
-// and no seat, hold or order may change.
+// TestARepeatedRequestChangesNothing lets buyers hold, change, release and buy seats. In between, it resends random
+// earlier requests with their original idempotency keys, to either frontend, even after delays, lost responses and
+// leader changes. A resent request must get its original response, and must not change any seat, hold or order.
 func TestARepeatedRequestChangesNothing(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	many := func(c *Config) {

@@ -240,7 +240,8 @@ func isPage(r *http.Request) bool {
 // clusterPath is the prefix of the paths of the cluster's gRPC services.
 const clusterPath = "/holdfast.v1."
 
-// holdName is a hold's id in the API. It contains the event's number, so that every frontend finds the shard.
+// holdName returns the id under which the HTTP API exposes a hold. It includes the event id, so that any frontend can
+// find the hold's shard.
 func holdName(event holdfast.EventID, hold holdfast.HoldID) string {
 	return hold.String() + "." + strconv.FormatUint(uint64(event), 10)
 }
@@ -258,10 +259,11 @@ type pageRequest struct {
 	view    eventcache.View
 	frame   page.Frame
 	policy  page.PolicyOptions
-	isNew   bool // the browser has no secret yet, so the visitor cannot have seats
+	isNew   bool // first visit: the browser sent no identifying cookie, so it has no hold
 }
 
-// pageRequest prepares a page. It gives each browser a secret, from which the CSRF tokens of its forms are derived.
+// pageRequest collects the state needed to render a page. It gives a new browser a cookie with a random secret, from
+// which the CSRF tokens of its forms are derived.
 func (s *Server) pageRequest(w http.ResponseWriter, r *http.Request, event *eventcache.Event) *pageRequest {
 	p := &pageRequest{s: s, w: w, r: r, visitor: s.visitor(r), locale: s.locale(r), event: event}
 	p.visitor.token = "" // pages ignore tokens in the Authorization header
@@ -288,8 +290,8 @@ const (
 	cookieLanguage = "hf_lang"
 )
 
-// locale returns the language of a response: the visitor's choice, else the best one that the browser accepts, else the
-// site's. Programs that ask for no language get English.
+// locale chooses the language of a response. It prefers the visitor's explicit choice, then the best match for
+// Accept-Language, then the site's default. API clients that request no language get English.
 func (s *Server) locale(r *http.Request) *locale.Locale {
 	if l := locale.Find(r.URL.Query().Get(languageField)); l != nil {
 		return l
@@ -304,7 +306,8 @@ func (s *Server) locale(r *http.Request) *locale.Locale {
 	return cmp.Or(locale.Accepted(r.Header.Get("Accept-Language")), other)
 }
 
-// languages returns links to this page in each language. A response to a form has no URL to link to, so it gets none.
+// languages returns links to this page in each language. It returns nil unless the request is a GET, because a link
+// cannot repeat a form submission.
 func (s *Server) languages(r *http.Request) []page.LanguageLink {
 	if r.Method != http.MethodGet {
 		return nil
@@ -353,8 +356,8 @@ func (s *Server) setErrorNotice(w http.ResponseWriter, r *http.Request, err erro
 	s.setNotice(w, kind, errorText(s.locale(r), err))
 }
 
-// errorText returns an error message for display. Messages with interpolated values are meant for API clients and are
-// not translated.
+// errorText returns err's message in the visitor's language. Only fixed messages have translations; those that contain
+// variable values stay in English.
 func errorText(l *locale.Locale, err error) string {
 	status, body := httpError(err, 0)
 	return errorSentence(l, status, body.Message)

@@ -30,9 +30,9 @@ type keyID struct {
 	event   holdfast.EventID
 }
 
-// derivedKeys holds the keys for one purpose in two orders. In each list the first key signs and all keys verify. The
-// list "newest" starts with the newest key. The list "before" starts with the second newest, and is used until the
-// newest secret has had time to reach all frontends.
+// derivedKeys holds the keys for one purpose, one key per cluster secret. Both lists contain the same keys, and differ
+// in which comes first and is therefore used for signing. In "newest", it is the newest key. In "before", it is the
+// second newest; this list is used until a new secret has had time to reach all frontends.
 type derivedKeys struct{ newest, before mac.Keys }
 
 // SecretEnv is the environment variable with the cluster secrets. It is used if no file is given.

@@ -16,8 +16,8 @@ func TestKeysDifferByPurposeAndEvent(t *testing.T) {
 	}
 }
 
-// The cluster secret is replaced while people wait and buy. The frontends read the new one at different times. No visitor loses an
-// entry, an account, a form, a hold or the link to an order.
+// The cluster secret is rotated during a sale, and the frontends load the new one at different times. Queue entries,
+// sign-ins, open forms, holds and order links must all stay valid.
 func TestSecretIsReplacedDuringTheSale(t *testing.T) {
 	spec := queuedSpec("evening")
 	spec.Queue.Who = command.ByLink

@@ -15,10 +15,10 @@
 //
 // # Handling a request
 //
-// routes.go lists all routes with their classes. Under load, package overload refuses arrivals first, then polls, and
-// buyers last; limits.go limits each address. A handler finds the event in the cache, identifies the visitor (identity.go),
-// reads the body, and calls the cluster. response.go translates errors. Every refusal says what it means for the visitor's
-// seats and when to retry.
+// routes.go lists all routes with their priorities. Under load, package overload refuses new visitors first, then
+// polls, and buyers last. limits.go has the rate limits per IP address. A handler finds the event in the cache,
+// identifies the visitor (identity.go), reads the body, and calls the cluster. response.go translates errors. Every
+// refusal says what it means for the visitor's seats and when to retry.
 //
 // openapi.yaml describes the API, and a test compares it with the handlers.
 package frontend
@@ -166,7 +166,8 @@ func (o *externalServices) all() []*overload.Service {
 	return slices.DeleteFunc([]*overload.Service{o.payments, o.webhooks, o.signIn, o.captcha, o.mailer}, func(s *overload.Service) bool { return s == nil })
 }
 
-// signIn verifies identities: by an OpenID Connect provider, a shop's assertion, or a mailed link.
+// signIn verifies who a visitor is, through an OpenID Connect provider, a signed statement from an external shop, or an
+// emailed link.
 type signIn struct {
 	s             *Server
 	discoveryLock chan struct{} // serializes fetching the provider's OIDC discovery document
@@ -179,8 +180,9 @@ type oidcProvider struct {
 	failures *failureCounter
 }
 
-// failureCounter counts the requests that the provider did not answer. The OIDC library returns the same error for a
-// forged token and for a token that it could not check. The counter tells these cases apart.
+// failureCounter is an http.RoundTripper that counts failed requests to the OpenID Connect provider. The OIDC library
+// returns the same error for a forged token and for a token that it could not check. The counter tells these cases
+// apart.
 type failureCounter struct{ atomic.Uint64 }
 
 func (c *failureCounter) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -193,9 +195,9 @@ func (c *failureCounter) RoundTrip(r *http.Request) (*http.Response, error) {
 
 type email struct{ to, subject, text string }
 
-// orderFinder mails links to the orders of an address. To find them, it reads the orders of all events. It therefore
-// works in the background, for one address at a time. The answer to the visitor does not depend on whether there are
-// orders.
+// orderFinder emails links to all orders that were placed with a given email address. The search reads the orders of
+// all events, so it runs in the background, for one address at a time. The HTTP response does not reveal whether any
+// orders exist.
 type orderFinder struct {
 	s        *Server
 	requests chan findRequest

@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
-// A frontend without the provider's key begins payments, checks them and forwards webhooks through a settlement frontend. If
-// one settlement frontend is down, it uses another. Buyers get the same refusals as from a settlement frontend.
+// A frontend that lacks the payment provider's API key forwards payment requests and webhooks to a frontend that has it
+// (a settlement frontend). If that one is down, it tries another. Buyers see the same errors as without forwarding.
 func TestFrontendSellsWithoutTheProvidersKey(t *testing.T) {
 	g := newTestCluster(t, pricedSpec())
 	money := newBank(g)

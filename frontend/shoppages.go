@@ -33,7 +33,7 @@ func (s *Server) listPage(w http.ResponseWriter, r *http.Request) {
 	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.List(w, page.ListView{Frame: p.frame, Shows: shows}) })
 }
 
-// shows returns all published events that are not over, grouped by show.
+// shows returns all published events that are not over, with the dates of the same show grouped together.
 func (p *pageRequest) shows() ([]page.ListedShow, error) {
 	list, err := p.s.events.List(p.r.Context())
 	if err != nil {
@@ -101,8 +101,9 @@ func (s *Server) eventPage(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// isNewcomer reports whether this visitor can be served the shared event page, which has no personal data or input
-// fields.
+// isNewcomer reports whether the request can be answered with the event page that is cached for all visitors. The
+// visitor must have none of this site's cookies, and the event must have a queue that asks for no email address or
+// code.
 func isNewcomer(r *http.Request, event *eventcache.Event) bool {
 	rules, query := &event.Spec().Queue, r.URL.Query()
 	return rules.Enabled && rules.Who != command.ByLink && audience(event) != command.ForCodes &&
@@ -188,7 +189,7 @@ func (s *Server) pictureFile(w http.ResponseWriter, r *http.Request) {
 	s.bytes(w, http.StatusOK, kind, picture)
 }
 
-// codeForm checks the code that a visitor entered on the event page.
+// codeForm checks the access code that a visitor entered on the event page.
 func (s *Server) codeForm(w http.ResponseWriter, r *http.Request) {
 	p, ok := s.beginEventForm(w, r)
 	if !ok {

@@ -226,9 +226,9 @@ const assertionLifeMax = 10 * time.Minute
 var errAssertion = &apierror.Error{Status: http.StatusUnauthorized, Code: "assertion_invalid", Field: "assertion",
 	Message: "the shop's assertion about your identity is not signed by a known shop, is for another event, or is too old; go back to the shop and try again"}
 
-// byAssertion signs in a visitor whom an embedding shop sends here. The link works for anyone who has it. An attacker could
-// send their own link to others, who would then buy tickets for the sender's account. Therefore the visitor must confirm
-// the account, unless the browser comes from the shop's site.
+// byAssertion signs in a visitor who follows a link with an assertion: a JWT in which an external shop vouches for the
+// visitor's identity. Unless the browser comes directly from that shop's site, the visitor must first confirm the
+// account. Otherwise an attacker could send their own link to a victim, who would then buy tickets for the attacker.
 func (i *signIn) byAssertion(w http.ResponseWriter, r *http.Request) {
 	assertion := r.FormValue("assertion")
 	a, err := i.s.checkAssertion(assertion, r.FormValue("event"))

@@ -196,7 +196,7 @@ func TestAccountReturnsWithoutCookies(t *testing.T) {
 }
 
 // An anonymous visitor who leaves and rejoins gets a new, working entry. A signed-in visitor who leaves after their
-// turn is told that the entry was given up.
+// turn has come cannot rejoin, and is told why.
 func TestJoiningAfterLeaving(t *testing.T) {
 	for _, leave := range []func(b *browser, s *testFrontend){
 		func(b *browser, s *testFrontend) {

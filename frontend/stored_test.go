@@ -46,7 +46,8 @@ type storedRequest struct {
 var storedFile = filepath.Join("testdata", "stored.json")
 
 // TestStoredLinksAndCookiesAreRead sends links, cookies and tokens that an earlier build gave to browsers, mailboxes
-// and other frontends. A change of a name or label on which they depend would invalidate them during a sale.
+// and other frontends. It catches changes, such as a renamed cookie, that would invalidate them in an upgrade during a
+// sale.
 //
 // If API paths change on purpose, edit the fixture by hand. The paths of mailed links must never change. To create the
 // whole fixture again, without the values of earlier builds: go test ./frontend -run TestStoredLinks -rewrite

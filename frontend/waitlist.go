@@ -35,8 +35,9 @@ type waitlistResponse struct {
 // waitlistJoinsPerMinute bounds how many mail addresses one IP address can add to waitlists.
 const waitlistJoinsPerMinute = 10
 
-// waitlistVisitor identifies the sender of a waitlist API request by their queue token. Without a token, it derives the
-// queue key from the visitor's identity, and sets only that key in the result's token.
+// waitlistVisitor identifies the sender of a waitlist API request, normally by their queue token. A visitor who never
+// joined the queue has no token. In that case the result's token is empty except for Key, which is derived from the
+// visitor's identity.
 func (s *Server) waitlistVisitor(r *http.Request) (queueEntry, error) {
 	q, err := s.queueEntry(r)
 	if errors.Is(err, errTokenMissing) && q.text == "" {
@@ -100,8 +101,8 @@ func (s *Server) addToWaitlist(w http.ResponseWriter, r *http.Request, q *queueE
 		return out, err
 	}
 	if queued {
-		// Mark the token as waitlisted, so that polls ask the shard for offers. Polls with an admitted token already
-		// do.
+		// Mark the token as waitlisted, so that the visitor's polls check the shard for offered seats. An admitted
+		// visitor's polls check the shard anyway, so their token stays as it is.
 		if q.token.State != queue.TokenAdmitted {
 			q.token.State = queue.TokenWaitlisted
 		}
@@ -116,8 +117,9 @@ func (s *Server) addToWaitlist(w http.ResponseWriter, r *http.Request, q *queueE
 	return out, err
 }
 
-// standingSection returns the first general-admission section of a tier, if that tier has no seats. Otherwise an entry
-// for "any section" would wait for seats that do not exist. A nil tier means all tiers.
+// standingSection returns the first standing section of a tier (nil means any tier), or nil if the tier has numbered
+// seats. A waitlist entry without a section matches only numbered seats, so an entry for a standing-only tier must name
+// a section.
 func standingSection(spec *command.EventSpec, tier *int) (section *int) {
 	wanted := func(t holdfast.TierIndex) bool { return tier == nil || *tier == int(t) }
 	for i, s := range spec.Sections {
@@ -265,8 +267,8 @@ func (s *Server) offerPage(w http.ResponseWriter, r *http.Request) {
 	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Confirm(w, v) })
 }
 
-// offerForm transfers a mailed waitlist offer to the buyer using this browser. It does not sign the browser in as the
-// original buyer, who could otherwise forward the link and then see the recipient's order.
+// offerForm accepts an emailed waitlist offer by transferring the held seats to this browser's visitor. The link
+// deliberately does not act as a sign-in. If it did, someone who forwarded it to a friend could see the friend's order.
 func (s *Server) offerForm(w http.ResponseWriter, r *http.Request) {
 	p, ok := s.beginEventForm(w, r)
 	if !ok {

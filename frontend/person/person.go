@@ -1,8 +1,8 @@
 // Package person encrypts buyers' personal data: names and email addresses.
 //
-// A frontend encrypts each person with a data key of their own before anything is sent (Vault.Encrypt). The ciphertext
-// is stored in the shard's log with the hold, and stays in logs, snapshots, archives and backups for as long as those
-// are kept. The data key is stored separately by the members, beside the logs and in no backup. Erasing personal data
+// A frontend encrypts each buyer's data with a separate data key before sending it to the cluster (Vault.Encrypt). The
+// ciphertext is stored in the shard's log with the hold, and stays in logs, snapshots, archives and backups for as long
+// as those are kept. The nodes store the data key outside the log, and it is never backed up. Erasing personal data
 // means destroying its data key: then every copy of the ciphertext is unreadable. Data keys are encrypted with a master
 // key that only frontends have, so that a member's disk alone reveals nothing.
 //
@@ -40,7 +40,8 @@ func (p Person) Format(s fmt.State, _ rune) { _, _ = io.WriteString(s, hidden) }
 // LogValue implements slog.LogValuer. It logs a placeholder instead of the personal data.
 func (p Person) LogValue() slog.Value { return slog.StringValue(hidden) }
 
-// MarshalJSON returns an error, so that personal data is not written by accident. Write the fields one by one.
+// MarshalJSON returns an error, so that personal data is not written by accident. Code that does need to output the
+// data must encode the individual fields.
 func (p Person) MarshalJSON() ([]byte, error) {
 	return nil, errors.New("personal data must not be written as JSON by accident: write the fields one by one")
 }
@@ -118,8 +119,8 @@ func refuse(field, format string, args ...any) error {
 }
 
 // Before encryption, a Person is encoded as a version byte followed by mail, name, language and answers, each prefixed
-// by a uint16 length. Zero padding to a multiple of padBytes hides the length of the address. Older builds can read a
-// record only if it omits the fields that were added later.
+// by a uint16 length. Zero padding to a multiple of padBytes hides the length of the address. Language and answers were
+// added to the format later, so older builds cannot read a record that contains them.
 const (
 	plainVersion = 1
 	padBytes     = 128

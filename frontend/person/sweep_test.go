@@ -12,7 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Personal data must stay while the buyer holds seats, has an order, or may still get one by a late payment.
+// A sweep must not erase a buyer's personal data while the buyer holds seats, has an order, or has an unfinished
+// payment that could still produce an order.
 func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	c, ctx := cluster.Client(), t.Context()

@@ -30,8 +30,8 @@ func NewVault(masterKeys *MasterKeys, keys KeyStore) *Vault {
 	return &Vault{masterKeys: masterKeys, keys: keys}
 }
 
-// The encrypted form of a person: version uint8 | salt [8] | nonce [12] | ciphertext and tag. The event and the hold
-// are authenticated, so that it cannot be decrypted for another hold.
+// An encrypted Person has this layout, with sizes in bytes: version [1] | salt [8] | nonce [12] | ciphertext and tag.
+// The authentication tag also covers the event and hold ids, so decryption fails if the data is copied to another hold.
 const (
 	blobVersion   = 1
 	nonceBytes    = 12
@@ -40,18 +40,19 @@ const (
 	dataKeyBytes  = 32
 )
 
-// These lines compile only if the largest person fits PersonBytesMax, and an encrypted data key fits
-// PersonWrappedBytes.
+// Compile-time checks that the largest encrypted Person fits in PersonBytesMax, and an encrypted data key in
+// PersonWrappedBytes. Otherwise the difference is negative, and its conversion to uint does not compile.
 const (
 	_ = uint(holdfast.PersonBytesMax - (blobHeadBytes + (1+8+mailBytesMax+nameBytesMax+tagBytesMax+answersBytesMax+padBytes-1)/padBytes*padBytes + tagBytes))
 	_ = uint(holdfast.PersonWrappedBytes - (4 + nonceBytes + dataKeyBytes + tagBytes))
 )
 
-// Encrypt encrypts a person with a new data key and stores the key with a majority of members. It returns the
+// Encrypt encrypts a person with a new data key and stores the key on a majority of the nodes. It returns the
 // ciphertext for the shard's log. The key is stored first, since a ciphertext in the log would be unreadable without
 // it.
 func (v *Vault) Encrypt(ctx context.Context, event holdfast.EventID, hold holdfast.HoldID, p Person) (blob []byte, err error) {
-	// Skip validation if p has only answers, since a box office customer need not give an address.
+	// Validate p, unless it contains nothing but answers to the checkout questions. That case is allowed because a box
+	// office customer need not give an email address.
 	if p == (Person{}) || p != (Person{Answers: p.Answers}) {
 		if p, err = Clean(p); err != nil {
 			return nil, err
@@ -114,7 +115,7 @@ func (v *Vault) DecryptPage(ctx context.Context, c *client.Client, page client.O
 	return persons, err
 }
 
-// keyOf returns the hold and the salt that identify the key of a ciphertext.
+// keyOf returns the hold id and the salt (read from blob) with which blob's data key can be looked up.
 func keyOf(hold holdfast.HoldID, blob []byte) (holdfast.PersonKey, error) {
 	if len(blob) < blobHeadBytes+tagBytes || blob[0] != blobVersion {
 		return holdfast.PersonKey{}, unreadable(hold, "the data is not an encrypted person")
@@ -152,8 +153,8 @@ func (v *Vault) open(event holdfast.EventID, stored holdfast.PersonKey, blob []b
 	return p, nil
 }
 
-// Ciphertexts reads encrypted persons from a shard; *client.Client implements it. The result is empty for a hold
-// without one.
+// Ciphertexts reads a hold's encrypted personal data from its shard. The blob is empty if the hold has no personal
+// data. *client.Client implements this interface.
 type Ciphertexts interface {
 	Person(ctx context.Context, event client.EventRef, hold holdfast.HoldID) (blob []byte, err error)
 }
@@ -172,8 +173,8 @@ func (v *Vault) Lookup(ctx context.Context, from Ciphertexts, event client.Event
 	return p, err == nil, err
 }
 
-// ChangeMail replaces the mail address of an order's buyer and returns its hash for Client.MailOrder. The other data
-// is kept if the caller has permission to read it.
+// ChangeMail replaces the email address of an order's buyer. It returns the hash of the new address, to be passed to
+// Client.MailOrder. The buyer's other data, such as the name, is preserved only if c has permission to read it.
 func (v *Vault) ChangeMail(ctx context.Context, c *client.Client, event client.EventRef, order holdfast.OrderID, mail string) (contact holdfast.ContactID, err error) {
 	p, err := Clean(Person{Mail: mail})
 	if err != nil {

@@ -36,7 +36,7 @@ func CheckRelay(address string) error {
 const (
 	// beaconInterval is how often the relays are polled while a draw is waiting for its random value.
 	beaconInterval = time.Second
-	// beaconRefresh is how often an event's description is read again.
+	// beaconRefresh is how often an event's settings are reloaded, in case the organizer has changed the beacon.
 	beaconRefresh = time.Minute
 	beaconTimeout = 5 * time.Second
 	relayTimeout  = 2 * time.Second
@@ -103,9 +103,9 @@ func askRelay(ctx context.Context, relay string, round uint64) (r holdfast.Beaco
 // Fetch returns a published round of a randomness beacon. Simulations provide one to replace drand.
 type Fetch func(ctx context.Context, beacon *holdfast.Beacon, round uint64) (holdfast.BeaconRound, error)
 
-// Beacons fetches the public random values (beacon rounds) that queue draws need, and submits them to the shards.
-// Frontends do this because cluster members never connect to outside services. The shard verifies each round and
-// ignores duplicates.
+// Beacons supplies the randomness for draws, the lotteries that order waiting rooms. It fetches a public random value
+// (a "round") from a beacon such as drand, and submits it to the event's shard. Frontends do this because nodes never
+// connect to outside services. The shard verifies each round and ignores duplicates.
 type Beacons struct {
 	Relays   []string // drand relay URLs; if empty, this frontend submits no rounds
 	Fetch    Fetch    // if nil, rounds are fetched from Relays
@@ -122,13 +122,13 @@ type Beacons struct {
 // beaconQueue tracks an event whose draw may still need a random value from its beacon.
 type beaconQueue struct {
 	event    client.EventRef
-	readAt   time.Time // when the description was read
+	readAt   time.Time // when the event's settings were last loaded
 	beacon   holdfast.Beacon
 	done     bool      // nothing is left to do for this draw
 	loggedAt time.Time // when a failure was logged last
 }
 
-// Drawn counts the draws that were made with a round from this frontend.
+// Drawn returns the number of draws that used a beacon round submitted by this frontend.
 func (b *Beacons) Drawn() uint64 { return b.drawn.Load() }
 
 // Failed returns how many attempts to fetch or submit a beacon round have failed.
@@ -156,8 +156,8 @@ func (b *Beacons) Run(ctx context.Context) {
 	}
 }
 
-// refresh updates b.queues, the events whose draw is still to come. It reloads their descriptions periodically, because
-// an event's beacon can change until its queue opens.
+// refresh updates b.queues, the events whose draw is still to come. It reloads their settings periodically, because an
+// event's beacon can change until its queue opens.
 func (b *Beacons) refresh(ctx context.Context) {
 	events, err := b.Events(ctx)
 	if err != nil {
@@ -188,8 +188,8 @@ func (b *Beacons) queueOf(event *client.Event, now time.Time) *beaconQueue {
 	return q
 }
 
-// draw fetches the round that a draw waits for, and submits it to the shard. done is true when the queue needs no round
-// any more.
+// draw fetches the beacon round that q's draw is waiting for, and submits it to the shard. It returns true once the
+// queue no longer needs a round.
 func (b *Beacons) draw(ctx context.Context, q *beaconQueue) (done bool) {
 	ctx, cancel := context.WithTimeout(ctx, beaconTimeout)
 	defer cancel()

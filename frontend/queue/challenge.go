@@ -20,10 +20,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Challenger makes the challenges of one event and checks the answers. Challenges make it expensive to join many times. A
-// proof of work is valid only for one event, for a few minutes and for one visitor's QueueKey, so it cannot be reused for
-// another visitor or prepared long before the queue opens. Browsers without JavaScript can wait instead: a wait token
-// says when the same visitor may join.
+// Challenger issues and checks the challenges that visitors must pass to join one event's queue. Challenges make it
+// expensive to join many times.
+//
+// A proof of work is tied to one event and one visitor's QueueKey, and expires after a few minutes. It therefore cannot
+// be shared or prepared long in advance. A browser without JavaScript cannot compute the proof, so it gets a wait token
+// instead, which lets it join after a delay.
 type Challenger struct {
 	Event   holdfast.EventID
 	Keys    func() mac.Keys // returns this event's MAC keys
@@ -33,8 +35,8 @@ type Challenger struct {
 // Challenge is what a visitor has to do before joining.
 type Challenge struct {
 	Kind string `json:"kind"` // none, work, captcha
-	// Value and Bits: find a number n, written in decimal, such that SHA-256(Value + ":" + n) begins with Bits zero
-	// bits.
+	// Value and Bits define the proof of work. The visitor must find a number n, written in decimal, such that
+	// SHA-256(Value + ":" + n) begins with Bits zero bits.
 	Value     string `json:"value,omitempty"`
 	Bits      int    `json:"bits,omitempty"`
 	ExpiresMs int64  `json:"expires_ms,omitempty"`
@@ -56,7 +58,8 @@ type ChallengeAnswer struct {
 
 // Errors returned by Challenger.Check. Each means that the visitor has not joined the queue.
 var (
-	// ErrChallengeUnavailable: the captcha provider does not answer, or refuses the shop's own request.
+	// ErrChallengeUnavailable means that the captcha could not be checked: the provider did not answer, or rejected the
+	// frontend's request, for example because of a wrong secret.
 	ErrChallengeUnavailable = &apierror.Error{Status: http.StatusServiceUnavailable, Code: "challenge_unavailable", Field: "challenge", RetryAfter: 2 * time.Second,
 		Message: "the challenge cannot be checked right now; you are not in the queue yet: try again"}
 	errChallengeRequired = &apierror.Error{Status: http.StatusForbidden, Code: "challenge_required", Field: "challenge",
@@ -78,10 +81,10 @@ const (
 	delayLife = 10 * time.Minute
 )
 
-// ChallengeNames are the kinds of challenges in the API.
+// ChallengeNames maps each kind of challenge to its name in the HTTP API.
 var ChallengeNames = map[command.Challenge]string{command.ChallengeNone: "none", command.ChallengeWork: "work", command.ChallengeCaptcha: "captcha"}
 
-// New makes the challenge for a visitor's key.
+// New returns the challenge that the visitor with the given queue key must pass to join.
 func (c *Challenger) New(rules *command.QueueRules, key holdfast.QueueKey, now time.Time) Challenge {
 	out := Challenge{Kind: ChallengeNames[rules.Challenge]}
 	if rules.Challenge == command.ChallengeNone {
@@ -94,7 +97,7 @@ func (c *Challenger) New(rules *command.QueueRules, key holdfast.QueueKey, now t
 		delay := delayFor(int(rules.WorkBits))
 		out.Delay, out.DelayMs = c.waitToken(key, now.Add(delay)), delay.Milliseconds()
 	case c.Captcha != nil:
-		// A captcha has no waiting alternative, because bots would simply wait.
+		// Unlike a proof of work, a captcha comes without a wait token: bots would use it to bypass the captcha.
 		out.SiteKey, out.Script = c.Captcha.SiteKey, c.Captcha.Script
 	}
 	return out
@@ -172,7 +175,7 @@ func (c *Challenger) checkWork(key holdfast.QueueKey, value, answer string, zero
 	return false
 }
 
-// delayFor returns the delay that replaces a proof of work of this many bits.
+// delayFor returns how long a visitor must wait instead of solving a proof of work with the given number of zero bits.
 func delayFor(zeros int) time.Duration {
 	return max(delayMin, time.Duration(zeros-delayFreeBits)*delayPerBit)
 }
@@ -207,7 +210,7 @@ type Captcha struct {
 	VerifyURL string
 	Secret    string // from a file; never printed
 	SiteKey   string
-	Script    string // the widget's script; the page's security policy allows its origin
+	Script    string // URL of the widget's script, which the Content-Security-Policy must allow
 	Class     string // CSS class of the widget's container, such as "h-captcha"
 }
 

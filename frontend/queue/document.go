@@ -19,7 +19,7 @@ type Document struct {
 	Leaderless bool   `json:"leaderless"`
 	Message    string `json:"message,omitempty"` // the organizer's announcement to waiting visitors
 
-	Commitment   string `json:"commitment,omitempty"` // hash of the draw's secret; changes with each phase's queue
+	Commitment   string `json:"commitment,omitempty"` // hash of the draw's secret; new for each sale phase
 	JoinLogHash  string `json:"join_log_hash,omitempty"`
 	Seed         string `json:"seed,omitempty"` // the draw's seed in hex; empty before the draw
 	DrawnEntries uint32 `json:"drawn_entries"`
@@ -34,8 +34,8 @@ type Document struct {
 	Reserved int         `json:"reserved"` // seats that are held or being paid for
 	Tiers    []TierStock `json:"tiers"`
 
-	// The poll interval is one second per PollStep people ahead, clamped to [PollMinMs, PollMaxMs]. Without a position
-	// the interval is PollMaxMs.
+	// A visitor's poll interval is (people ahead / PollStep) seconds, clamped to [PollMinMs, PollMaxMs]. Before the
+	// draw, nobody has a position yet, so the interval is PollMaxMs.
 	PollMinMs int64 `json:"poll_min_ms"`
 	PollMaxMs int64 `json:"poll_max_ms"`
 	PollStep  int64 `json:"poll_step"`
@@ -54,15 +54,16 @@ const (
 	PollLongest = 5 * time.Minute
 	// pollShortest is the minimum poll interval, low enough for visitors to see an outage within two seconds.
 	pollShortest = 500 * time.Millisecond
-	// pollStepMin keeps visitors near the front polling often while the queue's speed is still unknown.
+	// pollStepMin is the lower bound for Document.PollStep. It makes visitors near the front poll often even before the
+	// admission rate has been measured.
 	pollStepMin = 200
 )
 
 // PlanPolls sets the poll intervals so that all waiting visitors together send at most budget polls per second. It
 // exceeds the budget only to keep intervals within PollLongest, or to keep visitors from missing their turn.
 //
-// The turn argument is how long a called visitor has to enter the shop. untilDraw is 0 if the time of the draw is
-// unknown or past.
+// The turn argument is how long a visitor has to enter the shop once their turn has come. untilDraw is 0 if the time of
+// the draw is unknown or past.
 func (d *Document) PlanPolls(budget int, turn, untilDraw time.Duration) {
 	// Half of the budget goes to visitors far from the front, who all poll at the longest interval.
 	half := float64(budget) / 2
@@ -72,9 +73,10 @@ func (d *Document) PlanPolls(budget int, turn, untilDraw time.Duration) {
 		longest = min(longest, (untilDraw + turn/4).Seconds())
 	}
 	longest = max(longest, pollShortest.Seconds())
-	// The other half goes to visitors near the front, who poll every ahead/step seconds. Together they send step·(1 +
-	// ln(longest/shortest)) polls per second, which gives the first term below. The second term makes a visitor poll
-	// again before half of the people ahead have been admitted.
+	// The other half of the budget goes to visitors near the front, who poll every (people ahead / step) seconds.
+	// Together they send step·(1 + ln(longest/shortest)) polls per second. Solving that for step gives the first
+	// argument of max. The second argument makes a visitor poll again before half of the people ahead have been
+	// admitted.
 	step := max(half/(1+math.Log(longest/pollShortest.Seconds())), 2*d.CallsMaxPerS, pollStepMin)
 	d.PollMinMs, d.PollMaxMs, d.PollStep = pollShortest.Milliseconds(), int64(longest*1000), int64(step)
 }

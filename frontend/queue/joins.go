@@ -12,10 +12,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// JoinBatcher adds visitors to the queue of one event, in batches. Visitors who arrive while a command is in progress
-// go into the next one together. A thousand visitors therefore cost the shard one command. Batches are delayed during a
-// traffic spike, and as the queue nears its batch limit; see batchIntervals. Each visitor gets the answer after the
-// commit, with a number and the Merkle path that proves it, or with an error that says when to retry.
+// JoinBatcher adds visitors to one event's queue in batches, so that a thousand joins cost the shard only one command.
+// Visitors who arrive while one batch is being committed form the next batch. During a traffic spike, or when the queue
+// nears its limit on the number of batches, it collects joins for longer (see batchIntervals).
+//
+// After the commit, each visitor gets a queue number and a Merkle proof of being in the batch. If the commit fails,
+// each gets an error that says when to retry.
 type JoinBatcher struct {
 	event holdfast.EventID
 	// joinBatch commits one batch to the shard. Pass a zero id for a new command, or an earlier id to retry that
@@ -66,11 +68,12 @@ const (
 	waitingMax = 8 * batchEntriesMax
 	// JoinRetry is the retry delay for a refused join: about the duration of two batches.
 	JoinRetry = time.Second
-	// joinTimeout is how long a command with an unknown outcome is repeated; the shard remembers its id a little longer.
+	// joinTimeout is how long to keep retrying a batch whose outcome is unknown. The shard remembers the command id for
+	// a little longer, so a retry cannot add the batch twice.
 	joinTimeout        = 25 * time.Second
 	joinAttemptTimeout = 5 * time.Second
-	// spikeInterval is the time between batches during a traffic spike. Waiting pays off because one log entry costs the
-	// cluster as much CPU time as ten joins cost a frontend.
+	// spikeInterval is the time between batches during a traffic spike. Fewer, larger batches save CPU time: committing
+	// a batch costs about as much as handling ten join requests.
 	spikeInterval  = 100 * time.Millisecond
 	joinRetryPause = 100 * time.Millisecond
 )
@@ -111,7 +114,7 @@ func (j *JoinBatcher) Join(ctx context.Context, key holdfast.QueueKey) (Entry, e
 	case <-pending.done:
 		return pending.entry, pending.err
 	case <-ctx.Done():
-		// The batch is not cancelled, so the visitor's next request will find the entry.
+		// Only this request was cancelled. The join stays in its batch, so a retry will find the queue entry.
 		return Entry{}, &holdfast.Error{Kind: holdfast.Unavailable, RetryAfter: JoinRetry, Message: "you are not in the queue yet", Err: ctx.Err()}
 	}
 }
@@ -195,7 +198,7 @@ func (j *JoinBatcher) run() {
 	}
 }
 
-// commit makes one batch of entries and stores the result in each pendingJoin.
+// commit sends one batch of joins to the shard, and stores the resulting queue entry or error in each pendingJoin.
 func (j *JoinBatcher) commit(batch []*pendingJoin) {
 	leaves := make([][32]byte, len(batch))
 	for i, pending := range batch {
@@ -233,8 +236,8 @@ func answerInGroups(batch []*pendingJoin, within time.Duration) {
 	}
 }
 
-// commitWithRetries proposes a batch until its outcome is known. It repeats the same command id, so the batch is
-// committed once, however often the answer is lost.
+// commitWithRetries sends a batch to the shard and retries while the outcome is unknown. Every attempt uses the same
+// command id, so the batch is committed at most once.
 func (j *JoinBatcher) commitWithRetries(count int, root [32]byte) (holdfast.QueueNumber, error) {
 	ctx, cancel := context.WithTimeout(j.ctx, joinTimeout)
 	defer cancel()
@@ -271,11 +274,12 @@ func (j *JoinBatcher) Reset() {
 	j.batches.Store(0)
 }
 
-// recentEntries caches the entries that this frontend committed, so that a second tab, a reload or a retry gets the
-// same one.
+// recentEntries caches the queue entries that this frontend has created, so that a visitor who joins again (in a second
+// tab, or by a reload or retry) gets the same entry.
 //
-// A cache miss creates a duplicate entry, which gives no advantage. Before the draw, entries with the same key get the
-// same position. After it, the new entry is further back. A key can have only one session.
+// A cache miss creates a second entry, but this gives the visitor no advantage. The draw gives the same position to all
+// entries with the same key, an entry created after the draw goes to the back, and a key can have only one shopping
+// session.
 type recentEntries struct {
 	batches [][]holdfast.QueueKey // the keys of each batch, oldest batch first
 	byKey   map[holdfast.QueueKey]recentEntry
@@ -287,8 +291,8 @@ type recentEntry struct {
 	tree        *merkleTree
 }
 
-// recentMax bounds the remembered entries of one event: about 200 bytes each. They are needed only until a visitor
-// has received the token, which proves the entry from then on.
+// recentMax limits the size of an event's recentEntries cache; each entry takes about 200 bytes. A small cache is
+// enough, because a visitor who has received a queue token presents that instead.
 const recentMax = 1 << 12
 
 func (r *recentEntries) find(key holdfast.QueueKey) (Entry, bool) {

@@ -199,8 +199,8 @@ func TestEveryJoinIsAnswered(t *testing.T) {
 	})
 }
 
-// A queue can have a limited number of batches. The more of them are used, the longer joins are collected for the next one.
-// The first join after a pause does not wait.
+// The number of batches per queue is limited, so the batcher collects joins for longer as that limit approaches. A join
+// that arrives after a quiet period is still sent at once.
 func TestSlowArrivalsDoNotUseUpTheBatches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &fakeShard{}

@@ -13,7 +13,7 @@ type Status struct {
 	State      holdfast.QueueEntryState
 	Drawn      bool // true once the draw has taken place and Position is valid
 	Position   holdfast.QueuePosition
-	Remaining  time.Duration // time left of the turn or the session; 0 means no end, or unknown
+	Remaining  time.Duration // time until the turn or session expires; 0 if unlimited or unknown
 	Hold       holdfast.HoldID
 	RetryAfter time.Duration // poll delay requested by the cluster; 0 if none
 }

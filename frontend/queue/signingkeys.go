@@ -16,8 +16,9 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 )
 
-// SigningKeys has this frontend's own signing key, and the public keys of all frontends from the cluster's directory. A
-// key is published before it signs, and stays in the directory until the last token that it signed has expired.
+// SigningKeys holds the key with which this frontend signs queue tokens, and the public keys with which it verifies
+// tokens from other frontends. Frontends exchange public keys through the cluster's directory (shard 0). A public key
+// stays there until the last token signed with it has expired.
 type SigningKeys struct {
 	client *client.Client
 	name   string // this frontend's name
@@ -30,7 +31,7 @@ type SigningKeys struct {
 	readAt    time.Time // when the public keys were last loaded
 	published bool      // this frontend's key is in the directory
 
-	reading chan struct{} // a lock, held while the directory is read because of an unknown key
+	reading chan struct{} // used as a lock, so that only one request at a time reloads the public keys
 }
 
 // Signer is a frontend's Ed25519 key for signing queue tokens. The private key exists only in memory.
@@ -68,8 +69,8 @@ func NewSigner(now time.Time) (*Signer, error) {
 	return &Signer{ID: key.ID(), Public: public, private: private, until: now.Add(signerLife)}, nil
 }
 
-// OpenSigningKeys makes the first key of a frontend. If the directory is unreachable, the frontend still starts: polls
-// and holds need no published key, and Run publishes it later.
+// OpenSigningKeys generates a frontend's first signing key and tries to publish its public half in the directory. An
+// unreachable directory is not an error: polls and holds work without a published key, and Run tries again later.
 func OpenSigningKeys(ctx context.Context, c *client.Client, name string, log *slog.Logger, now func() time.Time) (*SigningKeys, error) {
 	signer, err := NewSigner(now())
 	if err != nil {
@@ -82,7 +83,7 @@ func OpenSigningKeys(ctx context.Context, c *client.Client, name string, log *sl
 	return k, nil
 }
 
-// Signer returns the key that signs now.
+// Signer returns the current signing key.
 func (k *SigningKeys) Signer() *Signer {
 	k.mu.RLock()
 	defer k.mu.RUnlock()

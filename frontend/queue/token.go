@@ -19,13 +19,13 @@ import (
 //
 //	hf1.<payload>.<MAC>.<signature>          each part in unpadded base64url
 //
-// No field names an algorithm: version 1 is HMAC-SHA256 cut to 16 bytes, and Ed25519. MAC and signature both cover the
-// payload. The MAC is enough to wait, and to identify the buyer of a hold.
-// Starting a session, leaving, and joining the waitlist need the signature.
+// The algorithms are fixed: HMAC-SHA256 truncated to 16 bytes, and Ed25519. MAC and signature both cover the payload.
+// For polls and holds, only the MAC is checked. The signature is also checked when a visitor starts a session, leaves
+// the queue or joins the waitlist.
 type Token struct {
 	Event    holdfast.EventID // the token is refused for any other event
 	Number   holdfast.QueueNumber
-	Position holdfast.QueuePosition // position after a requeue; AsDrawn if never moved
+	Position holdfast.QueuePosition // new position after a missed turn; otherwise AsDrawn
 	Index    uint16                 // index within the join batch
 	State    TokenState
 	Key      holdfast.QueueKey
@@ -36,8 +36,8 @@ type Token struct {
 	Proof    [][32]byte // the Merkle path from the entry to its batch's root
 }
 
-// TokenState is the state of the entry when the token was issued. A poll uses it to decide what to ask the shard. It is
-// only a hint.
+// TokenState is the state that the queue entry had when the token was issued, so it may be out of date. When the
+// visitor polls, the frontend uses it to decide which request, if any, to send to the shard.
 type TokenState uint8
 
 // The token states. Do not change the numbers, since they are stored in tokens that visitors already have.
@@ -114,8 +114,8 @@ func (t *Token) decode(b []byte) bool {
 	return true
 }
 
-// signedMessage returns the bytes that a token's signature covers. Because of the prefix, no other signature by the same
-// key is valid for a token. Do not change the prefix: all existing tokens would become invalid.
+// signedMessage returns the bytes that a token's signature covers. The prefix ensures that a signature made for another
+// purpose cannot pass as a token's signature. Do not change the prefix: all existing tokens would become invalid.
 func signedMessage(payload []byte) []byte {
 	return append([]byte("holdfast place token v1\x00"), payload...)
 }
@@ -134,7 +134,8 @@ func (t *Token) Issue(keys mac.Keys, signer *Signer, now time.Time) string {
 	return string(b64.AppendEncode(b, signature))
 }
 
-// OpenToken checks a token's MAC and event, and reads it. The token may have expired: see Fresh.
+// OpenToken decodes a token, after verifying its MAC, and checks that it belongs to the event. It does not check the
+// expiry time; use Fresh for that.
 func OpenToken(text string, keys mac.Keys, event holdfast.EventID) (Token, error) {
 	var t Token
 	payload, code, _, ok := cutToken(text)
@@ -173,7 +174,7 @@ func cutToken(text string) (payload, code, signature string, ok bool) {
 // Fresh reports whether the token has not expired.
 func (t *Token) Fresh(now time.Time) bool { return now.Before(t.Expires) }
 
-// NeedsRenewal reports whether a poll should renew the token: in the second half of its life.
+// NeedsRenewal reports whether more than half of the token's lifetime has passed, so that it should be reissued.
 func (t *Token) NeedsRenewal(now time.Time) bool { return now.After(t.Issued.Add(TokenLife / 2)) }
 
 // Ref returns what the shard needs to find and verify the entry.

@@ -8,8 +8,8 @@ import (
 )
 
 // WaitEstimator measures how fast the queue moves and estimates waits as a range. The zero value is ready to use. It
-// gives no estimate until it has enough measurements. The more the measured rates vary, the wider the range. If an
-// estimate grows, it gives the reason.
+// gives no estimate until it has enough measurements. The more the measured rates vary, the wider the range. When the
+// estimated wait gets longer, it also reports a WaitReason to show to visitors.
 type WaitEstimator struct {
 	mu       sync.Mutex
 	samples  []waitSample // sorted by time, at most one a second, none older than the longest window
@@ -31,7 +31,7 @@ const (
 	WaitNormal       WaitReason = ""
 	WaitPaused       WaitReason = "paused"         // the organizer stopped admission
 	WaitNoLeader     WaitReason = "no_leader"      // the event's shard has no leader
-	WaitSlower       WaitReason = "slower"         // admitted people take longer than those before them
+	WaitSlower       WaitReason = "slower"         // the admission rate has dropped
 	WaitForFreeSeats WaitReason = "few_free_seats" // people are admitted as seats become free
 )
 
@@ -54,10 +54,10 @@ const (
 	// There is no estimate until this much time has passed and this many entries have had their turn.
 	observedTimeMin   = 10 * time.Second
 	observedCalledMin = 5
-	// reasonLife is how long a reason is shown after the wait grew.
+	// reasonLife is how long visitors are shown a WaitReason after their estimated wait has increased.
 	reasonLife = time.Minute
-	// rateTolerance is the fraction of the previous rate below which the queue counts as slower. Smaller changes are
-	// noise.
+	// WaitSlower is reported only if the admission rate falls below rateTolerance times the previous rate. Smaller
+	// drops are treated as noise.
 	rateTolerance = 0.85
 	// waitMax caps the wait estimate.
 	waitMax = 24 * time.Hour
@@ -75,7 +75,8 @@ func (e *WaitEstimator) Observe(now time.Time, called uint64, stopped WaitReason
 		e.samples = e.samples[:0] // the count went down, so a new queue has started: drop the old samples
 	}
 	if stopped != WaitNormal {
-		// Samples that span a stop would distort the rate, so start measuring again afterwards.
+		// The queue has stopped. Discard the samples, so that the idle time does not lower the rate measured after it
+		// resumes.
 		e.samples = e.samples[:0]
 		e.reason, e.since = stopped, now
 		return
@@ -163,7 +164,7 @@ const (
 const seatsPerBuyer = 200
 
 // EstimateAvailability compares the seats that are left with those that the people ahead will take. It counts all free
-// seats and a tenth of the held seats, since about that many are released.
+// seats and a tenth of the held seats, since about one hold in ten is abandoned.
 func EstimateAvailability(free, held int, ahead uint64) Availability {
 	left := uint64(free)*100 + uint64(held)*10
 	need := (ahead + 1) * seatsPerBuyer

@@ -92,7 +92,8 @@ func TestAvailabilityDependsOnSeatsAndPeopleAhead(t *testing.T) {
 	}
 }
 
-// estimate returns the wait until this many entries are called, as a visitor computes it.
+// estimate returns the estimated time until the given number of visitors have had their turn. It uses Document.Outlook,
+// as a visitor would.
 func (e *WaitEstimator) estimate(now time.Time, entries uint64) (low, high time.Duration, reason WaitReason) {
 	d := Document{Seed: "00"}
 	d.CallsMinPerS, d.CallsMaxPerS, reason = e.Rates(now)

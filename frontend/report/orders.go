@@ -30,8 +30,8 @@ type Order struct {
 }
 
 // Orders returns all orders of an event in the order of sale. If vault is set, the buyers' personal data is included,
-// and c must have the settlement or operator role. An error ends the sequence early.
-// Long sequences pause often, which leaves the CPU to buyers: see package pace.
+// and c must have the settlement or operator role. An error ends the sequence early. The iterator sleeps at intervals,
+// so that a large report does not slow down buyers' requests (see package pace).
 func Orders(ctx context.Context, c *client.Client, vault *person.Vault, event client.EventRef) iter.Seq2[Order, error] {
 	return func(yield func(Order, error) bool) {
 		var pacer pace.Pacer
@@ -123,7 +123,7 @@ func rowsOf(e *client.Event, orders iter.Seq2[Order, error], rows func(*Order) [
 	}
 }
 
-// TicketTable has one row for each ticket and each extra. docs/organizer.md explains the columns.
+// TicketTable has one row for each ticket and each add-on, such as parking. docs/organizer.md explains the columns.
 func TicketTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	own := []string{"kind", "state", "section", "row", "seat", "tier", "price_type"}
 	rows := rowsOf(e, orders, func(o *Order) (rows [][]any) {
@@ -155,7 +155,8 @@ func answerColumns(e *client.Event) (columns []string) {
 	return columns
 }
 
-// appendAnswers appends the cells of answerColumns: the answers for the whole order and for these seats.
+// appendAnswers appends one cell per checkout question to row. It includes the buyer's answers for the order as a whole
+// and for the given seats.
 func (o *Order) appendAnswers(row []any, e *client.Event, seats []holdfast.SeatIndex) []any {
 	answers := o.Person.Answers.List(seats)
 	for _, q := range e.Spec.Questions {

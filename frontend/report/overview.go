@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/sales"
 )
 
-// Overview is what the dashboard and "event watch" show: the figures of one revision, and the values derived from them.
+// Overview is the summary of a sale that the dashboard and the "event watch" command show. All its numbers come from
+// the same revision of the event.
 type Overview struct {
 	Revision holdfast.Revision `json:"revision"`
 	Index    uint64            `json:"index"` // shard log index of these figures
@@ -29,7 +30,7 @@ type Overview struct {
 	Alerts     []Alert     `json:"alerts"`
 }
 
-// Breakdown divides the seats by tier, price type or phase, or lists the extras.
+// Breakdown is a table of sales grouped by tier, price type, sale phase or add-on (such as parking).
 type Breakdown struct {
 	By     string
 	Shared bool // true if the rows share the same free seats, so their Free counts overlap
@@ -168,7 +169,8 @@ func alerts(s *client.Sales) []Alert {
 	const unpaidAtLeast = 5 // minimum number of recent unpaid orders for an alert; fewer could be coincidence
 	all, p, rules := []Alert{}, s.Problems, s.Event.Spec.Checkout
 	account := holdfast.PaymentAccount{Name: rules.Account, Mode: rules.Mode}
-	// A new leader does not yet know which payment accounts are connected, so recent sales also count as evidence.
+	// Right after a leader change, PaymentAccounts is still empty. To avoid a false alert, also treat the account as
+	// connected if anything was sold in the last minute.
 	connected := slices.Contains(s.Event.PaymentAccounts, account) || s.SoldLastMinute > 0
 	if rules.Enabled() && s.Event.Sale == holdfast.SaleOpen && !connected {
 		all = append(all, Alert{"Payments are not connected", "No frontend has lately reported for the payment account " +

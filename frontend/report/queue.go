@@ -90,7 +90,7 @@ func (h history) reached(n uint32, counter func(sales.Sample) uint32) (ms int64)
 	return ms
 }
 
-// FormatWait formats a waiting time of Queue: 40 s, 12 min, 2.5 h, or a dash if it is not known.
+// FormatWait formats a waiting time as, for example, "40 s", "12 min" or "2.5 h". For 0 (unknown) it returns a dash.
 func FormatWait(ms int64) string {
 	switch seconds := (ms + 500) / 1000; {
 	case ms == 0:

@@ -162,8 +162,8 @@ adjustment|refunds not completed||||120.00
 payout|before the provider's fees||||336.60`)
 }
 
-// A report that spans several pages must pair each order with the right buyer, even when long answers shorten a page.
-// Changes made while it is being read must not appear in it.
+// Orders are read from the cluster in pages. Each order must be paired with the right buyer, even when long answers to
+// checkout questions leave room for fewer orders per page. Changes made during the read must not appear in the result.
 func TestOrdersAreFromOneState(t *testing.T) {
 	const orders = 1100
 	s, long := newTheatre(t), slices.Repeat([]person.Answer{{Question: "diet", Value: strings.Repeat("x", 200)}}, 70)

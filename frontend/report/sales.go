@@ -24,8 +24,9 @@ var Kinds = []Kind{
 	{"guests", "Names and seats of all valid tickets, in alphabetical order, for the entrance", true},
 }
 
-// Open returns the named report, or holdfast.NotFound if the name is not in Kinds. See Orders for the meaning of vault.
-// The rows are read from the cluster while the caller reads the table.
+// Open returns the report of the given kind, or an error of kind holdfast.NotFound if Kinds has no such report. Buyers'
+// personal data is included only if vault is not nil. Rows are fetched from the cluster as the caller iterates over
+// them.
 func Open(ctx context.Context, c *client.Client, vault *person.Vault, e *client.Event,
 	kind string) (sheet.Table, error) {
 	switch orders := Orders(ctx, c, vault, e.EventRef); kind {

@@ -46,8 +46,8 @@ type Set struct {
 	Changed time.Time
 }
 
-// Newest is the index of the secret that signs and encrypts at the time now. For PropagationDelay after a change, it is
-// the second newest, if there is one.
+// Newest returns the index of the secret to use for signing and encryption. This is normally the last one. Until
+// PropagationDelay has passed since the file changed, it is the one before the last, if there is one.
 func (s *Set) Newest(now time.Time) int {
 	last := len(s.Secrets) - 1
 	if last > 0 && now.Before(s.Changed.Add(PropagationDelay)) {
@@ -57,8 +57,8 @@ func (s *Set) Newest(now time.Time) int {
 }
 
 // Parse reads the content of a file: one secret per line, 32 bytes in hex or base64, such as the output of openssl rand
-// -hex 32. Empty lines and lines that start with # are ignored. 32 raw bytes are one secret. Errors contain line numbers and
-// no secrets.
+// -hex 32. Empty lines and lines that start with # are ignored. A file of exactly 32 bytes is read as a single binary
+// secret. Errors give the line number but never the line's content.
 func Parse(data []byte) (*Set, error) {
 	if len(data) == SecretBytes {
 		return &Set{Secrets: []Secret{Secret(data)}}, nil

@@ -35,7 +35,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-// A new secret signs only after it had time to reach all frontends.
+// A new secret is not used for signing until it has had time to reach all frontends.
 func TestNewestSecretWaits(t *testing.T) {
 	now := time.Now()
 	one, two := []Secret{{1}}, []Secret{{1}, {2}}

@@ -38,9 +38,9 @@ func (c *counting) Capture(_ context.Context, operation payment.Operation) (paym
 	return payment.Payment{Ref: operation.Payment, Key: operation.Key, Status: payment.StatusCaptured, Amount: operation.Amount, CapturedMinor: operation.Amount.AmountMinor}, nil
 }
 
-// TestBacklogDrainsAtRateLimit: after an outage of the provider, 100,000 captures are due. Several workers make them at
-// the rate limit, each once. The shard's work does not grow with the backlog: one acknowledgement per capture, and a
-// few requests a second.
+// After a provider outage, 100,000 payments are waiting to be captured. Several workers must capture each exactly once,
+// as fast as the rate limit allows. However large the backlog, the shard should get only one command per capture and a
+// few requests for work per second.
 func TestBacklogDrainsAtRateLimit(t *testing.T) {
 	effects, workers := 100_000, 3
 	if testing.Short() {
@@ -97,7 +97,7 @@ func TestBacklogDrainsAtRateLimit(t *testing.T) {
 			}
 		}
 		for second, n := range bank.seconds {
-			// Allow one second's rate, as much again for a burst of saved-up permits, and a tolerance.
+			// One second can have up to twice the rate, because unused permits accumulate. rate/4 is a tolerance.
 			if n > 2*rate+rate/4 {
 				t.Errorf("in second %d there were %d calls", second, n)
 			}

@@ -80,7 +80,7 @@ func newDifference(kind DifferenceKind, recorded *client.Payment, p *payment.Pay
 }
 
 // compareStates returns how the shard and the provider differ on a payment, or "" if they agree or work is in progress.
-// Either side may be nil.
+// Either argument may be nil, if the shard or the provider does not know the payment.
 func compareStates(recorded *client.Payment, p *payment.Payment) DifferenceKind {
 	switch {
 	case recorded == nil:
@@ -127,8 +127,8 @@ func refundedByProvider(recorded *client.Payment) int64 {
 	return recorded.RefundedMinor - recorded.ManuallyRefundedMinor
 }
 
-// isReturned reports whether the buyer has all the money back, at the provider or by other means. If so, the payment's
-// other differences need no repair.
+// isReturned reports whether the buyer has been fully refunded, through the provider or manually. Once that is so, a
+// mismatch in the payment's records no longer needs repair.
 func isReturned(recorded *client.Payment, p *payment.Payment) bool {
 	left := int64(0)
 	if p != nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// TestRefundsEndDifferences: differences that cannot be repaired at the provider are resolved when the order is
-// refunded. The provider refuses that refund, and the organizer returns the money by other means.
+// Some mismatches between shard and provider cannot be repaired. They must no longer be reported once the order has
+// been refunded, even if the organizer had to return the money manually.
 func TestRefundsEndDifferences(t *testing.T) {
 	eur := func(minor int64) holdfast.Money { return holdfast.Money{AmountMinor: minor, Currency: "eur"} }
 	at := func(status payment.Status, amount, captured, refunded int64) *payment.Payment {

@@ -11,8 +11,9 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// This file executes effects: it calls the provider, and then acknowledges the effect by reporting the result to the
-// shard. If a method returns an error, nothing was acknowledged, and the effect is retried after its lease expires.
+// This file executes effects, the payment tasks (such as captures and refunds) that shards record. Each method calls
+// the provider, and then acknowledges the effect by reporting the result to the shard. If a method returns an error,
+// nothing was acknowledged, and the effect is retried after its lease expires.
 
 // paymentKey identifies an attempt's payment at the provider.
 func paymentKey(id client.ClusterIdentity, event holdfast.EventID, hold holdfast.HoldID, attempt holdfast.Attempt) payment.Key {
@@ -22,7 +23,8 @@ func paymentKey(id client.ClusterIdentity, event holdfast.EventID, hold holdfast
 // Handle executes one effect, such as a capture or a refund. It returns nil once the shard has committed the result, or
 // if the effect is obsolete.
 func (c *Executor) Handle(ctx context.Context, e client.Effect, id client.ClusterIdentity) error {
-	// Prefer the epoch stored in the effect, so that the payment's key does not change after a restore from backup.
+	// The payment's key includes the restore epoch, which changes when the cluster is restored from a backup. Use the
+	// epoch stored in the effect, if any, so that the key stays the same.
 	id.RestoreEpoch = cmp.Or(e.RestoreEpoch, id.RestoreEpoch)
 	a := paymentAttempt{Event: e.Event, Key: paymentKey(id, e.Event.ID, e.Hold, e.Attempt), Ref: payment.Ref(e.Payment), Total: e.Total, CaptureMethod: e.CaptureMethod, Begun: e.Begun}
 	switch e.Kind {
@@ -49,8 +51,8 @@ func (c *Executor) Handle(ctx context.Context, e client.Effect, id client.Cluste
 	return c.ackFailed(ctx, e, "", 0, errorCode(err))
 }
 
-// syncPayment handles EffectSyncPayment, which is due when the time to pay is over. If the buyer has not tried to pay,
-// the attempt fails. If the provider has not decided yet, the effect is repeated.
+// syncPayment checks a payment at the provider when the buyer's time to pay has run out (EffectSyncPayment). If the
+// buyer has not tried to pay, the attempt fails. If the payment is still being processed, the check is repeated later.
 func (c *Executor) syncPayment(ctx context.Context, e client.Effect, a paymentAttempt) error {
 	result, err := c.syncAttempt(ctx, a)
 	switch {
@@ -87,8 +89,8 @@ func (c *Executor) capture(ctx context.Context, e client.Effect, a paymentAttemp
 	return c.ackRetry(ctx, e, err)
 }
 
-// voidAfterDecline cancels a payment that cannot be captured, to release the buyer's money, and then acknowledges the
-// failure. If the worker stops between the two, the next try finds the payment cancelled.
+// voidAfterDecline cancels a payment whose capture was declined, which releases the buyer's money. It then reports the
+// failed capture to the shard. If the worker crashes in between, the retry will find the payment already cancelled.
 func (c *Executor) voidAfterDecline(ctx context.Context, e client.Effect, a paymentAttempt, code string) error {
 	err := c.Call(ctx, payment.Voiding, "void", func(ctx context.Context) error {
 		_, err := c.Provider.Void(ctx, a.operation(e))
@@ -108,7 +110,7 @@ func isCancelled(err error) bool {
 }
 
 // void cancels the attempt's payment. If the provider has already captured the money, void reports a failure with the
-// captured amount, so that the shard can sell the seats or refund it.
+// captured amount, so that the shard can sell the seats or refund the money.
 func (c *Executor) void(ctx context.Context, e client.Effect, a paymentAttempt) error {
 	// With automatic capture, the buyer may have paid at the last moment, so the shard has not freed the seats yet.
 	seatsAwaitResult := e.BlocksSeats && a.CaptureMethod == holdfast.CaptureAtOnce
@@ -155,8 +157,9 @@ func (c *Executor) void(ctx context.Context, e client.Effect, a paymentAttempt) 
 	return c.ackRetry(ctx, e, err)
 }
 
-// refund makes the effect's refund, unless the provider already lists it. An idempotency key alone would not prevent a
-// double refund: the provider forgets keys after a day, and a refund may be pending for weeks.
+// refund asks the provider for the refund that e describes, after checking that it has not been made already. An
+// idempotency key alone would not prevent a double refund: the provider forgets keys after a day, and a refund may be
+// pending for weeks.
 func (c *Executor) refund(ctx context.Context, e client.Effect, a paymentAttempt) error {
 	r, refundedManually, err := c.findRefund(ctx, e, a)
 	switch {
@@ -186,15 +189,16 @@ func (c *Executor) refund(ctx context.Context, e client.Effect, a paymentAttempt
 	return c.ackRetry(ctx, e, err)
 }
 
-// isInvalidRequest reports whether the provider refuses the request as invalid, so that retrying it does not help. A
-// void or refund is then dead-lettered at once, so that an operator learns of it soon. A capture is still retried,
-// because giving up would cost the buyer their seats.
+// isInvalidRequest reports whether the provider rejected the request itself, so that an identical retry would fail too.
+// After such an error, a void or refund is immediately left to an operator. A capture is still retried, because giving
+// up would cost the buyer their seats.
 func isInvalidRequest(kind payment.Kind) bool {
 	return kind == payment.Invalid || kind == payment.IdempotencyConflict
 }
 
-// findRefund returns the refund that was made for the effect, or zero. refundedManually reports that the organizer
-// refunded the amount at the provider directly: then the effect is done without another refund.
+// findRefund searches the provider's refunds for one that an earlier execution of e has made. ownRefund is zero if
+// there is none. byHand is true if the organizer has already refunded the amount directly at the provider, so that no
+// further refund is needed.
 func (c *Executor) findRefund(ctx context.Context, e client.Effect, a paymentAttempt) (ownRefund payment.Refund, byHand bool, err error) {
 	var all []payment.Refund
 	err = c.Call(ctx, payment.Fetching, "refunds", func(ctx context.Context) (err error) {
@@ -217,7 +221,7 @@ func (c *Executor) findRefund(ctx context.Context, e client.Effect, a paymentAtt
 	return ownRefund, !ownRefundValid && total >= e.RefundedMinor+e.Amount.AmountMinor, nil
 }
 
-// ackDone tells the shard that the effect succeeded. moved is the amount captured or refunded, in minor units.
+// ackDone tells the shard that the effect succeeded. amountMinor is the amount captured or refunded, in minor units.
 
 func (c *Executor) ackDone(ctx context.Context, e client.Effect, ref string, amountMinor int64) error {
 	return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectDone, Payment: ref, Amount: holdfast.Money{AmountMinor: amountMinor}})
@@ -233,8 +237,8 @@ func (c *Executor) ackRetry(ctx context.Context, e client.Effect, err error) err
 	return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectRetry, Code: errorCode(err)})
 }
 
-// ack commits an effect's result to the log. If the shard no longer knows the effect, it was already completed or
-// replaced.
+// ack reports an effect's result to the shard. It is not an error if the shard no longer knows the effect: that means
+// the effect was already completed or replaced.
 func (c *Executor) ack(ctx context.Context, e client.Effect, report client.EffectReport) error {
 	report.Effect, report.Event = e.ID, e.Event
 	report.Amount.Currency = e.Total.Currency
@@ -243,8 +247,8 @@ func (c *Executor) ack(ctx context.Context, e client.Effect, report client.Effec
 	case errors.Is(err, holdfast.EffectNotFound):
 		return nil
 	case report.Result != holdfast.EffectRetry && (errors.Is(err, holdfast.AmountMismatch) || errors.Is(err, holdfast.PaymentReused)):
-		// The shard refuses a result that does not match what the effect requested. The effect is then retried until it
-		// is dead-lettered.
+		// The shard rejected the result because it differs from what was requested. The effect will be retried until it
+		// reaches its retry limit and is left to an operator.
 		var refused *client.Refusal
 		errors.As(err, &refused)
 		c.Log.Error("the provider did something else than requested", "event", e.Event.ID.String(), "shard", uint32(e.Event.Shard),

@@ -10,16 +10,16 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Executor processes individual payments: it handles effects, syncs payments and handles webhooks. It runs in the
-// caller's goroutine and keeps no state between calls, so it may be stopped between any two steps. A Worker uses it
-// with a real cluster and provider, simulations with simulated ones.
+// Executor does the work on individual payments: captures, voids, refunds, status checks and webhooks. It runs in the
+// caller's goroutine and keeps no state between calls, so it may be interrupted at any point. Its dependencies are
+// fields, so that simulations can replace the cluster and the provider.
 type Executor struct {
 	Cluster  Cluster
 	Provider payment.Provider
 	Handlers map[holdfast.EffectKind]EffectHandler
 
-	// Call makes one call to the provider within the rate limits. Command sends one command to the cluster. Both return
-	// the error of the function that they are given, unless they could not call it.
+	// Call wraps every request to the provider and applies the rate limits. Command wraps every command to the cluster.
+	// Each runs its callback and returns the callback's error, or an error that prevented it from running.
 	Call    func(ctx context.Context, class payment.Class, step string, call func(context.Context) error) error
 	Command func(ctx context.Context, step string, send func(context.Context) error) error
 

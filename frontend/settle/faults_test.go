@@ -48,8 +48,8 @@ func (w *world) dying(step string, nth int) (died func() bool) {
 	}
 }
 
-// TestStartWithoutProvider: a frontend that starts while the provider is down or silent serves queues and holds, and
-// payments as soon as the provider responds. Invalid keys are an error at once.
+// A worker must be able to start while the payment provider is down or unresponsive, and must process payments once the
+// provider is back. Invalid API keys, however, must make the start fail.
 func TestStartWithoutProvider(t *testing.T) {
 	for _, fault := range []sandbox.Fault{{Kind: sandbox.Down, ForMs: 60_000}, {Kind: sandbox.Slow, AfterMs: 60_000, ForMs: 60_000}} {
 		t.Run(string(fault.Kind), func(t *testing.T) {

@@ -10,12 +10,12 @@ import (
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
-// keysForgotten is longer than the provider remembers an idempotency key. After it, the provider executes a repeated
-// request again.
+// keysForgotten is a delay long enough for the provider to forget an idempotency key, so that it would treat a retry as
+// a new request.
 
 const keysForgotten = 25 * time.Hour
 
-// deadLettered counts the dead-lettered effects.
+// deadLettered counts the effects, such as refunds, that have failed for good and are left to an operator.
 func (w *world) deadLettered() (n int) {
 	w.t.Helper()
 	for e, err := range w.client.Effects(w.ctx, w.event.Shard) {
@@ -38,8 +38,8 @@ func (w *world) refundOne(b begun) {
 	}
 }
 
-// TestPendingRefundIsFollowed keeps a refund pending for four days. Every hour another worker asks for its result,
-// often with another leader. An effect that failed so many times would be dead-lettered, but a pending one must not be.
+// TestPendingRefundIsFollowed keeps a refund pending at the provider for four days. Every hour a new worker checks it,
+// often after a leader change. These checks must not count as failures, or the shard would give up on the refund.
 func TestPendingRefundIsFollowed(t *testing.T) {
 	const pending = 4 * 24 * time.Hour
 	for method, refunded := range map[string]int64{"pm_card_pendingRefund": 5150, "pm_sandbox_refundPendingFail": 0} {
@@ -112,8 +112,8 @@ func TestLostResponseIsNotRepeated(t *testing.T) {
 	}
 }
 
-// A direct debit takes longer than an effect's whole retry schedule. Its seats must stay reserved, without raising an
-// alarm.
+// A direct debit can stay pending for days, longer than the shard keeps retrying a failing task. The buyer's seats must
+// stay reserved all that time, and no alarm may be raised.
 func TestDirectDebitKeepsItsSeatsForDays(t *testing.T) {
 	const takes = 3 * 24 * time.Hour
 	for method, sold := range map[string]int{"pm_sandbox_debit": 2, "pm_sandbox_debitFail": 0} {

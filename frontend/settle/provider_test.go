@@ -163,7 +163,8 @@ func TestFindPaymentWithoutReference(t *testing.T) {
 	}
 }
 
-// TestEffectsOfOtherAccountsAreIgnored: a worker with another account's keys must not report that payments are missing.
+// A worker whose API keys belong to a different provider account must leave this event's payments alone. It cannot see
+// them, so it would wrongly report them as missing.
 func TestEffectsOfOtherAccountsAreIgnored(t *testing.T) {
 	inWorld(t, sandbox.Config{Account: "acct_other"}, func(t *testing.T, w *world) {
 		h, err := w.client.Hold(t.Context(), client.HoldRequest{Event: w.event, Buyer: holdfast.BuyerID{1}, Selections: places(1)})
@@ -304,7 +305,7 @@ func TestRefundThatFailsLater(t *testing.T) {
 	})
 }
 
-// TestRunReconcilesPeriodically: the worker finds money whose webhook was lost, and reports it to the shard.
+// If a payment's webhook is lost, the worker's periodic reconciliation finds the payment and reports it to the shard.
 func TestRunReconcilesPeriodically(t *testing.T) {
 	inWorld(t, sandbox.Config{Webhooks: sandbox.Webhooks{LostPerMille: 1000}}, func(t *testing.T, w *world) {
 		w.reconcileEvery = 10 * time.Minute

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// RateLimiter limits all calls of this process to the provider. It takes permits from a budget that the whole cluster
-// shares, stored in the directory. If the directory is unavailable, each process uses a small fixed part of the
+// RateLimiter limits all calls of this process to the provider. Each call needs a permit from a cluster-wide budget,
+// which the directory (shard 0) manages. If the directory is unavailable, each process uses a small fixed part of the
 // account's limits, so that payments continue.
 type RateLimiter struct {
 	client     *client.Client
@@ -27,7 +27,7 @@ type RateLimiter struct {
 	spare          payment.Permits                  // prefetched permits
 	spareUntil     [payment.Classes]time.Time
 	running        bool                // true while a goroutine is executing run
-	limited        bool                // set by ReportLimited, and passed on with the next request for permits
+	limited        bool                // the provider throttled a call; reported with the next request for permits
 	reserve        *payment.RateBudget // local fallback budget, used while the directory is unavailable
 	reserveUpdated time.Time           // when reserve was last refilled
 }
@@ -62,7 +62,8 @@ func (g *RateLimiter) Close() {
 	g.goroutines.Wait()
 }
 
-// limitDefault is in requests per second, for reads and for writes. Stripe allows 100 for a live account.
+// limitDefault is the default rate limit for calls to the provider, in requests per second. It applies to reads and
+// writes separately. Stripe allows 100 for a live account.
 const limitDefault = 80
 
 func withDefaults(l payment.Limits) payment.Limits {
@@ -151,8 +152,8 @@ func (g *RateLimiter) run() {
 	}
 }
 
-// spareMax returns how many permits per class are prefetched, so that most calls need not ask the directory. Unused
-// permits are wasted, so it returns 0 for accounts with ordinary rate limits.
+// spareMax returns how many permits to prefetch for each class of call, which saves requests to the directory. It
+// returns 0 for rate limits below 200 per second, where permits are too scarce to risk leaving some unused.
 func (g *RateLimiter) spareMax() uint32 {
 	return min(g.limits.ReadsPerSecond/200, g.limits.WritesPerSecond/200, 16)
 }

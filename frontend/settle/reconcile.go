@@ -15,8 +15,8 @@ import (
 )
 
 // Reconciliation compares the payments of this cluster at the provider with those in the shards, and reports every
-// difference. Payments in progress are counted separately. Since both sides change meanwhile, a difference counts only
-// if a second check finds it again.
+// difference. Payments in progress are counted separately. Payments can change during the comparison, so a difference
+// is reported only if a second check finds it again.
 
 // Report is the result of a reconciliation of one event.
 type Report struct {
@@ -27,7 +27,7 @@ type Report struct {
 	InShard       int       // payments of the event in the shard
 	AtProvider    int       // payments of the event at the provider
 	InProgress    int       // payments with work in progress
-	OldestWaiting time.Time // start of the oldest attempt whose seats or money wait for the provider; zero means none
+	OldestWaiting time.Time // start of the oldest payment attempt that is waiting for the provider; zero if none
 	Ledger        client.Ledger
 	Captured      int64 // total captured at the provider, in minor currency units
 	Refunded      int64
@@ -43,8 +43,8 @@ type ReconcileOptions struct {
 	Since time.Duration
 	// Repair fixes the differences that can be fixed by reporting the provider's state to the shard.
 	Repair bool
-	// AcceptRefunds records refunds that were made at the provider directly. They reduce the value of their orders, whose
-	// tickets stay valid.
+	// AcceptRefunds makes the shard record refunds that someone made directly at the provider. Each is deducted from
+	// the amount paid for its order, but the order's tickets stay valid.
 	AcceptRefunds bool
 }
 
@@ -293,7 +293,7 @@ func (w *Worker) recheck(ctx context.Context, event client.EventRef, suspected [
 	return found, nil
 }
 
-// repair reports the payments with repairable differences to the shard.
+// repair fixes differences, as far as options allows, by reporting the provider's state of each payment to the shard.
 func (w *Worker) repair(ctx context.Context, event client.EventRef, found []Difference, options ReconcileOptions) {
 	for i := range found {
 		d := &found[i]

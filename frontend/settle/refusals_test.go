@@ -119,7 +119,8 @@ func TestSilentServiceDoesNotDelayCaptures(t *testing.T) {
 	})
 }
 
-// A refund that the provider can never make is dead-lettered after the first try, not after two days.
+// If the provider rejects a refund permanently, the refund is left to an operator (dead-lettered) at once, instead of
+// being retried for two days.
 func TestFinalRefusalIsDeadLetteredAtOnce(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
 		b := w.must(w.begin(1, 1, manual))

@@ -263,8 +263,8 @@ func TestDisputeReachesOrder(t *testing.T) {
 	})
 }
 
-// TestDisputeBeforeCaptureIsAcknowledged: the worker stops after the capture, before it acknowledges it. Meanwhile the
-// payment is disputed. The shard refuses the dispute until it knows of the capture, so it must be reported again.
+// The worker captures a payment but crashes before telling the shard. The buyer then disputes the payment. The shard
+// rejects a dispute until it knows of the capture, so the dispute must be reported again later.
 func TestDisputeBeforeCaptureIsAcknowledged(t *testing.T) {
 	inWorld(t, sandbox.Config{DisputeAfter: time.Second}, func(t *testing.T, w *world) {
 		b := w.must(w.begin(1, 1, manual))
@@ -287,8 +287,8 @@ func TestDisputeBeforeCaptureIsAcknowledged(t *testing.T) {
 	})
 }
 
-// TestWonDisputeIsNotReopened: a worker reads an open dispute, and reports it after another has reported that it was
-// won.
+// A delayed report that a dispute is open reaches the shard after the report that it was won. The dispute must still
+// end up as won.
 func TestWonDisputeIsNotReopened(t *testing.T) {
 	inWorld(t, sandbox.Config{DisputeAfter: time.Second}, func(t *testing.T, w *world) {
 		b := w.must(w.begin(1, 1, manual))

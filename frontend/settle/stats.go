@@ -36,7 +36,7 @@ type Stats struct {
 
 // EffectStats holds the counters for one kind of effect.
 type EffectStats struct {
-	// Executions of an effect that ended with and without an acknowledgement. An abandoned effect is retried.
+	// Acknowledged counts executions whose result reached the shard. Abandoned counts the others, which are retried.
 	Acknowledged, Abandoned atomic.Uint64
 	Nanos                   atomic.Uint64 // total execution time
 }

@@ -13,8 +13,9 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Webhooks, returning buyers, polls and effects all lead to a sync: read the payment from the provider, and send the
-// shard the command that follows from its state. Syncs may be repeated any number of times, in any order.
+// This file syncs payments: it reads a payment's state from the provider and sends the matching command to the shard,
+// such as a sale if the buyer has paid. A sync is triggered by a webhook, the buyer's browser or a background task.
+// Syncs may be repeated any number of times, in any order.
 
 // paymentAttempt is a buyer's attempt to pay for a hold, with what is needed to find its payment at the provider.
 type paymentAttempt struct {
@@ -30,8 +31,8 @@ func (a paymentAttempt) operation(e client.Effect) payment.Operation {
 	if faultinject.Active(faultinject.EffectTwice) {
 		e.ID += holdfast.EffectID(e.Tries) << 32
 	}
-	// EarliestTry is used to decide whether the provider may have forgotten the idempotency key. No try can be older
-	// than the payment attempt, so its start is a safe value.
+	// EarliestTry tells how old the idempotency key may be, since the provider forgets keys after a while. The time of
+	// the first request is not recorded, so use the start of the payment attempt, which cannot be later.
 	return payment.Operation{Payment: a.Ref, Key: a.Key, Amount: e.Amount, Effect: e.ID, EarliestTry: a.Begun}
 }
 
@@ -79,10 +80,11 @@ func (c *Executor) syncAttempt(ctx context.Context, a paymentAttempt) (SyncResul
 	return c.applyPayment(ctx, a, p)
 }
 
-// fetchPayment reads the payment from the provider. If its reference is not known, it repeats the request that created the
-// payment, with the same idempotency key, which returns the existing one. If there was none, this creates it, which
-// is harmless: it is not paid unless the attempt continues. Once the provider may have forgotten the key, it searches the
-// provider's list instead. If there is no payment, the error has kind Missing.
+// fetchPayment reads an attempt's payment from the provider. If there is none, it returns an error of kind Missing.
+//
+// If the payment's id (a.Ref) is unknown, it resends the create request with the original idempotency key, so that the
+// provider returns the existing payment. At worst this creates a new, unpaid payment, which is harmless. If the key is
+// so old that the provider may have forgotten it, fetchPayment searches the provider's list of payments instead.
 func (c *Executor) fetchPayment(ctx context.Context, a paymentAttempt) (p payment.Payment, err error) {
 	switch {
 	case a.Ref != "":
@@ -141,7 +143,8 @@ func (c *Executor) applyPayment(ctx context.Context, a paymentAttempt, p payment
 	return result, c.reportDispute(ctx, a, p)
 }
 
-// sell sells the seats, or reports the payment as unmatched.
+// sell asks the shard to sell the held seats for this payment. If the shard refuses, sell reports the payment as
+// unmatched, that is, paid but without an order.
 func (c *Executor) sell(ctx context.Context, a paymentAttempt, available holdfast.Money, p payment.Payment, result SyncResult) (SyncResult, error) {
 	// The order may exist already, because both the buyer's browser and the webhook report the payment.
 	if result.Order = c.knownOrder(ctx, a); result.Order != nil {
@@ -195,7 +198,8 @@ func (c *Executor) knownOrder(ctx context.Context, a paymentAttempt) *client.Ord
 	return c.Sold(ctx, a.Event, a.Key, a.Ref)
 }
 
-// browserHeadStart is how long a webhook waits for the buyer's browser, which usually reports the same payment.
+// browserHeadStart is how long webhook handling is delayed so that the buyer's browser can report the payment first. If
+// it does, the webhook needs no call to the provider.
 const browserHeadStart = 250 * time.Millisecond
 
 func (c *Executor) awaitSold(ctx context.Context, a paymentAttempt) bool {
@@ -242,8 +246,8 @@ func (c *Executor) reportDispute(ctx context.Context, a paymentAttempt, p paymen
 	}
 }
 
-// HandleWebhook syncs the payment that a webhook is about. If the webhook's key belongs to another cluster, or it
-// reports a payment that has its order already, the provider is not called.
+// HandleWebhook reads the payment named in a webhook from the provider, and reports its state to the shard. It skips
+// this if the payment belongs to another cluster, or if the webhook only confirms a payment that already has its order.
 func (c *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEvent) error {
 	if !webhook.Key.IsZero() {
 		event, err := c.resolveEvent(ctx, webhook.Key)
@@ -253,7 +257,7 @@ func (c *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEve
 	}
 	p, err := c.fetchPayment(ctx, paymentAttempt{Ref: webhook.Payment})
 	if payment.KindOf(err) == payment.Missing {
-		return ErrForeignPayment // an unknown payment belongs to another account, or to the other of test and live mode
+		return ErrForeignPayment // the payment belongs to another account or mode (test or live)
 	} else if err != nil {
 		return err
 	}
@@ -268,8 +272,8 @@ func (c *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEve
 	return c.checkRefunds(ctx, a, p)
 }
 
-// checkRefunds reports refunds of an order that failed after the shard had recorded their success. For payments without
-// an order, reconciliation does this.
+// checkRefunds detects refunds of an order that first succeeded but later failed, and reports them to the shard.
+// Payments without an order are skipped, because reconciliation checks those.
 func (c *Executor) checkRefunds(ctx context.Context, a paymentAttempt, p payment.Payment) error {
 	order, err := c.Cluster.GetOrder(ctx, a.Event, a.Key.Hold.Order())
 	if errors.Is(err, holdfast.NotFound) {
@@ -284,7 +288,8 @@ func (c *Executor) checkRefunds(ctx context.Context, a paymentAttempt, p payment
 	if order.Payment != string(a.Ref) || refundedOf(p, order.CapturedMinor) >= recorded {
 		return nil
 	}
-	// Fetch the payment again: p is older than the order, so a refund that completed in between would look failed.
+	// Fetch the payment again. p was read before the order, so it may lack a refund that the order already shows, and
+	// that refund would appear to have failed.
 	if p, err = c.fetchPayment(ctx, a); err != nil || refundedOf(p, order.CapturedMinor) >= recorded {
 		return err
 	}
@@ -297,9 +302,9 @@ func refundedOf(p payment.Payment, recordedCaptured int64) int64 {
 	return p.RefundedMinor - max(p.CapturedMinor-recordedCaptured, 0)
 }
 
-// reportRefunds reports what the provider has refunded. captured and recorded are the amounts that the shard has recorded
-// as captured and as refunded by the provider. p must have been read after them: otherwise a new refund could look like
-// one that failed.
+// reportRefunds tells the shard how much of p the provider has refunded. The arguments "captured" and "recorded" are
+// the captured and refunded amounts according to the shard. The caller must read them before fetching p. Otherwise a
+// refund made in between would be missing from p, and would appear to have failed.
 func (c *Executor) reportRefunds(ctx context.Context, event client.EventRef, p payment.Payment, captured, recorded int64) error {
 	q := client.RefundReport{Event: event, Payment: string(p.Ref), Refunded: holdfast.Money{AmountMinor: refundedOf(p, captured), Currency: p.Amount.Currency}, RecordedMinor: recorded}
 	if q.Refunded.AmountMinor < recorded {

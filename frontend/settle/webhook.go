@@ -53,7 +53,7 @@ func (w *Worker) Webhook(ctx context.Context, body []byte, signature string) err
 const soldTimeout = 500 * time.Millisecond
 
 // sold returns the order that the payment has paid for, or nil if none is found. A stale read is enough: a payment's
-// order never changes, and after nil the caller just sends the sale again.
+// order never changes, and if the read misses an order, the caller just repeats the sale, which the shard deduplicates.
 func (w *Worker) sold(ctx context.Context, event client.EventRef, key payment.Key, ref payment.Ref) *client.Order {
 	ctx, cancel := context.WithTimeout(ctx, soldTimeout)
 	defer cancel()
@@ -64,8 +64,8 @@ func (w *Worker) sold(ctx context.Context, event client.EventRef, key payment.Ke
 	return &o
 }
 
-// Identity returns the cluster's name and restore epoch, as the shard last reported them. Just after a restore, the
-// epoch may be out of date for some seconds.
+// Identity returns the cluster's name and its restore epoch, which changes with each restore from backup. The values
+// are cached, so the epoch may be out of date for a few seconds after a restore.
 func (w *Worker) Identity(ctx context.Context, shard holdfast.ShardID) (client.ClusterIdentity, error) {
 	return w.identity(ctx, shard)
 }

@@ -54,8 +54,8 @@ const (
 	leaseTimeout = 10 * time.Second // timeout of a whole lease request
 	// leaseInterval is the pause between lease requests while busy. It lets several effects finish per request.
 	leaseInterval = 50 * time.Millisecond
-	// batchingPause is the pause after a lease of only a few effects. It lets more accumulate, so that their results
-	// share log entries.
+	// batchingPause is how long the worker waits after a lease request that returned only a few effects. More effects
+	// accumulate meanwhile, so that their results can be committed together in fewer log entries.
 	batchingPause   = 250 * time.Millisecond
 	shardsInterval  = 2 * time.Second  // how often to check for new shards
 	commandTimeout  = 10 * time.Second // timeout of one command to the shard
@@ -132,10 +132,10 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 	return w, nil
 }
 
-// Account returns the provider's account, empty if not known yet, and whether it is live or test.
+// Account returns the id of the provider account ("" if not known yet) and its mode, live or test.
 func (w *Worker) Account() (string, holdfast.PaymentMode) { return w.knownAccount(), w.mode }
 
-// knownAccount returns the account, empty if not known yet.
+// knownAccount returns the id of the provider account, or "" if it has not been looked up yet.
 func (w *Worker) knownAccount() string {
 	if account := w.account.Load(); account != nil {
 		return *account
@@ -195,8 +195,8 @@ func (w *Worker) RateLimiter() *RateLimiter { return w.limiter }
 // Close releases the worker's resources. Call it after Run has returned.
 func (w *Worker) Close() { w.limiter.Close() }
 
-// service is an outside service with the effects that need it. Each has its own leases and its own limit, so that a
-// hanging mail server cannot delay captures, and a hanging payment provider cannot delay mails.
+// service groups the kinds of effects that depend on one external service. Each group is leased separately and has its
+// own concurrency limit, so that, for example, a hanging mail server cannot delay captures.
 type service struct {
 	worker string // worker name sent in this service's lease requests
 	kinds  []holdfast.EffectKind
@@ -317,8 +317,8 @@ func (w *Worker) handleShard(ctx context.Context, shard holdfast.ShardID, s serv
 		lease, err := w.lease(ctx, shard, s, inFlight, free)
 		leased = len(lease.Effects)
 		if w.cfg.Provider == nil && errors.Is(err, holdfast.Denied) {
-			// Edge frontends have no provider and may not lease effects. Stop: a settlement frontend will send the
-			// mails.
+			// This frontend has no payment provider, and its role does not allow it to lease effects. Stop asking: a
+			// frontend with the settlement role will execute them.
 			return
 		}
 		if err != nil {
@@ -347,9 +347,9 @@ func (w *Worker) shardCapacity() int {
 	return min(w.cfg.EffectsAtOnce, max(startableSoon, 1))
 }
 
-// lease long-polls the shard's leader for effects. The request lists the effects that this worker is still executing,
-// and is abandoned when one of them finishes. Otherwise the leader would regard that effect as leased, and would not
-// hand it out for a retry.
+// lease long-polls the shard's leader for effects to execute. The request lists the effects that this worker is still
+// executing, and the leader does not hand those out. If one of them finishes during the poll, lease cancels the
+// request, because the outdated list would delay a retry of that effect.
 func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, s service, inFlight *inFlightEffects, free int) (client.Lease, error) {
 	ctx, cancel := context.WithTimeout(ctx, leaseTimeout)
 	defer cancel()
@@ -381,15 +381,16 @@ var errEffectFinished = errors.New("an effect has finished")
 
 func (w *Worker) client() *client.Client { return w.cfg.Client }
 
-// releaseLeases tells the leader that this worker has no effects, so that others get them before the leases expire.
+// releaseLeases gives up this worker's leases, so that other workers can take over its effects without waiting for the
+// leases to expire.
 func (w *Worker) releaseLeases(shard holdfast.ShardID, s service, inFlight *inFlightEffects) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	_, _ = w.client().LeaseEffects(ctx, client.LeaseRequest{Shard: shard, Worker: s.worker, Number: inFlight.nextRequest(), Account: w.knownAccount(), Mode: w.mode, InProgress: inFlight.ids()})
 }
 
-// handleEffect handles one effect. If it was not acknowledged, it stays in flight for a moment, because the shard would
-// otherwise lease it out again immediately.
+// handleEffect executes one effect. If no result could be reported to the shard, it pauses before removing the effect
+// from inFlight. Otherwise the shard would hand it out again at once, causing a tight retry loop.
 func (w *Worker) handleEffect(ctx context.Context, s service, inFlight *inFlightEffects, e client.Effect, lease client.Lease) {
 	defer inFlight.remove(e.ID)
 	if err := w.handleWithinLease(ctx, s, e, lease); err != nil {
@@ -399,7 +400,8 @@ func (w *Worker) handleEffect(ctx context.Context, s service, inFlight *inFlight
 	}
 }
 
-// handleWithinLease handles one effect before its lease expires. It finishes the work even if ctx ends.
+// handleWithinLease executes one effect, with the lease's duration as its timeout. Cancelling ctx does not interrupt
+// it.
 func (w *Worker) handleWithinLease(ctx context.Context, s service, e client.Effect, lease client.Lease) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lease.ValidFor)
 	defer cancel()

@@ -1,6 +1,5 @@
-// Package sheet writes tables as CSV, XLSX and JSON lines. It reads one row at a time, so a table can have millions.
-// Text cells are protected so that spreadsheets do not interpret a seat label as a number or a buyer's name as a
-// formula.
+// Package sheet writes tables as CSV, XLSX and JSON lines. Rows are streamed, so a table can have millions of them.
+// Text cells are escaped so that spreadsheets do not interpret a seat label as a number or a buyer's name as a formula.
 package sheet
 
 import (
@@ -39,8 +38,8 @@ type Table struct {
 	Rows iter.Seq2[[]any, error]
 }
 
-// Write writes a table. If reading a row or writing to w fails, the output is incomplete. An unknown format is
-// holdfast.Invalid.
+// Write writes t to w in the given format. It returns an error of kind holdfast.Invalid if the format is unknown. If
+// reading a row or writing to w fails, the output is incomplete.
 func Write(w io.Writer, format string, t Table) error {
 	write := map[string]func(io.Writer, Table) error{CSV: writeCSV, XLSX: writeXLSX, JSON: writeJSON}[format]
 	if write == nil {
@@ -112,7 +111,7 @@ func keepText(text string) string {
 	// The text would be run as a formula. A leading apostrophe prevents that (see OWASP, "CSV Injection").
 	case strings.ContainsAny(trimmed[:1], "=+-@\t\r\n"):
 		return "'" + text
-	// A short integer without a leading zero looks the same as a number, so it needs no escaping.
+	// A short integer without a leading zero is displayed unchanged even if it is read as a number, so leave it alone.
 	case text[0] != '0' && len(text) <= digitsShown && strings.Trim(text, "0123456789") == "":
 	case strings.EqualFold(text, "true"), strings.EqualFold(text, "false"),
 		// The ContainsAny checks avoid running the slow regular expression on names, ids and mail addresses.

@@ -17,9 +17,9 @@ const CalendarType = "text/calendar; charset=utf-8"
 // durationDefault is the assumed length of an event without an end time.
 const durationDefault = 2 * time.Hour
 
-// Calendar returns the event as an iCalendar file (RFC 5545), or nil if it has no start. address is the URL of the
-// event or the order, and changed is when the event was read. version is the event description's version; calendars use
-// it to replace outdated entries.
+// Calendar returns the event as an iCalendar file (RFC 5545), or nil if it has no start time. The entry links to
+// address, the URL of the event or order, and uses "changed" as its timestamp. version is the version of spec, which
+// lets calendar apps replace an older entry.
 //
 // Times are in UTC, so that every calendar shows the right instant without knowing the rules of the venue's time zone.
 func Calendar(spec *command.EventSpec, address string, version uint32, changed time.Time) []byte {

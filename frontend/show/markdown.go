@@ -26,7 +26,7 @@ func HTML(description string) template.HTML {
 // subset overrides the default rendering of some Markdown elements.
 type subset struct{}
 
-// headingsBelow is the level of the page heading under which a description's headings are nested.
+// headingsBelow is added to the level of each Markdown heading, so that it ranks below the page's own h1 and h2.
 const headingsBelow = 2
 
 func (subset) RegisterFuncs(r renderer.NodeRendererFuncRegisterer) {

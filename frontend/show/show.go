@@ -23,8 +23,8 @@ func Title(spec *command.EventSpec) string {
 	return spec.Title
 }
 
-// VenueTime returns a scheduled time in the venue's local time. It prefers the local time that the organizer entered to
-// the stored instant, because the former stays correct if the zone's rules change.
+// VenueTime returns t in the venue's time zone. If the organizer entered a local time (t.Local), that is used instead
+// of t.UnixMs, because it stays correct when the zone's daylight saving rules change.
 func VenueTime(t command.LocalTime, zone string) time.Time {
 	at := timezone.In(t.UnixMs, zone)
 	for _, form := range []string{"2006-01-02 15:04", "2006-01-02 15:04:05"} {

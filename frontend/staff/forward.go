@@ -42,8 +42,9 @@ func (s *Service) newForwarder() http.Handler {
 	}
 }
 
-// statusAsTrailer moves the status of a call without a response message, such as a refused one, from the header to the
-// trailer. The proxy may flush the header before it ends the stream, and gRPC clients ignore a status in such a header.
+// statusAsTrailer moves the gRPC status from the response's headers to its trailers. A node sends the status in the
+// headers when there is no response message, as for a refused call. But this proxy may flush the headers before it ends
+// the stream, and gRPC clients then look for the status only in the trailers.
 func statusAsTrailer(r *http.Response) error {
 	for name, values := range r.Header {
 		if strings.HasPrefix(name, "Grpc-") {

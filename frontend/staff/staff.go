@@ -1,9 +1,11 @@
-// Package staff signs in the people who work for organizations, and forwards their commands to the cluster.
+// Package staff signs in the staff of event organizers, and forwards their commands to the cluster.
 //
-// A person proves ownership of a mail address: at the sign-in provider, with the OAuth device flow (RFC 8628), or with
-// a code by mail. The directory says which organizations the person belongs to. The person gets a session for a working
-// day, and exchanges it for user tokens that last 15 minutes (see identity.SignUser), so that a changed role takes
-// effect soon. Frontends store nothing: the client keeps its own sign-in state, in MAC-protected tokens.
+// A user first proves ownership of an email address, either through the OAuth device flow (RFC 8628) or with an emailed
+// code. The cluster's directory says which organizations that address belongs to. The user then gets a session that
+// lasts a working day, and exchanges it for tokens that authorize calls (see identity.SignUser). Tokens last only 15
+// minutes, so that a change of role takes effect soon.
+//
+// Frontends store nothing: the client keeps its own sign-in state, protected by a MAC.
 package staff
 
 import (
@@ -77,8 +79,9 @@ func (s *Service) Available() error {
 	return nil
 }
 
-// signedState is the state of a sign-in or a session, which the client keeps. It expires, and a MAC protects it. In a
-// cluster with certificates it is signed too, so that edge frontends cannot forge one.
+// signedState is the state of a sign-in or a session. The client stores it, so it is protected by a MAC. Edge
+// frontends, which serve only buyers, know the MAC key too. To keep them from forging a state, it is also signed if the
+// cluster uses certificates.
 type signedState struct {
 	Until int64  `json:"until"` // Unix seconds
 	Mail  string `json:"mail,omitempty"`

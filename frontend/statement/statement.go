@@ -45,7 +45,7 @@ type Seat struct {
 	Unit  holdfast.SeatIndex
 	Label string // such as "Stalls, row C, seat 12", with the price type in parentheses if the event has any
 	Live  bool   // false once the seat has been refunded
-	Extra bool   // an extra, such as parking, rather than a ticket
+	Extra bool   // an add-on, such as parking, rather than a ticket
 
 	// The parts of a numbered seat's Label, kept so that LabelIn can translate it. Suffix contains the price type.
 	Section, Row, Number, Suffix string
@@ -218,9 +218,9 @@ func NotificationFor(e client.Effect) Notification {
 	return Notification{Effect: e.ID, Event: e.Event, Order: e.Hold.Order(), Reason: e.Reason}
 }
 
-// Hash returns the first size bytes of a hash of the notification in hex. It is stable across retries of an effect. The
-// order id makes it unique among clusters. Do not change the computation: receivers use the hash to detect duplicates,
-// even after an upgrade.
+// Hash returns an id for the notification: a hash truncated to size bytes, in hex. It is the same for every delivery
+// attempt, and differs between clusters because it covers the order id. Do not change the computation: receivers use
+// the id to detect duplicates, even after an upgrade.
 func (n Notification) Hash(purpose string, size int) string {
 	b := binary.LittleEndian.AppendUint64([]byte(purpose), uint64(n.Effect))
 	b = append(append(b, n.Order[:]...), byte(n.Reason))

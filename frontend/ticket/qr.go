@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// quietZone is the empty border around a QR code, in modules. ISO/IEC 18004 requires 4.
+// quietZone is the empty border around a QR code, in modules (the code's small squares). ISO/IEC 18004 requires 4.
 const quietZone = 4
 
 // svgCodeMax limits the length of the encoded text. Ticket codes have 155 characters.

@@ -1,9 +1,9 @@
 // Package ticket creates and verifies the codes on tickets.
 //
-// A code identifies one seat of one order and has the shop's signature, so that a scanner with the public key detects
-// forgeries without a network. A code does not say whether the order is still paid. The shop therefore shows codes only
-// while it is (statement.TicketsValid), and scanners with a network can ask the API. When a ticket is issued again,
-// to a corrected mail address, its serial increases, and scanners refuse lower serials than they have seen.
+// A code identifies one seat of one order. It is signed, so a scanner with the public key can detect forgeries offline.
+// It cannot show whether the order has since been refunded, so the shop displays only the codes of valid tickets (see
+// statement.TicketsValid), and online scanners can ask the API. When a ticket is reissued, for example to a corrected
+// email address, its serial number increases. A scanner that has seen the new number refuses the old one.
 //
 // Codes contain no personal data.
 package ticket
@@ -30,7 +30,7 @@ type Ticket struct {
 	Extra  bool   // a voucher for an extra, such as parking: see ErrVoucher
 }
 
-// A code is the prefix, followed by a body and an Ed25519 signature of domain and body in base32:
+// A ticket code is "HFT" followed by the base32 encoding of a body and its Ed25519 signature. The body is:
 //
 //	version uint8 | key id [4] | event uint32 | order [16] | seat uint32 | serial uint16
 //
@@ -147,8 +147,8 @@ var (
 	ErrNoTicket   = errors.New("this is not a ticket")
 	ErrUnknownKey = errors.New("the ticket is from another shop, or was signed with a newer key than this scanner has")
 	ErrForged     = errors.New("the ticket is forged")
-	// ErrVoucher means that the code is valid but is for an extra. It is returned with the decoded Ticket, so that a
-	// car park scanner can accept the code while a door scanner refuses it.
+	// ErrVoucher means that the code is valid but is for an add-on, such as parking. It is returned with the decoded
+	// Ticket, so that a car park scanner can accept the code while a door scanner refuses it.
 	ErrVoucher = errors.New("this is a voucher for an extra, and no ticket")
 )
 

@@ -215,7 +215,8 @@ func (v *Visitor) Event(ctx context.Context) (json.RawMessage, error) {
 	return doc, v.call(ctx, http.MethodGet, v.event(""), "", nil, &doc)
 }
 
-// Pay confirms a payment at the provider with a test card, as a browser does. Only Confirm tells whether it succeeded.
+// Pay confirms a payment at the provider with a test card, as a browser does. Call Confirm afterwards to learn whether
+// the payment succeeded.
 func (v *Visitor) Pay(ctx context.Context, provider string, c Checkout, method string) error {
 	intent, _, ok := cutSecret(c.ClientSecret)
 	if !ok {

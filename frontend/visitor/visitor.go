@@ -1,9 +1,10 @@
 // Package visitor is a client for the frontends' HTTP API. It behaves like a buyer's browser: it joins the queue,
 // waits, reserves seats, pays and reads the order. Demos, benchmarks and fault tests use it.
 //
-// A visitor keeps a secret and a token. If a frontend fails, it continues with the next one and repeats the request
-// with the same Idempotency-Key, so that it takes effect once. Methods return an *APIError if a frontend refused the
-// request, or another error if no frontend answered before ctx ended.
+// A Visitor identifies itself with a random secret and, after joining, a queue token. If a frontend fails, the Visitor
+// continues with the next one and repeats the request with the same Idempotency-Key, so that it takes effect once.
+// Methods return an *APIError if a frontend refused the request, or another error if no frontend answered before ctx
+// ended.
 package visitor
 
 import (
@@ -120,7 +121,7 @@ func (v *Visitor) call(ctx context.Context, method, path, key string, in, out an
 }
 
 func (v *Visitor) attempt(ctx context.Context, method, path, key string, body []byte, out any) error {
-	if !v.cfg.Browser { // a browser keeps waiting for a slow frontend
+	if !v.cfg.Browser { // only API clients time out; a browser keeps waiting for a slow frontend
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, attemptTime)
 		defer cancel()

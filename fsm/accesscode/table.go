@@ -1,5 +1,5 @@
-// Package accesscode has the table of a shard's access codes. Each hold and order that uses a code is recorded, so that
-// the number of uses is exact. Codes are never deleted, only revoked.
+// Package accesscode stores a shard's access codes, which buyers enter to take part in a presale. Each hold and order
+// that uses a code is recorded, so that the number of uses is exact. Codes are never deleted, only revoked.
 package accesscode
 
 import (
@@ -17,7 +17,8 @@ import (
 type Table struct {
 	codes container.Slab[record]
 	uses  container.Slab[use]
-	// terms are shared by codes that were created together. The list only grows, so that frozen copies can share it.
+	// terms lists the conditions of use, such as the allowed seats. Codes that were created together share one element.
+	// The slice is append-only, so Freeze need not copy it.
 	terms []command.CodeTerms
 
 	// The fields below are for lookups. They are not stored in snapshots or frozen copies; see Rebuild.
@@ -89,8 +90,8 @@ func (t *Table) Len(event uint16) int {
 	return int(t.counts[event])
 }
 
-// Put creates codes, or updates the terms of existing ones. It returns false, and changes nothing, if there are too
-// many.
+// Put creates codes, or updates the terms of existing ones. It returns false, and changes nothing, if that would exceed
+// the limit on codes or on terms.
 func (t *Table) Put(event uint16, terms command.CodeTerms, codes []holdfast.AccessCode) bool {
 	added := 0
 	for _, code := range codes {
@@ -132,9 +133,11 @@ func (t *Table) Revoke(event uint16, codes []holdfast.AccessCode) bool {
 	return true
 }
 
-// Renumber works out how an event's codes change under its next description. Calling commit applies the changes. Codes
-// that refer to something removed are revoked and lose their terms. ok is false if that would revoke a valid code while
-// mayRevoke is false, or if the list of terms is full.
+// Renumber prepares to update an event's access codes after an edit of the event has changed the indexes that they
+// refer to, such as those of seats. Nothing changes until the caller calls commit. A code that refers to something the
+// edit removed is revoked, and its terms are cleared.
+//
+// ok is false if a valid code would be revoked although mayRevoke is false, or if t.terms would exceed termsMax.
 func (t *Table) Renumber(event uint16, to *command.Renumbering, mayRevoke bool) (commit func(), ok bool) {
 	type change struct {
 		terms uint32
@@ -196,7 +199,7 @@ func (t *Table) Use(slot uint32, hold holdfast.HoldID) {
 	t.byHold.Add(container.HashID(t.seed, hold), t.uses.Add(use{Hold: hold, Code: slot}))
 }
 
-// Return ends a hold's use of its code, if it uses one.
+// Return undoes Use: the hold no longer counts toward its access code's uses. It does nothing if the hold has no code.
 func (t *Table) Return(hold holdfast.HoldID) {
 	slot := t.findUse(hold)
 	if slot == 0 {
@@ -272,7 +275,8 @@ func (t *Table) Write(f *frame.Writer) {
 		f.U8(terms.Phase)
 		f.U8(uint8(terms.Allocation))
 		f.U16(uint16(len(terms.Seats)))
-		// These 16 bits were the upper half of the seat count in older snapshots, which therefore read as price type 0.
+		// Older snapshots stored the seat count in 32 bits, whose upper half was always 0. PriceType now occupies that
+		// half, so those snapshots can still be read, with price type 0.
 		f.U16(uint16(terms.PriceType))
 		for _, u := range terms.Seats {
 			f.U32(uint32(u))
