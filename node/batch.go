@@ -13,8 +13,8 @@ type Batch struct {
 	// modify them until Done is called.
 	Commands []byte
 	Count    int // number of commands, from CheckBatch
-	// Priority says that every command releases seats or completes a payment. A share of the queue is reserved for these
-	// batches, and a node with a nearly full disk still accepts them. See command.Kind.Priority.
+	// Priority is true if every command releases seats or completes a payment. Part of the leader's command queue is
+	// reserved for such batches, and a node with a nearly full disk still accepts them. See command.Kind.Priority.
 	Priority bool
 	// Author identifies the sender of the commands and is recorded in the log entry. It is empty for buyers.
 	Author string
@@ -40,12 +40,12 @@ type Reply struct {
 
 // Limits of a shard's batch queue. A batch that would exceed them is refused immediately with Overloaded.
 const (
-	// queueCommandsMax and queueBytesMax are about a quarter of a second of work at the highest measured rate. Callers
-	// that would have to wait longer should retry instead.
+	// queueCommandsMax and queueBytesMax limit the queue to what a shard can execute in about 250 ms at its highest
+	// measured throughput. Beyond that, it is better for callers to retry later than to wait.
 	queueCommandsMax = 1 << 17
 	queueBytesMax    = 16 << 20
-	// A share of 1/reservedShare of the queue is reserved for priority batches, so that many new holds cannot block
-	// payments.
+	// One quarter (1/reservedShare) of the queue is reserved for priority batches, so that a flood of new holds cannot
+	// block payments.
 	reservedShare = 4
 )
 
@@ -126,7 +126,7 @@ type entryLimits struct {
 	commands        int
 }
 
-// defaultLimits allows two entries in flight, which keeps the disks of the leader and the followers busy at the same
-// time; more would only add latency. Half a MiB is 9,500 holds of one seat, which take 7 ms to apply. Smaller entries
-// reduce the throughput, larger ones only increase the latency. BenchmarkDepth compares other values.
+// defaultLimits allows two log entries in flight, so that the leader can write one while the followers write the other.
+// An entry of 512 KiB has room for 9,500 single-seat holds and takes 7 ms to apply. Lower limits reduce throughput, and
+// higher ones only add latency; see BenchmarkDepth.
 var defaultLimits = entryLimits{entriesInFlight: 2, bytes: 512 << 10, commands: 16 << 10}

@@ -18,9 +18,9 @@ import (
 	"github.com/holdfast-db/holdfast/node/transport"
 )
 
-// This file bootstraps a cluster. A node starts the Raft groups of all shards at once. A group without a configuration
-// follows any leader that addresses it by its id. Until the node has a cluster, it periodically calls
-// nextBootstrapStep:
+// This file creates or joins a cluster. A new node starts the Raft groups of all shards with no configuration (list of
+// members); in that state, a group accepts any leader that contacts it under the node's id. Until the node belongs to a
+// cluster, it periodically calls nextBootstrapStep, which applies these rules:
 //
 //   - If a peer has a cluster, the node belongs to that cluster. Either it is one of the founders, or the leader of each
 //     group adds it as a learner.
@@ -38,8 +38,8 @@ func (n *Node) runBootstrap(ctx context.Context) {
 	for n.storage.Identity().Cluster == "" {
 		d := nextBootstrapStep(n.configuredPeers(), n.cfg.Timing)
 		if skew := n.peers.ClockSkewError(); skew != nil && d.Founders != nil {
-			// Do not bootstrap with a skewed clock: this node could not lead, and no other member would have the first
-			// configuration.
+			// Do not create the cluster while this node's clock is wrong. Only this node would have the initial Raft
+			// configuration, but a node with a wrong clock refuses to lead, so the cluster would have no leader.
 			d = bootstrapStep{Waiting: skew.Error()}
 		}
 		n.mu.Lock()
@@ -69,7 +69,7 @@ func (n *Node) runBootstrap(ctx context.Context) {
 // bootstrapStep is the next step of a node without a cluster.
 type bootstrapStep struct {
 	Cluster      string                // if not empty: the id of the node's cluster, to be saved
-	RestoreEpoch holdfast.RestoreEpoch // the cluster's restore epoch
+	RestoreEpoch holdfast.RestoreEpoch // changes whenever the cluster is restored from a backup
 	Version      uint8                 // cluster version; for a new cluster, the newest that all founders support
 	Founders     []storage.Member      // if not empty: the first configuration, to be saved and written into every group
 	Waiting      string                // if Cluster is empty: what the node is waiting for
@@ -128,7 +128,8 @@ func findCluster(self transport.PeerInfo, others []transport.Peer) (d bootstrapS
 			return bootstrapStep{Waiting: fmt.Sprintf("for the peers to be of one cluster: they name %s and %s", d.Cluster, peer.Cluster)}, true
 		}
 		if peer.RestoreEpoch > d.RestoreEpoch {
-			// This peer has seen a later restore, which may have lowered the version. Discard the versions seen so far.
+			// This peer knows of a more recent restore from backup. A restore can lower the cluster version, so the
+			// versions reported by the previous peers are out of date.
 			d.Version = 0
 		}
 		if peer.RestoreEpoch >= d.RestoreEpoch {
@@ -173,10 +174,9 @@ func (n *Node) openAddedShards(ctx context.Context) {
 	}
 }
 
-// openAdded opens every shard that the directory lists but this node has not opened yet. The directory also lists the
-// shard's initial members, and each of them writes that Raft configuration. This is safe, unlike at cluster bootstrap:
-// they all read the same list, and a member that has since lost its disk has a new id. The group's leader adds the
-// remaining members.
+// openAdded opens every shard that is listed in the directory (shard 0) but not yet open on this node. If the directory
+// names this node as an initial member of the shard, the node also writes the shard's first Raft configuration. All
+// initial members can safely do so, because they read the same list. The shard's leader adds any other members later.
 func (n *Node) openAdded(ctx context.Context) error {
 	// first collects the initial members of each shard, indexed by shard id.
 	dir, first := n.shards()[holdfast.Directory].currentGroup(), [][]command.ShardMember(nil)
@@ -206,7 +206,7 @@ func (n *Node) openAdded(ctx context.Context) error {
 	return nil
 }
 
-// bootstrapGroup writes the first configuration into a group without one.
+// bootstrapGroup writes the initial member list into the shard's Raft group, unless the group already has members.
 func (n *Node) bootstrapGroup(ctx context.Context, s *shard, members []command.ShardMember) {
 	g := s.currentGroup()
 	if g == nil || len(g.servers()) > 0 {

@@ -90,8 +90,8 @@ func TestMemberJoinsExistingCluster(t *testing.T) {
 	}
 }
 
-// Members see any subset of each other, lose their data, and decide in any order. As long as one founder of the first
-// cluster keeps its data, no second cluster is created.
+// Members run their bootstrap steps in random order, each seeing a random subset of its peers, and may lose their disks
+// before a cluster exists. They must never create two different clusters.
 func TestAtMostOneClusterIsCreated(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(2, 5).Draw(t, "members")

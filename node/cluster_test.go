@@ -30,7 +30,7 @@ type cluster struct {
 	random uint64   // used to generate ids
 }
 
-// inCluster runs a test in a synctest bubble with a cluster that is ready.
+// inCluster starts a cluster, waits until it is ready, and runs test against it in virtual time (testing/synctest).
 func inCluster(t *testing.T, members int, config node.Config, test func(*testing.T, *cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -176,7 +176,7 @@ func results(t testing.TB, r node.Reply) (out []command.Result) {
 	return out
 }
 
-// do submits commands to the current leader and retries them like a client until they are decided.
+// do submits commands to the current leader and, like a client, retries until it gets their results.
 func (c *cluster) do(shard holdfast.ShardID, cmds ...packable) ([]command.Result, holdfast.LogPosition) {
 	c.t.Helper()
 	for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
@@ -196,7 +196,7 @@ func (c *cluster) do(shard holdfast.ShardID, cmds ...packable) ([]command.Result
 	return nil, holdfast.LogPosition{}
 }
 
-// id returns a command ID for a shard, with almost the longest validity.
+// id returns a new command ID for a shard. The ID expires almost as late as the shard allows.
 func (c *cluster) id(shard holdfast.ShardID) holdfast.CommandID {
 	clock := holdfast.Clock(0)
 	for _, n := range c.nodes {

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/node/holdclock"
 )
 
-// This file answers batches after their entry has been proposed.
+// This file waits for proposed log entries to commit or fail, and sends the results to the waiting callers.
 
 // takeInFlight removes and returns the in-flight entry that was proposed with data; the caller must then answer its
 // batches. Raft hands the proposer's own slice back, so comparing addresses is enough. For data that came from another
@@ -44,8 +44,9 @@ func (p *proposer) removeInFlight(i int) {
 	}
 }
 
-// updateTimers caches what the proposer needs from the state machine after each entry: whether a deadline is pending on
-// the hold clock, the Unix time of the next scheduled change (0: none), and how full the deduplication table is.
+// updateTimers caches facts about the state machine after each entry. hasTimers is true if a deadline is pending on the
+// hold clock. nextScheduledMs is the Unix time of the next scheduled change, or 0 if there is none. dedupUsage says how
+// full the table of recent command ids is.
 func (p *proposer) updateTimers(hasTimers bool, nextScheduledMs int64, dedupUsage usage) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -85,8 +86,8 @@ func (p *proposer) answerEntry(e *entry, at holdfast.LogPosition, out *command.O
 	}
 }
 
-// awaitCommits is the goroutine that waits for the result of each proposal. It cannot stop waiting, because Raft
-// futures have no timeout: see group.stop.
+// awaitCommits is the goroutine that waits for Raft to commit or reject each proposed entry. The wait cannot be
+// cancelled, because Raft futures have no timeout. See group.stop for how shutdown deals with that.
 func (p *proposer) awaitCommits() {
 	defer close(p.commitsDone)
 	for e := range p.proposed {
@@ -101,8 +102,8 @@ func (p *proposer) awaitCommits() {
 	}
 }
 
-// dropEntry answers the callers of an entry whose proposal failed, unless the applying goroutine has already taken the
-// entry.
+// dropEntry removes a failed entry from p.inFlight and sends its callers an error. If the entry has already been
+// removed, for example by takeInFlight, its callers get their answer from there.
 func (p *proposer) dropEntry(e *entry, err error) {
 	p.mu.Lock()
 	found := false
@@ -113,7 +114,8 @@ func (p *proposer) dropEntry(e *entry, err error) {
 		}
 	}
 	if found && e.barrier && e.leaderEpoch == p.leaderEpoch {
-		p.barrierProposed = false // so that the barrier is proposed again if this node still leads
+		// A new leader cannot serve until its first entry, the barrier, is applied. Let it propose another one.
+		p.barrierProposed = false
 	}
 	p.mu.Unlock()
 	if found {
@@ -169,7 +171,8 @@ func (p *proposer) backOff(transfer bool) {
 	}
 }
 
-// transferStuckFor returns how long Raft has refused entries because of a leadership transfer; 0 if it does not.
+// transferStuckFor returns how long Raft has been refusing entries because of a leadership transfer, or 0 if it is not
+// refusing them.
 func (p *proposer) transferStuckFor() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -179,7 +182,8 @@ func (p *proposer) transferStuckFor() time.Duration {
 	return p.clock.Monotonic() - p.transferSince
 }
 
-// refuseAll fails all queued batches with err. Later batches are refused with the error passed to the first call.
+// refuseAll fails all queued batches with err and makes the proposer refuse all future ones. If it is called more than
+// once, future batches get the first error.
 func (p *proposer) refuseAll(err error) {
 	p.mu.Lock()
 	if p.stopErr == nil {
@@ -192,9 +196,9 @@ func (p *proposer) refuseAll(err error) {
 	answerError(batches, readers, err)
 }
 
-// setDiskStalled is called with true when the disk of the log does not respond, and with false when it has responded.
-// A stalled disk ends the leader epoch: queued batches are refused, and batches in flight are answered with an
-// unknown outcome. It reports whether this node led and has now stepped down. See resumeLeadership.
+// setDiskStalled records whether a write to the Raft log is hanging. When a stall begins, a leader stops serving: it
+// refuses its queued batches, and answers those already proposed with an error of kind Unknown. The result is true if
+// the node stopped leading because of this call. See also resumeLeadership.
 func (p *proposer) setDiskStalled(stalled bool) (wasLeading bool) {
 	var batches []Batch
 	var readers []chan error
@@ -244,10 +248,10 @@ func (p *proposer) close(timeout time.Duration) {
 	}
 }
 
-// termCheckedLogStore is the log store as Raft sees it. The clock delta of an entry is valid only for the term in which
-// the entry was packed. If this node lost leadership and won it again, Raft may append the entry in a later term, after
-// another leader has already counted the same time. The final term is known here, before the entry is stored; if it
-// differs, the clock delta is set to zero, so that no time counts twice and no hold expires early.
+// termCheckedLogStore wraps Raft's log store to keep holds from expiring early. Each entry advances the hold clock by
+// the time that the leader measured since its previous entry. If the node loses and regains leadership before Raft
+// stores the entry, another leader may already have counted that time. So when an entry is stored in a different term
+// from the one it was built in, the wrapper sets its elapsed time to zero.
 type termCheckedLogStore struct {
 	raft.LogStore
 	proposer *proposer

@@ -24,7 +24,7 @@ const (
 type Config struct {
 	Name          string   // chosen by the operator; the node's id is this name with a random suffix
 	Dir           string   // folder for all data; ignored if Disk is set
-	RaftAddress   string   // where the node listens for other members, and the address that they use
+	RaftAddress   string   // where the node listens for other members, who dial this same address
 	ClientAddress string   // where clients reach the node; members pass it on to clients
 	AdminAddress  string   // monitoring address; only shown to operators
 	Peers         []string // Raft addresses of all members; may contain RaftAddress
@@ -43,8 +43,9 @@ type Config struct {
 	// false, an operator must do that. Only the value on the shard's leader matters.
 	AutoReplace bool
 
-	// OrdersPerSecond is the number of orders that the payment provider accepts; the queue of each event is slowed down
-	// accordingly. 0: no limit. Only the leader's value counts, so all members should have the same.
+	// OrdersPerSecond is the rate of orders that the payment provider can handle, or 0 for no limit. Each event's
+	// waiting room admits visitors slowly enough to stay below it. Only the leader's value is used, so set the same
+	// value on all members.
 	OrdersPerSecond float64
 
 	Headroom     uint64 // free bytes of disk below which new holds are refused; 0: disk.HeadroomDefault
@@ -52,8 +53,8 @@ type Config struct {
 	// SnapshotEntries is the maximum number of entries between two snapshots of a shard. After a snapshot, at most
 	// half as many older entries stay in the log. 0 means 200,000.
 	SnapshotEntries int
-	// LogStore selects the storage engine for the Raft logs in Dir. The default is disk.WAL, except while an upgrade
-	// can still be rolled back.
+	// LogStore selects the storage engine for the Raft logs in Dir. The default is disk.WAL, but disk.Bolt as long as
+	// the cluster can be rolled back to an older build that cannot read that format.
 	LogStore disk.LogStore
 
 	Logger  *slog.Logger // if nil, nothing is logged
@@ -211,8 +212,7 @@ func (t Timing) withDefaults() Timing {
 	return t
 }
 
-// check refuses values that the Raft library would refuse later with a less clear error, or that would break a
-// guarantee.
+// check validates the durations. It also covers the Raft library's own requirements, to give clearer error messages.
 func (t Timing) check() error {
 	refuse := func(field, format string, args ...any) error {
 		return &holdfast.Error{Kind: holdfast.Invalid, Op: "node timing", Field: field, Message: fmt.Sprintf(format, args...)}
@@ -260,7 +260,7 @@ type systemClock struct{ start time.Time }
 func (systemClock) Now() time.Time             { return time.Now() }
 func (c systemClock) Monotonic() time.Duration { return time.Since(c.start) }
 
-// sleep waits for d, or until early is closed. It returns an error if ctx ends.
+// sleep waits until d has passed or the given channel is closed. It returns an error if ctx ends first.
 func sleep(ctx context.Context, d time.Duration, early <-chan struct{}) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

@@ -70,7 +70,7 @@ func TestAcknowledgedDataIsOnDisk(t *testing.T) {
 	}
 }
 
-// crashes lists the numbers of acknowledgements after which the process is killed.
+// crashes returns one number for each run of the test: how many writes the process acknowledges before it is killed.
 func crashes(asItIs bool) []int {
 	if asItIs {
 		return []int{7, 60, 133}

@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// Exports for the tests in package node_test, which is external because package sim, which those tests use, imports
-// node.
+// This file exposes internals to the tests in package node_test. Those tests cannot be in package node, because they
+// import package sim, which imports node.
 var NextBootstrapStep = nextBootstrapStep
 
 // Limits overrides the limits on entries. Zero values keep the defaults.
@@ -41,7 +41,7 @@ func (n *Node) TakeSnapshot(shard holdfast.ShardID) error {
 	return g.takeSnapshot()
 }
 
-// Reopen closes and opens a shard's group, like the watchdogs do.
+// Reopen restarts a shard's Raft group, as the node itself does when the group is stuck.
 func (n *Node) Reopen(shard holdfast.ShardID) {
 	n.shards()[shard].currentGroup().restart("requested by a test")
 }
@@ -66,7 +66,7 @@ func (n *Node) GroupOf(shard holdfast.ShardID) any {
 	return nil
 }
 
-// Restored reports to a group that it has installed a snapshot.
+// Restored makes the shard's group act as if it had just installed a snapshot at index.
 func (n *Node) Restored(shard holdfast.ShardID, index uint64) {
 	n.shards()[shard].currentGroup().snapshotInstalled(index)
 }
@@ -77,5 +77,6 @@ func (n *Node) FallBack(shard holdfast.ShardID, snapshot io.Reader) error {
 	return n.shards()[shard].currentGroup().applier.Restore(io.NopCloser(snapshot))
 }
 
-// SetVersionMax makes the node act as a build that knows no newer cluster version. It must be called before Open.
+// SetVersionMax makes the node act like an older build that supports cluster versions only up to v. It must be called
+// before Open.
 func (n *Node) SetVersionMax(v uint8) { n.versionMax = v }

@@ -349,7 +349,7 @@ func TestNodeStopsWhenItCannotSaveItsTerm(t *testing.T) {
 		case <-time.After(10 * time.Second):
 			t.Error("the node still runs")
 		}
-		hold() // the other members still serve
+		hold() // must succeed, because the other two members still form a majority
 		if err := c.nodes[bad].Close(); err != nil && !errors.Is(err, syscall.EIO) {
 			t.Errorf("close: %v", err)
 		}
@@ -408,7 +408,8 @@ func TestLeaderWithStalledDiskIsReplaced(t *testing.T) {
 	})
 }
 
-// When every disk is slow, another leader would be no better, and an election, which takes several writes, would fail.
+// A leader must keep its role when all members have slow disks. No other member would be faster, and an election would
+// time out because it needs several disk writes.
 func TestLeaderStaysWhenAllDisksAreSlow(t *testing.T) {
 	inCluster(t, 3, node.Config{Timing: node.Timing{RebalanceInterval: time.Hour}}, func(t *testing.T, c *cluster) {
 		hold, shard := c.holder()

@@ -8,15 +8,16 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 )
 
-// Changes is a message to a watcher: the changes since the last one, or the full state.
+// Changes is one message to a caller of Watch. It contains either an event's changes since the previous message or the
+// state of all its seats.
 type Changes struct {
 	Position holdfast.LogPosition
 	Revision holdfast.Revision // revision of the event, including these changes
-	// If Full is set, States contains the state of every unit at Revision, one byte each. It replaces everything that
-	// the watcher had.
+	// If Full is set, States contains the state of every seat at Revision, one byte each, and the watcher must discard
+	// the states that it received earlier.
 	Full   bool
 	States []byte
-	// Seats are the changed units, and SeatStates their latest states. Each unit appears once.
+	// Seats lists each changed seat once. SeatStates[i] is the latest state of Seats[i].
 	Seats      []holdfast.SeatIndex
 	SeatStates []holdfast.SeatState
 	Sale       holdfast.SaleState
@@ -32,11 +33,13 @@ const (
 	// watchHeartbeat is the maximum time between two messages to a watcher. It lets a page report within two seconds
 	// that the connection to the leader is lost.
 	watchHeartbeat = 500 * time.Millisecond
-	// watchTimeout is how long a watcher waits for a replica that is behind the revision that the watcher already has.
+	// watchTimeout is how long Watch waits for this replica to catch up if the caller has already seen a newer
+	// revision.
 	watchTimeout = 5 * time.Second
 )
 
-// changeFeed keeps the latest changes of a shard. The applying goroutine adds to it without waiting for watchers.
+// changeFeed is a ring buffer of a shard's latest changes, read by callers of Watch. A slow reader misses changes
+// instead of holding up the goroutine that applies log entries.
 type changeFeed struct {
 	mu       sync.RWMutex
 	ring     []fsm.Change  // has feedChanges elements; change n is at n modulo feedChanges

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
-// The Raft library may install a snapshot of the leader that is older than the applied state, and then applies the
-// entries after it again. Watchers must not get an older revision meanwhile.
+// A follower's state can briefly move backwards: Raft may install a snapshot that is older than the follower's state,
+// and then apply the later entries again. Even so, the revisions that Watch reports must never decrease.
 func TestWatcherNeverGetsAnOlderRevision(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 100, command.Rules{ManyOpenHolds: true})

@@ -41,7 +41,7 @@ type group struct {
 	autoReplace     bool                // see Config.AutoReplace
 	ordersPerSecond float64             // the payment provider's rate limit; 0: no limit
 	snapshotSlot    chan struct{}       // semaphore for taking snapshots, shared by all groups of the node
-	directoryGroup  func() *group       // returns the group of the directory
+	directoryGroup  func() *group       // returns the Raft group of shard 0, the directory
 	onApplied       func()              // called after each batch of entries
 	restart         func(reason string) // requests a restart of this group
 
@@ -57,10 +57,10 @@ type group struct {
 	lastInstalled installedSnapshot
 
 	leadership chan bool     // receives true from Raft when this node becomes leader, false when it steps down
-	taskSignal chan struct{} // capacity 1: wakes the leader tasks
-	// transfers contains operators' requests for leadership transfers, for the leader tasks.
+	taskSignal chan struct{} // wakes runLeaderTasks; has capacity 1
+	// transfers passes operators' requests for leadership transfers to runLeaderTasks.
 	transfers chan transferRequest
-	changes   chan changeRequest // operators' requests to change members, for the leader tasks
+	changes   chan changeRequest // passes operators' membership changes to runLeaderTasks
 	opened    chan struct{}      // closed once the raft field is set, or startup has failed
 	cancel    context.CancelFunc
 
@@ -72,27 +72,30 @@ type group struct {
 	shutdown raft.Future
 
 	running sync.WaitGroup // the group's goroutines
-	cleanup sync.WaitGroup // goroutines that may start while Raft stops: halting, hashing
+	cleanup sync.WaitGroup // goroutines that halt the shard or hash its state; they may start while Raft stops
 }
 
-// installedSnapshot is the last snapshot from the leader. Only the applying goroutine uses it.
+// installedSnapshot records the log index and time of the last snapshot received from the leader. Only the goroutine
+// that applies log entries uses it.
 type installedSnapshot struct {
 	index uint64
 	at    time.Duration
 }
 
-// workerGrants tracks the effect leases and rate budgets that this leader has granted to payment workers.
+// workerGrants tracks what this leader has handed out to payment workers: leases on pending jobs, such as captures and
+// refunds, and shares of the payment provider's rate limit.
 type workerGrants struct {
 	mu          sync.Mutex
 	leaderEpoch uint64
 	leases      outbox.Leases
 	budgets     outbox.Budgets    // used by the directory's leader only
-	reports     admission.Reports // frontends' latency reports; discarded when the leader epoch ends
+	reports     admission.Reports // frontends' latency reports; discarded when this node stops leading
 }
 
 // leaderTasks is the state of the goroutine that runs the leader tasks.
 type leaderTasks struct {
-	assignmentsDone int           // the directory's assignments before this index are known to be done
+	// assignmentsDone counts the event assignments in the directory that createAssignedEvents has already handled.
+	assignmentsDone int
 	servingSince    time.Duration // Clock.Monotonic when this node began serving as leader, or 0
 	lastTransfer    time.Duration // Clock.Monotonic at the last attempt to transfer leadership; 0: none
 	queues          queueTasks
@@ -109,8 +112,8 @@ type queueTasks struct {
 	pending     chan struct{} // closed when the last commands of manageQueues are answered; may be nil
 }
 
-// transferRequest is an operator's request that another member leads a shard. The leader tasks execute it, so that it
-// does not collide with an automatic transfer.
+// transferRequest is an operator's request to make another member the shard's leader. It is executed by runLeaderTasks,
+// so that it cannot overlap with an automatic transfer.
 type transferRequest struct {
 	ctx  context.Context // context of the operator's request
 	to   raft.Server
@@ -126,7 +129,7 @@ const (
 	Remove  MemberChange = 3 // the member is removed from the shard's Raft configuration
 )
 
-// changeRequest is an operator's request to change a member's role. The leader tasks execute these one at a time.
+// changeRequest is an operator's request to change a member's role. runLeaderTasks executes these one at a time.
 type changeRequest struct {
 	ctx    context.Context
 	change MemberChange
@@ -144,7 +147,7 @@ func (g *group) reloadRaftConfig(change func(*raft.ReloadableConfig)) error {
 	return g.raft.ReloadConfig(c)
 }
 
-// notifyLeaderTasks wakes the leader tasks.
+// notifyLeaderTasks wakes the runLeaderTasks goroutine. It never blocks.
 func (g *group) notifyLeaderTasks() {
 	select {
 	case g.taskSignal <- struct{}{}:
@@ -152,7 +155,7 @@ func (g *group) notifyLeaderTasks() {
 	}
 }
 
-// commandValidity is how long a command that a leader creates itself may wait in the queue.
+// commandValidity is the time after which an id from newCommandID expires and its command is no longer executed.
 const commandValidity = 10 * time.Second
 
 // newCommandID returns the id for a command that this node creates itself.
@@ -162,7 +165,8 @@ func newCommandID(clock holdfast.Clock) holdfast.CommandID {
 	return holdfast.NewCommandID(clock.Add(commandValidity), random)
 }
 
-// leaderAddress returns the client address of the leader, or "" if it is unknown or this node.
+// leaderAddress returns the address at which clients reach the leader. It returns "" if the leader is unknown or is
+// this node.
 func (g *group) leaderAddress() string {
 	if g.raft == nil {
 		return ""
@@ -175,7 +179,7 @@ func (g *group) leaderAddress() string {
 	return peer.ClientAddress
 }
 
-// servers returns the latest configuration of the group; nil if it has none.
+// servers returns the members in the group's latest Raft configuration, or nil if there is no configuration yet.
 func (g *group) servers() []raft.Server {
 	f := g.raft.GetConfiguration()
 	if f.Error() != nil {
@@ -253,10 +257,9 @@ func (a *pendingFutures) waitAll(timeout time.Duration) {
 	}
 }
 
-// stop stops the proposer and then Raft, and returns the future of Raft's shutdown. The order matters, because Raft may
-// never answer futures that are still pending when it shuts down. So stop first waits, with a timeout, until the
-// entries in flight are committed or have failed. A leader without followers steps down after its lease, and then its
-// entries fail.
+// stop stops the proposer and then Raft, and returns a future that completes when Raft has shut down. Raft may never
+// complete operations that are still pending at shutdown, so stop first waits, with a timeout, for them to commit or
+// fail. If the leader has lost its followers, they fail when it steps down after Timing.Lease.
 func (g *group) stop(timeout time.Duration) raft.Future {
 	if g.stopping.CompareAndSwap(false, true) {
 		g.proposer.close(timeout)
@@ -285,8 +288,8 @@ func (g *group) close() error {
 	return errors.Join(err, g.stores.Close())
 }
 
-// halt stops the group. It must not wait, because Raft's applying goroutine calls it, and Raft's shutdown waits for
-// that goroutine.
+// halt stops the group after a failed assertion in its state machine. It stops Raft in the background, because halt
+// runs on the goroutine that applies entries, and Raft's shutdown waits for that goroutine.
 func (g *group) halt(p *haltCause) {
 	err := g.applier.halted.Load()
 	g.log.Error("SHARD HALTED: an assertion failed", "shard", uint32(g.shard), "index", p.index, "term", p.term, "cause", fmt.Sprint(p.cause))

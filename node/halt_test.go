@@ -64,8 +64,8 @@ func TestFailedAssertionHaltsOnlyItsShard(t *testing.T) {
 		}
 		checkEvidence(t, c, leader, faulty)
 
-		// The entry does not count as applied: after a restart the shard halts at it again, and the other shard still
-		// serves.
+		// Restart the node. The faulty shard must try the bad entry again and halt again, while the healthy shard keeps
+		// serving.
 		if err := c.nodes[leader].Close(); err != nil {
 			t.Error(err)
 		}

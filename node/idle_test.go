@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
-// An open sale without visitors needs no log entries. A hold that is made after such a period still lasts for its full
-// duration.
+// An open sale without visitors must write no log entries. A hold created after an idle period must still last for its
+// full duration.
 func TestIdleSaleWritesNothing(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		const ttl = 10 * time.Second
@@ -34,7 +34,8 @@ func TestIdleSaleWritesNothing(t *testing.T) {
 			if lived := time.Since(began); lived < ttl-50*time.Millisecond || lived > ttl+500*time.Millisecond {
 				t.Errorf("a hold of %v ended after %v", ttl, lived)
 			}
-			time.Sleep(time.Minute) // let the cool-down end and the deduplication entry expire
+			// Wait until no deadline is pending: the hold's cool-down period must end and its command id must expire.
+			time.Sleep(time.Minute)
 			before := index()
 			time.Sleep(3 * time.Minute)
 			if entries := index() - before; entries > 0 {

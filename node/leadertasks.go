@@ -80,8 +80,9 @@ func (g *group) restartIfTransferStuck() {
 	}
 }
 
-// createAssignedEvents creates the events that the directory assigned to this shard and that do not exist here. The
-// client that requested an event may do the same at the same time, because the command is idempotent.
+// createAssignedEvents creates any event that the directory (shard 0) has assigned to this shard but that does not
+// exist here yet. The client that requested the event may be creating it too, which is harmless because the command is
+// idempotent.
 func (g *group) createAssignedEvents(ctx context.Context) {
 	dir, assigned := g.directoryGroup(), []directory.Assignment(nil)
 	if g.shard == holdfast.Directory || dir == nil {
@@ -166,9 +167,9 @@ func (g *group) applyZoneData(now time.Duration) {
 	}
 }
 
-// addLearners finds a node that is in the cluster but not in this group, and adds it as a learner. It is either a new
-// node, or one that lost its data; Raft treats the latter as a new node, because it no longer has the entries that it
-// acknowledged. An operator, or Config.AutoReplace, makes it a voter and removes the old one.
+// addLearners finds one node that belongs to the cluster but not to this Raft group, and adds it as a learner (a
+// non-voting member). This includes a node that lost its disk and came back with a new id. Promoting the learner to a
+// voter is left to an operator or to Config.AutoReplace.
 func (g *group) addLearners(ctx context.Context) {
 	servers, own := g.servers(), g.storage.Identity()
 	for _, peer := range g.peers.All()[1:] {
@@ -192,9 +193,9 @@ func (g *group) addLearners(ctx context.Context) {
 	}
 }
 
-// balanceLeaders transfers leadership to the shard's preferred member, which spreads the leaders evenly, or to any
-// other member if this node's clock is wrong. It does nothing within RebalanceInterval after this node became leader
-// or after the last attempt.
+// balanceLeaders spreads leaders evenly by handing this shard to the member chosen by preferredLeader. If this node's
+// clock is wrong, it hands the shard to any other member. It waits at least RebalanceInterval after becoming leader,
+// and between attempts.
 func (g *group) balanceLeaders(ctx context.Context, now time.Duration) {
 	d := &g.tasks
 	if now-d.servingSince < g.timing.RebalanceInterval || d.lastTransfer != 0 && now-d.lastTransfer < g.timing.RebalanceInterval {

@@ -15,8 +15,8 @@ import (
 
 // This file starts and stops a node.
 
-// Open starts the node. It returns when the groups of all shards run on this node, even if there is no cluster yet: see
-// Ready. If Open fails, the node is closed and cannot be opened again.
+// Open starts the node, and returns once the Raft groups of all shards are running. The node may not have joined a
+// cluster yet; see Ready. If Open fails, the node is closed and cannot be opened again.
 func (n *Node) Open(ctx context.Context) (err error) {
 	n.openedAt = n.cfg.Clock.Monotonic()
 	defer func() {

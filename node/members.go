@@ -14,9 +14,9 @@ import (
 	"github.com/holdfast-db/holdfast/node/storage"
 )
 
-// Transfer transfers leadership of a shard to the member with this name, and waits until that member leads. This node
-// must lead the shard. Nothing happens if the member already leads. If another member becomes leader, the error names
-// it. Later, automatic balancing may transfer leadership back to the preferred member.
+// Transfer hands leadership of a shard to the named member, and waits until that member leads. It must be called on the
+// current leader; a transfer to that same node does nothing. If a different member wins the election, the error names
+// it. Automatic balancing may later move leadership again.
 func (n *Node) Transfer(ctx context.Context, shard holdfast.ShardID, to string) error {
 	g, err := n.group(shard)
 	if err != nil {
@@ -54,7 +54,8 @@ func (g *group) transferError(message string, err error) error {
 	return &holdfast.Error{Kind: holdfast.Unavailable, Shard: g.shard, RetryAfter: retryAfterElection, Message: message, Err: err}
 }
 
-// findVoter returns the voter with the given name that responded recently. It may be this node.
+// findVoter returns the voting member with the given name, which may be this node. It returns an error if that member
+// is unknown or cannot take over leadership now.
 func (g *group) findVoter(name string) (raft.Server, error) {
 	refuse := func(kind holdfast.Kind, format string, args ...any) (raft.Server, error) {
 		return raft.Server{}, &holdfast.Error{Kind: kind, Shard: g.shard, Message: fmt.Sprintf(format, args...)}
@@ -73,7 +74,7 @@ func (g *group) findVoter(name string) (raft.Server, error) {
 		case peer.ID == g.id:
 			return servers[at], nil
 		case !peer.Reachable(g.timing.PeerPoll):
-			continue // another peer with this name may answer
+			continue // keep looking: a replacement node has the same name as the dead one
 		case !g.isFollowing(servers[at].ID):
 			return refuse(holdfast.Unavailable, "%s does not follow the leader yet, because it was just started or is disconnected; leadership was not transferred", name)
 		}
@@ -115,8 +116,8 @@ func (g *group) awaitNewLeader(ctx context.Context, to raft.Server) error {
 
 var errNoFollower = errors.New("no other member follows this leader")
 
-// transferLeadership transfers leadership to the first of the given voters that accepts it. The proposer is paused
-// meanwhile, so that Raft refuses no batch. If the transfer fails, this node proposes the queued batches as usual.
+// transferLeadership hands leadership to the first of the given voters that accepts it. Raft rejects new entries during
+// a transfer, so commands are kept in the queue meanwhile. If the transfer fails, this node proposes them as usual.
 func (g *group) transferLeadership(ctx context.Context, to ...raft.Server) (err error) {
 	to = slices.DeleteFunc(slices.Clone(to), func(s raft.Server) bool { return !g.isFollowing(s.ID) })
 	if len(to) == 0 {
@@ -170,14 +171,14 @@ func (g *group) runTransfer(ctx context.Context, t transferRequest, now time.Dur
 	t.done <- g.transferLeadership(ctx, t.to)
 }
 
-// caughtUpEntries is how many entries a member may lack and still count as caught up: less than a second under full
-// load.
+// caughtUpEntries is how many log entries a member may lag behind the leader and still count as caught up. Under full
+// load, the leader writes that many in less than a second.
 const caughtUpEntries = 500
 
-// ChangeMember changes the role of the member with this id in a shard, and waits until the change is committed. This
-// node must lead the shard; a leader that is to be demoted or removed transfers its leadership first, and the caller
-// repeats the call at the next leader. A change after which the shard could not commit is refused. The call is
-// idempotent.
+// ChangeMember promotes, demotes or removes a member of a shard, and waits until the change is committed. It is
+// idempotent and must be called on the shard's leader. If the leader itself is to be demoted or removed, it only hands
+// over leadership, and the caller must repeat the call on the new leader. A change that would leave the shard without a
+// working majority is refused.
 func (n *Node) ChangeMember(ctx context.Context, shard holdfast.ShardID, change MemberChange, id string) error {
 	g, err := n.group(shard)
 	if err != nil {
@@ -325,12 +326,12 @@ func (n *Node) Drain(on bool) {
 	}
 }
 
-// Leave marks this node as removed, on its disk, and waits until the other members have seen the mark. After that they
-// do not add this node again.
+// Leave records on disk that this node has left the cluster, and gives the other members time to learn of it. They then
+// no longer add the node to their Raft groups automatically.
 func (n *Node) Leave(ctx context.Context) error {
 	if err := n.storage.Save(func(id *storage.Identity) { id.Left = true }); err != nil {
 		return err
 	}
-	// The other members poll this node once per PeerPoll, so after two intervals they have seen the mark.
+	// The other members poll this node once per PeerPoll, so two intervals are enough for them to see the Left flag.
 	return sleep(ctx, 2*n.cfg.Timing.PeerPoll, nil)
 }

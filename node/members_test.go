@@ -56,8 +56,8 @@ func TestTransferLosesNoRequest(t *testing.T) {
 	})
 }
 
-// A leader that has just started may not have heard from all members. It must answer "unavailable", not "not found"
-// (jepsen run, seed 24).
+// A newly started leader may not have heard from every member yet. A leadership transfer to such a member must fail
+// with Unavailable rather than NotFound. The fault harness found this case (jepsen run, seed 24).
 func TestTransferToUnknownMemberIsRefused(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		const shard = holdfast.ShardID(1)
@@ -122,9 +122,9 @@ func TestInvalidTransfersAreRefused(t *testing.T) {
 	})
 }
 
-// After a follower has failed, the Raft library sends it nothing for up to ten seconds, even if the follower is back.
-// In that time the follower cannot take over leadership, and claims would wait until the transfer's timeout. A second
-// request could cause hashicorp/raft#696: goroutines that never end, which make the synctest bubble panic.
+// Leadership must not be transferred to a member that has just restarted. The Raft library backs off for up to ten
+// seconds before it replicates to that member again, so the transfer would block claims until it timed out. Repeating
+// the transfer could also leak goroutines (hashicorp/raft#696), which would make this test panic.
 func TestRestartedMemberIsNotAskedToLead(t *testing.T) {
 	inCluster(t, 3, node.Config{Timing: node.Timing{RebalanceInterval: time.Hour}}, func(t *testing.T, c *cluster) {
 		const shard = holdfast.ShardID(1)

@@ -114,8 +114,8 @@ func TestTwoDisksAreReplacedInTurn(t *testing.T) {
 	})
 }
 
-// Keys to personal data are not in the log. A member that has lost its disk votes only after it has copied them, because
-// the next disk to be replaced may have the only copy of a key.
+// Raft does not replicate the encryption keys for personal data. A member that lost its disk must copy them from its
+// peers before it becomes a voter again. Otherwise, replacing a second disk could destroy the last copy of a key.
 func TestLearnerCopiesKeysBeforeItVotes(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		c.await("all members have exchanged keys", func() bool {
@@ -264,7 +264,7 @@ func TestShardIsAddedToARunningCluster(t *testing.T) {
 	})
 }
 
-// The members crash while they create the group of the new shard.
+// A newly added shard must become usable even if the members crash while they are creating its Raft group.
 func TestAddedShardSurvivesCrashes(t *testing.T) {
 	for _, wait := range []time.Duration{0, time.Millisecond, 5 * time.Millisecond, 30 * time.Millisecond, 200 * time.Millisecond} {
 		inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {

@@ -26,7 +26,7 @@ import (
 // Node is one member of a cluster, with a replica of each shard. Its methods are safe for concurrent use between Open
 // and Close.
 type Node struct {
-	restoreEpoch holdfast.RestoreEpoch // the epoch that Recover and Restore assign to all shards
+	restoreEpoch holdfast.RestoreEpoch // identifies the current run of Recover or Restore; written to every shard
 
 	cfg    Config
 	log    *slog.Logger
@@ -116,8 +116,8 @@ func (n *Node) machineKind(id holdfast.ShardID) machineKind {
 	return salesKind(id)
 }
 
-// snapshotOffset returns the percentage by which this node delays its first snapshots. It differs between members, so
-// that the replicas do not take snapshots at the same time.
+// snapshotOffset returns a percentage that differs for each member. It shifts this node's snapshot schedule, so that
+// the replicas do not all take snapshots at the same time.
 func (n *Node) snapshotOffset() int {
 	return slices.Index(n.cfg.Peers, n.cfg.RaftAddress) * 100 / len(n.cfg.Peers)
 }
@@ -258,8 +258,8 @@ func (g *group) checkBatch(b *Batch) error {
 // retryAfterLowDisk is the retry delay when the disk is nearly full. It is long because an operator has to free space.
 const retryAfterLowDisk = 10 * time.Second
 
-// withholdNewCommands keeps the commands that are newer than the cluster version out of the log. Their outcome is
-// holdfast.UpgradePending.
+// withholdNewCommands removes from b the commands that not all nodes support yet during a rolling upgrade. It wraps
+// b.Done so that the caller gets the outcome holdfast.UpgradePending for each of them.
 func (g *group) withholdNewCommands(b *Batch) error {
 	allowed, withheld, err := upgrade.Withhold(b.Commands)
 	if len(withheld) == 0 {
@@ -298,8 +298,8 @@ func (n *Node) entriesApplied(id holdfast.ShardID) {
 	}
 }
 
-// diskFailed stops all shards at the first write error, because it is unknown which data is on disk. It does not wait
-// for them. The process should end: see Failed.
+// diskFailed stops all shards after a write error, because the content of the disk is now unknown. It does not wait for
+// the shards to stop. It reports the error through Failed, so that the process can exit.
 func (n *Node) diskFailed(err error) {
 	why := "its disk reported an error, so its data cannot be trusted"
 	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {

@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
-// BenchmarkHolds sends batches of holds through three nodes on loopback, each with its own folder and synced disk, in
-// this one process. An operation is one hold of one seat; every seat is requested twice.
+// BenchmarkHolds measures single-seat holds on a three-node cluster. The nodes run in this process, but use real
+// loopback connections and disk syncs. Each hold counts as one operation, and every seat is requested twice.
 func BenchmarkHolds(b *testing.B) {
 	for _, load := range []struct{ size, flying int }{{1, 1}, {1, 256}, {1, 4096}, {100, 64}, {1000, 32}} {
 		b.Run(fmt.Sprintf("batch=%d/flying=%d", load.size, load.flying), func(b *testing.B) {
@@ -166,7 +166,8 @@ func (l *commitLoad) pack(count int) *pendingBatch {
 	return f
 }
 
-// cpuTime returns the CPU time that this process has used. Other processes influence it less than the elapsed time.
+// cpuTime returns the CPU time that this process has used. Unlike elapsed time, it depends little on the machine's
+// load.
 func cpuTime(b *testing.B) time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {

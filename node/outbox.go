@@ -10,9 +10,9 @@ import (
 	"github.com/holdfast-db/holdfast/node/outbox"
 )
 
-// Settlement workers ask the leader of a shard for effects to execute, such as captures and refunds, and the leader
-// of the directory (shard 0) for permission to call the payment provider. A leader keeps what it has granted in
-// memory, for one leader epoch.
+// This file serves the settlement workers, which execute effects: jobs outside the cluster, such as captures and
+// refunds. A worker leases effects from each shard's leader, and asks the leader of shard 0 for permits to call the
+// payment provider. A leader keeps both only in memory, and forgets them when it loses leadership.
 
 // lockGrants locks and returns the leases and permits granted since this node last became leader. The caller must
 // unlock the result's mu. It fails if this node is not the leader.
@@ -32,7 +32,7 @@ func (g *group) lockGrants() (*workerGrants, error) {
 	return o, nil
 }
 
-// Leased is the answer to a worker that asked for effects.
+// Leased is the result of Lease: the effects (jobs such as captures and refunds) that a worker should execute.
 type Leased struct {
 	LogPosition  holdfast.LogPosition
 	Cluster      string
@@ -41,13 +41,13 @@ type Leased struct {
 	Effects      []fsm.EffectView
 }
 
-// leaseRetryInterval is the minimum time between two searches for due effects while a worker waits. It keeps a busy
-// shard from searching after every applied entry.
+// leaseRetryInterval is the minimum time between two searches for work while a call of Lease is waiting. Without it, a
+// busy shard would search after every applied entry.
 const leaseRetryInterval = 20 * time.Millisecond
 
-// Lease grants due effects to a worker, the most urgent first, and releases the effects that the worker has finished.
-// If no effect is due, it waits for one, and returns an empty list when ctx ends. Leases are not stored in the log: see
-// outbox.Leases.
+// Lease reserves effects (jobs such as captures and refunds) for the calling worker, the most urgent first. It also
+// ends the worker's leases on effects that it has finished. If no effect is due, Lease waits for one, or returns an
+// empty list when ctx ends. Leases are not stored in the log; see outbox.Leases.
 func (n *Node) Lease(ctx context.Context, shard holdfast.ShardID, q outbox.Query) (Leased, error) {
 	g, err := n.group(shard)
 	if err != nil {

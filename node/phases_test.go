@@ -115,7 +115,9 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 	})
 }
 
-// In tzdata 2025c, 10:00 in Vancouver on 2026-12-15 is 18:00 UTC. Under the 2026 rules it is 17:00 UTC.
+// The sale opens at 10:00 on 2026-12-15 in Vancouver. That is 18:00 UTC according to release 2025c of the time zone
+// database, but 17:00 UTC under the 2026 rules. The node must correct the opening time only if it was computed with an
+// older release than the node's own.
 func TestNewerZoneDataMovesTheOpening(t *testing.T) {
 	for release, want := range map[string]holdfast.SaleState{"2025c": holdfast.SaleOpen, "2999a": holdfast.SaleDraft} {
 		synctest.Test(t, func(t *testing.T) {
@@ -140,7 +142,7 @@ func TestNewerZoneDataMovesTheOpening(t *testing.T) {
 	}
 }
 
-// sold returns how many seats of an allocation are sold.
+// sold returns how many seats are sold in one allocation, such as the seats set aside for members.
 func sold(c *cluster, cr *crowd, allocation int) (n int) {
 	_, _ = c.nodes[c.awaitLeader(cr.shard)].Read(c.t.Context(), cr.shard, true, func(m *fsm.Machine) {
 		e, _ := m.Event(cr.event)
@@ -153,8 +155,8 @@ func best(count uint8) []command.SeatSelection {
 	return []command.SeatSelection{{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: count, Adjacent: true}}
 }
 
-// buy lets the visitors who were called start a session and buy two seats. Each uses one of the access codes, until
-// they run out.
+// buy lets each visitor whose turn has come start a session and buy two seats. Each visitor uses one access code, as
+// long as there are codes left.
 func (c *crowd) buy(codes []holdfast.AccessCode) {
 	v, _ := c.queueView()
 	for i := range c.people {

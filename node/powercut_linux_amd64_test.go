@@ -29,9 +29,9 @@ import (
 	"github.com/holdfast-db/holdfast/node/storage"
 )
 
-// The tests in this file cut the power under a node's stores. A random seed decides whether unsynced data survives, is
-// lost or is torn; durability_linux_amd64_test.go, in contrast, always drops it. The tests also kill the process
-// without cutting the power. The next process then sees files that are not durable yet, and must not rely on them.
+// The tests in this file simulate power failures while a node writes to disk. A random seed decides whether unsynced
+// data survives fully, partly or not at all (durability_linux_amd64_test.go always drops it). The tests also kill the
+// process without cutting the power, so that the next process finds files that are visible but not yet durable.
 
 // For a long run, use: go test ./node -run PowerCut -power-cuts 1000 -timeout 1h
 var (
@@ -151,8 +151,8 @@ func TestDataFoundAtStartIsDurable(t *testing.T) {
 	}
 }
 
-// copyUnsynced copies a folder into the state that a killed process leaves behind. It syncs only the files that a node
-// writes under a temporary name and then renames.
+// copyUnsynced copies a node's folder but leaves most of it unsynced, as a killed process would. It syncs only the
+// files that a node would already have synced, such as finished snapshots and archive segments.
 func copyUnsynced(to, from string) error {
 	return filepath.WalkDir(from, func(path string, e fs.DirEntry, err error) error {
 		name, rel := "", err
@@ -294,8 +294,8 @@ type powerStores struct {
 	cancel  context.CancelFunc
 }
 
-// powerLogStore is the log store in use. Every third worker process switches it, so that power failures also hit
-// conversions.
+// powerLogStore is the storage engine for the Raft log. About one worker process in three uses disk.Bolt instead, so
+// that power failures also interrupt conversions between the two engines.
 var powerLogStore = disk.WAL
 
 func openPowerStores(dir string) (p *powerStores, err error) {
@@ -328,7 +328,7 @@ func (p *powerStores) close() error {
 	return errors.Join(p.persons.Close(), p.one.Close(), p.storage.Close())
 }
 
-// reached returns the highest index in the log or the newest snapshot, followed by that snapshot's index.
+// reached returns the highest index covered by either the log or a snapshot, and the index of the newest snapshot.
 func (p *powerStores) reached() (last, snapshot uint64, err error) {
 	list, err := p.one.Snapshots.List()
 	if err != nil {
@@ -412,7 +412,8 @@ func (p *powerStores) doSomething(t *testing.T, r *rand.Rand, told confirmedWrit
 	}
 }
 
-// powerSnapshot takes a snapshot of the current state and truncates the log, or installs a snapshot beyond the log.
+// powerSnapshot randomly simulates one of two cases: the node takes its own snapshot and truncates its log, or it
+// receives a snapshot from the leader that is ahead of its log.
 func powerSnapshot(t *testing.T, p *powerStores, r *rand.Rand, ack func(string, uint64, error)) {
 	at, _, err := p.reached()
 	must(t, err)

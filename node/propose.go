@@ -58,7 +58,8 @@ func (p *proposer) untilNextEntry() time.Duration {
 	if p.hasTimers {
 		until = p.tick - p.holdClock.Since(now)
 	}
-	// Wake up for the next scheduled wall-clock time, and at least once a second in case the wall clock jumps.
+	// Wake up in time for the next scheduled change, such as a sale opening. Check at least once a second in case the
+	// wall clock jumps.
 	if p.nextScheduledMs != 0 {
 		until = min(until, time.UnixMilli(p.nextScheduledMs).Sub(p.clock.Now()), time.Second)
 	}
@@ -70,8 +71,9 @@ func (p *proposer) wallClockDue() bool {
 	return p.nextScheduledMs != 0 && p.clock.Now().UnixMilli() >= p.nextScheduledMs
 }
 
-// nextEntry builds the next entry from the queued batches and sets its clock delta. It returns nil if no entry is due,
-// or if none may be packed now.
+// nextEntry builds the next log entry from the queued batches, including the time by which it advances the hold clock.
+// The entry is nil if none is needed or none can be proposed now. Batches whose deadline has passed are returned
+// separately.
 func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -123,8 +125,8 @@ func (p *proposer) newEntry() *entry {
 	return e
 }
 
-// propose copies the commands into the entry and passes it to Raft. It blocks until Raft accepts the entry, which
-// happens between two appends to the log.
+// propose copies the commands into the entry and passes it to Raft. It blocks while Raft is busy writing earlier
+// entries to disk.
 func (p *proposer) propose(e *entry) {
 	size := command.EntryOverheadBytes
 	for i := range e.batches {
@@ -149,7 +151,8 @@ func (p *proposer) propose(e *entry) {
 	sameEpoch := p.leading && e.leaderEpoch == p.leaderEpoch
 	e.data = data
 	p.mu.Unlock()
-	// If leadership changed since the entry was built, its clock delta is no longer valid, so drop the entry.
+	// Drop the entry if leadership has changed since it was built. It would advance the hold clock by time that another
+	// leader may already have counted.
 	if !sameEpoch {
 		p.dropEntry(e, raft.ErrNotLeader)
 		return

@@ -377,8 +377,8 @@ func TestFailedSnapshotStaysDue(t *testing.T) {
 	}
 }
 
-// If Raft appends an entry in a later term than the one in which it was built, its clock delta must be reset to zero:
-// another leader may have counted that time.
+// An entry that is built in one Raft term and appended in a later one must not advance the hold clock, because another
+// leader may have counted the same time in between.
 func TestEntryAppendedInALaterTermHasNoClockDelta(t *testing.T) {
 	b := newProposerFixture(t)
 	b.setLeading(true)

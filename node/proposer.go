@@ -30,9 +30,9 @@ const (
 // This line fails to compile if maxAppendEntries entries of the largest size would exceed messageBytesMax.
 const _ = uint(messageBytesMax - maxAppendEntries*packedBytesMax)
 
-// proposer packs queued batches into entries, sets their clock deltas, and proposes them to Raft. One goroutine does
-// all three, so that the clock deltas are in log order; no other code calls raft.Apply. It packs an entry whenever
-// fewer than entriesInFlight are in flight, so that entries grow with the load.
+// proposer packs queued batches into log entries and passes them to Raft. Each entry carries the time elapsed since the
+// previous one, so a single goroutine builds and proposes them in order; no other code calls raft.Apply. Only a few
+// entries may be in flight (built but not yet applied). Batches queue up meanwhile, so entries grow with the load.
 //
 // Every batch is answered exactly once:
 //
@@ -61,21 +61,21 @@ type proposer struct {
 	stopErr           error        // set when the group stops, and returned for all later requests
 	leaderEpoch       uint64       // increases when this node becomes leader or steps down; entries of earlier epochs are stale
 	leading           bool
-	barrierProposed   bool   // the barrier (the empty first entry of a new leader) has been packed
+	barrierProposed   bool   // this leader has built its first, empty log entry, called the barrier
 	serving           bool   // the barrier is applied: this leader accepts reads and proposes commands
 	term              uint64 // term of the barrier entry
 	paused            bool   // true during a leadership transfer, which stops packing
 	diskStalled       bool   // the disk of the log does not respond
-	fencedByDiskStall bool   // this leader gave up because of its disk, and accepts nothing until resumeLeadership
+	fencedByDiskStall bool   // stepped down because of a disk stall; refuses requests until resumeLeadership
 	emptyInFlight     int    // number of entries in flight that have no commands
 	holdClock         holdclock.Clock
 	hasTimers         bool  // a deadline is pending, so entries must keep advancing the hold clock
-	nextScheduledMs   int64 // wall clock in Unix ms at which an entry is due; 0: none
+	nextScheduledMs   int64 // Unix ms of the next scheduled change, such as a sale opening; 0 if none
 	dedup             usage // usage of the deduplication table
 	load              commitLoad
 
-	transferSince time.Duration // Clock.Monotonic since which a transfer has made Raft refuse entries, or 0
-	retryAt       time.Duration // Clock.Monotonic until which packing backs off after Raft refused an entry
+	transferSince time.Duration // when Raft began refusing entries due to a leadership transfer, or 0
+	retryAt       time.Duration // earliest Clock.Monotonic for the next entry after Raft has refused one
 	drained       chan struct{} // created by pause; closed when no entry is in flight
 
 	wake        chan struct{} // capacity 1: wakes the packing goroutine, because it may be able to pack an entry now
@@ -236,8 +236,8 @@ func (p *proposer) isServing() bool {
 	return p.serving
 }
 
-// servingEpoch returns the current leader epoch. It fails unless this node leads and has applied all entries of earlier
-// terms.
+// servingEpoch returns p.leaderEpoch, a counter by which callers can detect a change of leadership. It fails unless
+// this node leads and has applied all entries of earlier terms.
 func (p *proposer) servingEpoch() (uint64, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -250,7 +250,8 @@ func (p *proposer) servingEpoch() (uint64, error) {
 	return p.leaderEpoch, nil
 }
 
-// pause stops packing for a leadership transfer; queued batches wait. The channel is closed when nothing is in flight.
+// pause stops the building of new log entries before a leadership transfer; batches stay in the queue. The returned
+// channel is closed once all earlier entries have been applied or have failed.
 func (p *proposer) pause() <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -271,16 +272,16 @@ func (p *proposer) resume() {
 	p.notify()
 }
 
-// isFencedByDiskStall reports whether this leader has given up its leadership, although Raft may still consider it the
-// leader.
+// isFencedByDiskStall reports whether this node has stopped acting as leader because its disk stalled. Raft may still
+// consider it the leader.
 func (p *proposer) isFencedByDiskStall() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.fencedByDiskStall
 }
 
-// resumeLeadership allows this node to lead again, unless the disk still does not respond. If it is still Raft's
-// leader, it begins with a barrier entry, as a new leader does.
+// resumeLeadership allows this node to lead again after a disk stall; it has no effect while the stall lasts. If Raft
+// still considers this node the leader, it starts like a newly elected one, by committing an empty entry.
 func (p *proposer) resumeLeadership() {
 	p.mu.Lock()
 	p.fencedByDiskStall = p.diskStalled
@@ -302,8 +303,8 @@ type commitLoad struct {
 	totalLatency time.Duration // time from enqueueing to the reply, summed over all commands
 }
 
-// entryPacked estimates when the commands of an entry were queued: the average command has waited half as long as the
-// oldest.
+// entryPacked records when e was built and estimates when its commands were queued, assuming that the average command
+// has waited half as long as the oldest.
 func (l *commitLoad) entryPacked(now time.Duration, e *entry) {
 	e.queuedAt, e.packedAt = now, now
 	if e.commands > 0 {
@@ -318,9 +319,9 @@ func (l *commitLoad) entryApplied(now time.Duration, e *entry) {
 	l.totalLatency += time.Duration(n) * max(now-e.queuedAt, 0)
 }
 
-// takeLoad returns the number of commands that were applied since the last call, and their average latency. If a
-// command in the queue or in flight has already waited longer than this average, takeLoad returns its waiting time
-// instead, because a blocked commit path completes no commands.
+// takeLoad returns the number of commands applied since the last call, and their average latency. If an unfinished
+// command has already waited longer than that average, its waiting time is returned instead. Otherwise a stuck shard,
+// which finishes no commands, would appear to have no latency.
 func (p *proposer) takeLoad() (commands int, latency time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -11,21 +11,22 @@ import (
 	"github.com/holdfast-db/holdfast/node/admission"
 )
 
-// Once a second the leader of a shard manages the waiting rooms of its events: it commits to the secret of the draw
-// before a waiting room opens, draws the order when joining ends, and calls as many visitors as package admission
-// allows. Waiting rooms and sales open at their scheduled time by themselves, because the state machine requests an
-// entry at that time.
+// This file contains the leader's work for waiting rooms, which it does once a second. Shortly before a waiting room
+// opens, the leader picks the random secret for its lottery. At the cut-off time, it runs the lottery to put the
+// visitors in order. During the sale, it lets visitors into the shop; the admission package computes how many. The
+// state machine itself opens waiting rooms and sales at their scheduled times.
 
 const (
-	// commitSecretBefore is how long before a waiting room opens the leader picks the secret of its random draw and
-	// publishes the secret's hash. From then on the schedule and the randomness beacon cannot be changed.
+	// commitSecretBefore is how far ahead of a waiting room's opening the lottery is prepared. At that point the leader
+	// picks a random secret and publishes its hash, and the lottery's schedule and public source of randomness are
+	// fixed.
 	commitSecretBefore = time.Minute
 	// commandCost is the processing time that each additional command adds to a log entry: see docs/performance.md.
 	commandCost = 2 * time.Microsecond
 )
 
-// These lines do not compile unless both constants are equal: the state machine and the admission controller must
-// agree on who was called recently.
+// Compile-time check that the two RecentCallDivisor constants are equal. The state machine and the admission controller
+// must agree on which visitors count as recently invited into the shop.
 const (
 	_ = uint(fsm.RecentCallDivisor - admission.RecentCallDivisor)
 	_ = uint(admission.RecentCallDivisor - fsm.RecentCallDivisor)
@@ -79,7 +80,7 @@ func (g *group) manageQueues(now time.Duration) {
 	}
 }
 
-// nextQueueCommand returns the command that a queue needs now, or nil.
+// nextQueueCommand returns the next command for an event's waiting room, or nil if there is nothing to do.
 func (g *group) nextQueueCommand(e *fsm.QueuedEvent, elapsed time.Duration, busy float64, selling int) command.Command {
 	wallMs, queue := g.clock.Now().UnixMilli(), &e.Queue
 	switch {
@@ -114,7 +115,8 @@ func isAdmitting(e *fsm.QueuedEvent) bool {
 	return e.Queue.State == holdfast.QueueDrawn && e.Sale == holdfast.SaleOpen
 }
 
-// advanceQueue runs one step of the admission controller.
+// advanceQueue asks the admission controller how many visitors to let into the shop, and returns the command that does
+// so. It returns nil if nobody is waiting or the waiting room is paused.
 func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, busy float64, selling int) command.Command {
 	l := &g.tasks.queues
 	inputs := controllerInputs(e)
@@ -197,7 +199,8 @@ func (g *group) proposeQueueCommands(packed []byte, count int) {
 	g.tasks.queues.pending = answered
 }
 
-// logQueueResults logs refused commands, except those that another leader or a state change made unnecessary.
+// logQueueResults logs a warning for each waiting room command that was refused unexpectedly. Some refusals are normal,
+// for example when the sale was paused after the command was built.
 func (g *group) logQueueResults(r Reply) {
 	if r.Err != nil {
 		return // the next run of manageQueues, on any leader, submits the commands again

@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
-// crowd simulates the visitors in an event's queue. They arrive when they are called, hold two seats after a while, and
-// buy them.
+// crowd simulates the visitors in an event's waiting room. When their turn comes, they enter the shop, browse for a
+// while, and then hold and buy two seats.
 type crowd struct {
 	*cluster
 	t      *testing.T
@@ -25,7 +25,7 @@ type crowd struct {
 	called []sample
 }
 
-// sample is the number of called visitors at an instant.
+// sample records how many visitors had been invited into the shop by a given time.
 type sample struct {
 	at     time.Time
 	served int
@@ -137,7 +137,7 @@ func (c *crowd) live(seconds int) (v fsm.QueueView) {
 	return v
 }
 
-// act takes the next step of a visitor who was called.
+// act performs the next step for a visitor whose turn has come: starting a session, or buying seats.
 func (c *crowd) act(p *person) {
 	c.t.Helper()
 	switch p.step {
@@ -165,7 +165,7 @@ func (c *crowd) act(p *person) {
 	}
 }
 
-// fastest returns the peak and the mean number of visitors called per second between two sample indexes.
+// fastest returns the peak and mean admission rates, in visitors per second, between two indexes of c.called.
 func (c *crowd) fastest(from, to int) (most, mean float64) {
 	rate := func(a, b sample) float64 { return float64(b.served-a.served) / b.at.Sub(a.at).Seconds() }
 	for i := from; i < to; i++ {
@@ -174,7 +174,7 @@ func (c *crowd) fastest(from, to int) (most, mean float64) {
 	return most, rate(c.called[from], c.called[to])
 }
 
-// inOrder checks that no visitor got a session before their queue position was called.
+// inOrder checks that no visitor got a shopping session before their turn.
 func (c *crowd) inOrder(v fsm.QueueView) {
 	c.t.Helper()
 	for i := range c.people {
@@ -248,7 +248,7 @@ func TestFailoverKeepsAdmissionSteady(t *testing.T) {
 	})
 }
 
-// Each leader calls a visitor within two seconds, even if it leads only briefly.
+// Frequent leader changes must not stall the waiting room: each new leader must admit a visitor within two seconds.
 func TestQueueAdvancesUnderEachLeader(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		cr := newCrowd(t, c, 1000, command.QueueRules{CeilingMax: 40}, time.Second, 3*time.Second, 4*time.Second)

@@ -13,10 +13,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
 )
 
-// A linearizable read waits until an entry packed after the read arrived has been applied. Raft's VerifyLeader is not
-// sufficient: a leader that had been paused was seen to answer from a state that a newer leader had already changed.
-// The entry belongs to the term of this leader, so the read also includes all earlier terms. All waiting reads share
-// one entry, with or without commands.
+// To make a read linearizable, the leader builds a new log entry after the read arrives and waits until that entry is
+// applied. This proves that it still leads and has applied all earlier writes. Concurrent reads share one entry. Raft's
+// cheaper VerifyLeader is not enough: with it, a leader whose process had been paused returned outdated data.
 
 // Read calls the callback with the state machine of a shard. The callback must be quick, because it blocks the shard,
 // and must not keep the machine. Unless stale is set, only the leader answers, and the answer includes everything that
@@ -39,7 +38,7 @@ func (n *Node) ReadDirectory(ctx context.Context, stale bool, read func(*directo
 	})
 }
 
-// StateView returns a view of the state of a shard at one index. The caller must release it.
+// StateView returns a frozen, read-only view of a shard's state. The caller must release it.
 func (n *Node) StateView(ctx context.Context, shard holdfast.ShardID, stale bool) (*fsm.StateView, holdfast.LogPosition, error) {
 	return n.ReadWithView(ctx, shard, stale, func(*fsm.Machine) {})
 }

@@ -20,9 +20,10 @@ import (
 	"github.com/holdfast-db/holdfast/node/storage"
 )
 
-// Recover and Restore make a stopped node the only member of its cluster. Others join it later with empty folders. Both
-// start a new restore epoch: the shards take no payments until they are reconciled with the provider, and members with
-// older data cannot vote.
+// This file implements disaster recovery. Recover (from a node's own data) and Restore (from a backup) both turn a
+// stopped node into a one-member cluster, which other nodes then join with empty folders. Both assign a new restore
+// epoch, a number that keeps members with older data from voting. Payments stay suspended until the shards have been
+// reconciled with the payment provider.
 
 // Recovered describes the data of one shard that Recover found on this node.
 type Recovered struct {
@@ -31,10 +32,9 @@ type Recovered struct {
 	Wall  time.Time // when that entry was written
 }
 
-// Recover continues with the data of one node after the majority was lost for good. Everything that the cluster
-// acknowledged after this node's last log entry is lost. Recover changes nothing while another member of the cluster
-// answers, because the majority may still exist. The data of all other members must be deleted. Without acceptLoss it
-// only returns what this node has.
+// Recover rebuilds the cluster from this node's data after a majority of the members is permanently lost. Writes that
+// had not reached this node are lost, and the other members' data must be deleted. Recover fails if another member
+// still answers. If acceptLoss is false, it only reports how far each shard's log reaches.
 func Recover(ctx context.Context, cfg Config, acceptLoss bool) (shards []Recovered, err error) {
 	n, err := openOffline(ctx, cfg, "")
 	if err != nil {
@@ -232,7 +232,7 @@ func (n *Node) appendRestoreEpoch(shard holdfast.ShardID, stores *storage.Shard,
 	})
 }
 
-// restoreKeys stores the keys to personal data, without those of erased people.
+// restoreKeys stores the backup's encryption keys for personal data, except those of buyers whose data was erased.
 func (n *Node) restoreKeys(ctx context.Context, from Restored) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup

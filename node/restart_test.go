@@ -161,8 +161,8 @@ func TestGroupRestartLosesNothing(t *testing.T) {
 	})
 }
 
-// Regression test: a simulation reported that the replicas had no common state, because one member had reopened its
-// shard while it was asked for its state hash (jepsen sim, seed 389).
+// A waiting call of Digest must return an error when the shard's Raft group restarts. In a simulation (jepsen sim, seed
+// 389), such a restart once caused a false report that the replicas had no common state.
 func TestDigestFailsWhenTheGroupRestarts(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		const shard, never = 1, 1 << 40

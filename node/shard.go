@@ -169,10 +169,9 @@ func (g *group) watchLeadership(ctx context.Context) {
 	}
 }
 
-// The Raft library checks for a missing leader at random moments, one to two heartbeat timeouts apart, so a follower
-// may notice only after three heartbeat timeouts. A voter that has not noticed yet refuses its vote, so an election
-// succeeds only when all followers have noticed. This timer makes every follower check as soon as its election
-// timeout has passed.
+// runElectionTimer exists to speed up failover. On its own, the Raft library checks for a missing leader so rarely that
+// a follower may take three heartbeat timeouts to notice. Until then the follower refuses to vote for anyone else, so
+// the slowest follower can hold up the election.
 
 // runElectionTimer makes Raft check for a missing leader once the leader has been silent for 1 to 1.5 heartbeat
 // timeouts. The delay is random, so that the followers do not all become candidates at once and split the vote.
@@ -188,8 +187,8 @@ func (g *group) runElectionTimer(ctx context.Context) {
 	}
 }
 
-// leaderSilence returns for how long a follower has not heard from its leader; 0 if this node is not a follower. Unlike
-// sinceLeaderContact, it counts from the zero time if the node never had a leader.
+// leaderSilence returns the time since this follower last heard from a leader, or 0 if the node is not a follower. If
+// it has never heard from one, the result is very large.
 func (g *group) leaderSilence() time.Duration {
 	if g.raft.State() != raft.Follower {
 		return 0
@@ -197,8 +196,9 @@ func (g *group) leaderSilence() time.Duration {
 	return time.Since(g.raft.LastContact())
 }
 
-// triggerElectionCheck makes Raft check now whether its leader was silent for the heartbeat timeout. Raft does that
-// when the heartbeat timeout is shortened, so this method raises the timeout by a millisecond and then restores it.
+// triggerElectionCheck makes Raft check immediately whether the leader has timed out. The library has no method for
+// this, but it runs the check whenever its heartbeat timeout is shortened. So this method raises the timeout by a
+// millisecond and then restores it.
 func (g *group) triggerElectionCheck() {
 	for _, longer := range []time.Duration{time.Millisecond, 0} {
 		err := g.reloadRaftConfig(func(c *raft.ReloadableConfig) {

@@ -9,12 +9,10 @@ import (
 	"github.com/holdfast-db/holdfast/node/transport"
 )
 
-// A disk that does not respond blocks Raft's main loop, so a leader neither steps down nor transfers its leadership,
-// while its heartbeats continue in another goroutine. Without a watchdog, the followers would wait until the disk
-// responds. The watchdog times the appends to the log. If one takes too long, the leader stops sending to its
-// followers, so that they elect another one (transport.RaftTransport.Muted), and refuses requests
-// (proposer.setDiskStalled). To Raft this looks like a disconnected leader, which is safe. When the disk responds
-// again, the node is a follower, or still the leader.
+// This file replaces a leader whose disk hangs. Raft does not do so itself, because the leader's heartbeats need no
+// disk and keep the followers from starting an election. A watchdog therefore times each log append. If one takes too
+// long, the leader refuses requests (proposer.setDiskStalled) and stops sending messages
+// (transport.RaftTransport.Muted). The followers see a disconnected leader and elect a new one.
 //
 // A leader with a slow disk transfers its leadership if a follower's disk was seen to be much faster
 // (transferIfUnhealthy). If all disks are slow, a transfer would only add the writes of an election.
@@ -44,8 +42,8 @@ func (g *group) diskStalled(stalled bool) {
 	}
 }
 
-// appendDone is called after each append. After a slow one it wakes the leader tasks: they transfer leadership, or
-// resume it if this leader had stepped down.
+// appendDone records the duration of a log append. After a slow append it wakes runLeaderTasks, which may hand
+// leadership to a faster member, or resume leading now that the disk has responded.
 func (g *group) appendDone(took time.Duration) {
 	g.tally.Synced(took)
 	if took >= g.slowAppend() {
@@ -60,8 +58,8 @@ func (g *group) resumeLeadership() {
 	}
 }
 
-// fasterVoters returns the other voters that appended entries much faster than this node, during its last append or
-// later. It returns none unless the disk of this node is slow.
+// fasterVoters returns the other voters whose disks are much faster than this node's, judging by their recent log
+// appends. It returns nil unless this node's last append was slow.
 func (g *group) fasterVoters() []raft.Server {
 	ours := g.stores.LastAppend()
 	if ours.Took() < g.slowAppend() {

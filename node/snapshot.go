@@ -178,8 +178,8 @@ func (g *group) snapshotInstalled(index uint64) {
 	g.lastInstalled.index, g.lastInstalled.at = index, now
 }
 
-// Backup waits until this node has applied the entry at index, and returns an export of the shard's archive. The since
-// argument is passed to Archive.Export.
+// Backup waits until this node has applied the entry at index, and returns an export of the shard's archive. See
+// Archive.Export for the meaning of the "since" parameter.
 func (n *Node) Backup(ctx context.Context, shard holdfast.ShardID, since, index uint64) (*archive.Export, error) {
 	g, err := n.group(shard)
 	if err != nil {
@@ -191,9 +191,9 @@ func (n *Node) Backup(ctx context.Context, shard holdfast.ShardID, since, index 
 	return g.applier.archive.Export(since)
 }
 
-// Digest returns the state hash that this node computed for the HashState command at the given log index. It waits
-// until the hash is ready. NotFound means that there is no such hash, or that newer ones replaced it; the caller should
-// then repeat the command.
+// Digest returns the state hash that this node computed for the HashState command at the given log index, waiting until
+// it is ready. Only recent hashes are kept. If this one is missing, Digest returns an error of kind NotFound, and the
+// caller should submit HashState again.
 func (n *Node) Digest(ctx context.Context, shard holdfast.ShardID, index uint64) ([32]byte, error) {
 	g, err := n.group(shard)
 	if err != nil {

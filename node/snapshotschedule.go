@@ -7,9 +7,9 @@ import (
 
 // This file decides when the next snapshot is due, and how much of the log is kept after it.
 
-// Snapshots are scheduled here, because the Raft library only counts entries, and an entry can contain no command or
-// thousands. A snapshot is due when the log since the last one is as large as that snapshot, so that snapshots never
-// cost more than the log itself. Limits keep a restart short.
+// The Raft library schedules snapshots by counting entries, a poor measure when an entry can have anything from zero to
+// thousands of commands. Here, a snapshot is due once the log has grown by the size of the previous snapshot, or by
+// snapshotBytesMin if that is more. It is due sooner if replaying the log after a restart would take too long.
 const (
 	snapshotBytesMin    = 64 << 20
 	snapshotCommandsMax = 1_000_000 // replaying this many after a restart takes about one CPU second
@@ -30,7 +30,8 @@ const (
 	reinstallWindow = time.Minute
 )
 
-// snapshotSchedule counts applied entries to decide when a snapshot is due. Only the applying goroutine counts.
+// snapshotSchedule decides when a snapshot is due, from the number and size of the log entries applied since the last
+// one.
 type snapshotSchedule struct {
 	mu            sync.Mutex
 	total         entryCounts // everything applied since the node started
@@ -84,7 +85,7 @@ func (t *snapshotSchedule) trailing() uint64 {
 	return min(uint64(max(trailingBytes/average, trailingEntriesMin)), trailingEntriesMax, t.entriesMax/2)
 }
 
-// appliedCounts counts the log entries that were applied so far. A snapshot that is taken now covers them.
+// appliedCounts returns the totals of the entries, commands and bytes applied so far.
 func (t *snapshotSchedule) appliedCounts() entryCounts {
 	t.mu.Lock()
 	defer t.mu.Unlock()

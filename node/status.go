@@ -54,7 +54,7 @@ type ShardStatus struct {
 	Voters, Learners []string // member ids
 	HealthyVoters    []string // leader only: voters that receive its log and have caught up
 	Holds            int      // holds that are active, in payment, or closing
-	Remembered       int      // entries of the deduplication table
+	Remembered       int      // number of command outcomes remembered for retries
 	Halted           string   // why the shard was halted on this node
 	QueuedCommands   int
 	Syncs            uint64 // log syncs since the node started
@@ -73,7 +73,7 @@ type MemberStatus struct {
 	ClientAddress string
 	Reachable     bool
 	WallOffset    time.Duration // the member's wall clock minus this node's
-	Draining      bool          // an operator drains this member, so it should not lead
+	Draining      bool          // true while an operator keeps this member from leading; see Node.Drain
 	Zone          string        // the member's availability zone; see Config.Zone
 }
 
@@ -94,8 +94,8 @@ type Route struct {
 	Clock         holdfast.Clock // hold clock on this node
 }
 
-// Ready reports whether the node can serve requests: it belongs to a cluster, and for every shard it is a serving
-// leader or hears from one.
+// Ready reports whether the node can serve requests. It must belong to a cluster and, for every shard, either be the
+// active leader or be in contact with the leader.
 func (n *Node) Ready() bool {
 	if n.storage.Identity().Cluster == "" || n.storage.Failed() != nil {
 		return false
@@ -114,7 +114,7 @@ func (n *Node) Ready() bool {
 	return true
 }
 
-// leaderlessStart is how long a node waits for a leader after its start, before Started reports true without one.
+// leaderlessStart is the uptime after which Started stops waiting for shards that have no leader.
 const leaderlessStart = 15 * time.Second
 
 // Started reports whether, at some point since startup, the node has caught up on every shard that has a leader. A
@@ -134,13 +134,14 @@ func (n *Node) Started() bool {
 	return true
 }
 
-// ClockSkew returns how far this node's wall clock is ahead of the members' median; 0 if fewer than three answer.
+// ClockSkew returns how far this node's wall clock is ahead of the median of all members' clocks. It returns 0 if fewer
+// than three members are reachable.
 func (n *Node) ClockSkew() time.Duration { return n.peers.Skew() }
 
 // Tally returns a shard's counters. The shard must be one that Status lists.
 func (n *Node) Tally(shard holdfast.ShardID) *tally.Shard { return &n.shards()[shard].tally }
 
-// IsLeader reports whether this node leads a shard and serves it.
+// IsLeader reports whether this node leads the shard and is ready to execute its commands.
 func (n *Node) IsLeader(shard holdfast.ShardID) bool {
 	g, err := n.group(shard)
 	return err == nil && g.proposer.isServing()

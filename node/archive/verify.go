@@ -29,12 +29,13 @@ type Report struct {
 	Commands    uint64 // number of replayed commands
 	Checkpoints int    // saved states that were compared with the replayed one, and were equal
 	Checks      int    // number of times that all invariants were checked
-	Sold        uint64 // sold units at the end
+	Sold        uint64 // seats and other items sold by the end of the replay
 	// StateBytes is the size of the final state as a snapshot.
 	StateBytes int64
 	Digest     [32]byte
 	Gaps       []Gap // where the node received a snapshot instead of entries
-	TornTail   int64 // bytes at the end that are not a complete entry: the node is running, or was killed
+	// TornTail is the size in bytes of a partly written last entry. It can occur if the node is running or was killed.
+	TornTail int64
 }
 
 // Gap is a range without archived entries: the entries after index After, up to index From, are missing. The replay
@@ -45,7 +46,7 @@ type Gap struct{ After, From uint64 }
 // Verify mean that the archive could not be checked.
 type VerifyError struct {
 	Index uint64 // index of the offending entry, or of the last entry before the damage
-	// Slot is the position of the command in the entry; -1 if the clock or the entry itself is wrong.
+	// Slot is the position of the offending command in the entry, or -1 if no single command is at fault.
 	Slot   int
 	Broken []string // the violated invariants, as text
 }
@@ -63,9 +64,9 @@ func damagedError(after uint64, format string, args ...any) error {
 	return &VerifyError{Index: after, Slot: -1, Broken: []string{fmt.Sprintf(format, args...)}}
 }
 
-// checkInterval is the number of commands between two full checks of the invariants. An entry without commands counts
-// as one. A check of a million units takes about as long as the replay of this many commands. The entries in between
-// are kept in memory, to find the first violation.
+// checkInterval is the number of commands between two full checks of the invariants; an empty entry counts as one
+// command. At this interval, a shard with a million seats takes about as long to check as to replay. The entries since
+// the last check stay in memory, so that locateViolation can replay them.
 const checkInterval = 1 << 18
 
 // Find lists the archives in a node's folder.
@@ -77,9 +78,9 @@ func Find(path string) ([]string, error) {
 	return found, err
 }
 
-// Verify replays an archive, or one segment of it, and checks all invariants. It needs no node and no network, and
-// changes nothing. A single segment is replayed from the checkpoint within it, unless it is the first segment. progress
-// may be nil; it is called after each segment.
+// Verify replays archived log entries and checks all invariants. It works offline and changes nothing. path is an
+// archive folder or one segment (a file of consecutive entries). Unless that segment is the start of the log, its
+// replay begins at a checkpoint, a saved copy of the state. If progress is not nil, it is called after each segment.
 func Verify(path string, progress func(Report)) (Report, error) {
 	st, err := os.Stat(path)
 	if err != nil {
@@ -145,7 +146,7 @@ func listArchive(dir disk.Dir) (files archiveFiles, err error) {
 	return files, err
 }
 
-// VerifyDir verifies the archive in a folder, or only one of its segments.
+// VerifyDir verifies the archive in dir. To verify a single segment, pass its file name as the second argument.
 func VerifyDir(dir disk.Dir, only string, progress func(Report)) (Report, error) {
 	v, err := newVerifier(dir, only)
 	if err != nil {
@@ -201,14 +202,15 @@ func (v *verifier) finish() error {
 	if n == 0 || v.files.checkpoints[n-1] <= v.machine.Index() {
 		return nil
 	}
-	// Entries are synced before a later checkpoint is written, so a torn tail here means damage, not a crash.
+	// A checkpoint is written only after the entries before it have been synced. An incomplete entry before a
+	// checkpoint therefore means that the file is damaged; a crash cannot explain it.
 	if v.report.TornTail > 0 {
 		return damagedError(v.machine.Index(), "the checkpoint at entry %d exists, but the entries before it are damaged", v.files.checkpoints[n-1])
 	}
 	return v.skipTo(v.files.checkpoints[n-1])
 }
 
-// skipTo continues with a checkpoint after a gap in the entries.
+// skipTo records a gap in the archived entries and loads the checkpoint that follows the gap.
 func (v *verifier) skipTo(checkpoint uint64) error {
 	v.report.Gaps = append(v.report.Gaps, Gap{After: v.machine.Index(), From: checkpoint})
 	return v.loadCheckpoint(checkpoint)
@@ -219,7 +221,7 @@ func (v *verifier) summary() Report {
 	return v.report
 }
 
-// replaySegment replays one segment.
+// replaySegment applies the entries of one segment file, which is identified by the index preceding its first entry.
 func (v *verifier) replaySegment(before uint64, isLast bool) error {
 	name := segmentName(before)
 	f, err := v.dir.Open(name)

@@ -13,8 +13,8 @@ import (
 	"strings"
 )
 
-// A checksummed file is written once and never changed: a snapshot, or a checkpoint of an archive. It gets its name
-// when it is complete and durable, and ends with the CRC-32C of everything before.
+// Snapshots and archive checkpoints are stored as checksummed files, which end with the CRC-32C of their content. Such
+// a file is written under a temporary name, renamed once it is complete and synced, and never changed again.
 
 const (
 	// SyncBytes is how much of a large file is written between syncs. A sync of 4 MiB takes a few ms. One sync of the

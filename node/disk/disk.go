@@ -14,18 +14,19 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Disk holds everything that must survive the process. Identity, votes, snapshots, archives and the space monitor use
-// only this interface, so that production and simulation run the same code.
+// Disk is a node's persistent storage. The node accesses its files only through this interface, so that the same code
+// runs on real and simulated disks.
 type Disk interface {
 	// Dir opens a folder, and creates it if it does not exist. "" is the top folder; parts of a name are separated by
 	// "/".
 	Dir(name string) (Dir, error)
-	// Raft opens the Raft log of one shard in the folder name. If there is none, it creates one if create is set;
-	// otherwise the error satisfies errors.Is(err, fs.ErrNotExist).
+	// Raft opens a shard's Raft log in the named folder. A missing log is created if create is true; otherwise Raft
+	// returns an error that wraps fs.ErrNotExist.
 	Raft(name string, create bool) (RaftStore, error)
 	// Free returns the number of bytes that can still be written.
 	Free() (uint64, error)
-	// Reserve sets bytes aside that nothing else can use; 0 releases them. A reservation survives restarts.
+	// Reserve sets aside the given amount of disk space for emergencies; Reserve(0) frees it. The reservation survives
+	// restarts.
 	Reserve(bytes uint64) error
 	Close() error
 }
@@ -35,7 +36,7 @@ type Disk interface {
 type RaftStore interface {
 	raft.LogStore
 	raft.StableStore
-	// SyncsPerChange returns how many syncs one change takes.
+	// SyncsPerChange returns how many disk syncs the store performs for one write, such as an append.
 	SyncsPerChange() int
 	Close() error
 }

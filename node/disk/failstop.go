@@ -6,9 +6,9 @@ import (
 	"sync"
 )
 
-// FailStop stops a member at the first write error of its disk. After a failed sync Linux drops the pages and reports
-// success for the next sync; to go on would acknowledge data that is lost. So the first error is final for every store
-// of the member. The owner ends the process, and the restart reads what is really on disk.
+// FailStop makes all of a node's disk writes fail once one of them has failed. Continuing would be unsafe: after a
+// failed sync, Linux discards the unwritten data but lets the next sync succeed, so the node could acknowledge lost
+// data. The process should exit when Fatal is called, and read what is really on disk after a restart.
 type FailStop struct {
 	Fatal func(error) // called with the first error, once, in its own goroutine
 
@@ -34,7 +34,8 @@ func (l *FailStop) Failed() error {
 	return l.err
 }
 
-// Run calls f unless the member has stopped, and stops the member if f fails.
+// Run performs the disk write f and passes any error to Fail. After an earlier failure, it returns that error without
+// calling f.
 func (l *FailStop) Run(f func() error) error {
 	if err := l.Failed(); err != nil {
 		return err
@@ -64,8 +65,8 @@ func (d failStopDir) Rename(from, to string) error {
 	return d.failStop.Run(func() error { return d.Dir.Rename(from, to) })
 }
 
-// Remove returns fs.ErrNotExist without stopping the member, because two snapshots may finish at the same time and
-// remove the same old file.
+// Remove deletes a file. If the file is missing, it returns the error but does not stop the node, because two snapshots
+// that finish at the same time may both try to delete the same old file.
 func (d failStopDir) Remove(name string) error {
 	if err := d.failStop.Failed(); err != nil {
 		return err

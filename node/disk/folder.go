@@ -168,7 +168,8 @@ func (d *folder) Free() (uint64, error) {
 	return st.Bavail * uint64(st.Bsize), nil
 }
 
-// Reserve keeps a ballast file of this size. It is filled with zeros, because a sparse file would not reserve space.
+// Reserve occupies disk space with a placeholder, the ballast file, or deletes that file if bytes is 0. The file is
+// filled with zeros, because a sparse file would take up no space.
 func (d *folder) Reserve(bytes uint64) error {
 	path := filepath.Join(d.path, ballastFile)
 	if bytes == 0 {
@@ -251,9 +252,9 @@ func (f osFile) Size() (int64, error) {
 	return st.Size(), nil
 }
 
-// makeDir creates a folder and its parents durably. An existing folder may have been created by a process that was
-// killed before the sync, so its parent is synced too. If this process is not allowed to sync the parent, it did not
-// create the folder, and needs no sync.
+// makeDir creates a folder and any missing parents, and syncs them so that they survive a power failure. It syncs the
+// parent even if the folder exists, because an earlier run may have been killed between creating and syncing. In that
+// case a parent that cannot be synced, such as a read-only one, is not an error.
 func makeDir(path string) error {
 	parent := filepath.Dir(path)
 	if _, err := os.Stat(path); err == nil {

@@ -84,8 +84,8 @@ func openLog(dir string, bolt boltStore, has, want LogStore) (RaftStore, error) 
 	return bolt, os.RemoveAll(segments)
 }
 
-// convert copies a log into an empty store, and then renames the bbolt file. If the log has a gap, the entries before
-// it are left out: a snapshot covers them.
+// convert copies a Raft log into the empty store of the other engine. It then renames the bbolt file, whose name
+// records which engine is in use. Entries before a gap in the log are not copied, because a snapshot covers them.
 func convert(dir string, from, to raft.LogStore, oldName, newName string) error {
 	last, err := from.LastIndex()
 	if err != nil {

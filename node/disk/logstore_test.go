@@ -93,7 +93,8 @@ func TestLogContinuesAfterAFullSegment(t *testing.T) {
 		before, err := log.Get(key)
 		disktest.Must(t, err)
 		disktest.Must(t, log.StoreLog(&raft.Log{Index: 1, Data: make([]byte, 16<<20)}))
-		// This empty deletion waits until raft-wal has started the next segment. The two lines after it undo that step.
+		// DeleteRange(0, 0) deletes nothing, but waits until raft-wal has started a new segment file. Then simulate the
+		// crash by restoring the old segment list and removing the new file.
 		disktest.Must(t, log.DeleteRange(0, 0))
 		disktest.Must(t, log.Set(key, before))
 		disktest.Must(t, os.Remove(filepath.Join(dir, "shard-1", "wal", "00000000000000000002-0000000000000001.wal")))

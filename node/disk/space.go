@@ -6,14 +6,14 @@ import (
 	"time"
 )
 
-// A node must refuse new holds before its disk fills up, because it has to exit if Raft cannot save its term. Below the
-// headroom the node refuses new holds but still accepts payments and releases, which write little. If the free space
-// shrinks further, the node deletes its ballast file, so that an operator has time to react.
+// A node has to exit if its disk is too full for Raft to write, so it protects itself in two steps. When free space
+// falls below a threshold, the headroom, it refuses new holds but still accepts payments and releases. If space keeps
+// shrinking, it deletes the ballast, a file that exists only to reserve space, which gives an operator time to react.
 const (
 	// HeadroomDefault is the free space below which new holds are refused.
 	HeadroomDefault = 256 << 20
-	// The size of the ballast file is 1/ballastShare of the headroom. It is deleted when less than half of its own size
-	// is free.
+	// The ballast file takes up 1/ballastShare of the headroom. It is deleted when free disk space falls below half the
+	// file's size.
 	ballastShare = 4
 
 	spaceCheckInterval = time.Second
@@ -41,7 +41,8 @@ func MonitorSpace(disk Disk, bytes uint64, log *slog.Logger) (*SpaceMonitor, err
 	if err != nil {
 		return nil, err
 	}
-	// If there is no room to create a ballast file, assume that an earlier run left one, so that it can be deleted.
+	// With little free space, no ballast file is created now, but an earlier run may have left one. Assume that it
+	// exists, so that checkFreeSpace deletes it if space runs out.
 	h.ballast = free <= h.ballastThreshold()
 	if err := h.checkFreeSpace(); err != nil {
 		return nil, err

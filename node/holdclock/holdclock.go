@@ -34,9 +34,9 @@ func (s *Clock) Next(now time.Duration) uint32 {
 // Since returns the elapsed time that has not been added to the hold clock yet.
 func (s *Clock) Since(now time.Duration) time.Duration { return max(now-s.advancedTo, 0) }
 
-// ValidDelta returns step, an entry's clock delta, if the entry was built (packed) and appended to the log (taken) in
-// the same Raft term. Otherwise it returns zero: this node lost and regained leadership in between, so another leader
-// may have counted the same time.
+// ValidDelta returns the time by which an entry may advance the hold clock. Its arguments are the measured time, the
+// Raft term in which the entry was built, and the term in which it was appended to the log. If the terms differ, the
+// result is zero, because another leader may have counted the same time in between.
 func ValidDelta(step uint32, packed, taken uint64) uint32 {
 	if packed != taken {
 		return 0

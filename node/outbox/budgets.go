@@ -7,10 +7,9 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Budgets distribute the rate limits of payment providers among all workers and frontends of the cluster, with one
-// payment.RateBudget for each account. They exist only in the memory of one node: the leader of the directory, which
-// is shard 0, the Raft group that knows which shard has which event. A new leader starts with empty budgets, so that
-// no permit is granted twice.
+// Budgets shares out each payment account's rate limit among all workers and frontends, as permits for one call each.
+// Only the leader of shard 0 keeps budgets, and only in memory. A new leader starts with no permits saved up, because
+// the previous leader may just have granted them.
 //
 // The zero value is ready to use. It is not safe for concurrent use.
 type Budgets struct{ accounts map[string]*account }

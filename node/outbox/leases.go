@@ -9,10 +9,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 )
 
-// Leases record which settlement worker executes which effect of a shard, and until when. They exist only in the memory
-// of the shard's leader; the next leader starts without leases. That is safe, because an effect may be executed more
-// than once: the provider recognizes the repeated idempotency key, and the log accepts only one result. Leases only
-// avoid duplicate work.
+// Leases keeps two workers from executing the same effect (a job such as a capture or refund), by reserving it for one
+// worker for a limited time. Leases live only in the leader's memory, so an effect may run twice after a failover. That
+// is safe: the payment provider recognizes the repeated idempotency key, and the shard records only one result.
 //
 // The zero value is ready to use. It is not safe for concurrent use.
 type Leases struct {
@@ -58,7 +57,7 @@ const (
 	workersMax = 1024
 )
 
-// Available returns how many of the wanted effects a worker can get now.
+// Available returns how many new leases can be granted now, up to the requested number.
 func (l *Leases) Available(now time.Duration, want int) int {
 	l.sweep(now)
 	return max(min(want, LeasesPerCallMax, LeasesMax-len(l.held)), 0)
@@ -135,14 +134,14 @@ func (l *Leases) sweep(now time.Duration) {
 	}
 }
 
-// searchMax limits how many due effects one search visits, including leased ones and those for other workers, because
-// the shard is blocked during the search (a few hundred microseconds). The drawback: if one account has no workers and
-// more due effects than this, the effects of the shard's other accounts may have to wait.
+// searchMax limits how many pending effects one call of Due examines, because the shard is blocked meanwhile. Effects
+// that Due skips count too. A larger backlog for a payment account without workers can therefore delay the effects of
+// other accounts.
 const searchMax = 4 * LeasesMax
 
-// Due releases the effects that the worker has finished, and leases to it the most urgent due effects that it can
-// execute. If a newer query from the same worker has already arrived, q is ignored, because q.InProgress is out of
-// date.
+// Due leases the most urgent effects (such as captures and refunds) to the worker that sent q, and returns them. It
+// first ends that worker's leases on effects missing from q.InProgress. If a newer query from the same worker has
+// already arrived, q is out of date and is ignored.
 func (l *Leases) Due(m *fsm.Machine, now time.Duration, q Query) (given []fsm.EffectView) {
 	if !l.latest(now, q) {
 		return nil

@@ -13,9 +13,9 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// keyFiles stores the keys on disk, in the folder persons. Keys are appended to segments of bounded size; erased holds
-// are appended to one file. To erase a hold, its segments are rewritten without its keys. A bbolt file would not do:
-// bbolt leaves deleted data in free pages, so that the whole file would have to be copied.
+// keyFiles stores the encryption keys in the folder "persons". Keys are appended to small files called segments. To
+// erase a hold's personal data, its id is appended to the file "forgotten", and the affected segments are rewritten
+// without its keys. bbolt is unsuitable here, because it leaves deleted data in its free pages. The file formats are:
 //
 //	segment:   "HFKEYS02", then for each key  event uint32 | hold [16] | salt [8] | wrapped [64] | crc32c
 //	forgotten: "HFGONE02", then for each hold  hold [16] | crc32c
@@ -67,8 +67,8 @@ func readKey(b []byte) (k holdfast.PersonKey) {
 	return k
 }
 
-// appendChecksum appends the checksum of the record b[at:] to b. start is the file offset of the write that will
-// contain the record.
+// appendChecksum appends the checksum of the record b[at:] to b. The checksum also covers start, the file offset at
+// which b will be written.
 func appendChecksum(b []byte, at, start int) []byte {
 	return binary.LittleEndian.AppendUint32(b, recordChecksum(b[at:], start))
 }
@@ -285,8 +285,9 @@ func (f *keyFiles) addErased(holds []holdfast.HoldID) error {
 	return f.erased.Sync()
 }
 
-// rewriteSegment replaces a segment with a copy that lacks the keys of erased holds. The replacement is atomic and
-// cannot be torn, so each record is checksummed as a separate write, which makes corruption detectable.
+// rewriteSegment atomically replaces a segment file with a copy that omits the keys of erased holds. Each record is
+// checksummed as if it had been written separately, so that splitRecords does not mistake later corruption for one
+// large interrupted write.
 func (f *keyFiles) rewriteSegment(number uint32, index *keyIndex) error {
 	name, kept := segmentFileName(number), []byte(keyMagic)
 	err := readSegment(f.dir, name, func(record []byte) {

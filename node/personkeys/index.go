@@ -8,9 +8,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// keyIndex holds the keys to personal data in memory: a set of keys that never change, and a set of erased holds. Both
-// sets only grow, and an erased hold hides its keys regardless of the order in which they arrive. So members that have
-// received the same records hold the same data, without consensus, and the keys can stay outside the Raft log.
+// keyIndex is the in-memory index of the encryption keys for personal data. It has two kinds of records: keys, which
+// never change, and erasures, which cancel all past and future keys of a hold. The order in which records arrive does
+// not affect the result, so members can replicate them without Raft.
 type keyIndex struct {
 	mu     sync.Mutex
 	heads  map[holdfast.HoldID]int32 // the slot of a hold's newest key

@@ -1,7 +1,7 @@
-// Package personkeys keeps the keys to buyers' personal data. The data itself is encrypted in the Raft log; to erase a
-// buyer means to destroy the keys on every member. The keys are outside the log, because data cannot be erased from it.
-// keyIndex explains why they need no consensus, keyFiles describes the files, and sync.go the exchange between members.
-// holdfast.PersonKey describes a key.
+// Package personkeys stores the encryption keys (holdfast.PersonKey) for buyers' personal data. The encrypted data is
+// in the Raft log, from which it cannot be deleted. The keys are kept outside the log, so that destroying them on every
+// member erases the data. See keyIndex for why the keys need no consensus, keyFiles for the file format, and sync.go
+// for replication.
 package personkeys
 
 import (
@@ -46,7 +46,7 @@ const (
 type Config struct {
 	Disk     disk.Disk
 	FailStop *disk.FailStop // stops the node at the first write error
-	Low      func() bool    // reports that the disk is nearly full; new keys are refused then
+	Low      func() bool    // reports whether the disk is nearly full, in which case new keys are refused
 	Log      *slog.Logger
 }
 

@@ -12,9 +12,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Anti-entropy between members. Each member asks the others in turn and sends the digests of its buckets; the other
-// member answers with its records in the buckets that differ. Both sets only grow, so members that can reach each other
-// converge, and a member that was offline learns about erasures when it returns.
+// This file replicates keys and erasures between members. The records are divided into buckets by hash. Each member
+// regularly sends a digest of every bucket to the others, which reply with their records from the buckets that differ.
+// In this way, even a member that was offline eventually learns of every key and erasure. The message formats are:
 //
 //	request:  from uint16 | digests [1024] uint64
 //	answer:   next uint16 | more uint8 | erased uint32 | keys uint32 | holds | keys

@@ -122,9 +122,8 @@ func (c *conn) read(b []byte) (n int, changed <-chan struct{}, arrival <-chan ti
 	return 0, c.wait(), c.arrival.C, nil
 }
 
-// ended reports whether a reader would see the end of the stream. A writer must not learn earlier than a reader that
-// the other end was closed: gRPC would reopen a stream again and again on a connection that only its writer knows to be
-// broken, and virtual time would stop.
+// ended reports whether the peer's end-of-stream marker has arrived. Writes must not fail before then: if writes failed
+// while reads still saw an open connection, gRPC would retry in a busy loop, and virtual time would never advance.
 func (c *conn) ended() bool {
 	n := len(c.arriving)
 	return n > 0 && c.arriving[n-1].data == nil && time.Until(c.arriving[n-1].at) <= 0 && !c.cut()

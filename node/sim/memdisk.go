@@ -83,7 +83,8 @@ func (d *Disk) SetFaults(f Faults) {
 	d.faults = f
 }
 
-// Mount gives the disk to a new process. The previous process loses it, as in a crash.
+// Mount returns a handle to the disk for a new simulated process. It first calls Crash, which invalidates older
+// handles.
 func (d *Disk) Mount() disk.Disk {
 	d.Crash()
 	d.mu.Lock()
@@ -91,7 +92,7 @@ func (d *Disk) Mount() disk.Disk {
 	return &mount{d, d.mounted}
 }
 
-// Crash takes the disk away from its process. Unsynced data is lost.
+// Crash discards unsynced data and makes all existing mounts of the disk fail.
 func (d *Disk) Crash() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -99,9 +100,8 @@ func (d *Disk) Crash() {
 	d.dirs, d.rafts = d.afterCrash()
 }
 
-// PowerOff returns the disk as it would be after a crash now. The current process keeps the old disk, which works
-// without faults from now on, so that it can be stopped cleanly. (A process that sees disk errors ends itself, which
-// would end the test.)
+// PowerOff returns a copy of the disk with the data that would survive a power failure now. The running node keeps the
+// original, with its faults cleared, so that the test can shut the node down without disk errors.
 func (d *Disk) PowerOff() *Disk {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -131,7 +131,7 @@ func (d *Disk) Wipe() {
 	d.dirs, d.rafts, d.reserved = map[string]*dir{}, map[string]*raftLog{}, 0
 }
 
-// Fill sets the number of free bytes.
+// Fill adjusts the disk's capacity so that exactly the given number of bytes is free.
 func (d *Disk) Fill(free uint64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

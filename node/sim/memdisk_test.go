@@ -173,7 +173,7 @@ func TestARaftLogIsDurableWhenItAnswers(t *testing.T) {
 	})
 }
 
-// Simulations inject LoseSyncs and rely on it causing visible data loss.
+// With the LoseSyncs fault, a crash must lose even synced data. The simulations that inject this fault depend on that.
 func TestLostSyncIsDetected(t *testing.T) {
 	d := sim.NewDisk(1, 1<<20)
 	d.SetFaults(sim.Faults{LoseSyncs: true})
@@ -208,8 +208,8 @@ func TestFilesAreListed(t *testing.T) {
 	}
 }
 
-// Just before a sync the file is not durable, just after it is. The crashed process can continue without errors, but
-// its writes are lost.
+// A hook cuts the power just before or just after a sync; the data must survive only in the second case. The old
+// process sees no errors, but its later writes are lost.
 func TestAHookCrashesAtAStep(t *testing.T) {
 	for _, done := range []bool{false, true} {
 		d := sim.NewDisk(1, 1<<20)

@@ -16,13 +16,14 @@ import (
 
 // Identity is the content of node.json, in the node's folder.
 type Identity struct {
-	// ID is the node's name plus a random suffix, generated when the folder is created. A new folder makes a new node:
-	// a voter that lost its log must not vote, because it no longer knows which entries it acknowledged.
+	// ID is the node's name plus a random suffix, generated when the data folder is created. A node that loses its
+	// folder thus gets a new ID. This keeps it from voting as its former self without the log entries that it had
+	// acknowledged.
 	ID string `json:"id"`
 	// Cluster is the cluster of the node; empty until it has created or found one.
 	Cluster string `json:"cluster"`
 	Shards  int    `json:"shards"`
-	// Founders is the first Raft configuration, on the member that bootstraps the groups; empty on all others.
+	// Founders lists the cluster's initial members. It is set only on the member that created the cluster.
 	Founders []Member `json:"founders,omitempty"`
 	// RestoreEpoch is when the cluster was last restored or recovered, in Unix seconds; 0: never. A member with an
 	// earlier epoch has data from before that restore.
@@ -31,7 +32,8 @@ type Identity struct {
 	Version uint8 `json:"version,omitempty"`
 	// Left is true if an operator has removed the node from the cluster.
 	Left bool `json:"left,omitempty"`
-	// Stores lists the shards with a store on this node. If one of them is missing later, that is an error.
+	// Stores lists the shards whose Raft logs this node has created, so that a lost log is reported as an error instead
+	// of being recreated empty.
 	Stores []holdfast.ShardID `json:"stores,omitempty"`
 }
 

@@ -57,8 +57,8 @@ func (c *logCache) StoreLogs(entries []*raft.Log) error {
 
 func (c *logCache) DeleteRange(first, last uint64) error {
 	c.mu.Lock()
-	// Drop the whole cache if the range overlaps it. This is rare: head truncation seldom reaches the cached entries,
-	// and tail truncation seldom happens.
+	// Drop the whole cache if the deleted range overlaps it. This is rare, because Raft mostly deletes old entries and
+	// the cache has only the newest.
 	if n := len(c.tail); n > 0 && last >= c.tail[0].Index && first <= c.tail[n-1].Index {
 		c.tail, c.bytes = nil, 0
 	}

@@ -64,8 +64,9 @@ func (s *logStore) StoreLogs(entries []*raft.Log) error {
 	})
 }
 
-// DeleteRange removes the entries first to last in small steps, so that appends can run in between. The head of a log
-// is removed in ascending order, with pauses, and the tail in descending order, so that a crash never leaves a gap.
+// DeleteRange removes the entries from first to last. If the store is slow at deleting, it works in small steps so that
+// appends can run in between. The steps start at the edge of the log and move inwards, so that a crash never leaves a
+// gap.
 func (s *logStore) DeleteRange(first, last uint64) error {
 	if _, atOnce := s.inner.(interface{ DeletesAtOnce() }); atOnce {
 		return s.commit("truncate the log", func() error { return s.inner.DeleteRange(first, last) })

@@ -79,7 +79,8 @@ func TestFirstWriteErrorStopsAllStores(t *testing.T) {
 	}
 }
 
-// hashicorp/raft#661: the Raft library saves a vote in two steps, and a crash may come between them.
+// The Raft library saves a vote's term and candidate in two separate calls (hashicorp/raft#661). A crash between them
+// must leave the previous vote intact.
 func TestVoteIsSavedAtomically(t *testing.T) {
 	disk := sim.NewDisk(1, 1<<32)
 	vote := func(s raft.StableStore) (uint64, string) {

@@ -6,10 +6,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// RepairLog removes log entries that the newest snapshot invalidates, and reports whether there were any. If the log's
-// entry at the snapshot's last index has another term, the whole log is removed: its later entries were never
-// committed, and the snapshot covers the earlier ones. If the log has a gap at that index, the Raft library installed
-// the snapshot and kept older entries (hashicorp/raft#697): these are removed.
+// RepairLog removes log entries that conflict with the newest snapshot (hashicorp/raft#697), and reports whether it
+// removed any. It looks up the snapshot's last index in the log. If the entry there has a different term, the log has
+// diverged from the leader's and is removed entirely. If the log has a gap there, only the entries before the gap are
+// removed.
 func (s *Shard) RepairLog() (removed bool, err error) {
 	metas, err := s.Snapshots.List()
 	if err != nil || len(metas) == 0 {

@@ -19,8 +19,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// snapshotStore keeps Raft's snapshots, one checksummed file each. The Raft library's own store syncs a large snapshot
-// at once, which delays the log's syncs on the same disk, and it does not run on a simulated disk.
+// snapshotStore keeps each Raft snapshot in a checksummed file. It replaces the Raft library's store, which cannot use
+// a simulated disk, and which delays log writes by flushing a whole snapshot in one large sync. The file format is:
 //
 //	magic [8] | header length uint32 | header: raft.SnapshotMeta as JSON | state …
 type snapshotStore struct {

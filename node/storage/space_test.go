@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/storage"
 )
 
-// While the disk fills up, the node first reports low space, then releases the ballast file, and only then do writes
-// fail.
+// As the disk fills up, the node must first report low space and then free its emergency reserve, the ballast file.
+// Writes may fail only after that.
 func TestFullDiskRefusesHoldsBeforeRaftStops(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const headroom = 40 << 20

@@ -12,10 +12,10 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// The Raft library saves a vote with two writes: first the term, then the candidate. After a crash in between, the node
-// believes that it voted in the new term for the candidate of an older one, and grants that candidate its vote without
-// comparing the logs (hashicorp/raft#661). stableStore delays the term until the candidate is known and saves both in
-// one transaction. The vote is only answered after that, so the delay is safe.
+// stableStore saves Raft votes atomically. The library writes a vote's term and candidate separately, so a crash could
+// pair the new term with an old candidate, who would then get a vote unchecked (hashicorp/raft#661). stableStore keeps
+// the term in memory until the candidate arrives, and writes both together. This is safe because Raft sends its vote
+// only after both calls.
 type stableStore struct {
 	inner disk.RaftStore
 	log   *logStore // counts changes and stops the node at the first error
@@ -109,9 +109,9 @@ func (s *Shard) RaftStableStore(opened *atomic.Bool) raft.StableStore {
 	return failFastStableStore{s.Stable, opened}
 }
 
-// failFastStableStore ends the calling goroutine when a write fails. If it returned the error, the Raft library would
-// panic and end the process without a clear reason. The caller is Raft's main loop or a transport goroutine, and both
-// clean up in deferred calls. Nothing is acknowledged after that, and FailStop stops the node.
+// failFastStableStore ends the calling goroutine when a write fails, because the Raft library would panic on the error
+// and hide the cause. Raft's goroutines clean up in deferred calls, so ending them is safe. The failed write is never
+// acknowledged, and disk.FailStop stops the node with a clear error.
 type failFastStableStore struct {
 	raft.StableStore
 	// Until raftOpened is set, a failed write returns its error instead of ending the goroutine.

@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// Store is everything that a node keeps on its disk. No mutex is held while the disk works: virtual time does not
-// pass in a synctest bubble while a goroutine waits for a mutex, so a simulated disk would never finish.
+// Store manages everything that a node keeps on disk. It never holds a mutex during disk I/O, because that could hang
+// tests: simulated disks sleep in virtual time, which stands still while any goroutine waits for a mutex.
 type Store struct {
 	disk     disk.Disk
 	top      disk.Dir
@@ -166,9 +166,9 @@ func (s *Store) openFiles(shard holdfast.ShardID, under disk.RaftStore) (*Shard,
 	}, nil
 }
 
-// openRaft opens the log of a shard and verifies that it belongs to this node. The first time it creates the store,
-// writes the owner into it, and lists it in node.json, in this order. A crash in between leaves a store that is empty
-// and not listed. A store that is not listed but not empty was copied there by an operator.
+// openRaft opens a shard's Raft log and verifies that it belongs to this node. On first use it creates the log, records
+// the owner in it, and then lists it in node.json. A crash can therefore leave an unlisted log, but only an empty one.
+// An unlisted log with entries must have been copied from elsewhere.
 func (s *Store) openRaft(shard holdfast.ShardID) (disk.RaftStore, error) {
 	id := s.Identity()
 	known := slices.Contains(id.Stores, shard)
@@ -231,8 +231,8 @@ func (s *Store) Disk() disk.Disk { return s.disk }
 // FailStop returns the guard that stops the node at the first write error.
 func (s *Store) FailStop() *disk.FailStop { return s.failStop }
 
-// Watch installs a watchdog for log appends. throttled reports whether head truncation may be slowed down. Call it
-// before Raft starts.
+// Watch installs a watchdog for log appends, and must be called before Raft starts. While the throttled callback
+// returns true, old entries are deleted slowly to leave the disk free for appends.
 func (s *Shard) Watch(w AppendWatchdog, throttled func() bool) {
 	s.log.watchdog.AppendWatchdog, s.log.throttled = w, throttled
 }

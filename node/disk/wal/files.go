@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
 )
 
-// files is raft-wal's file system, with files that only their owner can read and that are cheaper to sync.
+// files wraps raft-wal's file system layer to create files that are private to their owner and faster to sync.
 type files struct{ *walfs.FS }
 
 // Create creates an empty file and makes its name durable. It replaces any file left behind by an interrupted Open.
@@ -45,8 +45,8 @@ type file struct {
 	zeroed int64 // offset up to which the file has been pre-filled with zeros
 }
 
-// zeros are written ahead of small appends. The next appends then overwrite existing blocks, and their syncs need not
-// wait for the file system's journal. fallocate does not have this effect.
+// zeros is used to extend the file ahead of small appends. Those appends then overwrite existing blocks, so syncing
+// them does not wait for the file system's journal. Preallocating with fallocate would not avoid that wait.
 var zeros [256 << 10]byte
 
 func (f *file) WriteAt(b []byte, at int64) (int, error) {

@@ -17,7 +17,7 @@ import (
 type segmentList struct {
 	store   raft.StableStore
 	filer   *segment.Filer
-	reached uint64 // the log must reach at least this index; read from Log.mark
+	reached uint64 // last index known to be durable (see Log.mark); a shorter log has lost entries
 }
 
 var segmentsKey = []byte("Segments")
@@ -40,9 +40,9 @@ func (s *segmentList) GetStable(key []byte) ([]byte, error) { return s.store.Get
 func (s *segmentList) SetStable(key, value []byte) error    { return s.store.Set(key, value) }
 func (s *segmentList) Close() error                         { return nil }
 
-// Load replaces the last segment with a synced copy of its entries and returns the segment list. The copy is needed
-// because the old file may contain unsynced data or a torn append. It may also be full, if the process ended before
-// raft-wal had begun the next one; raft-wal would then refuse every append.
+// Load returns the list of segment files when the log is opened. It first copies the complete entries of the last
+// segment into a new, synced file. After a crash, the old file may be unsynced or end in a partial write. It may also
+// be full, which would make raft-wal refuse every append.
 func (s *segmentList) Load(string) (state types.PersistentState, err error) {
 	value, err := s.store.Get(segmentsKey)
 	if err == nil {

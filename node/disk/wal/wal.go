@@ -32,8 +32,8 @@ type Log struct {
 	mark *os.File
 }
 
-// Open opens the log in an existing folder. meta stores the list of its files; if it has none, the log is empty. Open
-// fails if acknowledged entries are missing.
+// Open opens the log in an existing folder. The list of the log's files is kept in meta; without such a list, the log
+// starts empty. Open fails if acknowledged entries are missing.
 func Open(dir string, meta raft.StableStore) (*Log, error) {
 	mark, err := os.OpenFile(filepath.Join(dir, "last-index"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
@@ -85,8 +85,8 @@ func (l *Log) GetLog(index uint64, out *raft.Log) error {
 
 func (l *Log) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
 
-// StoreLogs appends consecutive entries. After Raft has installed a snapshot, they may leave a gap. raft-wal allows
-// none, so StoreLogs then deletes the older entries, which the snapshot covers.
+// StoreLogs appends consecutive entries. After Raft has installed a snapshot, the new entries may start beyond the end
+// of the log. raft-wal does not allow gaps, so StoreLogs first deletes the old entries, which the snapshot covers.
 func (l *Log) StoreLogs(entries []*raft.Log) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
