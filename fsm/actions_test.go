@@ -13,7 +13,8 @@ import (
 
 var namedCommand = regexp.MustCompile("`([A-Z][A-Za-z]+)`")
 
-// TestEveryStateHasAnAction reads the tables of docs/actions.md and executes each command that they name.
+// docs/actions.md lists, for each state of a payment or queue entry, the commands that lead out of it. This test reads
+// those tables and checks that each listed command works in its state.
 func TestEveryStateHasAnAction(t *testing.T) {
 	page, err := os.ReadFile("../docs/actions.md")
 	if err != nil {

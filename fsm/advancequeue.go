@@ -8,15 +8,16 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/seating"
 )
 
-// The command AdvanceQueue calls the next visitors of a queue: each may now start a session. The leader proposes how
-// many, according to load and the payment provider's capacity. This file enforces the limits that do not depend on the
-// leader: the number of sessions, the number of free seats per visitor without a hold, and the organizer's rate. No
-// visitor is called while the queue or the sale is paused. While seats are free and no visitor is active, at least one
-// is called.
+// This file implements AdvanceQueue, which "calls" the next visitors in a waiting room: their turn has come, and each
+// may start a shopping session.
+//
+// The leader proposes how many visitors to call, based on its load and the payment provider's capacity. The state
+// machine may call fewer, because of the session limit, the organizer's rate limit, or too few free seats. It calls
+// nobody while the queue or the sale is paused. If seats are free and no visitor is active, it calls at least one.
 
-// callsMax limits the length of the call history. A turn, the time that a called visitor has to show up, is divided
-// into 128 intervals, and the calls of each interval are merged into one record. The record gets the interval's end
-// time, so that merging never shortens a turn.
+// callsMax limits the length of callHistory.calls, which records when visitors were called from the queue. The list
+// covers one turn, the time that a called visitor has to show up. To keep it short, recordCall rounds times up to 1/128
+// of a turn and merges records with the same time. Rounding up ensures that no turn is shortened.
 const callsMax = 130
 
 const (
@@ -33,8 +34,8 @@ func (a *average) add(of, in uint32) {
 // scale returns the average times n.
 func (a average) scale(n uint32) uint32 { return uint32(uint64(a) * uint64(n) / averageUnit) }
 
-// newCallHistory returns a history with initial estimates: every called visitor shows up, an order has two tickets, and
-// 70% pay.
+// newCallHistory returns an empty history. Its averages start from these guesses: every visitor shows up when their
+// turn comes, an order has two tickets, and 70% of buyers pay.
 func newCallHistory(clock holdfast.Clock) callHistory {
 	return callHistory{rateCreditAt: clock, showRate: averageUnit, unitsPerOrder: 2 * averageUnit, payRate: averageUnit * 7 / 10}
 }
@@ -61,7 +62,8 @@ func (l *queueRecord) turnClock(clock holdfast.Clock) holdfast.Clock {
 	return clock
 }
 
-// turnState returns whether a position is waiting, called or too late, and when its turn ends.
+// turnState returns whether the visitor at queue position p is still waiting, may enter now, or has missed their turn.
+// It also returns when the turn ends.
 func (l *queueRecord) turnState(p holdfast.QueuePosition, clock holdfast.Clock, callMs uint32) (holdfast.QueueEntryState, holdfast.Clock) {
 	if p >= l.calledUpTo {
 		return holdfast.EntryWaiting, 0
@@ -74,7 +76,8 @@ func (l *queueRecord) turnState(p holdfast.QueuePosition, clock holdfast.Clock, 
 	return holdfast.EntryNoShow, 0
 }
 
-// findCall returns the index in p.calls of the call that included the queue position, or -1 if there is none.
+// findCall returns the index of the record in p.calls that says when the visitor at this position was called from the
+// queue, or -1 if there is none.
 func (p *callHistory) findCall(position holdfast.QueuePosition) int {
 	if position < p.expiredBefore {
 		return -1
@@ -92,8 +95,8 @@ func (p *callHistory) recordArrival(position holdfast.QueuePosition, clock holdf
 	}
 }
 
-// recordCall records that all queue positions below the given one have been called. It first drops expired calls, which
-// updates the average show-up rate.
+// recordCall records that the turn has come for all queue positions below the given one. It first drops the records of
+// expired turns, which updates the average show-up rate.
 func (p *callHistory) recordCall(before holdfast.QueuePosition, clock holdfast.Clock, callMs uint32) {
 	p.expireCalls(clock, callMs)
 	slot := fromMs(callMs)/128 + 1
@@ -104,14 +107,14 @@ func (p *callHistory) recordCall(before holdfast.QueuePosition, clock holdfast.C
 		return
 	}
 	p.calls = append(p.calls, call{endPosition: before, calledAt: at})
-	// The history can overflow only after the turn length was changed. Make room by merging the two oldest calls.
+	// The history can overflow only after the turn length was changed. Make room by merging the two oldest records.
 	if len(p.calls) > callsMax {
 		p.calls[1].arrived += p.calls[0].arrived
 		p.calls = p.calls[1:]
 	}
 }
 
-// expireCalls drops the calls whose turns have expired.
+// expireCalls drops the records of visitors whose time to show up has run out, and updates the average show-up rate.
 func (p *callHistory) expireCalls(clock holdfast.Clock, callMs uint32) {
 	over := 0
 	for over < len(p.calls) && p.calls[over].calledAt+fromMs(callMs) <= clock {
@@ -125,7 +128,8 @@ func (p *callHistory) expireCalls(clock holdfast.Clock, callMs uint32) {
 	p.calls = p.calls[over:]
 }
 
-// expectedArrivals returns how many called visitors have not shown up yet but still have time to.
+// expectedArrivals counts the visitors who were called from the queue and have not shown up yet, but still have time
+// to.
 func (l *queueRecord) expectedArrivals(clock holdfast.Clock, callMs uint32) (n uint32) {
 	last := l.history.expiredBefore
 	for i := range l.history.calls {
@@ -142,7 +146,8 @@ func (l *queueRecord) expectedArrivals(clock holdfast.Clock, callMs uint32) (n u
 // turn. Pages near the front of the queue poll every few seconds, so most visitors show up soon or not at all.
 const RecentCallDivisor = 8
 
-// recentlyCalled returns how many called visitors have not come, but are still expected: see RecentCallDivisor.
+// recentlyCalled counts the visitors who have not shown up yet, but whose turn began so recently that they probably
+// will. RecentCallDivisor defines "recently".
 func (l *queueRecord) recentlyCalled(clock holdfast.Clock, callMs uint32) (n uint32) {
 	last := l.history.expiredBefore
 	for i := range l.history.calls {
@@ -211,8 +216,8 @@ func (m *Machine) refillRateCredit(l *queueRecord, rules *command.QueueRules) {
 	l.history.rateCreditAt = m.state.clock
 }
 
-// countCallable returns how many of the proposed visitors may be called now. It assumes that they will show up at the
-// recent average rate.
+// countCallable returns how many visitors may be called from the queue now, at most the number that the leader asked
+// for. It assumes that they will show up at the recent average rate.
 func (m *Machine) countCallable(e *event, rules *command.QueueRules, asked uint32) uint32 {
 	l := e.queue
 	ceiling, rate := l.activeLimits(rules)
@@ -232,8 +237,9 @@ func (m *Machine) countCallable(e *event, rules *command.QueueRules, asked uint3
 	return min(n, uint32(l.tail-min(l.tail, l.calledUpTo)))
 }
 
-// peopleForStock estimates how many visitors without a hold the free units can serve. It adds 20%, because not all
-// visitors buy. When 1% of the units or less is free it adds nothing, so that few visitors find a sold-out event.
+// peopleForStock estimates how many more buyers the free seats can serve; units is the average number of seats per
+// order. It adds 20%, because not all visitors buy. When at most 1% of the seats are free it adds nothing, so that few
+// visitors are admitted to a sold-out event.
 func peopleForStock(c seating.Counts, units average) uint32 {
 	all := uint64(0)
 	for _, n := range c {

@@ -31,7 +31,8 @@ func (s *shard) paidOrder(ref string, seats ...holdfast.SeatIndex) holdfast.Orde
 	return order
 }
 
-// finishEffects completes all due effects. It returns the refunds by payment, and the mails by reason.
+// finishEffects reports all due outbox work, such as refunds and mails, as done. It returns the amount refunded for
+// each payment, and the number of mails for each reason.
 func (s *shard) finishEffects() (refunds map[string]int64, mails map[holdfast.NotificationReason]int) {
 	refunds, mails = map[string]int64{}, map[holdfast.NotificationReason]int{}
 	for {
@@ -74,7 +75,8 @@ func (s *shard) progress() holdfast.Progress {
 	return view.Progress(theEvent)
 }
 
-// compareWithRestored makes every later entry also run on a freshly restored machine, and compares the two.
+// compareWithRestored makes the test shard apply each later log entry to a second machine too, which is restored from a
+// snapshot taken just before that entry. Both machines must reach the same state.
 func (s *shard) compareWithRestored() {
 	last := snapshot(s, s.m)
 	s.applied = func() {
@@ -191,7 +193,8 @@ func TestPostponementInformsAndLetsBuyersReturn(t *testing.T) {
 	s.must(holdfast.OK, &command.ReturnOrder{Order: early})
 	s.must(holdfast.OK, &command.ReturnOrder{Order: early})
 	s.hold(2, 0)
-	// Pass the 10 s deadline for returns. The wait takes several log entries, and each adds a second to the wall clock.
+	// Pass the 10 s deadline for returns, which is on the wall clock. Waiting 5 s on the hold clock is enough: it takes
+	// many log entries, and the test shard advances its wall clock by a second for each.
 	s.wait(5000)
 	s.must(holdfast.ReturnNotAllowed, &command.ReturnOrder{Order: late})
 	refunds, mails := s.finishEffects()

@@ -11,8 +11,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Benchmarks of the machine alone, without log and network. Each iteration applies a million commands to an event with a
-// million seats, in entries of a thousand, 2 ms apart: 500,000 commands a second.
+// These benchmarks measure the state machine alone, without disk or network. Each iteration applies a prepared list of
+// commands to an event with a million seats. Log entries have 1,000 commands and are 2 ms apart, which simulates
+// 500,000 commands a second.
 //
 //	go test ./fsm -run '^$' -bench Apply -benchtime 3x
 const (
@@ -53,7 +54,7 @@ func (c *crowd) newBuyer() (id holdfast.BuyerID) {
 	return id
 }
 
-// add packs a command, and finishes the entry when it is full.
+// add appends a command to the current log entry, and finishes the entry when it is full.
 func (c *crowd) add(cmd command.Command) {
 	head := cmd.Head()
 	head.Event = theEvent
@@ -239,9 +240,9 @@ func BenchmarkApplySteady(b *testing.B) {
 	both(b, func(b *testing.B, answer bool) { c.run(b, 2000, answer) })
 }
 
-// BenchmarkHeap measures the heap of a machine in the middle of an on-sale: a million seats, half a million holds, the
-// outcomes of one minute with 100,000 commands a second, and a state view that a snapshot reads while the next commands
-// are applied.
+// BenchmarkHeap measures a machine's heap in the middle of a busy sale. The machine has a million seats, half a million
+// holds, and the stored outcomes of one minute at 100,000 commands a second. A StateView stays open while more commands
+// are applied, as it does while a snapshot is written.
 //
 //	go test ./fsm -run '^$' -bench Heap -benchtime 1x
 func BenchmarkHeap(b *testing.B) {
@@ -300,8 +301,8 @@ func BenchmarkHeap(b *testing.B) {
 	}
 }
 
-// BenchmarkPutEvent creates an event with a million seats and changes its title. All other commands of the shard wait
-// until this is done.
+// BenchmarkPutEvent creates an event with a million seats and changes its title. The duration matters because all other
+// commands of the shard have to wait meanwhile.
 func BenchmarkPutEvent(b *testing.B) {
 	put := func(b *testing.B, m *Machine, expect uint32, title string) {
 		c := &command.PutEvent{Header: command.Header{Event: theEvent}, Expect: expect, Spec: arena()}

@@ -67,8 +67,8 @@ func (m *Machine) checkChange(h *holdRecord, buyer holdfast.BuyerID) holdfast.Ou
 	return holdfast.OK
 }
 
-// remainingLimit returns how many more units a buyer may take, given the number they already have. It returns 0 if the
-// buyer is over the limit, which can happen after the limit is lowered.
+// remainingLimit returns how many more tickets a buyer may take, given the number they already have. It returns 0 if
+// the buyer is over the limit, which can happen after the limit is lowered.
 func (e *event) remainingLimit(units uint32) uint32 {
 	if e.rules.SeatsPerBuyer == 0 {
 		return math.MaxUint32
@@ -135,7 +135,8 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 		return holdfast.EventUnknown
 	}
 	slot, _ := m.findEventHold(e, c.Hold)
-	// Once the address is erased, a waitlist offer cannot be mailed and would only block seats. Remove the entry.
+	// If the data is the mail address of a waitlist entry, remove that entry too. Otherwise seats would be reserved for
+	// a buyer who can no longer be told about them.
 	if c.Hold.IsMailedOffer() {
 		if i := slices.IndexFunc(e.waitlist, func(r uint32) bool { return m.state.waitlist.At(r).Offer == c.Hold }); i >= 0 {
 			m.leaveWaitlistSlot(e, m.state.waitlist.At(e.waitlist[i]).Buyer)
@@ -188,8 +189,8 @@ func (m *Machine) Person(hold holdfast.HoldID) ([]byte, bool) {
 	return m.state.readChunks(p.First, int(p.Bytes), nil), true
 }
 
-// notify enqueues a receipt if the order has an address, and a notification for the organizer if the Checkout rules ask
-// for it.
+// notify adds the messages about an order to the outbox: a mail to the buyer, if their address is known, and a webhook
+// call to the organizer, if the event has Checkout.Notify set.
 func (m *Machine) notify(order uint32, topic holdfast.NotificationReason) {
 	o := m.state.orders.At(order)
 	e := m.state.events[m.state.holds.At(o.Hold).Event]
@@ -253,7 +254,7 @@ func (m *Machine) deleteWaitlistRecord(buyerSlot uint32) {
 	b.Waitlist = 0
 }
 
-// usesWaitlist reports whether a buyer is on the waitlist or has a mailed offer.
+// usesWaitlist reports whether a buyer is on the waitlist or holds seats that the waitlist offered them by mail.
 func (m *Machine) usesWaitlist(b *buyerRecord) bool {
 	return b.Waitlist != 0 || b.NewestHold != 0 && m.state.holds.At(b.NewestHold).ID.IsMailedOffer()
 }

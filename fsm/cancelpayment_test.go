@@ -43,8 +43,8 @@ func TestCancelledPaymentFreesTheBuyer(t *testing.T) {
 	}
 }
 
-// TestMoneyOfACancelledPaymentIsRefunded: the buyer has given the seats back, so money that arrives later does not buy
-// them, although they are free.
+// Money that arrives after the buyer has cancelled the payment and released the seats must be refunded. It must not buy
+// the seats, even though they are still available.
 func TestMoneyOfACancelledPaymentIsRefunded(t *testing.T) {
 	s := newCheckout(t)
 	r := s.hold(1, 1)
@@ -90,8 +90,8 @@ func TestOnlyTheBuyerCancelsAPayment(t *testing.T) {
 	s.must(holdfast.HoldAlreadySold, cancel(r))
 }
 
-// TestPaymentNeverShortensAHold: when a payment begins, the hold's deadline may only move to a later time. Entries of old
-// logs are replayed with the old rule, by which it could also move to an earlier time.
+// Beginning a payment may only extend the hold's deadline. Under rules version 0 it could also shorten it, and old log
+// entries must still replay that way.
 func TestPaymentNeverShortensAHold(t *testing.T) {
 	for _, old := range []bool{false, true} {
 		s := newSale(t, func(spec *command.EventSpec) { spec.Rules = command.Rules{HoldTTLMs: 600_000, PayWindowMs: 60_000} })

@@ -31,7 +31,8 @@ func (m *Machine) Check() []Violation {
 	return c.found
 }
 
-// checkPayments checks that every ledger adds up and that the outbox has exactly the necessary effects.
+// checkPayments checks that each payment's amounts add up, and that the outbox has exactly the captures, voids and
+// refunds that the payments need.
 func (c *checker) checkPayments() {
 	unmatched, refs := 0, 0
 	for slot, p := range c.state.payments.All() {
@@ -61,7 +62,7 @@ func (c *checker) checkPayments() {
 	c.checkPromos()
 }
 
-// checkOutbox checks that the payment's outstanding effect matches its state.
+// checkOutbox checks that the payment's pending outbox task, such as a capture or void, matches the payment's state.
 func (c *checker) checkOutbox(p *paymentRecord) {
 	kind := holdfast.EffectKind(0)
 	if p.Effect != 0 {
@@ -97,7 +98,7 @@ func (c *checker) checkOutbox(p *paymentRecord) {
 	c.require(ok, RuleOutbox, "payment %q of %s, attempt %d, is %s; its hold is %s and its effect %s", p.ref(), p.Hold, p.Attempt, p.State, hold, kind)
 }
 
-// checkEffects checks each effect and the order of those that are due.
+// checkEffects checks each task in the outbox, and that the due tasks are sorted correctly.
 func (c *checker) checkEffects() {
 	deadLettered, earlier, failed, manual := 0, map[uint32]int64{}, map[uint32]int64{}, map[uint32]int64{}
 	for slot, x := range c.state.effects.All() {
@@ -237,8 +238,8 @@ func (c *checker) checkPromos() {
 
 // The queue rules that Check verifies.
 const (
-	RuleQueue    = "I9 fair queue"               // the draw can be recomputed, and the numbers of entries add up
-	RuleSession  = "sessions equal records"      // the timing wheel has exactly the sessions without a hold
+	RuleQueue    = "I9 fair queue"               // the draw can be recomputed, and the entry counters are correct
+	RuleSession  = "sessions equal records"      // exactly the sessions without a hold have an expiry timer
 	RuleWaitlist = "waiting list equals records" // each waitlist entry is in the list once, in the order of the queue
 )
 
@@ -348,7 +349,7 @@ func (c *checker) checkDraw(e *event) {
 	c.require(before == l.calledUpTo && len(l.history.calls) <= callsMax, RuleQueue, "%s has called %d positions, but its last call ends at %d", e.id, l.calledUpTo, before)
 }
 
-// checkWaitlist compares an event's waitlist with the records.
+// checkWaitlist checks that e.waitlist lists exactly the event's waitlist records, in the right order.
 func (c *checker) checkWaitlist(e *event) {
 	var want []uint32
 	for slot, r := range c.state.waitlist.All() {

@@ -23,22 +23,22 @@ func (v Violation) String() string { return v.Rule + ": " + v.Detail }
 // The rules that Check verifies. Numbered rules are the invariants of docs/invariants.md, to the extent that they can
 // be checked within one shard.
 const (
-	RuleOwner        = "I1 one owner"               // each taken unit belongs to one hold, in a matching state
-	RuleConservation = "I2 conservation"            // the counters equal a recount
+	RuleOwner        = "I1 one owner"               // each held or sold seat belongs to one hold and matches its state
+	RuleConservation = "I2 conservation"            // the seat counters match a fresh count of the seats
 	RuleOverdue      = "I4 time-boxed"              // no deadline is in the past
 	RuleDedup        = "I7 memory within validity"  // the deduplication table has no expired command ids
 	RulePayment      = "I8 one order a payment"     // a payment reference belongs to one order
-	RuleMoney        = "I8 money equals seats"      // every ledger adds up, and the states of order and payment fit together
-	RuleOutbox       = "outbox"                     // the outbox has exactly the effects that the payments' states need
+	RuleMoney        = "I8 money equals seats"      // amounts add up, and each order's state matches its payment's
+	RuleOutbox       = "outbox"                     // the outbox has exactly the tasks that the payments need
 	RulePromo        = "promotion uses"             // the uses of promotion codes are counted correctly
-	RuleCodes        = "access code uses"           // each use of a code has its hold or order, and is counted
+	RuleCodes        = "access code uses"           // each use of an access code is counted and has a hold or order
 	RulePerson       = "known while needed"         // personal data is deleted with its hold
-	RuleHold         = "hold record"                // amount, count and state of each hold fit its units, event and order
-	RuleBuyer        = "buyer record"               // units and holds of each buyer are those in the hold records
-	RuleEvent        = "event record"               // rules, prices and counts of an event fit its description and holds
+	RuleHold         = "hold record"                // each hold agrees with its seats, its event and its order
+	RuleBuyer        = "buyer record"               // each buyer's ticket count and hold list match the hold records
+	RuleEvent        = "event record"               // each event's rules, prices and counters match its spec and holds
 	RuleIndex        = "index equals records"       // every record is found by its key; the indexes have nothing else
 	RuleWheel        = "wheel equals records"       // the timing wheel has exactly the holds and orders with a deadline
-	RuleInventory    = "inventory equals its units" // the index of free units equals a recomputed one
+	RuleInventory    = "inventory equals its units" // the index of free seats matches the seats' states
 )
 
 // violationsMax limits how many violations Check returns, because one bug can cause many.
@@ -56,7 +56,7 @@ func (c *checker) require(ok bool, rule, format string, args ...any) {
 	}
 }
 
-// checkHolds checks the id, units and deadline of each hold and order.
+// checkHolds checks the id, seats and deadline of each hold and order.
 func (c *checker) checkHolds() {
 	timed := 0
 	for slot, h := range c.state.holds.All() {
@@ -87,8 +87,8 @@ func (c *checker) checkHolds() {
 	c.require(c.deadlines.Len() == timed, RuleWheel, "%d holds and orders with a deadline, but %d in the wheel", timed, c.deadlines.Len())
 }
 
-// checkChain follows the linked list of a hold's units and checks them. Each unit stores the slot of its hold, so no
-// unit can be in two lists.
+// checkChain checks each seat in a hold's linked list of seats. Each seat must point back to this hold, which proves
+// that no seat is in two holds.
 func (c *checker) checkChain(e *event, slot uint32, h *holdRecord) {
 	state, ok := unitState(h.State)
 	c.require(ok && (h.Count > 0 || h.State == holdfast.HoldSold) && h.Count <= holdfast.UnitsPerHoldMax, RuleHold, "%s is in state %d with %d units", h.ID, h.State, h.Count)
@@ -112,9 +112,9 @@ func (c *checker) checkChain(e *event, slot uint32, h *holdRecord) {
 	c.require(amount == h.Amount, RuleHold, "%s has the amount %d, but its units cost %d", h.ID, h.Amount, amount)
 }
 
-// checkUnits recounts all units by state and owner.
+// checkUnits recounts all seats and standing places, and compares the results with the stored counters and the holds.
 func (c *checker) checkUnits() {
-	inChains := make([]uint32, len(c.state.events)) // for each event, the number of units that its holds contain
+	inChains := make([]uint32, len(c.state.events)) // for each event, the total number of seats in its holds
 	for _, h := range c.state.holds.All() {
 		if int(h.Event) < len(inChains) {
 			inChains[h.Event] += uint32(h.Count)
@@ -148,7 +148,7 @@ func (c *checker) checkUnits() {
 	}
 }
 
-// recount holds an event's unit counts, recomputed from scratch.
+// recount holds an event's seat counts, recomputed from scratch.
 type recount struct {
 	total                        seating.Counts
 	sections, tiers, allocations []seating.Counts
@@ -170,7 +170,7 @@ func (t *recount) add(v *seating.Inventory, unit holdfast.SeatIndex, s holdfast.
 	}
 }
 
-// checkBuyers recounts the units of each buyer and follows the list of holds.
+// checkBuyers checks each buyer's ticket count and linked list of holds against the hold records.
 func (c *checker) checkBuyers() {
 	units, live, orders := map[uint32]uint32{}, map[uint32]int{}, map[uint32]uint32{} // keyed by the buyer's slot
 	for _, h := range c.state.holds.All() {

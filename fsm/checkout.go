@@ -70,9 +70,9 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// cancelPayment ends the payment attempt at the buyer's request. The provider may still authorise or take the money, so
-// the attempt is voided and buys nothing any more. The hold is open again until its deadline. Only the first attempt of
-// a hold moves the deadline, so that a buyer cannot keep seats by beginning and cancelling payments.
+// cancelPayment ends the current payment attempt at the buyer's request, and reopens the hold until its deadline. The
+// attempt is voided, so it cannot buy the seats even if the provider still takes the money. A buyer cannot keep seats
+// by repeatedly beginning and cancelling payments, because only the first attempt extends the deadline.
 func (m *Machine) cancelPayment(c *command.CancelPayment) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -152,8 +152,8 @@ func (m *Machine) quote(e *event, h *holdRecord, promo *command.Promo, rules uin
 	return e.checkout.Quote(h.Amount, e.paidUnits(h, rules), promo)
 }
 
-// repeatAttempt answers a command that repeats the current attempt: OK if the contents are the same and the attempt is
-// still open.
+// repeatAttempt handles a BeginPayment that has the same attempt number as the previous one. It returns OK if the
+// payment details are the same and the attempt has not ended.
 func (m *Machine) repeatAttempt(payment uint32, c *command.BeginPayment) holdfast.Outcome {
 	if payment == 0 {
 		return holdfast.AttemptOver
@@ -191,7 +191,7 @@ func (m *Machine) beginAttempt(e *event, slot uint32, c *command.BeginPayment, q
 	m.requireBalance(payment)
 }
 
-// attachPayment stores the provider's reference of a payment.
+// attachPayment stores the id that the payment provider gave to a payment attempt.
 func (m *Machine) attachPayment(c *command.AttachPayment) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -292,7 +292,8 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment ui
 	return holdfast.OK
 }
 
-// saleTotal returns the price of a sale: fixed by its payment attempt, or by the current rules if there is none.
+// saleTotal returns the total price of a hold. If there is a payment attempt, that is the price fixed when the attempt
+// began. Otherwise it is computed with the event's current fees and tax.
 func (m *Machine) saleTotal(e *event, h *holdRecord, payment uint32, promo *command.Promo) int64 {
 	switch {
 	case payment != 0:
@@ -303,7 +304,7 @@ func (m *Machine) saleTotal(e *event, h *holdRecord, payment uint32, promo *comm
 	return h.Amount
 }
 
-// sellPaid sells a hold whose payment was authorised, or captured at once.
+// sellPaid turns a hold into an order once its payment is authorised or, for methods that charge immediately, captured.
 func (m *Machine) sellPaid(e *event, slot, payment uint32, ref string) {
 	m.attachRef(payment, ref)
 	p := m.state.payments.At(payment)
@@ -346,7 +347,7 @@ func (m *Machine) attachPaymentToOrder(order, payment uint32) {
 	m.requireBalance(payment)
 }
 
-// markPaid sets the order's state to paid, or to refunded if all its units were refunded before the capture.
+// markPaid sets the order's state to paid, or to refunded if all its seats were refunded before the capture.
 func (m *Machine) markPaid(order uint32) {
 	o := m.state.orders.Edit(order)
 	o.State = holdfast.OrderPaid
@@ -357,7 +358,7 @@ func (m *Machine) markPaid(order uint32) {
 	m.notify(order, holdfast.NotificationPaid)
 }
 
-// sellWithoutPayment sells without a payment: free or by invoice.
+// sellWithoutPayment turns a hold into an order that is free of charge or paid by invoice.
 func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.Sell) {
 	h := *m.state.holds.At(slot)
 	o := orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}
@@ -383,7 +384,7 @@ func totalsOfPayment(p *paymentRecord) orderTotals {
 	return orderTotals{Quote: p.Quote, Promo: p.Promo, Contact: p.Contact}
 }
 
-// makeOrder turns a hold into an order and marks its units as sold.
+// makeOrder turns a hold into an order and marks its seats as sold.
 func (m *Machine) makeOrder(e *event, slot uint32, o orderRecord, totals orderTotals, ref string) (order uint32) {
 	h := m.state.holds.At(slot)
 	from, _ := unitState(h.State)

@@ -12,9 +12,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// commands has one row for each kind of command that a shard executes: how to decode it, the method that decides and applies
-// it, and what its result contains besides the outcome. A new command needs a file with its method, a row here, and a row in
-// the table of package command with its name, priority and limits.
+// commands maps each kind of command to its handler, which is built from three functions: one decodes the command, one
+// executes it, and an optional one adds details to the result. To add a command, write its method, and add a row here
+// and in the kinds table in command/kind.go.
 var commands = [256]handler{
 	command.KindHold:          handle((*command.Decoder).Hold, (*Machine).hold, (*Machine).fillHoldResult),
 	command.KindSwap:          handle((*command.Decoder).Swap, (*Machine).swap, (*Machine).fillSwapResult),
@@ -73,8 +73,9 @@ type handler func(m *Machine, cmd []byte, decided holdfast.Outcome) holdfast.Out
 // undecided is passed to a handler for a command that has no outcome yet.
 const undecided holdfast.Outcome = 0
 
-// handle builds the handler of one kind. execute refuses the command or applies it. fill adds details to the result and
-// may be nil; it must not change the state, because replicas call it only if a client waits for the result.
+// handle builds the handler for one kind of command. The execute function applies or refuses the command. The optional
+// fill function adds details to the result. It must not change the state, because it runs only on a replica where a
+// client is waiting for the result.
 func handle[C any](decode func(*command.Decoder, []byte) (*C, error), execute func(*Machine, *C) holdfast.Outcome,
 	fill func(*Machine, *C, holdfast.Outcome)) handler {
 	return func(m *Machine, cmd []byte, outcome holdfast.Outcome) holdfast.Outcome {
@@ -311,13 +312,12 @@ func (m *Machine) rememberRequest(cmd []byte, o holdfast.Outcome) bool {
 	return true
 }
 
-// A command reads about six tables at places that depend on its ids. With a million holds almost every read waits about
-// 100 ns for main memory, and each one depends on the one before. But commands are independent of each other. So the
-// first reads of many commands are done together, in loops without other work, and the processor has several in flight
-// at once; then the reads that depend on them. Afterwards the data is in the cache when the commands run. This makes
-// holds and sales on large tables 25% faster, and costs almost nothing on small ones (BenchmarkApply).
+// Prefetching hides memory latency. A command reads about six tables, one after another. With a million holds, almost
+// every read misses the CPU cache and takes about 100 ns. The reads of different commands are independent, though, so
+// the CPU can overlap them if they are issued in a tight loop. prefetch does this for many commands before they run.
 //
-// Prefetching has no effect on results: a wrong guess only costs one read.
+// This makes holds and sales 25% faster on large tables, and costs almost nothing on small ones (BenchmarkApply). It
+// never affects results: prefetching the wrong data only wastes a read.
 
 // prefetch loads the data that the commands will need into the CPU cache.
 func (m *Machine) prefetch(cmds [][]byte) {

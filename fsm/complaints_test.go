@@ -24,7 +24,7 @@ func queueKey(i int) (k holdfast.QueueKey) {
 	return k
 }
 
-// newQueue opens a sale whose queue has the given number of people, in the order of their numbers.
+// newQueue opens a sale with the given number of people in its queue. Person 0 is first, person 1 second, and so on.
 func newQueue(t testing.TB, rules command.QueueRules, people int) *queue {
 	t.Helper()
 	q := &queue{shard: newSale(t)}

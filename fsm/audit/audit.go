@@ -14,8 +14,8 @@ type Record struct {
 	Author  string // who sent the command, such as "operator/anna"
 	Outcome holdfast.Outcome
 	Command []byte // the encoded command, without its length prefix
-	// Before is a command that would restore the previous state. It is nil if there was none, or if Command alone shows
-	// what changed.
+	// Before records the previous value, as an encoded command that would undo the change. It is nil if there was no
+	// previous value, or if Command alone shows what changed.
 	Before []byte
 }
 
@@ -57,7 +57,7 @@ func (l *Log) Freeze() Log {
 	return Log{records: l.records[:len(l.records):len(l.records)], bytes: l.bytes}
 }
 
-// Write writes the records, oldest first.
+// Write writes the records to a snapshot, oldest first.
 func (l *Log) Write(f *frame.Writer) {
 	f.U32(uint32(len(l.records)))
 	for _, r := range l.records {

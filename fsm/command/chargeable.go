@@ -9,9 +9,9 @@ import (
 
 // This file refuses prices that the payment provider cannot charge, because buyers could not pay for their seats.
 
-// ValidateNew checks an event description that an organizer submits now. It is stricter than Validate, which also
-// accepts old descriptions in logs and snapshots: these stay valid when a currency is withdrawn or the provider's
-// limits change.
+// ValidateNew checks a newly submitted spec. In addition to Validate, it checks that the payment provider can charge
+// the prices. Validate omits that check, because specs in old logs and snapshots must stay valid when a currency is
+// withdrawn or the provider's limits change.
 func (s *EventSpec) ValidateNew() error {
 	if err := s.Validate(); err != nil {
 		return err
@@ -53,8 +53,8 @@ func (s *EventSpec) validateLimits() error {
 	})
 }
 
-// validateStep refuses prices and fees that lead to totals that cannot be charged: in some currencies card networks
-// charge only multiples of, for example, 10 minor units.
+// validateStep handles currencies in which cards can be charged only in fixed steps, such as multiples of 10 minor
+// units. It refuses prices and fees that could produce any other total.
 func (s *EventSpec) validateStep() error {
 	c := &s.Checkout
 	rule, _ := s.Currency.Rule()

@@ -8,11 +8,11 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Checkout says how an event takes money. The zero value means that no money goes through the shard: orders only store
-// a payment reference.
+// Checkout holds an event's payment settings: the provider account, fees, tax and promotion codes. With the zero value,
+// the shard does not manage payments, and only stores a payment reference with each order.
 //
-// Mode and Account, and whether there are Checkout rules at all, are fixed when the sale opens. Other changes apply to
-// payments that begin later.
+// Once the sale has opened, Checkout cannot be enabled or disabled, and Mode and Account are fixed. Other changes apply
+// to payments that begin later.
 type Checkout struct {
 	Mode    holdfast.PaymentMode // test or live; 0 disables all Checkout rules
 	Account string               // label of the provider's account; payments of other accounts are refused
@@ -50,7 +50,7 @@ const (
 	AtOnceMsDefault   = 1_800_000
 )
 
-// Enabled reports whether there are Checkout rules.
+// Enabled reports whether the shard manages the event's payments, which is the case if Mode is set.
 func (c *Checkout) Enabled() bool { return c.Mode != 0 }
 
 // WithDefaults returns the rules with defaults filled in.
@@ -74,8 +74,8 @@ func (c *Checkout) Promo(code holdfast.PromoCode) *Promo {
 	return nil
 }
 
-// Quote is the price of an order by line items, in minor units. Each computed amount is rounded once, half up. Free
-// seats have no fee, including when the discount makes them free.
+// Quote is the price of an order by line items, in minor units. Each computed amount is rounded once, half up. Seats
+// that cost nothing, before or after the discount, have no fee.
 type Quote struct {
 	SeatsMinor       int64 // sum of the tier prices
 	DiscountMinor    int64 // subtracted from SeatsMinor

@@ -154,7 +154,8 @@ func (c *CorrectEvent) append(b []byte) []byte {
 	b, at := begin(b, c.Header)
 	b = binary.LittleEndian.AppendUint32(b, c.Expect)
 	if c.KeepTaken {
-		b = append(b, 0) // unambiguous flag: a description starts with its non-zero name length
+		// A zero byte signals KeepTaken. It cannot be mistaken for the spec, which starts with a non-zero name length.
+		b = append(b, 0)
 	}
 	b = c.Spec.Append(b)
 	return end(b, at)
@@ -236,10 +237,10 @@ func boolByte(v bool) byte {
 	return 0
 }
 
-// Decoder decodes commands into structs that it reuses, so that decoding does not allocate. The result of a method is
-// valid until the method's next call. The zero Decoder is ready. It is not safe for concurrent use.
+// Decoder decodes commands. To avoid allocations it reuses its structs, so a method's result is valid only until that
+// method is called again. It rejects commands that are malformed, exceed a limit, or would be invalid for every event.
 //
-// It refuses commands that are not canonical, exceed a limit, or cannot make sense for any event.
+// The zero value is ready to use. A Decoder is not safe for concurrent use.
 type Decoder struct {
 	hold         Hold
 	swap         Swap
@@ -262,7 +263,7 @@ type Decoder struct {
 	paymentDecoder
 	setPriceTypes SetPriceTypes
 
-	holdSeats, swapSeats []holdfast.SeatIndex // reused buffers behind the Seats of decoded selections
+	holdSeats, swapSeats []holdfast.SeatIndex // reused backing arrays for SeatSelection.Seats
 }
 
 // Hold decodes a Hold command from its binary form.
@@ -434,8 +435,8 @@ func (d *Decoder) HashState(cmd []byte) (*HashState, error) {
 	return c, r.done()
 }
 
-// reader reads the fields of an encoded command. After the first error, all reads return zero and done reports the
-// error.
+// reader reads the fields of an encoded command. After the first error, all reads return zero and the done method
+// reports the error.
 type reader struct {
 	b   []byte
 	err error

@@ -21,13 +21,14 @@ type CodeTerms struct {
 	// UsesMax limits the holds and orders that use the code; 0 means no limit. A hold that ends without an order no
 	// longer counts.
 	UsesMax uint32
-	// Phase restricts the code to one phase, numbered from 1. Zero means any phase.
+	// Phase restricts the code to one phase of the sale, numbered from 1. Zero means any phase.
 	Phase uint8
-	// Allocation is the allocation that the code unlocks. With Public, the code buys only what is on sale in the phase.
+	// Allocation is the set of reserved seats that the code unlocks. If it is holdfast.Public, the code can buy only
+	// the seats that the current phase offers anyway.
 	Allocation holdfast.AllocationIndex
 	// PriceType is a price type that the code unlocks. It is applied to seats held with the code. Zero means none.
 	PriceType holdfast.PriceTypeIndex
-	// Seats, if not empty, lists the only units that the code can buy.
+	// Seats, if not empty, lists the only seats that the code can buy.
 	Seats   []holdfast.SeatIndex // at most UnitsPerHoldMax seats
 	Revoked bool
 }
@@ -44,8 +45,8 @@ func AccessCodeOf(code string) holdfast.AccessCode {
 	return accessHash("access code", strings.ToUpper(strings.NewReplacer(" ", "", "-", "").Replace(code)))
 }
 
-// AddressCodeOf returns the hash of a mail address that may buy in a phase. Case does not matter. Never change this
-// computation: descriptions contain the hashes.
+// AddressCodeOf returns the hash under which a mail address is listed in Phase.Addresses. Case does not matter. Never
+// change this computation: stored events contain the hashes.
 func AddressCodeOf(address string) holdfast.AccessCode {
 	return accessHash("mail address", strings.ToLower(strings.TrimSpace(address)))
 }
@@ -108,7 +109,7 @@ func (d *Decoder) PutCodes(cmd []byte) (*PutCodes, error) {
 	return c, r.done()
 }
 
-// appendCode appends the optional code at the end of a command.
+// appendCode appends an access code as the last field of a command. A zero code is omitted.
 func appendCode(b []byte, code holdfast.AccessCode) []byte {
 	if code == (holdfast.AccessCode{}) {
 		return b
@@ -126,9 +127,9 @@ func (r *reader) code() (code holdfast.AccessCode) {
 	return code
 }
 
-// PromoOf returns the hash of a promotion code. Case and surrounding spaces do not matter. The hash keeps codes out of
-// descriptions, logs and feeds. Short codes can still be found by trying all, so valuable codes must be long. Never
-// change this computation: it would invalidate the codes of all events.
+// PromoOf returns the hash of a promotion code. Case and surrounding spaces do not matter. Only the hash appears in
+// event specs, logs and change feeds. A short code can still be recovered by brute force, so valuable codes must be
+// long. Never change this computation: it would invalidate the codes of all events.
 func PromoOf(code string) holdfast.PromoCode {
 	sum := sha256.Sum256([]byte("holdfast promotion\x00" + strings.ToUpper(strings.TrimSpace(code))))
 	return holdfast.PromoCode(sum[:16])

@@ -9,8 +9,8 @@
 //
 //	length uint16 | kind uint8 | id [16] | event uint32 | body
 //
-// where length counts everything after itself. If the highest bit of kind is set, an idempotency key [16] follows the
-// event. The kinds with an event description (PutEvent, CorrectEvent, AssignEvent) and PutPicture can exceed 64 KiB: their length is
+// where length counts the bytes that follow it. If the highest bit of kind is set, a 16-byte idempotency key follows
+// the event. Some commands, such as PutEvent and PutPicture, can exceed 64 KiB (see Kind.Long). Their length field is
 // 0xFFFF, followed by the true length as uint32.
 package command
 
@@ -41,7 +41,7 @@ type Command interface {
 	Append(b []byte) []byte
 }
 
-// SelectionKind says how a selection chooses its units.
+// SelectionKind says how a SeatSelection chooses its seats.
 type SelectionKind uint8
 
 // The kinds of selections.
@@ -75,7 +75,7 @@ type SeatSelection struct {
 // SelectionsMax limits the selections of one Hold.
 const SelectionsMax = 8
 
-// Hold reserves all selected units for the buyer, or none. The hold's id is the command's id.
+// Hold reserves all selected seats for the buyer, or none. The hold's id is the command's id.
 type Hold struct {
 	Header
 	Buyer      holdfast.BuyerID
@@ -85,8 +85,8 @@ type Hold struct {
 }
 
 // Swap atomically replaces a hold's seats with the selected ones, which may overlap with the current seats. The
-// deadline does not change. Extras that are not mentioned are kept, and if only extras are selected, the seats are
-// kept.
+// deadline does not change. Add-ons such as parking stay in the hold unless a SelectExtra changes them. If all
+// selections are SelectExtra, the seats stay as they are.
 type Swap struct {
 	Header
 	Buyer      holdfast.BuyerID
@@ -103,13 +103,13 @@ type Extend struct {
 	Hold  holdfast.HoldID
 }
 
-// Release frees the units of an open hold.
+// Release gives up an open hold and frees its seats.
 type Release struct {
 	Header
 	Buyer holdfast.BuyerID
 	Hold  holdfast.HoldID
-	// CoolDown makes the buyer wait before the next hold: the longer the hold has lasted, the longer the wait. The
-	// field is optional, because earlier versions did not write it.
+	// CoolDown makes the buyer wait before the next hold: the longer the hold has lasted, the longer the wait. It is
+	// optional in the encoding, because earlier releases did not write it.
 	CoolDown bool
 }
 
@@ -130,8 +130,8 @@ type BeginPayment struct {
 }
 
 // CancelPayment ends the hold's payment attempt, so that the buyer can change or release the seats. The attempt is
-// voided at the provider, and money that still arrives is refunded. The deadline stays; a hold whose deadline has passed
-// expires at once. Without a payment attempt the command does nothing.
+// voided at the provider, and money that still arrives is refunded. The hold's deadline does not change; a hold whose
+// deadline has passed expires at once. Without a payment attempt the command does nothing.
 type CancelPayment struct {
 	Header
 	Buyer holdfast.BuyerID
@@ -148,9 +148,10 @@ const (
 	SoldByInvoice SaleKind = 3 // paid outside the system, at the box office or by invoice
 )
 
-// Sell turns the hold into an order. For SoldByPayment the hold must be in payment, and Attempt and Amount must equal
-// those of BeginPayment; a payment reference can buy only one order. For the other kinds Attempt is 0, and the hold
-// must be open. Repeating the same sale returns OK, even with another command id.
+// Sell turns a hold into an order. Repeating the same sale returns OK, even with another command id.
+//
+// For SoldByPayment, a BeginPayment with the same Attempt and Amount must come first, and the Payment reference must
+// not have bought another order. For the other kinds of sale, Attempt is 0 and the hold must be open.
 type Sell struct {
 	Header
 	Hold     holdfast.HoldID
@@ -165,27 +166,27 @@ type Sell struct {
 	// CaptureBeforeMs is when the authorisation ends, on the provider's clock in Unix milliseconds; 0 means not known.
 	CaptureBeforeMs int64
 
-	// Promo and Contact are for free and invoiced sales. A paid sale has those of its payment attempt.
+	// Promo and Contact are used only for free and invoiced sales. A paid sale takes them from its BeginPayment.
 	Promo   holdfast.PromoCode
 	Contact holdfast.ContactID // identifies the mail address for the receipt
 }
 
-// PutEvent creates the event or changes its description. Expect is the event description version that the change is
-// based on; 0 for a new event.
+// PutEvent creates an event or replaces its spec. To detect concurrent changes, Expect must be the version of the
+// current spec, or 0 for a new event.
 type PutEvent struct {
 	Header
 	Expect uint32
 	Spec   EventSpec
 }
 
-// CorrectEvent is like PutEvent, but allows more changes. The payment account may change until the first payment.
-// Labels and tiers may change for units that are neither held nor sold. Everything but the name may change while the
-// event is a draft with no holds, orders or queue. Access codes and blocked units are carried over: see Renumbering.
+// CorrectEvent is like PutEvent, but allows more changes. The payment account may change until the first payment. Seats
+// that are neither held nor sold may get new labels and tiers. In a draft with no holds, orders or queue, everything
+// but the name may change. Access codes and blocked seats are preserved: see Renumbering.
 type CorrectEvent struct {
 	Header
-	Expect uint32 // the description version that the change is based on
+	Expect uint32 // must be the version of the event's current spec
 	Spec   EventSpec
-	// KeepTaken refuses the change with SeatTaken if a held or sold unit would get another allocation.
+	// If KeepTaken is set, the command fails with SeatTaken rather than move a held or sold seat to another allocation.
 	KeepTaken bool
 }
 
@@ -195,14 +196,14 @@ type SetSale struct {
 	State holdfast.SaleState // SaleOpen, SalePaused or SaleClosed
 }
 
-// Block takes free units off sale, or puts blocked ones back on sale: all or none.
+// Block takes free seats off sale or, with Unblock, puts blocked seats back on sale. It changes all of them or none.
 type Block struct {
 	Header
 	Unblock bool
 	Seats   []holdfast.SeatIndex // 1 to UnitsPerBlockMax seats
 }
 
-// HashState makes every replica compute its state hash at this entry.
+// HashState makes every replica hash its state at the same log entry, so that the replicas can be compared.
 type HashState struct{ Header }
 
 // AssignEvent asks the directory to give a new event an id and a shard. Repeating it with the same spec returns the
@@ -229,8 +230,8 @@ func bodyAt(cmd []byte) int {
 
 const longLengthMarker = 0xFFFF
 
-// Split returns the first encoded command of b without its length, and the rest of b. It checks the length against the
-// kind's limit and that the header is complete.
+// Split cuts the first encoded command off b, and returns it without its length prefix. It fails if the command is
+// truncated, or is longer than its kind allows.
 func Split(b []byte) (cmd, rest []byte, err error) {
 	if len(b) < 2 {
 		return nil, nil, malformed("length", "%d bytes left, need 2", len(b))

@@ -466,7 +466,8 @@ func TestDecodingAllocatesNothingOnceGrown(t *testing.T) {
 	}
 }
 
-// fieldOf returns the field that an Invalid error names. For any other error it returns a text that equals no field.
+// fieldOf returns the Field of an error of kind holdfast.Invalid. For any other error it returns a message that cannot
+// match a field name, so that the test's comparison fails.
 func fieldOf(err error) string {
 	var e *holdfast.Error
 	if !errors.As(err, &e) || e.Kind != holdfast.Invalid {

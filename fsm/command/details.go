@@ -19,7 +19,7 @@ type Details struct {
 	Contact             Contact // the organizer's contact details
 }
 
-// Picture identifies the event's picture. PutPicture stores its content, so that reading an event does not send it.
+// Picture identifies the event's picture. The image data is stored separately by PutPicture, to keep the spec small.
 type Picture struct {
 	Hash          [32]byte // SHA-256 of the file; zero means no picture
 	Width, Height uint16
@@ -58,7 +58,7 @@ func (s *EventSpec) MissingFields() (fields []string) {
 	return fields
 }
 
-// texts returns all short texts with the names of their fields, in the order of the encoding.
+// texts returns the name of each short text field and a pointer to it, in the order in which they are encoded.
 func (d *Details) texts() []struct {
 	field string
 	text  *string
@@ -191,7 +191,7 @@ func (r *reader) details() (d Details) {
 	return d
 }
 
-// PutPicture stores the picture that the event's description names by its hash. Events with the same picture share it.
+// PutPicture stores the image whose hash is in the event's Details.Picture. Events with the same image share one copy.
 type PutPicture struct {
 	Header
 	Data []byte // the image file, 1 to PictureBytesMax bytes

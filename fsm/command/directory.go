@@ -10,8 +10,8 @@ import (
 // This file defines the cluster-level commands: they manage frontends' keys, organizations' users and shards, and move
 // events between shards.
 
-// PutKey publishes a frontend's public key, or changes the validity of a published one; a validity in the past revokes
-// it. Publishing the same key again changes nothing.
+// PutKey publishes a frontend's public key, or changes the validity period of a published key. Setting NotAfterMs to a
+// past time revokes the key. Publishing the same key again changes nothing.
 type PutKey struct {
 	Header
 	Key holdfast.FrontendKey
@@ -120,7 +120,7 @@ func (r *reader) user() (u holdfast.User) {
 	return u
 }
 
-// AddShard adds a shard to the cluster. The result has the number of shards afterwards.
+// AddShard adds a shard to the cluster. Result.Shard returns the new number of shards.
 type AddShard struct {
 	Header
 	Shard   holdfast.ShardID // must be the current shard count plus 1, or the command does nothing
@@ -184,20 +184,21 @@ func (r *reader) shardMembers() (members []ShardMember) {
 	return members
 }
 
-// MoveEvent is one step of the move of an event to another shard. ReassignEvent follows the last step.
+// MoveEvent performs one step of moving an event to another shard. After the last step, a ReassignEvent command updates
+// the directory.
 type MoveEvent struct {
 	Header
 	Step   MoveStep
-	Number uint16           // sequence number of this move among the event's moves, starting at 1
+	Number uint16           // 1 for the event's first move to another shard, 2 for its second, and so on
 	To     holdfast.ShardID // the destination shard
 	Offset uint32           // for MoveReceive: position of Data in the exported event
 	Data   []byte           // for MoveReceive: 1 to MovePartBytesMax bytes
 }
 
-// MoveStep is a step of a move. The numbers are stored in logs.
+// MoveStep is a step in moving an event to another shard. The values are stored in logs and must not change.
 type MoveStep uint8
 
-// The steps, in their order.
+// The steps of moving an event, in the order in which they run.
 const (
 	MoveExport  MoveStep = 1 // the source shard serializes the event and stops serving it
 	MoveReceive MoveStep = 2 // the target shard stores one chunk of the serialized event
@@ -235,8 +236,8 @@ func (d *Decoder) MoveEvent(cmd []byte) (*MoveEvent, error) {
 	return c, r.done()
 }
 
-// ReassignEvent tells the directory that an event has moved. It changes nothing if the directory knows this move or a
-// later one.
+// ReassignEvent tells the directory that an event has moved to another shard. It does nothing if the directory has
+// already recorded this move or a later one.
 type ReassignEvent struct {
 	Header
 	Number uint16 // sequence number of the move; see MoveEvent.Number

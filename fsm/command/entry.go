@@ -12,12 +12,12 @@ import (
 // 	format uint8 | authored uint8 | rules uint8 | reserved uint8 | clock delta µs uint32 | wall ms int64 | count uint32 |
 // 	commands … | authors … | crc32c uint32
 //
-// If authored is 1, the authors follow the commands: for each a slot uint32, length uint8 and text, and at the end the
-// length of all this as uint32.
+// If the "authored" byte is 1, a list of who sent the commands follows them. Each AuthorRange is encoded as
+// FirstCommand (uint32), the name's length (uint8) and the name. The list ends with its own size in bytes (uint32).
 //
 // The checksum covers everything before it. It detects damage on disk, because log stores do not check what they read.
 
-// EntryFormat is the version of the format. A replica stops at an unknown version.
+// EntryFormat is the version of the log entry encoding. A replica halts if it reads an entry with an unknown version.
 const EntryFormat = 1
 
 // RulesVersion is the version of the state machine's rules that is recorded in new entries. An entry is always replayed
@@ -36,13 +36,13 @@ const RulesVersion = 3
 const (
 	entryHeaderBytes = 1 + 3 + 4 + 8 + 4
 
-	// ChecksumBytes is the length of the checksum at the end.
+	// ChecksumBytes is the length of the checksum at the end of a log entry.
 	ChecksumBytes = 4
 
 	// EntryOverheadBytes is the length of an entry without its commands.
 	EntryOverheadBytes = entryHeaderBytes + ChecksumBytes
 
-	// EntryCommandsMax limits the commands of an entry. A command's position in its entry is its slot.
+	// EntryCommandsMax is the maximum number of commands in one log entry.
 	EntryCommandsMax = 1 << 16
 )
 
@@ -51,16 +51,15 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // BeginEntry starts an entry in b[:0]. Append encoded commands to the result, then call FinishEntry.
 func BeginEntry(b []byte) []byte { return BeginEntryAtVersion(b, RulesVersion) }
 
-// BeginEntryAtVersion is like BeginEntry, but the entry is executed by the given version of the rules: see
-// RulesVersion.
+// BeginEntryAtVersion is like BeginEntry, but records the given rules version in the entry instead of RulesVersion.
 func BeginEntryAtVersion(b []byte, rules uint8) []byte {
 	b = append(b[:0], make([]byte, entryHeaderBytes)...)
 	b[2] = rules
 	return b
 }
 
-// FinishEntry fills in the header and appends the checksum. clockDeltaMicros is the time by which the hold clock
-// advances before the commands run, wallMs the leader's wall clock in Unix milliseconds, count the number of commands.
+// FinishEntry fills in the header and appends the checksum. clockDeltaMicros is how far the hold clock advances before
+// the commands run. wallMs is the leader's wall clock in Unix milliseconds, and count is the number of commands.
 func FinishEntry(b []byte, clockDeltaMicros uint32, wallMs int64, count int) []byte {
 	b[0] = EntryFormat
 	binary.LittleEndian.PutUint32(b[4:], clockDeltaMicros)
@@ -94,7 +93,7 @@ func AppendAuthors(b []byte, authors []AuthorRange) []byte {
 	return binary.LittleEndian.AppendUint32(b, uint32(len(b)-begin))
 }
 
-// splitAuthors separates the authors from the commands.
+// splitAuthors splits the body of a log entry into the encoded commands and the list that AppendAuthors added.
 func splitAuthors(b []byte) (commands []byte, authors []AuthorRange, err error) {
 	fault := malformed("entry", "the authors are incomplete")
 	if len(b) < 4 {
@@ -163,7 +162,7 @@ func OpenEntry(b []byte) (Entry, error) {
 	return e, nil
 }
 
-// RulesOf returns the version of the rules of a valid entry.
+// RulesOf returns the rules version recorded in an encoded log entry, which must be valid. See RulesVersion.
 func RulesOf(entry []byte) uint8 { return entry[2] }
 
 // CommandsOf returns a valid entry without its header. The result starts with the commands, and still includes the

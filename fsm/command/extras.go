@@ -12,13 +12,13 @@ import (
 
 // This file defines the parts of an order other than tickets: extras, and answers to the organizer's questions.
 //
-// An extra, such as parking or a programme, is a general-admission section with a tier of its own that has Tier.Extra.
-// Its units are held, paid and refunded like seats, but they are not tickets: they belong to no allocation, do not
-// count towards seat limits, have no fee per seat, and only SelectExtra takes them.
+// An extra is an add-on such as parking or a programme. It is stored as a general-admission section with its own price
+// tier, in which Tier.Extra is set. Extras are held, paid for and refunded like seats. Unlike seats, they belong to no
+// allocation, do not count towards seat limits, have no per-seat fee, and can be selected only with SelectExtra.
 
-// AddExtra appends the tier and the section of an extra. priceMinor is without fees and tax. stock is the total
-// quantity available, and perOrderMax the limit per order. Call it after the other tiers and the price types are
-// complete.
+// AddExtra adds an add-on, such as parking, to the event, as a new tier and section. priceMinor excludes fees and tax.
+// stock is the total quantity available, and perOrderMax is the limit per order. Call AddExtra after adding all other
+// tiers and price types.
 func (s *EventSpec) AddExtra(name string, priceMinor int64, stock uint32, perOrderMax uint8) {
 	s.Sections = append(s.Sections, Section{Name: name, Tier: holdfast.TierIndex(len(s.Tiers)), Capacity: stock})
 	s.Tiers = append(s.Tiers, Tier{Name: name, PriceMinor: priceMinor, Extra: true, PerOrderMax: perOrderMax})
@@ -27,12 +27,12 @@ func (s *EventSpec) AddExtra(name string, priceMinor int64, stock uint32, perOrd
 	}
 }
 
-// IsExtra reports whether a section exists and is an extra.
+// IsExtra reports whether a section exists and sells an add-on, such as parking, instead of tickets.
 func (s *EventSpec) IsExtra(section holdfast.SectionIndex) bool {
 	return int(section) < len(s.Sections) && s.Tiers[s.Sections[section].Tier].Extra
 }
 
-// Extras returns the sections that are extras.
+// Extras returns the sections that sell add-ons, such as parking.
 func (s *EventSpec) Extras() (sections []holdfast.SectionIndex) {
 	for i := range holdfast.SectionIndex(len(s.Sections)) {
 		if s.IsExtra(i) {
@@ -42,7 +42,7 @@ func (s *EventSpec) Extras() (sections []holdfast.SectionIndex) {
 	return sections
 }
 
-// Capacity returns the number of tickets: all units except extras and those that were removed.
+// Capacity returns the number of seats and standing places. Removed seats and add-ons such as parking do not count.
 func (s *EventSpec) Capacity() int {
 	visible := s.WithoutRemoved()
 	n := visible.Units()
@@ -52,8 +52,8 @@ func (s *EventSpec) Capacity() int {
 	return n
 }
 
-// FullPrice adds fees and tax to a tier's price, in minor units. Tickets incur all fees, extras only the percentage
-// fees.
+// FullPrice adds fees and tax to a tier's price, in minor units. Tickets incur all fees, while add-ons such as parking
+// incur only the percentage fee.
 func (s *EventSpec) FullPrice(tier holdfast.TierIndex, priceMinor int64) int64 {
 	c := s.Checkout
 	if s.Tiers[tier].Extra {
@@ -62,18 +62,19 @@ func (s *EventSpec) FullPrice(tier holdfast.TierIndex, priceMinor int64) int64 {
 	return c.Quote(priceMinor, 1, nil).TotalMinor
 }
 
-// IsExtra reports whether a unit exists and is an extra.
+// IsExtra reports whether a seat index refers to an add-on, such as a parking space, instead of a ticket.
 func (l *Layout) IsExtra(unit holdfast.SeatIndex) bool {
 	at, ok := l.SeatLocation(unit)
 	return ok && l.spec.IsExtra(at.Section)
 }
 
-// Tickets returns the units that are not extras, in a new slice.
+// Tickets returns a copy of units without add-ons such as parking.
 func (l *Layout) Tickets(units []holdfast.SeatIndex) []holdfast.SeatIndex {
 	return slices.DeleteFunc(slices.Clone(units), l.IsExtra)
 }
 
-// validateExtras checks the tiers and sections of extras. Sections and allocations must have been validated first.
+// validateExtras checks the tiers and sections of add-ons such as parking. Sections and allocations must have been
+// validated first.
 func (s *EventSpec) validateExtras() error {
 	for i, t := range s.Tiers {
 		if t.Extra != (t.PerOrderMax > 0) || t.PerOrderMax >= holdfast.UnitsPerHoldMax {
@@ -100,7 +101,8 @@ func (s *EventSpec) validateExtras() error {
 	return nil
 }
 
-// appendExtras appends the block with the PerOrderMax of each tier, if there are extras.
+// appendExtras encodes each tier's PerOrderMax as an optional block of the spec. It does nothing if no tier has Extra
+// set.
 func (s *EventSpec) appendExtras(b []byte) []byte {
 	if !slices.ContainsFunc(s.Tiers, func(t Tier) bool { return t.Extra }) {
 		return b

@@ -42,8 +42,9 @@ func (s *EventSpec) FixedField(next *EventSpec) (field, reason string) {
 	return "", ""
 }
 
-// FieldOfCodes returns the first phase or allocation that the updated spec (next) moves, renames or removes, with an
-// error text. Such a change would break access codes, which refer to phases and allocations by index.
+// FieldOfCodes checks whether the updated spec (next) would break access codes, which refer to phases and allocations
+// by index. It returns the field name and an error message for the first phase or allocation that is moved, renamed or
+// removed.
 func (s *EventSpec) FieldOfCodes(next *EventSpec) (field, reason string) {
 	for i := range s.Phases {
 		if i >= len(next.Phases) || next.Phases[i].Name != s.Phases[i].Name {
@@ -123,7 +124,8 @@ func (s EventSpec) relabelled(next *EventSpec) *EventSpec {
 	return &s
 }
 
-// Allocations returns the allocation of each unit according to spec, which must have all units of the layout.
+// Allocations returns the allocation to which spec assigns each seat, by seat index. spec must contain every seat of
+// the layout.
 func (l *Layout) Allocations(spec *EventSpec) []holdfast.AllocationIndex {
 	of, runs := make([]holdfast.AllocationIndex, l.spec.Units()), map[[2]int][]run{}
 	for _, r := range l.runs {
@@ -142,8 +144,8 @@ func (l *Layout) Allocations(spec *EventSpec) []holdfast.AllocationIndex {
 	return of
 }
 
-// WithAllocations is the inverse of Allocations: it returns an event description in which unit i belongs to allocation
-// of[i]. Allocations whose units are the same keep their spans.
+// WithAllocations is the inverse of Allocations: it returns a copy of the spec in which of[i] is the allocation of seat
+// i. It rebuilds the Spans only of allocations that gain or lose seats.
 func (l *Layout) WithAllocations(of []holdfast.AllocationIndex) EventSpec {
 	next, before := *l.spec, l.Allocations(l.spec)
 	spans, changed := map[holdfast.AllocationIndex][]Span{}, map[holdfast.AllocationIndex]bool{}
@@ -169,8 +171,8 @@ func (l *Layout) WithAllocations(of []holdfast.AllocationIndex) EventSpec {
 	return next
 }
 
-// Reallocated returns the held and sold units that next would move to a different allocation, compared by name. next
-// must contain every existing unit.
+// Reallocated returns the held and sold seats that the updated spec (next) would move to an allocation with a different
+// name. The updated spec must contain every existing seat.
 func (l *Layout) Reallocated(next *EventSpec, taken func(holdfast.SeatIndex) bool) (units []holdfast.SeatIndex) {
 	before, after := l.Allocations(l.spec), l.Allocations(next)
 	for u := range holdfast.SeatIndex(len(before)) {
@@ -181,15 +183,16 @@ func (l *Layout) Reallocated(next *EventSpec, taken func(holdfast.SeatIndex) boo
 	return units
 }
 
-// Renumbering maps an event's units, phases, allocations and price types to their indexes in its next description,
-// matching them by name. It is used to carry over blocked seats and access codes. It is not safe for concurrent use.
+// Renumbering translates the indexes of seats, phases, allocations and price types from an event's old spec to its
+// updated spec, matching them by name. This lets blocked seats and access codes survive an update. It is not safe for
+// concurrent use.
 type Renumbering struct {
 	from *Layout
 	next *EventSpec
 
-	removed map[SeatLocation]int                           // units that next removes; nil if units are renumbered
-	to      *Layout                                        // the new layout; set only if units are renumbered
-	rows    map[SeatLocation]map[string]holdfast.SeatIndex // cache: for an old row, the new unit of each label
+	removed map[SeatLocation]int                           // seats that the update removes; nil if seats are renumbered
+	to      *Layout                                        // the new layout; set only if seats are renumbered
+	rows    map[SeatLocation]map[string]holdfast.SeatIndex // caches the results of findRow
 }
 
 // Renumber returns the mapping from the layout's spec to an updated spec. If restart is true, all seats are numbered
@@ -210,7 +213,7 @@ func (l *Layout) Renumber(next *EventSpec, restart bool) *Renumbering {
 	return r
 }
 
-// Unit returns a unit's number in the next description, or false if the unit was removed.
+// Unit returns a seat's index in the updated spec, or false if the update removes the seat.
 func (r *Renumbering) Unit(unit holdfast.SeatIndex) (holdfast.SeatIndex, bool) {
 	at, ok := r.from.SeatLocation(unit)
 	old := &r.from.spec.Sections[at.Section]
@@ -258,8 +261,8 @@ func (r *Renumbering) findRow(at SeatLocation) map[string]holdfast.SeatIndex {
 	return units
 }
 
-// MayLoseTerms reports whether the change could invalidate an access code's terms. If not, the caller need not read the
-// codes.
+// MayLoseTerms reports whether the update might remove a seat, phase, allocation or price type that an access code
+// refers to. If not, the caller need not check the codes.
 func (r *Renumbering) MayLoseTerms() bool {
 	fixed, _ := r.from.spec.FixedField(r.next)
 	moved, _ := r.from.spec.FieldOfCodes(r.next)
@@ -267,8 +270,8 @@ func (r *Renumbering) MayLoseTerms() bool {
 		slices.ContainsFunc(r.next.Prices.Types, func(t PriceType) bool { return t.Removed })
 }
 
-// Terms translates a code's terms to the next description. If they refer to something that was removed, field and name
-// identify it.
+// Terms translates the indexes in an access code's terms to the updated spec. If the code refers to something that the
+// update removes, such as a phase, the results field and name say what it is.
 func (r *Renumbering) Terms(t CodeTerms) (next CodeTerms, field, name string) {
 	s := r.from.spec
 	if i := int(t.Phase) - 1; i >= 0 && i < len(s.Phases) {

@@ -38,7 +38,7 @@ func seats(t *rapid.T, least, most int) []holdfast.SeatIndex {
 	return rapid.SliceOfN(seat, least, most).Draw(t, "seats")
 }
 
-// wants randomly generates 1 to SelectionsMax selections with at most UnitsPerHoldMax units in total.
+// wants randomly generates 1 to SelectionsMax selections with at most UnitsPerHoldMax seats in total.
 func wants(t *rapid.T) (selections []command.SeatSelection) {
 	left, n := holdfast.UnitsPerHoldMax, rapid.IntRange(1, command.SelectionsMax).Draw(t, "wants")
 	for i := range n {
@@ -171,7 +171,7 @@ func maybeID(t *rapid.T, label string) (id [16]byte) {
 	return id
 }
 
-// anyPaymentCommand generates a random command for payments, orders or effects.
+// anyPaymentCommand generates a random command for payments, orders or the outbox.
 func anyPaymentCommand(t *rapid.T, kind command.Kind) command.Command {
 	ref := rapid.StringMatching(`[!-~]{1,64}`)
 	maybeRef, effect := rapid.StringMatching(`[!-~]{0,64}`), rapid.Uint64()
@@ -330,7 +330,7 @@ func spec(t *rapid.T) command.EventSpec {
 	return s
 }
 
-// extras randomly adds an extra and checkout questions to s, and makes some price types require an access code.
+// extras randomly adds a parking add-on and checkout questions to s, and makes some price types require an access code.
 func extras(t *rapid.T, s *command.EventSpec) {
 	if rapid.Bool().Draw(t, "extra") {
 		s.AddExtra("parking in the yard behind the house", 800, rapid.Uint32Range(1, 99).Draw(t, "stock"), rapid.Uint8Range(1, 63).Draw(t, "per order"))
@@ -429,7 +429,7 @@ func accessible(t *rapid.T, s *command.EventSpec) {
 	}
 }
 
-// prices randomly generates price types and steps, or none.
+// prices randomly generates price types and early-bird prices, or none.
 func prices(t *rapid.T, tiers int) (p command.Prices) {
 	amounts := func(n int) []int64 {
 		return rapid.SliceOfN(rapid.Int64Range(0, command.PriceMinorMax), n, n).Draw(t, "prices")
@@ -485,7 +485,7 @@ func span(t *rapid.T, s *command.EventSpec) command.Span {
 	return sp
 }
 
-// apart reports whether no unit of sp belongs to an allocation yet.
+// apart reports whether the seat range sp overlaps none of the allocations.
 func apart(sp command.Span, allocations []command.Allocation) bool {
 	for _, a := range allocations {
 		for _, other := range a.Spans {

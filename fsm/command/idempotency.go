@@ -7,8 +7,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// NewIdempotencyKey derives a request's key from the caller's text and the request's kind, buyer and hold. Requests
-// that differ in any of these get different keys. An empty text gives the zero key.
+// NewIdempotencyKey derives a fixed-size key from text, the idempotency key that the caller chose, and from the
+// request's kind, buyer and hold. Requests that differ in any of these get different keys. If text is empty, it returns
+// the zero key.
 //
 // Never change this computation: a request that is repeated after an upgrade must have the same key.
 func NewIdempotencyKey(text string, kind Kind, buyer holdfast.BuyerID, hold holdfast.HoldID) (key holdfast.IdempotencyKey) {

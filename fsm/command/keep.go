@@ -10,8 +10,8 @@ import (
 // tiers and price types at their old indexes, because holds and orders refer to them by index. KeepingUnits converts
 // written to stored, and WithoutRemoved converts back. Both copy slices before changing them, since specs share slices.
 
-// KeepingUnits adapts s as an update to old, so that existing indexes stay valid. Everything that s lacks is marked as
-// removed, and everything new is appended.
+// KeepingUnits merges the organizer's new spec s with the stored spec (old), so that existing seats, tiers and price
+// types keep their indexes. Those missing from s are kept but marked as removed, and new ones are appended.
 func (s EventSpec) KeepingUnits(old *EventSpec) EventSpec {
 	if field, _ := old.FixedField(&s); field == "" && old.isAsWritten() {
 		return s
@@ -93,8 +93,9 @@ func (s *EventSpec) keepRows(section holdfast.SectionIndex, old, written []Row) 
 	return rows, moved
 }
 
-// spreadRow distributes the seats of an organizer's row over the stored rows that make it up (parts), matching them by
-// label. New seats go into an additional stored row.
+// spreadRow updates a row whose seats the organizer has changed. Stored rows cannot change size, so one real row may be
+// stored as several; parts lists their indexes. Existing seats are matched by label, and new seats go into an
+// additional stored row.
 func spreadRow(rows []Row, parts []int, written *Row) ([]Row, []int) {
 	seats, left := written.SeatList(), map[string]int{} // left: positions of the seats not yet assigned, by label
 	for position, seat := range seats {
@@ -134,7 +135,8 @@ func (p Place) follows(other Place) bool {
 	return !p.Removed && !other.Removed && !p.Aisle && p.Position == other.Position+1
 }
 
-// keepTiers puts the tiers back at their old indexes. A new tier at the index of a dropped one counts as a rename.
+// keepTiers reorders the tiers of s so that each keeps its index from the old spec. A new tier at the index of a
+// dropped one counts as a rename.
 func (s *EventSpec) keepTiers(old *EventSpec) {
 	tiers, indexes := edited(old.Tiers, func(t *Tier) { t.Removed = !t.Extra }), make([]int, len(s.Tiers))
 	for i, t := range s.Tiers {
@@ -212,7 +214,8 @@ func (s *EventSpec) keepPriceTypes(old *EventSpec) {
 	}
 }
 
-// keepsDefault reports whether the first price type is the same, perhaps with a new name. Both lists must be non-empty.
+// keepsDefault reports whether both lists have the same default (first) price type, even if it was renamed. Both lists
+// must be non-empty.
 func keepsDefault(old, next []PriceType) bool {
 	return follow(old, next, 0, func(_, _ PriceType) bool { return true }) == 0
 }
@@ -261,14 +264,14 @@ func (s *EventSpec) WithoutRemoved() EventSpec {
 	})
 	out.setTiers(without(s.Tiers, func(t Tier) bool { return t.Removed && !used[t.Name] }))
 	if types, indexes := without(out.Prices.Types, func(t PriceType) bool { return t.Removed }); indexes != nil {
-		indexes[0] = 0 // keep each step's default price, even if all price types were removed
+		indexes[0] = 0 // keep the default early-bird prices, even if all price types were removed
 		out.setPriceTypes(types, indexes)
 	}
 	return out
 }
 
-// moveSpans copies the allocations of another description into s. move translates each unit's location to its location
-// in s.
+// moveSpans copies the allocations of another spec into s. The move callback translates a seat's location in that spec
+// to its location in s, or returns false to leave the seat out.
 func (s *EventSpec) moveSpans(from *EventSpec, move func(SeatLocation) (SeatLocation, bool)) {
 	inParts := func(s *EventSpec, sp Span) bool {
 		return !s.Sections[sp.Section].General() && s.Sections[sp.Section].Rows[sp.Row].Places != nil
@@ -294,7 +297,7 @@ func (s *EventSpec) moveSpans(from *EventSpec, move func(SeatLocation) (SeatLoca
 	})
 }
 
-// edited returns a copy of list in which edit has changed each element.
+// edited copies list, calls edit on each element of the copy, and returns the copy.
 func edited[T any](list []T, edit func(*T)) []T {
 	list = slices.Clone(list)
 	for i := range list {
@@ -339,8 +342,9 @@ func indexOf[T named](list []T, name string) int {
 	return slices.IndexFunc(list, func(element T) bool { return element.name() == name })
 }
 
-// follow finds from[i] in the slice to by name, and returns its index, or -1 if it was dropped. An element with a new
-// name at the same index counts as a rename if alike returns true.
+// follow finds out where an element went when a list was updated. It looks up the name of from[i] in the second list,
+// and returns its index there, or -1 if it was dropped. If the name is gone and to[i] has a new name, the alike
+// callback decides whether that is the same element, renamed.
 func follow[T named](from, to []T, i int, alike func(a, b T) bool) int {
 	at := indexOf(to, from[i].name())
 	if at < 0 && i < len(to) && indexOf(from, to[i].name()) < 0 && alike(from[i], to[i]) {

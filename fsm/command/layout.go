@@ -9,17 +9,18 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Growth is an addition to an event: Count rows of a section or, for general admission, Count places. Units are
-// numbered in the order in which they were added, so the list of all additions determines the numbers.
+// Growth records that Count rows were added to a section or, for general admission, Count places. Seats are numbered in
+// the order in which they were added, so an event's list of Growth records determines all seat indexes.
 type Growth struct {
 	Section holdfast.SectionIndex
 	Count   uint32
 }
 
-// Layout translates between unit numbers and seat names. It is immutable and safe for concurrent use.
+// Layout translates between seat indexes and the seats' sections, rows and labels. It is immutable and safe for
+// concurrent use.
 type Layout struct {
 	spec *EventSpec
-	runs []run // ordered by first unit
+	runs []run // sorted by the index of their first seat
 }
 
 // run is a range of consecutive seat indexes: one row, or general-admission places that were added together.
@@ -141,7 +142,7 @@ func (l *Layout) PriceType(t holdfast.PriceTypeIndex) string {
 	return l.spec.Prices.Types[t].Name
 }
 
-// Label returns a human-readable name for a unit, like "Lower 101, row C, seat 12", or "Floor" for general admission.
+// Label returns a human-readable name for a seat, like "Lower 101, row C, seat 12", or "Floor" for general admission.
 func (l *Layout) Label(unit holdfast.SeatIndex) string {
 	p, ok := l.SeatLocation(unit)
 	if !ok {

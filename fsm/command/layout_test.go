@@ -6,8 +6,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// venueSpec returns the event description of an event that was enlarged twice, and the list of its additions: first one
-// row and two general admission units, then a second row, two more units and another section.
+// venueSpec returns an event that was built up in stages, and the order in which its seats were added: first one row
+// and two standing places, then a second row, two more standing places and another section.
 func venueSpec() (*EventSpec, []Growth) {
 	return &EventSpec{Sections: []Section{
 		{Name: "Stalls", Rows: []Row{{Label: "A", First: 1, Seats: 3, Tier: holdfast.AnyTier}, {Label: "B", First: 101, Seats: 2, Tier: holdfast.AnyTier}}},

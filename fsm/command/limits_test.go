@@ -79,7 +79,7 @@ func emptyKey(c command.Command) []byte {
 	return b
 }
 
-// resized encodes a command and makes it n bytes longer or shorter, including its length field.
+// resized encodes a command, changes its size by n bytes (n may be negative), and updates the length prefix to match.
 func resized(c command.Command, n int) []byte {
 	b := c.Append(nil)
 	if n < 0 {
@@ -209,8 +209,8 @@ func TestBatchesAreBounded(t *testing.T) {
 	}
 }
 
-// The largest description must fit in a batch with either command that carries it, because a shard must accept every
-// description that the directory accepted.
+// The largest valid EventSpec must fit in a batch both as AssignEvent and as PutEvent. Otherwise the directory could
+// accept an event that its shard cannot create.
 func TestTheLargestDescriptionFitsABatch(t *testing.T) {
 	s := wide(command.SpansMax, command.RowsMax)
 	over := len(s.Append(nil)) - holdfast.SpecBytesMax

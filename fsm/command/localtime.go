@@ -23,7 +23,7 @@ const (
 	localTimeMinutesForm = "0000-00-00 00:00"
 )
 
-// IsSet reports whether there is a time.
+// IsSet reports whether t is not the zero value.
 func (t LocalTime) IsSet() bool { return t != (LocalTime{}) }
 
 // validate checks the time. field is the name to use for it in errors.
@@ -66,7 +66,8 @@ type TimeZone struct {
 	// Release is the version of the time zone database, such as 2026f, with which the local times were converted. A
 	// program with a newer database converts them again.
 	Release string
-	// QueueOpens, QueueDraw and QueueSale are the local times of QueueRules.OpensMs, DrawMs and SaleMs: see LocalTime.Local.
+	// These fields hold QueueRules.OpensMs, DrawMs and SaleMs as the organizer wrote them, in local time. See
+	// LocalTime.Local.
 	QueueOpens, QueueDraw, QueueSale string
 }
 

@@ -6,10 +6,10 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// This file defines the commands for payments, orders and effects, and their binary encoding.
+// This file defines the commands for payments, orders and the outbox, and their binary encoding.
 
-// AttachPayment stores the provider's reference of a payment attempt as soon as it is known. A reference can belong to
-// one attempt only.
+// AttachPayment stores the id that the payment provider gave to a payment attempt, as soon as it is known. Each such id
+// can belong to only one attempt.
 type AttachPayment struct {
 	Header
 	Hold    holdfast.HoldID
@@ -17,8 +17,8 @@ type AttachPayment struct {
 	Payment string
 }
 
-// FailPayment reports that the provider will not capture money for the attempt: it was cancelled or failed for good.
-// For the payment of an order it reports that the capture failed.
+// FailPayment reports that a payment attempt was cancelled or has failed permanently at the provider. If the attempt
+// has already bought an order, this means that capturing the money failed.
 type FailPayment struct {
 	Header
 	Hold    holdfast.HoldID
@@ -26,10 +26,9 @@ type FailPayment struct {
 	Payment string // empty if the payment was never created at the provider
 }
 
-// AckEffect reports the result of an effect, such as a capture or a mail.
-//
-// A completed capture or refund must have moved exactly the effect's amount. If a void failed because the money was
-// captured, Amount is the captured amount, and the payment's reference must be known.
+// AckEffect reports the result of an effect: a task from the outbox, such as a capture, refund or mail. For a completed
+// capture or refund, Amount must equal the requested amount. If a payment could not be voided because it was already
+// captured, Amount is the captured amount, and the provider's payment id must be known.
 type AckEffect struct {
 	Header
 	Effect  holdfast.EffectID
@@ -54,9 +53,9 @@ type Refund struct {
 	ByHand string
 }
 
-// ReportUnmatchedPayment reports money at the provider that has no order, from an ended attempt or from none. An
-// authorisation is voided. Captured money buys the same seats if all conditions of a new hold are met, otherwise it is
-// refunded. Each payment is handled once, however often it is reported.
+// ReportUnmatchedPayment reports a payment at the provider that has no order, for example because it succeeded after
+// its hold expired. If the payment is only authorised, it is voided. If it is captured, it buys the original seats
+// provided that the buyer could hold them again, and is refunded otherwise. Repeated reports change nothing.
 type ReportUnmatchedPayment struct {
 	Header
 	Hold     holdfast.HoldID
@@ -68,8 +67,8 @@ type ReportUnmatchedPayment struct {
 	Payment  string
 }
 
-// Dispute reports a chargeback of an order's payment. An open dispute suspends the ticket and blocks refunds; a lost
-// one has reversed the amount. The seats are not put back on sale.
+// Dispute reports a chargeback of an order's payment. While the dispute is open, the tickets are suspended and cannot
+// be refunded. If it is lost, the bank has taken Amount back. The seats are not put back on sale.
 type Dispute struct {
 	Header
 	State   holdfast.DisputeState
@@ -77,14 +76,14 @@ type Dispute struct {
 	Payment string
 }
 
-// RetryEffect makes a dead-lettered effect due now.
+// RetryEffect schedules an immediate retry of an outbox task, such as a refund, that was given up (dead-lettered).
 type RetryEffect struct {
 	Header
 	Effect holdfast.EffectID
 }
 
-// ReportRefunds reports how much of a captured payment the provider has refunded, if that is not what the shard has
-// recorded: refunds failed after their success had been reported, or were made at the provider directly.
+// ReportRefunds corrects the shard's refunded total for a payment to match the provider's. The two differ if a refund
+// failed after it was reported as successful, or if someone made a refund directly at the provider.
 type ReportRefunds struct {
 	Header
 	Payment  string
@@ -95,18 +94,19 @@ type ReportRefunds struct {
 	Code          string // the provider's failure reason, for display; at most CodeBytesMax
 }
 
-// MarkRefunded records that the organizer returned the money of a failed refund by other means, such as a bank transfer.
+// MarkRefunded records that the organizer paid a failed refund by other means, such as a bank transfer.
 type MarkRefunded struct {
 	Header
-	Effect    holdfast.EffectID // id of the failed refund's effect
+	Effect    holdfast.EffectID // identifies the failed refund in the outbox
 	Reference string            // the transfer's reference, for display; 1 to ReferenceBytesMax
 }
 
 // ReferenceBytesMax is the maximum length of a manual refund's reference.
 const ReferenceBytesMax = 64
 
-// SetRestoreEpoch starts a new epoch after a restore: all effects are dead-lettered, and holds and payments are
-// suspended until the same epoch is set again with Reconciled.
+// SetRestoreEpoch tells a shard that it was restored from a backup, so its payment records may be out of date. The
+// shard dead-letters all outbox tasks, and suspends holds and payments. Holds and payments resume when the command is
+// sent again with the same RestoreEpoch and with Reconciled set.
 type SetRestoreEpoch struct {
 	Header
 	RestoreEpoch holdfast.RestoreEpoch
@@ -134,7 +134,7 @@ type MailOrder struct {
 	Contact holdfast.ContactID
 }
 
-// ReseatOrder exchanges seats of an order for free ones, all or none. Each ticket keeps its price and its price type.
+// ReseatOrder atomically moves tickets of an order to other, available seats. Each keeps its price and price type.
 type ReseatOrder struct {
 	Header
 	Order    holdfast.OrderID
@@ -313,7 +313,7 @@ type paymentDecoder struct {
 	putPerson              PutPerson
 	erasePerson            ErasePerson
 
-	refundSeats []holdfast.SeatIndex // reused buffer behind the Seats of a decoded Refund
+	refundSeats []holdfast.SeatIndex // reused backing array for Refund.Seats
 }
 
 // AttachPayment decodes an AttachPayment command from its binary form. The Payment field points into cmd.
@@ -478,7 +478,7 @@ func (d *Decoder) ReturnOrder(cmd []byte) (*ReturnOrder, error) {
 	return c, r.done()
 }
 
-// attempt reads the number of an attempt.
+// attempt reads the number of a payment attempt, which must be at least 1.
 func (r *reader) attempt() holdfast.Attempt {
 	a := holdfast.Attempt(r.u32())
 	if a == 0 {

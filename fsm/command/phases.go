@@ -26,8 +26,8 @@ type Phase struct {
 	// never ends.
 	Closes   LocalTime
 	Audience Audience
-	// Addresses has the mail addresses that may buy, if the audience is ForAddresses: hashes by AddressCodeOf, in
-	// ascending order.
+	// Addresses lists who may buy if Audience is ForAddresses. It holds the sorted AddressCodeOf hashes of their mail
+	// addresses.
 	Addresses []holdfast.AccessCode
 	// Allocations lists the allocations on sale, in ascending order. Empty means the public allocation.
 	Allocations []holdfast.AllocationIndex
@@ -88,9 +88,9 @@ func (s *EventSpec) PhaseAt(ms int64) int {
 	return len(s.Phases)
 }
 
-// RulesIn returns the rules and the queue rules that apply in a phase. In a phase without a waiting room the queue is
-// not enabled, but visitors are identified in the same way, so that the limit per person covers all phases. Without
-// phases the result is Rules and Queue.
+// RulesIn returns s.Rules and s.Queue, adjusted for the given phase if the event has phases. For a phase without a
+// waiting room, the queue is disabled but keeps its method of identifying visitors, so that the limit per person
+// applies across all phases.
 func (s *EventSpec) RulesIn(phase int) (Rules, QueueRules) {
 	rules, queue := s.Rules, s.Queue
 	if len(s.Phases) == 0 {
@@ -113,7 +113,7 @@ func (s *EventSpec) RulesIn(phase int) (Rules, QueueRules) {
 	return rules, queue
 }
 
-// AllocationName returns the name of an allocation that exists; "public" for holdfast.Public.
+// AllocationName returns the name of an allocation, which must exist. For holdfast.Public it returns "public".
 func (s *EventSpec) AllocationName(a holdfast.AllocationIndex) string {
 	if a == holdfast.Public {
 		return "public"
@@ -121,10 +121,11 @@ func (s *EventSpec) AllocationName(a holdfast.AllocationIndex) string {
 	return s.Allocations[a-1].Name
 }
 
-// AllocationsAt returns, for each allocation, which allocation a buyer must request at time ms to get its seats.
-// Allocations on sale in the current phase map to Public, and released ones are treated like Public. If the phase does
-// not sell the public seats, Public maps to an out-of-range index that no buyer can request. A nil result means that
-// each allocation maps to itself.
+// AllocationsAt says how each allocation is sold at time ms: a buyer gets the seats of allocation i by requesting
+// allocation result[i]. For example, during a members' presale, the members' allocation maps to Public.
+//
+// If the current phase does not sell the public seats, Public maps to an out-of-range index that nobody can request.
+// Allocations past their Release time are treated like Public. A nil result means that each allocation maps to itself.
 func (s *EventSpec) AllocationsAt(ms int64) []holdfast.AllocationIndex {
 	offered := []holdfast.AllocationIndex{holdfast.Public}
 	if phase := s.PhaseAt(ms); phase < len(s.Phases) && len(s.Phases[phase].Allocations) > 0 {
@@ -246,7 +247,7 @@ func (s *EventSpec) validatePhase(field string, i int) error {
 	return nil
 }
 
-// appendPhases appends the blocks with the phases and the terms of the allocations, if there are any.
+// appendPhases encodes two optional blocks of the spec: the phases, and the allocations' owners and release dates.
 func (s *EventSpec) appendPhases(b []byte) []byte {
 	if len(s.Phases) > 0 {
 		at := len(b)

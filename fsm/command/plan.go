@@ -10,9 +10,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// The seating plan: seats with any labels, aisles, wheelchair spaces, and where everything is in the hall. Most rows
-// are plain: adjacent seats whose numbers count up from Row.First. Everything else is encoded in the event
-// description's tagPlan block.
+// This file defines the seating plan: custom seat labels, aisles, wheelchair spaces, and positions on the seat map.
+// Most rows need none of this: they are "plain" rows of adjacent seats, numbered up from Row.First. The plan is encoded
+// as an optional block of the spec, with the tag tagPlan.
 
 // SeatRun describes consecutive seats with regular labels, such as 1 to 11 or 2, 4, ... 20. An irregular label such as
 // 12A is a run of one seat.
@@ -47,8 +47,9 @@ type Shape struct {
 	Points []Point // the outline
 }
 
-// Accessible says how wheelchair spaces and companion seats are sold. Buyers who need them ask for Allocation, without
-// a code or proof. Other buyers get these seats only after all other seats in the scope given by Release are sold.
+// Accessible says how wheelchair spaces and companion seats are sold. Any buyer who needs them can request their
+// allocation, without an access code or proof of disability. They go on general sale only once the venue, section or
+// tier is otherwise sold out; Release says which.
 type Accessible struct {
 	Allocation holdfast.AllocationIndex // the allocation of all accessible seats; 0 means the event has none
 	Release    ReleaseScope
@@ -65,7 +66,7 @@ const (
 	ReleaseNever   ReleaseScope = 3
 )
 
-// Limits of a plan.
+// Limits of a seating plan.
 const (
 	ShapesMax      = 1024
 	ShapePointsMax = 255
@@ -304,7 +305,8 @@ func (s *EventSpec) validateAccessible() error {
 	return nil
 }
 
-// appendPlan appends the block of the plan, unless all rows are plain and there is no drawing.
+// appendPlan encodes the seating plan as an optional block of the spec. It omits the block if all rows are simply
+// numbered and there is no seat map.
 func (s *EventSpec) appendPlan(b []byte) []byte {
 	at := len(b)
 	b = append(b, tagPlan, 0, 0, 0, 0, byte(s.Accessible.Allocation), byte(s.Accessible.Release))

@@ -7,22 +7,23 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Prices are the price types and price steps of an event. The zero value means that each tier has one price.
+// Prices holds an event's price types, such as adult and child, and its early-bird prices. The zero value means that
+// each tier has one price.
 type Prices struct {
-	// Types are prices for different people, such as adult and child. Buyers choose one for each seat. The first is the
-	// default and has the prices of the tiers. Types can be added, but not reordered.
+	// Types are prices for different groups, such as adults and children. Buyers choose one for each seat. The first
+	// type is the default and costs Tier.PriceMinor. Types can be added, but not reordered.
 	Types []PriceType
 	// Steps are early-bird prices. For each tier, the first step that has not ended applies. After the last one, the
 	// normal prices apply.
 	Steps []PriceStep
 }
 
-// PriceType is one price type.
+// PriceType is a kind of ticket with its own prices, such as adult or child.
 type PriceType struct {
 	Name        string
 	PerOrderMax uint8   // most tickets of this type per order; 0 means no limit, and is required for the default type
 	TierMinor   []int64 // the price in each tier; nil for the default type
-	NeedsCode   bool    // only for holds whose access code has this type: see CodeTerms.PriceType
+	NeedsCode   bool    // the buyer needs an access code that unlocks this type: see CodeTerms.PriceType
 	// Removed marks a type that was removed during the sale. Existing tickets keep it, but it can no longer be chosen:
 	// NeedsCode is set, and no access code may unlock it.
 	Removed bool
@@ -75,7 +76,7 @@ func (s *EventSpec) NormalPrices() []int64 {
 	return list
 }
 
-// eachPrice calls visit with every price of the event description and its field, until visit returns an error.
+// eachPrice calls visit with the field name and amount of every price in the spec. It stops at the first error.
 func (s *EventSpec) eachPrice(visit func(field string, minor int64) error) error {
 	for i := range s.Tiers {
 		if err := visit(fmt.Sprintf("tiers[%d].price", i), s.Tiers[i].PriceMinor); err != nil {
@@ -204,7 +205,8 @@ type SeatPrice struct {
 	AmountMinor int64
 }
 
-// SetPriceTypes chooses the price types of seats of an open hold, and so changes its price. Other seats keep theirs.
+// SetPriceTypes sets the price type, such as adult or child, of the listed seats in an open hold, and updates the
+// hold's total. Seats that are not listed keep their type.
 type SetPriceTypes struct {
 	Header
 	Buyer holdfast.BuyerID

@@ -8,33 +8,37 @@ import (
 
 // This file defines the waiting room's commands and their binary encoding.
 
-// OpenQueue opens the queue, at the time in the event's rules or at once. It contains the secret of the draw, whose
-// hash is published before visitors can join. Repeating it with the same secret changes nothing.
+// OpenQueue opens the waiting room at QueueRules.OpensMs, or immediately if no time is set. Secret seeds the lottery
+// that orders the visitors; its hash is published before anyone can join. Repeating the command with the same secret
+// changes nothing.
 type OpenQueue struct {
 	Header
 	Secret holdfast.QueueSecret
 }
 
-// JoinBatch adds Count queue entries. Their keys are the leaves of a Merkle tree with this root: see package draw. The
-// result has the number of the first entry; the others follow in the order of the leaves.
+// JoinBatch adds Count visitors to the queue. Instead of their keys, it carries only the root of a Merkle tree of the
+// keys (see package draw). The result has the first visitor's queue number; the others are numbered consecutively, in
+// the order of the tree's leaves.
 type JoinBatch struct {
 	Header
 	Count uint16 // number of entries, 1 to JoinBatchEntriesMax
 	Root  [32]byte
-	// Once makes a batch of one entry idempotent for the life of the queue: if a batch with this root exists, the
-	// result is that entry's number. A new batch is refused with QueueFull if the queue has JoinOnceBatchesMax batches.
+	// Once prevents duplicates of a batch with a single visitor: if the queue already has a batch with this Root, the
+	// command returns the existing queue number. Otherwise the batch is added, or refused with QueueFull if the queue
+	// already has JoinOnceBatchesMax batches.
 	Once bool
 }
 
-// Draw puts the visitors who joined before the queue's cut-off (the freeze) in random order. If the event has neither
-// a scheduled freeze nor a beacon, the cut-off is this command itself.
+// Draw runs the lottery that puts the waiting visitors in random order. Only those who joined before the cut-off time
+// take part. If the event has neither a scheduled cut-off nor a randomness beacon, the cut-off is the time of this
+// command.
 type Draw struct {
 	Header
 	Beacon holdfast.BeaconRound // public randomness that seeds the draw; zero if there is none
 }
 
-// Proof shows that a queue entry belongs to the owner of a key: the path leads from the key's leaf to the root of the
-// JoinBatch command.
+// Proof shows that a queue number belongs to the visitor with this Key. Path is the Merkle proof that links the key to
+// the Root of the JoinBatch command that added the visitor.
 type Proof struct {
 	Number holdfast.QueueNumber
 	Key    holdfast.QueueKey
@@ -60,7 +64,7 @@ type AdvanceQueue struct {
 	LimitedBy         holdfast.LimitedBy // the limit that determined Count
 }
 
-// QueueChange is the kind of a SetQueue command.
+// QueueChange says what a SetQueue command changes.
 type QueueChange uint8
 
 // The changes that SetQueue can make.
@@ -69,12 +73,12 @@ const (
 	QueueResume  QueueChange = 2
 	QueueCeiling QueueChange = 3 // limits concurrent sessions to Value; 0 restores the event's own limit
 	QueueRate    QueueChange = 4 // limits visitors called per second to Value; 0 restores the event's own limit
-	QueueFreeze  QueueChange = 5 // closes entry to the draw, if no time is scheduled for that
+	QueueFreeze  QueueChange = 5 // excludes later arrivals from the draw; only if QueueRules.DrawMs is not set
 	QueueClose   QueueChange = 6 // ends the queue for good
 	QueueMessage QueueChange = 7 // shows Message to waiting visitors
 )
 
-// MessageBytesMax limits the message to a waiting room.
+// MessageBytesMax is the maximum length of the message shown to waiting visitors.
 const MessageBytesMax = 255
 
 // SetQueue changes how the queue runs.
@@ -85,7 +89,7 @@ type SetQueue struct {
 	Message string // one line of text, for QueueMessage; empty clears the message
 }
 
-// LeaveQueue ends a queue entry and its session.
+// LeaveQueue removes a visitor from the queue, and ends their shopping session if they have one.
 type LeaveQueue struct {
 	Header
 	Proof

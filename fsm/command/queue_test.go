@@ -43,7 +43,7 @@ func decodeQueue(d *command.Decoder, cmd []byte) (command.Command, error) {
 	return nil, errors.New("no decoder")
 }
 
-// queueDecoder returns the decoder of one kind.
+// queueDecoder returns a function that decodes queue commands of the given kind, and returns only the error.
 func queueDecoder(d *command.Decoder, kind command.Kind) func([]byte) error {
 	methods := map[command.Kind]func([]byte) error{
 		command.KindOpenQueue:     func(b []byte) error { _, err := d.OpenQueue(b); return err },
@@ -71,7 +71,7 @@ func proof(t *rapid.T) command.Proof {
 	return p
 }
 
-// queueCommand generates a random queue command; nil if the kind is not one.
+// queueCommand generates a random command of the given kind. It returns nil if that kind is not a queue command.
 func queueCommand(t *rapid.T, kind command.Kind) command.Command {
 	switch kind {
 	case command.KindOpenQueue:

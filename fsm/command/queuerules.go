@@ -7,13 +7,13 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// The optional parts of an event description are blocks after its other fields: the rules of the queue, the Checkout
-// rules, and the organization. A block is
+// An encoded EventSpec ends with its optional parts, such as the queue rules and the Checkout rules. Each part is a
+// block that starts with one of these tags:
 //
 //	tag uint8 | length uint16, or uint32 for tags from tagWide on | body
 //
-// Blocks are in the order of their tags. Empty blocks are omitted, so descriptions from versions without blocks keep
-// their encoding.
+// Blocks are sorted by tag. Empty blocks are omitted, so that adding a new kind of block does not change the encoding
+// of existing specs.
 const (
 	tagQueue     uint8 = 1
 	tagCheckout  uint8 = 2
@@ -89,7 +89,7 @@ const (
 
 	// InstantMsMax limits times to the year 9999.
 	InstantMsMax = 253_402_300_799_999
-	// RoundMax and PeriodMsMin prevent overflows in the beacon's arithmetic.
+	// RoundMax and PeriodMsMin prevent overflows when converting between times and rounds of the randomness beacon.
 	RoundMax    = 1 << 32
 	PeriodMsMin = 100
 )
@@ -187,8 +187,8 @@ func (l *QueueRules) validateBeacon() error {
 	return nil
 }
 
-// SameDraw reports whether two sets of rules agree on everything that is fixed when the queue opens: the time of the
-// freeze, the source of randomness, and who may take part. These rules cannot change afterwards.
+// SameDraw reports whether two sets of rules agree on the settings that cannot change once the queue is open: the
+// opening time, the cut-off time for the draw, the source of randomness, and how visitors are identified.
 func (l *QueueRules) SameDraw(other *QueueRules) bool {
 	return l.Enabled == other.Enabled && l.OpensMs == other.OpensMs && l.DrawMs == other.DrawMs && l.Beacon == other.Beacon &&
 		l.FallbackMs == other.FallbackMs && l.Who == other.Who

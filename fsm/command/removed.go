@@ -34,8 +34,8 @@ func (row *Row) Position(seat uint32) (uint32, bool) {
 	return uint32(row.Places[seat].Position), !row.Places[seat].Removed
 }
 
-// RemovedUnits counts removed units by location. Each removed seat has its own entry with count 1. A general-admission
-// section has one entry, keyed by its first place.
+// RemovedUnits counts the removed seats and standing places by location. Each removed seat has its own entry, with
+// count 1. Standing places have one entry per section, in whose key Row and Seat are 0.
 func (s *EventSpec) RemovedUnits() map[SeatLocation]int {
 	units := map[SeatLocation]int{}
 	for _, r := range s.Removed {
@@ -59,7 +59,7 @@ func (s *EventSpec) RemovedUnits() map[SeatLocation]int {
 	return units
 }
 
-// RemovalKey returns the key of a unit in the result of RemovedUnits.
+// RemovalKey returns the key under which RemovedUnits would count the given seat or standing place.
 func (l *Layout) RemovalKey(unit holdfast.SeatIndex) SeatLocation {
 	at, _ := l.SeatLocation(unit)
 	if l.spec.Sections[at.Section].General() {
@@ -142,8 +142,8 @@ func joinRows(stored []Row, parts []int) (row Row, ok bool) {
 	return row, !slices.Contains(seats, Seat{})
 }
 
-// validateParts checks that the stored rows with Places can be joined into valid rows. Each stored row must have been
-// validated first.
+// validateParts checks the rows that gained or lost seats during the sale. Such a row may be stored in several parts
+// (see Place), which must join into one valid row. Each part must have been validated first.
 func (s *Section) validateParts(field string, tiers int) error {
 	if !slices.ContainsFunc(s.Rows, func(r Row) bool { return r.Places != nil }) {
 		return nil

@@ -67,14 +67,14 @@ func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 		t.Errorf("the file applied again: %+v\nwant %+v", again, merged)
 	}
 
-	// Applying the original description restores the removed units.
+	// Applying the original spec again restores the removed seats, and removes the added row and box.
 	back := venueSpec().KeepingUnits(&merged)
 	if want := []command.Removal{{Section: 0, Row: 3, Units: 10}, {Section: 3, Units: 4}}; !reflect.DeepEqual(back.Removed, want) {
 		t.Errorf("back to the old file: removed %+v, want %+v", back.Removed, want)
 	}
 }
 
-// anyHouse generates a random description from a small set of names, so that any two overlap heavily.
+// anyHouse generates a random event spec from a small set of names, so that any two overlap heavily.
 func anyHouse(t *rapid.T) command.EventSpec {
 	some := func(least int, names ...string) []string {
 		return rapid.Permutation(names).Draw(t, "names")[:rapid.IntRange(least, len(names)).Draw(t, "count")]
@@ -116,7 +116,7 @@ func anyHouse(t *rapid.T) command.EventSpec {
 	return s
 }
 
-// facts returns a description's contents as a set of strings that do not depend on indexes.
+// facts returns an event spec's contents as a set of strings that do not depend on indexes.
 func facts(s command.EventSpec) map[string]bool {
 	all := map[string]bool{}
 	add := func(values ...any) { all[fmt.Sprintln(values...)] = true }

@@ -6,8 +6,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Result is a shard's answer to one command. The outcome determines which fields are set; zero fields are omitted.
-// Packed it is
+// Result is a shard's answer to one command. The outcome determines which fields are set; zero fields are omitted. The
+// encoding is:
 //
 //	length uint16 | outcome uint8 | fields uint32 | the present fields in the order of the bits
 type Result struct {
@@ -23,7 +23,7 @@ type Result struct {
 	// are any.
 	Unavailable  []holdfast.SeatIndex
 	Alternatives []holdfast.SeatIndex
-	// RemainingLimit is how many more units of the event the buyer may have.
+	// RemainingLimit is how many more tickets the buyer may take for this event.
 	RemainingLimit uint16
 	// RetryAfterMs is the time until a retry can succeed, for example the end of a cool-down.
 	RetryAfterMs uint32
@@ -31,17 +31,17 @@ type Result struct {
 	Event   holdfast.EventID
 	Shard   holdfast.ShardID
 	Version uint32
-	// Queue commands return these fields. QueueNumber identifies the entry (for JoinBatch, the first one), Position is
-	// its place in the queue, and CalledUpTo is how far visitors have been called. Zero is a valid value, so only the
-	// command and outcome tell which are set.
+	// Queue commands return these fields. QueueNumber identifies the visitor (for JoinBatch, the first one), and
+	// Position is their place in the queue. The turn has come for all positions below CalledUpTo. Zero is a valid
+	// value, so only the command and its outcome tell which fields are set.
 	QueueNumber holdfast.QueueNumber
 	Position    holdfast.QueuePosition
 	CalledUpTo  holdfast.QueuePosition
 	// Session is when the visitor's session or turn ends.
 	Session holdfast.Clock
-	// OrderState is the state of the command's order.
+	// OrderState is the state of the order that the command acted on.
 	OrderState holdfast.OrderState
-	// Effect is the effect that the command added to the outbox.
+	// Effect identifies the task, such as a refund, that the command added to the outbox.
 	Effect holdfast.EffectID
 }
 
@@ -74,10 +74,10 @@ const (
 	hasAll = 1<<iota - 1
 )
 
-// ResultSeatsMax limits each list of units in a result.
+// ResultSeatsMax is the maximum length of each list of seats in a Result.
 const ResultSeatsMax = holdfast.UnitsPerHoldMax
 
-// fields returns the presence bits of the set fields.
+// fields returns a bit mask of the fields that are set in r.
 func (r *Result) fields() (bits uint32) {
 	for _, f := range [...]struct {
 		bit uint32

@@ -22,7 +22,7 @@ type EventSpec struct {
 	Rules    Rules
 	Tiers    []Tier    // 1 to TiersMax price tiers
 	Sections []Section // 1 to SectionsMax sections
-	// Allocations are sets of units that are not on public sale. The first has AllocationIndex 1.
+	// Allocations are sets of seats kept off public sale. AllocationIndex counts them from 1, since 0 means public.
 	Allocations []Allocation
 	Queue       QueueRules // waiting room rules; zero means no waiting room
 	Phases      []Phase    // periods of the sale, in order; if empty, there is one sale for everyone
@@ -44,7 +44,7 @@ type EventSpec struct {
 	Postponed       Postponement
 }
 
-// Rules are the options of an event. If a field with a default is 0, the default applies.
+// Rules are an event's time limits and seat limits for holds. A field that is 0 takes its default, if it has one.
 type Rules struct {
 	HoldTTLMs     uint32 // length of a hold; default 300,000
 	PayWindowMs   uint32 // time to pay after BeginPayment; default 600,000
@@ -108,7 +108,7 @@ type Row struct {
 type Allocation struct {
 	Name  string
 	Spans []Span
-	Owner string // who sells or uses the units; optional
+	Owner string // who sells or uses the seats; optional
 	// Release, if set, is when the allocation's unsold seats go on general sale.
 	Release LocalTime
 }
@@ -254,7 +254,7 @@ func (s *EventSpec) validateSections() error {
 		labels := make(map[string]bool, len(sec.Rows))
 		for j := range sec.Rows {
 			if sec.Rows[j].Places != nil {
-				delete(labels, sec.Rows[j].Label) // parts of one row share a label; validateParts checks them
+				delete(labels, sec.Rows[j].Label) // a row may be stored in parts that share a label: see validateParts
 			}
 			// Build the row's field path only on error: formatting it costs more than validating the row.
 			err := cmp.Or(validUnique(".label", sec.Rows[j].Label, labels), sec.Rows[j].validate("", len(s.Tiers)))
@@ -314,7 +314,7 @@ func (s *EventSpec) validateAllocations() error {
 	return s.validateDisjoint(spans)
 }
 
-// validateDisjoint refuses units that belong to two allocations.
+// validateDisjoint returns an error if any seat belongs to two allocations.
 func (s *EventSpec) validateDisjoint(count int) error {
 	spans := make([]Span, 0, count)
 	for _, a := range s.Allocations {
@@ -380,7 +380,7 @@ func invalid(field, format string, args ...any) error {
 	return &holdfast.Error{Kind: holdfast.Invalid, Op: "event", Field: field, Message: fmt.Sprintf(format, args...)}
 }
 
-// Append appends the encoded description to b.
+// Append appends the spec's binary encoding to b.
 func (s *EventSpec) Append(b []byte) []byte {
 	b = appendString(b, s.Name)
 	b = appendString(b, s.Title)
@@ -425,7 +425,7 @@ func (s *EventSpec) Append(b []byte) []byte {
 	return s.appendBlocks(b)
 }
 
-// encodedBytes returns how many bytes Append writes.
+// packedBytes returns how many bytes Append writes.
 func (s *EventSpec) packedBytes() int {
 	n := 3 + len(s.Name) + len(s.Title) + len(s.Currency) + 4*4 + 1 + 2 + 3 + 3*2
 	for i := range s.Tiers {
@@ -443,7 +443,7 @@ func (s *EventSpec) packedBytes() int {
 	return n + s.blocksBytes()
 }
 
-// DecodeSpec decodes and validates an encoded description. Trailing bytes in b are an error.
+// DecodeSpec decodes and validates an encoded EventSpec. Trailing bytes in b are an error.
 func DecodeSpec(b []byte) (EventSpec, error) {
 	r := reader{b: b}
 	s := r.spec()

@@ -68,7 +68,7 @@ func TestDescriptionsSurviveTheRoundTrip(t *testing.T) {
 	})
 }
 
-// dropKept clears the fields that are encoded in a description's last block: see appendKept.
+// dropKept clears the fields that appendKept encodes, so that the encoded spec loses its last block.
 func dropKept(s *command.EventSpec) {
 	s.Tiers[0].Removed = false
 	for i := range s.Prices.Types {

@@ -18,7 +18,7 @@ const (
 	StageDraft Stage = 1
 	// StagePublished: visitors see the event.
 	StagePublished Stage = 2
-	// StageDeleted: the event is a deleted draft. Only its number remains, because numbers are never reused.
+	// StageDeleted: the event is a deleted draft. A placeholder remains, because event ids are never reused.
 	StageDeleted Stage = 3
 	// StageCancelled: the event does not take place. Its sale is closed, and the shard refunds all orders. It is final.
 	StageCancelled Stage = 4
@@ -28,7 +28,7 @@ var stageNames = [...]string{"unset", "draft", "published", "deleted", "cancelle
 
 func (s Stage) String() string { return stageNames[s] }
 
-// Deleted returns the tombstone description for a deleted draft.
+// Deleted returns the minimal placeholder spec that replaces s when the draft event is deleted.
 func (s *EventSpec) Deleted() EventSpec {
 	return EventSpec{Name: s.Name, Organization: s.Organization, Currency: s.Currency, Stage: StageDeleted,
 		Tiers: []Tier{{Name: "deleted"}}, Sections: []Section{{Name: "deleted", Capacity: 1}}}
@@ -66,7 +66,7 @@ type Postponement struct {
 	RefundUntilMs int64 // deadline for buyers to return their orders; 0 means no returns
 }
 
-// WaitlistOfferMsDefault is how long returned seats are held for a buyer who learns of them by mail.
+// WaitlistOfferMsDefault is how long seats stay reserved after they are offered by mail to a buyer on the waitlist.
 const WaitlistOfferMsDefault = 2 * 3_600_000
 
 func (s *EventSpec) validateAfterSale() error {
@@ -82,7 +82,7 @@ func (s *EventSpec) validateAfterSale() error {
 	return nil
 }
 
-// appendAfterSale appends the blocks of the waitlist and the postponement, if they are not empty.
+// appendAfterSale encodes WaitlistOfferMs and Postponed, if they are set, as optional blocks of the spec.
 func (s *EventSpec) appendAfterSale(b []byte) []byte {
 	if s.WaitlistOfferMs != 0 {
 		b = binary.LittleEndian.AppendUint32(append(b, tagWaitlist, 4, 0), s.WaitlistOfferMs)

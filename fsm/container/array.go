@@ -15,18 +15,16 @@ import (
 	"unsafe"
 )
 
-// Array is a growing array of fixed-size items that can be frozen: a frozen view stays as it is, for a reader on
-// another goroutine, while the owner continues to write. Everything that a snapshot stores in large numbers lives in an
-// Array.
+// Array is a growable array with copy-on-write snapshots. Freeze returns a read-only view that another goroutine can
+// read while the array's owner continues to write. All large tables of the state machine are stored in Arrays.
 //
-// The items are in pages of about 4 KiB; a leaf has 64 pages. Freeze copies only the list of leaves: 8 bytes for a
-// quarter of a MiB. Afterwards the owner copies a leaf (2 KiB) and a page (4 KiB, about half a microsecond) before its
-// first write to them: once for each view, and never after the view is released.
+// Items are stored in pages of about 4 KiB, and pages are grouped into leaves of 64. Freeze copies only the pointers to
+// the leaves. While a view is in use, the first write to a shared page copies that page (about half a microsecond), and
+// its leaf if that is still shared.
 //
-// T must not contain pointers, so that the garbage collector does not scan the pages.
-//
-// The zero value is empty and ready. Only the owner may call Edit, Grow, Freeze and Discard, one at a time. At and Len
-// of a frozen view may be called from any goroutine until its lease is released.
+// T must not contain pointers, so that the garbage collector does not scan the pages. The zero value is an empty array.
+// Only the owner may call Edit, Grow, Freeze and Discard, and not concurrently. Any goroutine may call At and Len on a
+// view until the view's Lease is released.
 type Array[T any] struct {
 	leaves []*leaf[T]
 	count  uint32 // number of items
@@ -56,8 +54,9 @@ type viewRef struct {
 	lease  *Lease
 }
 
-// Lease keeps the pages of a frozen view unchanged. One lease covers all arrays of one view of the machine. The reader
-// releases it on its own goroutine; the owner notices at its next write.
+// Lease marks frozen views as in use: until it is released, their arrays copy a shared page before writing to it. One
+// lease can cover the views of many arrays. The reader may release it from any goroutine, and each array notices at its
+// next write.
 type Lease struct{ released atomic.Bool }
 
 // Release ends the lease. It may be called more than once and from any goroutine.
@@ -93,7 +92,7 @@ func (p *Array[T]) Edit(i uint32) *T {
 	return &p.leaves[k/leafPages].pages[k%leafPages].items[i&(1<<p.shift-1)]
 }
 
-// Grow appends zero items until the array has n.
+// Grow extends the array to length n. The new items have the zero value.
 func (p *Array[T]) Grow(n int) {
 	if n < int(p.count) || uint64(n) >= 1<<32 {
 		invariant.Fail("an array of %d items cannot grow to %d", p.count, n)
@@ -124,7 +123,7 @@ func (p *Array[T]) Freeze(l *Lease) Array[T] {
 	return Array[T]{leaves: slices.Clone(p.leaves), count: p.count, shift: p.shift, frozen: true}
 }
 
-// Discard empties the array and returns the pages that no view shares to the pool.
+// Discard empties the array. Its pages go back to the pool, except those that a frozen view still uses.
 func (p *Array[T]) Discard() {
 	newest := p.newestView()
 	if p.pool != nil {

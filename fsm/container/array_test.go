@@ -17,7 +17,7 @@ type frozenPages struct {
 	want  []uint64
 }
 
-// check compares every stride-th item.
+// check verifies that the view still has its expected contents. It samples the items at intervals of stride.
 func (f *frozenPages) check(t *rapid.T, stride int) {
 	if f.view.Len() != len(f.want) {
 		t.Fatalf("a view of %d items now has %d", len(f.want), f.view.Len())

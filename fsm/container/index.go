@@ -6,23 +6,22 @@ import (
 	"math/bits"
 )
 
-// Index is a hash table that finds the slot of a record by the hash of its key. It stores 32 bits of the hash and the
-// slot; the caller, who has the records, compares the keys. It is computed from the records: it is not part of a
-// snapshot, and no decision of a replica depends on its layout.
+// Index is a hash table that maps a record's key to its slot. Each cell stores only the slot and 32 bits of the key's
+// hash, so the caller must compare the keys. An Index is not stored in snapshots but rebuilt from the records, and no
+// result depends on its layout.
 //
-// The table uses linear probing with cells ordered by hash. A cell's home is its hash scaled to the table size; a cell
-// whose home is taken moves right, and the table ends with extra cells instead of a wrap-around. A search stops at the
-// first greater hash, so that even an unsuccessful search reads about three cells at a load of 4/5.
+// The table uses linear probing and keeps its cells sorted by hash. A cell's preferred position, its "home", is its
+// hash scaled to the table size. If that position is taken, the cell moves right, into overflow cells at the end if
+// necessary. A search stops at the first greater hash, so even a miss reads only about three cells in a table that is
+// 80% full.
 //
-// The table grows in steps, because a rehash of 500,000 records at once would block Apply for ten milliseconds. A full
-// table gets a successor of 3/2 its size, and each Add moves the next few cells. Both tables are ordered by hash, so
-// the hash alone says which of the two has a cell. Pages are allocated at their first use, so no large area of memory
-// must be cleared at once.
+// The table grows incrementally, because rehashing 500,000 records at once would block Apply for 10 ms. When it is
+// full, a table 1.5 times as large is created, and each Add moves a few cells into it. Cells move in hash order, so the
+// hash tells which table to search. Pages are allocated on first use, to avoid clearing much memory at once.
 //
-// An attacker who knew the hash function could choose keys with equal hashes and make searches slow. The seed prevents
-// this: see SeedFrom.
+// Hashes are seeded, so that an attacker cannot slow down searches with colliding keys: see SeedFrom.
 //
-// The zero value is empty and ready.
+// The zero value is an empty index.
 type Index struct {
 	current hashTable
 	old     hashTable // while growing, the previous table with the cells not yet moved
@@ -31,15 +30,16 @@ type Index struct {
 	pool    *Pool[uint64] // recycles pages; if nil, pages are allocated normally
 }
 
-// hashTable has cells of 8 bytes: the upper 32 bits of the hash and the slot, or 0 for an empty cell.
+// hashTable is an array of 8-byte cells. Each holds the upper 32 bits of a hash followed by a slot, or 0 if it is
+// empty.
 type hashTable struct {
 	pages [][]uint64 // allocated on first write; a nil page has only empty cells
 	size  uint32     // number of home positions, excluding overflow cells; 0 means no table
 }
 
 const (
-	// cellPage is the number of cells in a page of 16 KiB: the page list for a million records then fits into the L1
-	// cache.
+	// cellPage is the number of cells per page. Pages are large enough that, for a million records, the list of pages
+	// fits in the L1 cache.
 	cellPage       = IndexPageBytes / 8
 	IndexPageBytes = 16 << 10
 	// cellsMovedPerAdd is the minimum number of cells that each Add moves to the new table while the index grows. The
@@ -49,7 +49,7 @@ const (
 	tableSizeMin = cellPage
 )
 
-// tableSize returns the table size for n records at a load of 4/5.
+// tableSize returns the size at which a table with n records is 80% full, but at least tableSizeMin.
 func tableSize(n int) uint32 { return max(uint32(uint64(n)*5/4), tableSizeMin) }
 
 // NewIndex returns an index with room for about this number of records.
@@ -97,7 +97,7 @@ func (x *Index) Remove(hash uint64, slot uint32) {
 	x.count--
 }
 
-// Len returns the number of slots.
+// Len returns the number of records in the index.
 func (x *Index) Len() int { return x.count }
 
 // Bytes returns the memory that the current table uses.
@@ -242,10 +242,10 @@ func (t *hashTable) page(i uint32, spare *Pool[uint64]) []uint64 {
 	return t.pages[k]
 }
 
-// SeedFrom computes the seed of a machine's hashes from the first log entry that it applied, or from the snapshot that
-// it was restored from. So a run can be reproduced from its log. Replicas may have different seeds, because no result
-// depends on them. An attacker cannot compute the seed: the entry has the leader's clock and random ids of other
-// clients. With random keys the longest search among a million records reads about twenty cells.
+// SeedFrom derives a machine's hash seed from b, which comes from the first log entry that it applied or the snapshot
+// that it was restored from. Unlike a random seed, this keeps runs reproducible. An attacker still cannot predict the
+// seed, because an entry contains the leader's clock and other clients' random ids. Replicas may have different seeds,
+// since no result depends on them.
 func SeedFrom(b []byte) uint64 { return Hash(0, b) }
 
 // Hash hashes a key of any length. Each bit of the key and the seed changes about half of the result's bits.
@@ -260,9 +260,9 @@ func Hash(seed uint64, key []byte) uint64 {
 	return HashID(h, last)
 }
 
-// HashID hashes an id of 16 bytes. It multiplies two 64-bit halves and combines both parts of the product, as Wang Yi's
-// wyhash does. The seed goes into both halves and again between two rounds, so that an attacker without the seed cannot
-// make a factor 0.
+// HashID hashes a 16-byte id. Like wyhash, it multiplies the id's two 64-bit halves, and combines the high and low
+// words of the 128-bit result. The seed is mixed into both halves, and again before a second round. Otherwise an
+// attacker could cause collisions by choosing ids that make one factor zero.
 func HashID[ID ~[16]byte](seed uint64, id ID) uint64 {
 	a, b := binary.LittleEndian.Uint64(id[:8]), binary.LittleEndian.Uint64(id[8:])
 	h := mix(a^seed^hashOdd1, b^bits.RotateLeft64(seed, 29)^hashOdd2)

@@ -4,9 +4,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// PriorityQueue keeps slots ordered by priority. It is a treap (Seidel and Aragon, 1996) whose shape depends on the ids
-// alone. Add, Remove and access to the first slot take logarithmic time. It is computed from the records and not part
-// of a snapshot. The zero value is empty and ready.
+// PriorityQueue keeps record slots ordered by priority. It is a treap (Seidel and Aragon, 1996) that uses hashes of
+// Priority.ID in place of random numbers, so it is deterministic. Add, Remove and finding the first slot take
+// logarithmic time. It is not stored in snapshots but rebuilt from the records. The zero value is an empty queue.
 type PriorityQueue struct {
 	root  uint32
 	nodes Array[rankNode] // indexed by slot

@@ -9,8 +9,8 @@ import (
 // Slab keeps records of one kind in numbered slots, by which other records refer to them. The slot that was freed last
 // is used first. Slots appear in snapshots, so the order of the free slots is part of the state.
 //
-// Slot 0 is never used: it means none. The zero value is empty and ready. Array describes the rules about pointers,
-// goroutines and the validity of what At and Edit return.
+// Slot 0 is never used: it means none. The zero value is an empty slab. As with Array, T must not contain pointers,
+// only one goroutine may write, and the pointers returned by At and Edit are short-lived.
 type Slab[T any] struct {
 	records Array[T] // slot n is at index n-1
 	// next is slotInUse for occupied slots. For a free slot it links to the next one in the stack of free slots, or is

@@ -8,13 +8,14 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// Wheel finds the slots whose deadline has come: a hashed timing wheel (Varghese and Lauck, 1987). It has 32,768
-// buckets of 8 ms, so one rotation takes four and a half minutes. Deadlines that are whole rotations apart share a
-// bucket, and Due skips the later ones: with a million holds of ten minutes these are about 8,000 steps a second. Add
-// and Remove take constant time.
+// Wheel is a hashed timing wheel (Varghese and Lauck, 1987): it stores a deadline for each record slot, and finds those
+// that are due. Add and Remove take constant time.
 //
-// The wheel is computed from the records and not part of a snapshot. The links of a bucket are stored here by slot, not
-// in the records, so a change of a deadline does not write to memory that a view shares.
+// It has 32,768 buckets of 8 ms, so one rotation takes four and a half minutes. Deadlines in later rotations share
+// these buckets, and Due skips them. That is cheap: about 8,000 skips a second for a million ten-minute holds.
+//
+// The wheel is not stored in snapshots but rebuilt from the records. It keeps its linked lists outside the records, so
+// that updating a list never copies a page that is shared with a snapshot.
 //
 // The zero value is empty and starts at time 0 of the hold clock.
 type Wheel struct {
@@ -25,7 +26,7 @@ type Wheel struct {
 	due     []dueEntry // buffer that Due reuses between calls
 }
 
-// NewWheel returns an empty wheel that starts at a time of the hold clock.
+// NewWheel returns an empty wheel that starts at the given time of the hold clock.
 func NewWheel(clock holdfast.Clock) Wheel { return Wheel{now: clock} }
 
 type wheelLink struct {
@@ -45,7 +46,8 @@ const (
 	bucketsMax   = 1 << 15
 )
 
-// Compile-time check: a rotation is longer than any clock delta, so Due visits each bucket at most once.
+// Compile-time check: one log entry cannot advance the clock by a full rotation, so Due visits each bucket at most
+// once.
 const _ = uint(bucketMicros*bucketsMax - 2*holdfast.ClockDeltaMax/1000)
 
 func bucketOf(at holdfast.Clock) uint32 { return uint32(at / bucketMicros % bucketsMax) }

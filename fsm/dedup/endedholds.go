@@ -6,13 +6,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/frame"
 )
 
-// EndedHolds remembers whether each recently ended hold expired or was released. A later command for such a hold gets
-// this reason. It keeps the last EndedHoldsMax holds in a ring.
+// EndedHolds remembers whether each recently ended hold expired or was released, so that a later command for the hold
+// can be refused with the right reason. It keeps the last EndedHoldsMax holds in a ring buffer.
 //
-// The ring has eight parts with an index each, computed from the ring. When a part is overwritten, its old index stays
-// in use until the next part begins, and is then discarded as a whole. So no search is needed to remove old entries,
-// and the memory written to is small enough for the processor's cache. The id in the ring shows whether an entry was
-// overwritten.
+// The ring is divided into eight parts, each with its own hash index, which is small enough for the CPU cache. Old
+// holds are not removed from an index one by one. Instead, the whole index is discarded once its part has been
+// completely overwritten. Until then, Find detects overwritten holds by comparing the id in the ring.
 type EndedHolds struct {
 	ring     container.Array[endedHold]
 	next     uint32                      // position in the ring that is written next
@@ -28,7 +27,8 @@ type endedHold struct {
 }
 
 const (
-	// EndedHoldsMax covers about the first five minutes of an on-sale with 50,000 seats, in 9 MiB.
+	// EndedHoldsMax is how many ended holds are remembered. They take 9 MiB, and cover about the first five minutes of
+	// a sale with 50,000 seats.
 	EndedHoldsMax = 1 << 18
 	indexesMax    = 8
 	holdsPerIndex = EndedHoldsMax / indexesMax

@@ -12,12 +12,12 @@ import (
 // Requests remembers the first outcome of each request with an idempotency key, for holdfast.IdempotencyKeyLife on the
 // hold clock. That clock is never faster than real time, so an outage or failover does not shorten this time.
 //
-// A full table refuses new requests; it forgets none early. Two limits keep a few clients from filling it: one for each
-// buyer, and one for refusals. Refusals cost a client nothing, but the number of requests that succeed is limited by the
-// seats and by the rules of the sale.
+// A full table refuses new requests rather than forget old ones early. To keep a few clients from filling it, there is
+// a limit per buyer and a limit on refused requests. Refused requests need their own limit because a client can cause
+// any number of them, whereas successful ones are limited by the seats and the rules of the sale.
 //
 // The requests form a list in the order of arrival, which is also the order in which they expire. A request takes 56
-// bytes and its share of the index, about 12.
+// bytes plus about 12 in the index.
 type Requests struct {
 	Max         int // capacity; must be the same on all replicas
 	PerBuyerMax int // maximum number of requests stored for one buyer
@@ -44,9 +44,9 @@ type Request struct {
 }
 
 const (
-	// RequestsMax is enough for the largest on-sale of a day, in about 270 MB.
+	// RequestsMax is the default capacity. It is enough for one day of a very large sale, and takes about 270 MB.
 	RequestsMax = 4_000_000
-	// RequestsPerBuyerMax is far more than a buyer needs in a day.
+	// RequestsPerBuyerMax is the default limit per buyer. It is far more than a real buyer needs in a day.
 	RequestsPerBuyerMax = 1000
 
 	requestLifeSeconds = uint32(holdfast.IdempotencyKeyLife / 1e9)
@@ -116,8 +116,9 @@ func (q *Requests) link(r Request) {
 	}
 }
 
-// CopyEvents adds the requests of some events from another table. The clocks are the current hold clocks of the two
-// tables. If they differ, or if this table has requests, the added ones count as new: their retention period restarts.
+// CopyEvents copies the requests of the given events from another table. fromClock and clock are the current hold
+// clocks of that table and of q. The copies keep their arrival times only if the clocks are equal and q is empty.
+// Otherwise their retention period restarts.
 func (q *Requests) CopyEvents(from *Requests, events map[holdfast.EventID]bool, fromClock, clock holdfast.Clock) {
 	restartRetention := fromClock != clock || q.Len() > 0
 	for slot := from.oldest; slot != 0; slot = from.records.At(slot).newer {

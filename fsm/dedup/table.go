@@ -16,15 +16,13 @@ import (
 // Table is the deduplication table: it keeps the outcome of every command while the command's id is valid, so that a
 // retry gets the same outcome.
 //
-// An id contains the time until which it is valid. Its first five bytes are the number of a time span of 256 ms on the
-// hold clock. The outcomes of all ids that expire in the same span form one window, which is dropped as a whole when
-// the span is over. No outcome is lost while its id is valid: when the table is full, new commands are refused before
-// they are executed.
+// Each id contains its expiry time: the hold clock is divided into spans of 256 ms, and the id's first five bytes say
+// in which span it expires. Outcomes that expire in the same span are stored together in a "window", which is dropped
+// when the span is over. No outcome is dropped early: a full table refuses new commands before they are executed.
 //
-// A window has a list of outcomes in the order of arrival, 16 bytes each, and an index. A snapshot stores the lists; a
-// frozen view shares them without a copy, because only their end is written to. The index is computed from the list and
-// starts with the size that the previous window needed. Together they take 26 to 32 bytes per outcome: 160 to 190 MB at
-// 100,000 commands a second that are valid for 60 seconds. New windows reuse the pages of dropped ones.
+// A window has an append-only list of outcomes and a hash index. Snapshots store only the lists; the indexes are
+// rebuilt from them. List and index together take 26 to 32 bytes per outcome, or 160 to 190 MB at 100,000 commands a
+// second that are valid for 60 seconds. New windows reuse the pages of dropped ones.
 //
 // Clients choose the ids, so an attacker could try to choose ids with equal hashes; the secret seed prevents this (see
 // container.SeedFrom). Many ids with the same validity only make one window larger, up to the limit of the table.
@@ -72,7 +70,7 @@ const (
 // Compile-time check: the ring has room for every span in which a valid id can expire, including the current one.
 const _ = uint(windowsMax - (holdfast.ValidityMax/1_000_000/spanMs + 2))
 
-// NewTable returns an empty table for max outcomes.
+// NewTable returns an empty table that can store up to max outcomes.
 func NewTable(max int) Table {
 	return Table{
 		Max:       max,
@@ -91,8 +89,8 @@ func (m *Table) Len() int { return m.count }
 // Full reports whether the table refuses new outcomes until a window is dropped.
 func (m *Table) Full() bool { return m.count >= m.Max }
 
-// Find returns the outcome of the command with this id, whether there is one, and whether the command had the same
-// contents.
+// Find returns the stored outcome of the command with this id. same is true if the stored fingerprint matches, which
+// means that the command is a retry and not a different command with the same id.
 func (m *Table) Find(id holdfast.CommandID, fingerprint uint32) (outcome holdfast.Outcome, found, same bool) {
 	span := spanOf(id)
 	if span-m.oldest >= windowsMax { // unsigned underflow makes this true for expired spans too
@@ -176,7 +174,7 @@ func spanOf(id holdfast.CommandID) uint64 {
 // spanAt returns the number of the 256 ms span that contains the given time.
 func spanAt(clock holdfast.Clock) uint64 { return uint64(clock) / 1000 / spanMs }
 
-// Write writes the windows by span, with the outcomes in the order of arrival.
+// Write writes the table to a snapshot: the windows in order of expiry, each with its outcomes in order of arrival.
 func (m *Table) Write(f *frame.Writer) {
 	f.U32(uint32(m.count))
 	for span := m.oldest; span < m.oldest+windowsMax; span++ {

@@ -22,8 +22,8 @@ const (
 	ruleNumbers      = "numbers"      // event numbers count from 1 without gaps
 	ruleNames        = "names"        // names are unique, and each resolves to its event
 	ruleOwners       = "owners"       // each event belongs to an existing shard
-	ruleDescriptions = "descriptions" // the descriptions are valid
-	ruleCounters     = "counters"     // the counters equal a recount
+	ruleDescriptions = "descriptions" // each event's spec is valid
+	ruleCounters     = "counters"     // the stored counters match the list of events
 	ruleKeys         = "keys"         // the keys are valid, ordered and unique
 	ruleUsers        = "users"        // the users are valid, ordered and unique
 	ruleShards       = "shards"       // each added shard has a valid list of initial members

@@ -35,7 +35,7 @@ func byPublic(a, b holdfast.FrontendKey) int { return bytes.Compare(a.Public[:],
 // Keys returns the keys that were valid at the last PutKey. The slice is never modified.
 func (m *Machine) Keys() []holdfast.FrontendKey { return m.keys[:len(m.keys):len(m.keys)] }
 
-// checkKeys reports the broken invariants of the keys.
+// checkKeys verifies the stored frontend keys, and calls broken for each violated invariant.
 func (m *Machine) checkKeys(broken func(rule, format string, args ...any)) {
 	if len(m.keys) > holdfast.KeysMax {
 		broken(ruleLimits, "%d keys, at most %d", len(m.keys), holdfast.KeysMax)

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// SpecsBytesMax limits the packed descriptions of all events together. Every member has them in memory and in
+// SpecsBytesMax limits the total encoded size of all event specs, because every node keeps them in memory and in
 // snapshots.
 const SpecsBytesMax = 256 << 20
 
@@ -39,19 +39,19 @@ type Machine struct {
 	wallMs int64          // latest wall-clock time of any applied entry, in Unix milliseconds
 
 	assigned []Assignment            // indexed by event id minus 1; shared with views
-	keys     []holdfast.FrontendKey  // ordered by public key; replaced, never modified
-	users    []holdfast.User         // ordered by organization and mail address; replaced, never modified
+	keys     []holdfast.FrontendKey  // sorted by public key; copied on every change
+	users    []holdfast.User         // sorted by organization and mail address; copied on every change
 	added    [][]command.ShardMember // initial members of each shard created by AddShard; append-only
 	audit    audit.Log               // audit log of changes to users
 
 	// The next three fields are derived from the assignments.
 	byName    map[string]holdfast.EventID
 	events    []int // number of events of each shard; shard 1 is at index 0
-	specBytes int   // total size of all packed descriptions
+	specBytes int   // total encoded size of all event specs
 
 	hashRequested bool // the last entry had a HashState command
 	decoder       command.Decoder
-	packed        [2][]byte // scratch memory to compare descriptions
+	packed        [2][]byte // reused buffers for comparing two encoded specs
 }
 
 // New returns an empty directory.
@@ -60,8 +60,8 @@ func New(cfg Config) *Machine {
 	return &Machine{shards: cfg.Shards, byName: map[string]holdfast.EventID{}, events: make([]int, cfg.Shards)}
 }
 
-// Apply applies the entry's commands and adds one result for each if out.Answer is set. It panics with an
-// *invariant.Error if the entry is damaged or a command does not belong here.
+// Apply executes the commands of a log entry. If out.Answer is set, it adds their results to out. It panics with an
+// *invariant.Error if the entry is damaged or has a command that is not meant for the directory.
 func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 	invariant.Require(index > m.index, "entry %d came after entry %d", index, m.index)
 	e, err := command.OpenEntry(entry)
@@ -152,7 +152,7 @@ func (m *Machine) assign(spec command.EventSpec) command.Result {
 	return command.Result{Outcome: holdfast.OK, Event: a.Event, Shard: a.Shard}
 }
 
-// freeName makes the name of a deleted event available.
+// freeName makes the name of a deleted event available for a new event.
 func (m *Machine) freeName(deleted *command.EventSpec) command.Result {
 	a, ok := m.Assignment(deleted.Name)
 	if !ok || a.Spec.Organization != deleted.Organization {
@@ -160,7 +160,7 @@ func (m *Machine) freeName(deleted *command.EventSpec) command.Result {
 	}
 	m.specBytes += len(deleted.Append(nil)) - len(a.Spec.Append(nil))
 	a.Spec = deleted
-	m.assigned = slices.Clone(m.assigned) // copy, because views share the old slice
+	m.assigned = slices.Clone(m.assigned) // copy, because a StateView may still read the old slice
 	m.assigned[a.Event-1] = a
 	delete(m.byName, deleted.Name)
 	return command.Result{Outcome: holdfast.OK, Event: a.Event, Shard: a.Shard}
@@ -178,7 +178,7 @@ func (m *Machine) reassign(c *command.ReassignEvent) holdfast.Outcome {
 		m.events[a.Shard-1]--
 		m.events[c.To-1]++
 		a.Shard, a.Moves = c.To, c.Number
-		m.assigned = slices.Clone(m.assigned) // copy, because views share the old slice
+		m.assigned = slices.Clone(m.assigned) // copy, because a StateView may still read the old slice
 		m.assigned[a.Event-1] = a
 	}
 	return holdfast.OK
@@ -220,13 +220,13 @@ func (m *Machine) HasTimers() bool { return false }
 // HashRequested reports whether the last entry had a HashState command.
 func (m *Machine) HashRequested() bool { return m.hashRequested }
 
-// Assignments returns all assignments ordered by number. The slice is never modified.
+// Assignments returns all assignments ordered by event id. The slice is never modified.
 func (m *Machine) Assignments() []Assignment { return m.assigned[:len(m.assigned):len(m.assigned)] }
 
 // Assignment finds an event by name.
 func (m *Machine) Assignment(name string) (Assignment, bool) { return m.ByID(m.byName[name]) }
 
-// ByID finds an event by number.
+// ByID returns the assignment of the event with this id, or false if there is none.
 func (m *Machine) ByID(id holdfast.EventID) (Assignment, bool) {
 	if id == 0 || int(id) > len(m.assigned) {
 		return Assignment{}, false

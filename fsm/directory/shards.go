@@ -27,7 +27,7 @@ func (m *Machine) setShards(n int) {
 // Shards returns the number of shards, without the directory.
 func (m *Machine) Shards() int { return m.shards }
 
-// FirstMembers returns the members that create the Raft group of an added shard. For the other shards it returns nil.
+// FirstMembers returns the initial Raft members of a shard created by AddShard. For any other shard it returns nil.
 func (m *Machine) FirstMembers(shard holdfast.ShardID) []command.ShardMember {
 	if first := m.shards - len(m.added) + 1; int(shard) >= first && int(shard) <= m.shards {
 		return m.added[int(shard)-first]
@@ -35,7 +35,7 @@ func (m *Machine) FirstMembers(shard holdfast.ShardID) []command.ShardMember {
 	return nil
 }
 
-// checkShards reports the broken invariants of the added shards.
+// checkShards verifies the shards created by AddShard, and calls broken for each violated invariant.
 func (m *Machine) checkShards(broken func(rule, format string, args ...any)) {
 	if m.shards > holdfast.ShardsMax || len(m.added) >= m.shards || len(m.events) != m.shards {
 		broken(ruleLimits, "%d shards, of which %d were added", m.shards, len(m.added))
@@ -57,7 +57,7 @@ func appendShards(b []byte, added [][]command.ShardMember) []byte {
 	return b
 }
 
-// restoreShards reads the added shards.
+// restoreShards reads the snapshot section that lists the shards created by AddShard.
 func (m *Machine) restoreShards(in *checksumReader) error {
 	b, err := in.take(4)
 	if err != nil {

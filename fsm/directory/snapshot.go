@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// A snapshot is, in little-endian,
+// A snapshot has this layout, with little-endian integers:
 //
 //	"HFDR" | format uint32 | shards uint32 | index uint64 | clock µs uint64 | wall ms int64 | count uint32
 //	count × (shard uint16 | moves uint16 | bytes uint32 | packed description)
@@ -25,8 +25,9 @@ import (
 //	added uint32 | added × (bytes uint32 | packed first members of the shard)
 //	crc32c uint32, over everything before it
 //
-// It is canonical: equal states have equal bytes. An event's number is its position in the list. Format 1 had no keys
-// and format 2 no users; both can still be read. Format 3 has no added shards; it is written if there are none.
+// Equal states produce equal bytes. Event ids are not stored, but follow from the order of the list. Older formats can
+// still be read: format 2 added the keys, format 3 the users, and format 4 the shards created by AddShard. A directory
+// without such shards still writes format 3.
 const (
 	snapshotMagic  = "HFDR"
 	snapshotFormat = 4
@@ -57,7 +58,7 @@ func (m *Machine) StateView() *StateView {
 // Index returns the log index of the view.
 func (c *StateView) Index() uint64 { return c.index }
 
-// Clock returns the clock of the view.
+// Clock returns the hold clock at the time when the view was taken.
 func (c *StateView) Clock() holdfast.Clock { return c.clock }
 
 // Release does nothing, because a directory view holds no resources.

@@ -59,7 +59,7 @@ func byUser(a, b holdfast.User) int {
 // Users returns all users, ordered by organization and mail address. The slice is never modified.
 func (m *Machine) Users() []holdfast.User { return m.users }
 
-// checkUsers reports the broken invariants of the users.
+// checkUsers verifies the stored users, and calls broken for each violated invariant.
 func (m *Machine) checkUsers(broken func(rule, format string, args ...any)) {
 	if len(m.users) > holdfast.UsersMax {
 		broken(ruleLimits, "%d users, at most %d", len(m.users), holdfast.UsersMax)

@@ -117,12 +117,12 @@ type Header struct {
 	Root  Hash
 }
 
-// Start returns the hash chain of an empty queue.
+// Start returns the initial value of the hash chain over a queue's batches, before any visitor has joined.
 func Start(event holdfast.EventID) Hash {
 	return sha256.Sum256(binary.BigEndian.AppendUint32([]byte{tagNoHeaders}, uint32(event)))
 }
 
-// Extend returns the hash chain with one more header.
+// Extend adds a batch's header to the hash chain, and returns the chain's new value.
 func Extend(chain Hash, h *Header) Hash {
 	b := append(make([]byte, 0, 80), tagHeader)
 	b = append(b, chain[:]...)
@@ -138,8 +138,9 @@ func Commitment(event holdfast.EventID, secret holdfast.QueueSecret) Hash {
 	return sha256.Sum256(append(b, secret[:]...))
 }
 
-// Seed returns the seed of the order. It depends on the secret, the participants (cohort is their count), and a beacon
-// round that was unknown when the participants were fixed. round is nil if none was used.
+// Seed returns the random seed that determines the queue order. chain is the hash over all participants, and cohort is
+// their number. round is a public random value that was published only after the participants were fixed, or nil if the
+// draw uses none.
 func Seed(secret holdfast.QueueSecret, chain Hash, cohort uint32, round *holdfast.BeaconRound) Hash {
 	h := hmac.New(sha256.New, secret[:])
 	h.Write(chain[:])
@@ -150,15 +151,16 @@ func Seed(secret holdfast.QueueSecret, chain Hash, cohort uint32, round *holdfas
 	return Hash(h.Sum(nil))
 }
 
-// lotteryNumber returns the random number of a key. A lower number is nearer to the front.
+// lotteryNumber returns the random number drawn for a visitor's key. Lower numbers come first in the queue.
 func lotteryNumber(seed Hash, key holdfast.QueueKey) uint64 {
 	h := hmac.New(sha256.New, seed[:])
 	h.Write(key[:])
 	return binary.BigEndian.Uint64(h.Sum(nil))
 }
 
-// Position returns an entry's position in the queue. cohort is the number of entries that took part in the draw; those
-// get random positions. A later entry's position is its number. Entries with the same position are called together.
+// Position returns a visitor's position in the queue. cohort is the number of visitors who took part in the draw; they
+// get random positions. For those who joined later, the position equals their queue number. Visitors may share a
+// position, and then get their turn together.
 func Position(seed Hash, cohort uint32, number holdfast.QueueNumber, key holdfast.QueueKey) holdfast.QueuePosition {
 	if uint32(number) >= cohort {
 		if faultinject.Active(faultinject.Overtaking) {
@@ -188,7 +190,8 @@ func Before(seed Hash, cohort uint32, a, b Entry) bool {
 	return a.Number < b.Number
 }
 
-// Signed returns the message that a BeaconChain signs in a round.
+// Signed returns the message that a beacon of kind BeaconChain signs: the hash of its previous signature and the round
+// number.
 func Signed(round uint64, previous *[64]byte) Hash {
 	return sha256.Sum256(binary.BigEndian.AppendUint64(append(make([]byte, 0, 72), previous[:]...), round))
 }
@@ -207,8 +210,8 @@ func ValidRound(b *holdfast.Beacon, r *holdfast.BeaconRound) bool {
 	return ed25519.Verify(b.PublicKey[:], message[:], r.Signature[:])
 }
 
-// RoundFor returns the beacon round that seeds a draw whose entry closed at frozenMs. That is the configured round or
-// the first one published after frozenMs, whichever is later. It returns 0 if there is no beacon.
+// RoundFor returns the beacon round that seeds a draw. frozenMs is the cut-off time for joining the draw. The result is
+// the configured round or the first one published after frozenMs, whichever is later, or 0 if there is no beacon.
 func RoundFor(b *holdfast.Beacon, frozenMs int64) uint64 {
 	if b.Kind == holdfast.BeaconNone {
 		return 0
