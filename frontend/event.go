@@ -63,7 +63,7 @@ type questionResponse struct {
 	URL       string   `json:"url,omitempty"`
 }
 
-// detailsResponse says what the event is, when and where. The times have the offset of the venue's time zone.
+// detailsResponse describes an event, its date and its venue. Times are given in the venue's time zone.
 type detailsResponse struct {
 	Show        string   `json:"show,omitempty"`
 	Description string   `json:"description,omitempty"`
@@ -161,7 +161,7 @@ func newEventResponse(v *eventcache.View, now time.Time) eventResponse {
 	return out
 }
 
-// getMap serves the seat map, which changes only if the event's description changes.
+// getMap serves the layout of an event's seats. It contains no seat states (see getSeats), so it rarely changes.
 func (s *Server) getMap(w http.ResponseWriter, r *http.Request) {
 	event, err := s.events.Get(r.Context(), r.PathValue("event"))
 	if err != nil {
@@ -173,7 +173,8 @@ func (s *Server) getMap(w http.ResponseWriter, r *http.Request) {
 	s.cacheable(w, r, g.ETag, g.Document)
 }
 
-// getSeats serves the states of all seats. All frontends serve the same document for the same revision.
+// getSeats serves the current state of every seat. The response depends only on the revision (version number) of the
+// seat states, not on which frontend serves it.
 func (s *Server) getSeats(w http.ResponseWriter, r *http.Request) {
 	event, err := s.events.Get(r.Context(), r.PathValue("event"))
 	if err != nil {
@@ -189,7 +190,7 @@ func (s *Server) getSeats(w http.ResponseWriter, r *http.Request) {
 	s.cacheable(w, r, `"r`+strconv.FormatUint(uint64(revision), 10)+`"`, body)
 }
 
-// getDraw serves the public record of the draw, which does not change after the draw.
+// getDraw serves the public record of the lottery that ordered the waiting room. Once created, it never changes.
 func (s *Server) getDraw(w http.ResponseWriter, r *http.Request) {
 	event, err := s.events.Get(r.Context(), r.PathValue("event"))
 	if err != nil {
@@ -254,7 +255,7 @@ func (s *Server) publicKeys(w http.ResponseWriter, _ *http.Request) {
 //go:embed openapi.yaml
 var openAPIYAML []byte
 
-// readOpenAPI returns the API's description as JSON.
+// readOpenAPI returns openapi.yaml converted to JSON.
 func readOpenAPI() ([]byte, error) {
 	var doc map[string]any
 	if err := yaml.Unmarshal(openAPIYAML, &doc); err != nil {

@@ -124,7 +124,8 @@ func TestPriceTypeThatNeedsACode(t *testing.T) {
 	wantTexts(t, b.do("GET", s.base+"/e/family/checkout", nil), "Child × 2", "Adult × 1", "€47.00")
 }
 
-// The waitlist offers only seats, so an entry for an extra's tier would never get an offer.
+// The waitlist only ever offers seats. It must refuse a request to wait for an extra, such as parking, because that
+// wait would never end.
 func TestWaitlistRefusesExtras(t *testing.T) {
 	g, b, parking := newTestCluster(t, dinnerSpec()), newBrowser(t), len(dinnerSpec().Tiers)-1
 	s := g.serve(func(c *Config) { c.Persons = person.NewVault(person.RandomMasterKeys(), g.client) })

@@ -122,8 +122,8 @@ func TestBuyerContinuesAfterADeclinedCard(t *testing.T) {
 		b, h, first := declined(t)
 		b.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
 		next := b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}}).want(201).hold()
-		// Cancellation is asynchronous, so paying for the released hold may still succeed. The money must then be
-		// returned.
+		// Releasing the hold cancels its payment asynchronously, so a late attempt to pay may still succeed. If it
+		// does, the buyer must get the money back.
 		if money.pay(first.ClientSecret, "pm_card_visa") == 200 {
 			until(t, "the late payment is returned", func() bool {
 				for _, p := range money.Payments() {

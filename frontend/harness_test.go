@@ -150,7 +150,7 @@ func (l testLog) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// browser is a visitor with cookies.
+// browser is an HTTP client with a cookie jar that simulates one visitor.
 type browser struct {
 	t      testing.TB
 	http   *http.Client

@@ -20,8 +20,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// createHoldRequest asks for seats by one or more of Best, Seats and General. Either all of these seats are held, or
-// none. Extras maps the names of extras to quantities. A request to change a hold may contain Extras alone.
+// createHoldRequest is the request body for holding seats. It may combine Best (best available), Seats (specific seats)
+// and General (general admission). Either all requested seats are held, or none.
+//
+// Extras gives the quantity of each add-on, such as parking, by name. A request that changes an existing hold may set
+// only Extras.
 type createHoldRequest struct {
 	Best       *bestRequest         `json:"best"`
 	Seats      []holdfast.SeatIndex `json:"seats"`
@@ -56,7 +59,7 @@ type holdResponse struct {
 	RemainingMs    int64          `json:"remaining_ms"`
 	Attempt        uint32         `json:"attempt,omitempty"`
 	RemainingLimit *int           `json:"remaining_limit,omitempty"` // how many more seats the buyer may take
-	// The shard's log index at which the hold had this state.
+	// LogIndex is the position in the shard's Raft log at which the hold had this state.
 	LogIndex uint64 `json:"log_index"`
 }
 
@@ -124,9 +127,9 @@ func (s *Server) createHold(w http.ResponseWriter, r *http.Request) {
 	s.json(w, http.StatusCreated, s.holdResponse(b.event, h, true))
 }
 
-// holdWithinLimits calls holdOrSwap after two checks against abuse. If the event has a queue, only admitted
-// visitors may try access codes. If it has none, each IP network may hold only a share of the free seats, because one
-// person could pose as many visitors.
+// holdWithinLimits holds seats through holdOrSwap, with two protections against abuse. If the event has a waiting room,
+// only admitted visitors may try access codes. Without a waiting room, each IP network may hold only a share of the
+// free seats, because one person could pose as many visitors.
 func (s *Server) holdWithinLimits(r *http.Request, b *buyer, hold holdfast.HoldID, in *createHoldRequest) (h client.Hold, err error) {
 	in.Code = cmp.Or(in.Code, storedCode(r, b.event))
 	in.proof = s.accessCode(r, b.account, b.event, in.Code)
@@ -165,9 +168,11 @@ func (s *Server) holdWithinLimits(r *http.Request, b *buyer, hold holdfast.HoldI
 }
 
 const (
-	// seatsPerNetworkMin is how many seats each network may always hold, even if few are free.
+	// seatsPerNetworkMin is how many seats the visitors from one IP network may always hold, even if few seats are
+	// free.
 	seatsPerNetworkMin = 20
-	// holdsRetry is the retry delay for a network that holds too many seats: roughly the time until some are paid for.
+	// holdsRetry is how long visitors are told to wait when their IP network holds too many seats. By then, some of
+	// those seats have probably been paid for and no longer count.
 	holdsRetry = 5 * time.Second
 )
 
@@ -192,7 +197,7 @@ func (in *createHoldRequest) seatCount() int {
 	return max(n, 1)
 }
 
-// holdOrSwap holds seats. If hold is not zero, it exchanges the seats of that hold instead.
+// holdOrSwap creates a hold on the requested seats. Given a non-zero hold id, it replaces that hold's seats instead.
 func (s *Server) holdOrSwap(ctx context.Context, b *buyer, hold holdfast.HoldID, in *createHoldRequest) (client.Hold, error) {
 	selections, err := in.selections()
 	if err != nil {
@@ -221,8 +226,8 @@ func (s *Server) holdOrSwap(ctx context.Context, b *buyer, hold holdfast.HoldID,
 		h, err = s.checkout.Swap(ctx, client.SwapRequest{IdempotencyKey: b.idempotencyKey, Event: b.event.Ref, Buyer: b.id, Hold: hold,
 			Allocation: allocation, Selections: selections, Code: in.proof})
 	}
-	// With price types or price steps, a seat's price does not follow from its tier alone. Read the hold's actual
-	// prices.
+	// Seats of one tier can differ in price if the event has price types (such as "child") or prices that change during
+	// the sale. In that case, read the hold's actual prices from the cluster.
 	if p := &b.event.Spec().Prices; err == nil && len(p.Types)+len(p.Steps) > 0 {
 		if current, err := s.cfg.Client.GetHold(ctx, b.event.Ref, h.ID); err == nil {
 			h.Prices = current.Prices
@@ -282,8 +287,8 @@ func (b *bestRequest) selection() (command.SeatSelection, error) {
 	return out, nil
 }
 
-// allocation returns the public or the wheelchair allocation, as requested. Other allocations are unlocked by access
-// codes.
+// allocation returns the pool of seats to pick from: the wheelchair seats if in.Accessible is set, otherwise the public
+// seats. A request cannot name any other pool; those are unlocked by access codes.
 func (in *createHoldRequest) allocation(event *eventcache.Event) (holdfast.AllocationIndex, error) {
 	if !in.Accessible {
 		return holdfast.Public, nil
@@ -402,8 +407,7 @@ func (s *Server) release(ctx context.Context, b *buyer, id holdfast.HoldID) erro
 	return err
 }
 
-// Buyers choose price types, such as child, for the seats of their hold: through the API, or in the checkout form.
-
+// priceTypesRequest assigns a price type, such as "child", to seats of a hold.
 type priceTypesRequest struct {
 	Seats []seatPriceTypeRequest `json:"seats"`
 }
@@ -436,7 +440,7 @@ func (s *Server) setPriceTypes(w http.ResponseWriter, r *http.Request) {
 	s.json(w, http.StatusOK, s.holdResponse(b.event, h, false))
 }
 
-// seats resolves the price type name requested for each seat.
+// seats validates the request and looks up each seat's price type by name in types.
 func (in *priceTypesRequest) seats(types []command.PriceType) (seats []command.SeatPriceType, err error) {
 	if len(in.Seats) == 0 || len(in.Seats) > holdfast.UnitsPerHoldMax {
 		return nil, apierror.Invalid("seats", "%d, 1 to %d", len(in.Seats), holdfast.UnitsPerHoldMax)

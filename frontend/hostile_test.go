@@ -28,7 +28,7 @@ func floorSpec(places uint32) command.EventSpec {
 
 var oneGeneralTicket = createHoldRequest{General: &generalRequest{Count: 1}}
 
-// TestCampusPaysFromOneAddress: everybody on a campus or mobile network may have the same address. All of them can pay.
+// Many buyers on a campus or mobile network may share one IP address. The rate limits must let all of them pay.
 func TestCampusPaysFromOneAddress(t *testing.T) {
 	g := newTestCluster(t, floorSpec(500))
 	settlement := newBank(g).settlement()
@@ -40,8 +40,8 @@ func TestCampusPaysFromOneAddress(t *testing.T) {
 	}
 }
 
-// One network can hold only a part of the seats, however many identities and addresses of an IPv6 /48 it uses. Visitors from
-// other networks get seats at once.
+// One IP network must not be able to hold all seats, even by posing as many visitors or by using many addresses of an
+// IPv6 /48. Visitors from other networks must still get seats at once.
 func TestOneNetworkCannotHoldAnEvent(t *testing.T) {
 	g := newTestCluster(t, floorSpec(1040))
 	s := g.serve(withoutLimits, behindProxy)
@@ -119,8 +119,8 @@ func TestDeclinedCardsAreLimited(t *testing.T) {
 	}
 }
 
-// If the event has a queue, only visitors with a session can try access codes. Without a queue, the number of wrong
-// codes is limited.
+// If the event has a waiting room, only admitted visitors can try access codes. Otherwise, wrong guesses are
+// rate-limited.
 func TestAccessCodesCannotBeGuessed(t *testing.T) {
 	with := func(code string) createHoldRequest {
 		return createHoldRequest{Seats: []holdfast.SeatIndex{18, 19}, Code: code}
@@ -149,7 +149,8 @@ func TestAccessCodesCannotBeGuessed(t *testing.T) {
 	newBrowser(t).api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}}).want(201)
 }
 
-// Unopened sign-in links are limited per network, and links to the same mailbox are rate-limited.
+// The sign-in form must not be usable for spam. One IP network can request only a limited number of sign-in links that
+// nobody opens, and mails to the same mailbox are rate-limited.
 func TestMailsToStrangersAreLimited(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	box := &mailbox{}
@@ -208,7 +209,8 @@ func TestDelaysDoNotReplaceTheWork(t *testing.T) {
 	}
 }
 
-// Unfinished requests use up only the connections of their own network. Other visitors are still answered.
+// An attacker who opens many connections and never finishes the requests exhausts only the connection limit of their
+// own IP network. Other visitors are still served.
 func TestUnfinishedRequestsDoNotBlockOthers(t *testing.T) {
 	g := newTestCluster(t, floorSpec(500))
 	s := g.serve(func(c *Config) { c.Limits.InFlightMax, c.Limits.ConnsMax = 16, 300 })
@@ -257,7 +259,8 @@ func TestHoldIsFoundAfterItsAnswerWasLost(t *testing.T) {
 	}
 }
 
-// Releasing a hold just before it expires triggers the same cool-down as letting it expire.
+// A buyer whose hold expires must wait before holding seats again (the cool-down). Releasing the hold just before it
+// expires must not avoid that wait.
 func TestLateReleaseIsFollowedByTheCoolDown(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	s := g.serve()

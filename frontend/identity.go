@@ -33,7 +33,8 @@ import (
 
 var identityNames = map[command.Identity]string{command.Anonymous: "anonymous", command.ByLink: "link", command.ByAccount: "oidc", command.ByAssertion: "assertion"}
 
-// identityStrength describes how well each identity kind enforces the per-person limit. It is shown next to the limit.
+// identityStrength explains, for each way of identifying buyers, how reliably it enforces the per-person ticket limit.
+// The text is shown next to that limit.
 var identityStrength = map[command.Identity]string{
 	command.Anonymous:   "counts browsers: one person with several browsers or devices counts several times",
 	command.ByLink:      "counts mail addresses: one person with several addresses counts several times",
@@ -56,20 +57,22 @@ const (
 	// visitorLife is the lifetime of the visitor cookie. It must cover the time from the opening of a queue to the end
 	// of the sale.
 	visitorLife = 30 * 24 * time.Hour
-	// tokenCookiesMax bounds the queue tokens that a browser keeps, one for each event, so that its cookies fit into a
-	// request.
+	// tokenCookiesMax is the maximum number of queue token cookies (one per event) in a browser. Without a limit, its
+	// request headers could grow too large.
 	tokenCookiesMax = 6
 )
 
 var b64 = base64.RawURLEncoding
 
-// account is a verified identity. It is a keyed hash, so that neither cookies nor logs contain the address or name.
+// account identifies a signed-in visitor. It holds only a keyed hash of the visitor's mail address or account name, so
+// that these do not appear in cookies or logs.
 type account struct {
 	kind command.Identity
 	hash [32]byte
 }
 
-// newAccount returns the account for a subject, such as a mail address. Subjects are unique within their kind.
+// newAccount returns the account of a signed-in visitor. kind is the sign-in method, and subject is the visitor's
+// unique name under that method, such as a mail address.
 func (s *Server) newAccount(kind command.Identity, subject string) account {
 	a := account{kind: kind}
 	h := hmac.New(sha256.New, s.cfg.Secret.oldestKey(forAccounts, 0))
@@ -156,7 +159,8 @@ func parseSecret(text string) (secret [32]byte, ok bool) {
 	return secret, false
 }
 
-// ensureSecret gives the browser a secret if it has none.
+// ensureSecret sets the visitor cookie, a random secret that identifies the browser, unless the browser already has
+// one.
 func (s *Server) ensureSecret(w http.ResponseWriter, v *visitor) {
 	if v.hasSecret {
 		return
@@ -179,8 +183,8 @@ func tokenCookie(event holdfast.EventID) string {
 	return cookieToken + strconv.FormatUint(uint64(event), 10)
 }
 
-// setToken gives the browser its queue token. If the browser then has more than tokenCookiesMax tokens, the first ones
-// are dropped.
+// setToken stores a queue token in a cookie. If the browser would then have more than tokenCookiesMax such cookies, it
+// deletes those listed first in the request.
 func (s *Server) setToken(w http.ResponseWriter, r *http.Request, event holdfast.EventID, text string) {
 	name := tokenCookie(event)
 	var others []string
@@ -225,9 +229,10 @@ func (s *Server) openToken(text string, event *eventcache.Event) (queue.Token, e
 
 // ownsToken reports whether the visitor may wait in the queue with token t.
 //
-// API clients may use any token. In a browser, the token's key must match the visitor's, because it could come from
-// someone else's link or from a previous user. The exception is a signed-out visitor of an event that requires sign-in:
-// they may wait with any token, so that mailed links work on any device, but must sign in to buy.
+// A browser's token must normally have been issued to this visitor, because it could have come from someone else's link
+// or a previous user of the browser. Any token is accepted in two cases: from an API client, and from a signed-out
+// visitor of an event that requires sign-in. The second case lets mailed links work on any device; the visitor must
+// still sign in to buy.
 func (s *Server) ownsToken(v *visitor, event *eventcache.Event, t *queue.Token) bool {
 	if v.token != "" || event.Spec().Queue.Who != command.Anonymous && v.account.kind == command.Anonymous {
 		return true
@@ -262,8 +267,8 @@ func (s *Server) accountKey(a account, event holdfast.EventID) holdfast.QueueKey
 	return holdfast.QueueKey(h.Sum(nil))
 }
 
-// anonymousKey derives the queue key of an anonymous visitor from the browser's secret. The event id is mixed in, so
-// that a browser cannot be tracked across events, unless an API client chose the secret itself.
+// anonymousKey derives an anonymous visitor's queue key from the browser's secret. It mixes in the event id, so that
+// the browser cannot be tracked across events. A secret chosen by an API client is used without the event id.
 func anonymousKey(v *visitor, event holdfast.EventID) holdfast.QueueKey {
 	secret := v.secret
 	if !v.ownSecret {
@@ -282,14 +287,14 @@ type buyer struct {
 	event   *eventcache.Event
 	id      holdfast.BuyerID
 	account account
-	// byToken is true if the buyer is identified only by a queue token. This gives no access to orders, since others
-	// may have the token too.
+	// byToken is true if the buyer is identified only by a queue token. Such a buyer may not access orders, because the
+	// token may have been shared with others.
 	byToken bool
 	// idempotencyKey is the request's Idempotency-Key; empty means none.
 	idempotencyKey string
 }
 
-// idempotencyKeyMax bounds the header Idempotency-Key, in bytes.
+// idempotencyKeyMax is the maximum length of the Idempotency-Key header, in bytes.
 const idempotencyKeyMax = 128
 
 // idempotencyKey returns the Idempotency-Key header, which lets the shard recognise a retried request.
@@ -301,7 +306,7 @@ func idempotencyKey(r *http.Request) (string, error) {
 	return key, nil
 }
 
-// buyer identifies the sender of a request about an event, and counts the request against the buyer's limit.
+// buyer identifies who sent a request for the named event, and applies the per-buyer rate limit.
 func (s *Server) buyer(r *http.Request, event string) (buyer, error) {
 	e, err := s.events.Get(r.Context(), event)
 	if err != nil {
@@ -340,9 +345,9 @@ func (s *Server) identify(r *http.Request, v *visitor, event *eventcache.Event) 
 	return b, nil
 }
 
-// buyerKey returns the key that identifies the buyer: the visitor's own key, or that of a queue token in the header
-// Authorization. A token in a cookie does not count. It may come from a link that another person sent, and the visitor
-// would then buy in the sender's name.
+// buyerKey returns the key that identifies the buyer. It comes from the queue token in the Authorization header, if
+// there is one, and otherwise from the visitor's own identity. A queue token in a cookie is ignored: it may come from a
+// link sent by someone else, who would then own the tickets.
 func (s *Server) buyerKey(ctx context.Context, v *visitor, event *eventcache.Event) (holdfast.QueueKey, error) {
 	if v.token == "" {
 		return s.queueKey(v, event)
@@ -374,7 +379,7 @@ func (s *Server) checkCSRF(v *visitor, given string) error {
 	return nil
 }
 
-// queueEntry is the queue entry that a request is about.
+// queueEntry is a visitor's place in an event's waiting room, as seen by the current request.
 type queueEntry struct {
 	event   *eventcache.Event
 	visitor visitor
@@ -401,8 +406,8 @@ func (s *Server) readEntry(ctx context.Context, q *queueEntry) (client.QueueEntr
 	return entry, err
 }
 
-// confirmEntry asks the shard whether the token's queue entry is still valid, even if the token has expired. It resets
-// the state stored in the token, so that the next poll determines it again.
+// confirmEntry asks the shard whether the visitor still has a place in the queue. It works even if q.token has expired.
+// It also resets the queue status cached in the token, so that the next poll recomputes it.
 func (s *Server) confirmEntry(ctx context.Context, q *queueEntry) error {
 	entry, err := s.readEntry(ctx, q)
 	if err == nil && entry.State == holdfast.EntryLeft {
@@ -414,9 +419,9 @@ func (s *Server) confirmEntry(ctx context.Context, q *queueEntry) error {
 	return err
 }
 
-// verifyToken checks the signature of a token whose MAC was already verified. The signing key can be unknown, if the
-// frontend that used it has not published it. In that case the shard confirms the entry instead, so that the visitor
-// does not lose their position.
+// verifyToken checks a queue token's public-key signature; the caller has already checked its MAC. If the frontend that
+// signed the token has not published its key, verifyToken asks the shard to confirm the queue entry instead, so that
+// the visitor does not lose their place.
 func (s *Server) verifyToken(ctx context.Context, q *queueEntry) error {
 	err := s.keys.Verify(ctx, &q.token, q.text)
 	if !errors.Is(err, queue.ErrSignerUnknown) {
@@ -430,14 +435,14 @@ func (s *Server) verifyToken(ctx context.Context, q *queueEntry) error {
 
 const (
 	cookieMail = "hf_mail" // stores the visitor's verified mail address, encrypted
-	// mailQueueMax limits the backlog of unsent recovery links. Further mails are dropped, which does not affect the
-	// visitors' positions in the waiting room.
+	// mailQueueMax limits the backlog of unsent mails from mailRecoveryLink. Further mails are dropped, but their
+	// recipients keep their places in the waiting room.
 	mailQueueMax = 4096
 	mailSenders  = 4
 	mailTimeout  = 20 * time.Second
 )
 
-// encryptAddress encrypts an address for a link or cookie. It can be decrypted only for the same account.
+// encryptAddress encrypts a mail address for storage in a link or cookie. Decrypting it requires the same account.
 func (s *Server) encryptAddress(a account, address string) string {
 	aead := addressCipher(s.cfg.Secret.keys(forAddresses, 0)[0])
 	nonce := make([]byte, aead.NonceSize())

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// admitAll runs the draw, admits the given number of visitors, and waits until the frontend has seen that.
+// admitAll runs the waiting room's lottery, admits count visitors, and waits until frontend s has seen them admitted.
 func (g *testCluster) admitAll(s *testFrontend, count int) {
 	g.t.Helper()
 	g.draw()
@@ -189,7 +189,8 @@ func TestSignInLinkWorksOnceInItsBrowser(t *testing.T) {
 	other.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).want(401)
 }
 
-// A shop's sign-in link works in any browser, so visitors who did not arrive from the shop must confirm the sign-in.
+// An external shop can sign its customers in with a link, which works in any browser. Because an attacker could send
+// such a link to a victim, visitors who did not arrive from that shop must confirm the sign-in.
 func TestShopLinkFromElsewhereNeedsConfirmation(t *testing.T) {
 	key := []byte(strings.Repeat("k", 32))
 	spec := queuedSpec("evening")

@@ -20,7 +20,7 @@ type joinQueueRequest struct {
 	// Secret identifies the browser: 32 bytes in base64url or hex. If it is empty, the server creates a secret and keeps
 	// it in a cookie.
 	Secret string `json:"secret"`
-	// Assertion is a token by which the embedding shop identifies its customer.
+	// Assertion is a signed token in which an external shop vouches for the identity of its customer.
 	Assertion string `json:"assertion"`
 	Code      string `json:"code"` // access code, if the current phase of the sale needs one
 	queue.ChallengeAnswer
@@ -67,7 +67,8 @@ func (s *Server) identifyJoiner(w http.ResponseWriter, r *http.Request, in *join
 	return q, known, err
 }
 
-// join sets q.token to the visitor's queue entry: the existing one, even if its token has expired, or a new one.
+// join puts the visitor in the queue and sets q.token. A visitor who already has a valid place keeps it, even if their
+// token has expired. known says whether the request came with the visitor's own token.
 func (s *Server) join(ctx context.Context, r *http.Request, q *queueEntry, known bool, in *joinQueueRequest) error {
 	view := q.event.Summary(s.now())
 	if known && (q.token.Fresh(s.now()) || view.Over()) {
@@ -98,8 +99,8 @@ func (s *Server) join(ctx context.Context, r *http.Request, q *queueEntry, known
 	}
 	q.token = queue.Token{Event: q.event.Ref.ID, Number: entry.Number, Index: entry.Index, Position: queue.AsDrawn, State: queue.TokenWaiting, Key: q.token.Key, Proof: entry.Proof}
 	if earlier.State != holdfast.EntryWaiting {
-		// The shard already moved this visitor back in the queue, after a missed turn or an expired session. Keep that
-		// position. The new entry is needed only to give the token a valid proof.
+		// This visitor joined before, and was moved back in the queue after missing their turn or running out of time.
+		// Keep that position. The entry just added serves only to make the new token verifiable.
 		q.token.State, q.token.Position = queue.TokenRequeued, earlier.Position
 	}
 	q.joined = true
@@ -123,13 +124,14 @@ func (s *Server) addEntry(ctx context.Context, r *http.Request, q *queueEntry) (
 	return q.event.Joins.Join(ctx, q.token.Key)
 }
 
-// findEarlierEntry asks the shard about a visitor who is identified by an account and has lost the token. The shard
-// knows only visitors who have had a turn. For all others, the result has the state holdfast.EntryWaiting.
+// findEarlierEntry looks up whether a signed-in visitor without a queue token has been in the queue before. The shard
+// records a visitor only once their turn has come. For anyone else, the result is the zero Visitor, whose state is
+// holdfast.EntryWaiting.
 func (s *Server) findEarlierEntry(ctx context.Context, q *queueEntry) (client.Visitor, error) {
 	if q.event.Spec().Queue.Who == command.Anonymous {
 		return client.Visitor{}, nil // an anonymous visitor cannot be recognised without the cookie
 	}
-	// Stale reads are not allowed here: with an outdated answer, the visitor could lose the entry.
+	// Read from the leader: an outdated answer from a follower could cost the visitor their place in the queue.
 	known, err := s.cfg.Client.Visitor(ctx, q.event.Ref, q.token.Key.Buyer())
 	if errors.Is(err, holdfast.NotFound) {
 		return client.Visitor{}, nil

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/queue"
 )
 
-// How a frontend starts and stops.
+// This file starts and stops a frontend.
 
 // New makes a frontend. It does not contact the cluster yet.
 func New(cfg Config) (*Server, error) {
@@ -82,7 +82,7 @@ func (s *Server) prepareEvent(e *eventcache.Event) {
 	e.Challenger = queue.Challenger{Event: e.Ref.ID, Keys: func() mac.Keys { return s.cfg.Secret.keys(forChallenges, e.Ref.ID) }, Captcha: s.cfg.Captcha}
 }
 
-// Open publishes this frontend's signing key and begins to serve. When it returns, requests are answered.
+// Open publishes the public key for this frontend's queue tokens, and starts serving HTTP in the background.
 func (s *Server) Open(ctx context.Context) error {
 	var err error
 	if s.keys, err = queue.OpenSigningKeys(ctx, s.cfg.Client, s.cfg.Name, s.log, s.now); err != nil {
@@ -120,8 +120,9 @@ func (s *Server) Open(ctx context.Context) error {
 // is sent.
 func (s *Server) Failed() <-chan error { return s.served }
 
-// Drain refuses new connections, tells load balancers that this frontend is not ready, ends the streams so that their browsers
-// connect to another one, and waits until the current requests are answered or ctx ends.
+// Drain shuts the server down gracefully. It refuses new connections, reports "not ready" to load balancers, and closes
+// event streams so that browsers reconnect to another frontend. It then waits until the running requests finish or ctx
+// is cancelled.
 func (s *Server) Drain(ctx context.Context) error {
 	s.draining.Store(true)
 	s.events.WakeStreams()
@@ -132,7 +133,7 @@ func (s *Server) Drain(ctx context.Context) error {
 // cancelled.
 const closeTimeout = 10 * time.Second
 
-// Close stops the server and waits for its goroutines. Visitors who are joining are told to retry.
+// Close stops the server and waits for its goroutines. Visitors in the middle of joining a queue are told to retry.
 func (s *Server) Close() error {
 	s.draining.Store(true)
 	s.cancel()

@@ -22,9 +22,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// address returns the visitor's IP address: the peer, or, if the peer is a trusted proxy, the right-most address in
-// X-Forwarded-For that is not a trusted proxy. Without trusted proxies the header is ignored: otherwise visitors could
-// choose any address and avoid the limits.
+// address returns the visitor's IP address. Normally this is the connection's remote address. If that is a trusted
+// proxy, it is the right-most X-Forwarded-For entry that is not a trusted proxy. The header is ignored on all other
+// connections, because visitors could forge it to evade rate limits.
 func (s *Server) address(r *http.Request) netip.Addr {
 	peer, err := netip.ParseAddrPort(r.RemoteAddr)
 	addr := peer.Addr().Unmap()
@@ -68,23 +68,26 @@ func (s *Server) trusted(addr netip.Addr) bool {
 }
 
 const (
-	// wrongCodesPerHour limits the invalid access and promotion codes from one IP address. Each valid code allows three
-	// more.
+	// wrongCodesPerHour is how many invalid access or promotion codes one IP address may try per hour. Each valid code
+	// from that address earns it creditTokens more tries.
 	wrongCodesPerHour = 60
-	// unusedLinksPerHour bounds the unused sign-in links per IP address. Each used link allows three more, so many real
-	// visitors can sign in at once, but a bot cannot flood other people's mailboxes.
+	// unusedLinksPerHour is how many sign-in links one IP address may request per hour without anyone opening them.
+	// This keeps a bot from flooding other people's mailboxes. Each opened link earns creditTokens more, so many real
+	// visitors can share an address.
 	unusedLinksPerHour = 300
-	creditTokens       = 3 // how many more failures each success allows
-	// delayedJoinsPerMinute bounds, per IP address, the joins that wait out a delay instead of solving the challenge.
-	// Without it, a bot could wait out any number of delays in parallel.
+	// creditTokens is how many extra attempts an IP address earns for each success under the two limits above.
+	creditTokens = 3
+	// A visitor can join a queue by waiting out a delay instead of solving the proof-of-work challenge.
+	// delayedJoinsPerMinute limits such joins per IP address, because a bot could wait out many delays in parallel.
 	delayedJoinsPerMinute = 10
 	// mailInterval is the minimum time between mails to one address, after an initial burst of three.
 	mailInterval = 10 * time.Minute
-	// streamsPerNetworkMin is how many streams each network may always have, even under high load.
+	// streamsPerNetworkMin is how many live update streams one IP network may always have open, even under high load.
 	streamsPerNetworkMin = 8
 )
 
-// limitMails limits the sign-in links that are sent to one mailbox, and the unused links that one network requested.
+// limitMails returns an error if another sign-in link must not be mailed: either the mailbox has received too many, or
+// the visitor's IP network has requested too many that nobody opened.
 func (s *Server) limitMails(r *http.Request, address string) error {
 	if wait, ok := s.unusedLinks.Take(s.address(r)); !ok {
 		return s.limitExceeded(wait, "many links were sent for people on your network who did not open them; try again later")
@@ -107,8 +110,9 @@ func (s *Server) challengeRules(r *http.Request, event *eventcache.Event) comman
 	return rules
 }
 
-// useCode rate-limits the guessing of access and promotion codes. It calls f, which uses the code, unless the visitor's
-// network has sent too many invalid ones. If wrong returns true for f's error, the call counts as a failed guess.
+// useCode rate-limits the guessing of access and promotion codes. It calls f to redeem the code, unless the visitor's
+// IP network has already tried too many invalid codes. The callback "wrong" reports whether an error from f means that
+// the code was invalid.
 func (s *Server) useCode(r *http.Request, code string, wrong func(error) bool, f func() error) error {
 	if code == "" {
 		return f()

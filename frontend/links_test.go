@@ -28,8 +28,8 @@ type crawler struct {
 	forms   []form
 }
 
-// form is an HTML form as submitted with one particular button. Two forms are the same if they have the same action and
-// field names.
+// form is an HTML form as submitted with one particular button. The crawler treats forms with the same action and field
+// names as duplicates.
 type form struct {
 	from, action string
 	post         bool
@@ -55,7 +55,7 @@ func (c *crawler) check(what, from string, a answer) {
 	}
 }
 
-// follow visits an address and everything that it leads to.
+// follow fetches a URL and recursively follows its links. from names the linking page, for error messages.
 func (c *crawler) follow(address, from string) {
 	u, err := url.Parse(address)
 	if err != nil {
@@ -144,7 +144,8 @@ func attribute(n *html.Node, name string) string {
 	return ""
 }
 
-// submit submits every form that was found, and follows where it leads. Destructive forms come last.
+// submit submits every form found so far and crawls the resulting pages. Forms that release a hold or leave the queue
+// go last, because other forms depend on that state.
 func (c *crawler) submit() {
 	ends := func(f form) int {
 		for i, word := range []string{"/release", "/leave"} {

@@ -83,9 +83,9 @@ func (s *Secrets) addMAC(purpose string, body []byte) []byte {
 	return s.keys(forCookies, 0).Append(body, []byte(purpose), body)
 }
 
-// DashboardLink returns a URL that signs the user with the given mail address in to the dashboard. The URL starts with
-// site and expires after the given lifetime. The identity is an operator's certificate, or nil in a cluster without
-// certificates.
+// DashboardLink returns a URL that signs the user with the given mail address in to the dashboard. site is the
+// frontend's base URL, and life is how long the link is valid. own is an operator's TLS identity, or nil if the cluster
+// runs without certificates.
 func (s *Secrets) DashboardLink(own *identity.Identity, site, mail string, life time.Duration) (string, error) {
 	signer := staff.Service{Config: staff.Config{Identity: own, AddMAC: s.addMAC, Now: time.Now}}
 	link, err := signer.Link(mail, life)

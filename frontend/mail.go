@@ -17,9 +17,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Visitors with a verified mail address get a link to their new queue entry by mail. The link restores the entry on any
-// device. It contains a proof that does not expire and that the shard can verify. Frontends store no addresses: until the
-// mail is sent, the address is encrypted in the visitor's sign-in link and cookie.
+// When a visitor with a verified mail address joins a queue, they are mailed a recovery link that restores their place
+// on any device. The link does not expire. Frontends do not store the address for this mail: it travels encrypted in
+// the visitor's sign-in link and cookie.
 
 // mailRecoveryLink mails the visitor a link that restores their new queue entry.
 func (s *Server) mailRecoveryLink(r *http.Request, q *queueEntry, token string) {
@@ -68,8 +68,8 @@ func (s *Server) mailsOrders(event *eventcache.Event) bool {
 	return s.cfg.Mail != nil && s.cfg.Persons != nil && event.Spec().Checkout.Enabled()
 }
 
-// mailOrderForm sends an order's tickets by mail again, to another address if one is given, since the buyer may have
-// mistyped the first one.
+// mailOrderForm handles the form that resends an order's tickets. The buyer may enter a new mail address, in case the
+// first one had a typo.
 func (s *Server) mailOrderForm(w http.ResponseWriter, r *http.Request) {
 	event, order, err := s.orderForm(r)
 	if err == nil && !s.mailsOrders(event) {
@@ -87,8 +87,8 @@ func (s *Server) mailOrderForm(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, orderPath(event.Ref.ID, order.ID, s.linkToken(r, order)), http.StatusSeeOther)
 }
 
-// mailOrder sends an order's tickets again, optionally to a new address. Changing the address revokes the old order
-// link, so it also updates order.Serial, from which the caller builds the new link.
+// mailOrder resends an order's tickets, optionally to a new address. Changing the address revokes the old link to the
+// order. In that case mailOrder updates order.Serial, from which the caller builds the new link.
 func (s *Server) mailOrder(r *http.Request, event *eventcache.Event, order *client.Order) error {
 	address := strings.TrimSpace(r.PostFormValue("mail"))
 	if address != "" && s.linkToken(r, *order) != s.cfg.Secret.orderToken(event.Ref.ID, order.ID, order.Serial) {

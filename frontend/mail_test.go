@@ -30,8 +30,8 @@ func (m *mailbox) all() []string {
 	return append([]string(nil), m.sent...)
 }
 
-// The order link is mailed, and the response does not reveal whether orders exist. The cluster stores neither address
-// nor name in plain text.
+// The "find my orders" form mails a link to each order, and its response does not reveal whether any exist. The cluster
+// must not store the buyer's address or name in plain text.
 func TestFindOrdersByMailAddress(t *testing.T) {
 	g := newTestCluster(t, pricedSpec())
 	money := newBank(g)

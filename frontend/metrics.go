@@ -132,8 +132,8 @@ func (s *Server) livez(w http.ResponseWriter, _ *http.Request) {
 	s.bytes(w, http.StatusOK, "text/plain; charset=utf-8", []byte("ok\n"))
 }
 
-// clusterTimeout is how long the whole cluster may be unreachable before /readyz fails, so that load balancers send
-// visitors to another frontend. It is longer than an election, since pages keep working without a leader.
+// clusterTimeout is how long the whole cluster may be unreachable before /readyz fails and load balancers send visitors
+// to another frontend. It is long enough to ride out a leader election, during which pages keep working.
 const clusterTimeout = 10 * time.Second
 
 // Ready returns an error if no visitors should be sent to this frontend: it is stopping, or no member of the cluster

@@ -22,7 +22,8 @@ func TestQueuePositionsAndWaits(t *testing.T) {
 		crowd[i] = newBrowser(t)
 		crowd[i].join(s)
 		if i == 0 {
-			// Run the draw early. Later visitors are queued in arrival order, which makes their positions predictable.
+			// Run the waiting room's lottery now. Visitors who join after it are queued in arrival order, which makes
+			// their positions predictable.
 			g.draw()
 		}
 	}
@@ -38,7 +39,7 @@ func TestQueuePositionsAndWaits(t *testing.T) {
 	event.Wait.Observe(late, called, queue.WaitNormal)
 
 	for i, b := range crowd {
-		// Load the page before polling, because the poll starts an admitted visitor's session.
+		// Load the page first: polling would move an admitted visitor on to choosing seats.
 		page := string(b.do("GET", s.base+"/e/evening/queue", nil).want(200).body)
 		p := b.poll(s)
 		if i < called {
@@ -65,8 +66,8 @@ func TestQueuePositionsAndWaits(t *testing.T) {
 	}
 }
 
-// The event has 46 seats. 20 cost 50.00, and 2 of those are restricted. The test holds three seats for the default 5
-// minutes and then advances the clock by 61 seconds.
+// The countdown and seat counts shown to a buyer must be correct. The event has 46 seats, of which 20 cost 50.00; 2 of
+// those are not on public sale. The test holds three seats for 5 minutes, then advances the clock by 61 seconds.
 func TestHoldTimeAndSeatCounts(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	s := g.serve()

@@ -51,7 +51,7 @@ type ticketResponse struct {
 	QR     string       `json:"qr,omitempty"` // an SVG document
 }
 
-// orderName is an order's id in the API. Like holdName, it contains the event's number.
+// orderName returns an order's id as the API shows it: "ord_<hex id>.<event number>".
 func orderName(event holdfast.EventID, id holdfast.OrderID) string {
 	return id.String() + "." + strconv.FormatUint(uint64(event), 10)
 }
@@ -70,8 +70,8 @@ func (s *Secrets) orderTokenUntil(event holdfast.EventID, id holdfast.OrderID, s
 	return b64.EncodeToString(s.keys(forOrderLinks, event).Append(head, []byte("order link until"), head, id[:]))
 }
 
-// appendSerial appends an order's link serial number to b. It omits serial 0, so that links issued before serials
-// existed stay valid.
+// appendSerial appends to b the counter that revokes old order links (see orderToken). A value of 0 is omitted, so that
+// links issued before this counter was introduced stay valid.
 func appendSerial(b []byte, serial uint16) []byte {
 	if serial == 0 {
 		return b
@@ -79,8 +79,10 @@ func appendSerial(b []byte, serial uint16) []byte {
 	return binary.LittleEndian.AppendUint16(b, serial)
 }
 
-// verifyOrderToken returns the serial of the order for which a token was made. ok is false if the token is forged or
-// has expired. A token is: expiry uint64 (optional) | serial uint16 (optional) | MAC.
+// verifyOrderToken checks the token of an order link, and returns the serial number stored in it (see orderToken). ok
+// is false if the token is forged or has expired.
+//
+// The token's layout is: expiry uint64 (optional) | serial uint16 (optional) | MAC.
 func (s *Secrets) verifyOrderToken(token string, event holdfast.EventID, id holdfast.OrderID,
 	now time.Time) (serial uint16, ok bool) {
 	raw, err := b64.DecodeString(token)
@@ -98,8 +100,8 @@ func (s *Secrets) verifyOrderToken(token string, event holdfast.EventID, id hold
 	return serial, keys.Valid(code, []byte("order link until"), head, id[:]) && now.Unix() < until
 }
 
-// OrderPath returns the path of an order's page, with the token that gives access. Receipts contain this link. It works
-// on every frontend with the same cluster secret. serial is client.Order.Serial, which is 0 at the sale.
+// OrderPath returns the path of an order's page, including its access token. The link is mailed in receipts, and works
+// on every frontend of the cluster. Pass the order's Serial field as serial; it is 0 for a new order.
 func (s *Secrets) OrderPath(event holdfast.EventID, id holdfast.OrderID, serial uint16) string {
 	return orderPath(event, id, s.orderToken(event, id, serial))
 }
@@ -145,8 +147,8 @@ func (s *Server) buyerLinkToken(b *buyer, id holdfast.OrderID) string {
 var errOrderByToken = apierror.New(http.StatusUnauthorized, "identity_required",
 	"a queue token opens no order; use the link in the receipt, or the secret or account with which you joined")
 
-// orderRequest returns the order in the path. The request must have the token of the order's link, or come from the
-// buyer.
+// orderRequest loads the order named in the request's URL, and its event. The request must either carry the access
+// token from the order's link, or come from the buyer.
 func (s *Server) orderRequest(r *http.Request) (*eventcache.Event, client.Order, error) {
 	id, name, err := parseHoldOrOrderName(r, "ord_", r.PathValue("order"))
 	if err != nil {
@@ -275,8 +277,8 @@ func (s *Server) orderForm(r *http.Request) (*eventcache.Event, client.Order, er
 	return event, order, err
 }
 
-// returnOffer returns the form's URL and the deadline for returning the tickets of a postponed event. Both are empty if
-// this order cannot be returned.
+// returnOffer supports refunds for postponed events. It returns the URL of the form with which the buyer gives the
+// tickets back, and the deadline for doing so. Both are empty if this order is not eligible.
 func (p *pageRequest) returnOffer(o client.Order) (action, until string) {
 	spec := &p.view.Event.Spec
 	s := statement.New(o, *spec, p.view.Event.Layout)

@@ -94,8 +94,9 @@ func (p *pageRequest) tiers() []page.Tier {
 	})
 }
 
-// priceTypes returns the full price of each price type in a tier. Without price types there is one price without a name.
-// Types that need an access code are left out, unless one of the held seats has them.
+// priceTypes returns a tier's price for each price type (such as adult or child), including fees and tax. An event
+// without price types yields a single unnamed price. A type that needs an access code is included only if one of the
+// held seats already uses it.
 func (p *pageRequest) priceTypes(tier holdfast.TierIndex, held []page.Seat) []page.PriceType {
 	types := make([]page.PriceType, p.view.Event.Spec.PriceTypes())
 	for i := range types {
@@ -177,8 +178,8 @@ func (p *pageRequest) hold(h client.Hold) *page.Hold {
 	return &page.Hold{ID: holdName(p.event.Ref.ID, h.ID), State: h.State, Seats: p.seats(h.Seats, p.view.Event.SeatPrices(&h)), Total: checkout.Total(p.view.Event, &h), RemainingMs: checkout.Remaining(h).Milliseconds()}
 }
 
-// openHold returns the visitor's hold in this event: the one in the browser's cookie, or else one that the shard knows,
-// such as an offer from the waitlist. Sold holds do not count.
+// openHold returns the visitor's current, unsold hold for this event. It first tries the hold id in the browser's
+// cookie. Then it asks the shard, which also knows holds that the browser has not seen, such as a waitlist offer.
 func (p *pageRequest) openHold(ctx context.Context) (client.Hold, bool) {
 	key, err := p.s.queueKey(&p.visitor, p.event)
 	if err != nil || p.isNew {
@@ -238,8 +239,8 @@ func (p *pageRequest) join() page.JoinForm {
 	if err != nil && !p.frame.IsShared() {
 		return j
 	}
-	// A page shared by many visitors has no queue key, so this challenge is only a placeholder there. The browser later
-	// fetches its own.
+	// A challenge is tied to one visitor's key. On a page cached for all visitors, this one is only a placeholder, and
+	// the browser later fetches its own.
 	c := p.event.Challenger.New(&rules, key, now)
 	switch rules.Challenge {
 	case command.ChallengeWork:

@@ -60,7 +60,7 @@ func TestPagesShowDateVenueAndPicture(t *testing.T) {
 	}
 }
 
-// A visitor buys with forms alone, from the event's page to the tickets.
+// A visitor without JavaScript can complete a whole purchase using only HTML forms.
 func TestBuyingWithoutJavaScript(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve()
@@ -135,8 +135,8 @@ func TestReleaseForm(t *testing.T) {
 	}
 }
 
-// Forms require the visitor's own CSRF token, and cross-site requests are refused. A configured origin may use the API,
-// but not with the visitor's cookies.
+// Forms require the visitor's own CSRF token, and cross-site requests are refused. A site listed in Config.Origins may
+// call the API, but not with the visitor's cookies.
 func TestCrossSiteRequestsAreRefused(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	s := g.serve(func(c *Config) { c.Origins = []string{"https://shop.test"} })
@@ -160,7 +160,7 @@ func TestCrossSiteRequestsAreRefused(t *testing.T) {
 	post("/e/evening/hold", url.Values{"count": {"1"}, "csrf": {token}}).want(403)
 	in := createHoldRequest{Seats: []holdfast.SeatIndex{0}}
 	b.api(s, "POST", "/api/v1/events/evening/holds", in, "Sec-Fetch-Site", "cross-site", "Origin", "https://evil.test").want(403)
-	// Even a configured origin is refused if the request relies on cookies.
+	// Even a site listed in Config.Origins is refused if its request relies on cookies.
 	b.api(s, "POST", "/api/v1/events/evening/holds", in, "Sec-Fetch-Site", "cross-site", "Origin", "https://shop.test").want(403)
 	guest := newBrowser(t)
 	secret := "Visitor " + strings.Repeat("ab", 32)

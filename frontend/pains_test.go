@@ -85,7 +85,8 @@ func TestPain06OverloadAtTheOpening(t *testing.T) {
 	t.Logf("%d visitors, %d commands, %d requests to retry", herd, queue.JoinBatches, sentAway)
 }
 
-// Joining earlier does not give an earlier turn, and a request for several kinds of seats holds all of them or none.
+// Joining the waiting room earlier does not give an earlier turn, because a lottery decides the order. The test also
+// checks that a request for several kinds of seats holds either all of them or none.
 func TestPain07NoAdvantageForFastClicks(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve()

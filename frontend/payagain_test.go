@@ -9,7 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
-// unpaidOrder sells two seats to a card whose capture fails, and returns the order's name and the path of its link.
+// unpaidOrder buys two seats with a card that is authorized but then fails to be charged. It returns the order's API id
+// and the URL path of its page.
 func unpaidOrder(t *testing.T, s *testFrontend, money *bank, b *browser) (name, link string) {
 	t.Helper()
 	h := b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 2}}).want(201).hold()
@@ -30,8 +31,8 @@ func unpaidOrder(t *testing.T, s *testFrontend, money *bank, b *browser) (name, 
 	return k.Order, "/o/" + link
 }
 
-// The link of an unpaid order works in any browser, even without JavaScript. Opening it begins no payment attempt, and
-// the tickets are valid after the payment.
+// An unpaid order can be paid through its link in any browser, even without JavaScript. Merely opening the link must
+// not start a payment. The tickets become valid once the order is paid.
 func TestUnpaidOrderIsPaidByItsLink(t *testing.T) {
 	g := newTestCluster(t, pricedSpec())
 	money := newBank(g)

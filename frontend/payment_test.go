@@ -143,7 +143,8 @@ func TestSeatsArePaidFor(t *testing.T) {
 	}
 }
 
-// With iDEAL the bank takes the money when the buyer confirms. The seats are kept until then, and sold without a capture.
+// Some payment methods, such as iDEAL, charge the buyer at once instead of authorizing first and capturing later. The
+// seats must stay held until the buyer confirms, and are then sold without a separate capture.
 func TestMethodsThatCaptureAtOnce(t *testing.T) {
 	g := newTestCluster(t, pricedSpec())
 	money := newBank(g)
@@ -206,7 +207,8 @@ func TestKeysOfTwoModesAreRefused(t *testing.T) {
 	}
 }
 
-// A frontend with test keys refuses checkout for a live event, and for an event of another provider account.
+// A frontend with the payment provider's test keys must refuse checkout for an event that takes real money. It must
+// also refuse an event that uses a different account at the provider.
 func TestEventOfAnotherPaymentModeIsNotPaid(t *testing.T) {
 	for what, change := range map[string]func(*command.Checkout){
 		"live":            func(c *command.Checkout) { c.Mode = holdfast.ModeLive },
@@ -229,8 +231,8 @@ func TestEventOfAnotherPaymentModeIsNotPaid(t *testing.T) {
 	}
 }
 
-// Each status poll must cost only one read at the provider. Repeating the create call would use up rate limit that
-// captures need.
+// Polling a payment's status must make only one read request to the payment provider. Repeating the request that
+// creates the payment would waste the provider's rate limit, which is needed for charging buyers.
 func TestPaymentPollsCreateNoPayments(t *testing.T) {
 	g := newTestCluster(t, pricedSpec())
 	money := newBank(g)
@@ -332,7 +334,7 @@ func TestPayingWithoutJavaScript(t *testing.T) {
 	}
 }
 
-// Forged webhooks are refused, and a frontend without payments answers 503.
+// Forged payment webhooks are refused. A frontend with no payment provider configured answers webhooks with 503.
 func TestWebhookResponses(t *testing.T) {
 	g := newTestCluster(t, pricedSpec())
 	settlement := newBank(g).settlement()
@@ -346,7 +348,7 @@ func TestWebhookResponses(t *testing.T) {
 	}
 }
 
-// slow is a settlement whose provider takes 4 s for each request.
+// slow wraps checkout.Payments to simulate a payment provider that takes 4 s for each request.
 type slow struct {
 	checkout.Payments
 	clock *testClock

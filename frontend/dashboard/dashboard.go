@@ -24,7 +24,8 @@ const Path = "/dashboard"
 
 // Config holds what a Dashboard needs from its frontend. All fields except Persons and PublicURL are required.
 type Config struct {
-	Client    *client.Client // acts as the frontend, not as a user: reads events, personal data and cached figures
+	// Client uses the frontend's own identity, not a user's. It reads events, personal data and sales figures.
+	Client    *client.Client
 	Staff     *staff.Service
 	Persons   *person.Vault
 	PublicURL string

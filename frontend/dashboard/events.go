@@ -12,8 +12,8 @@ import (
 
 const eventsPerPage = 50
 
-// eventsPage lists the events of the person's organizations, the newest first. After a sign-in, a person
-// with one event goes straight to it.
+// eventsPage lists the events of the signed-in user's organizations, newest first. A user who has just signed in and
+// has only one event is redirected to that event.
 func (d *Dashboard) eventsPage(req *request) error {
 	all, err := d.eventsOf(req)
 	if err != nil {
@@ -49,8 +49,8 @@ func (d *Dashboard) eventsPage(req *request) error {
 	return req.render("events", page)
 }
 
-// eventsOf returns the events of each of the person's organizations. A cluster without certificates returns all events,
-// so the caller must filter them.
+// eventsOf asks the cluster for the events of each organization that the signed-in user belongs to. A cluster that runs
+// without TLS certificates cannot identify users and returns all events, so the caller must filter the result.
 func (d *Dashboard) eventsOf(req *request) (all []client.EventSummary, err error) {
 	for _, user := range req.users {
 		if err := d.as(user, func(c *client.Client) error {

@@ -11,13 +11,13 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/sales"
 )
 
-// hall is the heat map: one dot for each seat, whose colour says how early it was sold.
+// hall is a heat map of the venue. Each seat is a dot whose colour shows how early the seat was sold.
 type hall struct {
 	Plan  *drawing  // the sections whose seats have positions; nil means none
 	Tiles []drawing // one drawing for each remaining section
 }
 
-// drawing is one SVG. Neighbouring seats are seatWidth apart.
+// drawing is an SVG image of the hall or of one section. Neighbouring seats are drawn seatWidth units apart.
 type drawing struct {
 	Name           string
 	Sold, Capacity int
@@ -44,7 +44,8 @@ const (
 	largeTilesMax = 6 // with more tiles than this, all are drawn small: see overview.html
 )
 
-// add draws a dot as a zero-length line with round caps. It uses relative coordinates because they compress well.
+// add draws one seat as a dot. In SVG, the dot is a zero-length line with round caps. Its position is written relative
+// to the previous dot of the same colour, because such small, repeating numbers compress well.
 func (d *drawing) add(at image.Point, heat sales.Heat) {
 	move := at.Sub(d.last[heat])
 	d.dots[heat], d.last[heat] = fmt.Appendf(d.dots[heat], "m%d %dh0", move.X, move.Y), at
@@ -115,8 +116,8 @@ func renderHall(s *client.Sales) (h hall) {
 	return h
 }
 
-// isStrip reports whether a section has no seat coordinates and is more than twice as wide as it is deep. Its rows must
-// be wrapped to fit a small tile.
+// isStrip reports whether a section would be drawn as a thin strip: it has no seat coordinates, and is more than twice
+// as wide as it is deep. In a small tile, such a section is drawn as a compact grid instead.
 func isStrip(s *command.Section) bool {
 	return len(s.Rows[0].Points) == 0 && int(s.Rows[0].Seats) > 2*len(s.Rows)
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
-// The overview of an event, and the stream of server-sent events that keeps it current.
+// This file serves an event's overview page, and the server-sent events that keep the page up to date.
 
 // figures are the sales numbers of an event at one revision, with their charts. They are never modified.
 type figures struct {
@@ -31,7 +31,8 @@ type figures struct {
 	Hall        hall
 }
 
-// figureCache lets all people who watch an event share one read of the shard.
+// figureCache caches the sales figures of each event, so that many open dashboards cause only one read from the
+// cluster.
 type figureCache struct {
 	mu     sync.Mutex // guards events and each cachedFigures.used
 	events map[holdfast.EventID]*cachedFigures
@@ -88,8 +89,8 @@ type overview struct {
 	Staff, Money bool   // whether to show alerts (Staff) and amounts of money (Money)
 }
 
-// overviewParts are the templates in overview.html that the stream replaces. Each is inside an element whose id is the
-// template's name.
+// overviewParts names the templates in overview.html that are updated live. The browser puts each update into the HTML
+// element whose id equals the template's name.
 var overviewParts = []string{"status", "alerts", "totals", "sales", "queue", "breakdowns", "hall", "funnel"}
 
 func (req *request) staffOverview() overview {
@@ -119,12 +120,14 @@ func (d *Dashboard) showOverview(req *request, page overview) (err error) {
 const (
 	streamsMax = 200 // open streams per frontend; staff and read-only links each get this many
 	streamTick = 250 * time.Millisecond
-	// checkInterval is how often a stream checks that its visitor still has access, and sends at least a heartbeat.
+	// checkInterval is how often a stream checks that its viewer still has access. The stream also sends a heartbeat at
+	// this interval if nothing has changed.
 	checkInterval = 5 * time.Second
 )
 
-// stream sends the parts of the overview as they change, until check fails or another error occurs. The browser then
-// marks its figures as stale until it reconnects.
+// stream sends the changed parts of the overview page as server-sent events. It calls check periodically to confirm
+// that the viewer still has access, and ends at the first error. The browser then marks its figures as stale until it
+// reconnects.
 func (d *Dashboard) stream(req *request, limit slots, page overview, check func() error) error {
 	free, err := limit.take("live pages")
 	if err != nil {
@@ -158,7 +161,8 @@ func (d *Dashboard) stream(req *request, limit slots, page overview, check func(
 	return nil
 }
 
-// changedParts renders all parts and returns those that differ from the versions in sent. It updates sent.
+// changedParts renders all overviewParts and returns the HTML of those that have changed. The map "sent" holds the HTML
+// last sent for each part, and is updated.
 func (d *Dashboard) changedParts(page overview, sent map[string]string) (map[string]string, error) {
 	changed := map[string]string{}
 	for _, part := range overviewParts {

@@ -36,7 +36,7 @@ func (req *request) desk() orderdesk.Desk {
 	return orderdesk.Desk{Event: req.Event, Client: req.Client, Reader: req.d.Client, Vault: req.d.Persons}
 }
 
-// orderView is an order for the templates.
+// orderView is the template data for one order.
 type orderView struct {
 	report.Order
 	Statement    statement.Statement

@@ -102,7 +102,7 @@ func (d *Dashboard) as(user holdfast.User, use func(*client.Client) error) error
 	return use(c)
 }
 
-// authorize finds the person and the event, and checks the person's current role.
+// authorize looks up the signed-in user and the event named in the URL, and checks that the user has an allowed role.
 func (req *request) authorize(allowed roles) (err error) {
 	req.session = req.cookie(cookieSession)
 	if session, ok := req.bearer(); ok {
@@ -164,7 +164,7 @@ func (req *request) Tabs() []tab {
 	return slices.DeleteFunc(slices.Clone(tabs), func(t tab) bool { return !req.is(t.roles) })
 }
 
-// Home returns the path of the first tab.
+// Home returns the path of the first event page that the user's role may open.
 func (req *request) Home() string { return req.Base() + req.Tabs()[0].Path }
 
 // In reports whether the requested page belongs to tab t.
@@ -178,7 +178,7 @@ func (req *request) redirectWithSuccess(path, text string) error {
 	return req.redirect(path, notice{Text: text})
 }
 
-// refused redirects to path, relative to Base, after a failed form. That page shows the error once.
+// refused handles a failed form submission. It redirects to path, relative to Base, where err is shown once.
 func (req *request) refused(path string, err error) error {
 	return req.redirect(path, notice{Text: sentence(req.explain(err)), Failed: true})
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/staff"
 )
 
-// A person signs in with a mailed code, at the sign-in provider, or with the link of "holdfast user link". These forms
-// have no session yet, so they rely on the frontend's origin check for CSRF protection.
-
+// signInForm is the template data for the sign-in page. Users sign in with a mailed code, through an external sign-in
+// provider, or with a link printed by "holdfast user link". There is no session yet from which to derive a CSRF token,
+// so the sign-in forms rely on the frontend's check of the request's origin.
 type signInForm struct {
 	ByMail, ByProvider bool
 	State              string // token that is sent back with the mailed code; empty means no code was mailed yet
@@ -22,7 +22,7 @@ func (req *request) signInPage(status int, form signInForm) error {
 	return req.renderStatus(status, "signin", form)
 }
 
-// signInFailed shows the form again, with the reason.
+// signInFailed shows the sign-in form again, with err as its error message.
 func (req *request) signInFailed(err error) error {
 	e := req.explain(err)
 	req.Notice = notice{Text: sentence(e), Failed: true}
@@ -56,7 +56,8 @@ func (d *Dashboard) checkLink(req *request) error {
 var errUnverified = apierror.New(http.StatusForbidden, "mail_unverified",
 	"the sign-in provider has not verified your mail address")
 
-// SignIn handles the callback from the sign-in provider. mail is the address that the provider has verified, or empty.
+// SignIn completes a sign-in through the external sign-in provider. mail is the user's address, or empty if the
+// provider has not verified it.
 func (d *Dashboard) SignIn(w http.ResponseWriter, r *http.Request, mail string) {
 	d.handler(route{handler: func(req *request) error {
 		if mail == "" {

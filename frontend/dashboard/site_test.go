@@ -97,7 +97,7 @@ func (s *site) must(err error) {
 	}
 }
 
-// sell sells seats by invoice to Jürgen Großmann.
+// sell creates an order for the seats, payable by invoice, for a test buyer named Jürgen Großmann.
 func (s *site) sell(seats ...holdfast.SeatIndex) holdfast.OrderID {
 	s.Helper()
 	ctx, buyer := s.Context(), person.Person{Name: "Jürgen Großmann", Mail: "juergen@example.org"}
@@ -160,7 +160,7 @@ type page struct {
 
 func (b *browser) get(path string) page { return b.read(b.http.Get(b.url + path)) }
 
-// post sends a form with pairs of names and values.
+// post submits a form with the browser's CSRF token. fields alternates between field names and values.
 func (b *browser) post(path string, fields ...string) page {
 	form := url.Values{"csrf": {b.csrf}}
 	for i := 0; i < len(fields); i += 2 {

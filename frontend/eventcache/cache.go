@@ -1,7 +1,9 @@
-// Package eventcache caches the cluster's events in a frontend, so that pages, polls and streams do not read from the
-// cluster. A Directory lists all events. An Event has the description, the seat states and the queue of one event. It
-// is kept up to date by one watch, a stream of changes from the cluster, which all visitors share. A Cache holds the
-// events that visitors requested recently.
+// Package eventcache caches the cluster's events in a frontend, so that visitors' requests need not read from the
+// cluster.
+//
+// A Directory lists all events. An Event holds the settings, seat states and queue state of one event, and is kept up
+// to date by a single stream of changes from the cluster (a "watch"). A Cache holds the Events that visitors requested
+// recently.
 package eventcache
 
 import (
@@ -22,23 +24,24 @@ import (
 type Config struct {
 	Client *client.Client   // required
 	Now    func() time.Time // required
-	// LeaderTimeout is how long an event's leader may be silent before the event counts as leaderless (default 1.2 s).
+	// LeaderTimeout is how long the leader of an event's shard may be silent before it is considered lost (default 1.2
+	// s).
 	LeaderTimeout time.Duration
 	// Prepare sets the fields of a new Event that do not come from the cluster, such as Joins.
 	Prepare func(*Event)
-	// EventsMax bounds the events that are watched at once (default 512). Above that, the least recently used event
-	// without open streams is evicted.
+	// EventsMax is the maximum number of cached events (default 512). When the cache is full, it evicts the least
+	// recently used event that no browser is streaming.
 	EventsMax int
 }
 
 const (
 	eventsMax = 512
-	// leaderTimeout is the default of Config.LeaderTimeout. Members report every half second.
+	// leaderTimeout is the default of Config.LeaderTimeout. A healthy member sends an update every half second, so this
+	// tolerates one missed update.
 	leaderTimeout = 1200 * time.Millisecond
-	// idleTimeout is how long an event is watched after its last request.
+	// idleTimeout is how long an event stays in the cache after the last request for it.
 	idleTimeout = 10 * time.Minute
-	// refreshInterval is how often an event's description is reloaded, since prices and rules may change during the
-	// sale.
+	// refreshInterval is how often an event's settings are reloaded. Prices and rules may change during the sale.
 	refreshInterval = 5 * time.Second
 	readTimeout     = 5 * time.Second
 )
@@ -56,7 +59,7 @@ type Cache struct {
 	loading map[string]*load
 }
 
-// load is a read of an event that is in progress. All requests for the event wait for the same load.
+// load tracks an event that is being fetched from the cluster. Concurrent requests for it wait on the same load.
 type load struct {
 	done  chan struct{}
 	event *Event
@@ -116,7 +119,7 @@ func (c *Cache) OpenStream(ctx context.Context, name string) (e *Event, done fun
 	}
 }
 
-// load reads an event. Simultaneous requests share one read.
+// load fetches an event from the cluster and caches it. Concurrent calls for the same event share one fetch.
 func (c *Cache) load(ctx context.Context, ref client.EventRef) (*Event, error) {
 	c.mu.Lock()
 	if event := c.byName[ref.Name]; event != nil {
@@ -190,7 +193,7 @@ func (c *Cache) evictOldest() error {
 	return nil
 }
 
-// evict ends an event's watch. The caller must hold c.mu.
+// evict removes an event from the cache and stops its background updates. The caller must hold c.mu.
 func (c *Cache) evict(e *Event) {
 	e.cancel()
 	if c.byName[e.Ref.Name] == e {
@@ -227,7 +230,7 @@ func (c *Cache) Watched() []*Event {
 	return slices.Collect(maps.Values(c.byName))
 }
 
-// WakeStreams wakes all streams, so that they notice that the server is stopping.
+// WakeStreams wakes the handlers that stream updates to browsers, so that they notice that the server is stopping.
 func (c *Cache) WakeStreams() {
 	for _, e := range c.Watched() {
 		e.mu.Lock()

@@ -26,7 +26,7 @@ type Directory struct {
 	listAt     time.Time             // when list was read
 	failedAt   time.Time             // when a read last failed at all members
 	failure    error                 // the error at failedAt; nil after a later successful read
-	reads      uint64                // how many reads were begun
+	reads      uint64                // number of cluster reads started so far
 	leaderRead uint64                // sequence number of the last read answered by the leader
 	noLeaderAt time.Time             // when the leader last failed to answer
 	noLeader   error                 // the error at noLeaderAt; nil if the leader answered the last read
@@ -36,14 +36,15 @@ type Directory struct {
 const (
 	// listMaxAge is how long the cached list of events is used before it is reloaded.
 	listMaxAge = 2 * time.Second
-	// listTimeout bounds one read of the list. It is short, since load balancers call /readyz, which waits for the read.
+	// listTimeout is the time limit for reading the event list. It is short because the /readyz health check waits for
+	// that read.
 	listTimeout = 2 * time.Second
-	// missInterval is the minimum time between two reads for missing names, so that requests with wrong names cannot
-	// overload the cluster.
+	// missInterval is the minimum time between list reloads caused by unknown event names. It keeps requests with wrong
+	// names from overloading the cluster.
 	missInterval = 200 * time.Millisecond
 	// absentLife is how long a not-found result is cached.
 	absentLife = time.Second
-	// absentMax bounds the cached not-found names. At the limit, all of them are dropped.
+	// absentMax is the maximum size of the Directory.absent map. The map is cleared when it is full.
 	absentMax = 4096
 )
 
@@ -51,7 +52,7 @@ func newDirectory(ctx context.Context, c *client.Client, now func() time.Time) *
 	return &Directory{events: c.Events, ctx: ctx, now: now, reading: make(chan struct{}, 1)}
 }
 
-// List returns all events, ordered by id. The list is listMaxAge old at most, or older while the cluster does not answer.
+// List returns all events, ordered by id. The list is cached for listMaxAge, or longer if the cluster is unreachable.
 func (d *Directory) List(ctx context.Context) ([]client.EventSummary, error) {
 	if list, err, ok := d.cached(); ok {
 		return list, err
@@ -127,8 +128,8 @@ func mergeEvents(fresh, known []client.EventSummary) []client.EventSummary {
 	return all
 }
 
-// cached returns the list if it is fresh; otherwise ok is false. For listMaxAge after a failed read it returns the old
-// list or the error, so that not every request has to wait for a timeout.
+// cached returns the cached event list, or ok == false if it must be reloaded. After a failed reload, it keeps
+// returning the old list (or the error) for listMaxAge, so that requests do not each wait for another timeout.
 func (d *Directory) cached() (list []client.EventSummary, err error, ok bool) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -151,8 +152,9 @@ func (d *Directory) LastRead() time.Time {
 	return d.listAt
 }
 
-// Find returns the event with the given name or id. Only the directory's leader can confirm that an event does not exist.
-// If the leader does not answer, the error is holdfast.Unavailable, not holdfast.NotFound.
+// Find returns the event with the given name or id. Only the leader of the directory shard can confirm that an event
+// does not exist. While that leader is unreachable, an unknown name therefore yields an error of kind
+// holdfast.Unavailable instead of holdfast.NotFound.
 func (d *Directory) Find(ctx context.Context, name string) (event client.EventSummary, err error) {
 	if len(name) > holdfast.NameBytesMax {
 		return event, apierror.NotFound("event")

@@ -25,8 +25,8 @@ type Event struct {
 	Wait    queue.WaitEstimator
 	picture pictureCache
 
-	// Holds and Checkouts record request latencies for admission control. They exclude upload time, which visitors
-	// control.
+	// Holds and Checkouts record request latencies, which are used to pace admission from the waiting room. The time to
+	// upload a request is left out, because a visitor could inflate it on purpose.
 	Holds, Checkouts Latencies
 
 	// Pages and Documents cache the responses that all visitors share. Arrivals counts the new visitors of the event's
@@ -43,7 +43,7 @@ type Event struct {
 	sale     holdfast.SaleState
 	sections []client.Counts
 	tiers    []client.Counts
-	// Unsold wheelchair and companion seats are counted here. In sections and tiers, they count as blocked.
+	// These fields count the unsold wheelchair and companion seats. The two fields above count those seats as blocked.
 	accessibleBySection, accessibleByTier []client.Counts
 	clock                                 holdfast.Clock   // the shard's hold clock in its last message
 	clockShard                            holdfast.ShardID // the shard that sent that message
@@ -59,8 +59,8 @@ type Event struct {
 	cancel        context.CancelFunc
 }
 
-// description is one version of an event's description, as it applies in the current phase of the sale: Spec has the
-// limits and the queue of that phase. It is immutable.
+// description is an immutable snapshot of an event's settings. A sale phase, such as a presale, can override the
+// event's limits and queue settings. Spec has the current phase's overrides already applied.
 type description struct {
 	client.Event
 	geometry *Geometry
@@ -84,9 +84,10 @@ func newDescription(event client.Event, now time.Time) *description {
 }
 
 const (
-	// leaderCheckInterval is how often watchLeader checks whether the leader is lost, since no message reports that.
+	// leaderCheckInterval is how often watchLeader polls for a lost leader. The loss shows only as silence, so there is
+	// no message to wait for.
 	leaderCheckInterval = 100 * time.Millisecond
-	// watchRetryPause is the pause before a new watch, after a watch has failed at all members.
+	// watchRetryPause is how long to wait before reopening the stream of changes after it has failed on every member.
 	watchRetryPause = time.Second
 	// staleMax is how long a member may go without hearing from its leader before its reports count as stale.
 	staleMax = 1200 * time.Millisecond
@@ -101,10 +102,11 @@ func newEvent(event client.Event, leaderTimeout time.Duration, now time.Time) *E
 	return e
 }
 
-// Description returns the most recently read event. Callers must not modify it.
+// Description returns the event's cached settings and prices. Callers must not modify the result.
 func (e *Event) Description() *client.Event { return &e.description.Load().Event }
 
-// Spec returns the most recently read event description, with the limits and the queue of the current phase.
+// Spec returns the event's cached settings, including any limits and queue settings that the current sale phase
+// overrides.
 func (e *Event) Spec() *command.EventSpec { return &e.description.Load().Spec }
 
 // Phase returns the open sale phase or, between phases, the next one. It returns nil if there is neither.
@@ -130,8 +132,8 @@ func (e *Event) published() bool {
 // Queue returns the state of the event's queue, or nil if it has not been received yet.
 func (e *Event) Queue() *client.QueueSummary { return e.summary.Load() }
 
-// follow watches the event and applies its changes until ctx ends. A watch fails over between members by itself, so the
-// loop needs to restart it only after all members have failed.
+// follow streams the event's changes from the cluster and applies them, until ctx is cancelled. The client switches to
+// another member if one fails, so the outer loop repeats only after all members have failed.
 func (e *Event) follow(ctx context.Context, c *client.Client, now func() time.Time) {
 	for ctx.Err() == nil {
 		e.mu.RLock()
@@ -158,7 +160,8 @@ func (e *Event) leaderless(now time.Time) bool {
 	return now.Sub(time.Unix(0, e.leaderAt.Load())) > e.leaderTimeout
 }
 
-// watchLeader wakes the streams when the leader is lost and when there is one again, until ctx ends.
+// watchLeader wakes the streams to browsers whenever the event's shard loses or regains its leader. It runs until ctx
+// is cancelled.
 func (e *Event) watchLeader(ctx context.Context, now func() time.Time) {
 	tick := time.NewTicker(leaderCheckInterval)
 	defer tick.Stop()
@@ -209,8 +212,8 @@ func (e *Event) refresh(ctx context.Context, c *client.Client, now func() time.T
 	}
 }
 
-// setDescription stores an event's description and prices if they are newer than the current ones, or if a scheduled
-// change has taken effect.
+// setDescription replaces the event's cached settings and prices if the given ones are newer, or if a scheduled change,
+// such as a new sale phase, has taken effect.
 func (e *Event) setDescription(event client.Event, now time.Time) {
 	before := e.description.Load()
 	due := !before.until.IsZero() && !now.Before(before.until)
@@ -298,7 +301,7 @@ func (e *Event) waitReason(c client.Changes) queue.WaitReason {
 	return queue.WaitNormal
 }
 
-// wake tells the streams that something changed. The caller must hold e.mu.
+// wake notifies all goroutines that are waiting for a change to the event. The caller must hold e.mu.
 func (e *Event) wake() {
 	close(e.changed)
 	e.changed = make(chan struct{})
@@ -319,7 +322,7 @@ func (e *Event) recount() {
 func (e *Event) count(g *Geometry, seat holdfast.SeatIndex, state holdfast.SeatState, by int) {
 	section, tier, ok := g.Zone(seat)
 	if !ok {
-		return // the seat belongs to a newer description, which has not been read yet
+		return // the seat was just added to the event, and the cached layout does not include it yet
 	}
 	state = g.publicState(seat, state)
 	if g.isAccessible(seat) && state != holdfast.Sold {
@@ -347,13 +350,13 @@ func addTo(n *client.Counts, state holdfast.SeatState, by int) {
 	}
 }
 
-// released reports whether the accessible seats are on general sale, because all others are sold. The caller must hold
-// e.mu.
+// released reports whether anyone may now buy the wheelchair and companion seats. This happens once all other seats are
+// sold, unless the organizer has disabled it. The caller must hold e.mu.
 func (e *Event) released() bool {
 	return e.tickets(e.tiers).SoldOut() && e.description.Load().Spec.Accessible.Release != command.ReleaseNever
 }
 
-// withReleased returns the counts with the accessible seats included, instead of counted as blocked.
+// withReleased adds the counts of wheelchair and companion seats to counts, which until then listed them as blocked.
 func withReleased(counts, accessible []client.Counts) []client.Counts {
 	for i, n := range accessible {
 		counts[i].Free += n.Free

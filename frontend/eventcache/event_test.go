@@ -76,7 +76,8 @@ func TestViewCountsPublicSeats(t *testing.T) {
 	}
 }
 
-// A stream that is too far behind reads all seats again. It must not receive older changes after that.
+// If the change history no longer reaches back to a browser's revision, ChangesSince must return no changes at all. The
+// browser reloads all seats in that case, and older changes would overwrite the fresh states.
 func TestNoChangesAfterAGap(t *testing.T) {
 	e := &Event{states: []holdfast.SeatState{holdfast.Free}, revision: 12, changed: make(chan struct{})}
 	e.recent = recentChanges{after: 10, list: []Changes{{Revision: 11}, {Revision: 12}}}

@@ -14,22 +14,22 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Geometry is computed once for each version of an event's description: the section and the tier of each seat, and the
-// JSON document with which browsers show the seat map.
+// Geometry is the seat layout of an event: the section and price tier of each seat, and the JSON document from which
+// browsers draw the seat map. It is rebuilt when the event's settings change.
 type Geometry struct {
 	Document *shared.Body
 	ETag     string
-	// Outlines has the outline of each section in the drawing of the hall; nil for a section without positions.
+	// Outlines holds one polygon per section for the hall plan. An entry is nil if the seats have no coordinates.
 	Outlines [][]command.Point
 
 	section    []uint16 // the section of each seat
 	tier       []uint8  // the tier of each seat
-	restricted []bool   // seats of allocations that are not public; nil means none
+	restricted []bool   // true for each seat that is not on public sale; nil if there are none
 	accessible []bool   // wheelchair spaces and companion seats; nil means none
 }
 
-// mapDocument is the JSON document of an event's seat map. The seats of a row have consecutive indexes, so a row is its
-// first index and a count.
+// mapDocument is the JSON form of an event's seat map. To keep it small, a row with consecutive seat indexes is stored
+// as its first index and a count.
 type mapDocument struct {
 	Event    string    `json:"event"`
 	Version  uint32    `json:"version"`
@@ -54,9 +54,9 @@ type Tier struct {
 	Free       *int   `json:"free,omitempty"`      // number of free seats; omitted from the static seat map
 	Extra      bool   `json:"extra,omitempty"`     // the tier of an extra, such as parking
 	PerOrder   uint8  `json:"per_order,omitempty"` // per-order limit; extras only
-	// The tier was removed, but stays listed so that indexes do not shift.
+	// Removed marks a tier that the organizer deleted. It stays listed so that other tiers keep their indexes.
 	Removed bool `json:"removed,omitempty"`
-	// PriceTypes are the full prices of all price types, if the event has any.
+	// PriceTypes lists the tier's named prices, such as the price for children, including fees and tax.
 	PriceTypes []PriceType `json:"price_types,omitempty"`
 }
 
@@ -158,7 +158,7 @@ func (r *Row) setIndex(position uint32, unit holdfast.SeatIndex, consecutive boo
 	r.Indexes[position] = unit
 }
 
-// SeatRun is a run of consecutive indexes of a general-admission section.
+// SeatRun is a range of consecutive seat indexes in a general-admission section.
 type SeatRun struct {
 	First holdfast.SeatIndex `json:"first"`
 	Count int                `json:"count"`
@@ -216,7 +216,8 @@ func newGeometry(event client.Event, ms int64) *Geometry {
 	return g
 }
 
-// outline returns the outline of a section: its first row, the ends of the other rows, and its last row.
+// outline returns a polygon around a section. It runs along the first and last rows, and through both ends of every
+// other row. The result is nil if a row has no coordinates.
 func outline(rows []command.Row) (all []command.Point) {
 	var back []command.Point // the outline's return path, from the last row to the first
 	for i := range rows {
@@ -241,16 +242,17 @@ func outline(rows []command.Row) (all []command.Point) {
 	return append(all, back...)
 }
 
-// priceHash hashes the current prices. The description's version is not enough to identify them, because price steps
-// change prices within a version.
+// priceHash returns a hash that changes when the prices do. The event's version number cannot serve this purpose,
+// because automatic price changes do not increase it.
 func priceHash(prices []int64) uint32 {
 	h := fnv.New32a()
 	_ = binary.Write(h, binary.LittleEndian, prices) // writing to a hash cannot fail
 	return h.Sum32()
 }
 
-// setRestricted marks the seats that the public cannot buy at Unix time ms, because their allocation is neither part of
-// the current phase nor released. Accessible seats are never restricted.
+// setRestricted marks the seats that the public cannot buy at the given time (Unix milliseconds). These seats belong to
+// an allocation, a block set aside for a group such as sponsors, that is not on public sale at that time. Wheelchair
+// and companion seats are never marked.
 func (g *Geometry) setRestricted(event client.Event, ms int64) {
 	soldAs := event.Spec.AllocationsAt(ms)
 	restricted := func(i int) bool { return soldAs == nil && i > 0 || soldAs != nil && soldAs[i] != holdfast.Public }
@@ -313,7 +315,7 @@ func (g *Geometry) Zone(unit holdfast.SeatIndex) (section holdfast.SectionIndex,
 // stateChars maps each seat state to its digit in the seats document.
 const stateChars = "01234"
 
-// appendSeats writes the document with the public states of all seats: one character for each seat.
+// appendSeats appends to b a JSON document with the state of every seat as visitors see it, one digit per seat.
 func (g *Geometry) appendSeats(b []byte, revision holdfast.Revision, sale holdfast.SaleState, states []holdfast.SeatState) []byte {
 	b = append(b, `{"revision":`...)
 	b = strconv.AppendUint(b, uint64(revision), 10)

@@ -53,11 +53,11 @@ func (l *Latencies) take() (count uint32, p90, fastest time.Duration) {
 	return uint32(len(took)), took[(len(took)-1)*9/10], fastest
 }
 
-// ReportLatencies sends this frontend's request latencies to the shard leaders, which use them to pace admission from
-// the waiting room. It reports once a second until the server closes.
+// ReportLatencies sends this frontend's request latencies to the shard leaders once a second, until the server closes.
+// The leaders use them to pace admission from the waiting room.
 //
-// ordersPerSecond is the payment provider's limit (0 if unknown), which is divided among the events with waiting
-// visitors. The callback receives each second's highest p90 hold latency.
+// ordersPerSecond is the payment provider's rate limit (0 if unknown). It is divided among the events that have waiting
+// visitors. slowest is called each second with the p90 hold latency of the slowest event.
 func (c *Cache) ReportLatencies(frontend string, ordersPerSecond float64, slowest func(time.Duration)) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()

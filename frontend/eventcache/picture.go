@@ -7,14 +7,14 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 )
 
-// pictureCache keeps the current picture of an event. Requests that wait for it share one read.
+// pictureCache caches an event's picture. Concurrent requests for an uncached picture share one read from the cluster.
 type pictureCache struct {
 	mu   sync.Mutex
 	hash [32]byte
 	data []byte
 }
 
-// Picture returns the content of the event's picture. If the event has none, the error is holdfast.NotFound.
+// Picture returns the event's image data, or an error of kind holdfast.NotFound if the event has no picture.
 func (e *Event) Picture(ctx context.Context, c *client.Client) ([]byte, error) {
 	e.picture.mu.Lock()
 	defer e.picture.mu.Unlock()

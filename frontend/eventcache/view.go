@@ -11,7 +11,7 @@ import (
 
 // View is a snapshot of an event, used to render a page or JSON document.
 type View struct {
-	Event      *client.Event // the description; read only
+	Event      *client.Event // the event's settings and prices; must not be modified
 	Sale       holdfast.SaleState
 	Revision   holdfast.Revision
 	Geometry   *Geometry
@@ -23,13 +23,13 @@ type View struct {
 	SeatsKnown bool                 // false until the seat states have been received from the cluster
 }
 
-// Stock counts the seats of the public allocation.
+// Stock counts the seats that are on public sale, by state.
 type Stock struct{ Free, Held, Paying, Sold int }
 
 // SoldOut reports whether no seat is free, held or being paid for.
 func (s Stock) SoldOut() bool { return s.Free+s.Held+s.Paying == 0 }
 
-// View returns the event as it is now.
+// View returns a snapshot of the event's current state.
 func (e *Event) View(now time.Time) View {
 	e.mu.RLock()
 	defer e.mu.RUnlock()
@@ -107,15 +107,15 @@ func (e *Event) HoldClock(now time.Time) holdfast.Clock {
 	return e.clock.Add(min(max(now.Sub(e.clockAt), 0), staleMax))
 }
 
-// Changes lists the seats changed by one watch message, with their new public states.
+// Changes lists the seats changed by one update from the cluster, with their new states as visitors see them.
 type Changes struct {
 	Revision holdfast.Revision
 	Seats    []holdfast.SeatIndex
 	States   []holdfast.SeatState
 }
 
-// recentChanges has the changes of the last seconds, so that an interrupted stream can continue where it was. Streams
-// that are further behind read all seats again.
+// recentChanges is a short history of seat changes, from which a browser can catch up after it reconnects. A browser
+// that has missed more than this history must reload all seats.
 type recentChanges struct {
 	list  []Changes         // sorted by revision
 	after holdfast.Revision // the list has every change after this revision
@@ -141,8 +141,8 @@ func (r *recentChanges) add(c Changes) {
 	}
 }
 
-// ChangesSince returns the changes after a revision, the current revision, and a channel that is closed at the next change.
-// ok is false if the changes are no longer known: the stream must read all seats again.
+// ChangesSince returns the seat changes after the given revision, the current revision, and a channel that is closed at
+// the next change. ok is false if the history does not reach back that far; the caller must then reload all seats.
 func (e *Event) ChangesSince(revision holdfast.Revision) (changes []Changes, current holdfast.Revision, next <-chan struct{}, ok bool) {
 	e.mu.RLock()
 	defer e.mu.RUnlock()
@@ -173,11 +173,12 @@ type seatsDocument struct {
 	body     *shared.Body
 }
 
-// documentInterval is the minimum time between rebuilds of the seats document, which take milliseconds for a million
-// seats. Streams deliver the changes in between.
+// documentInterval is the minimum time between rebuilds of the seats document, because a rebuild is costly for a large
+// venue. Browsers learn of more recent changes through their update streams.
 const documentInterval = 200 * time.Millisecond
 
-// SeatsDocument returns the document with the public states of all seats, and its revision; nil while they are not known.
+// SeatsDocument returns the JSON document that shows visitors the state of every seat, and its revision. The document
+// is nil until the seat states have arrived from the cluster.
 func (e *Event) SeatsDocument(now time.Time) (*shared.Body, holdfast.Revision) {
 	current := func() bool {
 		return e.document.body != nil && (e.document.revision == e.revision || now.Sub(e.document.at) < documentInterval)

@@ -1,6 +1,6 @@
 // Package eventcheck checks that an event is ready for sale: buyers can pay, tickets can be mailed, and the sale opens
-// at the announced time. Organizers run it with `holdfast event check`, and settlement frontends run it before each
-// opening: see Watcher.
+// at the announced time. Organizers run the checks with `holdfast event check`. Watcher also runs them automatically
+// before a waiting room or sale opens.
 package eventcheck
 
 import (
@@ -64,8 +64,9 @@ func description(s *command.EventSpec) string {
 	return ""
 }
 
-// Payable returns an error if buyers could not pay, because no running frontend takes money for the event's account. If
-// no frontend is running yet, it returns an error only if mustRun is set.
+// Payable returns an error if the event charges money but its payment account is missing from accounts, the list of
+// accounts that running frontends support. An empty list may mean that no frontend has started yet, so it is an error
+// only if mustRun is set.
 func Payable(s *command.EventSpec, accounts []holdfast.PaymentAccount, mustRun bool) error {
 	priced := slices.Max(s.NormalPrices()) > 0
 	wanted := holdfast.PaymentAccount{Name: s.Checkout.Account, Mode: s.Checkout.Mode}
@@ -88,7 +89,7 @@ func Payable(s *command.EventSpec, accounts []holdfast.PaymentAccount, mustRun b
 		Message: fmt.Sprintf("%s, but %s, so buyers could not pay: correct the event's file and apply it", is, served)}
 }
 
-// codes reports a phase that requires an access code but has no valid codes.
+// codes reports a problem if an upcoming sale phase requires an access code, but no valid code exists for it.
 func codes(ctx context.Context, c *client.Client, e *client.Event, now time.Time) string {
 phases:
 	for i, p := range e.Spec.Phases {
@@ -132,7 +133,7 @@ func wheelchairs(stored *command.EventSpec) string {
 	return "none in " + strings.Join(without, ", ") + ": offer some at every price, with seat_tiers if necessary"
 }
 
-// mails looks for mails of the event that could not be sent.
+// mails reports a problem if any mails for this event could not be sent.
 func mails(ctx context.Context, c *client.Client, e *client.Event) string {
 	failed, code := 0, ""
 	for effect, err := range c.Effects(ctx, e.Shard) {

@@ -101,7 +101,8 @@ func openings(e *client.Event) (all []opening) {
 	return all
 }
 
-// due returns the key of the check that is due for an opening; empty if none is.
+// due returns a key that identifies the check now due for o: the one a day before, or the one an hour before. It
+// returns "" if neither is due.
 func due(e *client.Event, o opening, now time.Time) (key string) {
 	for _, d := range before {
 		if left := o.at.Sub(now); left > 0 && left <= d {

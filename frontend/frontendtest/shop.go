@@ -100,7 +100,7 @@ func (s *Shop) payments(change []func(*checkout.Provider)) checkout.Payments {
 	return checkout.NewSettlement(s.client, provider, worker, public)
 }
 
-// run does the periodic work of a leader: it advances the clock and admits the next visitors.
+// run simulates the periodic work of a shard leader: it advances the clock and admits visitors from the waiting room.
 func (s *Shop) run(ctx context.Context) {
 	ticker := time.NewTicker(tick)
 	defer ticker.Stop()
@@ -119,10 +119,10 @@ func (s *Shop) run(ctx context.Context) {
 	}
 }
 
-// PauseQueue stops admission until ResumeQueue.
+// PauseQueue stops admitting visitors from the waiting room until ResumeQueue is called.
 func (s *Shop) PauseQueue() { s.setPaused(true, command.QueuePause) }
 
-// ResumeQueue continues admission.
+// ResumeQueue resumes admitting visitors from the waiting room.
 func (s *Shop) ResumeQueue() { s.setPaused(false, command.QueueResume) }
 
 func (s *Shop) setPaused(paused bool, change command.QueueChange) {

@@ -66,11 +66,12 @@ func sources(t *testing.T) map[message][]string {
 	return found
 }
 
-// errorPackages are the folders whose errors buyers see. Messages with interpolated values are meant for API clients
-// and are not translated.
+// errorPackages lists the packages whose error messages buyers see, and which therefore need translations. Messages
+// that contain formatted values are exempt, because they are meant for API clients.
 var errorPackages = []string{"..", "../queue", "../checkout", "../eventcache"}
 
-// staffOutcomes are refusals that only staff and programs get. Buyers see a generic message instead.
+// staffOutcomes lists the command outcomes that need no translation, because their text is shown only to staff and API
+// clients. Buyers see a generic message instead.
 var staffOutcomes = []holdfast.Outcome{holdfast.OK, holdfast.CommandExpired, holdfast.CommandIDInFuture, holdfast.CommandReused, holdfast.EventChanged,
 	holdfast.UpgradePending, holdfast.EventMoved, holdfast.EventNotMovable,
 	holdfast.EventConflict, holdfast.EventsFull, holdfast.PicturesFull, holdfast.UsersFull, holdfast.KeysFull, holdfast.CodesFull, holdfast.AmountMismatch, holdfast.PaymentReused, holdfast.QueueConflict,

@@ -1,8 +1,8 @@
-// Package locale translates what buyers read, and writes numbers, amounts and times in the form of their language.
+// Package locale translates the texts that buyers see, and formats numbers, amounts and times for their language.
 //
-// The sources are in English. A catalogue in gettext's PO format has the translations, so translators can use any of
-// the usual tools, such as Poedit or Weblate. A text that a catalogue lacks appears in English; TestCatalogues reports it.
-// docs/pages.md describes how to write texts and how to add a language.
+// Texts are written in English in the code and templates. Each other language has a catalogue of translations in
+// gettext's PO format, which tools such as Poedit or Weblate can edit. A missing translation falls back to English, and
+// fails TestCatalogues. docs/pages.md describes how to write texts and how to add a language.
 package locale
 
 import (
@@ -18,7 +18,7 @@ var files embed.FS
 
 // Locale is a language with its formats. Its methods may be called concurrently.
 type Locale struct {
-	Tag  string // BCP 47, such as de
+	Tag  string // BCP 47 language tag, such as "de"
 	Name string // the language's native name, such as Deutsch
 	// The decimal separator and the thousands separator.
 	decimal, group string
@@ -31,7 +31,7 @@ type Locale struct {
 // English is the language in which messages are written in the code and templates.
 var English = &Locale{Tag: "en", Name: "English", decimal: ".", group: ","}
 
-// All lists the languages of the pages. A new language needs a line here and a catalogue.
+// All lists the supported languages. To add one, add an entry here and a PO file with its translations.
 var All = []*Locale{English, {Tag: "de", Name: "Deutsch", decimal: ",", group: ".", currencyLast: true}}
 
 var matcher language.Matcher
@@ -106,5 +106,6 @@ func (l *Locale) Plural(n int64, one, many string) string {
 	return l.Count(n) + " " + noun
 }
 
-// Message marks an English text for extraction into the catalogues. Text translates it later.
+// Message returns its argument unchanged. Wrapping a string in it gets the string extracted into the translation
+// catalogues, so that Text can translate it later.
 func Message(english string) string { return english }

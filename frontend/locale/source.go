@@ -8,11 +8,12 @@ import (
 	"unicode"
 )
 
-// Templates and scripts are translated at startup, which produces one copy per language. Templates contain plain
-// English. Every text between two tags is a message by itself, so that none can be forgotten.
+// This file translates the source of templates and scripts at startup, producing one copy per language. Templates are
+// written in plain English without translation markers. All text between HTML tags is picked up automatically, so none
+// can be forgotten.
 
-// translator holds the lookup functions for translating a template or script. The tests use it to collect the messages
-// of a source.
+// translator holds the lookup functions for translating a template or script. Tests substitute functions that record
+// their arguments, in order to list all translatable strings.
 type translator struct {
 	text   func(english string) string
 	plural func(one, many string) []string // returns all plural forms
@@ -37,7 +38,8 @@ func (l *Locale) forms(one, many string) []string {
 var (
 	// boundary matches the tokens that can end a translatable message: a template action, an HTML tag or a newline.
 	boundary = regexp.MustCompile(`\{\{.*?\}\}|<(?:\{\{.*?\}\}|[^>{])*>|\n`)
-	// control matches the template actions that end a message. Other actions become placeholders within the message.
+	// control matches template actions such as {{if}} and {{end}}, which split text into separately translated
+	// messages. Other actions become placeholders within a message.
 	control = regexp.MustCompile(`^\{\{-? *(/\*|(if|else|end|range|with|define|block|break|continue)\b|\$\w+ *:?=)`)
 	// attribute matches the HTML attributes that are displayed or read out by screen readers.
 	attribute  = regexp.MustCompile(`( (?:aria-label|alt|title|placeholder)=")((?:\{\{.*?\}\}|[^"{])*)"`)

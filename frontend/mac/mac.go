@@ -26,8 +26,8 @@ func Append(b, key []byte, parts ...[]byte) []byte {
 	return append(b, h.Sum(sum[:0])[:Size]...)
 }
 
-// Keys are the keys for one purpose. The first key signs, and all keys verify. This keeps existing tokens, cookies and
-// links valid while the cluster secret is replaced.
+// Keys holds the current MAC key, followed by other keys that are still accepted. New MACs use the first key, and
+// verification tries all of them. This keeps tokens, cookies and links valid while the cluster secret is rotated.
 type Keys [][]byte
 
 // Append appends the MAC of the parts to b.
@@ -42,7 +42,7 @@ func (k Keys) Valid(code []byte, parts ...[]byte) (valid bool) {
 	return valid
 }
 
-// Cut splits b into the body and its MAC, and verifies the MAC, which covers the purpose and the body.
+// Cut removes the MAC from the end of b and returns the rest. ok is true if the MAC is valid for that body and purpose.
 func (k Keys) Cut(b []byte, purpose string) (body []byte, ok bool) {
 	if len(b) < Size {
 		return nil, false

@@ -1,7 +1,7 @@
-// Package mail sends emails to buyers: receipts with a link to their tickets, and links that prove an email address.
+// Package mail sends emails to buyers: receipts with a link to their tickets, and links that verify an email address.
 //
-// A receipt is an effect of the shard (holdfast.EffectReceipt). Receipts sends it at least once. Its Message-ID is
-// derived from the effect, so that most mail programs show a duplicate only once.
+// The shard queues each receipt as a task in its outbox (holdfast.EffectReceipt), and the Receipts type sends it at
+// least once. Retries reuse the same Message-ID, so most mail programs hide duplicates.
 //
 // Addresses are personal data. They are decrypted only to send a message, and appear in no log, error or metric. Mail
 // servers often repeat the address in their responses, so errors contain the response's code but not its text.
@@ -32,14 +32,14 @@ type Message struct {
 	Calendar []byte
 }
 
-// Format redacts the message, since its links give access to tickets.
+// Format makes package fmt print a placeholder instead of the message, whose links give access to tickets.
 func (l Message) Format(s fmt.State, _ rune) { _, _ = io.WriteString(s, "(email)") }
 
 // LogValue redacts the message in logs.
 func (l Message) LogValue() slog.Value { return slog.StringValue("(email)") }
 
-// Sender sends messages. A permanent failure, such as an unknown mailbox, is a payment.Error of kind Invalid: package
-// settle then does not retry.
+// Sender sends messages. For a permanent failure, such as an unknown mailbox, Deliver must return a payment.Error of
+// kind Invalid. That tells the caller, package settle, not to retry.
 type Sender interface {
 	Deliver(ctx context.Context, l Message) error
 }

@@ -47,7 +47,7 @@ func parseTemplates() (map[*locale.Locale]templates, error) {
 	return all, nil
 }
 
-// messageView is the data of the templates.
+// messageView is the data passed to the mail templates.
 type messageView struct {
 	Locale     *locale.Locale
 	Greeting   string
@@ -97,7 +97,7 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 	holdfast.NotificationOffered: {subject: locale.Message("Tickets for {title} are available for you"), linkText: locale.Message("Buy these seats")},
 }
 
-// compose writes the message about an order. ok is false if there is no message for the reason.
+// compose renders the mail that notifies a buyer about an order. ok is false if this kind of notification has no mail.
 func (t templates) compose(s *messageData, reason holdfast.NotificationReason, name string) (l Message, ok bool, err error) {
 	texts, ok := messageTexts[reason]
 	if !ok {

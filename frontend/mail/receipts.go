@@ -22,19 +22,20 @@ type ReceiptsConfig struct {
 	Sender       Sender
 	// OrderLink returns the link to an order. The link gives access to the tickets.
 	OrderLink func(event holdfast.EventID, order holdfast.OrderID, serial uint16) string
-	// OfferLink returns the link with which a buyer takes an offer of the waitlist; nil means offers are not mailed.
+	// OfferLink returns the link with which a buyer on the waitlist accepts offered seats. If nil, offers are not
+	// mailed.
 	OfferLink func(event client.EventRef, offer holdfast.HoldID) string
 	Locale    *locale.Locale // language of buyers who chose none; nil means English
 	Logger    *slog.Logger   // nil means no logs
 }
 
-// Receipts sends messages about orders (EffectReceipt). It is safe for concurrent use.
+// Receipts mails buyers about their orders. It is safe for concurrent use.
 type Receipts struct {
 	cfg       ReceiptsConfig
 	templates map[*locale.Locale]templates
 }
 
-// NewReceipts parses the templates. If a field is missing, the error names it.
+// NewReceipts parses the mail templates and returns a Receipts. It fails if a required field of cfg is missing.
 func NewReceipts(cfg ReceiptsConfig) (*Receipts, error) {
 	for field, missing := range map[string]bool{"orders": cfg.Orders == nil, "personal-data": cfg.PersonalData == nil, "vault": cfg.Vault == nil,
 		"sender": cfg.Sender == nil, "order-link": cfg.OrderLink == nil} {
@@ -49,7 +50,7 @@ func NewReceipts(cfg ReceiptsConfig) (*Receipts, error) {
 	return &Receipts{cfg: cfg, templates: t}, err
 }
 
-// Handle sends the mail for one outbox effect. It is a settle.EffectHandler.
+// Handle sends the mail requested by e, a task from the shard's outbox. It is a settle.EffectHandler.
 func (r *Receipts) Handle(ctx context.Context, e client.Effect) error {
 	return r.Send(ctx, statement.NotificationFor(e))
 }
@@ -91,7 +92,8 @@ type messageData struct {
 	offerEnds time.Time
 }
 
-// readMessageData reads the order or offer. It returns nil if the message is out of date.
+// readMessageData reads the order or waitlist offer that a notification refers to. It returns nil if no mail should be
+// sent any more, for example because the offer has ended.
 func (r *Receipts) readMessageData(ctx context.Context, o statement.Notification) (*messageData, error) {
 	if o.Reason == holdfast.NotificationOffered {
 		s, ends, err := r.cfg.Orders.Offer(ctx, o.Event, o.Order.Hold())

@@ -20,16 +20,17 @@ type Config struct {
 	Timeout   time.Duration `yaml:"timeout"` // for one notification; default 10 s
 }
 
-// Endpoint is an organizer's server. Notifications of an event go to the first endpoint that lists the event, otherwise
-// to the first endpoint without a list.
+// Endpoint is an organizer's webhook receiver. An event's notifications go to the first endpoint that names it in
+// Events. If none does, they go to the first endpoint whose Events is empty.
 type Endpoint struct {
 	URL    string   `yaml:"url"`
-	Events []string `yaml:"events"` // names; empty means all events that no other endpoint lists
+	Events []string `yaml:"events"` // event names; empty means all that no other endpoint lists
 	Topics []string `yaml:"topics"` // paid, refunded, unpaid, cancelled, disputed; empty means all
-	// SecretFiles hold one secret each: whsec_ and 24 to 64 bytes in base64. Every notification has a signature for
-	// each secret. To replace a secret, add the new one here, then change the receiver, then remove the old one.
+	// SecretFiles names the files that hold the signing secrets. Each contains "whsec_" followed by 24 to 64
+	// base64-encoded bytes. Notifications are signed with every secret. To rotate a secret, add the new one here,
+	// update the receiver, and then remove the old one.
 	SecretFiles []string `yaml:"secret_files"`
-	// Personal adds the buyer's name and email address, unless they were erased.
+	// Personal includes the buyer's name and email address in notifications, unless they have been erased.
 	Personal bool `yaml:"personal"`
 	// AllowPrivate permits a URL that uses plain HTTP or points to a private or loopback address.
 	AllowPrivate bool `yaml:"allow_private"`
@@ -119,7 +120,8 @@ func readSecret(file string) ([]byte, error) {
 	return secret, nil
 }
 
-// findEndpoint returns the endpoint for an event. ok is false if there is none, or it does not want the topic.
+// findEndpoint returns the endpoint for an event. ok is false if there is none, or if it does not subscribe to the
+// topic.
 func findEndpoint(all []endpoint, event string, topic holdfast.NotificationReason) (e endpoint, ok bool) {
 	at := slices.IndexFunc(all, func(e endpoint) bool { return slices.Contains(e.Events, event) })
 	if at < 0 {

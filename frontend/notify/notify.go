@@ -1,13 +1,11 @@
 // Package notify informs organizers' systems about orders with signed webhooks.
 //
-// A notification is an effect of the shard (holdfast.EffectNotify). Webhooks sends it at least once: a worker retries
-// it until the organizer's server responds with 2xx, or the effect is dead-lettered. All attempts have the same id. The
-// content is the order at the time of sending, with the index of the shard's log, so that a retry never reports an old
-// state as new.
+// The shard queues each notification as a task in its outbox (holdfast.EffectNotify). A worker retries it, always with
+// the same id, until the organizer's server responds with 2xx or the task is dead-lettered. Each attempt sends the
+// order's current state and the log index at which it was read, so receivers can tell which of two is newer.
 //
-// Headers and signatures follow Standard Webhooks (webhook-id, webhook-timestamp, webhook-signature: v1 and the
-// HMAC-SHA256 of id, timestamp and body), for which most languages have a library. Notifications contain personal data
-// only if the endpoint's configuration asks for it.
+// Headers and signatures follow the Standard Webhooks specification, for which most languages have a library.
+// Notifications contain personal data only if the endpoint's configuration asks for it.
 package notify
 
 import (
@@ -42,7 +40,8 @@ type Options struct {
 	Now func() time.Time
 }
 
-// Webhooks sends notifications (EffectNotify). It is safe for concurrent use. Call Close after use.
+// Webhooks posts notifications about orders to organizers' servers. It is safe for concurrent use. Call Close after
+// use.
 type Webhooks struct {
 	cfg       Options
 	endpoints []endpoint
@@ -58,7 +57,7 @@ const (
 	idleMax          = 64
 )
 
-// New checks the configuration and reads the secrets.
+// New validates the configuration, reads the endpoints' signing secrets, and returns a Webhooks.
 func New(o Options) (*Webhooks, error) {
 	endpoints, err := o.Config.open()
 	if err != nil {
@@ -85,8 +84,8 @@ func New(o Options) (*Webhooks, error) {
 	return &Webhooks{cfg: o, endpoints: endpoints, public: newClient(timeout, publicOnly), any: newClient(timeout, nil)}, nil
 }
 
-// newClient returns a client without redirects, proxy and cookies. guard checks the address after the DNS lookup, so
-// that DNS rebinding cannot bypass it.
+// newClient returns an HTTP client that follows no redirects and uses no proxy or cookies. It calls guard with the
+// resolved IP address of each connection, so that DNS rebinding cannot bypass the check.
 func newClient(timeout time.Duration, guard dialGuard) *http.Client {
 	dialer := &net.Dialer{Timeout: timeout, ControlContext: guard}
 	return &http.Client{
@@ -104,7 +103,7 @@ func (w *Webhooks) Close() {
 	w.any.CloseIdleConnections()
 }
 
-// Handle sends the webhook for one outbox effect. It is a settle.EffectHandler.
+// Handle sends the webhook requested by e, a task from the shard's outbox. It is a settle.EffectHandler.
 func (w *Webhooks) Handle(ctx context.Context, e client.Effect) error {
 	return w.Send(ctx, statement.NotificationFor(e))
 }

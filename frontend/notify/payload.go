@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/statement"
 )
 
-// payloadVersion changes when a field is removed or changes its meaning. Fields may be added at any time.
+// payloadVersion must be increased when a payload field is removed or changes its meaning, but not when one is added.
 const payloadVersion = 1
 
 // payload is the body of a notification. Amounts are in minor units of the order's currency.
@@ -20,7 +20,7 @@ type payload struct {
 type data struct {
 	Event eventPayload  `json:"event"`
 	Order orderPayload  `json:"order"`
-	Buyer *buyerPayload `json:"buyer,omitempty"` // only if the endpoint gets personal data
+	Buyer *buyerPayload `json:"buyer,omitempty"` // set only if Endpoint.Personal is true
 	// Index is the position in the shard's log at which the order was read. Of two notifications about an order, the
 	// one with the larger index is newer.
 	Index uint64 `json:"index"`

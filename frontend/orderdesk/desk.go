@@ -15,13 +15,15 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/report"
 )
 
-// Desk works on the orders of one event. It is safe for concurrent use. Its errors contain no name or address.
+// Desk finds and changes the orders of one event. It is safe for concurrent use. Its errors never contain a buyer's
+// name or mail address.
 type Desk struct {
 	Event *client.Event
 	// Client sends the commands. Its identity is used for permission checks and in the audit log.
 	Client *client.Client
-	// Reader reads orders, and reads and stores personal data. If Vault is set, Reader must have the settlement or
-	// operator role. It bypasses the staff member's permissions, so the caller must check those.
+	// Reader is the client that reads orders, and reads and writes buyers' personal data. Access to personal data (when
+	// Vault is set) requires a certificate with the settlement or operator role. Reader does not act as the staff
+	// member, so the caller must check that person's permissions.
 	Reader *client.Client
 	Vault  *person.Vault // nil means names and addresses are not available
 }
@@ -32,8 +34,8 @@ func invalid(field, format string, args ...any) error {
 
 var errNoVault = invalid("master-keys-file", "names, addresses and answers need the master keys; nothing was changed")
 
-// Order reads an order with its buyer's personal data. It returns holdfast.NotFound if the order belongs to another
-// event.
+// Order reads an order with its buyer's personal data. An order of another event yields an error of kind
+// holdfast.NotFound.
 func (d Desk) Order(ctx context.Context, id holdfast.OrderID) (o report.Order, err error) {
 	if o.Order, err = d.Reader.GetOrder(ctx, d.Event.EventRef, id); err == nil && d.Vault != nil {
 		o.Person, _, err = d.Vault.Lookup(ctx, d.Reader, d.Event.EventRef, id.Hold())
@@ -53,7 +55,7 @@ func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail s
 	}
 	buyer := o.Person
 	buyer.Name, buyer.Mail = cmp.Or(name, buyer.Name), cmp.Or(mail, buyer.Mail)
-	// Write only if something changed, because each write uses up one of the order's limited encryption keys.
+	// Skip needless writes. Each write creates a new encryption key, and the number of keys per order is limited.
 	if buyer != o.Person {
 		if err := d.store(ctx, id, buyer); err != nil {
 			return err
@@ -62,8 +64,8 @@ func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail s
 	return d.Client.MailOrder(ctx, d.Event.EventRef, id, d.Vault.ContactID(d.Event.ID, buyer.Mail))
 }
 
-// Reseat moves tickets of an order to other seats, together with the buyer's answers for those tickets. The new seats
-// are named in the format that Desk.Seats accepts. See client.ReseatOrder for the other arguments.
+// Reseat moves an order's tickets to other seats. The buyer's answers to per-ticket checkout questions move with them.
+// The new seats are named in the format that Desk.Seats accepts. See client.ReseatOrder for the other arguments.
 func (d Desk) Reseat(ctx context.Context, id holdfast.OrderID, from []holdfast.SeatIndex, to []string, block bool) error {
 	if d.Vault == nil && len(d.Event.Spec.Questions) > 0 {
 		return errNoVault
@@ -118,16 +120,17 @@ func (d Desk) store(ctx context.Context, id holdfast.OrderID, buyer person.Perso
 	return d.Reader.PutPerson(ctx, d.Event.EventRef, id.Hold(), blob)
 }
 
-// Seats resolves seat names to unrefunded seats of order o. A numbered seat is written SECTION/ROW/NUMBER. The name of
-// a general-admission section or of an extra selects one of the order's units there.
+// Seats converts seat names to the indexes of unrefunded seats in order o. A numbered seat is named SECTION/ROW/NUMBER.
+// Standing places and add-ons such as parking have no numbers: the name of the section or add-on selects any one that
+// the order contains.
 func (d Desk) Seats(o *client.Order, names []string) ([]holdfast.SeatIndex, error) {
 	return d.findSeats(names, func(unit holdfast.SeatIndex) bool {
 		return slices.Contains(o.Seats, unit) && !slices.Contains(o.Refunded, unit)
 	})
 }
 
-// findSeats returns one unit for each name. For a general-admission section, it picks the first unit for which fits
-// returns true.
+// findSeats returns one seat index for each name. If a name refers to a general-admission section, it picks the first
+// place in that section for which the fits callback returns true.
 func (d Desk) findSeats(names []string, fits func(holdfast.SeatIndex) bool) (units []holdfast.SeatIndex, err error) {
 	if len(names) > holdfast.UnitsPerHoldMax {
 		return nil, invalid("seat", "%d seats, at most %d", len(names), holdfast.UnitsPerHoldMax)

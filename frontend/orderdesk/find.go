@@ -59,9 +59,9 @@ func (d Desk) Find(ctx context.Context, text string) iter.Seq2[report.Order, err
 	}
 }
 
-// findByAddress is the fast path for a complete mail address: the shard looks up the orders by the address's hash. It
-// reports whether it called yield. It applies only to events with a checkout, because other events do not store that
-// hash for every order.
+// findByAddress is the fast path of Find for a complete mail address: the shard looks up the orders by the address's
+// hash. It reports whether it called yield. It does nothing for events without online payment, because their orders may
+// lack that hash.
 func (d Desk) findByAddress(ctx context.Context, text string, yield func(report.Order, error) bool) (found bool) {
 	if d.Vault == nil || !d.Event.Spec.Checkout.Enabled() {
 		return false
@@ -110,7 +110,7 @@ type query struct {
 	buyer   holdfast.BuyerID
 	contact holdfast.ContactID
 	promo   holdfast.PromoCode
-	orders  map[holdfast.OrderID]bool // found by their access code, payment attempts or effects
+	orders  map[holdfast.OrderID]bool // orders that match by access code, payment attempt or outbox task
 }
 
 func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) {
@@ -147,8 +147,8 @@ func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) 
 	return q, nil
 }
 
-// findPaymentWork adds an order to q.orders if the search text is the id of one of its outbox effects, or the
-// provider's reference (such as pi_3Mt1abc) of one of its payment attempts.
+// findPaymentWork adds an order to q.orders if the search text identifies one of its payment attempts (such as
+// pi_3Mt1abc), or one of its outbox tasks, for example a pending refund (such as eff_1).
 func (d Desk) findPaymentWork(ctx context.Context, q *query) error {
 	if id, err := holdfast.ParseEffectID(q.text); err == nil {
 		for e, err := range d.Reader.Effects(ctx, d.Event.Shard) {
@@ -190,7 +190,7 @@ func same[T ~[16]byte](a, b T) bool { return a == b && a != T{} }
 // so that "Doe, Jo" matches "Jo Doe".
 var plainLetters = strings.NewReplacer("ß", "ss", "ø", "o", "ł", "l", "ı", "i", "đ", "d", "æ", "ae", "’", "'", ",", " ")
 
-// fold removes case and accents, because staff type what they hear on the phone.
+// fold lowercases text and strips accents, so that a search for "jurgen" finds "Jürgen".
 func fold(text string) string {
 	return plainLetters.Replace(strings.Map(func(r rune) rune {
 		if unicode.Is(unicode.Mn, r) {

@@ -16,10 +16,10 @@ type NewDate struct {
 	RefundUntil string // defaults to one day before the start; see also NoReturns
 }
 
-// NoReturns, as NewDate.RefundUntil, means that buyers cannot return tickets themselves.
+// NoReturns is a special value for NewDate.RefundUntil: buyers cannot return their tickets themselves.
 const NoReturns = "none"
 
-// Parse reads the times in the venue's time zone. An error names the field.
+// Parse interprets n's times in the venue's time zone. If one is invalid, the error says which.
 func (n NewDate) Parse(spec *command.EventSpec, now time.Time) (to client.NewDate, err error) {
 	zone, old := spec.TimeZone.Name, &spec.Details
 	if to.Starts, err = timezone.Parse(n.Starts, zone); err != nil {
@@ -52,8 +52,8 @@ func (n NewDate) Parse(spec *command.EventSpec, now time.Time) (to client.NewDat
 	return to, nil
 }
 
-// shifted moves t by ms, unless t is unset. The result is written as a local time, unless a clock change makes that
-// ambiguous.
+// shifted returns t moved by ms milliseconds, or t itself if it is unset. The result is written as a local time in the
+// given zone, unless a daylight saving change makes that time ambiguous.
 func shifted(t command.LocalTime, ms int64, zone string) command.LocalTime {
 	if !t.IsSet() {
 		return t

@@ -6,14 +6,12 @@ import (
 	"time"
 )
 
-// Buckets is a rate limiter with one token bucket per key.
-//
-// A bucket is stored as the time at which it will be full again (the generic cell rate algorithm). Full buckets are
-// deleted, so idle keys use no memory. If there are too many buckets, the less recently used half is deleted, which
-// gives those keys one extra burst.
+// Buckets is a rate limiter with one token bucket per key. A bucket is stored as the time at which it will be full
+// again (the generic cell rate algorithm). Full buckets are deleted, so idle keys use no memory. If there are still too
+// many, the least recently used half is deleted, and those keys start again with a full bucket.
 type Buckets[K comparable] struct {
-	token time.Duration // time in which one token is added
-	fill  time.Duration // time in which an empty bucket fills
+	token time.Duration // time to refill one token
+	fill  time.Duration // time to refill an empty bucket completely
 	max   int
 	now   func() time.Time
 
@@ -55,8 +53,8 @@ func (b *Buckets[K]) wait(missing time.Duration) (time.Duration, bool) {
 	return 0, true
 }
 
-// take takes tokens if the bucket has them. It returns the bucket's deficit before the call, expressed as the time
-// needed to refill it.
+// take removes tokens from the key's bucket if it has enough; a negative count adds tokens. It returns how long the
+// bucket, as it was before the call, would have needed to refill completely.
 func (b *Buckets[K]) take(key K, tokens int) (missing time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -48,11 +48,12 @@ type Gate struct {
 	throttle throttle
 }
 
-// requestsPerNetworkMin is how many requests each network may always have in flight, as long as its class is admitted.
+// requestsPerNetworkMin is the lowest value that the per-network limit on concurrent requests can fall to (see Enter).
 const requestsPerNetworkMin = 8
 
-// Enter admits or refuses a request. When an admitted request ends, call Leave. One network may use at most a quarter of
-// the free capacity, so that it cannot block others by reading its responses slowly.
+// Enter admits a request, or returns an error if the frontend is too busy. Call Leave when an admitted request ends.
+// One IP network may use at most a quarter of the free capacity, so that it cannot block others by reading its
+// responses slowly.
 func (g *Gate) Enter(c Class, from netip.Addr) error {
 	// Staff and internal requests are always admitted. They are not counted, so that slow ones cannot lock out buyers.
 	if c >= Staff {
@@ -88,7 +89,7 @@ func (g *Gate) Suspend(from netip.Addr) (resume func()) {
 	}
 }
 
-// Refuse counts a shed request and returns its error.
+// Refuse records that a request of class c was rejected because of overload, and returns the error for the visitor.
 func (g *Gate) Refuse(c Class) error {
 	g.shed[c].Add(1)
 	message := "too many people are looking at this right now; nothing was changed"

@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Holds tracks the open holds that were made through this frontend. It limits how many seats of an event each network
-// can hold, and how many payments from each network can fail. Holds is safe for concurrent use.
+// Holds tracks the open holds that were made through this frontend. For each IP network, it limits the number of seats
+// held per event and the number of failed payments. It is safe for concurrent use.
 type Holds struct {
 	failures *NetworkBuckets // rate-limits failed payments per network
 
@@ -29,8 +29,8 @@ type openHold struct {
 }
 
 const (
-	// successTokens is how many extra failed payments a network earns with each successful one. This spares ordinary
-	// buyers, whose payments mostly succeed, but not someone testing stolen cards.
+	// successTokens is how many more failed payments an IP network is allowed after each successful one. Ordinary
+	// buyers mostly succeed and so stay below the limit, while someone testing stolen cards soon reaches it.
 	successTokens = 3
 	sweepInterval = 5 * time.Second
 )
@@ -41,10 +41,11 @@ func NewHolds(failuresPerSecond float64, failuresMax int) *Holds {
 	return &Holds{failures: NewNetworkBuckets(failuresPerSecond, failuresMax), open: map[holdfast.HoldID]*openHold{}, events: map[holdfast.EventID]*Usage{}}
 }
 
-// Take counts seats against the limit of addr's networks, before they are held. It returns false if that would exceed
-// the limit; see Usage.Take for free and atLeast. When an existing hold is changed, only the additional seats count.
+// Take counts the requested seats against the limit for addr's IP network, or returns false if they would exceed it.
+// Call it before asking the cluster for the hold. Then pass the returned count to Confirm on success, or to Release on
+// failure.
 //
-// Afterwards, pass the returned count to Confirm if the hold succeeded, or to Release if it failed.
+// When an existing hold is changed, only the additional seats count. See Usage.Take for the free and atLeast arguments.
 func (h *Holds) Take(event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, seats, free, atLeast int, now time.Time) (taken int, ok bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -69,7 +70,8 @@ func (h *Holds) Release(event holdfast.EventID, addr netip.Addr, taken int) {
 	}
 }
 
-// Confirm records which hold has the seats that Take counted, and when it expires.
+// Confirm completes a Take after the cluster has granted the hold. It records the hold's seat count and expiry time.
+// taken is the count that Take returned.
 func (h *Holds) Confirm(event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, seats, taken int, until time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -96,8 +98,8 @@ func (h *Holds) End(hold holdfast.HoldID) {
 // MayPay reports whether an address may begin another payment. If not, it returns how long until it may.
 func (h *Holds) MayPay(addr netip.Addr) (wait time.Duration, ok bool) { return h.failures.Check(addr) }
 
-// PaymentBegun records that the payment for a hold has begun. If no result is reported by the deadline, the sold
-// callback decides whether it succeeded, since the buyer may have finished at another frontend.
+// PaymentBegun records that the payment for a hold has begun. The buyer may finish paying through another frontend, so
+// this one may never hear the result. In that case, the sold callback is called after the deadline to find out.
 func (h *Holds) PaymentBegun(event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, until, now time.Time, sold func() bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -118,7 +120,7 @@ func (h *Holds) Declined(hold holdfast.HoldID) {
 	}
 }
 
-// Sold records that a hold was sold.
+// Sold stops tracking a hold that was sold. If it was paid for, the buyer's IP network earns successTokens.
 func (h *Holds) Sold(hold holdfast.HoldID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

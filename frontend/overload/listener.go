@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// Listener accepts at most Max connections at a time, and lets each network use at most a quarter of the free ones. It
-// answers a connection over the limit with status 503 and closes it. If it did not accept the connection at all, the
-// browser would wait until it times out.
+// Listener limits the number of open connections to Max, and each IP network to a quarter of the remaining capacity. A
+// connection over the limit is accepted, answered with status 503 and closed, because leaving it unaccepted would make
+// the browser wait until it times out.
 type Listener struct {
 	net.Listener
 	Max   int64
@@ -32,7 +32,8 @@ const (
 	refusingMax = 64
 	// refusalTimeout is how long a refused client may take to read the response.
 	refusalTimeout = 2 * time.Second
-	// connsPerNetworkMin is how many connections each network may always have, as long as Max is not reached.
+	// connsPerNetworkMin is how many connections one IP network may always have open, as long as Listener.Max is not
+	// reached.
 	connsPerNetworkMin = 16
 )
 

@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// levels is the number of prefix lengths at which an IPv6 address is limited: /48, /56 and /64. Limiting single
-// addresses would be useless, because ISPs give each customer a whole prefix. An IPv4 address counts as one network.
+// Limits apply to an IPv6 address at three levels: its /48, /56 and /64 networks. Limiting single IPv6 addresses would
+// be useless, because ISPs give each customer a whole prefix. An IPv4 address counts as a network of its own.
 const levels = 3
 
 var prefixBits = [levels]int{48, 56, 64}
 
-// networks returns the networks of an address, widest first. An IPv4 address is one network.
+// networks returns the /48, /56 and /64 prefixes of an IPv6 address, in that order. For IPv4, it returns just the /32.
 func networks(addr netip.Addr) (list [levels]netip.Prefix, count int) {
 	addr = addr.Unmap().WithZone("")
 	if !addr.IsValid() {
@@ -39,9 +39,9 @@ type Usage struct {
 // a tenth of the total is left for others.
 const networkPart = 4
 
-// Take adds n to the usage of an address's networks. It refuses this if a network would use more than its share of the
-// free capacity: a quarter for an IPv4 address or a /48, an eighth for a /56, and a sixteenth for a /64. Each network
-// may always use atLeast.
+// Take adds n to the usage of each network that contains addr. It returns false instead if a network would exceed its
+// share of the free capacity: a quarter for an IPv4 address or a /48, an eighth for a /56, and a sixteenth for a /64. A
+// share is never smaller than atLeast.
 func (s *Usage) Take(addr netip.Addr, n, free, atLeast int64) bool {
 	list, count := networks(addr)
 	s.mu.Lock()
@@ -72,8 +72,8 @@ func (s *Usage) Release(addr netip.Addr, n int64) {
 	}
 }
 
-// NetworkBuckets are token buckets for networks. A /56 has twice and a /48 four times the rate and burst of a /64 or an IPv4
-// address.
+// NetworkBuckets is a rate limiter keyed by IP network. An IPv4 address or IPv6 /64 gets the base rate and burst. A /56
+// gets twice as much, and a /48 four times as much.
 type NetworkBuckets [levels]*Buckets[netip.Prefix]
 
 // NewNetworkBuckets returns a limiter that allows each IPv4 address or IPv6 /64 the given rate and burst.

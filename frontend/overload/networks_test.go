@@ -9,8 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// However much each network takes, something is left for the next one. An IPv6 customer gains nothing by using many
-// addresses of a /64, /56 or /48.
+// No IP network can use up the whole capacity, even by spreading its requests over many addresses of an IPv6 prefix.
 func TestSharesLeaveSomethingForOthers(t *testing.T) {
 	const capacity = 1000
 	for _, c := range []struct {
@@ -78,8 +77,8 @@ func TestSuccessAllowsMoreFailures(t *testing.T) {
 	take(false)
 }
 
-// If no result of a payment was reported in time, it counts as failed unless the seats are sold: the buyer may have
-// confirmed it at another frontend.
+// A payment whose result is not reported by its deadline counts as failed. The exception is when its seats were sold,
+// which means that the buyer finished paying through another frontend.
 func TestPaymentsAreDecidedWhenTheirTimeIsOver(t *testing.T) {
 	h, addr, now := NewHolds(1e-9, 1), netip.MustParseAddr("192.0.2.1"), time.Now()
 	for i, sold := range []bool{true, false} {

@@ -70,8 +70,8 @@ func TestGateShedsClassesInOrder(t *testing.T) {
 	}
 }
 
-// Each class sends 1,000 requests a second. Holds are slow whenever the gate admits more requests than the CPU can
-// handle.
+// The throttle must shed the least important requests until buyers' hold requests are fast again. In this simulation,
+// each class sends 1,000 requests a second, and holds are slow whenever more are admitted than the CPU can handle.
 func TestThrottleShedsLowerClassesUntilBuyersAreFast(t *testing.T) {
 	var th throttle
 	now := time.Now()

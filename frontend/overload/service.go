@@ -6,9 +6,8 @@ import (
 	"time"
 )
 
-// Service bounds the requests that wait for one outside service, such as the payment provider. A service that accepts
-// requests and never answers then delays only the requests that depend on it: at most Max requests, each for at most
-// Timeout. It is safe for concurrent use.
+// Service limits concurrent calls to an external service, such as the payment provider. If that service hangs, it
+// blocks at most Max requests, each for at most Timeout. A Service is safe for concurrent use.
 type Service struct {
 	Name    string // for metrics
 	Max     int64

@@ -9,8 +9,9 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// Requests that wait for the CPU have not reached the gate yet, so the number in flight does not reveal CPU saturation.
-// The throttle limits the rate of the classes below Buyer instead.
+// The Gate's count of running requests cannot detect a shortage of CPU, because requests that are still waiting for the
+// CPU have not been counted yet. The throttle covers this case: it rate-limits the request classes that are less
+// important than Buyer.
 
 const (
 	slowHold = 50 * time.Millisecond // holds count as slow if their p90 latency exceeds this
@@ -38,9 +39,9 @@ func (t *throttle) allow(c Class, now time.Time) bool {
 	return l == nil || l.AllowN(now, 1)
 }
 
-// Observe adjusts the throttle, given the p90 hold latency of the last second. Call it once a second, from one
-// goroutine. While holds are slow and this process is short of CPU time, the gate admits fewer arrivals each second,
-// then fewer polls, and then fewer viewers. The limits are lifted in the opposite order.
+// Observe adjusts the throttle, given the p90 latency of hold requests in the last second. Call it once a second, from
+// one goroutine. While holds are slow and the CPU is saturated, it lowers the admitted rate of the Arrival class first,
+// then Waiter, then Viewer. The limits are lifted in the opposite order.
 func (g *Gate) Observe(hold time.Duration) {
 	g.throttle.adjust(g.throttle.cpuSaturated() && hold > slowHold)
 }

@@ -19,8 +19,8 @@ import (
 //go:embed static
 var staticFiles embed.FS
 
-// assets are the scripts of one language, and the style sheet. Each name contains the hash of the content, so that browsers and caches
-// may keep a file forever.
+// assets holds the style sheet and the scripts, translated into one language. Each file is served under a name that
+// contains its content hash, so that browsers and caches may keep it forever.
 type assets struct {
 	prefix string
 	locale *locale.Locale

@@ -19,7 +19,7 @@ type Frame struct {
 	// CSRF is the token against cross-site request forgery. Forms send it in the field csrf, scripts in the header
 	// X-CSRF-Token.
 	CSRF string
-	// Notice is the result of the buyer's last request. Screen readers announce it.
+	// Notice is a message about the result of the buyer's last request. Screen readers announce it.
 	Notice *Notice
 	// Back links to the shop that sent the buyer here; may be nil.
 	Back *Link
@@ -43,11 +43,12 @@ type NoticeKind uint8
 const (
 	NoticeInfo    NoticeKind = 0
 	NoticeSuccess NoticeKind = 1
-	NoticeRefusal NoticeKind = 2 // the shard refused the request; the text names the outcome
+	NoticeRefusal NoticeKind = 2 // the cluster refused the request; the text says why
 	NoticeFailure NoticeKind = 3 // the request failed without a result, for example in a cluster outage
 )
 
-// Notice is the result of a request. The text says what it means for the seats and the money.
+// Notice is a message that tells the buyer the result of a request, including whether seats are held or money was
+// charged.
 type Notice struct {
 	Kind NoticeKind
 	Text string
@@ -59,15 +60,16 @@ type EventHead struct {
 	// Name is the event's name in URLs: /e/NAME.
 	Name  string
 	Title string
-	// When is the start in the venue's local time: Friday, 12 March 2027, 19:30. Doors is a time of day. Where is the
-	// venue with its address. All may be empty.
+	// When is the formatted start time at the venue, such as "Friday, 12 March 2027, 19:30". Doors is the time at which
+	// the doors open. Where is the venue's name and address. Each may be empty.
 	When, Doors, Where string
 	Picture            *Picture       // may be nil
 	Zone               *time.Location // the venue's time zone; nil means UTC
 	Cancelled          bool
 	PostponedFrom      string // the original start, formatted like When; empty unless postponed
 
-	// About renders the organizer's description, only for pages that show it. It is nil if there is no description.
+	// About renders the event's description, or is nil if there is none. It is a function so that pages that do not
+	// show the description skip the work.
 	About func() template.HTML
 
 	// Optional details that are printed on tickets.
@@ -91,7 +93,7 @@ type Sale struct {
 	OpensMs   int64 // opening time in Unix milliseconds; 0 if not set
 	// Reason is the organizer's reason for a pause; may be empty.
 	Reason string
-	// Leaderless is true if the shard has no leader, so no request can be decided until a new one is elected.
+	// Leaderless is true while the event's shard has no leader. No seats can be held or sold until one is elected.
 	Leaderless bool
 	// Free, Held, Paying and Total count seats. Total includes seats that are sold or blocked.
 	Free, Held, Paying, Total int
@@ -103,7 +105,7 @@ func (s Sale) Reserved() int { return s.Held + s.Paying }
 // SoldOut reports that no seat is available and none can become available without a refund.
 func (s Sale) SoldOut() bool { return s.Total > 0 && s.Free+s.Held+s.Paying == 0 }
 
-// Tier is a price category. Price includes all fees and tax of an order of one ticket.
+// Tier is a price category. Price is the total for buying a single ticket, including fees and tax.
 type Tier struct {
 	Index       holdfast.TierIndex
 	Name        string
@@ -117,8 +119,8 @@ type Tier struct {
 	Zone        *time.Location // the venue's time zone; nil means UTC
 }
 
-// PriceType is a price for a group of buyers, such as children. Price includes all fees and tax of an order of one
-// ticket.
+// PriceType is a price for a group of buyers, such as children. Price is the total for buying a single ticket,
+// including fees and tax.
 type PriceType struct {
 	Index holdfast.PriceTypeIndex
 	Name  string
@@ -133,7 +135,7 @@ type Seat struct {
 	Extra                bool           // true for an extra such as parking; Section then holds its name
 	PriceType            string         // empty means the event has no price types
 	Price                holdfast.Money // without fees and tax
-	// Choices are the price types that the buyer can choose, for the checkout; empty means none.
+	// Choices lists the price types, such as adult or child, that the buyer can pick for this seat at checkout.
 	Choices []PriceType
 }
 

@@ -93,10 +93,10 @@ func parseTemplates(l *locale.Locale, a *assets) (map[string]*template.Template,
 	return pages, nil
 }
 
-// List writes the list of events.
+// List renders the page that lists all events.
 func (p *Pages) List(w io.Writer, v ListView) error { return p.write(w, "list", &v.Frame, v) }
 
-// Event writes an event's page.
+// Event renders an event's page.
 func (p *Pages) Event(w io.Writer, v EventView) error { return p.write(w, "event", &v.Frame, v) }
 
 // WaitingRoom renders the waiting room page.
@@ -104,7 +104,7 @@ func (p *Pages) WaitingRoom(w io.Writer, v WaitingRoomView) error {
 	return p.write(w, "queue", &v.Frame, v)
 }
 
-// Seats writes the seat map.
+// Seats renders the seat selection page.
 func (p *Pages) Seats(w io.Writer, v SeatsView) error { return p.write(w, "seats", &v.Frame, v) }
 
 // Checkout renders the checkout page.
@@ -112,7 +112,7 @@ func (p *Pages) Checkout(w io.Writer, v CheckoutView) error {
 	return p.write(w, "checkout", &v.Frame, v)
 }
 
-// Order writes an order with its tickets.
+// Order renders the page of an order with its tickets.
 func (p *Pages) Order(w io.Writer, v OrderView) error { return p.write(w, "order", &v.Frame, v) }
 
 // Waitlist renders the page on which visitors join the waitlist for returned tickets.
@@ -120,19 +120,19 @@ func (p *Pages) Waitlist(w io.Writer, v WaitlistView) error {
 	return p.write(w, "waitlist", &v.Frame, v)
 }
 
-// Find writes the form that finds orders by email address.
+// Find renders the page on which buyers look up their orders by email address.
 func (p *Pages) Find(w io.Writer, v FindView) error { return p.write(w, "find", &v.Frame, v) }
 
-// Draw writes the page that verifies a draw.
+// Draw renders the page on which visitors can verify the waiting room's lottery.
 func (p *Pages) Draw(w io.Writer, v DrawView) error { return p.write(w, "draw", &v.Frame, v) }
 
-// Confirm writes a page that asks the visitor to confirm an action.
+// Confirm renders a page that asks the visitor to confirm an action.
 func (p *Pages) Confirm(w io.Writer, v ConfirmView) error { return p.write(w, "confirm", &v.Frame, v) }
 
-// Error writes a page for a failed request.
+// Error renders the page for a failed request.
 func (p *Pages) Error(w io.Writer, v ErrorView) error { return p.write(w, "error", &v.Frame, v) }
 
-// content is the data of the frame template; V is the page's view.
+// content is the data passed to the "frame" layout template. V is the page's own data, such as an EventView.
 type content struct {
 	*Frame
 	Page  string

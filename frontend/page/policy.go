@@ -7,7 +7,8 @@ import (
 
 // PolicyOptions lists what a page's Content-Security-Policy must allow.
 type PolicyOptions struct {
-	Nonce   string   // same as Frame.Nonce; empty on shared pages, where a nonce would be public
+	// Nonce must equal Frame.Nonce. It is empty on pages cached for all visitors, where it would not be secret.
+	Nonce   string
 	Pay     Pay      // the payment provider to allow; set only on checkout pages
 	Captcha []string // origins of the captcha provider, for scripts, frames and requests
 	// Ancestors are the origins that may embed the page in a frame; empty means none.

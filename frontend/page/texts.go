@@ -24,8 +24,8 @@ func funcs(l *locale.Locale, a *assets) template.FuncMap {
 		"count":    func(n any) (string, error) { i, err := integer(n); return l.Count(i), err },
 		"clock": func(ms int64) string {
 			if days := ms / 86_400_000; days >= 2 {
-				// This is a separate message because it follows "opens in", which changes the word's form in some
-				// languages.
+				// This text needs its own translation, because it follows "opens in". In some languages, that changes
+				// the form of "days".
 				return l.Text("{count} days", "count", fmt.Sprint(days))
 			}
 			return formatClock(ms)
@@ -100,6 +100,6 @@ func templateFields(pairs ...any) (map[string]any, error) {
 	return m, nil
 }
 
-// hues is the number of colours in the style sheet for price categories. Further categories reuse them with other
-// shapes.
+// hues is the number of colours that the style sheet defines for price categories. If an event has more categories, the
+// colours repeat and are told apart by different symbols.
 const hues = 8

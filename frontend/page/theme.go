@@ -9,12 +9,12 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Theme is the organizer's design. Empty fields have defaults. The visitor's device selects the light or the dark
-// palette.
+// Theme holds the shop's branding: name, logo, fonts and colours. Empty fields get their values from DefaultTheme. The
+// visitor's device selects the light or the dark palette.
 type Theme struct {
 	// Name is the shop's name in the header of every page.
 	Name string
-	// LogoURL is an image before the name: an https address, or a path on this server.
+	// LogoURL locates the logo shown next to the shop's name. It is an https URL, or a path on this server.
 	LogoURL string
 	// Fonts is a CSS font stack of fonts that are installed on the visitor's device. The pages load no fonts.
 	Fonts string

@@ -8,8 +8,8 @@ import (
 	"unicode/utf8"
 )
 
-// The overview of a venue. If the seats have positions, it shows the actual layout. Otherwise the sections are blocks
-// on arcs around a stage, in the order of the event's description (best first).
+// This file draws the overview map of a venue. If the seats have coordinates, the map shows the actual layout.
+// Otherwise each section is a block on an arc around the stage, with the first sections nearest to the stage.
 const (
 	venueWidth     = 900.0
 	arcRadius      = 1000.0 // radius of the first arc; large, so that the blocks are nearly upright
@@ -31,8 +31,8 @@ type Venue struct {
 	Shapes         []VenueShape
 	// Areas has the stage and other shapes of a hall whose seats have positions.
 	Areas []VenueArea
-	// Edge and Inside are the stroke widths of section outlines. An outline runs through the centres of the outer
-	// seats, so the stroke widens it to cover them. Both are 0 in the schematic arc layout.
+	// Edge and Inside are the stroke widths for drawing section outlines. An outline runs through the centres of the
+	// outer seats, so it needs a wide stroke to cover them. Both are 0 if the seats have no coordinates.
 	Edge, Inside int
 }
 
@@ -52,7 +52,7 @@ type VenueShape struct {
 	X, Y, NameY, NoteY int
 }
 
-// venueMap arranges the sections. It returns nil if there are no sections or too many.
+// venueMap lays out the overview map of a venue. It returns nil if there are no sections, or more than shapesMax.
 func venueMap(sections []Section, shapes []Shape) *Venue {
 	if len(sections) == 0 || len(sections) > shapesMax {
 		return nil
@@ -92,8 +92,8 @@ func venueMap(sections []Section, shapes []Shape) *Venue {
 	return v
 }
 
-// venueFromPlan returns the hall's actual layout, or nil if some seats have no position. A general-admission section is
-// drawn only if a shape has the same name; otherwise it appears only in the list.
+// venueFromPlan builds the overview map from seat coordinates, or returns nil if some seats have none. A
+// general-admission section has no seats to draw, so it appears on the map only if one of the shapes has its name.
 func venueFromPlan(sections []Section, shapes []Shape) *Venue {
 	var outlines [][]Point
 	var names []Section
@@ -142,7 +142,7 @@ func venueFromPlan(sections []Section, shapes []Shape) *Venue {
 		v.Areas = append(v.Areas, VenueArea{Text: a.Text, Path: path(a.Points), X: x, Y: y + 9})
 	}
 	if len(areas) == 0 {
-		v.Areas = []VenueArea{{}} // an empty area suppresses the default stage
+		v.Areas = []VenueArea{{}} // the template draws a default stage if Areas is empty; prevent that
 	}
 	for i, outline := range outlines {
 		x, y, width := middle(outline)

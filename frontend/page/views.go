@@ -12,14 +12,14 @@ import (
 type Challenge struct {
 	// Kind is "work" for a proof of work, or "captcha".
 	Kind string
-	// Value and Bits define the proof of work: find a decimal number such that SHA-256(Value ‖ ":" ‖ number) starts
-	// with Bits zero bits. The form sends them in the fields challenge and work.
+	// Value and Bits define the proof of work: find a decimal number such that SHA-256(Value + ":" + number) starts
+	// with Bits zero bits. The form sends Value in its "challenge" field, and the number in its "work" field.
 	Value string
 	Bits  int
 	// Other is an alternative for people without JavaScript; may be nil.
 	Other *Link
-	// Script, SiteKey and Class belong to the captcha provider. Its script fills the element with this class and adds
-	// its own field to the form.
+	// Script is the URL of the captcha provider's script, and SiteKey identifies this site to the provider. The script
+	// shows the captcha in the element whose CSS class is Class.
 	Script, SiteKey, Class string
 }
 
@@ -46,8 +46,8 @@ type ListView struct {
 	Shows []ListedShow
 }
 
-// ListedShow has all dates of one show, in order. Its EventHead is that of the first date, with Where left empty if the
-// venues differ.
+// ListedShow groups the events that are performances of the same show, sorted by date. EventHead describes the first
+// performance; its Where field is empty if the venues differ.
 type ListedShow struct {
 	EventHead
 	Dates []ListedEvent
@@ -65,7 +65,7 @@ type EventView struct {
 	Frame
 	Extras []Extra
 	Event  EventHead
-	// Ends is a time of day. All of these may be empty.
+	// Ends is the time of day at which the event ends. It and the next three fields are optional.
 	Ends        string
 	Performers  []string
 	ContactName string
@@ -108,7 +108,7 @@ const (
 	ScreenWaiting     Screen = 2  // in the queue, with a known position
 	ScreenTurn        Screen = 3  // the visitor's turn has come; they must start within CallRemainingMs
 	ScreenAdmitted    Screen = 4  // may choose seats
-	ScreenRequeued    Screen = 5  // missed the turn; moved back a little
+	ScreenRequeued    Screen = 5  // missed their turn, and was moved back a little in the queue
 	ScreenBackOfQueue Screen = 6  // moved to the end: missed several turns, or a hold expired
 	ScreenPurchased   Screen = 7  // has bought tickets
 	ScreenLeft        Screen = 8  // left the queue
@@ -147,8 +147,8 @@ type WaitingRoomView struct {
 	Message string
 }
 
-// Key identifies what the page shows. The response to a poll contains the same four values (page, paused, leaderless,
-// sale). If they differ from the page's key, the script reloads the page.
+// Key summarizes the state that the page was rendered for. The page's script builds the same string from each poll
+// response, and reloads the page if the two differ.
 func (v WaitingRoomView) Key() string {
 	return fmt.Sprintf("%s|%t|%t|%s", v.Screen, v.Paused, v.Sale.Leaderless, v.Sale.State)
 }
@@ -174,12 +174,13 @@ func (a Availability) String() string {
 // QueueEntry is a visitor's entry in the queue.
 type QueueEntry struct {
 	Number uint32 // arrival number, starting at 0
-	// Drawn is true once the draw has taken place. Position is valid only then.
+	// Drawn is true once the lottery has ordered the queue. Position is valid only then.
 	Drawn    bool
 	Position uint32
 	// Ahead is the number of people ahead; -1 means unknown.
 	Ahead int64
-	// CalledUpTo is the number of positions that have had their turn. Joined is the number of entries.
+	// CalledUpTo is how far the queue has advanced: all lower positions have had their turn. Joined is the total number
+	// of visitors who have joined.
 	CalledUpTo, Joined uint32
 	// WaitMinMs and WaitMaxMs are the estimated waiting time; both 0 means unknown.
 	WaitMinMs, WaitMaxMs int64
@@ -187,11 +188,11 @@ type QueueEntry struct {
 	// DelayReason says why the waiting time has grown; may be empty.
 	DelayReason string
 	DelayCode   string // machine-readable form of DelayReason
-	// Key is the visitor's queue key, in hex. It is set only if the page's script can compute the visitor's position
-	// itself, from this key and the public queue document.
+	// Key identifies the visitor in the queue, in hex. The page's script uses it to compute the visitor's position from
+	// the public queue status. It is empty if the position cannot be computed that way.
 	Key string
-	// CallRemainingMs is the time left to enter the shop on ScreenTurn. SessionRemainingMs is the time left to choose
-	// seats and pay.
+	// CallRemainingMs is how long a visitor whose turn has come still has to enter the shop. SessionRemainingMs is how
+	// long an admitted visitor still has to choose seats and pay.
 	CallRemainingMs, SessionRemainingMs int64
 	// NextPollMs is the time until the script polls again.
 	NextPollMs int64
@@ -199,8 +200,8 @@ type QueueEntry struct {
 
 // Draw holds the public data about the lottery that orders the queue.
 type Draw struct {
-	// Commit is the hash of the draw's secret, in hex. It is published in advance, so that the secret cannot be changed
-	// later.
+	// Commit is the hash of the lottery's secret random input, in hex. It is published in advance, so that the input
+	// cannot be changed later.
 	Commit string
 	// AtInMs is the time until the draw, and AtMs its Unix time in milliseconds. Both are 0 if the organizer starts it
 	// manually.
@@ -208,8 +209,8 @@ type Draw struct {
 	Zone         *time.Location
 	// Frozen is true once the participants are fixed, and Drawn once their order is known.
 	Frozen, Drawn bool
-	// Entries is the number of participants, once they are fixed. Root is the hash of the batches of joins, Seed the
-	// seed of the draw, both in hex.
+	// Entries is the number of participants, known once Frozen is true. Root is a hash over all participants, and Seed
+	// is the lottery's random seed. Both are in hex.
 	Entries    uint32
 	Root, Seed string
 	// Beacon names the source of public randomness, such as "drand quicknet, round 12345"; empty means none.
@@ -226,8 +227,8 @@ type SeatsView struct {
 	Shapes   []Shape // non-seating areas of the plan, such as the stage
 	Revision holdfast.Revision
 	Hold     *Hold // the visitor's open hold; may be nil
-	// PerHold is the highest number of seats in a hold. RemainingLimit is what the limit per person still allows; -1
-	// means no limit.
+	// PerHold is the maximum number of seats in one hold. RemainingLimit is how many more seats this buyer may take
+	// under the per-person limit, or -1 if there is no such limit.
 	PerHold, RemainingLimit int
 	// SessionRemainingMs is the time left to choose seats and pay; 0 means no limit.
 	SessionRemainingMs int64
@@ -310,7 +311,7 @@ type Pay struct {
 	Slow bool
 	// TestMode is true if no real money is charged. The page then shows a note.
 	TestMode bool
-	// SandboxURL is the sandbox's address for browsers, without a slash at the end. Methods are its test cards.
+	// SandboxURL is the base URL of the test payment provider, without a trailing slash. Methods lists its test cards.
 	SandboxURL string
 	Methods    []SandboxMethod
 	// ClientSecret identifies the payment in progress in the CheckoutPaying state. If it is set, the page shows the
@@ -380,7 +381,7 @@ type WaitlistView struct {
 	Frame
 	Event EventHead
 	Sale  Sale
-	// ReservedUntilMs is the latest time, in Unix milliseconds, at which current holds are sold or expire; 0 means
+	// ReservedUntilMs is the Unix time in milliseconds by which all current holds will be sold or expired; 0 if
 	// unknown.
 	ReservedUntilMs int64
 	Tiers           []Tier
@@ -410,16 +411,16 @@ type FindView struct {
 	NoMail bool
 }
 
-// DrawView is the page on which the browser verifies a draw: /e/EVENT/draw.
+// DrawView is the data for /e/EVENT/draw, the page on which the browser verifies the waiting room's lottery.
 type DrawView struct {
 	Frame
 	Event EventHead
 	Draw  Draw
-	// RecordURL is the address of the draw's record, as JSON.
+	// RecordURL is the URL of the lottery's public record, a JSON document.
 	RecordURL string
-	// Own is the visitor's queue entry, to verify that it took part; may be nil.
+	// Own lets the visitor verify that their own queue entry took part in the lottery. It may be nil.
 	Own *OwnEntry
-	// Limits lists what the record does not prove, one sentence per element.
+	// Limits lists caveats: what verifying the lottery cannot prove. Each is one sentence.
 	Limits []string
 }
 
@@ -446,7 +447,7 @@ type ErrorView struct {
 	Frame
 	Status int // HTTP status
 	Title  string
-	// Message says what happened to the seats and the money, and what to do next.
+	// Message tells the buyer whether their seats are still held, whether they were charged, and what to do next.
 	Message string
 	// Code is the error's name in the API, for support requests.
 	Code string

@@ -10,17 +10,17 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Answers are a buyer's answers to the questions of an event. They are encrypted and erased with the buyer's name.
-// Printing them does not reveal them. The zero value has none; values are immutable and can be compared with ==.
+// Answers holds a buyer's answers to an event's checkout questions. Like the buyer's name, they are stored encrypted,
+// can be erased, and are redacted when printed. The zero value is empty. Values are immutable and comparable with ==.
 type Answers struct {
 	packed string // per answer: seat uint32, then question and value, each prefixed by a uint8 length
 }
 
-// Answer is one answer.
+// Answer is a buyer's answer to one checkout question.
 type Answer struct {
 	Question string             // the Name of the command.Question that is answered
 	Seat     holdfast.SeatIndex // the ticket's seat, or WholeOrder
-	Value    string             // the text, the choice, or Yes
+	Value    string             // the entered text, the selected option, or the constant Yes
 }
 
 const (
@@ -42,7 +42,7 @@ func CleanAnswer(text string) (clean string, ok bool) {
 	return clean, plausibleName(clean)
 }
 
-// NewAnswers packs answers. ok is false if one of them is too long, or all together have more than 15 KiB.
+// NewAnswers encodes a list of answers. ok is false if one of them is too long, or if together they exceed 15 KiB.
 func NewAnswers(list []Answer) (_ Answers, ok bool) {
 	var b []byte
 	for _, a := range list {
@@ -56,8 +56,8 @@ func NewAnswers(list []Answer) (_ Answers, ok bool) {
 	return Answers{string(b)}, true
 }
 
-// List returns the answers for an order, given its current seats: ticket by ticket, then those for the whole order.
-// Answers for seats that the order no longer has are left out.
+// List returns the answers for the given seats, followed by the answers that apply to the whole order. Answers for any
+// other seat are left out.
 func (a Answers) List(seats []holdfast.SeatIndex) (list []Answer) {
 	for rest := a.packed; len(rest) > 4; {
 		answer := Answer{Seat: holdfast.SeatIndex(binary.LittleEndian.Uint32([]byte(rest[:4])))}

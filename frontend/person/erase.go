@@ -11,8 +11,9 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 )
 
-// FindByMail returns the holds and orders of an event whose buyer gave this email address. Orders are found by their
-// ContactID. Open holds and free orders have none, so their personal data is decrypted and compared.
+// FindByMail returns the holds and orders of an event whose buyer gave this email address. Most orders are found by
+// their ContactID, a hash of the address. Open holds and free orders lack that hash, so their addresses are decrypted
+// and compared.
 func (v *Vault) FindByMail(ctx context.Context, c *client.Client, event client.EventRef, mail string) (found []holdfast.HoldID, err error) {
 	want := v.ContactID(event.ID, mail)
 	if want == (holdfast.ContactID{}) {
@@ -52,8 +53,8 @@ func (v *Vault) FindByMail(ctx context.Context, c *client.Client, event client.E
 	return found, nil
 }
 
-// AbandonedHolds returns holds whose buyer gave an address and did not buy: the hold has ended, there is no order, and
-// no payment can still lead to one. It checks at most max holds.
+// AbandonedHolds returns the holds whose buyer entered personal data but never bought: the hold has ended without an
+// order, and no pending payment could still create one. It examines at most max holds.
 func AbandonedHolds(ctx context.Context, c *client.Client, event client.EventRef, max int) (abandoned []holdfast.HoldID, err error) {
 	sold := map[holdfast.HoldID]bool{}
 	holds, _, err := c.PersonHolds(ctx, event.ID)
@@ -93,8 +94,9 @@ func AbandonedHolds(ctx context.Context, c *client.Client, event client.EventRef
 	return withoutPayments(ctx, c, event, abandoned)
 }
 
-// onWaitlist reports whether the personal data stored under a hold id belongs to a waitlist entry or offer. A recently
-// created waitlist id always counts, because its encryption key is stored before the entry itself.
+// onWaitlist reports whether the personal data stored under a hold id is still needed for the waitlist. It assumes so
+// for any recently created waitlist id, because the data's key is stored first and the waitlist entry may not exist
+// yet.
 func onWaitlist(ctx context.Context, c *client.Client, event client.EventRef, hold holdfast.HoldID) (bool, error) {
 	if !hold.IsMailedOffer() {
 		return false, nil
@@ -103,7 +105,7 @@ func onWaitlist(ctx context.Context, c *client.Client, event client.EventRef, ho
 	return len(blob) > 0 || time.Since(hold.Waitlisted()) < sweepEvery, err
 }
 
-// withoutPayments removes holds with a payment that may still lead to an order.
+// withoutPayments filters out the holds whose pending payment may still create an order.
 func withoutPayments(ctx context.Context, c *client.Client, event client.EventRef, holds []holdfast.HoldID) ([]holdfast.HoldID, error) {
 	if len(holds) == 0 {
 		return nil, nil
@@ -159,8 +161,8 @@ func (s *Sweeper) Run(ctx context.Context) {
 	}
 }
 
-// Sweep makes one round over all events and returns the number of holds whose personal data was erased. Members that were
-// unreachable learn of the erasure from the others later.
+// Sweep erases the personal data of abandoned holds in all events, and returns the number of those holds. A cluster
+// member that is unreachable learns of the erasure from the other members later.
 func (s *Sweeper) Sweep(ctx context.Context) (erased int, err error) {
 	events, err := s.Client.Events(ctx, client.AllowStale())
 	if err != nil {

@@ -121,8 +121,8 @@ func (w *world) disks(t *testing.T) string {
 	return all.String()
 }
 
-// TestNoPersonalDataInLogsAndErrors buys a ticket, sends the receipt and the webhook with full logging, and searches
-// logs and files for the buyer's name and address. Then it erases them.
+// TestNoPersonalDataInLogsAndErrors buys a ticket and sends the receipt and the webhook, with debug logging on. The
+// buyer's name and address must not appear in any log or file. Finally, the test checks that they can be erased.
 func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 	w := newWorld(t)
 	defer w.close()
@@ -158,8 +158,8 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 		}
 	}
 
-	// After the erasure the log still has the ciphertext, but its key is in no file. So not even the owner of the master key
-	// can decrypt it.
+	// Erasure leaves the ciphertext in the Raft log, so it must remove the buyer's encryption key from every file.
+	// First check that the key is on disk now; otherwise its later absence would prove nothing.
 	key, err := w.client.PersonKey(ctx, order.Hold(), [8]byte(blob[1:]))
 	if err != nil || !strings.Contains(written, string(key.Wrapped[:])) {
 		t.Fatalf("the key is in no file: %v", err)
@@ -199,7 +199,8 @@ func (w *world) ack(t *testing.T, e client.Effect, moved holdfast.Money) {
 	}
 }
 
-// buy reserves a seat, stores name and address, pays and buys, while a watcher follows the event.
+// buy goes through a whole purchase, including storing the buyer's name and address, while it watches the event's
+// stream of changes.
 func buy(t *testing.T, w *world, vault *person.Vault, buyer person.Person) (event client.EventRef, blob []byte, order holdfast.OrderID) {
 	t.Helper()
 	ctx := t.Context()

@@ -16,22 +16,22 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/secretfile"
 )
 
-// MasterKeys encrypt the data keys. All frontends of a cluster read the same keys from a file that the members do not
-// have. Printing them reveals nothing.
+// MasterKeys encrypt the data keys, which in turn encrypt buyers' personal data. All frontends read the same master
+// keys from a file; the cluster's nodes do not have it. The keys are redacted when printed.
 type MasterKeys struct {
 	secrets func() *secretfile.Set
 	derived atomic.Pointer[derivedKeys] // cached keys for the latest secrets
 }
 
-// derivedKeys are derived from the secrets in the file. The newest secret's key encrypts, and all keys can decrypt.
+// derivedKeys holds one master key for each secret in the key file. The newest encrypts new data, and all can decrypt.
 type derivedKeys struct {
 	from    *secretfile.Set
 	keys    []masterKey
-	contact []byte // key of the ContactID hashes, from the oldest secret
+	contact []byte // key for hashing mail addresses into ContactIDs; derived from the oldest secret
 }
 
 type masterKey struct {
-	id   [4]byte // identifies the master key in an encrypted data key
+	id   [4]byte // stored with each encrypted data key, to tell which master key decrypts it
 	aead cipher.AEAD
 }
 

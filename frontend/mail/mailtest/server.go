@@ -83,7 +83,8 @@ func (s *Server) Mails() []Mail {
 	return append([]Mail(nil), s.mails...)
 }
 
-// SetReply sets the response to a verb (RCPT, DATA, or "." for the end of an email); "" restores the usual one.
+// SetReply makes the server answer an SMTP command with the given line. verb is a command such as RCPT or DATA, or "."
+// for the end of an email. An empty line restores the normal reply.
 func (s *Server) SetReply(verb, line string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

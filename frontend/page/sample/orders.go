@@ -119,7 +119,7 @@ func rest() []State {
 	}
 }
 
-// Limits returns sample caveats for the draw page.
+// Limits returns sample caveats for the page that verifies the waiting room's lottery.
 func Limits() []string {
 	return []string{
 		"One person can join with several devices.",

@@ -1,5 +1,5 @@
-// Package sample has a view of every page in every state. The golden files and the accessibility tests of the browser
-// module use them. When you add a state to a page, add it here.
+// Package sample provides example data for every page in every state. The golden-file tests and the accessibility tests
+// in frontend/browser render these examples. When you add a state to a page, add an example here.
 package sample
 
 import (
@@ -11,19 +11,19 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/page"
 )
 
-// State is one page in one state.
+// State is a named example of a page in a particular situation, such as an expired checkout.
 type State struct {
 	Name  string
 	Write func(p *page.Pages, w io.Writer) error
 }
 
-// Nonce and CSRF are the tokens of all samples.
+// All sample pages use this Content-Security-Policy nonce and this CSRF token.
 const (
 	Nonce = "bm9uY2U"
 	CSRF  = "csrf-token"
 )
 
-// All returns every state, in the order in which a buyer sees them.
+// All returns all sample pages, in the order in which a buyer would see them.
 func All() []State {
 	var all []State
 	for _, part := range [][]State{shop(), waitingRoom(), buying(), orders(), rest()} {
@@ -65,7 +65,7 @@ func Tiers() []page.Tier {
 	}
 }
 
-// PriceTypes are the price types of the stalls.
+// PriceTypes returns sample prices by kind of buyer, such as adult and child, for the "Stalls" tier.
 func PriceTypes() []page.PriceType {
 	return []page.PriceType{{Index: 0, Name: "Adult", Price: euros(8900)}, {Index: 1, Name: "Child", Price: euros(4500)}}
 }
