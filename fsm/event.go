@@ -25,9 +25,11 @@ func (m *Machine) Listing(id holdfast.EventID) (title string, published bool) {
 	return e.spec.Title, e.spec.Published(e.sale, queue)
 }
 
-// putEvent creates an event or changes its description. An unchanged description is accepted and keeps its version.
+// putEvent creates an event or replaces its spec (seats, prices and rules). Sending the current spec again succeeds
+// without increasing the event's version.
 func (m *Machine) putEvent(c *command.PutEvent) holdfast.Outcome {
-	// Copy the description, because the decoder reuses c. A shallow copy is enough: the slices are not reused.
+	// Copy the spec, because the decoder reuses c for the next command. A shallow copy is enough, because the decoder
+	// does not reuse the slices.
 	spec := c.Spec
 	e := m.event(c.Event)
 	switch {
@@ -79,7 +81,8 @@ func (m *Machine) updateEvent(e *event, expect uint32, spec *command.EventSpec) 
 	return m.setSpec(e, spec, 0)
 }
 
-// correctEvent changes an event's description, provided that no existing state depends on the parts that change.
+// correctEvent replaces an event's spec. It allows more changes than putEvent, such as relabelling seats, as long as
+// existing holds and orders do not depend on the changed parts.
 func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 	spec := c.Spec // copied because the decoder reuses c
 	e := m.event(c.Event)
@@ -122,8 +125,8 @@ func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 	return outcome
 }
 
-// canRestart reports whether an event's units can be renumbered from scratch, which requires that no buyer depends on
-// them.
+// canRestart reports whether the event's seats can be discarded and rebuilt from a new spec. Rebuilding renumbers the
+// seats, so the event must still be a draft without a queue, holds or orders.
 func (m *Machine) canRestart(e *event, next *command.EventSpec) bool {
 	deleted := next.Stage == command.StageDeleted
 	switch {
@@ -136,8 +139,8 @@ func (m *Machine) canRestart(e *event, next *command.EventSpec) bool {
 	return !m.hasPayments(e) && (deleted || len(e.spec.RemovedUnits()) == 0)
 }
 
-// restart discards the event's units and prices, so that they can be rebuilt from the description next. It returns the
-// units that must be blocked again afterwards, by their new numbers.
+// restart discards the event's seats and prices, so that they can be rebuilt from a new spec. It returns the new
+// indexes of the seats that were blocked, so that the caller can block them again.
 func (e *event) restart(next *command.EventSpec, numbers *command.Renumbering) (blocked []holdfast.SeatIndex) {
 	for unit := range holdfast.SeatIndex(e.units.Len()) {
 		if e.units.State(unit) == holdfast.Blocked {
@@ -172,8 +175,9 @@ func (m *Machine) hasPayments(e *event) bool {
 	return false
 }
 
-// keepsUnits reports whether a description keeps every unit of the event, and the rules of its draw. If relabel is
-// true, units that are neither held nor sold may change their label or tier, and the caller renumbers the access codes.
+// keepsUnits reports whether spec can replace the event's current spec without changing existing seats or the rules of
+// the waiting room's draw. If relabel is true, seats that are neither held nor sold may get a new label or tier; the
+// caller must then update the indexes stored in access codes.
 func (m *Machine) keepsUnits(e *event, spec *command.EventSpec, relabel bool) bool {
 	field, _ := e.spec.FixedField(spec)
 	if relabel {
@@ -188,8 +192,9 @@ func (m *Machine) keepsUnits(e *event, spec *command.EventSpec, relabel bool) bo
 	return e.queue == nil || queue.SameDraw(&e.queueSpec)
 }
 
-// setSpec replaces the description. A gap in the revisions makes watchers read the states of all units again: the
-// number of units may have changed. The blocked argument lists new units that start out blocked.
+// setSpec replaces the event's spec. The argument gap is the number of event revisions to skip: a watcher that sees
+// skipped revisions reloads all seat states, which it must do if the number of seats changes. The argument blocked
+// lists new seats that start out blocked.
 func (m *Machine) setSpec(e *event, spec *command.EventSpec, gap holdfast.Revision,
 	blocked ...holdfast.SeatIndex) holdfast.Outcome {
 	prices, current, ok := addPriceList(extendPriceLists(e, spec), spec.NormalPrices())
@@ -220,7 +225,7 @@ func (m *Machine) setSpec(e *event, spec *command.EventSpec, gap holdfast.Revisi
 	return holdfast.OK
 }
 
-// putPicture stores an event's picture. Its hash must match the one in the event's description.
+// putPicture stores an event's picture. The picture's hash must match the hash in the event's spec.
 func (m *Machine) putPicture(c *command.PutPicture) holdfast.Outcome {
 	e := m.event(c.Event)
 	switch {
@@ -334,7 +339,8 @@ func packed(c command.Command) []byte {
 	return cmd
 }
 
-// undoCommand returns the command that would undo cmd, for audit.Record.Before.
+// undoCommand returns an encoded command that would undo cmd. The audit log stores it in Record.Before, to show the
+// previous setting.
 func (m *Machine) undoCommand(cmd []byte) []byte {
 	e := m.event(command.EventOf(cmd))
 	if e == nil {
@@ -362,8 +368,8 @@ func (m *Machine) undoCommand(cmd []byte) []byte {
 	return packed(old)
 }
 
-// queueSetting returns a command that would restore the current value of the queue setting affected by change, or nil
-// if there is no such command.
+// queueSetting returns a command that sets one queue setting to its current value, and can therefore undo a later
+// change. The argument selects the setting. The result is nil if that kind of change cannot be undone.
 func (e *event) queueSetting(change command.QueueChange) command.Command {
 	switch q := e.queue; change {
 	case command.QueueMessage:
@@ -381,5 +387,5 @@ func (e *event) queueSetting(change command.QueueChange) command.Command {
 	return nil
 }
 
-// Audit returns the latest changes by organizers and operators, oldest first. They must not be changed.
+// Audit returns the latest records of the audit log, oldest first. The caller must not modify them.
 func (c *StateView) Audit() []*audit.Record { return c.state.audit.Records() }

@@ -17,8 +17,8 @@ import (
 // at least one record in every part. The machine must write it back byte for byte. If the bytes change without a new
 // format number, members disagree during a rolling upgrade and old snapshots become unreadable.
 //
-// A text file next to the snapshot lists the restored values. It detects a value that is misread but written back
-// correctly. When views get new fields, write the text again with -rewrite-payments and read the diff.
+// The test also compares the restored values with a golden text file, to catch a value that is misread but written back
+// correctly. If the printed structs gain fields, regenerate that file with -rewrite-payments and review the diff.
 func TestCurrentSnapshotFormatStaysReadable(t *testing.T) {
 	file, words := filepath.Join("testdata", "format-2.snapshot"), filepath.Join("testdata", "format-2.words")
 	kept, err := os.ReadFile(file)
@@ -68,7 +68,7 @@ func describeState(m *Machine) string {
 	life, suspended := m.RestoreEpoch()
 	event, _ := m.Event(theEvent)
 	queue, _ := m.Queue(theEvent)
-	// Leave the description out of the text. The test already covers it by comparing snapshot bytes.
+	// Do not print the event's spec. The comparison of the snapshot bytes already covers it.
 	event.Spec = nil
 	fmt.Fprintf(&b, "index %d, clock %d, wall clock %d, life %d, %t\n%+v\n%+v\n%+v\n", m.Index(), m.Clock(), m.WallMs(), life, suspended, event, queue, m.Ledger(theEvent))
 	states, _, _ := c.Seats(theEvent)
@@ -111,8 +111,9 @@ func runRandomQueuePayments(t testing.TB, seed uint64, entries int) *shard {
 	return s
 }
 
-// A leader that has not heard of an upgrade yet writes the old rules version. Replicas must keep the newer one, even
-// after a restore.
+// Each log entry states the version of the rules under which it is applied. A leader that does not yet know of an
+// upgrade may still write the old version. A machine that has seen the new version must keep using it, even after it is
+// restored from a snapshot.
 func TestRulesNeverGoBack(t *testing.T) {
 	m := New(Config{Shard: newShard(t).m.shard})
 	for i, step := range []struct{ entry, want uint8 }{{2, 2}, {3, 3}, {2, 3}} {

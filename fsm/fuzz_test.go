@@ -13,7 +13,7 @@ import (
 // FuzzApply applies batches as clients send them. Every batch that CheckBatch accepts must be executed without a panic
 // and leave the machine consistent.
 //
-// All command IDs get a valid time, so that the fuzzer need not guess one.
+// The test overwrites the expiry time in each command ID with a valid one, so that the fuzzer need not guess it.
 func FuzzApply(f *testing.F) {
 	const valid, step = 30_000_000, 100_000
 	id := func(n byte) holdfast.CommandID { return holdfast.NewCommandID(valid, [10]byte{n}) }

@@ -94,8 +94,8 @@ func (m *Machine) fillHoldResult(c *command.Hold, o holdfast.Outcome) {
 	}
 }
 
-// swap replaces the units of an open hold, or changes nothing. The hold's own units count as free. The deadline, the price
-// list and the price types of the seats stay.
+// swap atomically replaces the seats of an open hold with a new selection, which may include seats that the hold
+// already has. The hold keeps its deadline, its price list and its price types (such as "child").
 func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -164,8 +164,8 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// swapRequest builds the seating request of a swap. codeSlot is the access code that the hold will use. The hold's own
-// units count as free while it is open; h may be nil.
+// swapRequest converts a Swap command into a request for the seat picker. If the hold h is open, its current seats may
+// be picked again. h may be nil. codeSlot identifies the access code that the hold will use.
 func (m *Machine) swapRequest(e *event, h *holdRecord, c *command.Swap, codeSlot uint32) seating.Request {
 	m.ownUnits = m.ownUnits[:0]
 	if h != nil && h.State == holdfast.HoldOpen {
@@ -174,8 +174,8 @@ func (m *Machine) swapRequest(e *event, h *holdRecord, c *command.Swap, codeSlot
 	return seating.Request{Allocation: m.allocationFor(e, c.Allocation, codeSlot), Selections: c.Selections, NoOrphans: e.rules.NoOrphans, Own: m.ownUnits}
 }
 
-// fillSwapResult adds the hold to the result only if the buyer owns it. It must check that itself, because swap can
-// refuse before it checks ownership.
+// fillSwapResult fills in the result of a Swap command. It reveals the hold's details only to the hold's owner. It
+// checks ownership again, because swap may have refused the command before reaching its own check.
 func (m *Machine) fillSwapResult(c *command.Swap, o holdfast.Outcome) {
 	e := m.event(c.Event)
 	if e == nil {
@@ -356,8 +356,8 @@ func (e *event) withinTypeLimits(h *holdRecord, change []command.SeatPriceType) 
 	return true
 }
 
-// transferPriceTypes transfers price types, in order, from the units that a swap releases to the units that it adds.
-// Any additional units get the default type.
+// transferPriceTypes copies price types (such as "child"), in order, from the seats that a swap releases to the seats
+// that it adds. If the swap adds more seats than it releases, the rest get the default type.
 func (m *Machine) transferPriceTypes(e *event) {
 	if e.priceTypes == 1 {
 		return
@@ -436,16 +436,17 @@ func (e *event) validSeats(seats []holdfast.SeatIndex) bool {
 		!slices.ContainsFunc(seats, e.units.IsExtra)
 }
 
-// takenDestinations returns the destination seats that are neither free nor vacated by the move itself.
+// takenDestinations returns the seats in c.To that are unavailable. Seats that the order is giving up (c.From) count as
+// available.
 func (e *event) takenDestinations(c *command.ReseatOrder) []holdfast.SeatIndex {
 	return slices.DeleteFunc(slices.Clone(c.To), func(unit holdfast.SeatIndex) bool {
 		return e.units.State(unit) == holdfast.Free || slices.Contains(c.From, unit)
 	})
 }
 
-// priceListFor finds or adds a price list that gives the units the prices originally paid, so that refunds and
-// reports stay correct after a move to another tier. It uses at most half of the price list capacity; the rest is
-// reserved for price changes.
+// priceListFor finds or adds a price list in which the new seats of a reseated order cost what the buyer paid for the
+// old ones. This keeps refunds and reports correct if the tier changes. An event can have only priceListsMax lists;
+// this function stops adding at half that number, to leave room for price changes.
 func (e *event) priceListFor(old uint16, units []holdfast.SeatIndex, paid []command.SeatPrice) ([][]int64, uint16, bool) {
 	list := slices.Clone(e.prices[old])
 	price := func(i int) *int64 { return &list[int(e.units.Tier(units[i]))*e.priceTypes+int(paid[i].Type)] }

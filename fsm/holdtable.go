@@ -54,8 +54,8 @@ func (m *Machine) unlinkHold(slot uint32) {
 	m.state.events[h.Event].holds--
 }
 
-// endHold frees the hold's units and deletes its record. It stores how the hold ended in state.endedHolds, to answer
-// later commands for it.
+// endHold frees the hold's seats and deletes its record. It remembers endReason in state.endedHolds, so that a later
+// command on this hold can be told why the hold is gone.
 func (m *Machine) endHold(slot uint32, endReason holdfast.Outcome) {
 	h := *m.state.holds.At(slot)
 	from, _ := unitState(h.State)
@@ -120,7 +120,7 @@ func (m *Machine) transitionUnit(e *event, unit holdfast.SeatIndex, from, to hol
 	m.output.changes = append(m.output.changes, Change{Event: e.id, Revision: e.revision, Seat: unit, State: to, Sale: e.sale})
 }
 
-// unitsOf appends the units of a hold, in the order of assignment.
+// unitsOf appends the hold's seats and extras to the given slice, in the order in which they were assigned.
 func (e *event) unitsOf(h *holdRecord, to []holdfast.SeatIndex) []holdfast.SeatIndex {
 	unit := h.First
 	for range h.Count {
@@ -130,7 +130,8 @@ func (e *event) unitsOf(h *holdRecord, to []holdfast.SeatIndex) []holdfast.SeatI
 	return to
 }
 
-// fillHold adds the current data of a hold or order to the result. If it has ended, only the id is added.
+// fillHold copies the current data of a hold or order into the command's result. If the hold no longer exists, only its
+// ID is set.
 func (m *Machine) fillHold(id holdfast.HoldID) {
 	r := &m.output.result
 	r.Hold = id
@@ -161,8 +162,9 @@ func (m *Machine) fillVisibleHold(id holdfast.HoldID, o holdfast.Outcome) {
 // a hold's payment deadline and the end of its grace period.
 const _ = uint(holdfast.GraceMax - holdfast.ClockDeltaMax - 1)
 
-// beginGrace starts the grace period of a hold in payment and requests the payment's current state from the provider.
-// If the attempt is over already, the hold expires at once.
+// beginGrace runs when a hold reaches its payment deadline. The buyer may have paid at the last moment, so the hold
+// gets a grace period while the provider is asked for the payment's state. If the payment attempt has already ended,
+// the hold expires at once.
 func (m *Machine) beginGrace(slot uint32) {
 	h := *m.state.holds.At(slot)
 	payment := m.currentPayment(&h)
@@ -193,8 +195,8 @@ func (m *Machine) endGrace(slot uint32) {
 	m.enqueueEffect(payment, holdfast.EffectVoid, true)
 }
 
-// expireHold ends a hold at its deadline and starts the buyer's cool-down, so that buyers cannot keep seats by repeated
-// holds.
+// expireHold ends a hold whose time has run out. It also starts the buyer's cool-down, a waiting time before the next
+// hold, so that a buyer cannot keep seats forever by holding them again and again.
 func (m *Machine) expireHold(slot uint32) {
 	h := *m.state.holds.At(slot)
 	m.endHold(slot, holdfast.HoldExpired)
@@ -206,8 +208,8 @@ func (m *Machine) expireHold(slot uint32) {
 	m.coolDown(m.state.events[h.Event], h.Buyer, h.Deadline)
 }
 
-// fillBuyer adds the buyer's remaining limit to the result and, for some refusals, the existing hold or the time to
-// wait.
+// fillBuyer adds to the result how many more tickets the buyer may hold. If the command was refused because of an
+// existing hold or a cool-down, it also adds that hold or the time left to wait.
 func (m *Machine) fillBuyer(e *event, buyer holdfast.BuyerID, o holdfast.Outcome) {
 	var b buyerRecord
 	if slot := m.findBuyer(e, buyer); slot != 0 {
@@ -254,7 +256,8 @@ func (e *event) seatPrices(h *holdRecord) (all []command.SeatPrice) {
 	return all
 }
 
-// unitPrice returns the price of a unit with its price type, according to a price list.
+// unitPrice returns the price of one seat or extra, which depends on its tier and price type. prices is the index of
+// the price list to use.
 func (e *event) unitPrice(prices uint16, unit holdfast.SeatIndex) int64 {
 	at := int(e.units.Tier(unit))
 	if e.priceTypes > 1 {
@@ -263,7 +266,8 @@ func (e *event) unitPrice(prices uint16, unit holdfast.SeatIndex) int64 {
 	return e.prices[prices][at]
 }
 
-// price returns the total price of the units in the given price list, in minor units.
+// price returns the total price of the given seats and extras, in minor currency units such as cents. prices is the
+// index of the price list to use.
 func (e *event) price(prices uint16, units []holdfast.SeatIndex) (amount int64) {
 	for _, unit := range units {
 		amount += e.unitPrice(prices, unit)
@@ -286,8 +290,8 @@ func (e *event) paidUnits(h *holdRecord, rules uint8) (count int) {
 	return count
 }
 
-// pricesNow returns the price list for a new hold. Once the event has priceListsMax lists, a price step that would need
-// a new list is ignored.
+// pricesNow returns the index of the price list for a new hold, taking price steps (such as early-bird prices) into
+// account. A step is ignored if it needs a new list and the event already has priceListsMax lists.
 func (m *Machine) pricesNow(e *event) uint16 {
 	if len(e.spec.Prices.Steps) == 0 {
 		return e.currentPrices

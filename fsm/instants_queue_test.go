@@ -12,8 +12,8 @@ import (
 // These tests check that queue timers fire at the same moment after a snapshot restore. instants_test.go explains the
 // method.
 
-// queueHistory creates a drawn queue of eight visitors, starts recording its log entries, and calls the first three
-// visitors.
+// queueHistory creates a queue of eight visitors whose draw is complete, starts recording log entries, and gives the
+// first three visitors their turn.
 func queueHistory(t *testing.T) (*history, *queue) {
 	q := newQueue(t, command.QueueRules{CallMs: 2500, IdleMs: 2000, SessionMs: 5000, OfferMs: 1500}, 8)
 	h := record(q.shard)

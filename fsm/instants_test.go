@@ -9,11 +9,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// A machine that is restored from a snapshot must run its timers at the same log index as a machine that was never
-// restored. Each kind of timer has a short history with entries just before and exactly at its instant. The test
-// restores a machine from the snapshot after every entry, applies the rest of the history, and compares.
+// These tests check that restoring a snapshot does not change when timers fire. For each kind of timer, a test records
+// a short log with entries just before and exactly at the deadline, and takes a snapshot after every entry. It then
+// restores each snapshot, replays the rest of the log, and expects the same output as in the original run.
 
-// history records each entry of a machine with its results and the state after it.
+// history records each log entry that a machine applies, together with the output and a snapshot.
 type history struct {
 	*shard
 	moments []moment
@@ -34,8 +34,8 @@ func record(s *shard) *history {
 	return h
 }
 
-// seen describes what callers observe after an entry: results, changes, due effects, and when the leader must write the
-// next entry.
+// seen formats the machine's observable output after a log entry: command results, seat changes, outbox tasks that are
+// due, and when the leader must write the next entry.
 func seen(m *Machine, out *command.Output) string {
 	var due []holdfast.EffectID
 	m.DueEffects(1000, func(x EffectView) bool {
@@ -45,7 +45,8 @@ func seen(m *Machine, out *command.Output) string {
 	return fmt.Sprintf("results %x, changes %v, due %v, wakes at %d, timed %t", out.Results, m.Changes(), due, m.NextScheduledMs(), m.HasTimers())
 }
 
-// restoreEverywhere restores a machine from each snapshot, replays the rest of the history, and compares.
+// restoreEverywhere restores a machine from each recorded snapshot, replays the remaining log entries, and checks that
+// it behaves like the original machine.
 func (h *history) restoreEverywhere() {
 	h.Helper()
 	for i := range h.moments {

@@ -21,8 +21,8 @@
 // outcome and changes nothing. The other fields of the result (deadline, seats, remaining limit, alternatives) describe
 // the current state. Only the replica that answers a client fills them in.
 //
-// The method of every command has four parts: look up the records, refuse in the order of holdfast.Outcomes, compute,
-// and apply all changes. It never returns between two changes.
+// Every command handler has four steps: look up the records, check the reasons for a refusal (in the order listed in
+// holdfast.Outcomes), compute the changes, and apply them. It never returns with only some changes applied.
 //
 // # Two clocks
 //
@@ -47,10 +47,10 @@
 //	free    → blocked   Block
 //	blocked → free      Unblock
 //
-// A hold is open, then paying. It is closing during the grace period after the pay deadline. With a payment
-// method that captures automatically, the buyer may have paid in the last moment: then the hold is cancelling until the
-// provider confirms that the payment is cancelled. Its units are paying in all three states.
-// A sold hold is the order: it keeps its record, id and units.
+// A hold starts in the state "open", and enters "paying" when its payment begins. After the payment deadline, it is
+// "closing" for a grace period. If the payment method captures automatically, the buyer may have paid at the last
+// moment, so the hold then stays in "cancelling" until the provider confirms the cancellation. In the last three
+// states, its units are "paying". A sold hold becomes an order, and keeps its record, id and units.
 //
 // A buyer has at most one hold that is not sold, unless the event allows more.
 //
@@ -112,7 +112,8 @@ type Config struct {
 	OutcomesMax int              // size of the deduplication table; 0: OutcomesMaxDefault
 }
 
-// OutcomesMaxDefault is enough for 100,000 commands a second with the longest validity, plus a third as headroom.
+// OutcomesMaxDefault is the default size of the deduplication table. It is enough for 100,000 commands a second, even
+// if every command ID has the maximum lifetime, plus a third as headroom.
 const OutcomesMaxDefault = 8_000_000
 
 // Machine is the state machine of one shard. It is not safe for concurrent use; a StateView of it can be read by
@@ -131,16 +132,16 @@ type Machine struct {
 	idleSessions    container.Wheel             // expiry timers of sessions that have no hold, by buyer slot
 	nextScheduledMs int64                       // next scheduled change on the wall clock; 0: none
 	deadlines       container.Wheel             // expiry timers of holds and unpaid orders, by hold slot
-	coolDownsUntil  holdfast.Clock              // end of the last cool-down of any buyer
+	coolDownsUntil  holdfast.Clock              // time by which the cool-downs of all buyers have ended
 	byRef           container.Index             // finds a slot in state.payments by the provider's reference
-	byAttempt       container.Index             // finds a slot in state.payments by hold and attempt (unless Unmatched)
+	byAttempt       container.Index             // finds a slot in state.payments by hold and attempt number
 	byEffect        container.Index             // finds a slot in state.effects by effect ID
 	byPromo         container.Index             // finds a slot in state.promos by event and promotion code
 	byPerson        container.Index             // finds a slot in state.persons by hold ID
 	dueEffects      container.PriorityQueue     // slots of the effects that are due, the most urgent first
 	delayedEffects  container.Wheel             // slots of the effects that are due later
-	deadLettered    int                         // number of dead-lettered effects
-	announcing      bool                        // true while orders of a cancelled or postponed event may need work
+	deadLettered    int                         // number of outbox effects that have failed permanently
+	announcing      bool                        // orders of a cancelled or postponed event may await a mail or refund
 
 	expiredHolds uint64 // number of holds that expired since New or Restore
 
@@ -181,7 +182,7 @@ type Change struct {
 	Sale     holdfast.SaleState // current state of the event's sale
 }
 
-// NoSeat is the Seat of a Change that concerns the whole event: its sale state, description or queue.
+// NoSeat is the value of Change.Seat when the change concerns the whole event: its sale state, spec or queue.
 const NoSeat holdfast.SeatIndex = 0xFFFF_FFFF
 
 // Rules returns the rules version under which the last log entry was applied. Snapshots do not store versions below 3,
@@ -226,11 +227,12 @@ type unmetSelection struct {
 // each, fits into the L2 cache.
 const prefetchCommands = 32
 
-// prefetchList collects the memory reads to issue ahead of the next commands.
+// prefetchList lists the records that the next commands will need, so that they can be loaded into the CPU cache in
+// advance.
 type prefetchList struct {
 	indexReads []indexRead
-	holds      []uint64 // hashes of hold ids that probably exist
-	slots      []uint32 // slots of these holds
+	holds      []uint64 // hashed IDs of the holds that the commands refer to
+	slots      []uint32 // positions of those holds in state.holds
 	units      []unitRead
 	checksum   uint64 // sum of the prefetched values; stops the compiler from optimizing the reads away
 }
@@ -318,7 +320,8 @@ func (e *event) money(amountMinor int64) holdfast.Money {
 	return holdfast.Money{AmountMinor: amountMinor, Currency: e.spec.Currency}
 }
 
-// tickets returns the number of units in the hold, excluding extras. Only these count towards limits.
+// tickets returns the number of tickets in the hold. Extras such as parking are excluded, because they do not count
+// towards purchase limits.
 func (e *event) tickets(h *holdRecord) uint32 { return e.units.TicketsFrom(h.First, h.Count) }
 
 // isAccessible reports whether an allocation is the one for wheelchair spaces and companion seats.
@@ -396,7 +399,7 @@ func freeOnly(e *event, selections []command.SeatSelection) []command.SeatSelect
 	return selections
 }
 
-// ticketsBeforeEntry returns the buyer's number of units, ignoring holds that the current log entry created.
+// ticketsBeforeEntry returns the buyer's number of tickets, ignoring holds that the current log entry created.
 func ticketsBeforeEntry(m *Machine, e *event, b *buyerRecord) uint32 {
 	units := b.Tickets
 	for slot := b.NewestHold; slot != 0; slot = m.state.holds.At(slot).Older {

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// shard drives a machine as a leader does, and checks the invariants after every entry.
+// shard is a test harness that applies log entries to a Machine and checks the invariants after each one.
 type shard struct {
 	testing.TB
 	m     *Machine
@@ -21,10 +21,10 @@ type shard struct {
 	out   command.Output
 
 	packed   []byte // the most recent log entry, encoded
-	oldRules bool   // entries have rules version 0, as in old logs
+	oldRules bool   // if true, log entries are written with rules version 0, as in old logs
 	applied  func() // called after each entry; may be nil
 
-	idsNameShard bool // command IDs include the shard, as moved events require
+	idsNameShard bool // if true, command IDs include the shard number; needed after an event changes shards
 }
 
 const theEvent = holdfast.EventID(7)
@@ -81,7 +81,8 @@ func (s *shard) entry(stepMs uint32, cmds ...command.Command) []command.Result {
 	s.out.Answer = true
 	s.packed = command.FinishEntry(b, stepMs*1000, int64(s.index)*1000, len(cmds))
 	if s.oldRules {
-		// The machine never lowers its rules version by itself, so undo what the setup entries have set.
+		// Setting up the test has already raised the machine's rules version, and no log entry can lower it. Reset it
+		// directly, then set the entry's version byte to 0 and recompute the checksum.
 		s.m.state.rules = 0
 		body := s.packed[:len(s.packed)-command.ChecksumBytes]
 		body[2] = 0

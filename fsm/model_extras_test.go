@@ -19,8 +19,8 @@ func (e *modelEvent) tickets(units []holdfast.SeatIndex) []holdfast.SeatIndex {
 	return slices.DeleteFunc(slices.Clone(units), e.extra)
 }
 
-// pickAll picks the requested seats, and then the requested extras. A request for extras only keeps the hold's current
-// seats.
+// pickAll picks the requested seats, and then the requested extras (such as parking). If the request contains nothing
+// but extras, the hold keeps its current seats.
 func (e *modelEvent) pickAll(code holdfast.AccessCode, a modelSelection) modelPick {
 	var extras, seats []command.SeatSelection
 	changed := map[int]bool{}

@@ -11,7 +11,8 @@ import (
 // This file adds sale phases, allocations and access codes to the reference model. The model counts the uses of a code
 // by scanning all holds.
 
-// phaseAt returns the index of the phase that is open at a time, or else of the next one.
+// phaseAt returns the index of the sale phase that is open at time ms. If none is open, it returns the index of the
+// next phase.
 func phaseAt(spec *command.EventSpec, ms int64) (index int) {
 	for i, p := range spec.Phases {
 		end := p.Closes.UnixMs
@@ -25,7 +26,7 @@ func phaseAt(spec *command.EventSpec, ms int64) (index int) {
 	return index
 }
 
-// joinsAt returns when the phase or its waiting room opens.
+// joinsAt returns when the phase's waiting room opens or, if it has no waiting room, when the phase itself opens.
 func joinsAt(p command.Phase) int64 {
 	if !p.WaitingRoom {
 		return p.Opens.UnixMs
@@ -96,7 +97,8 @@ func (e *modelEvent) saleRefusal() holdfast.Outcome {
 	return holdfast.EventNotOpen
 }
 
-// soldFrom maps each allocation, starting with the public one, to the allocation under which it is currently sold.
+// soldFrom returns, for each allocation (a reserved group of seats), the allocation whose buyers can currently get its
+// seats. For example, sponsors' seats that have been released for general sale map to holdfast.Public.
 func (m *model) soldFrom(e *modelEvent) (from []holdfast.AllocationIndex) {
 	onSale := []holdfast.AllocationIndex{holdfast.Public}
 	if phase := phaseAt(&e.spec, m.wallMs); phase < len(e.spec.Phases) && len(e.spec.Phases[phase].Allocations) > 0 {
@@ -150,7 +152,8 @@ func (m *model) changePhase(e *modelEvent) {
 	}
 }
 
-// sameNames reports whether all phases and allocations keep their indexes, because codes refer to them by number.
+// sameNames reports whether every phase and allocation in old has the same index in next. This is required because
+// access codes refer to them by index.
 func sameNames(old, next *command.EventSpec) bool {
 	if len(next.Phases) < len(old.Phases) || len(next.Allocations) < len(old.Allocations) {
 		return false
@@ -194,7 +197,8 @@ func (m *model) putCodes(e *modelEvent, c *command.PutCodes) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// access decides whether a buyer may hold seats with a code. own is the code that the buyer's hold uses already.
+// access returns OK if the access code allows a buyer to hold seats, and otherwise the refusal. own is the code that
+// the buyer's hold already uses, if any.
 func (m *model) access(e *modelEvent, allocation holdfast.AllocationIndex, code, own holdfast.AccessCode) holdfast.Outcome {
 	none := code == holdfast.AccessCode{}
 	if allocation == holdfast.Public && e.audience() != command.ForEveryone && none {
@@ -241,7 +245,7 @@ func (e *modelEvent) counted(code holdfast.AccessCode) holdfast.AccessCode {
 	return holdfast.AccessCode{}
 }
 
-// unlocked returns the allocation from which a buyer with this code gets seats.
+// unlocked returns the allocation from which a buyer with this access code gets seats.
 func (e *modelEvent) unlocked(allocation holdfast.AllocationIndex, code holdfast.AccessCode) holdfast.AllocationIndex {
 	if terms := e.codes[code]; terms.Allocation != holdfast.Public {
 		allocation = terms.Allocation
@@ -252,7 +256,7 @@ func (e *modelEvent) unlocked(allocation holdfast.AllocationIndex, code holdfast
 	return allocation
 }
 
-// pickWith picks seats for a buyer with a code, which may be restricted to certain seats.
+// pickWith picks seats for a buyer with an access code. If the code lists specific seats, only those can be picked.
 func (e *modelEvent) pickWith(code holdfast.AccessCode, a modelSelection) modelPick {
 	only := e.codes[code].Seats
 	if len(only) == 0 {
@@ -277,9 +281,9 @@ func (e *modelEvent) pickWith(code holdfast.AccessCode, a modelSelection) modelP
 	return e.pick(a)
 }
 
-// Transcript syntax for phases and codes. A description can have phases: see transcript.spec. "codes" and
-// "addresses=ann@example.org" set the audience, and waiting-room is how long before the opening visitors may join.
-// Commands:
+// The functions below parse sale phases and access codes in test scripts (see transcript.spec). In a phase, the options
+// "codes" and "addresses=ann@example.org" say who may buy, and "waiting-room" says how long before the phase opens
+// visitors may join its queue. Example commands:
 //
 //	codes ann-1 ann-2 uses=1 phase=members allocation=sponsor seats=A1,A2      creates or changes codes
 //	codes ann-1 revoked

@@ -24,20 +24,20 @@ type modelEvent struct {
 	queue     *modelQueue                // nil until the queue is opened
 	cameFree  bool                       // units became free since the last waitlist offers
 	phase     int                        // index of the phase that is open, or else of the next one
-	soldFrom  []holdfast.AllocationIndex // maps each allocation to the one it is currently sold under
+	soldFrom  []holdfast.AllocationIndex // cached result of model.soldFrom
 	codes     map[holdfast.AccessCode]command.CodeTerms
 }
 
 type modelUnit struct {
 	section, row, position int // in general admission, row is 0 and position counts the section's units
 	tier                   holdfast.TierIndex
-	described              holdfast.AllocationIndex // allocation in the description
-	allocation             holdfast.AllocationIndex // allocation from which it is sold now
+	described              holdfast.AllocationIndex // the allocation that the event's spec assigns to the unit
+	allocation             holdfast.AllocationIndex // its current allocation, e.g. Public after a release
 	state                  holdfast.SeatState
 	hold                   *modelHold
 }
 
-// describe applies a new event description. Added units get the next seat indexes.
+// describe replaces the event's spec. Seats that the new spec adds are numbered after the existing ones.
 func (e *modelEvent) describe(spec command.EventSpec) {
 	e.spec = spec
 	exists := map[[3]int]bool{}
@@ -62,8 +62,8 @@ func (e *modelEvent) describe(spec command.EventSpec) {
 	}
 }
 
-// compatible reports whether one description may replace another. Title, prices, rules and allocations may change.
-// Tiers, sections, rows and general admission units may be added. Everything else is fixed.
+// compatible reports whether the event spec old may be replaced by new. Title, prices, rules and allocations may
+// change. Tiers, sections, rows and general-admission places may be added. Nothing else may change.
 func compatible(old, new *command.EventSpec) bool {
 	if new.Name != old.Name || new.Currency != old.Currency || len(new.Tiers) < len(old.Tiers) || len(new.Sections) < len(old.Sections) {
 		return false
@@ -92,7 +92,7 @@ func compatible(old, new *command.EventSpec) bool {
 	return true
 }
 
-// tierIn and allocationIn derive a unit's tier and allocation from the description.
+// tierIn looks up the price tier of a seat in the event's spec.
 func tierIn(spec *command.EventSpec, at modelUnit) holdfast.TierIndex {
 	section := spec.Sections[at.section]
 	if len(section.Rows) > 0 && section.Rows[at.row].Tier != holdfast.AnyTier {
@@ -127,7 +127,7 @@ func (e *modelEvent) put(units []holdfast.SeatIndex, h *modelHold, state holdfas
 	}
 }
 
-// takenOf returns those of the units that belong to a hold or order.
+// takenOf filters the given seats, and returns those that belong to a hold or order.
 func (e *modelEvent) takenOf(units []holdfast.SeatIndex) (taken []holdfast.SeatIndex) {
 	for _, u := range units {
 		if e.units[u].hold != nil {
@@ -137,7 +137,7 @@ func (e *modelEvent) takenOf(units []holdfast.SeatIndex) (taken []holdfast.SeatI
 	return taken
 }
 
-// counts counts the matching units by state.
+// counts returns the number of seats in each state, among the seats that pass the given filter.
 func (e *modelEvent) counts(of func(u holdfast.SeatIndex) bool) (counts seating.Counts) {
 	for u := range holdfast.SeatIndex(len(e.units)) {
 		if of(u) {
@@ -147,7 +147,7 @@ func (e *modelEvent) counts(of func(u holdfast.SeatIndex) bool) (counts seating.
 	return counts
 }
 
-// has reports whether everything that the selections name exists, and no seat is named twice.
+// has reports whether all requested seats, sections and tiers exist, and no seat is requested twice.
 func (e *modelEvent) has(allocation holdfast.AllocationIndex, selections []command.SeatSelection) bool {
 	named, extras := map[holdfast.SeatIndex]bool{}, map[holdfast.SectionIndex]bool{}
 	for _, selection := range selections {
@@ -178,12 +178,12 @@ func (e *modelEvent) has(allocation holdfast.AllocationIndex, selections []comma
 	return int(allocation) <= len(e.spec.Allocations)
 }
 
-// modelSelection is the selection of a Hold or a Swap.
+// modelSelection describes the seats that a Hold or Swap command asks for.
 type modelSelection struct {
 	allocation holdfast.AllocationIndex
 	wants      []command.SeatSelection
-	own        []holdfast.SeatIndex // units of the hold that is swapped
-	tidy       bool                 // the event's NoOrphans rule
+	own        []holdfast.SeatIndex // for a Swap, the seats that the hold has now
+	tidy       bool                 // avoid leaving single free seats (the event's NoOrphans rule)
 }
 
 func (e *modelEvent) ask(allocation holdfast.AllocationIndex, selections []command.SeatSelection, own []holdfast.SeatIndex) modelSelection {
@@ -202,7 +202,7 @@ type modelPick struct {
 	units   []holdfast.SeatIndex
 }
 
-// pick returns all requested units, or the first refusal.
+// pick chooses all requested seats. If that is not possible, the result contains the reason instead.
 func (e *modelEvent) pick(a modelSelection) modelPick {
 	got := e.pickNamed(a)
 	if got.outcome != holdfast.OK {
@@ -224,7 +224,7 @@ func (e *modelEvent) pick(a modelSelection) modelPick {
 	return got
 }
 
-// pickNamed takes the named seats if all of them are available.
+// pickNamed picks the seats that the buyer selected explicitly, provided that all of them are available.
 func (e *modelEvent) pickNamed(a modelSelection) modelPick {
 	refusals := []holdfast.Outcome{}
 	for _, u := range a.named() {
@@ -253,7 +253,7 @@ func (e *modelEvent) unavailableReason(a modelSelection, u holdfast.SeatIndex) h
 	}[e.units[u].state]
 }
 
-// refused lists the named seats that are unavailable.
+// refused returns the explicitly selected seats that are unavailable.
 func (e *modelEvent) refused(a modelSelection) (units []holdfast.SeatIndex) {
 	for _, u := range a.named() {
 		if e.unavailableReason(a, u) != holdfast.OK && !slices.Contains(a.own, u) {
@@ -263,22 +263,24 @@ func (e *modelEvent) refused(a modelSelection) (units []holdfast.SeatIndex) {
 	return units
 }
 
-// freeFor returns a function that reports whether a unit counts as free for a request that has already chosen some
-// units. It ignores allocations.
+// freeFor returns a predicate that tells whether the request can still take a seat: the seat must be free or already in
+// the buyer's hold, and must not be in chosen. The predicate ignores allocations.
 func (e *modelEvent) freeFor(a modelSelection, chosen []holdfast.SeatIndex) func(holdfast.SeatIndex) bool {
 	return func(u holdfast.SeatIndex) bool {
 		return (e.units[u].state == holdfast.Free || slices.Contains(a.own, u)) && !slices.Contains(chosen, u)
 	}
 }
 
-// fits reports whether a unit matches a selection that names no seats, whatever the unit's state.
+// fits reports whether seat u has the allocation, section and tier that a best-available or general-admission request
+// asks for. It does not check whether the seat is free.
 func (e *modelEvent) fits(a modelSelection, selection command.SeatSelection, u holdfast.SeatIndex) bool {
 	return e.units[u].allocation == a.allocation && e.general(u) == (selection.Kind == command.SelectGeneral) &&
 		(selection.Section == holdfast.AnySection || int(selection.Section) == e.units[u].section) &&
 		(selection.Kind == command.SelectGeneral || selection.Tier == holdfast.AnyTier || selection.Tier == e.units[u].tier)
 }
 
-// shortage returns NotEnough if seats in others' holds could still satisfy the selection, and otherwise SoldOut.
+// shortage returns the refusal for a request that found too few free seats. It is NotEnough if the request could
+// succeed once other buyers release their holds, and SoldOut otherwise.
 func (e *modelEvent) shortage(a modelSelection, selection command.SeatSelection, chosen []holdfast.SeatIndex) holdfast.Outcome {
 	free, others := 0, 0
 	for u := range holdfast.SeatIndex(len(e.units)) {
@@ -296,7 +298,7 @@ func (e *modelEvent) shortage(a modelSelection, selection command.SeatSelection,
 	return holdfast.SoldOut
 }
 
-// pickAny chooses units for a selection that names no seats; nil if there are not enough.
+// pickAny chooses seats for a best-available or general-admission request. It returns nil if too few are free.
 func (e *modelEvent) pickAny(a modelSelection, selection command.SeatSelection, chosen []holdfast.SeatIndex) (units []holdfast.SeatIndex) {
 	free := e.freeFor(a, chosen)
 	if selection.Kind == command.SelectGeneral {
@@ -314,9 +316,8 @@ func (e *modelEvent) pickAny(a modelSelection, selection command.SeatSelection, 
 	return units
 }
 
-// pickBest chooses the best seats: the first row with a free run of the full length. If there is none and the seats
-// need not be adjacent, it takes the longest free run, from the first row that has one, and repeats this for the
-// remaining seats.
+// pickBest chooses the best available seats, from the first row that has enough adjacent free seats. If no row has
+// enough and the buyer accepts separate seats, it repeatedly takes the largest group of adjacent free seats.
 func (e *modelEvent) pickBest(a modelSelection, selection command.SeatSelection, chosen []holdfast.SeatIndex) (units []holdfast.SeatIndex) {
 	rows := slices.DeleteFunc(e.rows(), func(row []holdfast.SeatIndex) bool { return !e.fitsRow(a, selection, row) })
 	for left := int(selection.Count); left > 0; {
@@ -344,7 +345,7 @@ func (e *modelEvent) fitsRow(a modelSelection, selection command.SeatSelection, 
 	return slices.ContainsFunc(row, func(u holdfast.SeatIndex) bool { return e.fits(a, selection, u) })
 }
 
-// rows lists all rows of seats: sections in the order of the description, front rows first.
+// rows lists all rows of seats, section by section as in the event's spec, with front rows first.
 func (e *modelEvent) rows() (rows [][]holdfast.SeatIndex) {
 	for s, section := range e.spec.Sections {
 		for r := range section.Rows {
@@ -363,7 +364,7 @@ func (e *modelEvent) row(section, row int) (units []holdfast.SeatIndex) {
 	return units
 }
 
-// runs lists every run of n free seats of a row within the requested allocation.
+// runs lists every group of n adjacent seats in the row that are free and in the requested allocation.
 func (e *modelEvent) runs(a modelSelection, row []holdfast.SeatIndex, n int, chosen []holdfast.SeatIndex) (runs [][]holdfast.SeatIndex) {
 	free := e.freeFor(a, chosen)
 	for i := 0; i+n <= len(row); i++ {
@@ -374,9 +375,9 @@ func (e *modelEvent) runs(a modelSelection, row []holdfast.SeatIndex, n int, cho
 	return runs
 }
 
-// bestRun returns the best run of n seats in a row. With NoOrphans, runs that orphan no seat come first. Then the run
-// nearest to the wanted middle wins, then the one with lower numbers. twiceMiddle is the wanted middle times two, because
-// the middle can be between two seats.
+// bestRun returns the best group of n adjacent free seats in a row. Under the NoOrphans rule, it prefers groups that
+// leave no isolated free seat. Next it prefers the group closest to a target position, and then lower seat numbers.
+// twiceMiddle is the target position, doubled so that it can lie between two seats.
 func (e *modelEvent) bestRun(a modelSelection, row []holdfast.SeatIndex, n int, twiceMiddle holdfast.SeatIndex, chosen []holdfast.SeatIndex) []holdfast.SeatIndex {
 	runs := e.runs(a, row, n, chosen)
 	if len(runs) == 0 {
@@ -397,7 +398,7 @@ func (e *modelEvent) bestRun(a modelSelection, row []holdfast.SeatIndex, n int, 
 	})
 }
 
-// orphans reports whether taking these seats of a row leaves a single free seat that was not single before.
+// orphans reports whether taking the given seats would newly isolate a free seat, leaving it without a free neighbour.
 func (e *modelEvent) orphans(a modelSelection, row, take, chosen []holdfast.SeatIndex) bool {
 	alone := func(i int, free func(holdfast.SeatIndex) bool) bool {
 		return free(row[i]) && (i == 0 || !free(row[i-1])) && (i == len(row)-1 || !free(row[i+1]))
@@ -411,8 +412,8 @@ func (e *modelEvent) orphans(a modelSelection, row, take, chosen []holdfast.Seat
 	return false
 }
 
-// orphanFreeAlternative returns the alternative to named seats that break the NoOrphans rule; nil if they do not break
-// it.
+// orphanFreeAlternative suggests other seats if the buyer's choice breaks the NoOrphans rule by leaving an isolated
+// free seat. It returns nil if the choice is allowed.
 func (e *modelEvent) orphanFreeAlternative(a modelSelection) (instead []holdfast.SeatIndex) {
 	if !a.tidy {
 		return nil
@@ -447,9 +448,9 @@ func (e *modelEvent) byRow(units []holdfast.SeatIndex) (rows [][]holdfast.SeatIn
 	return rows
 }
 
-// near returns alternatives for an unavailable seat: as many adjacent free seats as were named. It looks in the same
-// row near the named seats, then in the nearest row of the same section and tier, near its middle. In general admission
-// any units of the section will do.
+// near suggests other seats when the requested seat (missed) is unavailable. It looks for as many adjacent free seats
+// as the buyer asked for: first nearby in the same row, then around the middle of the nearest row with the same section
+// and tier. In general admission, any free places of the section will do.
 func (e *modelEvent) near(a modelSelection, missed holdfast.SeatIndex) (units []holdfast.SeatIndex) {
 	a.own = nil // do not suggest the buyer's own seats
 	named, at := a.named(), e.units[missed]

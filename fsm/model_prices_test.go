@@ -17,7 +17,8 @@ type modelPrice struct {
 
 func (e *modelEvent) kinds() int { return max(1, len(e.spec.Prices.Types)) }
 
-// normalPrices returns the base price of each tier and price type, ignoring price steps.
+// normalPrices returns the base price of each tier and price type, ignoring temporary reductions such as early-bird
+// prices.
 func (e *modelEvent) normalPrices() map[modelPrice]int64 {
 	prices := map[modelPrice]int64{}
 	for i, t := range e.spec.Tiers {

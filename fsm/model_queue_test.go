@@ -39,8 +39,8 @@ type modelQueue struct {
 	deferred, arrivals          uint32
 	offers                      uint64
 	visitors                    map[holdfast.BuyerID]*modelVisitor
-	// Moving averages, in units of 1/65,536: the share of called visitors who come, the number of units per sale, and
-	// the share of holds that are sold.
+	// Moving averages, scaled by 65,536. show is the fraction of visitors who use their turn, units is the number of
+	// seats per sale, and pays is the fraction of holds that end in a sale.
 	show, units, pays int64
 	sessionMs         int64
 	signals           command.AdvanceQueue
@@ -75,7 +75,7 @@ type modelVisitor struct {
 
 func (e *modelEvent) queueRules() command.QueueRules { return e.queueSpec().WithDefaults() }
 
-// proves reports whether the proof's key owns the queue entry.
+// proves reports whether the visitor who got queue number p.Number joined with the key p.Key.
 func (m *model) proves(e *modelEvent, p *command.Proof) bool {
 	if e.queue == nil {
 		return false
@@ -313,8 +313,7 @@ func (m *model) setQueue(e *modelEvent, c *command.SetQueue) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// drawnQueue returns OK if the event's queue has been drawn and is usable, and otherwise the reason to refuse a
-// command.
+// drawnQueue returns OK if the event's queue is usable and its draw has taken place. Otherwise it returns the refusal.
 func (e *modelEvent) drawnQueue() holdfast.Outcome {
 	switch l := e.queue; {
 	case e.sale == holdfast.SaleClosed:
@@ -399,7 +398,8 @@ func (m *model) browsing(e *modelEvent) (n uint32) {
 	return n
 }
 
-// turn returns whether a position is waiting, called or missed, and until when a called visitor may come.
+// turn reports whether the visitor at queue position p is still waiting, may enter the shop now, or has missed the
+// turn. In the second case, it also returns the deadline for entering.
 func (m *model) turn(e *modelEvent, p holdfast.QueuePosition) (holdfast.QueueEntryState, holdfast.Clock) {
 	l, now := e.queue, m.clock
 	if p >= l.served {
@@ -589,7 +589,7 @@ func (m *model) admit(e *modelEvent, c *command.AdvanceQueue) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// called counts the visitors who were called, have not come yet, and may still come.
+// called counts the visitors whose turn has started and not expired, but who have not entered the shop yet.
 func (m *model) called(e *modelEvent) (n uint32) {
 	for _, c := range e.queue.calls {
 		if turn, _ := m.turn(e, c.before-1); turn == holdfast.EntryCalled {
@@ -599,7 +599,8 @@ func (m *model) called(e *modelEvent) (n uint32) {
 	return n
 }
 
-// fresh counts visitors who have not come yet and were called recently: less than an eighth of CallMs ago.
+// fresh counts the visitors who have just been given their turn and have not entered the shop yet. "Just" means within
+// the first eighth of the turn's duration, CallMs.
 func (m *model) fresh(e *modelEvent) (n uint32) {
 	now := m.clock
 	if e.queue.stopped {
@@ -741,7 +742,7 @@ func (l *modelQueue) waiting() (buyers []holdfast.BuyerID) {
 	return buyers
 }
 
-// offerWaitlist holds returned seats for buyers on the waitlist.
+// offerWaitlist offers seats that have become free to buyers on the waitlist, by creating holds for them.
 func (m *model) offerWaitlist() {
 	for _, id := range m.eventIDs() {
 		e := m.events[id]
@@ -787,7 +788,7 @@ func (m *model) requireSession(e *modelEvent, buyer holdfast.BuyerID) bool {
 	return true
 }
 
-// finish runs after the commands of an entry. A changed queue raises the event's revision once per entry.
+// finish runs at the end of each log entry. It increments the revision of each event whose queue has changed.
 func (m *model) finish() {
 	for _, e := range m.events {
 		if e.queue == nil {

@@ -48,8 +48,8 @@ type modelKey struct {
 	event holdfast.EventID
 }
 
-// modelRequest is the first command with an idempotency key. The model never deletes it, because no test runs until the
-// key expires.
+// modelRequest records the first command that used an idempotency key, and its outcome. The model never deletes these
+// records, because no test runs long enough for a key to expire.
 type modelRequest struct {
 	first   holdfast.CommandID
 	packed  string // the encoded command with a zero id
@@ -86,7 +86,8 @@ func newModel(cfg fsm.Config) *model {
 	}
 }
 
-// begin does what the machine does before the commands of an entry: it advances the clocks and ends what is due.
+// begin starts a log entry. Like the real machine, it advances the clocks and expires holds and sessions before any
+// command runs.
 func (m *model) begin(index uint64, stepMicros uint32, wallMs int64) {
 	m.index, m.marked = index, false
 	m.clock += holdfast.Clock(min(time.Duration(stepMicros)*time.Microsecond, holdfast.ClockDeltaMax) / time.Microsecond)
@@ -113,8 +114,8 @@ func (m *model) begin(index uint64, stepMicros uint32, wallMs int64) {
 	}
 }
 
-// span returns the number of the 256 ms period that contains c. The machine deletes the outcomes of a whole period at
-// once. The model needs this only to know how many outcomes are remembered.
+// span returns the number of the 256 ms period that contains c. The real deduplication table expires its records one
+// such period at a time. The model must do the same to predict when the table is full.
 func span(c holdfast.Clock) uint64 { return uint64(c) / 256_000 }
 
 func ms(n uint32) time.Duration { return time.Duration(n) * time.Millisecond }
@@ -472,7 +473,8 @@ func (m *model) block(e *modelEvent, c *command.Block) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// findHold returns a live hold or order of the event, or the outcome of an ended one.
+// findHold looks up a hold or order of the event. If the hold has ended, it returns nil and the reason, such as
+// HoldExpired.
 func (m *model) findHold(e *modelEvent, id holdfast.HoldID) (*modelHold, holdfast.Outcome) {
 	if h := m.holds[id]; h != nil && h.event == e {
 		return h, holdfast.OK
@@ -483,7 +485,8 @@ func (m *model) findHold(e *modelEvent, id holdfast.HoldID) (*modelHold, holdfas
 	return nil, holdfast.HoldUnknown
 }
 
-// openHold returns a hold that its buyer may change, or the refusal.
+// openHold returns the hold if it is open and belongs to the buyer. Otherwise it returns the reason to refuse the
+// command.
 func (m *model) openHold(e *modelEvent, id holdfast.HoldID, buyer holdfast.BuyerID) (*modelHold, holdfast.Outcome) {
 	h, o := m.findHold(e, id)
 	switch {
@@ -585,8 +588,8 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 		}
 		var own []holdfast.SeatIndex
 		h, outcome := m.findHold(e, c.Hold)
-		// Show a live hold only to its owner. Check that here, because the swap may have been refused before its own
-		// ownership check.
+		// Reveal an existing hold only to its owner. The swap may have been refused before ownership was checked, so
+		// check it again here.
 		if outcome != holdfast.HoldUnknown && (h == nil || h.buyer == c.Buyer) {
 			m.fillHoldUnlessUnknown(c.Hold, r)
 		}
@@ -627,7 +630,8 @@ func (m *model) fillHoldUnlessUnknown(id holdfast.HoldID, r *command.Result) {
 	}
 }
 
-// fillSelections reports the buyer's remaining limit, the unavailable seats, and the alternatives.
+// fillSelections adds to the result how many more seats the buyer may hold, which requested seats are unavailable, and
+// which seats are suggested instead.
 func (m *model) fillSelections(e *modelEvent, buyer holdfast.BuyerID, ask modelSelection, r *command.Result) {
 	m.fillBuyer(e, buyer, r)
 	switch r.Outcome {
@@ -643,7 +647,8 @@ func (m *model) fillSelections(e *modelEvent, buyer holdfast.BuyerID, ask modelS
 	}
 }
 
-// fillBuyer reports the buyer's remaining limit and the hold that blocks a new one.
+// fillBuyer adds to the result how many more seats the buyer may hold. If an existing hold caused the refusal, it adds
+// that hold too.
 func (m *model) fillBuyer(e *modelEvent, buyer holdfast.BuyerID, r *command.Result) {
 	if limit := int(e.rules().SeatsPerBuyer); limit > 0 {
 		r.RemainingLimit = uint16(max(limit-m.unitsOf(e, buyer), 0))

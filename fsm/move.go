@@ -13,14 +13,15 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/pictures"
 )
 
-// Moving an event to another shard: see command.MoveEvent for the steps. The source gives the event up before the
-// target gets it, so two shards never sell the same seats. The exported event is a snapshot of a shard that has only
-// this event.
+// This file moves an event from one shard to another; command.MoveEvent lists the steps. The source shard removes the
+// event before the target imports it, so two shards never sell the same seats. The event is transferred as an ordinary
+// shard snapshot that contains only this event.
 
-// moveRecordsMax is the most holds and orders that a movable event may have. Both shards block while they are copied.
+// moveRecordsMax limits the number of holds and orders of an event that moves to another shard. A shard cannot execute
+// other commands while it copies these records.
 const moveRecordsMax = 250_000
 
-// moveEvent executes one step of a move. A step that was executed before changes nothing.
+// moveEvent executes one step of moving an event between shards. Repeating a step changes nothing.
 func (m *Machine) moveEvent(c *command.MoveEvent) holdfast.Outcome {
 	e, last := m.event(c.Event), m.state.moves.Of(c.Event)
 	same := c.Number == last.Number && c.To == last.To
@@ -46,7 +47,8 @@ func (m *Machine) moveEvent(c *command.MoveEvent) holdfast.Outcome {
 	return holdfast.EventChanged
 }
 
-// exportEvent removes an event with all its records from the shard, and stores them as the data of the move.
+// exportEvent removes an event and all its records from the shard. It keeps a snapshot of them in move.Data, to be
+// copied to the target shard.
 func (m *Machine) exportEvent(e *event, move moves.Move) holdfast.Outcome {
 	switch {
 	case e == nil:
@@ -87,8 +89,9 @@ func (m *Machine) exportEvent(e *event, move moves.Move) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// hasRefundEffects reports whether refunds of the event are outstanding. They cannot move: the effect's id is part of
-// the provider's idempotency key, and the target may use this id already.
+// hasRefundEffects reports whether the outbox contains refunds for the event. If so, the event cannot move to another
+// shard: a refund might get a new ID there, which would change its idempotency key at the payment provider, so it could
+// be paid twice.
 func (m *Machine) hasRefundEffects(e *event) bool {
 	for _, x := range m.state.effects.All() {
 		if x.Event == e.index && x.Kind == holdfast.EffectRefund {
@@ -106,7 +109,8 @@ func (m *Machine) receivePart(move moves.Move, c *command.MoveEvent) holdfast.Ou
 	case bytes.HasPrefix(move.Data[at:], c.Data):
 		return holdfast.OK
 	case at < len(move.Data):
-		// Different bytes are already stored at this offset. They date from before a cluster restore, so discard them.
+		// Different bytes are already stored at this offset, left over from a transfer that began before the cluster
+		// was restored from a backup. Discard them.
 		move.Data = slices.Clip(move.Data[:at])
 	}
 	move.Data = append(move.Data, c.Data...)
@@ -127,7 +131,8 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 
 	m.state.lastEffectID = max(m.state.lastEffectID, from.state.lastEffectID)
 	for slot, x := range from.state.effects.All() {
-		// If the cluster was restored during the move, an operator must check each effect before it runs.
+		// If the cluster was restored from a backup since the export, this outbox task may have run already.
+		// Dead-letter it, so that an operator checks it first.
 		if from.state.restoreEpoch != m.state.restoreEpoch {
 			from.deadLetter(slot)
 		}
@@ -181,8 +186,9 @@ func (m *Machine) CanImportEvent() bool {
 // Moves returns the latest move of each event that has moved to or from this shard.
 func (m *Machine) Moves() moves.Table { return m.state.moves }
 
-// MovedTo returns the shard to ask for an event that has moved. While the event is on its way, that is this shard:
-// the caller asks again later. moved is false if the shard has the event, or has never had it.
+// MovedTo returns the shard to which requests for a moved event should be redirected. While the transfer is in
+// progress, it returns this shard's own ID, so that the client retries here later. moved is false if this shard has the
+// event, or never had it.
 func (m *Machine) MovedTo(id holdfast.EventID) (shard holdfast.ShardID, moved bool) {
 	switch move := m.state.moves.Of(id); {
 	case move.Number == 0 || m.event(id) != nil:
@@ -194,9 +200,10 @@ func (m *Machine) MovedTo(id holdfast.EventID) (shard holdfast.ShardID, moved bo
 	}
 }
 
-// refuseMoved refuses a command for a moved event if the event is not here, the command's id was made for another
-// shard, or the command was answered with EventMoved before. The deduplication table does not move with an event, so
-// such a command could otherwise be executed twice.
+// refuseMoved prevents a command from running twice, once on each shard, when its event moves. This check is needed
+// because the deduplication table stays on the old shard. For an event that has ever moved, it refuses the command in
+// three cases: the event is not on this shard, the command's ID names another shard, or an earlier attempt was already
+// redirected with EventMoved.
 func (m *Machine) refuseMoved(cmd []byte) (refused bool) {
 	event, id, fingerprint := command.EventOf(cmd), command.IDOf(cmd), command.Fingerprint(cmd)
 	if m.state.moves.Of(event).Number == 0 || command.KindOf(cmd) == command.KindMoveEvent {
@@ -239,12 +246,13 @@ func (s *state) withoutEvents() state {
 type eventCopy struct {
 	from, to *state
 	events   map[uint16]uint16 // maps an event's old index to its new one
-	// Each slice maps a record's old slot to its new one; 0: the record is not copied.
+	// Each slice maps a record's index in the source table to its index in the target table, or to 0 if the record is
+	// not copied.
 	holds, orders, buyers, waitlist, payments, effects []uint32
 }
 
-// takeEvents adds events of another state, with all their records. The events are modified, so the other state must not
-// use them afterwards. The caller must then call Machine.rebuildIndexes.
+// takeEvents copies the given events, with all their records, from another state into s. It modifies the event structs,
+// so the other state must not use them afterwards. The caller must then call Machine.rebuildIndexes.
 func (s *state) takeEvents(from *state, events ...*event) {
 	c := eventCopy{from: from, to: s, events: map[uint16]uint16{}}
 	ids := map[holdfast.EventID]bool{}
@@ -335,7 +343,8 @@ func (c *eventCopy) linkPayments() {
 	}
 }
 
-// copyPersons copies the personal data of the holds, of ended holds that still have a payment, and of the waitlist.
+// copyPersons copies buyers' personal data. That data can belong to a hold, to an ended hold that still has a payment
+// record, or to a waitlist entry.
 func (c *eventCopy) copyPersons() {
 	if c.from.persons.Len() == 0 {
 		return

@@ -14,7 +14,8 @@ import (
 
 const neighbour = theEvent + 1
 
-// shardWithNeighbour returns a shard with another event, whose records use the first slots of each table.
+// shardWithNeighbour returns a shard that already has an unrelated event. That event occupies the start of each table,
+// so the records of an imported event must be renumbered.
 func shardWithNeighbour(t testing.TB, id holdfast.ShardID) *shard {
 	s := &shard{TB: t, m: New(Config{Shard: id}), ids: uint64(id) << 24, idsNameShard: true}
 	s.entry(400)
@@ -40,7 +41,8 @@ func (s *shard) addNeighbour() {
 	}
 }
 
-// move executes all steps of a move, each of them twice, and restores both shards from snapshots in between.
+// move moves the test event from one shard to the other. To simulate retries and restarts, it sends each step twice and
+// restores the shards from snapshots between steps.
 func move(from, to *shard) holdfast.Outcome {
 	number := from.m.Moves().Of(theEvent).Number + 1
 	step := func(s *shard, c command.MoveEvent) {
@@ -75,7 +77,8 @@ func (s *shard) restoredCopy() *Machine {
 	return m
 }
 
-// factsOf prints what readers see of an event, with remaining times instead of deadlines.
+// factsOf returns the event's readable state as text. It prints remaining times instead of deadlines, so that shards
+// with different clocks can be compared.
 func factsOf(m *Machine, event holdfast.EventID) string {
 	view, e := m.StateView(), m.event(event)
 	defer view.Release()
@@ -97,7 +100,7 @@ func factsOf(m *Machine, event holdfast.EventID) string {
 		add(len(lines), o)
 	}
 	for p := range view.Payments(event) {
-		// A move may renumber effects, so record only whether the payment has one.
+		// The ID of the payment's outbox task may change on the new shard, so record only whether there is one.
 		p.Effect = min(p.Effect, 1)
 		add(p)
 	}
@@ -175,8 +178,8 @@ func TestMoveRefusesDamagedData(t *testing.T) {
 	s.must(holdfast.EventConflict, &command.MoveEvent{Step: command.MoveImport, Number: 1, To: 3})
 }
 
-// A move silently drops any state field that move.go does not copy, for every event on the shard. This test catches new
-// fields.
+// Moving an event rebuilds the shard's whole state, so any field that move.go does not copy is silently lost. This test
+// fails when a field is added, as a reminder to handle it there.
 func TestMoveKnowsEveryFieldOfTheState(t *testing.T) {
 	known := strings.Fields(`
 		index clock wallMs restoreEpoch awaitingReconciliation lastEffectID outcomes endedHolds moves sweepBuyer sweepPayment sweepEffect

@@ -11,7 +11,8 @@ import (
 
 // This file handles what happens to an order after the sale: failed captures, refunds, and the return of seats.
 
-// findOrder finds the order that a command names. slot is the slot of the order's hold.
+// findOrder looks up an order and its event. An order keeps the record of the hold that it came from, so slot is an
+// index into state.holds.
 func (m *Machine) findOrder(id holdfast.EventID, order holdfast.OrderID) (e *event, slot uint32, o holdfast.Outcome) {
 	if e = m.event(id); e == nil {
 		return nil, 0, holdfast.EventUnknown
@@ -22,8 +23,8 @@ func (m *Machine) findOrder(id holdfast.EventID, order holdfast.OrderID) (e *eve
 	return e, slot, holdfast.OK
 }
 
-// markUnpaid handles the final failure of a capture: the ticket is suspended, and the order may be paid again until a
-// deadline. Pending refunds are dropped, since nothing was captured.
+// markUnpaid runs when the capture of an order's payment has failed permanently. It suspends the tickets and gives the
+// buyer a deadline to pay again. Pending refunds are dropped, since no money was taken.
 func (m *Machine) markUnpaid(payment uint32) {
 	p := m.state.payments.Edit(payment)
 	order := p.Order
@@ -42,14 +43,15 @@ func (m *Machine) markUnpaid(payment uint32) {
 	m.state.holds.Edit(o.Hold).Deadline = m.state.clock + fromMs(e.checkout.PayAgainMs)
 	m.deadlines.Add(o.Hold, m.state.holds.At(o.Hold).Deadline)
 	if p := m.state.payments.Edit(payment); p.CountsPromo {
-		// Transfer the use of the promotion code from the failed payment to the order, which keeps it until it is
-		// cancelled.
+		// The order still counts towards its promotion code's usage limit, unless it is later cancelled. Track that on
+		// the order now, instead of on the failed payment.
 		p.CountsPromo, o.CountsPromo = false, true
 	}
 	m.notify(order, holdfast.NotificationUnpaid)
 }
 
-// cancelUnpaidOrder returns the seats of an order that was not paid again in time.
+// cancelUnpaidOrder cancels an order whose capture failed and whose buyer did not pay again in time. Its seats go back
+// on sale.
 func (m *Machine) cancelUnpaidOrder(slot uint32) {
 	h := *m.state.holds.At(slot)
 	m.abandonAttempt(&h)
@@ -66,7 +68,8 @@ func (m *Machine) cancelUnpaidOrder(slot uint32) {
 	m.notify(h.Order, holdfast.NotificationCancelled)
 }
 
-// releaseOrderUnits puts the selected units of an order back on sale. place is a unit's position in the order.
+// releaseOrderUnits puts some of an order's seats back on sale. It calls selected with each seat's index within the
+// order, and releases the seat if the result is true.
 func (m *Machine) releaseOrderUnits(slot uint32, selected func(place int) bool) {
 	h := *m.state.holds.At(slot)
 	e := m.state.events[h.Event]
@@ -95,8 +98,8 @@ func (m *Machine) releaseOrderUnits(slot uint32, selected func(place int) bool) 
 	m.state.buyers.Edit(h.Buyer).Tickets -= e.units.Tickets(gone)
 }
 
-// refund records that the buyer gets back the money for some seats, and puts the seats back on sale if the command says
-// so. They are on sale at once, before the bank has transferred the money.
+// refund records a refund for some or all seats of an order. If c.ReturnSeats is set, the seats go back on sale
+// immediately, without waiting for the money to reach the buyer.
 func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
 	e, slot, outcome := m.findOrder(c.Event, c.Order)
 	if outcome != holdfast.OK {
@@ -132,8 +135,8 @@ func (m *Machine) fillRefundResult(c *command.Refund, o holdfast.Outcome) {
 	}
 }
 
-// selectRefundUnits returns the units to refund, as a bitmask indexed by position in the order. A seat that was
-// refunded but not put back on sale may be named again, to put it back on sale.
+// selectRefundUnits returns the seats to refund as a bitmask, in which bit i stands for the order's i-th seat. The
+// command may list a seat that is already refunded, in order to put it back on sale.
 func (m *Machine) selectRefundUnits(e *event, h *holdRecord, o *orderRecord, c *command.Refund) (chosen uint64, ok bool) {
 	m.ownUnits = e.unitsOf(h, m.ownUnits[:0])
 	refunded := m.state.totalsOf(o).RefundedUnits
@@ -161,10 +164,10 @@ func (m *Machine) selectRefundUnits(e *event, h *holdRecord, o *orderRecord, c *
 	return chosen, true
 }
 
-// refundUnits subtracts the chosen units' share from the order's remaining value. The shares are proportional to the
-// prices and rounded half up one after the other, so that the last unit gets the exact rest. In some currencies card
-// networks accept only multiples of several minor units (not 11.837 kwd, for example), and shares are rounded to these.
-// It returns the amount that the buyer gets back.
+// refundUnits marks the chosen seats as refunded, and returns the amount that the buyer gets back. Each seat's refund
+// is a share of the order's remaining value, proportional to the seat's price. The shares are rounded half up and
+// subtracted one at a time, so the last seat gets exactly what is left. Some currencies need coarser rounding: for
+// example, card networks accept 11.840 KWD but not 11.837 KWD.
 func (m *Machine) refundUnits(e *event, slot uint32, chosen uint64, reason holdfast.RefundReason) int64 {
 	h := m.state.holds.At(slot)
 	totals := m.editTotals(h.Order)
@@ -223,7 +226,8 @@ func proportionalShare(amount, part, whole int64) int64 {
 	return int64(q)
 }
 
-// updateRefundedOrder updates the order's state after a refund and enqueues the refund at the provider.
+// updateRefundedOrder updates the order's state after a refund, and adds an outbox task that asks the payment provider
+// to return the money.
 func (m *Machine) updateRefundedOrder(slot uint32) {
 	h := *m.state.holds.At(slot)
 	o := m.state.orders.Edit(h.Order)
@@ -246,16 +250,17 @@ func (m *Machine) updateRefundedOrder(slot uint32) {
 	}
 }
 
-// voidOutdatedAttempt voids an attempt to pay the order again, because the amount has changed.
+// voidOutdatedAttempt cancels any payment that is in progress for an unpaid order. It is called after a refund has
+// changed the amount due.
 func (m *Machine) voidOutdatedAttempt(h *holdRecord) {
 	if slot := m.currentPayment(h); slot != 0 && m.state.payments.At(slot).isOpen() {
 		m.voidAttempt(slot)
 	}
 }
 
-// enqueueRefund adds the payment's pending refunds to the outbox, unless another effect is outstanding: a capture must
-// be acknowledged first, and refunds are requested one after the other. A refund that the provider has accepted or
-// refused does not delay the next one, because a bank may keep it pending for weeks.
+// enqueueRefund adds an outbox task that refunds what is owed on a payment. It does nothing while the payment's capture
+// or an earlier refund request is still unanswered. It does not wait for an earlier refund to reach the buyer, because
+// a bank can take weeks for that.
 func (m *Machine) enqueueRefund(payment uint32) {
 	p := m.state.payments.At(payment)
 	if p.State != holdfast.PaymentCaptured || p.Dispute == holdfast.DisputeOpened {
@@ -277,8 +282,9 @@ func (m *Machine) enqueueRefund(payment uint32) {
 // The functions below handle failed refunds. The buyer must still get the money, either through another refund at the
 // provider (RetryEffect) or by other means, such as a bank transfer (MarkRefunded).
 
-// reportRefunds reconciles the ledger with the provider's refund total. A completed refund that later failed becomes a
-// dead-lettered refund. A refund made directly at the provider reduces the order's value, but its tickets stay valid.
+// reportRefunds reconciles a payment's ledger with the refund total that the provider reports. If the provider's total
+// is lower, a refund has bounced, and is dead-lettered for an operator to handle. If it is higher, someone made a
+// refund directly at the provider: the order's value is reduced, but its tickets stay valid.
 func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -314,9 +320,9 @@ func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// deductFromPayment accounts for money that went back to the buyer without the shard requesting it, such as a
-// chargeback. It takes the amount from the order's value, then from kept fees, then from refunds that are not requested
-// yet. Any remainder is recorded as Overdrawn.
+// deductFromPayment records money that went back to the buyer without a request from holdfast, such as a chargeback. It
+// deducts the amount first from the order's value, then from fees retained on earlier refunds, and then from refunds
+// not yet sent to the provider. Any remainder is recorded as Overdrawn.
 func (m *Machine) deductFromPayment(payment uint32, amount int64) {
 	p := m.state.payments.Edit(payment)
 	take := func(from *int64, most int64) {
@@ -346,7 +352,8 @@ func (m *Machine) reopenRefund(payment uint32, amount int64, code string) {
 	if missing == 0 {
 		return
 	}
-	// A fully refunded payment without an order is in state PaymentReturned. Undo that, because money is owed again.
+	// The refund may have put the payment into the final state PaymentReturned. Reset the state, because the buyer is
+	// owed money again.
 	m.setPaymentState(payment, holdfast.PaymentCaptured)
 	m.addFailedRefund(payment, missing, code)
 }

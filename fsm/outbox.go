@@ -8,13 +8,15 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// The outbox has the work that must be done outside the shard. The entry that decides on such work stores the effect,
-// and workers, which read the outbox from the leader, execute it at least once (see docs/payments.md). A payment has at
-// most one outstanding effect, besides earlier refunds that the bank keeps pending. Effects that are due are in a queue
-// by urgency, the others in a timing wheel, so the cost of Apply hardly depends on the number of effects.
+// This file implements the outbox, which stores effects: tasks to be done outside the cluster, such as captures,
+// refunds and emails. An effect is added by the same log entry that causes it. Workers fetch effects from the leader
+// and execute each at least once (see docs/payments.md).
+//
+// A payment has at most one active effect, not counting earlier refunds that are pending at the bank. Due effects are
+// kept in a priority queue and delayed ones in a timing wheel, so a large outbox hardly slows down Apply.
 
-// enqueueEffect adds an effect of a payment to the outbox. If the payment is from before a restore, the effect is
-// dead-lettered at once, because an operator must check it first.
+// enqueueEffect adds a task for a payment, such as a capture or refund, to the outbox. If the cluster was restored from
+// a backup after the payment began, the task is dead-lettered at once, so that an operator checks it first.
 func (m *Machine) enqueueEffect(payment uint32, kind holdfast.EffectKind, urgent bool) uint32 {
 	p := m.state.payments.Edit(payment)
 	invariant.Require(p.Effect == 0, "a payment has two outstanding effects")
@@ -32,8 +34,9 @@ func (m *Machine) enqueueEffect(payment uint32, kind holdfast.EffectKind, urgent
 	return p.Effect
 }
 
-// setCaptureDeadline sets the latest time for a payment's capture: 6/7 of the way from now to the authorisation's
-// expiry. Authorisations last from days to weeks, and the most urgent captures are done first.
+// setCaptureDeadline sets the deadline for capturing a payment, by which the outbox orders its captures.
+// captureBeforeMs is when the card's authorisation expires. To leave a safety margin, the deadline uses only 6/7 of the
+// time until then.
 func (m *Machine) setCaptureDeadline(payment uint32, captureBeforeMs int64) {
 	slot := m.state.payments.At(payment).Effect
 	if captureBeforeMs == 0 || slot == 0 || m.state.effects.At(slot).Kind != holdfast.EffectCapture {
@@ -44,7 +47,7 @@ func (m *Machine) setCaptureDeadline(payment uint32, captureBeforeMs int64) {
 	m.scheduleEffect(slot)
 }
 
-// addEffect assigns the effect's id and schedules it.
+// addEffect gives a task an ID, adds it to the outbox, and schedules it.
 func (m *Machine) addEffect(x effectRecord) uint32 {
 	m.state.lastEffectID++
 	x.ID, x.NotBefore = m.state.lastEffectID, m.state.clock
@@ -57,7 +60,7 @@ func (m *Machine) addEffect(x effectRecord) uint32 {
 	return slot
 }
 
-// dropEffect deletes an effect that is done or replaced. Slot 0 is ignored.
+// dropEffect removes a finished or superseded task from the outbox. It does nothing if slot is 0.
 func (m *Machine) dropEffect(slot uint32) {
 	if slot == 0 {
 		return
@@ -75,7 +78,7 @@ func (m *Machine) dropEffect(slot uint32) {
 	m.state.effects.Remove(slot)
 }
 
-// findEffect returns the slot of an effect; 0 if there is none.
+// findEffect returns the index in state.effects of the outbox task with this ID, or 0 if there is none.
 func (m *Machine) findEffect(id holdfast.EffectID) uint32 {
 	return m.byEffect.Find(m.hashEffect(id), func(slot uint32) bool { return m.state.effects.At(slot).ID == id })
 }
@@ -84,7 +87,8 @@ func (m *Machine) hashEffect(id holdfast.EffectID) uint64 {
 	return container.Hash(m.seed, binary.LittleEndian.AppendUint64(nil, uint64(id)))
 }
 
-// scheduleEffect adds an effect to dueEffects or delayedEffects. A dead-lettered effect is only counted.
+// scheduleEffect adds an outbox task to dueEffects or delayedEffects, depending on when it should run. A dead-lettered
+// task must not run, so it only increments m.deadLettered.
 func (m *Machine) scheduleEffect(slot uint32) {
 	x := m.state.effects.At(slot)
 	switch {
@@ -130,8 +134,9 @@ func (m *Machine) activateDelayedEffects() {
 	}
 }
 
-// effectPriority orders effects: first queries of a payment's state, because a buyer waits; then other urgent effects,
-// captures by their latest time, voids, refunds, receipts and notifications. Ties go to the older effect.
+// effectPriority returns the priority of an outbox task. Queries of a payment's state come first, because a buyer is
+// waiting. They are followed by other urgent tasks, captures (earliest deadline first), voids, refunds, receipts and
+// notifications. Among equals, the older task comes first.
 func effectPriority(x *effectRecord) container.Priority {
 	r := container.Priority{ID: uint64(x.ID)}
 	switch {
@@ -147,7 +152,7 @@ func effectPriority(x *effectRecord) container.Priority {
 	return r
 }
 
-// retryLater schedules the next try, or dead-letters the effect after too many.
+// retryLater schedules a retry of a failed outbox task. After effectTriesMax tries, it dead-letters the task instead.
 func (m *Machine) retryLater(slot uint32, code string) {
 	m.recordTry(slot, code)
 	if m.state.effects.At(slot).Tries >= effectTriesMax {
@@ -161,8 +166,9 @@ func (m *Machine) retryLater(slot uint32, code string) {
 	m.scheduleEffect(slot)
 }
 
-// pollEffect schedules the next poll of a refund or debit that is pending at the provider. The delay equals the time it
-// has been pending, capped at an hour. Polls do not count towards effectTriesMax; they stop after pendingWithinMs.
+// pollEffect schedules the next status check of a refund or direct debit that the provider is still processing. It
+// backs off by waiting as long as the operation has been pending so far, but at most an hour. Polling is limited by
+// time (pendingWithinMs), not by the number of tries.
 func (m *Machine) pollEffect(slot uint32, code string) {
 	x := m.state.effects.Edit(slot)
 	if x.Kind != holdfast.EffectRefund && (x.Kind != holdfast.EffectVoid || m.rulesVersion < 3) {
@@ -185,7 +191,7 @@ func (m *Machine) pollEffect(slot uint32, code string) {
 	m.scheduleEffect(slot)
 }
 
-// recordTry counts a try and stores its error code.
+// recordTry counts one attempt to execute an outbox task, and stores the attempt's error code.
 func (m *Machine) recordTry(slot uint32, code string) {
 	x := m.state.effects.Edit(slot)
 	x.Code = [codeBytesMax]byte{}
@@ -193,7 +199,7 @@ func (m *Machine) recordTry(slot uint32, code string) {
 	x.Tries += min(1, ^x.Tries)
 }
 
-// deadLetter stops automatic retries of an effect until an operator requeues it.
+// deadLetter stops automatic retries of an outbox task until an operator requeues it.
 func (m *Machine) deadLetter(slot uint32) {
 	if m.state.effects.At(slot).State == holdfast.EffectDeadLettered {
 		return
@@ -207,7 +213,7 @@ func (m *Machine) deadLetter(slot uint32) {
 	m.scheduleEffect(slot)
 }
 
-// requeueEffect makes an effect due now, whatever its state is.
+// requeueEffect schedules an outbox task to run now, even if it was dead-lettered, and resets its retry count.
 func (m *Machine) requeueEffect(slot uint32) {
 	m.unscheduleEffect(slot)
 	x := m.state.effects.Edit(slot)

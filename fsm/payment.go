@@ -11,10 +11,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// The table of payments: one record for each payment attempt of an event with Checkout rules, and for each unmatched
-// payment that was reported. docs/payments.md describes the transitions.
+// This file maintains the table of payments. For events that take payments through a provider, it has one record for
+// each attempt to pay. It also records unmatched payments: money reported by the provider that belongs to no order.
+// docs/payments.md describes the state transitions.
 
-// ref returns the provider's reference; empty while it is unknown.
+// ref returns the payment's ID at the provider. It is empty until that ID is known.
 func (p *paymentRecord) ref() []byte { return p.Ref[:p.RefBytes] }
 
 // refundedByProvider returns the amount refunded through the provider, which excludes manual refunds.
@@ -23,7 +24,7 @@ func (p *paymentRecord) refundedByProvider() int64 { return p.Refunded - p.Manua
 // isFree reports whether the total is 0: then the provider is not involved.
 func (p *paymentRecord) isFree() bool { return p.Quote.TotalMinor == 0 }
 
-// isOpen reports whether the attempt can still buy the seats.
+// isOpen reports whether the payment attempt is still in progress, and so can still lead to a sale.
 func (p *paymentRecord) isOpen() bool { return p.State == holdfast.PaymentBegun }
 
 // capturedOrCapturing returns the money that was captured or will be.
@@ -34,11 +35,12 @@ func (p *paymentRecord) capturedOrCapturing() int64 {
 	return p.Captured
 }
 
-// retentionMs is how long an ended payment is remembered, on the wall clock. Providers repeat their messages for a
-// shorter time (Stripe: three days), so a repeated message about a payment is always recognised.
+// retentionMs is how long the record of a finished payment is kept, on the wall clock. It is longer than providers keep
+// retrying webhooks (three days for Stripe), so a repeated webhook always finds its payment.
 const retentionMs = 4 * 86_400_000
 
-// findPaymentByRef returns the slot of the payment with a reference; 0 if there is none.
+// findPaymentByRef looks up a payment by its ID at the provider. It returns the index in state.payments, or 0 if not
+// found.
 func (m *Machine) findPaymentByRef(ref []byte) uint32 {
 	if len(ref) == 0 {
 		return 0
@@ -46,7 +48,8 @@ func (m *Machine) findPaymentByRef(ref []byte) uint32 {
 	return m.byRef.Find(container.Hash(m.seed, ref), func(slot uint32) bool { return bytes.Equal(m.state.payments.At(slot).ref(), ref) })
 }
 
-// findAttempt returns the slot of an attempt's payment; 0 if there is none, for example without Checkout rules.
+// findAttempt returns the index in state.payments of one attempt to pay for a hold, or 0 if not found. Events without a
+// Checkout configuration have no payment records.
 func (m *Machine) findAttempt(hold holdfast.HoldID, attempt holdfast.Attempt) uint32 {
 	return m.byAttempt.Find(m.hashAttempt(hold, attempt), func(slot uint32) bool {
 		p := m.state.payments.At(slot)
@@ -58,8 +61,8 @@ func (m *Machine) hashAttempt(hold holdfast.HoldID, attempt holdfast.Attempt) ui
 	return container.HashID(m.seed+uint64(attempt), hold)
 }
 
-// currentPayment returns the slot of the payment of the hold's current attempt; 0 if there is none. An open hold has no
-// current attempt: its last one was cancelled.
+// currentPayment returns the index in state.payments of the hold's current payment attempt, or 0 if there is none. A
+// hold in state HoldOpen has none, because any earlier attempt was cancelled.
 func (m *Machine) currentPayment(h *holdRecord) uint32 {
 	// The byAttempt test is a shortcut: a shard without payment records can skip the lookup.
 	if h.Attempt == 0 || h.State == holdfast.HoldOpen || m.byAttempt.Len() == 0 {
@@ -87,7 +90,7 @@ func (m *Machine) indexPayment(slot uint32) {
 	}
 }
 
-// dropPayment deletes a payment, which must have no order and no effect.
+// dropPayment deletes a payment record. No order or outbox task may still refer to it.
 func (m *Machine) dropPayment(slot uint32) {
 	p := m.state.payments.At(slot)
 	invariant.Require(p.Order == 0 && p.Effect == 0 && !p.CountsPromo, "a payment with an order or an effect cannot be deleted")
@@ -101,8 +104,8 @@ func (m *Machine) dropPayment(slot uint32) {
 	m.state.payments.Remove(slot)
 }
 
-// attachRef stores the payment's reference. It returns false if the payment already has a different reference, or
-// another payment has this one.
+// attachRef stores ref as the payment's ID at the provider. It returns false if the payment already has a different ID,
+// or if ref belongs to another payment.
 func (m *Machine) attachRef(slot uint32, ref string) bool {
 	p := m.state.payments.At(slot)
 	switch {
@@ -133,7 +136,8 @@ func (m *Machine) setPaymentState(slot uint32, state holdfast.PaymentState) {
 	}
 }
 
-// voidAttempt ends an attempt that did not lead to an order, and enqueues the void at the provider.
+// voidAttempt ends a payment attempt that did not lead to an order. It adds an outbox task to cancel the payment at the
+// provider.
 func (m *Machine) voidAttempt(slot uint32) {
 	p := m.state.payments.At(slot)
 	invariant.Require(p.isOpen(), "an ended payment attempt cannot be voided")
@@ -179,8 +183,8 @@ func (m *Machine) requireBalance(slot uint32) {
 	}
 }
 
-// sweepPayments checks a few payments in each entry, like sweepBuyers, and deletes those that ended longer than
-// retentionMs ago.
+// sweepPayments deletes payments that ended more than retentionMs ago. To spread the work, it examines only a few
+// records per log entry.
 func (m *Machine) sweepPayments(commands int) {
 	payments := &m.state.payments
 	for range min(sweepPerEntry+sweepPerCommand*commands, payments.Slots()) {
@@ -207,7 +211,8 @@ func (m *Machine) isCurrentAttempt(p *paymentRecord) bool {
 	return h.Attempt == p.Attempt && !p.Unmatched && (h.State != holdfast.HoldSold || m.state.orders.At(h.Order).State == holdfast.OrderUnpaid)
 }
 
-// putChunks stores bytes and returns the slot of the first chunk; 0 for no bytes.
+// putChunks stores b as a linked list of fixed-size chunks. It returns the index of the first chunk, or 0 if b is
+// empty.
 func (s *state) putChunks(b []byte) (first uint32) {
 	if len(b) == 0 {
 		return 0
@@ -238,7 +243,7 @@ func (s *state) dropChunks(first uint32) {
 	}
 }
 
-// attemptSeats returns the units of a payment and their price types.
+// attemptSeats returns the seats that a payment attempt was for, and their price types.
 func (s *state) attemptSeats(p *paymentRecord) (units []holdfast.SeatIndex, types []holdfast.PriceTypeIndex) {
 	if p.Seats == 0 {
 		return nil, nil
@@ -258,7 +263,8 @@ func (e *event) encodeSeats(units []holdfast.SeatIndex) (b []byte) {
 	return b
 }
 
-// setRestoreEpoch starts a new epoch after a restore, which suspends holds and payments, or ends this suspension.
+// setRestoreEpoch records that the cluster was restored from a backup, and suspends holds and payments. A second
+// command with Reconciled set resumes them, once the records have been compared with the payment provider's.
 func (m *Machine) setRestoreEpoch(c *command.SetRestoreEpoch) holdfast.Outcome {
 	switch {
 	case c.RestoreEpoch < m.state.restoreEpoch, c.RestoreEpoch > m.state.restoreEpoch && c.Reconciled:
@@ -280,8 +286,8 @@ func (m *Machine) setRestoreEpoch(c *command.SetRestoreEpoch) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// abandonAttempt ends the hold's current attempt, because the hold ends unsold or another attempt begins. If the
-// payment could still buy the seats, the same log entry puts its void into the outbox.
+// abandonAttempt ends the hold's current payment attempt. It is called when the hold ends unsold or a new attempt
+// begins. If the payment is still in progress, it adds an outbox task to cancel it at the provider.
 func (m *Machine) abandonAttempt(h *holdRecord) {
 	slot := m.currentPayment(h)
 	if slot == 0 {
@@ -295,8 +301,8 @@ func (m *Machine) abandonAttempt(h *holdRecord) {
 	}
 }
 
-// sweepEffects deletes dead-lettered receipts and notifications after retentionMs. Effects that move money are never
-// deleted.
+// sweepEffects deletes undeliverable receipts and notifications from the outbox after retentionMs. It never deletes
+// tasks that involve money, such as refunds.
 func (m *Machine) sweepEffects(commands int) {
 	effects := &m.state.effects
 	for range min(sweepPerEntry+sweepPerCommand*commands, effects.Slots()) {
@@ -311,12 +317,12 @@ func (m *Machine) sweepEffects(commands int) {
 	}
 }
 
-// The amounts of an order are in its orderTotals. Most orders need no such record: see defaultTotals. Whether a record
-// exists has no effect on snapshots and results.
+// An order's amounts are stored in an orderTotals record. To save memory, the record is omitted if it would equal
+// defaultTotals. This optimization is not visible in snapshots or command results.
 
-// defaultTotals returns the totals of a simple order: one with no fees, contact address or refunds. Such an order needs
-// no orderTotals record, because everything follows from its hold's amount. Returning units changes that amount, so
-// editTotals must create a record first.
+// defaultTotals returns the totals of an order with no fees, contact address or refunds. Such an order needs no
+// orderTotals record, because its totals follow from the hold's amount. Before changing that amount, for example by
+// releasing seats, call editTotals to store the totals.
 func defaultTotals(amount int64) orderTotals {
 	return orderTotals{Quote: command.Quote{SeatsMinor: amount, TotalMinor: amount}, Remaining: amount}
 }
@@ -357,9 +363,9 @@ func (s *state) amountOf(h *holdRecord, payment uint32) int64 {
 	return h.Amount
 }
 
-// The use of a promotion code is counted in the same command that grants the discount, so that its limit is never
-// exceeded. A payment attempt counts one use. The use becomes free again if the attempt ends without an order; a refund
-// does not free it.
+// The functions below enforce the usage limits of promotion codes. The command that grants a discount also counts the
+// use, so a limit cannot be exceeded. Each payment attempt counts as one use. The count is decremented if the attempt
+// ends without an order, but not if the order is refunded.
 
 func (m *Machine) findPromo(event uint16, code holdfast.PromoCode) uint32 {
 	return m.byPromo.Find(m.hashPromo(event, code), func(slot uint32) bool {
@@ -372,7 +378,7 @@ func (m *Machine) hashPromo(event uint16, code holdfast.PromoCode) uint64 {
 	return container.HashID(m.seed+uint64(event), code)
 }
 
-// promoUses returns the number of uses of a code.
+// promoUses returns how many times a promotion code has been used.
 func (m *Machine) promoUses(event uint16, code holdfast.PromoCode) uint32 {
 	if slot := m.findPromo(event, code); slot != 0 {
 		return m.state.promos.At(slot).Uses
@@ -380,8 +386,8 @@ func (m *Machine) promoUses(event uint16, code holdfast.PromoCode) uint32 {
 	return 0
 }
 
-// canUsePromo reports whether a code may be used once more. mine means that the hold's current attempt already uses the
-// code; the new attempt then takes over that use.
+// canUsePromo reports whether a promotion code is below its usage limit. Set mine if the new payment attempt replaces
+// one with the same code, so that the replaced attempt is not counted.
 func (m *Machine) canUsePromo(e *event, p *command.Promo, mine bool) bool {
 	uses := m.promoUses(e.index, p.Code)
 	if mine {
@@ -390,7 +396,7 @@ func (m *Machine) canUsePromo(e *event, p *command.Promo, mine bool) bool {
 	return p.UsesMax == 0 || uses < p.UsesMax
 }
 
-// addPromoUse counts a use of the payment's code, if it has one.
+// addPromoUse increments the usage count of the payment's promotion code, if it has one.
 func (m *Machine) addPromoUse(payment uint32) {
 	p := m.state.payments.At(payment)
 	if p.CountsPromo || p.Promo == (holdfast.PromoCode{}) {
@@ -409,7 +415,7 @@ func (m *Machine) incrementPromo(event uint16, code holdfast.PromoCode) {
 	m.state.promos.Edit(slot).Uses++
 }
 
-// removePromoUse releases the payment's use of a promotion code, if any.
+// removePromoUse decrements the usage count of the payment's promotion code, if the payment was counted.
 func (m *Machine) removePromoUse(payment uint32) {
 	p := *m.state.payments.At(payment)
 	if !p.CountsPromo {

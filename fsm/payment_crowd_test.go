@@ -42,7 +42,7 @@ func newRandomQueuePayments(t testing.TB, seed uint64) (*shard, *randomQueuePaym
 	return s, &randomQueuePayments{randomPayments: randomPayments{Rand: rand.New(rand.NewPCG(seed, 6))}, entered: 1, people: []int{0}, was: map[string]int{}}
 }
 
-// proof returns the proof of one of the last visitors who joined.
+// proof picks one of the 14 most recent visitors at random, and returns the proof of that visitor's place in the queue.
 func (r *randomQueuePayments) proof() command.Proof {
 	number := max(0, len(r.people)-1-r.IntN(14))
 	return command.Proof{Number: holdfast.QueueNumber(number), Key: queueKey(r.people[number])}
@@ -104,8 +104,8 @@ func (r *randomQueuePayments) command(s *shard) command.Command {
 	c := r.randomPayments.command(s)
 	switch c := c.(type) {
 	case *command.Hold:
-		// Drop the hold ID that randomPayments.command just recorded. The method after records it only if the hold
-		// succeeds.
+		// randomPayments.command has already added this hold to r.holds, but the queue may refuse it. Remove it here;
+		// r.after adds it back if the command succeeds.
 		r.holds = r.holds[:len(r.holds)-1]
 		c.Buyer = r.proof().Key.Buyer()
 		// Try a few times to find a buyer who has a session but no hold, so that the command can succeed.
@@ -120,7 +120,8 @@ func (r *randomQueuePayments) command(s *shard) command.Command {
 			c.Capture = holdfast.CaptureAtOnce
 		}
 	case *command.ReportUnmatchedPayment:
-		// Often turn the report into a late capture: one for a real attempt whose hold has already ended.
+		// Often change the command to report money that arrived too late: a captured payment for a hold that has
+		// already ended.
 		for _, p := range s.m.state.payments.All() {
 			if p.Seats != 0 && p.Order == 0 && p.Captured == 0 && !p.isFree() && s.m.findHold(p.Hold) == 0 && r.IntN(2) == 0 {
 				c.Hold, c.Attempt, c.Amount, c.Captured, c.Payment = p.Hold, p.Attempt, eur(p.Quote.TotalMinor), true, fmt.Sprintf("pi_%x_%d", p.Hold[12:], p.Attempt)
@@ -130,7 +131,8 @@ func (r *randomQueuePayments) command(s *shard) command.Command {
 	return c
 }
 
-// after records the results of an entry: new queue entries and holds, and the state changes of all holds.
+// after is called after each log entry. It records which visitors joined, which holds were created, and how existing
+// holds changed.
 func (r *randomQueuePayments) after(s *shard, cmds []command.Command, results []command.Result) {
 	for i, c := range cmds {
 		switch c.(type) {
@@ -190,9 +192,9 @@ func checkNoOvertaking(s *shard) {
 	}
 }
 
-// TestRandomPaymentsInAQueueKeepTheLedger is TestRandomPaymentsKeepTheLedger for an event with a queue. In addition, no
-// returned seats stay free while a visitor on the waitlist wants them, and no offers are made while payments are
-// suspended.
+// TestRandomPaymentsInAQueueKeepTheLedger runs the checks of TestRandomPaymentsKeepTheLedger on an event with a waiting
+// room. It also checks that no seat stays free while someone on the waitlist wants it, and that no waitlist offers are
+// made while payments are suspended.
 func TestRandomPaymentsInAQueueKeepTheLedger(t *testing.T) {
 	seeds := uint64(16)
 	if testing.Short() {

@@ -14,20 +14,20 @@ import (
 // The test visits every order in which these can act. It runs the real machine and restores it from a snapshot at each
 // step, so every step also covers a change of leader. States that differ only in irrelevant details count as one.
 //
-// The environment is as hostile as allowed. A webhook may report any state that the payment ever had, at any time and
-// any number of times. A worker may execute an effect long after another worker did so and acknowledged it, and may
-// crash between execution and acknowledgement. The call that creates a payment may reach the provider after the attempt
-// became void pending.
+// The simulated environment assumes the worst. A webhook may report any state that the payment ever had, at any time
+// and any number of times. A worker may repeat an outbox task long after another worker completed it, and may crash
+// before reporting the result. The request that creates a payment may reach the provider after the shard has decided to
+// cancel that payment.
 //
-// Steps of workers with current information, and of the clock, happen eventually. Steps that follow from outdated
+// The test assumes that time passes and that workers eventually do their current tasks. Actions based on outdated
 // information may or may not happen.
 //
-// Every state must pass Check, which includes invariant I8 of docs/invariants.md: money equals seats. No payment may be
-// captured without a Sell.
+// Every state must pass Machine.Check, which verifies that the money taken matches the seats sold (I8 in
+// docs/invariants.md). No payment may be captured without a Sell command.
 //
-// In a final state only buyers can change anything. There each payment's net amount must equal the value of its order, no
-// authorisation may be open, no hold may be in payment, and the outbox must be empty. A final state must be reachable
-// from every state without any step of a buyer, so every effect in the outbox can be completed.
+// A state is final if nothing more happens unless a buyer acts. In a final state, each payment's net amount must equal
+// the value of its order, no authorisation may be open, no hold may be in payment, and the outbox must be empty. From
+// every state, workers and the clock alone must be able to reach a final state.
 
 func TestEveryInterleavingKeepsMoneyAndSeatsEqual(t *testing.T) {
 	const manual, atOnce = holdfast.CaptureManual, holdfast.CaptureAtOnce

@@ -25,8 +25,8 @@ func newPaidQueue(t *testing.T) *queue {
 	return q
 }
 
-// begins holds both seats and begins a payment for them. If returns is true, a second visitor joins the waitlist for
-// both seats.
+// begins makes the first visitor hold the two free seats and start paying. If the flag "returns" is set, a second
+// visitor joins the waitlist for two seats.
 func (q *queue) begins(capture holdfast.CaptureMethod, returns bool) command.Result {
 	r := q.must(holdfast.OK, holdBy(queueKey(0), 1, 2))
 	c := begin(r, 1)
@@ -47,8 +47,8 @@ func (q *queue) offered() {
 	}
 }
 
-// TestSeatsOfFailedPaymentsAreOffered: seats that return after a failed payment or a refund are offered to the
-// waitlist, as all returned seats are.
+// TestSeatsOfFailedPaymentsAreOffered: seats that become free after a failed payment or a refund are offered to the
+// waitlist.
 func TestSeatsOfFailedPaymentsAreOffered(t *testing.T) {
 	t.Run("after the grace period", func(t *testing.T) {
 		q := newPaidQueue(t)
@@ -81,8 +81,8 @@ func TestSeatsOfFailedPaymentsAreOffered(t *testing.T) {
 	})
 }
 
-// TestNoOffersWhileSuspended: while payments are suspended, an offer could not be paid for. The seats are offered when
-// payments resume, before another buyer can hold them.
+// TestNoOffersWhileSuspended: after a restore from backup, payments are suspended, so seats must not be offered to the
+// waitlist. They are offered as soon as payments resume, before any other buyer can hold them.
 func TestNoOffersWhileSuspended(t *testing.T) {
 	q := newPaidQueue(t)
 	q.begins(holdfast.CaptureManual, true)

@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// randomPayments makes random payment commands. There are few seats, buyers and payment references, so that the
-// commands interfere in every state. Webhooks and acknowledgements can be correct, late or wrong.
+// randomPayments generates random payment commands. It uses only a few seats, buyers and payment IDs, so that commands
+// often conflict. The simulated reports from the provider and the workers can be correct, late or wrong.
 type randomPayments struct {
 	*rand.Rand
 	holds []holdfast.HoldID
@@ -115,7 +115,7 @@ func (r *randomPayments) markRefunded(s *shard) command.Command {
 	return c
 }
 
-// ack acknowledges or retries a random effect of the outbox.
+// ack picks a random outbox task, and returns a command that reports its result or retries it.
 func (r *randomPayments) ack(s *shard) command.Command {
 	pending := s.m.Effects(1, 1000)
 	if len(pending) == 0 {
@@ -136,7 +136,7 @@ func (r *randomPayments) ack(s *shard) command.Command {
 // machine's ledger, so that each can be checked against the other.
 type bank struct {
 	owed                           map[holdfast.EffectID]EffectView // the effects seen in the machine's outbox, by ID
-	counted                        map[string]bool                  // keys already passed to once
+	counted                        map[string]bool                  // the keys that bank.once has seen
 	captured, refunded, chargeback int64
 }
 
@@ -148,8 +148,8 @@ func (b *bank) once(what string) bool {
 	return !again
 }
 
-// see updates the bank's totals for a successful command. To stay independent, it asks the machine only for an
-// attempt's capture method.
+// see updates the bank's totals after a successful command. The totals must be independent of the machine's ledger, so
+// m is used only to look up a payment's capture method.
 func (b *bank) see(m *Machine, c command.Command) {
 	switch c := c.(type) {
 	case *command.AckEffect:
@@ -215,9 +215,9 @@ func runRandomPayments(t testing.TB, seed uint64, entries int) *shard {
 	return s
 }
 
-// TestRandomPaymentsKeepTheLedger applies random payment commands and checks after every entry: the invariants hold,
-// the ledger equals the independent books of a bank, and a machine that is restored every 50 entries returns the same
-// results and has the same state. Every payment outcome must occur.
+// TestRandomPaymentsKeepTheLedger applies random payment commands. After every log entry, it checks the invariants and
+// compares the ledger with totals computed independently by the type bank. A second machine, restored from a snapshot
+// every 50 entries, must have the same results and state. The run must produce every payment outcome at least once.
 func TestRandomPaymentsKeepTheLedger(t *testing.T) {
 	seeds := uint64(12)
 	if testing.Short() {

@@ -9,7 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// situation is a shard in the initial state of a table row in docs/payments.md or docs/actions.md.
+// situation is a test shard set up to check one row of the state transition tables in docs/payments.md and
+// docs/actions.md.
 type situation struct {
 	*shard
 	hold    command.Result
@@ -46,8 +47,8 @@ func TestPaymentTransitionsMatchTheDocumentation(t *testing.T) {
 	}
 }
 
-// describe returns the state of the payment, the state of its hold or order, and the payment's effect in the outbox, in
-// the words of the table.
+// describe returns the payment's state, the state of its hold or order, and its pending outbox task. It uses the same
+// wording as the table in docs/payments.md, so that they can be compared.
 func (x *situation) describe() (payment, stands, owed string) {
 	payment, stands, owed = "none", "gone", "nothing"
 	if p, ok := x.m.Attempt(x.hold.Hold, x.attempt); ok {
@@ -71,7 +72,8 @@ func (x *situation) describe() (payment, stands, owed string) {
 	return payment, stands, owed
 }
 
-// newSituation creates the initial state of a table row.
+// newSituation creates a shard with one payment and its hold or order. The arguments payment and stands give their
+// respective states, as named in docs/payments.md.
 func newSituation(t *testing.T, payment, stands string) *situation {
 	s := newCheckout(t, func(spec *command.EventSpec) {
 		spec.Rules = command.Rules{HoldTTLMs: 2000, PayWindowMs: 2000, CoolDownMs: 1}
@@ -126,8 +128,8 @@ func newSituation(t *testing.T, payment, stands string) *situation {
 	return x
 }
 
-// applyAction executes the column "what happens" of a table row. A command may be refused; the caller compares the
-// state.
+// applyAction performs an action from the "what happens" column in docs/payments.md. It ignores refusals, because the
+// caller checks the resulting state.
 func (x *situation) applyAction(what string) {
 	ref := "pi_" + string('0'+rune(x.attempt))
 	ack := func(result holdfast.EffectResult, amount int64) {

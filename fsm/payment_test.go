@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// newCheckout creates a sale whose event takes payments through the shard.
+// newCheckout is like newSale, but configures a test payment account for the event.
 func newCheckout(t testing.TB, change ...func(*command.EventSpec)) *shard {
 	return newSale(t, append([]func(*command.EventSpec){func(spec *command.EventSpec) {
 		spec.Checkout = command.Checkout{Mode: holdfast.ModeTest, Account: "acct"}
@@ -73,9 +73,9 @@ type refusal struct {
 	c    command.Command
 }
 
-// TestPaymentRefusalsAreInOrder applies each payment command to a state in which all its refusals apply, then removes
-// the reasons one by one. The refusals must come in the order of holdfast.Outcomes, and every payment refusal must
-// occur.
+// TestPaymentRefusalsAreInOrder checks which refusal a payment command gets when several apply. Each case starts with
+// all reasons for refusal present, and removes them one by one. The refusals must appear in the order of
+// holdfast.Outcomes, and the cases together must cover every payment refusal.
 func TestPaymentRefusalsAreInOrder(t *testing.T) {
 	reached := map[holdfast.Outcome]bool{}
 	ladder := func(name string, s *shard, rungs ...refusal) {
@@ -216,7 +216,8 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 	}
 }
 
-// TestCheckFindsEveryInjectedPaymentFault injects one fault at a time into the payment records.
+// TestCheckFindsEveryInjectedPaymentFault corrupts the payment records in one way at a time, and expects Machine.Check
+// to report each corruption.
 func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 	type marks struct{ begun, capturing, refunding, stray uint32 } // slots in state.payments
 	for name, c := range map[string]struct {
@@ -308,8 +309,8 @@ func TestUnbalancedLedgerStopsTheMachine(t *testing.T) {
 	s.entry(0, &command.Refund{Order: r.Hold.Order(), Reason: holdfast.RefundBuyer})
 }
 
-// TestApplyCostDoesNotDependOnTheBacklog counts the nodes visited in the priority queue instead of measuring time. A
-// command that adds or acknowledges an effect must cost about the same with 100,000 pending effects as with a hundred.
+// TestApplyCostDoesNotDependOnTheBacklog: adding or completing an outbox task must cost about the same with 100,000
+// pending tasks as with 100. Cost is measured as the number of nodes visited in the priority queue, not as time.
 func TestApplyCostDoesNotDependOnTheBacklog(t *testing.T) {
 	cost := func(backlog int) uint64 {
 		s := newCheckout(t)
@@ -351,8 +352,8 @@ func TestApplyCostDoesNotDependOnTheBacklog(t *testing.T) {
 	}
 }
 
-// TestEndedPaymentsAreDeleted: ended payments are deleted after the retention period. Payments of orders and payments
-// with pending effects are kept.
+// TestEndedPaymentsAreDeleted: finished payments are deleted after the retention period, unless they belong to an order
+// or still have a task in the outbox.
 func TestEndedPaymentsAreDeleted(t *testing.T) {
 	s := newCheckout(t)
 	r := s.hold(1, 1)
@@ -376,8 +377,8 @@ func TestEndedPaymentsAreDeleted(t *testing.T) {
 	equal(t, "effects", s.m.Stats().Effects, 2)
 }
 
-// TestRetriesBackOffAndAreDeadLettered: the wait between retries grows. After the last retry the effect is
-// dead-lettered with its error code. RetryEffect starts again from the first retry.
+// TestRetriesBackOffAndAreDeadLettered: a failing outbox task is retried with growing delays, and is finally
+// dead-lettered with its error code. The RetryEffect command resets its retry count.
 func TestRetriesBackOffAndAreDeadLettered(t *testing.T) {
 	s := newCheckout(t)
 	id := s.order(1, "pi_1").Effect
@@ -466,8 +467,8 @@ func TestPaymentAccountCanBeCorrectedBeforeTheFirstPayment(t *testing.T) {
 	set(holdfast.OK, command.Checkout{Mode: holdfast.ModeTest, Account: "acct", FeePerUnitMinor: 1})
 }
 
-// TestPaymentsWithoutCheckoutRulesKeepThemOut: payment rules cannot be added to an event after a payment has begun
-// without them.
+// TestPaymentsWithoutCheckoutRulesKeepThemOut: an event created without a Checkout configuration cannot be given one
+// after a buyer has started paying.
 func TestPaymentsWithoutCheckoutRulesKeepThemOut(t *testing.T) {
 	s := newSale(t)
 	spec := hall()
@@ -503,8 +504,8 @@ func TestOrderIsMailedAgain(t *testing.T) {
 	equalAll(t, "violations", s.m.Check())
 }
 
-// TestRefundsAddUpInAnyOrder refunds an order with three prices, fees and tax seat by seat in random order. Refunds and
-// kept fees must add up to the captured amount, to the minor unit.
+// TestRefundsAddUpInAnyOrder creates an order with three different seat prices, fees and tax. It then refunds the seats
+// one by one, in random order. The refunds and the retained fees must add up exactly to the captured amount.
 func TestRefundsAddUpInAnyOrder(t *testing.T) {
 	for seed := range uint64(50) {
 		r := rand.New(rand.NewPCG(seed, 2))

@@ -12,7 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// The simulated world of payment_explore_test.go: its states, its steps, and the conditions that every state must meet.
+// This file implements the model checker used by payment_explore_test.go: the simulated states, the steps between them,
+// and the checks on each state.
 
 // The states of a payment at the provider.
 const (
@@ -34,13 +35,13 @@ type intent struct {
 	byHand   int64 // amount that the organizer refunded outside the provider
 }
 
-// job is an effect that a worker has fetched from the outbox.
+// job is an outbox task, such as a capture or refund, that a simulated worker has fetched.
 type job struct {
 	id      holdfast.EffectID
 	kind    holdfast.EffectKind
 	attempt holdfast.Attempt
 	amount  int64
-	made    bool  // a refund was made with this effect's idempotency key
+	made    bool  // the provider has already made this refund
 	result  uint8 // what the worker has to report: 0 nothing, 1 done, 2 failed, 3 failed because the money was captured
 }
 
@@ -49,7 +50,7 @@ type scene struct {
 	snapshot []byte
 	intents  [4]intent // indexed by attempt number
 	jobs     []job
-	owes     map[holdfast.EffectID]bool // the jobs whose effects are still in the outbox
+	owes     map[holdfast.EffectID]bool // IDs of the jobs that are still in the machine's outbox
 	rival    bool                       // the second buyer has made a hold
 	returned bool                       // the bank has bounced a completed refund
 	refund   bool                       // the organizer has made a refund
@@ -71,7 +72,8 @@ type play struct {
 	returns  bool // the bank may bounce a completed refund, once
 	states   int  // minimum number of states; fewer means that the exploration has lost coverage
 
-	// Injected faults. plant changes the machine after each step; the others change what the workers do.
+	// The remaining fields inject bugs that the model checker must find. The function plant corrupts the machine after
+	// each step, and the flags make the workers misbehave.
 	plant    func(m *Machine)
 	early    bool // a worker captures before the Sell
 	revives  bool // a payment attempt can still buy the seat while it is being voided
@@ -125,8 +127,8 @@ func (x *explorer) open() {
 
 const seatPrice = 5000
 
-// steps tries every step that is possible in a state. It reports whether a step that must happen eventually (of a
-// worker or the clock) led to another state.
+// steps tries every step that is possible from x.scenes[at]. It returns true if a worker or the clock can still change
+// the state, which means that the state is not final.
 func (x *explorer) steps(at int) (onward bool) {
 	from, fresh := x.scenes[at], (*Machine)(nil)
 	try := func(free bool, name string, step func() bool) {
@@ -174,7 +176,8 @@ func (x *explorer) steps(at int) (onward bool) {
 	return onward
 }
 
-// buyers tries the optional steps: those of buyers, the organizer and the provider.
+// buyers tries each action that buyers, the organizer or the provider could take in the given state. Unlike the
+// workers' actions, these are not guaranteed to happen.
 func (x *explorer) buyers(from scene, try func(free bool, name string, step func() bool)) {
 	for a := range holdfast.Attempt(len(x.attempts)) {
 		a++
@@ -293,7 +296,7 @@ func (x *explorer) hint(a holdfast.Attempt, status uint8) bool {
 	return true
 }
 
-// reportUnmatched sends the ReportUnmatchedPayment of a worker whose Sell was refused.
+// reportUnmatched simulates a worker whose Sell command was refused: it reports that the payment has no matching order.
 func (x *explorer) reportUnmatched(a holdfast.Attempt, status uint8) bool {
 	if !x.s.intents[a].refused || status != authorised && status != captured {
 		return false
@@ -302,7 +305,8 @@ func (x *explorer) reportUnmatched(a holdfast.Attempt, status uint8) bool {
 	return true
 }
 
-// do executes an effect at the provider, even if it is no longer in the outbox.
+// do simulates a worker executing job i at the payment provider. The worker may be late, so the job need not be in the
+// outbox any more.
 func (x *explorer) do(i int) bool {
 	j := &x.s.jobs[i]
 	in := &x.s.intents[j.attempt]
@@ -338,7 +342,7 @@ func (x *explorer) do(i int) bool {
 	return true
 }
 
-// ack reports the result of an executed effect to the machine.
+// ack simulates a worker reporting the result of job i to the machine.
 func (x *explorer) ack(i int) bool {
 	j := &x.s.jobs[i]
 	if j.result == 0 {
@@ -376,7 +380,7 @@ func (x *explorer) clock() bool {
 	return next != 0
 }
 
-// ask applies one command in its own entry.
+// ask applies a log entry containing only c, and returns the outcome.
 func (x *explorer) ask(c command.Command) holdfast.Outcome {
 	x.n++
 	head := c.Head()
@@ -438,7 +442,7 @@ func (x *explorer) adoptJobs() {
 	x.s.owes = map[holdfast.EffectID]bool{}
 	for i := range x.s.jobs {
 		if x.m.findEffect(x.s.jobs[i].id) == 0 {
-			x.s.jobs[i].result = 0 // the effect is gone, so its result is not reported
+			x.s.jobs[i].result = 0 // the task has left the outbox, so there is nothing to report
 		} else {
 			x.s.owes[x.s.jobs[i].id] = true
 		}

@@ -9,9 +9,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/sales"
 )
 
-// This file has the read-only queries about money: quotes, payments, effects, and the ledger of an event.
+// This file has the read-only queries about money: price quotes, payments, outbox tasks, and the ledger of an event.
 
-// EffectView is the current state of an effect.
+// EffectView describes an effect: a task in the outbox, such as a capture, a refund or an email.
 type EffectView struct {
 	ID           holdfast.EffectID
 	Event        holdfast.EventID
@@ -20,18 +20,18 @@ type EffectView struct {
 	Reason       holdfast.NotificationReason // for receipts and notifications only
 	Hold         holdfast.HoldID
 	Order        holdfast.OrderID // zero if the payment has no order
-	Attempt      holdfast.Attempt // part of the provider's idempotency key, with Hold, RestoreEpoch and Event
+	Attempt      holdfast.Attempt // number of the payment attempt; part of the provider's idempotency key
 	RestoreEpoch holdfast.RestoreEpoch
-	Payment      string // the provider's reference; empty while it is unknown
+	Payment      string // the payment's ID at the provider; empty until known
 	Capture      holdfast.CaptureMethod
 	BegunMs      int64          // wall clock at the start of the attempt
 	Refunded     int64          // total of the payment's other refunds, in minor units
-	Amount       holdfast.Money // amount to capture or refund; the payment's total for a sync or void
+	Amount       holdfast.Money // amount to capture or refund; for a status query or void, the payment's total
 	Contact      holdfast.ContactID
 	NotBefore    holdfast.Clock
 	LatestMs     int64 // for captures: the wall-clock deadline
 	Tries        int
-	Urgent       bool // until the effect is done, no other buyer can buy the seats
+	Urgent       bool // true if seats cannot be resold until this task is done
 	Mode         holdfast.PaymentMode
 	Account      string
 	Code         string // error code of the last try
@@ -43,7 +43,7 @@ type PaymentView struct {
 	Event        holdfast.EventID
 	Attempt      holdfast.Attempt
 	RestoreEpoch holdfast.RestoreEpoch
-	Payment      string // the provider's reference; empty while it is unknown
+	Payment      string // the payment's ID at the provider; empty until known
 	State        holdfast.PaymentState
 	Capture      holdfast.CaptureMethod
 	Amount       holdfast.Money // the quoted total or, for an unmatched payment, the reported amount
@@ -51,8 +51,8 @@ type PaymentView struct {
 	BegunMs      int64 // when the attempt began, in Unix milliseconds
 	Unmatched    bool  // the payment belongs to no known attempt
 	Dispute      holdfast.DisputeState
-	Effect       holdfast.EffectID // the outstanding effect; 0: none
-	DeadLettered bool              // the outstanding effect has failed and is no longer retried
+	Effect       holdfast.EffectID // the payment's unfinished outbox task, or 0
+	DeadLettered bool              // that task has failed and is no longer retried
 	Ledger       Ledger
 }
 
@@ -70,7 +70,7 @@ type Ledger struct {
 	ChargedBack int64
 	Overdrawn   int64 // chargebacks in excess of the payment's remaining value
 	Unpaid      int64 // value of orders whose capture failed; not part of the equation
-	Outside     int64 // value of orders that were sold by invoice or without Checkout rules
+	Outside     int64 // value of orders not paid through the provider, such as invoiced ones
 
 	ManuallyRefunded int64 // part of Refunded: money that the organizer returned by other means
 }
@@ -79,14 +79,14 @@ type Ledger struct {
 type QuoteView struct {
 	LineItems []command.LineItem
 	Total     holdfast.Money
-	Mode      holdfast.PaymentMode // 0: the event has no Checkout rules
+	Mode      holdfast.PaymentMode // test or live; 0 if the event uses no payment provider
 	Account   string
 	TooSmall  bool                   // Total is below the smallest amount that the provider can charge
 	Capture   holdfast.CaptureMethod // capture method of the current attempt, or 0
 }
 
-// Quote returns the price of a hold, or of an order that is paid again, with a promotion code (zero: none). The outcome
-// is what BeginPayment would return for this hold and code.
+// Quote returns the amount to pay for a hold, or for an order whose first payment failed. code is an optional promotion
+// code. The outcome is the one that BeginPayment would return for the same hold and code.
 func (m *Machine) Quote(event holdfast.EventID, hold holdfast.HoldID, code holdfast.PromoCode) (QuoteView, holdfast.Outcome) {
 	e := m.event(event)
 	if e == nil {
@@ -118,8 +118,8 @@ func (m *Machine) Quote(event holdfast.EventID, hold holdfast.HoldID, code holdf
 	return view, holdfast.OK
 }
 
-// DueEffects calls visit with up to max effects that are due, the most urgent first, until it returns false. The caller
-// skips effects that are leased to a worker.
+// DueEffects calls visit for up to max outbox tasks that are ready to run, most urgent first. It stops if visit returns
+// false. Tasks that a worker is already executing are included, so the caller must skip them.
 func (m *Machine) DueEffects(max int, visit func(EffectView) bool) {
 	m.dueEffects.All(func(slot uint32) bool {
 		max--
@@ -127,7 +127,7 @@ func (m *Machine) DueEffects(max int, visit func(EffectView) bool) {
 	})
 }
 
-// Effects returns up to max effects ordered by id, starting at from.
+// Effects returns up to max outbox tasks with ID >= from, sorted by ID.
 func (m *Machine) Effects(from holdfast.EffectID, max int) (views []EffectView) {
 	return m.state.effectsFrom(from, max)
 }
@@ -140,7 +140,7 @@ func (m *Machine) Effect(id holdfast.EffectID) (EffectView, bool) {
 	return EffectView{}, false
 }
 
-// Payment returns the payment with a provider's reference.
+// Payment looks up a payment by its ID at the payment provider.
 func (m *Machine) Payment(ref string) (PaymentView, bool) {
 	if slot := m.findPaymentByRef([]byte(ref)); slot != 0 {
 		return m.state.payment(slot), true
@@ -148,7 +148,7 @@ func (m *Machine) Payment(ref string) (PaymentView, bool) {
 	return PaymentView{}, false
 }
 
-// Attempt returns the payment of an attempt.
+// Attempt looks up a payment by its hold and attempt number.
 func (m *Machine) Attempt(hold holdfast.HoldID, attempt holdfast.Attempt) (PaymentView, bool) {
 	if slot := m.findAttempt(hold, attempt); slot != 0 {
 		return m.state.payment(slot), true
@@ -156,19 +156,20 @@ func (m *Machine) Attempt(hold holdfast.HoldID, attempt holdfast.Attempt) (Payme
 	return PaymentView{}, false
 }
 
-// RestoreEpoch returns the epoch, and whether holds and payments are suspended until payments are reconciled.
+// RestoreEpoch returns the value that identifies the cluster's latest restore from a backup. The bool is true while
+// holds and payments are suspended after that restore, waiting for reconciliation with the provider.
 func (m *Machine) RestoreEpoch() (holdfast.RestoreEpoch, bool) {
 	return m.state.restoreEpoch, m.state.awaitingReconciliation
 }
 
-// Ledger returns the money totals of an event. It scans all payments and orders, which delays commands;
-// StateView.Ledger does not.
+// Ledger returns the money totals of an event. It scans all payments and orders, and no command can run meanwhile. Use
+// StateView.Ledger to avoid blocking the shard.
 func (m *Machine) Ledger(event holdfast.EventID) Ledger { return m.state.eventLedger(event) }
 
 // Ledger returns the money totals of an event.
 func (c *StateView) Ledger(event holdfast.EventID) Ledger { return c.state.eventLedger(event) }
 
-// Effects returns up to max effects ordered by id, starting at from.
+// Effects returns up to max outbox tasks with ID >= from, sorted by ID.
 func (c *StateView) Effects(from holdfast.EffectID, max int) []EffectView {
 	return c.state.effectsFrom(from, max)
 }
@@ -176,7 +177,8 @@ func (c *StateView) Effects(from holdfast.EffectID, max int) []EffectView {
 // Payments returns the payments of an event, for reconciliation.
 func (c *StateView) Payments(event holdfast.EventID) iter.Seq[PaymentView] {
 	return func(yield func(PaymentView) bool) {
-		// failed maps a payment's slot to a dead-lettered refund other than the payment's current effect.
+		// A payment record points only to its current outbox task. Collect earlier refunds that have failed, keyed by
+		// the payment's slot, so that they can be reported too.
 		failed := map[uint32]holdfast.EffectID{}
 		for slot, x := range c.state.effects.All() {
 			if x.Payment != 0 && x.State == holdfast.EffectDeadLettered && c.state.payments.At(x.Payment).Effect != slot {
@@ -230,8 +232,8 @@ func (s *state) effect(slot uint32) EffectView {
 		p := s.payments.At(x.Payment)
 		v.Hold, v.Attempt, v.RestoreEpoch, v.Payment, v.Capture = p.Hold, p.Attempt, p.RestoreEpoch, string(p.ref()), p.Capture
 		v.BegunMs, v.Refunded = p.BegunMs, p.refundedByProvider()+p.EarlierRefunds
-		// v.Refunded must total all refunds except x. If x is not the payment's current effect, it was counted in
-		// EarlierRefunds: subtract it, and add the current effect instead.
+		// v.Refunded must be the sum of all refunds except x. If x is not the payment's current outbox task (p.Effect),
+		// then p.EarlierRefunds includes x but not the current task. Correct for both.
 		if p.Effect != slot {
 			v.Refunded -= x.Amount
 			if p.Effect != 0 {
@@ -306,7 +308,8 @@ func (s *state) countProblems(e *event, n *sales.Problems) {
 		}
 	}
 	for slot, x := range s.effects.All() {
-		// A refund that is pending at the bank is not stuck: its tries count status polls, not failures.
+		// Many tries normally mean that a task is stuck. A refund pending at the bank is an exception, because its
+		// Tries field counts status checks rather than failures.
 		atBank := x.isPendingAtBank()
 		switch stuck := x.State == holdfast.EffectDeadLettered || x.Tries >= triesStuck && !atBank; {
 		case x.Event != e.index || !stuck:
@@ -322,10 +325,11 @@ func (s *state) countProblems(e *event, n *sales.Problems) {
 	}
 }
 
-// Persons returns a lookup function for the encrypted personal data of a hold or order. The function returns nil if
-// there is none, or if the same id was looked up before. A view has no indexes, so it scans forward, calling step for
-// each record, and remembers the records that it skips. There are few of those, because records are roughly in order of
-// sale.
+// Persons returns a function that looks up the encrypted personal data of a hold or order. Each ID can be looked up
+// only once; the result is nil for a repeated or unknown ID.
+//
+// A StateView has no indexes, so each lookup continues a single scan of the table, and calls step for every record.
+// Skipped records are remembered for later lookups. Few are skipped if orders are looked up in the order of sale.
 func (c *StateView) Persons(step func()) func(holdfast.HoldID) []byte {
 	passed, last := map[holdfast.HoldID]uint32{}, uint32(0)
 	return func(hold holdfast.HoldID) []byte {
@@ -368,7 +372,7 @@ func (s *state) failedRefundsOf(payment uint32) (views []FailedRefundView) {
 	if p.Effect != 0 {
 		add(s.effects.At(p.Effect))
 	}
-	// If the current effect does not account for the whole failed amount, search the outbox for earlier failed refunds.
+	// If the payment's current outbox task does not cover the whole failed amount, look for earlier failed refunds.
 	for slot, x := range s.effects.All() {
 		if left == 0 {
 			break
@@ -401,7 +405,8 @@ func (s *state) manualRefundsOf(payment uint32) (views []ManualRefundView) {
 	return views
 }
 
-// Progress counts the work that is left for an event's orders. It visits all orders and effects of the shard.
+// Progress counts the unfinished work for an event's orders, such as refunds after a cancellation. It scans all orders
+// and outbox tasks of the shard.
 func (c *StateView) Progress(id holdfast.EventID) (p holdfast.Progress) {
 	s := &c.state
 	for slot, o := range s.orders.All() {

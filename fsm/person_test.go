@@ -7,8 +7,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// holdWithTwoAttempts returns an expired hold with personal data and two payment attempts: one with a method that
-// captures at once, whose void is still pending, and one by card.
+// holdWithTwoAttempts creates an expired hold that has personal data and two payment attempts. One attempt used a
+// method that takes the money immediately, and its cancellation is still in the outbox, with the ID void. The other
+// used a card.
 func holdWithTwoAttempts(t *testing.T) (s *shard, r command.Result, void holdfast.EffectID) {
 	s = newCheckout(t, func(spec *command.EventSpec) {
 		spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs, spec.Checkout.AtOnceMs = 5_000, 5_000, 5_000
@@ -88,7 +89,7 @@ func TestBuyerOfALatePaymentGetsAReceipt(t *testing.T) {
 func TestUnneededPersonalDataIsDeleted(t *testing.T) {
 	s := newCheckout(t, func(spec *command.EventSpec) { spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs = 5_000, 5_000 })
 	r := s.hold(1, 1)
-	// Pay by card. Unlike a method that captures at once, it cannot buy the seats after the hold has expired.
+	// Pay by card. A card is charged only after the sale, so no money can arrive after the hold has expired.
 	s.must(holdfast.OK, begin(r, 1))
 	s.must(holdfast.OK, &command.PutPerson{Hold: r.Hold, Blob: []byte("ann")})
 	s.wait(5_000 + 15_000)

@@ -11,9 +11,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/seating"
 )
 
-// The phases of a sale (command.Phase) and the release of allocations follow the wall clock. A phase begins when the one
-// before has ended; its waiting room opens first, then the phase itself. Until then the sale is a draft again, so that
-// nothing can be held. Each phase with a waiting room has a queue of its own.
+// This file implements sale phases, such as a members' presale, and the scheduled release of reserved seats. Both
+// follow the wall clock. When a phase ends, the sale returns to the draft state, so no seats can be held until the next
+// phase opens. If that phase has a waiting room, it gets a new queue, which opens before the phase does.
 
 // applyPhase updates the event's phase and allocations to match the wall clock.
 func (m *Machine) applyPhase(e *event) {
@@ -38,8 +38,9 @@ func (m *Machine) applyPhase(e *event) {
 	}
 }
 
-// endPhaseQueue deletes the queue of a phase that has ended, with its entries, sessions and waitlist, so that the next
-// phase can have another one. Holds stay until their deadline, and waitlist entries with an address keep their rank.
+// endPhaseQueue deletes the queue and sessions of a phase that has ended, so that the next phase can start a new queue.
+// Holds stay until their deadline. Visitors on the waitlist keep their place if they left an email address, and are
+// removed otherwise.
 func (m *Machine) endPhaseQueue(e *event) {
 	m.dropWaitlistEntries(e, false)
 	// Positions in the old queue are meaningless in the next one, so keep the waitlist's order in Arrival instead.
@@ -62,19 +63,19 @@ func (m *Machine) endPhaseQueue(e *event) {
 	e.activity.EndQueue()
 }
 
-// An event is cancelled or postponed by a change of its description. The shard then goes through the orders by itself,
-// a few in each log entry, so the work does not depend on the process that requested it: see decision 43.
+// An organizer cancels or postpones an event by changing its spec. The shard then runs an announcement: it notifies or
+// refunds all orders, a few per log entry. This continues even if the organizer's client exits (see decision 43).
 
 const (
 	announceOrdersMax = 256    // orders changed per log entry
 	announceVisitsMax = 16_384 // orders scanned per log entry, including those of other events
-	// announceBacklogMax pauses an announcement while the event has this many due effects. The refunds and mails of the
-	// shard's other events then wait for seconds, not hours.
+	// An announcement pauses while its event has announceBacklogMax tasks due in the outbox. Without this limit,
+	// refunds and emails of other events could wait behind them for hours.
 	announceBacklogMax = 1024
 )
 
-// announce checks whether the new description cancels or postpones the event. If so, it starts an announcement: a
-// gradual pass over all orders that notifies their buyers and, for a cancellation, refunds them.
+// announce checks whether the event's new spec cancels or postpones it. If so, it starts an announcement: a gradual
+// pass over all orders that notifies their buyers and, for a cancellation, refunds them.
 func (m *Machine) announce(e *event, old *command.EventSpec) {
 	switch {
 	case old.Stage == command.StageCancelled:
@@ -96,20 +97,21 @@ func (m *Machine) announce(e *event, old *command.EventSpec) {
 	}
 }
 
-// isCancelledOrPostponed reports whether the event was cancelled or postponed. Snapshots store an announcement only for
-// such events.
+// isCancelledOrPostponed reports whether the event was cancelled or postponed. Snapshots include the field
+// e.announcement only if this is true.
 func (e *event) isCancelledOrPostponed() bool {
 	return e.spec.Stage == command.StageCancelled || e.spec.Postponed.FromMs != 0
 }
 
-// canAnnounce reports whether the next log entry would continue the event's announcement. An event without Checkout
-// rules may have no worker, so its backlog of effects never pauses the announcement.
+// canAnnounce reports whether more buyers can be notified of the event's cancellation or postponement now. This work
+// pauses while the event has too many due tasks in the outbox. Events without a payment provider never pause, because
+// there may be no worker to drain their tasks.
 func (e *event) canAnnounce() bool {
 	return e.announcement.running() && (e.dueEffects < announceBacklogMax || !e.checkout.Enabled())
 }
 
-// continueAnnouncements processes the next orders: it notifies their buyers and, if the event is cancelled, refunds
-// them.
+// continueAnnouncements processes the next batch of orders of cancelled or postponed events. It notifies the buyers
+// and, if the event is cancelled, refunds them.
 func (m *Machine) continueAnnouncements() {
 	if !m.announcing {
 		return
@@ -147,8 +149,8 @@ func (m *Machine) announceTo(e *event, order uint32) bool {
 	return true
 }
 
-// returnOrder refunds an order whose buyer cannot come on the new date. Orders paid outside the provider, such as by
-// invoice, must be refunded by the organizer.
+// returnOrder refunds an order for a postponed event, at the request of a buyer who cannot attend on the new date.
+// Orders not paid through the provider, such as invoiced ones, must be refunded by the organizer instead.
 func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
 	e, slot, outcome := m.findOrder(c.Event, c.Order)
 	if outcome != holdfast.OK {
@@ -171,10 +173,10 @@ func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
 	return m.refund(&refund)
 }
 
-// Access codes: see package accesscode. The Hold command that names a code counts its use. When the hold ends, the code
-// can be used again; an order keeps the use, even after a refund.
+// The functions below handle access codes (see package accesscode). Each hold made with a code counts towards the
+// code's usage limit. It stops counting if it ends unsold. An order counts permanently, even after a refund.
 
-// putCodes creates, changes or revokes codes: all of them or none.
+// putCodes creates, changes or revokes a batch of access codes atomically.
 func (m *Machine) putCodes(c *command.PutCodes) holdfast.Outcome {
 	e := m.event(c.Event)
 	switch {
@@ -208,8 +210,8 @@ func codeOutcome(c *accesscode.Code, phase int) holdfast.Outcome {
 // checkAccess decides whether a buyer may hold seats in the current phase. code is the buyer's access code, or zero.
 // Staff requests for a specific allocation need no code.
 //
-// current is the slot of the code that the hold already uses, and slot is that of the code it will use. Both are 0 if
-// there is no such code.
+// current identifies the code that the hold already uses, and the result slot identifies the code that it will use.
+// Each is an index into state.codes, or 0 for no code.
 func (m *Machine) checkAccess(e *event, allocation holdfast.AllocationIndex, code holdfast.AccessCode, current uint32) (slot uint32, o holdfast.Outcome) {
 	limited := e.audience != command.ForEveryone && (allocation == holdfast.Public || e.isAccessible(allocation))
 	switch {
@@ -234,8 +236,9 @@ func (m *Machine) checkAccess(e *event, allocation holdfast.AllocationIndex, cod
 	return slot, o
 }
 
-// allocationFor returns the allocation in which a buyer's seats are sold now. codeSlot is the buyer's code, which
-// can unlock an allocation; 0: none.
+// allocationFor returns the allocation (group of seats) from which to pick a buyer's seats. It can differ from the
+// requested one, for example if the buyer's access code unlocks reserved seats. codeSlot is that code's index in
+// state.codes, or 0 for no code.
 func (m *Machine) allocationFor(e *event, allocation holdfast.AllocationIndex, codeSlot uint32) holdfast.AllocationIndex {
 	if codeSlot != 0 && !e.isAccessible(allocation) {
 		if unlocked := m.state.codes.At(codeSlot).Allocation; unlocked != holdfast.Public {
@@ -288,7 +291,8 @@ func (e *event) needsCode(t holdfast.PriceTypeIndex) bool {
 	return t != 0 && e.spec.Prices.Types[t].NeedsCode
 }
 
-// codePrice returns the price type of the code in a slot; 0 if it has none, or if the slot is 0.
+// codePrice returns the price type that an access code unlocks, such as a members' price. It returns 0 if the code
+// unlocks none, or if there is no code (codeSlot is 0).
 func (m *Machine) codePrice(codeSlot uint32) holdfast.PriceTypeIndex {
 	if codeSlot == 0 {
 		return 0
@@ -296,9 +300,11 @@ func (m *Machine) codePrice(codeSlot uint32) holdfast.PriceTypeIndex {
 	return m.state.codes.At(codeSlot).PriceType
 }
 
-// applyCodePrice applies the price type of a hold's access code to picked seats that have the default type, up to the
-// per-order limit. before is the hold's previous code. If the code is unchanged, only new seats are affected. Otherwise
-// seats lose the price type that the previous code unlocked.
+// applyCodePrice gives the picked seats the price type that the hold's access code unlocks, such as a members' price.
+// It changes only seats with the default type, up to the type's per-order limit.
+//
+// codeSlot and before identify the hold's new and previous code. If they are equal, only newly added seats change.
+// Otherwise the price type unlocked by the previous code is removed first.
 func (m *Machine) applyCodePrice(e *event, codeSlot, before uint32) {
 	if codeSlot == 0 || e.priceTypes == 1 {
 		return
@@ -320,7 +326,7 @@ func (m *Machine) applyCodePrice(e *event, codeSlot, before uint32) {
 	}
 }
 
-// codeOf returns the slot of the code that a hold uses; 0 if there is none.
+// codeOf returns the index in state.codes of the hold's access code, or 0 if it has none.
 func (m *Machine) codeOf(hold uint32) uint32 {
 	if hold == 0 || !m.state.holds.At(hold).UsesCode {
 		return 0
@@ -335,7 +341,7 @@ func (m *Machine) useCode(codeSlot, hold uint32) {
 	m.state.codes.Use(codeSlot, h.ID)
 }
 
-// CodeView is an access code with its uses.
+// CodeView describes an access code, including how often it has been used.
 type CodeView struct {
 	accesscode.Code
 	// Outcome says whether the code could be used now: OK, CodeInvalid or CodeUsedUp.
@@ -384,7 +390,7 @@ func (m *Machine) setSaleState(e *event, to holdfast.SaleState) {
 	}
 	e.sale = to
 	if to == holdfast.SaleClosed {
-		// A closed sale makes no more offers, so delete the whole waitlist, including its email addresses.
+		// A closed sale makes no more offers, so delete the waitlist entries that have an email address.
 		m.dropWaitlistEntries(e, true)
 	}
 	if e.queue != nil && to == holdfast.SaleClosed {
@@ -400,13 +406,13 @@ func (e *event) publish() {
 	if e.spec.Stage != command.StageDraft {
 		return
 	}
-	spec := *e.spec // copy, because views share the old spec
+	spec := *e.spec // modify a copy, because a StateView may still be reading the old spec
 	spec.Stage = command.StagePublished
 	e.spec = &spec
 	e.version++
 }
 
-// setRules computes the fields that depend on the description and the phase.
+// setRules recomputes the event's cached rules from its spec and its current sale phase.
 func (e *event) setRules() {
 	var rules command.Rules
 	rules, e.queueSpec = e.spec.RulesIn(e.phase)

@@ -12,10 +12,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// When several refusals apply, a command gets the first of them in the order of holdfast.Outcomes. Each ladder starts
-// with a command for which every refusal applies, and removes the reasons one by one until the command succeeds. Every
-// refusal is thus seen while those after it also apply, and the outcomes must come in order. Together the ladders reach
-// every outcome.
+// When a command could be refused for several reasons, it must get the one listed first in holdfast.Outcomes. Each test
+// case starts with a command to which all reasons apply, and removes them one by one until the command succeeds.
+// Together, the cases must cover every outcome.
 //
 // transcript_test.go explains the syntax of the commands.
 
@@ -25,8 +24,8 @@ type precedenceStep struct {
 	setup string // commands that run first and must succeed; may contain "wait 1s"
 }
 
-// baseEvent is a transcript command that creates an event with two priced rows, a free row, and general admission. Each
-// test case appends its own rules.
+// baseEvent is a test script command that creates an event with two paid rows, one row that costs nothing, and general
+// admission. Each test case appends its own rules.
 const baseEvent = `put 0
   tier std 1000
   tier free 0
@@ -41,7 +40,8 @@ const baseEvent = `put 0
   allocation sponsor B3-3
   rules `
 
-// changed replaces the rules of the event that baseEvent created. version is the event's expected version.
+// changed returns a test script command that replaces the rules of the event created by baseEvent. version must be the
+// event's current version.
 func changed(version, rules string) string {
 	return strings.Replace(baseEvent, "put 0", "put "+version, 1) + rules
 }
@@ -62,16 +62,17 @@ var precedenceCases = map[string][]precedenceStep{
 		{holdfast.EventPaused, "hold ann A9", "open\npause"},
 		{holdfast.EventClosed, "evt_3 hold ann A9", strings.Replace(baseEvent, "put", "evt_3 put", 1) + "\nevt_3 close"},
 		{holdfast.SelectionInvalid, "hold ann A9 and best 9", "open"},
-		// The setup gives ann two holds and lets one expire. Three refusals then apply to her at once: she has a hold,
-		// is cooling down, and is at her seat limit.
+		// The setup gives ann two holds and lets one expire. She can then be refused for three reasons at once: she
+		// already has a hold, she must wait after the expiry (the cool-down), and she is at her seat limit.
 		{holdfast.HoldTooLarge, "hold ann best 9", "hold ann A1\nwait 1s\nkept = hold ann A2\nextend ann kept\nwait 1s\n" +
 			changed("1", "cool-down=1h per-buyer=1 per-hold=8 no-orphans")},
 		{holdfast.BuyerHasHold, "hold ann B3", ""},
 		{holdfast.BuyerCoolingDown, "hold ann B3", "sell kept invoiced 1000eur"},
-		// From here on the buyer is ben, who is not cooling down but is at the limit.
+		// Switch to ben, who has reached the seat limit but, unlike ann, has no cool-down from an expired hold.
 		{holdfast.BuyerOverLimit, "hold ben B3 A2", "filled = hold ben A1\nsell filled invoiced 1000eur"},
-		// A1 and A2 are sold, A3 is in payment, A4 is held, A5 is free, A6 is blocked. Taking A7 would orphan A8. On
-		// the floor one unit is free, one is held and one is sold. The ring is sold out.
+		// After this setup, A1 and A2 are sold, A3 is in payment, A4 is held, A5 is free and A6 is blocked. Taking A7
+		// would leave A8 isolated. Section "floor" has one free, one held and one sold place. Section "ring" is sold
+		// out.
 		{holdfast.SeatRestricted, "hold cid A6 A4 A3 A2 and general 1 ring", changed("2", "no-orphans") + "\npaying = hold dan A3\npay dan paying #1 1000eur\nhold eva A4\nblock A6\n" +
 			"hold fay floor.1\nf = hold gus floor.2\nsell f invoiced 1000eur\nr = hold hal ring.1\nsell r invoiced 1000eur"},
 		{holdfast.SeatRestricted, "hold cid B3 A4 A3 A2 and general 1 ring", ""},
@@ -383,8 +384,8 @@ func (s *transcript) mustApply(lines string) {
 	}
 }
 
-// fillQueue fills the queue with join batches and the waitlist with visitors, adds one more to each, and counts the
-// outcomes.
+// fillQueue fills the queue and the waitlist to their limits, and then tries to exceed each limit. It returns how often
+// each outcome occurred.
 func fillQueue(t *testing.T) reached {
 	m, refused, serial := fsm.New(fsm.Config{}), reached{}, uint64(0)
 	do := func(cmds ...command.Command) {
@@ -445,7 +446,7 @@ func fillQueue(t *testing.T) reached {
 	return refused
 }
 
-// fillShard creates the maximum number of events, and counts the refusals of one more.
+// fillShard creates the maximum number of events, and then tries to create one more. It returns the number of refusals.
 func fillShard(t *testing.T) (refused int) {
 	m := fsm.New(fsm.Config{})
 	spec := command.EventSpec{Name: "small", Currency: "eur", Tiers: []command.Tier{{Name: "std"}}, Sections: []command.Section{{Name: "floor", Capacity: 1}}}
@@ -491,7 +492,8 @@ func fillShard(t *testing.T) (refused int) {
 	return refused
 }
 
-// fillCodes creates the maximum number of access codes of an event, and counts the refusals of one more.
+// fillCodes creates the maximum number of access codes for an event, and then tries to create one more. It returns the
+// number of refusals.
 func fillCodes(t *testing.T) (refused int) {
 	m, spec := fsm.New(fsm.Config{}), command.EventSpec{Name: "small", Currency: "eur", Tiers: []command.Tier{{Name: "std"}}, Sections: []command.Section{{Name: "floor", Capacity: 1}}}
 	apply := func(n int, c command.Command) (r command.Result) {

@@ -25,8 +25,8 @@ func (s *shard) setChildren(h command.Result, seats ...holdfast.SeatIndex) comma
 	return s.must(holdfast.OK, c)
 }
 
-// TestFeesOfOrdersWithFreeSeats: an adult and a free child cost as much as the adult alone. Under the old rules, both
-// seats incur a fee.
+// TestFeesOfOrdersWithFreeSeats: a free child ticket incurs no per-seat fee, so adding one does not change the total.
+// Log entries with an older rules version still charge the fee for both seats.
 func TestFeesOfOrdersWithFreeSeats(t *testing.T) {
 	s := newFamilySale(t, command.Checkout{FeePerUnitMinor: 100, FeePerOrderMinor: 50})
 	h := s.hold(1, 10, 11) // two seats in the silver tier, where children are free
@@ -44,7 +44,7 @@ func TestFeesOfOrdersWithFreeSeats(t *testing.T) {
 	old.must(holdfast.OK, begin(h, 1))
 }
 
-// TestRefundsFollowThePriceTypes: each seat's share of a refund is what it cost.
+// TestRefundsFollowThePriceTypes: refunding a child's or an adult's seat returns the price paid for that seat.
 func TestRefundsFollowThePriceTypes(t *testing.T) {
 	s := newFamilySale(t, command.Checkout{})
 	h := s.hold(1, 0, 1)
@@ -78,8 +78,8 @@ func TestLatePaymentsKeepThePriceTypes(t *testing.T) {
 	equalAll(t, "prices", order.Prices, command.SeatPrice{AmountMinor: 5000}, command.SeatPrice{Type: 1, AmountMinor: 2000})
 }
 
-// TestMoneyOfExtras: an extra has no fee per seat, a late payment gets an equivalent unit, and a refund puts the extra
-// back on sale.
+// TestMoneyOfExtras checks payments for extras, here a parking space. Parking incurs no per-seat fee. A payment that
+// arrives after its hold expired gets another space if necessary. A refund puts the space back on sale.
 func TestMoneyOfExtras(t *testing.T) {
 	var parking command.SeatSelection
 	s := newCheckout(t, func(spec *command.EventSpec) {

@@ -17,8 +17,8 @@ import (
 // are small so that buyers compete for the same seats, timeouts are short so that holds expire, and most commands refer
 // to existing objects.
 
-// uniform draws 0 to n-1 with equal probability. rapid's own generators prefer small numbers, so most commands would be
-// of the first kind in each list.
+// uniform returns a generator of uniformly distributed numbers from 0 to n-1. The generators of package rapid favour
+// small numbers, so choosing from a list with them would mostly give its first elements.
 func uniform(n int) *rapid.Generator[int] {
 	return rapid.Custom(func(t *rapid.T) (number int) {
 		for range bits.Len(uint(n)) + 6 {
@@ -31,18 +31,18 @@ func uniform(n int) *rapid.Generator[int] {
 	})
 }
 
-// often is true with probability n/m.
+// often returns true with probability n/m.
 func often(t *rapid.T, what string, n, m int) bool { return uniform(m).Draw(t, what) >= m-n }
 
-// one draws an element of a list with equal probability.
+// one returns a random element of list.
 func one[T any](t *rapid.T, what string, list ...T) T { return list[uniform(len(list)).Draw(t, what)] }
 
-// between draws a number from least to most, inclusive, with equal probability.
+// between returns a uniformly random number in the range [least, most].
 func between[T ~int | ~uint8 | ~uint16 | ~uint32](t *rapid.T, what string, least, most T) T {
 	return least + T(uniform(int(most-least)+1).Draw(t, what))
 }
 
-// word draws one of the words. A repeated word is more likely.
+// word returns a random word from a space-separated list. Repeat a word in the list to make it more likely.
 func word(t *rapid.T, what, words string) string { return one(t, what, strings.Fields(words)...) }
 
 func drawSpec(t *rapid.T) command.EventSpec {
@@ -115,7 +115,7 @@ func fitPhases(s *command.EventSpec, phases []command.Phase) {
 	}
 }
 
-// drawCode draws one of a few access codes, or none.
+// drawCode randomly returns one of three access codes, or the zero value for no code.
 func drawCode(t *rapid.T) holdfast.AccessCode {
 	return holdfast.AccessCode{byte(one(t, "code", 0, 0, 1, 2, 3))}
 }
@@ -227,7 +227,7 @@ func drawAllocations(t *rapid.T, s *command.EventSpec) (allocations []command.Al
 		allocations = append(allocations, a)
 	}
 	s.Allocations = allocations
-	// Random spans may overlap, which is invalid. Remove spans from the end until the description is valid.
+	// The random seat ranges may overlap, which is invalid. Remove ranges from the end until the spec is valid.
 	for s.Validate() != nil {
 		last := &allocations[len(allocations)-1]
 		if len(last.Spans) == 0 {
@@ -236,13 +236,13 @@ func drawAllocations(t *rapid.T, s *command.EventSpec) (allocations []command.Al
 			continue
 		}
 		if last.Spans = last.Spans[:len(last.Spans)-1]; len(last.Spans) == 0 {
-			last.Spans = nil // use nil, so that the description stays equal after encoding and decoding
+			last.Spans = nil // an empty slice is decoded as nil, and the test compares with the decoded spec
 		}
 	}
 	return allocations
 }
 
-// command draws one command: usually a new one, sometimes a repetition or one with an invalid ID.
+// command generates a random command. It is usually new, but is sometimes a retry or has an invalid ID.
 func (d *driver) command(t *rapid.T) command.Command {
 	if len(d.past) > 0 && often(t, "repeat", 1, 8) {
 		return d.past[len(d.past)-1-uniform(min(len(d.past), 60)).Draw(t, "back")]
@@ -469,14 +469,14 @@ func (d *driver) put(t *rapid.T, h command.Header) *command.PutEvent {
 	case "not":
 		d.makeInvalid(t, s, section)
 	}
-	// The random change may have made the event too large. If so, send the unchanged description instead.
+	// The random change may have made the event too large. If so, send the unchanged spec instead.
 	if s.Validate() != nil {
 		return &command.PutEvent{Header: h, Expect: e.version, Spec: copied(&e.spec)}
 	}
 	return c
 }
 
-// makeInvalid makes a change that must be refused.
+// makeInvalid changes the spec in a way that is not allowed for an existing event, such as renaming it.
 func (d *driver) makeInvalid(t *rapid.T, s *command.EventSpec, section *command.Section) {
 	switch word(t, "not", "name currency tier sections section price-tier fewer seats label first row-tier") {
 	case "name":

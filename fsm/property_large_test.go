@@ -11,9 +11,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// TestLargeEventAgainstTheModel covers sizes that the small events do not reach: more rows than the seat search checks
-// in one step, rows longer than any hold, and more general admission units than fit in one block of the index. The
-// event is filled and emptied again, so that the index of free seats is updated in both directions.
+// TestLargeEventAgainstTheModel compares the machine with the reference model on a large venue. The seat search works
+// on blocks of rows and of general-admission places, and the small venues of the other tests fit into one block. This
+// venue needs several, and its rows are longer than any hold. The test both takes and frees seats, to cover both kinds
+// of update to the free-seat index.
 func TestLargeEventAgainstTheModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := &driver{cfg: fsm.Config{}, model: newModel(fsm.Config{}), answering: fsm.New(fsm.Config{}), silent: fsm.New(fsm.Config{}), singly: fsm.New(fsm.Config{}),
@@ -82,7 +83,8 @@ func (d *driver) largeCommand(t *rapid.T, e *modelEvent) command.Command {
 	}
 }
 
-// largeBlock blocks or unblocks many units: all of them, or all but every n-th, from a random start.
+// largeBlock generates a command that blocks or unblocks a long range of seats, starting at a random seat. It may skip
+// every n-th seat to leave gaps.
 func (d *driver) largeBlock(t *rapid.T, h command.Header, e *modelEvent) command.Command {
 	c := &command.Block{Header: h, Unblock: often(t, "unblock", 1, 3)}
 	every, first := one(t, "every", 1, 2, 3, 7, 50), uniform(len(e.units)).Draw(t, "first")

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// Generators for the queue: twelve people, timeouts so short that turns, sessions and offers end, and mostly valid
-// proofs.
+// This file generates random waiting room commands for twelve visitors. Timeouts are short, so that turns, sessions and
+// waitlist offers expire during a run. Most commands carry a valid proof of the visitor's queue entry.
 
 var peopleNames = []string{"p0", "p1", "p2", "p3", "p4", "p5", "p6", "p7", "p8", "p9", "p10", "p11"}
 
@@ -42,8 +42,8 @@ func drawQueueRules(t *rapid.T) (l command.QueueRules) {
 	return l
 }
 
-// fast usually opens the event's queue and holds its lottery right away, so that most runs get to test the commands
-// that need a drawn queue.
+// fast opens the event's queue and makes the draw right away, in three runs out of four. Many queue commands are
+// refused before the draw, and would otherwise rarely be tested.
 func (d *driver) fast(t *rapid.T, id holdfast.EventID) {
 	if !d.model.events[id].spec.Queue.Enabled || often(t, "slow", 1, 4) {
 		return

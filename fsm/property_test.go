@@ -23,7 +23,8 @@ import (
 // The machines differ in ways that must not matter: one is saved and restored from time to time, one returns no results,
 // and one gets each command in its own entry.
 
-// Entries per run: enough for a hold to be paid for, or to expire and pass its cool-down.
+// The number of log entries in one random test run. It is large enough for a hold to be paid for, or for a hold to
+// expire and its buyer to be allowed a new one.
 const (
 	entriesOfARun      = "100"
 	entriesOfAShortRun = "25" // used with -short, to keep runs under the race detector fast
@@ -85,7 +86,7 @@ type driver struct {
 	keyed  command.Command   // the last command with an idempotency key
 	seen   map[holdfast.EventID]*mirror
 
-	cuts []frozen // views taken of d.silent; later entries must not change them
+	cuts []frozen // read-only views of d.silent, kept to check that later log entries do not change them
 
 	reached reached
 }
@@ -96,7 +97,7 @@ type frozen struct {
 	digest [32]byte
 }
 
-// mirror is the state of an event as a watcher derives it from the changes.
+// mirror is a copy of an event's state, built only from the change notifications that the machine publishes.
 type mirror struct {
 	revision holdfast.Revision
 	states   []holdfast.SeatState
@@ -114,14 +115,14 @@ func newDriver(t *rapid.T, cfg fsm.Config, reached reached) *driver {
 	return d
 }
 
-// entry applies an entry with a few random commands.
+// entry applies a log entry with a few random commands.
 func (d *driver) entry(t *rapid.T) {
 	step := one[uint32](t, "step", 0, 1, 999, 1000, 50_000, 250_000, 500_000, 500_001, 4_000_000_000)
 	d.apply(t, step, between(t, "commands", 0, 7), func() command.Command { return d.command(t) })
 	d.verify(t)
 }
 
-// crowd applies an entry in which many buyers want the same seats.
+// crowd applies a log entry in which many buyers try to hold the same seats.
 func (d *driver) crowd(t *rapid.T) {
 	id := one(t, "event", d.model.eventIDs()...)
 	selections, allocation := d.selections(t, d.model.events[id]), d.allocation(t, d.model.events[id])
@@ -140,7 +141,7 @@ func (d *driver) crowd(t *rapid.T) {
 	d.verify(t)
 }
 
-// idle advances the clock with entries without commands, as an idle leader writes them.
+// idle advances the clock by applying empty log entries, like those that an idle leader writes.
 func (d *driver) idle(t *rapid.T) {
 	for range one(t, "entries", 1, 2, 4, 31, 70, 125) {
 		d.apply(t, 500_000, 0, nil)
@@ -217,7 +218,7 @@ func (d *driver) verify(t *rapid.T) {
 	}
 }
 
-// takeView takes a view of the silent machine. It keeps the last three views and releases older ones.
+// takeView saves a StateView of d.silent, to check later that it has not changed. Only the last three views are kept.
 func (d *driver) takeView(t *rapid.T) {
 	if len(d.cuts) == 3 {
 		d.cuts[0].view.Release()
@@ -346,8 +347,8 @@ func (d *driver) observe(t *rapid.T, m *fsm.Machine) {
 		d.observeQueue(t, m, e)
 		got.Grown = nil // checkNumbers has verified this field, so leave it out of the comparison
 		hasQueue := m == d.singly && e.spec.Queue.Enabled
-		// Ignore the revision of d.singly. Queue changes raise it once per log entry, and that machine gets more
-		// entries than the model.
+		// Do not compare the event's revision for d.singly. A changing queue increments the revision once per log
+		// entry, and d.singly gets one entry per command, so its revision runs ahead of the model's.
 		if hasQueue {
 			got.Revision = e.revision
 		}
@@ -398,7 +399,8 @@ func (d *driver) observe(t *rapid.T, m *fsm.Machine) {
 	}
 }
 
-// checkNumbers checks that a client can compute the seat indexes from the event's description and its growth history.
+// checkNumbers checks that a client can compute the correct seat indexes from the event's spec and the list of seats
+// added later (view.Grown).
 func (d *driver) checkNumbers(t *rapid.T, e *modelEvent, view fsm.EventView) {
 	layout, err := command.NewLayout(view.Spec, view.Grown)
 	if err != nil {
@@ -455,7 +457,7 @@ func (d *driver) viewOf(e *modelEvent) fsm.EventView {
 	return v
 }
 
-// restore replaces the answering machine by one restored from its snapshot.
+// restore takes a snapshot of d.answering, and replaces that machine with one restored from the snapshot.
 func (d *driver) restore(t *rapid.T) {
 	view := d.answering.StateView()
 	var b bytes.Buffer

@@ -10,12 +10,13 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/sales"
 )
 
-// An event's waiting room: how the queue opens, how visitors join, and how the draw determines their order. session.go
-// handles visitors who are called, advancequeue.go decides who is called when, waitlist.go offers returned seats.
+// This file implements an event's waiting room: opening the queue, joining it, and the draw that orders it.
+// advancequeue.go decides when visitors get their turn, session.go handles their time in the shop, and waitlist.go
+// offers seats that become free again.
 //
-// Waiting visitors need no record. A JoinBatch command stores one draw.Header, whatever the number of its entries. An
-// entry's position follows from the draw's seed and the visitor's key; a visitor who is called proves the entry with a
-// Merkle path to the root in its header.
+// The shard stores nothing per waiting visitor. Visitors join in batches, and for each batch the shard stores one
+// draw.Header with the Merkle root of their keys. A visitor's position is computed from the key and the draw's seed. To
+// enter the shop, the visitor presents the key and a Merkle path that proves membership in the batch.
 
 // openQueue creates the event's queue and publishes a hash of the draw's secret, so that the secret cannot be changed
 // later. Visitors can join at once, or from the scheduled opening time.
@@ -84,8 +85,9 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// findSingleJoin detects a repeated join. If c has Once set and its visitor has joined before, it returns the visitor's
-// queue number. The index is built lazily, so it costs nothing in queues that never use Once.
+// findSingleJoin returns the existing queue number of a visitor who tries to join again. It applies only if c.Once is
+// set, which allows each visitor to join only once. Its lookup table is built on first use, so other queues do not pay
+// for it.
 func (l *queueRecord) findSingleJoin(c *command.JoinBatch) (number holdfast.QueueNumber, found bool) {
 	if !c.Once {
 		return 0, false
@@ -127,7 +129,8 @@ func (m *Machine) fillJoinBatchResult(c *command.JoinBatch, o holdfast.Outcome) 
 	r.CalledUpTo = e.queue.calledUpTo
 }
 
-// applySchedule opens and freezes the queue and opens the sale if their time has come on the wall clock.
+// applySchedule makes the event's scheduled changes that are due by the wall clock: opening the queue, closing entry to
+// the draw, and opening the sale.
 func (m *Machine) applySchedule(e *event) {
 	m.applyPhase(e)
 	if e.spec.Stage == command.StageDraft {
@@ -178,7 +181,7 @@ func (e *event) nextScheduledMs(nowMs int64) (ms int64) {
 	return ms
 }
 
-// planWake computes the time of the next scheduled change of all events.
+// planWake sets m.nextScheduledMs to the time of the earliest scheduled change of any event.
 func (m *Machine) planWake() {
 	m.nextScheduledMs = 0
 	for _, e := range m.state.events {
@@ -199,7 +202,7 @@ func (m *Machine) applyDueSchedules() {
 	m.planWake()
 }
 
-// drawQueue determines the order of the queue.
+// drawQueue runs the lottery that puts the waiting visitors in random order.
 func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
 	e := m.event(c.Event)
 	switch {
@@ -250,8 +253,8 @@ func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// fillDrawResult fills in the result of a Draw. If the beacon round is still missing, RetryAfterMs says when the draw
-// may proceed without it.
+// fillDrawResult fills in the result of a Draw command. If the draw is still waiting for the public beacon's random
+// value, RetryAfterMs is the time until it may proceed without that value.
 func (m *Machine) fillDrawResult(c *command.Draw, o holdfast.Outcome) {
 	m.fillEvent(c.Event)
 	if e := m.event(c.Event); o == holdfast.BeaconPending && e.queue.state == holdfast.QueueFrozen {
@@ -261,7 +264,7 @@ func (m *Machine) fillDrawResult(c *command.Draw, o holdfast.Outcome) {
 	}
 }
 
-// beaconRound returns the beacon round used for the draw; nil: none.
+// beaconRound returns the public beacon's random value that the draw used, or nil if it used none.
 func (l *queueRecord) beaconRound() *holdfast.BeaconRound {
 	if l.round.IsZero() {
 		return nil
@@ -284,7 +287,8 @@ func (m *Machine) setQueue(c *command.SetQueue) holdfast.Outcome {
 	case c.Change == command.QueueFreeze && e.queue.state == holdfast.QueueClosed:
 		return holdfast.QueueNotOpen
 	case c.Change == command.QueueFreeze && (e.queueSpec.DrawMs != 0 || e.queue.state == holdfast.QueueDrawn):
-		// A queue cannot be frozen by hand if it has a scheduled cut-off, or has already been drawn.
+		// Freezing closes entry to the draw. It cannot be done manually if a cut-off time is scheduled, or after the
+		// draw.
 		return holdfast.QueueConflict
 	}
 
@@ -324,7 +328,7 @@ func (m *Machine) publishQueueChanges() {
 	m.changedQueues = m.changedQueues[:0]
 }
 
-// leaveQueue ends a queue entry. A visitor who leaves before the draw is never called.
+// leaveQueue removes a visitor from the queue. A visitor who leaves before the draw never gets a turn.
 func (m *Machine) leaveQueue(c *command.LeaveQueue) holdfast.Outcome {
 	e := m.event(c.Event)
 	switch {

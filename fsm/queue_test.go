@@ -13,7 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/frame"
 )
 
-// TestCheckFindsEveryInjectedQueueFault injects one fault at a time into a queue with all kinds of records.
+// TestCheckFindsEveryInjectedQueueFault corrupts a queue's records in one way at a time, and expects Machine.Check to
+// report each corruption.
 func TestCheckFindsEveryInjectedQueueFault(t *testing.T) {
 	for name, c := range map[string]struct {
 		rule  string
@@ -75,8 +76,8 @@ func TestCheckFindsEveryInjectedQueueFault(t *testing.T) {
 	}
 }
 
-// randomQueue creates a queue with an idle session, a buyer who holds the last seats, and two visitors on the
-// waitlist. It returns the buyer slots of the session, the hold and the first visitor on the waitlist.
+// randomQueue creates a queue in which one visitor has a session but no hold, another holds the last seats, and two are
+// on the waitlist. It also returns the indexes in state.buyers of the first three of these visitors.
 func randomQueue(t testing.TB) (*queue, []uint32) {
 	t.Helper()
 	q := newQueue(t, command.QueueRules{IdleMs: 60_000, OfferMs: 5_000}, 8)
@@ -204,7 +205,8 @@ func TestFrozenQueueDoesNotChange(t *testing.T) {
 	}
 }
 
-// TestOfferIDsDifferFromCommandIDs: a client cannot create a hold with the ID of the next offer.
+// TestOfferIDsDifferFromCommandIDs: a waitlist offer is a hold with a predictable ID. A client must not be able to take
+// that ID for a hold of its own.
 func TestOfferIDsDifferFromCommandIDs(t *testing.T) {
 	q, _ := randomQueue(t)
 	next := offerID(theEvent, q.m.event(theEvent).queue.offers+1)
@@ -217,7 +219,8 @@ func TestOfferIDsDifferFromCommandIDs(t *testing.T) {
 	}
 }
 
-// TestSchedulesFollowTheWallClock: the queue opens and freezes and the sale opens on time, without any command.
+// TestSchedulesFollowTheWallClock: the queue opens, entry to the draw closes, and the sale opens at the scheduled
+// times, without any command.
 func TestSchedulesFollowTheWallClock(t *testing.T) {
 	s := newShard(t)
 	spec := hall()
@@ -262,7 +265,7 @@ func TestTurnsDoNotExpireWhilePaused(t *testing.T) {
 	q.redeem(holdfast.OK, 1)
 }
 
-// TestNoCallsWhenSoldOut: visitors are called only if there are free seats for them.
+// TestNoCallsWhenSoldOut: waiting visitors get their turn only if there are free seats for them.
 func TestNoCallsWhenSoldOut(t *testing.T) {
 	q := newQueue(t, command.QueueRules{}, 20)
 	q.blockAllBut(1, 2)
@@ -313,8 +316,9 @@ func BenchmarkApplyStartSession(b *testing.B) {
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/people, "ns/command")
 }
 
-// TestInconsistentQueueSnapshotIsRefused changes every byte of the queue's parts and corrects the checksums. Restore
-// may refuse the snapshot. If it accepts it, the machine may stop at an assertion, but no other panic may occur.
+// TestInconsistentQueueSnapshotIsRefused corrupts each byte of the queue data in a snapshot, and fixes the checksums to
+// hide the damage. Restore may reject the snapshot, or the restored machine may fail an assertion. Any other panic
+// fails the test.
 func TestInconsistentQueueSnapshotIsRefused(t *testing.T) {
 	q, _ := randomQueue(t)
 	whole := snapshot(t, q.m)
@@ -332,8 +336,8 @@ func TestInconsistentQueueSnapshotIsRefused(t *testing.T) {
 	}
 }
 
-// The number of JoinBatch commands with Once is limited, so that they cannot fill the queue. At the limit, repeating an
-// accepted join must still succeed.
+// A JoinBatch command with the Once flag uses a whole batch for one visitor. Such joins are limited, so that they
+// cannot use up all of the queue's batches. At the limit, repeating an accepted join must still succeed.
 func TestJoinsWithOwnBatchesAreLimited(t *testing.T) {
 	s := newCheckout(t, func(spec *command.EventSpec) { spec.Queue.Enabled = true })
 	s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})

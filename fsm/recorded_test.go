@@ -17,7 +17,8 @@ import (
 
 var recordSales = flag.Bool("record", false, "record random sales of this build: see docs/upgrades.md")
 
-// recordedSale is a snapshot, the entries after it, and checksums of each entry's outcome.
+// recordedSale is a sale recorded by an earlier build. It holds the initial snapshot, the log entries that follow, and
+// checksums of the results and the state after each entry.
 type recordedSale struct {
 	Start           []byte
 	Entries         [][]byte

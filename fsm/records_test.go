@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestArraysHaveNoPointers checks every container.Array in a machine, because the garbage collector must not have to
-// scan them.
+// TestArraysHaveNoPointers checks that no container.Array in a Machine has elements that contain pointers. The garbage
+// collector would otherwise have to scan these large arrays.
 func TestArraysHaveNoPointers(t *testing.T) {
 	arrays, seen := 0, map[reflect.Type]bool{}
 	var visit func(reflect.Type)

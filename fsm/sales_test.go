@@ -6,8 +6,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/sales"
 )
 
-// salesAddUp compares the figures of the dashboard with the inventory's counters and the money at the provider. The
-// tests with random payments call it after each entry.
+// salesAddUp checks that the sales statistics agree with the seat counters and with atProvider, the net amount that the
+// payment provider has received. The random payment tests call it after each log entry.
 func (s *shard) salesAddUp(atProvider int64) {
 	e, _ := s.m.Event(theEvent)
 	layout, err := command.NewLayout(e.Spec, e.Grown)

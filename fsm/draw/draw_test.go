@@ -83,7 +83,8 @@ func TestHashesAreWhatTheDocumentationSays(t *testing.T) {
 	}
 }
 
-// Every Merkle path must lead to its own root and no other, for trees of every size up to 70 and of the maximum size.
+// A leaf's Merkle path must prove that the leaf is in its own tree, and must fail for any other root. The test covers
+// trees with 1 to 70 leaves, and trees of the maximum size.
 func TestEveryPathLeadsToTheRoot(t *testing.T) {
 	sizes := []int{holdfast.JoinBatchEntriesMax - 1, holdfast.JoinBatchEntriesMax}
 	for n := 1; n <= 70; n++ {
@@ -141,8 +142,9 @@ func TestANodeIsNoLeaf(t *testing.T) {
 	}
 }
 
-// TestPositionsAreUniform compares the positions of many keys, under fixed seeds, with a uniform distribution. With 63
-// degrees of freedom, chi-square exceeds 103.4 once in a thousand times.
+// TestPositionsAreUniform computes the queue positions of many keys, and applies a chi-square test for a uniform
+// distribution. A fair draw exceeds the threshold of 103.4 (for 63 degrees of freedom) with a probability of 0.1 %. The
+// seeds are fixed, so the test is not flaky.
 func TestPositionsAreUniform(t *testing.T) {
 	const cohort, people, bins = 50_000, 20_000, 64
 	for s := range 12 {
@@ -312,8 +314,8 @@ func TestADrawIsVerifiedFromItsRecordAlone(t *testing.T) {
 	}
 }
 
-// TestForgedRecordsAreRefused changes one thing at a time. Each case is a way to manipulate a draw afterwards; the
-// error names the invalid field.
+// TestForgedRecordsAreRefused takes the valid record of a draw and tampers with it in one way per test case. Verify
+// must reject each forgery with an error that names the invalid field.
 func TestForgedRecordsAreRefused(t *testing.T) {
 	other := holdfast.QueueSecret{1}
 	for name, c := range map[string]struct {
@@ -385,8 +387,9 @@ func TestMissingBeaconRoundIsRecordedAsFallback(t *testing.T) {
 	}
 }
 
-// TestTheRoundComesAfterTheFreeze: the draw must use a beacon round that is published after the queue was frozen, so
-// that its value is unknown before.
+// TestTheRoundComesAfterTheFreeze: the beacon (a public source of randomness) publishes one value per round. The draw
+// must use a round published after the list of participants was closed, so that no participant can know the value when
+// joining.
 func TestTheRoundComesAfterTheFreeze(t *testing.T) {
 	b := chainOf(t)
 	for ms := int64(0); ms < 5000; ms++ {

@@ -10,18 +10,19 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// The drand network quicknet signs the number of each round with BLS on the curve BLS12-381 (scheme
-// bls-unchained-g1-rfc9380). A round has exactly one valid signature, so nobody can choose between several.
+// This file verifies random values from quicknet, a network of the public randomness beacon drand. Each value is the
+// BLS signature of a round number (curve BLS12-381, scheme bls-unchained-g1-rfc9380). A round has exactly one valid
+// signature, so an attacker cannot pick a favourable one.
 
 // QuicknetChain is quicknet's chain hash, which appears in the URLs of its rounds.
 const QuicknetChain = "52db9ba70e0cc0f6eaf7803dd07447a1f5477735fd3f661792ba94600c84e971"
 
-// quicknetKey is the network's public key, a compressed point of G2.
+// quicknetKey is quicknet's BLS public key in hex (a compressed point in the curve group G2).
 const quicknetKey = "83cf0f2896adee7eb8b5f01fcad3912212c437e0073e911fb90022d3e760183c8c4b450b6a0a6c3ac6a5776a2d106451" +
 	"0d1fec758c921cc22b0e17e63aaf4bcb5ed66304de9cf809bd274ca73bab4af5a6e9c76a4bc09e76eae8991ef5ece45a"
 
-// SignatureBytes is the length of a signature of quicknet, a compressed point of G1. The rest of BeaconRound.Signature
-// is zero.
+// SignatureBytes is the length of a quicknet signature. The array BeaconRound.Signature is longer, and is padded with
+// zeros.
 const SignatureBytes = 48
 
 func validQuicknetRound(r *holdfast.BeaconRound) bool {

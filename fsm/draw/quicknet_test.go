@@ -41,8 +41,8 @@ func TestRecordedRoundsOfQuicknetAreValid(t *testing.T) {
 	}
 }
 
-// The submitter of a round must not be able to influence the seed. Any other signature is refused, including a
-// different encoding of the same point.
+// The beacon's signature goes into the seed of the draw. Only the exact bytes that the beacon published may be
+// accepted. Otherwise the sender could influence the draw by choosing among several variants.
 func TestForgedRoundsOfQuicknetAreRefused(t *testing.T) {
 	b, right := holdfast.Quicknet(), quicknetRounds[1000]
 	for name, change := range map[string]func(*holdfast.BeaconRound){

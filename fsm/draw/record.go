@@ -11,30 +11,30 @@ import (
 // Record has all public data of a draw: anyone can recompute the order from it without access to the cluster. Before
 // the draw, Drawn is false, and secret and seed are missing.
 //
-// The page in the browser uses its JSON form, whose names and meaning are stable. Hashes, keys and signatures are in
-// lower-case hex, times in Unix milliseconds.
+// Browsers verify the draw from the record's JSON form, so its field names and their meanings must not change. Hashes,
+// keys and signatures are in lower-case hex, and times are in Unix milliseconds.
 type Record struct {
 	Format int // version of the record format
 	Event  holdfast.EventID
 
 	// These fields are published before the first visitor joins.
 	Commitment Hash
-	DrawMs     int64           // scheduled cut-off for entering the draw; 0 if a command freezes the queue
-	Beacon     holdfast.Beacon // BeaconNone: the draw uses no public randomness
+	DrawMs     int64           // scheduled cut-off time for entering the draw; 0 if it is triggered manually
+	Beacon     holdfast.Beacon // public source of randomness; its Kind is BeaconNone if none is used
 	FallbackMs uint32          // how long the draw waits for a late beacon round
-	OpenedMs   int64           // when the commitment was published
+	OpenedMs   int64           // when the queue opened and Commitment was published
 
 	// These fields describe the visitors who take part in the draw.
 	FrozenMs int64    // when the list of participants was closed; 0 while it is open
 	Cohort   uint32   // number of participants
-	Chain    Hash     // hash chain over the headers of the participants
+	Chain    Hash     // running hash over all elements of Headers
 	Headers  []Header // one for each batch of participants
 
 	// These fields are set when the draw is made.
 	Drawn    bool
 	DrawnMs  int64
 	Secret   Revealed
-	Round    *holdfast.BeaconRound // beacon round that was used; nil: none
+	Round    *holdfast.BeaconRound // the beacon's random value that went into Seed, or nil
 	Fallback bool                  // the beacon round was missing, and the draw proceeded without it
 	Seed     Hash
 }
@@ -45,7 +45,7 @@ type Revealed [32]byte
 // Format is the current version of the Record format.
 const Format = 1
 
-// Fault says why a record is not a valid proof. Field is the invalid field.
+// Fault is the error returned for a record that fails verification. Field names the invalid field.
 type Fault struct {
 	Field   string
 	Message string
@@ -57,8 +57,8 @@ func fault(field, format string, args ...any) error {
 	return &Fault{field, fmt.Sprintf(format, args...)}
 }
 
-// Verify recomputes a draw from its record. It returns nil if the order follows from the commitment, the participants
-// and the beacon.
+// Verify checks that a draw was not manipulated. It returns nil if the revealed secret matches the hash published in
+// advance (Commitment), and the seed was correctly computed from the secret, the participants and the beacon's value.
 func Verify(r *Record) error {
 	if r.Format != Format {
 		return fault("format", "%d, this program knows %d", r.Format, Format)

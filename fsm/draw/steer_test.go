@@ -112,7 +112,8 @@ func TestWithoutTheSecretNoKeyIsBetter(t *testing.T) {
 	}
 }
 
-// TestADroppedVisitorHasTheProof: a visitor whose entry is missing from the record can prove it.
+// TestADroppedVisitorHasTheProof: if the operator removes a visitor from the published record of the draw, the visitor
+// can detect it with the Merkle path received on joining.
 func TestADroppedVisitorHasTheProof(t *testing.T) {
 	r, people, paths := drawn(t, []int{3, 4}, false)
 	honest := *r

@@ -1,8 +1,9 @@
-// Package faultinject is a list of deliberate bugs, which show whether the tests would notice such a mistake. In a build
-// with the tag faultinject the environment variable HOLDFAST_FAULT selects one of them; in every other build Active is
-// the constant false and the compiler removes the code behind it. docs/decisions/0022-fault-injection.md gives the
-// reasons for faults in the product's code, docs/verification.md says which test catches which fault, and
-// go run ./jepsen faultinject runs the comparison.
+// Package faultinject lists deliberate bugs, called faults, which are used to check that the tests detect real
+// mistakes. In a build with the tag faultinject, the environment variable HOLDFAST_FAULT enables one of them. In other
+// builds Active always returns false, so the compiler removes the faulty code.
+//
+// `go run ./jepsen faultinject` runs the tests against each fault, and docs/verification.md lists the results. See
+// docs/decisions/0022-fault-injection.md for the design.
 //
 // Each fault is a mistake that a programmer could make, usually at one place:
 //

@@ -16,7 +16,8 @@ import (
 	"testing"
 )
 
-// TestEveryFaultHasASite compares the list of faults with the calls of Active in the product code.
+// TestEveryFaultHasASite checks that each listed fault is implemented, that is, some non-test code calls Active with
+// it.
 func TestEveryFaultHasASite(t *testing.T) {
 	sites, constants := sites(t), constants(t)
 	for _, d := range All() {
@@ -38,7 +39,7 @@ func TestEveryFaultHasASite(t *testing.T) {
 	}
 }
 
-// sites counts the calls of Active in the product code, by constant name.
+// sites counts the calls to Active in non-test code. The map key is the name of the Fault constant that is passed.
 func sites(t *testing.T) map[string]int {
 	call, found := regexp.MustCompile(`faultinject\.Active\((?:faultinject\.)?(\w+)\)`), map[string]int{}
 	err := filepath.WalkDir("../..", func(path string, d fs.DirEntry, err error) error {
@@ -75,8 +76,8 @@ func constants(t *testing.T) map[Fault]string {
 	return names
 }
 
-// TestAProductionBuildHasNoTrace searches a production binary for fault descriptions, the environment variable and the
-// functions that only faults call. The binary with the tag proves that the search would find them.
+// TestAProductionBuildHasNoTrace checks that a production binary contains no strings or function names that belong to
+// fault injection. As a control, the same search must find them in a binary built with the tag faultinject.
 func TestAProductionBuildHasNoTrace(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds the program twice, which takes some time")

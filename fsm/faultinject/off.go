@@ -5,5 +5,5 @@ package faultinject
 // Built reports whether this build can inject faults.
 const Built = false
 
-// Active reports whether this process runs with the fault.
+// Active always returns false, because this build cannot inject faults.
 func Active(Fault) bool { return false }

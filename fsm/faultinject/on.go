@@ -10,7 +10,7 @@ import (
 // Built reports whether this build can inject faults.
 const Built = true
 
-// Active reports whether this process runs with the fault.
+// Active reports whether the fault f is enabled in this process.
 func Active(f Fault) bool { return f == selected }
 
 var selected = parse(Fault(os.Getenv(Variable)))

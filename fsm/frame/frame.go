@@ -17,20 +17,21 @@ import (
 //
 // 	part uint8 | length uint32 | payload | crc32c uint32 over all of these
 //
-// Each part of the state begins a new frame and uses as many as it needs. The last frame has the part End and contains
-// the number of all bytes before it and their crc32c, which detects missing, repeated and reordered frames. Integers
-// are little-endian.
+// A snapshot is divided into numbered parts, such as the holds or the buyers. Each part starts a new frame and may span
+// many. The last frame has the part number End. It contains the total length and the crc32c of all earlier frames, so
+// that missing, repeated or reordered frames are detected. Integers are little-endian.
 
 const (
 	HeadBytes = 1 + 4
 	SumBytes  = 4
 
-	// A frame ends at the first record boundary after frameBytes. recordBytesMax limits a record.
+	// The writer starts a new frame once the payload reaches frameBytes. It never splits a record, so a payload can
+	// exceed that size by up to recordBytesMax.
 	frameBytes      = 64 << 10
 	recordBytesMax  = 1 << 10
 	payloadBytesMax = frameBytes + recordBytesMax
 
-	// TakeMax is the length of the longest field, in bytes.
+	// TakeMax is the largest number of bytes that one call to Reader.Take can return.
 	TakeMax = 16
 )
 
@@ -126,7 +127,7 @@ func (f *Writer) Finish() (int64, error) {
 	return f.written, f.err
 }
 
-// Reader reads fields from frames. After the first error all fields are zero, and Finish returns the error.
+// Reader reads fields from frames. After the first error, every read returns zero, and Finish returns that error.
 type Reader struct {
 	r           io.Reader
 	frame       []byte // buffer for one frame
@@ -224,7 +225,7 @@ func (f *Reader) fill(b []byte) bool {
 	return false
 }
 
-// Take returns the next n bytes, at most TakeMax. A field does not cross frames.
+// Take returns the next n bytes, which must all lie in one frame. n must not exceed TakeMax.
 func (f *Reader) Take(n int) []byte {
 	if len(f.rest) == 0 {
 		f.next()

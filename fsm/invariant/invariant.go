@@ -1,5 +1,6 @@
-// Package invariant stops a state machine whose state contradicts itself: a damaged log entry, a command that the leader
-// should have refused, or a bug. Wrong input from a client is never a violation; it gets an error or an outcome.
+// Package invariant provides assertions that stop a state machine when it finds an impossible state. Possible causes
+// are a damaged log entry, a command that the leader should have refused, or a bug. Do not use these assertions to
+// validate client input: return an error or a refusal instead.
 package invariant
 
 import "fmt"

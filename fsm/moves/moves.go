@@ -22,19 +22,20 @@ type Move struct {
 	Event  holdfast.EventID
 	Number uint16           // the event's first move has number 1
 	To     holdfast.ShardID // the destination shard
-	// Data is the exported event. The source has it until the move is finished. The target has the parts that it has
-	// received, until it imports them. Read only.
+	// Data is a snapshot of the event, and must not be modified. The source shard keeps it until the move is finished.
+	// On the target shard, it holds the bytes received so far, and is cleared by the import.
 	Data []byte
 }
 
-// Table has moves ordered by event. It is never modified, so views can share it.
+// Table lists the latest Move of each event, sorted by event ID. It is immutable, so it can be shared with concurrent
+// readers.
 type Table []Move
 
 func (t Table) search(event holdfast.EventID) (int, bool) {
 	return slices.BinarySearchFunc(t, event, func(m Move, id holdfast.EventID) int { return cmp.Compare(m.Event, id) })
 }
 
-// Of returns the move of an event. Its Number is 0 if there is none.
+// Of returns the event's latest Move. Its Number is 0 if the event has never moved to or from this shard.
 func (t Table) Of(event holdfast.EventID) Move {
 	if i, found := t.search(event); found {
 		return t[i]
@@ -51,8 +52,8 @@ func (t Table) With(m Move) Table {
 	return slices.Concat(t[:i], Table{m}, t[i:])
 }
 
-// Progress returns a number that grows when a move begins, and when its data is imported or deleted. Each
-// event counts twice its move number, plus 1 if the shard stores no data of the move.
+// Progress returns a counter that increases whenever an event starts or finishes moving to or from this shard. An
+// event's n-th move contributes 2n while the shard stores its Data, and 2n+1 afterwards.
 func (t Table) Progress() (n uint64) {
 	for _, m := range t {
 		if n += 2 * uint64(m.Number); len(m.Data) == 0 {

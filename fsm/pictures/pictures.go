@@ -1,5 +1,5 @@
-// Package pictures stores the pictures of a shard's events, each once. The descriptions of events have only the hashes,
-// because they are read often.
+// Package pictures stores the pictures of a shard's events, without duplicates. An event's spec contains only the hash
+// of its picture, because specs are read often and should stay small.
 package pictures
 
 import (

@@ -6,8 +6,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/frame"
 )
 
-// Activity is the part of an event's history that cannot be computed from its orders, and the message to its waiting
-// room. No decision of the state machine depends on it. Changes to an Activity do not affect copies of it.
+// Activity holds the statistics of an event that cannot be computed from its orders: abandoned holds and the queue's
+// length over time. It also holds the organizer's message to waiting visitors. The state machine bases no decision on
+// it. Changing an Activity does not affect earlier copies of it.
 type Activity struct {
 	DropOuts DropOuts
 	Message  string // the organizer's message to the waiting room
@@ -38,7 +39,7 @@ func (d *DropOuts) Add(expired, paymentBegun bool) {
 	}
 }
 
-// Sample is the state of a queue at one time. The numbers count from the opening of the queue.
+// Sample holds a queue's counters at one moment. They are cumulative since the queue opened.
 type Sample struct {
 	AtMs     int64  `json:"at_ms"`    // when the sample was taken, in Unix milliseconds
 	Tail     uint32 `json:"tail"`     // number of queue positions assigned
@@ -49,8 +50,8 @@ type Sample struct {
 // Waiting returns the length of the queue.
 func (s Sample) Waiting() int { return int(s.Tail - min(s.Called, s.Tail)) }
 
-// The newest samplesRecent samples are kept at full resolution, at most one per second. Older samples are thinned out
-// evenly.
+// At most samplesMax samples are kept, and at most one per second. When the limit is reached, older samples are thinned
+// out evenly; samplesRecent is the number of newest samples that are exempt.
 const (
 	samplesMax    = 192
 	samplesRecent = 64

@@ -7,12 +7,13 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Figures describe the sale of an event at one revision. They contain no personal data.
+// Figures holds an event's sales statistics at one moment. It contains no personal data.
 type Figures struct {
 	AtMs int64 `json:"at_ms"` // time of the figures, in Unix milliseconds on the shard's wall clock
 
-	// Each non-empty breakdown adds up to Total, except that Days omits held seats. Extras are not tickets: their units
-	// are counted only in their own tiers, and their amounts appear under a final price type named "extras".
+	// Tiers, PriceTypes, Phases and Days each break down Total, except that Days omits held seats. Extras such as
+	// parking are not tickets, so their quantities appear only in Tiers. In PriceTypes, their revenue is listed in a
+	// last element named "extras".
 	Total      Group   `json:"total"`
 	Tiers      []Group `json:"tiers"`
 	PriceTypes []Group `json:"price_types,omitempty"`
@@ -34,7 +35,7 @@ type Figures struct {
 type Group struct {
 	Name         string `json:"name,omitempty"`
 	Sold         int    `json:"sold"`
-	Refunded     int    `json:"refunded"` // part of Sold: refunded, and not put back on sale
+	Refunded     int    `json:"refunded"` // how many of the Sold seats were refunded but not put back on sale
 	Held         int    `json:"held"`     // includes seats in payment
 	RevenueMinor int64  `json:"revenue_minor"`
 	FeesMinor    int64  `json:"fees_minor"` // fees included in RevenueMinor
@@ -60,17 +61,17 @@ type Balance struct {
 	KeptMinor      int64 `json:"kept_minor"`      // fees retained on refunds
 	PendingMinor   int64 `json:"pending_minor"`   // refunds that are not completed
 	ByHandMinor    int64 `json:"by_hand_minor"`   // refunds that the organizer made by other means
-	OutsideMinor   int64 `json:"outside_minor"`   // sold by invoice, or without payment rules
+	OutsideMinor   int64 `json:"outside_minor"`   // sales not paid through the provider, such as invoices
 	CapturingMinor int64 `json:"capturing_minor"` // sold, and not captured yet
 	OverdrawnMinor int64 `json:"overdrawn_minor"` // chargebacks of money that was already refunded
 	ProviderMinor  int64 `json:"provider_minor"`  // captures less the provider's refunds and chargebacks
 }
 
-// Problems counts issues that may need the organizer's attention. Work is stuck if it is dead-lettered or has failed
-// several times.
+// Problems counts issues that may need the organizer's attention. A payment, refund, mail or webhook counts as stuck if
+// it has failed several times or is no longer retried.
 type Problems struct {
-	RecentPaid    int     `json:"recent_paid"`   // payments begun in the last 30 minutes that bought an order
-	RecentUnpaid  int     `json:"recent_unpaid"` // recent payments that ended unpaid or are open after two minutes
+	RecentPaid    int     `json:"recent_paid"`   // payments begun in the last 30 minutes that succeeded
+	RecentUnpaid  int     `json:"recent_unpaid"` // those that ended unpaid, or are unfinished after two minutes
 	StuckPayments Problem `json:"stuck_payments"`
 	StuckRefunds  Problem `json:"stuck_refunds"`
 	StuckMails    Problem `json:"stuck_mails"`
@@ -105,8 +106,8 @@ const (
 	intervalsMax = 72
 )
 
-// widen maps an interval length to the factor by which it grows next, giving 1, 5, 15, 30 s; 1, 5, 15, 30 min; 1, 3 h.
-// Lengths that are not listed double.
+// widen gives the factor by which Series.StepMs grows when a series gets too long. The key is the current step; steps
+// that are not listed double. This yields round steps: 1, 5, 15, 30 s; 1, 5, 15, 30 min; 1, 3 h.
 var widen = map[int64]int{1000: 5, 5000: 3, minuteMs: 5, 5 * minuteMs: 3, 60 * minuteMs: 3}
 
 // add records that seats were sold at time ms. If the series would get too long, it first merges its intervals into
@@ -130,8 +131,9 @@ func (s *Series) add(ms int64, seats int) {
 	s.Sold[at] += seats
 }
 
-// Heat is a unit's value in the sales heat map. For an unsold unit it is the holdfast.SeatState. For a sold unit it is
-// FirstSold plus the unit's quintile (0 to 4) in order of sale.
+// Heat is a seat's value in the heat map that shows which seats sold first. For an unsold seat, it equals the
+// holdfast.SeatState. For a sold seat, it ranges from FirstSold (the earliest fifth of sales) to FirstSold+4 (the
+// latest fifth).
 type Heat = byte
 
 // FirstSold is the Heat of the units that sold first. HeatLevels is the number of values.
@@ -140,7 +142,8 @@ const (
 	HeatLevels      = FirstSold + 5
 )
 
-// PhaseOf returns the phase that a sale at this time is attributed to: the last one that had opened, or else the first.
+// PhaseOf returns the index of the sale phase under which an order made at time ms is reported. That is the latest
+// phase that had opened by then, or 0 if none had.
 func PhaseOf(spec *command.EventSpec, ms int64) (phase int) {
 	for i := range spec.Phases {
 		if spec.Phases[i].Opens.UnixMs <= ms {

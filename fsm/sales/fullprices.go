@@ -2,9 +2,10 @@ package sales
 
 import "github.com/holdfast-db/holdfast/fsm/command"
 
-// FullPrices returns what the buyer paid for each seat, with fees, tax and discount. It divides the order's total in
-// proportion to the advertised prices, so that a ticket shows its advertised price unless the order has a discount or
-// shares a fee per order. A later change of the event's fees does not change the sum.
+// FullPrices returns what the buyer paid for each seat, including fees, tax and discount. It divides the order's total
+// among the seats in proportion to their advertised prices. The results therefore add up to that total, even if the
+// event's fees have changed since. Each normally equals the advertised price, unless the order has a discount or a
+// per-order fee.
 func (o *Order) FullPrices(spec command.EventSpec, layout *command.Layout) []int64 {
 	var total, tickets, weight int64
 	prices := make([]int64, len(o.Prices))
@@ -14,7 +15,8 @@ func (o *Order) FullPrices(spec command.EventSpec, layout *command.Layout) []int
 			tickets++
 		}
 	}
-	// An order sold without checkout rules has no fees, tax or discount to distribute.
+	// An order has no line items if its event has no checkout configuration. There are then no fees, tax or discount to
+	// distribute.
 	if len(o.LineItems) == 0 {
 		return prices
 	}

@@ -1,4 +1,5 @@
-// Package sales computes the figures of a sale for dashboards and reports. It is pure, like the state machine.
+// Package sales computes sales statistics for dashboards and reports. Like the state machine, it is deterministic and
+// does no I/O.
 //
 // Split divides an order's amounts among its tickets. A Tally aggregates orders into Figures. Activity is the only
 // stored part: it records what cannot be derived from orders, such as abandoned holds. All amounts are in minor units.
@@ -24,8 +25,8 @@ type Order struct {
 	RemainingMinor int64 // the part of the total that is neither refunded nor charged back
 }
 
-// Amounts is the price breakdown of an order or a ticket. All but Revenue are as of the sale: Price + Discount + Fees +
-// Tax = Total.
+// Amounts is the price breakdown of an order or a ticket: Price + Discount + Fees + Tax = Total. Later refunds change
+// only Revenue.
 type Amounts struct {
 	Price       int64
 	Discount    int64 // zero or negative, so that it can be added to Price
@@ -59,9 +60,9 @@ func (o *Order) Amounts() (a Amounts) {
 	return a
 }
 
-// Split returns each seat's amounts, reusing buffer. Like refunds, it divides in proportion to the seat prices. The
-// revenues always add up to the order's revenue. The other amounts add up too, unless some seats have left the order by
-// being put back on sale.
+// Split divides the order's amounts among its seats, in proportion to the seat prices. It reuses buffer for the result.
+// The Revenue fields always add up to the order's revenue. The other fields add up to the order's amounts only if no
+// seat has been refunded and put back on sale.
 func (o *Order) Split(buffer []Amounts) []Amounts {
 	order, tickets := o.Amounts(), buffer[:0]
 	var prices, done int64

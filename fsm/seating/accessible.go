@@ -5,10 +5,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Accessible seats are wheelchair spaces and the companion seats beside them. They have their own allocation, which any
-// buyer who needs them may request. Other buyers get them only while all other seats in the venue, section or tier are
-// sold; held seats do not count, because they may be released. If a sold seat is returned, the accessible seats are
-// reserved again.
+// Accessible seats are wheelchair spaces and the companion seats beside them. They are reserved for buyers who ask for
+// them. They go on general sale only when all ordinary seats are sold (not merely held) in the venue, section or tier,
+// depending on the event's setting. If an ordinary seat becomes free again, they are reserved again.
 
 // released reports whether a zone's accessible seats are currently on general sale.
 func (v *Inventory) released(req *Request, c *zone) bool {
@@ -16,8 +15,8 @@ func (v *Inventory) released(req *Request, c *zone) bool {
 	if scope == command.ReleaseNever {
 		return false
 	}
-	// Count the non-accessible seats. house: unsold in the venue. part: unsold in c's section or tier. others: all in
-	// that section or tier.
+	// Count the ordinary (not accessible) seats. house is the number unsold in the whole venue, and part is the number
+	// unsold in c's section or tier. heldByOthers is the total number in that section or tier.
 	house, part, heldByOthers := 0, 0, 0
 	add := func(z *zone, units, sold int) {
 		house += units - sold
@@ -82,9 +81,9 @@ func (v *Inventory) pickWheelchair(units []holdfast.SeatIndex, req *Request, sel
 	return units
 }
 
-// wheelchairRun searches segment s for count adjacent free seats that include a wheelchair space. It returns the start
-// of the first run that uses the fewest such spaces, and their number. If there is no run, wheelchairs is greater than
-// count.
+// wheelchairRun searches row segment s for count adjacent free seats that include at least one wheelchair space, but as
+// few as possible. It returns the first of these seats and the number of wheelchair spaces among them. If nothing is
+// found, it returns wheelchairs > count.
 func (v *Inventory) wheelchairRun(s, count uint32) (first, wheelchairs uint32) {
 	wheelchairs = count + 1
 	end := v.geometry.segmentEnd(s)

@@ -111,8 +111,9 @@ func TestAccessibleSeatsAreReleasedWhenTheScopeIsSold(t *testing.T) {
 	}
 }
 
-// TestNobodyElseGetsAccessibleSeats checks the rule of 28 CFR 36.302(f): buyers who did not ask for accessible seats
-// get one only while every other seat in the scope is sold; and companions sit beside the wheelchair space.
+// TestNobodyElseGetsAccessibleSeats checks the US rule for accessible seating (28 CFR 36.302(f)). A buyer who did not
+// ask for an accessible seat gets one only if all ordinary seats of the venue, section or tier are sold. The test also
+// checks that companions sit beside the wheelchair space.
 func TestNobodyElseGetsAccessibleSeats(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		release := command.ReleaseScope(rapid.IntRange(0, 3).Draw(t, "release"))
@@ -137,8 +138,8 @@ func TestNobodyElseGetsAccessibleSeats(t *testing.T) {
 				continue
 			}
 			for u := range holdfast.SeatIndex(v.Len()) {
-				// Units below 10 are the stalls. Each section has its own tier, so one comparison covers both the
-				// section and the tier scope.
+				// Seats 0 to 9 are in one section and tier, and the remaining seats in another. Comparing with 10
+				// therefore tells whether u and got share both a section and a tier.
 				inScope := release == command.ReleaseHouse || (u < 10) == (got < 10)
 				if !slices.Contains(accessibleUnits, u) && inScope && v.State(u) != holdfast.Sold || release == command.ReleaseNever {
 					t.Fatalf("release %d: a buyer got the accessible seat %d while seat %d is %s", release, got, u, v.State(u))

@@ -15,9 +15,9 @@
 //
 // # Finding the best seats
 //
-// A bitmap has one bit for each free unit. Above it, three levels of upper bounds limit the length of the longest run of
-// free units: one bound for each segment, each segment group and each zone. A search for k adjacent seats skips every part
-// whose bound is below k:
+// A bitmap records which units are free. A run is a sequence of adjacent free units. For each segment, segment group
+// and zone, the index stores an upper bound on the length of its longest run. A search for k adjacent seats skips every
+// part whose bound is below k:
 //
 //	zone ≥ k?  →  segment group ≥ k?  →  segment ≥ k?  →  scan the bits of the segment
 //

@@ -48,14 +48,15 @@ func SelectedTickets(selections []command.SeatSelection) (count uint32) {
 	return count
 }
 
-// SelectsExtra reports whether any of the selections specifies a quantity for the given extra.
+// SelectsExtra reports whether any of the selections sets a quantity for the given extra item, such as parking.
 func SelectsExtra(selections []command.SeatSelection, extra holdfast.SectionIndex) bool {
 	return slices.ContainsFunc(selections, func(sel command.SeatSelection) bool {
 		return sel.Kind == command.SelectExtra && sel.Section == extra
 	})
 }
 
-// Reselect returns selections that request the same seats as units, and the same quantity of each extra.
+// Reselect builds a request to hold the given units again. It asks for exactly the same seats, but for extras such as
+// parking only for the same quantity.
 func (v *Inventory) Reselect(units []holdfast.SeatIndex) []command.SeatSelection {
 	all := []command.SeatSelection{{Kind: command.SelectSeats}}
 	for _, u := range units {
@@ -68,8 +69,9 @@ func (v *Inventory) Reselect(units []holdfast.SeatIndex) []command.SeatSelection
 	return all
 }
 
-// pickExtras adds the hold's own units that the request does not replace, and then the selected extras. So the seats of
-// a hold come before its extras.
+// pickExtras completes p.Units after the seats have been picked. For a swap, it first adds whatever the hold already
+// has and the request leaves unchanged. It then adds the requested extras, such as parking. Seats therefore always
+// precede extras in a hold.
 func (p *Picker) pickExtras(v *Inventory, req *Request) holdfast.Outcome {
 	keepSeats := len(p.Units) == 0
 	for _, u := range req.Own {

@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// freeIndex finds runs of free units without visiting taken ones. The package comment explains the bits and the bounds.
-// It is computed from the units and is not part of a snapshot.
+// freeIndex speeds up the search for runs of adjacent free seats. It consists of a bitmap of free seats and upper
+// bounds on run lengths (see the package comment). It is derived from the seat states, so snapshots do not store it.
 type freeIndex struct {
 	bits       []uint64
 	segmentMax []uint8 // upper bound on each segment's longest free run, indexed like geometry.order
@@ -17,7 +17,8 @@ type freeIndex struct {
 }
 
 const (
-	// groupSegments is the number of segments that share a bound: about the square root of the rows of a large section.
+	// groupSegments is the number of row segments that one element of groupMax covers. Searches are fastest if it is
+	// near the square root of the number of rows in a large section.
 	groupSegments = 64
 
 	// runLengthMax caps the run lengths that the index tracks. No request can ask for more adjacent units.
@@ -37,7 +38,7 @@ func newFreeIndex(g *geometry) freeIndex {
 		groupMax: make([]uint8, groups), zoneMax: make([]uint8, len(g.zones))}
 }
 
-// group returns the segment group of a position in geometry.order.
+// group returns the index in freeIndex.groupMax for the row segment geometry.order[position].
 func (z *zone) group(position uint32) uint32 { return z.firstGroup + (position-z.from)/groupSegments }
 
 func (f *freeIndex) set(u uint32)      { f.bits[u/64] |= 1 << (u % 64) }
@@ -65,8 +66,7 @@ func (f *freeIndex) scan(from, to uint32, flip uint64) uint32 {
 	return min(w*64+uint32(bits.TrailingZeros64(word)), to)
 }
 
-// runStart scans backwards from u and returns the start of its run of free units. The result is never less than the
-// parameter from.
+// runStart returns the first seat of the run of adjacent free seats that leads up to u. It searches only [from, u].
 func (f *freeIndex) runStart(u, from uint32) uint32 {
 	for u > from {
 		w, last := (u-1)/64, (u-1)%64
@@ -78,7 +78,8 @@ func (f *freeIndex) runStart(u, from uint32) uint32 {
 	return from
 }
 
-// longestRun returns the length of the longest run of free units in [from, to), capped at enough.
+// longestRun returns the length of the longest run of adjacent free seats in [from, to). The parameter enough caps the
+// result, so that the search can stop early.
 func (f *freeIndex) longestRun(from, to, enough uint32) (length uint32) {
 	for u := f.nextFree(from, to); u < to; {
 		end := f.nextTaken(u+1, to)
@@ -104,7 +105,8 @@ func (v *Inventory) markFree(u, s uint32) {
 	v.raiseBounds(s, uint8(min(end-begin, runLengthMax)))
 }
 
-// raiseBounds raises the bounds of segment s, its group and its zone to at least run.
+// raiseBounds records that row segment s has a run of free seats of the given length. It raises segmentMax, groupMax
+// and zoneMax to that length where they are lower.
 func (v *Inventory) raiseBounds(s uint32, run uint8) {
 	f, at := &v.free, &v.geometry.segments[s]
 	z := &v.geometry.zones[at.zone]
@@ -113,13 +115,13 @@ func (v *Inventory) raiseBounds(s uint32, run uint8) {
 	}
 }
 
-// computeBounds measures the longest free run in segment s, and raises the bounds of the segment, its group and its
-// zone to that length.
+// computeBounds measures the longest run of free seats in row segment s, and records that length in the free-seat
+// index.
 func (v *Inventory) computeBounds(s uint32) {
 	v.raiseBounds(s, uint8(v.free.longestRun(v.geometry.segments[s].first, v.geometry.segmentEnd(s), runLengthMax)))
 }
 
-// resyncFreeBit sets or clears the unit's bit according to its stored state.
+// resyncFreeBit updates the bitmap of free seats to match the stored state of seat u.
 func (v *Inventory) resyncFreeBit(u holdfast.SeatIndex) {
 	if v.State(u) == holdfast.Free {
 		v.markFree(uint32(u), v.geometry.segmentOf(u))
@@ -128,8 +130,8 @@ func (v *Inventory) resyncFreeBit(u holdfast.SeatIndex) {
 	}
 }
 
-// longestRunAt returns the longest run of free units in the segment at a position of geometry.order, capped at
-// lengthMax. A result below lengthMax becomes the segment's new bound.
+// longestRunAt returns the length of the longest run of free seats in the row segment geometry.order[position], capped
+// at lengthMax. A result below the cap is exact, so it is saved in segmentMax to speed up later searches.
 func (v *Inventory) longestRunAt(position, lengthMax uint32) uint32 {
 	s := v.geometry.order[position]
 	n := v.free.longestRun(v.geometry.segments[s].first, v.geometry.segmentEnd(s), lengthMax)
@@ -139,14 +141,15 @@ func (v *Inventory) longestRunAt(position, lengthMax uint32) uint32 {
 	return n
 }
 
-// lowerGroupBound lowers a group's bound to the highest bound of its segments.
+// lowerGroupBound recomputes groupMax for one group of row segments, after a search has lowered their segmentMax
+// values.
 func (f *freeIndex) lowerGroupBound(group, from, to uint32) {
 	f.groupMax[group] = slices.Max(f.segmentMax[from:to])
 }
 
-// longestRunInZone returns the length of the zone's longest run of free units, and the first segment that has such a
-// run. It ignores runs with length <= more, and stops searching once length >= enough. It returns length 0 if no run
-// qualifies.
+// longestRunInZone returns the length of the zone's longest run of free seats, and the first row segment that has such
+// a run. Two parameters limit the search: a run counts only if it is longer than "more", and the search stops at the
+// first run that reaches "enough". The length is 0 if no run counts.
 func (v *Inventory) longestRunInZone(zoneIndex int, more, enough uint32) (length, seg uint32) {
 	f, z := &v.free, &v.geometry.zones[zoneIndex]
 	if uint32(f.zoneMax[zoneIndex]) <= more {
@@ -175,8 +178,8 @@ func (v *Inventory) longestRunInZone(zoneIndex int, more, enough uint32) (length
 	return length, seg
 }
 
-// firstRunFrom returns the first segment of a zone, at this position of geometry.order or later, with a run of n free
-// units. It returns the segment's position, or z.to if there is none.
+// firstRunFrom searches the zone's row segments forwards from position, for one with n adjacent free seats. It returns
+// that segment's position, or z.to if there is none. Positions are indexes into geometry.order.
 func (v *Inventory) firstRunFrom(z *zone, position, n uint32) uint32 {
 	for position < z.to {
 		group := z.group(position)
@@ -195,8 +198,8 @@ func (v *Inventory) firstRunFrom(z *zone, position, n uint32) uint32 {
 	return z.to
 }
 
-// lastRunBefore returns the last segment of a zone before this position of geometry.order with a run of n free units.
-// It returns the segment's position, or z.to if there is none.
+// lastRunBefore searches the zone's row segments backwards from position-1, for one with n adjacent free seats. It
+// returns that segment's position, or z.to if there is none. Positions are indexes into geometry.order.
 func (v *Inventory) lastRunBefore(z *zone, position, n uint32) uint32 {
 	for position > z.from {
 		group := z.group(position - 1)

@@ -9,12 +9,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// geometry says where each unit of an event is: see the package comment for row, segment and zone. It is computed from
-// the event description and the order in which units were added. It is immutable: an update creates a new geometry, so
-// frozen copies and readers share it.
+// geometry maps each seat of an event to its row, segment and zone (see the package comment for these terms). It is
+// computed from the event's spec and the order in which seats were added. It is immutable, so concurrent readers can
+// share it; changing the spec creates a new geometry.
 //
-// Units of a row have consecutive numbers. Instead of a table with an entry for each unit there is one entry for each
-// stride units, which leads to the unit's segment in one or two steps.
+// The seats of a row have consecutive indexes. To save memory, segmentNear stores the segment of only every 16th seat
+// (see stride). A lookup starts there and scans forward, usually by one or two segments.
 type geometry struct {
 	grown          []command.Growth
 	rows           []row     // ordered by first unit
@@ -34,12 +34,13 @@ type geometry struct {
 
 	removed map[zone]int // number of removed seats, by section and tier
 
-	// soldAs maps each allocation in the description to the allocation under which it is sold; nil maps each to itself.
-	// If soldAs is set, described holds each unit's allocation according to the description.
+	// soldAs redirects allocations, for example sponsors' seats to Public once they are released for general sale. It
+	// is nil if none is redirected. Otherwise, the slice "described" keeps each seat's original allocation from the
+	// event's spec.
 	soldAs, described []holdfast.AllocationIndex
 }
 
-// unitSet is a set of units; nil if it is empty, as in most events.
+// unitSet is a bitmap of seats. The empty set is nil, so it costs no memory in the many events that do not need it.
 type unitSet []uint64
 
 func (s unitSet) has(u uint32) bool { return s != nil && s[u/64]>>(u%64)&1 != 0 }
@@ -73,7 +74,7 @@ type zone struct {
 	allocation holdfast.AllocationIndex
 	general    bool
 	from, to   uint32 // the zone's segments are order[from:to]
-	firstGroup uint32 // number of its first segment group: see freeindex.go
+	firstGroup uint32 // index of the zone's first element in freeIndex.groupMax
 	units      uint32
 }
 
@@ -90,8 +91,9 @@ const (
 // Compile-time check: a row's length fits into its field.
 const _ = uint(math.MaxUint16 - command.RowSeatsMax)
 
-// newGeometry numbers the units of a validated description. old is the event's geometry before the update, or nil: its
-// units keep their numbers, and new units get the next numbers, section by section. For soldAs see Inventory.SetSpec.
+// newGeometry builds the geometry for a validated event spec. old is the event's previous geometry, or nil. Existing
+// seats keep their indexes, and new seats are numbered after them, section by section. For soldAs, see
+// Inventory.SetSpec.
 func newGeometry(spec *command.EventSpec, old *geometry, soldAs []holdfast.AllocationIndex) *geometry {
 	// grown lists the rows and places in the order they were added to the event, which determines the unit numbers.
 	var grown []command.Growth
@@ -186,7 +188,7 @@ func buildGeometry(spec *command.EventSpec, grown []command.Growth, soldAs []hol
 	return g
 }
 
-// numberRows numbers rows and units, and returns the rows of each section.
+// numberRows assigns indexes to all rows and seats. It returns the row indexes of each section.
 func (g *geometry) numberRows(spec *command.EventSpec) [][]uint32 {
 	bySection := make([][]uint32, len(spec.Sections))
 	for _, step := range g.grown {
@@ -222,7 +224,7 @@ func (g *geometry) assignAllocations(spec *command.EventSpec, bySection [][]uint
 			if !g.generalSection[span.Section] {
 				rows = rows[span.Row : span.Row+1]
 			}
-			begin := uint32(0) // offset of the current row's first unit, counted like span.First
+			begin := uint32(0) // offset of row r in a general-admission section; 0 for a row of seats
 			for _, r := range rows {
 				if begin > span.Last {
 					break
@@ -238,13 +240,13 @@ func (g *geometry) assignAllocations(spec *command.EventSpec, bySection [][]uint
 	return allocation
 }
 
-// splitRows divides rows into segments at aisles, and where the allocation or the tier changes. Until groupByZone runs, a
-// segment's zone field has its zoneKey.
+// splitRows divides rows into segments at aisles, and wherever the allocation or tier changes. It temporarily stores a
+// zoneKey in each segment's zone field; groupByZone later replaces it with the zone's index.
 func (g *geometry) splitRows(spec *command.EventSpec, allocation []holdfast.AllocationIndex) {
 	for r := range g.rows {
 		row := &g.rows[r]
 		row.firstSegment = uint32(len(g.segments))
-		var runs []command.SeatRun // seat runs that have not started yet
+		var runs []command.SeatRun // the row's seat ranges from the spec that the loop has not reached yet
 		if !g.generalSection[row.section] {
 			runs = spec.Sections[row.section].Rows[row.ordinal].Runs
 		}
@@ -268,8 +270,9 @@ func (g *geometry) splitRows(spec *command.EventSpec, allocation []holdfast.Allo
 	g.segments = append(g.segments, segment{first: g.units, row: uint32(len(g.rows))})
 }
 
-// beginRun records the properties of a run that begins at unit u, and reports whether a segment must begin there. *tier
-// is the tier of the preceding seats on entry, and the run's tier on return.
+// beginRun records the aisle and wheelchair spaces of a SeatRun, a range of seats in the spec that starts at seat u. It
+// updates *tier from the preceding seats' tier to this range's tier. It returns true if the row must be split into a
+// new segment at u.
 func (g *geometry) beginRun(row *row, run *command.SeatRun, u uint32, tier *holdfast.TierIndex) (cut bool) {
 	if run.Aisle {
 		g.afterAisle.add(u, g.units)
@@ -355,8 +358,8 @@ func (g *geometry) allocation(u holdfast.SeatIndex) holdfast.AllocationIndex {
 	return g.zones[g.zoneOf(u)].allocation
 }
 
-// zonesFor returns the range of zones of an allocation and, unless s is AnySection, of a section. The caller must skip
-// zones with other tiers.
+// zonesFor returns the range g.zones[from:to] that belongs to allocation a and section s, which may be AnySection. The
+// range includes all price tiers, so the caller must filter by tier.
 func (g *geometry) zonesFor(a holdfast.AllocationIndex, s holdfast.SectionIndex) (from, to int) {
 	low, high := zoneKey(a, 0, 0), zoneKey(a, holdfast.AnySection, holdfast.AnyTier)
 	if s != holdfast.AnySection {

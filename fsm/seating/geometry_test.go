@@ -11,8 +11,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestUnitsKeepTheirNumbers updates a description repeatedly. Every unit must be where the reference implementation has
-// it, and where it was before.
+// TestUnitsKeepTheirNumbers changes an event's spec repeatedly. After each change, every existing seat index must still
+// refer to the same seat, and must agree with the reference implementation.
 func TestUnitsKeepTheirNumbers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		versions := []*command.EventSpec{drawSpec(t)}

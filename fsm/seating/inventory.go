@@ -14,14 +14,14 @@ import (
 // Counts has the number of units in each state.
 type Counts [holdfast.SeatStates]uint32
 
-// Inventory is the state of every unit of one event. A snapshot stores 8 bytes for each unit, in an array that can be
-// frozen. The counters and the index of free units are computed from them. Only Transition changes a unit's state, and
-// it updates the counters.
+// Inventory holds the state of every seat of one event, in a copy-on-write array with 8 bytes per seat. The counters
+// and the free-seat index are derived from that array. All state changes go through Transition, which keeps them in
+// sync.
 type Inventory struct {
 	units    container.Array[unit]
 	geometry *geometry
 
-	// Computed by Recompute. A frozen copy does not have these fields.
+	// These fields are derived by Recompute. They are empty in a copy returned by Freeze.
 	zoneCounts []Counts // indexed by zone; all other counts are sums of these
 	free       freeIndex
 }
@@ -29,11 +29,11 @@ type Inventory struct {
 // unit is the stored state of one seat or general-admission place. Its two fields share a struct to save cache misses:
 // every state change reads both, and in a large event those reads take most of the time.
 type unit struct {
-	// packed has the unit's state in the low stateBits and the slot of its hold or order above them; the slot is 0 for
-	// a free or blocked unit.
+	// packed holds the seat's state in its lowest stateBits bits. The higher bits hold the owner: the index of the
+	// seat's hold or order, or 0 for a free or blocked seat.
 	packed uint32
-	// next links the units of one hold: its low linkBits have the number of the next unit plus one, or 0 for the last unit.
-	// Above them is the price type that the buyer chose. A unit without a hold has 0.
+	// next chains the seats of one hold into a list. Its lowest linkBits bits hold the next seat's index plus one, or 0
+	// at the end of the list. The higher bits hold the seat's price type. The field is 0 if the seat is not in a hold.
 	next uint32
 }
 
@@ -72,8 +72,8 @@ var allowedMoves = [holdfast.SeatStates]uint8{
 	holdfast.Blocked: 1 << holdfast.Free,
 }
 
-// SetSpec applies a new or changed event description. Its new units are free. soldAs maps each allocation to the one
-// under which it is currently sold: see EventSpec.AllocationsAt.
+// SetSpec applies a new or changed event spec. Added seats start out free. soldAs redirects allocations, for example
+// sponsors' seats to Public once they are released for general sale (see EventSpec.AllocationsAt).
 func (v *Inventory) SetSpec(spec *command.EventSpec, soldAs []holdfast.AllocationIndex) {
 	v.setGeometry(newGeometry(spec, v.geometry, soldAs))
 }
@@ -87,7 +87,8 @@ func (v *Inventory) setGeometry(g *geometry) {
 	v.recomputeFor(g)
 }
 
-// recomputeFor computes the counters and the index of free units. It visits every unit: a few milliseconds per million.
+// recomputeFor switches to geometry g, and rebuilds the counters and the free-seat index. This takes a few milliseconds
+// per million seats.
 func (v *Inventory) recomputeFor(g *geometry) {
 	invariant.Require(v.Len() == g.len(), "the inventory and the geometry have different numbers of units")
 	v.geometry = g
@@ -110,8 +111,8 @@ func (v *Inventory) recomputeFor(g *geometry) {
 // Recompute computes the fields that a snapshot does not store.
 func (v *Inventory) Recompute() { v.recomputeFor(v.geometry) }
 
-// Freeze returns a copy that stays as it is now. Another goroutine may call Len, State, Owner, Next and AppendStates on
-// it, until l is released.
+// Freeze returns a read-only copy that later changes do not affect. Another goroutine may call Len, State, Owner, Next
+// and AppendStates on it until the lease l is released.
 func (v *Inventory) Freeze(l *container.Lease) Inventory {
 	return Inventory{units: v.units.Freeze(l), geometry: v.geometry}
 }
@@ -123,12 +124,14 @@ func (v *Inventory) State(u holdfast.SeatIndex) holdfast.SeatState {
 	return holdfast.SeatState(v.units.At(uint32(u)).packed & stateMask)
 }
 
-// Owner returns the slot of the unit's hold or order; 0 for none.
+// Owner returns the hold or order that owns the seat, as an index into the shard's table of holds. It returns 0 if
+// there is none.
 func (v *Inventory) Owner(u holdfast.SeatIndex) uint32 {
 	return v.units.At(uint32(u)).packed >> stateBits
 }
 
-// RenumberOwners replaces the owner of each unit. slots has the new slot for each old one.
+// RenumberOwners updates each seat's owner after the holds were copied to a new table. slots maps a hold's old index to
+// its new one.
 func (v *Inventory) RenumberOwners(slots []uint32) {
 	for u := range holdfast.SeatIndex(v.Len()) {
 		if owner := v.Owner(u); slots[owner] != owner {
@@ -145,8 +148,9 @@ func (v *Inventory) AppendStates(b []byte) []byte {
 	return b
 }
 
-// Transition changes a unit's state. owner is the slot of its hold or order; 0 only for a change between Free and
-// Blocked. If the unit is not in the expected state, the machine stops: a seat with two owners would be sold twice.
+// Transition changes a seat's state. owner is the index of the seat's hold or order, or 0 for a change between Free and
+// Blocked. It panics if the seat does not have the expected state and owner, because continuing could sell the seat
+// twice.
 func (v *Inventory) Transition(u holdfast.SeatIndex, from, to holdfast.SeatState, owner uint32) {
 	if word := v.units.At(uint32(u)).packed; word != pack(from, owner) && !faultinject.Active(faultinject.DoubleSell) {
 		invariant.Fail("unit %d is %s with owner %d, expected %s with owner %d", u, holdfast.SeatState(word&stateMask), word>>stateBits, from, owner)
@@ -218,7 +222,8 @@ func (v *Inventory) Grown() []command.Growth { return v.geometry.grown }
 
 // Next returns the next unit of the same hold, or fsm.NoSeat after the last one.
 func (v *Inventory) Next(u holdfast.SeatIndex) holdfast.SeatIndex {
-	// Links are stored plus one. The last unit stores 0, which wraps around to noSeat.
+	// The field stores the next index plus one. At the end of the list it is 0, and subtracting 1 wraps around to
+	// noSeat.
 	return holdfast.SeatIndex(v.units.At(uint32(u)).next&linkMask - 1)
 }
 
@@ -227,7 +232,8 @@ func (v *Inventory) PriceType(u holdfast.SeatIndex) holdfast.PriceTypeIndex {
 	return holdfast.PriceTypeIndex(v.units.At(uint32(u)).next >> linkBits)
 }
 
-// SetPriceType chooses the unit's price type. The unit must belong to a hold, or be about to.
+// SetPriceType sets the seat's price type, such as "child". Call it only for a seat that is in a hold or is being added
+// to one.
 func (v *Inventory) SetPriceType(u holdfast.SeatIndex, t holdfast.PriceTypeIndex) {
 	if v.PriceType(u) != t {
 		moved := v.units.Edit(uint32(u))
@@ -274,8 +280,8 @@ func (v *Inventory) Taken(t holdfast.TierIndex) (count uint32) {
 	return count
 }
 
-// ByAllocation returns the number of units in each state, per allocation under which they are currently sold. Index 0
-// is holdfast.Public.
+// ByAllocation returns the number of seats in each state, per allocation. Reserved seats that have been released for
+// general sale count as holdfast.Public, which has index 0.
 func (v *Inventory) ByAllocation() []Counts {
 	sums := make([]Counts, v.geometry.allocations)
 	for c := range v.zoneCounts {
@@ -286,8 +292,8 @@ func (v *Inventory) ByAllocation() []Counts {
 	return sums
 }
 
-// ByDescribedAllocation returns counts by the allocation that the description assigns, ignoring phases and releases. It
-// scans every unit if any allocation is currently sold under another one.
+// ByDescribedAllocation is like ByAllocation, but counts each seat under its original allocation in the event's spec,
+// even if it has been released for general sale. If there are such seats, it has to scan the whole inventory.
 func (v *Inventory) ByDescribedAllocation() []Counts {
 	if v.geometry.soldAs == nil {
 		return v.ByAllocation()
@@ -347,7 +353,8 @@ func (v *Inventory) Check() (problems []string) {
 	return problems
 }
 
-// Write writes the event's growth history (see Grown) and the state of all units to a snapshot.
+// Write writes the inventory to a snapshot: first the order in which rows were added (see Grown), then the state of
+// each seat.
 func (v *Inventory) Write(f *frame.Writer) {
 	f.Record()
 	f.U32(uint32(len(v.geometry.grown)))
@@ -391,8 +398,8 @@ func (v *Inventory) Read(f *frame.Reader, spec *command.EventSpec) {
 	}
 }
 
-// requestsOnly reports whether a request is for this unit alone and the unit is the last of its hold. Only an injected
-// fault uses it.
+// requestsOnly reports whether req asks only for seat u, and u is the last seat in its current hold's list. It is used
+// only to trigger a deliberate bug (see package faultinject).
 func requestsOnly(v *Inventory, u holdfast.SeatIndex, req *Request) bool {
 	return len(req.Selections) == 1 && len(req.Selections[0].Seats) == 1 && v.Next(u) == noSeat
 }

@@ -19,7 +19,7 @@ func TestMovePanicsOnUnexpectedState(t *testing.T) {
 	const free, held, paying, sold, blocked = holdfast.Free, holdfast.Held, holdfast.Paying, holdfast.Sold, holdfast.Blocked
 	for _, c := range []struct {
 		what     string
-		is       holdfast.SeatState // the state before the move; hold 7 owns the seat if the state needs an owner
+		is       holdfast.SeatState // the seat's actual state; unless free or blocked, it belongs to hold 7
 		from, to holdfast.SeatState
 		owner    uint32
 	}{

@@ -2,30 +2,30 @@ package seating
 
 import "github.com/holdfast-db/holdfast"
 
-// The rule against orphans: a buyer who names seats may not leave a single free seat if that can be avoided.
+// This file implements the NoOrphans rule: a buyer who chooses specific seats must not leave an isolated free seat, if
+// that can be avoided.
 //
 // An orphan is a free seat without a free neighbour in its row: the seats beside it are taken or blocked, or there is an
 // aisle or the end of the row. Free seats of other allocations count as free. A choice creates an orphan if the seat had a free neighbour
 // before.
 //
-// The rule is lenient. It looks at each row separately: a choice of n seats in a row is refused if it creates an orphan
-// and the row has n adjacent free seats of the same allocation that would not. If every choice of n seats creates an
-// orphan, all are allowed. Selections of the best seats are never refused: they avoid orphans where their row allows
-// it. The rule considers the named seats only, not the seats of other selections in the same request.
+// The rule checks each row separately. A choice of n seats is refused only if it creates an orphan and the same row and
+// allocation offer n adjacent free seats that would not. Only explicitly chosen seats are checked. Best-available
+// requests are never refused by this rule, but the picker avoids orphans for them where it can.
 
-// leavesOrphan reports whether taking the seats from first to end would leave a single free seat beside them.
+// leavesOrphan reports whether taking the seats [first, end) would leave an isolated free seat on either side.
 func (v *Inventory) leavesOrphan(r *row, first, end uint32) bool {
 	return v.wouldBeOrphan(r, int64(first)-1, -1) || v.wouldBeOrphan(r, int64(end), 1)
 }
 
-// wouldBeOrphan reports whether unit u would become an orphan: it is free, no aisle separates it from the seats being
-// taken, and it has no free neighbour in the direction side.
+// wouldBeOrphan reports whether seat u, which is next to the seats being taken, would be left as an isolated free seat.
+// side is -1 if u comes before those seats, and +1 if it comes after them.
 func (v *Inventory) wouldBeOrphan(r *row, u, side int64) bool {
 	if !v.freeInRow(r, u) {
 		return false
 	}
-	// An aisle is recorded on the seat that follows it. taken and other are the seats to look up for an aisle on each
-	// side of u: towards the seats being taken, and away from them.
+	// Look for an aisle on both sides of u. The set afterAisle contains the seat that follows each aisle. The index
+	// "taken" tests the side facing the seats being taken, and "other" tests the far side.
 	taken, other := uint32(u+1), uint32(u)
 	if side > 0 {
 		taken, other = other, taken
@@ -39,8 +39,9 @@ func (v *Inventory) freeInRow(r *row, u int64) bool {
 	return u >= int64(r.first) && u < int64(r.first)+int64(r.count) && v.free.has(uint32(u))
 }
 
-// breaksOrphanRule reports whether the seats that the buyer chose leave an avoidable single free seat. They must
-// already be picked. If so, it sets Alternatives to the nearest acceptable seats in each row.
+// breaksOrphanRule reports whether the buyer's chosen seats leave an isolated free seat that another choice would
+// avoid. If so, it sets p.Alternatives to the nearest acceptable seats in each row. Call it after the chosen seats have
+// been picked.
 func (p *Picker) breaksOrphanRule(v *Inventory, req *Request) (broken bool) {
 	p.sortNamed(req)
 	for rest := p.sortedNamed; len(rest) > 0; {
@@ -65,8 +66,8 @@ func (p *Picker) breaksOrphanRule(v *Inventory, req *Request) (broken bool) {
 	return broken
 }
 
-// findWithoutOrphan returns alternative seats in the same row if the chosen seats create an orphan that could be
-// avoided.
+// findWithoutOrphan suggests other seats in the same row if the chosen ones leave an isolated free seat (an orphan).
+// instead.found is false if there is no orphan, or no way to avoid one.
 func (v *Inventory) findWithoutOrphan(req *Request, r *row, chosen []holdfast.SeatIndex) (instead seatRun) {
 	if v.geometry.generalSection[r.section] || len(chosen) > holdfast.UnitsPerHoldMax || !v.createdOrphan(r, chosen) {
 		return seatRun{}
@@ -83,7 +84,8 @@ func (v *Inventory) findWithoutOrphan(req *Request, r *row, chosen []holdfast.Se
 	return instead
 }
 
-// createdOrphan reports whether the chosen seats, which are already marked as taken, created an orphan.
+// createdOrphan reports whether the chosen seats have an isolated free seat next to them. They must already be marked
+// as taken.
 func (v *Inventory) createdOrphan(r *row, chosen []holdfast.SeatIndex) bool {
 	for _, u := range chosen {
 		if v.leavesOrphan(r, uint32(u), uint32(u)+1) {

@@ -8,9 +8,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// TestOrphanRule selects seats under the NoOrphans rule: a selection must not leave a single free seat, an orphan, if
-// other seats of the same row avoid that. named marks the selected seats with *. instead marks the suggested seats; it is
-// nil if the selection is allowed. pick_test.go explains the drawings.
+// TestOrphanRule checks that a buyer cannot leave an isolated free seat if another choice in the same row avoids it.
+// Each case draws the rows as explained in pick_test.go. In the field "named", * marks the buyer's choice. In
+// "instead", it marks the suggested seats; that field is nil if the choice is allowed.
 func TestOrphanRule(t *testing.T) {
 	for _, c := range []struct {
 		rule           string

@@ -9,13 +9,14 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// Which units a request gets depends only on the event description and the units' states, so every replica picks the
-// same.
+// This file picks the seats for a request. The choice depends only on the event's spec and the seat states, so every
+// replica picks the same seats.
 //
-// A selection by seat gets exactly the named units. A selection of general admission gets the free places with the
-// lowest numbers of its section and allocation.
+// A request for specific seats gets exactly those. A general-admission request gets the lowest-numbered free places in
+// the requested section and allocation.
 //
-// A selection of the best seats gets seats of its allocation and, if given, of its section and tier:
+// A best-available request is limited to its allocation and, optionally, to a section and tier. It gets a run of
+// adjacent free seats, chosen as follows:
 //
 //  1. Sections are in the order of the description, rows in the order of their section, front row first. The first row
 //     with enough adjacent free seats wins.
@@ -33,7 +34,7 @@ type Request struct {
 	Allocation             holdfast.AllocationIndex
 	Selections             []command.SeatSelection // must refer to existing units, sections and tiers, and to no unit twice
 	NoOrphans              bool
-	Own                    []holdfast.SeatIndex // units of the requesting hold, which count as free (Swap)
+	Own                    []holdfast.SeatIndex // for a swap, the hold's current seats; they may be picked again
 	releasedAccessibleOnly bool                 // search only accessible seats that are on general sale
 	ignoreRemoved          bool                 // copied from Picker.IgnoreRemoved
 }
@@ -41,19 +42,19 @@ type Request struct {
 // Picker chooses the units for requests, and holds the result of the last one. It reuses its slices, so that picking
 // allocates nothing.
 type Picker struct {
-	// IgnoreRemoved excludes removed seats when deciding whether the venue is sold out, which releases the accessible
-	// seats. It is false under older rules versions.
+	// Accessible seats go on general sale once all other seats are sold. If IgnoreRemoved is set, seats that the
+	// organizer has removed from the event do not count as unsold. It is false for log entries with an older rules
+	// version.
 	IgnoreRemoved bool
 
 	Units        []holdfast.SeatIndex // the picked units; explicitly requested ones come first
-	Unavailable  []holdfast.SeatIndex // named units that the buyer cannot have
-	Alternatives []holdfast.SeatIndex // suggested units in place of the named ones
+	Unavailable  []holdfast.SeatIndex // explicitly requested seats that are not available
+	Alternatives []holdfast.SeatIndex // seats to suggest to the buyer instead
 	sortedNamed  []holdfast.SeatIndex // scratch buffer: the explicitly requested units, sorted
 }
 
-// Pick picks the units for all selections; no unit is picked twice. The outcome is OK or the reason for the refusal.
-// After the first selection that cannot be met the others are not tried, because their result would depend on it. Pick
-// does not change the inventory. Units is empty unless the outcome is OK.
+// Pick chooses distinct seats for all selections of the request, stores them in p.Units, and returns OK. If a selection
+// cannot be satisfied, it stops, leaves p.Units empty, and returns the reason. It does not change the inventory.
 func (p *Picker) Pick(v *Inventory, req *Request) holdfast.Outcome {
 	req.ignoreRemoved = p.IgnoreRemoved
 	p.Units, p.Alternatives = p.Units[:0], p.Alternatives[:0]
@@ -79,7 +80,8 @@ func (p *Picker) Pick(v *Inventory, req *Request) holdfast.Outcome {
 	return o
 }
 
-// Explain fills Unavailable and Alternatives for a request that was refused with o, according to the current states.
+// Explain adds details to the refusal o: it sets p.Unavailable to the requested seats that cannot be held now, and
+// p.Alternatives to seats that could be held instead.
 func (p *Picker) Explain(v *Inventory, req *Request, o holdfast.Outcome) {
 	req.ignoreRemoved = p.IgnoreRemoved
 	p.Units, p.Unavailable, p.Alternatives = p.Units[:0], p.Unavailable[:0], p.Alternatives[:0]
@@ -106,14 +108,15 @@ func (p *Picker) Explain(v *Inventory, req *Request, o holdfast.Outcome) {
 	}
 }
 
-// treatAsFree marks the units of the requesting hold as free, until resyncFreeBits.
+// treatAsFree temporarily marks a hold's own seats as free in the bitmap, so that a swap can pick them again.
+// resyncFreeBits undoes this.
 func (v *Inventory) treatAsFree(own []holdfast.SeatIndex) {
 	for _, u := range own {
 		v.markFree(uint32(u), v.geometry.segmentOf(u))
 	}
 }
 
-// resyncFreeBits restores the free bits of units that the picker changed.
+// resyncFreeBits undoes the picker's temporary changes to the bitmap of free seats, for the given seats.
 func (v *Inventory) resyncFreeBits(units []holdfast.SeatIndex) {
 	for _, u := range units {
 		v.resyncFreeBit(u)
@@ -145,8 +148,8 @@ func (v *Inventory) availability(u holdfast.SeatIndex, req *Request) holdfast.Ou
 	return 0
 }
 
-// pickNamed picks the units that the selections name. If several refusals apply, it returns the first in the order of
-// holdfast.Outcomes.
+// pickNamed picks the seats that the buyer requested explicitly. If they are unavailable for different reasons, it
+// returns the reason listed first in holdfast.Outcomes.
 func (p *Picker) pickNamed(v *Inventory, req *Request) holdfast.Outcome {
 	refusal := holdfast.OK
 	for i := range req.Selections {
@@ -215,7 +218,8 @@ func (v *Inventory) countMatching(req *Request, sel *command.SeatSelection, unit
 	return n
 }
 
-// matches reports whether the selection accepts units of the zone, given that allocation and section match.
+// matches reports whether the zone has the kind of seats and the tier that sel asks for. The caller checks the
+// allocation and section.
 func (z *zone) matches(sel *command.SeatSelection) bool {
 	if sel.Kind == command.SelectGeneral {
 		return z.general
@@ -326,7 +330,8 @@ func (v *Inventory) bestRunInRow(r *row, target runTarget) (best seatRun) {
 	return best
 }
 
-// betterRun returns the better of two runs. b must be a valid run with higher unit numbers than a.
+// betterRun returns the better of two candidate groups of adjacent seats. a may be empty, but b must not be. Ties go to
+// a, so the caller must pass the group with the lower seat numbers as a.
 func betterRun(a, b seatRun) seatRun {
 	if !a.found || a.orphans && !b.orphans || a.orphans == b.orphans && b.offCenter < a.offCenter {
 		return b
@@ -334,12 +339,12 @@ func betterRun(a, b seatRun) seatRun {
 	return a
 }
 
-// bestRunBetween finds the best position for the run within the free seats from begin to end.
+// bestRunBetween picks the best target.count adjacent seats within [begin, end). All seats in that range must be free.
 func (v *Inventory) bestRunBetween(r *row, target runTarget, begin, end uint32) (best seatRun) {
 	last := end - target.count // the last possible start
 	ideal := min(max((int64(target.twiceMiddle)-int64(target.count)+1)>>1, int64(begin)), int64(last))
-	// A run leaves a single free seat only if it starts one seat after begin or ends one seat before end. That rules out two
-	// positions at most, so the best one is at most two seats from the ideal one.
+	// Try only starting positions within two seats of the ideal one. That is enough, because just two positions can
+	// leave an isolated free seat: begin+1 and last-1.
 	for first := max(ideal-2, int64(begin)); first <= min(ideal+2, int64(last)); first++ {
 		run := seatRun{found: true, first: uint32(first), offCenter: absDiff(2*uint32(first)+target.count-1, target.twiceMiddle)}
 		run.orphans = target.noOrphans && v.leavesOrphan(r, uint32(first), uint32(first)+target.count)
@@ -350,7 +355,7 @@ func (v *Inventory) bestRunBetween(r *row, target runTarget, begin, end uint32) 
 
 func absDiff(a, b uint32) uint32 { return max(a, b) - min(a, b) }
 
-// sortNamed collects the named units of all selections and sorts them.
+// sortNamed stores all explicitly requested seats in p.sortedNamed, in ascending order.
 func (p *Picker) sortNamed(req *Request) {
 	p.sortedNamed = p.sortedNamed[:0]
 	for i := range req.Selections {
@@ -359,8 +364,9 @@ func (p *Picker) sortNamed(req *Request) {
 	slices.Sort(p.sortedNamed)
 }
 
-// suggestNear finds adjacent free seats, as many as were named, near the unavailable unit u: in the same row, or in the
-// nearest row with the same section and tier. For general admission any free places of the section are suggested.
+// suggestNear suggests alternatives when the requested seat u is unavailable. It looks for as many adjacent free seats
+// as the buyer asked for, first in the same row and then in the nearest row with the same section and tier. For general
+// admission, it suggests any free places of the section.
 func (p *Picker) suggestNear(v *Inventory, req *Request, u holdfast.SeatIndex) {
 	g, count := v.geometry, uint32(len(p.sortedNamed))
 	if count > holdfast.UnitsPerHoldMax || v.IsExtra(u) {
@@ -396,8 +402,8 @@ func (p *Picker) twiceNamedMiddle(r *row) uint32 {
 	return uint32(p.sortedNamed[from] + p.sortedNamed[to-1])
 }
 
-// nearestRow returns the nearest row to r in the same section that has a run of count free seats of the allocation and
-// the tier. Ties go to the front row. It returns nil if there is none.
+// nearestRow returns the row closest to r, in the same section, that has count adjacent free seats in allocation a and
+// tier t. Of two equally close rows, it prefers the one further forward. It returns nil if there is none.
 func (v *Inventory) nearestRow(r *row, a holdfast.AllocationIndex, t holdfast.TierIndex, count uint32) *row {
 	g := v.geometry
 	zoneIndex, ok := slices.BinarySearch(g.zoneKeys, zoneKey(a, r.section, t))

@@ -33,7 +33,7 @@ func newInventory(tb testing.TB, spec *command.EventSpec) *Inventory {
 	return v
 }
 
-// hold holds the free units for which taken returns true.
+// hold changes each free seat u to Held if taken(u) is true.
 func (v *Inventory) hold(taken func(u uint32) bool) {
 	for u := range uint32(v.Len()) {
 		if v.State(holdfast.SeatIndex(u)) == holdfast.Free && taken(u) {
@@ -102,7 +102,7 @@ func BenchmarkNear(b *testing.B) {
 	}
 }
 
-// BenchmarkNamed picks, holds and releases two named seats.
+// BenchmarkNamed picks, holds and releases two explicitly requested seats.
 func BenchmarkNamed(b *testing.B) {
 	v := newInventory(b, stadium(10, 5000))
 	seats := make([]holdfast.SeatIndex, 2)
@@ -142,7 +142,8 @@ func BenchmarkSellThrough(b *testing.B) {
 	}
 }
 
-// BenchmarkRebuild measures an update of the description, or a restore, with 1,000,000 seats.
+// BenchmarkRebuild measures rebuilding an inventory of 1,000,000 seats, as happens after a spec change or a snapshot
+// restore.
 func BenchmarkRebuild(b *testing.B) {
 	spec := stadium(10, 5000)
 	v := newInventory(b, spec)

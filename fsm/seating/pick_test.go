@@ -10,13 +10,14 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// In a drawing, each line is a row, and an empty line starts a new section:
+// These tests describe venues as ASCII drawings. Each character is a seat, each line is a row, and an empty line starts
+// a new section:
 //
 // 	.  free                 h p s b  held, in payment, sold, blocked
 // 	o  held by the buyer    a        free, of allocation 1
 // 	*  selected, or chosen by the picker
 //
-// A row whose line begins with 2 is of tier 1, any other of tier 0.
+// Rows are in the first price tier (index 0). The prefix "2" puts a row in the second tier (index 1).
 
 // drawn is a test inventory built from an ASCII drawing of the seats.
 type drawn struct {
@@ -200,7 +201,8 @@ func TestRefusalsAndAlternatives(t *testing.T) {
 	}
 }
 
-// TestSelectionsDoNotOverlap: named seats are picked first, then the other selections in their order.
+// TestSelectionsDoNotOverlap: a request with several selections never gets the same seat twice. Explicitly requested
+// seats are picked first, and then the other selections in order.
 func TestSelectionsDoNotOverlap(t *testing.T) {
 	d := drawHouse(t, "......")
 	best := command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2, Adjacent: true}
@@ -236,8 +238,8 @@ func TestGeneralAdmissionPicksTheFirstPlaces(t *testing.T) {
 		}
 	}
 
-	// A selection may name general admission units by number, for example in a swap. If one of them is unavailable, any
-	// free units of the section are alternatives.
+	// General-admission places can also be requested by index, for example in a swap. If one is unavailable, the picker
+	// suggests other free places of the section.
 	var got Picker
 	req := &Request{Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1, 2}}}}
 	got.Explain(v, req, got.Pick(v, req))

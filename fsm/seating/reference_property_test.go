@@ -11,7 +11,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestPickerAgainstTheReference changes units and makes selections at random, and compares every result.
+// TestPickerAgainstTheReference makes random seat state changes and random requests, and checks that Picker always
+// agrees with the simple implementation in reference_test.go.
 func TestPickerAgainstTheReference(t *testing.T) { rapid.Check(t, comparePicks) }
 
 func comparePicks(t *rapid.T) {
@@ -46,7 +47,7 @@ func comparePicks(t *rapid.T) {
 	}
 }
 
-// moveAbout brings units into random states through valid moves.
+// moveAbout changes the states of random seats, using only allowed transitions.
 func moveAbout(t *rapid.T, v *Inventory, h *plainHouse) {
 	from := rapid.IntRange(0, len(h.units)-1).Draw(t, "move from")
 	to := min(len(h.units), from+rapid.IntRange(1, max(60, len(h.units))).Draw(t, "move"))
@@ -135,7 +136,7 @@ func drawTier(t *rapid.T, tiers []command.Tier) holdfast.TierIndex {
 
 func drawRows(t *rapid.T, tiers []command.Tier, have, least int) (rows []command.Row) {
 	if rapid.IntRange(0, 9).Draw(t, "deep") == 0 {
-		// Occasionally generate enough rows to span several segment groups of the free index.
+		// Occasionally generate many rows, so that the free-seat index has to split them into several groups.
 		seats := rapid.IntRange(1, 3).Draw(t, "few seats")
 		for i := range 3*groupSegments + seats {
 			rows = append(rows, command.Row{Label: fmt.Sprint(have + i), First: 1, Tier: holdfast.AnyTier, Seats: uint16(seats + i%2)})

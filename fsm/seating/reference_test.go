@@ -20,7 +20,7 @@ type plainUnit struct {
 	allocation             holdfast.AllocationIndex
 }
 
-// plainHouse has all units by seat index, and the units of each row in order.
+// plainHouse is the reference implementation of Inventory. It stores a venue's seats in plain slices.
 type plainHouse struct {
 	units []plainUnit
 	rows  [][][]int // seat indexes, by section, row and position
@@ -95,7 +95,7 @@ func (h *plainHouse) alone(row []int, p int) bool {
 	return h.at(row, p) && (h.units[row[p]].aisle || !h.at(row, p-1)) && (!h.at(row, p+1) || h.units[row[p+1]].aisle)
 }
 
-// orphaned reports whether taking some seats of a row leaves a single free seat that was not single before.
+// orphaned reports whether taking the given seats would newly isolate a free seat, leaving it without a free neighbour.
 func (h *plainHouse) orphaned(row []int, take []int) bool {
 	before := make([]bool, len(row))
 	for p := range row {
@@ -114,8 +114,8 @@ func (h *plainHouse) orphaned(row []int, take []int) bool {
 	return found
 }
 
-// run returns the best run of n seats of a tier in a row, nil if there is none. middle is the wanted middle times two, because the
-// middle can be between two seats.
+// run returns the best n adjacent free seats of the given tier in a row, or nil if there are none. middle is their
+// preferred midpoint, doubled so that it can lie between two seats.
 func (h *plainHouse) run(row []int, req *Request, tier holdfast.TierIndex, n, middle int) (best []int, orphans bool) {
 	bestFar := 0
 	for first := 0; first+n <= len(row); first++ {
@@ -274,7 +274,7 @@ func (h *plainHouse) shortage(req *Request, sel *command.SeatSelection, chosen [
 	return holdfast.SoldOut
 }
 
-// tidier returns alternatives to named seats that break the NoOrphans rule.
+// tidier reports whether the buyer's chosen seats break the NoOrphans rule and, if so, suggests other seats.
 func (h *plainHouse) tidier(req *Request, named []int) (near []int, broken bool) {
 	for s := range h.rows {
 		for _, row := range h.rows[s] {
@@ -295,7 +295,7 @@ func (h *plainHouse) tidier(req *Request, named []int) (near []int, broken bool)
 	return near, broken
 }
 
-// near returns alternatives to named seats, of which one was unavailable.
+// near suggests other seats near the requested ones. missed is the requested seat that was unavailable.
 func (h *plainHouse) near(req *Request, named []int, missed int) []int {
 	at, n := h.units[missed], len(named)
 	section := h.rows[at.section]
