@@ -191,10 +191,10 @@ const (
 	WaitlistMax = 1 << 16
 )
 
-// Compile-time checks: every queue number must fit in a uint32, and 2^PathMax must not exceed JoinBatchEntriesMax.
+// Compile-time checks: every queue number must fit in a uint32, and a full JoinBatch in a tree of height PathMax.
 const (
 	_ = uint32(JoinBatchesMax * JoinBatchEntriesMax)
-	_ = uint(JoinBatchEntriesMax - 1<<PathMax)
+	_ = uint(1<<PathMax - JoinBatchEntriesMax)
 )
 
 // NewOfferID creates a hold id for a buyer who joins the waitlist. If seats become free later, they are offered to the
