@@ -337,3 +337,19 @@ func TestWaitlistIsNotForExtras(t *testing.T) {
 	join.Tier = holdfast.TierIndex(len(s.m.event(theEvent).spec.Tiers) - 1)
 	s.must(holdfast.SelectionInvalid, join)
 }
+
+// If the order got its old address back, the owner of that address could ask the shop for a new link to the tickets.
+func TestSecondPaymentKeepsACorrectedAddress(t *testing.T) {
+	s := newCheckout(t)
+	order := s.capturingOrder("pi_1", 0)
+	s.must(holdfast.OK, &command.FailPayment{Hold: order.Hold(), Attempt: 1})
+	o, _ := s.m.Order(order)
+	hold := command.Result{Hold: order.Hold(), Amount: o.Amount}
+	again := begin(hold, 2)
+	again.Contact = o.Contact
+	s.must(holdfast.OK, again)
+	s.must(holdfast.OK, &command.MailOrder{Order: order, Contact: holdfast.ContactID{2}})
+	s.must(holdfast.OK, paidBy(hold, 2, "pi_2"))
+	o, _ = s.m.Order(order)
+	equal(t, "contact", o.Contact, holdfast.ContactID{2})
+}

@@ -321,7 +321,8 @@ func (m *Machine) replacePayment(e *event, slot, payment uint32, ref string) {
 	o.Ref = [holdfast.PaymentRefBytesMax]byte{}
 	o.RefBytes = uint8(copy(o.Ref[:], ref))
 	m.byPayment.Add(container.Hash(m.seed, o.ref()), order)
-	if c := m.state.payments.At(payment).Contact; c != (holdfast.ContactID{}) {
+	// A corrected address stays, because the payment may have begun before the correction.
+	if c := m.state.payments.At(payment).Contact; c != (holdfast.ContactID{}) && m.state.totalsOf(o).Serial == 0 {
 		m.editTotals(order).Contact = c
 	}
 	m.deadlines.Remove(slot)
