@@ -147,6 +147,15 @@ func (s *EventSpec) keepTiers(old *EventSpec) {
 		tiers[at], indexes[i] = t, at
 	}
 	s.setTiers(tiers, indexes)
+
+	// A dropped tier has its default price for every price type. If it returns, older holds can get it at this price.
+	for at, tier := range tiers {
+		for _, t := range s.Prices.Types {
+			if t.TierMinor != nil && !slices.Contains(indexes, at) {
+				t.TierMinor[at] = tier.PriceMinor
+			}
+		}
+	}
 }
 
 // setTiers replaces the tiers. indexes maps each old index to the new one, or to -1 if the tier was dropped.

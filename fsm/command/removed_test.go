@@ -176,3 +176,15 @@ func TestAnyPlanFollowsAnyOther(t *testing.T) {
 		}
 	})
 }
+
+// A hold keeps the price list of its creation, and can swap to the seats of a tier that has returned since.
+func TestRemovedTierIsNotFree(t *testing.T) {
+	old, next := venueSpec(), venueSpec()
+	old.Tiers = append(old.Tiers, command.Tier{Name: "box", PriceMinor: 9000})
+	old.Prices.Types = []command.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{0, 4500}}}
+	next.Prices.Types = []command.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{0}}}
+	kept := next.KeepingUnits(&old)
+	if got, want := kept.NormalPrices(), []int64{0, 0, 9000, 9000}; !reflect.DeepEqual(got, want) {
+		t.Errorf("prices %v, want %v", got, want)
+	}
+}
