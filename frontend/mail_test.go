@@ -2,12 +2,14 @@ package frontend
 
 import (
 	"context"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/person"
 )
 
@@ -100,6 +102,12 @@ func TestFindOrdersByMailAddress(t *testing.T) {
 	newBrowser(t).do("GET", s.base+link, nil).want(200)
 	g.clock.advance(foundLinkLife + time.Second)
 	newBrowser(t).do("GET", s.base+link, nil).want(401)
+	// A link that expires while its request is being served must not lead to a permanent one.
+	late := httptest.NewRequest("GET", link, nil)
+	if s.linkToken(late, client.Order{Event: client.EventRef{ID: g.event.ID}, ID: mustOrder(t, k.Order), Serial: 1}) !=
+		late.FormValue("t") {
+		t.Error("a link that has just expired was exchanged for another one")
+	}
 	if strings.Contains(ask("nonsense"), "Look into your mail") {
 		t.Error("an invalid address was accepted")
 	}

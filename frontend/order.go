@@ -128,8 +128,9 @@ func (s *Server) orderURL(event holdfast.EventID, id holdfast.OrderID, token str
 // linkToken returns the token to use in links on the order's pages. It reuses the request's token if that is valid, so
 // that a temporary link cannot be exchanged for a permanent one.
 func (s *Server) linkToken(r *http.Request, o client.Order) string {
-	t := r.FormValue("t")
-	if serial, ok := s.cfg.Secret.verifyOrderToken(t, o.Event.ID, o.ID, s.now()); ok && serial == o.Serial {
+	// The token may have expired since orderRequest accepted it, so check it at a time before the request began.
+	t, earlier := r.FormValue("t"), s.now().Add(-2*writeTimeout)
+	if serial, ok := s.cfg.Secret.verifyOrderToken(t, o.Event.ID, o.ID, earlier); ok && serial == o.Serial {
 		return t
 	}
 	return s.cfg.Secret.orderToken(o.Event.ID, o.ID, o.Serial)
