@@ -117,7 +117,7 @@ func (m *Machine) checkAttempt(e *event, h *holdRecord, c *command.BeginPayment,
 	switch {
 	case known && c.Amount != e.money(q.TotalMinor):
 		return q, holdfast.AmountMismatch
-	case m.state.awaitingReconciliation:
+	case m.state.pausedAfterRestore:
 		return q, holdfast.PaymentsPaused
 	case again:
 		return q, m.repeatAttempt(current, c)
@@ -280,7 +280,7 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment ui
 		return holdfast.PromoUsedUp
 	case !rules:
 		return holdfast.OK
-	case paid && m.state.awaitingReconciliation:
+	case paid && m.state.pausedAfterRestore:
 		return holdfast.PaymentsPaused
 	case paid && !m.state.payments.At(payment).isOpen():
 		return holdfast.AttemptOver

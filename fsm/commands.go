@@ -98,7 +98,7 @@ func withHold(next handler) handler {
 	return func(m *Machine, cmd []byte, decided holdfast.Outcome) holdfast.Outcome {
 		outcome := next(m, cmd, decided)
 		if m.output.wantResults {
-			m.fillVisibleHold(command.HoldOf(cmd), outcome)
+			m.addHoldToResultIfOwned(command.HoldOf(cmd), outcome)
 		}
 		return outcome
 	}

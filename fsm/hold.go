@@ -26,7 +26,7 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	if e.sale != holdfast.SaleOpen {
 		return e.saleRefusal()
 	}
-	if m.state.awaitingReconciliation {
+	if m.state.pausedAfterRestore {
 		return holdfast.EventPaused
 	}
 	buyerSlot := m.findBuyer(e, c.Buyer)
@@ -85,10 +85,10 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 
 func (m *Machine) fillHoldResult(c *command.Hold, o holdfast.Outcome) {
 	if o == holdfast.OK {
-		m.fillHold(holdfast.HoldID(c.ID))
+		m.addHoldToResult(holdfast.HoldID(c.ID))
 	}
 	if e := m.event(c.Event); e != nil {
-		m.fillBuyer(e, c.Buyer, o)
+		m.addBuyerToResult(e, c.Buyer, o)
 		allocation := m.allocationFor(e, c.Allocation, m.state.codes.Find(e.index, c.Code))
 		m.fillSeatConflicts(e, &seating.Request{Allocation: allocation, Selections: c.Selections, NoOrphans: e.rules.NoOrphans}, o)
 	}
@@ -104,7 +104,7 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	if e.sale != holdfast.SaleOpen {
 		return e.saleRefusal()
 	}
-	if m.state.awaitingReconciliation {
+	if m.state.pausedAfterRestore {
 		return holdfast.EventPaused
 	}
 	codeSlot := uint32(0)
@@ -189,9 +189,9 @@ func (m *Machine) fillSwapResult(c *command.Swap, o holdfast.Outcome) {
 		h = m.state.holds.At(slot)
 	}
 	if h != nil || ended {
-		m.fillVisibleHold(c.Hold, o)
+		m.addHoldToResultIfOwned(c.Hold, o)
 	}
-	m.fillBuyer(e, c.Buyer, o)
+	m.addBuyerToResult(e, c.Buyer, o)
 	codeSlot := m.state.codes.Find(e.index, c.Code)
 	if codeSlot == 0 && h != nil {
 		codeSlot = m.codeOf(slot)

@@ -130,9 +130,9 @@ func (e *event) unitsOf(h *holdRecord, to []holdfast.SeatIndex) []holdfast.SeatI
 	return to
 }
 
-// fillHold copies the current data of a hold or order into the command's result. If the hold no longer exists, only its
+// addHoldToResult copies the current data of a hold or order into the command's result. If the hold no longer exists, only its
 // ID is set.
-func (m *Machine) fillHold(id holdfast.HoldID) {
+func (m *Machine) addHoldToResult(id holdfast.HoldID) {
 	r := &m.output.result
 	r.Hold = id
 	slot := m.findHold(id)
@@ -149,12 +149,12 @@ func (m *Machine) fillHold(id holdfast.HoldID) {
 	r.Seats = e.unitsOf(h, r.Seats)
 }
 
-// fillVisibleHold calls fillHold unless the outcome says that the hold is unknown or belongs to another buyer.
-func (m *Machine) fillVisibleHold(id holdfast.HoldID, o holdfast.Outcome) {
+// addHoldToResultIfOwned calls addHoldToResult unless the outcome says that the hold is unknown or belongs to another buyer.
+func (m *Machine) addHoldToResultIfOwned(id holdfast.HoldID, o holdfast.Outcome) {
 	switch o {
 	case holdfast.EventUnknown, holdfast.HoldUnknown, holdfast.HoldNotYours:
 	default:
-		m.fillHold(id)
+		m.addHoldToResult(id)
 	}
 }
 
@@ -208,9 +208,9 @@ func (m *Machine) expireHold(slot uint32) {
 	m.coolDown(m.state.events[h.Event], h.Buyer, h.Deadline)
 }
 
-// fillBuyer adds to the result how many more tickets the buyer may hold. If the command was refused because of an
+// addBuyerToResult adds to the result how many more tickets the buyer may hold. If the command was refused because of an
 // existing hold or a cool-down, it also adds that hold or the time left to wait.
-func (m *Machine) fillBuyer(e *event, buyer holdfast.BuyerID, o holdfast.Outcome) {
+func (m *Machine) addBuyerToResult(e *event, buyer holdfast.BuyerID, o holdfast.Outcome) {
 	var b buyerRecord
 	if slot := m.findBuyer(e, buyer); slot != 0 {
 		b = *m.state.buyers.At(slot)
@@ -222,7 +222,7 @@ func (m *Machine) fillBuyer(e *event, buyer holdfast.BuyerID, o holdfast.Outcome
 	switch o {
 	case holdfast.BuyerHasHold:
 		if b.NewestHold != 0 {
-			m.fillHold(m.state.holds.At(b.NewestHold).ID)
+			m.addHoldToResult(m.state.holds.At(b.NewestHold).ID)
 		}
 	case holdfast.BuyerCoolingDown:
 		// Round up to whole milliseconds, so that a retry after this delay is not too early.

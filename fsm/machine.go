@@ -7,14 +7,14 @@
 //
 // Apply processes an entry in these steps:
 //
-//  1. The hold clock advances by the entry's clock delta. The wall clock is set to the entry's time if that is later.
-//  2. Holds, unpaid orders (holdtable.go) and sessions (session.go) expire, ordered by deadline and then by id.
-//  3. Queues open and freeze, and sales open, if their time has come (queue.go).
-//  4. Free units are offered to the waitlist (waitlist.go). Delayed effects become due (outbox.go).
+//  1. The hold clock advances by the entry's clock delta. The stored wall time advances to the entry's timestamp.
+//  2. Holds, unpaid orders (holdtable.go) and shopping sessions (session.go) expire, ordered by deadline and then by id.
+//  3. Sales and waiting rooms open, and draws reach their cut-off, if their time has come (queue.go).
+//  4. Free seats are offered to the waitlist (waitlist.go). Delayed outbox tasks become due (outbox.go).
 //  5. Outcomes of commands whose ids are no longer valid are dropped (package dedup).
 //  6. Each command is decided and applied (commands.go). Units that it frees are offered to the waitlist before the next
 //     command runs.
-//  7. A few records of buyers, payments and effects are checked, and dropped if they are no longer needed.
+//  7. Incremental garbage collection drops a few buyer, payment and outbox records that are no longer needed.
 //  8. Each changed queue is published to watchers once.
 //
 // A command gets an Outcome. The deduplication table keeps it while the command's id is valid: a retry gets the same
@@ -34,12 +34,12 @@
 //
 // # States of a unit
 //
-// A unit is a numbered seat, or one place of a general-admission section. Types call it Seat.
+// A unit is a numbered seat, a general-admission place, or an extra such as parking. The Seat types cover all three.
 //
 //	free    → held      Hold, Swap, or an offer to the waitlist
 //	held    → free      Release, Swap, or the hold expires
 //	held    → paying    BeginPayment
-//	held    → sold      Sell, if the order is free or invoiced
+//	held    → sold      Sell, if the order costs nothing or is paid by invoice
 //	paying  → sold      Sell, or the provider reports that the money was captured
 //	paying  → free      the hold expires after the grace period, or the provider reports a failure
 //	sold    → free      Refund with return of the seats, or an order stays unpaid
@@ -86,7 +86,7 @@
 //
 // A client's mistake gets a refusal, and the leader refuses malformed commands before they enter the log. Anything else
 // that is impossible is a bug or broken hardware: Apply panics with an *invariant.Error before replicas can diverge.
-// The owner must then stop this shard on this node; the other shards continue.
+// The caller of Apply must then stop this shard on this node; the other shards continue.
 //
 // # Where to start
 //

@@ -848,13 +848,13 @@ func (m *model) fillQueue(e *modelEvent, c command.Command, r *command.Result) {
 	case *command.LeaveQueue:
 		if !silent {
 			if r.Outcome == holdfast.BuyerHasHold {
-				m.fillBuyer(e, c.Key.Buyer(), r)
+				m.addBuyerToResult(e, c.Key.Buyer(), r)
 			}
 			tellPlace(&c.Proof)
 		}
 	case *command.JoinWaitlist:
 		if !silent && m.proves(e, &c.Proof) {
-			m.fillBuyer(e, c.Key.Buyer(), r)
+			m.addBuyerToResult(e, c.Key.Buyer(), r)
 			tellPlace(&c.Proof)
 		}
 	}

@@ -577,7 +577,7 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 		}
 	case *command.Hold:
 		if r.Outcome == holdfast.OK {
-			m.fillHold(holdfast.HoldID(c.ID), r)
+			m.addHoldToResult(holdfast.HoldID(c.ID), r)
 		}
 		if e != nil {
 			m.fillSelections(e, c.Buyer, e.ask(e.unlocked(c.Allocation, c.Code), c.Selections, nil), r)
@@ -616,8 +616,8 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 	}
 }
 
-// fillHold adds a hold's details to the result, or only its ID if the hold has ended.
-func (m *model) fillHold(id holdfast.HoldID, r *command.Result) {
+// addHoldToResult adds a hold's details to the result, or only its ID if the hold has ended.
+func (m *model) addHoldToResult(id holdfast.HoldID, r *command.Result) {
 	r.Hold = id
 	if h := m.holds[id]; h != nil {
 		r.Deadline, r.Amount, r.Seats, r.Attempt = h.deadline, h.amount(), h.units, h.attempt
@@ -626,14 +626,14 @@ func (m *model) fillHold(id holdfast.HoldID, r *command.Result) {
 
 func (m *model) fillHoldUnlessUnknown(id holdfast.HoldID, r *command.Result) {
 	if r.Outcome != holdfast.EventUnknown && r.Outcome != holdfast.HoldUnknown && r.Outcome != holdfast.HoldNotYours {
-		m.fillHold(id, r)
+		m.addHoldToResult(id, r)
 	}
 }
 
 // fillSelections adds to the result how many more seats the buyer may hold, which requested seats are unavailable, and
 // which seats are suggested instead.
 func (m *model) fillSelections(e *modelEvent, buyer holdfast.BuyerID, ask modelSelection, r *command.Result) {
-	m.fillBuyer(e, buyer, r)
+	m.addBuyerToResult(e, buyer, r)
 	switch r.Outcome {
 	case holdfast.SeatRestricted, holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld:
 		r.Unavailable = e.refused(ask)
@@ -647,16 +647,16 @@ func (m *model) fillSelections(e *modelEvent, buyer holdfast.BuyerID, ask modelS
 	}
 }
 
-// fillBuyer adds to the result how many more seats the buyer may hold. If an existing hold caused the refusal, it adds
+// addBuyerToResult adds to the result how many more seats the buyer may hold. If an existing hold caused the refusal, it adds
 // that hold too.
-func (m *model) fillBuyer(e *modelEvent, buyer holdfast.BuyerID, r *command.Result) {
+func (m *model) addBuyerToResult(e *modelEvent, buyer holdfast.BuyerID, r *command.Result) {
 	if limit := int(e.rules().SeatsPerBuyer); limit > 0 {
 		r.RemainingLimit = uint16(max(limit-m.unitsOf(e, buyer), 0))
 	}
 	switch r.Outcome {
 	case holdfast.BuyerHasHold:
 		if live := m.liveHolds(e, buyer); len(live) > 0 {
-			m.fillHold(live[len(live)-1].id, r)
+			m.addHoldToResult(live[len(live)-1].id, r)
 		}
 	case holdfast.BuyerCoolingDown:
 		left := m.clock.Until(e.coolUntil[buyer])

@@ -55,7 +55,7 @@ func (m *Machine) exportEvent(e *event, move moves.Move) holdfast.Outcome {
 		return holdfast.EventUnknown
 	case e.sale == holdfast.SaleOpen, e.holds+e.orders > moveRecordsMax, m.hasRefundEffects(e):
 		return holdfast.EventNotMovable
-	case m.state.awaitingReconciliation:
+	case m.state.pausedAfterRestore:
 		return holdfast.PaymentsPaused
 	}
 

@@ -131,7 +131,7 @@ func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
 
 func (m *Machine) fillRefundResult(c *command.Refund, o holdfast.Outcome) {
 	if o != holdfast.EventUnknown && o != holdfast.OrderUnknown {
-		m.fillHold(c.Order.Hold())
+		m.addHoldToResult(c.Order.Hold())
 	}
 }
 

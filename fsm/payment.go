@@ -270,8 +270,8 @@ func (m *Machine) setRestoreEpoch(c *command.SetRestoreEpoch) holdfast.Outcome {
 	case c.RestoreEpoch < m.state.restoreEpoch, c.RestoreEpoch > m.state.restoreEpoch && c.Reconciled:
 		return holdfast.RestoreEpochStale
 	case c.RestoreEpoch == m.state.restoreEpoch:
-		if m.state.awaitingReconciliation && c.Reconciled {
-			m.state.awaitingReconciliation = false
+		if m.state.pausedAfterRestore && c.Reconciled {
+			m.state.pausedAfterRestore = false
 			for _, e := range m.state.events {
 				m.markOffersDue(e)
 			}
@@ -279,7 +279,7 @@ func (m *Machine) setRestoreEpoch(c *command.SetRestoreEpoch) holdfast.Outcome {
 		return holdfast.OK
 	}
 
-	m.state.restoreEpoch, m.state.awaitingReconciliation = c.RestoreEpoch, true
+	m.state.restoreEpoch, m.state.pausedAfterRestore = c.RestoreEpoch, true
 	for slot := range m.state.effects.All() {
 		m.deadLetter(slot)
 	}

@@ -177,7 +177,7 @@ func (r *randomQueuePayments) after(s *shard, cmds []command.Command, results []
 // checkNoOvertaking checks that no seat stays free while an eligible visitor on the waitlist wants it.
 func checkNoOvertaking(s *shard) {
 	e := s.m.event(theEvent)
-	if e.sale != holdfast.SaleOpen || s.m.state.awaitingReconciliation {
+	if e.sale != holdfast.SaleOpen || s.m.state.pausedAfterRestore {
 		return
 	}
 	for _, slot := range e.waitlist {

@@ -159,7 +159,7 @@ func (m *Machine) Attempt(hold holdfast.HoldID, attempt holdfast.Attempt) (Payme
 // RestoreEpoch returns the value that identifies the cluster's latest restore from a backup. The bool is true while
 // holds and payments are suspended after that restore, waiting for reconciliation with the provider.
 func (m *Machine) RestoreEpoch() (holdfast.RestoreEpoch, bool) {
-	return m.state.restoreEpoch, m.state.awaitingReconciliation
+	return m.state.restoreEpoch, m.state.pausedAfterRestore
 }
 
 // Ledger returns the money totals of an event. It scans all payments and orders, and no command can run meanwhile. Use
@@ -328,8 +328,9 @@ func (s *state) countProblems(e *event, n *sales.Problems) {
 // Persons returns a function that looks up the encrypted personal data of a hold or order. Each ID can be looked up
 // only once; the result is nil for a repeated or unknown ID.
 //
-// A StateView has no indexes, so each lookup continues a single scan of the table, and calls step for every record.
-// Skipped records are remembered for later lookups. Few are skipped if orders are looked up in the order of sale.
+// A StateView has no indexes, so all lookups share one pass over the table: each resumes where the last one stopped,
+// and remembers the records that it passes. Looking up orders in the order of sale keeps that set small. step is called
+// for each record scanned, so that the caller can throttle the scan.
 func (c *StateView) Persons(step func()) func(holdfast.HoldID) []byte {
 	passed, last := map[holdfast.HoldID]uint32{}, uint32(0)
 	return func(hold holdfast.HoldID) []byte {

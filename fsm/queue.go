@@ -364,7 +364,7 @@ func (m *Machine) fillLeaveQueueResult(c *command.LeaveQueue, o holdfast.Outcome
 	case holdfast.EventUnknown, holdfast.QueueNotOpen, holdfast.QueueProofInvalid:
 		return
 	case holdfast.BuyerHasHold:
-		m.fillBuyer(m.event(c.Event), c.Key.Buyer(), o)
+		m.addBuyerToResult(m.event(c.Event), c.Key.Buyer(), o)
 	}
 	m.fillQueueEntry(m.event(c.Event), &c.Proof)
 }

@@ -57,7 +57,7 @@ func (m *Machine) fillUnmatchedPaymentResult(c *command.ReportUnmatchedPayment, 
 		if p := m.state.payments.At(payment); p.Effect != 0 {
 			m.output.result.Effect = m.state.effects.At(p.Effect).ID
 		}
-		m.fillHold(c.Hold)
+		m.addHoldToResult(c.Hold)
 	}
 }
 
@@ -207,7 +207,7 @@ func (m *Machine) dispute(c *command.Dispute) holdfast.Outcome {
 
 func (m *Machine) fillDisputeResult(c *command.Dispute, o holdfast.Outcome) {
 	if slot := m.findPaymentByRef([]byte(c.Payment)); slot != 0 && o == holdfast.OK {
-		m.fillHold(m.state.payments.At(slot).Hold)
+		m.addHoldToResult(m.state.payments.At(slot).Hold)
 	}
 }
 

@@ -163,7 +163,7 @@ func (b *buyerRecord) read(f *frame.Reader) {
 func (s *state) writePayments(f *frame.Writer) {
 	f.Begin(partOutbox)
 	f.U32(uint32(s.restoreEpoch))
-	f.Bool(s.awaitingReconciliation)
+	f.Bool(s.pausedAfterRestore)
 	f.U64(uint64(s.lastEffectID))
 	f.U32(s.sweepPayment)
 	f.U32(s.sweepEffect)
@@ -183,7 +183,7 @@ func (s *state) writePayments(f *frame.Writer) {
 
 func (s *state) readPayments(f *frame.Reader) {
 	s.restoreEpoch = holdfast.RestoreEpoch(f.U32())
-	s.awaitingReconciliation = f.Bool()
+	s.pausedAfterRestore = f.Bool()
 	s.lastEffectID = holdfast.EffectID(f.U64())
 	s.sweepPayment, s.sweepEffect = f.U32(), f.U32()
 	if f.BeginEither(partManualRefunds, partPayments) == partManualRefunds {

@@ -35,13 +35,13 @@ type state struct {
 	sweepBuyer uint32 // the last slot that sweepBuyers has checked
 
 	// The fields below store payments and outbox tasks. They are used by events whose spec has a Checkout section.
-	restoreEpoch           holdfast.RestoreEpoch
-	awaitingReconciliation bool // set by a restore; blocks holds and payments until reconciliation with the provider
-	payments               container.Slab[paymentRecord]
-	effects                container.Slab[effectRecord]
-	promos                 container.Slab[promoRecord] // promotion codes in use
-	codes                  accesscode.Table
-	persons                container.Slab[personRecord]
+	restoreEpoch       holdfast.RestoreEpoch
+	pausedAfterRestore bool // set by a restore; blocks holds and payments until reconciliation with the provider
+	payments           container.Slab[paymentRecord]
+	effects            container.Slab[effectRecord]
+	promos             container.Slab[promoRecord] // promotion codes in use
+	codes              accesscode.Table
+	persons            container.Slab[personRecord]
 	// manualRefunds lists refunds paid outside the provider, oldest first. Staff enter each of them, so there are few.
 	manualRefunds []manualRefund
 	chunks        container.Slab[chunkRecord] // data of variable length, such as personal data
@@ -341,8 +341,8 @@ type paymentRecord struct {
 	ChargedBack int64
 	Overdrawn   int64 // loss: chargebacks in excess of the payment's remaining value
 
-	// EarlierRefunds is the part of Owed that belongs to refunds requested before the current one (Effect). They are
-	// still pending at the bank, or have failed: see enqueueRefund. Derived from the effects; not stored in snapshots.
+	// EarlierRefunds is the part of Owed that older refunds in the outbox cover: those that are pending at the bank or
+	// have failed. It excludes the refund in the Effect field. Snapshots omit it; it is recomputed from the outbox.
 	EarlierRefunds int64
 
 	FailedRefunds    int64 // part of Owed whose refunds failed permanently; not stored in snapshots

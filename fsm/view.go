@@ -255,7 +255,7 @@ func (c *StateView) WallMs() int64 { return c.state.wallMs }
 // RestoreEpoch returns the epoch that identifies the cluster's latest restore or recovery. It also reports whether
 // holds and payments are suspended until the shard has been reconciled with the payment provider.
 func (c *StateView) RestoreEpoch() (holdfast.RestoreEpoch, bool) {
-	return c.state.restoreEpoch, c.state.awaitingReconciliation
+	return c.state.restoreEpoch, c.state.pausedAfterRestore
 }
 
 // Currency returns the currency of an event, if the shard has it.

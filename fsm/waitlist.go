@@ -146,7 +146,7 @@ func (m *Machine) fillJoinWaitlistResult(c *command.JoinWaitlist, o holdfast.Out
 		return
 	}
 	if e := m.event(c.Event); e != nil && e.validProof(&c.Proof) {
-		m.fillBuyer(e, c.Key.Buyer(), o)
+		m.addBuyerToResult(e, c.Key.Buyer(), o)
 		m.fillQueueEntry(e, &c.Proof)
 	}
 }
@@ -183,7 +183,7 @@ const unmetSelectionsMax = 64
 // offerUnits goes through the waitlist once, and holds matching free units for each entry. It does nothing while the
 // sale is not open.
 func (m *Machine) offerUnits(e *event) {
-	if e.sale != holdfast.SaleOpen || m.state.awaitingReconciliation || e.audience != command.ForEveryone {
+	if e.sale != holdfast.SaleOpen || m.state.pausedAfterRestore || e.audience != command.ForEveryone {
 		return
 	}
 	m.unmetSelections = m.unmetSelections[:0]

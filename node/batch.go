@@ -81,9 +81,9 @@ func (q *batchQueue) push(b Batch) {
 	q.commands += b.Count
 }
 
-// takeEntry dequeues the batches for the next log entry: at least one, and as many as the limits allow. It appends them
+// takeBatches dequeues the batches for the next log entry: at least one, and as many as the limits allow. It appends them
 // to the first slice, appends batches whose deadline has passed to the second, and returns both.
-func (q *batchQueue) takeEntry(limits entryLimits, now time.Time, taken, expired []Batch) (_, _ []Batch) {
+func (q *batchQueue) takeBatches(limits entryLimits, now time.Time, taken, expired []Batch) (_, _ []Batch) {
 	bytes, commands := 0, 0
 	for q.len() > 0 {
 		b := &q.batches[q.head]

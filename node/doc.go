@@ -25,7 +25,7 @@
 // Read waits for a log entry that was packed after the call, so it sees every command that was acknowledged before the
 // call. A caller that accepts stale data skips this wait (read.go). Watch sends changes from any replica, and the full
 // state to watchers that are too slow (watch.go). Snapshots, state hashes and seat maps are written from copy-on-write
-// views while the machine goes on.
+// views while the state machine keeps applying entries.
 //
 // # Time
 //
@@ -39,7 +39,7 @@
 // A failed assertion of a state machine stops its shard on this node only (group.halt). A write error of the disk stops
 // the node: Failed reports it, and the process should end. A leader whose disk stalls steps down (slowdisk.go).
 //
-// Known defects of the Raft library have workarounds: a vote that is saved with two writes (#661, package storage), a
+// Known defects of hashicorp/raft have workarounds: a vote that is saved with two writes (#661, package storage), a
 // leadership transfer that never ends (#696, leadertasks.go), a snapshot that is installed again and again (#697,
 // snapshot.go), and late election timeouts (shard.go).
 //

@@ -66,8 +66,8 @@ func (p *proposer) untilNextEntry() time.Duration {
 	return max(until, time.Millisecond)
 }
 
-// wallClockDue reports whether the wall clock has reached nextScheduledMs.
-func (p *proposer) wallClockDue() bool {
+// scheduledChangeDue reports whether the wall clock has reached nextScheduledMs.
+func (p *proposer) scheduledChangeDue() bool {
 	return p.nextScheduledMs != 0 && p.clock.Now().UnixMilli() >= p.nextScheduledMs
 }
 
@@ -91,17 +91,17 @@ func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 		p.inFlight = append(p.inFlight, e)
 		return e, nil
 	}
-	entryDue := p.emptyInFlight == 0 && (len(p.readers) > 0 || p.hasTimers && p.holdClock.Since(now) >= p.tick || p.wallClockDue())
-	if p.queue.len() == 0 && !entryDue {
+	dueEvenIfEmpty := p.emptyInFlight == 0 && (len(p.readers) > 0 || p.hasTimers && p.holdClock.Since(now) >= p.tick || p.scheduledChangeDue())
+	if p.queue.len() == 0 && !dueEvenIfEmpty {
 		return nil, nil
 	}
 	e = p.newEntry()
-	e.batches, expired = p.queue.takeEntry(p.limits, time.Now(), e.batches, nil)
+	e.batches, expired = p.queue.takeBatches(p.limits, time.Now(), e.batches, nil)
 	for i := range e.batches {
 		e.commands += e.batches[i].Count
 	}
 	if e.commands == 0 {
-		if !entryDue {
+		if !dueEvenIfEmpty {
 			p.spareEntries = append(p.spareEntries, e)
 			return nil, expired
 		}

@@ -114,8 +114,8 @@ func (r *SeatRun) extend(next *SeatRun) bool {
 	return true
 }
 
-// splitLabel splits a seat label such as "L12" into a prefix and a trailing number. step is 0 if there is no such
-// number.
+// splitLabel splits a seat label such as "L12" into a prefix and a trailing number. step is the initial SeatRun.Step,
+// the increment between seat numbers: 1 if the label ends in a number, and 0 otherwise.
 func splitLabel(label string) (prefix string, number uint16, step int8) {
 	at := len(label)
 	for at > 0 && label[at-1] >= '0' && label[at-1] <= '9' {

@@ -30,8 +30,8 @@ const (
 	tagKept      uint8 = tagRemoved + 1
 )
 
-// QueueRules are the rules of an event's waiting room. The zero value means that there is none, and Hold requires no
-// session. If a field is zero, its default applies.
+// QueueRules configures an event's waiting room. If Enabled is false, there is no waiting room, and buyers can hold
+// seats without being admitted first. Fields that list a default use it when they are zero.
 type QueueRules struct {
 	Enabled bool
 	// OpensMs is when visitors may start joining, DrawMs is when entry to the draw closes, and SaleMs is when the sale

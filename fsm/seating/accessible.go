@@ -15,13 +15,13 @@ func (v *Inventory) released(req *Request, c *zone) bool {
 	if scope == command.ReleaseNever {
 		return false
 	}
-	// Count the ordinary (not accessible) seats. house is the number unsold in the whole venue, and part is the number
-	// unsold in c's section or tier. heldByOthers is the total number in that section or tier.
-	house, part, heldByOthers := 0, 0, 0
+	// Count the ordinary (not accessible) seats. unsoldInHall is the number unsold in the whole venue, and part is the number
+	// unsold in c's section or tier. ordinarySeats is the total number in that section or tier.
+	unsoldInHall, part, ordinarySeats := 0, 0, 0
 	add := func(z *zone, units, sold int) {
-		house += units - sold
+		unsoldInHall += units - sold
 		if scope == command.ReleaseSection && z.section == c.section || scope == command.ReleaseTier && z.tier == c.tier {
-			part, heldByOthers = part+units-sold, heldByOthers+units
+			part, ordinarySeats = part+units-sold, ordinarySeats+units
 		}
 	}
 	for i := range v.geometry.zones {
@@ -34,10 +34,10 @@ func (v *Inventory) released(req *Request, c *zone) bool {
 			add(&z, -units, 0)
 		}
 	}
-	if heldByOthers > 0 {
+	if ordinarySeats > 0 {
 		return part <= 0
 	}
-	return house <= 0
+	return unsoldInHall <= 0
 }
 
 // mayCrossAllocation reports whether a request may take a unit outside its own allocation. A request for accessible

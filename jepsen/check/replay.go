@@ -11,9 +11,10 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/model"
 )
 
-// Replay applies the commands to the event model, in the order and at the times of the log, and compares all answers:
-// outcome, seats, deadline and amount. It takes linear time. Unlike Linearizable it checks that each hold gets all of
-// its seats and expires exactly at its deadline. It also compares the log positions in the answers with the log.
+// Replay runs the committed commands through the event model in log order, each at its hold-clock time. Every answer
+// that a client received must match the model's (outcome, seats, deadline, amount) and name the position at which the
+// command was committed. Unlike Linearizable, Replay checks that each hold gets all of its seats and expires exactly at
+// its deadline. It takes linear time.
 func Replay(rules model.Rules, operations []history.Operation, final history.Final) (found []Violation) {
 	return replay(rules, nil, operations, nil, final)
 }
