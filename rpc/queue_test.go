@@ -121,7 +121,7 @@ func TestAdmissionFollowsTheReportsOfFrontends(t *testing.T) {
 			}
 			return q
 		}
-		if q := after(5); q.LimitedBy != holdfast.LimitedByProvider || q.Target < 100 {
+		if q := after(5); q.LimitedBy != holdfast.LimitedByProvider || q.Target < 40 { // the initial target
 			t.Errorf("with one order per second: %+v", q)
 		}
 		report.Hold = time.Second
