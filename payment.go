@@ -158,8 +158,8 @@ type CaptureMethod uint8
 
 // The capture methods. Zero means CaptureManual.
 const (
-	CaptureManual CaptureMethod = 1 // authorised first, captured after the sale
-	CaptureAtOnce CaptureMethod = 2 // the money is taken when the buyer confirms the payment
+	CaptureManual    CaptureMethod = 1 // authorised first, captured after the sale
+	CaptureAutomatic CaptureMethod = 2 // the money is taken when the buyer confirms the payment
 )
 
 var captureMethodNames = []string{"", "manual", "at_once"}

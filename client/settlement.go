@@ -30,7 +30,7 @@ type Effect struct {
 	// The next fields describe the payment attempt. They help to find the payment at the provider if its id was lost.
 	Total         holdfast.Money
 	CaptureMethod holdfast.CaptureMethod
-	Begun         time.Time             // when the attempt started, by the shard's wall clock
+	StartedAt     time.Time             // when the attempt started, by the shard's wall clock
 	RestoreEpoch  holdfast.RestoreEpoch // the shard's restore epoch when the attempt started
 	// RefundedMinor is how much of the payment had been refunded before this effect.
 	RefundedMinor int64
@@ -110,7 +110,7 @@ func effectOf(shard holdfast.ShardID, e *api.Effect) Effect {
 		Kind: holdfast.EffectKind(e.GetKind()), Attempt: holdfast.Attempt(e.GetAttempt()), Payment: e.GetPayment(),
 		Amount:        holdfast.Money{AmountMinor: e.GetAmountMinor(), Currency: holdfast.Currency(e.GetCurrency())},
 		Total:         holdfast.Money{AmountMinor: e.GetTotalMinor(), Currency: holdfast.Currency(e.GetCurrency())},
-		CaptureMethod: holdfast.CaptureMethod(e.GetMethod()), Begun: timeOf(e.GetBegunMs()), RestoreEpoch: holdfast.RestoreEpoch(e.GetRestoreEpoch()), RefundedMinor: e.GetRefundedMinor(),
+		CaptureMethod: holdfast.CaptureMethod(e.GetMethod()), StartedAt: timeOf(e.GetBegunMs()), RestoreEpoch: holdfast.RestoreEpoch(e.GetRestoreEpoch()), RefundedMinor: e.GetRefundedMinor(),
 		NotBefore: holdfast.Clock(e.GetNotBeforeUs()), Latest: timeOf(e.GetLatestMs()), BlocksSeats: e.GetUrgent(), DeadLettered: e.GetDeadLettered(),
 		Tries: int(e.GetTries()), Code: e.GetCode(), Reason: holdfast.NotificationReason(e.GetReason())}
 	copy(effect.Hold[:], e.GetHold())
@@ -198,7 +198,7 @@ type Payment struct {
 	// ManuallyRefundedMinor is the part of RefundedMinor that the organizer paid back outside the provider.
 	ManuallyRefundedMinor int64
 	Dispute               holdfast.DisputeState // 0 if the payment is not disputed
-	Begun                 time.Time             // when the attempt started
+	StartedAt             time.Time             // when the attempt started
 	Ordered               bool                  // the payment belongs to an order
 	UnmatchedPayment      bool                  // the payment belongs to no known attempt
 	RestoreEpoch          holdfast.RestoreEpoch // the shard's restore epoch when the attempt started
@@ -297,7 +297,7 @@ func paymentOf(event EventRef, p *api.Payment) Payment {
 		Amount:        holdfast.Money{AmountMinor: p.GetAmountMinor(), Currency: holdfast.Currency(p.GetCurrency())},
 		CapturedMinor: p.GetCapturedMinor(), OwedMinor: p.GetOwedMinor(), RefundedMinor: p.GetRefundedMinor(), ChargedBackMinor: p.GetChargedBackMinor(),
 		ManuallyRefundedMinor: p.GetManuallyRefundedMinor(),
-		Dispute:               holdfast.DisputeState(p.GetDispute()), Begun: timeOf(p.GetBegunMs()), Ordered: p.GetOrdered(), UnmatchedPayment: p.GetUnmatched(), RestoreEpoch: holdfast.RestoreEpoch(p.GetRestoreEpoch()),
+		Dispute:               holdfast.DisputeState(p.GetDispute()), StartedAt: timeOf(p.GetBegunMs()), Ordered: p.GetOrdered(), UnmatchedPayment: p.GetUnmatched(), RestoreEpoch: holdfast.RestoreEpoch(p.GetRestoreEpoch()),
 		Effect: holdfast.EffectID(p.GetEffect()), EffectDeadLettered: p.GetDeadLettered()}
 	copy(payment.Hold[:], p.GetHold())
 	return payment

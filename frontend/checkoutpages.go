@@ -353,7 +353,7 @@ func (s *Server) payAgainPage(w http.ResponseWriter, r *http.Request) {
 func (s *Server) pagePay(returnURL string, currency holdfast.Currency) page.Pay {
 	provider := s.cfg.Payments.Provider()
 	capture := provider.Methods.Capture(currency)
-	pay := page.Pay{FormMethods: provider.Methods.Types(currency, capture), AtOnce: capture == holdfast.CaptureAtOnce,
+	pay := page.Pay{FormMethods: provider.Methods.Types(currency, capture), AtOnce: capture == holdfast.CaptureAutomatic,
 		Provider: provider.Name, PublishableKey: provider.PublishableKey, TestMode: provider.TestMode, SandboxURL: provider.SandboxURL, ReturnURL: returnURL}
 	pay.Slow = payment.Methods(pay.FormMethods).Slow() != ""
 	for _, card := range provider.TestCards {

@@ -16,9 +16,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
+	"github.com/holdfast-db/holdfast/frontend/eventinfo"
+	"github.com/holdfast-db/holdfast/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/frontend/queue"
-	"github.com/holdfast-db/holdfast/frontend/shared"
-	"github.com/holdfast-db/holdfast/frontend/show"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -86,12 +86,12 @@ func newDetailsResponse(spec *command.EventSpec) *detailsResponse {
 		if !t.IsSet() {
 			return ""
 		}
-		return show.VenueTime(t, spec.TimeZone.Name).Format(time.RFC3339)
+		return eventinfo.VenueTime(t, spec.TimeZone.Name).Format(time.RFC3339)
 	}
 	out := &detailsResponse{Show: d.Show, Description: d.Description, Venue: d.Venue.Name, Address: d.Venue.Address, TimeZone: spec.TimeZone.Name,
 		DoorsAt: at(d.Doors), StartsAt: at(d.Starts), EndsAt: at(d.Ends), Performers: d.Performers}
 	if d.Picture.Width > 0 {
-		out.Picture = show.PicturePath(spec)
+		out.Picture = eventinfo.PicturePath(spec)
 	}
 	return out
 }
@@ -186,7 +186,7 @@ func (s *Server) getSeats(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, &holdfast.Error{Kind: holdfast.Unavailable, Message: "the seats are not known here yet", RetryAfter: retryDefault})
 		return
 	}
-	w.Header().Set("Cache-Control", shared.ForOneSecond)
+	w.Header().Set("Cache-Control", httpcache.ForOneSecond)
 	s.cacheable(w, r, `"r`+strconv.FormatUint(uint64(revision), 10)+`"`, body)
 }
 
@@ -213,11 +213,11 @@ func (s *Server) getDraw(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "public, max-age=2")
 	}
 	sum := sha256.Sum256(body)
-	s.cacheable(w, r, `"`+hex.EncodeToString(sum[:8])+`"`, shared.NewBody(append(body, '\n')))
+	s.cacheable(w, r, `"`+hex.EncodeToString(sum[:8])+`"`, httpcache.NewBody(append(body, '\n')))
 }
 
 // cacheable answers with a document and its ETag, or with 304 if the browser already has this version.
-func (s *Server) cacheable(w http.ResponseWriter, r *http.Request, etag string, body *shared.Body) {
+func (s *Server) cacheable(w http.ResponseWriter, r *http.Request, etag string, body *httpcache.Body) {
 	encoded := body.Encode(w.Header(), r)
 	// The ETag is weak (W/) because the compressed and uncompressed responses share it.
 	w.Header().Set("ETag", "W/"+etag)

@@ -16,9 +16,9 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 	"github.com/holdfast-db/holdfast/frontend/checkout"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
+	"github.com/holdfast-db/holdfast/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/frontend/overload"
 	"github.com/holdfast-db/holdfast/frontend/page"
-	"github.com/holdfast-db/holdfast/frontend/shared"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -202,11 +202,11 @@ func (s *Server) shed(w http.ResponseWriter, r *http.Request, c overload.Class, 
 	}
 	status, body := httpError(refusal, 0)
 	l := s.locale(r)
-	out, err := s.overloadPages.Get(l.Tag+c.String(), func() (shared.Response, error) {
+	out, err := s.overloadPages.Get(l.Tag+c.String(), func() (httpcache.Response, error) {
 		var b bytes.Buffer
 		err := s.pages.Error(&b, page.ErrorView{Frame: page.Frame{Locale: l, CSRF: page.SharedCSRF}, Status: status,
 			Title: l.Text(errorTitles[status]), Message: errorSentence(l, status, body.Message), Code: body.Code, RetryAfterMs: body.RetryAfterMs})
-		return shared.Response{Body: b.Bytes(), Policy: s.pages.Policy(page.PolicyOptions{Ancestors: s.cfg.Origins})}, err
+		return httpcache.Response{Body: b.Bytes(), Policy: s.pages.Policy(page.PolicyOptions{Ancestors: s.cfg.Origins})}, err
 	})
 	if err != nil {
 		s.fail(w, r, err)

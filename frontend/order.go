@@ -12,10 +12,10 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
+	"github.com/holdfast-db/holdfast/frontend/eventinfo"
 	"github.com/holdfast-db/holdfast/frontend/locale"
 	"github.com/holdfast-db/holdfast/frontend/mac"
-	"github.com/holdfast-db/holdfast/frontend/show"
-	"github.com/holdfast-db/holdfast/frontend/statement"
+	"github.com/holdfast-db/holdfast/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/frontend/ticket"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/sales"
@@ -282,12 +282,12 @@ func (s *Server) orderForm(r *http.Request) (*eventcache.Event, client.Order, er
 // tickets back, and the deadline for doing so. Both are empty if this order is not eligible.
 func (p *pageRequest) returnOffer(o client.Order) (action, until string) {
 	spec := &p.view.Event.Spec
-	s := statement.New(o, *spec, p.view.Event.Layout)
+	s := ordersummary.New(o, *spec, p.view.Event.Layout)
 	if !s.TicketsValid() || s.PaidExternally || p.s.now().UnixMilli() >= spec.Postponed.RefundUntilMs {
 		return "", ""
 	}
 	action = "/o/" + orderName(o.Event.ID, o.ID) + "/return?t=" + p.s.linkToken(p.r, o)
-	return action, show.Date(spec.Postponed.RefundUntilMs, spec, p.locale)
+	return action, eventinfo.Date(spec.Postponed.RefundUntilMs, spec, p.locale)
 }
 
 func (s *Server) returnOrderForm(w http.ResponseWriter, r *http.Request) {

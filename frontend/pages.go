@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/checkout"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
+	"github.com/holdfast-db/holdfast/frontend/eventinfo"
 	"github.com/holdfast-db/holdfast/frontend/page"
-	"github.com/holdfast-db/holdfast/frontend/show"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/timezone"
 )
@@ -47,14 +47,14 @@ func (s *Server) beginEventForm(w http.ResponseWriter, r *http.Request) (p *page
 func (p *pageRequest) head() page.EventHead { return p.headOf(&p.view.Event.Spec) }
 
 func (p *pageRequest) headOf(spec *command.EventSpec) page.EventHead {
-	head := page.EventHead{Name: spec.Name, Title: show.Title(spec), When: show.When(spec, p.locale), Doors: show.Clock(spec.Details.Doors, spec), Where: show.Where(spec), Zone: timezone.In(0, spec.TimeZone.Name).Location()}
+	head := page.EventHead{Name: spec.Name, Title: eventinfo.Title(spec), When: eventinfo.When(spec, p.locale), Doors: eventinfo.Clock(spec.Details.Doors, spec), Where: eventinfo.Where(spec), Zone: timezone.In(0, spec.TimeZone.Name).Location()}
 	if text := spec.Details.Description; text != "" {
-		head.About = func() template.HTML { return show.HTML(text) }
+		head.About = func() template.HTML { return eventinfo.HTML(text) }
 	}
 	head.Performers, head.ContactName, head.ContactMail = spec.Details.Performers, spec.Details.Contact.Name, spec.Details.Contact.Mail
-	head.Cancelled, head.PostponedFrom = spec.Stage == command.StageCancelled, show.Date(spec.Postponed.FromMs, spec, p.locale)
+	head.Cancelled, head.PostponedFrom = spec.Stage == command.StageCancelled, eventinfo.Date(spec.Postponed.FromMs, spec, p.locale)
 	if picture := spec.Details.Picture; picture.Width > 0 {
-		head.Picture = &page.Picture{URL: show.PicturePath(spec), Width: int(picture.Width), Height: int(picture.Height)}
+		head.Picture = &page.Picture{URL: eventinfo.PicturePath(spec), Width: int(picture.Width), Height: int(picture.Height)}
 	}
 	return head
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
+	"github.com/holdfast-db/holdfast/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/frontend/page"
 	"github.com/holdfast-db/holdfast/frontend/queue"
-	"github.com/holdfast-db/holdfast/frontend/shared"
 )
 
 // queueResponse is the public state of a queue.
@@ -354,9 +354,9 @@ func nextPoll(v *eventcache.View, q *queueEntry, status queue.Status, state page
 // getQueue serves the document that all waiting visitors poll.
 func (s *Server) getQueue(w http.ResponseWriter, r *http.Request) {
 	event, err := s.events.Get(r.Context(), r.PathValue("event"))
-	var doc shared.Response
+	var doc httpcache.Response
 	if err == nil {
-		doc, err = event.Documents.Get("queue", func() (doc shared.Response, err error) {
+		doc, err = event.Documents.Get("queue", func() (doc httpcache.Response, err error) {
 			v := event.Summary(s.now())
 			doc.Body, err = json.Marshal(event.QueueDocument(&v, s.now(), s.cfg.Limits.PollsPerSecond))
 			return doc, err
@@ -366,7 +366,7 @@ func (s *Server) getQueue(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	w.Header().Set("Cache-Control", shared.ForOneSecond)
+	w.Header().Set("Cache-Control", httpcache.ForOneSecond)
 	s.bytes(w, http.StatusOK, "application/json", doc.Body)
 }
 

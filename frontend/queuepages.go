@@ -13,10 +13,10 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
+	"github.com/holdfast-db/holdfast/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/frontend/locale"
 	"github.com/holdfast-db/holdfast/frontend/page"
 	"github.com/holdfast-db/holdfast/frontend/queue"
-	"github.com/holdfast-db/holdfast/frontend/shared"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -138,19 +138,19 @@ func (s *Server) sharedQueuePage(w http.ResponseWriter, r *http.Request) {
 // sharedPage serves an event page that is the same for everyone, so a CDN may cache it. The render callback gets a
 // blank request without headers or cookies, so that no visitor's data can leak to others.
 func (s *Server) sharedPage(w http.ResponseWriter, r *http.Request, event *eventcache.Event, below string, l *locale.Locale, render func(*pageRequest, io.Writer) error) {
-	out, err := event.Pages.Get(l.Tag+below, func() (shared.Response, error) {
+	out, err := event.Pages.Get(l.Tag+below, func() (httpcache.Response, error) {
 		blank := (&http.Request{Method: http.MethodGet, URL: &url.URL{Path: "/e/" + event.Ref.Name + below}}).WithContext(r.Context())
 		p := &pageRequest{s: s, r: blank, locale: l, event: event, view: event.View(s.now()), isNew: true,
 			frame: page.Frame{Locale: l, Languages: s.languages(blank), CSRF: page.SharedCSRF}, policy: page.PolicyOptions{Ancestors: s.cfg.Origins}}
 		var b bytes.Buffer
 		err := render(p, &b)
-		return shared.Response{Body: b.Bytes(), Policy: s.pages.Policy(p.policy)}, err
+		return httpcache.Response{Body: b.Bytes(), Policy: s.pages.Policy(p.policy)}, err
 	})
 	if err != nil {
 		s.fail(w, r, err)
 		return
 	}
-	w.Header().Set("Cache-Control", shared.ForOneSecond)
+	w.Header().Set("Cache-Control", httpcache.ForOneSecond)
 	w.Header().Set("Content-Security-Policy", out.Policy)
 	s.bytes(w, http.StatusOK, "text/html; charset=utf-8", out.Body)
 }

@@ -42,11 +42,11 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/checkout"
 	"github.com/holdfast-db/holdfast/frontend/dashboard"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
+	"github.com/holdfast-db/holdfast/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/frontend/locale"
 	"github.com/holdfast-db/holdfast/frontend/overload"
 	"github.com/holdfast-db/holdfast/frontend/page"
 	"github.com/holdfast-db/holdfast/frontend/queue"
-	"github.com/holdfast-db/holdfast/frontend/shared"
 	"github.com/holdfast-db/holdfast/frontend/staff"
 	"github.com/holdfast-db/holdfast/frontend/ticket"
 )
@@ -75,7 +75,7 @@ type Server struct {
 	http          *http.Server
 	listener      *overload.Listener
 	gate          overload.Gate
-	overloadPages shared.Cache // cached error pages for load shedding
+	overloadPages httpcache.Cache // cached error pages for load shedding
 	external      externalServices
 	uploads       atomic.Int64 // requests whose body is being read
 	streams       atomic.Int64

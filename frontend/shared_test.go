@@ -14,15 +14,15 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/frontend/page"
 	"github.com/holdfast-db/holdfast/frontend/queue"
-	"github.com/holdfast-db/holdfast/frontend/shared"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
 func wantShared(t *testing.T, a answer) {
 	t.Helper()
-	if h := a.want(200).header; h.Get("Cache-Control") != shared.ForOneSecond || h.Get("Set-Cookie") != "" || strings.Contains(h.Get("Content-Security-Policy"), "nonce") {
+	if h := a.want(200).header; h.Get("Cache-Control") != httpcache.ForOneSecond || h.Get("Set-Cookie") != "" || strings.Contains(h.Get("Content-Security-Policy"), "nonce") {
 		t.Errorf("a CDN may not store this: %v", h)
 	}
 }
@@ -91,7 +91,7 @@ func TestPagesAreSharedInARushAndHaveNothingPersonal(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	now := time.Now()
 	s := g.serve(func(c *Config) { c.Now = func() time.Time { return now } })
-	for range shared.RushPerSecond {
+	for range httpcache.RushPerSecond {
 		if h := newBrowser(t).do("GET", s.base+"/e/evening", nil).header; h.Get("Cache-Control") != "no-store" {
 			t.Fatalf("without a rush: %v", h)
 		}

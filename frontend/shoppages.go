@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 	"github.com/holdfast-db/holdfast/frontend/checkout"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
+	"github.com/holdfast-db/holdfast/frontend/eventinfo"
 	"github.com/holdfast-db/holdfast/frontend/page"
-	"github.com/holdfast-db/holdfast/frontend/show"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -48,12 +48,12 @@ func (p *pageRequest) shows() ([]page.ListedShow, error) {
 		if err != nil {
 			continue // skip events that are being created or do not fit in the cache
 		}
-		if view := event.Summary(p.s.now()); !show.IsOver(&view.Event.Spec, p.s.now()) {
+		if view := event.Summary(p.s.now()); !eventinfo.IsOver(&view.Event.Spec, p.s.now()) {
 			events = append(events, &view)
 		}
 	}
 	var shows []page.ListedShow
-	for _, dates := range show.Group(events, func(v *eventcache.View) *command.EventSpec { return &v.Event.Spec }) {
+	for _, dates := range eventinfo.Group(events, func(v *eventcache.View) *command.EventSpec { return &v.Event.Spec }) {
 		listed := page.ListedShow{EventHead: p.headOf(&dates[0].Event.Spec)}
 		for _, v := range dates {
 			date := page.ListedEvent{EventHead: p.headOf(&v.Event.Spec), Sale: saleOf(v, p.s.now())}
@@ -113,7 +113,7 @@ func isNewcomer(r *http.Request, event *eventcache.Event) bool {
 func (p *pageRequest) writeEvent(w io.Writer) error {
 	spec := &p.view.Event.Spec
 	d := &spec.Details
-	v := page.EventView{Ends: show.Clock(d.Ends, spec), Performers: d.Performers, ContactName: d.Contact.Name, ContactMail: d.Contact.Mail,
+	v := page.EventView{Ends: eventinfo.Clock(d.Ends, spec), Performers: d.Performers, ContactName: d.Contact.Name, ContactMail: d.Contact.Mail,
 		Event: p.head(), Sale: p.sale(), Tiers: p.tiers(), HasQueue: spec.Queue.Enabled, PerBuyer: int(spec.Rules.SeatsPerBuyer),
 		PerHold: p.seatsPerHold(), Draw: p.drawFacts()}
 	if d.Starts.IsSet() {
@@ -138,13 +138,13 @@ func (p *pageRequest) writeEvent(w io.Writer) error {
 func (p *pageRequest) structuredData() map[string]any {
 	spec, site, picture := &p.view.Event.Spec, p.s.cfg.PublicURL, ""
 	if spec.Details.Picture.Width > 0 {
-		picture = site + show.PicturePath(spec)
+		picture = site + eventinfo.PicturePath(spec)
 	}
-	var offers []show.Offer
+	var offers []eventinfo.Offer
 	for _, t := range p.tiers() {
-		offers = append(offers, show.Offer{Name: t.Name, Price: t.Price, Available: t.Free > 0})
+		offers = append(offers, eventinfo.Offer{Name: t.Name, Price: t.Price, Available: t.Free > 0})
 	}
-	return show.StructuredData(spec, site+"/e/"+url.PathEscape(spec.Name), picture, offers)
+	return eventinfo.StructuredData(spec, site+"/e/"+url.PathEscape(spec.Name), picture, offers)
 }
 
 func calendarPath(spec *command.EventSpec) string {
@@ -159,12 +159,12 @@ func (s *Server) calendarFile(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	view := event.Summary(s.now())
-	file := show.Calendar(&view.Event.Spec, s.cfg.PublicURL+"/e/"+url.PathEscape(event.Ref.Name), view.Event.Version, s.now())
+	file := eventinfo.Calendar(&view.Event.Spec, s.cfg.PublicURL+"/e/"+url.PathEscape(event.Ref.Name), view.Event.Version, s.now())
 	if file == nil {
 		s.fail(w, r, apierror.NotFound("calendar entry"))
 		return
 	}
-	s.bytes(w, http.StatusOK, show.CalendarType, file)
+	s.bytes(w, http.StatusOK, eventinfo.CalendarType, file)
 }
 
 func (s *Server) pictureFile(w http.ResponseWriter, r *http.Request) {
@@ -183,7 +183,7 @@ func (s *Server) pictureFile(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, apierror.NotFound("picture"))
 		return
 	}
-	if r.RequestURI == show.PicturePath(event.Spec()) {
+	if r.RequestURI == eventinfo.PicturePath(event.Spec()) {
 		w.Header().Set("Cache-Control", "public, max-age=31536000, immutable")
 	}
 	s.bytes(w, http.StatusOK, kind, picture)

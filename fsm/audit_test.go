@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/audit"
+	"github.com/holdfast-db/holdfast/fsm/auditlog"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -26,7 +26,7 @@ func (s *shard) authored(authors []string, cmds ...command.Command) {
 }
 
 // decoded returns the audited command and the command that describes the state before it. Their ids are set to zero.
-func decoded(t *testing.T, r *audit.Record) (is, before command.Command) {
+func decoded(t *testing.T, r *auditlog.Record) (is, before command.Command) {
 	t.Helper()
 	decode := func(b []byte) command.Command {
 		if b == nil {
@@ -102,7 +102,7 @@ func samePacked(a, b command.Command) bool {
 	return bytes.Equal(a.Append(nil), b.Append(nil))
 }
 
-func encodedRecords(records []*audit.Record) (all []byte) {
+func encodedRecords(records []*auditlog.Record) (all []byte) {
 	for _, r := range records {
 		all = append(append(all, r.Command...), r.Before...)
 	}
@@ -110,19 +110,19 @@ func encodedRecords(records []*audit.Record) (all []byte) {
 }
 
 func TestAuditLogIsBounded(t *testing.T) {
-	var l audit.Log
-	for i := range 3 * audit.RecordsMax {
-		l.Add(&audit.Record{Index: uint64(i)})
+	var l auditlog.Log
+	for i := range 3 * auditlog.RecordsMax {
+		l.Add(&auditlog.Record{Index: uint64(i)})
 	}
 	view := l.Freeze()
 	first := view.Records()[0].Index
 	for range 20 {
-		l.Add(&audit.Record{Command: make([]byte, holdfast.SpecBytesMax)})
+		l.Add(&auditlog.Record{Command: make([]byte, holdfast.SpecBytesMax)})
 	}
-	if n := len(view.Records()); n != audit.RecordsMax || first != 2*audit.RecordsMax || view.Records()[0].Index != first {
+	if n := len(view.Records()); n != auditlog.RecordsMax || first != 2*auditlog.RecordsMax || view.Records()[0].Index != first {
 		t.Errorf("%d records, the first %d", n, first)
 	}
-	if n := len(l.Records()); n == 0 || n*holdfast.SpecBytesMax > audit.BytesMax {
+	if n := len(l.Records()); n == 0 || n*holdfast.SpecBytesMax > auditlog.BytesMax {
 		t.Errorf("%d records of a MiB", n)
 	}
 }

@@ -49,7 +49,7 @@ func TestMoneyOfACancelledPaymentIsRefunded(t *testing.T) {
 	s := newCheckout(t)
 	r := s.hold(1, 1)
 	c := begin(r, 1)
-	c.Capture = holdfast.CaptureAtOnce
+	c.Capture = holdfast.CaptureAutomatic
 	s.must(holdfast.OK, c)
 	s.must(holdfast.OK, cancel(r))
 	s.must(holdfast.OK, &command.Release{Buyer: buyerNo(1), Hold: r.Hold})
@@ -64,7 +64,7 @@ func TestMoneyOfACancelledPaymentIsRefunded(t *testing.T) {
 
 // Cancelling a payment after the deadline ends the hold, even while the hold is waiting for the provider's answer.
 func TestCancellingAfterTheDeadlineEndsTheHold(t *testing.T) {
-	for capture, ms := range map[holdfast.CaptureMethod]uint32{holdfast.CaptureManual: 2000, holdfast.CaptureAtOnce: 2000 + 15_000} {
+	for capture, ms := range map[holdfast.CaptureMethod]uint32{holdfast.CaptureManual: 2000, holdfast.CaptureAutomatic: 2000 + 15_000} {
 		s := newCheckout(t, func(spec *command.EventSpec) {
 			spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs, spec.Checkout.AtOnceMs = 2000, 2000, 2000
 		})

@@ -80,7 +80,7 @@ func (c *checker) checkOutbox(p *paymentRecord) {
 		case holdfast.HoldClosing:
 			ok = kind == holdfast.EffectSyncPayment || kind == 0
 		case holdfast.HoldCancelling:
-			ok = kind == holdfast.EffectVoid && p.Capture == holdfast.CaptureAtOnce
+			ok = kind == holdfast.EffectVoid && p.Capture == holdfast.CaptureAutomatic
 		case holdfast.HoldOpen: // ok stays false: an open hold must not have a payment in progress
 		default:
 			ok = kind == 0 && current

@@ -58,7 +58,7 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 	}
 	if first {
 		window := e.rules.PayWindowMs
-		if c.Capture == holdfast.CaptureAtOnce {
+		if c.Capture == holdfast.CaptureAutomatic {
 			window = e.checkout.AtOnceMs
 		}
 		deadline := m.state.clock + fromMs(window)
@@ -183,7 +183,7 @@ func (m *Machine) beginAttempt(e *event, slot uint32, c *command.BeginPayment, q
 	if h.State != holdfast.HoldSold {
 		p.Promo = c.Promo
 	}
-	if p.Capture == holdfast.CaptureAtOnce {
+	if p.Capture == holdfast.CaptureAutomatic {
 		p.Seats = m.state.putChunks(e.encodeSeats(e.unitsOf(&h, nil)))
 	}
 	payment := m.addPayment(p)
@@ -336,7 +336,7 @@ func (m *Machine) attachPaymentToOrder(order, payment uint32) {
 	p := m.state.payments.Edit(payment)
 	p.Order = order
 	m.state.orders.Edit(order).Payment = payment
-	if p.Capture == holdfast.CaptureAtOnce {
+	if p.Capture == holdfast.CaptureAutomatic {
 		p.Captured = p.Quote.TotalMinor
 		m.setPaymentState(payment, holdfast.PaymentCaptured)
 		m.markPaid(order)

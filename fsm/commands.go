@@ -4,7 +4,7 @@ import (
 	"bytes"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/audit"
+	"github.com/holdfast-db/holdfast/fsm/auditlog"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/container"
 	"github.com/holdfast-db/holdfast/fsm/dedup"
@@ -379,7 +379,7 @@ func (m *Machine) planReads(cmd []byte) {
 func (m *Machine) executeAudited(cmd []byte) holdfast.Outcome {
 	before := m.undoCommand(cmd)
 	outcome := m.execute(cmd, undecided)
-	record := &audit.Record{Index: m.state.index, WallMs: m.state.wallMs, Author: m.author, Outcome: outcome, Command: bytes.Clone(cmd), Before: before}
+	record := &auditlog.Record{Index: m.state.index, WallMs: m.state.wallMs, Author: m.author, Outcome: outcome, Command: bytes.Clone(cmd), Before: before}
 	// Keep the draw's secret out of the audit log: anyone who read it could predict the queue order.
 	if command.KindOf(cmd) == command.KindOpenQueue {
 		if c, err := m.decoder.OpenQueue(cmd); err == nil {

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/audit"
+	"github.com/holdfast-db/holdfast/fsm/auditlog"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 	"github.com/holdfast-db/holdfast/fsm/seating"
@@ -388,4 +388,4 @@ func (e *event) queueSetting(change command.QueueChange) command.Command {
 }
 
 // Audit returns the latest records of the audit log, oldest first. The caller must not modify them.
-func (c *StateView) Audit() []*audit.Record { return c.state.audit.Records() }
+func (c *StateView) Audit() []*auditlog.Record { return c.state.audit.Records() }

@@ -71,7 +71,7 @@ func FuzzApply(f *testing.F) {
 			&command.Dispute{Header: through(6), State: holdfast.DisputeLost, Amount: holdfast.Money{AmountMinor: 500, Currency: "eur"}, Payment: "p"},
 			&command.ReportRefunds{Header: through(7), Payment: "p", Refunded: holdfast.Money{AmountMinor: 100, Currency: "eur"}}, &command.MarkRefunded{Header: through(8), Effect: 2, Reference: "r"}},
 		{&command.Hold{Header: through(1), Buyer: ann, Selections: seats(0, 1)}, &command.BeginPayment{Header: through(2), Buyer: ann, Hold: holdfast.HoldID(id(1)), Attempt: 1,
-			Amount: holdfast.Money{AmountMinor: 1010, Currency: "eur"}, Capture: holdfast.CaptureAtOnce, Promo: holdfast.PromoCode{1}},
+			Amount: holdfast.Money{AmountMinor: 1010, Currency: "eur"}, Capture: holdfast.CaptureAutomatic, Promo: holdfast.PromoCode{1}},
 			&command.FailPayment{Header: through(3), Hold: holdfast.HoldID(id(1)), Attempt: 1, Payment: "p"}, &command.AttachPayment{Header: through(4), Hold: holdfast.HoldID(id(1)), Attempt: 1, Payment: "p"},
 			&command.ReportUnmatchedPayment{Header: through(5), Hold: holdfast.HoldID(id(1)), Attempt: 1, Amount: holdfast.Money{AmountMinor: 1010, Currency: "eur"}, Captured: true, Mode: holdfast.ModeTest, Account: "a", Payment: "p"},
 			&command.AckEffect{Header: through(6), Effect: 1, Result: holdfast.EffectRetry, Amount: holdfast.Money{Currency: "eur"}}, &command.RetryEffect{Header: through(7), Effect: 1},

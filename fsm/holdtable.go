@@ -184,7 +184,7 @@ func (m *Machine) beginGrace(slot uint32) {
 // has answered the void.
 func (m *Machine) endGrace(slot uint32) {
 	payment := m.currentPayment(m.state.holds.At(slot))
-	if payment == 0 || m.state.payments.At(payment).Capture != holdfast.CaptureAtOnce || m.state.payments.At(payment).isFree() {
+	if payment == 0 || m.state.payments.At(payment).Capture != holdfast.CaptureAutomatic || m.state.payments.At(payment).isFree() {
 		m.expireHold(slot)
 		return
 	}

@@ -142,7 +142,7 @@ var instants = map[string]func(t *testing.T) *history{
 		h := record(newCheckout(t, func(spec *command.EventSpec) {
 			spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs, spec.Checkout.AtOnceMs, spec.Rules.SkipCoolDown = 1000, 1000, 1500, true
 		}))
-		for seat, capture := range []holdfast.CaptureMethod{holdfast.CaptureManual, holdfast.CaptureAtOnce} {
+		for seat, capture := range []holdfast.CaptureMethod{holdfast.CaptureManual, holdfast.CaptureAutomatic} {
 			r := h.hold(1, holdfast.SeatIndex(seat))
 			c := begin(r, 1)
 			c.Capture = capture

@@ -117,7 +117,7 @@ func (r *randomQueuePayments) command(s *shard) command.Command {
 		}
 	case *command.BeginPayment:
 		if r.IntN(2) == 0 {
-			c.Capture = holdfast.CaptureAtOnce
+			c.Capture = holdfast.CaptureAutomatic
 		}
 	case *command.ReportUnmatchedPayment:
 		// Often change the command to report money that arrived too late: a captured payment for a hold that has

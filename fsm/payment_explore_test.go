@@ -30,7 +30,7 @@ import (
 // every state, workers and the clock alone must be able to reach a final state.
 
 func TestEveryInterleavingKeepsMoneyAndSeatsEqual(t *testing.T) {
-	const manual, atOnce = holdfast.CaptureManual, holdfast.CaptureAtOnce
+	const manual, atOnce = holdfast.CaptureManual, holdfast.CaptureAutomatic
 	reached := map[string]int{"rescued": 0}
 	for _, s := range []fmt.Stringer{holdfast.HoldOpen, holdfast.HoldPaying, holdfast.HoldClosing, holdfast.HoldCancelling, holdfast.HoldSold,
 		holdfast.OrderCapturing, holdfast.OrderPaid, holdfast.OrderUnpaid, holdfast.OrderRefunded, holdfast.OrderCancelled,

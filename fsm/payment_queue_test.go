@@ -58,7 +58,7 @@ func TestSeatsOfFailedPaymentsAreOffered(t *testing.T) {
 	})
 	t.Run("after the provider cancelled the payment", func(t *testing.T) {
 		q := newPaidQueue(t)
-		q.begins(holdfast.CaptureAtOnce, true)
+		q.begins(holdfast.CaptureAutomatic, true)
 		q.wait(5_000 + 15_000)
 		effects := q.m.Effects(1, 10)
 		q.must(holdfast.OK, &command.AckEffect{Effect: effects[0].ID, Result: holdfast.EffectDone, Amount: eur(0)})
@@ -100,7 +100,7 @@ func TestNoOffersWhileSuspended(t *testing.T) {
 func TestLatePaymentNeedsNoSession(t *testing.T) {
 	for _, returns := range []bool{false, true} {
 		q := newPaidQueue(t)
-		r := q.begins(holdfast.CaptureAtOnce, returns)
+		r := q.begins(holdfast.CaptureAutomatic, returns)
 		q.wait(5_000 + 15_000)
 		effects := q.m.Effects(1, 10)
 		q.must(holdfast.OK, &command.AckEffect{Effect: effects[0].ID, Result: holdfast.EffectDone, Amount: eur(0)})

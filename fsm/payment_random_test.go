@@ -169,7 +169,7 @@ func (b *bank) see(m *Machine, c command.Command) {
 		b.refunded += b.owed[c.Effect].Amount.AmountMinor
 	case *command.Sell:
 		p, ok := m.Attempt(c.Hold, c.Attempt)
-		if ok && p.Capture == holdfast.CaptureAtOnce && b.once("taken by "+c.Payment) {
+		if ok && p.Capture == holdfast.CaptureAutomatic && b.once("taken by "+c.Payment) {
 			b.captured += c.Amount.AmountMinor
 		}
 	case *command.ReportUnmatchedPayment:

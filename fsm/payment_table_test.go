@@ -86,7 +86,7 @@ func newSituation(t *testing.T, payment, stands string) *situation {
 	}
 	first := begin(x.hold, 1)
 	if atOnce {
-		first.Capture = holdfast.CaptureAtOnce
+		first.Capture = holdfast.CaptureAutomatic
 	}
 	s.must(holdfast.OK, first)
 	s.must(holdfast.OK, &command.AttachPayment{Hold: x.hold.Hold, Attempt: 1, Payment: "pi_1"})

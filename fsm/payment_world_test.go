@@ -196,7 +196,7 @@ func (x *explorer) buyers(from scene, try func(free bool, name string, step func
 		})
 		try(true, fmt.Sprintf("confirm %d", a), func() bool {
 			x.setProviderState(a, authorised)
-			if x.attempts[a-1] == holdfast.CaptureAtOnce {
+			if x.attempts[a-1] == holdfast.CaptureAutomatic {
 				x.s.intents[a] = from.intents[a]
 				x.setProviderState(a, captured)
 			}
@@ -270,7 +270,7 @@ func ref(a holdfast.Attempt) string { return fmt.Sprintf("pi_%d", a) }
 // setProviderState sets the state of a payment at the provider.
 func (x *explorer) setProviderState(a holdfast.Attempt, status uint8) {
 	i := &x.s.intents[a]
-	i.status, i.seen, i.atOnce = status, i.seen|1<<status, x.attempts[a-1] == holdfast.CaptureAtOnce
+	i.status, i.seen, i.atOnce = status, i.seen|1<<status, x.attempts[a-1] == holdfast.CaptureAutomatic
 }
 
 // hint simulates a worker that has seen the payment in the given state, possibly long ago, and sends the matching

@@ -65,7 +65,7 @@ func TestLatePaymentsKeepThePriceTypes(t *testing.T) {
 	h := s.hold(1, 0, 1)
 	h.Amount = s.setChildren(h, 1).Amount
 	pay := begin(h, 1)
-	pay.Capture = holdfast.CaptureAtOnce
+	pay.Capture = holdfast.CaptureAutomatic
 	s.must(holdfast.OK, pay)
 	s.wait(400_000)
 	p, _ := s.m.Attempt(h.Hold, 1)
@@ -93,7 +93,7 @@ func TestMoneyOfExtras(t *testing.T) {
 	h := s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(1), Selections: withParking(0)})
 	h.Amount = eur(5000 + 800 + 100)
 	pay := begin(h, 1)
-	pay.Capture = holdfast.CaptureAtOnce
+	pay.Capture = holdfast.CaptureAutomatic
 	s.must(holdfast.OK, pay)
 	s.wait(400_000)
 	p, _ := s.m.Attempt(h.Hold, 1)

@@ -3,7 +3,7 @@ package fsm
 import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/accesscode"
-	"github.com/holdfast-db/holdfast/fsm/audit"
+	"github.com/holdfast-db/holdfast/fsm/auditlog"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/container"
 	"github.com/holdfast-db/holdfast/fsm/dedup"
@@ -52,7 +52,7 @@ type state struct {
 	outcomes   dedup.Table      // outcomes of commands whose ids are still valid
 	requests   dedup.Requests   // first outcomes of requests with an idempotency key
 	endedHolds dedup.EndedHolds // whether each recently ended hold expired or was released
-	audit      audit.Log        // what organizers and operators changed
+	audit      auditlog.Log     // what organizers and operators changed
 }
 
 // freeze returns a read-only, copy-on-write view of the state. It is cheap: it copies one pointer per 256 KiB of
@@ -355,7 +355,7 @@ type paymentRecord struct {
 	// Effect is the slot in state.effects of the payment's current outbox task, or 0. Earlier refunds may still be
 	// pending in other slots.
 	Effect       uint32
-	Seats        uint32 // slot in state.chunks where the list of units starts; set only for CaptureAtOnce
+	Seats        uint32 // slot in state.chunks where the list of units starts; set only for CaptureAutomatic
 	Attempt      holdfast.Attempt
 	RestoreEpoch holdfast.RestoreEpoch // the shard's restoreEpoch when the payment began
 

@@ -250,7 +250,7 @@ func (s *paymentTranscript) command(verb string, words []string) command.Command
 			code, promo := strings.CutPrefix(w, "promo=")
 			switch {
 			case w == "at-once":
-				c.Capture = holdfast.CaptureAtOnce
+				c.Capture = holdfast.CaptureAutomatic
 			case w == "mail":
 				c.Contact = holdfast.ContactID{1}
 			case promo:

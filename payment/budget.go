@@ -8,13 +8,13 @@ type Class uint8
 
 // The priority classes.
 const (
-	Creating      Class = 0 // create a payment: a buyer is waiting to pay
-	Fetching      Class = 1 // read a payment's state: seats stay held until it is known
-	VoidingUrgent Class = 2 // cancel a payment that may have succeeded: seats stay held until that is known
-	Capturing     Class = 3 // capture an authorised payment before it expires
-	Voiding       Class = 4
-	Refunding     Class = 5
-	Reconciling   Class = 6 // list payments for reconciliation
+	PriorityCreate     Class = 0 // create a payment: a buyer is waiting to pay
+	PriorityFetch      Class = 1 // read a payment's state: seats stay held until it is known
+	PriorityUrgentVoid Class = 2 // cancel a payment that may have succeeded: seats stay held until that is known
+	PriorityCapture    Class = 3 // capture an authorised payment before it expires
+	PriorityVoid       Class = 4
+	PriorityRefund     Class = 5
+	PriorityReconcile  Class = 6 // list payments for reconciliation
 )
 
 // Classes is the number of classes.
@@ -27,7 +27,7 @@ func (c Class) String() string { return classNames[c] }
 // cost is the number of HTTP reads and writes that one successful operation of each class needs. A refund counts a read
 // too, because it may first have to list the payment's earlier refunds.
 var cost = [Classes]struct{ reads, writes uint64 }{
-	Creating: {0, 1}, Fetching: {1, 0}, VoidingUrgent: {0, 1}, Capturing: {0, 1}, Voiding: {0, 1}, Refunding: {1, 1}, Reconciling: {1, 0},
+	PriorityCreate: {0, 1}, PriorityFetch: {1, 0}, PriorityUrgentVoid: {0, 1}, PriorityCapture: {0, 1}, PriorityVoid: {0, 1}, PriorityRefund: {1, 1}, PriorityReconcile: {1, 0},
 }
 
 // Limits is the request rate that a provider account allows. Zero fields take their default.

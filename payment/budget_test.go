@@ -28,18 +28,18 @@ func TestUrgentClassesGetPermitsFirst(t *testing.T) {
 		}
 	}
 	// The budget allows 1,000 writes in ten seconds, of which 20 are reserved for each class that writes. The class
-	// Creating has the highest priority, so it gets all the rest.
-	if got[payment.Creating] < 880 {
-		t.Errorf("creates got %d of 1,000 writes", got[payment.Creating])
+	// PriorityCreate has the highest priority, so it gets all the rest.
+	if got[payment.PriorityCreate] < 880 {
+		t.Errorf("creates got %d of 1,000 writes", got[payment.PriorityCreate])
 	}
-	for _, c := range []payment.Class{payment.VoidingUrgent, payment.Capturing, payment.Voiding, payment.Refunding} {
-		// Each class has 20 reserved writes, and may get a few more from fractions that Creating leaves unused.
+	for _, c := range []payment.Class{payment.PriorityUrgentVoid, payment.PriorityCapture, payment.PriorityVoid, payment.PriorityRefund} {
+		// Each class has 20 reserved writes, and may get a few more from fractions that PriorityCreate leaves unused.
 		if got[c] < 15 || got[c] > 40 {
 			t.Errorf("%v got %d, want about its floor of 20", c, got[c])
 		}
 	}
-	if got[payment.Fetching] < 900 || got[payment.Reconciling] < 15 {
-		t.Errorf("reads got %d of 1,000 reads, reconciliation %d", got[payment.Fetching], got[payment.Reconciling])
+	if got[payment.PriorityFetch] < 900 || got[payment.PriorityReconcile] < 15 {
+		t.Errorf("reads got %d of 1,000 reads, reconciliation %d", got[payment.PriorityFetch], got[payment.PriorityReconcile])
 	}
 }
 
@@ -47,11 +47,11 @@ func TestUnusedShareGoesToOtherClasses(t *testing.T) {
 	b := payment.NewRateBudget(payment.Limits{ReadsPerSecond: 100, WritesPerSecond: 100})
 	drain(b)
 	b.Refill(time.Minute) // fills the reserved shares and the burst
-	b.Grant(payment.Permits{payment.Capturing: 1000})
+	b.Grant(payment.Permits{payment.PriorityCapture: 1000})
 	var captured uint32
 	for range 100 {
 		b.Refill(100 * time.Millisecond)
-		captured += b.Grant(payment.Permits{payment.Capturing: 1000})[payment.Capturing]
+		captured += b.Grant(payment.Permits{payment.PriorityCapture: 1000})[payment.PriorityCapture]
 	}
 	if captured < 990 || captured > 1001 {
 		t.Errorf("captures alone got %d of 1,000", captured)
@@ -60,12 +60,12 @@ func TestUnusedShareGoesToOtherClasses(t *testing.T) {
 
 func TestReturnedPermitsAreGrantedAgain(t *testing.T) {
 	b := payment.NewRateBudget(payment.Limits{ReadsPerSecond: 10, WritesPerSecond: 10})
-	first := b.Grant(payment.Permits{payment.Refunding: 100})
-	if first[payment.Refunding] == 0 || b.Grant(payment.Permits{payment.Refunding: 100})[payment.Refunding] != 0 {
+	first := b.Grant(payment.Permits{payment.PriorityRefund: 100})
+	if first[payment.PriorityRefund] == 0 || b.Grant(payment.Permits{payment.PriorityRefund: 100})[payment.PriorityRefund] != 0 {
 		t.Fatalf("after %v were granted, more were available", first)
 	}
 	b.GiveBack(first)
-	if again := b.Grant(payment.Permits{payment.Refunding: 100}); again != first {
+	if again := b.Grant(payment.Permits{payment.PriorityRefund: 100}); again != first {
 		t.Errorf("granted %v after the return of %v", first, again)
 	}
 }
@@ -95,8 +95,8 @@ func TestLimitsHoldForAnySchedule(t *testing.T) {
 					t.Fatalf("%v got %d permits, but requested %d", payment.Class(c), n, want[c])
 				}
 			}
-			writes += uint64(got[payment.Creating] + got[payment.VoidingUrgent] + got[payment.Capturing] + got[payment.Voiding] + got[payment.Refunding])
-			reads += uint64(got[payment.Fetching] + got[payment.Refunding] + got[payment.Reconciling])
+			writes += uint64(got[payment.PriorityCreate] + got[payment.PriorityUrgentVoid] + got[payment.PriorityCapture] + got[payment.PriorityVoid] + got[payment.PriorityRefund])
+			reads += uint64(got[payment.PriorityFetch] + got[payment.PriorityRefund] + got[payment.PriorityReconcile])
 			floors := uint64(payment.Classes) * max(uint64(rate)/50+1, 1)
 			most := uint64(passed.Seconds()*float64(rate)) + max(uint64(burst.Seconds()*float64(rate)), 1) + floors + 1
 			if reads > most || writes > most {

@@ -98,10 +98,10 @@ func (m Methods) in(c holdfast.Currency) Methods {
 
 // Capture says when the money of a new payment in currency c is taken. One setting must fit whichever method the buyer
 // chooses. The result is therefore CaptureManual (authorise now, charge later) only if every method offered in c
-// supports it, and otherwise CaptureAtOnce.
+// supports it, and otherwise CaptureAutomatic.
 func (m Methods) Capture(c holdfast.Currency) holdfast.CaptureMethod {
 	if slices.ContainsFunc(m.in(c), func(name string) bool { return methodRules[name].atOnce }) {
-		return holdfast.CaptureAtOnce
+		return holdfast.CaptureAutomatic
 	}
 	return holdfast.CaptureManual
 }
@@ -109,7 +109,7 @@ func (m Methods) Capture(c holdfast.Currency) holdfast.CaptureMethod {
 // Types returns the methods that support both the currency and the capture method. If none does, it falls back to
 // cards.
 func (m Methods) Types(c holdfast.Currency, capture holdfast.CaptureMethod) []string {
-	types := slices.DeleteFunc(m.in(c), func(name string) bool { return capture != holdfast.CaptureAtOnce && methodRules[name].atOnce })
+	types := slices.DeleteFunc(m.in(c), func(name string) bool { return capture != holdfast.CaptureAutomatic && methodRules[name].atOnce })
 	if len(types) == 0 {
 		return []string{methodCard}
 	}

@@ -17,9 +17,9 @@ func TestMethodsOfOnePaymentShareACaptureMethod(t *testing.T) {
 	}{
 		{"", "eur", holdfast.CaptureManual, "card"},
 		{"card link klarna", "eur", holdfast.CaptureManual, "card link klarna"},
-		{"card ideal", "eur", holdfast.CaptureAtOnce, "card ideal"},
+		{"card ideal", "eur", holdfast.CaptureAutomatic, "card ideal"},
 		{"card ideal", "usd", holdfast.CaptureManual, "card"}, // iDEAL pays in euro only
-		{"card sepa_debit bacs_debit", "eur", holdfast.CaptureAtOnce, "card sepa_debit"},
+		{"card sepa_debit bacs_debit", "eur", holdfast.CaptureAutomatic, "card sepa_debit"},
 		{"ideal", "usd", holdfast.CaptureManual, "card"},
 	} {
 		m, err := ParseMethods(strings.Fields(c.list))

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/access"
 	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/fsm/audit"
+	"github.com/holdfast-db/holdfast/fsm/auditlog"
 	"github.com/holdfast-db/holdfast/fsm/directory"
 	"github.com/holdfast-db/holdfast/rpc/api"
 	"github.com/holdfast-db/holdfast/rpc/convert"
@@ -128,7 +128,7 @@ func (s *events) Audit(q *api.AuditRequest, stream grpc.ServerStreamingServer[ap
 	ctx, cancel := context.WithTimeout(stream.Context(), ordersMax)
 	defer cancel()
 	if holdfast.ShardID(q.GetShard()) == holdfast.Directory {
-		var records []*audit.Record
+		var records []*auditlog.Record
 		at, err := s.node.ReadDirectory(ctx, false, func(m *directory.Machine) { records = m.Audit() })
 		if err != nil {
 			return err

@@ -39,7 +39,7 @@ func init() {
 		},
 		reflect.TypeFor[holdfast.SeatState](): oneOf(holdfast.Free, holdfast.Held, holdfast.Paying, holdfast.Sold,
 			holdfast.Blocked),
-		reflect.TypeFor[holdfast.CaptureMethod](): oneOf(holdfast.CaptureManual, holdfast.CaptureAtOnce),
+		reflect.TypeFor[holdfast.CaptureMethod](): oneOf(holdfast.CaptureManual, holdfast.CaptureAutomatic),
 		reflect.TypeFor[holdfast.PaymentMode]():   oneOf(holdfast.ModeTest, holdfast.ModeLive),
 		reflect.TypeFor[holdfast.EffectKind](): oneOf(holdfast.EffectSyncPayment, holdfast.EffectCapture,
 			holdfast.EffectVoid, holdfast.EffectRefund, holdfast.EffectReceipt, holdfast.EffectNotify),

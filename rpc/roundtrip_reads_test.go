@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/fsm/audit"
+	"github.com/holdfast-db/holdfast/fsm/auditlog"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/directory"
 	"github.com/holdfast-db/holdfast/fsm/draw"
@@ -119,7 +119,7 @@ func effectOf(shard holdfast.ShardID, e fsm.EffectView) client.Effect {
 	}
 	return client.Effect{ID: e.ID, Event: client.EventRef{ID: e.Event, Shard: shard}, Kind: e.Kind, Hold: e.Hold,
 		Attempt: e.Attempt, Payment: e.Payment, Amount: moved, Total: e.Amount, CaptureMethod: e.Capture,
-		Begun: wallOf(e.BegunMs), RestoreEpoch: e.RestoreEpoch, RefundedMinor: e.Refunded, NotBefore: e.NotBefore,
+		StartedAt: wallOf(e.BegunMs), RestoreEpoch: e.RestoreEpoch, RefundedMinor: e.Refunded, NotBefore: e.NotBefore,
 		Latest: wallOf(e.LatestMs), BlocksSeats: e.Urgent, DeadLettered: e.State == holdfast.EffectDeadLettered, Tries: e.Tries,
 		Code: e.Code, Reason: e.Reason}
 }
@@ -143,7 +143,7 @@ func paymentOf(event client.EventRef, p fsm.PaymentView) client.Payment {
 	return client.Payment{Hold: p.Hold, Event: event, Attempt: p.Attempt, Ref: p.Payment, State: p.State,
 		CaptureMethod: p.Capture, Amount: p.Amount, CapturedMinor: p.Ledger.Captured, OwedMinor: p.Ledger.Owed,
 		RefundedMinor: p.Ledger.Refunded, ManuallyRefundedMinor: p.Ledger.ManuallyRefunded, ChargedBackMinor: p.Ledger.ChargedBack, Dispute: p.Dispute,
-		Begun: wallOf(p.BegunMs), Ordered: p.Order != holdfast.OrderID{}, UnmatchedPayment: p.Unmatched, RestoreEpoch: p.RestoreEpoch,
+		StartedAt: wallOf(p.BegunMs), Ordered: p.Order != holdfast.OrderID{}, UnmatchedPayment: p.Unmatched, RestoreEpoch: p.RestoreEpoch,
 		Effect: p.Effect, EffectDeadLettered: p.DeadLettered}
 }
 
@@ -241,7 +241,7 @@ func testReads(t *testing.T, w *wire) {
 		})
 	type change struct {
 		Event  client.EventRef
-		Record audit.Record
+		Record auditlog.Record
 		At     holdfast.LogPosition
 	}
 	paused, open := &command.SetSale{State: holdfast.SalePaused}, &command.SetSale{State: holdfast.SaleOpen}
@@ -249,7 +249,7 @@ func testReads(t *testing.T, w *wire) {
 		paused.Event, open.Event = f.Event.ID, f.Event.ID
 		f.Record.Command, _, _ = command.Split(paused.Append(nil))
 		f.Record.Before, _, _ = command.Split(open.Append(nil))
-		err := convert.Audit([]*audit.Record{&f.Record}, f.Event.ID, convert.LogPosition(f.At), func(page *api.AuditPage) error {
+		err := convert.Audit([]*auditlog.Record{&f.Record}, f.Event.ID, convert.LogPosition(f.At), func(page *api.AuditPage) error {
 			pages = append(pages, page)
 			return nil
 		})

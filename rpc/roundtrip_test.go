@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/fsm/audit"
+	"github.com/holdfast-db/holdfast/fsm/auditlog"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/directory"
 	"github.com/holdfast-db/holdfast/fsm/draw"
@@ -67,8 +67,8 @@ var notSet = []exempt{
 var notCarried = []exempt{
 	field(func(v *directory.Assignment) any { return &v.Moves }, "only leaders and restores need it"),
 	field(func(v *draw.Record) any { return &v.Drawn }, "set in every case, because a record contains its secret only then"),
-	field(func(v *audit.Record) any { return &v.Command }, "the case sets a valid command"),
-	field(func(v *audit.Record) any { return &v.Before }, "the case sets a valid command"),
+	field(func(v *auditlog.Record) any { return &v.Command }, "the case sets a valid command"),
+	field(func(v *auditlog.Record) any { return &v.Before }, "the case sets a valid command"),
 	field(func(v *holdfast.Beacon) any { return &v.Kind }, "only one kind of beacon has a round"),
 	field(func(v *fsm.PaymentView) any { return &v.Order },
 		"contains the hold's ID; the message says whether there is one"),

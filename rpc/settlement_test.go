@@ -74,7 +74,7 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		hold := s.sell(c, event, "pi_1")
 		given := <-waiting
 		if took := time.Since(began); took > time.Second || len(given.Effects) != 1 || given.Effects[0].Hold != hold || given.Effects[0].Payment != "pi_1" ||
-			given.Effects[0].Amount.AmountMinor != 1000 || given.Effects[0].Begun.IsZero() || given.Cluster == "" {
+			given.Effects[0].Amount.AmountMinor != 1000 || given.Effects[0].StartedAt.IsZero() || given.Cluster == "" {
 			t.Fatalf("after %v the worker got %+v", took, given)
 		}
 		number = 1
@@ -152,7 +152,7 @@ func TestProviderBudgetIsShared(t *testing.T) {
 			t.Helper()
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			defer cancel()
-			acts := payment.Permits{payment.Capturing: want}
+			acts := payment.Permits{payment.PriorityCapture: want}
 			g, err := c.RequestPermits(ctx, client.GrantRequest{Account: "acct_1", ReadsPerSecond: 50, WritesPerSecond: 50, Burst: time.Second, Want: acts[:]})
 			if err != nil {
 				t.Fatal(err)
@@ -160,19 +160,19 @@ func TestProviderBudgetIsShared(t *testing.T) {
 			return g
 		}
 		first := ask(a, 1)
-		if len(first.Permits) != payment.Classes || first.Permits[payment.Capturing] != 0 || first.RetryAfter == 0 {
+		if len(first.Permits) != payment.Classes || first.Permits[payment.PriorityCapture] != 0 || first.RetryAfter == 0 {
 			t.Errorf("a new leader granted %+v", first)
 		}
 		got := uint32(0)
 		for range 100 {
 			time.Sleep(100 * time.Millisecond)
-			got += ask(a, 100).Permits[payment.Capturing] + ask(b, 100).Permits[payment.Capturing]
+			got += ask(a, 100).Permits[payment.PriorityCapture] + ask(b, 100).Permits[payment.PriorityCapture]
 		}
 		if got < 400 || got > 500 {
 			t.Errorf("two workers got %d calls in ten seconds, at fifty per second", got)
 		}
 		s.stop(s.leader(holdfast.Directory))
-		if g := ask(a, 100); g.Permits[payment.Capturing] > 50 {
+		if g := ask(a, 100); g.Permits[payment.PriorityCapture] > 50 {
 			t.Errorf("the next leader granted permits that were granted before: %+v", g)
 		}
 	})

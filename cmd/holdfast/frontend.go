@@ -28,11 +28,11 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/eventcheck"
 	"github.com/holdfast-db/holdfast/frontend/mail"
 	"github.com/holdfast-db/holdfast/frontend/notify"
+	"github.com/holdfast-db/holdfast/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/frontend/person"
 	"github.com/holdfast-db/holdfast/frontend/reload"
 	"github.com/holdfast-db/holdfast/frontend/secretfile"
 	"github.com/holdfast-db/holdfast/frontend/settle"
-	"github.com/holdfast-db/holdfast/frontend/statement"
 	"github.com/holdfast-db/holdfast/internal/loopback"
 	"github.com/holdfast-db/holdfast/payment"
 	"github.com/holdfast-db/holdfast/payment/sandbox"
@@ -353,7 +353,7 @@ func (f *frontendFlags) openMailOutbox(cmd *cobra.Command) (mail.Sender, error) 
 // effectHandlers returns the handlers of two background tasks: emailing receipts and sending webhooks to organizers. If
 // no mail server or webhook is configured, the handler just marks each task as done, so that tasks do not pile up.
 func (f *frontendFlags) effectHandlers(c *client.Client, outbox mail.Sender) (_ map[holdfast.EffectKind]settle.EffectHandler, closeAll func(), err error) {
-	book := statement.NewOrderReader(c)
+	book := ordersummary.NewOrderReader(c)
 	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: book, PersonalData: c, Vault: f.Persons, Sender: outbox, Locale: f.Locale, Logger: f.Logger,
 		OrderLink: func(event holdfast.EventID, order holdfast.OrderID, serial uint16) string {
 			return f.PublicURL + f.Secret.OrderPath(event, order, serial)

@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
+	"github.com/holdfast-db/holdfast/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/frontend/person"
-	"github.com/holdfast-db/holdfast/frontend/statement"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -34,12 +34,12 @@ func LineItems(event *client.Event, items []command.LineItem, seats []holdfast.S
 	}
 	for _, item := range items {
 		if item.Kind == holdfast.LineItemSeats {
-			for _, t := range statement.TicketItems(&event.Spec, event.Layout, seats, prices, item.AmountMinor) {
+			for _, t := range ordersummary.TicketItems(&event.Spec, event.Layout, seats, prices, item.AmountMinor) {
 				out = append(out, LineItem(t))
 			}
 			continue
 		}
-		text := statement.LineItemText(&event.Spec, item.Kind)
+		text := ordersummary.LineItemText(&event.Spec, item.Kind)
 		out = append(out, LineItem{Text: text, AmountMinor: item.AmountMinor})
 	}
 	return out

@@ -90,7 +90,7 @@ func (s *Settlement) create(ctx context.Context, a Attempt) (payment.Payment, cl
 		return payment.Payment{}, q.ClusterIdentity, ErrUnavailable
 	}
 	var p payment.Payment
-	err = s.worker.Call(ctx, payment.Creating, "create", func(ctx context.Context) (err error) {
+	err = s.worker.Call(ctx, payment.PriorityCreate, "create", func(ctx context.Context) (err error) {
 		p, err = s.provider.Create(ctx, payment.Intent{
 			Key:    payment.Key{Cluster: q.Cluster, RestoreEpoch: q.RestoreEpoch, Event: a.Event.ID, Hold: a.Hold, Attempt: a.Number},
 			Amount: a.Amount, Capture: q.CaptureMethod, Methods: a.Methods, Since: a.Since})

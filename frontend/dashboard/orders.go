@@ -13,9 +13,9 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 	"github.com/holdfast-db/holdfast/frontend/locale"
 	"github.com/holdfast-db/holdfast/frontend/orderdesk"
+	"github.com/holdfast-db/holdfast/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/frontend/report"
 	"github.com/holdfast-db/holdfast/frontend/sheet"
-	"github.com/holdfast-db/holdfast/frontend/statement"
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
@@ -39,7 +39,7 @@ func (req *request) desk() orderdesk.Desk {
 // orderView is the template data for one order.
 type orderView struct {
 	report.Order
-	Statement    statement.Statement
+	Summary      ordersummary.Summary
 	Status, Tone string // text and colour of the status badge
 	Sold         string
 }
@@ -48,7 +48,7 @@ var orderTones = map[string]string{"paid": "good", "refund_failed": "bad", "disp
 
 func (req *request) orderView(o report.Order) orderView {
 	state := orderdesk.State(&o.Order)
-	return orderView{Order: o, Statement: statement.New(o.Order, req.Event.Spec, req.Event.Layout),
+	return orderView{Order: o, Summary: ordersummary.New(o.Order, req.Event.Spec, req.Event.Layout),
 		Status: req.StateText(state), Tone: orderTones[state], Sold: req.Local(o.SoldAt.UnixMilli())}
 }
 
@@ -120,7 +120,7 @@ func (d *Dashboard) orderPage(req *request) error {
 		CanEdit, CanResolveRefund bool
 		LineTexts                 map[holdfast.LineItemKind]string
 	}{orderView: req.orderView(o), Action: req.Base() + "/orders/" + o.ID.String(), CanEdit: req.is(orderEditors),
-		CanResolveRefund: req.is(refundManagers), LineTexts: statement.LineItemTexts}
+		CanResolveRefund: req.is(refundManagers), LineTexts: ordersummary.LineItemTexts}
 	if page.CanEdit {
 		page.Link = d.PublicURL + d.OrderPath(req.Event.ID, o.ID, o.Serial)
 	}

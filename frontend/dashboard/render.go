@@ -14,9 +14,9 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/frontend/eventinfo"
 	"github.com/holdfast-db/holdfast/frontend/locale"
 	"github.com/holdfast-db/holdfast/frontend/report"
-	"github.com/holdfast-db/holdfast/frontend/show"
 )
 
 //go:embed templates static
@@ -29,8 +29,8 @@ var functions = template.FuncMap{
 	"minor": func(e *client.Event, minor int64) string {
 		return locale.English.Money(holdfast.Money{AmountMinor: minor, Currency: e.Spec.Currency})
 	},
-	"title": func(e *client.Event) string { return show.Title(&e.Spec) },
-	"when":  func(e *client.Event) string { return show.When(&e.Spec, locale.English) },
+	"title": func(e *client.Event) string { return eventinfo.Title(&e.Spec) },
+	"when":  func(e *client.Event) string { return eventinfo.When(&e.Spec, locale.English) },
 
 	"status":  report.Status,
 	"tone":    func(status string) string { return tones[status] },

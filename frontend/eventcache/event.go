@@ -9,8 +9,8 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/frontend/queue"
-	"github.com/holdfast-db/holdfast/frontend/shared"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -31,8 +31,8 @@ type Event struct {
 
 	// Pages and Documents cache the responses that all visitors share. Arrivals counts the new visitors of the event's
 	// page.
-	Pages, Documents shared.Cache
-	Arrivals         shared.Rush
+	Pages, Documents httpcache.Cache
+	Arrivals         httpcache.Rush
 
 	description atomic.Pointer[description]
 	summary     atomic.Pointer[client.QueueSummary] // nil means not known yet

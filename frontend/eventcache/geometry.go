@@ -10,14 +10,14 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/frontend/shared"
+	"github.com/holdfast-db/holdfast/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
 // Geometry is the seat layout of an event: the section and price tier of each seat, and the JSON document from which
 // browsers draw the seat map. It is rebuilt when the event's settings change.
 type Geometry struct {
-	Document *shared.Body
+	Document *httpcache.Body
 	ETag     string
 	// Outlines holds one polygon per section for the hall plan. An entry is nil if the seats have no coordinates.
 	Outlines [][]command.Point
@@ -212,7 +212,7 @@ func newGeometry(event client.Event, ms int64) *Geometry {
 	}
 	g.setRestricted(event, ms)
 	document, _ := json.Marshal(out) // cannot fail: plain structs of text and numbers
-	g.Document = shared.NewBody(document)
+	g.Document = httpcache.NewBody(document)
 	return g
 }
 

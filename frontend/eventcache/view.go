@@ -6,7 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/frontend/shared"
+	"github.com/holdfast-db/holdfast/frontend/httpcache"
 )
 
 // View is a snapshot of an event, used to render a page or JSON document.
@@ -170,7 +170,7 @@ func (e *Event) ChangesSince(revision holdfast.Revision) (changes []Changes, cur
 type seatsDocument struct {
 	revision holdfast.Revision
 	at       time.Time
-	body     *shared.Body
+	body     *httpcache.Body
 }
 
 // documentInterval is the minimum time between rebuilds of the seats document, because a rebuild is costly for a large
@@ -179,7 +179,7 @@ const documentInterval = 200 * time.Millisecond
 
 // SeatsDocument returns the JSON document that shows visitors the state of every seat, and its revision. The document
 // is nil until the seat states have arrived from the cluster.
-func (e *Event) SeatsDocument(now time.Time) (*shared.Body, holdfast.Revision) {
+func (e *Event) SeatsDocument(now time.Time) (*httpcache.Body, holdfast.Revision) {
 	current := func() bool {
 		return e.document.body != nil && (e.document.revision == e.revision || now.Sub(e.document.at) < documentInterval)
 	}
@@ -196,7 +196,7 @@ func (e *Event) SeatsDocument(now time.Time) (*shared.Body, holdfast.Revision) {
 	}
 	if !current() {
 		body := e.description.Load().geometry.appendSeats(nil, e.revision, e.sale, e.states)
-		e.document = seatsDocument{revision: e.revision, at: now, body: shared.NewBody(body)}
+		e.document = seatsDocument{revision: e.revision, at: now, body: httpcache.NewBody(body)}
 	}
 	return e.document.body, e.document.revision
 }

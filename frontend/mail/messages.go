@@ -9,9 +9,9 @@ import (
 	text "text/template"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/frontend/eventinfo"
 	"github.com/holdfast-db/holdfast/frontend/locale"
-	"github.com/holdfast-db/holdfast/frontend/show"
-	"github.com/holdfast-db/holdfast/frontend/statement"
+	"github.com/holdfast-db/holdfast/frontend/ordersummary"
 )
 
 //go:embed message.txt message.html
@@ -121,30 +121,30 @@ func (t templates) compose(s *messageData, reason holdfast.NotificationReason, n
 		v.Seats = append(v.Seats, label)
 	}
 	for _, item := range s.LineItems {
-		v.LineItems = append(v.LineItems, lineItemView{tr.Text(statement.LineItemText(s.Spec, item.Kind)), tr.Money(item.Amount)})
+		v.LineItems = append(v.LineItems, lineItemView{tr.Text(ordersummary.LineItemText(s.Spec, item.Kind)), tr.Money(item.Amount)})
 	}
 	if s.Refunded.AmountMinor > 0 {
 		v.Refunded = tr.Money(s.Refunded)
 	}
-	v.When, v.Doors, v.Where = show.When(s.Spec, tr), show.Clock(s.Spec.Details.Doors, s.Spec), show.Where(s.Spec)
+	v.When, v.Doors, v.Where = eventinfo.When(s.Spec, tr), eventinfo.Clock(s.Spec.Details.Doors, s.Spec), eventinfo.Where(s.Spec)
 	d := &s.Spec.Details
 	v.Performers, v.Contact = strings.Join(d.Performers, ", "), strings.Trim(d.Contact.Name+", "+d.Contact.Mail, ", ")
 	if reason == holdfast.NotificationPaid {
-		v.About, v.AboutHTML = strings.TrimSpace(d.Description), show.HTML(d.Description)
+		v.About, v.AboutHTML = strings.TrimSpace(d.Description), eventinfo.HTML(d.Description)
 	}
 	site := ""
 	if u, err := url.Parse(link); err == nil && u.Host != "" {
 		site = u.Scheme + "://" + u.Host
 	}
 	if d.Picture.Width > 0 && site != "" {
-		v.Picture = site + show.PicturePath(s.Spec)
+		v.Picture = site + eventinfo.PicturePath(s.Spec)
 	}
 	if l, err = t.write(v); err != nil {
 		return l, true, err
 	}
 	if reason == holdfast.NotificationPaid || reason == holdfast.NotificationPostponed {
 		// People share calendar entries, so link to the event page: the order link would give access to the tickets.
-		l.Calendar = show.Calendar(s.Spec, site+"/e/"+s.EventName, s.Version, s.SoldAt)
+		l.Calendar = eventinfo.Calendar(s.Spec, site+"/e/"+s.EventName, s.Version, s.SoldAt)
 	}
 	l.Subject = oneLine(tr.Text(texts.subject, "title", s.Title))
 	return l, true, nil
@@ -154,14 +154,14 @@ func (t templates) compose(s *messageData, reason holdfast.NotificationReason, n
 func (v *messageView) addDetails(s *messageData, reason holdfast.NotificationReason) {
 	tr := v.Locale
 	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }
-	date := func(ms int64) string { return show.Date(ms, s.Spec, tr) }
+	date := func(ms int64) string { return eventinfo.Date(ms, s.Spec, tr) }
 	switch reason {
 	case holdfast.NotificationOffered:
 		add(tr.Text("Tickets were returned. We keep them for you until {time}.", "time", date(s.offerEnds.UnixMilli())))
 		v.Order, v.Footnote = "", tr.Text("You receive this email because this address was on the waitlist. If you do not buy, we delete it.")
 	case holdfast.NotificationPostponed:
 		p := s.Spec.Postponed
-		add(tr.Text("It takes place on {new} instead of {old}.", "new", show.When(s.Spec, tr), "old", date(p.FromMs)))
+		add(tr.Text("It takes place on {new} instead of {old}.", "new", eventinfo.When(s.Spec, tr), "old", date(p.FromMs)))
 		if p.RefundUntilMs > 0 && !s.PaidExternally {
 			add(tr.Text("If you cannot come, you can return your tickets for a full refund until {time}.", "time", date(p.RefundUntilMs)))
 		} else {

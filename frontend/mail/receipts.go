@@ -10,13 +10,13 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/locale"
+	"github.com/holdfast-db/holdfast/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/frontend/person"
-	"github.com/holdfast-db/holdfast/frontend/statement"
 )
 
 // ReceiptsConfig configures Receipts. All fields but OfferLink, Locale and Logger are required.
 type ReceiptsConfig struct {
-	Orders       *statement.OrderReader
+	Orders       *ordersummary.OrderReader
 	PersonalData person.Ciphertexts
 	Vault        *person.Vault
 	Sender       Sender
@@ -52,12 +52,12 @@ func NewReceipts(cfg ReceiptsConfig) (*Receipts, error) {
 
 // Handle sends the mail requested by e, a task from the shard's outbox. It is a settle.EffectHandler.
 func (r *Receipts) Handle(ctx context.Context, e client.Effect) error {
-	return r.Send(ctx, statement.NotificationFor(e))
+	return r.Send(ctx, ordersummary.NotificationFor(e))
 }
 
 // Send mails a notification to an order's buyer. It does nothing if the buyer gave no address or their personal data
 // was erased.
-func (r *Receipts) Send(ctx context.Context, o statement.Notification) error {
+func (r *Receipts) Send(ctx context.Context, o ordersummary.Notification) error {
 	s, err := r.readMessageData(ctx, o)
 	if err != nil || s == nil {
 		return err
@@ -87,14 +87,14 @@ func (r *Receipts) Send(ctx context.Context, o statement.Notification) error {
 
 // messageData is the order or waitlist offer that a message describes.
 type messageData struct {
-	statement.Statement
+	ordersummary.Summary
 	link      string
 	offerEnds time.Time
 }
 
 // readMessageData reads the order or waitlist offer that a notification refers to. It returns nil if no mail should be
 // sent any more, for example because the offer has ended.
-func (r *Receipts) readMessageData(ctx context.Context, o statement.Notification) (*messageData, error) {
+func (r *Receipts) readMessageData(ctx context.Context, o ordersummary.Notification) (*messageData, error) {
 	if o.Reason == holdfast.NotificationOffered {
 		s, ends, err := r.cfg.Orders.Offer(ctx, o.Event, o.Order.Hold())
 		if ends.IsZero() || r.cfg.OfferLink == nil {
@@ -103,14 +103,14 @@ func (r *Receipts) readMessageData(ctx context.Context, o statement.Notification
 		o.Event.Name = s.EventName
 		return &messageData{s, r.cfg.OfferLink(o.Event, o.Order.Hold()), ends}, nil
 	}
-	s, err := r.cfg.Orders.Statement(ctx, o.Event, o.Order)
+	s, err := r.cfg.Orders.Summary(ctx, o.Event, o.Order)
 	if err != nil || s.EventCancelled() && o.Reason != holdfast.NotificationEventCancelled && o.Reason != holdfast.NotificationRefunded {
 		return nil, err
 	}
-	return &messageData{Statement: s, link: r.cfg.OrderLink(s.Event, o.Order, s.Serial)}, nil
+	return &messageData{Summary: s, link: r.cfg.OrderLink(s.Event, o.Order, s.Serial)}, nil
 }
 
 // messageID returns an id that is stable across retries of a receipt, even after an upgrade.
-func messageID(n statement.Notification) string {
+func messageID(n ordersummary.Notification) string {
 	return "receipt." + n.Hash("holdfast receipt v1", 12)
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/frontend/mail"
 	"github.com/holdfast-db/holdfast/frontend/mail/mailtest"
+	"github.com/holdfast-db/holdfast/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/frontend/person"
-	"github.com/holdfast-db/holdfast/frontend/statement"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/payment"
 )
@@ -27,7 +27,7 @@ type shop struct {
 	vault    *person.Vault
 	server   *mailtest.Server
 	receipts *mail.Receipts
-	cause    statement.Notification
+	cause    ordersummary.Notification
 }
 
 func newShop(t *testing.T, buyer person.Person) *shop {
@@ -54,14 +54,14 @@ func newShop(t *testing.T, buyer person.Person) *shop {
 	if _, err := s.client.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: command.SoldByInvoice, Amount: h.Amount}); err != nil {
 		t.Fatal(err)
 	}
-	s.receipts, err = mail.NewReceipts(mail.ReceiptsConfig{Orders: statement.NewOrderReader(s.client), PersonalData: s.client, Vault: s.vault, Sender: outbox(t, s.server, nil),
+	s.receipts, err = mail.NewReceipts(mail.ReceiptsConfig{Orders: ordersummary.NewOrderReader(s.client), PersonalData: s.client, Vault: s.vault, Sender: outbox(t, s.server, nil),
 		OrderLink: func(event holdfast.EventID, order holdfast.OrderID, _ uint16) string {
 			return "https://tickets.example/o/" + order.String() + "?event=" + event.String() + "&t=1"
 		}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.cause = statement.Notification{Effect: 7, Event: event, Order: h.ID.Order(), Reason: holdfast.NotificationPaid}
+	s.cause = ordersummary.Notification{Effect: 7, Event: event, Order: h.ID.Order(), Reason: holdfast.NotificationPaid}
 	return s
 }
 

@@ -18,7 +18,7 @@ import (
 	"golang.org/x/net/idna"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/frontend/show"
+	"github.com/holdfast-db/holdfast/frontend/eventinfo"
 	"github.com/holdfast-db/holdfast/frontend/yamlfile"
 	"github.com/holdfast-db/holdfast/internal/loopback"
 	"github.com/holdfast-db/holdfast/payment"
@@ -189,7 +189,7 @@ func (s *SMTP) Deliver(ctx context.Context, l Message) error {
 		m.AddAlternativeString(gomail.TypeTextHTML, l.HTML)
 	}
 	if l.Calendar != nil {
-		m.AttachReadSeeker("event.ics", bytes.NewReader(l.Calendar), gomail.WithFileContentType(show.CalendarType))
+		m.AttachReadSeeker("event.ics", bytes.NewReader(l.Calendar), gomail.WithFileContentType(eventinfo.CalendarType))
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()

@@ -23,15 +23,15 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/frontend/person"
-	"github.com/holdfast-db/holdfast/frontend/statement"
 	"github.com/holdfast-db/holdfast/payment"
 )
 
 // Options configures Webhooks.
 type Options struct {
 	Config       Config
-	Orders       *statement.OrderReader
+	Orders       *ordersummary.OrderReader
 	PersonalData person.Ciphertexts // required if an endpoint gets personal data
 	Vault        *person.Vault      // required if an endpoint gets personal data
 	Logger       *slog.Logger       // nil means no logs
@@ -105,16 +105,16 @@ func (w *Webhooks) Close() {
 
 // Handle sends the webhook requested by e, a task from the shard's outbox. It is a settle.EffectHandler.
 func (w *Webhooks) Handle(ctx context.Context, e client.Effect) error {
-	return w.Send(ctx, statement.NotificationFor(e))
+	return w.Send(ctx, ordersummary.NotificationFor(e))
 }
 
 // Send posts a webhook about an order to the organizer. It does nothing if no endpoint subscribes to this event and
 // topic.
-func (w *Webhooks) Send(ctx context.Context, o statement.Notification) error {
+func (w *Webhooks) Send(ctx context.Context, o ordersummary.Notification) error {
 	if len(w.endpoints) == 0 {
 		return nil
 	}
-	s, err := w.cfg.Orders.Statement(ctx, o.Event, o.Order)
+	s, err := w.cfg.Orders.Summary(ctx, o.Event, o.Order)
 	if err != nil {
 		return err
 	}
@@ -196,6 +196,6 @@ func sendError(kind payment.Kind, code, message string) error {
 }
 
 // messageID returns an id that is stable across retries of a notification, even after an upgrade.
-func messageID(n statement.Notification) string {
+func messageID(n ordersummary.Notification) string {
 	return "msg_" + n.Hash("holdfast notification v1", 16)
 }

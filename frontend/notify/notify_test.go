@@ -21,8 +21,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/frontend/person"
-	"github.com/holdfast-db/holdfast/frontend/statement"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/payment"
 )
@@ -71,10 +71,10 @@ func (o *organizer) last(t *testing.T) notification {
 
 // shop is a cluster with one order.
 type shop struct {
-	book   *statement.OrderReader
+	book   *ordersummary.OrderReader
 	vault  *person.Vault
 	people people
-	cause  statement.Notification
+	cause  ordersummary.Notification
 }
 
 // people is a fake of the shard's store of encrypted personal data.
@@ -98,8 +98,8 @@ func newShop(t *testing.T) *shop {
 	if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: hold.ID, SaleKind: command.SoldFree, Amount: hold.Amount}); err != nil {
 		t.Fatal(err)
 	}
-	s := &shop{book: statement.NewOrderReader(c), vault: person.NewVault(person.RandomMasterKeys(), c), people: people{}}
-	s.cause = statement.Notification{Effect: 7, Event: event, Order: hold.ID.Order(), Reason: holdfast.NotificationPaid}
+	s := &shop{book: ordersummary.NewOrderReader(c), vault: person.NewVault(person.RandomMasterKeys(), c), people: people{}}
+	s.cause = ordersummary.Notification{Effect: 7, Event: event, Order: hold.ID.Order(), Reason: holdfast.NotificationPaid}
 	if s.people[hold.ID], err = s.vault.Encrypt(ctx, event.ID, hold.ID, person.Person{Mail: "anna@example.org", Name: "Anna"}); err != nil {
 		t.Fatal(err)
 	}

@@ -2,8 +2,8 @@ package notify
 
 import (
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/frontend/person"
-	"github.com/holdfast-db/holdfast/frontend/statement"
 )
 
 // payloadVersion must be increased when a payload field is removed or changes its meaning, but not when one is added.
@@ -70,7 +70,7 @@ type answerPayload struct {
 	Value    string `json:"value"`
 }
 
-func newBuyerPayload(buyer person.Person, seats []statement.Seat) *buyerPayload {
+func newBuyerPayload(buyer person.Person, seats []ordersummary.Seat) *buyerPayload {
 	out, labels := &buyerPayload{Mail: buyer.Mail, Name: buyer.Name}, map[holdfast.SeatIndex]string{}
 	var units []holdfast.SeatIndex
 	for _, s := range seats {
@@ -82,7 +82,7 @@ func newBuyerPayload(buyer person.Person, seats []statement.Seat) *buyerPayload 
 	return out
 }
 
-func newPayload(o statement.Notification, s statement.Statement) payload {
+func newPayload(o ordersummary.Notification, s ordersummary.Summary) payload {
 	order := orderPayload{ID: s.Order.String(), State: s.State.String(), Disputed: s.Disputed, TicketsValid: s.TicketsValid(), SoldAtMs: s.SoldAt.UnixMilli(),
 		Currency: string(s.Total.Currency), AmountMinor: s.Total.AmountMinor, CapturedMinor: s.Captured.AmountMinor, OwedMinor: s.RefundPending.AmountMinor,
 		RefundedMinor: s.Refunded.AmountMinor, LineItems: []lineItemPayload{}, Seats: []seatPayload{}}

@@ -12,8 +12,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/frontend/locale"
-	"github.com/holdfast-db/holdfast/frontend/shared"
 )
 
 //go:embed static
@@ -30,7 +30,7 @@ type assets struct {
 
 type asset struct {
 	kind string // media type
-	*shared.Body
+	*httpcache.Body
 }
 
 // imports matches the import statements of our scripts, in the two forms that they use.
@@ -87,7 +87,7 @@ func (a *assets) add(name, themeCSS string, depth int) error {
 	}
 	sum := sha256.Sum256(raw)
 	hashed := strings.TrimSuffix(name, path.Ext(name)) + "-" + hex.EncodeToString(sum[:8]) + path.Ext(name)
-	a.urls[name], a.served[hashed] = a.prefix+hashed, asset{kind: kind, Body: shared.NewBody(raw)}
+	a.urls[name], a.served[hashed] = a.prefix+hashed, asset{kind: kind, Body: httpcache.NewBody(raw)}
 	return nil
 }
 

@@ -22,9 +22,9 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/mail"
 	"github.com/holdfast-db/holdfast/frontend/mail/mailtest"
 	"github.com/holdfast-db/holdfast/frontend/notify"
+	"github.com/holdfast-db/holdfast/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/frontend/person"
 	"github.com/holdfast-db/holdfast/frontend/settle"
-	"github.com/holdfast-db/holdfast/frontend/statement"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/node/sim"
@@ -255,7 +255,7 @@ func buy(t *testing.T, w *world, vault *person.Vault, buyer person.Person) (even
 // the buyer's address, which must not reach the logs.
 func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, receipt, note client.Effect) {
 	t.Helper()
-	server, book := mailtest.New(t), statement.NewOrderReader(w.client)
+	server, book := mailtest.New(t), ordersummary.NewOrderReader(w.client)
 	outbox, err := mail.NewSMTP(mail.Config{Host: server.Host, Port: server.Port, CAFile: server.CAFile, From: "tickets@shop.example"})
 	if err != nil {
 		t.Fatal(err)

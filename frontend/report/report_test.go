@@ -79,7 +79,7 @@ func (s *theatre) buy(h client.HoldRef, name string, answers ...person.Answer) h
 	p.Answers, _ = person.NewAnswers(answers)
 	must(0, s.client.PutPerson(s.Context(), s.event, h.Hold, must(s.vault.Encrypt(s.Context(), s.event.ID, h.Hold, p))))
 	return must(s.client.Sell(s.Context(), client.SellRequest{Event: s.event, Hold: h.Hold, SaleKind: command.SoldByPayment,
-		Attempt: 1, Amount: s.beginPayment(h, holdfast.CaptureAtOnce).Amount, Payment: fmt.Sprint("pi_", s.buyers),
+		Attempt: 1, Amount: s.beginPayment(h, holdfast.CaptureAutomatic).Amount, Payment: fmt.Sprint("pi_", s.buyers),
 		Mode: holdfast.ModeTest, Account: "acct"})).ID
 }
 

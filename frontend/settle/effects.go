@@ -26,7 +26,7 @@ func (c *Executor) Handle(ctx context.Context, e client.Effect, id client.Cluste
 	// The payment's key includes the restore epoch, which changes when the cluster is restored from a backup. Use the
 	// epoch stored in the effect, if any, so that the key stays the same.
 	id.RestoreEpoch = cmp.Or(e.RestoreEpoch, id.RestoreEpoch)
-	a := paymentAttempt{Event: e.Event, Key: paymentKey(id, e.Event.ID, e.Hold, e.Attempt), Ref: payment.Ref(e.Payment), Total: e.Total, CaptureMethod: e.CaptureMethod, Begun: e.Begun}
+	a := paymentAttempt{Event: e.Event, Key: paymentKey(id, e.Event.ID, e.Hold, e.Attempt), Ref: payment.Ref(e.Payment), Total: e.Total, CaptureMethod: e.CaptureMethod, StartedAt: e.StartedAt}
 	switch e.Kind {
 	case holdfast.EffectSyncPayment:
 		return c.syncPayment(ctx, e, a)
@@ -74,7 +74,7 @@ func (c *Executor) syncPayment(ctx context.Context, e client.Effect, a paymentAt
 
 func (c *Executor) capture(ctx context.Context, e client.Effect, a paymentAttempt) error {
 	var p payment.Payment
-	err := c.Call(ctx, payment.Capturing, "capture", func(ctx context.Context) (err error) {
+	err := c.Call(ctx, payment.PriorityCapture, "capture", func(ctx context.Context) (err error) {
 		p, err = c.Provider.Capture(ctx, a.operation(e))
 		return err
 	})
@@ -92,7 +92,7 @@ func (c *Executor) capture(ctx context.Context, e client.Effect, a paymentAttemp
 // voidAfterDecline cancels a payment whose capture was declined, which releases the buyer's money. It then reports the
 // failed capture to the shard. If the worker crashes in between, the retry will find the payment already cancelled.
 func (c *Executor) voidAfterDecline(ctx context.Context, e client.Effect, a paymentAttempt, code string) error {
-	err := c.Call(ctx, payment.Voiding, "void", func(ctx context.Context) error {
+	err := c.Call(ctx, payment.PriorityVoid, "void", func(ctx context.Context) error {
 		_, err := c.Provider.Void(ctx, a.operation(e))
 		return err
 	})
@@ -113,7 +113,7 @@ func isCancelled(err error) bool {
 // captured amount, so that the shard can sell the seats or refund the money.
 func (c *Executor) void(ctx context.Context, e client.Effect, a paymentAttempt) error {
 	// With automatic capture, the buyer may have paid at the last moment, so the shard has not freed the seats yet.
-	seatsAwaitResult := e.BlocksSeats && a.CaptureMethod == holdfast.CaptureAtOnce
+	seatsAwaitResult := e.BlocksSeats && a.CaptureMethod == holdfast.CaptureAutomatic
 	if a.Ref == "" || seatsAwaitResult {
 		// Ask the provider for the payment. It may exist even if its reference is unknown here: the frontend that
 		// creates it may have crashed, or may not have reported it yet.
@@ -132,9 +132,9 @@ func (c *Executor) void(ctx context.Context, e client.Effect, a paymentAttempt) 
 			return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectInProgress, Payment: string(p.Ref), Code: p.Status.String()})
 		}
 	}
-	class := payment.Voiding
+	class := payment.PriorityVoid
 	if e.BlocksSeats {
-		class = payment.VoidingUrgent
+		class = payment.PriorityUrgentVoid
 	}
 	err := c.Call(ctx, class, "void", func(ctx context.Context) error {
 		_, err := c.Provider.Void(ctx, a.operation(e))
@@ -171,7 +171,7 @@ func (c *Executor) refund(ctx context.Context, e client.Effect, a paymentAttempt
 		return c.ackDone(ctx, e, "", e.Amount.AmountMinor)
 	}
 	if operation := a.operation(e); r.Effect != operation.Effect {
-		err = c.Call(ctx, payment.Refunding, "refund", func(ctx context.Context) (err error) {
+		err = c.Call(ctx, payment.PriorityRefund, "refund", func(ctx context.Context) (err error) {
 			r, err = c.Provider.Refund(ctx, operation)
 			return err
 		})
@@ -197,11 +197,11 @@ func isInvalidRequest(kind payment.Kind) bool {
 }
 
 // findRefund searches the provider's refunds for one that an earlier execution of e has made. ownRefund is zero if
-// there is none. byHand is true if the organizer has already refunded the amount directly at the provider, so that no
+// there is none. refundedManually is true if the organizer has already refunded the amount at the provider, so that no
 // further refund is needed.
-func (c *Executor) findRefund(ctx context.Context, e client.Effect, a paymentAttempt) (ownRefund payment.Refund, byHand bool, err error) {
+func (c *Executor) findRefund(ctx context.Context, e client.Effect, a paymentAttempt) (ownRefund payment.Refund, refundedManually bool, err error) {
 	var all []payment.Refund
-	err = c.Call(ctx, payment.Fetching, "refunds", func(ctx context.Context) (err error) {
+	err = c.Call(ctx, payment.PriorityFetch, "refunds", func(ctx context.Context) (err error) {
 		all, err = c.Provider.Refunds(ctx, a.Ref)
 		return err
 	})

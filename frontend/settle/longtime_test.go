@@ -119,7 +119,7 @@ func TestDirectDebitKeepsItsSeatsForDays(t *testing.T) {
 	for method, sold := range map[string]int{"pm_sandbox_debit": 2, "pm_sandbox_debitFail": 0} {
 		inWorld(t, sandbox.Config{LateAfter: takes}, func(t *testing.T, w *world) {
 			w.methods = payment.Methods{"card", "sepa_debit"}
-			w.pay(w.must(w.begin(1, 2, holdfast.CaptureAtOnce)), method)
+			w.pay(w.must(w.begin(1, 2, holdfast.CaptureAutomatic)), method)
 			for began := time.Now(); time.Since(began) < takes+2*time.Hour; {
 				e, err := w.client.Event(w.ctx, w.event)
 				if err != nil || w.deadLettered() != 0 || time.Since(began) < takes && e.Total.Paying != 2 {

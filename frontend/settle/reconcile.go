@@ -134,7 +134,7 @@ func (w *Worker) readShardRecords(ctx context.Context, event client.EventRef) (*
 // whichever is earlier.
 func (b *shardRecords) listingStart(since time.Time) time.Time {
 	for i := range b.Payments {
-		if begun := b.Payments[i].Begun.Add(-clockSlack); !b.Payments[i].Begun.IsZero() && begun.Before(since) {
+		if begun := b.Payments[i].StartedAt.Add(-clockSlack); !b.Payments[i].StartedAt.IsZero() && begun.Before(since) {
 			since = begun
 		}
 	}
@@ -147,7 +147,7 @@ func (w *Worker) list(ctx context.Context, cluster string, from time.Time) (*lis
 	count := 0
 	for after := payment.Cursor(""); ; {
 		var page payment.Page
-		err := w.call(ctx, payment.Reconciling, "list", func(ctx context.Context) (err error) {
+		err := w.call(ctx, payment.PriorityReconcile, "list", func(ctx context.Context) (err error) {
 			page, err = w.cfg.Provider.List(ctx, l.span, after)
 			return err
 		})
@@ -212,8 +212,8 @@ func (b *shardRecords) compare(listed []payment.Payment, r *Report) (found []Dif
 		if inProgress(recorded) {
 			r.InProgress++
 		}
-		if awaitsProvider(recorded) && (r.OldestWaiting.IsZero() || recorded.Begun.Before(r.OldestWaiting)) {
-			r.OldestWaiting = recorded.Begun
+		if awaitsProvider(recorded) && (r.OldestWaiting.IsZero() || recorded.StartedAt.Before(r.OldestWaiting)) {
+			r.OldestWaiting = recorded.StartedAt
 		}
 		if !seen[recorded] {
 			found = appendDifference(found, recorded, nil)
@@ -236,7 +236,7 @@ func inProgress(p *client.Payment) bool {
 func awaitsProvider(p *client.Payment) bool {
 	switch p.State {
 	case holdfast.PaymentBegun, holdfast.PaymentVoidPending, holdfast.PaymentCapturing:
-		return !p.Begun.IsZero() && !p.EffectDeadLettered
+		return !p.StartedAt.IsZero() && !p.EffectDeadLettered
 	}
 	return false
 }
@@ -305,7 +305,7 @@ func (w *Worker) repair(ctx context.Context, event client.EventRef, found []Diff
 		if err == nil && (d.Kind == RefundMissing || d.Kind == RefundedOutside) {
 			err = w.executor.reportRefunds(ctx, event, p, d.captured, d.captured-d.ShardMinor)
 		} else if err == nil {
-			_, err = w.executor.applyPayment(ctx, paymentAttempt{Event: event, Key: p.Key, Ref: p.Ref, Total: p.Amount, CaptureMethod: p.Capture, Begun: p.Created}, p)
+			_, err = w.executor.applyPayment(ctx, paymentAttempt{Event: event, Key: p.Key, Ref: p.Ref, Total: p.Amount, CaptureMethod: p.Capture, StartedAt: p.Created}, p)
 		}
 		d.Repaired = err == nil
 		if err != nil {

@@ -85,7 +85,7 @@ func TestCaptureWaitsForValidKeys(t *testing.T) {
 		if o := w.order(b); o.State != holdfast.OrderCapturing {
 			t.Errorf("with wrong keys the order is %v", o.State)
 		}
-		if n := w.worker.Stats().Calls[payment.Capturing].Denied.Load(); n < 3 {
+		if n := w.worker.Stats().Calls[payment.PriorityCapture].Denied.Load(); n < 3 {
 			t.Errorf("%d calls count as denied", n)
 		}
 		p.kind.Store(0)

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
-const manual, atOnce = holdfast.CaptureManual, holdfast.CaptureAtOnce
+const manual, atOnce = holdfast.CaptureManual, holdfast.CaptureAutomatic
 
 func TestPaymentBecomesPaidOrder(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {

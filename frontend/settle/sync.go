@@ -24,7 +24,7 @@ type paymentAttempt struct {
 	Ref           payment.Ref    // the provider's id of the payment; empty if unknown
 	Total         holdfast.Money // amount to pay, fixed when the attempt began
 	CaptureMethod holdfast.CaptureMethod
-	Begun         time.Time // start of the attempt by the shard's wall clock; zero if unknown
+	StartedAt     time.Time // start of the attempt by the shard's wall clock; zero if unknown
 }
 
 func (a paymentAttempt) operation(e client.Effect) payment.Operation {
@@ -33,7 +33,7 @@ func (a paymentAttempt) operation(e client.Effect) payment.Operation {
 	}
 	// EarliestTry tells how old the idempotency key may be, since the provider forgets keys after a while. The time of
 	// the first request is not recorded, so use the start of the payment attempt, which cannot be later.
-	return payment.Operation{Payment: a.Ref, Key: a.Key, Amount: e.Amount, Effect: e.ID, EarliestTry: a.Begun}
+	return payment.Operation{Payment: a.Ref, Key: a.Key, Amount: e.Amount, Effect: e.ID, EarliestTry: a.StartedAt}
 }
 
 func (a paymentAttempt) ref() client.AttemptRef {
@@ -62,7 +62,7 @@ func (c *Executor) Sync(ctx context.Context, ref payment.Ref, id client.ClusterI
 	if p.Key.Cluster != id.Cluster || p.Key.RestoreEpoch != id.RestoreEpoch {
 		return SyncResult{Payment: p}, ErrForeignPayment
 	}
-	return c.applyPayment(ctx, paymentAttempt{Event: client.EventRef{ID: p.Key.Event}, Key: p.Key, Ref: ref, Total: p.Amount, CaptureMethod: p.Capture, Begun: p.Created}, p)
+	return c.applyPayment(ctx, paymentAttempt{Event: client.EventRef{ID: p.Key.Event}, Key: p.Key, Ref: ref, Total: p.Amount, CaptureMethod: p.Capture, StartedAt: p.Created}, p)
 }
 
 // ErrForeignPayment means that a payment belongs to another cluster, or to this cluster before a restore.
@@ -88,19 +88,19 @@ func (c *Executor) syncAttempt(ctx context.Context, a paymentAttempt) (SyncResul
 func (c *Executor) fetchPayment(ctx context.Context, a paymentAttempt) (p payment.Payment, err error) {
 	switch {
 	case a.Ref != "":
-		err = c.Call(ctx, payment.Fetching, "fetch", func(ctx context.Context) (err error) {
+		err = c.Call(ctx, payment.PriorityFetch, "fetch", func(ctx context.Context) (err error) {
 			p, err = c.Provider.Fetch(ctx, a.Ref)
 			return err
 		})
-	case !payment.KeyMayBeForgotten(a.Begun, c.Now()):
-		err = c.Call(ctx, payment.Creating, "create", func(ctx context.Context) (err error) {
-			p, err = c.Provider.Create(ctx, payment.Intent{Key: a.Key, Amount: a.Total, Capture: a.CaptureMethod, Since: a.Begun})
+	case !payment.KeyMayBeForgotten(a.StartedAt, c.Now()):
+		err = c.Call(ctx, payment.PriorityCreate, "create", func(ctx context.Context) (err error) {
+			p, err = c.Provider.Create(ctx, payment.Intent{Key: a.Key, Amount: a.Total, Capture: a.CaptureMethod, Since: a.StartedAt})
 			return err
 		})
 	default:
 		var found []payment.Payment
-		err = c.Call(ctx, payment.Fetching, "find", func(ctx context.Context) (err error) {
-			found, err = c.Provider.Find(ctx, a.Key, payment.Span{From: a.Begun.Add(-clockSlack), To: a.Begun.Add(payment.KeyValidFor + clockSlack)})
+		err = c.Call(ctx, payment.PriorityFetch, "find", func(ctx context.Context) (err error) {
+			found, err = c.Provider.Find(ctx, a.Key, payment.Span{From: a.StartedAt.Add(-clockSlack), To: a.StartedAt.Add(payment.KeyValidFor + clockSlack)})
 			return err
 		})
 		if err == nil && len(found) == 0 {
@@ -265,7 +265,7 @@ func (c *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEve
 	if err != nil {
 		return err
 	}
-	a := paymentAttempt{Event: event, Key: p.Key, Ref: p.Ref, Total: p.Amount, CaptureMethod: p.Capture, Begun: p.Created}
+	a := paymentAttempt{Event: event, Key: p.Key, Ref: p.Ref, Total: p.Amount, CaptureMethod: p.Capture, StartedAt: p.Created}
 	if _, err = c.applyPayment(ctx, a, p); err != nil || webhook.Kind != payment.WebhookRefund {
 		return err
 	}
@@ -309,7 +309,7 @@ func (c *Executor) reportRefunds(ctx context.Context, event client.EventRef, p p
 	q := client.RefundReport{Event: event, Payment: string(p.Ref), Refunded: holdfast.Money{AmountMinor: refundedOf(p, captured), Currency: p.Amount.Currency}, RecordedMinor: recorded}
 	if q.Refunded.AmountMinor < recorded {
 		var refunds []payment.Refund // the provider lists the newest refund first
-		err := c.Call(ctx, payment.Fetching, "refunds", func(ctx context.Context) (err error) {
+		err := c.Call(ctx, payment.PriorityFetch, "refunds", func(ctx context.Context) (err error) {
 			refunds, err = c.Provider.Refunds(ctx, p.Ref)
 			return err
 		})

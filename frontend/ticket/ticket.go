@@ -2,7 +2,7 @@
 //
 // A code identifies one seat of one order. It is signed, so a scanner with the public key can detect forgeries offline.
 // It cannot show whether the order has since been refunded, so the shop displays only the codes of valid tickets (see
-// statement.TicketsValid), and online scanners can ask the API. When a ticket is reissued, for example to a corrected
+// ordersummary.TicketsValid), and online scanners can ask the API. When a ticket is reissued, for example to a corrected
 // email address, its serial number increases. A scanner that has seen the new number refuses the old one.
 //
 // Codes contain no personal data.
@@ -18,7 +18,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/frontend/statement"
+	"github.com/holdfast-db/holdfast/frontend/ordersummary"
 )
 
 // Ticket is the data encoded in a ticket's QR code.
@@ -108,7 +108,7 @@ type SeatCode struct {
 var ErrOrderNotValid = errors.New("the order is not paid or is disputed, so its tickets are not valid")
 
 // Codes returns the codes of an order's seats that were not refunded, or ErrOrderNotValid.
-func (s *Signer) Codes(o statement.Statement) ([]SeatCode, error) {
+func (s *Signer) Codes(o ordersummary.Summary) ([]SeatCode, error) {
 	if !o.TicketsValid() {
 		return nil, ErrOrderNotValid
 	}

@@ -15,7 +15,7 @@ import (
 	"rsc.io/qr"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/frontend/statement"
+	"github.com/holdfast-db/holdfast/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/frontend/ticket"
 )
 
@@ -125,8 +125,8 @@ func TestReplaceSigningKey(t *testing.T) {
 
 func TestCodesNeedPaidOrder(t *testing.T) {
 	s := signer(t, 1)
-	order := statement.Statement{Event: 7, Order: holdfast.OrderID{9}, State: holdfast.OrderPaid,
-		Seats: []statement.Seat{{Unit: 3, Label: "Stalls, row A, seat 4", Live: true}, {Unit: 4, Label: "refunded"}}}
+	order := ordersummary.Summary{Event: 7, Order: holdfast.OrderID{9}, State: holdfast.OrderPaid,
+		Seats: []ordersummary.Seat{{Unit: 3, Label: "Stalls, row A, seat 4", Live: true}, {Unit: 4, Label: "refunded"}}}
 	codes, err := s.Codes(order)
 	if err != nil || len(codes) != 1 || codes[0].Seat != 3 || codes[0].Label != "Stalls, row A, seat 4" {
 		t.Errorf("a paid order has %+v, %v", codes, err)

@@ -318,7 +318,7 @@ func (d *Decoder) BeginPayment(cmd []byte) (*BeginPayment, error) {
 	c.Capture, c.Promo, c.Contact = 0, holdfast.PromoCode{}, holdfast.ContactID{}
 	if r.err == nil && len(r.b) > 0 {
 		c.Capture, c.Promo, c.Contact = holdfast.CaptureMethod(r.u8()), r.id16(), r.id16()
-		if r.err == nil && c.Capture > holdfast.CaptureAtOnce {
+		if r.err == nil && c.Capture > holdfast.CaptureAutomatic {
 			r.fail("capture", "capture method %d", c.Capture)
 		}
 		if c.Capture == 0 && c.Promo == (holdfast.PromoCode{}) && c.Contact == (holdfast.ContactID{}) {

@@ -184,7 +184,7 @@ func TestThePackedFormIsPinned(t *testing.T) {
 		{"block", &command.Block{Header: h, Unblock: true, Seats: []holdfast.SeatIndex{1, 2}}, "2000" + "12" + head + "01" + "0200" + "01000000" + "02000000"},
 		{"mark", &command.HashState{Header: h}, "1500" + "20" + head},
 		{"begin payment with all fields", &command.BeginPayment{Header: h, Buyer: buyer, Hold: hold, Attempt: 2, Amount: eur,
-			Capture: holdfast.CaptureAtOnce, Promo: holdfast.PromoCode(buyer), Contact: holdfast.ContactID(hold)},
+			Capture: holdfast.CaptureAutomatic, Promo: holdfast.PromoCode(buyer), Contact: holdfast.ContactID(hold)},
 			"6500" + "05" + head + b + d + "02000000" + "0201000000000000" + "657572" + "02" + b + d},
 		{"sell with an account", &command.Sell{Header: h, Hold: hold, SaleKind: command.SoldByPayment, Attempt: 2, Amount: eur, Payment: "pi", Mode: holdfast.ModeLive, Account: "a"},
 			"3b00" + "06" + head + d + "01" + "02000000" + "0201000000000000" + "657572" + "02" + "7069" + "02" + "0161"},

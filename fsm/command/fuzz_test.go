@@ -30,7 +30,7 @@ func seedCommands() (seeds [][]byte) {
 		&command.StartSession{Proof: command.Proof{Number: 1, Path: [][32]byte{{1}, {2}}}}, &command.AdvanceQueue{Count: 1, Target: 2, BusyPermille: 3, ProviderPerMinute: 4, LimitedBy: 5},
 		&command.SetQueue{Change: command.QueueCeiling, Value: 5}, &command.LeaveQueue{Proof: command.Proof{Path: [][32]byte{{3}}}},
 		&command.JoinWaitlist{Count: 1}, &command.LeaveWaitlist{Buyer: holdfast.BuyerID{1}},
-		&command.BeginPayment{Attempt: 1, Amount: eur, Capture: holdfast.CaptureAtOnce, Promo: holdfast.PromoCode{1}},
+		&command.BeginPayment{Attempt: 1, Amount: eur, Capture: holdfast.CaptureAutomatic, Promo: holdfast.PromoCode{1}},
 		&command.Sell{SaleKind: command.SoldByPayment, Attempt: 1, Amount: eur, Payment: "pi_1", Mode: holdfast.ModeLive, Account: "acct"},
 		&command.AttachPayment{Attempt: 1, Payment: "pi_1"}, &command.FailPayment{Attempt: 1},
 		&command.AckEffect{Effect: 1, Result: holdfast.EffectFailed, Amount: eur, Payment: "pi_1", Code: "expired"},

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/audit"
+	"github.com/holdfast-db/holdfast/fsm/auditlog"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
@@ -42,7 +42,7 @@ type Machine struct {
 	keys     []holdfast.FrontendKey  // sorted by public key; copied on every change
 	users    []holdfast.User         // sorted by organization and mail address; copied on every change
 	added    [][]command.ShardMember // initial members of each shard created by AddShard; append-only
-	audit    audit.Log               // audit log of changes to users
+	audit    auditlog.Log            // audit log of changes to users
 
 	// The next three fields are derived from the assignments.
 	byName    map[string]holdfast.EventID
@@ -86,7 +86,7 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 		}
 		result := m.execute(cmd)
 		if audited {
-			m.audit.Add(&audit.Record{Index: index, WallMs: m.wallMs, Author: author, Outcome: result.Outcome, Command: bytes.Clone(cmd), Before: before})
+			m.audit.Add(&auditlog.Record{Index: index, WallMs: m.wallMs, Author: author, Outcome: result.Outcome, Command: bytes.Clone(cmd), Before: before})
 		}
 		if out.Answer {
 			out.Add(&result)

@@ -10,7 +10,7 @@ import (
 	"io"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/audit"
+	"github.com/holdfast-db/holdfast/fsm/auditlog"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
@@ -46,7 +46,7 @@ type StateView struct {
 	assigned []Assignment
 	keys     []holdfast.FrontendKey
 	users    []holdfast.User
-	audit    []*audit.Record
+	audit    []*auditlog.Record
 	added    [][]command.ShardMember
 }
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/audit"
+	"github.com/holdfast-db/holdfast/fsm/auditlog"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
@@ -46,7 +46,7 @@ func (m *Machine) undoCommand(cmd []byte) []byte {
 }
 
 // Audit returns the latest audit records of user changes, oldest first. The caller must not modify them.
-func (m *Machine) Audit() []*audit.Record {
+func (m *Machine) Audit() []*auditlog.Record {
 	latest := m.audit.Freeze()
 	return latest.Records()
 }
@@ -112,7 +112,7 @@ func (m *Machine) restoreUsers(in *checksumReader) error {
 	return nil
 }
 
-func appendAudit(b []byte, records []*audit.Record) []byte {
+func appendAudit(b []byte, records []*auditlog.Record) []byte {
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(records)))
 	for _, r := range records {
 		b = binary.LittleEndian.AppendUint64(b, r.Index)
@@ -129,14 +129,14 @@ func (m *Machine) restoreAudit(in *checksumReader) error {
 		return err
 	}
 	count := binary.LittleEndian.Uint32(b)
-	if count > audit.RecordsMax {
-		return damaged("%d audit records, at most %d", count, audit.RecordsMax)
+	if count > auditlog.RecordsMax {
+		return damaged("%d audit records, at most %d", count, auditlog.RecordsMax)
 	}
 	for range count {
 		if b, err = in.take(8 + 8 + 6); err != nil {
 			return err
 		}
-		r := &audit.Record{Index: binary.LittleEndian.Uint64(b), WallMs: int64(binary.LittleEndian.Uint64(b[8:])), Outcome: holdfast.Outcome(b[16])}
+		r := &auditlog.Record{Index: binary.LittleEndian.Uint64(b), WallMs: int64(binary.LittleEndian.Uint64(b[8:])), Outcome: holdfast.Outcome(b[16])}
 		author, cmd, before := int(b[17]), int(b[18])<<8|int(b[19]), int(b[20])<<8|int(b[21])
 		if b, err = in.take(author + cmd + before); err != nil {
 			return err

@@ -125,7 +125,7 @@ func (b *buyer) attempt(number, last holdfast.Attempt) bool {
 	w, s := b.w, b.step
 	capture := holdfast.CaptureManual
 	if s.ImmediateCapture {
-		capture = holdfast.CaptureAtOnce
+		capture = holdfast.CaptureAutomatic
 	}
 	quote, _ := w.shard.machine.Quote(eventID, b.hold, holdfast.PromoCode{})
 	since := w.wall()

@@ -165,7 +165,7 @@ func (b *paymentProvider) authorise(i *storedPayment) {
 		return
 	}
 	i.Status = payment.StatusAuthorised
-	if i.Capture == holdfast.CaptureAtOnce {
+	if i.Capture == holdfast.CaptureAutomatic {
 		i.Status, i.CapturedMinor = payment.StatusCaptured, i.Amount.AmountMinor
 	}
 	b.trace("payment confirmed", i)

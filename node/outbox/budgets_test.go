@@ -14,14 +14,14 @@ var all = payment.Limits{ReadsPerSecond: 100, WritesPerSecond: 100, Burst: time.
 // were granted.
 func draw(b *Budgets, from, lasting time.Duration, limits payment.Limits) (got uint32) {
 	for now := from; now < from+lasting; now += 10 * time.Millisecond {
-		got += b.Grant(now, PermitRequest{Account: "acct", Limits: limits, Want: payment.Permits{payment.Capturing: 1000}}).Permits[payment.Capturing]
+		got += b.Grant(now, PermitRequest{Account: "acct", Limits: limits, Want: payment.Permits{payment.PriorityCapture: 1000}}).Permits[payment.PriorityCapture]
 	}
 	return got
 }
 
 func TestNewLeaderStartsWithEmptyBudget(t *testing.T) {
 	var b Budgets
-	first := b.Grant(0, PermitRequest{Account: "acct", Limits: all, Want: payment.Permits{payment.Capturing: 1}})
+	first := b.Grant(0, PermitRequest{Account: "acct", Limits: all, Want: payment.Permits{payment.PriorityCapture: 1}})
 	if first.Permits != (payment.Permits{}) || first.RetryAfter <= 0 || first.ValidFor != 0 {
 		t.Errorf("a new leader granted %+v", first)
 	}
@@ -32,7 +32,7 @@ func TestNewLeaderStartsWithEmptyBudget(t *testing.T) {
 		t.Errorf("%d captures were granted in the second after an idle time, want the rate and the burst", got)
 	}
 	b.Clear()
-	if got := b.Grant(2*time.Minute, PermitRequest{Account: "acct", Limits: all, Want: payment.Permits{payment.Capturing: 1}}).Permits; got != (payment.Permits{}) {
+	if got := b.Grant(2*time.Minute, PermitRequest{Account: "acct", Limits: all, Want: payment.Permits{payment.PriorityCapture: 1}}).Permits; got != (payment.Permits{}) {
 		t.Errorf("the next leader granted %v at once", got)
 	}
 }
@@ -55,14 +55,14 @@ func TestLowestReportedLimitsApply(t *testing.T) {
 func TestUnusedPermitsAndRateLimitsAdjustTheBudget(t *testing.T) {
 	var b Budgets
 	ask := func(at time.Duration, q PermitRequest) uint32 {
-		q.Account, q.Limits, q.Want = "acct", all, payment.Permits{payment.Capturing: 1000}
-		return b.Grant(at, q).Permits[payment.Capturing]
+		q.Account, q.Limits, q.Want = "acct", all, payment.Permits{payment.PriorityCapture: 1000}
+		return b.Grant(at, q).Permits[payment.PriorityCapture]
 	}
 	ask(0, PermitRequest{})
 	if got := ask(time.Second, PermitRequest{}); got < 80 {
 		t.Fatalf("%d captures were granted in a second", got)
 	}
-	if got := ask(time.Second, PermitRequest{Unused: payment.Permits{payment.Capturing: 40}}); got != 40 {
+	if got := ask(time.Second, PermitRequest{Unused: payment.Permits{payment.PriorityCapture: 40}}); got != 40 {
 		t.Errorf("of 40 returned permits %d were granted again", got)
 	}
 	if got := ask(2*time.Second, PermitRequest{Limited: true}); got != 0 {

@@ -34,7 +34,7 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 	}
 	ctx, key, now := t.Context(), paymenttest.NewKey(), time.Now()
 	act := payment.Operation{Payment: "pi_3Mt", Key: key, Amount: holdfast.Money{AmountMinor: 10_00, Currency: "eur"}, Effect: 3, EarliestTry: now}
-	for _, capture := range []holdfast.CaptureMethod{holdfast.CaptureManual, holdfast.CaptureAtOnce} {
+	for _, capture := range []holdfast.CaptureMethod{holdfast.CaptureManual, holdfast.CaptureAutomatic} {
 		_, _ = client.Create(ctx, payment.Intent{Key: key, Amount: act.Amount, Capture: capture, Since: now})
 	}
 	_, _ = client.Account(ctx)

@@ -191,7 +191,7 @@ func testDecline(t *testing.T, b Fixture) {
 }
 
 func testAtOnce(t *testing.T, b Fixture) {
-	p := b.create(t, eur(15_00), holdfast.CaptureAtOnce)
+	p := b.create(t, eur(15_00), holdfast.CaptureAutomatic)
 	b.pay(t, p, "pm_card_visa")
 	b.wantPayment(t, p.Ref, payment.StatusCaptured, 15_00, 0)
 	_, err := b.Provider.Void(t.Context(), b.act(p))

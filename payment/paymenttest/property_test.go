@@ -48,7 +48,7 @@ func TestPaymentsConvergeUnderFaults(t *testing.T) {
 		w := &world{T: rt, bank: s, client: client}
 		for hold := range byte(2) {
 			key := payment.Key{Cluster: "property", RestoreEpoch: 1, Event: 7, Hold: holdfast.HoldID{hold}, Attempt: 1}
-			capture := rapid.SampledFrom([]holdfast.CaptureMethod{holdfast.CaptureManual, holdfast.CaptureAtOnce}).Draw(rt, "capture")
+			capture := rapid.SampledFrom([]holdfast.CaptureMethod{holdfast.CaptureManual, holdfast.CaptureAutomatic}).Draw(rt, "capture")
 			w.keys = append(w.keys, &attempt{
 				intent: payment.Intent{Key: key, Amount: holdfast.Money{AmountMinor: 100_00, Currency: "eur"}, Capture: capture, Since: s.Now()},
 				since:  map[string]time.Time{}, refunds: map[holdfast.EffectID]int64{}, done: map[holdfast.EffectID]string{},

@@ -44,7 +44,7 @@ func TestConcurrentWorkersUseSameKeys(t *testing.T) {
 	}
 	alone := open(s.Transport())
 	p, err := alone.Create(t.Context(), payment.Intent{
-		Key: paymenttest.NewKey(), Amount: holdfast.Money{AmountMinor: 50_00, Currency: "eur"}, Capture: holdfast.CaptureAtOnce, Since: s.Now(),
+		Key: paymenttest.NewKey(), Amount: holdfast.Money{AmountMinor: 50_00, Currency: "eur"}, Capture: holdfast.CaptureAutomatic, Since: s.Now(),
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -35,7 +35,7 @@ func (s *Server) createIntent(r *request) (any, *apiError) {
 	if len(types) == 0 {
 		types = []string{"card"}
 	}
-	capture := map[string]holdfast.CaptureMethod{"manual": holdfast.CaptureManual, "automatic": holdfast.CaptureAtOnce}[method]
+	capture := map[string]holdfast.CaptureMethod{"manual": holdfast.CaptureManual, "automatic": holdfast.CaptureAutomatic}[method]
 	if !slices.Equal(payment.Methods(types).Types(holdfast.Currency(currency), capture), types) {
 		return nil, invalid("", "payment_method_types", "A payment method type is invalid, or does not support the currency or the capture_method.")
 	}

@@ -164,7 +164,7 @@ func TestImmediateCaptureMethods(t *testing.T) {
 		if err := b.Act(manual.Ref, sandbox.ActConfirm, sandbox.Arguments{Method: method}); err == nil {
 			t.Errorf("%s was authorised with manual capture, which it does not support", method)
 		}
-		in.Key, in.Capture = b.key(), holdfast.CaptureAtOnce
+		in.Key, in.Capture = b.key(), holdfast.CaptureAutomatic
 		p := b.create(in)
 		b.must(b.Act(p.Ref, sandbox.ActConfirm, sandbox.Arguments{Method: method}))
 		b.is(p, want)

@@ -39,7 +39,7 @@ func (c *Client) paymentOf(op string, in *api.PaymentIntent) (payment.Payment, e
 	}
 	key, _ := payment.ParseKey(in.Metadata[MetadataKey])
 	p := payment.Payment{
-		Ref: payment.Ref(in.ID), Key: key, Mode: c.mode, Status: status, Capture: holdfast.CaptureAtOnce,
+		Ref: payment.Ref(in.ID), Key: key, Mode: c.mode, Status: status, Capture: holdfast.CaptureAutomatic,
 		Amount: fromStripe(in.Amount, in.Currency), CapturedMinor: fromStripe(in.AmountReceived, in.Currency).AmountMinor,
 		Created: time.Unix(in.Created, 0).UTC(), ClientSecret: payment.NewSecret(in.ClientSecret),
 	}

@@ -94,7 +94,7 @@ func (c *Client) Create(ctx context.Context, in payment.Intent) (payment.Payment
 	}
 	switch in.Capture {
 	case holdfast.CaptureManual:
-	case holdfast.CaptureAtOnce:
+	case holdfast.CaptureAutomatic:
 		method = api.PaymentIntentCaptureMethodAutomatic
 	default:
 		return payment.Payment{}, refuse(op, "the capture method is neither manual nor at once")

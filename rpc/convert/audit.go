@@ -2,7 +2,7 @@ package convert
 
 import (
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/audit"
+	"github.com/holdfast-db/holdfast/fsm/auditlog"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -12,7 +12,7 @@ import (
 const auditPageBytes = 512 << 10
 
 // Audit sends an event's audit records in pages. If event is 0, it sends the records of all events.
-func Audit(records []*audit.Record, event holdfast.EventID, logPosition *api.LogPosition, send func(*api.AuditPage) error) error {
+func Audit(records []*auditlog.Record, event holdfast.EventID, logPosition *api.LogPosition, send func(*api.AuditPage) error) error {
 	page, bytes := &api.AuditPage{LogPosition: logPosition}, 0
 	for _, r := range records {
 		if event != 0 && command.EventOf(r.Command) != event {

@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/frontend/eventinfo"
 	"github.com/holdfast-db/holdfast/frontend/report"
-	"github.com/holdfast-db/holdfast/frontend/show"
 )
 
 func (a *app) eventWatch() *cobra.Command {
@@ -161,7 +161,7 @@ type figuresOutput struct {
 }
 
 func (o figuresOutput) Table(w io.Writer) {
-	fmt.Fprintf(w, "%s: %s (revision %d)\n", show.Title(&o.event.Spec), o.Status, o.Revision)
+	fmt.Fprintf(w, "%s: %s (revision %d)\n", eventinfo.Title(&o.event.Spec), o.Status, o.Revision)
 	for _, alert := range o.Alerts {
 		fmt.Fprintf(w, "! %s. %s %s\n", alert.Title, alert.Text, strings.Join(alert.Orders, " "))
 	}

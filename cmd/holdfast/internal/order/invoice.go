@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/frontend"
 	"github.com/holdfast-db/holdfast/frontend/checkout"
+	"github.com/holdfast-db/holdfast/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/frontend/person"
-	"github.com/holdfast-db/holdfast/frontend/statement"
 	"github.com/holdfast-db/holdfast/frontend/yamlfile"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
@@ -242,7 +242,7 @@ tickets.`,
 			if err != nil {
 				return err
 			}
-			order, err := statement.NewOrderReader(c).Statement(cmd.Context(), event, id)
+			order, err := ordersummary.NewOrderReader(c).Summary(cmd.Context(), event, id)
 			if err != nil {
 				return err
 			}

@@ -1,6 +1,6 @@
-// Package statement builds a human-readable summary of an order: the names of its seats, its line items and amounts.
-// Emails, webhooks and tickets use it. A statement contains no personal data.
-package statement
+// Package ordersummary builds a human-readable summary of an order: the names of its seats, its line items and amounts.
+// Emails, webhooks and tickets use it. A summary contains no personal data.
+package ordersummary
 
 import (
 	"context"
@@ -18,8 +18,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Statement is the current state of an order.
-type Statement struct {
+// Summary is the current state of an order.
+type Summary struct {
 	Event     holdfast.EventID
 	EventName string // name in the API
 	Title     string // display title
@@ -73,12 +73,12 @@ var LineItemTexts = map[holdfast.LineItemKind]string{
 
 // TicketsValid reports whether the order's tickets are valid: it is paid and the payment is not disputed. Free and
 // invoiced orders count as paid. The ticket of a refunded seat is never valid.
-func (s Statement) TicketsValid() bool {
+func (s Summary) TicketsValid() bool {
 	return s.State == holdfast.OrderPaid && !s.Disputed && !s.EventCancelled()
 }
 
 // EventCancelled reports whether the event was called off. The order may still be waiting for its refund.
-func (s Statement) EventCancelled() bool {
+func (s Summary) EventCancelled() bool {
 	return s.Spec != nil && s.Spec.Stage == command.StageCancelled
 }
 
@@ -108,27 +108,27 @@ func NewOrderReader(c *client.Client) *OrderReader {
 	return &OrderReader{client: c, now: time.Now, events: map[client.EventRef]cachedEvent{}}
 }
 
-// Statement reads an order and its event, and returns the order's statement.
-func (b *OrderReader) Statement(ctx context.Context, ref client.EventRef, id holdfast.OrderID) (Statement, error) {
+// Summary reads an order and its event, and returns the order's summary.
+func (b *OrderReader) Summary(ctx context.Context, ref client.EventRef, id holdfast.OrderID) (Summary, error) {
 	order, err := b.client.GetOrder(ctx, ref, id)
 	if err != nil {
-		return Statement{}, err
+		return Summary{}, err
 	}
 	event, err := b.event(ctx, ref, false)
 	if err == nil && event.Version < order.EventVersion {
 		event, err = b.event(ctx, ref, true) // bypass the cache: its version of the event is out of date
 	}
 	if err != nil {
-		return Statement{}, err
+		return Summary{}, err
 	}
 	s := New(order, event.Spec, event.Layout)
 	s.Version = event.Version
 	return s, nil
 }
 
-// Offer returns the statement for a waitlist offer, and the time at which the offer expires. That time is zero if the
+// Offer returns the summary for a waitlist offer, and the time at which the offer expires. That time is zero if the
 // offer has ended or its buyer has begun to pay.
-func (b *OrderReader) Offer(ctx context.Context, ref client.EventRef, id holdfast.HoldID) (s Statement, ends time.Time, err error) {
+func (b *OrderReader) Offer(ctx context.Context, ref client.EventRef, id holdfast.HoldID) (s Summary, ends time.Time, err error) {
 	hold, err := b.client.GetHold(ctx, ref, id)
 	if errors.Is(err, holdfast.NotFound) || errors.Is(err, holdfast.HoldExpired) || errors.Is(err, holdfast.HoldReleased) {
 		return s, ends, nil
@@ -175,12 +175,12 @@ func (b *OrderReader) event(ctx context.Context, ref client.EventRef, anew bool)
 	return event, nil
 }
 
-// New builds the statement of an order.
-func New(o client.Order, spec command.EventSpec, layout *command.Layout) Statement {
+// New builds the summary of an order.
+func New(o client.Order, spec command.EventSpec, layout *command.Layout) Summary {
 	money := func(minor int64) holdfast.Money {
 		return holdfast.Money{AmountMinor: minor, Currency: o.Amount.Currency}
 	}
-	s := Statement{Event: o.Event.ID, EventName: spec.Name, Title: spec.Title, Spec: &spec, Order: o.ID,
+	s := Summary{Event: o.Event.ID, EventName: spec.Name, Title: spec.Title, Spec: &spec, Order: o.ID,
 		Serial: o.Serial, State: o.State, Disputed: o.Disputed, SoldAt: o.SoldAt,
 		Total: o.Amount, Captured: money(o.CapturedMinor), RefundPending: money(o.OwedMinor), Refunded: money(o.RefundedMinor), Index: o.LogPosition.Index}
 	s.PaidExternally = o.Amount.AmountMinor > 0 && (o.SaleKind == command.SoldByInvoice || !spec.Checkout.Enabled())

@@ -1,6 +1,6 @@
-// Package shared caches responses that are identical for many visitors. A frontend renders and compresses each one
+// Package httpcache caches responses that are identical for many visitors. A frontend renders and compresses each one
 // once, and lets CDNs and proxies cache it.
-package shared
+package httpcache
 
 import (
 	"bytes"

@@ -1,4 +1,4 @@
-package statement
+package ordersummary
 
 import (
 	"github.com/holdfast-db/holdfast"

@@ -1,6 +1,6 @@
-// Package audit keeps a shard's audit log: the latest changes made by organizers and operators, with the author, the
+// Package auditlog keeps a shard's audit log: the latest changes made by organizers and operators, with the author, the
 // time and the previous value of each.
-package audit
+package auditlog
 
 import (
 	"github.com/holdfast-db/holdfast"

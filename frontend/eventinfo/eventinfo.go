@@ -1,6 +1,6 @@
-// Package show describes an event to buyers: when and where it takes place, as text, as a calendar entry, and as
+// Package eventinfo describes an event to buyers: when and where it takes place, as text, as a calendar entry, and as
 // structured data for search engines.
-package show
+package eventinfo
 
 import (
 	"cmp"

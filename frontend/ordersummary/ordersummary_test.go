@@ -1,4 +1,4 @@
-package statement_test
+package ordersummary_test
 
 import (
 	"errors"
@@ -7,13 +7,13 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
-	"github.com/holdfast-db/holdfast/frontend/statement"
+	"github.com/holdfast-db/holdfast/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
 func TestTicketsValid(t *testing.T) {
 	for state := holdfast.OrderState(0); state <= holdfast.OrderCancelled; state++ {
-		s := statement.Statement{State: state}
+		s := ordersummary.Summary{State: state}
 		if got, want := s.TicketsValid(), state == holdfast.OrderPaid; got != want {
 			t.Errorf("%s: %v", state, got)
 		}
@@ -24,13 +24,13 @@ func TestTicketsValid(t *testing.T) {
 }
 
 // The reader caches seat names, and reads the event again when it has more seats than the cache knows.
-func TestStatement(t *testing.T) {
+func TestSummary(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	c, ctx := cluster.Client(), t.Context()
 	spec := command.EventSpec{Name: "concert", Title: "Spring Concert", Currency: "eur", Tiers: []command.Tier{{Name: "seat", PriceMinor: 4950}},
 		Sections: []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 3, Tier: holdfast.AnyTier}}}},
 		Rules:    command.Rules{SkipCoolDown: true, ManyOpenHolds: true}, Checkout: command.Checkout{Mode: holdfast.ModeTest, Account: "sandbox", Invoices: true, FeePerOrderMinor: 100}}
-	event, book := cluster.LoadEvent(spec), statement.NewOrderReader(c)
+	event, book := cluster.LoadEvent(spec), ordersummary.NewOrderReader(c)
 	buy := func(seats ...holdfast.SeatIndex) holdfast.OrderID {
 		t.Helper()
 		h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}}})
@@ -47,26 +47,26 @@ func TestStatement(t *testing.T) {
 		return h.ID.Order()
 	}
 	order := buy(0, 2)
-	s, err := book.Statement(ctx, event, order)
+	s, err := book.Summary(ctx, event, order)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if s.Title != "Spring Concert" || s.EventName != "concert" || s.State != holdfast.OrderPaid || !s.TicketsValid() || s.Order != order || s.Index == 0 || s.SoldAt.IsZero() ||
 		s.Total.AmountMinor != 10_000 || len(s.LineItems) != 2 || s.LineItems[1].Kind != holdfast.LineItemFee || s.LineItems[1].Amount.AmountMinor != 100 {
-		t.Errorf("the statement is %+v", s)
+		t.Errorf("the summary is %+v", s)
 	}
-	if len(s.Seats) != 2 || s.Seats[1] != (statement.Seat{Unit: 2, Label: "Stalls, row A, seat 3", Live: true, Section: "Stalls", Row: "A", Number: "3"}) {
+	if len(s.Seats) != 2 || s.Seats[1] != (ordersummary.Seat{Unit: 2, Label: "Stalls, row A, seat 3", Live: true, Section: "Stalls", Row: "A", Number: "3"}) {
 		t.Errorf("its seats are %+v", s.Seats)
 	}
 	spec.Sections[0].Rows = append(spec.Sections[0].Rows, command.Row{Label: "B", First: 1, Seats: 3, Tier: holdfast.AnyTier})
 	if _, err := c.ApplyEvent(ctx, spec); err != nil {
 		t.Fatal(err)
 	}
-	s, err = book.Statement(ctx, event, buy(4))
+	s, err = book.Summary(ctx, event, buy(4))
 	if err != nil || s.Seats[0].Label != "Stalls, row B, seat 2" {
 		t.Errorf("a new seat has the label %+v, %v", s.Seats, err)
 	}
-	if _, err := book.Statement(ctx, event, holdfast.OrderID{9}); !errors.Is(err, holdfast.NotFound) {
+	if _, err := book.Summary(ctx, event, holdfast.OrderID{9}); !errors.Is(err, holdfast.NotFound) {
 		t.Errorf("an unknown order returned %v", err)
 	}
 }
