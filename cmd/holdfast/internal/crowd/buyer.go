@@ -191,11 +191,12 @@ func (b *buyer) request(ctx context.Context, send func(context.Context) error) e
 // requestWrite is like request, but for writes that the cluster must commit. It also records when each write was
 // acknowledged, because the gaps between these times show how long the cluster was unavailable.
 func (b *buyer) requestWrite(ctx context.Context, send func(context.Context) error) error {
+	sent := time.Now()
 	err := b.request(ctx, send)
 	if err == nil {
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		b.record.acks = append(b.record.acks, time.Since(epoch))
+		b.record.acks = append(b.record.acks, sampleSince(sent))
 	}
 	return err
 }

@@ -46,15 +46,15 @@ func TestBuyerReportsEarlyExpiry(t *testing.T) {
 }
 
 func TestWriteGapBelongsToTheFault(t *testing.T) {
-	ms := func(all ...int) (d []time.Duration) {
+	ms := func(all ...int) (d Latencies) { // writes that were sent at time 0
 		for _, n := range all {
-			d = append(d, time.Duration(n)*time.Millisecond)
+			d = append(d, sample{took: time.Duration(n) * time.Millisecond})
 		}
 		return d
 	}
 	for _, c := range []struct {
 		name string
-		acks []time.Duration
+		acks Latencies
 		at   int
 		want int
 	}{
@@ -63,6 +63,7 @@ func TestWriteGapBelongsToTheFault(t *testing.T) {
 		{"answers out of order", ms(900, 10, 30, 20), 25, 870},
 		{"a gap long before the fault does not count", ms(10, 2000, 2010, 2020, 2500), 2015, 480},
 		{"a gap long after the fault does not count", ms(10, 20, 30, 800, 5000), 25, 770},
+		{"late answers do not hide the gap", append(ms(10, 100, 200, 300, 400), sample{30 * time.Millisecond, 400 * time.Millisecond}), 25, 405},
 		{"never again", ms(10, 20), 25, 0},
 	} {
 		w := &Record{acks: c.acks}

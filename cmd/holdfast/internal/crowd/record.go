@@ -57,7 +57,7 @@ type Record struct {
 	Joins, Holds, Checkouts Latencies
 
 	outcomes [outcomes]int
-	acks     []time.Duration // when each write was acknowledged, as an offset from epoch
+	acks     Latencies // the acknowledged writes
 }
 
 // epoch is the origin of recorded times. They are stored as offsets from it to save memory.
@@ -98,8 +98,21 @@ const gapStartMax = 500 * time.Millisecond
 
 // WriteGap measures the outage caused by a fault at the given time. It returns the longest interval between two
 // acknowledged writes around that time, or 0 if no write was acknowledged afterwards.
+//
+// On an overloaded machine, late responses to earlier writes can hide the outage. The result is therefore at least the
+// time until the first acknowledgement of a write that was sent after the fault.
 func (r *Record) WriteGap(fault time.Time) (longest time.Duration) {
-	acks, at := slices.Sorted(slices.Values(r.acks)), fault.Sub(epoch)
+	at := fault.Sub(epoch)
+	var acks, ofNewWrites []time.Duration
+	for _, s := range r.acks {
+		if acks = append(acks, s.at+s.took); s.at >= at {
+			ofNewWrites = append(ofNewWrites, s.at+s.took)
+		}
+	}
+	if len(ofNewWrites) > 0 {
+		longest = slices.Min(ofNewWrites) - at
+	}
+	slices.Sort(acks)
 	for i := 1; i < len(acks); i++ {
 		if acks[i] >= at && acks[i-1] <= at+gapStartMax {
 			longest = max(longest, acks[i]-acks[i-1])
