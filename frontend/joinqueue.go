@@ -70,6 +70,7 @@ func (s *Server) identifyJoiner(w http.ResponseWriter, r *http.Request, in *join
 // join puts the visitor in the queue and sets q.token. A visitor who already has a valid place keeps it, even if their
 // token has expired. known says whether the request came with the visitor's own token.
 func (s *Server) join(ctx context.Context, r *http.Request, q *queueEntry, known bool, in *joinQueueRequest) error {
+	q.event.Arrivals.Prolong(s.now())
 	view := q.event.Summary(s.now())
 	if known && (q.token.Fresh(s.now()) || view.Over()) {
 		return nil

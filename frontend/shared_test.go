@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -114,6 +115,30 @@ func TestPagesAreSharedInARushAndHaveNothingPersonal(t *testing.T) {
 	a = b.do("GET", s.base+"/e/evening/queue/shared?lang=de", nil)
 	if wantShared(t, a); bytes.Contains(a.body, []byte("data-entry-key")) || !bytes.Contains(a.body, []byte(`<html lang="de">`)) {
 		t.Errorf("%s", a.body)
+	}
+}
+
+// Behind a CDN, a frontend sees the joins of new visitors, but not their requests for the page.
+func TestPageStaysSharedWhileVisitorsKeepJoining(t *testing.T) {
+	g := newTestCluster(t, queuedSpec("evening"))
+	began := time.Now()
+	var seconds atomic.Int64
+	s := g.serve(func(c *Config) {
+		c.Now = func() time.Time { return began.Add(time.Duration(seconds.Load()) * time.Second) }
+	})
+	open := func() answer { return newBrowser(t).do("GET", s.base+"/e/evening", nil) }
+	for range httpcache.RushPerSecond + 1 {
+		open()
+	}
+	seconds.Store(50)
+	for range httpcache.RushPerSecond + 1 {
+		newBrowser(t).api(s, "POST", "/api/v1/events/evening/queue", joinQueueRequest{}).entry()
+	}
+	seconds.Store(100)
+	wantShared(t, open())
+	seconds.Store(120)
+	if h := open().header; h.Get("Cache-Control") != "no-store" {
+		t.Errorf("a minute after the last join: %v", h)
 	}
 }
 

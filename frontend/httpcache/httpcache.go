@@ -96,8 +96,7 @@ func (c *Cache) Get(key string, build func() (Response, error)) (Response, error
 const (
 	// RushPerSecond is the request rate above which traffic counts as a rush.
 	RushPerSecond = 20
-	// rushLasts is how long a rush stays in effect. It is long because, once a CDN caches the response, the frontend no
-	// longer sees the traffic.
+	// rushLasts is how long a rush stays in effect after the rate has fallen.
 	rushLasts = time.Minute
 )
 
@@ -119,4 +118,15 @@ func (r *Rush) Count(now time.Time) bool {
 		r.until = now.Add(rushLasts)
 	}
 	return now.Before(r.until)
+}
+
+// Prolong is like Count, but never starts a rush. Call it for requests that bypass the CDN, such as joins: once the CDN
+// caches the page, they are the only sign that visitors are still arriving.
+func (r *Rush) Prolong(now time.Time) {
+	r.mu.Lock()
+	active := now.Before(r.until)
+	r.mu.Unlock()
+	if active {
+		r.Count(now)
+	}
 }
