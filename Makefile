@@ -13,10 +13,10 @@ test: ## all tests
 race: ## the concurrent packages under the race detector
 	go test -race -short -timeout 15m ./fsm/... ./node/... ./client/... ./payment/...
 
-fuzz: ## every fuzz target for half a minute
+fuzz: ## every fuzz target, with 100,000 inputs
 	@grep -rl --include='*_test.go' '^func Fuzz' . | while read -r file; do \
 		for target in $$(sed -n 's/^func \(Fuzz[A-Za-z]*\).*/\1/p' $$file); do \
-			go test -run '^$$' -fuzz "^$$target$$" -fuzztime 30s -fuzzminimizetime 1x ./$$(dirname $$file) || exit 1; \
+			go test -run '^$$' -fuzz "^$$target$$" -fuzztime 100000x -fuzzminimizetime 1x ./$$(dirname $$file) || exit 1; \
 		done; \
 	done
 
