@@ -232,6 +232,7 @@ func TestAlerts(t *testing.T) {
 	for _, p := range slices.Concat(d.nodes, d.frontends) {
 		changes = append(changes, p.name+":7500", p.admin)
 	}
+	rules = strings.Replace(rules, "waiting_seconds) > 7200", "waiting_seconds) > 8", 1)
 	d.write("alerts.yaml", regexp.MustCompile(`(\d)m\b`).ReplaceAllString(rules, "${1}s"))
 	d.do("ca issue monitor prometheus")
 	d.query = d.startPrometheus(strings.NewReplacer(changes...).Replace(d.read("../../deploy/prometheus/prometheus.yaml")))
@@ -246,6 +247,9 @@ func TestAlerts(t *testing.T) {
 
 	d.normalSale()
 	d.startBuyers(4 * time.Second)
+	// This comes first, because the other faults leave unfinished payments behind.
+	d.expect("PaymentHangs", func() { d.must(d.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable, Op: "capture"})) })
+	d.must(d.bank.SetFaults())
 	d.machineFaults()
 	d.paymentFaults()
 	d.outages()
@@ -322,6 +326,8 @@ func (d *alertDrill) paymentFaults() {
 		d.must(d.connect().SetRestoreEpoch(d.Context(), 1, 7, false))
 		d.must(d.bank.SetFaults())
 	})
+	d.expect("PaymentKeysRefused NotReconciled", func() { d.keyRevoked.Store(true) })
+	d.keyRevoked.Store(false)
 }
 
 func (d *alertDrill) outages() {

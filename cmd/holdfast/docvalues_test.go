@@ -287,7 +287,7 @@ func TestEveryAlarmHasAnAction(t *testing.T) {
 		code          bool // true if the row must start with the exact name in backticks
 	}{
 		{"frontend/settle/differences.go", `DifferenceKind = "(\w+)"`, 13, true},
-		{"docs/settlement.md", `- alert: (\w+)`, 4, true},
+		{"deploy/prometheus/alerts.yaml", `- alert: (HoldfastPayment\w+|\w+Reconciled)`, 4, true},
 		{"cmd/holdfast/internal/clusterstatus/health.go", `problem\("([^":]*)`, 8, false},
 	} {
 		found := regexp.MustCompile(source.pattern).FindAllStringSubmatch(read(source.path), -1)

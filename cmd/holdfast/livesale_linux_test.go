@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -47,6 +47,7 @@ type liveSale struct {
 	nodes, frontends []*liveProcess
 	bank             *sandbox.Server
 	bankURL          string
+	keyRevoked       atomic.Bool // makes the sandbox refuse all keys
 	bought           atomic.Int64
 	slow             atomic.Bool // set when a hold request takes longer than 300 ms
 }
@@ -135,16 +136,19 @@ func (s *liveSale) open(program, nodeFlags, frontendFlags string) {
 }
 
 func (s *liveSale) openBank(frontend string) {
-	listener, err := net.Listen("tcp", localcluster.Loopback(0))
-	s.must(err)
-	s.bankURL = "http://" + listener.Addr().String()
+	var err error
 	s.bank, err = sandbox.New(sandbox.Config{SecretKey: payment.NewSecret(liveKey),
 		PublishableKey: payment.NewSecret("pk_test_1"), ReadsPerSecond: 1000, WritesPerSecond: 1000,
 		Endpoints: []sandbox.Endpoint{{URL: "http://" + frontend + "/webhooks/stripe", Secret: payment.NewSecret(liveWebhook)}}})
 	s.must(err)
-	var serving sync.WaitGroup
-	serving.Go(func() { _ = s.bank.Serve(s.Context(), listener) })
-	s.Cleanup(serving.Wait)
+	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if s.keyRevoked.Load() {
+			r.Header.Del("Authorization")
+		}
+		s.bank.Handler().ServeHTTP(w, r)
+	}))
+	s.bankURL = web.URL
+	s.Cleanup(func() { web.Close(); s.bank.Close() })
 }
 
 // start starts a process that runs until the test ends. For a frontend, it also waits until the process is ready.

@@ -126,6 +126,25 @@ groups:
         annotations:
           summary: "The payment provider and the cluster disagree about money"
           runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastpaymentsdiffer
+      - alert: HoldfastNotReconciled
+        expr: max by (job) (changes(holdfast_settlement_reconciled_seconds[10m])) == 0
+        for: 20m
+        labels: {severity: warning}
+        annotations:
+          summary: "Payments have not been reconciled for half an hour"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastnotreconciled
+      - alert: HoldfastPaymentKeysRefused
+        expr: sum by (job) (increase(holdfast_settlement_provider_calls_total{end="denied"}[5m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The payment provider refuses our keys or the account's settings"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastpaymentkeysrefused
+      - alert: HoldfastPaymentHangs
+        expr: max by (job) (holdfast_settlement_waiting_seconds) > 7200
+        labels: {severity: warning}
+        annotations:
+          summary: "A payment has waited {{ $value | humanizeDuration }} for the provider"
+          runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastpaymenthangs
       - alert: HoldfastSalesSuspended
         expr: max by (job, shard) (holdfast_shard_suspended) == 1
         for: 1m
