@@ -301,9 +301,9 @@ func (f *frontendFlags) startWorker(cmd *cobra.Command, c *client.Client, p paym
 	running.Go(func() { sweeper.Run(ctx) })
 	if p != nil {
 		f.Payments = checkout.NewSettlement(c, p, worker, f.public())
-		watcher := eventcheck.Watcher{Client: c, Endpoints: f.endpoints, Sender: outbox, Logger: f.Logger}
-		running.Go(func() { watcher.Run(ctx) })
 	}
+	watcher := eventcheck.Watcher{Client: c, Endpoints: f.endpoints, Sender: outbox, Logger: f.Logger}
+	running.Go(func() { watcher.Run(ctx) })
 	return func() { cancel(); running.Wait(); worker.Close(); closeHandlers() }, nil
 }
 

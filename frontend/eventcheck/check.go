@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/frontend/mail"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/timezone"
 )
@@ -24,26 +25,23 @@ type Result struct {
 	Advice  string `json:"advice,omitempty"`  // a recommendation that does not block the sale
 }
 
-// Run runs all readiness checks on an event. It reads the cluster's status from the members at the given endpoints.
-func Run(ctx context.Context, c *client.Client, e *client.Event, endpoints []string, now time.Time) []Result {
-	checks := []struct {
-		name string
-		run  func() string
-	}{
-		{"description", func() string { return description(&e.Spec) }},
-		{"prices", func() string { return text(e.Spec.ValidateNew()) }},
-		{"payment account", func() string { return text(Payable(&e.Spec, e.PaymentAccounts, true)) }},
-		{"access codes", func() string { return codes(ctx, c, e, now) }},
-		{"mail", func() string { return mails(ctx, c, e) }},
-		{"times", func() string { return times(&e.Spec) }},
-		{"cluster", func() string { return cluster(ctx, c, endpoints) }},
+// Run runs all readiness checks on an event. It reads the cluster's status from the members at the given endpoints, and
+// signs in to the mail server of sender, which may be nil. A check that cannot be made says so in its Advice.
+func Run(ctx context.Context, c *client.Client, e *client.Event, endpoints []string, sender mail.Sender, now time.Time) []Result {
+	return []Result{
+		{Check: "description", Problem: description(&e.Spec)},
+		{Check: "prices", Problem: text(e.Spec.ValidateNew())},
+		{Check: "payment account", Problem: text(Payable(&e.Spec, e.PaymentAccounts, true))},
+		{Check: "access codes", Problem: codes(ctx, c, e, now)},
+		mailServer(ctx, sender),
+		mails(ctx, c, e),
+		{Check: "times", Problem: times(&e.Spec)},
+		cluster(ctx, c, endpoints),
+		{Check: "wheelchair spaces", Advice: wheelchairs(&e.Spec)},
 	}
-	results := make([]Result, len(checks))
-	for i, check := range checks {
-		results[i] = Result{Check: check.name, Problem: check.run()}
-	}
-	return append(results, Result{Check: "wheelchair spaces", Advice: wheelchairs(&e.Spec)})
 }
+
+const needsOperator = "not checked: this needs an operator's access"
 
 // Problems returns the results with a problem.
 func Problems(results []Result) []Result {
@@ -133,24 +131,37 @@ func wheelchairs(stored *command.EventSpec) string {
 	return "none in " + strings.Join(without, ", ") + ": offer some at every price, with seat_tiers if necessary"
 }
 
-// mails reports a problem if any mails for this event could not be sent.
-func mails(ctx context.Context, c *client.Client, e *client.Event) string {
-	failed, code := 0, ""
+// mailServer checks that the mail server is reachable and accepts the password.
+func mailServer(ctx context.Context, sender mail.Sender) Result {
+	r := Result{Check: "mail server"}
+	if server, ok := sender.(*mail.SMTP); ok {
+		r.Problem = text(server.Probe(ctx))
+	} else {
+		r.Advice = "not checked: this needs --mail-config"
+	}
+	return r
+}
+
+// mails reports a problem if receipts could not be sent. All events of the shard count, because they share the mail
+// server.
+func mails(ctx context.Context, c *client.Client, e *client.Event) Result {
+	r, failed, code := Result{Check: "mail"}, 0, ""
 	for effect, err := range c.Effects(ctx, e.Shard) {
-		if errors.Is(err, holdfast.Denied) {
-			return "" // only operators may read the outbox, so skip this check for other users
-		}
-		if err != nil {
-			return fmt.Sprintf("it is not known whether mails are sent: %v", err)
-		}
-		if effect.Kind == holdfast.EffectReceipt && (effect.DeadLettered || effect.Tries > 1) {
+		switch {
+		case errors.Is(err, holdfast.Denied):
+			r.Advice = needsOperator
+			return r
+		case err != nil:
+			r.Problem = fmt.Sprintf("it is not known whether mails are sent: %v", err)
+			return r
+		case effect.Kind == holdfast.EffectReceipt && (effect.DeadLettered || effect.Tries > 1):
 			failed, code = failed+1, effect.Code
 		}
 	}
 	if failed > 0 {
-		return fmt.Sprintf("%d mails with tickets could not be sent, the last one because of %q: check the frontends' mail server, then see \"holdfast payments effects\"", failed, code)
+		r.Problem = fmt.Sprintf("%d mails with tickets could not be sent, the last one because of %q: check the frontends' mail server, then see \"holdfast payments effects\"", failed, code)
 	}
-	return ""
+	return r
 }
 
 // times reports a problem if a scheduled local time no longer matches its stored timestamp, which happens when time
@@ -173,7 +184,11 @@ func times(s *command.EventSpec) string {
 }
 
 // cluster checks the members for full disks and failures.
-func cluster(ctx context.Context, c *client.Client, endpoints []string) string {
+func cluster(ctx context.Context, c *client.Client, endpoints []string) Result {
+	r := Result{Check: "cluster"}
+	if len(endpoints) == 0 {
+		r.Advice = needsOperator
+	}
 	var problems []string
 	for _, address := range endpoints {
 		status, err := c.Status(ctx, address)
@@ -187,7 +202,7 @@ func cluster(ctx context.Context, c *client.Client, endpoints []string) string {
 		}
 	}
 	if len(problems) > 0 {
-		return strings.Join(problems, "; ") + `: see "holdfast cluster health"`
+		r.Problem = strings.Join(problems, "; ") + `: see "holdfast cluster health"`
 	}
-	return ""
+	return r
 }

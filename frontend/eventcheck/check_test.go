@@ -34,9 +34,18 @@ func gala(t *testing.T) command.EventSpec {
 	return s
 }
 
+func unreachableServer(t *testing.T) mail.Sender {
+	server, err := mail.NewSMTP(mail.Config{Host: "127.0.0.1", Port: 1, TLS: "none", From: "shop@example.org"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return server
+}
+
 func TestEachProblemIsFound(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	c, spec := cluster.Client(), gala(t)
+	var sender mail.Sender
 	problems := func() string {
 		t.Helper()
 		if _, err := c.ApplyEvent(t.Context(), spec); err != nil {
@@ -47,7 +56,7 @@ func TestEachProblemIsFound(t *testing.T) {
 			t.Fatal(err)
 		}
 		var names []string
-		for _, p := range eventcheck.Problems(eventcheck.Run(t.Context(), c, &e, cluster.Endpoints(), time.Now())) {
+		for _, p := range eventcheck.Problems(eventcheck.Run(t.Context(), c, &e, cluster.Endpoints(), sender, time.Now())) {
 			names = append(names, p.Check)
 		}
 		return strings.Join(names, ", ")
@@ -62,6 +71,11 @@ func TestEachProblemIsFound(t *testing.T) {
 	if got := problems(); got != "" {
 		t.Errorf("problems with a frontend: %s", got)
 	}
+	sender = unreachableServer(t)
+	if got := problems(); got != "mail server" {
+		t.Errorf("problems with a mail server that is down: %s", got)
+	}
+	sender = nil
 	spec.Queue.SaleMs += 3_600_000 // simulate an instant computed with outdated time zone rules
 	if got := problems(); got != "times" {
 		t.Errorf("problems with an old instant: %s", got)
@@ -88,9 +102,12 @@ func TestPresaleWithoutCodesIsAProblem(t *testing.T) {
 		if err := cmp.Or(err, c.PutCodes(t.Context(), e.EventRef, terms, holdfast.AccessCode{1})); err != nil {
 			t.Fatal(err)
 		}
-		got := fmt.Sprint(eventcheck.Run(t.Context(), c, &e, nil, time.UnixMilli(opens-1)))
+		got := fmt.Sprint(eventcheck.Run(t.Context(), c, &e, nil, nil, time.UnixMilli(opens-1)))
 		if strings.Contains(got, `phase "Members" needs`) == (i == 1) || !strings.Contains(got, "none in all") {
 			t.Errorf("with a code of %+v: %s", terms, got)
+		}
+		if strings.Count(got, "not checked") != 2 {
+			t.Errorf("the mail server and the cluster were skipped, but the result is %s", got)
 		}
 	}
 }
@@ -115,6 +132,11 @@ func TestOrganizerIsToldADayAndAnHourBefore(t *testing.T) {
 	for _, want := range []int{0, 1, 1, 1, 2, 2, 2} {
 		if want == 2 && len(sent) == 1 {
 			now = time.UnixMilli(spec.Queue.SaleMs).Add(-time.Hour)
+			w.Sender = unreachableServer(t) // the first try fails, which must not lose the warning
+			if err := w.Tick(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			w.Sender = &sent
 		}
 		if err := w.Tick(t.Context()); err != nil || len(sent) != want {
 			t.Errorf("%v before: %d mails, want %d, %v", time.UnixMilli(spec.Queue.SaleMs).Sub(now), len(sent), want, err)

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/mail"
 	"github.com/holdfast-db/holdfast/frontend/person"
+	"github.com/holdfast-db/holdfast/payment"
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
@@ -75,9 +76,9 @@ func (w *Watcher) Tick(ctx context.Context) error {
 		}
 		for _, opening := range openings(&e) {
 			if key := due(&e, opening, now); key != "" && w.checked[key].IsZero() {
-				w.checked[key] = now
-				if problems := Problems(Run(ctx, w.Client, &e, w.Endpoints, now)); len(problems) > 0 {
-					w.alert(ctx, &e, opening, key, problems)
+				problems := Problems(Run(ctx, w.Client, &e, w.Endpoints, w.Sender, now))
+				if len(problems) == 0 || w.alert(ctx, &e, opening, key, problems) {
+					w.checked[key] = now
 				}
 			}
 		}
@@ -112,7 +113,8 @@ func due(e *client.Event, o opening, now time.Time) (key string) {
 	return key
 }
 
-func (w *Watcher) alert(ctx context.Context, e *client.Event, o opening, key string, problems []Result) {
+// alert logs and mails the problems. It returns false if the mail should be tried again.
+func (w *Watcher) alert(ctx context.Context, e *client.Event, o opening, key string, problems []Result) (done bool) {
 	var text strings.Builder
 	at := timezone.In(o.at.UnixMilli(), e.Spec.TimeZone.Name).Format("2006-01-02 15:04 MST")
 	fmt.Fprintf(&text, "%s opens at %s (%s), and buyers would have problems:\n\n", e.Spec.Title, at, o.what)
@@ -123,10 +125,12 @@ func (w *Watcher) alert(ctx context.Context, e *client.Event, o opening, key str
 	fmt.Fprintf(&text, "\nAfter a correction run: holdfast event check %s\n", e.Name)
 	contact := e.Spec.Details.Contact
 	if contact.Mail == "" || w.Sender == nil {
-		return
+		return true
 	}
 	message := mail.Message{To: person.Person{Name: contact.Name, Mail: contact.Mail}, ID: key, Subject: "Problem before the opening: " + e.Spec.Title, Text: text.String()}
 	if err := w.Sender.Deliver(ctx, message); err != nil {
 		w.Logger.Error("the organizer could not be told about a problem of an event", "event", e.Name, "err", err)
+		return !payment.KindOf(err).Retryable()
 	}
+	return true
 }

@@ -236,6 +236,9 @@ func TestSMTPPassword(t *testing.T) {
 	if err := out.Deliver(t.Context(), sampleMessage()); !payment.KindOf(err).Retryable() || strings.Contains(err.Error(), "horse") {
 		t.Errorf("with a wrong password: %v", err)
 	}
+	if right, wrong := in.Probe(t.Context()), out.Probe(t.Context()); right != nil || wrong == nil {
+		t.Errorf("a probe with the right password: %v; with a wrong one: %v", right, wrong)
+	}
 	t.Setenv(mail.PasswordEnv, "correct-horse")
 	env := outbox(t, server, func(c *mail.Config) { c.Username = "shop" })
 	if err := env.Deliver(t.Context(), sampleMessage()); err != nil {

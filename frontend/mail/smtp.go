@@ -161,6 +161,16 @@ func (c Config) options(timeout time.Duration) ([]gomail.Option, error) {
 	return append(options, gomail.WithSMTPAuth(gomail.SMTPAuthAutoDiscover), gomail.WithUsername(c.Username), gomail.WithPassword(password.Reveal())), nil
 }
 
+// Probe connects to the mail server and signs in, but sends nothing.
+func (s *SMTP) Probe(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, s.timeout)
+	defer cancel()
+	if err := s.client.DialAndSendWithContext(ctx); err != nil {
+		return classifyError(err)
+	}
+	return nil
+}
+
 // Deliver sends a message and returns when the server has accepted it.
 func (s *SMTP) Deliver(ctx context.Context, l Message) error {
 	if err := l.check(); err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/eventfile"
 	"github.com/holdfast-db/holdfast/frontend/eventcheck"
+	"github.com/holdfast-db/holdfast/frontend/mail"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/timezone"
 )
@@ -317,7 +318,7 @@ a title, a date and a venue. Other problems that "event check" finds are printed
 			if err != nil {
 				return err
 			}
-			for _, p := range eventcheck.Problems(eventcheck.Run(cmd.Context(), c, &e, a.memberAddresses(), time.Now())) {
+			for _, p := range eventcheck.Problems(eventcheck.Run(cmd.Context(), c, &e, a.memberAddresses(), nil, time.Now())) {
 				fmt.Fprintf(a.Err, "! %s: %s\n", p.Check, p.Problem)
 			}
 			if e.Sale == holdfast.SaleDraft {
@@ -329,7 +330,8 @@ a title, a date and a venue. Other problems that "event check" finds are printed
 }
 
 func (a *app) eventCheck() *cobra.Command {
-	return &cobra.Command{
+	var mailConfig string
+	check := &cobra.Command{
 		Use:   "check EVENT",
 		Short: "Check what buyers will need: payment, prices, codes, mail, times and the cluster",
 		Long: `Check what buyers will need: payment, prices, codes, mail, times and the cluster. The exit code is 3 if there is a problem.
@@ -346,7 +348,13 @@ opens, and mail problems to the event's contact.`,
 			if err != nil {
 				return err
 			}
-			out := checkOutput{Checks: eventcheck.Run(cmd.Context(), c, &e, a.memberAddresses(), time.Now())}
+			var sender mail.Sender
+			if mailConfig != "" {
+				if sender, err = mail.Open(mail.BySMTP, mailConfig, nil); err != nil {
+					return err
+				}
+			}
+			out := checkOutput{Checks: eventcheck.Run(cmd.Context(), c, &e, a.memberAddresses(), sender, time.Now())}
 			if err := a.Print(out); err != nil {
 				return err
 			}
@@ -356,6 +364,8 @@ opens, and mail problems to the event's contact.`,
 			return nil
 		},
 	}
+	check.Flags().StringVar(&mailConfig, "mail-config", "", "the frontends' mail settings, to test that the mail server accepts them")
+	return check
 }
 
 // memberAddresses returns the nodes' addresses, or none if the user is connected through a frontend.
