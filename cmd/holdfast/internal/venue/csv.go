@@ -132,6 +132,9 @@ func (c *csvImport) seat(record []string) error {
 		c.section = command.Section{Name: section, Tier: tier}
 	}
 	if row == "" {
+		if tier != c.section.Tier || c.text(record, "access") != "" {
+			return fmt.Errorf("all standing places of section %q need the same tier and an empty access: put this one in another section", section)
+		}
 		c.section.Capacity++
 		return nil
 	}

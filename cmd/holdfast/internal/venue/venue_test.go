@@ -124,12 +124,26 @@ func TestCSVErrorsNameTheLine(t *testing.T) {
 		"section,row,seat,access\nS,A,1,deaf\n":      `line 2: access is "deaf"`,
 		"section,row,seat,x,y\nS,A,1,1,1\nS,A,2,,\n": `line 3: some seats of row "A" have a position`,
 		"section,row,seat,x,y\nS,A,1,NaN,1\n":        `line 2: "NaN", "1" is not a position`,
+		"section,row,seat,tier\nF,,,A\nF,,,VIP\n":    `line 3: all standing places of section "F"`,
+		"section,row,seat,access\nF,,,wheelchair\n":  `line 2: all standing places of section "F"`,
 		"section,row,seat\nS,A,\n":                   "line 2: a seat needs a section, a row and a label",
 		"section,row,seat\nS,A,1\nS,A\n":             "line 3",
 		"section,row,seat\n":                         "the plan has no seats",
 	} {
 		if err := ImportCSV(strings.NewReader(lines), eventfile.NewPlanWriter(io.Discard)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: want %s, got %v", lines, want, err)
+		}
+	}
+}
+
+func BenchmarkImportMillionSeats(b *testing.B) {
+	text := []byte("section,row,seat\n")
+	for i := range 1_000_000 {
+		text = fmt.Appendf(text, "S%d,R%d,%d\n", i/10_000, i/100%100, i%100+1)
+	}
+	for b.Loop() {
+		if err := ImportCSV(bytes.NewReader(text), eventfile.NewPlanWriter(io.Discard)); err != nil {
+			b.Fatal(err)
 		}
 	}
 }
