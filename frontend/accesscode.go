@@ -102,6 +102,8 @@ func (s *Server) checkAudience(ctx context.Context, r *http.Request, v *visitor,
 			return refused(holdfast.CodeInvalid)
 		case err == nil && found.Outcome != holdfast.OK:
 			return refused(found.Outcome)
+		case err == nil:
+			s.creditOnce(s.wrongCodes, r, proof)
 		}
 		return err
 	})

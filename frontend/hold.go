@@ -162,7 +162,8 @@ func (s *Server) holdWithinLimits(r *http.Request, b *buyer, hold holdfast.HoldI
 	if limited && err != nil {
 		s.holds.Release(id, from, taken)
 	} else if limited {
-		s.holds.Confirm(id, from, h.ID, seats, taken, now.Add(h.Remaining))
+		held := slices.DeleteFunc(slices.Clone(h.Seats), b.event.Description().Layout.IsExtra)
+		s.holds.Confirm(id, from, h.ID, len(held), taken, now.Add(h.Remaining))
 	}
 	return h, err
 }

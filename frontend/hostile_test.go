@@ -6,11 +6,13 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/frontend/overload"
 	"github.com/holdfast-db/holdfast/frontend/queue"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
@@ -147,6 +149,66 @@ func TestAccessCodesCannotBeGuessed(t *testing.T) {
 	}
 	newBrowser(t).api(s, "POST", "/api/v1/events/evening/holds", with("SESAME")).want(429)
 	newBrowser(t).api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}}).want(201)
+}
+
+func TestReleasedPaymentsCountAsFailed(t *testing.T) {
+	g := newTestCluster(t, floorSpec(500))
+	settlement := newBank(g).settlement()
+	s := g.serve(func(c *Config) { c.Payments, c.Limits.AddressFailedPaymentsPerHour = settlement, 2 })
+	for _, status := range []int{200, 200, 429} {
+		b := newBrowser(t)
+		hold := "/api/v1/holds/" + b.api(s, "POST", "/api/v1/events/evening/holds", oneGeneralTicket).want(201).hold().ID
+		b.api(s, "POST", hold+"/checkout", checkoutRequest{Mail: "a@example.org", Name: "Ann"}).want(status)
+		b.api(s, "DELETE", hold, nil).want(204)
+	}
+}
+
+// A network may hold 20 of these 80 places. A hold counts with its current size, also after a repeat of the request
+// that made it smaller.
+func TestRepeatedHoldCountsItsCurrentSeats(t *testing.T) {
+	const path = "/api/v1/events/evening/holds"
+	s := newTestCluster(t, floorSpec(80)).serve()
+	for i, status := range []int{200, 200, 429} {
+		b, key := newBrowser(t), fmt.Sprint("a-key-of-visitor-", i)
+		h := b.api(s, "POST", path, oneGeneralTicket, "Idempotency-Key", key).want(201).hold()
+		b.api(s, "PATCH", "/api/v1/holds/"+h.ID, createHoldRequest{General: &generalRequest{Count: 8}}).want(status)
+		b.api(s, "POST", path, oneGeneralTicket, "Idempotency-Key", key).want(201)
+	}
+}
+
+// tokensLeft empties the loopback address's bucket, and returns how many tokens it had.
+func tokensLeft(limit *overload.NetworkBuckets) int {
+	for n := 0; ; n++ {
+		if _, ok := limit.Take(netip.MustParseAddr("127.0.0.1")); !ok {
+			return n
+		}
+	}
+}
+
+func TestRepeatedSuccessEarnsNoMoreTries(t *testing.T) {
+	begin := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC) // the wall clock of a new test cluster
+	g, box := newTestCluster(t, presaleSpec(begin)), &mailbox{}
+	g.clock.advance(time.Until(begin))
+	g.putCode("GOLD", command.CodeTerms{Phase: 1})
+	s := g.serve(func(c *Config) { c.PublicURL, c.Mail = "http://shop.test", box })
+	for _, code := range strings.Fields("a b c d e f g h i j GOLD gold GOLD") {
+		newBrowser(t).form(s, "/e/evening", "/e/evening/code", url.Values{"code": {code}}).want(303)
+	}
+	if left := tokensLeft(s.wrongCodes); left != 53 {
+		t.Errorf("%d tries are left after ten wrong codes and one right one, want 60 - 10 + 3", left)
+	}
+
+	b := newBrowser(t)
+	cookies := (&http.Response{Header: b.form(s, "/e/evening", "/signin/link", url.Values{"mail": {"ann@example.org"}}).header}).Cookies()
+	link, _ := url.Parse(s.base + regexp.MustCompile(`/signin/link\S+`).FindString(box.all()[0]))
+	tokensLeft(s.unusedLinks)
+	for range 3 {
+		b.http.Jar.SetCookies(link, cookies)
+		b.do("GET", link.String(), nil).want(303)
+	}
+	if left := tokensLeft(s.unusedLinks); left != 3 {
+		t.Errorf("one link has earned %d more", left)
+	}
 }
 
 // The sign-in form must not be usable for spam. One IP network can request only a limited number of sign-in links that

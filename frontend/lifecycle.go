@@ -70,6 +70,7 @@ func (s *Server) initLimiters() {
 	s.unusedLinks = networks(unusedLinksPerHour/3600.0, unusedLinksPerHour)
 	s.holds = overload.NewHolds(l.AddressFailedPaymentsPerHour/3600/share, max(int(l.AddressFailedPaymentsPerHour/share), 1))
 	s.perBuyer = overload.NewBuckets[holdfast.BuyerID](l.SessionPerSecond, l.SessionBurst)
+	s.credited = overload.NewBuckets[[16]byte](1/creditInterval.Seconds(), 1)
 	s.perMail = overload.NewBuckets[[16]byte](1/mailInterval.Seconds(), 3)
 	s.joins = overload.NewBuckets[struct{}](float64(l.JoinsPerSecond), l.JoinsPerSecond)
 	s.gate.Capacity = int64(l.InFlightMax)

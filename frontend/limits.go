@@ -68,8 +68,8 @@ func (s *Server) trusted(addr netip.Addr) bool {
 }
 
 const (
-	// wrongCodesPerHour is how many invalid access or promotion codes one IP address may try per hour. Each valid code
-	// from that address earns it creditTokens more tries.
+	// wrongCodesPerHour is how many invalid access or promotion codes one IP address may try per hour. Each paid order,
+	// and each valid presale code, earns it creditTokens more tries.
 	wrongCodesPerHour = 60
 	// unusedLinksPerHour is how many sign-in links one IP address may request per hour without anyone opening them.
 	// This keeps a bot from flooding other people's mailboxes. Each opened link earns creditTokens more, so many real
@@ -77,6 +77,8 @@ const (
 	unusedLinksPerHour = 300
 	// creditTokens is how many extra attempts an IP address earns for each success under the two limits above.
 	creditTokens = 3
+	// creditInterval is how often the same code or mailbox earns creditTokens.
+	creditInterval = time.Hour
 	// A visitor can join a queue by waiting out a delay instead of solving the proof-of-work challenge.
 	// delayedJoinsPerMinute limits such joins per IP address, because a bot could wait out many delays in parallel.
 	delayedJoinsPerMinute = 10
@@ -118,16 +120,23 @@ func (s *Server) useCode(r *http.Request, code string, wrong func(error) bool, f
 		return f()
 	}
 	from := s.address(r)
-	if wait, ok := s.wrongCodes.Check(from); !ok {
+	// Count the try before it runs, so that parallel guesses cannot exceed the limit.
+	if wait, ok := s.wrongCodes.Take(from); !ok {
 		return s.limitExceeded(wait, "too many wrong codes were entered; nothing was changed, and your seats stay held")
 	}
 	err := f()
-	if wrong(err) {
-		s.wrongCodes.Take(from)
-	} else if err == nil {
-		s.wrongCodes.Credit(from, creditTokens)
+	if !wrong(err) {
+		s.wrongCodes.Credit(from, 1)
 	}
 	return err
+}
+
+// creditOnce allows the visitor's network creditTokens more tries under the given limit. key identifies the valid code
+// or the mailbox that earned them, so that a bot cannot refill the limit by repeating one success.
+func (s *Server) creditOnce(limit *overload.NetworkBuckets, r *http.Request, key [16]byte) {
+	if _, first := s.credited.Take(key); first {
+		limit.Credit(s.address(r), creditTokens)
+	}
 }
 
 // limitPayments refuses new payments from a network with too many failed payments: a person there is probably testing
@@ -155,7 +164,9 @@ func (s *Server) paymentBegun(r *http.Request, event *eventcache.Event, p *check
 func (s *Server) paymentChecked(id holdfast.HoldID, status checkout.PaymentStatus) {
 	switch {
 	case status.State == checkout.PaymentSold:
-		s.holds.Sold(id)
+		if buyer, paid := s.holds.Sold(id); paid {
+			s.wrongCodes.Credit(buyer, creditTokens)
+		}
 	case status.State == checkout.PaymentFailed, status.Declined != "":
 		s.holds.Declined(id)
 	}

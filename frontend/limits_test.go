@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"net/url"
 	"strconv"
 	"strings"
 	"testing"
@@ -67,6 +68,9 @@ func TestClassesAreShedInOrder(t *testing.T) {
 		b.api(s, "POST", "/api/v1/events/evening/queue", joinQueueRequest{}).want(c.join)
 		if a := newBrowser(t).do("GET", s.base+"/e/evening", nil).want(c.join); c.join == 429 && (a.header.Get("Refresh") == "" || a.header.Get("Set-Cookie") != "") {
 			t.Errorf("the page of a refused arrival: %v", a.header)
+		}
+		if c.join == 429 && c.wait == 200 {
+			newBrowser(t).form(s, "/e/evening/queue", "/e/evening/queue", url.Values{}).want(429)
 		}
 		b.do("GET", s.base+"/livez", nil).want(200)
 		for _, path := range []string{"/webhooks/stripe", "/dashboard/", clusterPath + "Claims/Stream"} {

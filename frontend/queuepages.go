@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/frontend/locale"
+	"github.com/holdfast-db/holdfast/frontend/overload"
 	"github.com/holdfast-db/holdfast/frontend/page"
 	"github.com/holdfast-db/holdfast/frontend/queue"
 	"github.com/holdfast-db/holdfast/fsm/command"
@@ -250,6 +251,15 @@ func (s *Server) joinForm(w http.ResponseWriter, r *http.Request) {
 	if token := r.PostFormValue("token"); token != "" {
 		p.recoverEntry(token, true)
 		return
+	}
+	// The route has the priority of waiting visitors, who also submit this form. Newcomers are shed earlier.
+	if _, waiting := p.entry(); !waiting {
+		from := s.address(r)
+		if err := s.gate.Enter(overload.Arrival, from); err != nil {
+			s.fail(w, r, err)
+			return
+		}
+		s.gate.Leave(overload.Arrival, from)
 	}
 	if p.event.Spec().Queue.Who == command.ByLink && p.visitor.account.kind != command.ByLink {
 		r.Form.Set("to", "/e/"+url.PathEscape(p.event.Ref.Name)+"/queue")

@@ -92,6 +92,7 @@ type Server struct {
 	streamUsage     overload.Usage
 	holds           *overload.Holds
 	perBuyer        *overload.Buckets[holdfast.BuyerID]
+	credited        *overload.Buckets[[16]byte] // codes and mailboxes that recently earned more tries
 	perMail         *overload.Buckets[[16]byte]
 	joins           *overload.Buckets[struct{}]
 

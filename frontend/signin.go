@@ -401,7 +401,7 @@ func (i *signIn) byLink(w http.ResponseWriter, r *http.Request) {
 		i.s.setCookie(w, cookieMail, r.FormValue("m"), accountLife)
 	}
 	i.s.dropCookie(w, cookieLink)
-	i.s.unusedLinks.Credit(i.s.address(r), creditTokens)
+	i.s.creditOnce(i.s.unusedLinks, r, [16]byte(a.hash[:]))
 	i.s.setAccount(w, a)
 	http.Redirect(w, r, to, http.StatusSeeOther)
 }

@@ -1,6 +1,7 @@
 package overload
 
 import (
+	"math"
 	"net/netip"
 	"sync"
 	"time"
@@ -53,12 +54,7 @@ func (h *Holds) Take(event holdfast.EventID, addr netip.Addr, hold holdfast.Hold
 	if taken = seats; h.open[hold] != nil && h.open[hold].addr == addr {
 		taken = max(seats-int(h.open[hold].seats), 0)
 	}
-	shares := h.events[event]
-	if shares == nil {
-		shares = &Usage{}
-		h.events[event] = shares
-	}
-	return taken, taken == 0 || shares.Take(addr, int64(taken), int64(free), int64(atLeast))
+	return taken, taken == 0 || h.usage(event).Take(addr, int64(taken), int64(free), int64(atLeast))
 }
 
 // Release undoes Take if the seats could not be held.
@@ -70,29 +66,38 @@ func (h *Holds) Release(event holdfast.EventID, addr netip.Addr, taken int) {
 	}
 }
 
-// Confirm completes a Take after the cluster has granted the hold. It records the hold's seat count and expiry time.
-// taken is the count that Take returned.
+// Confirm completes a Take after the cluster has granted the hold. seats is how many seats the hold has now, which
+// can be more than a repeated request asked for. taken is the count that Take returned.
 func (h *Holds) Confirm(event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, seats, taken int, until time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	one := h.open[hold]
 	if one == nil || one.addr != addr {
-		h.end(hold)
+		h.abandon(hold)
 		one = &openHold{event: event, addr: addr}
 		h.open[hold] = one
 	}
-	// If the hold has shrunk, stop counting the surplus seats against the network's limit.
 	if surplus := one.seats + int64(taken-seats); surplus > 0 {
-		h.events[event].Release(addr, surplus)
+		h.usage(event).Release(addr, surplus)
+	} else if surplus < 0 {
+		h.usage(event).Take(addr, -surplus, math.MaxInt64, 0) // the seats are held already, so no limit applies
 	}
-	one.seats, one.until = min(one.seats+int64(taken), int64(seats)), until
+	one.seats, one.until = int64(seats), until
 }
 
-// End removes a hold that was released.
+func (h *Holds) usage(event holdfast.EventID) *Usage {
+	if h.events[event] == nil {
+		h.events[event] = &Usage{}
+	}
+	return h.events[event]
+}
+
+// End removes a hold that was released. If its payment had begun, that payment counts as failed: cards are tried at
+// the provider, so the frontend may never have seen a decline.
 func (h *Holds) End(hold holdfast.HoldID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.end(hold)
+	h.abandon(hold)
 }
 
 // MayPay reports whether an address may begin another payment. If not, it returns how long until it may.
@@ -120,11 +125,24 @@ func (h *Holds) Declined(hold holdfast.HoldID) {
 	}
 }
 
-// Sold stops tracking a hold that was sold. If it was paid for, the buyer's IP network earns successTokens.
-func (h *Holds) Sold(hold holdfast.HoldID) {
+// Sold stops tracking a hold that was sold. If it was paid for, the buyer's IP network earns successTokens, and Sold
+// returns the buyer's address and true. That happens at most once for each hold.
+func (h *Holds) Sold(hold holdfast.HoldID) (buyer netip.Addr, paid bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if one := h.open[hold]; one != nil {
+		buyer, paid = one.addr, one.sold != nil
+	}
 	h.succeed(hold)
+	return buyer, paid
+}
+
+// abandon stops tracking a hold that was not sold.
+func (h *Holds) abandon(hold holdfast.HoldID) {
+	if one := h.open[hold]; one != nil && one.sold != nil {
+		h.fail(one)
+	}
+	h.end(hold)
 }
 
 func (h *Holds) fail(one *openHold) {
@@ -160,13 +178,10 @@ func (h *Holds) sweepAt(now time.Time) {
 	for id, one := range h.open {
 		switch {
 		case !now.After(one.until):
-		case one.sold == nil:
-			h.end(id)
-		case one.sold():
+		case one.sold != nil && one.sold():
 			h.succeed(id)
 		default:
-			h.fail(one)
-			h.end(id)
+			h.abandon(id)
 		}
 	}
 	for id, shares := range h.events {

@@ -21,6 +21,10 @@ func TestHostileClientsDelayNobody(t *testing.T) {
 		for _, f := range r.Faults {
 			if one.Call >= f.Began && one.Return <= f.Began+f.For {
 				holds++
+				// Time is virtual here, so the limit is not relaxed for slow machines.
+				if took := one.Return - one.Call; took > time.Second || one.Error != "" {
+					t.Errorf("a hold during an attack took %v: %s", took, one.Error)
+				}
 			}
 		}
 	}
