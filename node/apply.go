@@ -51,8 +51,8 @@ type machineKind struct {
 	accepts func(command.Kind) bool
 }
 
-// salesKind returns the machineKind for shards that store events and sell their tickets.
-func salesKind(shard holdfast.ShardID) machineKind {
+// eventMachineKind returns the machineKind for shards that store events and sell their tickets.
+func eventMachineKind(shard holdfast.ShardID) machineKind {
 	cfg := fsm.Config{Shard: shard}
 	return machineKind{
 		newMachine: func() machine { return salesMachine{fsm.New(cfg)} },
@@ -64,8 +64,8 @@ func salesKind(shard holdfast.ShardID) machineKind {
 	}
 }
 
-// directoryKind returns the machineKind for shard 0, which records which shard stores each event.
-func directoryKind(shards int) machineKind {
+// directoryMachineKind returns the machineKind for shard 0, which records which shard stores each event.
+func directoryMachineKind(shards int) machineKind {
 	cfg := directory.Config{Shards: shards}
 	return machineKind{
 		newMachine: func() machine { return directoryMachine{directory.New(cfg)} },

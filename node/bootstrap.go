@@ -43,7 +43,7 @@ func (n *Node) runBootstrap(ctx context.Context) {
 			d = bootstrapStep{Waiting: skew.Error()}
 		}
 		n.mu.Lock()
-		n.waitingFor = d.Waiting
+		n.bootstrapWaitReason = d.Waiting
 		n.mu.Unlock()
 		if d.Cluster != "" {
 			n.version.Raise(min(d.Version, n.versionMax))

@@ -38,19 +38,19 @@ func (p *proposer) removeInFlight(i int) {
 	copy(p.inFlight[i:], p.inFlight[i+1:])
 	p.inFlight[len(p.inFlight)-1] = nil
 	p.inFlight = p.inFlight[:len(p.inFlight)-1]
-	if len(p.inFlight) == 0 && p.drained != nil {
-		close(p.drained)
-		p.drained = nil
+	if len(p.inFlight) == 0 && p.noneInFlight != nil {
+		close(p.noneInFlight)
+		p.noneInFlight = nil
 	}
 }
 
-// updateTimers caches facts about the state machine after each entry. hasTimers is true if a deadline is pending on the
+// updateTimers caches facts about the state machine after each entry. deadlinePending is true if a deadline is pending on the
 // hold clock. nextScheduledMs is the Unix time of the next scheduled change, or 0 if there is none. dedupUsage says how
 // full the table of recent command ids is.
-func (p *proposer) updateTimers(hasTimers bool, nextScheduledMs int64, dedupUsage usage) {
+func (p *proposer) updateTimers(deadlinePending bool, nextScheduledMs int64, dedupUsage usage) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.hasTimers, p.nextScheduledMs, p.dedup = hasTimers, nextScheduledMs, dedupUsage
+	p.deadlinePending, p.nextScheduledMs, p.dedup = deadlinePending, nextScheduledMs, dedupUsage
 }
 
 // answerEntry answers the batches and reads that wait for an applied entry. out is reused for the next entry, so the

@@ -6,14 +6,20 @@
 // Submit takes a Batch: encoded commands of one shard that go into the same log entry. Batches wait in a queue
 // (batch.go), which refuses new ones when it has too many commands or bytes. One goroutine (propose.go) packs the
 // queued batches into an entry, adds the time since the previous entry, and proposes it. When a majority has the entry
-// on disk, Raft calls ApplyBatch (apply.go), which applies it to the state machine and passes each batch its results.
+// on disk, the node applies it to the state machine and passes each batch its results (apply.go). The method that Raft
+// calls for this is named ApplyBatch, after a batch of log entries; it has nothing to do with the type Batch.
+//
 // Thousands of commands can share one entry, and the node creates no goroutine or channel per command. An entry is in
 // flight from its packing until it is applied or has failed.
 //
-// A leader epoch is a period in which this node leads a shard without interruption. Unlike a Raft term, it is counted
-// locally, and it also ends when the leader's disk stalls, so one term can contain several epochs. An epoch begins with
-// an empty entry, the barrier. When the barrier is applied, all entries of earlier terms are applied too. From then on
-// the leader serves the shard: it answers reads and proposes commands.
+// # Leadership
+//
+// A new leader first proposes an entry without commands, the barrier. When the barrier is applied, all entries of
+// earlier terms are applied too. From then on the leader serves the shard: it answers reads and proposes commands.
+//
+// A leader whose disk stalls steps down: it stops serving, although Raft may still consider it the leader. If the disk
+// recovers before another member is elected, the node starts again with a new barrier, in the same Raft term. So the
+// term cannot identify a period of uninterrupted leadership. A local counter does that: the leader epoch.
 //
 // # Guarantees
 //
@@ -23,9 +29,13 @@
 // proposer.classifyRaftError decides which.
 //
 // Read waits for a log entry that was packed after the call, so it sees every command that was acknowledged before the
-// call. A caller that accepts stale data skips this wait (read.go). Watch sends changes from any replica, and the full
-// state to watchers that are too slow (watch.go). Snapshots, state hashes and seat maps are written from copy-on-write
-// views while the state machine keeps applying entries.
+// call. A caller that accepts stale data skips this wait (read.go).
+//
+// Watch streams an event's changes, and works on any replica. A watcher that falls too far behind gets the full current
+// state instead of the changes that it missed (watch.go).
+//
+// Snapshots, state hashes and seat maps are written from copy-on-write views while the state machine keeps applying
+// entries.
 //
 // # Time
 //
@@ -45,11 +55,18 @@
 //
 // # Subpackages
 //
-// disk is the storage interface; storage holds the identity, Raft logs and snapshots of the member; archive keeps and
-// verifies all applied entries; transport connects the members; personkeys keeps the keys to personal data outside the
-// log. holdclock measures the clock deltas; admission decides how many visitors to admit from the waiting room; outbox
-// assigns pending captures, refunds and mails to workers; raftlog passes the Raft library's messages to slog; sim is a
-// network and disks in memory, for tests.
+//	disk        the interface to the disk
+//	storage     the member's identity, Raft logs and snapshots
+//	archive     keeps and verifies all applied entries
+//	transport   connects the members
+//	personkeys  keeps the keys to personal data outside the log
+//	holdclock   measures the clock deltas
+//	admission   decides how many visitors to admit from the waiting room
+//	outbox      assigns pending captures, refunds and mails to workers
+//	upgrade     keeps new commands out of the log until all members support them
+//	tally       collects statistics, which package metrics exports
+//	raftlog     passes the Raft library's messages to slog
+//	sim         a network and disks in memory, for tests
 //
 // Code behind faultinject.Active is a deliberate bug that shows whether the tests notice it. Normal builds do not
 // contain it.

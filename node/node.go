@@ -26,8 +26,6 @@ import (
 // Node is one member of a cluster, with a replica of each shard. Its methods are safe for concurrent use between Open
 // and Close.
 type Node struct {
-	restoreEpoch holdfast.RestoreEpoch // identifies the current run of Recover or Restore; written to every shard
-
 	cfg    Config
 	log    *slog.Logger
 	limits entryLimits
@@ -38,12 +36,19 @@ type Node struct {
 	personKeys       *personkeys.Store
 	shardList        atomic.Pointer[[]*shard] // all shards, indexed by id
 	directoryChanged chan struct{}            // capacity 1: wakes openAddedShards
-	snapshotSlot     chan struct{}            // capacity 1: full while a shard takes a snapshot, so that only one does at a time
+	snapshotSlot     chan struct{}            // capacity 1: lets one shard at a time take a snapshot
 	openedAt         time.Duration            // Clock.Monotonic when Open was called
 	openDuration     time.Duration
 
-	draining   atomic.Bool // true while an operator keeps this node from leading; see Drain
-	started    atomic.Bool // see Started
+	// restoreEpoch is set only by Recover and Restore, which write it to every shard. It tells the restored cluster
+	// apart from the one that it replaces.
+	restoreEpoch holdfast.RestoreEpoch
+
+	draining atomic.Bool // true while an operator keeps this node from leading; see Drain
+	started  atomic.Bool // the node has finished starting: see Started
+
+	// The cluster version says which commands and rules the log may use. An operator raises it after all members have
+	// been upgraded: see package upgrade.
 	version    upgrade.Version
 	versionMax uint8 // highest cluster version that this node supports; tests lower it
 
@@ -54,11 +59,12 @@ type Node struct {
 	closeOnce sync.Once
 	closeErr  error
 
-	mu         sync.Mutex
-	waitingFor string // why the node has no cluster yet
+	mu                  sync.Mutex // guards peers and bootstrapWaitReason
+	bootstrapWaitReason string     // why the node has not created or joined a cluster yet; shown in its status
 }
 
-// shard holds the running Raft group of a shard, and restarts it when the Raft library is stuck.
+// shard is this node's replica of one shard. It outlives its Raft group, which is replaced by a new one if a bug in the
+// Raft library blocks all proposals: see restartIfTransferStuck.
 type shard struct {
 	id    holdfast.ShardID
 	node  *Node
@@ -111,9 +117,9 @@ func (n *Node) addShards(last int) (added []*shard) {
 // machineKind returns the kind of state machine of a shard.
 func (n *Node) machineKind(id holdfast.ShardID) machineKind {
 	if id == holdfast.Directory {
-		return directoryKind(n.cfg.Shards)
+		return directoryMachineKind(n.cfg.Shards)
 	}
-	return salesKind(id)
+	return eventMachineKind(id)
 }
 
 // snapshotOffset returns a percentage that differs for each member. It shifts this node's snapshot schedule, so that
@@ -126,11 +132,16 @@ func (n *Node) snapshotOffset() int {
 func (n *Node) peerInfo() transport.PeerInfo {
 	id := n.storage.Identity()
 	return transport.PeerInfo{
-		ID: id.ID, Name: n.cfg.Name, Cluster: id.Cluster, Address: n.cfg.RaftAddress, ClientAddress: n.cfg.ClientAddress,
-		Version: n.cfg.Version, Shards: n.cfg.Shards, Expect: n.cfg.BootstrapExpect, Peers: n.cfg.Peers,
-		WallMicros: n.cfg.Clock.Now().UnixMicro(), DiskLow: n.storage.Low(),
-		Draining: n.draining.Load(), Left: id.Left, RestoreEpoch: id.RestoreEpoch,
-		KeysMissing: !n.personKeys.Synced(), Zone: n.cfg.Zone, ClusterVersion: n.version.Get(), ClusterVersionMax: n.versionMax,
+		ID: id.ID, Name: n.cfg.Name, Cluster: id.Cluster, RestoreEpoch: id.RestoreEpoch,
+		Address: n.cfg.RaftAddress, ClientAddress: n.cfg.ClientAddress, Zone: n.cfg.Zone,
+		Shards: n.cfg.Shards, Expect: n.cfg.BootstrapExpect, Peers: n.cfg.Peers,
+		Version: n.cfg.Version, ClusterVersion: n.version.Get(), ClusterVersionMax: n.versionMax,
+
+		WallMicros:  n.cfg.Clock.Now().UnixMicro(),
+		DiskLow:     n.storage.Low(),
+		Draining:    n.draining.Load(),
+		Left:        id.Left,                // an operator has removed this node from the cluster
+		KeysMissing: !n.personKeys.Synced(), // it has not yet copied the keys to personal data from its peers
 	}
 }
 
@@ -150,6 +161,8 @@ func (n *Node) peerTable() *transport.Peers {
 	return n.peers
 }
 
+// checkMayVote returns an error if the cluster was recovered without this node, or if its wall clock differs too much
+// from those of its peers.
 func (n *Node) checkMayVote() error {
 	p := n.peerTable()
 	if p == nil {
@@ -225,6 +238,8 @@ func (g *group) submit(b Batch) error {
 	return g.proposer.submit(b)
 }
 
+// checkBatch refuses a batch that is malformed or too large. While the disk is nearly full, it also refuses batches
+// without priority.
 func (g *group) checkBatch(b *Batch) error {
 	count := 0
 	for rest := b.Commands; len(rest) > 0; count++ {

@@ -10,9 +10,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
 )
 
-// This file contains the proposer's goroutine, which packs queued batches into log entries and passes them to Raft.
+// This file packs queued batches into log entries and passes them to Raft.
 
-// run starts the pack and awaitCommits goroutines.
+// run starts the proposer's two goroutines. pack builds and proposes entries. awaitCommits (commits.go) waits for
+// Raft's result for each entry, so that pack does not have to.
 func (p *proposer) run(r *raft.Raft) {
 	p.raft = r
 	go p.pack()
@@ -55,7 +56,7 @@ func (p *proposer) untilNextEntry() time.Duration {
 		return time.Hour
 	}
 	until := time.Hour
-	if p.hasTimers {
+	if p.deadlinePending {
 		until = p.tick - p.holdClock.Since(now)
 	}
 	// Wake up in time for the next scheduled change, such as a sale opening. Check at least once a second in case the
@@ -71,6 +72,26 @@ func (p *proposer) scheduledChangeDue() bool {
 	return p.nextScheduledMs != 0 && p.clock.Now().UnixMilli() >= p.nextScheduledMs
 }
 
+// mayPropose reports whether a new entry may be proposed now. The caller holds the lock.
+func (p *proposer) mayPropose(now time.Duration) bool {
+	activeLeader := p.leading && !p.paused && !p.fencedByDiskStall
+	pipelineFull := len(p.inFlight) >= p.limits.entriesInFlight
+	awaitingBarrier := p.barrierProposed && !p.serving
+	backingOff := p.retryAt > now
+	return activeLeader && !pipelineFull && !awaitingBarrier && !backingOff
+}
+
+// needsEntry reports whether an entry is needed even if no commands are queued: for a linearizable read, to advance the
+// hold clock, or for a scheduled change. The caller holds the lock.
+func (p *proposer) needsEntry(now time.Duration) bool {
+	if p.emptyInFlight > 0 {
+		return false // one empty entry at a time
+	}
+	readsWaiting := len(p.readers) > 0
+	tickDue := p.deadlinePending && p.holdClock.Since(now) >= p.tick
+	return readsWaiting || tickDue || p.scheduledChangeDue()
+}
+
 // nextEntry builds the next log entry from the queued batches, including the time by which it advances the hold clock.
 // The entry is nil if none is needed or none can be proposed now. Batches whose deadline has passed are returned
 // separately.
@@ -78,7 +99,7 @@ func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := p.clock.Monotonic()
-	if !p.leading || p.paused || p.fencedByDiskStall || len(p.inFlight) >= p.limits.entriesInFlight || p.barrierProposed && !p.serving || p.retryAt > now {
+	if !p.mayPropose(now) {
 		return nil, nil
 	}
 	// A new leader first proposes a barrier: an empty entry. Once it is applied, so are all entries of earlier terms.
@@ -91,7 +112,7 @@ func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 		p.inFlight = append(p.inFlight, e)
 		return e, nil
 	}
-	dueEvenIfEmpty := p.emptyInFlight == 0 && (len(p.readers) > 0 || p.hasTimers && p.holdClock.Since(now) >= p.tick || p.scheduledChangeDue())
+	dueEvenIfEmpty := p.needsEntry(now)
 	if p.queue.len() == 0 && !dueEvenIfEmpty {
 		return nil, nil
 	}

@@ -14,69 +14,82 @@ import (
 )
 
 const (
-	// maxAppendEntries is the number of entries that the Raft library sends, stores or applies at once.
-	maxAppendEntries = 7
-	// messageBytesMax is the largest message to a follower. The Raft library limits only the number of entries.
-	messageBytesMax = 8 << 20
-	// packedBytesMax is the size of the largest entry: a single batch of the maximum size.
-	packedBytesMax = holdfast.BatchBytesMax + command.EntryOverheadBytes
+	// The Raft library limits a message to a follower by its number of entries, not by its size. We want at most
+	// messageBytesMax, so maxAppendEntries is chosen to fit even if every entry has entryBytesMax.
+	messageBytesMax  = 8 << 20
+	maxAppendEntries = 7 // entries that the Raft library sends, stores or applies at once
+	// Packing stops at entryLimits.bytes, but a batch is never split. So an entry is largest when it consists of one
+	// batch of the maximum size.
+	entryBytesMax = holdfast.BatchBytesMax + command.EntryOverheadBytes
 
 	readersMax          = 1 << 16                // maximum number of waiting linearizable reads
 	retryAfterOverload  = 100 * time.Millisecond // retry delay if the queue is full
 	retryAfterElection  = 300 * time.Millisecond // retry delay if there is no leader
 	retryAfterDedupFull = time.Second            // retry delay if the deduplication table is full
+
+	// The last 1/16 of the deduplication table is reserved for batches with Priority, so that buyers can still pay and
+	// release seats when new holds are refused.
+	dedupReserveDivisor = 16
 )
 
 // This line fails to compile if maxAppendEntries entries of the largest size would exceed messageBytesMax.
-const _ = uint(messageBytesMax - maxAppendEntries*packedBytesMax)
+const _ = uint(messageBytesMax - maxAppendEntries*entryBytesMax)
 
 // proposer packs queued batches into log entries and passes them to Raft. Each entry carries the time elapsed since the
 // previous one, so a single goroutine builds and proposes them in order; no other code calls raft.Apply. Only a few
 // entries may be in flight (built but not yet applied). Batches queue up meanwhile, so entries grow with the load.
 //
-// Every batch is answered exactly once:
+// Every batch is answered exactly once. What happens to it decides which function answers:
 //
-//   - by the applying goroutine, when its entry comes out of the log (takeInFlight, then answerEntry);
-//   - by awaitCommits, when its proposal failed;
-//   - by setLeading or refuseAll, if it is still queued when this node stops leading: not executed;
-//   - by setDiskStalled, when the disk of this leader does not respond;
-//   - by pack, if its deadline has passed, and by propose, if this node has stopped leading since: not executed;
-//   - by failInFlight, if it is left when the group stops.
+//	its entry is applied                             answerEntry
+//	Raft fails to commit its entry                   awaitCommits
+//	its deadline passes in the queue                 pack
+//	this node stops leading while it is queued       setLeading or refuseAll
+//	this node stops leading before it is proposed    propose
+//	the leader's disk stalls                         setDiskStalled
+//	the group stops while its entry is in flight     failInFlight
 //
 // A batch is either in the queue or in an entry in flight. mu guards both, and the code that removes it must answer it.
 type proposer struct {
 	shard         holdfast.ShardID
 	limits        entryLimits
-	tick          time.Duration
+	tick          time.Duration // longest time between entries while a deadline is pending
 	clock         Clock
 	leaderAddress func() string // returns the leader's client address, to redirect callers
 	raft          *raft.Raft    // set by run
 	version       *upgrade.Version
 
-	mu                sync.Mutex
-	queue             batchQueue
-	readers           []chan error // linearizable reads that wait for an entry packed after their call
-	inFlight          []*entry     // entries that are packed, and neither applied nor failed; in order
-	spareEntries      []*entry     // finished entries, kept to avoid allocations
-	stopErr           error        // set when the group stops, and returned for all later requests
-	leaderEpoch       uint64       // increases when this node becomes leader or steps down; entries of earlier epochs are stale
-	leading           bool
-	barrierProposed   bool   // this leader has built its first, empty log entry, called the barrier
-	serving           bool   // the barrier is applied: this leader accepts reads and proposes commands
-	term              uint64 // term of the barrier entry
-	paused            bool   // true during a leadership transfer, which stops packing
-	diskStalled       bool   // the disk of the log does not respond
-	fencedByDiskStall bool   // stepped down because of a disk stall; refuses requests until resumeLeadership
-	emptyInFlight     int    // number of entries in flight that have no commands
-	holdClock         holdclock.Clock
-	hasTimers         bool  // a deadline is pending, so entries must keep advancing the hold clock
-	nextScheduledMs   int64 // Unix ms of the next scheduled change, such as a sale opening; 0 if none
-	dedup             usage // usage of the deduplication table
-	load              commitLoad
+	mu           sync.Mutex
+	queue        batchQueue
+	readers      []chan error // linearizable reads that wait for an entry packed after their call
+	inFlight     []*entry     // entries that are packed, and neither applied nor failed; in order
+	spareEntries []*entry     // finished entries, kept to avoid allocations
+	stopErr      error        // set when the group stops, and returned for all later requests
+
+	leading         bool   // Raft considers this node the leader
+	leaderEpoch     uint64 // increases with each election won and each disk stall; older entries are not proposed
+	barrierProposed bool   // this leader has built its first, empty log entry, called the barrier
+	serving         bool   // the barrier is applied: this leader answers reads and proposes commands
+	term            uint64 // term of the barrier entry
+	paused          bool   // true during a leadership transfer, which stops packing
+
+	// A disk stall sets both flags. The first is cleared as soon as the write returns. The second stays until
+	// resumeLeadership is called after that.
+	diskStalled       bool // a write to the Raft log is hanging
+	fencedByDiskStall bool // this node refuses requests and proposes nothing, even if it is still Raft's leader
+
+	emptyInFlight int             // number of entries in flight that have no commands
+	holdClock     holdclock.Clock // measures the time that each entry adds to the hold clock
+	load          commitLoad      // throughput and latency, by which the waiting room slows its admissions
+
+	// updateTimers copies these from the state machine after each entry.
+	deadlinePending bool  // something, such as a hold, will expire, so entries must keep advancing the hold clock
+	nextScheduledMs int64 // Unix ms of the next scheduled change, such as a sale opening; 0 if none
+	dedup           usage // how full the deduplication table is
 
 	transferSince time.Duration // when Raft began refusing entries due to a leadership transfer, or 0
 	retryAt       time.Duration // earliest Clock.Monotonic for the next entry after Raft has refused one
-	drained       chan struct{} // created by pause; closed when no entry is in flight
+	noneInFlight  chan struct{} // returned by pause; closed when the last entry in flight has finished
 
 	wake        chan struct{} // capacity 1: wakes the packing goroutine, because it may be able to pack an entry now
 	proposed    chan *entry   // passes entries to awaitCommits; closed when packing ends
@@ -95,13 +108,16 @@ type entry struct {
 	leaderEpoch uint64
 	term        uint64
 	barrier     bool
-	answered    bool          // its batches and readers are already answered
-	queuedAt    time.Duration // estimated average Clock.Monotonic at which the commands were queued
-	packedAt    time.Duration // Clock.Monotonic when the entry was built
-	committedAt time.Duration // Clock.Monotonic when the entry was committed
-	clockDelta  uint32
-	wallMs      int64
-	future      raft.ApplyFuture
+	answered    bool // its batches and readers are already answered
+
+	// These times are readings of Clock.Monotonic, for latency statistics.
+	queuedAt    time.Duration // when the average command was queued; an estimate, see entryPacked
+	packedAt    time.Duration
+	committedAt time.Duration
+
+	clockDelta uint32 // microseconds by which the entry advances the hold clock
+	wallMs     int64  // the leader's wall clock, in Unix milliseconds
+	future     raft.ApplyFuture
 }
 
 func newProposer(shard holdfast.ShardID, limits entryLimits, tick time.Duration, clock Clock, leader func() string) *proposer {
@@ -126,7 +142,7 @@ func (p *proposer) submit(b Batch) error {
 	}
 	if limit := p.dedup.capacity; limit > 0 {
 		if !b.Priority {
-			limit -= limit / 16
+			limit -= limit / dedupReserveDivisor
 		}
 		if p.dedup.used+p.queue.commands+p.commandsInFlight()+b.Count > limit {
 			return p.newError(holdfast.Overloaded, "the shard's deduplication table is full; nothing was attempted", retryAfterDedupFull)
@@ -260,7 +276,7 @@ func (p *proposer) pause() <-chan struct{} {
 	if len(p.inFlight) == 0 {
 		close(done)
 	} else {
-		p.drained = done
+		p.noneInFlight = done
 	}
 	return done
 }

@@ -156,7 +156,7 @@ func (n *Node) Status() Status {
 		ClusterVersion: n.version.Get(), ClusterVersionMax: n.versionMax, AdminAddress: n.cfg.AdminAddress,
 	}
 	n.mu.Lock()
-	s.Waiting = n.waitingFor
+	s.Waiting = n.bootstrapWaitReason
 	n.mu.Unlock()
 	for _, shard := range n.shards() {
 		if g := shard.currentGroup(); g != nil {
