@@ -15,13 +15,13 @@ import (
 
 // findBuyer returns the slot of a buyer's record, or 0 if there is none.
 func (m *Machine) findBuyer(e *event, id holdfast.BuyerID) uint32 {
-	return m.byBuyer.Find(m.hashBuyer(e.index, id), func(slot uint32) bool {
+	return m.buyerByID.Find(m.hashBuyer(e.index, id), func(slot uint32) bool {
 		b := m.state.buyers.At(slot)
 		return b.ID == id && b.Event == e.index
 	})
 }
 
-// hashBuyer returns the hash for the byBuyer index. It includes the event's index, because a buyer has one
+// hashBuyer returns the hash for the buyerByID index. It includes the event's index, because a buyer has one
 // record per event.
 func (m *Machine) hashBuyer(index uint16, id holdfast.BuyerID) uint64 {
 	return container.HashID(m.seed+uint64(index), id)
@@ -30,7 +30,7 @@ func (m *Machine) hashBuyer(index uint16, id holdfast.BuyerID) uint64 {
 // addBuyer creates a buyer's record for the event and returns its slot.
 func (m *Machine) addBuyer(e *event, id holdfast.BuyerID) uint32 {
 	slot := m.state.buyers.Add(buyerRecord{ID: id, Event: e.index})
-	m.byBuyer.Add(m.hashBuyer(e.index, id), slot)
+	m.buyerByID.Add(m.hashBuyer(e.index, id), slot)
 	return slot
 }
 
@@ -105,7 +105,7 @@ func (m *Machine) coolDownUntil(buyerSlot uint32, until holdfast.Clock) {
 // findPerson returns the slot of the personal data stored for a hold or order, or 0 if there is none.
 
 func (m *Machine) findPerson(hold holdfast.HoldID) uint32 {
-	return m.byPerson.Find(container.HashID(m.seed, hold), func(slot uint32) bool { return m.state.persons.At(slot).Hold == hold })
+	return m.personByHold.Find(container.HashID(m.seed, hold), func(slot uint32) bool { return m.state.persons.At(slot).Hold == hold })
 }
 
 // putPerson stores or replaces personal data.
@@ -125,7 +125,7 @@ func (m *Machine) putPerson(c *command.PutPerson) holdfast.Outcome {
 func (m *Machine) setPerson(hold holdfast.HoldID, blob []byte) {
 	m.deletePerson(hold)
 	slot := m.state.persons.Add(personRecord{Hold: hold, First: m.state.putChunks(blob), Bytes: uint16(len(blob))})
-	m.byPerson.Add(container.HashID(m.seed, hold), slot)
+	m.personByHold.Add(container.HashID(m.seed, hold), slot)
 }
 
 // erasePerson deletes personal data. It succeeds even if there is none.
@@ -155,14 +155,14 @@ func (m *Machine) deletePerson(hold holdfast.HoldID) {
 		return
 	}
 	m.state.dropChunks(m.state.persons.At(slot).First)
-	m.byPerson.Remove(container.HashID(m.seed, hold), slot)
+	m.personByHold.Remove(container.HashID(m.seed, hold), slot)
 	m.state.persons.Remove(slot)
 }
 
 // deleteUnneededPerson deletes the personal data of a hold that has ended for good. If a late payment could still buy
 // the seats, the data is kept for the receipt.
 func (m *Machine) deleteUnneededPerson(hold holdfast.HoldID) {
-	if m.byPerson.Len() > 0 && m.findPerson(hold) != 0 && m.findHold(hold) == 0 && m.findLateCapture(hold) == 0 {
+	if m.personByHold.Len() > 0 && m.findPerson(hold) != 0 && m.findHold(hold) == 0 && m.findLateCapture(hold) == 0 {
 		m.deletePerson(hold)
 	}
 }

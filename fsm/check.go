@@ -55,8 +55,8 @@ func (c *checker) checkPayments() {
 			c.require(found == slot, RulePayment, "payment %q is in slot %d, but the index says %d", p.ref(), slot, found)
 		}
 	}
-	c.require(c.byAttempt.Len() == c.state.payments.Len()-unmatched, RuleIndex, "%d attempts, but %d in the index", c.state.payments.Len()-unmatched, c.byAttempt.Len())
-	c.require(c.byRef.Len() == refs, RuleIndex, "%d references, but %d in the index", refs, c.byRef.Len())
+	c.require(c.paymentByAttempt.Len() == c.state.payments.Len()-unmatched, RuleIndex, "%d attempts, but %d in the index", c.state.payments.Len()-unmatched, c.paymentByAttempt.Len())
+	c.require(c.paymentByRef.Len() == refs, RuleIndex, "%d references, but %d in the index", refs, c.paymentByRef.Len())
 	c.checkEffects()
 	c.checkOrderMoney()
 	c.checkPromos()
@@ -216,7 +216,7 @@ func (c *checker) checkPromos() {
 		c.require(p.Uses > 0 && uses[promoRecord{Code: p.Code, Event: p.Event}] == p.Uses, RulePromo, "%s counts %d uses, but there are %d",
 			p.Code, p.Uses, uses[promoRecord{Code: p.Code, Event: p.Event}])
 	}
-	c.require(len(uses) == c.state.promos.Len() && c.byPromo.Len() == c.state.promos.Len(), RulePromo, "%d codes are in use, but %d have a record", len(uses), c.state.promos.Len())
+	c.require(len(uses) == c.state.promos.Len() && c.promoByCode.Len() == c.state.promos.Len(), RulePromo, "%d codes are in use, but %d have a record", len(uses), c.state.promos.Len())
 	chunks, waiting := 0, map[holdfast.HoldID]bool{}
 	for _, r := range c.state.waitlist.All() {
 		waiting[r.Offer] = true
@@ -233,7 +233,7 @@ func (c *checker) checkPromos() {
 			chunks += chunksFor(4 * int(p.SeatCount))
 		}
 	}
-	c.require(chunks == c.state.chunks.Len() && c.byPerson.Len() == c.state.persons.Len(), RuleIndex, "%d chunks, but %d are used", c.state.chunks.Len(), chunks)
+	c.require(chunks == c.state.chunks.Len() && c.personByHold.Len() == c.state.persons.Len(), RuleIndex, "%d chunks, but %d are used", c.state.chunks.Len(), chunks)
 }
 
 // The queue rules that Check verifies.

@@ -83,7 +83,7 @@ func (c *checker) checkHolds() {
 		c.require(h.Order == 0, RuleHold, "%s is %s, but has order %d", h.ID, h.State, h.Order)
 		c.require(h.State == holdfast.HoldOpen || h.Attempt != 0, RuleHold, "%s is %s with payment attempt %d", h.ID, h.State, h.Attempt)
 	}
-	c.require(c.byHold.Len() == c.state.holds.Len(), RuleIndex, "%d holds and orders, but %d in the index", c.state.holds.Len(), c.byHold.Len())
+	c.require(c.holdByID.Len() == c.state.holds.Len(), RuleIndex, "%d holds and orders, but %d in the index", c.state.holds.Len(), c.holdByID.Len())
 	c.require(c.deadlines.Len() == timed, RuleWheel, "%d holds and orders with a deadline, but %d in the wheel", timed, c.deadlines.Len())
 }
 
@@ -201,7 +201,7 @@ func (c *checker) checkBuyers() {
 		}
 		c.require(chained == live[slot], RuleBuyer, "%s has %d holds, but %d in its list", b.ID, live[slot], chained)
 	}
-	c.require(c.byBuyer.Len() == c.state.buyers.Len(), RuleIndex, "%d buyers, but %d in the index", c.state.buyers.Len(), c.byBuyer.Len())
+	c.require(c.buyerByID.Len() == c.state.buyers.Len(), RuleIndex, "%d buyers, but %d in the index", c.state.buyers.Len(), c.buyerByID.Len())
 }
 
 // checkOrders checks that each order has its hold, and each payment at most one order.
@@ -221,7 +221,7 @@ func (c *checker) checkOrders() {
 		}
 	}
 	c.require(len(billed) == c.state.totals.Len(), RuleHold, "%d orders have totals, but there are %d", len(billed), c.state.totals.Len())
-	c.require(c.byPayment.Len() == paid, RuleIndex, "%d paid orders, but %d payments in the index", paid, c.byPayment.Len())
+	c.require(c.orderByRef.Len() == paid, RuleIndex, "%d paid orders, but %d payments in the index", paid, c.orderByRef.Len())
 }
 
 // checkEvents checks that each event's rules, prices and counters agree with its spec and its holds.

@@ -60,7 +60,7 @@ func TestCheckFindsEveryInjectedFault(t *testing.T) {
 			h := m.state.holds.At(slots[sold])
 			m.state.orders.Add(*m.state.orders.At(h.Order))
 		}},
-		"a payment is missing from the index": {RulePayment, func(m *Machine, e *event, slots []uint32) { m.byPayment = container.Index{} }},
+		"a payment is missing from the index": {RulePayment, func(m *Machine, e *event, slots []uint32) { m.orderByRef = container.Index{} }},
 		"an order belongs to another hold": {RuleHold, func(m *Machine, e *event, slots []uint32) {
 			m.state.orders.Edit(m.state.holds.At(slots[sold]).Order).Hold = slots[open]
 		}},
@@ -85,8 +85,8 @@ func TestCheckFindsEveryInjectedFault(t *testing.T) {
 		"a buyer's chain has another buyer's hold": {RuleBuyer, func(m *Machine, e *event, slots []uint32) {
 			m.state.buyers.Edit(m.state.holds.At(slots[open]).Buyer).NewestHold = slots[paying]
 		}},
-		"a hold is missing from the index":                      {RuleIndex, func(m *Machine, e *event, slots []uint32) { m.byHold = container.Index{} }},
-		"a buyer is missing from the index":                     {RuleIndex, func(m *Machine, e *event, slots []uint32) { m.byBuyer = container.Index{} }},
+		"a hold is missing from the index":                      {RuleIndex, func(m *Machine, e *event, slots []uint32) { m.holdByID = container.Index{} }},
+		"a buyer is missing from the index":                     {RuleIndex, func(m *Machine, e *event, slots []uint32) { m.buyerByID = container.Index{} }},
 		"an event is missing from the index":                    {RuleIndex, func(m *Machine, e *event, slots []uint32) { delete(m.eventIndex, theEvent) }},
 		"a hold has no timer":                                   {RuleWheel, func(m *Machine, e *event, slots []uint32) { m.deadlines.Remove(slots[open]) }},
 		"a hold's timer has another deadline":                   {RuleWheel, func(m *Machine, e *event, slots []uint32) { m.state.holds.Edit(slots[open]).Deadline++ }},

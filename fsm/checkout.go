@@ -316,11 +316,11 @@ func (m *Machine) sellPaid(e *event, slot, payment uint32, ref string) {
 func (m *Machine) replacePayment(e *event, slot, payment uint32, ref string) {
 	m.attachRef(payment, ref)
 	order := m.state.holds.At(slot).Order
-	m.byPayment.Remove(container.Hash(m.seed, m.state.orders.At(order).ref()), order)
+	m.orderByRef.Remove(container.Hash(m.seed, m.state.orders.At(order).ref()), order)
 	o := m.state.orders.Edit(order)
 	o.Ref = [holdfast.PaymentRefBytesMax]byte{}
 	o.RefBytes = uint8(copy(o.Ref[:], ref))
-	m.byPayment.Add(container.Hash(m.seed, o.ref()), order)
+	m.orderByRef.Add(container.Hash(m.seed, o.ref()), order)
 	// A corrected address stays, because the payment may have begun before the correction.
 	if c := m.state.payments.At(payment).Contact; c != (holdfast.ContactID{}) && m.state.totalsOf(o).Serial == 0 {
 		m.editTotals(order).Contact = c
@@ -431,14 +431,14 @@ func (m *Machine) repeatSale(e *event, h *holdRecord, c *command.Sell) holdfast.
 
 // findOrderByPayment returns the slot of the order with this payment, or 0 if there is none.
 func (m *Machine) findOrderByPayment(ref []byte) uint32 {
-	return m.byPayment.Find(container.Hash(m.seed, ref), func(slot uint32) bool { return bytes.Equal(m.state.orders.At(slot).ref(), ref) })
+	return m.orderByRef.Find(container.Hash(m.seed, ref), func(slot uint32) bool { return bytes.Equal(m.state.orders.At(slot).ref(), ref) })
 }
 
 // addOrder adds an order to the table.
 func (m *Machine) addOrder(e *event, o orderRecord) uint32 {
 	slot := m.state.orders.Add(o)
 	if o.Kind == command.SoldByPayment {
-		m.byPayment.Add(container.Hash(m.seed, o.ref()), slot)
+		m.orderByRef.Add(container.Hash(m.seed, o.ref()), slot)
 	}
 	e.orders++
 	buyerSlot := m.state.holds.At(o.Hold).Buyer

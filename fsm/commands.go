@@ -321,7 +321,7 @@ func (m *Machine) rememberRequest(cmd []byte, o holdfast.Outcome) bool {
 
 // prefetch loads the data that the commands will need into the CPU cache.
 func (m *Machine) prefetch(cmds [][]byte) {
-	reads := &m.reads
+	reads := &m.toPrefetch
 	reads.indexReads, reads.holds, reads.slots, reads.units = reads.indexReads[:0], reads.holds[:0], reads.slots[:0], reads.units[:0]
 	for _, cmd := range cmds {
 		m.planReads(cmd)
@@ -331,7 +331,7 @@ func (m *Machine) prefetch(cmds [][]byte) {
 		reads.checksum += c.index.Prefetch(c.hash)
 	}
 	for _, hash := range reads.holds {
-		if slot := m.byHold.Find(hash, func(uint32) bool { return true }); slot != 0 {
+		if slot := m.holdByID.Find(hash, func(uint32) bool { return true }); slot != 0 {
 			reads.slots = append(reads.slots, slot)
 		}
 	}
@@ -354,21 +354,21 @@ func (m *Machine) prefetch(cmds [][]byte) {
 	}
 }
 
-// planReads adds the memory locations that cmd will need to m.reads, for prefetch to load.
+// planReads adds the memory locations that cmd will need to m.toPrefetch, for prefetch to load.
 func (m *Machine) planReads(cmd []byte) {
-	reads, id, hold := &m.reads, command.IDOf(cmd), command.HoldOf(cmd)
+	reads, id, hold := &m.toPrefetch, command.IDOf(cmd), command.HoldOf(cmd)
 	if index := m.state.outcomes.IndexFor(id); index != nil {
 		reads.indexReads = append(reads.indexReads, indexRead{index, container.HashID(m.seed, id)})
 	}
 	hash := container.HashID(m.seed, hold)
-	reads.indexReads = append(reads.indexReads, indexRead{&m.byHold, hash})
+	reads.indexReads = append(reads.indexReads, indexRead{&m.holdByID, hash})
 	if command.KindOf(cmd) != command.KindHold {
 		reads.holds = append(reads.holds, hash)
 		return
 	}
 	if e := m.event(command.EventOf(cmd)); e != nil {
 		buyer, unit, named := command.HolderOf(cmd)
-		reads.indexReads = append(reads.indexReads, indexRead{&m.byBuyer, m.hashBuyer(e.index, buyer)})
+		reads.indexReads = append(reads.indexReads, indexRead{&m.buyerByID, m.hashBuyer(e.index, buyer)})
 		if named && int(unit) < e.units.Len() {
 			reads.units = append(reads.units, unitRead{e, unit})
 		}

@@ -48,15 +48,15 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	if faultinject.Active(faultinject.PartialHold) {
 		c.Selections = freeOnly(e, c.Selections)
 	}
-	count := seating.SelectedTickets(c.Selections)
-	if count > uint32(e.rules.SeatsPerHold) {
+	tickets := seating.SelectedTickets(c.Selections)
+	if tickets > uint32(e.rules.SeatsPerHold) {
 		return holdfast.HoldTooLarge
 	}
-	if o := m.checkBuyer(e, buyerSlot, count); o != holdfast.OK {
+	if o := m.checkBuyer(e, buyerSlot, tickets); o != holdfast.OK {
 		return o
 	}
 	request := seating.Request{Allocation: m.allocationFor(e, c.Allocation, codeSlot), Selections: c.Selections, NoOrphans: e.rules.NoOrphans}
-	if !m.restrictToCodeSeats(e, codeSlot, &request) {
+	if !m.limitToAccessCodeSeats(e, codeSlot, &request) {
 		return holdfast.SeatRestricted
 	}
 	if o := m.picker.Pick(&e.units, &request); o != holdfast.OK {
@@ -64,25 +64,27 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	}
 
 	m.applyCodePrice(e, codeSlot, 0)
-	prices := m.pricesNow(e)
-	amount := e.price(prices, m.picker.Units)
+	priceListIndex := m.pricesNow(e)
+	amount := e.price(priceListIndex, m.picker.Units)
 	deadline := m.state.clock + fromMs(e.rules.HoldTTLMs)
 
 	if buyerSlot == 0 {
 		buyerSlot = m.addBuyer(e, c.Buyer)
 	}
 	slot := m.addHold(holdRecord{
-		ID: id, Deadline: deadline, Amount: amount, Buyer: buyerSlot, Event: e.index, Prices: prices,
-		Count: uint8(count), State: holdfast.HoldOpen,
+		ID: id, Deadline: deadline, Amount: amount, Buyer: buyerSlot, Event: e.index, Prices: priceListIndex,
+		Count: uint8(tickets), State: holdfast.HoldOpen,
 	})
 	m.assignUnits(e, slot, m.picker.Units)
-	m.state.buyers.Edit(buyerSlot).Tickets += count
+	m.state.buyers.Edit(buyerSlot).Tickets += tickets
 	if codeSlot != 0 {
 		m.useCode(codeSlot, slot)
 	}
 	return holdfast.OK
 }
 
+// fillHoldResult builds the whole result of a Hold command: the new hold, the buyer's limits, and alternatives to seats
+// that were not available. Each fill…Result function serves one command; the add…ToResult functions are shared parts.
 func (m *Machine) fillHoldResult(c *command.Hold, o holdfast.Outcome) {
 	if o == holdfast.OK {
 		m.addHoldToResult(holdfast.HoldID(c.ID))
@@ -117,8 +119,8 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	if !e.validSelections(c.Allocation, c.Selections) {
 		return holdfast.SelectionInvalid
 	}
-	count := seating.SelectedTickets(c.Selections)
-	if count > uint32(e.rules.SeatsPerHold) {
+	tickets := seating.SelectedTickets(c.Selections)
+	if tickets > uint32(e.rules.SeatsPerHold) {
 		return holdfast.HoldTooLarge
 	}
 	slot, o := m.findEventHold(e, c.Hold)
@@ -129,14 +131,14 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	if o := m.checkChange(h, c.Buyer); o != holdfast.OK {
 		return o
 	}
-	if e.remainingLimit(m.state.buyers.At(h.Buyer).Tickets-e.tickets(h)) < count {
+	if e.remainingLimit(m.state.buyers.At(h.Buyer).Tickets-e.tickets(h)) < tickets {
 		return holdfast.BuyerOverLimit
 	}
 	if codeSlot == 0 {
 		codeSlot = m.codeOf(slot)
 	}
 	request := m.swapRequest(e, h, c, codeSlot)
-	if !m.restrictToCodeSeats(e, codeSlot, &request) {
+	if !m.limitToAccessCodeSeats(e, codeSlot, &request) {
 		return holdfast.SeatRestricted
 	}
 	if o := m.picker.Pick(&e.units, &request); o != holdfast.OK {
@@ -264,9 +266,11 @@ func (e *event) validSelections(allocation holdfast.AllocationIndex, selections 
 				}
 			}
 		case command.SelectBest, command.SelectWheelchair:
-			if selection.Kind == command.SelectWheelchair && !e.isAccessible(allocation) ||
-				selection.Section != holdfast.AnySection && (int(selection.Section) >= len(e.spec.Sections) || e.spec.Sections[selection.Section].General()) ||
-				selection.Tier != holdfast.AnyTier && int(selection.Tier) >= len(e.spec.Tiers) {
+			badAllocation := selection.Kind == command.SelectWheelchair && !e.isAccessible(allocation)
+			badSection := selection.Section != holdfast.AnySection &&
+				(int(selection.Section) >= len(e.spec.Sections) || e.spec.Sections[selection.Section].General())
+			badTier := selection.Tier != holdfast.AnyTier && int(selection.Tier) >= len(e.spec.Tiers)
+			if badAllocation || badSection || badTier {
 				return false
 			}
 		case command.SelectGeneral:

@@ -15,7 +15,7 @@ import (
 // addHold stores and indexes a new hold, and returns its slot. The caller assigns the units afterwards.
 func (m *Machine) addHold(h holdRecord) uint32 {
 	slot := m.state.holds.Add(h)
-	m.byHold.Add(container.HashID(m.seed, h.ID), slot)
+	m.holdByID.Add(container.HashID(m.seed, h.ID), slot)
 	m.linkHold(slot)
 	return slot
 }
@@ -67,7 +67,7 @@ func (m *Machine) endHold(slot uint32, endReason holdfast.Outcome) {
 	m.unlinkHold(slot)
 	m.state.buyers.Edit(h.Buyer).Tickets -= m.state.events[h.Event].tickets(&h)
 	m.transitionUnits(m.state.events[h.Event], slot, from, holdfast.Free)
-	m.byHold.Remove(container.HashID(m.seed, h.ID), slot)
+	m.holdByID.Remove(container.HashID(m.seed, h.ID), slot)
 	m.deleteUnneededPerson(h.ID)
 	m.state.holds.Remove(slot)
 	m.state.endedHolds.Add(h.ID, endReason)

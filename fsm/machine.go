@@ -3,23 +3,33 @@
 // I/O, no goroutines, and no dependence on map order. So replicas that applied the same entries have the same state,
 // and their snapshots are equal byte for byte.
 //
+// # Terms
+//
+//   - A unit is one thing that can be sold: a numbered seat, a general-admission place, or an extra such as parking.
+//     Types with Seat in their name, such as holdfast.SeatIndex, are used for all three.
+//   - A hold reserves units for a buyer until a deadline. When it is sold, it becomes an order, and keeps its record,
+//     id and units. If its money cannot be collected, the order is unpaid, and the buyer gets time to pay again.
+//   - A queue is an event's waiting room. A session is the time in which a visitor who has passed it may shop.
+//   - An effect is a task in the outbox: work outside the cluster, such as a refund or a mail. The entry that causes it
+//     also stores it. A worker executes it later, and reports the result by a command.
+//
 // # One log entry
 //
 // Apply processes an entry in these steps:
 //
 //  1. The hold clock advances by the entry's clock delta. The stored wall time advances to the entry's timestamp.
-//  2. Holds, unpaid orders (holdtable.go) and shopping sessions (session.go) expire, ordered by deadline and then by id.
-//  3. Sales and waiting rooms open, and draws reach their cut-off, if their time has come (queue.go).
-//  4. Free seats are offered to the waitlist (waitlist.go). Delayed outbox tasks become due (outbox.go).
+//  2. Holds, unpaid orders (holdtable.go) and sessions (session.go) expire, ordered by deadline and then by id.
+//  3. Sales and queues open, and draws reach their cut-off, if their time has come (queue.go).
+//  4. Free units are offered to the waitlist (waitlist.go). Delayed effects become due (outbox.go).
 //  5. Outcomes of commands whose ids are no longer valid are dropped (package dedup).
-//  6. Each command is decided and applied (commands.go). Units that it frees are offered to the waitlist before the next
-//     command runs.
-//  7. Incremental garbage collection drops a few buyer, payment and outbox records that are no longer needed.
-//  8. Each changed queue is published to watchers once.
+//  6. Each command is decided and applied (commands.go). Units that it frees are offered to the waitlist before the
+//     next command runs.
+//  7. Incremental garbage collection drops a few buyer, payment and effect records that are no longer needed.
+//  8. Watchers get one notification for each queue that has changed.
 //
 // A command gets an Outcome. The deduplication table keeps it while the command's id is valid: a retry gets the same
-// outcome and changes nothing. The other fields of the result (deadline, seats, remaining limit, alternatives) describe
-// the current state. Only the replica that answers a client fills them in.
+// outcome and changes nothing. The other fields of the result, such as the hold's deadline or how many more tickets the
+// buyer may take, describe the current state. Only the replica that answers a client fills them in.
 //
 // Every command handler has four steps: look up the records, check the reasons for a refusal (in the order listed in
 // holdfast.Outcomes), compute the changes, and apply them. It never returns with only some changes applied.
@@ -27,19 +37,19 @@
 // # Two clocks
 //
 // The hold clock is the sum of the clock deltas that leaders put into entries. It stops while there is no leader, so no
-// hold expires because of an outage. Deadlines, cool-downs and the validity of command ids are times on the hold clock.
+// hold expires because of an outage. It measures deadlines, the validity of command ids, and cool-downs: the time that
+// a buyer must wait before the next hold.
 //
-// The wall clock is the latest leader time in an entry. It dates orders, opens and freezes queues, limits the time for
-// a capture, and says when old records may be dropped.
+// The wall clock is the latest time of day that a leader has put into an entry. It decides what is tied to a date: when
+// a sale or queue opens, the cut-off for the draw, the deadline for a capture, and when old records may be dropped.
 //
 // # States of a unit
-//
-// A unit is a numbered seat, a general-admission place, or an extra such as parking. The Seat types cover all three.
 //
 //	free    → held      Hold, Swap, or an offer to the waitlist
 //	held    → free      Release, Swap, or the hold expires
 //	held    → paying    BeginPayment
 //	held    → sold      Sell, if the order costs nothing or is paid by invoice
+//	paying  → held      the buyer cancels the payment in time
 //	paying  → sold      Sell, or the provider reports that the money was captured
 //	paying  → free      the hold expires after the grace period, or the provider reports a failure
 //	sold    → free      Refund with return of the seats, or an order stays unpaid
@@ -47,40 +57,47 @@
 //	free    → blocked   Block
 //	blocked → free      Unblock
 //
-// A hold starts in the state "open", and enters "paying" when its payment begins. After the payment deadline, it is
-// "closing" for a grace period. If the payment method captures automatically, the buyer may have paid at the last
-// moment, so the hold then stays in "cancelling" until the provider confirms the cancellation. In the last three
-// states, its units are "paying". A sold hold becomes an order, and keeps its record, id and units.
+// # States of a hold
+//
+//	hold        units   meaning
+//	open        held    the buyer can change the seats, or begin to pay
+//	paying      paying  a payment is in progress
+//	closing     paying  the time to pay is over; a grace period waits for a late result
+//	cancelling  paying  the grace period is over, but the payment method charges at once and the buyer may have paid;
+//	                    the hold waits until the provider confirms the cancellation
+//	sold        sold    the hold is an order
 //
 // A buyer has at most one hold that is not sold, unless the event allows more.
 //
 // # Phases
 //
-// A sale can have phases, which follow the wall clock: phases.go. A phase decides who may buy, which allocations are on
-// sale, and the limits. Package accesscode counts the uses of access codes. The inventory merges all allocations that
-// are on sale into the public one, so the rest of the package need not know about phases.
+// A sale can have phases, such as a presale, which follow the wall clock: phases.go. A phase decides who may buy, the
+// limits, and which allocations are on sale. An allocation is a set of seats kept for one group, such as sponsors. When
+// it goes on sale, seating.Inventory treats its seats as public ones, so the rest of this package need not know about
+// phases. Package accesscode counts the uses of access codes.
 //
 // # The queue
 //
-// An event can have a waiting room, called a queue in the code. If it does, Hold requires a session. Visitors who only
-// wait need no record. The shard stores one small header for each batch of visitors who joined (draw.Header). A
-// visitor's position follows from the seed of the draw and the visitor's queue key (holdfast.QueueKey), which the
-// visitor presents when called. Read queue.go, session.go, advancequeue.go and waitlist.go in this order; package draw
-// defines the hashes.
+// If an event has a queue, Hold requires a session. A waiting visitor needs no record of their own. A frontend reports
+// many new visitors with one JoinBatch command, and the shard stores only a summary of them (draw.Header), with the
+// root of a Merkle tree of their keys. A key (holdfast.QueueKey) identifies a visitor. When their turn comes, the
+// visitor presents the key with its Merkle proof, and the shard computes their position: by the draw, a lottery, for
+// early visitors, and by arrival for the others. Read queue.go, session.go, advancequeue.go and waitlist.go in this
+// order; package draw defines the hashes.
 //
 // # Money
 //
-// An event with Checkout rules has a record with a ledger for each payment attempt. Work at the payment provider (sync,
-// capture, void, refund), receipts and notifications are effects in the outbox. An effect is stored by the same entry
-// as its cause; workers execute it and report the result by a command. See docs/payments.md, then payment.go,
-// checkout.go, outbox.go, settlement.go and order.go in this order.
+// An event takes payments if its spec has a Checkout section. Each attempt to pay then has a paymentRecord, with the
+// amounts captured, refunded and charged back. Every call that the shard needs to the payment provider is an effect:
+// read a payment's state, capture it, void it, or refund it. So are receipts and notifications. See docs/payments.md,
+// then payment.go, checkout.go, outbox.go, settlement.go and order.go in this order.
 //
 // # State and indexes
 //
 // The struct state (state.go) has everything that a snapshot stores. Its records are in containers that can be frozen
 // within microseconds (package container), so snapshots and long reads do not block Apply. Records refer to each other
-// by slot: the number of a record in its container. Slot 0 means none. All other fields of Machine are computed from
-// the state: indexes, deadlines, counters. Machine.Check computes them again and compares.
+// by slot: the number of a record in its container. Slot 0 means none. Machine's indexes, timers and most counters are
+// derived from the state. Machine.Check computes them again and compares.
 //
 // # Impossible states
 //
@@ -90,8 +107,8 @@
 //
 // # Where to start
 //
-// state.go and commands.go, then hold.go. Package seating picks the seats. The transcripts in testdata show each rule
-// as a readable dialogue. Dependencies between files are acyclic: see decision 61.
+// state.go and commands.go, then hold.go. Package seating picks the seats. The test scripts in testdata show each
+// rule as commands with their expected results. Dependencies between files are acyclic: see decision 61.
 //
 // Code behind faultinject.Active is a deliberate bug. A special build enables it, to see whether the tests find it.
 // Normal builds do not contain it.
@@ -109,7 +126,7 @@ import (
 // Config has the settings of a machine. They must be the same on every replica of the shard.
 type Config struct {
 	Shard       holdfast.ShardID // the shard's number, which is reported in command results
-	OutcomesMax int              // size of the deduplication table; 0: OutcomesMaxDefault
+	OutcomesMax int              // how many command outcomes the deduplication table keeps; 0: OutcomesMaxDefault
 }
 
 // OutcomesMaxDefault is the default size of the deduplication table. It is enough for 100,000 commands a second, even
@@ -121,39 +138,47 @@ const OutcomesMaxDefault = 8_000_000
 type Machine struct {
 	shard holdfast.ShardID
 
-	// state has everything that a snapshot stores. All fields below are computed from it.
-	state state
+	state state // everything that a snapshot stores
 
-	eventIndex      map[holdfast.EventID]uint16 // maps an event ID to its index in state.events
-	byHold          container.Index             // finds a slot in state.holds by hold ID
-	byBuyer         container.Index             // finds a slot in state.buyers by event and buyer ID
-	orderCounts     orderCounts                 // number of orders of each buyer
-	byPayment       container.Index             // finds a paid order's slot by payment reference
-	idleSessions    container.Wheel             // expiry timers of sessions that have no hold, by buyer slot
-	nextScheduledMs int64                       // next scheduled change on the wall clock; 0: none
-	deadlines       container.Wheel             // expiry timers of holds and unpaid orders, by hold slot
-	coolDownsUntil  holdfast.Clock              // time by which the cool-downs of all buyers have ended
-	byRef           container.Index             // finds a slot in state.payments by the provider's reference
-	byAttempt       container.Index             // finds a slot in state.payments by hold and attempt number
-	byEffect        container.Index             // finds a slot in state.effects by effect ID
-	byPromo         container.Index             // finds a slot in state.promos by event and promotion code
-	byPerson        container.Index             // finds a slot in state.persons by hold ID
-	dueEffects      container.PriorityQueue     // slots of the effects that are due, the most urgent first
-	delayedEffects  container.Wheel             // slots of the effects that are due later
-	deadLettered    int                         // number of outbox effects that have failed permanently
-	announcing      bool                        // orders of a cancelled or postponed event may await a mail or refund
+	// Indexes, derived from the state. Each container.Index finds the slot of a record. Ref is the provider's id of a
+	// payment.
+	eventIndex       map[holdfast.EventID]uint16 // maps an event ID to its index in state.events
+	holdByID         container.Index
+	buyerByID        container.Index // by event and buyer ID
+	orderByRef       container.Index // only orders with a payment reference
+	paymentByRef     container.Index
+	paymentByAttempt container.Index // by hold and attempt number
+	effectByID       container.Index
+	promoByCode      container.Index // by event and promotion code
+	personByHold     container.Index // the personal data of a hold or order
+
+	// Timers and counters, also derived from the state.
+	deadlines       container.Wheel         // expiry timers of holds and unpaid orders, by hold slot
+	idleSessions    container.Wheel         // expiry timers of sessions that have no hold, by buyer slot
+	nextScheduledMs int64                   // next scheduled change on the wall clock; 0: none
+	coolDownsUntil  holdfast.Clock          // time by which the cool-downs of all buyers have ended
+	dueEffects      container.PriorityQueue // slots of the effects that are due, the most urgent first
+	delayedEffects  container.Wheel         // slots of the effects that are due later
+	deadLettered    int                     // number of effects that have failed permanently
+	orderCounts     orderCounts             // number of orders of each buyer
+	// announcementPending is true while the buyers of a cancelled or postponed event may still need a mail or refund.
+	announcementPending bool
+
+	// The remaining fields are not part of the replicated state.
 
 	expiredHolds uint64 // number of holds that expired since New or Restore
 
 	seed uint64 // hash seed: see container.SeedFrom
 
-	rulesVersion uint8 // rules version of the current entry: see command.RulesVersion
+	// rulesVersion selects the behaviour for the current entry. Each entry names its version, so that an old log gives
+	// the same result after a rule has changed: see command.RulesVersion.
+	rulesVersion uint8
 
 	output applyOutput // results of the current entry
 	author string      // who sent the current command; empty for buyers
 
 	// Scratch memory, reused between commands.
-	reads            prefetchList
+	toPrefetch       prefetchList // records to load into the CPU cache for the next commands
 	decoder          command.Decoder
 	picker           seating.Picker
 	ownUnits         []holdfast.SeatIndex // units of the hold that is being changed
@@ -292,7 +317,7 @@ func (m *Machine) event(id holdfast.EventID) *event {
 
 // findHold returns the slot of a hold or order; 0 if there is none.
 func (m *Machine) findHold(id holdfast.HoldID) uint32 {
-	return m.byHold.Find(container.HashID(m.seed, id), func(slot uint32) bool { return m.state.holds.At(slot).ID == id })
+	return m.holdByID.Find(container.HashID(m.seed, id), func(slot uint32) bool { return m.state.holds.At(slot).ID == id })
 }
 
 // findEventHold finds the hold that a command names. slot is 0 unless the outcome is OK.

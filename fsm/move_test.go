@@ -182,7 +182,7 @@ func TestMoveRefusesDamagedData(t *testing.T) {
 // fails when a field is added, as a reminder to handle it there.
 func TestMoveKnowsEveryFieldOfTheState(t *testing.T) {
 	known := strings.Fields(`
-		index clock wallMs restoreEpoch pausedAfterRestore lastEffectID outcomes endedHolds moves sweepBuyer sweepPayment sweepEffect
+		index clock wallMs restoreEpoch pausedAfterRestore lastEffectID outcomes endedHolds moves buyerSweepCursor paymentSweepCursor effectSweepCursor
 		pictures events holds orders totals buyers waitlist payments effects promos codes persons manualRefunds chunks
 		requests audit rules`)
 	for field := range reflect.TypeFor[state]().Fields() {

@@ -52,7 +52,7 @@ func (m *Machine) addEffect(x effectRecord) uint32 {
 	m.state.lastEffectID++
 	x.ID, x.NotBefore = m.state.lastEffectID, m.state.clock
 	slot := m.state.effects.Add(x)
-	m.byEffect.Add(m.hashEffect(x.ID), slot)
+	m.effectByID.Add(m.hashEffect(x.ID), slot)
 	m.scheduleEffect(slot)
 	if m.output.wantResults {
 		m.output.result.Effect = x.ID
@@ -74,13 +74,13 @@ func (m *Machine) dropEffect(slot uint32) {
 			p.EarlierRefunds -= x.Amount
 		}
 	}
-	m.byEffect.Remove(m.hashEffect(x.ID), slot)
+	m.effectByID.Remove(m.hashEffect(x.ID), slot)
 	m.state.effects.Remove(slot)
 }
 
 // findEffect returns the index in state.effects of the outbox task with this ID, or 0 if there is none.
 func (m *Machine) findEffect(id holdfast.EffectID) uint32 {
-	return m.byEffect.Find(m.hashEffect(id), func(slot uint32) bool { return m.state.effects.At(slot).ID == id })
+	return m.effectByID.Find(m.hashEffect(id), func(slot uint32) bool { return m.state.effects.At(slot).ID == id })
 }
 
 func (m *Machine) hashEffect(id holdfast.EffectID) uint64 {

@@ -45,13 +45,13 @@ func (m *Machine) findPaymentByRef(ref []byte) uint32 {
 	if len(ref) == 0 {
 		return 0
 	}
-	return m.byRef.Find(container.Hash(m.seed, ref), func(slot uint32) bool { return bytes.Equal(m.state.payments.At(slot).ref(), ref) })
+	return m.paymentByRef.Find(container.Hash(m.seed, ref), func(slot uint32) bool { return bytes.Equal(m.state.payments.At(slot).ref(), ref) })
 }
 
 // findAttempt returns the index in state.payments of one attempt to pay for a hold, or 0 if not found. Events without a
 // Checkout configuration have no payment records.
 func (m *Machine) findAttempt(hold holdfast.HoldID, attempt holdfast.Attempt) uint32 {
-	return m.byAttempt.Find(m.hashAttempt(hold, attempt), func(slot uint32) bool {
+	return m.paymentByAttempt.Find(m.hashAttempt(hold, attempt), func(slot uint32) bool {
 		p := m.state.payments.At(slot)
 		return p.Attempt == attempt && p.Hold == hold
 	})
@@ -64,8 +64,8 @@ func (m *Machine) hashAttempt(hold holdfast.HoldID, attempt holdfast.Attempt) ui
 // currentPayment returns the index in state.payments of the hold's current payment attempt, or 0 if there is none. A
 // hold in state HoldOpen has none, because any earlier attempt was cancelled.
 func (m *Machine) currentPayment(h *holdRecord) uint32 {
-	// The byAttempt test is a shortcut: a shard without payment records can skip the lookup.
-	if h.Attempt == 0 || h.State == holdfast.HoldOpen || m.byAttempt.Len() == 0 {
+	// The paymentByAttempt test is a shortcut: a shard without payment records can skip the lookup.
+	if h.Attempt == 0 || h.State == holdfast.HoldOpen || m.paymentByAttempt.Len() == 0 {
 		return 0
 	}
 	return m.findAttempt(h.ID, h.Attempt)
@@ -83,10 +83,10 @@ func (m *Machine) addPayment(p paymentRecord) uint32 {
 func (m *Machine) indexPayment(slot uint32) {
 	p := m.state.payments.At(slot)
 	if !p.Unmatched {
-		m.byAttempt.Add(m.hashAttempt(p.Hold, p.Attempt), slot)
+		m.paymentByAttempt.Add(m.hashAttempt(p.Hold, p.Attempt), slot)
 	}
 	if p.RefBytes > 0 {
-		m.byRef.Add(container.Hash(m.seed, p.ref()), slot)
+		m.paymentByRef.Add(container.Hash(m.seed, p.ref()), slot)
 	}
 }
 
@@ -95,10 +95,10 @@ func (m *Machine) dropPayment(slot uint32) {
 	p := m.state.payments.At(slot)
 	invariant.Require(p.Order == 0 && p.Effect == 0 && !p.CountsPromo, "a payment with an order or an effect cannot be deleted")
 	if !p.Unmatched {
-		m.byAttempt.Remove(m.hashAttempt(p.Hold, p.Attempt), slot)
+		m.paymentByAttempt.Remove(m.hashAttempt(p.Hold, p.Attempt), slot)
 	}
 	if p.RefBytes > 0 {
-		m.byRef.Remove(container.Hash(m.seed, p.ref()), slot)
+		m.paymentByRef.Remove(container.Hash(m.seed, p.ref()), slot)
 	}
 	m.state.dropChunks(p.Seats)
 	m.state.payments.Remove(slot)
@@ -116,7 +116,7 @@ func (m *Machine) attachRef(slot uint32, ref string) bool {
 	}
 	p = m.state.payments.Edit(slot)
 	p.RefBytes = uint8(copy(p.Ref[:], ref))
-	m.byRef.Add(container.Hash(m.seed, p.ref()), slot)
+	m.paymentByRef.Add(container.Hash(m.seed, p.ref()), slot)
 	return true
 }
 
@@ -188,10 +188,10 @@ func (m *Machine) requireBalance(slot uint32) {
 func (m *Machine) sweepPayments(commands int) {
 	payments := &m.state.payments
 	for range min(sweepPerEntry+sweepPerCommand*commands, payments.Slots()) {
-		if m.state.sweepPayment++; int(m.state.sweepPayment) > payments.Slots() {
-			m.state.sweepPayment = 1
+		if m.state.paymentSweepCursor++; int(m.state.paymentSweepCursor) > payments.Slots() {
+			m.state.paymentSweepCursor = 1
 		}
-		if slot := m.state.sweepPayment; payments.Has(slot) && m.state.paymentExpired(payments.At(slot)) && !m.isCurrentAttempt(payments.At(slot)) {
+		if slot := m.state.paymentSweepCursor; payments.Has(slot) && m.state.paymentExpired(payments.At(slot)) && !m.isCurrentAttempt(payments.At(slot)) {
 			m.dropPayment(slot)
 		}
 	}
@@ -306,10 +306,10 @@ func (m *Machine) abandonAttempt(h *holdRecord) {
 func (m *Machine) sweepEffects(commands int) {
 	effects := &m.state.effects
 	for range min(sweepPerEntry+sweepPerCommand*commands, effects.Slots()) {
-		if m.state.sweepEffect++; int(m.state.sweepEffect) > effects.Slots() {
-			m.state.sweepEffect = 1
+		if m.state.effectSweepCursor++; int(m.state.effectSweepCursor) > effects.Slots() {
+			m.state.effectSweepCursor = 1
 		}
-		if slot := m.state.sweepEffect; effects.Has(slot) {
+		if slot := m.state.effectSweepCursor; effects.Has(slot) {
 			if x := effects.At(slot); x.Payment == 0 && x.State == holdfast.EffectDeadLettered && x.LatestMs+retentionMs <= m.state.wallMs {
 				m.dropEffect(slot)
 			}
@@ -368,7 +368,7 @@ func (s *state) amountOf(h *holdRecord, payment uint32) int64 {
 // ends without an order, but not if the order is refunded.
 
 func (m *Machine) findPromo(event uint16, code holdfast.PromoCode) uint32 {
-	return m.byPromo.Find(m.hashPromo(event, code), func(slot uint32) bool {
+	return m.promoByCode.Find(m.hashPromo(event, code), func(slot uint32) bool {
 		p := m.state.promos.At(slot)
 		return p.Code == code && p.Event == event
 	})
@@ -410,7 +410,7 @@ func (m *Machine) incrementPromo(event uint16, code holdfast.PromoCode) {
 	slot := m.findPromo(event, code)
 	if slot == 0 {
 		slot = m.state.promos.Add(promoRecord{Code: code, Event: event})
-		m.byPromo.Add(m.hashPromo(event, code), slot)
+		m.promoByCode.Add(m.hashPromo(event, code), slot)
 	}
 	m.state.promos.Edit(slot).Uses++
 }
@@ -428,7 +428,7 @@ func (m *Machine) removePromoUse(payment uint32) {
 func (m *Machine) decrementPromo(event uint16, code holdfast.PromoCode) {
 	slot := m.findPromo(event, code)
 	if m.state.promos.Edit(slot).Uses--; m.state.promos.At(slot).Uses == 0 {
-		m.byPromo.Remove(m.hashPromo(event, code), slot)
+		m.promoByCode.Remove(m.hashPromo(event, code), slot)
 		m.state.promos.Remove(slot)
 	}
 }

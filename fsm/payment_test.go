@@ -260,9 +260,9 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 		"a due effect has a later start time": {RuleOutbox, func(m *Machine, at marks) {
 			m.state.effects.Edit(m.state.payments.At(at.stray).Effect).NotBefore = m.Clock() + 9
 		}},
-		"an effect is missing from the index":           {RuleIndex, func(m *Machine, at marks) { m.byEffect = container.Index{} }},
-		"an attempt is missing from the index":          {RuleIndex, func(m *Machine, at marks) { m.byAttempt = container.Index{} }},
-		"a payment reference is missing from the index": {RulePayment, func(m *Machine, at marks) { m.byRef = container.Index{} }},
+		"an effect is missing from the index":           {RuleIndex, func(m *Machine, at marks) { m.effectByID = container.Index{} }},
+		"an attempt is missing from the index":          {RuleIndex, func(m *Machine, at marks) { m.paymentByAttempt = container.Index{} }},
+		"a payment reference is missing from the index": {RulePayment, func(m *Machine, at marks) { m.paymentByRef = container.Index{} }},
 		"a promotion code is counted twice":             {RulePromo, func(m *Machine, at marks) { m.addPromoUse(at.capturing); m.state.promos.Edit(1).Uses++ }},
 		"a promotion code is used but not counted":      {RulePromo, func(m *Machine, at marks) { m.state.payments.Edit(at.begun).CountsPromo = false }},
 		"a chunk of personal data belongs to no person": {RuleIndex, func(m *Machine, at marks) { m.state.chunks.Add(chunkRecord{}) }},

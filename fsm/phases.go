@@ -93,7 +93,7 @@ func (m *Machine) announce(e *event, old *command.EventSpec) {
 	}
 	e.announcement = announcement{}
 	if e.isCancelledOrPostponed() && e.orders > 0 {
-		e.announcement, m.announcing = announcement{1, uint32(m.state.orders.Slots()) + 1}, true
+		e.announcement, m.announcementPending = announcement{1, uint32(m.state.orders.Slots()) + 1}, true
 	}
 }
 
@@ -113,10 +113,10 @@ func (e *event) canAnnounce() bool {
 // continueAnnouncements processes the next batch of orders of cancelled or postponed events. It notifies the buyers
 // and, if the event is cancelled, refunds them.
 func (m *Machine) continueAnnouncements() {
-	if !m.announcing {
+	if !m.announcementPending {
 		return
 	}
-	m.announcing = false
+	m.announcementPending = false
 	orders, visits := 0, 0
 	for _, e := range m.state.events {
 		for a := &e.announcement; e.canAnnounce() && orders < announceOrdersMax && visits < announceVisitsMax; a.next++ {
@@ -124,7 +124,7 @@ func (m *Machine) continueAnnouncements() {
 				orders++
 			}
 		}
-		m.announcing = m.announcing || e.announcement.running()
+		m.announcementPending = m.announcementPending || e.announcement.running()
 	}
 }
 
@@ -253,9 +253,9 @@ func (m *Machine) allocationFor(e *event, allocation holdfast.AllocationIndex, c
 
 func compareCodes(a, b holdfast.AccessCode) int { return slices.Compare(a[:], b[:]) }
 
-// restrictToCodeSeats restricts a request to an access code's seats, if the code lists any. Explicitly selected seats
+// limitToAccessCodeSeats restricts a request to an access code's seats, if the code lists any. Explicitly selected seats
 // must be on the list; a request by quantity gets the first free ones. It returns false if the request cannot be met.
-func (m *Machine) restrictToCodeSeats(e *event, codeSlot uint32, r *seating.Request) bool {
+func (m *Machine) limitToAccessCodeSeats(e *event, codeSlot uint32, r *seating.Request) bool {
 	if codeSlot == 0 || len(m.state.codes.At(codeSlot).Seats) == 0 || seating.SelectedTickets(r.Selections) == 0 {
 		return true
 	}

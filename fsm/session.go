@@ -412,16 +412,16 @@ func (m *Machine) QueueEntry(id holdfast.EventID, number holdfast.QueueNumber, k
 func (m *Machine) sweepBuyers(commands int) {
 	buyers := &m.state.buyers
 	for range min(sweepPerEntry+sweepPerCommand*commands, buyers.Slots()) {
-		if m.state.sweepBuyer++; int(m.state.sweepBuyer) > buyers.Slots() {
-			m.state.sweepBuyer = 1
+		if m.state.buyerSweepCursor++; int(m.state.buyerSweepCursor) > buyers.Slots() {
+			m.state.buyerSweepCursor = 1
 		}
-		slot := m.state.sweepBuyer
+		slot := m.state.buyerSweepCursor
 		if !buyers.Has(slot) {
 			continue
 		}
 		if b := buyers.At(slot); b.Tickets == 0 && b.NewestHold == 0 && b.Waitlist == 0 &&
 			b.CoolDownUntil <= m.state.clock && m.orderCounts.get(slot) == 0 && m.purgeQueueEntry(b) {
-			m.byBuyer.Remove(m.hashBuyer(b.Event, b.ID), slot)
+			m.buyerByID.Remove(m.hashBuyer(b.Event, b.ID), slot)
 			buyers.Remove(slot)
 		}
 	}

@@ -57,7 +57,7 @@ func (s *state) write(f *frame.Writer, shard holdfast.ShardID) {
 	f.U64(s.index)
 	f.U64(uint64(s.clock))
 	f.U64(uint64(s.wallMs))
-	f.U32(s.sweepBuyer)
+	f.U32(s.buyerSweepCursor)
 	f.U32(uint32(s.outcomes.Max))
 	f.U32(uint32(len(s.events)))
 	if s.rules != 0 {
@@ -188,7 +188,7 @@ func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 	s.index = f.U64()
 	s.clock = holdfast.Clock(f.U64())
 	s.wallMs = int64(f.U64())
-	s.sweepBuyer = f.U32()
+	s.buyerSweepCursor = f.U32()
 	s.outcomes.Max = f.Count("entries of the deduplication table", math.MaxInt32)
 	events := f.Count("events", holdfast.EventsPerShardMax)
 	if len(f.Payload()) > 0 {
@@ -272,8 +272,8 @@ func readEvent(f *frame.Reader) *event {
 
 // validate checks that all references between records are valid.
 func (s *state) validate() error {
-	if int(s.sweepBuyer) > s.buyers.Slots() {
-		return fmt.Errorf("the sweep is at buyer %d of %d", s.sweepBuyer, s.buyers.Slots())
+	if int(s.buyerSweepCursor) > s.buyers.Slots() {
+		return fmt.Errorf("the sweep is at buyer %d of %d", s.buyerSweepCursor, s.buyers.Slots())
 	}
 	seen := map[holdfast.EventID]bool{}
 	for _, e := range s.events {
@@ -363,7 +363,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	m.eventIndex = make(map[holdfast.EventID]uint16, len(m.state.events))
 	for index, e := range m.state.events {
 		e.index, e.holds, e.orders = uint16(index), 0, 0
-		e.dueEffects, m.announcing = 0, m.announcing || e.announcement.running()
+		e.dueEffects, m.announcementPending = 0, m.announcementPending || e.announcement.running()
 		e.phase = e.spec.PhaseAt(m.state.wallMs)
 		e.setRules()
 		if soldAs := e.spec.AllocationsAt(m.state.wallMs); soldAs != nil {
@@ -373,23 +373,23 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 		}
 		m.eventIndex[e.id] = e.index
 	}
-	m.byBuyer = container.NewIndex(m.state.buyers.Len(), nil)
+	m.buyerByID = container.NewIndex(m.state.buyers.Len(), nil)
 	for slot, b := range m.state.buyers.All() {
-		m.byBuyer.Add(m.hashBuyer(b.Event, b.ID), slot)
+		m.buyerByID.Add(m.hashBuyer(b.Event, b.ID), slot)
 		m.coolDownsUntil = max(m.coolDownsUntil, b.CoolDownUntil)
 	}
 	m.orderCounts = nil
 	m.rebuildQueueIndexes()
-	m.byPayment = container.NewIndex(m.state.orders.Len(), nil)
+	m.orderByRef = container.NewIndex(m.state.orders.Len(), nil)
 	for slot, o := range m.state.orders.All() {
 		if o.Kind == command.SoldByPayment {
-			m.byPayment.Add(container.Hash(m.seed, o.ref()), slot)
+			m.orderByRef.Add(container.Hash(m.seed, o.ref()), slot)
 		}
 	}
-	m.byHold = container.NewIndex(m.state.holds.Len(), nil)
+	m.holdByID = container.NewIndex(m.state.holds.Len(), nil)
 	m.deadlines = container.NewWheel(m.state.clock)
 	for slot, h := range m.state.holds.All() {
-		m.byHold.Add(container.HashID(m.seed, h.ID), slot)
+		m.holdByID.Add(container.HashID(m.seed, h.ID), slot)
 		if h.State == holdfast.HoldSold {
 			m.state.events[h.Event].orders++
 			m.orderCounts.increment(h.Buyer)
@@ -411,7 +411,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 
 // rebuildPaymentIndexes recomputes the payment indexes and derived fields, which snapshots do not store.
 func (m *Machine) rebuildPaymentIndexes() {
-	m.byRef, m.byAttempt = container.Index{}, container.NewIndex(m.state.payments.Len(), nil)
+	m.paymentByRef, m.paymentByAttempt = container.Index{}, container.NewIndex(m.state.payments.Len(), nil)
 	for slot, p := range m.state.payments.All() {
 		// These sums are recomputed below. If an event has just moved between shards, they still have their old values,
 		// so reset them first.
@@ -421,9 +421,9 @@ func (m *Machine) rebuildPaymentIndexes() {
 		}
 		m.indexPayment(slot)
 	}
-	m.byEffect, m.dueEffects, m.delayedEffects, m.deadLettered = container.NewIndex(m.state.effects.Len(), nil), container.PriorityQueue{}, container.NewWheel(m.state.clock), 0
+	m.effectByID, m.dueEffects, m.delayedEffects, m.deadLettered = container.NewIndex(m.state.effects.Len(), nil), container.PriorityQueue{}, container.NewWheel(m.state.clock), 0
 	for slot, x := range m.state.effects.All() {
-		m.byEffect.Add(m.hashEffect(x.ID), slot)
+		m.effectByID.Add(m.hashEffect(x.ID), slot)
 		m.scheduleEffect(slot)
 		if x.Payment != 0 && m.state.payments.At(x.Payment).Effect != slot {
 			m.state.payments.Edit(x.Payment).EarlierRefunds += x.Amount
@@ -432,11 +432,11 @@ func (m *Machine) rebuildPaymentIndexes() {
 	for _, r := range m.state.manualRefunds {
 		m.state.payments.Edit(r.Payment).ManuallyRefunded += r.AmountMinor
 	}
-	m.byPromo, m.byPerson = container.Index{}, container.Index{}
+	m.promoByCode, m.personByHold = container.Index{}, container.Index{}
 	for slot, p := range m.state.promos.All() {
-		m.byPromo.Add(m.hashPromo(p.Event, p.Code), slot)
+		m.promoByCode.Add(m.hashPromo(p.Event, p.Code), slot)
 	}
 	for slot, p := range m.state.persons.All() {
-		m.byPerson.Add(container.HashID(m.seed, p.Hold), slot)
+		m.personByHold.Add(container.HashID(m.seed, p.Hold), slot)
 	}
 }

@@ -165,8 +165,8 @@ func (s *state) writePayments(f *frame.Writer) {
 	f.U32(uint32(s.restoreEpoch))
 	f.Bool(s.pausedAfterRestore)
 	f.U64(uint64(s.lastEffectID))
-	f.U32(s.sweepPayment)
-	f.U32(s.sweepEffect)
+	f.U32(s.paymentSweepCursor)
+	f.U32(s.effectSweepCursor)
 	if len(s.manualRefunds) > 0 {
 		f.Begin(partManualRefunds)
 		f.U32(uint32(len(s.manualRefunds)))
@@ -185,7 +185,7 @@ func (s *state) readPayments(f *frame.Reader) {
 	s.restoreEpoch = holdfast.RestoreEpoch(f.U32())
 	s.pausedAfterRestore = f.Bool()
 	s.lastEffectID = holdfast.EffectID(f.U64())
-	s.sweepPayment, s.sweepEffect = f.U32(), f.U32()
+	s.paymentSweepCursor, s.effectSweepCursor = f.U32(), f.U32()
 	if f.BeginEither(partManualRefunds, partPayments) == partManualRefunds {
 		for range f.Count("manual refunds", math.MaxInt32) {
 			var r manualRefund
@@ -389,8 +389,8 @@ func (s *state) readOrder(o *orderRecord, f *frame.Reader) {
 
 // validatePayments checks that payments, effects and related records refer only to records that exist.
 func (s *state) validatePayments() error {
-	if int(s.sweepPayment) > s.payments.Slots() || int(s.sweepEffect) > s.effects.Slots() {
-		return fmt.Errorf("the sweeps are at payment %d and effect %d", s.sweepPayment, s.sweepEffect)
+	if int(s.paymentSweepCursor) > s.payments.Slots() || int(s.effectSweepCursor) > s.effects.Slots() {
+		return fmt.Errorf("the sweeps are at payment %d and effect %d", s.paymentSweepCursor, s.effectSweepCursor)
 	}
 	chunks := 0
 	for slot, p := range s.payments.All() {

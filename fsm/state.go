@@ -16,25 +16,27 @@ import (
 
 // This file defines a shard's state and its record types. Their methods are in the file for each topic.
 
-// state is everything that a machine must store: the content of a snapshot, of a StateView and of the state hash. All
-// other fields of Machine are computed from it.
+// state is everything that a machine must store: the content of a snapshot, of a StateView and of the state hash.
+// Machine's indexes and timers are derived from it.
 type state struct {
 	index  uint64         // index of the last applied entry; 0: none
 	clock  holdfast.Clock // hold clock: the sum of the elapsed times in all log entries
 	wallMs int64          // latest wall-clock time in any log entry, in Unix milliseconds
-	rules  uint8          // highest rules version applied so far, or 0 if it is below firstStoredRules
+	rules  uint8          // highest command.RulesVersion applied so far; 0 while it is below firstStoredRules
 
-	pictures   pictures.Store
-	moves      moves.Table // events that have moved to or from this shard
-	events     []*event    // in order of creation; each record's Event field is an index into this slice
-	holds      container.Slab[holdRecord]
-	orders     container.Slab[orderRecord]
-	totals     container.Slab[orderTotals] // only for orders whose totals differ from the default: see totalsOf
-	buyers     container.Slab[buyerRecord]
-	waitlist   container.Slab[waitlistEntry]
-	sweepBuyer uint32 // the last slot that sweepBuyers has checked
+	pictures pictures.Store
+	moves    moves.Table // events that have moved to or from this shard
+	events   []*event    // in order of creation; each record's Event field is an index into this slice
+	holds    container.Slab[holdRecord]
+	orders   container.Slab[orderRecord]
+	totals   container.Slab[orderTotals] // omitted for an order that needs only its hold's price: see defaultTotals
+	buyers   container.Slab[buyerRecord]
+	waitlist container.Slab[waitlistEntry]
 
-	// The fields below store payments and outbox tasks. They are used by events whose spec has a Checkout section.
+	// Garbage collection checks a few records in each log entry. Each cursor is the last slot checked in its table.
+	buyerSweepCursor, paymentSweepCursor, effectSweepCursor uint32
+
+	// The fields below store payments and effects. They are used by events whose spec has a Checkout section.
 	restoreEpoch       holdfast.RestoreEpoch
 	pausedAfterRestore bool // set by a restore; blocks holds and payments until reconciliation with the provider
 	payments           container.Slab[paymentRecord]
@@ -46,8 +48,6 @@ type state struct {
 	manualRefunds []manualRefund
 	chunks        container.Slab[chunkRecord] // data of variable length, such as personal data
 	lastEffectID  holdfast.EffectID
-	sweepPayment  uint32 // the last slot that sweepPayments has checked
-	sweepEffect   uint32 // the last slot that sweepEffects has checked
 
 	outcomes   dedup.Table      // outcomes of commands whose ids are still valid
 	requests   dedup.Requests   // first outcomes of requests with an idempotency key
@@ -56,7 +56,8 @@ type state struct {
 }
 
 // freeze returns a read-only, copy-on-write view of the state. It is cheap: it copies one pointer per 256 KiB of
-// records, and one small struct per event.
+// records, and one small struct per event. Until the reader releases l, the machine copies each shared page before it
+// writes to it.
 func (s *state) freeze(l *container.Lease) state {
 	c := *s
 	c.events = make([]*event, len(s.events))
@@ -84,14 +85,17 @@ func (s *state) freeze(l *container.Lease) state {
 // Its size is 64 bytes, which is one cache line.
 type holdRecord struct {
 	ID holdfast.HoldID
-	// Deadline is when the hold's current state times out, or 0 if it never does. Depending on the state, it ends the
-	// reservation, the time to pay, the grace period for a late payment result, or the time to pay again for an unpaid
-	// order.
+	// Deadline is when the hold's current state times out, or 0 if it never does:
+	//
+	//	open     the reservation ends
+	//	paying   the time to pay ends
+	//	closing  the grace period for a late payment result ends
+	//	sold     the time to pay again ends, if the order is unpaid
 	Deadline holdfast.Clock
 	Amount   int64 // price of its units, in minor units of the event's currency
 
 	Buyer   uint32             // the buyer's slot in state.buyers
-	First   holdfast.SeatIndex // head of the hold's linked list of units; NoSeat if empty
+	First   holdfast.SeatIndex // first unit, or NoSeat; event.units.Next leads from each unit to the next
 	Order   uint32             // slot in state.orders; 0 until the hold is sold
 	Newer   uint32             // slot of the buyer's next newer unsold hold
 	Older   uint32             // slot of the buyer's next older unsold hold
@@ -101,7 +105,7 @@ type holdRecord struct {
 	Prices   uint16 // index in the event's price lists
 	Count    uint8  // number of units, at most UnitsPerHoldMax; 0 for an order that has returned all its seats
 	State    holdfast.HoldState
-	Extended bool
+	Extended bool // the buyer has used the one extension that a hold allows
 	UsesCode bool // whether the hold uses an access code; derived from state.codes
 }
 
@@ -116,8 +120,8 @@ type orderRecord struct {
 	Kind     command.SaleKind
 	RefBytes uint8 // length of the payment reference in Ref
 	State    holdfast.OrderState
-	// CountsPromo is true if the order counts as one use of its promotion code. If the order has a payment,
-	// paymentRecord.CountsPromo is set instead.
+	// CountsPromo is true if this order is counted in promoRecord.Uses of its promotion code. If the order has a
+	// payment, the payment is counted instead, so that the use is counted once.
 	CountsPromo bool
 
 	Ref [holdfast.PaymentRefBytesMax]byte
@@ -125,13 +129,15 @@ type orderRecord struct {
 
 // orderTotals stores the amounts of an order. These records are never deleted.
 type orderTotals struct {
-	Quote         command.Quote // price breakdown at the time of the sale
-	Remaining     int64         // value that is not refunded; for an unpaid order the amount to pay
-	Fee           int64         // part of Remaining: fees and their tax
-	RefundedUnits uint64        // bit i: the order's i-th unit was refunded, but not put back on sale
-	Promo         holdfast.PromoCode
-	Contact       holdfast.ContactID
-	Serial        uint16 // how often the buyer's email address was changed
+	Quote         command.Quote      // price breakdown at the time of the sale
+	Remaining     int64              // the total less refunds, in minor units; for an unpaid order the amount to pay
+	Fee           int64              // part of Remaining: fees and their tax
+	RefundedUnits uint64             // bit i: the order's i-th unit was refunded, but not put back on sale
+	Promo         holdfast.PromoCode // hash of the promotion code, or zero
+	Contact       holdfast.ContactID // keyed hash of the buyer's email address, or zero
+	// Serial is the version of the order's links and ticket codes. It increases when the email address is corrected,
+	// which invalidates those sent to the old address.
+	Serial uint16
 }
 
 // ref returns the payment's reference.
@@ -145,16 +151,17 @@ type buyerRecord struct {
 	Tickets       uint32         // number of tickets that the buyer holds, is paying for, or has bought
 	NewestHold    uint32         // slot of the newest hold that is not sold
 
-	// The buyer's queue entry: see session.go.
-	SessionEnds holdfast.Clock         // absolute session deadline, extended only by a hold; 0: no session
-	IdleEnds    holdfast.Clock         // end of the session if the buyer does nothing
-	Number      holdfast.QueueNumber   // number of the queue entry
-	Position    holdfast.QueuePosition // current position in the queue
+	// The buyer's queue entry: see session.go. A session ends at the earlier of SessionEnds and IdleEnds, but not while
+	// the buyer has a hold or the queue is paused.
+	SessionEnds holdfast.Clock         // time limit that activity does not postpone; 0: no session
+	IdleEnds    holdfast.Clock         // inactivity timeout, which activity postpones
+	Number      holdfast.QueueNumber   // rank in order of arrival; never changes
+	Position    holdfast.QueuePosition // rank in order of admission; changes after a missed turn
 	Waitlist    uint32                 // slot in state.waitlist; 0 if the buyer is not on the waitlist
 
 	Event       uint16 // index in state.events
-	EntryState  uint8  // holdfast.QueueEntryState plus one, or notInQueue
-	MissedTurns uint8
+	EntryState  uint8  // holdfast.QueueEntryState plus one, so that 0 (notInQueue) means no queue entry
+	MissedTurns uint8  // after earlyRequeuesMax missed turns, the next one sends the visitor to the back
 }
 
 // event is one event of the shard. spec and prices are replaced but never modified, so that views can share them.
@@ -185,7 +192,7 @@ type event struct {
 	activity sales.Activity // for the dashboard; recorded since rules version 3
 
 	holds, orders uint32 // number of unsold holds and of orders; derived from the records
-	dueEffects    int    // number of the event's outbox tasks that are ready to run; derived from state.effects
+	dueEffects    int    // number of the event's effects that are ready to run; derived from state.effects
 
 	announcement announcement
 	// waitlist lists the event's slots in state.waitlist, by rank. It is derived from the records. A StateView may read
@@ -329,7 +336,7 @@ type paymentRecord struct {
 	Hold    holdfast.HoldID
 	Buyer   holdfast.BuyerID
 	Promo   holdfast.PromoCode // the promotion code; counts as used while CountsPromo is set
-	Contact holdfast.ContactID
+	Contact holdfast.ContactID // keyed hash of the buyer's email address, or zero
 
 	Quote command.Quote // price breakdown when the attempt began; an unmatched payment has only a total
 
@@ -352,7 +359,7 @@ type paymentRecord struct {
 	EndedMs int64 // wall-clock time at which the payment ended, or 0
 
 	Order uint32 // slot in orders; 0: the payment has no order
-	// Effect is the slot in state.effects of the payment's current outbox task, or 0. Earlier refunds may still be
+	// Effect is the slot in state.effects of the payment's current effect, or 0. Earlier refunds may still be
 	// pending in other slots.
 	Effect       uint32
 	Seats        uint32 // slot in state.chunks where the list of units starts; set only for CaptureAutomatic
@@ -404,7 +411,7 @@ const (
 	// authorisations last seven days, which leaves one day for manual intervention.
 	captureWithinMs = 6 * 86_400_000
 
-	// An outbox task whose result is unknown is retried after 1 s, 2 s, 4 s and so on, up to an hour. After
+	// An effect whose result is unknown is retried after 1 s, 2 s, 4 s and so on, up to an hour. After
 	// effectTriesMax tries, which take about two days, it is dead-lettered (set aside for an operator).
 	backoffMicros    = 1_000_000
 	backoffMicrosMax = 3_600_000_000
