@@ -1,21 +1,30 @@
 // Package settle executes payment work: it talks to the payment provider and reports the results to the shards.
 //
-// A shard records each task, such as a capture or a refund, as an effect. A Worker leases the effect, which reserves it
-// for a limited time. The worker executes it, and then acknowledges it: it sends the result to the shard as a command.
-// Workers keep no durable state: if one crashes, another executes the effect again. Every call to
-// the provider is idempotent, and commands to the shard may be repeated and reordered.
+// An effect is a piece of work that a shard has recorded in its outbox, such as a capture or a refund. A Worker leases
+// the effect, which reserves it for a limited time. The worker executes it, and then acknowledges it: it sends the
+// result to the shard as a command. Workers keep no durable state: if one crashes, another executes the effect again.
+// Every call to the provider is idempotent, and commands to the shard may be repeated and reordered.
 //
-// An attempt is always a buyer's attempt to pay for a hold. A try is one execution of an effect by a worker. To sync a
-// payment is to read its state from the provider and report that state to the shard.
+// # Terms
+//
+//	capture  charge a payment that the buyer's bank has authorised
+//	void     cancel a payment that is not captured
+//	sync     read a payment's state from the provider, and report it to the shard
+//	attempt  a buyer's attempt to pay for a hold; it has one payment at the provider
+//	try      one execution of an effect by a worker; the capture of one attempt can take several tries
+//
+// # Files
 //
 //	worker.go       Worker, which leases effects and executes a limited number concurrently
-//	executor.go     Executor, which processes one payment, and its interface to the cluster
-//	effects.go      executes captures, voids and refunds
+//	executor.go     Executor, which Worker calls for each effect, sync and webhook
+//	effects.go      the Executor's methods for captures, voids and refunds
 //	sync.go         syncs a payment, which sells the seats if the buyer has paid
 //	webhook.go      receives the provider's webhooks, and syncs the payments that they name
 //	reconcile.go    compares the provider's payment records with those of the shards
 //	differences.go  the mismatches that this comparison can find, and how to repair each
 //	ratelimiter.go  keeps this process within its share of the provider's rate limits
+//
+// # Errors
 //
 // There are three kinds of errors. If the provider refuses a request, the worker reports the refusal, and the shard
 // decides what happens to the order. If the result is unknown (time-out, server error), the effect is repeated later

@@ -11,9 +11,9 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// This file executes effects, the payment tasks (such as captures and refunds) that shards record. Each method calls
-// the provider, and then acknowledges the effect by reporting the result to the shard. If a method returns an error,
-// nothing was acknowledged, and the effect is retried after its lease expires.
+// This file executes effects. Each method calls the provider, and then acknowledges the effect by reporting the result
+// to the shard. If a method returns an error, nothing was acknowledged, and the effect is retried after its lease
+// expires.
 
 // paymentKey identifies an attempt's payment at the provider.
 func paymentKey(id client.ClusterIdentity, event holdfast.EventID, hold holdfast.HoldID, attempt holdfast.Attempt) payment.Key {
@@ -29,7 +29,7 @@ func (c *Executor) Handle(ctx context.Context, e client.Effect, id client.Cluste
 	a := paymentAttempt{Event: e.Event, Key: paymentKey(id, e.Event.ID, e.Hold, e.Attempt), Ref: payment.Ref(e.Payment), Total: e.Total, CaptureMethod: e.CaptureMethod, StartedAt: e.StartedAt}
 	switch e.Kind {
 	case holdfast.EffectSyncPayment:
-		return c.syncPayment(ctx, e, a)
+		return c.syncAtDeadline(ctx, e, a)
 	case holdfast.EffectCapture:
 		return c.capture(ctx, e, a)
 	case holdfast.EffectVoid:
@@ -44,16 +44,16 @@ func (c *Executor) Handle(ctx context.Context, e client.Effect, id client.Cluste
 	err := handler(ctx, e)
 	switch {
 	case err == nil:
-		return c.ackDone(ctx, e, "", 0)
+		return c.ackDone(ctx, e, ackDetails{})
 	case payment.KindOf(err).Retryable():
 		return c.ackRetry(ctx, e, err)
 	}
-	return c.ackFailed(ctx, e, "", 0, errorCode(err))
+	return c.ackFailed(ctx, e, ackDetails{}, errorCode(err))
 }
 
-// syncPayment checks a payment at the provider when the buyer's time to pay has run out (EffectSyncPayment). If the
-// buyer has not tried to pay, the attempt fails. If the payment is still being processed, the check is repeated later.
-func (c *Executor) syncPayment(ctx context.Context, e client.Effect, a paymentAttempt) error {
+// syncAtDeadline executes EffectSyncPayment: it syncs a payment when the buyer's time to pay has run out. If the buyer
+// has not tried to pay, the attempt fails. If the payment is still being processed, the sync is repeated later.
+func (c *Executor) syncAtDeadline(ctx context.Context, e client.Effect, a paymentAttempt) error {
 	result, err := c.syncAttempt(ctx, a)
 	switch {
 	case err != nil && isProviderError(err):
@@ -61,15 +61,16 @@ func (c *Executor) syncPayment(ctx context.Context, e client.Effect, a paymentAt
 	case err != nil:
 		return err
 	case result.Pending && result.Payment.Status == payment.StatusOpen:
-		// The buyer has not paid in time. The payment is not cancelled here, because the buyer may be paying right now:
-		// the shard acts on whichever reaches it first, the sale or this report.
+		// The buyer has not paid in time, but may be paying right now. So only report this, and leave the payment open.
+		// If the sale reaches the shard before this report, the buyer gets the seats.
 		return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectFailed, Payment: string(result.Payment.Ref), Code: result.Payment.Status.String()})
 	case result.Pending:
 		return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectRetry, Payment: string(result.Payment.Ref), Code: result.Payment.Status.String()})
-	case result.Order == nil && !result.Failed && !result.Unmatched:
-		return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectRetry, Code: result.Refused.String()})
+	case result.Order != nil, result.Failed, result.Unmatched:
+		return nil // the command that reported this result has also completed the effect
 	}
-	return nil // no acknowledgement is needed: the command that syncAttempt sent has completed the effect
+	// The shard has refused the command, so the effect is still pending.
+	return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectRetry, Code: result.Refused.String()})
 }
 
 func (c *Executor) capture(ctx context.Context, e client.Effect, a paymentAttempt) error {
@@ -80,11 +81,11 @@ func (c *Executor) capture(ctx context.Context, e client.Effect, a paymentAttemp
 	})
 	switch kind := payment.KindOf(err); {
 	case err == nil:
-		return c.ackDone(ctx, e, string(p.Ref), p.CapturedMinor)
+		return c.ackDone(ctx, e, ackDetails{ref: p.Ref, amountMinor: p.CapturedMinor})
 	case kind == payment.Declined:
 		return c.voidAfterDecline(ctx, e, a, errorCode(err))
 	case kind == payment.Missing, kind == payment.WrongState && isCancelled(err):
-		return c.ackFailed(ctx, e, "", 0, errorCode(err))
+		return c.ackFailed(ctx, e, ackDetails{}, errorCode(err))
 	}
 	return c.ackRetry(ctx, e, err)
 }
@@ -97,7 +98,7 @@ func (c *Executor) voidAfterDecline(ctx context.Context, e client.Effect, a paym
 		return err
 	})
 	if err == nil || payment.KindOf(err) == payment.Missing {
-		return c.ackFailed(ctx, e, "", 0, code)
+		return c.ackFailed(ctx, e, ackDetails{}, code)
 	}
 	// The void failed, so retry the effect. If the payment was captured after all, the retry will see that.
 	return c.ackRetry(ctx, e, err)
@@ -112,14 +113,15 @@ func isCancelled(err error) bool {
 // void cancels the attempt's payment. If the provider has already captured the money, void reports a failure with the
 // captured amount, so that the shard can sell the seats or refund the money.
 func (c *Executor) void(ctx context.Context, e client.Effect, a paymentAttempt) error {
-	// With automatic capture, the buyer may have paid at the last moment, so the shard has not freed the seats yet.
+	// BlocksSeats means that the shard keeps the seats from other buyers until this effect is done. With automatic
+	// capture, it does so because the buyer may have been charged at the last moment.
 	seatsAwaitResult := e.BlocksSeats && a.CaptureMethod == holdfast.CaptureAutomatic
 	if a.Ref == "" || seatsAwaitResult {
 		// Ask the provider for the payment. It may exist even if its reference is unknown here: the frontend that
 		// creates it may have crashed, or may not have reported it yet.
-		p, err := c.fetchPayment(ctx, a)
+		p, err := c.fetchOrCreatePayment(ctx, a)
 		if payment.KindOf(err) == payment.Missing {
-			return c.ackDone(ctx, e, "", 0)
+			return c.ackDone(ctx, e, ackDetails{})
 		} else if err != nil && isProviderError(err) {
 			return c.ackRetry(ctx, e, err)
 		} else if err != nil {
@@ -143,16 +145,16 @@ func (c *Executor) void(ctx context.Context, e client.Effect, a paymentAttempt) 
 	var failure *payment.Error
 	switch kind := payment.KindOf(err); {
 	case err == nil, kind == payment.Missing:
-		return c.ackDone(ctx, e, string(a.Ref), 0)
+		return c.ackDone(ctx, e, ackDetails{ref: a.Ref})
 	case kind == payment.WrongState && errors.As(err, &failure) && failure.Payment != nil && failure.Payment.Status == payment.StatusCaptured:
 		p := failure.Payment
 		if left := p.CapturedMinor - p.RefundedMinor; left > 0 {
-			return c.ackFailed(ctx, e, string(a.Ref), left, "captured")
+			return c.ackFailed(ctx, e, ackDetails{ref: a.Ref, amountMinor: left}, "captured")
 		}
 		// Everything that was captured has been refunded, which is as good as a void.
-		return c.ackDone(ctx, e, string(a.Ref), 0)
+		return c.ackDone(ctx, e, ackDetails{ref: a.Ref})
 	case isInvalidRequest(kind):
-		return c.ackFailed(ctx, e, string(a.Ref), 0, errorCode(err))
+		return c.ackFailed(ctx, e, ackDetails{ref: a.Ref}, errorCode(err))
 	}
 	return c.ackRetry(ctx, e, err)
 }
@@ -168,7 +170,7 @@ func (c *Executor) refund(ctx context.Context, e client.Effect, a paymentAttempt
 	case err != nil:
 		return err
 	case refundedManually:
-		return c.ackDone(ctx, e, "", e.Amount.AmountMinor)
+		return c.ackDone(ctx, e, ackDetails{amountMinor: e.Amount.AmountMinor})
 	}
 	if operation := a.operation(e); r.Effect != operation.Effect {
 		err = c.Call(ctx, payment.PriorityRefund, "refund", func(ctx context.Context) (err error) {
@@ -178,13 +180,13 @@ func (c *Executor) refund(ctx context.Context, e client.Effect, a paymentAttempt
 	}
 	switch kind := payment.KindOf(err); {
 	case err == nil && r.Status == payment.RefundDone:
-		return c.ackDone(ctx, e, "", r.Amount.AmountMinor)
+		return c.ackDone(ctx, e, ackDetails{amountMinor: r.Amount.AmountMinor})
 	case err == nil && r.Status == payment.RefundPending:
 		return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectInProgress, Code: "pending"})
 	case err == nil:
-		return c.ackFailed(ctx, e, "", 0, orElse(r.Failure, "refund_failed"))
+		return c.ackFailed(ctx, e, ackDetails{}, orElse(r.Failure, "refund_failed"))
 	case kind == payment.Declined, kind == payment.Missing, kind == payment.WrongState, isInvalidRequest(kind):
-		return c.ackFailed(ctx, e, "", 0, errorCode(err))
+		return c.ackFailed(ctx, e, ackDetails{}, errorCode(err))
 	}
 	return c.ackRetry(ctx, e, err)
 }
@@ -221,18 +223,27 @@ func (c *Executor) findRefund(ctx context.Context, e client.Effect, a paymentAtt
 	return ownRefund, !ownRefundValid && total >= e.RefundedMinor+e.Amount.AmountMinor, nil
 }
 
-// ackDone tells the shard that the effect succeeded. amountMinor is the amount captured or refunded, in minor units.
-
-func (c *Executor) ackDone(ctx context.Context, e client.Effect, ref string, amountMinor int64) error {
-	return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectDone, Payment: ref, Amount: holdfast.Money{AmountMinor: amountMinor}})
+// ackDetails is what an effect has learned from the provider. Each field is zero if there is nothing to report.
+type ackDetails struct {
+	ref         payment.Ref // the provider's id of the payment
+	amountMinor int64       // the amount captured or refunded, in minor units
 }
 
-func (c *Executor) ackFailed(ctx context.Context, e client.Effect, ref string, amountMinor int64, code string) error {
+// ackDone tells the shard that the effect succeeded.
+func (c *Executor) ackDone(ctx context.Context, e client.Effect, d ackDetails) error {
+	return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectDone, Payment: string(d.ref),
+		Amount: holdfast.Money{AmountMinor: d.amountMinor}})
+}
+
+// ackFailed tells the shard that the effect failed, and that another try would not help.
+func (c *Executor) ackFailed(ctx context.Context, e client.Effect, d ackDetails, code string) error {
 	c.Log.Warn("an effect did not succeed; the shard decides what follows", "event", e.Event.ID.String(), "shard", uint32(e.Event.Shard),
 		"effect", e.ID.String(), "kind", e.Kind.String(), "hold", e.Hold.String(), "payment", e.Payment, "code", code)
-	return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectFailed, Payment: ref, Amount: holdfast.Money{AmountMinor: amountMinor}, Code: code})
+	return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectFailed, Payment: string(d.ref),
+		Amount: holdfast.Money{AmountMinor: d.amountMinor}, Code: code})
 }
 
+// ackRetry asks the shard to schedule another try.
 func (c *Executor) ackRetry(ctx context.Context, e client.Effect, err error) error {
 	return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectRetry, Code: errorCode(err)})
 }

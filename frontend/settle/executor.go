@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Executor does the work on individual payments: captures, voids, refunds, status checks and webhooks. It runs in the
+// Executor does the work on individual payments: captures, voids, refunds, syncs and webhooks. It runs in the
 // caller's goroutine and keeps no state between calls, so it may be interrupted at any point. Its dependencies are
 // fields, so that simulations can replace the cluster and the provider.
 type Executor struct {
@@ -18,18 +18,21 @@ type Executor struct {
 	Provider payment.Provider
 	Handlers map[holdfast.EffectKind]EffectHandler
 
-	// Call wraps every request to the provider and applies the rate limits. Command wraps every command to the cluster.
-	// Each runs its callback and returns the callback's error, or an error that prevented it from running.
+	// The executor makes every request to the provider through Call, and sends every command to the cluster through
+	// Command. This lets the owner add timeouts and rate limits. Each runs its callback and returns the callback's
+	// error, or an error that prevented it from running. class is the request's priority under the provider's rate
+	// limit; step names the operation, such as "capture".
 	Call    func(ctx context.Context, class payment.Class, step string, call func(context.Context) error) error
 	Command func(ctx context.Context, step string, send func(context.Context) error) error
 
 	// Account returns the id of the provider account whose payments this executor handles.
-	Account  func(context.Context) (string, error)
+	Account func(context.Context) (string, error)
+	// Identity returns the cluster's name and restore epoch, by which the executor recognizes this cluster's payments.
 	Identity func(context.Context, holdfast.ShardID) (client.ClusterIdentity, error)
 	Now      func() time.Time // wall clock
 
-	// Sold returns the order that a payment has paid for, if that is known. It is an optional shortcut: if Sold is nil
-	// or returns nil, the sale is sent again and the shard deduplicates it.
+	// Sold looks up whether a payment has already bought its order, and returns that order or nil. It only saves work
+	// and may be nil: without it, the executor sends the sale again, and the shard deduplicates it.
 	Sold func(context.Context, client.EventRef, payment.Key, payment.Ref) *client.Order
 
 	Stats *Stats
@@ -38,6 +41,7 @@ type Executor struct {
 
 // Cluster has the methods of *client.Client that an Executor uses.
 type Cluster interface {
+	// Locate looks up which shard stores the event, and returns the reference with its Shard set.
 	Locate(ctx context.Context, event client.EventRef) (client.EventRef, error)
 	GetOrder(ctx context.Context, event client.EventRef, id holdfast.OrderID, opts ...client.ReadOption) (client.Order, error)
 	Sell(ctx context.Context, q client.SellRequest) (client.Order, error)

@@ -268,7 +268,7 @@ func (w *Worker) recheck(ctx context.Context, event client.EventRef, suspected [
 		}
 		var p *payment.Payment
 		if d.Payment != "" {
-			current, err := w.executor.fetchPayment(ctx, paymentAttempt{Ref: d.Payment})
+			current, err := w.executor.fetchOrCreatePayment(ctx, paymentAttempt{Ref: d.Payment})
 			if err == nil {
 				p = &current
 			} else if payment.KindOf(err) != payment.Missing {
@@ -301,7 +301,7 @@ func (w *Worker) repair(ctx context.Context, event client.EventRef, found []Diff
 		if d.Payment == "" || !chosen {
 			continue
 		}
-		p, err := w.executor.fetchPayment(ctx, paymentAttempt{Ref: d.Payment})
+		p, err := w.executor.fetchOrCreatePayment(ctx, paymentAttempt{Ref: d.Payment})
 		if err == nil && (d.Kind == RefundMissing || d.Kind == RefundedOutside) {
 			err = w.executor.reportRefunds(ctx, event, p, d.captured, d.captured-d.ShardMinor)
 		} else if err == nil {

@@ -14,29 +14,31 @@ import (
 )
 
 // This file syncs payments: it reads a payment's state from the provider and sends the matching command to the shard,
-// such as a sale if the buyer has paid. A sync is triggered by a webhook, the buyer's browser or a background task.
+// such as a sale if the buyer has paid. A sync is triggered by a webhook, the buyer's browser or an effect.
 // Syncs may be repeated any number of times, in any order.
 
 // paymentAttempt is a buyer's attempt to pay for a hold, with what is needed to find its payment at the provider.
 type paymentAttempt struct {
 	Event         client.EventRef
-	Key           payment.Key
+	Key           payment.Key    // our id of the attempt, which is also the idempotency key of its payment
 	Ref           payment.Ref    // the provider's id of the payment; empty if unknown
 	Total         holdfast.Money // amount to pay, fixed when the attempt began
 	CaptureMethod holdfast.CaptureMethod
 	StartedAt     time.Time // start of the attempt by the shard's wall clock; zero if unknown
 }
 
+// operation builds the request to the provider for a capture, void or refund.
 func (a paymentAttempt) operation(e client.Effect) payment.Operation {
 	if faultinject.Active(faultinject.EffectTwice) {
 		e.ID += holdfast.EffectID(e.Tries) << 32
 	}
-	// EarliestTry tells how old the idempotency key may be, since the provider forgets keys after a while. The time of
-	// the first request is not recorded, so use the start of the payment attempt, which cannot be later.
+	// The provider forgets idempotency keys after a while, so it matters when this request may first have been sent
+	// (EarliestTry). That time is not recorded, but it cannot be before the start of the attempt.
 	return payment.Operation{Payment: a.Ref, Key: a.Key, Amount: e.Amount, Effect: e.ID, EarliestTry: a.StartedAt}
 }
 
-func (a paymentAttempt) ref() client.AttemptRef {
+// clientRef returns the attempt in the form in which package client sends it to the shard.
+func (a paymentAttempt) clientRef() client.AttemptRef {
 	return client.AttemptRef{Event: a.Event, Hold: a.Key.Hold, Attempt: a.Key.Attempt, Payment: string(a.Ref)}
 }
 
@@ -46,8 +48,8 @@ type SyncResult struct {
 	Order   *client.Order // the order that the payment bought, in this sync or an earlier one
 	Pending bool          // the provider has not decided yet
 	Failed  bool          // the attempt failed and nothing was charged
-	// Unmatched means that the buyer paid but got no order. The shard sells the seats if it still can, and otherwise
-	// returns the money.
+	// Unmatched means that the buyer paid, but the shard refused the sale, for example because the hold had expired.
+	// The shard has recorded the payment, and returns the money unless it can still sell the seats.
 	Unmatched bool
 	Refused   holdfast.Outcome // why the shard refused to sell
 }
@@ -55,7 +57,7 @@ type SyncResult struct {
 // Sync reads a payment from the provider and reports its state to the shard. It returns ErrForeignPayment if the
 // payment belongs to another cluster.
 func (c *Executor) Sync(ctx context.Context, ref payment.Ref, id client.ClusterIdentity) (SyncResult, error) {
-	p, err := c.fetchPayment(ctx, paymentAttempt{Ref: ref})
+	p, err := c.fetchOrCreatePayment(ctx, paymentAttempt{Ref: ref})
 	if err != nil {
 		return SyncResult{}, err
 	}
@@ -68,10 +70,11 @@ func (c *Executor) Sync(ctx context.Context, ref payment.Ref, id client.ClusterI
 // ErrForeignPayment means that a payment belongs to another cluster, or to this cluster before a restore.
 var ErrForeignPayment = errors.New("the payment belongs to another cluster, or to this cluster before a restore")
 
+// syncAttempt is Sync for a caller that knows the attempt, but perhaps not the provider's id of its payment.
 func (c *Executor) syncAttempt(ctx context.Context, a paymentAttempt) (SyncResult, error) {
-	p, err := c.fetchPayment(ctx, a)
+	p, err := c.fetchOrCreatePayment(ctx, a)
 	if payment.KindOf(err) == payment.Missing {
-		// The provider has no payment for this attempt, and none will be created any more, so the attempt has failed.
+		// This is final: the provider does not know the payment's id, or the attempt is too old to get a payment.
 		return c.failAttempt(ctx, a, SyncResult{})
 	}
 	if err != nil {
@@ -80,12 +83,13 @@ func (c *Executor) syncAttempt(ctx context.Context, a paymentAttempt) (SyncResul
 	return c.applyPayment(ctx, a, p)
 }
 
-// fetchPayment reads an attempt's payment from the provider. If there is none, it returns an error of kind Missing.
+// fetchOrCreatePayment returns an attempt's payment from the provider, or an error of kind Missing:
 //
-// If the payment's id (a.Ref) is unknown, it resends the create request with the original idempotency key, so that the
-// provider returns the existing payment. At worst this creates a new, unpaid payment, which is harmless. If the key is
-// so old that the provider may have forgotten it, fetchPayment searches the provider's list of payments instead.
-func (c *Executor) fetchPayment(ctx context.Context, a paymentAttempt) (p payment.Payment, err error) {
+//   - If the payment's id (a.Ref) is known, it only reads the payment.
+//   - Otherwise it resends the create request with the original idempotency key, so that the provider returns the
+//     existing payment. At worst this creates a new, unpaid payment, which is harmless.
+//   - If the provider may have forgotten that key by now, it searches the provider's list of payments instead.
+func (c *Executor) fetchOrCreatePayment(ctx context.Context, a paymentAttempt) (p payment.Payment, err error) {
 	switch {
 	case a.Ref != "":
 		err = c.Call(ctx, payment.PriorityFetch, "fetch", func(ctx context.Context) (err error) {
@@ -118,7 +122,9 @@ const clockSlack = 10 * time.Minute
 // applyPayment sends the shard the command that follows from the payment's state.
 func (c *Executor) applyPayment(ctx context.Context, a paymentAttempt, p payment.Payment) (SyncResult, error) {
 	result := SyncResult{Payment: p}
-	if p.Key != a.Key || p.Mode != c.Provider.Mode() {
+	otherAttempt := p.Key != a.Key
+	mixesTestAndLive := p.Mode != c.Provider.Mode()
+	if otherAttempt || mixesTestAndLive {
 		return result, &payment.Error{Kind: payment.WrongAccount, Op: "fetch", Message: "the payment has the key of another attempt, or is of another mode"}
 	}
 	a.Ref = p.Ref
@@ -171,7 +177,7 @@ func (c *Executor) sell(ctx context.Context, a paymentAttempt, available holdfas
 	}
 	result.Refused = refused.Outcome
 	err = c.Command(ctx, "unmatched", func(ctx context.Context) error {
-		return c.Cluster.ReportUnmatchedPayment(ctx, client.UnmatchedPayment{AttemptRef: a.ref(), Amount: available, Captured: p.Status == payment.StatusCaptured, Mode: p.Mode, Account: account})
+		return c.Cluster.ReportUnmatchedPayment(ctx, client.UnmatchedPayment{AttemptRef: a.clientRef(), Amount: available, Captured: p.Status == payment.StatusCaptured, Mode: p.Mode, Account: account})
 	})
 	switch {
 	case err == nil:
@@ -202,8 +208,15 @@ func (c *Executor) knownOrder(ctx context.Context, a paymentAttempt) *client.Ord
 // it does, the webhook needs no call to the provider.
 const browserHeadStart = 250 * time.Millisecond
 
+// awaitSold reports whether the payment already has its order, or gets it within browserHeadStart.
 func (c *Executor) awaitSold(ctx context.Context, a paymentAttempt) bool {
-	return c.Sold != nil && (c.knownOrder(ctx, a) != nil || pause(ctx, browserHeadStart) == nil && c.knownOrder(ctx, a) != nil)
+	if c.Sold == nil {
+		return false
+	}
+	if c.knownOrder(ctx, a) != nil {
+		return true
+	}
+	return pause(ctx, browserHeadStart) == nil && c.knownOrder(ctx, a) != nil
 }
 
 // temporaryRefusals are outcomes that do not depend on the payment, so that a later try may succeed.
@@ -213,7 +226,7 @@ var temporaryRefusals = map[holdfast.Outcome]bool{
 
 // failAttempt reports that the attempt has failed.
 func (c *Executor) failAttempt(ctx context.Context, a paymentAttempt, result SyncResult) (SyncResult, error) {
-	err := c.Command(ctx, "fail", func(ctx context.Context) error { return c.Cluster.ReportPaymentFailure(ctx, a.ref()) })
+	err := c.Command(ctx, "fail", func(ctx context.Context) error { return c.Cluster.ReportPaymentFailure(ctx, a.clientRef()) })
 	var refused *client.Refusal
 	if errors.As(err, &refused) && !temporaryRefusals[refused.Outcome] {
 		result.Refused, err = refused.Outcome, nil // the attempt has ended already, or is unknown
@@ -240,7 +253,7 @@ func (c *Executor) reportDispute(ctx context.Context, a paymentAttempt, p paymen
 			return err
 		}
 		reported := p.Dispute
-		if p, err = c.fetchPayment(ctx, a); err != nil || p.Dispute == reported || p.Dispute.State == 0 {
+		if p, err = c.fetchOrCreatePayment(ctx, a); err != nil || p.Dispute == reported || p.Dispute.State == 0 {
 			return err
 		}
 	}
@@ -255,7 +268,7 @@ func (c *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEve
 			return err
 		}
 	}
-	p, err := c.fetchPayment(ctx, paymentAttempt{Ref: webhook.Payment})
+	p, err := c.fetchOrCreatePayment(ctx, paymentAttempt{Ref: webhook.Payment})
 	if payment.KindOf(err) == payment.Missing {
 		return ErrForeignPayment // the payment belongs to another account or mode (test or live)
 	} else if err != nil {
@@ -290,7 +303,7 @@ func (c *Executor) checkRefunds(ctx context.Context, a paymentAttempt, p payment
 	}
 	// Fetch the payment again. p was read before the order, so it may lack a refund that the order already shows, and
 	// that refund would appear to have failed.
-	if p, err = c.fetchPayment(ctx, a); err != nil || refundedOf(p, order.CapturedMinor) >= recorded {
+	if p, err = c.fetchOrCreatePayment(ctx, a); err != nil || refundedOf(p, order.CapturedMinor) >= recorded {
 		return err
 	}
 	return c.reportRefunds(ctx, a.Event, p, order.CapturedMinor, recorded)

@@ -73,7 +73,7 @@ func (w *Worker) Identity(ctx context.Context, shard holdfast.ShardID) (client.C
 // identity returns the cluster's name and restore epoch. It uses the values cached from the shard's last lease
 // response, and asks the shard only if there are none.
 func (w *Worker) identity(ctx context.Context, shard holdfast.ShardID) (client.ClusterIdentity, error) {
-	if id, ok := w.identities.Load(shard); ok {
+	if id, ok := w.identityByShard.Load(shard); ok {
 		return id.(client.ClusterIdentity), nil
 	}
 	// A lease request with Max left at 0 leases no effects, but its response still contains the cluster's identity.
@@ -81,6 +81,6 @@ func (w *Worker) identity(ctx context.Context, shard holdfast.ShardID) (client.C
 	if err != nil {
 		return client.ClusterIdentity{}, err
 	}
-	w.identities.Store(shard, lease.ClusterIdentity)
+	w.identityByShard.Store(shard, lease.ClusterIdentity)
 	return lease.ClusterIdentity, nil
 }

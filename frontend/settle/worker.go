@@ -17,25 +17,25 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Config configures a Worker. Client and Name are required. Without a Provider, the worker only runs its Handlers, for
-// events that take no payments.
+// Config configures a Worker. Client and Name are required. Without a Provider, the worker only runs its Handlers,
+// which is enough for a shop that takes no payments.
 type Config struct {
 	Client   *client.Client
 	Provider payment.Provider
 	Name     string         // process name, for logs; New appends a random suffix
-	Limits   payment.Limits // the account's rate limits; default 80 reads and 80 writes per second
+	Limits   payment.Limits // rate limits of our account at the provider; default 80 reads and 80 writes per second
 
 	// EffectsAtOnce limits the effects that run concurrently for each external service. Zero means EffectsAtOnceDefault.
 	EffectsAtOnce int
 	// Handlers send receipts and notifications. Effects of kinds without a handler are left to other workers.
 	Handlers map[holdfast.EffectKind]EffectHandler
-	// ReconcileEvery is the interval at which Run reconciles all events of the account; default ReconcileEveryDefault;
-	// negative means never.
+	// ReconcileEvery is how often Run compares the provider's payments with the shards' records. Zero means
+	// ReconcileEveryDefault, negative means never.
 	ReconcileEvery time.Duration
 	Logger         *slog.Logger // nil means no logs
 
-	// Step is for tests. It is called before and after each step. If it returns an error, the work on the effect stops
-	// there, as if the process had crashed.
+	// Step lets tests simulate a crash. It is called before and after each call to the provider or the cluster, with a
+	// name such as "before capture". If it returns an error, the work on the effect stops there.
 	Step func(ctx context.Context, step string) error
 }
 
@@ -52,10 +52,9 @@ const (
 
 	leaseWait    = 5 * time.Second  // long-poll time of a lease request
 	leaseTimeout = 10 * time.Second // timeout of a whole lease request
-	// leaseInterval is the pause between lease requests while busy. It lets several effects finish per request.
-	leaseInterval = 50 * time.Millisecond
-	// batchingPause is how long the worker waits after a lease request that returned only a few effects. More effects
-	// accumulate meanwhile, so that their results can be committed together in fewer log entries.
+	// The worker pauses between lease requests, so that each request gets more effects and their results share log
+	// entries. It waits for batchingPause if effects only trickle in, and else for busyPause while any are running.
+	busyPause       = 50 * time.Millisecond
 	batchingPause   = 250 * time.Millisecond
 	shardsInterval  = 2 * time.Second  // how often to check for new shards
 	commandTimeout  = 10 * time.Second // timeout of one command to the shard
@@ -65,8 +64,8 @@ const (
 	errorPause      = time.Second      // backoff after a cluster error
 )
 
-// Worker leases effects (background tasks such as captures, refunds and mails) from the shards and executes them. It is
-// safe for concurrent use.
+// Worker leases effects, such as captures, refunds and mails, from the shards and executes them. It is safe for
+// concurrent use.
 type Worker struct {
 	cfg      Config
 	log      *slog.Logger
@@ -74,15 +73,15 @@ type Worker struct {
 	executor *Executor
 	name     string // Config.Name plus a random suffix
 	mode     holdfast.PaymentMode
-	services []service
+	services []service // the payment provider, if there is one, and one for each handler
 	stats    Stats
 
-	deniedLogged atomic.Int64 // when logDenied last logged an error, in Unix seconds
+	lastDeniedLogUnix atomic.Int64 // lets logDenied log at most once a minute
 
 	accountLock chan struct{}          // lets one goroutine at a time look up the account
 	account     atomic.Pointer[string] // id of the provider account; nil until it has been looked up
 
-	identities sync.Map // maps each ShardID to the ClusterIdentity of its last lease response
+	identityByShard sync.Map // ShardID → ClusterIdentity: the cluster name and restore epoch for payment keys
 }
 
 // New returns a worker. It asks the provider which account the API keys belong to, so that payments of other accounts
@@ -116,7 +115,7 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 	w.executor = &Executor{Cluster: cfg.Client, Provider: cfg.Provider, Handlers: cfg.Handlers, Call: w.call, Command: w.command, Account: w.providerAccount,
 		Identity: w.identity, Sold: w.sold, Now: time.Now, Stats: &w.stats, Log: w.log}
 	if cfg.Provider == nil {
-		w.services, w.cfg.ReconcileEvery = w.services[1:], -1
+		w.cfg.ReconcileEvery = -1 // never
 		return w, nil
 	}
 	w.mode = cfg.Provider.Mode()
@@ -206,7 +205,11 @@ type service struct {
 // splitByService groups the effect kinds by the external service that they need: one group for the payment provider,
 // and one for each configured handler.
 func (w *Worker) splitByService() []service {
-	all := []service{{worker: w.name, kinds: []holdfast.EffectKind{holdfast.EffectSyncPayment, holdfast.EffectCapture, holdfast.EffectVoid, holdfast.EffectRefund}}}
+	var all []service
+	if w.cfg.Provider != nil {
+		all = append(all, service{worker: w.name, kinds: []holdfast.EffectKind{
+			holdfast.EffectSyncPayment, holdfast.EffectCapture, holdfast.EffectVoid, holdfast.EffectRefund}})
+	}
 	for _, kind := range slices.Sorted(maps.Keys(w.cfg.Handlers)) {
 		all = append(all, service{worker: w.name + "/" + kind.String(), kinds: []holdfast.EffectKind{kind}})
 	}
@@ -301,10 +304,11 @@ func (w *Worker) handleShard(ctx context.Context, shard holdfast.ShardID, s serv
 	defer w.releaseLeases(shard, s, inFlight)
 	defer handlers.Wait()
 	for leased := 0; ctx.Err() == nil; {
-		if leased > 0 && leased < w.shardCapacity()/4 && len(inFlight.ids()) <= leased {
+		trickling := leased > 0 && leased < w.shardCapacity()/4 && len(inFlight.ids()) <= leased
+		if trickling {
 			_ = pause(ctx, batchingPause)
 		} else if len(inFlight.ids()) > 0 {
-			_ = pause(ctx, leaseInterval)
+			_ = pause(ctx, busyPause)
 		}
 		free := w.shardCapacity() - len(inFlight.ids())
 		if free <= 0 {
@@ -330,7 +334,7 @@ func (w *Worker) handleShard(ctx context.Context, shard holdfast.ShardID, s serv
 			continue
 		}
 		if lease.Cluster != "" {
-			w.identities.Store(shard, lease.ClusterIdentity)
+			w.identityByShard.Store(shard, lease.ClusterIdentity)
 		}
 		for _, e := range lease.Effects {
 			if inFlight.add(e.ID) {
@@ -432,8 +436,8 @@ func (w *Worker) logDenied(err error) {
 	default:
 		return
 	}
-	now, last := time.Now().Unix(), w.deniedLogged.Load()
-	if now-last >= 60 && w.deniedLogged.CompareAndSwap(last, now) {
+	now, last := time.Now().Unix(), w.lastDeniedLogUnix.Load()
+	if now-last >= 60 && w.lastDeniedLogUnix.CompareAndSwap(last, now) {
 		w.log.Error("the payment provider refuses requests: check the keys, the account's settings and the payment methods", "error", err)
 	}
 }
