@@ -1,5 +1,6 @@
-// Package client is the Go client of a holdfast cluster: it holds and sells seats, runs an event's queue, and reads
-// events, orders and payments.
+// Package client is the Go client of a holdfast cluster: it holds and sells seats, runs an event's waiting room (the
+// queue), and reads events, orders and payments. Each event is stored by one shard, a Raft group within the cluster;
+// the client finds the shard and its leader by itself.
 //
 //	c, err := client.New([]string{"10.0.0.1:7001", "10.0.0.2:7001"})
 //	hold, err := c.Hold(ctx, client.HoldRequest{Event: client.Named("concert"), Buyer: buyer, Selections: seats})
@@ -20,8 +21,8 @@
 // The error's Command field has the command's id. Repeat the request with that id: it is executed at most once, and the
 // answer says what happened.
 //
-// A request with an IdempotencyKey needs no id: a repeat within holdfast.IdempotencyKeyLife gets the first
-// outcome. After a refusal, use a new key to try again.
+// Alternatively, set the request's IdempotencyKey: a repeat with the same key within holdfast.IdempotencyKeyLife gets
+// the first outcome. After a refusal, use a new key to try again.
 //
 // The client retries by itself until the context's deadline, or for TimeoutDefault if the context has none. Every
 // command has an id, and the client sends it again only with the same id. After a cancellation, errors.Is(err,
@@ -34,9 +35,9 @@
 //
 // # Times
 //
-// Deadlines are values of holdfast.Clock, the shard's hold clock, which stops while the shard has no leader. Fields
-// such as Hold.Remaining have the time that was left when the shard answered. time.Time values are the shard's wall
-// clock.
+// Deadlines are values of holdfast.Clock, the shard's hold clock. It counts elapsed time and stops while the shard has
+// no leader, so it cannot be converted to a time of day. For a countdown, use fields such as Hold.Remaining: the time
+// that was left when the shard answered. time.Time values come from the wall clock of the shard's leader.
 //
 // # Concurrency
 //

@@ -1,17 +1,18 @@
-// Package frontend is the HTTP server that visitors see: the waiting room, the seat map, the checkout and the orders, as pages
-// and as an API. It stores nothing. When a frontend stops, any other one with the same cluster secret continues with the same
-// queue entry, session, hold and payment, because these are either in the shard's log or in the visitor's token.
+// Package frontend is the HTTP server that visitors see: the waiting room, the seat map, the checkout and the orders,
+// as pages and as an API. It stores nothing. A visitor's queue entry, session, hold and payment are either in the shard
+// or in a signed token that the visitor sends with each request. So when a frontend stops, any other one with the same
+// cluster secret can continue.
 //
 // # From the queue to the order
 //
-//	join      joins that arrive together become one command                          joinqueue.go, package queue
-//	wait      a poll compares the token's position with the cached queue             queueentry.go, package eventcache
-//	admitted  the first poll after the call opens the visitor's session              queueentry.go
-//	hold      the shard holds the seats for the visitor's key                        hold.go
-//	pay       the shard records the attempt, then the provider makes the payment     checkout.go, package checkout
-//	order     its page and its tickets open with the link in the receipt             order.go
+//	join      visitors who join together are recorded by one command                 joinqueue.go, package queue
+//	wait      the browser polls; its position is compared with the cached queue      queueentry.go, package eventcache
+//	admitted  the first poll in the visitor's turn starts a session: time to shop    queueentry.go
+//	hold      the shard reserves the seats for the visitor                           hold.go
+//	pay       the shard records the attempt, then the provider creates the payment   checkout.go, package checkout
+//	order     a link in the receipt opens the order and its tickets                  order.go
 //
-// A poll needs no request to the cluster. This process only verifies one MAC.
+// While a visitor waits, a poll needs no request to the cluster: the frontend only verifies the MAC of the token.
 //
 // # Handling a request
 //
@@ -60,7 +61,7 @@ type Server struct {
 	api   []byte // the OpenAPI document, as JSON
 
 	events   *eventcache.Cache
-	beacons  queue.Beacons
+	beacons  queue.Beacons      // sources of public randomness for the draw
 	keys     *queue.SigningKeys // keys for signing queue tokens; set by Open
 	checkout checkout.Service
 
@@ -74,34 +75,37 @@ type Server struct {
 
 	http          *http.Server
 	listener      *overload.Listener
-	gate          overload.Gate
+	gate          overload.Gate   // sheds load by the priority of each route
 	overloadPages httpcache.Cache // cached error pages for load shedding
 	external      externalServices
-	uploads       atomic.Int64 // requests whose body is being read
-	streams       atomic.Int64
+	uploads       atomic.Int64  // requests whose body is being read
+	streams       atomic.Int64  // open streams of changes
 	overLimit     atomic.Uint64 // requests refused by a per-IP or per-buyer limit
 	proxyWarning  sync.Once
 	metrics       *metrics
 
-	perAddress      *overload.NetworkBuckets
-	joinsPerAddress *overload.NetworkBuckets
-	wrongCodes      *overload.NetworkBuckets // limits wrong guesses of access and promotion codes
-	delayedJoins    *overload.NetworkBuckets
+	// Limits for each client network: see limits.go.
+	perAddress      *overload.NetworkBuckets // requests
+	joinsPerAddress *overload.NetworkBuckets // joins of a queue
+	delayedJoins    *overload.NetworkBuckets // joins that wait out a delay instead of solving the proof of work
 	waitlistJoins   *overload.NetworkBuckets
-	unusedLinks     *overload.NetworkBuckets // limits sign-in links that are mailed but not used
-	streamUsage     overload.Usage
-	holds           *overload.Holds
-	perBuyer        *overload.Buckets[holdfast.BuyerID]
-	credited        *overload.Buckets[[16]byte] // codes and mailboxes that recently earned more tries
-	perMail         *overload.Buckets[[16]byte]
-	joins           *overload.Buckets[struct{}]
+	wrongCodes      *overload.NetworkBuckets // wrong guesses of access and promotion codes
+	unusedLinks     *overload.NetworkBuckets // sign-in links that are mailed but not used
+	streamUsage     overload.Usage           // open streams
+	holds           *overload.Holds          // held seats and failed payments
+
+	// Other limits.
+	perBuyer *overload.Buckets[holdfast.BuyerID] // requests of one buyer
+	perMail  *overload.Buckets[[16]byte]         // mails to one address, by its hash
+	joins    *overload.Buckets[struct{}]         // joins of all visitors together
+	credited *overload.Buckets[[16]byte]         // how often one success may refill a limit: see creditOnce
 
 	ctx      context.Context // cancelled by Close
 	cancel   context.CancelFunc
 	handlers handlers
 	wg       sync.WaitGroup // tracks background goroutines
-	draining atomic.Bool
-	served   chan error
+	draining atomic.Bool    // the server is about to stop
+	served   chan error     // delivers the error that stopped the HTTP server: see Failed
 }
 
 // handlers counts the running HTTP handlers. Close waits for them first, since they can start background work.

@@ -5,10 +5,10 @@
 //   - Connections, streams, batches in flight and the duration of calls are limited.
 //   - Errors keep their holdfast.Kind and details: see convert.Status. A refusal by the shard is a result, not an error.
 //   - Long lists are read from a state view: a copy-on-write view of a shard's state, so the shard is not blocked.
-//   - Close answers accepted batches before it ends a stream, for up to a few seconds.
+//   - Close waits a few seconds for the answers to accepted batches of commands before it ends their streams.
 //
 // Each stream of commands uses two goroutines: one receives batches, one sends results.
 //
-// Clients authenticate with certificates (package identity), and package access says what each may do. Without certificates
-// the server accepts loopback addresses only.
+// Clients authenticate with certificates (package identity), and package access says what each may do. Without
+// certificates, the server accepts loopback addresses only.
 package rpc

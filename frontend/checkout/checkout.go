@@ -22,10 +22,10 @@ type Service struct {
 	Now      func() time.Time
 }
 
-// Buyer is what a buyer enters at the checkout.
+// Buyer is the data that a buyer enters at the checkout.
 type Buyer struct {
 	Mail, Name, Promo, Language string
-	Answers                     map[string]string // keyed by AnswerKey
+	Answers                     map[string]string // answers to the organizer's questions, keyed by AnswerKey
 }
 
 // Payment is the result of starting a checkout. It holds either the ClientSecret that the browser needs in order to
@@ -113,8 +113,8 @@ func (s *Service) SetPriceTypes(ctx context.Context, q client.PriceTypesRequest)
 // Begin starts an attempt to pay for a hold. It records the amount due in the shard, and then creates the payment at
 // the provider. If the total is zero, it sells the seats at once.
 //
-// If an attempt is already in progress, Begin returns that one, unless a promotion code changes the total. key is an
-// idempotency key and starts at most one attempt. If that attempt has failed, Begin returns ErrAttemptOver.
+// If an attempt is already in progress, Begin returns that one, unless a promotion code changes the total. Calls with
+// the same idempotency key start at most one attempt. If that attempt has failed, Begin returns ErrAttemptOver.
 func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer holdfast.BuyerID, id holdfast.HoldID, details Buyer, key string) (Payment, error) {
 	requestedAt, began := s.Now(), time.Now()
 	h, err := s.OwnHold(ctx, event.Ref, buyer, id)

@@ -1,18 +1,21 @@
 // Package queue implements the frontend's side of an event's waiting room, except for the HTTP handlers:
 //
-//	joins.go        joins that arrive together become one command: one number and one proof for each visitor
+//	joins.go        combines visitors who join together into one command; each gets a number and a proof
 //	token.go        the token that a visitor carries: a queue entry with its proof, a MAC and a signature
-//	signingkeys.go  the keys that sign tokens, shared through the cluster's directory
-//	position.go     a visitor's position, computed from its token and the queue's summary
+//	signingkeys.go  the keys that sign tokens, shared through the cluster's directory (shard 0)
+//	position.go     a visitor's position, computed from the token and the queue's current state
 //	document.go     the public state of the queue, from which browsers compute their position and next poll
 //	wait.go         the expected wait, measured from how fast visitors are admitted
 //	challenge.go    proofs of work, delays and captchas before joining
 //	beacon.go       public randomness for the draw, the lottery that orders early visitors
 //
-// Each visitor has a queue key (holdfast.QueueKey): the hash of a secret in the browser, or a keyed hash of the account. It
-// also identifies the visitor as a buyer. A key normally has one entry in a queue. Joining again at another frontend can add a
-// second one, which gives no advantage. The shard stores only the root of a Merkle tree for each batch of joins. An entry's
-// proof is its path in this tree: it shows that the entry belongs to the key.
+// Each visitor has a queue key (holdfast.QueueKey): the hash of a secret in the browser, or a keyed hash of the
+// account. It also identifies the visitor as a buyer. A key normally has one entry in a queue. Joining again at another
+// frontend can add a second one, which gives no advantage.
+//
+// The shard does not store the keys of waiting visitors. For each batch of joins, it stores only the root of a Merkle
+// tree of their keys. Each visitor keeps the path from their key to that root, the proof, and later shows with it that
+// the entry is theirs.
 //
 // Nothing here is kept when a frontend stops. Any other frontend with the same cluster secret can take over.
 package queue

@@ -26,7 +26,7 @@ type Token struct {
 	Event    holdfast.EventID // the token is refused for any other event
 	Number   holdfast.QueueNumber
 	Position holdfast.QueuePosition // new position after a missed turn; otherwise AsDrawn
-	Index    uint16                 // index within the join batch
+	Index    uint16                 // index among the visitors who joined in the same command
 	State    TokenState
 	Key      holdfast.QueueKey
 	Session  holdfast.Clock // always 0; unused, but existing tokens contain the field

@@ -50,7 +50,7 @@ func inventoryOf(t interface{ Fatal(...any) }, spec *command.EventSpec) *Invento
 func setState(v *Inventory, u holdfast.SeatIndex, to holdfast.SeatState) {
 	for from := v.State(u); from != to; from = v.State(u) {
 		next := to
-		if allowedMoves[from]>>to&1 == 0 {
+		if allowedTransitions[from]>>to&1 == 0 {
 			next = holdfast.Held // a seat must be held before it is paid for or sold
 		}
 		v.Transition(u, from, next, ownerIn(from, next))

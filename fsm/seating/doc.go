@@ -1,12 +1,14 @@
 // Package seating keeps the state of every seat of an event and picks the seats for a request.
 //
-// A unit is a reserved seat or one place of a general-admission section. Inventory stores 8 bytes for each unit: its state
-// (free, held, paying, sold, blocked), the hold that owns it, and a link to the next unit of the same hold. Picker answers a
-// Request without changing the inventory; the caller then moves the picked units with Inventory.Transition.
+// A unit is a numbered seat, a general-admission place, or an extra such as parking. Inventory stores 8 bytes for each
+// unit: its state (free, held, paying, sold, blocked), the hold that owns it, and a link to the next unit of the same
+// hold. Picker answers a Request without changing the inventory; the caller then changes the state of the picked units
+// with Inventory.Transition.
 //
 // # Layout
 //
-// The geometry divides an event into parts in which a search can treat all units alike:
+// An allocation is a set of units kept for one group of buyers, such as the public or sponsors. The type geometry
+// divides an event into parts in which a search can treat all units alike:
 //
 //	row            adjacent units; general admission is cut into rows of equal length
 //	segment        the part of a row that belongs to one allocation; most rows are one segment
@@ -16,7 +18,7 @@
 // # Finding the best seats
 //
 // A bitmap records which units are free. A run is a sequence of adjacent free units. For each segment, segment group
-// and zone, the index stores an upper bound on the length of its longest run. A search for k adjacent seats skips every
+// and zone, freeIndex stores an upper bound on the length of its longest run. A search for k adjacent seats skips every
 // part whose bound is below k:
 //
 //	zone ≥ k?  →  segment group ≥ k?  →  segment ≥ k?  →  scan the bits of the segment
@@ -27,12 +29,12 @@
 //
 // The result depends on the bits alone and not on the bounds, so replicas with different bounds pick the same seats.
 //
-// While the picker works, it changes the bits of free units: it marks picked units as taken, so that the next part of the
-// request avoids them, and the requesting hold's own units as free, so that a swap can keep them. At the end
-// resyncFreeBits restores the bits from the unit states.
+// The picker changes the bitmap temporarily. It marks picked units as taken, so that the next part of the request
+// avoids them. It marks the requesting hold's own units as free, so that a swap can keep them. At the end,
+// resyncFreeBits restores the bitmap from the unit states.
 //
 // # Rules
 //
-// pick.go defines which seats count as the best, orphan.go the rule against single free seats between taken ones. Both are
-// implemented a second time, slowly and simply, in reference_test.go; a property test compares the two.
+// pick.go defines which seats count as the best. orphan.go has the rule against orphans: single free seats between
+// taken ones. reference_test.go implements both a second time, slowly and simply; a property test compares the two.
 package seating

@@ -63,8 +63,8 @@ func pack(s holdfast.SeatState, owner uint32) uint32 {
 	return owner<<stateBits | uint32(s)
 }
 
-// allowedMoves[from] is a bit set of the states that a unit may enter from that state.
-var allowedMoves = [holdfast.SeatStates]uint8{
+// allowedTransitions[from] is a bit set of the states that a unit may enter from that state.
+var allowedTransitions = [holdfast.SeatStates]uint8{
 	holdfast.Free:    1<<holdfast.Held | 1<<holdfast.Blocked,
 	holdfast.Held:    1<<holdfast.Free | 1<<holdfast.Paying | 1<<holdfast.Sold,
 	holdfast.Paying:  1<<holdfast.Free | 1<<holdfast.Held | 1<<holdfast.Sold,
@@ -155,7 +155,7 @@ func (v *Inventory) Transition(u holdfast.SeatIndex, from, to holdfast.SeatState
 	if word := v.units.At(uint32(u)).packed; word != pack(from, owner) && !faultinject.Active(faultinject.DoubleSell) {
 		invariant.Fail("unit %d is %s with owner %d, expected %s with owner %d", u, holdfast.SeatState(word&stateMask), word>>stateBits, from, owner)
 	}
-	if allowedMoves[from]>>to&1 == 0 {
+	if allowedTransitions[from]>>to&1 == 0 {
 		invariant.Fail("unit %d cannot change from %s to %s", u, from, to)
 	}
 	free := from == holdfast.Free || to == holdfast.Free

@@ -54,7 +54,7 @@ func moveAbout(t *rapid.T, v *Inventory, h *plainHouse) {
 	dense := rapid.IntRange(1, 4).Draw(t, "one in")
 	goal := holdfast.SeatState(rapid.IntRange(0, holdfast.SeatStates-1).Draw(t, "into"))
 	for u := from; u < to; u++ {
-		if s := h.state[u]; allowedMoves[s]>>goal&1 != 0 && (u*7+from)%dense == 0 {
+		if s := h.state[u]; allowedTransitions[s]>>goal&1 != 0 && (u*7+from)%dense == 0 {
 			v.Transition(holdfast.SeatIndex(u), s, goal, ownerIn(s, goal))
 			h.state[u] = goal
 		}
