@@ -75,7 +75,7 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 		ID: id, Deadline: deadline, Amount: amount, Buyer: buyerSlot, Event: e.index, Prices: priceListIndex,
 		Count: uint8(tickets), State: holdfast.HoldOpen,
 	})
-	m.assignUnits(e, slot, m.picker.Units)
+	m.assignUnits(e, slot, m.picker.Units) // sets Count to the number of units, which includes extras
 	m.state.buyers.Edit(buyerSlot).Tickets += tickets
 	if codeSlot != 0 {
 		m.useCode(codeSlot, slot)

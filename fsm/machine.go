@@ -317,7 +317,9 @@ func (m *Machine) event(id holdfast.EventID) *event {
 
 // findHold returns the slot of a hold or order; 0 if there is none.
 func (m *Machine) findHold(id holdfast.HoldID) uint32 {
-	return m.holdByID.Find(container.HashID(m.seed, id), func(slot uint32) bool { return m.state.holds.At(slot).ID == id })
+	return m.holdByID.Find(container.HashID(m.seed, id), func(slot uint32) bool {
+		return m.state.holds.At(slot).ID == id
+	})
 }
 
 // findEventHold finds the hold that a command names. slot is 0 unless the outcome is OK.

@@ -253,8 +253,9 @@ func (m *Machine) allocationFor(e *event, allocation holdfast.AllocationIndex, c
 
 func compareCodes(a, b holdfast.AccessCode) int { return slices.Compare(a[:], b[:]) }
 
-// limitToAccessCodeSeats restricts a request to an access code's seats, if the code lists any. Explicitly selected seats
-// must be on the list; a request by quantity gets the first free ones. It returns false if the request cannot be met.
+// limitToAccessCodeSeats restricts a request to an access code's seats, if the code lists any. Explicitly selected
+// seats must be on the list; a request by quantity gets the first free ones. It returns false if the request cannot be
+// met.
 func (m *Machine) limitToAccessCodeSeats(e *event, codeSlot uint32, r *seating.Request) bool {
 	if codeSlot == 0 || len(m.state.codes.At(codeSlot).Seats) == 0 || seating.SelectedTickets(r.Selections) == 0 {
 		return true

@@ -155,7 +155,7 @@ type buyerRecord struct {
 	// the buyer has a hold or the queue is paused.
 	SessionEnds holdfast.Clock         // time limit that activity does not postpone; 0: no session
 	IdleEnds    holdfast.Clock         // inactivity timeout, which activity postpones
-	Number      holdfast.QueueNumber   // rank in order of arrival; never changes
+	Number      holdfast.QueueNumber   // rank in order of arrival
 	Position    holdfast.QueuePosition // rank in order of admission; changes after a missed turn
 	Waitlist    uint32                 // slot in state.waitlist; 0 if the buyer is not on the waitlist
 

@@ -44,9 +44,9 @@ func (p *proposer) removeInFlight(i int) {
 	}
 }
 
-// updateTimers caches facts about the state machine after each entry. deadlinePending is true if a deadline is pending on the
-// hold clock. nextScheduledMs is the Unix time of the next scheduled change, or 0 if there is none. dedupUsage says how
-// full the table of recent command ids is.
+// updateTimers caches facts about the state machine after each entry. deadlinePending refers to the hold clock.
+// nextScheduledMs is the Unix time of the next scheduled change, or 0 if there is none. dedupUsage says how full the
+// table of recent command ids is.
 func (p *proposer) updateTimers(deadlinePending bool, nextScheduledMs int64, dedupUsage usage) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

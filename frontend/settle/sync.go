@@ -177,7 +177,8 @@ func (c *Executor) sell(ctx context.Context, a paymentAttempt, available holdfas
 	}
 	result.Refused = refused.Outcome
 	err = c.Command(ctx, "unmatched", func(ctx context.Context) error {
-		return c.Cluster.ReportUnmatchedPayment(ctx, client.UnmatchedPayment{AttemptRef: a.clientRef(), Amount: available, Captured: p.Status == payment.StatusCaptured, Mode: p.Mode, Account: account})
+		return c.Cluster.ReportUnmatchedPayment(ctx, client.UnmatchedPayment{AttemptRef: a.clientRef(), Amount: available,
+			Captured: p.Status == payment.StatusCaptured, Mode: p.Mode, Account: account})
 	})
 	switch {
 	case err == nil:
@@ -226,7 +227,9 @@ var temporaryRefusals = map[holdfast.Outcome]bool{
 
 // failAttempt reports that the attempt has failed.
 func (c *Executor) failAttempt(ctx context.Context, a paymentAttempt, result SyncResult) (SyncResult, error) {
-	err := c.Command(ctx, "fail", func(ctx context.Context) error { return c.Cluster.ReportPaymentFailure(ctx, a.clientRef()) })
+	err := c.Command(ctx, "fail", func(ctx context.Context) error {
+		return c.Cluster.ReportPaymentFailure(ctx, a.clientRef())
+	})
 	var refused *client.Refusal
 	if errors.As(err, &refused) && !temporaryRefusals[refused.Outcome] {
 		result.Refused, err = refused.Outcome, nil // the attempt has ended already, or is unknown
