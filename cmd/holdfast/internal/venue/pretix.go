@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"reflect"
 	"slices"
@@ -235,39 +236,86 @@ func (p *pretixImport) keepDetails(raw object, sections []object, alone object) 
 		p.plan.Pretix[planKey]["zones"] = alone
 	}
 	for i, zone := range sections {
-		sec, known := &p.plan.Spec.Sections[i], map[string]bool{}
-		keep(sec.Name, zone, zoneObject(sec), "rows")
+		sec := &p.plan.Spec.Sections[i]
 		rows, _ := zone["rows"].([]any)
-		for n, r := range rows {
-			r := toObject(r)
-			number, _ := r["row_number"].(string)
-			at := slices.IndexFunc(sec.Rows, func(row command.Row) bool { return row.Label == cmp.Or(number, strconv.Itoa(n+1)) })
-			if at < 0 {
-				continue
+		if len(rows) == len(sec.Rows) {
+			keep(sec.Name, zone, zoneObject(sec), "rows")
+			for j := range sec.Rows {
+				keep(rowKey(sec, &sec.Rows[j]), toObject(rows[j]), rowObject(&sec.Rows[j]), "seats")
 			}
-			row := &sec.Rows[at]
-			if !known[row.Label] {
-				keep(rowKey(sec, row), r, rowObject(row), "seats")
-				known[row.Label] = true
-			}
-			origin := rowOrigin(p.plan, sec, row)
-			list := row.SeatList()
-			seats, _ := r["seats"].([]any)
-			for _, s := range seats {
-				s := toObject(s)
-				label, _ := s["seat_number"].(string)
-				if k, ok := row.FindSeat(label); ok {
-					keep(rowKey(sec, row)+"/"+label, s, seatObject(&p.plan.Spec, sec, row, &list[k], row.Points[k], origin), "")
-				}
+		} else { // some rows were merged, or are empty
+			keep(sec.Name, merge(maps.Clone(zone), object{"rows": withSeatCounts(rows)}), zoneObject(sec), "")
+		}
+		for j, part := range rowParts(p.plan, sec) {
+			seats, _ := toObject(rows[j])["seats"].([]any)
+			for k, exported := range part.seats(p.plan, sec) {
+				keep(seatKey(sec, part.row, exported), toObject(seats[k]), exported, "")
 			}
 		}
 	}
 }
 
-// rowOrigin returns the absolute position of a row. pretix stores the position of each seat relative to this point.
-func rowOrigin(plan *eventfile.Plan, sec *command.Section, row *command.Row) position {
-	a, b := toPosition(plan.Pretix[sec.Name]["position"]), toPosition(plan.Pretix[rowKey(sec, row)]["position"])
-	return position{a.X + b.X, a.Y + b.Y}
+// withSeatCounts returns copies of pretix rows, each with the number of its seats instead of their list.
+func withSeatCounts(rows []any) (counted []any) {
+	for _, r := range rows {
+		seats, _ := toObject(r)["seats"].([]any)
+		counted = append(counted, merge(merge(object{}, toObject(r)), object{"seats": len(seats)}))
+	}
+	return counted
+}
+
+// rowPart is one row of pretix. It has the seats first to first+count-1 of a row of holdfast.
+type rowPart struct {
+	row          *command.Row
+	first, count int
+	fields       object   // the row's fields in pretix
+	origin       position // pretix stores the position of each seat relative to this point
+}
+
+// rowParts divides a section into rows of pretix. It restores the rows that the import merged or dropped, unless seats
+// have been added or removed since.
+func rowParts(plan *eventfile.Plan, sec *command.Section) []rowPart {
+	zone := plan.Pretix[sec.Name]
+	newPart := func(row *command.Row, first, count int, fields object) rowPart {
+		a, b := toPosition(zone["position"]), toPosition(fields["position"])
+		return rowPart{row, first, count, merge(object{}, fields), position{a.X + b.X, a.Y + b.Y}}
+	}
+	var whole, imported []rowPart
+	byLabel, seats, used := map[string]*command.Row{}, map[string]int{}, map[string]int{}
+	for i := range sec.Rows {
+		row := &sec.Rows[i]
+		byLabel[row.Label], seats[row.Label] = row, int(row.Seats)
+		whole = append(whole, newPart(row, 0, int(row.Seats), merge(rowObject(row), plan.Pretix[rowKey(sec, row)])))
+	}
+	saved, _ := zone["rows"].([]any)
+	for i, r := range saved {
+		label, _ := toObject(r)["row_number"].(string)
+		count, _ := toObject(r)["seats"].(int)
+		label = cmp.Or(label, strconv.Itoa(i+1))
+		imported = append(imported, newPart(byLabel[label], used[label], count, toObject(r)))
+		if count > 0 {
+			used[label] += count
+		}
+	}
+	if maps.Equal(used, seats) {
+		return imported
+	}
+	return whole
+}
+
+// seats returns the part's seats as pretix writes them, without the details that the import saved.
+func (p *rowPart) seats(plan *eventfile.Plan, sec *command.Section) (seats []object) {
+	if p.count <= 0 {
+		return nil
+	}
+	for k, s := range p.row.SeatList()[p.first : p.first+p.count] {
+		seats = append(seats, seatObject(&plan.Spec, sec, p.row, &s, p.row.Points[p.first+k], p.origin))
+	}
+	return seats
+}
+
+func seatKey(sec *command.Section, row *command.Row, seat object) string {
+	return fmt.Sprint(rowKey(sec, row), "/", seat["seat_number"])
 }
 
 func toPosition(v any) position {
@@ -321,20 +369,19 @@ func ExportPretix(plan *eventfile.Plan, out io.Writer) (general []string, err er
 			continue
 		}
 		var rows []any
-		for j := range sec.Rows {
-			row, seats := &sec.Rows[j], []any{}
-			origin := rowOrigin(plan, sec, row)
-			for k, s := range row.SeatList() {
-				seat := seatObject(spec, sec, row, &s, row.Points[k], origin)
+		for _, part := range rowParts(plan, sec) {
+			seats := []any{}
+			for k, seat := range part.seats(plan, sec) {
 				moved := seat["position"]
-				merge(seat, details[rowKey(sec, row)+"/"+s.Label])
-				if at := toPosition(seat["position"]); pointOf(at.X+origin.X, at.Y+origin.Y) != row.Points[k] {
+				merge(seat, details[seatKey(sec, part.row, seat)])
+				at := toPosition(seat["position"])
+				if pointOf(at.X+part.origin.X, at.Y+part.origin.Y) != part.row.Points[part.first+k] {
 					seat["position"] = moved // the seat was moved after the import, so ignore its saved position
 				}
 				used[seat["category"]] = true
 				seats = append(seats, seat)
 			}
-			rows = append(rows, merge(merge(rowObject(row), details[rowKey(sec, row)]), object{"seats": seats}))
+			rows = append(rows, merge(part.fields, object{"seats": seats}))
 		}
 		zones = append(zones, merge(merge(zoneObject(sec), details[sec.Name]), object{"rows": rows}))
 	}

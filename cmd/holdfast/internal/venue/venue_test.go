@@ -147,3 +147,30 @@ func BenchmarkImportMillionSeats(b *testing.B) {
 		}
 	}
 }
+
+// pretix's editor draws a row with an aisle as two rows with the same number.
+func TestRowsInSeveralPartsSurvive(t *testing.T) {
+	row := func(number, id string, x int, seats ...string) string {
+		for i, label := range seats {
+			seats[i] = fmt.Sprintf(`{"seat_number": %q, "seat_guid": "%s-%d", "position": {"x": %d, "y": 0}, "category": "A"}`, label, id, i, 25*i)
+		}
+		return fmt.Sprintf(`{"row_number": %q, "uuid": %q, "position": {"x": %d, "y": %s0}, "seats": [%s]}`, number, id, x, number, strings.Join(seats, ","))
+	}
+	rows := []string{row("1", "left", 0, "1", "2"), row("5", "back", 0, "1"), row("9", "empty", 0), row("1", "right", 200, "3", "4")}
+	text := `{"name": "x", "size": {"width": 300, "height": 99}, "categories": [{"name": "A"}],
+		"zones": [{"name": "Hall", "position": {"x": 5, "y": 5}, "rows": [` + strings.Join(rows, ",") + `]}]}`
+	file, plan := importPretix(t, text, nil)
+	var exported bytes.Buffer
+	if _, err := ExportPretix(plan, &exported); err != nil || !reflect.DeepEqual(parsed(t, exported.Bytes()), parsed(t, []byte(text))) {
+		t.Errorf("%v, exported:\n%s\nfrom:\n%s", err, exported.Bytes(), file)
+	}
+
+	plan.Spec.Sections[0].Rows = plan.Spec.Sections[0].Rows[:1]
+	exported.Reset()
+	if _, err := ExportPretix(plan, &exported); err != nil {
+		t.Fatal(err)
+	}
+	if _, again := importPretix(t, exported.String(), nil); !reflect.DeepEqual(again.Spec.Sections, plan.Spec.Sections) {
+		t.Errorf("after a row was removed:\n%s", exported.Bytes())
+	}
+}
