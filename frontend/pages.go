@@ -62,6 +62,9 @@ func (p *pageRequest) headOf(spec *command.EventSpec) page.EventHead {
 func saleOf(v *eventcache.View, now time.Time) page.Sale {
 	sale := page.Sale{State: v.Sale, Leaderless: v.Leaderless, OpensMs: v.Event.Spec.Queue.SaleMs, Free: v.Stock.Free, Held: v.Stock.Held, Paying: v.Stock.Paying,
 		Total: total(v.Event.Total), Cancelled: v.Event.Spec.Stage == command.StageCancelled}
+	if spec := &v.Event.Spec; spec.PhaseAt(now.UnixMilli()) < len(spec.Phases) {
+		sale.Presale = spec.Phases[spec.PhaseAt(now.UnixMilli())].Audience != command.ForEveryone
+	}
 	if sale.OpensMs > 0 && v.Sale == holdfast.SaleDraft {
 		sale.OpensInMs = max(0, sale.OpensMs-now.UnixMilli())
 	}

@@ -159,7 +159,8 @@ func (s *Server) calendarFile(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	view := event.Summary(s.now())
-	file := eventinfo.Calendar(&view.Event.Spec, s.cfg.PublicURL+"/e/"+url.PathEscape(event.Ref.Name), view.Event.Version, s.now())
+	address := s.cfg.PublicURL + "/e/" + url.PathEscape(event.Ref.Name)
+	file := eventinfo.Calendar(&view.Event.Spec, address, view.Event.Version, s.now(), s.locale(r))
 	if file == nil {
 		s.fail(w, r, apierror.NotFound("calendar entry"))
 		return

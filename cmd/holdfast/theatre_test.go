@@ -65,7 +65,7 @@ func TestTheatreSellsByItself(t *testing.T) {
 		wheelchair.open("/queue").submit("/queue", nil)
 		wheelchair.submit("/hold", url.Values{"count": {"4"}, "accessible": {"1"}, "tier": {"2"}})
 		wheelchair.sees("Balcony, row XII, seat 41", "Balcony, row XII, seat 35").pay(url.Values{})
-		public.open("").sees("With an access code").submit("/hold", two).sees("Not possible.")
+		public.open("").sees("With an access code", "Presale only").submit("/hold", two).sees("Not possible.")
 
 		w.until("2027-09-17T09:59:30+02:00")
 		public.open("").sees("Tickets go on sale in").submit("/hold", two).sees("Not possible.")

@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/holdfast-db/holdfast/frontend/locale"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -22,7 +23,7 @@ const durationDefault = 2 * time.Hour
 // lets calendar apps replace an older entry.
 //
 // Times are in UTC, so that every calendar shows the right instant without knowing the rules of the venue's time zone.
-func Calendar(spec *command.EventSpec, address string, version uint32, changed time.Time) []byte {
+func Calendar(spec *command.EventSpec, address string, version uint32, changed time.Time, l *locale.Locale) []byte {
 	d := &spec.Details
 	if !d.Starts.IsSet() {
 		return nil
@@ -57,7 +58,7 @@ func Calendar(spec *command.EventSpec, address string, version uint32, changed t
 	text("SUMMARY", Title(spec))
 	text("LOCATION", Where(spec))
 	if d.Doors.IsSet() {
-		text("DESCRIPTION", "Doors: "+Clock(d.Doors, spec))
+		text("DESCRIPTION", l.Text("Doors open at {value}", "value", Clock(d.Doors, spec)))
 	}
 	if site.Host != "" { // omit the URL if no public address is configured, as in tests and demos
 		line("URL", address)

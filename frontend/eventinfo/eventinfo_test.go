@@ -34,16 +34,17 @@ func TestDatesAreLocalTimesOfTheVenue(t *testing.T) {
 }
 
 func TestCalendarEntry(t *testing.T) {
+	german := locale.Find("de")
 	want := "BEGIN:VCALENDAR\r\nVERSION:2.0\r\nPRODID:-//holdfast//tickets//EN\r\nMETHOD:PUBLISH\r\nBEGIN:VEVENT\r\n" +
 		"UID:hamlet@tickets.example\r\nDTSTAMP:20270101T000000Z\r\nSEQUENCE:3\r\nDTSTART:20270312T183000Z\r\nDTEND:20270312T203000Z\r\nSUMMARY:Hamlet\r\n" +
-		`LOCATION:Stadttheater\, Theaterplatz 1\, 10115 Berlin\; Germany` + "\r\nDESCRIPTION:Doors: 18:45\r\nURL:https://tickets.example/e/hamlet\r\nEND:VEVENT\r\nEND:VCALENDAR\r\n"
-	got := string(Calendar(hamlet(), "https://tickets.example/e/hamlet", 3, time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)))
+		`LOCATION:Stadttheater\, Theaterplatz 1\, 10115 Berlin\; Germany` + "\r\nDESCRIPTION:Einlass ab 18:45 Uhr\r\nURL:https://tickets.example/e/hamlet\r\nEND:VEVENT\r\nEND:VCALENDAR\r\n"
+	got := string(Calendar(hamlet(), "https://tickets.example/e/hamlet", 3, time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), german))
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 	long := hamlet()
 	long.Title = strings.Repeat("Ä", 60)
-	folded := string(Calendar(long, "https://tickets.example/e/hamlet", 3, time.Now()))
+	folded := string(Calendar(long, "https://tickets.example/e/hamlet", 3, time.Now(), german))
 	for line := range strings.SplitSeq(folded, "\r\n") {
 		if len(line) > 75 {
 			t.Errorf("a line has %d bytes: %s", len(line), line)
@@ -53,7 +54,7 @@ func TestCalendarEntry(t *testing.T) {
 		t.Errorf("folding changed the title:\n%s", folded)
 	}
 	long.Details.Starts = command.LocalTime{}
-	if Calendar(long, "", 1, time.Now()) != nil {
+	if Calendar(long, "", 1, time.Now(), german) != nil {
 		t.Error("an event without a date has an entry")
 	}
 }

@@ -144,7 +144,7 @@ func (t templates) compose(s *messageData, reason holdfast.NotificationReason, n
 	}
 	if reason == holdfast.NotificationPaid || reason == holdfast.NotificationPostponed {
 		// People share calendar entries, so link to the event page: the order link would give access to the tickets.
-		l.Calendar = eventinfo.Calendar(s.Spec, site+"/e/"+s.EventName, s.Version, s.SoldAt)
+		l.Calendar = eventinfo.Calendar(s.Spec, site+"/e/"+s.EventName, s.Version, s.SoldAt, tr)
 	}
 	l.Subject = oneLine(tr.Text(texts.subject, "title", s.Title))
 	return l, true, nil

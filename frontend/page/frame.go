@@ -88,6 +88,8 @@ type Sale struct {
 	State holdfast.SaleState
 	// Cancelled is true if the sale is closed because the event was called off.
 	Cancelled bool
+	// Presale is true if the current phase is only for people with an access code or an invitation.
+	Presale bool
 	// OpensInMs is the time until the sale opens; 0 means it is open, or no time is set.
 	OpensInMs int64
 	OpensMs   int64 // opening time in Unix milliseconds; 0 if not set
