@@ -60,8 +60,32 @@ func (c *Client) PlanEvent(ctx context.Context, spec command.EventSpec) (Plan, e
 	if err := p.Next.Validate(); err != nil {
 		return Plan{}, err
 	}
+	if p.Refusal = current.checkDetails("plan event", &p.Next); p.Refusal != nil {
+		return p, nil
+	}
 	err = c.examine(ctx, &p, false)
 	return p, err
+}
+
+// checkDetails refuses a spec that removes the title, date or venue of a published event, or that changes the date
+// without telling the buyers. Otherwise it returns nil.
+func (e *Event) checkDetails(op string, next *command.EventSpec) *Refusal {
+	refuse := func(field, reason string) *Refusal {
+		return &Refusal{Op: op, Outcome: holdfast.EventConflict, Version: e.Version, Field: field, Reason: reason}
+	}
+	published := e.Spec.Stage == command.StagePublished || e.Sale != holdfast.SaleDraft
+	for _, field := range next.MissingFields() {
+		if published && !slices.Contains(e.Spec.MissingFields(), field) {
+			return refuse(field, "the event is published, and buyers need to know this: keep it")
+		}
+	}
+	// New time zone rules change only the instant. The local time on the tickets is then still right.
+	was, now := e.Spec.Details.Starts, next.Details.Starts
+	if e.Orders > 0 && was.IsSet() && was.UnixMs != now.UnixMs && (was.Local == "" || was.Local != now.Local) {
+		return refuse("starts", `buyers have tickets for another date: "event postpone" changes it and tells them; `+
+			"the file must then have the new date too")
+	}
+	return nil
 }
 
 // examine completes the plan p. It adds how the planned change would affect seats and access codes, or why the shard
@@ -157,8 +181,8 @@ func (c *Client) Allocate(ctx context.Context, event EventRef, to holdfast.Alloc
 //
 // While the event is a draft without holds or orders, everything but its name can change. Later, seats, tiers and price
 // types can still be added, but they can be removed only if no buyer has them. The payment account cannot change after
-// the first payment. Disallowed changes fail with holdfast.EventConflict, and concurrent changes with
-// holdfast.EventChanged.
+// the first payment, and after the first order only PostponeEvent changes the date. Disallowed changes fail with
+// holdfast.EventConflict, and concurrent changes with holdfast.EventChanged.
 func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applied, error) {
 	const op = "apply event"
 	if err := spec.ValidateNew(); err != nil {
@@ -187,6 +211,9 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 			return Applied{}, err
 		}
 		next := current.successor(spec)
+		if refusal := current.checkDetails(op, &next); refusal != nil {
+			return Applied{}, refusal
+		}
 		a, err = c.correctEvent(ctx, op, &current, next)
 		if a.Outcome == holdfast.EventConflict && current.isUntouched() {
 			// The event looked unused, so the new spec was allowed to renumber its seats. But the shard may still store

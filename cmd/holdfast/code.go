@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -101,7 +102,7 @@ func (a *app) codeCreate() *cobra.Command {
 					return &holdfast.Error{Kind: holdfast.Invalid, Op: "create codes", Field: "file", Message: "no codes were created", Err: err}
 				}
 			}
-			if err := a.putCodes(cmd, args[0], &f, codes); err != nil {
+			if _, err := a.putCodes(cmd, args[0], &f, codes); err != nil {
 				return err
 			}
 			if file != "" {
@@ -146,25 +147,38 @@ func (o codeCountOutput) Table(w io.Writer) {
 	console.Row(w, o.Event, o.Codes)
 }
 
-// putCodes creates codes with the terms given by the flags.
-func (a *app) putCodes(cmd *cobra.Command, event string, f *codeFlags, codes []string) error {
+// putCodes creates codes with the terms given by the flags, and returns how many it stored. It skips revoked codes, so
+// that importing an updated list does not make a stolen code valid again.
+func (a *app) putCodes(cmd *cobra.Command, event string, f *codeFlags, codes []string) (int, error) {
 	c, err := a.Connect()
 	if err != nil {
-		return err
+		return 0, err
 	}
 	e, err := c.Event(cmd.Context(), cli.ParseEventRef(event))
 	if err != nil {
-		return err
+		return 0, err
 	}
 	terms, err := f.terms(cmd, &e)
 	if err != nil {
-		return err
+		return 0, err
 	}
-	hashes := make([]holdfast.AccessCode, len(codes))
-	for i, code := range codes {
-		hashes[i] = command.AccessCodeOf(code)
+	revoked := map[holdfast.AccessCode]bool{}
+	for code, err := range c.Codes(cmd.Context(), e.EventRef) {
+		if err != nil {
+			return 0, err
+		}
+		revoked[code.Code] = code.Revoked
 	}
-	return c.PutCodes(cmd.Context(), e.EventRef, terms, hashes...)
+	var hashes []holdfast.AccessCode
+	for _, code := range codes {
+		if hash := command.AccessCodeOf(code); !revoked[hash] {
+			hashes = append(hashes, hash)
+		}
+	}
+	if skipped := len(codes) - len(hashes); skipped > 0 {
+		fmt.Fprintln(a.Err, "! codes that stay revoked:", skipped)
+	}
+	return len(hashes), c.PutCodes(cmd.Context(), e.EventRef, terms, hashes...)
 }
 
 func (a *app) codeImport() *cobra.Command {
@@ -173,8 +187,9 @@ func (a *app) codeImport() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "import EVENT -f FILE",
 		Short: "Import access codes: one in each line, or in the first column of a CSV file",
-		Long: `Import access codes: one in each line, or in the first column of a CSV file. Importing a code again gives it the new terms;
-its uses stay. Upper and lower case, spaces and dashes do not matter. Codes must have at least 6 characters.`,
+		Long: `Import access codes: one in each line, or in the first column of a CSV file. A heading such as "Access code" is
+skipped; remove any other heading first. Importing a code again gives it the new terms. Its uses stay, and a revoked code
+stays revoked. Upper and lower case, spaces and dashes do not matter. Codes must have at least 6 characters.`,
 		Example: `  holdfast code import hamlet-2027-03-12 -f members.csv --phase "Members' presale"`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -182,10 +197,11 @@ its uses stay. Upper and lower case, spaces and dashes do not matter. Codes must
 			if err != nil {
 				return err
 			}
-			if err := a.putCodes(cmd, args[0], &f, codes); err != nil {
+			stored, err := a.putCodes(cmd, args[0], &f, codes)
+			if err != nil {
 				return err
 			}
-			return a.Print(codeCountOutput{Event: args[0], Codes: len(codes)})
+			return a.Print(codeCountOutput{Event: args[0], Codes: stored})
 		},
 	}
 	f.add(c)
@@ -198,6 +214,9 @@ const (
 	codeBytesMax  = 128
 	codesBytesMax = holdfast.CodesPerEventMax * codeBytesMax
 )
+
+// codeHeading matches column headings such as "Code", "Voucher code" and "Zugangscode", but no code with a digit.
+var codeHeading = regexp.MustCompile(`^[\pL _]*[Cc]odes?$|^CODES?$`)
 
 // readCodes reads access codes from the first column of a file. Errors include the line number.
 func readCodes(cmd *cobra.Command, file string) (codes []string, err error) {
@@ -217,10 +236,20 @@ func readCodes(cmd *cobra.Command, file string) (codes []string, err error) {
 	lines := bufio.NewScanner(io.LimitReader(in, codesBytesMax))
 	seen := map[holdfast.AccessCode]int{}
 	for n := 1; lines.Scan(); n++ {
-		if strings.TrimSpace(lines.Text()) == "" {
+		// Spreadsheets may start the file with a byte order mark, and separate the columns with semicolons or tabs.
+		line := strings.TrimPrefix(lines.Text(), "\uFEFF")
+		if strings.TrimSpace(line) == "" {
 			continue
 		}
-		row, err := csv.NewReader(strings.NewReader(lines.Text())).Read()
+		columns := csv.NewReader(strings.NewReader(line))
+		if i := strings.IndexAny(line, ",;\t"); i >= 0 {
+			columns.Comma = rune(line[i])
+		}
+		row, err := columns.Read()
+		if n == 1 && err == nil && codeHeading.MatchString(row[0]) {
+			fmt.Fprintln(cmd.ErrOrStderr(), "! line 1 is a heading, and is skipped")
+			continue
+		}
 		if err != nil || len(strings.TrimSpace(row[0])) < codeCharsMin || len(row[0]) > codeBytesMax {
 			return nil, badCode(file, n, fmt.Sprintf("a code has %d to %d characters", codeCharsMin, codeBytesMax))
 		}

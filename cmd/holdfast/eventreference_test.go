@@ -55,6 +55,9 @@ ticks a box. Each price category should have some. Others can buy them only when
 
 Plans from pretix's editor and from spreadsheets are converted by ` + "`holdfast venue import --format pretix hall.json`" + `, and back
 by ` + "`holdfast venue export --format pretix hall.yaml`" + `. Identifiers, colours and areas of pretix are kept.
+
+The cluster stores at most 1 MiB for an event's description, and a seat's position takes two bytes or more. Leave the
+positions out of plans with hundreds of thousands of seats.
 `
 
 // schemaPage builds a Markdown reference page from a JSON schema.

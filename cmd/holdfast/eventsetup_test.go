@@ -15,12 +15,18 @@ import (
 // apply applies an event file and returns the exit code and what was printed on stderr.
 func (s *shell) apply(text string) (code int, errs string) {
 	s.t.Helper()
-	file := filepath.Join(s.t.TempDir(), "event.yaml")
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		s.t.Fatal(err)
-	}
-	code, _, errs = s.run("event", "apply", "-f", file)
+	code, _, errs = s.run("event", "apply", "-f", writeTemp(s.t, "event.yaml", text))
 	return code, errs
+}
+
+// writeTemp writes a file in a new folder, and returns its path.
+func writeTemp(t testing.TB, name, text string) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), name)
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return file
 }
 
 // work asks the shard for pending payment tasks, as a frontend would. The shard then assumes that a frontend is
@@ -71,6 +77,7 @@ func TestEventThatNobodyCanPayIsNotOpened(t *testing.T) {
 	if code, errs := s.apply(paidEvent); code != exitUsage || !strings.Contains(errs, "checkout.account") {
 		t.Errorf("the wrong account in an open sale gives exit code %d, %s", code, errs)
 	}
+	s.prints(exitUnhealthy, "checkout.account cannot change", "event", "plan", "-f", writeTemp(t, "gala.yaml", paidEvent))
 }
 
 // A wrong payment account goes unnoticed if the sale opens before any frontend runs. It must still be possible to
@@ -114,6 +121,7 @@ func TestMistakeInADraftIsCorrected(t *testing.T) {
 }
 
 const season = `title: Hamlet
+description_file: hamlet.md
 venue: {name: Stadttheater, time_zone: Europe/Berlin}
 starts: 2027-03-12 19:30
 currency: eur
@@ -131,6 +139,7 @@ func TestFolderIsPlannedAppliedAndPublished(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	write("hamlet.md", "The *Danish* play.\r\n")
 	write("1.yaml", "name: hamlet-1\n"+season)
 	write("2.yaml", "name: hamlet-2\n"+season)
 	write("plan.yaml", "rows: [{row: A}]\n") // a seating plan, which must not be treated as an event file
@@ -155,6 +164,11 @@ func TestFolderIsPlannedAppliedAndPublished(t *testing.T) {
 	s.must("event", "publish", "hamlet-1")
 	s.must("event", "open", "hamlet-1")
 	s.must("event", "delete", "hamlet-2")
+
+	s.prints(exitOK, "The *Danish* play.", "event", "show", "hamlet-1", "-o", "yaml")
+
+	write("2.yaml", "name: hamlet-2\n"+strings.Replace(season, "currency", "curency", 1))
+	s.prints(exitUsage, "curency", "event", "plan", "-f", folder)
 
 	// If one file in the folder is refused, none of the files may be applied.
 	write("2.yaml", "name: hamlet-2\n"+season)
@@ -364,4 +378,42 @@ func TestImportedHallSellsWithItsLabels(t *testing.T) {
 	s.prints(exitOK, "Stalls, row A, seat 1\n", "hold", "create", "gala", "--wheelchair", "1")
 	s.prints(exitOK, "Upper Ring, row VIII, seat 44", "hold", "create", "gala", "--seat", "Upper Ring/VIII/44")
 	s.prints(exitUsage, "no such seat", "hold", "create", "gala", "--seat", "Upper Ring/J/1")
+}
+
+func TestApplyDoesNotChangeTheDateBehindTheBuyers(t *testing.T) {
+	s := newShell(t)
+	file := strings.Replace(paidEvent, "main}", "main, invoices: true}", 1)
+	dated := func(line string) string { return strings.Replace(file, "starts: 2030-03-12 20:00\n", line, 1) }
+	s.applies(file, exitOK, "")
+	s.must("event", "publish", "gala")
+	s.must("event", "open", "gala")
+	s.applies(dated(""), exitConflict, "starts cannot change: the event is published")
+	s.applies(dated("starts: 2030-03-11 20:00\n"), exitOK, "") // there are no orders yet
+	s.applies(file, exitOK, "")
+
+	s.must("order", "invoice", "gala", field(t, s.must("hold", "create", "gala", "--best", "1", "-o", "json"), "hold"))
+	later := dated("starts: 2030-04-02 20:00\n")
+	s.applies(later, exitConflict, "event postpone")
+	s.must("event", "postpone", "gala", "--starts", "2030-04-02 20:00")
+	s.applies(later, exitOK, "")
+}
+
+func TestCodesFromASpreadsheet(t *testing.T) {
+	s := newShell(t)
+	s.applies(paidEvent, exitOK, "")
+	for _, text := range []string{
+		"\uFEFFABC123\r\nDEF456\r\n",
+		"Access code;Name\r\nABC123;Lovelace, Ada\r\n\"DEF456\";Bob\r\n",
+		"code\tname\nabc-123\tAda\nDEF456\tBob\n",
+	} {
+		s.prints(exitOK, `"codes": 2`, "code", "import", "gala", "-f", writeTemp(t, "members.csv", text), "-o", "json")
+	}
+	s.prints(exitOK, `"codes": 2`, "code", "list", "gala", "-o", "json") // all files have the same two codes
+
+	list := writeTemp(t, "members.csv", "ABC123\nDEF456\nGHI789\n")
+	s.must("code", "revoke", "gala", "abc123")
+	s.prints(exitOK, "codes that stay revoked: 1", "code", "import", "gala", "-f", list)
+	for _, want := range []string{"ABC123,revoked", "DEF456,valid", "GHI789,valid"} {
+		s.prints(exitOK, want, "code", "export", "gala", "--codes", list)
+	}
 }

@@ -228,7 +228,7 @@ func TestTheLargestDescriptionFitsABatch(t *testing.T) {
 			t.Errorf("%T: %v", c, err)
 		}
 	}
-	if _, err := d.CheckBatch((&command.AssignEvent{Spec: tooLong}).Append(nil)); fieldOf(err) != "description" {
+	if _, err := d.CheckBatch((&command.AssignEvent{Spec: tooLong}).Append(nil)); fieldOf(err) != "sections" {
 		t.Errorf("one byte more: %v", err)
 	}
 }

@@ -212,7 +212,7 @@ func (s *EventSpec) Validate() error {
 		return err
 	}
 	if n := s.packedBytes(); n > holdfast.SpecBytesMax {
-		return invalid("description", "%d bytes when packed, at most %d", n, holdfast.SpecBytesMax)
+		return invalid("sections", "the event needs %d bytes, at most %d: leave out the positions of seats, or split it", n, holdfast.SpecBytesMax)
 	}
 	return nil
 }

@@ -126,11 +126,21 @@ func newPlannedEvent(p *client.Plan) (plannedEvent, error) {
 	if p.Refusal != nil {
 		out.Action, out.Field, out.Refusal = "refuse", p.Refusal.Field, p.Refusal.Reason
 		out.Seats = console.SeatsOf(p.Current.Layout, p.Refusal.Unavailable)
+	} else if problem, ok := errors.AsType[*holdfast.Error](checkPayable(p)); ok {
+		out.Action, out.Field, out.Refusal = "refuse", problem.Field, "it "+problem.Message
 	}
 	out.Reallocated, out.Warnings = console.SeatsOf(p.Current.Layout, p.Reallocated), planWarnings(p)
 	changes, err := eventfile.Diff(&p.Current.Spec, &p.Next)
 	out.Changes = append(out.Changes, changes...)
 	return out, err
+}
+
+// checkPayable returns an error if the sale is open and buyers could not pay after the planned change.
+func checkPayable(p *client.Plan) error {
+	if p.Current.Sale != holdfast.SaleOpen || !p.Changes() {
+		return nil
+	}
+	return eventcheck.Payable(&p.Next, p.Current.PaymentAccounts, false)
 }
 
 func (o planOutput) Table(w io.Writer) {
@@ -197,7 +207,8 @@ follow by name.
 
 During the sale an update can change texts, rules, phases, allocations and the prices of new holds. It can add and
 remove tiers, price types, sections, rows and seats. Seats that buyers have keep their labels and tiers. The currency is
-fixed, and so is the payment account after the first payment. "event plan" shows the changes first.`,
+fixed, and so is the payment account after the first payment. After the first order, only "event postpone" changes the
+date. "event plan" shows the changes first.`,
 		Example: `  holdfast event example > event.yaml
   holdfast event apply -f event.yaml`,
 		Args: cobra.NoArgs,
@@ -214,10 +225,8 @@ fixed, and so is the payment account after the first payment. "event plan" shows
 				p.Refusal.Op = "apply " + p.Next.Name
 				return p.Refusal
 			}
-			if p.Current.Sale == holdfast.SaleOpen {
-				if err := eventcheck.Payable(&p.Next, p.Current.PaymentAccounts, false); err != nil {
-					return err
-				}
+			if err := checkPayable(&p); err != nil {
+				return err
 			}
 		}
 		var out appliedOutput

@@ -10,6 +10,7 @@ import (
 	_ "image/jpeg" // register the supported picture formats
 	_ "image/png"
 	"io/fs"
+	"strings"
 
 	"go.yaml.in/yaml/v3"
 	_ "golang.org/x/image/webp"
@@ -22,15 +23,16 @@ import (
 // This file converts the event details that are shown to buyers.
 
 type detailsFile struct {
-	Show        string       `yaml:"show,omitempty"`
-	Description string       `yaml:"description,omitempty"`
-	Picture     *pictureFile `yaml:"picture,omitempty"`
-	Venue       *venueFile   `yaml:"venue,omitempty"`
-	Doors       string       `yaml:"doors,omitempty"`
-	Starts      string       `yaml:"starts,omitempty"`
-	Ends        string       `yaml:"ends,omitempty"`
-	Performers  []string     `yaml:"performers,omitempty"`
-	Contact     *contactFile `yaml:"contact,omitempty"`
+	Show            string       `yaml:"show,omitempty"`
+	Description     string       `yaml:"description,omitempty"`
+	DescriptionFile string       `yaml:"description_file,omitempty"`
+	Picture         *pictureFile `yaml:"picture,omitempty"`
+	Venue           *venueFile   `yaml:"venue,omitempty"`
+	Doors           string       `yaml:"doors,omitempty"`
+	Starts          string       `yaml:"starts,omitempty"`
+	Ends            string       `yaml:"ends,omitempty"`
+	Performers      []string     `yaml:"performers,omitempty"`
+	Contact         *contactFile `yaml:"contact,omitempty"`
 }
 
 type venueFile struct {
@@ -65,6 +67,15 @@ func (p *pictureFile) UnmarshalYAML(n *yaml.Node) error {
 func (f *reader) readDetails(in *detailsFile) {
 	d := &f.spec.Details
 	d.Show, d.Description, d.Performers = in.Show, in.Description, in.Performers
+	if in.DescriptionFile != "" {
+		text, err := f.file(in.DescriptionFile, command.DescriptionBytesMax)
+		if err != nil {
+			f.addError("description_file", "%v", err)
+		} else if in.Description != "" {
+			f.addError("description_file", "give either description or description_file")
+		}
+		d.Description = strings.ReplaceAll(strings.TrimPrefix(string(text), "\uFEFF"), "\r\n", "\n")
+	}
 	if v := in.Venue; v != nil { // read first, because parsing times needs the venue's time zone
 		d.Venue = command.Venue{Name: v.Name, Address: v.Address}
 		f.readTimeZone(v.TimeZone)

@@ -61,11 +61,10 @@ func eventFilesIn(path string) (files []string, err error) {
 	return files, err
 }
 
-// isEvent reports whether text is an event file, which it recognizes by the currency field. It also returns true for
-// invalid YAML, so that the syntax error is reported instead of the file being skipped.
+// isEvent reports whether text has any of several fields that only event files have, so that one typo cannot hide a
+// file. It also returns true for invalid YAML, so that the syntax error is reported.
 func isEvent(text []byte) bool {
-	var top struct {
-		Currency any `yaml:"currency"`
-	}
-	return yaml.Unmarshal(text, &top) != nil || top.Currency != nil
+	var top struct{ Currency, Starts, Venue, Checkout any }
+	return yaml.Unmarshal(text, &top) != nil ||
+		top.Currency != nil || top.Starts != nil || top.Venue != nil || top.Checkout != nil
 }
