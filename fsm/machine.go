@@ -13,27 +13,6 @@
 //   - An effect is a task in the outbox: work outside the cluster, such as a refund or a mail. The entry that causes it
 //     also stores it. A worker executes it later, and reports the result by a command.
 //
-// # One log entry
-//
-// Apply processes an entry in these steps:
-//
-//  1. The hold clock advances by the entry's clock delta. The stored wall time advances to the entry's timestamp.
-//  2. Holds, unpaid orders (holdtable.go) and sessions (session.go) expire, ordered by deadline and then by id.
-//  3. Sales and queues open, and draws reach their cut-off, if their time has come (queue.go).
-//  4. Free units are offered to the waitlist (waitlist.go). Delayed effects become due (outbox.go).
-//  5. Outcomes of commands whose ids are no longer valid are dropped (package dedup).
-//  6. Each command is decided and applied (commands.go). Units that it frees are offered to the waitlist before the
-//     next command runs.
-//  7. Incremental garbage collection drops a few buyer, payment and effect records that are no longer needed.
-//  8. Watchers get one notification for each queue that has changed.
-//
-// A command gets an Outcome. The deduplication table keeps it while the command's id is valid: a retry gets the same
-// outcome and changes nothing. The other fields of the result, such as the hold's deadline or how many more tickets the
-// buyer may take, describe the current state. Only the replica that answers a client fills them in.
-//
-// Every command handler has four steps: look up the records, check the reasons for a refusal (in the order listed in
-// holdfast.Outcomes), compute the changes, and apply them. It never returns with only some changes applied.
-//
 // # Two clocks
 //
 // The hold clock is the sum of the clock deltas that leaders put into entries. It stops while there is no leader, so no
@@ -43,15 +22,36 @@
 // The wall clock is the latest time of day that a leader has put into an entry. It decides what is tied to a date: when
 // a sale or queue opens, the cut-off for the draw, the deadline for a capture, and when old records may be dropped.
 //
+// # One log entry
+//
+// Apply processes an entry in these steps:
+//
+//  1. The hold clock advances by the entry's clock delta. The wall clock advances to the entry's timestamp.
+//  2. Holds, unpaid orders (holdtable.go) and sessions (session.go) expire, ordered by deadline and then by id.
+//  3. Sales and queues open, and draws reach their cut-off, if their time has come (queue.go).
+//  4. Free units are offered to the waitlist (waitlist.go). Effects whose pause has ended become due (outbox.go).
+//  5. Outcomes of commands whose ids are no longer valid are dropped (package dedup).
+//  6. Each command is decided and applied (commands.go). Units that it frees are offered to the waitlist before the
+//     next command runs.
+//  7. Incremental garbage collection drops a few buyer, payment and effect records that are no longer needed.
+//  8. Each queue that has changed is noted for the change feed, which package node sends to frontends.
+//
+// A command's result has an Outcome, which is OK or the reason for a refusal. The deduplication table keeps the outcome
+// while the command's id is valid: a retry gets the same one and changes nothing. The result also has details, such as
+// the hold's deadline. They describe the current state, so a retry may get newer ones.
+//
+// Every command handler has four steps: look up the records, check the reasons for a refusal (in the order listed in
+// holdfast.Outcomes), compute the changes, and apply them. It never returns with only some changes applied.
+//
 // # States of a unit
 //
-//	free    → held      Hold, Swap, or an offer to the waitlist
+//	free    → held      Hold, Swap (a hold changes its seats), or an offer to the waitlist
 //	held    → free      Release, Swap, or the hold expires
 //	held    → paying    BeginPayment
 //	held    → sold      Sell, if the order costs nothing or is paid by invoice
-//	paying  → held      the buyer cancels the payment in time
-//	paying  → sold      Sell, or the provider reports that the money was captured
-//	paying  → free      the hold expires after the grace period, or the provider reports a failure
+//	paying  → held      the buyer cancels the payment before the time to pay is over
+//	paying  → sold      Sell, once the card is authorised; or a payment method that charges at once has succeeded
+//	paying  → free      the payment fails, or no result arrives (see "closing" below)
 //	sold    → free      Refund with return of the seats, or an order stays unpaid
 //	free    → sold      a payment that succeeds after its hold has ended still buys the seats, if they are free
 //	free    → blocked   Block

@@ -6,14 +6,18 @@
 //
 // # Idempotency
 //
+// holdfast names each attempt to pay by a Key, from which it derives the provider's idempotency keys. The provider
+// names the payment by a Ref, such as "pi_3Mt…".
+//
 // Every operation can be repeated with the same arguments, by any worker and at any time. Create, Capture, Void and
 // Refund check the payment's state first where a repeat could move money twice. An error of kind Unknown means that the
 // operation may have been executed: repeat it.
 //
 // Webhooks are not trusted as data. ParseWebhook only says which payment may have changed; Fetch reads its state.
 //
-// In rare cases a payment is created twice with the same key. The second has a client secret that no buyer got, so it
-// can never be paid. Find returns both, and reconciliation reports them.
+// There is one exception. If the provider answers Create with an error but creates the payment anyway, and does not
+// list it yet, a repeat can make a second one. No buyer gets the first one's client secret, so it can never be paid.
+// Find returns both, and reconciliation reports them.
 package payment
 
 import (
@@ -42,15 +46,15 @@ type Provider interface {
 	Find(ctx context.Context, key Key, span Span) ([]Payment, error)
 	// Capture charges the full amount of an authorised payment. It also succeeds if the payment is already captured. If
 	// a capture is no longer possible, it returns an error of kind WrongState, with the current state in Error.Payment.
-	Capture(ctx context.Context, act Operation) (Payment, error)
+	Capture(ctx context.Context, op Operation) (Payment, error)
 	// Void cancels an unpaid or authorised payment, so that it can never be charged. It also succeeds if the payment is
 	// already cancelled. If the money was already taken, it returns an error of kind WrongState, with the current state
 	// in Error.Payment.
-	Void(ctx context.Context, act Operation) (Payment, error)
-	// Refund refunds all or part of a captured payment. act.Effect identifies the refund: a repeated call with the same
+	Void(ctx context.Context, op Operation) (Payment, error)
+	// Refund refunds all or part of a captured payment. op.Effect identifies the refund: a repeated call with the same
 	// id returns the existing refund, even a failed one, instead of making another. If the payment was already refunded
 	// or is disputed, Refund returns an error of kind WrongState.
-	Refund(ctx context.Context, act Operation) (Refund, error)
+	Refund(ctx context.Context, op Operation) (Refund, error)
 	// Refunds returns every refund of a payment, including those made in the provider's dashboard.
 	Refunds(ctx context.Context, ref Ref) ([]Refund, error)
 	// List returns one page of the account's payments that were created in the span, newest first. It says whether a

@@ -1,7 +1,7 @@
 // Package queue implements the frontend's side of an event's waiting room, except for the HTTP handlers:
 //
-//	joins.go        combines visitors who join together into one command; each gets a number and a proof
-//	token.go        the token that a visitor carries: a queue entry with its proof, a MAC and a signature
+//	joins.go        combines visitors who join together into one command, and numbers them by arrival
+//	token.go        the signed token with which a visitor proves their place in the queue
 //	signingkeys.go  the keys that sign tokens, shared through the cluster's directory (shard 0)
 //	position.go     a visitor's position, computed from the token and the queue's current state
 //	document.go     the public state of the queue, from which browsers compute their position and next poll
@@ -9,13 +9,13 @@
 //	challenge.go    proofs of work, delays and captchas before joining
 //	beacon.go       public randomness for the draw, the lottery that orders early visitors
 //
-// Each visitor has a queue key (holdfast.QueueKey): the hash of a secret in the browser, or a keyed hash of the
-// account. It also identifies the visitor as a buyer. A key normally has one entry in a queue. Joining again at another
-// frontend can add a second one, which gives no advantage.
+// Each visitor has a queue key (holdfast.QueueKey): the hash of a secret in the browser or, if the event requires
+// signing in, of the visitor's identity. It also identifies the visitor as a buyer. Joining again at another frontend
+// can add a second queue entry for a key. That is no second chance: the draw computes a position from the key alone.
 //
 // The shard does not store the keys of waiting visitors. For each batch of joins, it stores only the root of a Merkle
 // tree of their keys. Each visitor keeps the path from their key to that root, the proof, and later shows with it that
 // the entry is theirs.
 //
-// Nothing here is kept when a frontend stops. Any other frontend with the same cluster secret can take over.
+// Nothing here is kept when a frontend stops. Any other frontend can take over, because all have the same keys.
 package queue

@@ -109,7 +109,7 @@ func (d *demonstration) killLeader(ctx context.Context) error {
 	d.report.Faults[0].RestartedMs = time.Since(d.opened).Milliseconds()
 	record := d.crowd.Record()
 	if gap := record.WriteGap(at); gap > 0 {
-		d.screen.log("sales continued after %v; restarting %s", gap.Round(time.Millisecond), leader.Name)
+		d.screen.log("the failover had interrupted sales for %v; restarting %s", gap.Round(time.Millisecond), leader.Name)
 	} else {
 		d.screen.log("no claim was acknowledged since; restarting %s", leader.Name)
 	}
