@@ -47,7 +47,7 @@ type orderView struct {
 var orderTones = map[string]string{"paid": "good", "refund_failed": "bad", "disputed": "bad", "unpaid": "warn"}
 
 func (req *request) orderView(o report.Order) orderView {
-	state := orderdesk.State(&o.Order)
+	state := o.DisplayState()
 	return orderView{Order: o, Summary: ordersummary.New(o.Order, req.Event.Spec, req.Event.Layout),
 		Status: req.StateText(state), Tone: orderTones[state], Sold: req.Local(o.SoldAt.UnixMilli())}
 }

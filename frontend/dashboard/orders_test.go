@@ -66,6 +66,7 @@ func TestFailedRefundIsReturnedByHand(t *testing.T) {
 	answer(2, holdfast.EffectFailed)
 	b.get(gala+"/date").want(200, "Needs your attention")
 	b.get(gala+"/orders?state=refund_failed").want(200, order)
+	b.get(gala+"/reports/orders.csv").want(200, ",refund_failed,0,")
 	b.post(order+"/failed-refund", "effect", "eff_2", "retry", "1").want(200, "Refund pending")
 	answer(2, holdfast.EffectFailed)
 	b.get(order).want(200, "The refund of €25.00 failed")

@@ -204,24 +204,11 @@ func fold(text string) string {
 var States = []string{"capturing", "paid", "unpaid", "refunded", "cancelled", "disputed", "refund_pending",
 	"refund_failed"}
 
-// State returns the state to display for an order. If several apply, problems such as a failed refund take priority.
-func State(o *client.Order) string {
-	switch {
-	case len(o.FailedRefunds) > 0:
-		return "refund_failed"
-	case o.Disputed:
-		return "disputed"
-	case o.OwedMinor > 0:
-		return "refund_pending"
-	}
-	return o.State.String()
-}
-
 // InState filters orders by state. An empty state matches all orders.
 func InState(orders iter.Seq2[report.Order, error], state string) iter.Seq2[report.Order, error] {
 	return func(yield func(report.Order, error) bool) {
 		for o, err := range orders {
-			if (err != nil || state == "" || state == o.State.String() || state == State(&o.Order)) && !yield(o, err) {
+			if (err != nil || state == "" || state == o.State.String() || state == o.DisplayState()) && !yield(o, err) {
 				return
 			}
 		}

@@ -59,6 +59,19 @@ func (o *Order) figures() *sales.Order {
 		RemainingMinor: o.RemainingMinor}
 }
 
+// DisplayState returns the state that pages and reports show. If several apply, problems take priority.
+func (o *Order) DisplayState() string {
+	switch {
+	case len(o.FailedRefunds) > 0:
+		return "refund_failed"
+	case o.Disputed:
+		return "disputed"
+	case o.OwedMinor > 0:
+		return "refund_pending"
+	}
+	return o.State.String()
+}
+
 // ticketState returns "valid" if the seat's ticket admits entry, and otherwise the reason why it does not.
 func (o *Order) ticketState(seat holdfast.SeatIndex) string {
 	switch {
@@ -191,11 +204,7 @@ func OrderTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
 		for _, r := range o.FailedRefunds {
 			failed += r.AmountMinor
 		}
-		state := o.State.String()
-		if o.Disputed {
-			state = "disputed"
-		}
-		row := o.row(e, o.figures().Amounts(), state, len(e.Layout.Tickets(seats)), seatNames(e, seats),
+		row := o.row(e, o.figures().Amounts(), o.DisplayState(), len(e.Layout.Tickets(seats)), seatNames(e, seats),
 			strings.Join(tiers, "; "))
 		row = appendMoney(row, e, o.CapturedMinor, o.RefundedMinor-byHand, byHand, o.OwedMinor-failed, failed,
 			o.ChargedBackMinor)
