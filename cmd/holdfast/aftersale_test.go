@@ -361,6 +361,9 @@ sections: [{name: Floor, tier: all, capacity: 2}, {name: Gallery, tier: all, cap
 	run("operator", "", "event watch hall --once", "1 of 4 tickets sold, 1 refunded and off sale, 0 held, 2 free")
 	run("sam", "", "order resend hall -o json "+order, `"name": "Ann Müller"`)
 	run("sam", "", "order list hall -o xlsx", "^PK")
+	run("sam", "", "order list hall", `^ORDER.*\n`+order+`.*Ann Müller\n$`)
+	run("sam", "", "order list hall --state paid -o json", `"name":"Ann Müller"`)
+	run("sam", "", "order list hall --state refunded", `^ORDER.*\n$`)
 	run("sam", "", "event cancel hall --yes", "may not")
 	run("operator", "", "audit list hall", `(?s)sam@example.org +mail_order.*sam@example.org +reseat_order[^\n]*to: \[Gallery]`)
 }

@@ -80,6 +80,9 @@ func (d *Dashboard) ordersPage(req *request) error {
 	_ = http.NewResponseController(req.w).SetWriteDeadline(time.Now().Add(reportTimeMax))
 	if format := req.PostFormValue("format"); sheet.ContentTypes[format] != "" {
 		table := req.desk().Table(req.Context(), page.Query, page.State)
+		if req.PostFormValue("rows") == "orders" { // for "order list", which also shows orders without tickets
+			table = report.OrderTable(req.Event, orderdesk.InState(req.desk().Find(req.Context(), page.Query), page.State))
+		}
 		return d.sendTable(req, strings.ToLower(table.Name), format,
 			func(use func(sheet.Table) error) error { return use(table) })
 	}

@@ -2,7 +2,9 @@ package order
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
+	"errors"
 	"io"
 	"iter"
 	"net/url"
@@ -96,7 +98,8 @@ func (r *orderRun) personalQuery(mail bool) (string, error) {
 }
 
 // printOrders prints the orders that match, as they arrive.
-func (r *orderRun) printOrders(text, state string) error {
+func (r *orderRun) printOrders(text, state string) (err error) {
+	var names map[string]string
 	orders := orderdesk.InState(r.Find(r.cmd.Context(), text), state)
 	switch {
 	case r.session != nil && r.wantsSheet():
@@ -105,6 +108,10 @@ func (r *orderRun) printOrders(text, state string) error {
 		return r.a.PrintSheet(r.cmd, r.Table(r.cmd.Context(), text, state))
 	case r.session != nil && text != "":
 		orders = r.findViaDashboard(text)
+	case r.session != nil:
+		if names, err = r.namesViaDashboard(state); err != nil {
+			return err
+		}
 	}
 	out := orderListOutput{}
 	for o, err := range orders {
@@ -112,7 +119,7 @@ func (r *orderRun) printOrders(text, state string) error {
 			return err
 		}
 		item := newOrderOutput(o.Order, r.Event.Layout)
-		if item.Name = o.Person.Name; r.a.Format != console.FormatJSON {
+		if item.Name = cmp.Or(o.Person.Name, names[item.Order]); r.a.Format != console.FormatJSON {
 			out.items = append(out.items, item)
 		} else if err := console.PrintLine(r.a.Out, item); err != nil {
 			return err
@@ -122,6 +129,28 @@ func (r *orderRun) printOrders(text, state string) error {
 		return nil
 	}
 	return r.a.Print(out)
+}
+
+// namesViaDashboard returns the buyers' names by order id, or none if the user's role may not see them. It is one
+// request, while findViaDashboard makes one for each order.
+func (r *orderRun) namesViaDashboard(state string) (map[string]string, error) {
+	var lines bytes.Buffer
+	form := url.Values{"state": {state}, "rows": {"orders"}, "format": {console.FormatJSON}}
+	err := r.postToDashboard(&lines, "", form)
+	if errors.Is(err, holdfast.Denied) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	names := map[string]string{}
+	for line := range bytes.Lines(lines.Bytes()) {
+		var row struct{ Order, Name string }
+		if err := json.Unmarshal(line, &row); err != nil {
+			return nil, err
+		}
+		names[row.Order] = row.Name
+	}
+	return names, nil
 }
 
 // findViaDashboard runs the search on the frontend and reads the matching orders.
