@@ -151,6 +151,11 @@ func orderForm(change func(*request, holdfast.OrderID) (done string, err error))
 
 func changeBuyer(req *request, id holdfast.OrderID) (string, error) {
 	err := req.desk().ChangeBuyer(req.Context(), id, req.PostFormValue("name"), req.PostFormValue("mail"))
+	if err == nil && req.PostFormValue("mail") == "" {
+		if o, err := req.order(); err == nil && o.Person.Mail == "" {
+			return "The name is saved. The order has no address, so no mail was sent.", nil
+		}
+	}
 	return "The mail is on its way.", err
 }
 

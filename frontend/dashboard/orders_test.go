@@ -35,6 +35,20 @@ func TestSupportHelpsABuyer(t *testing.T) {
 	audited.lacks("uux")
 }
 
+func TestNameIsCorrectedWithoutAnAddress(t *testing.T) {
+	s, ctx := newSite(t), t.Context()
+	h, err := s.client.Hold(ctx, client.HoldRequest{Event: s.event, Buyer: holdfast.BuyerID{1},
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}}})
+	s.must(err)
+	_, err = s.client.Sell(ctx, client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: command.SoldByInvoice,
+		Amount: h.Amount})
+	s.must(err)
+	order, b := gala+"/orders/"+h.ID.Order().String(), s.as(holdfast.RoleSupport)
+	b.post(order+"/buyer", "name", " ").want(200, "nothing was sent").lacks(" required")
+	b.post(order+"/buyer", "name", "Ida\nQuux").want(200, "cannot be printed")
+	b.post(order+"/buyer", "name", "Ida Quux").want(200, "no mail was sent", "<h2>Ida Quux")
+}
+
 func TestSearchSaysThatItStopped(t *testing.T) {
 	before := *dashboard.SearchTimeMax
 	t.Cleanup(func() { *dashboard.SearchTimeMax = before })

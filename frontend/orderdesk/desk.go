@@ -44,7 +44,7 @@ func (d Desk) Order(ctx context.Context, id holdfast.OrderID) (o report.Order, e
 }
 
 // ChangeBuyer corrects the name or the address of an order, and mails the order to the buyer. An empty name or address
-// is left unchanged. It is safe to retry after an error.
+// is left unchanged. A name can be set without an address; then no mail is sent. It is safe to retry after an error.
 func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail string) error {
 	if d.Vault == nil {
 		return errNoVault
@@ -53,13 +53,19 @@ func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail s
 	if err != nil {
 		return err
 	}
-	buyer := o.Person
+	buyer, name := o.Person, strings.TrimSpace(name)
 	buyer.Name, buyer.Mail = cmp.Or(name, buyer.Name), cmp.Or(mail, buyer.Mail)
 	// Skip needless writes. Each write creates a new encryption key, and the number of keys per order is limited.
 	if buyer != o.Person {
 		if err := d.store(ctx, id, buyer); err != nil {
 			return err
 		}
+	}
+	if buyer.Mail == "" {
+		if name == "" {
+			return invalid("mail", "the order has no address; nothing was sent")
+		}
+		return nil
 	}
 	return d.Client.MailOrder(ctx, d.Event.EventRef, id, d.Vault.ContactID(d.Event.ID, buyer.Mail))
 }

@@ -56,10 +56,15 @@ const (
 // Clean returns the person in the form that is stored, or an error that names the invalid field but does not contain
 // its value.
 func Clean(p Person) (Person, error) {
-	p.Mail, p.Name = cleanMail(p.Mail), strings.TrimSpace(strings.Map(plainSpace, p.Name))
-	switch {
-	case !plausibleMail(p.Mail):
+	if p.Mail = cleanMail(p.Mail); !plausibleMail(p.Mail) {
 		return Person{}, refuse("mail", "not an email address, or longer than %d bytes", mailBytesMax)
+	}
+	return cleanWithoutMail(p)
+}
+
+func cleanWithoutMail(p Person) (Person, error) {
+	p.Name = strings.TrimSpace(strings.Map(plainSpace, p.Name))
+	switch {
 	case len(p.Language) > tagBytesMax || !printable(p.Language):
 		return Person{}, refuse("language", "not the tag of a language")
 	case !plausibleName(p.Name):

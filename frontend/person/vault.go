@@ -51,12 +51,12 @@ const (
 // ciphertext for the shard's log. The key is stored first, since a ciphertext in the log would be unreadable without
 // it.
 func (v *Vault) Encrypt(ctx context.Context, event holdfast.EventID, hold holdfast.HoldID, p Person) (blob []byte, err error) {
-	// Validate p, unless it contains nothing but answers to the checkout questions. That case is allowed because a box
-	// office customer need not give an email address.
-	if p == (Person{}) || p != (Person{Answers: p.Answers}) {
-		if p, err = Clean(p); err != nil {
-			return nil, err
-		}
+	clean := Clean
+	if p.Mail == "" && p != (Person{}) { // a box office customer need not give an email address
+		clean = cleanWithoutMail
+	}
+	if p, err = clean(p); err != nil {
+		return nil, err
 	}
 	key := make([]byte, dataKeyBytes)
 	rand.Read(key)
