@@ -55,6 +55,18 @@ func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail s
 	}
 	buyer, name := o.Person, strings.TrimSpace(name)
 	buyer.Name, buyer.Mail = cmp.Or(name, buyer.Name), cmp.Or(mail, buyer.Mail)
+	// A contact that differs from the order's revokes its tickets. It also differs for an unchanged address, if the
+	// event stores no contacts or the oldest master key was removed. So the record says whether to send one, which
+	// also works for a retry after the address was stored.
+	contact := d.Vault.ContactID(d.Event.ID, buyer.Mail)
+	hadAddress := o.Person.Mail != "" || o.Contact != holdfast.ContactID{}
+	if hadAddress && contact != d.Vault.ContactID(d.Event.ID, o.Person.Mail) {
+		buyer.SerialMin = o.Serial + 1
+	}
+	firstContact := d.Event.Spec.Checkout.Enabled() && o.Contact == holdfast.ContactID{}
+	if o.Serial >= buyer.SerialMin && !firstContact {
+		contact = holdfast.ContactID{}
+	}
 	// Skip needless writes. Each write creates a new encryption key, and the number of keys per order is limited.
 	if buyer != o.Person {
 		if err := d.store(ctx, id, buyer); err != nil {
@@ -67,7 +79,7 @@ func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail s
 		}
 		return nil
 	}
-	return d.Client.MailOrder(ctx, d.Event.EventRef, id, d.Vault.ContactID(d.Event.ID, buyer.Mail))
+	return d.Client.MailOrder(ctx, d.Event.EventRef, id, contact)
 }
 
 // Reseat moves an order's tickets to other seats. The buyer's answers to per-ticket checkout questions move with them.

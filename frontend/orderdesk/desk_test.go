@@ -54,7 +54,7 @@ func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other c
 		}
 		orders, promo, code = append(orders, must(c.Sell(ctx, sale)).ID), holdfast.PromoCode{}, holdfast.AccessCode{}
 	}
-	spec.Name = "other"
+	spec.Name, spec.Checkout.Invoices = "other", true
 	return d, orders, must(c.Event(ctx, cluster.LoadEvent(spec)))
 }
 
@@ -117,6 +117,42 @@ func TestChangesKeepTheRest(t *testing.T) {
 		t.Errorf("the serial is %d after one change of the address", o.Serial)
 	}
 	finds(t, d, orders[:1], d.Vault.ContactID(d.Event.ID, "jg@example.org"))
+}
+
+func TestOnlyANewAddressRevokesTickets(t *testing.T) {
+	d, _, withCheckout := newDesk(t)
+	ctx, c, spec := t.Context(), d.Client, withCheckout.Spec
+	spec.Name, spec.Checkout = "counter", command.Checkout{}
+	counter := must(c.ApplyEvent(ctx, spec)).EventRef
+	must(0, c.OpenSale(ctx, counter))
+	closed := must(client.New([]string{"127.0.0.1:1"}, client.WithTimeout(time.Millisecond)))
+	defer closed.Close()
+	for _, e := range []client.Event{withCheckout, must(c.Event(ctx, counter))} {
+		d.Event = &e
+		h := must(c.Hold(ctx, client.HoldRequest{Event: e.EventRef, Buyer: holdfast.BuyerID{1},
+			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}}}))
+		buyer := person.Person{Mail: "a@example.org", Language: "de"}
+		must(0, c.PutPerson(ctx, e.EventRef, h.ID, must(d.Vault.Encrypt(ctx, e.ID, h.ID, buyer))))
+		// The contact was hashed with a master key that has been removed since.
+		id := must(c.Sell(ctx, client.SellRequest{Event: e.EventRef, Hold: h.ID, SaleKind: command.SoldByInvoice,
+			Amount: h.Amount, Contact: holdfast.ContactID{1}})).ID
+		send := func(name, mail string, serial uint16) {
+			t.Helper()
+			must(0, d.ChangeBuyer(ctx, id, name, mail))
+			if o := must(d.Order(ctx, id)); o.Serial != serial || o.Person.Language != "de" {
+				t.Errorf("%s, %s: serial %d, want %d; language %s", e.Name, mail, o.Serial, serial, o.Person.Language)
+			}
+		}
+		send("", "a@example.org", 0)
+		send("Ann", "A@example.org", 0)
+		broken := d
+		broken.Client = closed
+		if broken.ChangeBuyer(ctx, id, "", "b@example.org") == nil {
+			t.Fatal("the mail was sent without a cluster")
+		}
+		send("", "b@example.org", 1)
+		send("", "b@example.org", 1)
+	}
 }
 
 func TestNewDate(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -29,6 +30,9 @@ type Person struct {
 	// Language is the tag of the language in which the person ordered, such as de; may be empty.
 	Language string
 	Answers  Answers
+	// SerialMin is the serial that the order gets from the latest correction of Mail. While the order's serial is
+	// lower, the links that went to the previous address are not revoked yet.
+	SerialMin uint16
 }
 
 // hidden is printed instead of personal data.
@@ -129,9 +133,16 @@ func refuse(field, format string, args ...any) error {
 const (
 	plainVersion = 1
 	padBytes     = 128
+	// SerialMin is appended to the language as a private-use subtag, so that older builds can still read the record
+	// after a rollback.
+	serialSubtag      = "-x-s"
+	serialSubtagBytes = len(serialSubtag + "65535")
 )
 
 func (p Person) pack() []byte {
+	if p.SerialMin != 0 {
+		p.Language += serialSubtag + strconv.Itoa(int(p.SerialMin))
+	}
 	b := []byte{plainVersion}
 	for _, text := range []string{p.Mail, p.Name, p.Language, p.Answers.packed} {
 		b = append(binary.LittleEndian.AppendUint16(b, uint16(len(text))), text...)
@@ -162,6 +173,10 @@ func unpack(b []byte) (p Person, err error) {
 		if zero != 0 {
 			return Person{}, broken
 		}
+	}
+	language, serial, _ := strings.Cut(p.Language, serialSubtag)
+	if n, err := strconv.ParseUint(serial, 10, 16); err == nil {
+		p.Language, p.SerialMin = language, uint16(n)
 	}
 	return p, nil
 }

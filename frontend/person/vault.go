@@ -43,7 +43,7 @@ const (
 // Compile-time checks that the largest encrypted Person fits in PersonBytesMax, and an encrypted data key in
 // PersonWrappedBytes. Otherwise the difference is negative, and its conversion to uint does not compile.
 const (
-	_ = uint(holdfast.PersonBytesMax - (blobHeadBytes + (1+8+mailBytesMax+nameBytesMax+tagBytesMax+answersBytesMax+padBytes-1)/padBytes*padBytes + tagBytes))
+	_ = uint(holdfast.PersonBytesMax - (blobHeadBytes + (1+8+mailBytesMax+nameBytesMax+tagBytesMax+serialSubtagBytes+answersBytesMax+padBytes-1)/padBytes*padBytes + tagBytes))
 	_ = uint(holdfast.PersonWrappedBytes - (4 + nonceBytes + dataKeyBytes + tagBytes))
 )
 
